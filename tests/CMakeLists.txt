@@ -22,6 +22,7 @@ endfunction()
 # What only tests use in the place of something real: disks, stores, and a client's end of the protocol.
 file(GLOB DOUBLES CONFIGURE_DEPENDS doubles/*.cc)
 add_library(doubles STATIC ${DOUBLES})
+target_compile_options(doubles PRIVATE -O2)  # every write of the simulator goes through them
 target_link_libraries(doubles PUBLIC storage resp)
 
 # One test program a folder; every *_test.cc in it mirrors a source file.
@@ -59,7 +60,12 @@ add_library(sim STATIC ${SIM_SOURCES})
 target_compile_options(sim PRIVATE -O2)
 target_link_libraries(sim PUBLIC server doubles)
 add_executable(simulate sim/main.cc)
+# The linker takes the first instance of each template that it meets, which is that of this source.
+target_compile_options(simulate PRIVATE -O2)
 target_link_libraries(simulate PRIVATE sim)
+if(NOT CARTWHEEL_SANITIZE)  # as the server
+  target_link_libraries(simulate PRIVATE mimalloc)
+endif()
 file(GLOB SIM_TESTS CONFIGURE_DEPENDS sim/*_test.cc)
 add_executable(sim_tests ${SIM_TESTS})
 target_link_libraries(sim_tests PRIVATE sim GTest::gmock GTest::gtest_main)

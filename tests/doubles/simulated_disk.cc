@@ -56,8 +56,7 @@ struct SimulatedDisk::Inode {
     changed_end = std::max(changed_end, end);
   }
   void Sync() {
-    const size_t common = std::min(written.size(), synced.size());
-    NoteChange(common, written.size());
+    if (synced.size() < written.size()) NoteChange(synced.size(), written.size());
     synced.resize(written.size());
     const size_t end = std::min(changed_end, written.size());
     if (changed_begin < end) {
