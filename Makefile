@@ -18,10 +18,9 @@ CLANG_PACKAGES := clang-19 clang-tidy-19 clang-format-19 libclang-rt-19-dev llvm
 BENCH_PACKAGES := redis-server redis-tools python3
 LOSS_PACKAGES := iproute2 $(BENCH_PACKAGES)
 
-define preset
-	@cmake --preset $(1) > /dev/null
-	@cmake --build --preset $(1) -j $(JOBS)
-endef
+# $(call compile,PRESET[,TARGETS[,OPTIONS]]). The lock lets two runs of make share a build directory.
+compile = @mkdir -p build && { flock 9 && cmake --preset $(1) $(3) > /dev/null && \
+  cmake --build --preset $(1) -j $(JOBS) $(if $(2),--target $(2)); } 9> build/$(1).lock
 
 # One apt at a time; the builds themselves are parallel.
 .NOTPARALLEL:
@@ -43,13 +42,12 @@ clang-packages:
 	@.ci/install-packages $(BUILD_PACKAGES) $(TEST_PACKAGES) $(CLANG_PACKAGES)
 
 build: test-packages ## build/cartwheel-server and the tests
-	$(call preset,release)
+	$(call compile,release)
 
 # More of CMake's own for the server alone.
 CMAKE_OPTIONS ?=
 server: packages ## build/cartwheel-server alone
-	@cmake --preset release -DCARTWHEEL_TESTS=OFF $(CMAKE_OPTIONS) > /dev/null
-	@cmake --build --preset release -j $(JOBS) --target cartwheel-server
+	$(call compile,release,cartwheel-server,-DCARTWHEEL_TESTS=OFF $(CMAKE_OPTIONS))
 
 run: run-packages server ## installs what is missing, builds, starts a node on 127.0.0.1:6379
 	@exec build/cartwheel-server $(ARGS)
@@ -57,10 +55,7 @@ run: run-packages server ## installs what is missing, builds, starts a node on 1
 # Where `make install` puts it; DESTDIR goes before each path, for those who make packages.
 PREFIX ?= /usr/local
 DESTDIR ?=
-define installable
-	@cmake --preset release -DCARTWHEEL_TESTS=OFF -DCMAKE_INSTALL_PREFIX=$(1) $(2) > /dev/null
-	@cmake --build --preset release -j $(JOBS) --target installable
-endef
+installable = $(call compile,release,installable,-DCARTWHEEL_TESTS=OFF -DCMAKE_INSTALL_PREFIX=$(1) $(2))
 install: packages ## the server, its manual, configuration and service, below PREFIX (/usr/local)
 	$(call installable,$(abspath $(PREFIX)))
 	@DESTDIR=$(abspath $(DESTDIR)) cmake --install build --strip
@@ -85,27 +80,27 @@ cluster-stop: ## ends it; its data stay for the next time
 	@.ci/local-cluster stop
 
 test: test-packages ## installs what is missing, builds, runs every test
-	$(call preset,release)
+	$(call compile,release)
 	@ctest --test-dir build -j $(JOBS) --output-on-failure --no-tests=error
 
 nightly: ## everything that checks the project, for hours; goes on after a failure or a cut, ends with a table
 	@.ci/nightly $(ONLY)
 
 asan: clang-packages ## every test under AddressSanitizer and UndefinedBehaviorSanitizer (clang 19)
-	$(call preset,asan)
+	$(call compile,asan)
 	@ctest --test-dir build-asan -j $(JOBS) --output-on-failure --no-tests=error
 
 asan-unit: clang-packages ## the same without the tests that start servers
-	@cmake --preset asan > /dev/null && cmake --build --preset asan -j $(JOBS) --target unit_tests
+	$(call compile,asan,unit_tests)
 	@ctest --test-dir build-asan -j $(JOBS) -LE '^(process|docs)$$' --output-on-failure --no-tests=error
 
-tsan: test-packages ## every test under ThreadSanitizer
-	$(call preset,tsan)
-	@ctest --test-dir build-tsan -j $(JOBS) --output-on-failure --no-tests=error
+tsan: test-packages ## the tests that have threads under ThreadSanitizer: those of the storage and of real servers
+	$(call compile,tsan,storage_tests process_tests)
+	@ctest --test-dir build-tsan -j $(JOBS) -L '^(storage|process)$$' --output-on-failure --no-tests=error
 
-headers: test-packages ## compiles each source alone, which finds missing includes
-	@cmake --preset debug -B build-headers -DCARTWHEEL_UNITY=OFF > /dev/null
-	@cmake --build build-headers -j $(JOBS)
+headers: clang-packages ## parses each source alone, which finds missing includes
+	@.ci/install-packages python3
+	@tests/headers.py --self-test && tests/headers.py $(JOBS)
 
 crash: build ## kill -9 under load, a hundred times for each appendfsync
 	@CARTWHEEL_CRASHES=100 build/tests/process_tests --gtest_filter='*Kill*'
@@ -124,12 +119,12 @@ STEPS ?= 300
 SIM ?=
 SIM_OPTIONS = --nodes $(NODES) --steps $(STEPS) $(SIM)
 sim: test-packages ## whole clusters in virtual time, from SEEDS seeds (1000) or one SEED
-	@cmake --preset release > /dev/null && cmake --build --preset release -j $(JOBS) --target simulate
+	$(call compile,release,simulate)
 	@if [ $(SEED) = 0 ]; then build/tests/simulate --first $(FIRST) --seeds $(SEEDS) --jobs $(JOBS) $(SIM_OPTIONS); \
 	  else build/tests/simulate --seed $(SEED) $(SIM_OPTIONS); fi
 
 sim-mutations: test-packages ## faults planted in the sources, each of which the simulator must find
-	@cmake --preset release > /dev/null && cmake --build --preset release -j $(JOBS) --target simulate
+	$(call compile,release,simulate)
 	@tests/sim/mutations.sh build/tests/simulate $(SIM_OPTIONS)
 
 SINCE ?=
@@ -143,12 +138,12 @@ format-check: clang-packages
 	@git ls-files -co --exclude-standard '*.h' '*.cc' | xargs clang-format-19 --dry-run -Werror
 
 fuzz: clang-packages ## every fuzzer for FUZZ_SECONDS (60), and the canaries they must find
-	@cmake --preset asan > /dev/null && cmake --build --preset asan -j $(JOBS) --target fuzzers
+	$(call compile,asan,fuzzers)
 	@tests/fuzz/run.sh $(FUZZ_SECONDS) build-asan
 	@tests/fuzz/run.sh --canary build-asan
 
 fuzz-seeds: clang-packages ## every fuzzer once over its seeds
-	@cmake --preset asan > /dev/null && cmake --build --preset asan -j $(JOBS) --target fuzzers
+	$(call compile,asan,fuzzers)
 	@tests/fuzz/run.sh 0 build-asan
 
 compat: server ## real Redis clients, then random requests compared with redis-server
@@ -172,11 +167,11 @@ bench-collections: server ## CPU per command on hashes, lists, sets and sorted s
 
 bench-cluster: build ## three nodes beside Redis with replicas and WAIT, and beside a single Redis, same run
 	@.ci/install-packages $(BENCH_PACKAGES)
-	@cmake --build --preset release -j $(JOBS) --target bench_load
+	$(call compile,release,bench_load)
 	@python3 tests/bench/cluster.py $(BENCH)
 
 bench-repair: test-packages ## what owners that compare say to each other, in bytes, and what trees cost writes
-	@cmake --preset release > /dev/null && cmake --build --preset release -j $(JOBS) --target bench_repair
+	$(call compile,release,bench_repair)
 	@build/tests/bench_repair --canary missed 2>&1 | grep 'hold different things' > /dev/null
 	@build/tests/bench_repair --canary lost 2>&1 | grep 'not what the records say' > /dev/null
 	@build/tests/bench_repair $(REPAIR)
@@ -196,11 +191,11 @@ loss: server ## the set test of Jepsen: networks cut, nodes killed, what is lost
 	@python3 tests/loss/loss.py $(LOSS)
 
 docs: test-packages ## regenerates docs/commands.md and docs/configuration.md from their tables
-	@cmake --preset release > /dev/null && cmake --build --preset release --target generate_docs
+	$(call compile,release,generate_docs)
 	@build/tests/docs/generate_docs commands > docs/commands.md
 	@build/tests/docs/generate_docs configuration > docs/configuration.md
 docs-check: test-packages
-	@cmake --preset release > /dev/null && cmake --build --preset release --target generate_docs
+	$(call compile,release,generate_docs)
 	@diff <(build/tests/docs/generate_docs commands) docs/commands.md && \
 	  diff <(build/tests/docs/generate_docs configuration) docs/configuration.md || \
 	  { echo "docs/ differ from the tables: run 'make docs'"; exit 1; }
