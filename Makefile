@@ -115,7 +115,8 @@ SEEDS ?= 1000
 FIRST ?= 1
 NODES ?= 5
 STEPS ?= 300
-# --moves: owners change meanwhile; --small-moves: those of one partition alone, in a small world.
+# --moves: owners change meanwhile; --small-moves: those of one partition alone, in a small world; --birth: new
+# clusters; --items: concurrent commands on collections.
 SIM ?=
 SIM_OPTIONS = --nodes $(NODES) --steps $(STEPS) $(SIM)
 sim: test-packages ## whole clusters in virtual time, from SEEDS seeds (1000) or one SEED
@@ -130,7 +131,7 @@ sim-mutations: test-packages ## faults planted in the sources, each of which the
 SINCE ?=
 tidy: clang-packages ## layering, house rules and clang-tidy; of what changed since the commit SINCE, if given
 	@tests/tidy.sh --self-test && tests/tidy.sh
-	@tests/clang-tidy.sh --self-test && tests/clang-tidy.sh build-asan $(JOBS) $(SINCE)
+	@tests/clang-tidy.sh --self-test && tests/clang-tidy.sh $(JOBS) $(SINCE)
 
 format: clang-packages ## rewrites all sources as .clang-format says
 	@git ls-files -co --exclude-standard '*.h' '*.cc' | xargs clang-format-19 -i

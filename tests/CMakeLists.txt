@@ -25,13 +25,17 @@ add_library(doubles STATIC ${DOUBLES})
 target_compile_options(doubles PRIVATE -O2)  # every write of the simulator goes through them
 target_link_libraries(doubles PUBLIC storage resp)
 
+# One source alone knows where the checkout lies, so that the compiler cache serves all others in any checkout.
+add_library(paths STATIC paths.cc)
+target_compile_definitions(paths PRIVATE CARTWHEEL_TESTS_DIR="${CMAKE_CURRENT_SOURCE_DIR}"
+  CARTWHEEL_SERVER="$<TARGET_FILE:cartwheel-server>")
+
 # One test program a folder; every *_test.cc in it mirrors a source file.
 function(cartwheel_tests name)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${name}/*.cc)
   if(sources)
     add_executable(${name}_tests ${sources})
-    target_link_libraries(${name}_tests PRIVATE doubles ${ARGN} GTest::gmock GTest::gtest_main)
-    target_compile_definitions(${name}_tests PRIVATE CARTWHEEL_TESTS_DIR="${CMAKE_CURRENT_SOURCE_DIR}")
+    target_link_libraries(${name}_tests PRIVATE doubles paths ${ARGN} GTest::gmock GTest::gtest_main)
     cartwheel_register(${name}_tests ${name})
   endif()
 endfunction()
@@ -91,8 +95,7 @@ if(TARGET process_tests)
   if(CARTWHEEL_SANITIZE)
     set(slowdown 10)
   endif()
-  target_compile_definitions(process_tests PRIVATE CARTWHEEL_SERVER="$<TARGET_FILE:cartwheel-server>"
-    CARTWHEEL_SLOWDOWN=${slowdown})
+  target_compile_definitions(process_tests PRIVATE CARTWHEEL_SLOWDOWN=${slowdown})
   add_dependencies(process_tests cartwheel-server)
 endif()
 

@@ -3,7 +3,7 @@
 # that only what changed is looked at again. With SINCE, a commit, only files that changed since then are looked at.
 #
 # Most of a run's time is its headers', so sources are looked at ten at a time, as one, as they are compiled.
-#   tests/clang-tidy.sh BUILD_DIR [JOBS [SINCE]]
+#   tests/clang-tidy.sh JOBS [SINCE]
 #   tests/clang-tidy.sh --self-test      whether a planted fault is found in the midst of others
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -57,10 +57,9 @@ PLANTED
   exit
 fi
 
-build=$1
-jobs=${2:-2}
-since=${3:-}
-cache=$build/clang-tidy-passed
+jobs=$1
+since=${2:-}
+cache=${XDG_CACHE_HOME:-${HOME:-build}/.cache}/cartwheel/clang-tidy-passed  # for all checkouts, as the compiler's
 mkdir -p "$cache"
 
 # What has changed since then: not a file that has only moved, or includes files that have.

@@ -22,6 +22,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/paths.h"
 #include "tests/random.h"
 
 namespace cartwheel {
@@ -114,7 +115,7 @@ TemporaryDirectory::~TemporaryDirectory() {
 ServerRun::ServerRun(const std::vector<std::string>& args, const std::string& directory,
                      std::optional<uid_t> user)
     : output_path_(directory + "/stdout"), errors_path_(directory + "/stderr") {
-  std::string binary = CARTWHEEL_SERVER;
+  std::string binary = kServerProgram;
   std::vector<std::string> words = args;
   std::vector<char*> argv = {binary.data()};
   for (std::string& word : words) argv.push_back(word.data());

@@ -9,6 +9,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tests/paths.h"
 #include "tests/process/client.h"
 #include "tests/process/server_process.h"
 
@@ -20,7 +21,7 @@ using testing::HasSubstr;
 
 std::string CopyOf(const std::string& name, const TemporaryDirectory& directory) {
   std::string copy = directory / name;
-  std::filesystem::copy(CARTWHEEL_TESTS_DIR "/process/stored/" + name, copy);
+  std::filesystem::copy(std::string(kTestsDirectory) + "/process/stored/" + name, copy);
   return copy;
 }
 

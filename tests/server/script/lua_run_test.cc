@@ -1,6 +1,7 @@
 // Scripts that run for long, or need much memory.
 #include "server/script/lua_run.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "tests/server/script/script_tester.h"

@@ -11,6 +11,7 @@
 
 #include "server/table/command.h"
 #include "server/table/command_names.h"
+#include "tests/paths.h"
 
 namespace cartwheel::server::command_table_test {
 namespace {
@@ -71,7 +72,7 @@ std::string LineOf(const Command& row) {
 const std::map<std::string, std::string>& RedisCommands() {
   static const auto* commands = [] {
     auto* lines = new std::map<std::string, std::string>;
-    std::ifstream file(CARTWHEEL_TESTS_DIR "/server/redis_7_commands.txt");
+    std::ifstream file(std::string(kTestsDirectory) + "/server/redis_7_commands.txt");
     for (std::string line; std::getline(file, line);) {
       if (!line.starts_with('#')) (*lines)[line.substr(0, line.find(' '))] = line;
     }
