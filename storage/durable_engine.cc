@@ -201,19 +201,31 @@ bool DurableEngine::IsTooDirty(bool only_frees) const {
   return memory != 0 && table_.dirty_bytes() > most;
 }
 
+// A flush gives back the room of the log, and that of what was deleted. So a write that finds no
+// room asks for one.
 Result<void> DurableEngine::AppendBatch() {
   const bool only_frees = batch_.only_frees();
   if (only_frees && full_) ReleaseReserve(*full_);
-  if (!only_frees && reserve_.refusal()) return std::unexpected(*reserve_.refusal());
+  if (!only_frees && reserve_.refusal()) {
+    flush_wanted_ = true;
+    const bool may_borrow = FitsIntoFreePages() && disk_.FreeBytes() >= reserve_.lent_bytes();
+    if (!may_borrow) return std::unexpected(*reserve_.refusal());
+  }
   auto appended = log_->Append(batch_);
   if (!only_frees) full_.reset();
-  if (appended && only_frees) has_freed_ = true;
   if (appended || appended.error().kind != Error::Kind::kNoSpace) return appended;
   full_ = appended.error();
-  if (!only_frees && has_freed_) flush_wanted_ = true;
-  if (only_frees && ReleaseReserve(*full_)) return log_->Append(batch_);
+  flush_wanted_ = true;
+  if ((only_frees || FitsIntoFreePages()) && ReleaseReserve(*full_)) return log_->Append(batch_);
   if (reserve_.refusal()) log_->SecureRoom(reserve_.log_bytes());
   return appended;
+}
+
+// The data file never shrinks. After deletions the disk is still full, and writes can reach the
+// free pages only through the log.
+bool DurableEngine::FitsIntoFreePages() const {
+  return !flush_error_ && table_.dirty_bytes() <= reserve_.lent_bytes() &&
+         base_->free_bytes() >= Reserve::kBytes;
 }
 
 bool DurableEngine::ReleaseReserve(const Error& error) {

@@ -67,6 +67,7 @@ class DurableEngine : public Engine {
   Result<void> CommitBatch();
   Result<void> AppendBatch();
   bool IsTooDirty(bool only_frees) const;
+  bool FitsIntoFreePages() const;
   bool ReleaseReserve(const Error& error);
   Result<void> SyncNow();
   void Advance(size_t effort);
@@ -103,7 +104,6 @@ class DurableEngine : public Engine {
   bool syncs_next_commit_ = false;
   std::optional<Error> final_;  // the disk failed
   std::optional<Error> full_;   // the disk was full for the last batch that needed space
-  bool has_freed_ = false;      // deletions wait for a flush, behind which their room shows
   std::unique_ptr<BaseReader> reader_;
   uint32_t live_snapshots_ = 0;
 

@@ -155,7 +155,6 @@ bool DurableEngine::IsTimeToFlush() const {
 // Everything up to the log position `end`.
 void DurableEngine::BeginFlush(LogPosition end) {
   flush_wanted_ = false;
-  has_freed_ = false;
   table_.Seal(end);
   last_seal_ = end;
   dirty_since_ms_ = -1;

@@ -5,7 +5,7 @@
 // nobody could delete anything. So the file goes when a commit that only frees finds no room; half
 // of its space becomes room at the log's end, so that a flush that fails cannot take all of it.
 // From then on other commits are refused, or they would take what deletions need, until the file
-// can be made again: then there is room for all.
+// can be made again: then there is room for all. See lent_bytes for the exception.
 #pragma once
 
 #include <cstdint>
@@ -33,6 +33,8 @@ class Reserve {
   bool Release(const Error& error);
   // What of it is for the log.
   uint64_t log_bytes() const { return bytes_ / 2; }
+  // What of that other commits may borrow until the next flush, while the data file has free pages.
+  uint64_t lent_bytes() const { return bytes_ / 4; }
 
   // Why commits that do not only free are refused; nullopt: they are not.
   const std::optional<Error>& refusal() const { return refusal_; }

@@ -191,6 +191,24 @@ INSTANTIATE_TEST_SUITE_P(FullDisk, DeletingHalf,
                                          Filling{40, 10'000, "10mb"},
                                          Filling{100, 100'000, "25mb"}));
 
+TEST(FullDisk, WritesReachTheFreePagesOfTheDataFileThoughTheDiskStaysFull) {
+  SmallFileSystem disk(16);
+  if (!disk.mounted()) GTEST_SKIP() << "may not mount a file system";
+  ServerProcess server({}, disk.data());
+  Client client(server.port());
+  const auto key = [](int number) { return "key" + std::to_string(number); };
+  for (int i = 0; i < 60; ++i) ASSERT_EQ(client.Call({"SET", key(i), kValue}), "OK");
+  ASSERT_EQ(client.Call({"SAVE"}), "OK");
+  for (int i = 0; i < 60; ++i) ASSERT_EQ(client.Call({"DEL", key(i)}), "1");
+  ASSERT_EQ(client.Call({"SAVE"}), "OK");
+  ASSERT_EQ(client.Call({"PING"}), "PONG");  // the turn that closes the old log
+  for (std::ofstream other(std::string(disk.data()) + "-other"); other;) other << kValue;
+  for (int i = 0; i < 20; ++i) {
+    ASSERT_TRUE(Eventually([&] { return client.Call({"SET", key(i), kValue}) == "OK"; })) << i;
+  }
+  ExpectExactly(client, 20);
+}
+
 // Files that were restored lack it, and it is mapped: to write to a hole of it ends the process.
 TEST(FullDisk, WithoutRoomForTheLockFileAStartSaysSo) {
   SmallFileSystem disk(8);
