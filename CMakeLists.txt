@@ -69,6 +69,7 @@ list(REMOVE_ITEM SERVER_SOURCES ${PROJECT_SOURCE_DIR}/server/main.cc ${PROJECT_S
 add_library(resp STATIC ${RESP_SOURCES})
 
 add_library(storage STATIC ${STORAGE_SOURCES})
+set_source_files_properties(storage/checksum.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # its macros
 target_link_libraries(storage PRIVATE ${LMDB_LIBRARY} PkgConfig::XXHASH)
 
 add_library(cluster STATIC ${CLUSTER_SOURCES})

@@ -1,5 +1,6 @@
 #include "storage/hash_index.h"
 
+#include <algorithm>
 #include <bit>
 
 #include <xxhash.h>
@@ -21,6 +22,14 @@ constexpr uint64_t kFewEntriesPerBucket = 1;
 // that splits a bucket is at hand in all but small indexes, whose entries are near anyway, and
 // enough other bits are left to tell keys apart.
 constexpr int kTagShift = 16;
+
+// Always inlined: g++ takes a function that only prefetches for one without effect.
+[[gnu::always_inline]] inline void PrefetchBytes(const Entry* entry, size_t begin, size_t end) {
+  constexpr size_t kCacheLineBytes = 64;
+  for (size_t at = begin; at < end; at += kCacheLineBytes) {
+    __builtin_prefetch(reinterpret_cast<const char*>(entry) + at);
+  }
+}
 
 uint64_t TagOf(uint64_t hash) {
   return (hash >> kTagShift & 0xffff);
@@ -55,19 +64,23 @@ Entry* HashIndex::Find(std::string_view key, uint64_t hash) const {
   return nullptr;
 }
 
-void HashIndex::PrefetchEntry(uint64_t hash) const {
-  // Header, key and a value of usual size.
-  constexpr size_t kPrefetchedBytes = 192;
-  constexpr size_t kCacheLineBytes = 64;
+// Returns nullptr if no entry in the bucket's first line has the tag.
+const Entry* HashIndex::LikelyEntry(uint64_t hash) const {
   for (const Slot slot : BucketOf(hash).slots) {
-    if (slot == 0) return;  // has the tag 0, as some keys do
-    if (slot >> kPointerBits != TagOf(hash)) continue;
-    const auto* entry = reinterpret_cast<const char*>(EntryOf(slot));
-    for (size_t at = 0; at < kPrefetchedBytes; at += kCacheLineBytes) {
-      __builtin_prefetch(entry + at);
-    }
-    return;
+    if (slot == 0) break;  // has the tag 0, as some keys do
+    if (slot >> kPointerBits == TagOf(hash)) return EntryOf(slot);
   }
+  return nullptr;
+}
+
+void HashIndex::PrefetchEntry(uint64_t hash) const {
+  if (const Entry* entry = LikelyEntry(hash)) PrefetchBytes(entry, 0, kPrefetchedBytes);
+}
+
+void HashIndex::PrefetchRest(uint64_t hash) const {
+  constexpr size_t kMost = 2560;  // the processor sees by itself what a longer reading needs next
+  const Entry* const entry = LikelyEntry(hash);
+  if (entry != nullptr) PrefetchBytes(entry, kPrefetchedBytes, std::min(entry->memory(), kMost));
 }
 
 void HashIndex::Insert(Entry* entry, uint64_t hash) {

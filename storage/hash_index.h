@@ -36,8 +36,12 @@ class HashIndex {
   // Brings the key's bucket into the processor's cache.
   void Prefetch(uint64_t hash) const { __builtin_prefetch(&BucketOf(hash)); }
 
-  // Brings the key's entry, or what looks like it, into the processor's cache.
+  // Header, key and a value of usual size.
+  static constexpr size_t kPrefetchedBytes = 192;
+  // Brings so much of the key's entry, or of what looks like it, into the processor's cache.
   void PrefetchEntry(uint64_t hash) const;
+  // The same of what follows. It waits for the entry's header.
+  void PrefetchRest(uint64_t hash) const;
 
   // The key has no entry yet.
   void Insert(Entry* entry, uint64_t hash);
@@ -92,6 +96,7 @@ class HashIndex {
     return buckets()[low < bucket_count_ - low_mask_ - 1 ? hash & (2 * low_mask_ + 1) : low];
   }
   uint64_t NextHashBit(Slot slot) const;
+  const Entry* LikelyEntry(uint64_t hash) const;
   Place PlaceOf(const Entry* entry, uint64_t hash) const;
   static Place LastOf(Bucket& bucket);
   void Append(Bucket& bucket, Slot slot);

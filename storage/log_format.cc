@@ -9,6 +9,8 @@
 #define XXH_STATIC_LINKING_ONLY  // the streaming state on the stack
 #include <xxhash.h>
 
+#include "storage/checksum.h"
+
 namespace cartwheel::storage {
 namespace {
 
@@ -119,7 +121,7 @@ void EncodeRecordHeader(const RecordHeader& header, std::span<const std::string_
   Store(flags, to + kSegmentFlagsAt);
   const uint64_t seed = RecordSeed(to);
   if (payload.size() == 1) [[likely]]
-    return Store(XXH3_64bits_withSeed(payload[0].data(), payload[0].size(), seed), to);
+    return Store(ChecksumOf(payload[0], seed), to);
   XXH3_state_t state;
   XXH3_INITSTATE(&state);
   XXH3_64bits_reset_withSeed(&state, seed);
@@ -144,8 +146,7 @@ std::optional<RecordHeader> DecodeRecordHeader(const char* bytes, LogPosition po
 }
 
 bool IsSoundRecord(const char* header, std::string_view payload) {
-  const uint64_t checksum =
-      XXH3_64bits_withSeed(payload.data(), payload.size(), RecordSeed(header));
+  const uint64_t checksum = ChecksumOf(payload, RecordSeed(header));
   return checksum == Load<uint64_t>(header);
 }
 

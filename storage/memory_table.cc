@@ -50,6 +50,7 @@ MemoryTable::Found MemoryTable::Find(Keyspace keyspace, std::string_view key, ui
     if (!ranges.empty() && ranges.Hides(key, entry->sequence())) return {State::kDeleted, {}};
     // Written only when it changes, to leave the cache line clean.
     if (!entry->referenced()) entry->set_referenced();
+    found_long_ |= entry->value().size() > HashIndex::kPrefetchedBytes;
     return {State::kValue, entry->value()};
   }
   // A deletion that the base store does not know of yet.
@@ -58,7 +59,7 @@ MemoryTable::Found MemoryTable::Find(Keyspace keyspace, std::string_view key, ui
   return {is_absent ? State::kDeleted : State::kUnknown, {}};
 }
 
-// Two rounds, so that the misses of each are waited for together.
+// In rounds, so that the misses of each are waited for together.
 void MemoryTable::Prefetch(Keyspace keyspace, std::span<const std::string_view> keys) {
   const HashIndex& entries = index(keyspace);
   hashes_.clear();
@@ -67,6 +68,8 @@ void MemoryTable::Prefetch(Keyspace keyspace, std::span<const std::string_view> 
     entries.Prefetch(hashes_.back());
   }
   for (const uint64_t hash : hashes_) entries.PrefetchEntry(hash);
+  if (!std::exchange(found_long_, false)) return;
+  for (const uint64_t hash : hashes_) entries.PrefetchRest(hash);
 }
 
 void MemoryTable::Cache(Keyspace keyspace, std::string_view key, uint64_t hash,

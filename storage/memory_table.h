@@ -147,6 +147,7 @@ class MemoryTable {
   uint64_t sealed_until_ = 0;   // sequences up to here are in sealed generations
   uint64_t flushed_until_ = 0;  // and up to here in the base store
   bool holds_all_ = false;
+  bool found_long_ = false;  // a value, since the last Prefetch
   uint64_t limit_ = 0;
   uint64_t entry_bytes_ = 0;
   uint64_t sealed_bytes_ = 0;  // not flushed

@@ -1,0 +1,12 @@
+// The checksum of records and of the log.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace cartwheel::storage {
+
+// XXH3-64, with the widest vector instructions that the processor has.
+uint64_t ChecksumOf(std::string_view bytes, uint64_t seed);
+
+}  // namespace cartwheel::storage
