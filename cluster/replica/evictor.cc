@@ -5,9 +5,45 @@
 
 #include "cluster/base/rendezvous.h"
 #include "cluster/record/apply.h"
+#include "cluster/record/shown_dots.h"
 #include "cluster/record/shown_value.h"
 
 namespace cartwheel::cluster {
+namespace {
+
+// Of what is live: versions by their dots, counts by their last.
+DotList LiveDotsOf(const Container& container) {
+  DotList dots = DotsOfVersions(container);
+  const auto add_last = [&dots](const Counter& counter) {
+    for (const Counter::Entry& entry : counter.entries()) {
+      if (entry.IsLive()) dots.push_back(entry.last());
+    }
+  };
+  add_last(container.counter);
+  for (const ElementCounter& each : container.element_counters) add_last(each.counter);
+  std::ranges::sort(dots);
+  return dots;
+}
+
+// `dots`: in order.
+bool Has(std::span<const Dot> dots, Dot dot) {
+  return std::ranges::binary_search(dots, dot);
+}
+
+std::string RandomPlace(std::optional<Partition> within, uint64_t& random_state) {
+  const uint64_t random = NextRandom(random_state);
+  const uint64_t slot = within
+                            ? uint64_t{*within} * kSlotsPerPartition + random % kSlotsPerPartition
+                            : random % kSlotCount;
+  return StoreKeyPrefix(static_cast<Slot>(slot), 0, NextRandom(random_state));
+}
+
+uint64_t ColdnessOfExpiry(ExpireAt expire_at) {
+  return UINT64_MAX - static_cast<uint64_t>(expire_at);
+}
+
+}  // namespace
+
 // ---- how keys are used
 
 bool Evictor::NoteUse(const KeyRef& ref, int64_t now_ms) {
@@ -30,34 +66,130 @@ void Evictor::NoteWrite(const StoredRecord& before, int64_t now_ms) {
                                                : void(usage_.Touch(hash, now_ms));
 }
 
-// nullopt: the policy leaves it, or there is nothing that could go.
-std::optional<uint64_t> Evictor::ColdnessOf(const KeyWalk& walk, const Terms& terms,
-                                            uint64_t& random_state, int64_t now_ms) {
-  if (!records_->ownership().Owns(PartitionOf(walk.parts().slot))) return std::nullopt;
-  const bool must_expire = TakesOnlyWhatExpires(terms.policy);
-  Container& container = record_.container;
-  if (must_expire || walk.MayBeHidden()) {
-    if (!walk.Read(container) || container.IsDeleted()) return std::nullopt;
-    if (must_expire && GoneAt(container) == kNoExpiry) return std::nullopt;
+// ---- choosing
+
+std::vector<Evictor::Doomed> Evictor::Choose(std::optional<Partition> within, const Terms& terms,
+                                             uint64_t bytes, size_t limit, uint64_t& random_state,
+                                             int64_t now_ms) {
+  constexpr uint64_t kSmallRecord = 128;
+  constexpr size_t kExpiriesCompared = 2'000;
+  const size_t wanted = std::min<size_t>(limit, static_cast<size_t>(bytes / kSmallRecord) + 1);
+  const bool by_use = GoesByUse(terms.policy);
+  const bool by_expiry = terms.policy == EvictionPolicy::kVolatileTtl;
+  const size_t samples = by_use ? std::max<size_t>(terms.samples, 1) : 1;
+  VictimPool of_this_choice(wanted);
+  VictimPool& pool = by_use && !within ? victims_ : of_this_choice;
+  // Keys stand in the order of their hashes, so neighbours are as random as any. Whole pages of the
+  // store become free if one choice goes on where the last one ended.
+  if (by_use || within || hand_.empty()) hand_ = RandomPlace(within, random_state);
+  // The index of expiries is exact, but has no order by partitions.
+  const bool has_index = !within && TakesOnlyWhatExpires(terms.policy);
+  size_t offered = 0;
+  if (!by_expiry || !has_index) {
+    const size_t count = by_expiry ? kExpiriesCompared : wanted * samples;
+    offered = OfferSamples(within, hand_, count, terms, pool, now_ms);
   }
-  if (terms.policy == EvictionPolicy::kVolatileTtl) {
-    return UINT64_MAX - static_cast<uint64_t>(GoneAt(container));
+  if (has_index && pool.size() == 0) offered = OfferNextToExpire(wanted, of_this_choice);
+  // Of few keys not all go, though much is wanted: they are as warm as those elsewhere.
+  const size_t most = std::min(wanted, offered / samples + 1);
+  std::vector<Doomed> doomed;
+  for (uint64_t chosen = 0; chosen < bytes && doomed.size() < most;) {
+    const bool is_sample = pool.size() > 0;
+    const auto victim = (is_sample ? pool : of_this_choice).Take();
+    if (!victim) break;
+    if (is_sample && !IsCold(*victim, terms, now_ms)) continue;
+    record_.store_key = victim->store_key;
+    hand_ = victim->store_key + '\0';
+    records_->Load(record_);
+    if (!MayGo(record_.partition(), terms)) continue;
+    doomed.push_back({.database = record_.database(),
+                      .key = std::string(record_.key()),
+                      .dots = LiveDotsOf(record_.container)});
+    chosen += record_.store_key.size() + BytesOf(record_.container);
   }
-  return GoesByUse(terms.policy) ? usage_.ColdnessOf(UseHashOf(walk.store_key()), now_ms)
-                                 : NextRandom(random_state);
+  return doomed;
 }
 
-// Whether nobody has used it since it was looked at.
+// Offers `count` keys that may go: from a place on to the end, then from the beginning to there.
+// Returns how many it found.
+size_t Evictor::OfferSamples(std::optional<Partition> within, const std::string& from, size_t count,
+                             const Terms& terms, VictimPool& pool, int64_t now_ms) {
+  size_t looks_in_vain = within ? 2'000 : 500;  // of all partitions there is the index of expiries
+  size_t offered = 0;
+  const auto goes_on = [&] { return offered < count && looks_in_vain > 0; };
+  KeyWalk walk(*records_, within);
+  for (const bool is_behind : {true, false}) {
+    if (!goes_on()) break;
+    is_behind ? walk.Seek(from) : walk.SeekFirst();
+    for (; walk.AtKey() && goes_on() && (is_behind || walk.store_key() < from); walk.Next()) {
+      const auto coldness = ColdnessOf(walk, terms, now_ms);
+      if (coldness) pool.Offer(walk.store_key(), *coldness);
+      coldness ? ++offered : --looks_in_vain;
+    }
+  }
+  return offered;
+}
+
+size_t Evictor::OfferNextToExpire(size_t count, VictimPool& pool) {
+  for (const std::string& entry : records_->expiries().First({}, count)) {
+    if (!records_->LoadExpiring(entry, record_)) continue;  // and the entry is gone
+    pool.Offer(record_.store_key, ColdnessOfExpiry(record_.gone_at));
+  }
+  return pool.size();
+}
+
+// Of the container at hand. That of a damaged record is empty.
+bool Evictor::MayGo(Partition partition, const Terms& terms) const {
+  return records_->ownership().Owns(partition) && !record_.container.IsDeleted() &&
+         (!TakesOnlyWhatExpires(terms.policy) || GoneAt(record_.container) != kNoExpiry);
+}
+
+// Returns nullopt if the policy leaves the key, or there is nothing that could go.
+std::optional<uint64_t> Evictor::ColdnessOf(const KeyWalk& walk, const Terms& terms,
+                                            int64_t now_ms) {
+  const Partition partition = PartitionOf(walk.parts().slot);
+  const bool may_go = walk.MayBeHidden() ? walk.Read(record_.container) && MayGo(partition, terms)
+                                         : !TakesOnlyWhatExpires(terms.policy) &&
+                                               records_->ownership().Owns(partition);
+  if (!may_go) return std::nullopt;
+  if (terms.policy == EvictionPolicy::kVolatileTtl) {
+    return ColdnessOfExpiry(GoneAt(record_.container));
+  }
+  return GoesByUse(terms.policy) ? usage_.ColdnessOf(UseHashOf(walk.store_key()), now_ms) : 0;
+}
+
+// Whether no client has used it since it was looked at.
 bool Evictor::IsCold(const Victim& victim, const Terms& terms, int64_t now_ms) {
   return !GoesByUse(terms.policy) ||
          usage_.ColdnessOf(UseHashOf(victim.store_key), now_ms) >= victim.coldness;
 }
 
-// ---- by this node alone
+// ---- letting go
 
-void Evictor::Load(std::string_view store_key) {
-  record_.store_key = store_key;
-  records_->LoadToChange(record_);
+std::vector<Evictor::Evicted> Evictor::MakeRoom(const Terms& terms, uint64_t bytes, size_t limit,
+                                                uint64_t& random_state, int64_t now_ms) {
+  // A choice finds nothing if it meets only keys that were used since, or damaged ones.
+  const bool none_may_go =
+      TakesOnlyWhatExpires(terms.policy) &&
+      std::ranges::all_of(records_->counts(), [](const Counts& each) { return each.expires == 0; });
+  size_t choices_in_vain = none_may_go ? 0 : 8;
+  std::vector<Evicted> evicted;
+  const int64_t volume_before = records_->volume();
+  for (uint64_t freed = 0; freed < bytes && evicted.size() < limit && choices_in_vain > 0;) {
+    const size_t most = std::min(kVictimPool, limit - evicted.size());
+    const size_t before = evicted.size();
+    for (const Doomed& doomed :
+         Choose(std::nullopt, terms, bytes - freed, most, random_state, now_ms)) {
+      auto gone = LetGo({doomed.database, doomed.key}, doomed.dots, Floor{}, now_ms).evicted;
+      if (!gone) continue;
+      // Of small values most is what the records take beside them.
+      const int64_t shrunk = std::max<int64_t>(volume_before - records_->volume(), 0);
+      freed = std::max(freed + gone->bytes, static_cast<uint64_t>(shrunk));
+      evicted.push_back(*std::move(gone));
+    }
+    if (evicted.size() == before) --choices_in_vain;
+  }
+  return evicted;
 }
 
 // The record at hand, before it goes.
@@ -68,144 +200,89 @@ Evictor::Evicted Evictor::Describe(int64_t now_ms) {
           .was_shown = ShownValue(record_.container, now_ms, text_).has_value()};
 }
 
-// The record at hand goes; its context stays unless the node is alone, and so does what it keeps
-// for others. nullopt: it stays as it is.
-std::optional<Evictor::Evicted> Evictor::Take(int64_t now_ms) {
-  if (record_.state != StoredRecord::State::kSound) return std::nullopt;
-  const Ownership& ownership = records_->ownership();
-  if (ownership.alone) {
-    Evicted taken = Describe(now_ms);
+Evictor::Left Evictor::LetGo(const KeyRef& ref, std::span<const Dot> chosen, const Floor& floor,
+                             int64_t now_ms) {
+  DotList dots(chosen.begin(), chosen.end());
+  std::ranges::sort(dots);  // a node of an earlier version has them as they came
+  EncodeStoreKey(ref, record_.store_key);
+  records_->LoadToChange(record_);
+  const Partition partition = record_.partition();
+  if (record_.state == StoredRecord::State::kDamaged || !records_->ownership().Owns(partition))
+    return {};
+  Container& container = record_.container;
+  const auto is_doomed = [&](const Version& version) { return Has(dots, version.dot); };
+  const auto is_doomed_count = [&](const Counter::Entry& entry) {
+    return entry.IsLive() && Has(dots, entry.last());
+  };
+  const auto has_doomed_count = [&](const Counter& counter) {
+    return std::ranges::any_of(counter.entries(), is_doomed_count);
+  };
+  const auto is_doomed_element = [&](const Element& element) { return Has(dots, element.dot); };
+  const bool has_any =
+      std::ranges::any_of(container.versions, is_doomed) ||
+      std::ranges::any_of(container.elements, is_doomed_element) ||
+      has_doomed_count(container.counter) ||
+      std::ranges::any_of(container.element_counters, has_doomed_count, &ElementCounter::counter);
+  Left left;
+  if (has_any) left.evicted = Describe(now_ms);
+  const bool is_early = NoteEarly(dots);
+  if (!has_any && !is_early) return {};
+  const auto gone = std::ranges::remove_if(container.versions, is_doomed);
+  container.versions.erase(gone.begin(), gone.end());
+  container.counter.ResetIf(is_doomed_count);
+  EraseElements(container.elements, is_doomed_element);
+  for (ElementCounter& each : container.element_counters) each.counter.ResetIf(is_doomed_count);
+  if (container.has_siblings) NoteSiblings(container);
+  const bool all_know = records_->ownership().alone
+                            ? container.IsDeleted()
+                            : records_->MayForgetIn(partition) && MayForget(container, floor);
+  if (all_know) {
     records_->Erase(record_);
-    return taken;
+    return left;
   }
-  if (record_.container.IsDeleted() || !ownership.Owns(record_.partition())) return std::nullopt;
-  Evicted taken = Describe(now_ms);
-  DiscardAll(record_.container);
-  records_->Save(record_, now_ms);
-  return taken;
+  const size_t bytes = records_->Save(record_, now_ms);
+  if (container.IsDeleted()) left.context_bytes = bytes;
+  return left;
 }
 
-std::vector<Evictor::Evicted> Evictor::MakeRoom(const Terms& terms, uint64_t bytes, size_t limit,
-                                                uint64_t& random_state, int64_t now_ms) {
-  switch (terms.policy) {
-    case EvictionPolicy::kVolatileTtl: return TakeNextToExpire(bytes, limit, now_ms);
-    case EvictionPolicy::kAllKeysRandom: return TakeNeighbours(bytes, limit, random_state, now_ms);
-    default: return TakeColdest(terms, bytes, limit, random_state, now_ms);
+// Those that have not come here yet count as known to the record at hand: it is empty if there is
+// none. Returns whether there are such. (Of increments it could say nothing without their sums.)
+bool Evictor::NoteEarly(std::span<const Dot> dots) {
+  const Partition partition = record_.partition();
+  Container& container = record_.container;
+  const ReceivedDots& received = records_->vnodes().Of(partition).received;
+  Context early;
+  for (const Dot dot : dots) {
+    if (received.Has(dot) || container.context.Covers(dot)) continue;
+    Context one;
+    one.Append(dot);
+    early.Join(one);
   }
+  if (early.empty() || records_->vnodes().IsBehind(partition, early)) return false;
+  container.context.Join(early);
+  return true;
 }
 
-std::vector<Evictor::Evicted> Evictor::TakeNextToExpire(uint64_t bytes, size_t limit,
-                                                        int64_t now_ms) {
-  // Entries are copied before the first deletion ends the cursor: few at a time, since a large
-  // value may be room enough.
-  constexpr size_t kAtATime = 16;
-  std::vector<Evicted> evicted;
-  std::string after;  // those that stay are not met again
-  uint64_t freed = 0;
-  while (freed < bytes && limit > 0) {
-    const auto entries = records_->expiries().First(after, std::min(limit, kAtATime));
-    if (entries.empty()) break;
-    limit -= entries.size();
-    for (const std::string& entry : entries) {
-      if (freed >= bytes) break;
-      after = entry;
-      if (!records_->LoadExpiring(entry, record_)) continue;
-      auto gone = Take(now_ms);
-      if (!gone) continue;
-      freed += gone->bytes;
-      evicted.push_back(*std::move(gone));
-    }
+bool Evictor::ForgetDeletion(const KeyRef& ref, const Floor& floor) {
+  EncodeStoreKey(ref, record_.store_key);
+  records_->LoadToChange(record_);
+  const bool has_deletion =
+      record_.state == StoredRecord::State::kSound && record_.container.IsDeleted();
+  if (!has_deletion) return true;
+  if (!records_->MayForgetIn(record_.partition()) || !MayForget(record_.container, floor)) {
+    return false;
   }
-  return evicted;
+  records_->Erase(record_);
+  return true;
 }
 
-// Any keys: from a random place on, to the end of the store; then from another one. The store's
-// order is that of hashes. That they are neighbours lets whole pages of the store go.
-std::vector<Evictor::Evicted> Evictor::TakeNeighbours(uint64_t bytes, size_t limit,
-                                                      uint64_t& random_state, int64_t now_ms) {
-  if (hand_.empty()) {
-    const uint64_t random = NextRandom(random_state);
-    hand_ = StoreKeyPrefix(static_cast<Slot>(random % kSlotCount), 0, random);
-  }
-  auto evicted = TakeFromHand(bytes, limit, now_ms);
-  const bool met_the_end = hand_.empty();
-  if (evicted.empty() && met_the_end) evicted = TakeFromHand(bytes, limit, now_ms);
-  return evicted;
-}
-
-std::vector<Evictor::Evicted> Evictor::TakeFromHand(uint64_t bytes, size_t limit, int64_t now_ms) {
-  std::vector<std::string> doomed;  // gathered first: a write would end the walk
-  uint64_t gathered = 0;
-  KeyWalk walk(*records_);
-  for (walk.Seek(hand_); walk.AtKey() && gathered < bytes && doomed.size() < limit; walk.Next()) {
-    gathered += walk.bytes();
-    doomed.emplace_back(walk.store_key());
-  }
-  hand_ = walk.AtKey() ? std::string(walk.store_key()) : std::string();
-  std::vector<Evicted> evicted;
-  for (const std::string& store_key : doomed) {
-    Load(store_key);
-    if (auto gone = Take(now_ms)) evicted.push_back(*std::move(gone));
-  }
-  return evicted;
-}
-
-// Looks at so many records from the hand on, which moves along and is empty at the end.
-size_t Evictor::Offer(VictimPool& pool, size_t looks, const Terms& terms, uint64_t& random_state,
-                      int64_t now_ms) {
-  size_t looked = 0;
-  KeyWalk walk(*records_);
-  for (walk.Seek(hand_); walk.AtKey() && looked < looks; walk.Next(), ++looked) {
-    const auto coldness = ColdnessOf(walk, terms, random_state, now_ms);
-    if (coldness) pool.Offer(walk.store_key(), *coldness);
-  }
-  hand_ = walk.AtKey() ? std::string(walk.store_key()) : std::string();
-  return looked;
-}
-
-std::vector<Evictor::Evicted> Evictor::TakeColdest(const Terms& terms, uint64_t bytes, size_t limit,
-                                                   uint64_t& random_state, int64_t now_ms) {
-  constexpr size_t kAtATime = 16;
-  constexpr uint64_t kSmallRecord = 256;
-  // Without finding any: in vain at a policy that takes few, else what is damaged stands there.
-  size_t looks_left = TakesOnlyWhatExpires(terms.policy) ? 500 : 5'000;
-  size_t circles_left = 2;  // in vain, of a store with few keys
-  std::vector<Evicted> evicted;
-  const int64_t volume_before = records_->volume();
-  uint64_t freed = 0;
-  while (freed < bytes && evicted.size() < limit && looks_left > 0 && circles_left > 0) {
-    const size_t wanted =
-        std::min<size_t>({kAtATime, limit - evicted.size(),
-                          static_cast<size_t>((bytes - freed) / kSmallRecord) + 1});
-    const size_t looks = std::max<size_t>(terms.samples, 1) * wanted;
-    const size_t looked = Offer(victims_, looks, terms, random_state, now_ms);
-    looks_left -= std::min(looks_left, std::max<size_t>(looked, 1));
-    bool found = false;
-    for (size_t i = 0; i < wanted && freed < bytes; ++i) {
-      const auto victim = victims_.Take();
-      if (!victim) break;
-      if (!IsCold(*victim, terms, now_ms)) continue;
-      Load(victim->store_key);
-      auto gone = Take(now_ms);
-      if (!gone) continue;
-      found = true;
-      evicted.push_back(*std::move(gone));
-      // Of small values most is what the records take beside them.
-      const int64_t shrunk = volume_before - records_->volume();
-      freed = std::max(freed + evicted.back().bytes,
-                       static_cast<uint64_t>(std::max<int64_t>(shrunk, 0)));
-    }
-    if (!found) {  // it goes on there, and from the beginning behind the end
-      circles_left -= hand_.empty() ? 1 : 0;
-      continue;
-    }
-    const uint64_t random = NextRandom(random_state);
-    hand_ = StoreKeyPrefix(static_cast<Slot>(random % kSlotCount), 0, random);
-  }
-  if (evicted.empty() && TakesOnlyWhatExpires(terms.policy)) {
-    return TakeNextToExpire(bytes, limit, now_ms);
-  }
-  return evicted;
+std::optional<Partition> Evictor::PartitionNextToExpire(uint64_t random) {
+  constexpr size_t kNext = 64;
+  const auto entries = records_->expiries().First({}, kNext);
+  if (entries.empty()) return std::nullopt;
+  const ExpiryEntry entry = ExpiryEntry::Decode(entries[random % entries.size()]);
+  const auto parts = DecodeStoreKey(entry.store_key);
+  return parts ? std::optional(PartitionOf(parts->slot)) : std::nullopt;
 }
 
 }  // namespace cartwheel::cluster

@@ -1,9 +1,8 @@
 // Chooses the keys that go when a store is full, and takes them: by how they were used, by their
 // expiry, or any.
 //
-// A node that has no peers makes room by itself (MakeRoom). Otherwise the
-// owners of a partition let go of the same keys: one of them chooses (Choose), and all take what
-// was chosen (LetGo); shared_eviction.h has the messages.
+// One owner chooses the keys (Choose), and all owners let go of them (LetGo): shared_eviction.h has
+// the messages between the two. A node without peers is all owners, and needs none (MakeRoom).
 #pragma once
 
 #include <cstddef>
@@ -52,14 +51,7 @@ class Evictor {
   // A client writes the key here; `before` is its record.
   void NoteWrite(const StoredRecord& before, int64_t now_ms);
 
-  // ---- by this node alone
-
-  // Deletes records until about `bytes` of keys and values are gone, or `limit` keys. Damaged
-  // records stay for an operator to look into.
-  std::vector<Evicted> MakeRoom(const Terms& terms, uint64_t bytes, size_t limit,
-                                uint64_t& random_state, int64_t now_ms);
-
-  // ---- by all owners of a partition
+  // ---- making room
 
   // A key that the owners are to let go, with the live versions and increments that were seen of
   // it.
@@ -68,8 +60,10 @@ class Evictor {
     std::string key;
     DotList dots;
   };
-  std::vector<Doomed> Choose(Partition partition, const Terms& terms, uint64_t bytes, size_t limit,
-                             uint64_t& random_state, int64_t now_ms);
+  // Chooses about `bytes` of keys and values, and `limit` keys at most: in one partition or, with
+  // nullopt, in all. Damaged records stay for an operator to look into.
+  std::vector<Doomed> Choose(std::optional<Partition> within, const Terms& terms, uint64_t bytes,
+                             size_t limit, uint64_t& random_state, int64_t now_ms);
   // The key loses these versions and increments, and none that has come since. That is no write, as
   // every owner does the same. If nothing else is live, the record goes once all owners have seen
   // what it knows; until then its context stays. A version that is still on its way here has then
@@ -79,37 +73,31 @@ class Evictor {
     uint64_t context_bytes = 0;      // of a record that is a context alone now; 0: there is none
   };
   Left LetGo(const KeyRef& ref, std::span<const Dot> chosen, const Floor& floor, int64_t now_ms);
+  // Chooses and lets go, until about `bytes` are gone, or `limit` keys.
+  std::vector<Evicted> MakeRoom(const Terms& terms, uint64_t bytes, size_t limit,
+                                uint64_t& random_state, int64_t now_ms);
   // Removes the context that stayed. Returns false if it has to stay for now.
   bool ForgetDeletion(const KeyRef& ref, const Floor& floor);
   // The partition of one of the keys that expire next; nullopt if none expires.
   std::optional<Partition> PartitionNextToExpire(uint64_t random);
 
  private:
-  void Load(std::string_view store_key);
   Evicted Describe(int64_t now_ms);
-  std::optional<Evicted> Take(int64_t now_ms);
-  std::vector<Evicted> TakeNextToExpire(uint64_t bytes, size_t limit, int64_t now_ms);
-  std::vector<Evicted> TakeNeighbours(uint64_t bytes, size_t limit, uint64_t& random_state,
-                                      int64_t now_ms);
-  std::vector<Evicted> TakeFromHand(uint64_t bytes, size_t limit, int64_t now_ms);
-  std::vector<Evicted> TakeColdest(const Terms& terms, uint64_t bytes, size_t limit,
-                                   uint64_t& random_state, int64_t now_ms);
-  std::optional<uint64_t> ColdnessOf(const KeyWalk& walk, const Terms& terms,
-                                     uint64_t& random_state, int64_t now_ms);
+  bool MayGo(Partition partition, const Terms& terms) const;
+  std::optional<uint64_t> ColdnessOf(const KeyWalk& walk, const Terms& terms, int64_t now_ms);
   bool IsCold(const Victim& victim, const Terms& terms, int64_t now_ms);
-  size_t Offer(VictimPool& pool, size_t looks, const Terms& terms, uint64_t& random_state,
-               int64_t now_ms);
-  size_t OfferOf(Partition partition, VictimPool& pool, size_t looks, const Terms& terms,
-                 uint64_t& random_state, int64_t now_ms);
+  size_t OfferSamples(std::optional<Partition> within, const std::string& from, size_t count,
+                      const Terms& terms, VictimPool& pool, int64_t now_ms);
+  size_t OfferNextToExpire(size_t count, VictimPool& pool);
   bool NoteEarly(std::span<const Dot> dots);
 
   RecordStore* records_;
   UsageSketch usage_;
   static constexpr size_t kVictimPool = 16;  // as large as Redis's
-  VictimPool victims_{kVictimPool};
-  std::string hand_;     // store key at which the search for victims goes on
-  StoredRecord record_;  // scratch, reused: the record at hand
-  std::string text_;     // scratch, reused
+  VictimPool victims_{kVictimPool};          // of all partitions, from earlier choices
+  std::string hand_;                         // behind the last key that was chosen
+  StoredRecord record_;                      // scratch, reused: the record at hand
+  std::string text_;                         // scratch, reused
 };
 
 }  // namespace cartwheel::cluster

@@ -93,9 +93,9 @@ TEST_F(EvictorTest, StopsWhenEnoughIsGoneOrLookedAt) {
   for (int i = 0; i < 100; ++i) {
     Put("key" + std::to_string(i), std::string(100, 'v'), kNow + 1000 + i);
   }
-  EXPECT_EQ(NextToExpire(500, kMany, kNow).size(), 5U);
+  EXPECT_EQ(NextToExpire(500, kMany, kNow).size(), 4U) << "a record takes some 150 bytes";
   EXPECT_EQ(NextToExpire(kMany, 40, kNow).size(), 40U);
-  EXPECT_EQ(store_.counts(0).keys, 55U);
+  EXPECT_EQ(store_.counts(0).keys, 56U);
 }
 
 // A stale entry must not take a record that expires later, or never; and it is in the way.
@@ -213,6 +213,14 @@ TEST_F(ColdestTest, OfAPolicyForWhatExpiresTheRestStays) {
   }
   EXPECT_THAT(Coldest(EvictionPolicy::kVolatileLru, kMany), IsEmpty());
   EXPECT_EQ(store_.counts(0).keys, 3000U);
+}
+
+TEST_F(ColdestTest, WhatLosesItsExpiryWhileItWaitsInThePoolStays) {
+  Fill(5, kNow + 900'000);
+  ASSERT_EQ(Coldest(EvictionPolicy::kVolatileLru, 1, 1).size(), 1U);
+  Fill(5);
+  Put("expires", "value", kNow + 900'000);
+  EXPECT_THAT(Keys(Coldest(EvictionPolicy::kVolatileLru, kMany)), ElementsAre("expires"));
 }
 
 TEST_F(ColdestTest, DamagedRecordsStay) {
