@@ -7,7 +7,8 @@ from modes import FAILED
 from nemeses import Healthy, Wipe
 from systems import Cartwheel, RedisCluster
 
-MUST_LOSE = ("siblings", "counter", "unique")
+# Not siblings: a client that has read the set just before the kill writes all of it again.
+MUST_LOSE = ("counter", "unique")
 
 
 def with_a_lost_one(run):

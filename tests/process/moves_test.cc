@@ -186,6 +186,10 @@ TEST(Moves, ARollingRestartLosesNothing) {
   for (const int node : {1, 2, 3}) {
     EXPECT_EQ(nodes.Stop(node), 0);
     nodes.Start(node);
+    // A node that listens may not be linked yet. Until it is, another stop costs errors.
+    ASSERT_TRUE(!IsMeasured() || nodes.AwaitAll([](int, Client& client) {
+      return InfoField(client, "dynamo", "min_copies") == "3";
+    }));
   }
   ASSERT_TRUE(nodes.AwaitOneOf(3));
   load.NextPhase();
@@ -201,9 +205,7 @@ TEST(Moves, ARollingRestartLosesNothing) {
 
 constexpr size_t kValueBytes = 4096;
 
-// As soon as the node is in a cluster.
 void Fill(Client& client, size_t bytes) {
-  ASSERT_TRUE(Eventually([&] { return client.Call({"GET", "key0"}) == "(nil)"; }));
   const std::string value(kValueBytes, 'v');
   constexpr size_t kPipeline = 500;
   const size_t keys = bytes / kValueBytes;
@@ -243,8 +245,8 @@ double MeasureMove(size_t bytes, const std::string& bandwidth) {
   constexpr double kMega = 1e6;
   std::cout << bytes / 1'000'000 << " MB moved under cluster-move-bandwidth " << bandwidth << ": "
             << took.count() << " s, " << speed / kMega << " MB/s; most memory "
-            << resident[0] / 1'000'000 << " MB at who gives, " << resident[1] / 1'000'000
-            << " MB at who gets\n";
+            << resident[0] / 1'000'000 << " MB at the source, " << resident[1] / 1'000'000
+            << " MB at the target\n";
   return speed;
 }
 
