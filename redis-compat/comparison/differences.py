@@ -355,7 +355,8 @@ def is_push(reply):
 
 def settle_pushes(replies):
     """MONITOR's lines without times, addresses and our own requests; pattern messages, whose order
-    among the patterns that match is that of a hash table in Redis, sorted."""
+    among the patterns that match is that of a hash table in Redis, sorted. RESP3's messages go
+    behind the replies: Redis 7.0 sends a client its own message before the reply to PUBLISH."""
     settled = []
     for reply in replies:
         line = MONITOR_LINE.match(reply[1]) if reply[0] == b"+" else None
@@ -364,6 +365,7 @@ def settle_pushes(replies):
                 continue
             reply = (MONITORED, line[1] + b" " + line[2])
         settled.append(reply)
+    settled.sort(key=lambda reply: reply == resp.CLOSED or reply[0] == b">" and reply[1][0][1].endswith(b"message"))
     start = 0
     while start < len(settled):
         end = start

@@ -98,7 +98,8 @@ function steps(string $driver): void
     });
 
     step("limit/$driver-at-once", function () use ($redis) {
-        $funnel = fn () => $redis->connection()->funnel('printers')->limit(2)->block(0);
+        // Its script names several keys, so a cluster needs the hash tag.
+        $funnel = fn () => $redis->connection()->funnel('{printers}')->limit(2)->block(0);
         $print = fn (callable $meanwhile) => $funnel()->then($meanwhile);
         equal($print(fn () => $print(fn () => 'two at once')), 'two at once');
         throws(LimiterTimeoutException::class, '',

@@ -8,7 +8,7 @@ ini_set('session.save_handler', 'redis');
 ini_set('session.save_path', 'tcp://' . HOST . ':' . PORT . '?database=3&prefix=PHP:&timeout=5');
 ini_set('session.gc_maxlifetime', '100');
 ini_set('session.use_strict_mode', '0');
-$locking = ($argv[1] ?? '') === 'locking';
+$locking = in_array('locking', $argv, true);
 if ($locking) {
     ini_set('redis.session.locking_enabled', '1');
     ini_set('redis.session.lock_expire', '30');
