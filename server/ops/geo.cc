@@ -17,6 +17,7 @@ using cluster::Item;
 struct Met {
   Item item;
   double distance = 0;  // in meters
+  size_t number = 0;    // in the order in which they were met, which equal distances keep
 };
 
 // Redis rounds the ten thousandth part, not the decimal digits, which differs in a few cases.
@@ -66,11 +67,11 @@ std::vector<Met> MeetAll(const GeoSearch& search, const GeoArea& area, Collectio
   if (order == GeoSearch::Order::kNone && search.count != 0 && !search.any) {
     order = GeoSearch::Order::kNearestFirst;
   }
-  const auto place = [](const Met& each) { return std::pair(each.distance, each.item.name); };
-  if (order == GeoSearch::Order::kNearestFirst) {
-    std::ranges::sort(met, std::less(), place);
-  } else if (order == GeoSearch::Order::kFarthestFirst) {
-    std::ranges::sort(met, std::greater(), place);
+  if (order != GeoSearch::Order::kNone) {
+    for (size_t i = 0; i < met.size(); ++i) met[i].number = i;
+    const double sign = order == GeoSearch::Order::kNearestFirst ? 1 : -1;
+    std::ranges::sort(
+        met, {}, [sign](const Met& each) { return std::pair(sign * each.distance, each.number); });
   }
   if (search.count != 0 && search.count < met.size()) met.resize(search.count);
   return met;
@@ -145,7 +146,7 @@ void Apply(const GeoSearchOp& op, const OpInput& in, OpOutput& out) {
   if (!met) return;
   const int extras = search.with_distance + search.with_score + search.with_place;
   out.reply.Array(met->size());
-  for (const auto& [item, distance] : *met) {
+  for (const auto& [item, distance, number] : *met) {
     if (extras != 0) out.reply.Array(1 + static_cast<size_t>(extras));
     out.reply.Bulk(item.name);
     if (search.with_distance) ReplyDistance(distance / search.unit, out);
@@ -158,7 +159,7 @@ void Apply(const GeoStoreOp& op, const OpInput& in, OpOutput& out) {
   const auto met = RunSearch(op.search, in, out);
   if (!met) return;
   auto result = cluster::ElementsChange::Replacing(cluster::Type::kSortedSet);
-  for (const auto& [item, distance] : *met) {
+  for (const auto& [item, distance, number] : *met) {
     const double score = op.stores_distances ? distance / op.search.unit : item.score;
     result.Append({.name = item.name, .score = score});
   }
