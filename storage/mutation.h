@@ -51,6 +51,14 @@ enum class Mutation : uint8_t {
   kAnswersTheDead,        // what a process asked that died is answered to the next one
   kSplitsSteps,           // what a transaction wrote reaches other nodes one by one
   kMergesAllItems,        // R1: an item that was removed elsewhere comes back with a copy
+  kSharesDots,            // R8: the elements that one command puts have one dot
+  kContinuesResetCounts,  // R10: an increment goes into an entry that was reset
+  kForgetsCountsEarly,    // R10: a count is forgotten before every owner has its reset
+  kTrustsEarlyWords,      // what an owner tells counts before its own writes are here
+  kKeepsHidden,           // R12: the first write to a key leaves what has expired
+  kPlacesWithoutDots,     // P36: LSET keeps the place of an item, but not its dot
+  kSubscribesOnce,        // P41: a client that waits never looks at its keys again
+  kWaitsForSilent,        // P41: a client that was woken counts as awake for ever
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -95,6 +103,14 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "answers-the-dead",
     "splits-steps",
     "merges-all-items",
+    "shares-dots",
+    "continues-reset-counts",
+    "forgets-counts-early",
+    "trusts-early-words",
+    "keeps-hidden",
+    "places-without-dots",
+    "subscribes-once",
+    "waits-for-silent",
 });
 
 inline Mutation planted_mutation = Mutation::kNone;

@@ -25,13 +25,21 @@ std::optional<Container> ApplyCopy(const Container* local, Container copy,
 }
 
 bool ForgetResetCounts(Container& container, const Floor& floor) {
-  if (container.element_counters.empty() || !container.context.IsWithin(floor)) return false;
-  return std::erase_if(container.element_counters, [&floor](const ElementCounter& each) {
-           return !each.counter.IsLive() &&
-                  std::ranges::none_of(each.counter.entries(), [&](const Counter::Entry& entry) {
-                    return floor.IsFormer(entry.first.actor);
-                  });
-         }) > 0;
+  if (container.element_counters.empty()) return false;
+  const bool all_know_all =
+      container.context.IsWithin(floor) || IsPlanted(Mutation::kForgetsCountsEarly);
+  const auto all_have = [&floor](Dot dot) {
+    return dot != Dot{} && dot.number <= floor(dot.actor);
+  };
+  const auto is_final = [&](const Counter::Entry& entry) {
+    return !entry.IsLive() && !floor.IsFormer(entry.first.actor) &&
+           (all_know_all || (all_have(entry.last()) && all_have(entry.reset_by)));
+  };
+  bool any = false;
+  for (ElementCounter& each : container.element_counters) any |= each.counter.ForgetIf(is_final);
+  std::erase_if(container.element_counters,
+                [](const ElementCounter& each) { return each.counter.empty(); });
+  return any;
 }
 
 bool MayForget(const Container& container, const Floor& floor) {

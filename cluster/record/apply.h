@@ -29,8 +29,8 @@ std::optional<Container> ApplyCopy(const Container* local, Container copy,
 // Whether a replica that has received these knows all that the context covers.
 bool IsAllReceived(const Context& context, const ReceivedDots& received);
 
-// Forgets counts of fields and members that were reset, once every owner has received all that the
-// container knows (docs/versions.md calls it R10). Returns whether there were any.
+// Forgets what was counted in fields and members, once every owner has received the last increment
+// and its reset (docs/versions.md calls it R10). Returns whether there was any.
 bool ForgetResetCounts(Container& container, const Floor& floor);
 
 // Whether everybody has seen the deletion, so that the record can be forgotten.

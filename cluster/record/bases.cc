@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "storage/mutation.h"
+
 namespace cartwheel::cluster {
 namespace {
 
@@ -37,7 +39,9 @@ void Bases::Heard(NodeId owner, OwnerWord told, const ReceivedDots& received) {
 }
 
 void Bases::Promote(Owner& owner, const ReceivedDots& received) {
-  if (!owner.latest || received.BaseOf(owner.latest->actor) < owner.latest->counter) return;
+  if (!owner.latest) return;
+  const bool is_early = received.BaseOf(owner.latest->actor) < owner.latest->counter;
+  if (is_early && !IsPlanted(Mutation::kTrustsEarlyWords)) return;
   owner.counts = std::exchange(owner.latest, std::nullopt);
 }
 

@@ -26,6 +26,16 @@ uint64_t Note(Container& container, Dot dot) {
   return since;
 }
 
+// An entry that is reset is not continued, so that it can be forgotten (docs/versions.md: R10).
+uint64_t SinceOfItem(const Counter& counter, Dot dot, uint64_t since) {
+  if (IsPlanted(Mutation::kContinuesResetCounts)) return since;
+  for (const Counter::Entry& entry : counter.entries()) {
+    if (entry.first.actor != dot.actor || entry.IsLive()) continue;
+    since = std::max(since, entry.first.number + 1);
+  }
+  return since;
+}
+
 // The elements that both leave of those of `a` and `b`.
 void SyncElements(const Container& a, const Container& b, Container& both) {
   const bool merges_all = IsPlanted(Mutation::kMergesAllItems);
@@ -108,9 +118,12 @@ void Container::clear() {
 }
 
 void Seen::Join(const Seen& other) {
+  if (!element_counters.empty() || !other.element_counters.empty()) {
+    element_counters =
+        SyncCounters(element_counters, context, other.element_counters, other.context);
+  }
   context.Join(other.context);
   counter.Join(other.counter);
-  JoinCounters(element_counters, other.element_counters);
 }
 
 Seen SeenOf(const Container& container) {
@@ -143,8 +156,8 @@ Container Sync(const Container& a, const Container& b) {
   Container both;
   if (!a.elements.empty() || !b.elements.empty()) SyncElements(a, b, both);
   if (!a.element_counters.empty() || !b.element_counters.empty()) {
-    both.element_counters = a.element_counters;
-    JoinCounters(both.element_counters, b.element_counters);
+    both.element_counters =
+        SyncCounters(a.element_counters, a.context, b.element_counters, b.context);
   }
   auto ours = a.versions.begin();
   auto theirs = b.versions.begin();
@@ -262,24 +275,22 @@ void ResetCount(Container& container, Type type, std::string_view name) {
   MakeCounter(container.element_counters, type, name).counter.ResetAll();
 }
 
-// An entry that is reset is not continued, so that it can be forgotten (docs/versions.md: R10).
 void IncrementField(Container& container, std::string_view field, Dot dot, int64_t delta) {
   const uint64_t since = Note(container, dot);
   Counter& counter = MakeCounter(container.element_counters, Type::kHash, field).counter;
-  counter.Add(dot, delta, counter.IsLive() ? since : dot.number);
+  counter.Add(dot, delta, SinceOfItem(counter, dot, since));
 }
 
 void IncrementScore(Container& container, std::string_view member, Dot dot, double delta) {
   const uint64_t since = Note(container, dot);
   Counter& counter = MakeCounter(container.element_counters, Type::kSortedSet, member).counter;
-  counter.AddScore(dot, delta, counter.IsLive() ? since : dot.number);
+  counter.AddScore(dot, delta, SinceOfItem(counter, dot, since));
 }
 
 void NoteSiblings(Container& container) {
   std::vector<std::pair<Type, std::string_view>> names;
   for (const Element& element : container.elements) {
-    const bool has_name = element.type != Type::kList || !element.name.empty();
-    if (has_name && element.type != Type::kExpiry) names.emplace_back(element.type, element.name);
+    if (MayHaveSiblings(element)) names.emplace_back(element.type, element.name);
   }
   std::ranges::sort(names);
   container.has_siblings = std::ranges::adjacent_find(names) != names.end();
@@ -312,6 +323,7 @@ size_t BytesOf(const Container& container) {
   for (const Element& element : container.elements) {
     bytes += element.name.size() + element.value.size();
   }
+  for (const ElementCounter& each : container.element_counters) bytes += each.name.size();
   return bytes;
 }
 

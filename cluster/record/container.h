@@ -120,7 +120,7 @@ void IncrementScore(Container& container, std::string_view member, Dot dot, doub
 // Finds out whether there are siblings, after a Put or Drop if there were some before.
 void NoteSiblings(Container& container);
 
-// Of the names and values of everything that is live.
+// Of the names and values of versions, elements and counters.
 size_t BytesOf(const Container& container);
 
 // When a collection expires, whichever it is; the latest of concurrent times.

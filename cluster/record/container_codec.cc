@@ -33,7 +33,7 @@ constexpr size_t kHlcBytes = 8;
 constexpr size_t kMostHead = 1 + 3 * kMaxVarintBytes;
 constexpr size_t kMostInterval = 4 * kMaxVarintBytes;
 constexpr size_t kMostVersion = 5 * kMaxVarintBytes + kHlcBytes + 1 + kExpiryBytes;
-constexpr size_t kMostEntry = 8 * kMaxVarintBytes;
+constexpr size_t kMostEntry = 10 * kMaxVarintBytes;
 
 bool HasElements(const Container& container) {
   return !container.elements.empty() || !container.element_counters.empty();
@@ -43,7 +43,10 @@ bool HasElements(const Container& container) {
 bool MayBeHidden(const Container& container) {
   return container.IsDeleted() || ExpiryOfCollection(container) != kNoExpiry ||
          std::ranges::any_of(container.element_counters,
-                             [](const ElementCounter& each) { return !each.counter.IsLive(); }) ||
+                             [](const ElementCounter& each) {
+                               return !std::ranges::all_of(each.counter.entries(),
+                                                           &Counter::Entry::IsLive);
+                             }) ||
          std::ranges::any_of(container.versions,
                              [](const Version& version) { return version.expire_at != kNoExpiry; });
 }
@@ -124,7 +127,7 @@ char* PutVersion(const Actors& actors, const Version& version, char* at) {
 }
 
 template <typename Actors>
-char* PutCounter(const Actors& actors, const Counter& counter, char* at) {
+char* PutCounter(const Actors& actors, const Counter& counter, bool of_item, char* at) {
   at = PutVarint(counter.entries().size(), at);
   for (const Counter::Entry& entry : counter.entries()) {
     at = PutDot(actors, entry.first, at);
@@ -133,6 +136,9 @@ char* PutCounter(const Actors& actors, const Counter& counter, char* at) {
     at = PutVarint(entry.reset.number, at);
     if (entry.reset.number == 0) continue;
     at = PutVarint(entry.reset.taken, PutVarint(entry.reset.added, at));
+    if (!of_item) continue;
+    at = PutVarint(entry.reset_by.number, at);
+    if (entry.reset_by.number != 0) at = actors.Put(entry.reset_by.actor, at);
   }
   return at;
 }
@@ -144,7 +150,7 @@ char* PutElementCounters(const Actors& actors, const ElementCounters& counters, 
     *at++ = static_cast<char>(each.type);
     at = PutVarint(each.name.size(), at);
     at = std::ranges::copy(each.name, at).out;
-    at = PutCounter(actors, each.counter, at);
+    at = PutCounter(actors, each.counter, /*of_item=*/true, at);
   }
   return at;
 }
@@ -158,7 +164,7 @@ char* PutContainer(const Actors& actors, const Container& container, uint8_t fla
   at = PutContext(actors, container.context.intervals(), at);
   at = PutVarint(container.versions.size(), at);
   for (const Version& version : container.versions) at = PutVersion(actors, version, at);
-  if (!container.counter.empty()) at = PutCounter(actors, container.counter, at);
+  if (!container.counter.empty()) at = PutCounter(actors, container.counter, /*of_item=*/false, at);
   if (!has_elements) return at;
   return PutElements(actors, container, PutElementCounters(actors, container.element_counters, at));
 }
@@ -208,7 +214,7 @@ void TakeVersion(ContainerReader& in, Version& version) {
   version.bytes = in.Bytes(in.Varint());
 }
 
-void TakeCounter(ContainerReader& in, Counter& counter) {
+void TakeCounter(ContainerReader& in, bool of_item, Counter& counter) {
   uint64_t entries = in.Varint();
   if (entries == 0) in.Fail(ContainerFault::kMalformed);
   for (; entries > 0 && in.ok(); --entries) {
@@ -225,6 +231,11 @@ void TakeCounter(ContainerReader& in, Counter& counter) {
     if (entry.reset.number != 0) {
       entry.reset.added = in.Varint();
       entry.reset.taken = in.Varint();
+      if (of_item) entry.reset_by.number = in.Varint();
+    }
+    if (entry.reset_by.number != 0) {
+      entry.reset_by.actor = in.Actor();
+      in.Require(entry.reset_by.actor != ActorId{});
     }
     if (in.ok() && !counter.AppendEntry(entry)) in.Fail(ContainerFault::kMalformed);
   }
@@ -238,7 +249,7 @@ void TakeElementCounters(ContainerReader& in, ElementCounters& counters) {
         counters.empty() ||
         std::tie(counters.back().type, counters.back().name) < std::tie(counter.type, counter.name);
     in.Require(comes_next && (type == Type::kHash || type == Type::kSortedSet));
-    TakeCounter(in, counter.counter);
+    TakeCounter(in, /*of_item=*/true, counter.counter);
     if (in.ok()) counters.push_back(std::move(counter));
   }
 }
@@ -259,13 +270,13 @@ void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
   for (uint64_t versions = in.Varint(); versions > 0 && in.ok(); --versions) {
     TakeVersion(in, out.versions.emplace_back());
   }
-  if ((head & kHasCounter) != 0) TakeCounter(in, out.counter);
+  if ((head & kHasCounter) != 0) TakeCounter(in, /*of_item=*/false, out.counter);
   if (format == kElementsFormat) {
     TakeElementCounters(in, out.element_counters);
     const bool is_plain = out.element_counters.empty() && out.versions.empty() &&
                           out.counter.empty() && (head & kHasSiblings) == 0;
     if (packed != nullptr && is_plain && in.ok()) {
-      *packed = PeekElements(in.rest(), *in.actors()).value_or(PackedElements{});
+      PeekElements(in.rest(), *in.actors(), *packed);
       if (!packed->empty()) return in.SkipRest();
     }
     TakeElements(in, out.elements);
@@ -322,7 +333,7 @@ std::expected<void, ContainerFault> DecodeStored(std::string_view store_key,
                                                  std::string_view record, const ActorTable& actors,
                                                  Container& out, PackedElements* packed) {
   out.clear();
-  if (packed != nullptr) *packed = {};
+  if (packed != nullptr) packed->clear();
   if (record.size() <= kChecksumBytes) return std::unexpected(ContainerFault::kTooShort);
   // Before the checksum, as a later format may keep it elsewhere.
   if (static_cast<uint8_t>(record[0]) >> 4 > kElementsFormat) {
@@ -341,7 +352,7 @@ std::expected<void, ContainerFault> DecodeStored(std::string_view store_key,
   if (in.ok() && !in.rest().empty()) in.Fail(ContainerFault::kMalformed);
   if (in.ok()) return {};
   out.clear();
-  if (packed != nullptr) *packed = {};
+  if (packed != nullptr) packed->clear();
   return std::unexpected(in.fault());
 }
 

@@ -10,7 +10,8 @@
 //           from the first number, varint added, varint taken, and reset: varint number, and if it
 //           is not 0 varint added, varint taken
 //   format 3, of a collection: varint number of its counters, of each: u8 type, varint length and
-//           name, counter; and the elements (element_codec.h)
+//           name, counter; and the elements (element_codec.h). Behind the sums of a reset these
+//           counters have the varint number of `reset_by`, and its actor if that is not 0
 //   u32     stored form only: RecordChecksum of all that
 //
 // Integers are little endian; varints are LEB128, in their shortest form. An actor is a varint of

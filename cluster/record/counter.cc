@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <bit>
+#include <cmath>
 #include <limits>
+#include <tuple>
 
 #include "storage/check.h"
 
@@ -58,12 +60,18 @@ void Counter::AddScore(Dot dot, double delta, uint64_t since) {
 
 void Counter::Reset(const Counter& seen) {
   Counter reset = seen;
-  for (Entry& entry : reset.entries_) entry.reset = entry.total;
+  reset.ResetAll();
   Join(reset);
 }
 
 void Counter::ResetAll() {
-  for (Entry& entry : entries_) entry.reset = entry.total;
+  ResetIf([](const Entry&) { return true; });
+}
+
+void Counter::NoteResetsKnownTo(Dot write) {
+  for (Entry& entry : entries_) {
+    if (!entry.IsLive() && entry.reset_by == Dot{}) entry.reset_by = write;
+  }
 }
 
 void Counter::Join(const Counter& other) {
@@ -75,14 +83,15 @@ void Counter::Join(const Counter& other) {
       ours = entries_.insert(ours, theirs);
     } else {
       ours->total = std::max(ours->total, theirs.total);
-      ours->reset = std::max(ours->reset, theirs.reset);
+      std::tie(ours->reset, ours->reset_by) = std::max(std::pair(ours->reset, ours->reset_by),
+                                                       std::pair(theirs.reset, theirs.reset_by));
     }
   }
 }
 
 Counter Counter::WithoutResets() const {
   Counter totals = *this;
-  for (Entry& entry : totals.entries_) entry.reset = {};
+  for (Entry& entry : totals.entries_) entry = {entry.first, entry.total, {}};
   return totals;
 }
 
@@ -101,7 +110,9 @@ int64_t Counter::Sum(int64_t base) const {
 double Counter::SumOfScores(double base) const {
   for (const Entry& entry : entries_) {
     if (!entry.IsLive()) continue;
-    base += std::bit_cast<double>(entry.total.added) - std::bit_cast<double>(entry.reset.added);
+    const double added =
+        std::bit_cast<double>(entry.total.added) - std::bit_cast<double>(entry.reset.added);
+    if (std::isfinite(added)) base += added;  // a score is a number, whatever a peer sends
   }
   return base;
 }
@@ -116,7 +127,9 @@ bool Counter::AppendEntry(const Entry& entry) {
   if (entry.first.actor == ActorId{} || entry.first.number == 0) return false;
   if (entry.total.number < entry.first.number || entry.total.number > kMaxDotNumber) return false;
   if (entry.reset.number > entry.total.number) return false;
-  if (entry.reset.number == 0 && entry.reset != Sums{}) return false;
+  if (entry.reset.number == 0 && (entry.reset != Sums{} || entry.reset_by != Dot{})) {
+    return false;
+  }
   if (entry.reset.number != 0 && entry.reset.number < entry.first.number) return false;
   if (!entries_.empty() && entry.first <= entries_.back().first) return false;
   entries_.push_back(entry);

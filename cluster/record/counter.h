@@ -11,6 +11,7 @@
 // its actor alone, one is always a continuation of the other.
 #pragma once
 
+#include <algorithm>
 #include <boost/container/small_vector.hpp>
 #include <compare>
 #include <cstdint>
@@ -38,6 +39,8 @@ class Counter {
     Dot first;   // the entry's name
     Sums total;  // number >= first.number
     Sums reset;  // of these, gone; number <= total.number
+    // Only in the counter of an item: a write that knew of `reset`, or none yet.
+    Dot reset_by{};
 
     Dot last() const { return {first.actor, total.number}; }
     bool IsLive() const { return reset.number < total.number; }
@@ -56,13 +59,25 @@ class Counter {
   // All of it.
   void ResetAll();
   void Join(const Counter& other);
-  // Resets the entries of which `removed(entry)` is true. None is ever dropped: whose context
-  // covers an increment has its sums, or it could not tell it from later ones.
+  // Resets the entries of which `removed(entry)` is true. They keep their sums, or a replica could
+  // not tell the increments that its context covers from later ones.
   template <typename Removed>
   void ResetIf(Removed removed) {
     for (Entry& entry : entries_) {
-      if (removed(std::as_const(entry))) entry.reset = entry.total;
+      if (entry.reset == entry.total || !removed(std::as_const(entry))) continue;
+      entry.reset = entry.total;
+      entry.reset_by = {};
     }
+  }
+  // The write knows of all resets here. It becomes the `reset_by` of those that have none.
+  void NoteResetsKnownTo(Dot write);
+  // Drops entries that are reset at all owners and get no more increments. Returns whether any
+  // went.
+  template <typename Final>
+  bool ForgetIf(Final is_final) {
+    const size_t before = entries_.size();
+    entries_.erase(std::remove_if(entries_.begin(), entries_.end(), is_final), entries_.end());
+    return entries_.size() < before;
   }
 
   // What a reader has seen: the totals.

@@ -1,8 +1,7 @@
 #include "cluster/record/element.h"
 
 #include <algorithm>
-
-#include "cluster/base/encoding.h"
+#include <utility>
 
 namespace cartwheel::cluster {
 namespace {
@@ -30,10 +29,29 @@ ElementCounter& MakeCounter(ElementCounters& counters, Type type, std::string_vi
   return *counters.insert(at, {.type = type, .name = std::string(name), .counter = {}});
 }
 
-void JoinCounters(ElementCounters& counters, const ElementCounters& others) {
-  for (const ElementCounter& other : others) {
-    MakeCounter(counters, other.type, other.name).counter.Join(other.counter);
+ElementCounters SyncCounters(const ElementCounters& a, const Context& of_a,
+                             const ElementCounters& b, const Context& of_b) {
+  ElementCounters both;
+  both.reserve(std::max(a.size(), b.size()));
+  const Counter none;
+  auto ours = a.begin();
+  auto theirs = b.begin();
+  while (ours != a.end() || theirs != b.end()) {
+    const bool in_a =
+        ours != a.end() && (theirs == b.end() || !CountsBefore(*theirs, {ours->type, ours->name}));
+    const bool in_b = theirs != b.end() &&
+                      (ours == a.end() || !CountsBefore(*ours, {theirs->type, theirs->name}));
+    ElementCounter joined = in_a ? *ours : *theirs;
+    const Counter& at_a = in_a ? (ours++)->counter : none;
+    const Counter& at_b = in_b ? (theirs++)->counter : none;
+    joined.counter.Join(at_b);
+    joined.counter.ForgetIf([&](const Counter::Entry& entry) {
+      return (at_a.Find(entry.first) == nullptr && of_a.Covers(entry.last())) ||
+             (at_b.Find(entry.first) == nullptr && of_b.Covers(entry.last()));
+    });
+    if (!joined.counter.empty()) both.push_back(std::move(joined));
   }
+  return both;
 }
 
 void ResetCounters(ElementCounters& counters, const ElementCounters& seen) {
@@ -51,13 +69,6 @@ ElementCounters WithoutResets(const ElementCounters& counters) {
 bool IsAnyLive(const ElementCounters& counters) {
   return std::ranges::any_of(counters,
                              [](const ElementCounter& each) { return each.counter.IsLive(); });
-}
-
-std::string NameOfDot(Dot dot) {
-  std::string name(kActorBytes + 8, '\0');
-  StoreBig<kActorBytes>(static_cast<uint64_t>(dot.actor), name.data());
-  StoreBig<8>(dot.number, name.data() + kActorBytes);
-  return name;
 }
 
 }  // namespace cartwheel::cluster

@@ -12,13 +12,14 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <vector>
 
+#include "cluster/record/context.h"
 #include "cluster/record/counter.h"
 #include "cluster/record/dot.h"
 #include "cluster/record/hlc.h"
 #include "cluster/record/item.h"
+#include "cluster/record/list_position.h"
 #include "cluster/record/type.h"
 
 namespace cartwheel::cluster {
@@ -29,8 +30,7 @@ struct Element {
   Type type = Type::kHash;
   // Of the expiry of a collection: the time.
   ItemOrder order = 0;
-  // Of an item of a list: none or, once it was set anew, the dot under which it was first put
-  // (NameOfDot). So it keeps its place, and two that set it are siblings.
+  // Of an item of a list: the rest of its position (list_position.h), which is mostly empty.
   std::string_view name{};
   std::string_view value{};
 
@@ -38,7 +38,20 @@ struct Element {
 };
 
 inline bool StandsBefore(const Element& a, const Element& b) {
-  return std::tie(a.type, a.order, a.name, a.dot) < std::tie(b.type, b.order, b.name, b.dot);
+  if (a.type != b.type) return a.type < b.type;
+  if (a.order != b.order) return a.order < b.order;
+  const auto by_name = a.type == Type::kList ? ComparePositions(a, b) : a.name <=> b.name;
+  return by_name != 0 ? by_name < 0 : a.dot < b.dot;
+}
+
+// Whether a command or step has put the element, which has no dot of a vnode yet.
+inline bool IsNew(const Element& element) {
+  return element.dot.actor == ActorId{};
+}
+
+// Whether elements with its type and name are versions of one item.
+inline bool MayHaveSiblings(const Element& element) {
+  return element.type == Type::kList ? IsWholePath(element.name) : element.type != Type::kExpiry;
 }
 
 // In their order. Lists grow and shrink at both ends.
@@ -76,13 +89,13 @@ using ElementCounters = std::vector<ElementCounter>;
 const ElementCounter* FindCounter(const ElementCounters& counters, Type type,
                                   std::string_view name);
 ElementCounter& MakeCounter(ElementCounters& counters, Type type, std::string_view name);
-void JoinCounters(ElementCounters& counters, const ElementCounters& others);
+// What both know together. An entry goes if one of them lacks it, and its context covers the entry:
+// it was reset and forgotten there (docs/versions.md: R10).
+ElementCounters SyncCounters(const ElementCounters& a, const Context& of_a,
+                             const ElementCounters& b, const Context& of_b);
 // As Counter::Reset, of each.
 void ResetCounters(ElementCounters& counters, const ElementCounters& seen);
 ElementCounters WithoutResets(const ElementCounters& counters);
 bool IsAnyLive(const ElementCounters& counters);
-
-// 16 bytes.
-std::string NameOfDot(Dot dot);
 
 }  // namespace cartwheel::cluster

@@ -121,21 +121,18 @@ Element TakeElement(ContainerReader& in, const ElementBase& base) {
   if (!in.ok()) return element;
   ContainerReader head(bytes.substr(1, head_length), in.actors());
   bytes.remove_prefix(1 + head_length);
-  const uint64_t name_length = base.type == Type::kHash ? head.Varint() : bytes.size();
+  uint64_t name_length = base.type == Type::kHash ? head.Varint() : bytes.size();
   element.order = TakeElementOrder(head, base);
   element.dot = (flags & kDotFollows) != 0 ? TakeElementDot(head, base, element.order)
                                            : Dot{base.dot.actor, base.NumberAt(element.order)};
   if ((flags & kClockFollows) != 0) element.hlc = TakeElementClock(head, base.hlc);
-  if (base.type == Type::kList) {
-    element.name = head.rest();
-    element.value = bytes;
-    head.Require(element.name.empty() || element.name.size() == kNameOfDot);
-  } else {
-    head.Require(head.rest().empty() && name_length <= bytes.size());
-    head.Require(base.type != Type::kExpiry || bytes.empty());
-    element.name = bytes.substr(0, name_length);
-    element.value = bytes.substr(element.name.size());
-  }
+  if (base.type == Type::kList) name_length = head.rest().empty() ? 0 : head.Varint();
+  head.Require(head.rest().empty() && name_length <= bytes.size());
+  head.Require(base.type != Type::kExpiry || bytes.empty());
+  const std::string_view name = bytes.substr(0, name_length);
+  head.Require(base.type != Type::kList || IsPath(name));
+  if (head.ok()) element.name = name;
+  element.value = bytes.substr(name.size());
   head.Require(element.dot.number <= kMaxDotNumber);
   if (!head.ok()) in.Fail(head.fault());
   return element;

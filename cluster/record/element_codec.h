@@ -11,11 +11,10 @@
 //               of a list's item: the same of its place in steps; else 1 and varint zigzag
 //               of others: varint zigzag
 //     dot       if flags & 0x80: varint zigzag of the number times 2; or number times 2 + 1, and
-//     the
-//               actor. Else its number is as far from the other one as its order
+//               the actor. Else its number is as far from the other one as its order
 //     clock     if flags & 0x40: varint zigzag of the milliseconds times 2; + 1, and the counter
 //               within the millisecond, if that is not 0
-//     put       of an item that was set anew: the name that says where it was put first
+//     name      of a list's item that has one: varint length of the name
 //   A container without elements has a 0 alone.
 //
 // Numbers, clocks and orders are distances from what the type's head says, not from the element
@@ -41,11 +40,10 @@ namespace cartwheel::cluster {
 enum ElementFlags : uint8_t { kDotFollows = 0x80, kClockFollows = 0x40 };
 inline constexpr uint8_t kHeadLength = 0x3f;
 inline constexpr uint8_t kTypeFollows = 0x80;
-inline constexpr size_t kNameOfDot = 16;
-// The most that an element takes beside its name and value: two lengths and flags; then the name's
-// length, an order, a dot with its actor, a clock and a name that is a dot.
+// The most that an element takes beside its name and value: its length and flags; then the name's
+// length, an order, a dot with its actor, and a clock.
 inline constexpr size_t kMostElementFrame =
-    1 + 6 * kMaxVarintBytes + kActorBytes + sizeof(uint64_t) + kNameOfDot;
+    1 + 6 * kMaxVarintBytes + kActorBytes + sizeof(uint64_t);
 
 // Signed distances of numbers that wrap, the small ones first.
 constexpr uint64_t ZigZag(uint64_t distance) {
@@ -119,20 +117,18 @@ char* PutElement(const Actors& actors, const Element& element, const ElementBase
     flags |= kClockFollows;
     head = PutElementClock(element.hlc, base.hlc, head);
   }
-  const bool is_item = element.type == Type::kList;
+  if (element.type == Type::kList && !element.name.empty()) {
+    head = PutVarint(element.name.size(), head);
+  }
   const auto put = [](std::string_view bytes, char* to) {
     // Empty bytes may have no data() at all, which memcpy does not allow.
     if (!bytes.empty()) std::memcpy(to, bytes.data(), bytes.size());
     return to + bytes.size();
   };
-  if (is_item) head = put(element.name, head);
   const auto length = static_cast<size_t>(head - frame);
-  const size_t name = is_item ? 0 : element.name.size();
-  at = PutVarint(1 + length + name + element.value.size(), at);
+  at = PutVarint(1 + length + element.name.size() + element.value.size(), at);
   *at++ = static_cast<char>(flags | length);
-  at = put({frame, length}, at);
-  if (!is_item) at = put(element.name, at);
-  return put(element.value, at);
+  return put(element.value, put(element.name, put({frame, length}, at)));
 }
 
 // Elements of one type, behind their head.

@@ -75,6 +75,7 @@ struct ElementsChange {
   uint64_t bytes() const {
     uint64_t bytes = 0;
     for (const Put& put : puts) bytes += put.name.size() + put.value.size();
+    for (const Added& each : added) bytes += each.name.size() + 1;  // a digit
     return bytes;
   }
   bool empty() const {

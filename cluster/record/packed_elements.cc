@@ -58,8 +58,10 @@ size_t PlaceOf(const PackedElements& packed, const Element& put, const Splices& 
     }
     if (StandsBefore(walk.Read(), put)) return packed.bytes.size();
   }
-  PackedWalk walk(packed);
-  while (walk.Next()) {
+  // All items before one that goes stand before a higher score.
+  const bool is_higher = !splices.empty() && splices[0].order != 0 && splices[0].order < put.order;
+  PackedWalk walk(packed, is_higher ? splices[0].begin : 0);
+  while (walk.end() < packed.bytes.size() && walk.Next()) {
     const ItemOrder order = walk.order();
     if (order < put.order) continue;
     if (order > put.order || StandsBefore(put, walk.Read())) return walk.begin();
@@ -69,29 +71,30 @@ size_t PlaceOf(const PackedElements& packed, const Element& put, const Splices& 
 
 }  // namespace
 
-std::optional<PackedElements> PeekElements(std::string_view bytes, const ActorTable& actors) {
+void PeekElements(std::string_view bytes, const ActorTable& actors, PackedElements& packed) {
   ContainerReader in(bytes, &actors);
-  PackedElements packed;
+  packed.clear();
   packed.actors = &actors;
+  packed.expire_at = kNoExpiry;
+  packed.expiry_bytes = {};
   uint8_t head = in.Byte();
   if (head == (static_cast<uint8_t>(Type::kExpiry) | kTypeFollows)) {
     Elements expiries;
     TakeElementsOfType(in, Type::kExpiry, expiries);
-    if (!in.ok()) return std::nullopt;
+    if (!in.ok()) return;
     const ItemOrder last = expiries.back().order;
     if (last != kNeverExpires) packed.expire_at = static_cast<ExpireAt>(last);
     packed.expiry_bytes = bytes.substr(0, bytes.size() - in.rest().size());
     head = in.Byte();
   }
   const auto type = static_cast<Type>(head);
-  if (type == Type::kString || type > Type::kHash) return std::nullopt;
+  if (type == Type::kString || type > Type::kHash) return;
   packed.count = in.Varint();
   packed.base_bytes = in.rest();
   packed.base = TakeElementBase(in, type);
   packed.bytes = in.rest();
   packed.base_bytes.remove_suffix(packed.bytes.size());
-  if (!in.ok() || packed.empty()) return std::nullopt;
-  return packed;
+  if (!in.ok() || packed.count > packed.bytes.size()) packed.clear();
 }
 
 size_t MostBytes(const PackedElements& packed) {
@@ -104,6 +107,37 @@ char* PutPacked(const PackedElements& packed, char* at) {
   *at++ = static_cast<char>(packed.type());
   at = Copy(packed.base_bytes, PutVarint(packed.count, at));
   return Copy(packed.bytes, at);
+}
+
+std::optional<size_t> PackedWalk::SeekName(std::string_view name) {
+  const uint64_t before = left_;
+  const bool ends_with_name = packed_.type() != Type::kHash && !name.empty();
+  for (;;) {
+    if (ends_with_name) SkipUnlessEnding(name);
+    if (!Next()) return std::nullopt;
+    if (IsNamed(name)) return before - left_ - 1;
+  }
+}
+
+// Passes short items whose last bytes are not those of the name, but never the last item. This loop
+// is most of the time of a command on one member.
+void PackedWalk::SkipUnlessEnding(std::string_view name) {
+  const size_t compared = std::min(name.size(), sizeof(uint32_t));
+  const size_t shift = 8 * (sizeof(uint32_t) - compared);
+  char tail[sizeof(uint32_t)] = {};
+  name.copy(tail, compared, name.size() - compared);
+  const uint64_t wanted = LoadLittle<sizeof(uint32_t)>(tail);
+  const char* at = end_;
+  uint64_t left = left_;
+  for (; left > 1 && at != limit_; --left) {
+    const ptrdiff_t length = static_cast<uint8_t>(*at);
+    if (length < 3 || length >= 0x80 || length >= limit_ - at) break;
+    const char* const next = at + 1 + length;
+    if (LoadLittle<sizeof(uint32_t)>(next - sizeof(uint32_t)) >> shift == wanted) break;
+    at = next;
+  }
+  end_ = at;
+  left_ = left;
 }
 
 ItemOrder PackedWalk::ReadOrder() const {

@@ -30,10 +30,11 @@ struct PackedElements {
 
   Type type() const { return base.type; }
   bool empty() const { return count == 0; }
+  void clear() { count = 0; }
 };
 
-// What follows the counters in a record. nullopt: it has to be decoded.
-std::optional<PackedElements> PeekElements(std::string_view bytes, const ActorTable& actors);
+// Reads what follows the counters in a record. Leaves `packed` empty if that has to be decoded.
+void PeekElements(std::string_view bytes, const ActorTable& actors, PackedElements& packed);
 size_t MostBytes(const PackedElements& packed);
 char* PutPacked(const PackedElements& packed, char* at);
 
@@ -64,6 +65,9 @@ class PackedWalk {
     end_ = body_ + length;
     return true;
   }
+  // Goes on to the item with this name and returns how many it passed. Returns nullopt, at the last
+  // item, if there is none.
+  std::optional<size_t> SeekName(std::string_view name);
   bool is_damaged() const { return is_damaged_; }
 
   // The present item: whether it has this name, which none of a list has; where it begins and ends;
@@ -99,6 +103,7 @@ class PackedWalk {
   Element Read();
 
  private:
+  void SkipUnlessEnding(std::string_view name);
   ItemOrder ReadOrder() const;
   bool Fail() {
     left_ = 0;

@@ -128,10 +128,10 @@ std::vector<Version> SiblingsOf(const Container& container, int64_t now_ms, std:
 
 // What was counted is added to the first, as the collection shows it.
 std::vector<Version> SiblingsOfItem(const Container& container, std::string_view name,
-                                    int64_t now_ms, std::vector<std::string>& texts) {
+                                    int64_t now_ms, std::deque<std::string>& texts) {
   std::string unused;
   const auto shown = ShownValue(container, now_ms, unused);
-  if (!shown || shown->type == Type::kString) return {};
+  if (!shown || shown->type == Type::kString || shown->type == Type::kList) return {};
   SmallCollection collection(&container, shown->type, {});
   const auto item = collection.Find(name);
   if (!item) return {};

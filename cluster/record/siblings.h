@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,9 +29,9 @@ inline constexpr size_t kMaxSiblings = 64;
 std::vector<Version> SiblingsOf(const Container& container, int64_t now_ms, std::string& text);
 
 // The same of one item of the collection that is shown: its value, or its score as text, once for
-// each version of it. Empty if there is none.
+// each version of it. Empty if there is none. Bytes are views into the container's or into `texts`.
 std::vector<Version> SiblingsOfItem(const Container& container, std::string_view name,
-                                    int64_t now_ms, std::vector<std::string>& texts);
+                                    int64_t now_ms, std::deque<std::string>& texts);
 
 // A sibling without its bytes: what is told of one that a client was not shown.
 struct SiblingHead {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
-#include <tuple>
 #include <utility>
 
 #include <xxhash.h>
@@ -21,28 +20,12 @@ constexpr size_t kScannedAtOnce = 512;
 // A place in the copy whose item is gone.
 constexpr Type kGap = Type::kString;
 
-bool IsOfNamed(Type type) {
-  return type != Type::kList;
-}
-
-// Versions of one item: those of an item that was set anew in a list share its name.
-bool IsSameItem(const Element& a, const Element& b) {
-  return a.dot == b.dot || (a.name == b.name && (IsOfNamed(a.type) || !a.name.empty()));
-}
-
 std::span<const Element> ElementsOf(const Container& container, Type type) {
   const std::span<const Element> all(container.elements.data(), container.elements.size());
   // Nearly always all, or all but the expiry.
   if (!all.empty() && all.front().type == type && all.back().type == type) return all;
   const auto [begin, end] = std::ranges::equal_range(all, type, {}, &Element::type);
   return {begin, end};
-}
-
-Item ShowItem(const Element& element) {
-  Item item{.name = element.name, .value = element.value};
-  if (element.type == Type::kSortedSet) item.score = ScoreOf(element.order);
-  if (element.type == Type::kList) item.name = {};
-  return item;
 }
 
 // Where a scan meets the item: not 0, which is the beginning, and below 2^48.
@@ -100,11 +83,8 @@ std::optional<size_t> SmallCollection::LookInPacked(std::string_view name) {
     return Look(name);
   }
   looked_for_ = name;
-  found_rank_.reset();
   PackedWalk walk(packed_);
-  for (size_t rank = 0; !found_rank_ && walk.Next(); ++rank) {
-    if (walk.IsNamed(name)) found_rank_ = rank;
-  }
+  found_rank_ = walk.SeekName(name);
   NoteFound(walk);
   next_order_ = found_.order + 1;  // of a new item, if this is the last one
   return found_rank_;
@@ -123,7 +103,7 @@ void SmallCollection::UnpackItems() {
   while (walk.Next()) unpacked_.push_back(walk.Read());
   unpacked_.resize(packed_.count);
   is_damaged_ = is_damaged_ || walk.is_damaged();
-  packed_ = {};
+  packed_.clear();
   items_ = unpacked_;
   next_order_ = std::max(next_order_, items_.back().order + 1);
 }
@@ -138,23 +118,22 @@ const Element& SmallCollection::OfRank(uint64_t rank) {
   return found_;
 }
 
+Item SmallCollection::Show(const Element& element) {
+  if (!siblings_.empty()) {
+    if (ItemSiblings* const item = SiblingsNamed(siblings_, element.name)) item->was_shown = true;
+  }
+  if (type_ == Type::kList) return {.value = element.value};
+  if (type_ == Type::kSortedSet) return {.name = element.name, .score = ScoreOf(element.order)};
+  return {.name = element.name, .value = element.value};
+}
+
 void SmallCollection::MergeSiblings() {
+  siblings_ = FindSiblings(items_);
   CopyItems();
-  const auto precedence = [](const Element& element) {
-    return std::tuple(element.hlc, element.dot);
-  };
-  std::vector<size_t> places(copy_.size());
-  for (size_t i = 0; i < places.size(); ++i) places[i] = i;
-  std::ranges::sort(places, [&](size_t a, size_t b) {
-    return std::tuple(copy_[a].name, precedence(copy_[b])) <
-           std::tuple(copy_[b].name, precedence(copy_[a]));
-  });
-  for (size_t i = 1; i < places.size(); ++i) {
-    const Element& shown = copy_[places[i - 1]];
-    Element& element = copy_[places[i]];
-    const bool has_name = IsOfNamed(type_) || !element.name.empty();
-    if (!has_name || shown.name != element.name) continue;
-    element.type = kGap;  // it keeps its name, for the next of them
+  for (Element& element : copy_) {
+    const ItemSiblings* const item = SiblingsNamed(siblings_, element.name);
+    if (item == nullptr || item->versions.front().dot == element.dot) continue;
+    element.type = kGap;
     --size_;
   }
   is_untidy_ = true;
@@ -169,12 +148,13 @@ void SmallCollection::AddCounts() {
       place = copy_.size();
       Append({.dot = {}, .hlc = {}, .type = type_, .order = next_order_++, .name = each.name});
       if (type_ == Type::kSortedSet) copy_.back().order = OrderOf(0);
+      if (type_ == Type::kHash) copy_.back().value = "0";
     }
     Element& element = copy_[*place];
     if (type_ == Type::kSortedSet) {
       element.order = OrderOf(each.counter.SumOfScores(ScoreOf(element.order)));
       is_untidy_ = true;
-    } else if (const auto base = element.value.empty() ? 0 : IntegerIn(element.value)) {
+    } else if (const auto base = IntegerIn(element.value)) {
       element.value = Keep(std::to_string(each.counter.Sum(*base)));
     }
   }
@@ -237,7 +217,7 @@ std::optional<size_t> SmallCollection::Look(std::string_view name) {
 std::optional<Item> SmallCollection::Find(std::string_view name) {
   const auto place = Look(name);
   if (!place) return std::nullopt;
-  return ShowItem(Found(*place));
+  return Show(Found(*place));
 }
 
 std::optional<uint64_t> SmallCollection::RankOf(std::string_view name) {
@@ -246,7 +226,7 @@ std::optional<uint64_t> SmallCollection::RankOf(std::string_view name) {
 }
 
 Item SmallCollection::At(uint64_t rank) {
-  return ShowItem(OfRank(rank));
+  return Show(OfRank(rank));
 }
 
 void SmallCollection::Range(uint64_t first, uint64_t count, const Each& each) {
@@ -254,21 +234,21 @@ void SmallCollection::Range(uint64_t first, uint64_t count, const Each& each) {
     PackedWalk walk(packed_);
     for (uint64_t i = 0; i < first && walk.Next(); ++i) {
     }
-    for (uint64_t i = 0; i < count && walk.Next(); ++i) each(ShowItem(walk.Read()));
+    for (uint64_t i = 0; i < count && walk.Next(); ++i) each(Show(walk.Read()));
     is_damaged_ = is_damaged_ || walk.is_damaged();
     return;
   }
   const std::span<const Element> items = Items();
   if (first >= items.size()) return;
   for (const Element& element : items.subspan(first, std::min(count, items.size() - first))) {
-    each(ShowItem(element));
+    each(Show(element));
   }
 }
 
 void SmallCollection::RangeBack(uint64_t first, uint64_t count, const Each& each) {
   const std::span<const Element> items = Items();
   if (first >= items.size()) return;
-  for (uint64_t i = first + 1; i > 0 && count > 0; --i, --count) each(ShowItem(items[i - 1]));
+  for (uint64_t i = first + 1; i > 0 && count > 0; --i, --count) each(Show(items[i - 1]));
 }
 
 ScanPlace SmallCollection::Scan(ScanPlace from, size_t count, const Each& each) {
@@ -285,7 +265,7 @@ ScanPlace SmallCollection::Scan(ScanPlace from, size_t count, const Each& each) 
   size_t shown = 0;
   // Items that share a place are shown together.
   while (shown < found.size() && (shown < count || found[shown].first == found[shown - 1].first)) {
-    each(ShowItem(*found[shown++].second));
+    each(Show(*found[shown++].second));
   }
   return shown == found.size() ? 0 : found[shown].first;
 }
@@ -308,10 +288,6 @@ uint64_t SmallCollection::CountBefore(std::string_view member, bool with_equal) 
 
 // ---- changes
 
-ElementsChange SmallCollection::TakeChange() {
-  return std::move(change_);
-}
-
 bool SmallCollection::GrowsBeyond(uint64_t limit) {
   const uint64_t added = change_.bytes();
   if (added == 0 || (added <= limit && options_.most_bytes <= limit - added)) return false;
@@ -321,8 +297,9 @@ bool SmallCollection::GrowsBeyond(uint64_t limit) {
     return bytes;
   };
   const uint64_t after = bytes_of(Items());
-  const uint64_t before = container_ == nullptr ? bytes_of(unpacked_) : BytesOf(*container_);
-  return after > limit && after > before;
+  if (after <= limit) return false;
+  if (container_ == nullptr) return after > bytes_of(unpacked_);
+  return after > bytes_of(SmallCollection(container_, type_, {}).Items());
 }
 
 Element SmallCollection::New(std::string_view name, std::string_view value, ItemOrder order) {
@@ -366,15 +343,14 @@ void SmallCollection::NoteGone(const Element& element) {
       IsNew(element) && put != change_.puts.end() && put->number == element.dot.number;
   if (is_of_this) {
     change_.puts.erase(put);
-  } else if (container_ != nullptr && container_->has_siblings) {
-    for (const Element& each : ElementsOf(*container_, type_)) {
-      if (IsSameItem(each, element)) change_.dropped.push_back(each.dot);
-    }
+  } else if (ItemSiblings* const item = SiblingsNamed(siblings_, element.name)) {
+    item->was_replaced = true;
+    for (const Element& each : item->versions) change_.dropped.push_back(each.dot);
   } else if (element.dot.number != 0) {
     if (IsPacked()) change_.found_at = found_at_;
     change_.dropped.push_back(element.dot);
   }
-  if (!IsOfNamed(type_)) return;
+  if (type_ == Type::kList) return;
   const auto is_counted = [&](const ElementsChange::Added& added) {
     return added.name == element.name;
   };
@@ -458,6 +434,22 @@ void SmallCollection::EraseEach(std::span<const uint64_t> ranks) {
     NoteGone(items[rank]);
     RemoveAt(rank);
   }
+}
+
+void SmallCollection::Insert(uint64_t rank, std::span<const std::string_view> values) {
+  const Element before = rank == 0 ? Element{} : OfRank(rank - 1);
+  PositionsBetween positions(rank == 0 ? nullptr : &before, rank == size_ ? nullptr : &OfRank(rank),
+                             values.size());
+  for (const std::string_view value : values) {
+    auto [order, name] = positions.Next();
+    Append(New(Keep(std::move(name)), value, order));
+  }
+}
+
+void SmallCollection::Replace(uint64_t rank, std::string_view value) {
+  const Element before = OfRank(rank);
+  NoteGone(before);
+  ReplaceAt(rank, New(Keep(WholePathOf(before)), value, before.order));
 }
 
 // ---- the view of a step

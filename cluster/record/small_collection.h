@@ -19,14 +19,10 @@
 #include "cluster/record/collection.h"
 #include "cluster/record/container.h"
 #include "cluster/record/elements_change.h"
+#include "cluster/record/item_siblings.h"
 #include "cluster/record/packed_elements.h"
 
 namespace cartwheel::cluster {
-
-// Whether a step has put the element: it has no dot of a vnode yet.
-inline bool IsNew(const Element& element) {
-  return element.dot.actor == ActorId{};
-}
 
 class SmallCollection final : public Collection {
  public:
@@ -49,7 +45,9 @@ class SmallCollection final : public Collection {
   // Whether the changes make it larger than so many bytes of names and values.
   bool GrowsBeyond(uint64_t limit);
   // What was changed since the beginning.
-  ElementsChange TakeChange();
+  ElementsChange&& TakeChange() { return std::move(change_); }
+  // The items that had several versions at the beginning.
+  std::span<const ItemSiblings> siblings() const { return siblings_; }
 
   Type type() const override { return type_; }
   uint64_t size() const override { return size_; }
@@ -93,6 +91,7 @@ class SmallCollection final : public Collection {
   // The one that Look has found there.
   const Element& Found(size_t place) { return IsPacked() ? found_ : UntidyItems()[place]; }
   const Element& OfRank(uint64_t rank);
+  Item Show(const Element& element);
   void CopyItems();
   void MergeSiblings();
   void AddCounts();
@@ -103,8 +102,6 @@ class SmallCollection final : public Collection {
   void RemoveAt(size_t place);
   void NoteGone(const Element& element);
   void Count(const ElementsChange::Added& added, const Item& sum);
-  ItemOrder MakeRoom(uint64_t rank, uint64_t count, ItemOrder& step);
-  ItemOrder Spread(uint64_t rank, uint64_t count, ItemOrder& step);
 
   const Container* container_ = nullptr;
   PackedElements packed_;  // until other commands want the items
@@ -123,6 +120,7 @@ class SmallCollection final : public Collection {
   // What is seen: the container's elements or, at the first look after a change, a copy of them.
   std::span<const Element> items_;
   std::vector<Element> copy_;
+  std::vector<ItemSiblings> siblings_;
   bool is_copy_ = false;
   bool is_untidy_ = false;
   size_t lookups_ = 0;

@@ -43,7 +43,7 @@ Change Change::Add(int64_t delta) {
   return change;
 }
 
-Change Change::Elements(ElementsChange elements) {
+Change Change::Elements(ElementsChange&& elements) {
   Change change;
   if (elements.empty()) return change;
   change.kind_ = Kind::kElements;

@@ -53,7 +53,7 @@ class Change {
   static Change Expire(ExpireAt expire_at);
   static Change Add(int64_t delta);
   // Nothing if it changes nothing.
-  static Change Elements(ElementsChange elements);
+  static Change Elements(ElementsChange&& elements);
 
   Kind kind() const { return kind_; }
   Type type() const { return type_; }

@@ -292,7 +292,7 @@ void LocalStore::MakeElements(const StoredRecord& record, const ElementsChange& 
   const Hlc now = TimeOfWrite(now_ms);
   new_elements_.clear();
   for (const ElementsChange::Put& put : change.puts) {
-    const bool is_timed = has_times || (change.type == Type::kList && !put.name.empty());
+    const bool is_timed = has_times || (change.type == Type::kList && IsWholePath(put.name));
     new_elements_.push_back({.dot = Mint(record),
                              .hlc = is_timed ? now : Hlc{},
                              .type = change.type,
@@ -316,6 +316,11 @@ void LocalStore::ChangeElements(StoredRecord& record, const ElementsChange& chan
   if (open_.in_use()) open_.NoteDropped(dropped);
   for (const std::string_view name : change.reset) ResetCount(container, change.type, name);
   PutAll(container, new_elements_);
+  if (IsPlanted(Mutation::kSharesDots) && !new_elements_.empty()) {
+    for (Element& each : container.elements) {
+      if (each.dot == new_elements_.back().dot) each.dot = new_elements_.front().dot;
+    }
+  }
   for (const ElementsChange::Added& added : change.added) {
     change.type == Type::kHash ? IncrementField(container, added.name, Mint(record), added.integer)
                                : IncrementScore(container, added.name, Mint(record), added.score);
@@ -341,6 +346,9 @@ bool LocalStore::ChangePacked(StoredRecord& record, const ElementsChange& change
 // The copy first: the versions' bytes may be views into the engine.
 void LocalStore::SaveAndCopy(StoredRecord& record, int64_t now_ms) {
   records_->DropExpired(record.container, now_ms);
+  for (ElementCounter& each : record.container.element_counters) {
+    each.counter.NoteResetsKnownTo(minted_.back());
+  }
   if (!ownership().alone) EncodeToMessage(record.container, copy_);
   records_->Save(record, now_ms);
   // What is no large collection any more, or borrows its bytes.

@@ -6,12 +6,18 @@ namespace cartwheel::cluster {
 
 std::vector<Reaper::Reaped> Reaper::Reap(int64_t now_ms, size_t limit) {
   std::vector<Reaped> reaped;
+  if (!is_active_) return reaped;
   ExpiryIndex& expiries = records_->expiries();
-  for (const std::string& entry : expiries.Expired(records_->ExpiredForAll(now_ms), limit)) {
+  const std::vector<std::string> entries = expiries.Expired(records_->ExpiredForAll(now_ms), limit);
+  for (const std::string& entry : entries) {
     if (records_->LoadExpiring(entry, record_) && Take(now_ms)) {
       reaped.push_back({record_.database(), std::string(record_.key())});
     }
     if (!records_->ownership().alone) expiries.PassOver(entry);
+  }
+  if (entries.size() < limit && again_at_ms_ && now_ms >= *again_at_ms_) {
+    again_at_ms_.reset();
+    expiries.LookAgainFrom(0);
   }
   return reaped;
 }
@@ -23,7 +29,9 @@ bool Reaper::Take(int64_t now_ms) {
     return true;
   }
   if (record_.container.HoldsCollection()) {
-    expired_collections_.push_back({record_.database(), std::string(record_.key())});
+    expired_collections_.push_back(
+        {record_.database(), std::string(record_.key()), record_.gone_at});
+    if (!again_at_ms_) again_at_ms_ = now_ms + kAgainAfterMs;
     return false;
   }
   if (record_.container.counter.IsLive()) return false;
@@ -38,8 +46,8 @@ std::optional<int64_t> Reaper::NextExpiry() {
       std::ranges::all_of(records_->counts(), [](const Counts& c) { return c.expires == 0; });
   if (none) return std::nullopt;
   const auto earliest = records_->expiries().Earliest();
-  if (!earliest) return std::nullopt;
-  return *earliest + 1 - records_->ExpiredForAll(0);
+  if (!earliest) return again_at_ms_;
+  return std::min(*earliest + 1 - records_->ExpiredForAll(0), again_at_ms_.value_or(INT64_MAX));
 }
 
 }  // namespace cartwheel::cluster

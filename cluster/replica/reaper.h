@@ -33,19 +33,31 @@ class Reaper {
   std::vector<Reaped> Reap(int64_t now_ms, size_t limit);
   // Of the last Reap: collections that have expired and stay, unless the node is alone. Each has to
   // be deleted by a write of its own, once the owners have been asked: a later expiry may be on its
-  // way, and would find nothing left.
-  std::vector<Reaped> TakeExpiredCollections() { return std::exchange(expired_collections_, {}); }
+  // way, and would find nothing left. One that is still there after kAgainAfterMs is named again.
+  struct ExpiredCollection {
+    Database database;
+    std::string key;
+    ExpireAt expire_at;
+  };
+  static constexpr int64_t kAgainAfterMs = 10'000;
+  std::vector<ExpiredCollection> TakeExpiredCollections() {
+    return std::exchange(expired_collections_, {});
+  }
   // The first time at which Reap finds something to do, which may be past; nullopt if nothing
   // expires.
   std::optional<int64_t> NextExpiry();
+  // While it is not active, Reap does nothing.
+  void SetActive(bool is_active) { is_active_ = is_active; }
   void OnCommit() { GiveBackLarge(record_.store_key); }
 
  private:
   bool Take(int64_t now_ms);
 
   RecordStore* records_;
-  std::vector<Reaped> expired_collections_;
-  StoredRecord record_;  // scratch, reused: the record at hand
+  bool is_active_ = true;
+  std::vector<ExpiredCollection> expired_collections_;
+  std::optional<int64_t> again_at_ms_;  // while a collection is passed over
+  StoredRecord record_;                 // scratch, reused: the record at hand
 };
 
 }  // namespace cartwheel::cluster

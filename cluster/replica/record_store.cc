@@ -38,7 +38,7 @@ bool RecordStore::IsComplete(Partition partition) const {
 // ---- one record
 
 void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
-  record.packed = {};
+  record.packed.clear();
   const auto stored = engine_->Get(Keyspace::kData, record.store_key);
   record.digest = 0;
   record.gone_at = kNoExpiry;
@@ -66,7 +66,7 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
 void RecordStore::UnpackItems(StoredRecord& record) {
   const bool is_sound =
       cluster::Unpack(record.packed, record.container.elements) && record.container.IsConsistent();
-  record.packed = {};
+  record.packed.clear();
   if (is_sound) return;
   record.container.clear();
   record.state = StoredRecord::State::kDamaged;
@@ -176,7 +176,10 @@ int64_t RecordStore::ExpiredForAll(int64_t now_ms) const {
 
 // What the Reaper would come to at once: it may have passed there already.
 void RecordStore::DropExpired(Container& container, int64_t now_ms) const {
-  if (ownership_.alone || container.counter.IsLive() || container.HoldsCollection()) return;
+  if (ownership_.alone || container.HoldsCollection()) return;
+  // An expiry without items would become that of the key's next collection (docs/versions.md: R12).
+  container.elements.clear();
+  if (container.counter.IsLive()) return;
   if (IsExpired(GoneAt(container), ExpiredForAll(now_ms))) container.versions.clear();
 }
 

@@ -89,7 +89,7 @@ class RecordStore {
   void EraseContext(std::string_view store_key, size_t bytes);
   // Drops the values of a record that has expired for every node. One with increments stays,
   // hidden: were they reset here, a later expiry that another owner has given the key in time would
-  // find nothing left of its count.
+  // find nothing left of its count. Also drops the expiry of a collection that has no items.
   void DropExpired(Container& container, int64_t now_ms) const;
   // The time before which whatever expired has expired on every node, whatever the clocks say. What
   // is removed too early here is gone everywhere, as the context that stays covers it.

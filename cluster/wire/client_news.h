@@ -62,6 +62,7 @@ struct AwaitKey {
   KeyRef ref{};
   uint64_t since_ms = 0;  // Unix time: the client that has waited longest comes first
   bool is_over = false;
+  Type type = Type::kList;  // that the client takes from; or a sorted set
 
   bool operator==(const AwaitKey&) const = default;
 };

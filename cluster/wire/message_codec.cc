@@ -458,6 +458,7 @@ bool AppendFrame(const AwaitKey& message, std::string& out) {
       .Key(message.ref)
       .U64(message.since_ms)
       .U8(message.is_over ? 1 : 0)
+      .U8(message.type == Type::kSortedSet ? 1 : 0)
       .End(MessageType::kAwaitKey);
 }
 

@@ -458,8 +458,11 @@ void Take(MessageType type, uint8_t raw_type, FieldsIn& in, Message& out) {
                                            .code = in.Bytes()});
       return;
     case MessageType::kAwaitKey:
-      out.emplace<AwaitKey>(
-          AwaitKey{.wait = in.U64(), .ref = in.Key(), .since_ms = in.U64(), .is_over = in.Flag()});
+      out.emplace<AwaitKey>(AwaitKey{.wait = in.U64(),
+                                     .ref = in.Key(),
+                                     .since_ms = in.U64(),
+                                     .is_over = in.Flag(),
+                                     .type = in.Flag() ? Type::kSortedSet : Type::kList});
       return;
     case MessageType::kKeyReady:
       out.emplace<KeyReady>(KeyReady{.wait = in.U64(), .ref = in.Key()});

@@ -1,7 +1,5 @@
 // Commands to whoever runs the server: clock, saving, stopping, roles, memory.
 #include <algorithm>
-#include <charconv>
-#include <cmath>
 #include <cstdint>
 #include <expected>
 #include <string>
@@ -48,13 +46,6 @@ std::expected<ShutdownOptions, std::string_view> ParseShutdownOptions(Args optio
 
 bool FlushRuns(CommandContext& context) {
   return context.server.store().engine().persistence().flush_running;
-}
-
-// As C's atof: what does not start like a number is 0.
-double LeadingNumber(std::string_view text) {
-  double value = 0;
-  std::from_chars(text.data(), text.data() + text.size(), value);
-  return std::isfinite(value) ? value : 0;
 }
 
 }  // namespace
@@ -156,21 +147,6 @@ void Monitor(CommandContext& context) {
   if (context.session.monitoring) return;
   context.server.SetMonitoring(context.session, true);
   context.reply.Ok();
-}
-
-void DebugSleep(CommandContext& context) {
-  const Args args = context.args;
-  if (args.size() != 3 || !EqualsIgnoreCase(args[1], "sleep"))
-    return ReplyTooManyArguments(context);
-  constexpr double kLongestSeconds = 1e9;
-  const double seconds = std::clamp(LeadingNumber(args[2]), 0.0, kLongestSeconds);
-  const int64_t until_us = context.now.monotonic_us + static_cast<int64_t>(seconds * 1e6);
-  if (until_us > context.now.monotonic_us) context.server.Stall(until_us);
-  if (context.session.in_exec || until_us == context.now.monotonic_us) {
-    context.reply.Ok();
-  } else {
-    context.server.ReplyLater(context.session, until_us, "+OK\r\n");
-  }
 }
 
 }  // namespace cartwheel::server

@@ -8,6 +8,7 @@
 #include "cluster/base/slot.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/siblings.h"
+#include "cluster/record/small_collection.h"
 #include "server/commands/fields.h"
 #include "server/core/server.h"
 #include "server/ops/encodings.h"
@@ -41,7 +42,7 @@ std::string VersionText(const cluster::Version& version, const cluster::Version*
 }
 
 void ReplyConflict(resp::ReplyWriter& reply, const ConflictLog::Entry& entry) {
-  reply.Map(10);
+  reply.Map(entry.item ? 11 : 10);
   AddInteger(reply, "id", entry.id);
   AddText(reply, "what", NameOf(entry.kind));
   AddInteger(reply, "db", entry.database);
@@ -53,6 +54,7 @@ void ReplyConflict(resp::ReplyWriter& reply, const ConflictLog::Entry& entry) {
   AddInteger(reply, "times", entry.times);
   AddInteger(reply, "first_ms", static_cast<uint64_t>(entry.first_unix_ms));
   AddInteger(reply, "last_ms", static_cast<uint64_t>(entry.last_unix_ms));
+  if (entry.item) AddText(reply, "item", *entry.item);
 }
 
 std::string InForce(const cluster::Levels& levels) {
@@ -113,8 +115,11 @@ void DynKeyInfo(CommandContext& context) {
   std::string text;
   const size_t siblings = cluster::SiblingsOf(container, now_ms, text).size();
   const cluster::Slot slot = cluster::SlotOf(ref.key);
-  reply.Map(14);
-  AddText(reply, "state", StateOf(container, siblings > 0));
+  const auto shown = cluster::ShownValue(container, now_ms, text);
+  const cluster::SmallCollection items(&container, shown ? shown->type : cluster::Type::kString,
+                                       {});
+  reply.Map(16);
+  AddText(reply, "state", StateOf(container, shown.has_value()));
   AddInteger(reply, "slot", slot);
   AddInteger(reply, "partition", cluster::PartitionOf(slot));
   ReplyOwners(context, slot);
@@ -129,10 +134,11 @@ void DynKeyInfo(CommandContext& context) {
   AddText(reply, "hlc", winner == nullptr ? "none" : TextOf(winner->hlc));
   AddText(reply, "expires", ExpiryText(cluster::GoneAt(container), now_ms));
   AddInteger(reply, "record_bytes", record_bytes);
-  const auto shown = cluster::ShownValue(container, now_ms, text);
-  AddText(reply, "type", shown ? NameOf(shown->type) : "none");
-  AddInteger(reply, "elements", container.elements.size());
   ReplyOwnerIds(context, slot);
+  AddText(reply, "type", shown ? NameOf(shown->type) : "none");
+  AddInteger(reply, "items", items.size());
+  AddInteger(reply, "items_with_siblings", items.siblings().size());
+  AddInteger(reply, "elements", container.elements.size());
 }
 
 void DynConflictsGet(CommandContext& context) {

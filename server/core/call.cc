@@ -72,9 +72,8 @@ void Server::Call(Session& session, const Command& command, Args args, Now now) 
   }
   stopwatch_read_us_ = options_.stopwatch_us();
   // DEBUG SLEEP sleeps behind its turn.
-  const int64_t sleeps_us = command.handler == DebugSleep
-                                ? std::max(stalled_until_us_ - now.monotonic_us, int64_t{0})
-                                : 0;
+  const int64_t sleeps_us =
+      command.handler == Debug ? std::max(stalled_until_us_ - now.monotonic_us, int64_t{0}) : 0;
   CountCall(command);
   const bool is_paused = steps_->paused() && paused_step_.session == session.id;
   if (is_paused) paused_step_.began_us = started_us;

@@ -170,11 +170,12 @@ void Server::ReclaimExpired(Now now) {
   const Now time = gateway_ == nullptr ? now : gateway_->ClusterTime(now);
   const auto reaped = store_.reaper().Reap(time.unix_ms(), kReclaimBatch);
   statistics_.expired_keys += reaped.size();
-  for (const auto& [database, key] : store_.reaper().TakeExpiredCollections()) {
-    if (gateway_ != nullptr) gateway_->DeleteExpired({database, key}, now);
+  const auto collections = store_.reaper().TakeExpiredCollections();
+  for (const auto& [database, key, expire_at] : collections) {
+    if (gateway_ != nullptr) gateway_->DeleteExpired({database, key}, expire_at, now);
   }
-  next_reclaim_us_ =
-      now.monotonic_us + (reaped.size() == kReclaimBatch ? kReclaimPauseUs : kInspectionPeriodUs);
+  const bool has_more = reaped.size() + collections.size() == kReclaimBatch;
+  next_reclaim_us_ = now.monotonic_us + (has_more ? kReclaimPauseUs : kInspectionPeriodUs);
   const int64_t took_ms = (options_.stopwatch_us() - started_us) / 1000;
   const int64_t threshold = options_.config.latency_monitor_threshold;
   if (threshold > 0 && took_ms >= threshold) {

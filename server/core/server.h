@@ -282,7 +282,7 @@ class Server {
   std::string RedirectionOf(cluster::Slot slot, const Session& session) const;
 
   // waiting.cc
-  void TryToServe(Session& session, const StoredKey& key, Now now);
+  void TryToServe(Session& session, const StoredKey& key, cluster::Type type, Now now);
 
   // call.cc
   bool WantsDurable(const Session& session, const Command& command) const;

@@ -21,22 +21,23 @@ void Server::ServeWaiting(Now now) {
   if (gateway_ != nullptr) return;  // it looks at them itself
   while (const auto key = changed_keys_.Take()) {
     for (const SessionId id : waiting_.WaitingFor(*key)) {
+      const auto value =
+          store_.Read({key->first, key->second}, now.unix_ms(), /*leaves_packed=*/true);
+      if (!value || !*value) break;  // the clients before this one have taken all
       const auto session = sessions_.find(id);
-      if (session != sessions_.end()) TryToServe(*session->second, *key, now);
+      if (session != sessions_.end()) TryToServe(*session->second, *key, (*value)->type, now);
     }
   }
 }
 
 // Of several keys that its command names, it takes from the one that has changed.
-void Server::TryToServe(Session& session, const StoredKey& key, Now now) {
+void Server::TryToServe(Session& session, const StoredKey& key, cluster::Type type, Now now) {
   const WaitingClients::Request* const waiting = waiting_.Find(session.id);
   if (waiting == nullptr) return;
   const cluster::KeyRef ref{key.first, key.second};
-  const auto value = store_.Read(ref, now.unix_ms());
   const std::vector<std::string_view> args(waiting->args.begin(), waiting->args.end());
   const auto parsed = decider_.Parse(*waiting->command, args, session.database, request_);
-  // Another client may have been faster, or the key is of another type.
-  if (!parsed || !value || !*value || (*value)->type != AbsentIs(request_.operation)) return;
+  if (!parsed || type != AbsentIs(request_.operation)) return;
   ChooseKey(request_, ref);
   const size_t begin = session.output.size();
   resp::ReplyWriter reply = session.writer();

@@ -7,11 +7,14 @@
 #include "cluster/repair/shared_eviction.h"
 #include "server/text/damaged_record.h"
 #include "server/text/text.h"
+#include "storage/mutation.h"
 
 namespace cartwheel::server {
 namespace {
 
 constexpr size_t kMostKeyShown = 100;
+
+}  // namespace
 
 EncodingLimits EncodingsOf(const Config& config) {
   return {.hash_entries = config.hash_max_listpack_entries,
@@ -21,8 +24,6 @@ EncodingLimits EncodingsOf(const Config& config) {
           .zset_value = config.zset_max_listpack_value,
           .list_size = config.list_max_listpack_size};
 }
-
-}  // namespace
 
 std::expected<void, std::string> Decider::Parse(const Command& command, Args args,
                                                 cluster::Database database,
@@ -47,6 +48,7 @@ bool Decider::Decide(const OperationRequest& request, cluster::Time now, resp::R
       return false;
     }
     values_.clear();
+    collections_.clear();
     Apply(request, access, *container, now, reply);
     return true;
   }
@@ -161,8 +163,8 @@ bool Decider::TakeCollectionChanges(std::span<const cluster::KeyRef> keys,
         if (values_[i]) changes_[i] = cluster::Change::Delete();
         continue;
       }
-      auto change = collection.TakeChange();
-      change.replaces = !values_[i];
+      cluster::ElementsChange&& change = collection.TakeChange();
+      change.replaces = !values_[i] && !IsPlanted(Mutation::kKeepsHidden);
       changes_[i] = cluster::Change::Elements(std::move(change));
     }
   }
@@ -173,10 +175,10 @@ void Decider::Answer(const OperationRequest& request,
                      std::span<const cluster::Container* const> known, cluster::Time now,
                      resp::ReplyWriter& reply) {
   values_.clear();
+  collections_.clear();
   if (KnowsSiblings(request.operation)) return Apply(request, Access::kRead, known[0], now, reply);
   texts_.clear();
   texts_.resize(known.size());  // all at once: values are views into them
-  collections_.clear();
   collections_.reserve(known.size());
   const auto absent_is = AbsentIs(request.operation);
   for (size_t i = 0; i < known.size(); ++i) {
@@ -220,22 +222,7 @@ void Decider::Apply(const OperationRequest& request, Access access,
       out);
   waits_ = out.waits;
   if (!more_keys_.empty() || !out.more_keys.empty()) more_keys_ = std::move(out.more_keys);
-  for (size_t i = 0; i < collections_.size(); ++i) {
-    if (!collections_[i].is_damaged()) continue;
-    const size_t reply_ended = reply.size();
-    reply.Error(DamagedRecord(request.keys[i], cluster::ContainerFault::kMalformed));
-    reply.TakeBack(reply_began, reply_ended);
-    for (cluster::Change& change : changes_) change = {};
-    return;
-  }
-  if (!more_keys_.empty()) return;
-  if (!collections_.empty() && access != Access::kRead) {
-    const size_t reply_ended = reply.size();
-    if (!TakeCollectionChanges(request.keys, reply)) {
-      reply.TakeBack(reply_began, reply_ended);
-      for (cluster::Change& change : changes_) change = {};
-    }
-  }
+  if (!collections_.empty()) EndOnCollections(request.keys, access, reply_began, now, reply);
   if (container == nullptr) return;
   if (out.siblings_to_warn_of > 0) {
     conflicts_.WarnOfSiblings(request.keys[0], out.siblings_to_warn_of, now.monotonic_us);
@@ -245,6 +232,29 @@ void Decider::Apply(const OperationRequest& request, Access access,
   if (out.siblings_shown == 0) return;
   statistics_.CountSiblings(out.siblings_shown);
   NoteUse(request.keys[0], now);
+}
+
+// An error takes the place of the operation's reply, and then nothing changes.
+void Decider::EndOnCollections(std::span<const cluster::KeyRef> keys, Access access,
+                               size_t reply_began, cluster::Time now, resp::ReplyWriter& reply) {
+  const size_t reply_ended = reply.size();
+  const auto damaged = std::ranges::find_if(collections_, &cluster::SmallCollection::is_damaged);
+  if (damaged != collections_.end()) {
+    const auto key = static_cast<size_t>(damaged - collections_.begin());
+    reply.Error(DamagedRecord(keys[key], cluster::ContainerFault::kMalformed));
+  } else if (!more_keys_.empty()) {
+    return;
+  } else if (access == Access::kRead || TakeCollectionChanges(keys, reply)) {
+    for (size_t i = 0; i < collections_.size(); ++i) {
+      for (const cluster::ItemSiblings& item : collections_[i].siblings()) {
+        statistics_.conflicts_noted +=
+            conflicts_.NoteItem(keys[i], item, now.unix_ms, config_.dyn_conflicts_max_len);
+      }
+    }
+    return;
+  }
+  reply.TakeBack(reply_began, reply_ended);
+  for (cluster::Change& change : changes_) change = {};
 }
 
 // `siblings`: those of which the client was shown one alone.
@@ -274,6 +284,9 @@ void Decider::Write(const OperationRequest& request, size_t key, const cluster::
   const cluster::Seen* const in_context = SeenBy(request.operation);
   Make(ref, changes_[key], in_context != nullptr ? in_context : seen, in_context != nullptr,
        std::exchange(is_read_, false), now);
+  if (std::holds_alternative<DeleteExpiredOp>(request.operation) && !store_.minted().empty()) {
+    ++statistics_.expired_keys;
+  }
   const auto* const set = std::get_if<DynSetOp>(&request.operation);
   if (set == nullptr) return;
   const cluster::Dot written = store_.minted().back();

@@ -33,6 +33,8 @@ class SharedEviction;
 
 namespace cartwheel::server {
 
+EncodingLimits EncodingsOf(const Config& config);
+
 class Decider {
  public:
   // All outlive it.
@@ -104,6 +106,8 @@ class Decider {
                   resp::ReplyWriter& reply);
   void AddCollection(const cluster::Container& container, cluster::Type absent_is,
                      uint64_t next_number, size_t most_bytes);
+  void EndOnCollections(std::span<const cluster::KeyRef> keys, Access access, size_t reply_began,
+                        cluster::Time now, resp::ReplyWriter& reply);
   bool TakeCollectionChanges(std::span<const cluster::KeyRef> keys, resp::ReplyWriter& reply);
   void Make(const cluster::KeyRef& ref, const cluster::Change& change, const cluster::Seen* seen,
             bool knows_siblings, bool is_read, cluster::Time now);

@@ -4,7 +4,6 @@
 #include <charconv>
 #include <utility>
 
-#include "cluster/record/shown_value.h"
 #include "cluster/record/small_collection.h"
 
 namespace cartwheel::server {
@@ -132,16 +131,13 @@ void KeyView::ChangeElements(Entry& entry, cluster::ElementsChange change, int64
   if (change.replaces) {
     entry.changes.clear();
     entry.collection = std::make_unique<Changing>();
+    entry.value = cluster::Value{
+        .type = change.type, .bytes = {}, .expire_at = change.expire_at, .written_at_ms = now_ms};
   }
   Changing& collection = *entry.collection;
   cluster::MakeInView(change, collection.container);
   for (const auto& put : change.puts) {
     collection.next_number = std::max(collection.next_number, put.number + 1);
-  }
-  std::string unused;
-  entry.value = cluster::ShownValue(collection.container, now_ms, unused);
-  if (change.replaces && change.expire_at != cluster::kNoExpiry && entry.value) {
-    entry.value->expire_at = change.expire_at;
   }
   const auto before = std::ranges::find(entry.changes, Change::Kind::kElements, &Change::kind);
   if (before == entry.changes.end()) {

@@ -1,6 +1,7 @@
 #include "server/ops/dyn.h"
 
 #include <algorithm>
+#include <deque>
 #include <set>
 #include <vector>
 
@@ -73,6 +74,9 @@ void ReplyCollection(cluster::Type type, const OpInput& in, OpOutput& out) {
   std::set<cluster::Type> hidden;
   for (const cluster::Element& element : in.container->elements) {
     if (element.type != type && element.type != cluster::Type::kExpiry) hidden.insert(element.type);
+  }
+  for (const cluster::ElementCounter& each : in.container->element_counters) {
+    if (each.type != type && each.counter.IsLive()) hidden.insert(each.type);
   }
   const uint64_t size = cluster::SmallCollection(in.container, type, {}).size();
   out.reply.Map(4);
@@ -178,7 +182,7 @@ void Apply(const DynGetOp& op, const OpInput& in, OpOutput& out) {
   const bool is_collection = shown && shown->type != cluster::Type::kString;
   if (is_collection && !op.item) return ReplyCollection(shown->type, in, out);
   if (!is_collection && op.item && shown) return out.reply.Error(kWrongType);
-  std::vector<std::string> texts;
+  std::deque<std::string> texts;
   const auto siblings = op.item ? cluster::SiblingsOfItem(*in.container, *op.item, in.now_ms, texts)
                                 : cluster::SiblingsOf(*in.container, in.now_ms, text);
   const std::string seen = ContextText(in.keys[0], cluster::SeenOf(*in.container), *in.identities);

@@ -26,6 +26,13 @@ bool HasOnlyIntegers(Collection& set) {
   return only_integers;
 }
 
+std::string_view EncodingOfString(std::string_view bytes) {
+  constexpr size_t kLongestInteger = 20;
+  constexpr size_t kLongestEmbedded = 44;
+  if (bytes.size() <= kLongestInteger && ParseInteger(bytes)) return "int";
+  return bytes.size() <= kLongestEmbedded ? "embstr" : "raw";
+}
+
 }  // namespace
 
 std::string_view NameOf(Encoding encoding) {
@@ -37,6 +44,12 @@ std::string_view NameOf(Encoding encoding) {
     case Encoding::kQuicklist: return "quicklist";
   }
   return "unknown";
+}
+
+std::string_view NameOfEncoding(const cluster::Value& value, cluster::Collection* collection,
+                                const EncodingLimits& limits) {
+  if (value.type == cluster::Type::kString) return EncodingOfString(value.bytes);
+  return NameOf(EncodingOf(*collection, limits));
 }
 
 std::string_view NameOf(cluster::Type type) {

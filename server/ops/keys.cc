@@ -66,13 +66,6 @@ Change PutRestored(RestoredValue value, cluster::ExpireAt expire_at) {
   return Change::Elements(std::move(collection));
 }
 
-std::string_view EncodingOfString(std::string_view bytes) {
-  constexpr size_t kLongestInteger = 20;
-  constexpr size_t kLongestEmbedded = 44;
-  if (bytes.size() <= kLongestInteger && ParseInteger(bytes)) return "int";
-  return bytes.size() <= kLongestEmbedded ? "embstr" : "raw";
-}
-
 }  // namespace
 
 void Apply(const DelOp&, const OpInput& in, OpOutput& out) {
@@ -153,10 +146,7 @@ void Apply(const ObjectOp& op, const OpInput& in, OpOutput& out) {
   const Value& value = *in.values[0];
   switch (op.question) {
     case ObjectOp::Question::kEncoding:
-      if (value.type == cluster::Type::kString) {
-        return out.reply.Bulk(EncodingOfString(value.bytes));
-      }
-      return out.reply.Bulk(NameOf(EncodingOf(*in.collections[0], in.encodings)));
+      return out.reply.Bulk(NameOfEncoding(value, in.collections[0], in.encodings));
     case ObjectOp::Question::kIdleTime:
       if (in.use.tracks_frequency) {
         return out.reply.Error(

@@ -149,8 +149,9 @@ void Apply(const ZIncrByOp& op, const OpInput& in, OpOutput& out) {
   if (std::isnan(sum)) return out.reply.Error("ERR resulting score is not a number (NaN)");
   if (old && !op.condition.AllowsScore(old->score, sum)) return out.reply.Null();
   const bool changes = !old || old->score != sum;
-  // The increments of several nodes add up only as long as all are finite.
-  const bool adds_up = std::isfinite(sum) && (!old || std::isfinite(old->score));
+  // The increments of several nodes add up only as long as their sums stay finite.
+  constexpr double kLargestCounted = 0x1p960;  // a node writes fewer than 2^62 times
+  const bool adds_up = std::isfinite(sum) && std::fabs(op.delta) <= kLargestCounted;
   if (changes && adds_up) set.AddScore(op.member, op.delta);
   if (changes && !adds_up) set.Put({.name = op.member, .score = sum});
   out.reply.Double(sum);

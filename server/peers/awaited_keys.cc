@@ -1,69 +1,72 @@
 #include "server/peers/awaited_keys.h"
 
-#include <algorithm>
 #include <string>
+#include <utility>
+
+#include "storage/mutation.h"
 
 namespace cartwheel::server {
 
-void AwaitedKeys::Add(const cluster::KeyRef& ref, const Client& client, int64_t since_ms) {
-  Remove(ref, client);
-  keys_[{ref.database, std::string(ref.key)}][{since_ms, client}] = {.client = client};
-}
-
-void AwaitedKeys::Remove(const cluster::KeyRef& ref, const Client& client) {
-  const auto found = keys_.find(ref);
-  if (found == keys_.end()) return;
-  std::erase_if(found->second, [&](const auto& each) { return each.second.client == client; });
-  if (found->second.empty()) keys_.erase(found);
+// What came between the client's last look and now counts as a change.
+void AwaitedKeys::Hear(cluster::NodeId gateway, const cluster::AwaitKey& message, int64_t now_us) {
+  const StoredKey key{message.ref.database, std::string(message.ref.key)};
+  const Client client{.since_ms = message.since_ms, .gateway = gateway, .wait = message.wait};
+  Forget(key, client);
+  if (message.is_over) return;
+  Waiting& waiting = keys_[key][client];
+  waiting.type = message.type;
+  KeepUntil(key, client, waiting, now_us + kAsleepUs);
+  changed_.Follow(message.ref);
+  changed_.Note(message.ref);
 }
 
 void AwaitedKeys::Remove(cluster::NodeId gateway) {
-  for (auto& [key, queue] : keys_) {
-    std::erase_if(queue,
-                  [gateway](const auto& each) { return each.second.client.gateway == gateway; });
+  for (auto next = due_.begin(); next != due_.end();) {
+    const auto [until_us, client, key] = *next++;
+    if (client.gateway == gateway) Forget(key, client);
   }
-  std::erase_if(keys_, [](const auto& key) { return key.second.empty(); });
 }
 
-std::vector<AwaitedKeys::Client> AwaitedKeys::Wake(const cluster::KeyRef& ref, uint64_t items,
-                                                   int64_t now_us) {
+std::vector<AwaitedKeys::Client> AwaitedKeys::Wake(const cluster::KeyRef& ref, cluster::Type type,
+                                                   uint64_t items, int64_t now_us) {
   std::vector<Client> woken;
   const auto found = keys_.find(ref);
   if (found == keys_.end()) return woken;
-  uint64_t awake = static_cast<uint64_t>(std::ranges::count_if(
-      found->second, [now_us](const auto& each) { return each.second.awake_until_us > now_us; }));
-  for (auto& [since, waiting] : found->second) {
-    if (awake >= items) break;
-    if (waiting.awake_until_us > now_us) continue;
-    waiting.awake_until_us = now_us + kAwakeUs;
-    woken.push_back(waiting.client);
-    ++awake;
+  const int64_t until_us = IsPlanted(Mutation::kWaitsForSilent) ? INT64_MAX : now_us + kAwakeUs;
+  for (auto& [client, waiting] : found->second) {
+    if (items == 0) break;
+    if (waiting.type != type) continue;
+    --items;
+    if (std::exchange(waiting.is_awake, true)) continue;
+    KeepUntil(found->first, client, waiting, until_us);
+    woken.push_back(client);
   }
   return woken;
 }
 
-std::vector<StoredKey> AwaitedKeys::TakeSilent(int64_t now_us) {
-  std::vector<StoredKey> silent;
-  for (auto& [key, queue] : keys_) {
-    bool any = false;
-    for (auto& [since, waiting] : queue) {
-      const bool is_silent = waiting.awake_until_us != 0 && waiting.awake_until_us <= now_us;
-      if (is_silent) waiting.awake_until_us = 0;
-      any = any || is_silent;
-    }
-    if (any) silent.push_back(key);
+void AwaitedKeys::OnTime(int64_t now_us) {
+  while (NextDeadline() <= now_us) {
+    const auto [until_us, client, key] = *due_.begin();
+    Forget(key, client);
   }
-  return silent;
 }
 
-int64_t AwaitedKeys::NextDeadline() const {
-  int64_t next = INT64_MAX;
-  for (const auto& [key, queue] : keys_) {
-    for (const auto& [since, waiting] : queue) {
-      if (waiting.awake_until_us != 0) next = std::min(next, waiting.awake_until_us);
-    }
-  }
-  return next;
+void AwaitedKeys::KeepUntil(const StoredKey& key, const Client& client, Waiting& waiting,
+                            int64_t until_us) {
+  due_.erase({std::exchange(waiting.until_us, until_us), client, key});
+  due_.emplace(until_us, client, key);
+}
+
+// Another client may have to be woken in its place.
+void AwaitedKeys::Forget(const StoredKey& key, const Client& client) {
+  const auto found = keys_.find(key);
+  if (found == keys_.end()) return;
+  const auto waiting = found->second.extract(client);
+  if (waiting.empty()) return;
+  due_.erase({waiting.mapped().until_us, client, key});
+  if (found->second.empty()) keys_.erase(found);
+  changed_.Unfollow({key.first, key.second});
+  changed_.Note({key.first, key.second});
 }
 
 }  // namespace cartwheel::server

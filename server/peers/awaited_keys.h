@@ -1,57 +1,68 @@
-// The keys that this node coordinates and that clients wait for, at this node
-// or at others. They are told when there is something to take.
+// The keys that this node coordinates and that clients wait for, at this node or at others. The
+// clients are told when there is something to take.
 //
 // As many clients are awake as a key has items, those that have waited longest first. A client that
 // is awake takes something, or its gateway says that it waits on or has gone. A client that is
-// silent for a while counts as asleep again, so that no item lies beside a client that waits.
+// silent is forgotten, so that it stands in no other client's way. If it still waits, its gateway
+// says so again (key_waits.h), and it has its old place.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <map>
-#include <string>
+#include <set>
 #include <tuple>
 #include <vector>
 
 #include "cluster/base/node_id.h"
 #include "cluster/record/value.h"
+#include "cluster/wire/client_news.h"
+#include "server/session/changed_keys.h"
 #include "server/session/key_map.h"
 
 namespace cartwheel::server {
 
 class AwaitedKeys {
  public:
+  // How long a client may be silent. A gateway speaks for one that sleeps every five seconds.
   static constexpr int64_t kAwakeUs = 1'000'000;
+  static constexpr int64_t kAsleepUs = 15'000'000;
 
-  // One client that waits, at its gateway.
   struct Client {
+    uint64_t since_ms = 0;
     cluster::NodeId gateway = cluster::kNoNode;
     uint64_t wait = 0;
     auto operator<=>(const Client&) const = default;
   };
 
-  void Add(const cluster::KeyRef& ref, const Client& client, int64_t since_ms);
-  void Remove(const cluster::KeyRef& ref, const Client& client);
-  // The node is gone, and with it its clients.
-  void Remove(cluster::NodeId gateway);
+  // `changed` outlives it, and names the keys for which Wake is due.
+  explicit AwaitedKeys(ChangedKeys& changed) : changed_(changed) {}
 
   bool empty() const { return keys_.empty(); }
-  bool IsAwaited(const cluster::KeyRef& ref) const { return keys_.contains(ref); }
-  // The key has so many items. Returns the clients that are to be told.
-  std::vector<Client> Wake(const cluster::KeyRef& ref, uint64_t items, int64_t now_us);
+  void Hear(cluster::NodeId gateway, const cluster::AwaitKey& message, int64_t now_us);
+  // The node is gone, and with it its clients.
+  void Remove(cluster::NodeId gateway);
+  // The key has this type and so many items. Returns the clients that are to be told.
+  std::vector<Client> Wake(const cluster::KeyRef& ref, cluster::Type type, uint64_t items,
+                           int64_t now_us);
 
-  // Keys with a client that was awake and silent: others may have to be woken now.
-  std::vector<StoredKey> TakeSilent(int64_t now_us);
-  int64_t NextDeadline() const;
+  // Forgets the silent clients.
+  void OnTime(int64_t now_us);
+  int64_t NextDeadline() const { return due_.empty() ? INT64_MAX : std::get<0>(*due_.begin()); }
 
  private:
   struct Waiting {
-    Client client;
-    int64_t awake_until_us = 0;
+    cluster::Type type = cluster::Type::kList;
+    bool is_awake = false;
+    int64_t until_us = 0;
   };
-  // The longest first.
-  using Queue = std::map<std::tuple<int64_t, Client>, Waiting>;
 
-  KeyMap<Queue> keys_;
+  void KeepUntil(const StoredKey& key, const Client& client, Waiting& waiting, int64_t until_us);
+  void Forget(const StoredKey& key, const Client& client);
+
+  ChangedKeys& changed_;
+  KeyMap<std::map<Client, Waiting>> keys_;
+  std::set<std::tuple<int64_t, Client, StoredKey>> due_;  // one for each Waiting
 };
 
 }  // namespace cartwheel::server

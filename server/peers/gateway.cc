@@ -362,9 +362,7 @@ void Gateway::OnTime(Now now) {
   }
   while (UntilLost() <= now.monotonic_us) LoseForwarded(forwarded_.begin()->first, now);
   key_waits_.OnTime(TimeOf(now));
-  for (const StoredKey& key : awaited_keys_.TakeSilent(now.monotonic_us)) {
-    WakeFor({key.first, key.second}, now);
-  }
+  awaited_keys_.OnTime(now.monotonic_us);
 }
 
 int64_t Gateway::NextDeadline() const {

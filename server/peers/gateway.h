@@ -85,7 +85,7 @@ class Gateway {
                     const Coordination::Terms& terms, Now now);
   // A collection that has expired here: if this node decides about it, it goes everywhere, unless
   // other owners know of a later expiry.
-  void DeleteExpired(const cluster::KeyRef& ref, Now now);
+  void DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt expire_at, Now now);
   // Begins to find out whether all owners of each partition hold the same. The session's next
   // request must wait for the reply, a text for people.
   void BeginVerify(Place place, resp::Protocol protocol, bool with_keys, Now now);
@@ -217,8 +217,6 @@ class Gateway {
   void Do(KeyWaits::Tell& output, Now now);
   void Do(KeyWaits::Ended& output, Now now);
   void HearOfKeyWaits(cluster::NodeId from, const cluster::Message& message, Now now);
-  void Await(const cluster::KeyRef& ref, const AwaitedKeys::Client& client, int64_t since_ms,
-             bool is_over);
   void WakeFor(const cluster::KeyRef& ref, Now now);
   void SendElsewhere(Forwarded call, Now now);
   // The coordinator is lost, or has not answered in time.
@@ -253,7 +251,7 @@ class Gateway {
   std::map<cluster::RequestId, Wait> waits_;
   std::map<cluster::RequestId, Verifying> verifying_;
   KeyWaits key_waits_;
-  AwaitedKeys awaited_keys_;
+  AwaitedKeys awaited_keys_{changed_keys_};
   uint64_t next_gatherer_ = 1;  // or walk
   uint64_t next_sequence_;
   Hops hops_;

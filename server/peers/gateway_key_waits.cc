@@ -31,47 +31,36 @@ void Gateway::Do(KeyWaits::Try& output, Now now) {
   BeginAt(node_.DeciderOf(ref), ForKeyWait{output.wait}, *output.command, args, output.terms, now);
 }
 
-void Gateway::Do(KeyWaits::Tell& output, Now) {
-  const cluster::KeyRef ref{output.database, output.key};
-  const cluster::NodeId coordinator = node_.DeciderOf(ref);
-  if (coordinator == options_.self) {
-    return Await(ref, {options_.self, output.wait}, output.since_ms, output.is_over);
-  }
-  node_.peers().SendAnyway(coordinator,
-                           cluster::AwaitKey{.wait = output.wait,
-                                             .ref = ref,
-                                             .since_ms = static_cast<uint64_t>(output.since_ms),
-                                             .is_over = output.is_over});
+void Gateway::Do(KeyWaits::Tell& output, Now now) {
+  const cluster::AwaitKey message{.wait = output.wait,
+                                  .ref = {output.database, output.key},
+                                  .since_ms = static_cast<uint64_t>(output.since_ms),
+                                  .is_over = output.is_over,
+                                  .type = output.type};
+  const cluster::NodeId coordinator = node_.DeciderOf(message.ref);
+  if (coordinator == options_.self)
+    return awaited_keys_.Hear(coordinator, message, now.monotonic_us);
+  node_.peers().SendAnyway(coordinator, message);
 }
 
 void Gateway::Do(KeyWaits::Ended& output, Now) {
   replies_.push_back({output.place, std::move(output.reply), output.uncommitted});
 }
 
-void Gateway::HearOfKeyWaits(cluster::NodeId from, const cluster::Message& message, Now) {
+void Gateway::HearOfKeyWaits(cluster::NodeId from, const cluster::Message& message, Now now) {
   if (const auto* await = std::get_if<cluster::AwaitKey>(&message)) {
-    Await(await->ref, {from, await->wait}, static_cast<int64_t>(await->since_ms), await->is_over);
+    awaited_keys_.Hear(from, *await, now.monotonic_us);
   } else if (const auto* ready = std::get_if<cluster::KeyReady>(&message)) {
     key_waits_.Ready(ready->wait, ready->ref.key);
   }
-}
-
-// What came between its last look and now counts as a change.
-void Gateway::Await(const cluster::KeyRef& ref, const AwaitedKeys::Client& client, int64_t since_ms,
-                    bool is_over) {
-  const bool was_awaited = awaited_keys_.IsAwaited(ref);
-  is_over ? awaited_keys_.Remove(ref, client) : awaited_keys_.Add(ref, client, since_ms);
-  const bool is_awaited = awaited_keys_.IsAwaited(ref);
-  if (is_awaited && !was_awaited) changed_keys_.Follow(ref);
-  changed_keys_.Note(ref);
-  if (was_awaited && !is_awaited) changed_keys_.Unfollow(ref);
 }
 
 void Gateway::WakeFor(const cluster::KeyRef& ref, Now now) {
   const auto value = store_.Read(ref, TimeOf(now).unix_ms);
   if (!value || !*value || (*value)->type == cluster::Type::kString) return;
   const uint64_t items = cluster::SmallCollection(&store_.container(), (*value)->type, {}).size();
-  for (const AwaitedKeys::Client& client : awaited_keys_.Wake(ref, items, now.monotonic_us)) {
+  for (const AwaitedKeys::Client& client :
+       awaited_keys_.Wake(ref, (*value)->type, items, now.monotonic_us)) {
     if (client.gateway == options_.self) {
       key_waits_.Ready(client.wait, ref.key);
     } else {

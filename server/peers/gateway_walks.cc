@@ -104,10 +104,19 @@ void Gateway::EndWalk(uint64_t id, std::string reply) {
   replies_.push_back({walk.mapped().place, std::move(reply), walk.mapped().uncommitted});
 }
 
-void Gateway::DeleteExpired(const cluster::KeyRef& ref, Now now) {
+// Any owner may be the only one that knows of a later expiry. After an hour R owners decide, so
+// that a node that stays away does not fill the disks of the others.
+void Gateway::DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt expire_at, Now now) {
+  constexpr int64_t kWaitsForAllMs = 3'600'000;
   if (node_.DeciderOf(ref) != options_.self) return;
+  Coordination::Terms terms{.database = ref.database, .levels = options_.levels};
+  if (TimeOf(now).unix_ms - expire_at < kWaitsForAllMs) {
+    for (const cluster::NodeId owner : node_.ring().OwnersOf(cluster::PartitionOfKey(ref.key))) {
+      if (owner != options_.self && !node_.peers().IsHealthy(owner)) return;
+    }
+    terms.levels.r = terms.levels.pr = terms.levels.n;
+  }
   const std::array<std::string_view, 2> args = {kDeleteExpired.name, ref.key};
-  const Coordination::Terms terms{.database = ref.database, .levels = options_.levels};
   BeginAt(options_.self, Place{}, kDeleteExpired, args, terms, now);
 }
 

@@ -5,6 +5,7 @@
 
 #include "server/peers/cluster_errors.h"
 #include "server/table/command.h"
+#include "storage/mutation.h"
 
 namespace cartwheel::server {
 namespace {
@@ -49,7 +50,6 @@ void KeyWaits::Begin(ReplyPlace place, const Command& command, Args args,
   wait.args.assign(args.begin(), args.end());
   wait.terms = terms;
   wait.since_ms = now.unix_ms;
-  wait.looks_at_us = now.monotonic_us + kLooksEveryUs;
   OperationRequest request;
   std::vector<size_t> indexes;
   KeyIndexesOf(command, args, indexes);
@@ -59,34 +59,49 @@ void KeyWaits::Begin(ReplyPlace place, const Command& command, Args args,
   if (!parsed) return Finish(waits_.find(id), ErrorReply(parsed.error(), terms.protocol), false);
   const int64_t timeout_ms = TimeoutOf(request.operation);
   if (timeout_ms != 0) wait.until_us = now.monotonic_us + timeout_ms * 1000;
-  for (size_t i = 0; i < wait.keys.size(); ++i) wait.to_try.push_back(i);
-  TryNext(id, wait);
+  wait.type = *AbsentIs(request.operation);
+  LookAtAll(id, wait, now.monotonic_us);
+}
+
+void KeyWaits::LookAtAll(WaitId id, Wait& wait, int64_t now_us) {
+  wait.due_us = IsPlanted(Mutation::kSubscribesOnce)
+                    ? wait.until_us
+                    : std::min(wait.until_us, now_us + kLooksEveryUs);
+  due_.emplace(wait.due_us, id);
+  const bool is_trying = !wait.to_try.empty();
+  for (size_t key = 0; key < wait.keys.size(); ++key) {
+    if (is_trying && std::ranges::count(wait.to_try, key, &Attempt::key) > 0) continue;
+    wait.to_try.push_back({.key = key, .was_woken = false});
+  }
+  if (!is_trying) TryNext(id, wait);
 }
 
 void KeyWaits::TryNext(WaitId id, Wait& wait) {
-  wait.is_trying = !wait.to_try.empty();
-  if (wait.is_trying) {
+  if (!wait.to_try.empty()) {
     outputs_.emplace_back(
         Try{.wait = id,
             .command = wait.command,
-            .args = ForOneKey(*wait.command, wait.args, wait.keys[wait.to_try.front()]),
+            .args = ForOneKey(*wait.command, wait.args, wait.keys[wait.to_try.front().key]),
             .terms = wait.terms});
   } else if (!std::exchange(wait.is_told, true)) {
     TellAll(id, wait, false);
   }
 }
 
-// A client that waits already goes on when a key has become something else.
+// A client that waits already goes on when its key has become something else. If it was woken to
+// move an item, the wrong type is that of the destination.
 void KeyWaits::Tried(WaitId id, std::string reply, bool uncommitted) {
   const auto found = waits_.find(id);
   if (found == waits_.end()) return;
   Wait& wait = found->second;
-  const bool is_nothing = IsNothing(reply) || (wait.is_told && reply.starts_with("-WRONGTYPE"));
-  if (!is_nothing) return Finish(found, std::move(reply), uncommitted);
-  if (wait.is_late) return Finish(found, NothingReply(wait.terms.protocol), false);
-  // The coordinator that woke this client hears that it still waits.
-  if (wait.is_told) outputs_.emplace_back(TellOf(id, wait, wait.to_try.front(), false));
+  const Attempt attempt = wait.to_try.front();
   wait.to_try.pop_front();
+  const bool ignores_type = wait.is_told && (!attempt.was_woken || !MovesElement(*wait.command));
+  const bool is_nothing = IsNothing(reply) || (ignores_type && reply.starts_with("-WRONGTYPE"));
+  if (!is_nothing) return Finish(found, std::move(reply), uncommitted);
+  if (wait.last_reply) return Finish(found, *std::move(wait.last_reply), false);
+  // The coordinator, which may be another one by now, hears that the client still waits.
+  if (wait.is_told) outputs_.emplace_back(TellOf(id, wait, attempt.key, false));
   TryNext(id, wait);
 }
 
@@ -96,38 +111,24 @@ void KeyWaits::Ready(WaitId id, std::string_view key) {
   Wait& wait = found->second;
   const auto at = std::ranges::find(wait.keys, key);
   if (at == wait.keys.end()) return;
-  wait.to_try.push_back(static_cast<size_t>(at - wait.keys.begin()));
-  if (!wait.is_trying) TryNext(id, wait);
+  const auto index = static_cast<size_t>(at - wait.keys.begin());
+  // If that attempt finds nothing, the coordinator is told, and wakes the client again.
+  if (std::ranges::count(wait.to_try, index, &Attempt::key) > 0) return;
+  wait.to_try.push_back({.key = index, .was_woken = true});
+  if (wait.to_try.size() == 1) TryNext(id, wait);
 }
 
 void KeyWaits::OnTime(cluster::Time now) {
-  std::vector<WaitId> due;
-  for (const auto& [id, wait] : waits_) {
-    if (now.monotonic_us >= std::min(wait.until_us, wait.looks_at_us)) due.push_back(id);
-  }
-  for (const WaitId id : due) {
-    const auto found = waits_.find(id);
-    Wait& wait = found->second;
-    if (now.monotonic_us >= wait.until_us) {
-      wait.until_us = INT64_MAX;
-      wait.is_late = true;
-      if (!wait.is_trying) Finish(found, NothingReply(wait.terms.protocol), false);
-      continue;
-    }
-    wait.looks_at_us = now.monotonic_us + kLooksEveryUs;
-    if (wait.is_trying) continue;
-    wait.is_told = false;
-    for (size_t i = 0; i < wait.keys.size(); ++i) wait.to_try.push_back(i);
-    TryNext(id, wait);
+  while (NextDeadline() <= now.monotonic_us) {
+    const auto found = waits_.find(due_.extract(due_.begin()).value().second);
+    auto& [id, wait] = *found;
+    now.monotonic_us >= wait.until_us ? GiveUp(found, NothingReply(wait.terms.protocol))
+                                      : LookAtAll(id, wait, now.monotonic_us);
   }
 }
 
 int64_t KeyWaits::NextDeadline() const {
-  int64_t next = INT64_MAX;
-  for (const auto& [id, wait] : waits_) {
-    next = std::min({next, wait.until_us, wait.looks_at_us});
-  }
-  return next;
+  return due_.empty() ? INT64_MAX : due_.begin()->first;
 }
 
 bool KeyWaits::End(SessionId session, std::string_view error) {
@@ -135,22 +136,24 @@ bool KeyWaits::End(SessionId session, std::string_view error) {
       waits_, [session](const auto& each) { return each.second.place.session == session; });
   if (found == waits_.end()) return false;
   const resp::Protocol protocol = found->second.terms.protocol;
-  // What it is about to take is not lost.
-  if (found->second.is_trying) {
-    found->second.is_late = true;
-    return true;
-  }
-  Finish(found, error.empty() ? NothingReply(protocol) : ErrorReply(error, protocol), false);
+  GiveUp(found, error.empty() ? NothingReply(protocol) : ErrorReply(error, protocol));
   return true;
 }
 
+// What the client is about to take is not lost.
+void KeyWaits::GiveUp(Waits::iterator wait, std::string reply) {
+  if (wait->second.to_try.empty()) return Finish(wait, std::move(reply), false);
+  wait->second.last_reply = std::move(reply);
+}
+
 void KeyWaits::Forget(const cluster::SessionContext& session) {
-  for (auto at = waits_.begin(); at != waits_.end();) {
-    const auto wait = at++;
-    if (wait->second.terms.session != &session) continue;
-    if (wait->second.is_told) TellAll(wait->first, wait->second, true);
-    waits_.erase(wait);
-  }
+  std::erase_if(outputs_, [&session](const Output& output) {
+    const Try* const attempt = std::get_if<Try>(&output);
+    return attempt != nullptr && attempt->terms.session == &session;
+  });
+  const auto found = std::ranges::find_if(
+      waits_, [&session](const auto& each) { return each.second.terms.session == &session; });
+  if (found != waits_.end()) Erase(found);
 }
 
 KeyWaits::Tell KeyWaits::TellOf(WaitId id, const Wait& wait, size_t key, bool is_over) {
@@ -158,7 +161,8 @@ KeyWaits::Tell KeyWaits::TellOf(WaitId id, const Wait& wait, size_t key, bool is
           .database = wait.terms.database,
           .key = wait.keys[key],
           .since_ms = wait.since_ms,
-          .is_over = is_over};
+          .is_over = is_over,
+          .type = wait.type};
 }
 
 void KeyWaits::TellAll(WaitId id, const Wait& wait, bool is_over) {
@@ -167,11 +171,16 @@ void KeyWaits::TellAll(WaitId id, const Wait& wait, bool is_over) {
   }
 }
 
-void KeyWaits::Finish(Waits::iterator found, std::string reply, bool uncommitted) {
-  const auto wait = waits_.extract(found);
-  if (wait.mapped().is_told) TellAll(wait.key(), wait.mapped(), true);
+void KeyWaits::Finish(Waits::iterator wait, std::string reply, bool uncommitted) {
   outputs_.emplace_back(KeyWaits::Ended{
-      .place = wait.mapped().place, .reply = std::move(reply), .uncommitted = uncommitted});
+      .place = wait->second.place, .reply = std::move(reply), .uncommitted = uncommitted});
+  Erase(wait);
+}
+
+void KeyWaits::Erase(Waits::iterator wait) {
+  if (wait->second.is_told) TellAll(wait->first, wait->second, true);
+  due_.erase({wait->second.due_us, wait->first});
+  waits_.erase(wait);
 }
 
 }  // namespace cartwheel::server

@@ -11,6 +11,8 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -43,6 +45,7 @@ class KeyWaits {
     std::string key;
     int64_t since_ms;
     bool is_over;
+    cluster::Type type;
   };
   // ... and the reply to the client.
   struct Ended {
@@ -70,28 +73,37 @@ class KeyWaits {
   size_t size() const { return waits_.size(); }
 
  private:
+  struct Attempt {
+    size_t key;
+    bool was_woken;
+  };
   struct Wait {
     ReplyPlace place;
     const Command* command;
     std::vector<std::string> args;
     std::vector<std::string> keys;
     Coordination::Terms terms;
+    cluster::Type type = cluster::Type::kList;
     int64_t since_ms = 0;
     int64_t until_us = INT64_MAX;
-    int64_t looks_at_us = 0;      // at all keys again
-    std::deque<size_t> to_try{};  // keys, the one that is being tried first
-    bool is_trying = false;
-    bool is_told = false;  // coordinators know of it
-    bool is_late = false;  // its time is over, or its client gone, while it tries
+    int64_t due_us = 0;            // it ends then, or looks at all keys again
+    std::deque<Attempt> to_try{};  // the first one is under way
+    bool is_told = false;          // coordinators know of it
+    // It was ended while it tried: the reply, unless it takes something.
+    std::optional<std::string> last_reply{};
   };
   using Waits = std::map<WaitId, Wait>;
 
+  void LookAtAll(WaitId id, Wait& wait, int64_t now_us);
+  void GiveUp(Waits::iterator wait, std::string reply);
+  void Erase(Waits::iterator wait);
   void TryNext(WaitId id, Wait& wait);
   static Tell TellOf(WaitId id, const Wait& wait, size_t key, bool is_over);
   void TellAll(WaitId id, const Wait& wait, bool is_over);
   void Finish(Waits::iterator wait, std::string reply, bool uncommitted);
 
   Waits waits_;
+  std::set<std::pair<int64_t, WaitId>> due_;
   std::vector<Output> outputs_;
   WaitId next_id_ = 1;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <vector>
 
 #include "server/text/config_text.h"
 #include "server/text/log.h"
@@ -45,7 +46,7 @@ ConflictLog::Entry* ConflictLog::Find(ConflictKind kind, const cluster::SiblingH
 
 size_t ConflictLog::Note(ConflictKind kind, const cluster::KeyRef& ref,
                          std::span<const cluster::SiblingHead> siblings, int64_t now_ms,
-                         uint64_t max_entries) {
+                         uint64_t max_entries, std::optional<std::string_view> item) {
   size_t added = 0;
   for (size_t i = 1; i < siblings.size(); ++i) {
     Entry* known = Find(kind, siblings[i]);
@@ -54,6 +55,7 @@ size_t ConflictLog::Note(ConflictKind kind, const cluster::KeyRef& ref,
                                             .kind = kind,
                                             .database = ref.database,
                                             .key = Shorten(ref.key),
+                                            .item = item.transform(Shorten),
                                             .value = siblings[i],
                                             .first_unix_ms = now_ms});
       ++added;
@@ -64,6 +66,20 @@ size_t ConflictLog::Note(ConflictKind kind, const cluster::KeyRef& ref,
   }
   while (entries_.size() > max_entries) entries_.pop_back();
   return added;
+}
+
+// The versions of a set's member are all alike. An item of a list has no name that a client knows.
+size_t ConflictLog::NoteItem(const cluster::KeyRef& ref, const cluster::ItemSiblings& item,
+                             int64_t now_ms, uint64_t max_entries) {
+  const cluster::Type type = item.versions.front().type;
+  if (type == cluster::Type::kSet || (!item.was_shown && !item.was_replaced)) return 0;
+  std::vector<cluster::SiblingHead> heads;
+  heads.reserve(item.versions.size());
+  for (const cluster::Element& version : item.versions) {
+    heads.push_back({.value_dot = version.dot, .hlc = version.hlc, .bytes = version.value.size()});
+  }
+  return Note(item.was_replaced ? ConflictKind::kSuperseded : ConflictKind::kHidden, ref, heads,
+              now_ms, max_entries, type == cluster::Type::kList ? "" : item.name());
 }
 
 void ConflictLog::WarnOfSiblings(const cluster::KeyRef& ref, size_t siblings, int64_t now_us) {

@@ -109,7 +109,7 @@ void Shutdown(CommandContext& context);
 void Role(CommandContext& context);
 void Wait(CommandContext& context);
 void Monitor(CommandContext& context);
-void DebugSleep(CommandContext& context);
+void Debug(CommandContext& context);
 
 // commands/scripting.cc
 void Eval(CommandContext& context);     // and EVAL_RO

@@ -177,7 +177,7 @@ std::vector<Message> SampleMessages() {
       TellScript{.name = "0", .is_known = false, .body = ""},
       ForgetScripts{},
       AwaitKey{.wait = 7, .ref = {3, "list"}, .since_ms = 1'700'000'000'000},
-      AwaitKey{.wait = 8, .ref = {0, ""}, .is_over = true},
+      AwaitKey{.wait = 8, .ref = {0, ""}, .is_over = true, .type = Type::kSortedSet},
       KeyReady{.wait = 9, .ref = {15, "zset"}},
       TellLibrary{.name = "mylib", .time_ms = 5, .node = NodeId{3}, .code = "#!lua name=mylib"},
       TellLibrary{.name = "gone", .time_ms = 6, .node = NodeId{4}, .is_deleted = true, .code = ""},
