@@ -66,7 +66,8 @@ Violations CheckResurrections(const Evidence& evidence) {
 Violations CheckPhantoms(const Evidence& evidence) {
   std::map<std::string, const Operation*> writes;
   for (const Operation& operation : evidence.history) {
-    if (operation.writes_value()) writes[operation.value] = &operation;
+    const bool has_value = operation.writes_value() || operation.kind == Kind::kEnqueue;
+    if (has_value) writes[operation.value] = &operation;
   }
   Violations violations;
   const auto check = [&](const std::string& key, const std::string& value, const char* where) {

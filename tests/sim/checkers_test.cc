@@ -6,6 +6,7 @@
 
 #include "tests/sim/check_counters.h"
 #include "tests/sim/check_items.h"
+#include "tests/sim/check_queues.h"
 #include "tests/sim/check_reads.h"
 #include "tests/sim/check_replicas.h"
 #include "tests/sim/check_steps.h"
@@ -573,6 +574,38 @@ TEST(CheckItems, WhatWasRemovedDoesNotComeBack) {
   EXPECT_EQ(CheckItems(evidence).size(), 1U);
   evidence.history.back().number = 0;  // it found none
   EXPECT_TRUE(CheckItems(evidence).empty());
+}
+
+// Of an item "a" that was pushed at the beginning. Times are seconds.
+Evidence Queue(std::vector<std::string> end) {
+  Evidence evidence;
+  evidence.history.push_back(PutItem("a", 1, 2));
+  evidence.history.back().kind = Kind::kEnqueue;
+  evidence.end["l1"].items = std::move(end);
+  return evidence;
+}
+Evidence WithTake(Evidence evidence, int64_t from, int64_t until, std::vector<std::string> taken) {
+  evidence.history.push_back({.kind = Kind::kTake,
+                              .invoked_us = from * 1'000'000,
+                              .returned_us = until * 1'000'000,
+                              .outcome = Outcome::kOk,
+                              .values = std::move(taken)});
+  return evidence;
+}
+
+TEST(CheckQueues, AnItemIsTakenOrStays) {
+  EXPECT_TRUE(CheckQueues(Queue({"a"})).empty());
+  EXPECT_TRUE(CheckQueues(WithTake(Queue({}), 1, 2, {"a"})).empty());
+  EXPECT_EQ(CheckQueues(Queue({})).size(), 1U);
+  EXPECT_EQ(CheckQueues(WithTake(Queue({"a"}), 1, 2, {"a"})).size(), 1U);
+}
+
+TEST(CheckQueues, FindsAClientThatWaitsBesideAnItemOrIsOvertaken) {
+  EXPECT_TRUE(CheckQueues(WithTake(Queue({"a"}), 1, 9, {})).empty());
+  EXPECT_EQ(CheckQueues(WithTake(Queue({"a"}), 1, 12, {})).size(), 1U);
+  Evidence overtaken = WithTake(WithTake(Queue({}), 1, 9, {}), 2, 3, {"a"});
+  overtaken.alone = true;
+  EXPECT_EQ(CheckQueues(overtaken).size(), 1U);
 }
 
 }  // namespace

@@ -68,6 +68,7 @@ bool TakeReply(const Reply& reply, Operation& operation, std::string& context) {
     case Kind::kDelete:
     case Kind::kDeleteContext:
     case Kind::kIncrement:
+    case Kind::kEnqueue:
     case Kind::kPutItem:
     case Kind::kRemoveItem:
     case Kind::kWait: operation.number = reply.integer; return reply.type == Reply::Type::kInteger;
@@ -81,6 +82,11 @@ bool TakeReply(const Reply& reply, Operation& operation, std::string& context) {
       for (const Reply& key : reply.elements) operation.listed.push_back(key.text);
       return reply.type == Reply::Type::kArray;
     case Kind::kReadItems: return reply.type == Reply::Type::kArray;
+    case Kind::kTake:
+      if (reply.elements.size() != 2) return reply.type == Reply::Type::kNullArray;
+      operation.key = reply.elements[0].text;
+      operation.values.push_back(reply.elements[1].text);
+      return true;
     case Kind::kWritePair: return IsWritten(reply);
     case Kind::kReadPair: return TakePair(reply, operation);
   }
@@ -113,7 +119,7 @@ Client::Actions Client::Send(int64_t now_us) {
     commands.push_back(std::move(queue_.front()));
     queue_.pop_front();
   } else if (works_) {
-    commands = workload_.Next(options_.number);
+    commands = options_.takes ? std::vector{Workload::Take()} : workload_.Next(options_.number);
   }
   if (commands.empty()) return {.dials = {}, .sends = {}};
   Actions actions;
@@ -127,6 +133,7 @@ Client::Actions Client::Send(int64_t now_us) {
     actions.sends += Encode(command);
   }
   deadline_us_ = now_us + kTimeoutUs;
+  if (history_.back().kind == Kind::kTake) deadline_us_ += Workload::kTakesWithinUs;
   actions.wakes_at_us = deadline_us_;
   return actions;
 }

@@ -28,6 +28,7 @@ class Client {
     size_t nodes = 1;
     uint64_t seed = 0;
     int64_t pause_us = 300'000;  // between two batches, on average
+    bool takes = false;          // it does nothing but wait for items
   };
   struct Actions {
     bool hangs_up = false;

@@ -62,7 +62,8 @@ Cluster::Cluster(const ClusterSetup& setup)
         Client::Options{.number = i,
                         .nodes = setup.nodes,
                         .seed = random_.Next(),
-                        .pause_us = static_cast<int64_t>(setup.clients) * kPauseUs},
+                        .pause_us = static_cast<int64_t>(setup.clients - setup.takers) * kPauseUs,
+                        .takes = i + setup.takers >= setup.clients},
         workload_, history_);
   }
   alarms_.resize(setup.clients);

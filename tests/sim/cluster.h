@@ -24,6 +24,7 @@ struct ClusterSetup {
   uint64_t seed = 0;
   size_t nodes = 1;
   size_t clients = 3;
+  size_t takers = 0;  // the last ones of these wait for items
   cluster::Levels levels;
   server::Config config;
   std::vector<int64_t> skews_us;  // a node's each

@@ -25,9 +25,11 @@ enum class Kind : uint8_t {
   kWritePair,      // a transaction or script that gives two keys of one slot the same new value
   kReadPair,       // one that reads both, or MGET
   kWait,           // WAIT
-  kPutItem,        // HSET of a new field, RPUSH of a new value: each once in a run
-  kRemoveItem,     // HDEL of one
-  kReadItems,      // HGETALL, LRANGE
+  kPutItem,        // HSET, SADD, ZADD or RPUSH of an item that is put once in a run
+  kRemoveItem,     // HDEL, SREM, ZREM or LREM of one
+  kReadItems,      // all of a collection
+  kEnqueue,        // RPUSH of such an item to a list that clients wait for
+  kTake,           // BLPOP of all those lists
 };
 
 enum class Outcome : uint8_t {
@@ -42,7 +44,7 @@ struct Operation {
   uint64_t node = 0;        // that it is to
   Kind kind = Kind::kGet;
   std::string key = {};
-  std::string other_key = {};  // of kWritePair and kReadPair
+  std::string other_key = {};  // of kWritePair, kReadPair and kTake
   std::string value = {};      // of writes
   int64_t delta = 0;           // of kIncrement
   bool asks_one = false;       // kReadPair of one replica, whatever the others know
@@ -89,7 +91,7 @@ struct Interval {
 struct KeyEnd {
   std::vector<std::string> live;     // values of versions
   int64_t sum = 0;                   // of a counter, or of a counted field
-  std::vector<std::string> items{};  // fields of a hash, values of a list, in their order
+  std::vector<std::string> items{};  // names, or the values of a list, in their order
 };
 
 struct Evidence {

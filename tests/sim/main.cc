@@ -4,6 +4,7 @@
 //                                    --moves: members and owners change meanwhile
 //   simulate --small-moves ...       one partition that moves again and again (move_world.h)
 //   simulate --birth ...             nodes that start for the first time (birth_world.h)
+//   simulate --items ...             concurrent commands on collections (item_world.h)
 //   simulate --seed S [--messages] [--key KEY] ...
 //                                    --messages: the story has what nodes said about the key, too
 //   simulate --until-broken ...      stops at the first seed that breaks something
@@ -23,6 +24,7 @@
 #include "server/text/log.h"
 #include "storage/mutation.h"
 #include "tests/sim/birth_world.h"
+#include "tests/sim/item_world.h"
 #include "tests/sim/move_world.h"
 #include "tests/sim/world.h"
 
@@ -36,8 +38,7 @@ struct Plan {
   uint64_t jobs = 1;
   bool one = false;
   bool until_broken = false;
-  bool small = false;  // move_world.h
-  bool birth = false;  // birth_world.h
+  WorldResult (*run)(const WorldOptions&) = RunWorld;
   bool list = false;
 };
 
@@ -77,9 +78,7 @@ int RunSeeds(const Plan& plan, uint64_t from) {
     WorldOptions options = plan.world;
     options.seed = seed;
     running_seed = seed;
-    const WorldResult result = plan.small   ? RunMoveWorld(options)
-                               : plan.birth ? RunBirthWorld(options)
-                                            : RunWorld(options);
+    const WorldResult result = plan.run(options);
     ++runs;
     sum.operations += result.operations;
     sum.acknowledged += result.acknowledged;
@@ -142,9 +141,11 @@ bool Parse(const std::vector<std::string>& words, Plan& plan) {
     } else if (words[i] == "--moves") {
       plan.world.moves = true;
     } else if (words[i] == "--small-moves") {
-      plan.small = true;
+      plan.run = RunMoveWorld;
     } else if (words[i] == "--birth") {
-      plan.birth = true;
+      plan.run = RunBirthWorld;
+    } else if (words[i] == "--items") {
+      plan.run = RunItemWorld;
     } else if (words[i] == "--until-broken") {
       plan.until_broken = true;
     } else if (words[i] == "--messages") {
@@ -173,11 +174,8 @@ int Main(const std::vector<std::string>& words) {
   Plan plan;
   if (!Parse(words, plan)) {
     std::cerr << "usage: simulate [--seeds N] [--first S] [--nodes N] [--steps N] [--jobs N] "
-                 "[--memory] [--no-faults] [--moves | --small-moves | --birth] [--until-broken] | "
-                 "--seed S "
-                 "[--messages] "
-                 "[--key KEY] "
-                 "... | --list-mutations\n";
+                 "[--memory] [--no-faults] [--moves | --small-moves | --birth | --items] "
+                 "[--until-broken] | --seed S [--messages] [--key KEY] ... | --list-mutations\n";
     return 2;
   }
   if (plan.list) {

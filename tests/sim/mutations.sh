@@ -21,22 +21,17 @@ for mutation in $("$simulate" --list-mutations); do
     supersedes-unread | ignores-later-runs) continue ;;
     # Its nodes have no addresses: tests/cluster/members/membership_places_test.cc looks for these.
     dials-record-only | records-unreached | two-decide) continue ;;
-    serves-previous-epoch | skips-* | answers-the-dead)
-      found=$("$simulate" --mutation "$mutation" --until-broken --small-moves --jobs 2 --seeds 4000 2>/dev/null | grep -m1 '^BROKEN')
-      printf '%-26s %s\n' "$mutation" "${found:-SURVIVES}" | cut -c1-160
-      [[ -n $found ]] || status=1
-      continue ;;
+    # The next client looks at its keys after five seconds anyway: tests/server/core/waiting_test.cc sees the delay.
+    waits-for-silent) continue ;;
+    serves-previous-epoch | skips-* | answers-the-dead) runs=('--small-moves --jobs 2 --seeds 4000') ;;
+    creates-alone | serves-alone | leaves-copies-missing | stays-halted) runs=('--birth --seeds 400') ;;
+    merges-all-items | shares-dots | continues-reset-counts | forgets-counts-early | trusts-early-words | keeps-hidden | \
+      places-without-dots | ignores-received | forgets-unseen) runs=('--items --seeds 1000') ;;
+    *) runs=("$* --nodes 5 --seeds 250" "$* --nodes 1 --seeds 1500" "$* --nodes 5 --seeds 250 --moves") ;;
   esac
-  case $mutation in
-    creates-alone | serves-alone | leaves-copies-missing | stays-halted)
-      found=$("$simulate" --mutation "$mutation" --until-broken --birth --seeds 400 2>/dev/null | grep -m1 '^BROKEN')
-      printf '%-26s %s\n' "$mutation" "${found:-SURVIVES}" | cut -c1-160
-      [[ -n $found ]] || status=1
-      continue ;;
-  esac
-  for run in '5 250' '1 1500' '5 250 --moves'; do
-    read -r nodes seeds more <<< "$run"
-    found=$("$simulate" --mutation "$mutation" --until-broken --seeds "$seeds" "$@" --nodes "$nodes" $more 2>/dev/null | grep -m1 '^BROKEN')
+  for run in "${runs[@]}"; do
+    read -ra options <<< "$run"
+    found=$("$simulate" --mutation "$mutation" --until-broken "${options[@]}" 2>/dev/null | grep -m1 '^BROKEN')
     [[ -z $found ]] || break
   done
   printf '%-26s %s\n' "$mutation" "${found:-SURVIVES}" | cut -c1-160

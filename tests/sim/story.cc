@@ -38,6 +38,8 @@ std::string_view NameOf(Kind kind) {
     case Kind::kReadPair: return "reads both of";
     case Kind::kPutItem: return "puts into";
     case Kind::kRemoveItem: return "removes from";
+    case Kind::kEnqueue: return "RPUSH";
+    case Kind::kTake: return "BLPOP";
     case Kind::kReadItems: return "reads all of";
   }
   return "?";

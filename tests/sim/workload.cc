@@ -14,8 +14,9 @@ constexpr uint64_t kLongestPipeline = 5;
 constexpr uint64_t kWaitPercent = 25;
 constexpr uint64_t kPairInARow = 20;   // so that readers and writers meet
 constexpr uint64_t kPairPercent = 30;  // besides the other commands
-constexpr uint64_t kItemsPercent = 40;
-constexpr uint64_t kCollections = 2;  // of each type
+constexpr uint64_t kItemsPercent = 50;
+constexpr uint64_t kEnqueuePercent = 8;
+constexpr uint64_t kCountedHashes = 2;
 
 // What a listing is in the history, and what WAIT is about.
 const std::string kAllOnce = "o*";
@@ -99,6 +100,7 @@ std::vector<Command> Workload::Next(uint64_t client) {
   if (random_.Percent(kItemsPercent)) {
     commands.push_back(random_.Percent(30) ? CountedField() : Items());
   }
+  if (random_.Percent(kEnqueuePercent)) commands.push_back(Enqueue());
   if (random_.Percent(kWaitPercent)) commands.push_back(Wait());
   return commands;
 }
@@ -241,36 +243,55 @@ Command Workload::Pair() {
 }
 
 Command Workload::ReadItems(const std::string& key) {
-  if (key.front() == 'l') {
-    return {.operation = {.kind = Kind::kReadItems, .key = key},
-            .arguments = {"LRANGE", key, "0", "-1"}};
+  const Operation read{.kind = Kind::kReadItems, .key = key};
+  switch (key.front()) {
+    case 'l':
+    case 'q': return {read, {"LRANGE", key, "0", "-1"}};
+    case 'z': return {read, {"ZRANGE", key, "0", "-1"}};
+    case 'e': return {read, {"SMEMBERS", key}};
+    default: return {read, {"HGETALL", key}};
   }
-  return {.operation = {.kind = Kind::kReadItems, .key = key}, .arguments = {"HGETALL", key}};
 }
 
 Command Workload::Items() {
-  const std::string key = Key(random_.Percent(50) ? 'h' : 'l', random_.Below(kCollections));
+  const std::string key = Key("hezl"[random_.Below(4)], 0);
   collections_.insert(key);
   if (random_.Percent(20)) return ReadItems(key);
-  const bool is_hash = key.front() == 'h';
-  const bool removes = is_hash && !fields_.empty() && random_.Percent(25);
-  const std::string item = removes ? fields_[random_.Below(fields_.size())] : NewValue();
-  Command command{.operation = {.kind = removes ? Kind::kRemoveItem : Kind::kPutItem,
-                                .key = key,
-                                .value = item},
-                  .arguments = {removes   ? "HDEL"
-                                : is_hash ? "HSET"
-                                          : "RPUSH",
-                                key, item}};
-  if (is_hash && !removes) {
-    command.arguments.emplace_back("value");
-    fields_.push_back(item);
+  std::vector<std::string>& items = items_[key];
+  if (!items.empty() && random_.Percent(30)) {
+    const std::string& item = items[random_.Below(items.size())];
+    const Operation removal{.kind = Kind::kRemoveItem, .key = key, .value = item};
+    if (key.front() == 'l') return {removal, {"LREM", key, "0", item}};
+    return {removal,
+            {key.front() == 'h'   ? "HDEL"
+             : key.front() == 'e' ? "SREM"
+                                  : "ZREM",
+             key, item}};
   }
-  return command;
+  const std::string& item = items.emplace_back(NewValue());
+  const Operation put{.kind = Kind::kPutItem, .key = key, .value = item};
+  switch (key.front()) {
+    case 'l': return {put, {"RPUSH", key, item}};
+    case 'z': return {put, {"ZADD", key, std::to_string(random_.Below(4)), item}};
+    case 'e': return {put, {"SADD", key, item}};
+    default: return {put, {"HSET", key, item, "value"}};
+  }
+}
+
+Command Workload::Enqueue() {
+  const std::string key = Key('q', random_.Below(2));
+  collections_.insert(key);
+  const std::string item = NewValue();
+  return {{.kind = Kind::kEnqueue, .key = key, .value = item}, {"RPUSH", key, item}};
+}
+
+Command Workload::Take() {
+  return {{.kind = Kind::kTake, .key = "q0", .other_key = "q1"},
+          {"BLPOP", "q0", "q1", std::to_string(kTakesWithinUs / 1'000'000)}};
 }
 
 Command Workload::CountedField() {
-  const std::string key = Key('n', random_.Below(kCollections));
+  const std::string key = Key('n', random_.Below(kCountedHashes));
   collections_.insert(key);
   if (random_.Percent(25)) {
     return {.operation = {.kind = Kind::kGet, .key = key}, .arguments = {"HGET", key, "f"}};

@@ -7,8 +7,10 @@
 //   s...  siblings: DYN.GET, and DYN.SET and DYN.DEL with the context that was read
 //   d...  written and then deleted on one connection, and read
 //   t...  written with a time to live, and read
-//   h...  hashes: fields that are put once, and perhaps removed; read
-//   l...  lists: values that are pushed once; read
+//   h..., e..., z..., l...  hashes, sets, sorted sets and lists: items that are put once, and
+//   perhaps
+//         removed; read
+//   q...  lists that some clients push to, and others wait for
 //   n...  hashes with one field that is counted, and read
 //   {p..  pairs in one slot: a transaction or a script writes both keys, another one reads both
 // And sometimes they wait until so many replicas have what their connection wrote.
@@ -39,6 +41,11 @@ class Workload {
 
   // The next commands of a client, to be sent together.
   std::vector<Command> Next(uint64_t client);
+  // The only command of a client that waits for items.
+  static constexpr int64_t kTakesWithinUs = 24'000'000;
+  static Command Take();
+  // An item for those clients.
+  Command Enqueue();
   // What one of them came to, so that the client can go on from there: a context, a deletion.
   // `context` is empty where the reply had none.
   void Learn(const Operation& operation, const std::string& context);
@@ -83,7 +90,7 @@ class Workload {
   std::map<std::string, bool> used_;                       // by key: with contexts
   std::map<std::string, std::string> pairs_;               // that were used
   std::set<std::string> collections_;                      // that were used
-  std::vector<std::string> fields_;                        // of hashes, that were put
+  std::map<std::string, std::vector<std::string>> items_;  // by key: that were put
 };
 
 // Requests as clients send them.

@@ -5,11 +5,13 @@
 #include <utility>
 
 #include "cluster/base/slot.h"
+#include "cluster/record/shown_value.h"
 #include "cluster/record/small_collection.h"
 #include "server/table/command.h"
 #include "server/text/log.h"
 #include "tests/sim/check_counters.h"
 #include "tests/sim/check_items.h"
+#include "tests/sim/check_queues.h"
 #include "tests/sim/check_reads.h"
 #include "tests/sim/check_replicas.h"
 #include "tests/sim/check_steps.h"
@@ -27,6 +29,7 @@ constexpr int64_t kAuditUs = 1'000'000;
 constexpr int64_t kQuietUs = 25'000'000;
 constexpr int64_t kPatienceUs = 60'000'000;
 constexpr int kMostReads = 8;
+constexpr size_t kTakers = 3;
 
 class World {
  public:
@@ -80,7 +83,8 @@ ClusterSetup World::Setup() {
   ClusterSetup setup;
   setup.seed = random_.Next();
   setup.nodes = options_.nodes;
-  setup.clients = 3 + options_.nodes;
+  setup.takers = kTakers;
+  setup.clients = 3 + options_.nodes + setup.takers;
   setup.levels = levels_;
   server::Config& config = setup.config;
   config.protected_mode = false;
@@ -140,7 +144,8 @@ void World::RunWorkload() {
 bool World::MayBeForgotten(const std::string& key) {
   return std::ranges::any_of(cluster_.history(), [&key](const Operation& operation) {
     // A collection without items is a deleted key.
-    const bool may_delete = operation.deletes() || operation.kind == Kind::kRemoveItem;
+    const bool may_delete = operation.deletes() || operation.kind == Kind::kRemoveItem ||
+                            operation.kind == Kind::kEnqueue;
     return operation.key == key && (may_delete || operation.expires);
   });
 }
@@ -157,6 +162,9 @@ void World::Heal() {
   cluster_.Tell("everything is healed");
   faults_.HealAll();
   for (size_t i = 0; i < cluster_.client_count(); ++i) cluster_.client(i).StopWorkload();
+  // Clients that have waited through the faults have to find these.
+  for (size_t i = 0; i < kTakers; ++i) cluster_.client(0).Enqueue(cluster_.workload().Enqueue());
+  cluster_.Wake(0);
   const int64_t until_us = cluster_.now_us() + kQuietUs;
   while (RunUntil(until_us)) {
   }
@@ -284,9 +292,11 @@ void World::ReadEnd(const std::string& key, const std::vector<Replica>& owners,
     if (key.front() != 'c') end.live.emplace_back(version.bytes);
   }
   end.sum = together.counter.Sum();
-  const bool is_list = key.front() == 'l';
-  cluster::SmallCollection collection(&together,
-                                      is_list ? cluster::Type::kList : cluster::Type::kHash, {});
+  std::string text;
+  const auto shown = cluster::ShownValue(together, 0, text);
+  if (!shown) return;
+  const bool is_list = shown->type == cluster::Type::kList;
+  cluster::SmallCollection collection(&together, shown->type, {});
   collection.Range(0, collection.size(), [&](const cluster::Item& item) {
     end.items.emplace_back(is_list ? item.value : item.name);
     if (key.front() == 'n') end.sum += std::stoll(std::string(item.value));
@@ -364,6 +374,7 @@ void World::Judge(WorldResult& result) {
   add(CheckExpiry(evidence));
   add(CheckSteps(evidence));
   add(CheckItems(evidence));
+  add(CheckQueues(evidence));
   for (const Operation& operation : evidence.history) {
     ++result.operations;
     if (operation.outcome == Outcome::kOk) ++result.acknowledged;

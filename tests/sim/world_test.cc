@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "server/text/log.h"
+#include "tests/sim/item_world.h"
 
 namespace cartwheel::sim::world_test {
 namespace {
@@ -48,6 +49,13 @@ TEST(World, EveryPropertyHoldsOnOneNode) {
 TEST(World, EveryPropertyHoldsInMemory) {
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     const WorldResult result = RunQuietly({.seed = seed, .in_memory = true});
+    ASSERT_TRUE(result.violations.empty()) << "seed " << seed << "\n" << Text(result);
+  }
+}
+
+TEST(World, ReplicasOfCollectionsShowWhatTheOracleSays) {
+  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    const WorldResult result = RunItemWorld({.seed = seed, .operations = 100});
     ASSERT_TRUE(result.violations.empty()) << "seed " << seed << "\n" << Text(result);
   }
 }
