@@ -26,7 +26,8 @@ def warm(samples, duration):
     """Without the first quarter, without the reading at the end, and of each process that follows a crash without the
     time until its memory is as full as that of the first."""
     counted = [s for s in samples if s.life == 0 and duration / 4 <= s.seconds <= duration]
-    full = min((s.rss for s in counted), default=max(s.rss for s in samples if s.life == 0))
+    first = [s for s in samples if s.life == 0]  # it may crash within the first quarter
+    full = min(s.rss for s in counted or first[len(first) // 2:])
     filled = set()
     for sample in samples:
         if sample.life > 0 and sample.rss >= full:
