@@ -99,7 +99,9 @@ void KeyWaits::Tried(WaitId id, std::string reply, bool uncommitted) {
   const bool ignores_type = wait.is_told && (!attempt.was_woken || !MovesElement(*wait.command));
   const bool is_nothing = IsNothing(reply) || (ignores_type && reply.starts_with("-WRONGTYPE"));
   if (!is_nothing) return Finish(found, std::move(reply), uncommitted);
-  if (wait.last_reply) return Finish(found, *std::move(wait.last_reply), false);
+  // However short its time is, a client looks at each of its keys once.
+  const bool has_seen_all = wait.is_told || wait.to_try.empty();
+  if (wait.last_reply && has_seen_all) return Finish(found, *std::move(wait.last_reply), false);
   // The coordinator, which may be another one by now, hears that the client still waits.
   if (wait.is_told) outputs_.emplace_back(TellOf(id, wait, attempt.key, false));
   TryNext(id, wait);

@@ -116,6 +116,17 @@ TEST(WaitingInACluster, AClientFindsTheNextCoordinator) {
   EXPECT_THAT(cluster.at(nodes[2]).Take("worker"), HasSubstr("a\r\n"));
 }
 
+TEST(WaitingInACluster, AClientLooksAtAllKeysHoweverShortItsTimeIs) {
+  ClusterTester cluster(3);
+  const auto nodes = cluster.NodesFor("empty");
+  cluster.Run(nodes[1], "RPUSH q a");
+  cluster.Stall(nodes[0]);
+  cluster.at(nodes[1]).Receive("worker", "BLPOP empty q 0.001\r\n");
+  cluster.Advance(10'000);
+  cluster.Resume(nodes[0]);
+  EXPECT_THAT(cluster.at(nodes[1]).Take("worker"), HasSubstr("a\r\n"));
+}
+
 // What a client gets within two seconds, behind a client whose node stands still.
 std::string BehindASilentClient() {
   ClusterTester cluster(3);
