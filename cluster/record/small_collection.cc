@@ -28,6 +28,20 @@ std::span<const Element> ElementsOf(const Container& container, Type type) {
   return {begin, end};
 }
 
+// Mostly a few new elements stand behind many that are in order.
+void SortAfterChange(std::span<Element> elements) {
+  constexpr ptrdiff_t kFewNew = 8;
+  const auto before = [](const Element& a, const Element& b) { return StandsBefore(a, b); };
+  auto next = std::ranges::is_sorted_until(elements, before);
+  if (elements.end() - next > kFewNew) return std::sort(elements.begin(), elements.end(), before);
+  for (; next != elements.end(); ++next) {
+    const Element element = *next;
+    const auto place = std::upper_bound(elements.begin(), next, element, before);
+    std::move_backward(place, next, next + 1);
+    *place = element;
+  }
+}
+
 // Where a scan meets the item: not 0, which is the beginning, and below 2^48.
 ScanPlace PlaceOfItem(std::string_view name) {
   constexpr int kBits = 47;
@@ -193,7 +207,7 @@ std::span<const Element> SmallCollection::Items() {
   UntidyItems();
   if (is_untidy_) {
     std::erase_if(copy_, [](const Element& element) { return element.type == kGap; });
-    if (!std::ranges::is_sorted(copy_, StandsBefore)) std::ranges::sort(copy_, StandsBefore);
+    SortAfterChange(copy_);
     is_untidy_ = false;
     index_.reset();
     lookups_ = 0;
@@ -467,7 +481,7 @@ void MakeInView(const ElementsChange& change, Container& container) {
                         .name = put.name,
                         .value = put.value});
   }
-  PutInOrder(elements);
+  SortAfterChange({elements.data(), elements.size()});
   if (container.has_siblings) NoteSiblings(container);
   for (const ElementsChange::Added& added : change.added) {
     Counter& counter = MakeCounter(container.element_counters, change.type, added.name).counter;

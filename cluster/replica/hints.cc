@@ -130,7 +130,8 @@ void Hints::Add(NodeId target, std::string_view store_key, std::span<const Dot> 
         Hint{.target = target, .store_key = std::string(store_key), .since_ms = now_ms, .dots = {}};
     Count(target, now_ms, true);
   }
-  for (const Dot& dot : dots) {
+  // One command on a collection can bring a hundred thousand.
+  for (const Dot& dot : dots.last(std::min(dots.size(), kMaxDots))) {
     if (!Has(hint->dots, dot)) hint->dots.push_back(dot);
   }
   if (hint->dots.size() > kMaxDots) {

@@ -125,7 +125,7 @@ bool Decider::ReadValues(KeyView* view, const OperationRequest& request, Access 
       container = &containers_.emplace_back(*container);
     }
     AddCollection(*container, *absent_is, view != nullptr ? view->next_number(ref) : 1,
-                  view != nullptr ? SIZE_MAX : store_.most_bytes());
+                  view != nullptr ? cluster::BytesOf(*container) : store_.most_bytes());
   }
   return true;
 }
