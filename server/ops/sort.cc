@@ -83,6 +83,9 @@ bool Weigh(const SortOp& op, const std::optional<Pattern>& by, NamedValues& valu
     if (op.by_bytes || !each.weight) continue;
     const auto number = ParseScoreBound(*each.weight);
     if (!number) return false;
+    const bool overflows =
+        std::isinf(*number) && each.weight->find_first_of("iI") == std::string_view::npos;
+    if (overflows) return false;
     each.number = *number;
   }
   return true;

@@ -66,6 +66,8 @@ TEST_F(Sort, WantsNumbersWithoutAlpha) {
   constexpr std::string_view kNoNumbers =
       "-ERR One or more scores can't be converted into double\r\n";
   EXPECT_EQ(Run("SORT s"), kNoNumbers);
+  PutList("huge", {"1e400"});
+  EXPECT_EQ(Run("SORT huge"), kNoNumbers);
   PutList("nan", {"nan"});
   EXPECT_EQ(Run("SORT nan"), kNoNumbers);
 }
