@@ -3,7 +3,7 @@ errors meanwhile: those of a node that is gone or cut off. Everybody else's may 
 import time
 
 from engine import LABEL, Failed, docker
-from nodes import EQUAL
+from nodes import EQUAL, wait_for
 
 FAULT_S = 4
 PAUSE_S = 10
@@ -167,9 +167,8 @@ def clock(nodes):
     docker("volume", "create", "--label", f"{LABEL}={nodes.project}", f"{nodes.project}_{name}")
     docker("run", "--rm", "-v", f"{nodes.project}_{name}:/faketime", nodes.tools, "true")
     nodes.up(3, override=CLOCK.format(offset="+30s", volume=name))
-    ahead = nodes.clock_of(3) - nodes.clock_of(1)
-    if not 29 < ahead < 31:
-        raise Failed(f"its clock is ahead by {ahead:.3f} s")
+    wait_for(lambda: 29 < nodes.seconds_ahead(3) < 31, 30, "node3 does not find its clock 30 s ahead")
+    ahead = nodes.seconds_ahead(3)
     time.sleep(FAULT_S)
     nodes.up(3)
     return f"ahead by {ahead:.1f} s"

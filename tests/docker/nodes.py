@@ -154,15 +154,9 @@ class Nodes:
             time.sleep(0.1)
         return time.monotonic() - began, repaired
 
-    def clock_of(self, number):
-        """Seconds since 1970, as the node has them."""
-        connection = Connection(self.ports[number], 10)
-        try:
-            connection.send([[b"TIME"]])
-            seconds, microseconds = connection.read()
-        finally:
-            connection.close()
-        return int(seconds) + int(microseconds) / 1e6
+    def seconds_ahead(self, number):
+        """How far the node finds its clock ahead of the cluster's time. TIME shows the latter."""
+        return int(self.ask(number, "INFO", "dynamo").split("clock_ahead_ms:")[1].split()[0]) / 1000
 
     def ids(self):
         """By number, of those that CLUSTER NODES lists as it says them outside."""
