@@ -3,8 +3,20 @@
 Each type has keys where it is at home and is found most of the time; the rest are keys of any type.
 """
 
-from comparison.pools import (AREAS, FLOATS, HOMES, LEXICAL, MEMBERS, ODD_PLACES, RANGES, SCORES, SMALL,
-                              SORT_PATTERNS, TIMEOUTS, UNITS)
+from comparison.pools import (
+    AREAS,
+    FLOATS,
+    HOMES,
+    LEXICAL,
+    MEMBERS,
+    ODD_PLACES,
+    RANGES,
+    SCORES,
+    SMALL,
+    SORT_PATTERNS,
+    TIMEOUTS,
+    UNITS,
+)
 
 SIDES = (b"LEFT", b"RIGHT", b"left", b"right", b"LEFT", b"RIGHT", b"x")
 ENDS = (b"MIN", b"MAX", b"min", b"max", b"MIN", b"MAX", b"x")

@@ -47,10 +47,10 @@ def fill(server: Server, hashes: int, sets: int) -> None:
     with subprocess.Popen(["redis-cli", "-p", str(server.port), "--pipe"], stdin=subprocess.PIPE,
                           stdout=subprocess.DEVNULL) as cli:
         assert cli.stdin is not None
-        for i in range(hashes):
-            cli.stdin.write(request("HSET", f"h:{i:012}", *fields))
-        for i in range(sets):
-            cli.stdin.write(request("SADD", f"s:{i:012}", *members) + request("ZADD", f"z:{i:012}", *scored))
+        for count, command, prefix, items in ((hashes, "HSET", "h", fields), (sets, "SADD", "s", members),
+                                              (sets, "ZADD", "z", scored)):
+            pattern = request(command, f"{prefix}:{RANDOM}", *items).replace(RANDOM.encode(), b"%012d")
+            cli.stdin.writelines(pattern % i for i in range(count))
         cli.stdin.close()
         cli.wait(600)
 
