@@ -7,7 +7,7 @@ namespace cartwheel::resp {
 namespace {
 
 // The number of a "*n" or "$n" line, and moves `at` behind it; nullopt when it is not plainly one.
-std::optional<size_t> TakeHeader(std::string_view input, char type, size_t& at) {
+inline std::optional<size_t> TakeHeader(std::string_view input, char type, size_t& at) {
   constexpr size_t kMostDigits = 8;
   if (at >= input.size() || input[at] != type) return std::nullopt;
   const size_t first = at + 1;

@@ -94,8 +94,9 @@ void RequestParser::Reset() {
   if (unquoted_.capacity() > kKeptUnquotedBytes) unquoted_ = {};
 }
 
-RequestParser::Status RequestParser::ParseMultibulk(std::string_view input,
-                                                    const RequestLimits& limits) {
+// Flattened: three calls for each argument are a third of the work.
+[[gnu::flatten]] RequestParser::Status RequestParser::ParseMultibulk(std::string_view input,
+                                                                     const RequestLimits& limits) {
   if (state_ == State::kCount) {
     const Status status = ParseCount(input, limits);
     if (status != Status::kComplete) return status;

@@ -20,7 +20,7 @@ constexpr size_t kSmallestStep = 16;
 size_t Entry::MemoryOf(size_t key_bytes, size_t value_bytes) {
   const size_t bytes = sizeof(Entry) + key_bytes + value_bytes;
   const size_t step = std::max(kSmallestStep, std::bit_floor(bytes - 1) / 4);
-  return (bytes + step - 1) / step * step;
+  return (bytes + step - 1) & ~(step - 1);
 }
 
 Entry* Entry::New(std::string_view key, std::optional<std::string_view> value, uint64_t sequence) {

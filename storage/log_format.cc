@@ -151,7 +151,7 @@ bool IsSoundRecord(const char* header, std::string_view payload) {
 }
 
 void AppendOperationHead(LogOperation::Kind kind, Keyspace keyspace, size_t key_bytes,
-                         std::optional<size_t> value_bytes, std::string& to) {
+                         const std::optional<size_t>& value_bytes, std::string& to) {
   char head[1 + 2 * 5];
   size_t size = 0;
   const auto append_varint = [&](uint64_t value) {

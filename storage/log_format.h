@@ -75,7 +75,7 @@ struct LogOperation {
 
 // Appends what comes before the key: value_bytes unless it is a deletion.
 void AppendOperationHead(LogOperation::Kind kind, Keyspace keyspace, size_t key_bytes,
-                         std::optional<size_t> value_bytes, std::string& to);
+                         const std::optional<size_t>& value_bytes, std::string& to);
 
 // Takes the first operation off `payload`; nullopt, changing nothing, at bytes that are none.
 std::optional<LogOperation> TakeOperation(std::string_view& payload);

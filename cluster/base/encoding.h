@@ -1,9 +1,11 @@
 // Fixed-width integers in stored bytes. Big endian where byte order must be number order (keys),
-// little endian elsewhere; written out byte by byte, which compilers turn into one move.
+// little endian elsewhere. They are copied whole: g++ 12 keeps a loop over the bytes as a loop.
 #pragma once
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 
 namespace cartwheel::cluster {
 
@@ -11,31 +13,26 @@ namespace cartwheel::cluster {
 template <size_t kBytes>
 void StoreLittle(uint64_t number, char* at) {
   static_assert(kBytes <= 8);
-  for (size_t i = 0; i < kBytes; ++i) at[i] = static_cast<char>(number >> (8 * i));
+  if constexpr (std::endian::native == std::endian::big) number = std::byteswap(number);
+  std::memcpy(at, &number, kBytes);
 }
 
 template <size_t kBytes>
 uint64_t LoadLittle(const char* at) {
   static_assert(kBytes <= 8);
   uint64_t number = 0;
-  for (size_t i = 0; i < kBytes; ++i) {
-    number |= uint64_t{static_cast<uint8_t>(at[i])} << (8 * i);
-  }
-  return number;
+  std::memcpy(&number, at, kBytes);
+  return std::endian::native == std::endian::big ? std::byteswap(number) : number;
 }
 
 template <size_t kBytes>
 void StoreBig(uint64_t number, char* at) {
-  static_assert(kBytes <= 8);
-  for (size_t i = 0; i < kBytes; ++i) at[i] = static_cast<char>(number >> (8 * (kBytes - 1 - i)));
+  StoreLittle<kBytes>(std::byteswap(number) >> (64 - 8 * kBytes), at);
 }
 
 template <size_t kBytes>
 uint64_t LoadBig(const char* at) {
-  static_assert(kBytes <= 8);
-  uint64_t number = 0;
-  for (size_t i = 0; i < kBytes; ++i) number = number << 8 | static_cast<uint8_t>(at[i]);
-  return number;
+  return std::byteswap(LoadLittle<kBytes>(at)) >> (64 - 8 * kBytes);
 }
 
 }  // namespace cartwheel::cluster

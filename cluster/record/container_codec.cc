@@ -41,6 +41,9 @@ bool HasElements(const Container& container) {
 
 // Whether plain commands may find nothing, now or later, or a part of it is to be forgotten.
 bool MayBeHidden(const Container& container) {
+  if (container.versions.size() == 1 && !HasElements(container)) [[likely]] {
+    return container.versions[0].expire_at != kNoExpiry;
+  }
   return container.IsDeleted() || ExpiryOfCollection(container) != kNoExpiry ||
          std::ranges::any_of(container.element_counters,
                              [](const ElementCounter& each) {

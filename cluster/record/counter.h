@@ -11,12 +11,11 @@
 // its actor alone, one is always a continuation of the other.
 #pragma once
 
-#include <algorithm>
-#include <boost/container/small_vector.hpp>
 #include <compare>
 #include <cstdint>
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "cluster/record/dot.h"
 
@@ -75,9 +74,7 @@ class Counter {
   // went.
   template <typename Final>
   bool ForgetIf(Final is_final) {
-    const size_t before = entries_.size();
-    entries_.erase(std::remove_if(entries_.begin(), entries_.end(), is_final), entries_.end());
-    return entries_.size() < before;
+    return std::erase_if(entries_, is_final) > 0;
   }
 
   // What a reader has seen: the totals.
@@ -103,8 +100,8 @@ class Counter {
  private:
   Entry& ContinueOrBegin(Dot dot, uint64_t since);
 
-  // Most keys are no counters; most counters are counted through one or two vnodes.
-  boost::container::small_vector<Entry, 1> entries_;
+  // Not in place: most keys are no counters, and every request and session holds containers.
+  std::vector<Entry> entries_;
 };
 
 }  // namespace cartwheel::cluster

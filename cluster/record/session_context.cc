@@ -79,6 +79,10 @@ void SessionContext::ForgetOldest() {
   oldest.key.shrink_to_fit();
   oldest.seen = {};
   free_.push_back(place);
+  // The next request mostly forgets the next one, and links the one behind that.
+  const Entry& next = entries_[entries_.front().newer];
+  __builtin_prefetch(&next.seen.counter);
+  __builtin_prefetch(&entries_[next.newer]);
 }
 
 }  // namespace cartwheel::cluster

@@ -146,7 +146,9 @@ void LocalStore::Prefetch(std::span<const KeyRef> keys) {
     std::string& store_key = prefetched_keys_[i];
     EncodeStoreKey(keys[i], store_key);
     prefetched_views_.emplace_back(store_key);
-    records_->trees().Prefetch(PartitionOf(SlotIn(store_key)), store_key);
+    const Partition partition = PartitionOf(SlotIn(store_key));
+    vnodes().Prefetch(partition);
+    records_->trees().Prefetch(partition, store_key);
   }
   engine().Prefetch(Keyspace::kData, prefetched_views_);
 }

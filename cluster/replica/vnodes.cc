@@ -161,10 +161,8 @@ bool Vnodes::Replay(std::string_view key, std::string_view bytes) {
 
 // ---- a turn
 
-Vnodes::Held& Vnodes::At(Partition partition) {
-  auto& held = held_[partition];
-  if (held == nullptr) held = std::make_unique<Held>();
-  return *held;
+Vnodes::Held& Vnodes::Add(Partition partition) {
+  return *(held_[partition] = std::make_unique<Held>());
 }
 
 // That the own writes are received is not noted with each of them.

@@ -80,6 +80,15 @@ class Vnodes {
   // ... and what became of it.
   void Settle(bool committed);
 
+  // Brings the vnode into the processor's cache: each record is decoded with its actors.
+  [[gnu::always_inline]] void Prefetch(Partition partition) const {
+    const Held* const held = held_[partition].get();
+    if (held == nullptr) return;
+    __builtin_prefetch(held);
+    __builtin_prefetch(&held->vnode.actors);
+    __builtin_prefetch(&held->period);
+  }
+
  private:
   struct Held {
     Vnode vnode;
@@ -96,7 +105,10 @@ class Vnodes {
   explicit Vnodes(storage::Engine& engine, uint64_t actor_seed)
       : engine_(&engine), actor_state_(actor_seed) {}
 
-  Held& At(Partition partition);
+  Held& At(Partition partition) {
+    return held_[partition] != nullptr ? *held_[partition] : Add(partition);
+  }
+  Held& Add(Partition partition);
   ActorId NewActor();
   void TakeNewActor(Partition partition);
   void Restate(Partition partition) { restated_.push_back(partition); }

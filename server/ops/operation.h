@@ -1,8 +1,8 @@
 // Every operation as one value, and the request that carries it to its keys.
 #pragma once
 
-#include <deque>
 #include <expected>
+#include <list>
 #include <optional>
 #include <string>
 #include <variant>
@@ -45,7 +45,8 @@ using Operation =
 struct OperationRequest {
   std::vector<cluster::KeyRef> keys;
   Operation operation;
-  std::deque<std::string> more_keys{};  // the names of keys that were not in the arguments
+  // The names of keys that were not in the arguments. No deque: an empty one allocates twice.
+  std::list<std::string> more_keys{};
 };
 
 // What a parser may know besides the arguments.

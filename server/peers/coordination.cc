@@ -60,7 +60,7 @@ CallId Coordination::Begin(const Command& command, Args args, const Terms& terms
 }
 
 Coordination::Call& Coordination::Add(const Command& command, Args args, const Terms& terms) {
-  auto call = std::make_unique<Call>();
+  auto call = std::make_unique_for_overwrite<Call>();
   call->id = next_id_++;
   call->command = &command;
   call->terms = terms;

@@ -112,7 +112,6 @@ class Coordination {
     OperationRequest request;                                  // borrows from `args`
     Access access = Access::kRead;
     int rounds = 0;                               // of a step: how often it has asked for keys
-    std::deque<std::string> added_keys;           // the names of those
     size_t waiting = 0;                           // requests of the node
     bool read_uncommitted = false;                // one of its keys, in this turn
     std::vector<cluster::OwnedContainer> merged;  // by key, of reads of several

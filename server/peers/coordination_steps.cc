@@ -56,7 +56,7 @@ void Coordination::EndStep(CallId id, std::string reply, const KeyView& view, cl
       const auto key = keys.emplace(changed.ref, call.request.keys.size());
       if (key.second) {  // COPY to another database
         call.request.keys.push_back(
-            {changed.ref.database, call.added_keys.emplace_back(changed.ref.key)});
+            {changed.ref.database, call.request.more_keys.emplace_back(changed.ref.key)});
       }
       plan.push_back({key.first->second, changed.changes, changed.seen});
     }
@@ -76,7 +76,7 @@ void Coordination::AddKeys(CallId id, std::span<const std::string> keys, cluster
   Call& call = *found->second;
   if (++call.rounds > kMostRounds) return Fail(call, kAsksForEver);
   for (const std::string& key : keys) {
-    call.request.keys.push_back({call.terms.database, call.added_keys.emplace_back(key)});
+    call.request.keys.push_back({call.terms.database, call.request.more_keys.emplace_back(key)});
   }
   call.merged.clear();
   BeginReads(call, now);
