@@ -202,12 +202,12 @@ bool DurableEngine::IsTooDirty(bool only_frees) const {
 }
 
 // A flush gives back the room of the log, and that of what was deleted. So a write that finds no
-// room asks for one.
+// room asks for one, unless one is under way: the reserve is made again between two flushes.
 Result<void> DurableEngine::AppendBatch() {
   const bool only_frees = batch_.only_frees();
   if (only_frees && full_) ReleaseReserve(*full_);
   if (!only_frees && reserve_.refusal()) {
-    flush_wanted_ = true;
+    flush_wanted_ |= !flusher_.running();
     const bool may_borrow = FitsIntoFreePages() && disk_.FreeBytes() >= reserve_.lent_bytes();
     if (!may_borrow) return std::unexpected(*reserve_.refusal());
   }
@@ -215,7 +215,7 @@ Result<void> DurableEngine::AppendBatch() {
   if (!only_frees) full_.reset();
   if (appended || appended.error().kind != Error::Kind::kNoSpace) return appended;
   full_ = appended.error();
-  flush_wanted_ = true;
+  flush_wanted_ |= !flusher_.running();
   if ((only_frees || FitsIntoFreePages()) && ReleaseReserve(*full_)) return log_->Append(batch_);
   if (reserve_.refusal()) log_->SecureRoom(reserve_.log_bytes());
   return appended;

@@ -94,6 +94,7 @@ TEST(DurableEngineFault, OnADiskFullToTheLastByteDeletionsGoOnAndMakeRoom) {
     ASSERT_FALSE(refused.has_value()) << "though there is room for it now";
     EXPECT_EQ(refused.error().kind, Error::Kind::kNoSpace);
     EXPECT_THAT(refused.error().message, HasSubstr("only deletions are taken"));
+    if (knows) machine.RunFlush();  // the one that the first refused write has asked for
     machine.RunFlush();
     EXPECT_TRUE(HasReserve(machine.disk())) << "the log's room is back";
     EXPECT_TRUE(machine.Set("c", "3").has_value());
@@ -169,6 +170,7 @@ TEST(DurableEngineFault, WithoutRoomForTheReserveAStoreStartsAndTakesDeletions) 
   EXPECT_TRUE(Delete(machine, "a").has_value());
   machine.disk().SetCapacity(2 * Reserve::kBytes);
   machine.Tick(1000);
+  machine.RunFlush();  // the one that the refused write has asked for
   machine.RunFlush();
   const auto set = machine.Set("b", "2");
   EXPECT_TRUE(set.has_value()) << set.error().message;
