@@ -4,6 +4,8 @@ include(GoogleTest)
 # The tests' own code is not optimised: that halves their compile time (6.8 s to 3.1 s for a file of 350 lines), and
 # what they test is.
 add_compile_options(-O0 -g1)
+# Every assertion holds the name of its file. With the checkout's path in it, the compiler cache would serve no other.
+add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 
 # A process of its own for every test, so that each fails alone; under sanitizers, where starting one costs more than
 # most tests, for every sixteenth of a program's.
