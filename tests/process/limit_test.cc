@@ -101,6 +101,7 @@ TEST(Limit, WithoutFreeFilesNewClientsAreClosedAndOldOnesServed) {
 
 // What is open stays open when the limit falls below it, and nothing that is given up comes back.
 TEST(Limit, WhereNothingCanBeOpenedNewClientsWaitOutsideAndOldOnesAreServed) {
+  if (CARTWHEEL_SLOWDOWN > 1) GTEST_SKIP() << "a sanitizer opens a pipe to check a virtual call";
   ServerProcess server;
   Client client(server.port());
   ASSERT_EQ(client.Call({"SET", "key", "old"}), "OK");
