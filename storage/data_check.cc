@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "storage/patch.h"
 #include "storage/posix_disk.h"
 
 namespace cartwheel::storage {
@@ -25,6 +26,7 @@ Result<void> DataCheck::ReadTheLog() {
         case LogOperation::Kind::kPut:
           changes_.Put(operation->keyspace, operation->key, operation->value);
           break;
+        case LogOperation::Kind::kEdit: Edit(*operation); break;
         case LogOperation::Kind::kDelete:
           changes_.Delete(operation->keyspace, operation->key);
           break;
@@ -42,12 +44,28 @@ Result<void> DataCheck::ReadTheLog() {
   return {};
 }
 
+void DataCheck::Edit(const LogOperation& edit) {
+  const WriteBatch::Found before = changes_.Find(edit.keyspace, edit.key);
+  std::string after;
+  if (before.state == WriteBatch::State::kUntouched) {
+    patches_[{edit.keyspace, std::string(edit.key)}].emplace_back(edit.value);
+  } else if (ApplyPatch(before.value, edit.value, after)) {
+    changes_.Put(edit.keyspace, edit.key, after);
+  }
+}
+
 Result<void> DataCheck::VisitRecords(const VisitRecord& visit) const {
   const auto of_base = CheckBase(
       directory_.data_file(), [&](Keyspace keyspace, std::string_view key, std::string_view value) {
-        if (changes_.Find(keyspace, key).state == WriteBatch::State::kUntouched) {
-          visit(keyspace, key, value);
+        if (changes_.Find(keyspace, key).state != WriteBatch::State::kUntouched) return;
+        const auto patches = patches_.find({keyspace, std::string(key)});
+        if (patches == patches_.end()) return visit(keyspace, key, value);
+        std::string before(value);
+        std::string after;
+        for (const std::string& patch : patches->second) {
+          if (ApplyPatch(before, patch, after)) before.swap(after);
         }
+        visit(keyspace, key, before);
       });
   if (!of_base) return std::unexpected(of_base.error());
   for (size_t i = 0; i < kKeyspaceCount; ++i) {

@@ -3,7 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "storage/data_directory.h"
 #include "storage/engine.h"
@@ -31,12 +34,15 @@ class DataCheck {
  private:
   explicit DataCheck(DataDirectory directory) : directory_(std::move(directory)) {}
   Result<void> ReadTheLog();
+  void Edit(const LogOperation& edit);
 
   DataDirectory directory_;
   BaseCheck base_;
   LogRecovery log_;
   size_t segments_ = 0;
   WriteBatch changes_;  // of the log
+  // Patches of values that only the base store has.
+  std::map<std::pair<Keyspace, std::string>, std::vector<std::string>> patches_;
 };
 
 }  // namespace cartwheel::storage

@@ -12,6 +12,7 @@
 #include "storage/hash_index.h"
 #include "storage/layer_cursor.h"
 #include "storage/mutation.h"
+#include "storage/patch.h"
 #include "storage/posix_disk.h"
 
 namespace cartwheel::storage {
@@ -75,11 +76,13 @@ Result<void> DurableEngine::Recover() {
 
 // A log larger than the memory is flushed piece by piece while it is read.
 Result<void> DurableEngine::Replay(LogPosition end, std::string_view payload) {
+  const bool had_failed = failed_read_.has_value();
   while (const auto operation = TakeOperation(payload)) {
     switch (operation->kind) {
       case LogOperation::Kind::kPut:
         table_.Put(operation->keyspace, operation->key, operation->value);
         break;
+      case LogOperation::Kind::kEdit: ReplayEdit(*operation); break;
       case LogOperation::Kind::kDelete: table_.Delete(operation->keyspace, operation->key); break;
       case LogOperation::Kind::kDeleteRange:
         table_.DeleteRange(operation->keyspace, operation->key, operation->value);
@@ -87,6 +90,7 @@ Result<void> DurableEngine::Replay(LogPosition end, std::string_view payload) {
     }
   }
   if (!payload.empty()) return UnknownOperation(end);
+  if (failed_read_ && !had_failed) return std::unexpected(*failed_read_);
   table_.Accept();
   const uint64_t limit = settings_.memory_bytes / kFlushShare;
   if (limit == 0 || table_.dirty_bytes() < limit) return {};
@@ -94,6 +98,15 @@ Result<void> DurableEngine::Replay(LogPosition end, std::string_view payload) {
   while (flushed && table_.Reclaim(kReclaimPerTick)) {
   }
   return flushed;
+}
+
+// A patch of another value is passed over. Either a flush that was cut short has stored a later
+// value, or the log is damaged, and the start says so.
+void DurableEngine::ReplayEdit(const LogOperation& edit) {
+  const auto before = Get(edit.keyspace, edit.key);
+  std::string after;
+  if (before && ApplyPatch(*before, edit.value, after)) table_.Put(edit.keyspace, edit.key, after);
+  reader_->EndTurn();
 }
 
 // ---- a turn
@@ -125,6 +138,21 @@ void DurableEngine::Put(Keyspace keyspace, std::string_view key, std::string_vie
   Check(!key.empty(), "a key has at least one byte");
   batch_.Put(keyspace, key, table_.Put(keyspace, key, value));
   ++writes_;
+}
+
+// Only a value that the log has since the last seal is patched, so a replay rarely reads the base.
+void DurableEngine::Edit(Keyspace keyspace, std::string_view key, std::string_view value) {
+  Check(!key.empty(), "a key has at least one byte");
+  const std::string_view stored = table_.Put(keyspace, key, value);
+  ++writes_;
+  const auto before = table_.ReplacedSinceSeal();
+  if (before && MakePatch(*before, stored, patch_)) {
+    batch_.Edit(keyspace, key, patch_);
+    edited_bytes_ += stored.size();
+  } else {
+    batch_.Put(keyspace, key, stored);
+  }
+  if (patch_.capacity() > LogBatch::kLargeValueBytes) std::string().swap(patch_);
 }
 
 void DurableEngine::PutRemains(Keyspace keyspace, std::string_view key, std::string_view value) {

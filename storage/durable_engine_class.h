@@ -29,6 +29,9 @@ inline constexpr size_t kReclaimPerTurn = 64;
 inline constexpr size_t kReclaimPerWrite = 3;
 inline constexpr size_t kReclaimPerTick = 20'000;
 
+// A replay copies the whole value for each patch, about so many times faster than it reads the log.
+inline constexpr uint64_t kEditedPerLogByte = 32;
+
 class DurableEngine : public Engine {
  public:
   DurableEngine(DurableParts parts, const DurableOptions& options,
@@ -43,6 +46,7 @@ class DurableEngine : public Engine {
   }
   std::unique_ptr<Cursor> NewCursor(Keyspace keyspace) override;
   void Put(Keyspace keyspace, std::string_view key, std::string_view value) override;
+  void Edit(Keyspace keyspace, std::string_view key, std::string_view value) override;
   void PutRemains(Keyspace keyspace, std::string_view key, std::string_view value) override;
   void Delete(Keyspace keyspace, std::string_view key) override;
   void DeleteRange(Keyspace keyspace, std::string_view begin, std::string_view end) override;
@@ -64,6 +68,7 @@ class DurableEngine : public Engine {
 
  private:
   Result<void> Replay(LogPosition end, std::string_view payload);
+  void ReplayEdit(const LogOperation& edit);
   Result<void> CommitBatch();
   Result<void> AppendBatch();
   bool IsTooDirty(bool only_frees) const;
@@ -97,8 +102,10 @@ class DurableEngine : public Engine {
   Reserve reserve_;
   MemoryTable table_;
   LogBatch batch_;
-  size_t writes_ = 0;        // of the turn
-  uint64_t base_reads_ = 0;  // since its pages were released
+  std::string patch_;          // scratch, reused
+  uint64_t edited_bytes_ = 0;  // of the values that were logged as patches since the last seal
+  size_t writes_ = 0;          // of the turn
+  uint64_t base_reads_ = 0;    // since its pages were released
 
   std::optional<Error> failed_read_;  // of this turn
   bool syncs_next_commit_ = false;

@@ -140,6 +140,7 @@ bool DurableEngine::FlushIsDue() const {
   if (table_.dirty_keys() == 0 && table_.changes() == 0) return false;
   const uint64_t limit = settings_.memory_bytes / kFlushShare;
   return flush_wanted_ || flush_error_ ||
+         edited_bytes_ / kEditedPerLogByte >= settings_.checkpoint_log_bytes ||
          log_->end() - last_seal_ >= std::min(settings_.checkpoint_log_bytes, most_log_) ||
          (limit != 0 && table_.dirty_bytes() >= limit) ||
          (settings_.checkpoint_interval_ms != 0 && IsTimeToFlush());
@@ -157,6 +158,7 @@ void DurableEngine::BeginFlush(LogPosition end) {
   flush_wanted_ = false;
   table_.Seal(end);
   last_seal_ = end;
+  edited_bytes_ = 0;
   dirty_since_ms_ = -1;
   Flusher::Job job;
   job.generations = table_.Unflushed();

@@ -24,6 +24,13 @@ void LogBatch::Put(Keyspace keyspace, std::string_view key, std::string_view val
   EndOperation();
 }
 
+void LogBatch::Edit(Keyspace keyspace, std::string_view key, std::string_view patch) {
+  puts_ |= keyspace == Keyspace::kData;
+  AppendOperationHead(LogOperation::Kind::kEdit, keyspace, key.size(), patch.size(), bytes_);
+  bytes_.append(key).append(patch);
+  EndOperation();
+}
+
 // Keys and bounds are copied whatever their size: the caller's may be gone before the turn ends.
 void LogBatch::Delete(Keyspace keyspace, std::string_view key) {
   deletes_ = true;

@@ -22,6 +22,7 @@ class LogBatch {
 
   // `remains`: it is what is left of something deleted.
   void Put(Keyspace keyspace, std::string_view key, std::string_view value, bool remains = false);
+  void Edit(Keyspace keyspace, std::string_view key, std::string_view patch);
   void Delete(Keyspace keyspace, std::string_view key);
   void DeleteRange(Keyspace keyspace, std::string_view begin, std::string_view end);
   // Keeps the buffer's memory up to a bound.

@@ -10,6 +10,7 @@
 #include <xxhash.h>
 
 #include "storage/checksum.h"
+#include "storage/varint.h"
 
 namespace cartwheel::storage {
 namespace {
@@ -29,8 +30,6 @@ constexpr size_t kDurableAt = 16;
 constexpr size_t kPayloadBytesAt = 24;
 constexpr size_t kSegmentFlagsAt = 28;
 
-constexpr int kVarintBits = 7;
-constexpr uint8_t kVarintGoesOn = 0x80;
 constexpr int kKeyspaceShift = 4;
 
 template <typename T>
@@ -54,25 +53,6 @@ uint64_t HeaderChecksum(const char* segment_header) {
 uint64_t RecordSeed(const char* header) {
   return XXH3_64bits_withSeed(header + kChecksumBytes, kRecordHeaderBytes - kChecksumBytes,
                               kLogFormat);
-}
-
-std::optional<uint64_t> TakeVarint(std::string_view& from) {
-  uint64_t value = 0;
-  for (int shift = 0; shift < 35; shift += kVarintBits) {
-    if (from.empty()) return std::nullopt;
-    const auto byte = static_cast<uint8_t>(from.front());
-    from.remove_prefix(1);
-    value |= uint64_t{byte & (kVarintGoesOn - 1U)} << shift;
-    if ((byte & kVarintGoesOn) == 0) return value;
-  }
-  return std::nullopt;
-}
-
-std::optional<std::string_view> TakeBytes(std::string_view& from, uint64_t size) {
-  if (size > from.size()) return std::nullopt;
-  const std::string_view bytes = from.substr(0, size);
-  from.remove_prefix(size);
-  return bytes;
 }
 
 }  // namespace
@@ -177,8 +157,7 @@ std::optional<LogOperation> TakeOperation(std::string_view& payload) {
   operation.keyspace = static_cast<Keyspace>(head >> kKeyspaceShift);
   if (std::to_underlying(operation.keyspace) >= kKeyspaceCount) return std::nullopt;
   const bool deletes = operation.kind == LogOperation::Kind::kDelete;
-  if (!deletes && operation.kind != LogOperation::Kind::kPut &&
-      operation.kind != LogOperation::Kind::kDeleteRange) {
+  if (operation.kind < LogOperation::Kind::kPut || operation.kind > LogOperation::Kind::kEdit) {
     return std::nullopt;
   }
   const auto key_bytes = TakeVarint(rest);

@@ -50,7 +50,7 @@ MemoryTable::Found MemoryTable::Find(Keyspace keyspace, std::string_view key, ui
     if (!ranges.empty() && ranges.Hides(key, entry->sequence())) return {State::kDeleted, {}};
     // Written only when it changes, to leave the cache line clean.
     if (!entry->referenced()) entry->set_referenced();
-    found_long_ |= entry->value().size() > HashIndex::kPrefetchedBytes;
+    if (entry->value().size() > HashIndex::kPrefetchedBytes) long_prefetches_ = 2;
     return {State::kValue, entry->value()};
   }
   // A deletion that the base store does not know of yet.
@@ -68,7 +68,8 @@ void MemoryTable::Prefetch(Keyspace keyspace, std::span<const std::string_view> 
     entries.Prefetch(hashes_.back());
   }
   for (const uint64_t hash : hashes_) entries.PrefetchEntry(hash);
-  if (!std::exchange(found_long_, false)) return;
+  if (long_prefetches_ == 0) return;
+  --long_prefetches_;
   for (const uint64_t hash : hashes_) entries.PrefetchRest(hash);
 }
 
@@ -85,6 +86,15 @@ void MemoryTable::Cache(Keyspace keyspace, std::string_view key, uint64_t hash,
 
 std::string_view MemoryTable::Put(Keyspace keyspace, std::string_view key, std::string_view value) {
   return Add(keyspace, key, value)->value();
+}
+
+std::optional<std::string_view> MemoryTable::ReplacedSinceSeal() {
+  const Write& write = writes_.back();
+  if (!write.in_place || write.before->is_tombstone()) return std::nullopt;
+  const RangeMap& ranges = hidden(write.keyspace);
+  if (!ranges.empty() && ranges.Hides(write.before->key(), write.before->sequence()))
+    return std::nullopt;
+  return write.before->value();
 }
 
 void MemoryTable::Delete(Keyspace keyspace, std::string_view key) {

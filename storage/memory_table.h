@@ -56,6 +56,8 @@ class MemoryTable {
 
   // The value as stored; for a log that refers to it. It stays until Accept or Undo.
   std::string_view Put(Keyspace keyspace, std::string_view key, std::string_view value);
+  // Returns the value that the last Put replaced, if it was written since the last Seal.
+  std::optional<std::string_view> ReplacedSinceSeal();
   void Delete(Keyspace keyspace, std::string_view key);
   void DeleteRange(Keyspace keyspace, std::string_view begin, std::string_view end);
   bool turn_open() const { return !writes_.empty() || !deletions_.empty(); }
@@ -147,7 +149,7 @@ class MemoryTable {
   uint64_t sealed_until_ = 0;   // sequences up to here are in sealed generations
   uint64_t flushed_until_ = 0;  // and up to here in the base store
   bool holds_all_ = false;
-  bool found_long_ = false;  // a value, since the last Prefetch
+  uint8_t long_prefetches_ = 0;  // so many more expect long values: one was found lately
   uint64_t limit_ = 0;
   uint64_t entry_bytes_ = 0;
   uint64_t sealed_bytes_ = 0;  // not flushed
