@@ -129,6 +129,8 @@ void KeyView::Expire(Entry& entry, cluster::ExpireAt expire_at) {
 // again, never comes.
 void KeyView::ChangeElements(Entry& entry, cluster::ElementsChange change, int64_t now_ms) {
   if (change.replaces) {
+    // So that later commands can name the items of one that is stored whole, as by SUNIONSTORE.
+    for (size_t i = 0; i < change.puts.size(); ++i) change.puts[i].number = i + 1;
     entry.changes.clear();
     entry.collection = std::make_unique<Changing>();
     entry.value = cluster::Value{
