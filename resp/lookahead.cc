@@ -56,4 +56,11 @@ size_t LookAhead(std::string_view input, size_t requests, std::vector<std::strin
   return looked_at;
 }
 
+std::string_view ArgumentBehind(std::string_view input, std::string_view argument) {
+  if (argument.empty()) return {};
+  size_t at = static_cast<size_t>(argument.data() - input.data()) + argument.size() + 2;
+  const auto length = TakeHeader(input, '$', at);
+  return length ? input.substr(at, *length) : std::string_view();
+}
+
 }  // namespace cartwheel::resp

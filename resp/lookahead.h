@@ -15,4 +15,8 @@ namespace cartwheel::resp {
 // many bytes were looked at: those of `requests` requests, or less.
 size_t LookAhead(std::string_view input, size_t requests, std::vector<std::string_view>& keys);
 
+// Returns the argument behind one that LookAhead has looked at, or nothing if that is the last one
+// of its request.
+std::string_view ArgumentBehind(std::string_view input, std::string_view argument);
+
 }  // namespace cartwheel::resp

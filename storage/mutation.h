@@ -59,6 +59,16 @@ enum class Mutation : uint8_t {
   kPlacesWithoutDots,     // P36: LSET keeps the place of an item, but not its dot
   kSubscribesOnce,        // P41: a client that waits never looks at its keys again
   kWaitsForSilent,        // P41: a client that was woken counts as awake for ever
+  kSplitsWithoutContext,  // R7: a part of a page that has no items gets no context
+  kMergesIntoCoarser,     // R7: the copy of a page is merged into a larger page
+  kSharesRemovalDots,     // R8: a removal has the dot of another item that the command puts
+  kTestsLastNumber,       // R8: an interval counts as received with its last number
+  kTakesAnyDelta,         // R9: a delta is applied to whatever is here
+  kClearsOnlyReceived,    // R11: a deletion leaves the items whose dots were never noted
+  kForgetsSweeps,         // R11: a sweep does not go on after a start
+  kTellsOnlyLivePages,    // P35: a coordinator is not told of pages that have become empty
+  kSkipsChanges,          // P35: a cursor counts changes that are still to come
+  kSplitsWithoutHints,    // P11: the parts of a page that is owed are not owed
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -111,6 +121,16 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "places-without-dots",
     "subscribes-once",
     "waits-for-silent",
+    "splits-without-context",
+    "merges-into-coarser",
+    "shares-removal-dots",
+    "tests-last-number",
+    "takes-any-delta",
+    "clears-only-received",
+    "forgets-sweeps",
+    "tells-only-live-pages",
+    "skips-changes",
+    "splits-without-hints",
 });
 
 inline Mutation planted_mutation = Mutation::kNone;

@@ -15,8 +15,10 @@ enum class Refusal : uint8_t {
   kFailed = 5,      // its disk failed, or what it has of the key is damaged
   kClockAhead = 6,  // of nodes of earlier versions: the copy is of a time far ahead of its clock
   kStale = 7,       // it knows of a later change of the partition's owners than who asks
+  kNeedsWhole = 8,  // it lacks what the delta is made of
+  kTooLarge = 9,    // the collection, for a node that is no owner
 };
-inline constexpr Refusal kLastRefusal = Refusal::kStale;
+inline constexpr Refusal kLastRefusal = Refusal::kTooLarge;
 
 // A few words for the log.
 std::string_view Describe(Refusal refusal);

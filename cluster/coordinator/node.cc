@@ -138,7 +138,8 @@ Node::Request* Node::FindByWire(RequestId id) {
 }
 
 std::optional<RequestId> Node::BeginRead(const KeyRef& ref, const Levels& levels,
-                                         const Context* session, Time now) {
+                                         const Context* session, Time now,
+                                         std::vector<ItemPlace> places) {
   if (by_id_.size() >= options_.max_requests) return std::nullopt;
   ++statistics_.reads;
   if (!in_cluster_) return FailedRead(ref, levels, now);
@@ -149,6 +150,7 @@ std::optional<RequestId> Node::BeginRead(const KeyRef& ref, const Levels& levels
   Request& request = Add(std::make_unique<Request>(
                              ReadQuorum(candidates, levels, seen, options_.read, now.monotonic_us)),
                          ref, partition, now);
+  request.pages = {.failures = catch_up_.failures(), .places = std::move(places)};
   Pump(request, now);
   return request.id;
 }
@@ -205,13 +207,15 @@ std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrit
 }
 
 void Node::Written(RequestId id, const DotList& dots, std::string_view copy, Time now,
-                   uint64_t step) {
+                   uint64_t step, std::string_view delta) {
   Request* const request = Find(id);
   if (request == nullptr) return;
   staged_ = true;
   request->dots = dots;
   request->copy = copy;
   request->step = step;
+  // A delta that is refused would leave a part of a step behind.
+  if (!delta.empty() && step == 0 && peers_.AllTakeElements()) request->delta = delta;
   written_.push_back(id);
   const auto& quorum = std::get<WriteQuorum>(request->quorum);
   if (quorum.wants_durable()) store_.SyncNextCommit();
@@ -219,7 +223,7 @@ void Node::Written(RequestId id, const DotList& dots, std::string_view copy, Tim
   if (owner == kNoNode) return;
   // It stands in: its own copy is one that the owner is to have.
   request->sloppy = true;
-  store_.AddHint(owner, request->ref(), dots, now.unix_ms);
+  AddHint(owner, *request, now);
   delivery_.Wake(now.monotonic_us);
 }
 
@@ -274,7 +278,8 @@ std::optional<Node::Event> Node::NextEvent() {
     last_reported_ = request->id;
     if (const auto* read = std::get_if<ReadQuorum>(&request->quorum)) {
       if (request->failed) return ReadDone{request->id, kNothingRead, &read->merged()};
-      return ReadDone{request->id, *read->outcome(), &read->merged(), request->shows_turn == turn_};
+      return ReadDone{request->id, *read->outcome(), &read->merged(), request->shows_turn == turn_,
+                      request->pages.is_too_large};
     }
     if (const auto* list = std::get_if<ListQuorum>(&request->quorum)) {
       return ListDone{request->id, request->failed ? kNothingRead : *list->outcome(), list};
@@ -439,6 +444,7 @@ void Node::Committed(bool committed, bool durable, Time now) {
   if (!committed) {
     peers_.Unsend();
     collector_.Unsend();
+    catch_up_.OnFailedCommit();
     for (const auto& [to, id] : shown) {
       peers_.Send(to, ReadReply{.id = id, .refusal = Refusal::kFailed});
     }
@@ -474,7 +480,12 @@ void Node::SendCopies(std::span<const RequestId> written, bool committed, bool d
     auto& quorum = std::get<WriteQuorum>(request->quorum);
     committed ? quorum.LocalStored(durable, now.monotonic_us) : quorum.LocalFailed();
     PumpWrite(*request, quorum, now);
-    request->copy = {};
+    request->is_sent = true;
+    request->delta = {};
+    // A long string is read again if it is needed. A write to pages cannot be.
+    constexpr size_t kKeptCopy = 64 << 10;
+    if (request->copy.size() > kKeptCopy && !PeekIsRoot(request->copy))
+      std::string().swap(request->copy);
     Pump(*request, now);
   }
 }

@@ -34,6 +34,7 @@
 #include "cluster/coordinator/copies_wait.h"
 #include "cluster/coordinator/differing_keys.h"
 #include "cluster/coordinator/list_quorum.h"
+#include "cluster/coordinator/page_catch_up.h"
 #include "cluster/coordinator/read_quorum.h"
 #include "cluster/coordinator/verification.h"
 #include "cluster/coordinator/write_quorum.h"
@@ -87,6 +88,7 @@ class Node {
     ReadOutcome outcome;
     const Container* merged = nullptr;  // valid until the next call
     bool uncommitted = false;           // it shows what only the turn's commit makes last
+    bool is_too_large = false;          // a collection, for this node, which is no owner
   };
   struct WriteDone {
     RequestId id{};
@@ -158,9 +160,11 @@ class Node {
   // --- What a client wants of a key
 
   // Merges what R replicas know. `session`: what the client has seen of the key; nullptr: nothing.
-  // nullopt: too many requests are under way.
+  // nullopt: too many requests are under way. Of a large collection: page_catch_up.h.
   std::optional<RequestId> BeginRead(const KeyRef& ref, const Levels& levels,
-                                     const Context* session, Time now);
+                                     const Context* session, Time now,
+                                     std::vector<ItemPlace> places = {});
+  bool ReadsPages(RequestId id) { return Find(id)->pages.is_paged; }
   // Whether a write can be begun: the caller then makes it in the store and says Written, all in
   // one turn. kNoReplicas, or kNotStored: nothing may be done. kBusy as above. `deletes`: full
   // disks take it too.
@@ -173,7 +177,7 @@ class Node {
   // a message (LocalStore::minted and copy). The copies go out once they are committed.
   // The copies of writes with the same `step`, unless it is 0, reach each node as a whole.
   void Written(RequestId id, const DotList& dots, std::string_view copy, Time now,
-               uint64_t step = 0);
+               uint64_t step = 0, std::string_view delta = {});
   // It turned out that there is nothing to write.
   void Abandon(RequestId id);
   // Lists about `count` keys of a database from one place to before another, and the keys that the
@@ -231,6 +235,7 @@ class Node {
     uint64_t unknown_messages = 0;
     uint64_t restarted = 0;  // requests, as owners changed under them
     uint64_t refused_stale = 0;
+    uint64_t deltas_refused = 0;
   };
   const Statistics& statistics() const { return statistics_; }
   // Of those that it owns: it may lack what others know, and does not count to R.
@@ -250,8 +255,11 @@ class Node {
     Database database = 0;
     std::string key;
     DotList dots;       // of a write
-    std::string copy;   // of the write, in its form in a message, until it has been sent
-    uint64_t step = 0;  // of the write: as Written says
+    std::string copy;   // of the write, in its form in a message
+    std::string delta;  // its short form, until it has been sent
+    bool is_sent = false;
+    PageCatchUp::Wanted pages;  // of a read
+    uint64_t step = 0;          // of the write: as Written says
     // Of a read: the answer of this node, which others may be the same as.
     std::optional<ContainerDigest> known;
     int64_t began_us = 0;
@@ -339,6 +347,8 @@ class Node {
   void TellLater(Request& request, Time now);
   void AskForRead(Request& request, ReadQuorum& quorum, NodeId node, Time now);
   const std::optional<ContainerDigest>& Known(Request& request, const ReadQuorum& quorum);
+  bool CatchUp(Request& request, NodeId from, const ReadReply& message, Time now);
+  void AddHint(NodeId owner, const Request& request, Time now);
   void AnswerOwnRead(Request& request, ReadQuorum& quorum, Time now);
   DotList ReceivedOf(const DotList& dots, Partition partition);
   void ReadAgain(std::span<const RequestId> ids, Time now);
@@ -366,6 +376,7 @@ class Node {
   void Compare(NodeId from, const M& message, Time now) {
     staged_ = true;
     anti_entropy_.On(from, message, now);
+    if (store_.pages().has_any()) delivery_.Wake(now.monotonic_us);  // pages may be owed now
   }
   void On(NodeId from, const AskTree& message, Time now) { Compare(from, message, now); }
   void On(NodeId from, const TreeReply& message, Time now) { Compare(from, message, now); }
@@ -425,6 +436,7 @@ class Node {
   AntiEntropy anti_entropy_;
   SharedEviction eviction_;
   CopiesKnown copies_;
+  PageCatchUp catch_up_{store_};
   std::map<RequestId, Verifying> verifications_;
   uint64_t next_verification_ = 1;
   // Messages under an epoch that this node does not know yet.

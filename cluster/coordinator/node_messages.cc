@@ -5,6 +5,7 @@
 #include "cluster/base/slot.h"
 #include "cluster/coordinator/node.h"
 #include "cluster/record/removed.h"
+#include "cluster/replica/page_answers.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -44,7 +45,9 @@ void Node::On(NodeId from, const Replicate& message, Time now) {
 
 // One that is taken is acknowledged once it is committed.
 void Node::AnswerCopy(NodeId from, const Replicate& message, Refusal refusal) {
-  ++(refusal == Refusal::kNone ? statistics_.copies_applied : statistics_.copies_refused);
+  ++(refusal == Refusal::kNone         ? statistics_.copies_applied
+     : refusal == Refusal::kNeedsWhole ? statistics_.deltas_refused
+                                       : statistics_.copies_refused);
   if (message.id == RequestId{}) return;
   const ActorId actor = store_.ActorOf(PartitionOfKey(message.ref.key));
   if (refusal == Refusal::kNone) {
@@ -83,13 +86,17 @@ Refusal Node::ApplyCopy(const Replicate& message, Time now) {
   }
   staged_ = true;
   if (message.wants_durable) store_.SyncNextCommit();
-  const auto applied = store_.MergeCopy(message.ref, message.container, message.dots, now.unix_ms);
+  std::optional<OwnedContainer> whole;
+  if (message.delta) whole = store_.WholeCopyOf(message.ref, message.container, *message.delta);
+  if (message.delta && !whole) return Refusal::kNeedsWhole;
+  const Container& copy = whole ? whole->get() : message.container;
+  const auto applied = store_.MergeCopy(message.ref, copy, message.dots, now.unix_ms);
   if (!applied) return applied.error();
   // Read repairs, which nobody waits for, and hints that are handed on tell of no use.
   const bool is_write = message.id != RequestId{} && !HintDelivery::IsDelivery(message.id);
   if (is_write) store_.evictor().NoteCopy(message.ref, now.unix_ms);
   if (message.hint_for != kNoNode) {
-    store_.AddHint(message.hint_for, message.ref, message.dots, now.unix_ms);
+    store_.AddHint(message.hint_for, message.ref, message.dots, now.unix_ms, &copy);
     delivery_.Wake(now.monotonic_us);
   }
   return Refusal::kNone;
@@ -118,7 +125,8 @@ void Node::On(NodeId from, const ReplicateReply& message, Time now) {
   if (message.refusal == Refusal::kNone) {
     peers_.NoteAnswer(from, now.monotonic_us - request->began_us);
     quorum->Acknowledged(from, message.durable, now.monotonic_us);
-  } else {
+  } else if (message.refusal != Refusal::kNeedsWhole ||
+             !SendCopy(*request, *quorum, {from, kNoNode})) {
     quorum->Refused(from, message.refusal, now.monotonic_us);
   }
   Pump(*request, now);
@@ -141,8 +149,12 @@ void Node::On(NodeId from, const Read& message, Time now) {
     reply.received = ReceivedOf(message.session_dots, partition);
     reply.as_known =
         reply.complete && message.known && *message.known == DigestOf(**container, encoded_);
-    const bool tells = !reply.as_known && !(*container)->context.empty();
+    const bool tells = !reply.as_known && (!(*container)->context.empty() || (*container)->paging);
     if (tells) reply.container = **container;
+    if (message.pages && (*container)->paging) {
+      auto told = TellPages(store_.pages(), *store_.large(), *message.pages);
+      told ? void(reply.pages = *std::move(told)) : void(reply.refusal = told.error());
+    }
   }
   if (!staged_) {
     peers_.SendAnyway(from, reply);
@@ -159,6 +171,8 @@ void Node::On(NodeId from, const ReadReply& message, Time now) {
     KnowsMore(from);
     if (!quorum->outcome()) return;
   }
+  const bool is_paged = request->pages.is_paged || (message.container && message.container->paging);
+  if (is_paged && !CatchUp(*request, from, message, now)) return;
   peers_.NoteAnswer(from, now.monotonic_us - request->began_us);
   // Who is the same as something that it was not told, or rebuilds and says so, is not believed.
   const bool in_vain = message.as_known && !(message.complete && request->known);
@@ -175,6 +189,9 @@ void Node::On(NodeId from, const ReadReply& message, Time now) {
         store_.IsComplete(request->partition)) {
       container = &kept.emplace(WithoutRemoved(store_, request->ref(), *container));
     }
+    if (message.pages && container != nullptr && !ring_.Owns(options_.self, request->partition)) {
+      container = &kept.emplace(Sync(*container, message.pages->pages));
+    }
     quorum->Answered(from,
                      {.container = container,
                       .complete = message.complete,
@@ -184,6 +201,43 @@ void Node::On(NodeId from, const ReadReply& message, Time now) {
                      now.monotonic_us);
   }
   Pump(*request, now);
+}
+
+// Returns whether the answer is one for the quorum. If not, the request may be gone.
+bool Node::CatchUp(Request& request, NodeId from, const ReadReply& message, Time now) {
+  using Next = PageCatchUp::Next;
+  auto& quorum = std::get<ReadQuorum>(request.quorum);
+  if (request.pages.failures != catch_up_.failures() || request.epoch != EpochNowOf(request)) {
+    Restart(request, now);
+    return false;
+  }
+  request.pages.is_too_large |= message.refusal == Refusal::kTooLarge;
+  if (message.refusal != Refusal::kNone) return true;
+  const PageCatchUp::Taken taken =
+      catch_up_.Take(from, request.ref(), request.pages, message, now.unix_ms);
+  staged_ |= taken.merged;
+  if (staged_ && std::exchange(request.shows_turn, turn_) != turn_)
+    read_of_turn_.push_back(request.id);
+  for (const auto& [peer, id] : std::exchange(catch_up_.waiting(), {})) {
+    Request* const other = FindByWire(id);
+    if (other == nullptr || (other == &request && peer == from)) continue;
+    const bool is_told =
+        peer == from && other->ref() == request.ref() && request.pages.places.empty();
+    if (is_told) std::get<ReadQuorum>(other->quorum).Prolong(from, now.monotonic_us);
+    if (is_told && taken.next == Next::kCounts) {
+      AskForRead(*other, std::get<ReadQuorum>(other->quorum), from, now);
+      Pump(*other, now);
+    } else {
+      catch_up_.waiting().emplace_back(peer, id);
+    }
+  }
+  if (taken.next == Next::kCounts) return true;
+  taken.next == Next::kFailed ? quorum.Lost(from, now.monotonic_us)
+                              : quorum.Prolong(from, now.monotonic_us);
+  if (taken.next == Next::kAsksAgain) AskForRead(request, quorum, from, now);
+  if (taken.next == Next::kWaits) catch_up_.waiting().emplace_back(from, request.wire_id());
+  Pump(request, now);
+  return false;
 }
 
 // A replica whose disk is full would take the deletions of a step without its values: it takes

@@ -64,11 +64,15 @@ void Node::TellLater(Request& request, Time now) {
 
 void Node::AskForRead(Request& request, ReadQuorum& quorum, NodeId node, Time now) {
   if (node == options_.self) return AnswerOwnRead(request, quorum, now);
-  const bool sent = peers_.SendAnyway(node, Read{.id = request.wire_id(),
-                                                 .ref = request.ref(),
-                                                 .epoch = request.epoch,
-                                                 .session_dots = quorum.session_dots(),
-                                                 .known = Known(request, quorum)});
+  auto pages = catch_up_.Question(node, request.ref(), request.pages);
+  const bool wants_root = pages && pages->at_once;
+  const bool sent =
+      peers_.SendAnyway(node, Read{.id = request.wire_id(),
+                                   .ref = request.ref(),
+                                   .epoch = request.epoch,
+                                   .session_dots = quorum.session_dots(),
+                                   .known = wants_root ? std::nullopt : Known(request, quorum),
+                                   .pages = std::move(pages)});
   if (!sent) quorum.Lost(node, now.monotonic_us);
 }
 
@@ -83,6 +87,7 @@ const std::optional<ContainerDigest>& Node::Known(Request& request, const ReadQu
 void Node::AnswerOwnRead(Request& request, ReadQuorum& quorum, Time now) {
   const auto container = store_.ReadContainer(request.ref());
   if (!container) return quorum.Lost(options_.self, now.monotonic_us);
+  if ((*container)->paging) request.pages.is_paged = true;
   const DotList received = ReceivedOf(quorum.session_dots(), request.partition);
   if (staged_) {
     read_of_turn_.push_back(request.id);
@@ -106,6 +111,9 @@ DotList Node::ReceivedOf(const DotList& dots, Partition partition) {
 
 void Node::Repair(Request& request, const ReadQuorum& quorum, NodeId node, ActorId actor,
                   Time now) {
+  // Hints and comparisons bring pages. A node that borrows them has just come to know all.
+  const OptionalPaging& paging = quorum.merged().paging;
+  if (paging && paging->pages.size() > 1) return;
   if (!std::exchange(request.sloppy, true)) ++statistics_.divergent_reads;
   ++statistics_.repairs;
   const DotList dots = DotsOfVersions(quorum.merged());
@@ -148,13 +156,20 @@ void Node::Owe(NodeId owner, const Request& request, Time now) {
   staged_ = true;
   delivery_.Wake(now.monotonic_us);
   if (ring_.Owns(owner, request.partition)) {
-    store_.AddHint(owner, request.ref(), request.dots, now.unix_ms);
+    AddHint(owner, request, now);
     return;
   }
   for (const NodeId now_owner : ring_.OwnersOf(request.partition)) {
     if (now_owner == options_.self) continue;
-    store_.AddHint(now_owner, request.ref(), request.dots, now.unix_ms);
+    AddHint(now_owner, request, now);
   }
+}
+
+void Node::AddHint(NodeId owner, const Request& request, Time now) {
+  Container copy;
+  std::string_view encoded = request.copy;
+  if (PeekIsRoot(encoded)) std::ignore = TakeFromMessage(encoded, copy);
+  store_.AddHint(owner, request.ref(), request.dots, now.unix_ms, &copy);
 }
 
 void Node::PumpList(Request& request, const ListQuorum& quorum) {
@@ -178,9 +193,15 @@ bool Node::SendCopy(const Request& request, const WriteQuorum& quorum,
       .wants_durable = quorum.wants_durable(),
       .dots = request.dots,
       .container = {}};
-  if (!request.copy.empty()) return peers_.Send(node, ReplicateEncoded{message, request.copy});
+  const auto send_as = [&](std::string_view encoded) {
+    return !encoded.empty() && peers_.Send(send.node, ReplicateEncoded{message, encoded});
+  };
+  if (!request.delta.empty() && hint_for == kNoNode) return send_as(request.delta);
+  if ((!request.is_sent && !request.copy.empty()) || PeekIsRoot(request.copy))
+    return send_as(request.copy);
   const auto container = store_.ReadContainer(request.ref());
   if (!container) return false;
+  if ((*container)->paging) return send_as(request.copy);  // it was cut since
   const bool is_there =
       std::ranges::all_of(request.dots, [&](Dot dot) { return (*container)->context.Covers(dot); });
   if (!is_there) return false;

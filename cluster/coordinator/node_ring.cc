@@ -103,6 +103,7 @@ void Node::Restart(Request& request, Time now) {
   request.scheduled_us = 0;
   if (auto* const read = std::get_if<ReadQuorum>(&request.quorum)) {
     request.known.reset();
+    request.pages.failures = catch_up_.failures();
     read->Restart(CandidatesForRead(request.partition), now.monotonic_us);
   } else if (auto* const write = std::get_if<WriteQuorum>(&request.quorum)) {
     write->Restart(options_.self, CandidatesForWrite(request.partition, request.deletes),

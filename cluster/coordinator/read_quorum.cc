@@ -13,6 +13,11 @@ namespace {
 using Kind = ReadOutcome::Kind;
 
 bool SameKnowledge(const Container& a, const Container& b) {
+  if (a.paging || b.paging) {
+    if (!a.paging || !b.paging || a.paging->cleared != b.paging->cleared ||
+        a.paging->pages != b.paging->pages)
+      return false;
+  }
   return a.context == b.context && a.versions == b.versions && a.counter == b.counter &&
          a.elements == b.elements && a.element_counters == b.element_counters;
 }
@@ -128,7 +133,7 @@ bool ReadQuorum::Knows(NodeId node) const {
 uint64_t ReadQuorum::Merge(const Container& container) {
   // Replicas mostly agree.
   if (SameKnowledge(merged_.get(), container)) return merge_;
-  const bool is_first = merged_.get().context.empty();
+  const bool is_first = merged_.get().context.empty() && !merged_.get().paging;
   Container both = is_first ? container : Sync(merged_.get(), container);
   both.own_contiguous = false;  // the merge is no replica's record
   const bool is_all = SameKnowledge(both, container);
@@ -168,6 +173,15 @@ void ReadQuorum::Lost(NodeId node, int64_t now_us) {
   if (asked == asked_.end() || asked->state == Asked::State::kAnswered) return;
   asked->state = Asked::State::kFailed;
   Advance(now_us);
+}
+
+void ReadQuorum::Prolong(NodeId node, int64_t now_us) {
+  const auto asked = std::ranges::find(asked_, node, &Asked::node);
+  if (over_ || asked == asked_.end() || asked->Answered()) return;
+  asked->state = Asked::State::kWaiting;
+  asked->silent_at_us = now_us + options_.rpc_timeout_us;
+  hedge_at_us_ = now_us + options_.hedge_after_us;
+  deadline_us_ = now_us + options_.deadline_us;
 }
 
 void ReadQuorum::OnTime(int64_t now_us) {

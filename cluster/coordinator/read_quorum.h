@@ -98,6 +98,8 @@ class ReadQuorum {
   void Answered(NodeId node, const Answer& answer, int64_t now_us);
   // No answer can come any more: not connected, the connection broke, or it refused.
   void Lost(NodeId node, int64_t now_us);
+  // A part of its answer has come: the time that it is given begins again.
+  void Prolong(NodeId node, int64_t now_us);
   void OnTime(int64_t now_us);
   // When OnTime has something to do; nullopt: nothing any more.
   std::optional<int64_t> NextDeadline() const;

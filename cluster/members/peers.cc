@@ -100,7 +100,7 @@ bool Peers::TakesSteps(NodeId node) const {
 
 bool Peers::AllTakeElements() const {
   return std::ranges::none_of(peers_, [](const auto& each) {
-    return each.second.linked && (each.second.capabilities & kTakesElements) == 0;
+    return each.second.linked && (each.second.capabilities & kTakesPages) == 0;
   });
 }
 

@@ -63,7 +63,7 @@ class Peers {
   bool IsMember(NodeId node) const { return peers_.contains(node); }
   // Whether its version knows kTakesSteps.
   bool TakesSteps(NodeId node) const;
-  // Whether no linked node lacks kTakesElements.
+  // Whether no linked node lacks kTakesPages.
   bool AllTakeElements() const;
 
   // Sends pings that are due and looks at who did not answer.

@@ -8,9 +8,11 @@
 
 namespace cartwheel::cluster {
 
-// Whoever received the last write of an interval received the interval's beginning in its context.
 bool IsAllReceived(const Context& context, const ReceivedDots& received) {
-  return std::ranges::all_of(SessionDots(context), [&](Dot dot) { return received.Has(dot); });
+  return std::ranges::all_of(context.intervals(), [&](const Context::Interval& each) {
+    const uint64_t first = IsPlanted(Mutation::kTestsLastNumber) ? each.last : each.first;
+    return received.HasAll(each.actor, first, each.last);
+  });
 }
 
 std::optional<Container> ApplyCopy(const Container* local, Container copy,
@@ -19,7 +21,10 @@ std::optional<Container> ApplyCopy(const Container* local, Container copy,
   DropRemovedAtPeer(copy, local, received);  // as it was removed here
   if (local != nullptr) return Sync(*local, copy);
   copy.own_contiguous = false;
-  const bool known = was_live && copy.IsDeleted() && IsAllReceived(copy.context, received);
+  // The key has no pages here, so the last write of an interval came with the whole context.
+  const bool known =
+      was_live && copy.IsDeleted() &&
+      std::ranges::all_of(SessionDots(copy.context), [&](Dot dot) { return received.Has(dot); });
   if (known || MayForget(copy, floor)) return std::nullopt;
   return copy;
 }

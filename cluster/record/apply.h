@@ -26,7 +26,8 @@ namespace cartwheel::cluster {
 std::optional<Container> ApplyCopy(const Container* local, Container copy,
                                    const ReceivedDots& received, const Floor& floor);
 
-// Whether a replica that has received these knows all that the context covers.
+// Whether a replica that has received these knows all that the context covers. The last number
+// of an interval is no proof: it may be that of a write to another page (docs/versions.md: R8).
 bool IsAllReceived(const Context& context, const ReceivedDots& received);
 
 // Forgets what was counted in fields and members, once every owner has received the last increment

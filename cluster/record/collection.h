@@ -2,7 +2,7 @@
 // set or a sorted set, the elements of a list. A key that does not exist is an empty one.
 //
 // Items stand in an order and have ranks, from 0 on: a list in its own order, a sorted set by score
-// and then by member, a hash and a set in the order in which items were added.
+// and then by member, a small hash or set in the order in which items were added.
 //
 // The next look at the items sees a change. What an item borrows is valid until the next
 // change. What is put in is borrowed until the command has ended and its changes are stored: Keep
@@ -31,6 +31,11 @@ class Collection {
   virtual Type type() const = 0;
   virtual uint64_t size() const = 0;
   virtual std::string_view Keep(std::string bytes) = 0;
+
+  // What the items take in the store, if that is known without a look at them.
+  virtual std::optional<uint64_t> stored_bytes() const { return std::nullopt; }
+  // Calls `each` for all items, in the order that costs least. That of a list is its own.
+  virtual void ForEach(const Each& each) { Range(0, size(), each); }
 
   // ---- by name: not in a list
 

@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "cluster/record/pages.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -77,6 +78,29 @@ auto Precedence(const Version& version) {
 
 }  // namespace
 
+Paging& OptionalPaging::emplace() {
+  paging_.reset(new Paging());
+  return *paging_;
+}
+
+void OptionalPaging::CopyFrom(const OptionalPaging& other) {
+  emplace() = *other.paging_;
+}
+
+void OptionalPaging::Delete::operator()(Paging* paging) const {
+  delete paging;
+}
+
+bool OptionalPaging::operator==(const OptionalPaging& other) const {
+  return *this && other ? *paging_ == *other.paging_ : !*this && !other;
+}
+
+// An expiry counts without items, since these may still be on their way.
+bool Container::HoldsPagedCollection() const {
+  return paging->type != Type::kString || !elements.empty() ||
+         std::ranges::any_of(paging->pages, &Container::HoldsCollection, &Page::container);
+}
+
 const Version* Container::Find(Dot dot) const {
   const auto at = std::lower_bound(versions.begin(), versions.end(), dot, DotBefore);
   return at == versions.end() || at->dot != dot ? nullptr : &*at;
@@ -115,10 +139,14 @@ void Container::clear() {
   has_siblings = false;
   context.clear();
   own_contiguous = false;
+  paging.reset();
 }
 
 void Seen::Join(const Seen& other) {
-  if (!element_counters.empty() || !other.element_counters.empty()) {
+  if (other.in_pages && (!in_pages || *other.in_pages != Dot{})) in_pages = other.in_pages;
+  if (in_pages) {
+    element_counters.clear();
+  } else if (!element_counters.empty() || !other.element_counters.empty()) {
     element_counters =
         SyncCounters(element_counters, context, other.element_counters, other.context);
   }
@@ -127,6 +155,7 @@ void Seen::Join(const Seen& other) {
 }
 
 Seen SeenOf(const Container& container) {
+  if (container.paging) return {container.context, container.counter.WithoutResets(), {}, Dot{}};
   return {container.context, container.counter.WithoutResets(),
           WithoutResets(container.element_counters)};
 }
@@ -136,6 +165,9 @@ Container ContainerOf(const Seen& seen) {
   container.context = seen.context;
   container.counter = seen.counter;
   container.element_counters = seen.element_counters;
+  if (!seen.in_pages) return container;
+  Paging& paging = container.paging.emplace();
+  if (*seen.in_pages != Dot{}) paging.pages.emplace_back().container.context.Append(*seen.in_pages);
   return container;
 }
 
@@ -148,12 +180,24 @@ std::optional<Seen> SeenIn(Container container) {
       std::ranges::any_of(container.element_counters, has_resets, &ElementCounter::counter)) {
     return std::nullopt;
   }
+  if (container.paging) {
+    Seen seen = SeenOf(container);
+    for (const Page& page : container.paging->pages) {
+      for (const auto& each : page.container.context.intervals())
+        seen.in_pages = {each.actor, each.last};
+    }
+    return ContainerOf(seen) == container ? std::optional(std::move(seen)) : std::nullopt;
+  }
   return Seen{std::move(container.context), std::move(container.counter),
               std::move(container.element_counters)};
 }
 
 Container Sync(const Container& a, const Container& b) {
   Container both;
+  if (a.paging || b.paging) [[unlikely]] {
+    both = SyncPaged(AsPaged(a), AsPaged(b));
+    return both;
+  }
   if (!a.elements.empty() || !b.elements.empty()) SyncElements(a, b, both);
   if (!a.element_counters.empty() || !b.element_counters.empty()) {
     both.element_counters =
@@ -190,7 +234,7 @@ void Discard(Container& container, const Seen& seen) {
   container.counter.Reset(seen.counter);
   EraseElements(container.elements,
                 [&seen](const Element& element) { return seen.context.Covers(element.dot); });
-  ResetCounters(container.element_counters, seen.element_counters);
+  if (!container.paging) ResetCounters(container.element_counters, seen.element_counters);
   if (container.has_siblings) NoteSiblings(container);
   container.context.Join(seen.context);
 }
@@ -248,26 +292,12 @@ void PutAll(Container& container, std::span<const Element> elements) {
   PutInOrder(all);
 }
 
-size_t Drop(Container& container, std::span<const Dot> dots) {
-  Elements& elements = container.elements;
-  if (dots.empty() || elements.empty()) return 0;
-  const auto bytes_of = [](const Element& each) { return each.name.size() + each.value.size(); };
-  if (dots.size() == 1) {  // mostly of a list, at one of its ends
-    const size_t bytes_of_first = bytes_of(elements.front());
-    const size_t bytes_of_last = bytes_of(elements.back());
-    if (elements.front().dot == dots[0]) return elements.pop_front(), bytes_of_first;
-    if (elements.back().dot == dots[0]) return elements.pop_back(), bytes_of_last;
-  }
-  std::vector<Dot> sorted(dots.begin(), dots.end());
+void Drop(Container& container, std::span<const Dot> dots) {
+  if (dots.empty()) return;
+  DotList sorted(dots.begin(), dots.end());
   std::ranges::sort(sorted);
-  size_t gone = 0;
-  EraseElements(elements, [&](const Element& each) {
-    const bool goes =
-        sorted.size() == 1 ? each.dot == sorted[0] : std::ranges::binary_search(sorted, each.dot);
-    if (goes) gone += bytes_of(each);
-    return goes;
-  });
-  return gone;
+  EraseElements(container.elements,
+                [&](const Element& each) { return std::ranges::binary_search(sorted, each.dot); });
 }
 
 void ResetCount(Container& container, Type type, std::string_view name) {
@@ -324,6 +354,8 @@ size_t BytesOf(const Container& container) {
     bytes += element.name.size() + element.value.size();
   }
   for (const ElementCounter& each : container.element_counters) bytes += each.name.size();
+  if (!container.paging) return bytes;
+  for (const Page& page : container.paging->pages) bytes += BytesOf(page.container);
   return bytes;
 }
 

@@ -13,8 +13,10 @@
 
 #include <boost/container/small_vector.hpp>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -40,6 +42,36 @@ struct Version {
   bool operator==(const Version&) const = default;
 };
 
+struct Paging;
+
+// An optional Paging that takes the room of a pointer: few keys have one.
+class OptionalPaging {
+ public:
+  OptionalPaging() = default;
+  OptionalPaging(OptionalPaging&&) noexcept = default;
+  OptionalPaging& operator=(OptionalPaging&&) noexcept = default;
+  OptionalPaging(const OptionalPaging& other) {
+    if (other) CopyFrom(other);
+  }
+  OptionalPaging& operator=(const OptionalPaging& other) { return *this = OptionalPaging(other); }
+  ~OptionalPaging() = default;
+
+  explicit operator bool() const { return paging_ != nullptr; }
+  Paging* operator->() { return paging_.get(); }
+  const Paging* operator->() const { return paging_.get(); }
+  Paging& emplace();
+  void reset() { paging_.reset(); }
+  bool operator==(const OptionalPaging& other) const;
+
+ private:
+  struct Delete {
+    void operator()(Paging* paging) const;
+  };
+  void CopyFrom(const OptionalPaging& other);
+
+  std::unique_ptr<Paging, Delete> paging_;
+};
+
 struct Container {
   // Of a string. By dot; nearly always one.
   boost::container::small_vector<Version, 1> versions;
@@ -53,6 +85,9 @@ struct Container {
   // This replica has seen every write of its own to the key since the record appeared: its next
   // one may extend its last interval. Of this replica's record alone; never sent.
   bool own_contiguous = false;
+  // The key's items are in pages (pages.h). This container is then the key's root: it holds strings
+  // and the expiry, and its context says nothing about items.
+  OptionalPaging paging{};
 
   // nullptr: not live here.
   const Version* Find(Dot dot) const;
@@ -64,13 +99,38 @@ struct Container {
   bool IsDeleted() const { return versions.empty() && !counter.IsLive() && !HoldsCollection(); }
   // Of whatever type, and be it hidden by a string or expired.
   bool HoldsCollection() const {
+    if (paging) [[unlikely]]
+      return HoldsPagedCollection();
     // An expiry stands behind all others, and alone it is of nothing.
     const bool has_items = !elements.empty() && elements.front().type != Type::kExpiry;
     return has_items || (!element_counters.empty() && IsAnyLive(element_counters));
   }
+  bool HoldsPagedCollection() const;
   // Keeps the capacity.
   void clear();
   bool operator==(const Container&) const = default;
+};
+
+// What a replica knows of the items in a range of places.
+struct Page {
+  PageRange range;
+  Container container;  // has elements, their counters and a context
+
+  bool operator==(const Page&) const = default;
+};
+
+struct Paging {
+  // Encoded ReceivedDots, or empty. Items and increments with these dots are removed, whatever
+  // their pages say (docs/versions.md: R11).
+  std::string cleared;
+  // Only in a message: the pages that travel with the root.
+  std::vector<Page> pages;
+  // Only in a record: the first type that has items at this replica, or kString if none has; ...
+  Type type = Type::kString;
+  // ... and intervals around the live dots that came without being noted as received.
+  Context strays;
+
+  bool operator==(const Paging&) const = default;
 };
 
 // What a reader has seen of a key, and what a write by that reader therefore supersedes. The
@@ -80,6 +140,8 @@ struct Seen {
   Context context;
   Counter counter;  // without resets, as the next
   ElementCounters element_counters{};
+  // Has a value if `context` is that of a root: the reader's last write to a page, or no dot.
+  std::optional<Dot> in_pages{};
 
   void Join(const Seen& other);
   bool operator==(const Seen&) const = default;
@@ -90,7 +152,7 @@ Seen SeenOf(const Container& container);
 Container ContainerOf(const Seen& seen);
 std::optional<Seen> SeenIn(Container container);
 
-// What both know together.
+// What both know together. Pages that they bring are only gathered: a store merges them.
 Container Sync(const Container& a, const Container& b);
 
 // Removes what `seen` covers and takes `seen` in: what a write does to the versions that its writer
@@ -111,8 +173,8 @@ void Increment(Container& container, Dot dot, int64_t delta);
 void Put(Container& container, const Element& element);
 void PutAll(Container& container, std::span<const Element> elements);
 // ... or removes elements by the dots of their versions, which need not be here, and what was
-// counted in one. Returns how many bytes of names and values went.
-size_t Drop(Container& container, std::span<const Dot> dots);
+// counted in one.
+void Drop(Container& container, std::span<const Dot> dots);
 void ResetCount(Container& container, Type type, std::string_view name);
 // An increment of a field or a score, which must be of a hash or a sorted set.
 void IncrementField(Container& container, std::string_view field, Dot dot, int64_t delta);

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <string>
 #include <tuple>
+#include <type_traits>
 #include <utility>
 
 #include "cluster/base/encoding.h"
@@ -12,6 +13,7 @@
 #include "cluster/record/dot.h"
 #include "cluster/record/element_codec.h"
 #include "cluster/record/packed_elements.h"
+#include "cluster/record/pages.h"
 #include "cluster/record/record_checksum.h"
 #include "cluster/record/value.h"
 #include "storage/check.h"
@@ -36,7 +38,7 @@ constexpr size_t kMostVersion = 5 * kMaxVarintBytes + kHlcBytes + 1 + kExpiryByt
 constexpr size_t kMostEntry = 10 * kMaxVarintBytes;
 
 bool HasElements(const Container& container) {
-  return !container.elements.empty() || !container.element_counters.empty();
+  return !container.elements.empty() || !container.element_counters.empty() || container.paging;
 }
 
 // Whether plain commands may find nothing, now or later, or a part of it is to be forgotten.
@@ -44,7 +46,7 @@ bool MayBeHidden(const Container& container) {
   if (container.versions.size() == 1 && !HasElements(container)) [[likely]] {
     return container.versions[0].expire_at != kNoExpiry;
   }
-  return container.IsDeleted() || ExpiryOfCollection(container) != kNoExpiry ||
+  return container.paging || container.IsDeleted() || ExpiryOfCollection(container) != kNoExpiry ||
          std::ranges::any_of(container.element_counters,
                              [](const ElementCounter& each) {
                                return !std::ranges::all_of(each.counter.entries(),
@@ -64,6 +66,10 @@ size_t MostBytes(const Container& container) {
                 container.counter.entries().size() * kMostEntry + kChecksumBytes;
   for (const Version& version : container.versions) most += kMostVersion + version.bytes.size();
   if (!HasElements(container)) return most;
+  if (const OptionalPaging& paging = container.paging) {
+    most += kMostHead + paging->cleared.size() + paging->strays.intervals().size() * kMostInterval;
+    for (const Page& page : paging->pages) most += sizeof(PageRange) + MostBytes(page.container);
+  }
   for (const ElementCounter& each : container.element_counters) {
     most += 1 + 2 * kMaxVarintBytes + each.name.size();
     most += each.counter.entries().size() * kMostEntry;
@@ -159,17 +165,34 @@ char* PutElementCounters(const Actors& actors, const ElementCounters& counters, 
 }
 
 template <typename Actors>
-char* PutContainer(const Actors& actors, const Container& container, uint8_t flags, char* at) {
+char* PutContainer(const Actors& actors, const Container& container, uint8_t flags, char* at,
+                   const ElementBase* base = nullptr) {
   if (!container.counter.empty()) flags |= kHasCounter;
   if (container.has_siblings) flags |= kHasSiblings;
   const bool has_elements = HasElements(container);
-  *at++ = static_cast<char>((has_elements ? kElementsFormat : kContainerFormat) << 4 | flags);
+  const OptionalPaging& paging = container.paging;
+  const uint8_t format = !has_elements ? kContainerFormat : paging ? kRootFormat : kElementsFormat;
+  *at++ = static_cast<char>(format << 4 | flags);
   at = PutContext(actors, container.context.intervals(), at);
   at = PutVarint(container.versions.size(), at);
   for (const Version& version : container.versions) at = PutVersion(actors, version, at);
   if (!container.counter.empty()) at = PutCounter(actors, container.counter, /*of_item=*/false, at);
   if (!has_elements) return at;
-  return PutElements(actors, container, PutElementCounters(actors, container.element_counters, at));
+  at = PutElementCounters(actors, container.element_counters, at);
+  at = PutElements(actors, container, at, base);
+  if (!paging) return at;
+  at = std::ranges::copy(paging->cleared, PutVarint(paging->cleared.size(), at)).out;
+  if (std::is_same_v<Actors, StoredActors>) {
+    *at++ = static_cast<char>(paging->type);
+    return PutContext(actors, paging->strays.intervals(), at);
+  }
+  at = PutVarint(paging->pages.size(), at);
+  for (const Page& page : paging->pages) {
+    StoreLittle<8>(page.range.first, at);
+    StoreLittle<8>(page.range.last, at + 8);
+    at = PutContainer(actors, page.container, 0, at + sizeof(PageRange));
+  }
+  return at;
 }
 
 void TakeContext(ContainerReader& in, Context& context) {
@@ -257,13 +280,26 @@ void TakeElementCounters(ContainerReader& in, ElementCounters& counters) {
   }
 }
 
+// All but the pages of a message.
+void TakePaging(ContainerReader& in, Container& root) {
+  in.Require(root.element_counters.empty() && !root.HoldsCollection());
+  Paging& paging = root.paging.emplace();
+  paging.cleared = in.Bytes(in.Varint());
+  if (in.actors() == nullptr) {
+    return in.Require(EncodeCleared(DecodeCleared(paging.cleared)) == paging.cleared);
+  }
+  paging.type = Type{in.Byte()};
+  in.Require(paging.type <= Type::kHash);
+  TakeContext(in, paging.strays);
+}
+
 // `packed`: nullptr, or where the items of a collection stay as they are if they can.
 void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
                    PackedElements* packed = nullptr) {
   const uint64_t head = in.Little<1>();
   if (!in.ok()) return;
   const uint64_t format = head >> 4;
-  if (format > kElementsFormat) return in.Fail(ContainerFault::kNewerFormat);
+  if (format > kRootFormat) return in.Fail(ContainerFault::kNewerFormat);
   if (format == kElementsFormat) known_flags |= kHasSiblings;
   if (format < kContainerFormat || (head & 0x0f & ~known_flags) != 0) {
     return in.Fail(ContainerFault::kMalformed);
@@ -274,19 +310,33 @@ void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
     TakeVersion(in, out.versions.emplace_back());
   }
   if ((head & kHasCounter) != 0) TakeCounter(in, /*of_item=*/false, out.counter);
-  if (format == kElementsFormat) {
+  if (format >= kElementsFormat) {
     TakeElementCounters(in, out.element_counters);
-    const bool is_plain = out.element_counters.empty() && out.versions.empty() &&
-                          out.counter.empty() && (head & kHasSiblings) == 0;
+    const bool is_plain = format == kElementsFormat && out.element_counters.empty() &&
+                          out.versions.empty() && out.counter.empty() && (head & kHasSiblings) == 0;
     if (packed != nullptr && is_plain && in.ok()) {
       PeekElements(in.rest(), *in.actors(), *packed);
       if (!packed->empty()) return in.SkipRest();
     }
     TakeElements(in, out.elements);
     out.has_siblings = (head & kHasSiblings) != 0;
+    if (format == kRootFormat) TakePaging(in, out);
     in.Require(HasElements(out));
   }
   if (in.ok() && !out.IsConsistent()) in.Fail(ContainerFault::kMalformed);
+}
+
+void TakePages(ContainerReader& in, std::vector<Page>& pages) {
+  for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
+    auto& [range, page] = pages.emplace_back();
+    range = {in.Little<8>(), in.Little<8>()};
+    TakeContainer(in, 0, page);
+    in.Require(range.first <= range.last && !page.paging && page.versions.empty());
+    for (const Element& each : page.elements) {
+      in.Require(in.ok() && each.type != Type::kExpiry && range.Has(each.place()));
+    }
+    for (const ElementCounter& each : page.element_counters) in.Require(range.Has(each.place()));
+  }
 }
 
 // Appends the checksum. Returns the number of bytes.
@@ -305,15 +355,17 @@ std::string_view Describe(ContainerFault fault) {
     case ContainerFault::kChecksum: return "the record's checksum does not match: it is damaged";
     case ContainerFault::kUnknownActor: return "the record names an actor that the table lacks";
     case ContainerFault::kMalformed: return "the record is ill-formed";
+    case ContainerFault::kChanged: return "the collection has changed while the script was paused";
   }
   return "the record is damaged";
 }
 
 void EncodeStored(std::string_view store_key, const Container& container, ActorTable& actors,
-                  std::string& out) {
+                  std::string& out, const ElementBase* base) {
   // Unlike resize, this does not fill with zeros what is overwritten anyway.
   out.resize_and_overwrite(MostBytes(container), [&](char* begin, size_t) {
-    char* const end = PutContainer(StoredActors(actors), container, StoredFlags(container), begin);
+    char* const end =
+        PutContainer(StoredActors(actors), container, StoredFlags(container), begin, base);
     return Seal(store_key, begin, end);
   });
 }
@@ -339,7 +391,7 @@ std::expected<void, ContainerFault> DecodeStored(std::string_view store_key,
   if (packed != nullptr) packed->clear();
   if (record.size() <= kChecksumBytes) return std::unexpected(ContainerFault::kTooShort);
   // Before the checksum, as a later format may keep it elsewhere.
-  if (static_cast<uint8_t>(record[0]) >> 4 > kElementsFormat) {
+  if (static_cast<uint8_t>(record[0]) >> 4 > kRootFormat) {
     return std::unexpected(ContainerFault::kNewerFormat);
   }
   const std::string_view covered = record.substr(0, record.size() - kChecksumBytes);
@@ -390,6 +442,7 @@ std::expected<void, ContainerFault> TakeFromMessage(std::string_view& in, Contai
   out.clear();
   ContainerReader reader(in, nullptr);
   TakeContainer(reader, kHasCounter, out);
+  if (out.paging) TakePages(reader, out.paging->pages);
   if (reader.ok()) {
     in = reader.rest();
     return {};

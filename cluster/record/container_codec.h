@@ -12,6 +12,9 @@
 //   format 3, of a collection: varint number of its counters, of each: u8 type, varint length and
 //           name, counter; and the elements (element_codec.h). Behind the sums of a reset these
 //           counters have the varint number of `reset_by`, and its actor if that is not 0
+//   format 4, of a root: as format 3, whose elements are expiries; varint length and the dots that
+//           are cleared. Then in the stored form: u8 type, and the strays as a context. In a
+//           message: varint number of pages, of each: u64 first place, u64 last place, container
 //   u32     stored form only: RecordChecksum of all that
 //
 // Integers are little endian; varints are LEB128, in their shortest form. An actor is a varint of
@@ -30,10 +33,12 @@
 
 namespace cartwheel::cluster {
 
+struct ElementBase;     // element_codec.h
 struct PackedElements;  // packed_elements.h
 
 inline constexpr uint8_t kContainerFormat = 2;  // 1 was never released
 inline constexpr uint8_t kElementsFormat = 3;
+inline constexpr uint8_t kRootFormat = 4;
 
 enum class ContainerFault : uint8_t {
   kTooShort,
@@ -41,15 +46,17 @@ enum class ContainerFault : uint8_t {
   kChecksum,
   kUnknownActor,  // a number that the partition's table does not have
   kMalformed,     // ill-formed, not in the one order, or inconsistent
+  kChanged,       // no fault of its bytes: a paused step finds other pages than it left
 };
 
 // One line for a person: what is wrong with the record.
 std::string_view Describe(ContainerFault fault);
 
 // Overwrites `out`, whose capacity is reused. `out` must not hold the versions' bytes. Actors that
-// are new are added to the table, which then has to be stored too.
+// are new are added to the table, which then has to be stored too. Elements are stored against
+// `base`, if it is of their type: so most of a record stays as it was when its oldest element goes.
 void EncodeStored(std::string_view store_key, const Container& container, ActorTable& actors,
-                  std::string& out);
+                  std::string& out, const ElementBase* base = nullptr);
 // Does the same for a container whose items are `packed`.
 void EncodeStored(std::string_view store_key, const Container& container,
                   const PackedElements& packed, ActorTable& actors, std::string& out);
@@ -67,6 +74,10 @@ size_t RecordBytesOf(const Value& value);
 // now or at some time. Tells which records are worth decoding without reading large ones to their
 // end.
 bool PeekMayBeHidden(std::string_view record);
+// The same of whether the key has pages.
+inline bool PeekIsRoot(std::string_view record) {
+  return !record.empty() && static_cast<uint8_t>(record[0]) >> 4 == kRootFormat;
+}
 
 // Appends to `out`.
 void EncodeToMessage(const Container& container, std::string& out);

@@ -14,7 +14,7 @@ ContainerDigest DigestOf(const Container& container, std::string& scratch) {
   return {hash.low64, hash.high64};
 }
 
-std::string StateOf(const Container& container, int64_t now_ms) {
+std::string StateOf(const Container& container, int64_t now_ms, uint64_t of_pages) {
   std::string text;
   const bool is_shown = ShownValue(container, now_ms, text).has_value();
   Container known;
@@ -29,7 +29,7 @@ std::string StateOf(const Container& container, int64_t now_ms) {
   const ContainerDigest digest = DigestOf(known, text);
   constexpr std::string_view kDigits = "0123456789abcdef";
   std::string state;
-  for (const uint64_t half : {digest.low, digest.high}) {
+  for (const uint64_t half : {digest.low ^ (is_shown ? of_pages : 0), digest.high}) {
     for (int shift = 60; shift >= 0; shift -= 4) state += kDigits[half >> shift & 15];
   }
   return state;

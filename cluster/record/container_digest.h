@@ -23,6 +23,7 @@ ContainerDigest DigestOf(const Container& container, std::string& scratch);
 
 // What WATCH compares, in 32 hexadecimal digits: another text after each write of the key, and once
 // it has expired; the same text after what merely tells more of writes that are gone.
-std::string StateOf(const Container& container, int64_t now_ms);
+// `of_pages`: the DigestOfLive of all pages of a root that shows them.
+std::string StateOf(const Container& container, int64_t now_ms, uint64_t of_pages = 0);
 
 }  // namespace cartwheel::cluster

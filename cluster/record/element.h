@@ -20,6 +20,7 @@
 #include "cluster/record/hlc.h"
 #include "cluster/record/item.h"
 #include "cluster/record/list_position.h"
+#include "cluster/record/page_range.h"
 #include "cluster/record/type.h"
 
 namespace cartwheel::cluster {
@@ -34,6 +35,7 @@ struct Element {
   std::string_view name{};
   std::string_view value{};
 
+  ItemPlace place() const { return ItemPlaceOf(type, name, order); }  // of no expiry
   bool operator==(const Element&) const = default;
 };
 
@@ -80,6 +82,7 @@ struct ElementCounter {
   std::string name;
   Counter counter;
 
+  ItemPlace place() const { return ItemPlaceOf(type, name); }
   bool operator==(const ElementCounter&) const = default;
 };
 // By type and name.

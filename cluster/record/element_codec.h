@@ -134,8 +134,9 @@ char* PutElement(const Actors& actors, const Element& element, const ElementBase
 // Elements of one type, behind their head.
 template <typename Actors>
 char* PutElementsOfType(const Actors& actors, std::span<const Element> elements, bool type_follows,
-                        char* at) {
-  const ElementBase base(elements);
+                        char* at, const ElementBase* given = nullptr) {
+  const bool fits = given != nullptr && given->type == elements.front().type;
+  const ElementBase base = fits ? *given : ElementBase(elements);
   *at++ = static_cast<char>(static_cast<uint8_t>(base.type) | (type_follows ? kTypeFollows : 0));
   at = PutElementBase(actors, base, PutVarint(elements.size(), at));
   for (const Element& element : elements) at = PutElement(actors, element, base, at);
@@ -146,7 +147,8 @@ char* PutElementsOfType(const Actors& actors, std::span<const Element> elements,
 size_t MostElementBytes(const Container& container);
 
 template <typename Actors>
-char* PutElements(const Actors& actors, const Container& container, char* at) {
+char* PutElements(const Actors& actors, const Container& container, char* at,
+                  const ElementBase* base) {
   std::span<const Element> left(container.elements.data(), container.elements.size());
   if (left.empty()) {
     *at++ = 0;
@@ -161,7 +163,7 @@ char* PutElements(const Actors& actors, const Container& container, char* at) {
   while (!left.empty()) {
     const auto end = std::ranges::upper_bound(left, left.front().type, {}, &Element::type);
     const auto count = static_cast<size_t>(end - left.begin());
-    at = PutElementsOfType(actors, left.first(count), count < left.size(), at);
+    at = PutElementsOfType(actors, left.first(count), count < left.size(), at, base);
     left = left.subspan(count);
   }
   return at;

@@ -18,9 +18,10 @@ void ElementsChange::OwnAll() {
 
 void ElementsChange::Follow(ElementsChange next) {
   found_at.reset();
-  for (const Dot dot : next.dropped) {
+  for (size_t i = 0; i < next.dropped.size(); ++i) {
+    const Dot dot = next.dropped[i];
     if (dot.actor != ActorId{}) {
-      dropped.push_back(dot);
+      Drop(dot, next.dropped_at[i]);
       continue;
     }
     const auto put = std::ranges::lower_bound(puts, dot.number, {}, &Put::number);
@@ -34,6 +35,13 @@ void ElementsChange::Follow(ElementsChange next) {
   puts.insert(puts.end(), next.puts.begin(), next.puts.end());
   added.insert(added.end(), next.added.begin(), next.added.end());
   owned_.splice_after(owned_.before_begin(), next.owned_);
+}
+
+void ElementsChange::Join(const ElementsChange& other) {
+  for (size_t i = 0; i < other.dropped.size(); ++i) Drop(other.dropped[i], other.dropped_at[i]);
+  for (const Put& put : other.puts) puts.push_back(put);
+  for (const Added& each : other.added) added.push_back(each);
+  for (const std::string_view name : other.reset) reset.push_back(name);
 }
 
 }  // namespace cartwheel::cluster

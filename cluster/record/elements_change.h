@@ -14,6 +14,7 @@
 
 #include "cluster/record/dot.h"
 #include "cluster/record/item.h"
+#include "cluster/record/page_range.h"
 #include "cluster/record/type.h"
 
 namespace cartwheel::cluster {
@@ -36,6 +37,7 @@ struct ElementsChange {
   bool replaces = false;
   ExpireAt expire_at = kNoExpiry;  // of one that replaces
   boost::container::small_vector<Dot, 1> dropped;
+  boost::container::small_vector<ItemPlace, 1> dropped_at;  // the place of each
   // Where packed items have the one that goes, if it was found there.
   std::optional<size_t> found_at;
   boost::container::small_vector<Put, 1> puts;
@@ -56,9 +58,10 @@ struct ElementsChange {
     if (bytes.empty()) return {};  // most items have only a name or only a value
     return owned_.emplace_front(std::move(bytes));
   }
-  // Adds an item at the end of one that replaces, and keeps its bytes.
-  void Append(const Item& item) {
-    ItemOrder order = puts.size();
+  // Adds an item at the end of one that replaces, and keeps its bytes. `before`: the items of
+  // earlier slices.
+  void Append(const Item& item, uint64_t before = 0) {
+    ItemOrder order = before + puts.size();
     if (type == Type::kSortedSet) order = OrderOf(item.score);
     if (type == Type::kList) order = kMiddlePlace + order * kPlaceStep;
     puts.push_back({.order = order,
@@ -66,18 +69,17 @@ struct ElementsChange {
                     .value = Own(std::string(item.value))});
   }
 
+  void Drop(Dot dot, ItemPlace place) {
+    dropped.push_back(dot);
+    dropped_at.push_back(place);
+  }
+  // Adds the change of another page, and borrows its bytes.
+  void Join(const ElementsChange& other);
   // Keeps all that it borrows.
   void OwnAll();
   // Of one step: what the next command does after this one. Both own their bytes.
   void Follow(ElementsChange next);
 
-  // Of the names and values that come.
-  uint64_t bytes() const {
-    uint64_t bytes = 0;
-    for (const Put& put : puts) bytes += put.name.size() + put.value.size();
-    for (const Added& each : added) bytes += each.name.size() + 1;  // a digit
-    return bytes;
-  }
   bool empty() const {
     return !replaces && dropped.empty() && puts.empty() && added.empty() && reset.empty();
   }

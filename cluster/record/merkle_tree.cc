@@ -39,15 +39,15 @@ KeyId KeyIdOf(std::string_view store_key) {
          parts.database;
 }
 
-std::string FirstStoreKeyOf(Partition partition, KeyId id) {
+std::string FirstStoreKeyOf(Partition partition, KeyId id, bool of_page) {
   const auto slot =
       static_cast<Slot>(uint64_t{partition} * kSlotsPerPartition + (id >> (64 - kSlotBits)));
   const auto database = static_cast<Database>(id % kMaxDatabases);
-  return StoreKeyPrefix(slot, database, id >> kDatabaseBits << kHashBitsLeftOut);
+  return StoreKeyPrefix(slot, of_page ? PagesOf(database) : database,
+                        id >> kDatabaseBits << kHashBitsLeftOut);
 }
 
-RecordDigest DigestOfRecord(std::string_view store_key, const Container& container) {
-  if (container.IsDeleted()) return 0;
+uint64_t DigestOfLive(const Container& container) {
   constexpr uint64_t kOfVersion = 1;
   constexpr uint64_t kOfCount = 2;
   uint64_t live = 0;
@@ -68,6 +68,14 @@ RecordDigest DigestOfRecord(std::string_view store_key, const Container& contain
   };
   add_counts(container.counter);
   for (const ElementCounter& each : container.element_counters) add_counts(each.counter);
+  return live;
+}
+
+RecordDigest DigestOfRecord(std::string_view store_key, const Container& container) {
+  if (container.IsDeleted()) return 0;
+  uint64_t live = DigestOfLive(container);
+  if (const OptionalPaging& paging = container.paging)
+    live ^= XXH3_64bits(paging->cleared.data(), paging->cleared.size());
   return HashOfFields(KeyIdOf(store_key), {live});
 }
 

@@ -30,6 +30,8 @@ namespace cartwheel::cluster {
 // live.
 using RecordDigest = uint64_t;
 RecordDigest DigestOfRecord(std::string_view store_key, const Container& container);
+// Of what is live alone. That of a page is the XOR of those of its parts.
+uint64_t DigestOfLive(const Container& container);
 
 // As other nodes are told of a key: its place in the partition, that is 4 bits of its slot, the
 // first 56 of its hash, 4 of its database. Ids stand in the order of leaves, and of the store but
@@ -38,8 +40,8 @@ RecordDigest DigestOfRecord(std::string_view store_key, const Container& contain
 using KeyId = uint64_t;
 // The key is as EncodeStoreKey makes it.
 KeyId KeyIdOf(std::string_view store_key);
-// The smallest store key of the partition that has this id.
-std::string FirstStoreKeyOf(Partition partition, KeyId id);
+// The smallest store key of the partition that has this id, among keys or among pages.
+std::string FirstStoreKeyOf(Partition partition, KeyId id, bool of_page = false);
 
 struct KeyDigest {
   KeyId id = 0;

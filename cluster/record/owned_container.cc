@@ -19,6 +19,13 @@ OwnedContainer::OwnedContainer(Container container) : container_(std::move(conta
     keep(element.name);
     keep(element.value);
   }
+  if (!container_.paging) return;
+  for (Page& page : container_.paging->pages) {
+    for (Element& element : page.container.elements) {
+      keep(element.name);
+      keep(element.value);
+    }
+  }
 }
 
 }  // namespace cartwheel::cluster

@@ -44,4 +44,17 @@ void DropRemovedAtPeer(Container& container, const Container* at_peer,
   }
 }
 
+bool HasLost(const Container& theirs, const Container& here, const ReceivedDots& received) {
+  const auto is_lost = [&](Dot dot) { return received.Has(dot) && !here.context.Covers(dot); };
+  const auto has_lost_count = [&](const Counter& counter) {
+    return std::ranges::any_of(counter.entries(), [&](const Counter::Entry& entry) {
+      return entry.IsLive() && is_lost(entry.last());
+    });
+  };
+  return std::ranges::any_of(theirs.versions, is_lost, &Version::dot) ||
+         std::ranges::any_of(theirs.elements, is_lost, &Element::dot) ||
+         has_lost_count(theirs.counter) ||
+         std::ranges::any_of(theirs.element_counters, has_lost_count, &ElementCounter::counter);
+}
+
 }  // namespace cartwheel::cluster

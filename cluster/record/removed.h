@@ -29,4 +29,7 @@ bool WasRemoved(const Counter::Entry& entry, const Counter* counter, const Recei
 void DropRemovedAtPeer(Container& container, const Container* at_peer,
                        const ReceivedDots& peer_received);
 
+// Whether something that is live in `theirs` was received here, and is gone without a trace.
+bool HasLost(const Container& theirs, const Container& here, const ReceivedDots& received);
+
 }  // namespace cartwheel::cluster

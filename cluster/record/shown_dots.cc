@@ -21,6 +21,8 @@ DotList DotsOfVersions(const Container& container) {
 }
 
 DotList DotsShownBy(const Container& container) {
+  // The end of an interval may be a write to another page (docs/versions.md: R8).
+  if (container.paging) return DotsOfVersions(container);
   DotList dots = SessionDots(container.context);
   const DotList live = DotsOfVersions(container);
   dots.insert(dots.end(), live.begin(), live.end());

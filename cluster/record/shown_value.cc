@@ -15,6 +15,8 @@ std::optional<Value> ShownCollection(const Container& container, int64_t now_ms)
   for (const ElementCounter& each : container.element_counters) {
     if (each.counter.IsLive()) type = std::min(type, each.type);
   }
+  if (container.paging) type = container.paging->type;
+  if (type == Type::kString) return std::nullopt;
   return Value{.type = type, .bytes = {}, .expire_at = expire_at, .written_at_ms = now_ms};
 }
 

@@ -183,6 +183,7 @@ Seen SeenAfterWrite(const Container& after, const Seen& before, Dot written) {
   // One counter's hole may hold what another's totals begin or end with, which was seen.
   CoverEnds(seen.counter, seen.context);
   for (const ElementCounter& each : seen.element_counters) CoverEnds(each.counter, seen.context);
+  if (after.paging) seen.in_pages.emplace();
   seen.Join(before);
   Context own;
   own.AppendInterval({written.actor, written.number, written.number});

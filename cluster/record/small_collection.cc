@@ -4,8 +4,6 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <utility>
 
-#include <xxhash.h>
-
 #include "cluster/record/shown_value.h"
 
 namespace cartwheel::cluster {
@@ -40,12 +38,6 @@ void SortAfterChange(std::span<Element> elements) {
     std::move_backward(place, next, next + 1);
     *place = element;
   }
-}
-
-// Where a scan meets the item: not 0, which is the beginning, and below 2^48.
-ScanPlace PlaceOfItem(std::string_view name) {
-  constexpr int kBits = 47;
-  return (XXH3_64bits(name.data(), name.size()) >> (64 - kBits)) + 1;
 }
 
 }  // namespace
@@ -272,7 +264,7 @@ ScanPlace SmallCollection::Scan(ScanPlace from, size_t count, const Each& each) 
   }
   std::vector<std::pair<ScanPlace, const Element*>> found;
   for (const Element& element : Items()) {
-    const ScanPlace place = PlaceOfItem(element.name);
+    const ScanPlace place = ScanPlaceOfItem(element.name);
     if (place >= from) found.emplace_back(place, &element);
   }
   std::ranges::sort(found, {}, [](const auto& each) { return each.first; });
@@ -301,20 +293,6 @@ uint64_t SmallCollection::CountBefore(std::string_view member, bool with_equal) 
 }
 
 // ---- changes
-
-bool SmallCollection::GrowsBeyond(uint64_t limit) {
-  const uint64_t added = change_.bytes();
-  if (added == 0 || (added <= limit && options_.most_bytes <= limit - added)) return false;
-  const auto bytes_of = [](std::span<const Element> elements) {
-    uint64_t bytes = 0;
-    for (const Element& each : elements) bytes += each.name.size() + each.value.size();
-    return bytes;
-  };
-  const uint64_t after = bytes_of(Items());
-  if (after <= limit) return false;
-  if (container_ == nullptr) return after > bytes_of(unpacked_);
-  return after > bytes_of(SmallCollection(container_, type_, {}).Items());
-}
 
 Element SmallCollection::New(std::string_view name, std::string_view value, ItemOrder order) {
   const uint64_t number = options_.next_number++;
@@ -359,10 +337,10 @@ void SmallCollection::NoteGone(const Element& element) {
     change_.puts.erase(put);
   } else if (ItemSiblings* const item = SiblingsNamed(siblings_, element.name)) {
     item->was_replaced = true;
-    for (const Element& each : item->versions) change_.dropped.push_back(each.dot);
+    for (const Element& each : item->versions) change_.Drop(each.dot, each.place());
   } else if (element.dot.number != 0) {
     if (IsPacked()) change_.found_at = found_at_;
-    change_.dropped.push_back(element.dot);
+    change_.Drop(element.dot, element.place());
   }
   if (type_ == Type::kList) return;
   const auto is_counted = [&](const ElementsChange::Added& added) {
@@ -372,7 +350,7 @@ void SmallCollection::NoteGone(const Element& element) {
   change_.added.erase(added.begin(), added.end());
   if (container_ != nullptr &&
       FindCounter(container_->element_counters, type_, element.name) != nullptr) {
-    change_.reset.push_back(element.name);
+    change_.reset.push_back(Keep(std::string(element.name)));
   }
 }
 
@@ -454,10 +432,11 @@ void SmallCollection::Insert(uint64_t rank, std::span<const std::string_view> va
   const Element before = rank == 0 ? Element{} : OfRank(rank - 1);
   PositionsBetween positions(rank == 0 ? nullptr : &before, rank == size_ ? nullptr : &OfRank(rank),
                              values.size());
-  for (const std::string_view value : values) {
-    auto [order, name] = positions.Next();
-    Append(New(Keep(std::move(name)), value, order));
-  }
+  for (const std::string_view value : values) InsertAt(positions.Next(), value);
+}
+
+void SmallCollection::InsertAt(PositionsBetween::Position position, std::string_view value) {
+  Append(New(Keep(std::move(position.name)), value, position.order));
 }
 
 void SmallCollection::Replace(uint64_t rank, std::string_view value) {

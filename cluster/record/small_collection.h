@@ -1,7 +1,6 @@
-// A collection that lives in one container: that of its key.
+// A collection that lives in one container: that of its key, or one page of a large collection.
 //
-// It looks at the container, and notes what commands change. The container stays as it is: the
-// change is made in the store, or in the view of a step. An element that is new has no dot yet. Its
+// An element that is new has no dot yet. Its
 // dot names no actor, and a number that the step has given to no other element.
 //
 // Of several versions of one item the one with the latest time is shown, and what was counted is
@@ -16,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/record/collection.h"
+#include "cluster/record/changing_collection.h"
 #include "cluster/record/container.h"
 #include "cluster/record/elements_change.h"
 #include "cluster/record/item_siblings.h"
@@ -24,13 +23,12 @@
 
 namespace cartwheel::cluster {
 
-class SmallCollection final : public Collection {
+class SmallCollection final : public ChangingCollection {
  public:
   struct Options {
     // Increments are kept apart from values, since other nodes may count too.
     bool counts = false;
-    uint64_t next_number = 1;      // of a new element
-    size_t most_bytes = SIZE_MAX;  // that the container has; SIZE_MAX: not known
+    uint64_t next_number = 1;  // of a new element
   };
   // `container` outlives it; nullptr: the key does not exist.
   SmallCollection(const Container* container, Type type, const Options& options);
@@ -39,15 +37,11 @@ class SmallCollection final : public Collection {
   SmallCollection(SmallCollection&&) noexcept;
   ~SmallCollection() override;
 
-  bool has_changes() const { return !change_.empty(); }
-  // What was packed cannot be read: what it showed is worth nothing.
-  bool is_damaged() const { return is_damaged_; }
-  // Whether the changes make it larger than so many bytes of names and values.
-  bool GrowsBeyond(uint64_t limit);
-  // What was changed since the beginning.
-  ElementsChange&& TakeChange() { return std::move(change_); }
-  // The items that had several versions at the beginning.
-  std::span<const ItemSiblings> siblings() const { return siblings_; }
+  bool has_changes() const override { return !change_.empty(); }
+  bool is_damaged() const override { return is_damaged_; }
+  ElementsChange TakeChange() override { return std::move(change_); }
+  std::span<const ItemSiblings> siblings() override { return siblings_; }
+  const ElementsChange& change() const { return change_; }
 
   Type type() const override { return type_; }
   uint64_t size() const override { return size_; }
@@ -73,6 +67,10 @@ class SmallCollection final : public Collection {
   void Insert(uint64_t rank, std::span<const std::string_view> values) override;
   void Replace(uint64_t rank, std::string_view value) override;
 
+  // For a list of pages, where the neighbours of an item may be in other ones.
+  const Element& OfRank(uint64_t rank);
+  void InsertAt(PositionsBetween::Position position, std::string_view value);
+
  private:
   class Index;
 
@@ -90,7 +88,7 @@ class SmallCollection final : public Collection {
   std::optional<size_t> Look(std::string_view name);
   // The one that Look has found there.
   const Element& Found(size_t place) { return IsPacked() ? found_ : UntidyItems()[place]; }
-  const Element& OfRank(uint64_t rank);
+
   Item Show(const Element& element);
   void CopyItems();
   void MergeSiblings();

@@ -1,5 +1,6 @@
 #include "cluster/record/store_key.h"
 
+#include <bit>
 #include <cstring>
 
 #include <xxhash.h>
@@ -32,13 +33,32 @@ void EncodeStoreKey(const KeyRef& ref, std::string& out) {
   if (!ref.key.empty()) std::memcpy(out.data() + kStoreKeyPrefix, ref.key.data(), ref.key.size());
 }
 
+// Neighbours lie together. The places of a list are dense: 2^22 pushes go once around the hashes.
+void EncodePageKey(std::string_view root, PageRange range, std::string& out) {
+  const uint64_t offset = std::rotl(range.first, TypeAt(range.first) == Type::kList ? 24 : 2);
+  out.resize(root.size() + sizeof(PageRange));
+  StorePrefix(SlotIn(root), PagesOf(static_cast<Database>(root[kDatabaseAt])),
+              LoadBig<8>(root.data() + kHashAt) + offset, out.data());
+  char* const at = out.data() + kStoreKeyPrefix;
+  StoreBig<8>(range.first, at);
+  StoreBig<8>(range.last, at + 8);
+  root.copy(at + sizeof(PageRange), root.size(), kStoreKeyPrefix);
+}
+
 std::optional<StoreKeyParts> DecodeStoreKey(std::string_view bytes) {
   if (bytes.size() < kStoreKeyPrefix) return std::nullopt;
-  const StoreKeyParts parts{.slot = static_cast<Slot>(LoadBig<2>(bytes.data())),
-                            .database = static_cast<Database>(bytes[kDatabaseAt]),
-                            .hash = LoadBig<8>(bytes.data() + kHashAt),
-                            .key = bytes.substr(kStoreKeyPrefix)};
-  if (parts.slot >= kSlotCount || parts.database >= kMaxDatabases) return std::nullopt;
+  StoreKeyParts parts{.slot = static_cast<Slot>(LoadBig<2>(bytes.data())),
+                      .database = static_cast<Database>(bytes[kDatabaseAt]),
+                      .hash = LoadBig<8>(bytes.data() + kHashAt),
+                      .key = bytes.substr(kStoreKeyPrefix)};
+  if (parts.slot >= kSlotCount || parts.database >= PagesOf(kMaxDatabases)) return std::nullopt;
+  if (parts.database < kMaxDatabases) return parts;
+  if (parts.key.size() < sizeof(PageRange)) return std::nullopt;
+  const PageRange range{LoadBig<8>(parts.key.data()), LoadBig<8>(parts.key.data() + 8)};
+  if (range.first > range.last || TypeAt(range.first) != TypeAt(range.last)) return std::nullopt;
+  parts.database -= kMaxDatabases;
+  parts.page = range;
+  parts.key.remove_prefix(sizeof(PageRange));
   return parts;
 }
 

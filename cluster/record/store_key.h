@@ -3,6 +3,9 @@
 //
 // So a slot is one contiguous range of the store (a partition too, and later a Merkle leaf), and
 // within one slot and database keys stand in hash order, which a stateless SCAN cursor can name.
+//
+// Pages stand behind the keys of their slot: slot, 16 + database, the hash plus an offset, first
+// and last place, the key. The offset spreads a large collection over the slot's Merkle leaves.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +16,7 @@
 #include "cluster/base/encoding.h"
 #include "cluster/base/scan_place.h"
 #include "cluster/base/slot.h"
+#include "cluster/record/page_range.h"
 #include "cluster/record/value.h"
 
 namespace cartwheel::cluster {
@@ -22,8 +26,9 @@ inline constexpr size_t kStoreKeyPrefix = 2 + 1 + 8;
 struct StoreKeyParts {
   Slot slot;
   Database database;
-  uint64_t hash;  // XXH3-64 of `key`
+  uint64_t hash;  // XXH3-64 of `key`; of a page, with its offset
   std::string_view key;
+  std::optional<PageRange> page{};
 };
 
 // The slot that a store key begins with.
@@ -36,6 +41,15 @@ ScanPlace PlaceOfKey(std::string_view key);
 
 // Overwrites `out`, whose capacity is reused.
 void EncodeStoreKey(const KeyRef& ref, std::string& out);
+// The same of a page; `root` is the store key of its key.
+void EncodePageKey(std::string_view root, PageRange range, std::string& out);
+inline bool IsPageKey(std::string_view store_key) {
+  return static_cast<Database>(store_key[2]) >= kMaxDatabases;
+}
+// What stands for the database in the store keys of its pages.
+constexpr Database PagesOf(Database database) {
+  return kMaxDatabases + database;
+}
 
 // nullopt when the bytes are no store key (too short, slot or database out of range). `key` is a
 // view.

@@ -210,7 +210,7 @@ void AntiEntropy::On(NodeId from, const Swapped& message, Time now) {
   std::optional<LocalStore::Gone> gone;
   if (of_refill && comparison->peer_rebuilds) gone = LocalStore::Gone::kWasRemoved;
   if (of_refill && !comparison->peer_rebuilds) gone = LocalStore::Gone::kIsRestored;
-  const Joined joined = Join(gone, message.items, now.unix_ms);
+  const Joined joined = Join(from, gone, message.items, now.unix_ms);
   if (joined.refusal != Refusal::kNone) {
     return Finish(*comparison, End::kFailed, now.monotonic_us);
   }
@@ -224,6 +224,9 @@ bool AntiEntropy::AllCame(const Comparison& comparison, const std::vector<Fetche
   std::string store_key;
   for (const auto& [ref, container] : items) {
     EncodeStoreKey(ref, store_key);
+    if (container.paging && !container.paging->pages.empty()) {
+      EncodePageKey(std::string(store_key), container.paging->pages[0].range, store_key);
+    }
     ids.push_back(KeyIdOf(store_key));
   }
   std::ranges::sort(ids);

@@ -246,8 +246,8 @@ class AntiEntropy {
   Refusal MayAnswer(NodeId from, Partition partition, uint64_t epoch, RequestId id) const;
   void Same(NodeId from, const AskTree& message);
   bool IsOpen(NodeId from, Partition partition, RequestId id) const;
-  Joined Join(std::optional<LocalStore::Gone> gone, const std::vector<Fetched::Item>& items,
-              int64_t now_ms);
+  Joined Join(NodeId from, std::optional<LocalStore::Gone> gone,
+              const std::vector<Fetched::Item>& items, int64_t now_ms);
   LocalStore::Gone WhatIsGone(const Container& theirs) const;
   bool IsOpenToAny(Partition partition) const;
   void KeepDeletionsOf(Partition partition);

@@ -132,7 +132,7 @@ void AntiEntropy::On(NodeId from, const Swap& message, Time now) {
   if (reply.refusal == Refusal::kNone) {
     const auto gone =
         IsOfRefill(message.id) ? std::optional(LocalStore::Gone::kWasRemoved) : std::nullopt;
-    const Joined joined = Join(gone, message.items, now.unix_ms);
+    const Joined joined = Join(from, gone, message.items, now.unix_ms);
     reply.refusal = joined.refusal;
     Opened& opened = opened_[{message.partition, from}];
     opened.equal = opened.equal && joined.equal && joined.refusal == Refusal::kNone;
@@ -155,12 +155,12 @@ LocalStore::Gone AntiEntropy::WhatIsGone(const Container& theirs) const {
 }
 
 // `gone`: of all; without it, what the policy says of each.
-AntiEntropy::Joined AntiEntropy::Join(std::optional<LocalStore::Gone> gone,
+AntiEntropy::Joined AntiEntropy::Join(NodeId from, std::optional<LocalStore::Gone> gone,
                                       const std::vector<Fetched::Item>& items, int64_t now_ms) {
   Joined all;
   for (const auto& [ref, container] : items) {
     const auto joined = store_.Reconcile(ref, container, DotsShownBy(container),
-                                         gone.value_or(WhatIsGone(container)), now_ms);
+                                         gone.value_or(WhatIsGone(container)), now_ms, from);
     if (!joined) return {.refusal = joined.error(), .equal = false};
     all.equal = all.equal && joined->equal;
     totals_.changed += joined->changed ? 1 : 0;

@@ -51,6 +51,8 @@ class HandoffCleanup {
 
   // Nothing is here that is others', as far as this node knows.
   bool IsDrained() const;
+  // Whether records of the partition may be here that its owners still have to confirm.
+  bool IsReleasing(Partition partition) const { return looks_ || left_.contains(partition); }
   size_t partitions_left() const { return left_.size(); }
 
  private:

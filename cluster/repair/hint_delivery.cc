@@ -65,19 +65,20 @@ std::optional<size_t> HintDelivery::Send(NodeId node, const Hint& hint, RequestI
   const auto parts = DecodeStoreKey(hint.store_key);
   if (!parts) return std::nullopt;
   const KeyRef ref{parts->database, parts->key};
-  const auto container = store_.ReadContainer(ref);
-  if (!container || (*container)->context.empty()) return std::nullopt;
+  const Container* const container = store_.ReadOwed(hint);
+  if (container == nullptr) return std::nullopt;
   const Partition partition = PartitionOf(parts->slot);
   DotList dots = hint.dots;
-  const auto gone = [&](Dot dot) { return !(*container)->context.Covers(dot); };
+  // A root or a page may be only a part of a write (docs/versions.md: R8).
+  const auto gone = [&](Dot dot) { return container->paging || !container->context.Covers(dot); };
   dots.erase(std::remove_if(dots.begin(), dots.end(), gone), dots.end());
   peers_.Send(node, Replicate{.id = id,
                               .ref = ref,
                               .epoch = ring_.EpochOf(partition),
                               .target = peers_.ActorAt(node, partition),
                               .dots = dots,
-                              .container = **container});
-  return kCopyOverhead + BytesOf(**container);
+                              .container = *container});
+  return kCopyOverhead + BytesOf(*container);
 }
 
 void HintDelivery::PeerDown(NodeId peer) {

@@ -27,13 +27,14 @@ void DatabaseWalk::SkipToKey() {
       cursor_->Next();
       continue;
     }
-    if (parts->database == database_) {
+    const Database found = parts->page ? PagesOf(parts->database) : parts->database;
+    if (found == database_) {
       at_key_ = true;
       key_ = parts->key;
       place_ = PlaceOf(parts->slot, parts->hash);
       return;
     }
-    const Slot next = parts->slot + (parts->database < database_ ? 0 : 1);
+    const Slot next = parts->slot + (found < database_ ? 0 : 1);
     if (next == kSlotCount) break;
     place_ = PlaceOf(next, 0);
     if (Spent()) return;

@@ -5,8 +5,10 @@
 
 #include "cluster/base/rendezvous.h"
 #include "cluster/record/apply.h"
+#include "cluster/record/removed.h"
 #include "cluster/record/shown_dots.h"
 #include "cluster/record/shown_value.h"
+#include "cluster/replica/page_answers.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -101,11 +103,15 @@ std::vector<Evictor::Doomed> Evictor::Choose(std::optional<Partition> within, co
     record_.store_key = victim->store_key;
     hand_ = victim->store_key + '\0';
     records_->Load(record_);
-    if (!MayGo(record_.partition(), terms)) continue;
+    if (!MayGo(record_.partition(), terms) || pages_->IsSwept(record_.store_key)) continue;
     doomed.push_back({.database = record_.database(),
                       .key = std::string(record_.key()),
                       .dots = LiveDotsOf(record_.container)});
     chosen += record_.store_key.size() + BytesOf(record_.container);
+    if (!record_.container.paging) continue;
+    const LargeCollection& large = pages_->Open(record_);
+    for (const Dot dot : BasesOf(pages_->DotsAround(large))) doomed.back().dots.push_back(dot);
+    chosen += large.directory.bytes();
   }
   return doomed;
 }
@@ -121,10 +127,15 @@ size_t Evictor::OfferSamples(std::optional<Partition> within, const std::string&
   for (const bool is_behind : {true, false}) {
     if (!goes_on()) break;
     is_behind ? walk.Seek(from) : walk.SeekFirst();
-    for (; walk.AtKey() && goes_on() && (is_behind || walk.store_key() < from); walk.Next()) {
+    while (walk.AtKey() && goes_on() && (is_behind || walk.store_key() < from)) {
+      if (walk.parts().page) {  // pages go with their keys
+        walk.Seek(StoreKeyPrefix(walk.parts().slot + 1, 0, 0));
+        continue;
+      }
       const auto coldness = ColdnessOf(walk, terms, now_ms);
       if (coldness) pool.Offer(walk.store_key(), *coldness);
       coldness ? ++offered : --looks_in_vain;
+      walk.Next();
     }
   }
   return offered;
@@ -210,6 +221,7 @@ Evictor::Left Evictor::LetGo(const KeyRef& ref, std::span<const Dot> chosen, con
   if (record_.state == StoredRecord::State::kDamaged || !records_->ownership().Owns(partition))
     return {};
   Container& container = record_.container;
+  if (container.paging) return LetGoOfPages(dots, now_ms);
   const auto is_doomed = [&](const Version& version) { return Has(dots, version.dot); };
   const auto is_doomed_count = [&](const Counter::Entry& entry) {
     return entry.IsLive() && Has(dots, entry.last());
@@ -245,6 +257,26 @@ Evictor::Left Evictor::LetGo(const KeyRef& ref, std::span<const Dot> chosen, con
   return left;
 }
 
+// Of the root at hand: each dot stands for all of its actor's up to it.
+Evictor::Left Evictor::LetGoOfPages(std::span<const Dot> dots, int64_t now_ms) {
+  ReceivedDots doomed;
+  for (const Dot dot : dots) {
+    if (!records_->vnodes().IsBehind(record_.partition(), dot))
+      doomed.RaiseBase(dot.actor, dot.number);
+  }
+  LargeCollection& large = pages_->Open(record_);
+  Left left;
+  Container& root = record_.container;
+  if (!root.IsDeleted()) {
+    left.evicted = Describe(now_ms);
+    left.evicted->bytes += large.directory.bytes();
+  }
+  DropRemovedAtPeer(root, nullptr, doomed);
+  records_->Save(record_, now_ms);
+  pages_->Clear(large, doomed, /*is_all=*/doomed.Includes(pages_->DotsAround(large)));
+  return left;
+}
+
 // Those that have not come here yet count as known to the record at hand: it is empty if there is
 // none. Returns whether there are such. (Of increments it could say nothing without their sums.)
 bool Evictor::NoteEarly(std::span<const Dot> dots) {
@@ -268,7 +300,7 @@ bool Evictor::ForgetDeletion(const KeyRef& ref, const Floor& floor) {
   records_->LoadToChange(record_);
   const bool has_deletion =
       record_.state == StoredRecord::State::kSound && record_.container.IsDeleted();
-  if (!has_deletion) return true;
+  if (!has_deletion || record_.container.paging) return true;
   if (!records_->MayForgetIn(record_.partition()) || !MayForget(record_.container, floor)) {
     return false;
   }

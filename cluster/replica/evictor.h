@@ -18,7 +18,7 @@
 #include "cluster/record/floor.h"
 #include "cluster/record/value.h"
 #include "cluster/replica/key_walk.h"
-#include "cluster/replica/record_store.h"
+#include "cluster/replica/page_store.h"
 #include "cluster/replica/usage_sketch.h"
 #include "cluster/replica/victim_pool.h"
 
@@ -37,7 +37,7 @@ class Evictor {
     bool was_shown;  // not yet expired
   };
 
-  explicit Evictor(RecordStore& records) : records_(&records) {}
+  explicit Evictor(PageStore& pages) : records_(&pages.records()), pages_(&pages) {}
 
   void OnCommit() { GiveBackLarge(record_.store_key); }
 
@@ -83,6 +83,7 @@ class Evictor {
 
  private:
   Evicted Describe(int64_t now_ms);
+  Left LetGoOfPages(std::span<const Dot> dots, int64_t now_ms);
   bool MayGo(Partition partition, const Terms& terms) const;
   std::optional<uint64_t> ColdnessOf(const KeyWalk& walk, const Terms& terms, int64_t now_ms);
   bool IsCold(const Victim& victim, const Terms& terms, int64_t now_ms);
@@ -92,6 +93,7 @@ class Evictor {
   bool NoteEarly(std::span<const Dot> dots);
 
   RecordStore* records_;
+  PageStore* pages_;
   UsageSketch usage_;
   static constexpr size_t kVictimPool = 16;  // as large as Redis's
   VictimPool victims_{kVictimPool};          // of all partitions, from earlier choices

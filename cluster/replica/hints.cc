@@ -185,6 +185,13 @@ bool Hints::IsOwed(std::string_view store_key) {
   });
 }
 
+void Hints::PassOn(std::string_view from, std::string_view to) {
+  if (IsPlanted(Mutation::kSplitsWithoutHints)) return;
+  for (const auto& [target, minutes] : minutes_) {
+    if (const auto hint = Read(target, from)) Add(target, to, {}, hint->since_ms);
+  }
+}
+
 void Hints::Clear() {
   if (minutes_.empty()) return;
   engine_->DeleteRange(Keyspace::kHints, {}, {});

@@ -57,6 +57,9 @@ class Hints {
   // The target is not to have the key any more.
   void Drop(NodeId target, std::string_view store_key);
 
+  // What one record knew is in another one now, which is owed to the same targets.
+  void PassOn(std::string_view from, std::string_view to);
+
   // Whether the key is owed to anybody.
   bool IsOwed(std::string_view store_key);
 

@@ -1,5 +1,5 @@
-// Goes through the keys of one partition, or of all, in store order: key by key, whatever is stored
-// of each.
+// Goes through the records of one partition, or of all, in store order: in each slot the keys, and
+// then the pages of their large collections.
 #pragma once
 
 #include <memory>

@@ -1,9 +1,9 @@
 // This node's own replica: what it holds of every key, and how writes and copies change it.
 //
-// The records and all that changes with them are a RecordStore. On top of it the Evictor makes
-// room, the Reaper removes what has expired, and a PartitionReader reads records for other nodes.
-// The LocalStore takes the time as an argument and decides nothing that another node would have to
-// agree to.
+// The records and all that changes with them are a RecordStore, and the pages of large collections
+// a PageStore. On top of them the Evictor makes room, the Reaper removes what has expired, and a
+// PartitionReader reads records for other nodes. The LocalStore takes the time as an argument and
+// decides nothing that another node would have to agree to.
 //
 // A node that is alone is the only owner of its partitions: every node that would have to see a
 // deletion before the record can be forgotten has seen it, so deletions leave nothing behind.
@@ -23,16 +23,19 @@
 #include "cluster/base/refusal.h"
 #include "cluster/base/scan_place.h"
 #include "cluster/record/container.h"
+#include "cluster/record/delta.h"
 #include "cluster/record/dot_list.h"
 #include "cluster/record/floor.h"
 #include "cluster/record/hlc.h"
+#include "cluster/record/owned_container.h"
 #include "cluster/record/siblings.h"
 #include "cluster/record/value.h"
 #include "cluster/replica/counts.h"
 #include "cluster/replica/evictor.h"
 #include "cluster/replica/hints.h"
-#include "cluster/replica/open_records.h"
+#include "cluster/replica/item_writer.h"
 #include "cluster/replica/ownership.h"
+#include "cluster/replica/page_work.h"
 #include "cluster/replica/partition_reader.h"
 #include "cluster/replica/reaper.h"
 #include "cluster/replica/record_store.h"
@@ -98,6 +101,8 @@ class LocalStore {
 
   // A hint that these keys will be read or written next.
   void Prefetch(std::span<const KeyRef> keys);
+  // The same of their pages, after that. `item_of` guesses the item that a command on a key names.
+  void PrefetchPages(const std::function<std::string_view(size_t key, Type type)>& item_of);
 
   // All that is known of a key, expired versions included; empty when there is no record. Valid
   // until the next call of anything else.
@@ -108,10 +113,10 @@ class LocalStore {
   const PackedElements* packed() const {
     return record_.packed.empty() ? nullptr : &record_.packed;
   }
-  // Of the names and values of its collection, at most.
-  size_t most_bytes() const { return open_.most_bytes(record_); }
-  // Before anything else looks at the records: see open_records.h. (The store does so itself.)
-  void SaveOpenRecords();
+  // The large collection whose root it found, or nullptr.
+  LargeCollection* large() { return record_.container.paging ? &pages_->Open(record_) : nullptr; }
+  PageStore& pages() const { return *pages_; }
+  PageWork& page_work() const { return *page_work_; }
 
   // What the last Read or Write found under its key, before the change: the siblings there, the one
   // that is shown first. Empty when there were fewer than two versions. Valid until the next call.
@@ -144,11 +149,15 @@ class LocalStore {
     LocalStore& store_;
   };
   // The dots that the last Write gave its writes, for the nodes that get a copy.
-  const DotList& minted() const { return minted_; }
+  const DotList& minted() const { return items_.minted(); }
   // The record that the last Write made, in its form in a message, for those that get a copy; a
   // node that is alone has none. And what its writer has seen with it.
   const std::string& copy() const { return copy_; }
-  Seen SeenByWriter() const { return SeenOf(record_.container); }
+  Seen SeenByWriter() const;
+  // The short form of that copy, with its Delta behind it; empty if there is none.
+  const std::string& delta() const { return delta_; }
+  // The next Write is of the same key, and its copy brings the last one too.
+  void FollowWrite() { follows_ = true; }
   // What the last Write left of its key, until the next call; its values' bytes are gone.
   const Container& written() const { return record_.container; }
 
@@ -169,10 +178,7 @@ class LocalStore {
 
   // What makes room, what removes the expired, and what reads records for other nodes.
   Evictor& evictor() { return evictor_; }
-  Reaper& reaper() {
-    SaveOpenRecords();
-    return reaper_;
-  }
+  Reaper& reaper() { return reaper_; }
   PartitionReader& reader() { return reader_; }
   // As RecordStore's.
   int64_t volume() const { return records_->volume(); }
@@ -180,6 +186,7 @@ class LocalStore {
 
   const Counts& counts(Database database) const { return records_->counts()[database]; }
   bool is_alone() const { return records_->ownership().alone; }  // there is no other node
+  bool Owns(const KeyRef& ref) const { return ownership().Owns(PartitionOfKey(ref.key)); }
   bool IsEmpty() const;  // no record at all, not even of what was deleted
 
   // ---- one replica of several (replica.cc)
@@ -191,6 +198,7 @@ class LocalStore {
   //                the copy's live versions would look like ones that were removed here, and
   //                without them removed ones would come back. So it waits for a write or repair;
   //   kFull        together they are larger than a record can be, or RefuseValues holds.
+  //   kBusy        a command holds the key (page_work.h).
   // A copy that knows writes of this vnode's own that it never made shows that its data went back
   // in time: all go on as other incarnations, which rebuild. A copy that brings nothing new of a
   // key that has no record here changes nothing: what was received and is gone was removed, or was
@@ -198,6 +206,12 @@ class LocalStore {
   std::expected<bool, Refusal> MergeCopy(const KeyRef& ref, const Container& copy,
                                          std::span<const Dot> dots, int64_t now_ms,
                                          const Floor& floor = {});
+  // Returns the copy that a delta stands for, or nullopt if this replica cannot tell.
+  std::optional<OwnedContainer> WholeCopyOf(const KeyRef& ref, const Container& changed,
+                                            const Delta& delta);
+  // A node that is no owner is going to take in the pages of a key, for one command. Those that it
+  // owes to no node go now, and again with the turn's commit.
+  void Borrow(const KeyRef& ref);
   void RefuseValues(bool refuse) { refuses_values_ = refuse; }  // of copies; deletions are taken
 
   // The vnode's present incarnation; the first call makes it, and it is stored with the turn.
@@ -226,12 +240,16 @@ class LocalStore {
 
   // The target lacks these writes of the key, whose record is here: true. False: there is none (it
   // was delivered to somebody else and went), so that the copy has to be applied first.
-  bool AddHint(NodeId target, const KeyRef& ref, std::span<const Dot> dots, int64_t now_ms);
+  // `copy`: the root that brings the writes, or nullptr if they may be in any page.
+  bool AddHint(NodeId target, const KeyRef& ref, std::span<const Dot> dots, int64_t now_ms,
+               const Container* copy = nullptr);
+  // Returns what the hint brings, or nullptr if that is gone. Valid as ReadContainer's.
+  const Container* ReadOwed(const Hint& hint);
   // The target has stored the record as it was when `hint` was read, or there is no record. What
   // was added since is still owed. What was the last hint of a key that is another's takes the
   // record with it.
   void HintDelivered(const Hint& hint);
-  Hints& hints() { return hints_; }
+  Hints& hints() { return *hints_; }
 
   struct Walked {
     size_t looked_at = 0;
@@ -281,11 +299,11 @@ class LocalStore {
   struct Reconciled {
     bool changed = false;
     bool restored = false;
-    bool equal = true;  // false: it was left alone
+    bool equal = true;  // false: the two have to compare again
   };
   std::expected<Reconciled, Refusal> Reconcile(const KeyRef& ref, const Container& theirs,
-                                               std::span<const Dot> dots, Gone gone,
-                                               int64_t now_ms);
+                                               std::span<const Dot> dots, Gone gone, int64_t now_ms,
+                                               NodeId from = kNoNode);
   // Partitions in which something may have been lost since the last call; may repeat.
   std::vector<Partition> TakeDoubted() { return std::exchange(doubted_, {}); }
   // As RecordStore's.
@@ -305,6 +323,10 @@ class LocalStore {
   // The last thing of a run, which loses nothing after that: commits, and waits for the disk.
   storage::Result<void> MarkEnd();
 
+  // Of records, directories and order indexes.
+  uint64_t memory_bytes() const {
+    return engine().usage().bytes_in_memory + pages_->open().memory_bytes();
+  }
   storage::Engine& engine() const { return records_->engine(); }
 
  private:
@@ -322,15 +344,27 @@ class LocalStore {
   Hlc TimeOfWrite(int64_t now_ms) { return same_time_ ? *same_time_ : clock_.Next(now_ms); }
   void RotateAll();
   void NoteEarlierRecords(Partition partition);
-  static void Supersede(Container& container, const Seen* seen);
+  void Supersede(StoredRecord& record, const Seen* seen);
   void PutValue(StoredRecord& record, const Change& change, int64_t now_ms);
   void MoveExpiryOfWinner(StoredRecord& record, ExpireAt expire_at, int64_t now_ms);
   void MoveExpiryOfCollection(StoredRecord& record, ExpireAt expire_at);
-  void MakeElements(const StoredRecord& record, const ElementsChange& change, int64_t now_ms);
-  void ChangeElements(StoredRecord& record, const ElementsChange& change, int64_t now_ms);
-  bool ChangePacked(StoredRecord& record, const ElementsChange& change);
+  void WriteRecord(const Change& change, std::optional<Type> shown, int64_t now_ms,
+                   const Seen* seen);
+  void WritePaged(const Change& change, std::optional<Type> shown, int64_t now_ms,
+                  const Seen* seen);
+  void ChangeElements(const ElementsChange& change, int64_t now_ms, const Seen* seen);
   void Delete(StoredRecord& record, int64_t now_ms, const Seen* seen);
-  void SaveAndCopy(StoredRecord& record, int64_t now_ms);
+  void CopyPaged(const ElementsChange* change);
+  void MakeDelta(Container copy, const ElementsChange& change);
+  void MakeDelta(const Version& before);
+  std::expected<Reconciled, Refusal> MergePaged(const Container& theirs, std::span<const Dot> dots,
+                                                std::optional<Gone> gone, int64_t now_ms,
+                                                NodeId from);
+  void OwePages(NodeId target, const LargeCollection& large, PageRange range, int64_t now_ms);
+  void DropBorrowed(const std::string& store_key);
+  bool ForgetPaged(const std::string& store_key, const Floor& floor);
+  void Copy(StoredRecord& record, int64_t now_ms);
+
   void ObserveClocks(const Container& copy, int64_t now_ms);
   std::optional<Container> Merge(const StoredRecord& record, const Container& copy,
                                  const Floor& floor);
@@ -338,18 +372,21 @@ class LocalStore {
   void TakeOwnership(const Ownership& now, bool is_new);
 
   std::vector<std::string> damage_;
-  std::unique_ptr<RecordStore> records_;  // where the others find it when this moves
+  std::unique_ptr<RecordStore> records_;  // where the others find them when this moves
+  std::unique_ptr<Hints> hints_;
+  std::unique_ptr<PageStore> pages_;
+  std::unique_ptr<PageWork> page_work_;
   Evictor evictor_;
   Reaper reaper_;
   PartitionReader reader_;
-  OpenRecords open_;
-  Hints hints_;
+  ItemWriter items_;
   Runs runs_;
   HybridClock clock_;
   std::optional<Hlc> same_time_;  // see SameTime
   PartitionSet holds_earlier_;
   std::vector<Partition> doubted_;
-  bool ownership_due_ = false;  // to be stored
+  std::vector<std::string> borrowed_;  // store keys, of the turn
+  bool ownership_due_ = false;         // to be stored
   bool syncs_next_commit_ = false;
   bool synced_ = false;
   bool refuses_values_ = false;
@@ -357,10 +394,11 @@ class LocalStore {
   // it until the next one.
   StoredRecord record_;
   std::vector<SiblingHead> siblings_found_;
-  DotList minted_;
+
   std::string copy_;
-  std::vector<Element> new_elements_;  // scratch, reused, as the next
-  std::string edited_;
+  std::string delta_;
+  bool follows_ = false;
+  bool wrote_root_ = false;        // the copy has to bring it
   bool is_read_ = false;           // of the last Write
   std::string text_;               // scratch, reused
   std::deque<std::string> texts_;  // of the counters that were read since the last Commit

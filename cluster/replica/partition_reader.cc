@@ -9,14 +9,14 @@
 #include "cluster/wire/message_fields.h"
 
 namespace cartwheel::cluster {
-namespace {
 
-void Append(const StoreKeyParts& parts, const Container& container, PartitionReader::Part& part) {
-  RecordWriter(part.records).Append({parts.database, parts.key}, container);
+// The record that was read last.
+void PartitionReader::Append(const StoreKeyParts& parts, Part& part) {
+  const KeyRef ref{parts.database, parts.key};
+  if (parts.page) container_ = pages_->WithRoot(ref, {*parts.page, container_});
+  RecordWriter(part.records).Append(ref, container_);
   ++part.count;
 }
-
-}  // namespace
 
 PartitionReader::Part PartitionReader::ReadPart(Partition partition, std::string_view after,
                                                 const ReceivedDots& known, size_t max_bytes,
@@ -30,7 +30,7 @@ PartitionReader::Part PartitionReader::ReadPart(Partition partition, std::string
     ++looked_at;
     part.next = walk.store_key();
     if (!walk.Read(container_) || IsAllReceived(container_.context, known)) continue;
-    Append(walk.parts(), container_, part);
+    Append(walk.parts(), part);
   }
   part.last = !walk.AtKey();
   return part;
@@ -42,9 +42,12 @@ PartitionReader::Part PartitionReader::ReadKeys(Partition partition, std::span<c
   KeyWalk walk(*records_, partition);
   for (const KeyId id : ids) {
     if (part.records.size() >= max_bytes) break;
-    walk.Seek(FirstStoreKeyOf(partition, id));
-    for (; walk.AtKey() && KeyIdOf(walk.store_key()) == id; walk.Next()) {
-      if (walk.Read(container_)) Append(walk.parts(), container_, part);
+    for (const bool of_page : {false, true}) {
+      if (of_page && !pages_->has_any()) break;
+      for (walk.Seek(FirstStoreKeyOf(partition, id, of_page)); walk.AtKey(); walk.Next()) {
+        if (KeyIdOf(walk.store_key()) != id || walk.parts().page.has_value() != of_page) break;
+        if (walk.Read(container_)) Append(walk.parts(), part);
+      }
     }
   }
   return part;
@@ -89,13 +92,21 @@ void PartitionReader::WalkLeaves(Partition partition, uint32_t leaves,
   for (const LeafNumber number : numbers) {
     const auto slot = static_cast<Slot>(partition * kSlotsPerPartition + number / of_slot);
     const uint64_t hash = uint64_t{number % of_slot} << bits;
-    for (Database database = 0; database < kMaxDatabases; ++database) {
-      if (records_->counts()[database].keys == 0) continue;
-      for (walk.Seek(StoreKeyPrefix(slot, database, hash)); walk.AtKey(); walk.Next()) {
-        if (walk.parts().slot != slot || walk.parts().database != database) break;
+    // The databases of pages are the next ones. The walk passes over those that the slot lacks.
+    const auto database_at = [&]() -> Database {
+      if (!walk.AtKey() || walk.parts().slot != slot) return PagesOf(kMaxDatabases);
+      return walk.parts().page ? PagesOf(walk.parts().database) : walk.parts().database;
+    };
+    const Database end = pages_->has_any() ? PagesOf(kMaxDatabases) : kMaxDatabases;
+    for (Database database = 0, found = 0; database < end; ++database) {
+      if (database < found || (database < kMaxDatabases && records_->counts()[database].keys == 0))
+        continue;
+      for (walk.Seek(StoreKeyPrefix(slot, database, hash)); database_at() == database;
+           walk.Next()) {
         if (LeafOf(KeyIdOf(walk.store_key()), leaves) != number) break;
         if (walk.Read(container_)) each(number, walk);
       }
+      found = database_at();
     }
   }
 }
@@ -129,10 +140,15 @@ std::optional<std::vector<PartitionReader::NamedDigest>> PartitionReader::NameLe
     Partition partition, uint32_t leaves, std::span<const LeafNumber> numbers) {
   if (!ListLeaves(partition, leaves, numbers)) return std::nullopt;
   std::vector<NamedDigest> keys;
+  std::map<std::pair<Database, std::string>, size_t> named;  // pages count as their key
   WalkLeaves(partition, leaves, numbers, [&](LeafNumber, const KeyWalk& walk) {
     const RecordDigest digest = DigestOfRecord(walk.store_key(), container_);
     if (digest == 0) return;
-    keys.push_back({walk.parts().database, std::string(walk.parts().key), digest});
+    const StoreKeyParts& parts = walk.parts();
+    const auto [at, is_new] =
+        named.try_emplace({parts.database, std::string(parts.key)}, keys.size());
+    if (is_new) keys.push_back({parts.database, std::string(parts.key), 0});
+    keys[at->second].digest ^= digest;
   });
   return keys;
 }

@@ -13,13 +13,13 @@
 #include "cluster/base/slot.h"
 #include "cluster/record/merkle_tree.h"
 #include "cluster/record/received_dots.h"
-#include "cluster/replica/record_store.h"
+#include "cluster/replica/page_store.h"
 
 namespace cartwheel::cluster {
 
 class PartitionReader {
  public:
-  explicit PartitionReader(RecordStore& records) : records_(&records) {}
+  explicit PartitionReader(PageStore& pages) : records_(&pages.records()), pages_(&pages) {}
 
   // Records, each in its form in a message (message_codec.h). Damaged ones are left out.
   struct Part {
@@ -57,11 +57,13 @@ class PartitionReader {
                                                      std::span<const LeafNumber> numbers);
 
  private:
+  void Append(const StoreKeyParts& parts, Part& part);
   template <typename Each>
   void WalkLeaves(Partition partition, uint32_t leaves, std::span<const LeafNumber> numbers,
                   const Each& each);
 
   RecordStore* records_;
+  PageStore* pages_;
   Container container_;  // scratch, reused
 };
 

@@ -25,7 +25,10 @@ std::vector<Reaper::Reaped> Reaper::Reap(int64_t now_ms, size_t limit) {
 // Returns false if the record stays.
 bool Reaper::Take(int64_t now_ms) {
   if (records_->ownership().alone) {
-    records_->Erase(record_);
+    pages_->EraseRecord(record_);
+    LargeCollection* const large =
+        record_.container.paging ? pages_->Find(record_.store_key) : nullptr;
+    if (large != nullptr) pages_->Clear(*large, pages_->DotsAround(*large), /*is_all=*/true);
     return true;
   }
   if (record_.container.HoldsCollection()) {

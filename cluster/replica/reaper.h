@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "cluster/record/value.h"
-#include "cluster/replica/record_store.h"
+#include "cluster/replica/page_store.h"
 
 namespace cartwheel::cluster {
 
@@ -21,7 +21,7 @@ class Reaper {
     bool operator==(const Reaped&) const = default;
   };
 
-  explicit Reaper(RecordStore& records) : records_(&records) {}
+  explicit Reaper(PageStore& pages) : records_(&pages.records()), pages_(&pages) {}
 
   // Removes records that expired by `now_ms`, oldest first, and returns them. Looks at `limit`
   // entries of the expiry index at most. Drops the stale ones among them, which only damaged
@@ -54,6 +54,7 @@ class Reaper {
   bool Take(int64_t now_ms);
 
   RecordStore* records_;
+  PageStore* pages_;
   bool is_active_ = true;
   std::vector<ExpiredCollection> expired_collections_;
   std::optional<int64_t> again_at_ms_;  // while a collection is passed over

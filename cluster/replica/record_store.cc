@@ -15,10 +15,10 @@ using storage::Keyspace;
 }  // namespace
 
 Database StoredRecord::database() const {
-  return static_cast<Database>(store_key[2]);
+  return static_cast<Database>(store_key[2]) % kMaxDatabases;
 }
 std::string_view StoredRecord::key() const {
-  return std::string_view(store_key).substr(kStoreKeyPrefix);
+  return std::string_view(store_key).substr(kStoreKeyPrefix + (is_page() ? sizeof(PageRange) : 0));
 }
 
 RecordStore::RecordStore(storage::Engine& engine, const DatabaseCounts& counts, uint64_t actor_seed,
@@ -41,6 +41,7 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
   record.packed.clear();
   const auto stored = engine_->Get(Keyspace::kData, record.store_key);
   record.digest = 0;
+  record.base.reset();
   record.gone_at = kNoExpiry;
   if (!stored) {
     record.state = StoredRecord::State::kAbsent;
@@ -55,11 +56,11 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
   if (!decoded) {
     record.state = StoredRecord::State::kDamaged;
     record.fault = decoded.error();
-    record.counted = true;  // as nearly all are
+    record.counted = !record.is_page();  // as nearly all are
     return;
   }
   record.state = StoredRecord::State::kSound;
-  record.counted = !record.packed.empty() || !record.container.IsDeleted();
+  record.counted = !record.is_page() && (!record.packed.empty() || !record.container.IsDeleted());
   record.gone_at = record.packed.empty() ? GoneAt(record.container) : record.packed.expire_at;
 }
 
@@ -67,6 +68,7 @@ void RecordStore::UnpackItems(StoredRecord& record) {
   const bool is_sound =
       cluster::Unpack(record.packed, record.container.elements) && record.container.IsConsistent();
   record.packed.clear();
+  if (record.is_page()) record.base = record.packed.base;
   if (is_sound) return;
   record.container.clear();
   record.state = StoredRecord::State::kDamaged;
@@ -113,24 +115,40 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   const bool is_packed = !record.packed.empty();
   ActorTable& actors = vnodes_.ActorsOf(partition);
   is_packed ? EncodeStored(record.store_key, record.container, record.packed, actors, bytes_)
-            : EncodeStored(record.store_key, record.container, actors, bytes_);
+            : EncodeStored(record.store_key, record.container, actors, bytes_,
+                           record.base ? &*record.base : nullptr);
   vnodes_.NoteActors(partition);
   MoveExpiry(record, is_packed ? record.packed.expire_at : GoneAt(record.container));
-  const bool counted = is_packed || !record.container.IsDeleted();
-  counted ? engine_->Put(Keyspace::kData, record.store_key, bytes_)
-          : engine_->PutRemains(Keyspace::kData, record.store_key, bytes_);
+  const bool is_live = is_packed || !record.container.IsDeleted();
+  const bool counted = is_live && !record.is_page();
+  Put(record, is_live);
   const size_t bytes = record.store_key.size() + bytes_.size();
-  if (std::max(bytes, record.bytes) >= kLarge) ++revision_;
+
   volume_ += static_cast<int64_t>(bytes) - static_cast<int64_t>(record.bytes);
-  counts_due_ |= !counted;
+  counts_due_ |= !is_live;
   if (counted && !record.counted) ++counts.keys;
   if (!counted && record.counted) Decrement(counts.keys);
   return bytes;
 }
 
+// Of `bytes_`. A collection changes by items. A string is mostly replaced, so only a long one is
+// worth the comparison.
+void RecordStore::Put(const StoredRecord& record, bool is_live) {
+  constexpr size_t kEditedCollection = 128;
+  constexpr size_t kEditedString = 4096;
+  const bool has_string = !record.container.versions.empty();
+  if (!is_live || (record.container.paging && !has_string)) {  // a full disk has to take a clearing
+    engine_->PutRemains(Keyspace::kData, record.store_key, bytes_);
+  } else if (record.bytes >= (has_string ? kEditedString : kEditedCollection)) {
+    engine_->Edit(Keyspace::kData, record.store_key, bytes_);
+  } else {
+    engine_->Put(Keyspace::kData, record.store_key, bytes_);
+  }
+}
+
 void RecordStore::Erase(const StoredRecord& record) {
   if (record.state == StoredRecord::State::kAbsent) return;
-  if (record.bytes >= kLarge) ++revision_;
+
   NoteChange(record, 0);
   MoveExpiry(record, kNoExpiry);
   engine_->Delete(Keyspace::kData, record.store_key);
@@ -185,9 +203,8 @@ void RecordStore::DropExpired(Container& container, int64_t now_ms) const {
 
 // ---- many
 
-bool RecordStore::EraseDatabase(Database database) {
-  ++revision_;
-  if (counts_[database] == Counts{}) return false;
+bool RecordStore::EraseDatabase(Database database, bool has_pages) {
+  if (counts_[database] == Counts{} && !has_pages) return false;
   DatabaseCounts others = counts_;
   others[database] = {};
   if (others == DatabaseCounts{}) {
@@ -206,6 +223,9 @@ bool RecordStore::EraseDatabase(Database database) {
   for (const Slot slot : slots) {
     engine_->DeleteRange(Keyspace::kData, StoreKeyPrefix(slot, database, 0),
                          StoreKeyPrefix(slot, database + 1, 0));
+    if (!has_pages) continue;
+    engine_->DeleteRange(Keyspace::kData, StoreKeyPrefix(slot, PagesOf(database), 0),
+                         StoreKeyPrefix(slot, PagesOf(database) + 1, 0));
   }
   if (counts_[database].expires > 0) expiries_.RemoveDatabase(database);
   counts_[database] = {};
@@ -213,7 +233,6 @@ bool RecordStore::EraseDatabase(Database database) {
 }
 
 void RecordStore::EraseAll() {
-  ++revision_;
   engine_->DeleteRange(Keyspace::kData, {}, {});
   engine_->DeleteRange(Keyspace::kExpiry, {}, {});
   trees_.DropAll();

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,7 +33,8 @@ inline void GiveBackLarge(std::string& scratch) {
   if (scratch.capacity() > kKept) std::string().swap(scratch);
 }
 
-// A key, and what is stored of it. To change a record, load it, change its container, and save it.
+// A key or a page, and what is stored of it. To change a record, load it, change its container, and
+// save it.
 struct StoredRecord {
   enum class State : uint8_t { kAbsent, kSound, kDamaged };
 
@@ -46,14 +48,17 @@ struct StoredRecord {
   // The record as it was loaded:
   State state = State::kAbsent;
   ContainerFault fault{};        // of kDamaged
-  bool counted = false;          // it is one of its database's keys: not a context alone
+  bool counted = false;          // it is one of its database's keys: no page, nor a context alone
   size_t bytes = 0;              // of store key and record
   ExpireAt gone_at = kNoExpiry;  // the time in its entry of the expiry index
   RecordDigest digest = 0;       // if it was loaded to be changed, and its partition has a tree
 
+  std::optional<ElementBase> base;  // of a page whose items were unpacked
+
   // Of the store key, which is one.
   Slot slot() const { return SlotIn(store_key); }
   Partition partition() const { return PartitionOf(slot()); }
+  bool is_page() const { return IsPageKey(store_key); }
   Database database() const;
   std::string_view key() const;
 };
@@ -99,7 +104,7 @@ class RecordStore {
 
   // Deletes everything of one database, or of all. Returns true if that was
   // everything, as EraseAll.
-  bool EraseDatabase(Database database);
+  bool EraseDatabase(Database database, bool has_pages);
   void EraseAll();
 
   // Whether this node's replica of the partition has all that it ever acknowledged, so that it
@@ -112,10 +117,6 @@ class RecordStore {
   bool MayForgetIn(Partition partition) const {
     return ownership_.Owns(partition) && IsComplete(partition) && !keeps_deletions_[partition];
   }
-
-  // Another one whenever a large record was changed or has gone.
-  static constexpr size_t kLarge = 4096;
-  uint64_t revision() const { return revision_; }
 
   const Ownership& ownership() const { return ownership_; }
   void SetOwnership(const Ownership& ownership) { ownership_ = ownership; }
@@ -139,6 +140,7 @@ class RecordStore {
  private:
   void LoadAs(StoredRecord& record, PackedElements* packed);
   static void UnpackItems(StoredRecord& record);
+  void Put(const StoredRecord& record, bool is_live);
   void NoteChange(const StoredRecord& record, RecordDigest after);
   void MoveExpiry(const StoredRecord& record, ExpireAt to);
 
@@ -153,7 +155,7 @@ class RecordStore {
   // Records without counts are damage at the next start, also where all counts are 0.
   bool counts_due_ = false;
   int64_t clock_lag_ms_ = 0;
-  uint64_t revision_ = 0;
+
   int64_t volume_ = 0;
   int64_t committed_volume_ = 0;
   std::string bytes_;  // scratch, reused

@@ -4,35 +4,21 @@
 #include <utility>
 
 #include "cluster/record/apply.h"
+#include "cluster/record/pages.h"
 #include "cluster/record/removed.h"
 #include "cluster/record/shown_dots.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/store_key.h"
 #include "cluster/replica/key_walk.h"
 #include "cluster/replica/local_store.h"
+#include "cluster/replica/page_merger.h"
 
 namespace cartwheel::cluster {
-namespace {
-
-// Something of it was received here and is gone without a trace.
-bool HasLost(const Container& theirs, const Container& here, const ReceivedDots& received) {
-  const auto is_lost = [&](Dot dot) { return received.Has(dot) && !here.context.Covers(dot); };
-  const auto has_lost_count = [&](const Counter& counter) {
-    return std::ranges::any_of(counter.entries(), [&](const Counter::Entry& entry) {
-      return entry.IsLive() && is_lost(entry.last());
-    });
-  };
-  return std::ranges::any_of(theirs.versions, is_lost, &Version::dot) ||
-         std::ranges::any_of(theirs.elements, is_lost, &Element::dot) ||
-         has_lost_count(theirs.counter) ||
-         std::ranges::any_of(theirs.element_counters, has_lost_count, &ElementCounter::counter);
-}
-
-}  // namespace
 
 void LocalStore::SetOwnership(const Ownership& now) {
-  SaveOpenRecords();
-  open_.CloseAll();
+  pages_->open().ForEach([&](LargeCollection& large) {
+    if (!now.Owns(large.partition())) large.told.clear();
+  });
   const Ownership before = ownership();
   records_->SetOwnership(now);
   records_->expiries().LookAgainFrom(0);
@@ -90,8 +76,8 @@ void LocalStore::NoteEarlierRecords(Partition partition) {
 std::expected<bool, Refusal> LocalStore::MergeCopy(const KeyRef& ref, const Container& copy,
                                                    std::span<const Dot> dots, int64_t now_ms,
                                                    const Floor& floor) {
-  SaveOpenRecords();
   if (refuses_values_ && !copy.IsDeleted()) return std::unexpected(Refusal::kFull);
+  if (page_work_->IsHeld(ref)) return std::unexpected(Refusal::kBusy);
   ObserveClocks(copy, now_ms);
   EncodeStoreKey(ref, record_.store_key);
   records_->LoadToChange(record_);
@@ -102,6 +88,11 @@ std::expected<bool, Refusal> LocalStore::MergeCopy(const KeyRef& ref, const Cont
       vnodes().IsBehind(partition, copy.context) ||
       std::ranges::any_of(dots, [&](Dot dot) { return vnodes().IsBehind(partition, dot); });
   if (behind) RotateAll();
+  if (copy.paging || record_.container.paging) {
+    const auto paged = MergePaged(copy, dots, std::nullopt, now_ms, kNoNode);
+    if (!paged) return std::unexpected(paged.error());
+    return paged->changed;
+  }
   auto merged = Merge(record_, copy, floor);
   if (merged && BytesOf(*merged) > kMostRecordBytes) return std::unexpected(Refusal::kFull);
   ReceiveAll(partition, copy.context, dots);
@@ -124,6 +115,8 @@ std::expected<bool, Refusal> LocalStore::MergeCopy(const KeyRef& ref, const Cont
 void LocalStore::ObserveClocks(const Container& copy, int64_t now_ms) {
   for (const Version& version : copy.versions) clock_.Observe(version.hlc, now_ms);
   for (const Element& element : copy.elements) clock_.Observe(element.hlc, now_ms);
+  if (!copy.paging) return;
+  for (const Page& page : copy.paging->pages) ObserveClocks(page.container, now_ms);
 }
 
 // A node that stands in for an owner has no received dots to judge by: once it has handed on a copy
@@ -149,13 +142,90 @@ void LocalStore::ReceiveAll(Partition partition, const Context& brought,
   }
 }
 
+std::optional<OwnedContainer> LocalStore::WholeCopyOf(const KeyRef& ref, const Container& changed,
+                                                      const Delta& delta) {
+  EncodeStoreKey(ref, record_.store_key);
+  if (changed.paging && !changed.paging->pages.empty()) {
+    EncodePageKey(std::string(record_.store_key), changed.paging->pages[0].range,
+                  record_.store_key);
+  }
+  records_->Load(record_);
+  std::string bytes;
+  auto whole = WholeCopy(record_.container, changed, delta, bytes);
+  if (!whole) return std::nullopt;
+  return OwnedContainer(*std::move(whole));
+}
+
+// ---- large collections
+
+// Of the record at hand. `gone`: nullopt of a copy.
+std::expected<LocalStore::Reconciled, Refusal> LocalStore::MergePaged(const Container& theirs,
+                                                                      std::span<const Dot> dots,
+                                                                      std::optional<Gone> gone,
+                                                                      int64_t now_ms, NodeId from) {
+  using Rule = PageMerger::Rule;
+  const Partition partition = record_.partition();
+  Context brought = theirs.context;
+  if (theirs.paging) {
+    for (const Page& page : theirs.paging->pages) brought.Join(page.container.context);
+    const bool is_behind = vnodes().IsBehind(partition, brought);
+    if (is_behind) RotateAll();
+    if ((RotateIfBehind(partition, DecodeCleared(theirs.paging->cleared)) || is_behind) && gone)
+      return std::unexpected(Refusal::kRebuilding);
+  }
+  const Rule rule = !gone                       ? Rule::kCopy
+                    : gone == Gone::kIsRestored ? Rule::kRestores
+                                                : Rule::kRemoves;
+  const auto merged = PageMerger(*pages_, rule, dots).Merge(record_, theirs, now_ms);
+  if (!merged) return std::unexpected(merged.error());
+  ReceiveAll(partition, brought, dots);
+  const bool is_doubted = merged->may_differ || (gone && merged->is_cut_otherwise);
+  if (is_doubted && ownership().Owns(partition) && IsComplete(partition))
+    doubted_.push_back(partition);
+  // A comparison names pages by their first places, so it does not find the parts of one.
+  const LargeCollection* const large = from == kNoNode ? nullptr : pages_->Find(record_.store_key);
+  if (large != nullptr) {
+    for (const PageRange range : merged->finer) OwePages(from, *large, range, now_ms);
+  }
+  return Reconciled{.changed = merged->changed,
+                    .restored = merged->was_lost && rule == Rule::kRestores,
+                    .equal = !merged->is_cut_otherwise};
+}
+
+void LocalStore::Borrow(const KeyRef& ref) {
+  std::string store_key;
+  EncodeStoreKey(ref, store_key);
+  if (std::ranges::find(borrowed_, store_key) != borrowed_.end()) return;
+  DropBorrowed(borrowed_.emplace_back(std::move(store_key)));
+}
+
+void LocalStore::DropBorrowed(const std::string& store_key) {
+  const LargeCollection* const large = pages_->Find(store_key);
+  if (ownership().Owns(PartitionOf(SlotIn(store_key)))) return;
+  StoredRecord record;
+  const auto drop = [&] {
+    records_->LoadToChange(record);
+    if (!hints_->IsOwed(record.store_key)) pages_->EraseRecord(record);
+  };
+  for (const PageDirectory::Entry* page = large == nullptr ? nullptr : large->directory.From(0);
+       page != nullptr;) {
+    const PageRange range = page->range;
+    EncodePageKey(store_key, range, record.store_key);
+    drop();
+    page = large->directory.Behind(range);
+  }
+  record.store_key = store_key;
+  drop();
+}
+
 // ---- what differs at another owner
 
 std::expected<LocalStore::Reconciled, Refusal> LocalStore::Reconcile(const KeyRef& ref,
                                                                      const Container& theirs,
                                                                      std::span<const Dot> dots,
-                                                                     Gone gone, int64_t now_ms) {
-  SaveOpenRecords();
+                                                                     Gone gone, int64_t now_ms,
+                                                                     NodeId from) {
+  if (page_work_->IsHeld(ref)) return std::unexpected(Refusal::kBusy);
   ObserveClocks(theirs, now_ms);
   EncodeStoreKey(ref, record_.store_key);
   const Partition partition = record_.partition();
@@ -164,6 +234,9 @@ std::expected<LocalStore::Reconciled, Refusal> LocalStore::Reconcile(const KeyRe
     return std::unexpected(Refusal::kRebuilding);
   }
   records_->LoadToChange(record_);
+  if (record_.state == StoredRecord::State::kDamaged) pages_->Adopt(record_);
+  if (theirs.paging || record_.container.paging)
+    return MergePaged(theirs, dots, gone, now_ms, from);
   const Container& here = record_.container;
   const bool is_damaged = record_.state == StoredRecord::State::kDamaged;
   const bool exists = record_.state != StoredRecord::State::kAbsent;
@@ -176,9 +249,10 @@ std::expected<LocalStore::Reconciled, Refusal> LocalStore::Reconcile(const KeyRe
   merged.own_contiguous = exists && here.own_contiguous;
   if (BytesOf(merged) > kMostRecordBytes) return std::unexpected(Refusal::kFull);
   ReceiveAll(partition, theirs.context, dots);
-  // What is deleted there leaves nothing to remove here.
+  // What is deleted there leaves nothing to remove here, unless it may still come.
+  const bool is_known = merged.IsDeleted() && IsAllReceived(merged.context, received);
   const bool nothing_new =
-      exists ? merged == here && !is_damaged : merged.IsDeleted() && !(removes && is_lost);
+      exists ? merged == here && !is_damaged : is_known && !(removes && is_lost);
   if (nothing_new) return Reconciled{};
   record_.container = std::move(merged);
   records_->Save(record_, now_ms);
@@ -188,22 +262,52 @@ std::expected<LocalStore::Reconciled, Refusal> LocalStore::Reconcile(const KeyRe
 // ---- hints
 
 bool LocalStore::AddHint(NodeId target, const KeyRef& ref, std::span<const Dot> dots,
-                         int64_t now_ms) {
+                         int64_t now_ms, const Container* copy) {
   std::string store_key;
   EncodeStoreKey(ref, store_key);
-  if (!engine().Get(storage::Keyspace::kData, store_key)) return false;
-  hints_.Add(target, store_key, dots, now_ms);
+  const auto stored = engine().Get(storage::Keyspace::kData, store_key);
+  if (!stored) return false;
+  const LargeCollection* const large = PeekIsRoot(*stored) ? pages_->Find(store_key) : nullptr;
+  hints_->Add(target, store_key, large == nullptr ? dots : dots.first(0), now_ms);
+  if (large == nullptr) return true;
+  if (copy == nullptr || !copy->paging) {
+    OwePages(target, *large, {}, now_ms);
+  } else {
+    for (const Page& page : copy->paging->pages) OwePages(target, *large, page.range, now_ms);
+  }
   return true;
 }
 
+void LocalStore::OwePages(NodeId target, const LargeCollection& large, PageRange range,
+                          int64_t now_ms) {
+  std::string store_key;
+  const PageDirectory::Entry* page = large.directory.From(range.first);
+  for (; page != nullptr && page->range.first <= range.last;
+       page = large.directory.Behind(page->range)) {
+    EncodePageKey(large.store_key, page->range, store_key);
+    hints_->Add(target, store_key, {}, now_ms);
+  }
+}
+
+const Container* LocalStore::ReadOwed(const Hint& hint) {
+  const auto parts = DecodeStoreKey(hint.store_key);
+  if (!parts) return nullptr;
+  record_.store_key = hint.store_key;
+  records_->Load(record_);
+  Container& container = record_.container;
+  if (container.context.empty() && !container.paging) return nullptr;
+  if (parts->page)
+    container = pages_->WithRoot({parts->database, parts->key}, {*parts->page, container});
+  return &container;
+}
+
 void LocalStore::HintDelivered(const Hint& hint) {
-  SaveOpenRecords();
-  if (!hints_.Done(hint) || hints_.IsOwed(hint.store_key)) return;
+  if (!hints_->Done(hint) || hints_->IsOwed(hint.store_key)) return;
   const auto parts = DecodeStoreKey(hint.store_key);
   if (!parts || ownership().Owns(PartitionOf(parts->slot))) return;
   record_.store_key = hint.store_key;
   records_->LoadToChange(record_);
-  records_->Erase(record_);
+  pages_->EraseRecord(record_);
 }
 
 // ---- what all owners have
@@ -214,10 +318,11 @@ LocalStore::Walked LocalStore::Forget(Partition partition, const Floor& floor, s
     std::string store_key;
     size_t bytes;
   };
-  SaveOpenRecords();
+
   Walked walked;
   std::vector<Context> forgotten;  // gathered first: a write would end the walk
   std::vector<std::string> with_reset_counts;
+  std::vector<std::string> paged;
   bool at_end = true;
   if (records_->MayForgetIn(partition)) {
     KeyWalk walk(*records_, partition);
@@ -228,6 +333,11 @@ LocalStore::Walked LocalStore::Forget(Partition partition, const Floor& floor, s
       after = walk.store_key();
       if (!walk.MayBeHidden()) continue;
       if (!walk.Read(record_.container)) continue;
+      if (walk.parts().page || record_.container.paging) {
+        if (MayForget(record_.container, floor) || ForgetResetCounts(record_.container, floor))
+          paged.emplace_back(after);
+        continue;
+      }
       if (!MayForget(record_.container, floor)) {
         if (ForgetResetCounts(record_.container, floor)) with_reset_counts.emplace_back(after);
         continue;
@@ -245,7 +355,32 @@ LocalStore::Walked LocalStore::Forget(Partition partition, const Floor& floor, s
     if (ForgetResetCounts(record_.container, floor)) records_->Save(record_, 0);
   }
   walked.forgotten = forgotten.size();
+  for (const std::string& store_key : paged)
+    walked.forgotten += ForgetPaged(store_key, floor) ? 1 : 0;
   return walked;
+}
+
+// A root or a page. Nothing goes before all owners have what is cleared, and a root goes last.
+// Returns whether the record is gone.
+bool LocalStore::ForgetPaged(const std::string& store_key, const Floor& floor) {
+  const StoreKeyParts parts = *DecodeStoreKey(store_key);
+  const KeyRef ref{parts.database, parts.key};
+  LargeCollection* const large = pages_->Find(ref);
+  if (large == nullptr || page_work_->IsHeld(ref) || page_work_->IsSwept(ref)) return false;
+  const auto all_have = [&](ActorId actor) {
+    return large->cleared.HighestOf(actor) <= floor(actor);
+  };
+  if (!std::ranges::all_of(large->cleared.actors(), all_have)) return false;
+  if (!parts.page && large->directory.pages() > 0) return false;
+  record_.store_key = store_key;
+  records_->LoadToChange(record_);
+  if (MayForget(record_.container, floor)) {
+    pages_->EraseRecord(record_);
+    return true;
+  }
+  if (parts.page && ForgetResetCounts(record_.container, floor))
+    pages_->Save(*large, *parts.page, record_);
+  return false;
 }
 
 LocalStore::Released LocalStore::Release(Partition partition, std::span<const OwnerReceived> owners,
@@ -255,7 +390,7 @@ LocalStore::Released LocalStore::Release(Partition partition, std::span<const Ow
     std::vector<NodeId> lacking;
     DotList dots;
   };
-  SaveOpenRecords();
+
   Released released;
   std::vector<Held> all;  // gathered first: a change would end the walk
   bool at_end = true;
@@ -277,13 +412,13 @@ LocalStore::Released LocalStore::Release(Partition partition, std::span<const Ow
   }
   if (at_end) after.clear();
   for (const Held& held : all) {
-    if (hints_.IsOwed(held.store_key)) continue;
-    for (const NodeId owner : held.lacking) hints_.Add(owner, held.store_key, held.dots, now_ms);
+    if (hints_->IsOwed(held.store_key)) continue;
+    for (const NodeId owner : held.lacking) hints_->Add(owner, held.store_key, held.dots, now_ms);
     ++(held.lacking.empty() ? released.deleted : released.owed);
     if (!held.lacking.empty()) continue;
     record_.store_key = held.store_key;
     records_->LoadToChange(record_);
-    records_->Erase(record_);
+    pages_->EraseRecord(record_);
   }
   return released;
 }

@@ -45,13 +45,15 @@ std::string Shown(std::string_view bytes) {
 std::string Place(std::string_view store_key) {
   const auto parts = DecodeStoreKey(store_key);
   if (!parts) return "bytes that are no key, " + Shown(store_key);
-  return "database " + std::to_string(parts->database) + ", key " + Shown(parts->key);
+  return "database " + std::to_string(parts->database) +
+         (parts->page ? ", a page of key " : ", key ") + Shown(parts->key);
 }
 
 // A key that stands under another key's place cannot be found.
 bool IsOwnStoreKey(std::string_view store_key, const StoreKeyParts& parts) {
   std::string encoded;
   EncodeStoreKey({parts.database, parts.key}, encoded);
+  if (parts.page) EncodePageKey(std::string(encoded), *parts.page, encoded);
   return encoded == store_key;
 }
 
@@ -99,7 +101,7 @@ void StoreCheck::VisitRecord(std::string_view key, std::string_view value) {
     return Say("damaged: " + Place(key) + ": not where this key belongs");
   }
   const auto gone_at = GoneAtOf(key, value);
-  if (!gone_at || !container_.IsDeleted()) ++found_[parts->database].keys;
+  if (!parts->page && (!gone_at || !container_.IsDeleted())) ++found_[parts->database].keys;
   if (!gone_at) {
     ++damaged_;
     return Say("damaged: " + Place(key) + ": " + std::string(Describe(gone_at.error())));

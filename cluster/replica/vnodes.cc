@@ -197,6 +197,14 @@ void Vnodes::Receive(Partition partition, Dot dot) {
   Note(partition, dot, 0);
 }
 
+ReceivedDots Vnodes::ReceivedWithTurn(Partition partition) {
+  ReceivedDots received = Of(partition).received;
+  for (const Received& each : received_) {
+    if (each.partition == partition) received.Add(each.dot);
+  }
+  return received;
+}
+
 void Vnodes::NoteOwn(Partition partition) {
   const Vnode& vnode = At(partition).vnode;
   Note(partition, {vnode.actor, vnode.counter}, kOwnBit | (vnode.rebuilding ? kRebuildingBit : 0));

@@ -74,6 +74,8 @@ class Vnodes {
   Dot Mint(Partition partition);
   // A write of another actor is in the batch. It counts as received once that is committed.
   void Receive(Partition partition, Dot dot);
+  // What will count as received once the batch is committed.
+  ReceivedDots ReceivedWithTurn(Partition partition);
 
   // The last thing before the engine's commit: what the turn changed goes into the batch, ...
   void Stage();

@@ -69,7 +69,10 @@ bool AppendFrame(const Hello& message, std::string& out) {
 }
 
 bool AppendFrame(const Replicate& message, std::string& out) {
-  return AppendReplicate(message, message.container, out);
+  if (!message.delta) return AppendReplicate(message, message.container, out);
+  std::string encoded;
+  AppendDelta(message.container, *message.delta, encoded);
+  return AppendFrame(ReplicateEncoded{message, encoded}, out);
 }
 
 bool AppendFrame(const ReplicateEncoded& message, std::string& out) {
@@ -92,6 +95,7 @@ bool AppendFrame(const Read& message, std::string& out) {
       .Varint(message.epoch)
       .Dots(message.session_dots)
       .Known(message.known)
+      .Value(message.pages)
       .End(MessageType::kRead);
 }
 
@@ -104,7 +108,7 @@ bool AppendFrame(const ReadReply& message, std::string& out) {
       .Dots(message.received)
       .U8(static_cast<uint8_t>(ToldBy(message)));
   if (message.container && !message.as_known) writer.Value(*message.container);
-  return writer.End(MessageType::kReadReply);
+  return writer.Value(message.pages).End(MessageType::kReadReply);
 }
 
 bool AppendFrame(const Forward& message, std::string& out) {
@@ -478,6 +482,14 @@ std::optional<uint16_t> CommonProtocol(const Hello& a, const Hello& b) {
   const uint16_t newest = std::min(a.newest_protocol, b.newest_protocol);
   if (newest < std::max(a.oldest_protocol, b.oldest_protocol)) return std::nullopt;
   return newest;
+}
+
+void AppendDelta(const Container& changed, const Delta& delta, std::string& out) {
+  EncodeToMessage(changed, out);
+  ByteWriter writer(out);
+  writer.U64(delta.digest).Varint(delta.dropped.size());
+  for (const Dot dot : delta.dropped) writer.Name(dot.actor).Varint(dot.number);
+  writer.Bytes(delta.patch);
 }
 
 }  // namespace cartwheel::cluster

@@ -6,10 +6,12 @@
 //                      16 bytes challenge, u64 number of the run, of who is spoken to: u64 number,
 //                      u64 nonce of its run, u8 goes on, u64 linked for ms, bytes address; ...
 //   Replicate       2  u64 id, key, varint epoch, u64 actor, u64 hint_for, u8 wants_durable, dots,
-//   container ReplicateReply  3  u64 id, u8 refusal, u8 durable, u64 actor Read            4  u64
-//   id, key, varint epoch, dots, u8 known, [u64 low, u64 high] ReadReply       5  u64 id, u8
-//   refusal, u8 complete, u64 actor, dots,
-//                      u8 0 no record, 1 as known, 2: container
+//                      container, [a delta: u64 digest, dots, bytes patch]
+//   ReplicateReply  3  u64 id, u8 refusal, u8 durable, u64 actor
+//   Read            4  u64 id, key, varint epoch, dots, u8 known, [u64 low, u64 high],
+//                      [of pages: dots, digests (the places), cursor, u8 at once]
+//   ReadReply       5  u64 id, u8 refusal, u8 complete, u64 actor, dots, u8 0 no record,
+//                      1 as known, 2: container; [of pages: cursor, u8 all, container]
 //   Forward         6  u64 sequence, u8 database, u8 resp, u8 n, r, w, pr, pw, dw, seen,
 //                      varint number of arguments, of each: bytes
 //   ForwardReply    7  u64 sequence, seen, bytes
@@ -65,6 +67,7 @@
 //   bytes           varint length, the bytes
 //   key             u8 database, bytes
 //   dots            varint number, of each: u64 actor, varint number
+//   cursor     u64 run, varint since, varint began, varint next
 //   container       as EncodeToMessage
 //   records         varint number, of each: key, container
 //   numbers         varint number, of each: varint distance from the one before, or from 0
@@ -95,6 +98,8 @@ struct ReplicateEncoded {
   std::string_view container;
 };
 bool AppendFrame(const ReplicateEncoded& message, std::string& out);
+// Appends what stands for the container of a ReplicateEncoded with a delta.
+void AppendDelta(const Container& changed, const Delta& delta, std::string& out);
 bool AppendFrame(const ReplicateReply& message, std::string& out);
 bool AppendFrame(const Read& message, std::string& out);
 bool AppendFrame(const ReadReply& message, std::string& out);

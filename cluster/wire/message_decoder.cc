@@ -59,7 +59,8 @@ Replicate TakeReplicate(FieldsIn& in) {
           .hint_for = in.Name<NodeId>(),
           .wants_durable = in.Flag(),
           .dots = in.Dots(),
-          .container = in.Value()};
+          .container = in.Value(),
+          .delta = in.TakeDelta()};
 }
 
 ReplicateReply TakeReplicateReply(FieldsIn& in) {
@@ -76,6 +77,7 @@ Read TakeRead(FieldsIn& in) {
             .session_dots = in.Dots(),
             .known = {}};
   if (in.Flag()) read.known = {.low = in.U64(), .high = in.U64()};
+  read.pages = in.TakePagesAsked();
   return read;
 }
 
@@ -91,6 +93,7 @@ ReadReply TakeReadReply(FieldsIn& in) {
   in.Require(told <= Told::kContainer);
   reply.as_known = told == Told::kAsKnown;
   if (told == Told::kContainer) reply.container = in.Value();
+  reply.pages = in.TakePagesTold();
   return reply;
 }
 

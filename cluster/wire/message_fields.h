@@ -136,6 +136,20 @@ class MessageWriter : public FieldWriter<MessageWriter> {
   MessageWriter& Value(const OwnerWord& word) {
     return Name(word.actor).Varint(word.counter).U8(word.rebuilding ? 1 : 0).Value(word.received);
   }
+  MessageWriter& Value(const PageCursor& cursor) {
+    return U64(cursor.run).Varint(cursor.since).Varint(cursor.began).Varint(cursor.next);
+  }
+  // These two end a message, and are left out if there are none.
+  MessageWriter& Value(const std::optional<PagesAsked>& asked) {
+    if (!asked) return *this;
+    return Dots(asked->bases)
+        .Digests(asked->places)
+        .Value(asked->cursor)
+        .U8(asked->at_once ? 1 : 0);
+  }
+  MessageWriter& Value(const std::optional<PagesTold>& told) {
+    return told ? Value(told->cursor).U8(told->is_all ? 1 : 0).Value(told->pages) : *this;
+  }
   MessageWriter& Value(const Seen& seen) { return Value(ContainerOf(seen)); }
   bool End(MessageType type) { return EndFrame(static_cast<uint8_t>(type), begin_, out_); }
 
@@ -252,6 +266,22 @@ class MessageReader : public ByteReader {
     Container container;
     if (!TakeFromMessage(rest_, container)) Fail();
     return container;
+  }
+  PageCursor Cursor() { return {U64(), Varint(), Varint(), Varint()}; }
+  // These three end a message, if it has them.
+  std::optional<Delta> TakeDelta() {
+    if (empty()) return std::nullopt;
+    return Delta{U64(), Dots(), Bytes()};
+  }
+  std::optional<PagesAsked> TakePagesAsked() {
+    if (empty()) return std::nullopt;
+    return PagesAsked{Dots(), Digests(), Cursor(), Flag()};
+  }
+  std::optional<PagesTold> TakePagesTold() {
+    if (empty()) return std::nullopt;
+    PagesTold told{Cursor(), Flag(), Value()};
+    Require(told.pages.paging && told.pages.context.empty());
+    return told;
   }
   Seen TakeSeen() {
     auto seen = SeenIn(Value());

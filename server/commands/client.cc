@@ -257,7 +257,8 @@ void ClientUnblock(CommandContext& context) {
     return;
   }
   const auto found = context.server.sessions().find(static_cast<SessionId>(*id));
-  if (found == context.server.sessions().end() || !found->second->waiting()) {
+  if (found == context.server.sessions().end() || !found->second->waiting() ||
+      found->second->waits_for_copy) {
     context.reply.Integer(0);
     return;
   }

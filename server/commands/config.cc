@@ -23,6 +23,7 @@ void ApplyChanges(Server& server, const Config& before, Now now) {
   if (config.loglevel != before.loglevel) SetLogLevel(config.loglevel);
   server.store().engine().Configure(StorageSettings(config));
   server.store().SetAlwaysDurable(config.appendfsync == storage::Durability::kAlways);
+  server.store().pages().SetPageBytes(config.collection_page_bytes);
   server.TakeEvictionOptions();
   server.TakeClusterSecret();
   if (Gateway* const gateway = server.gateway()) {

@@ -10,8 +10,8 @@
 
 #include <fmt/format.h>
 
-#include "cluster/record/small_collection.h"
 #include "server/core/server.h"
+#include "server/data/stored_items.h"
 #include "server/ops/encodings.h"
 #include "server/script/sha1.h"
 #include "server/table/handlers.h"
@@ -43,21 +43,22 @@ void DebugSleep(CommandContext& context) {
 void DebugObject(CommandContext& context) {
   cluster::LocalStore& store = context.server.store();
   const cluster::KeyRef ref{context.session.database, context.args[2]};
+  store.page_work().FinishSweep(ref);
   const size_t bytes = store.RecordBytes(ref);
   const auto value = store.Read(ref, context.now.unix_ms());
   if (!value) return context.reply.Error(DamagedRecord(ref, value.error()));
   if (!*value) return context.reply.Error("ERR no such key");
-  cluster::SmallCollection items(&store.container(), (*value)->type, {});
+  const auto items = OpenItems(store, (*value)->type);
   context.reply.SimpleString(
       fmt::format("Value at:0x0 refcount:1 encoding:{} serializedlength:{}",
-                  NameOfEncoding(**value, &items, EncodingsOf(context.server.config())), bytes));
+                  NameOfEncoding(**value, items.get(), EncodingsOf(context.server.config())),
+                  bytes + items->stored_bytes().value_or(0)));
 }
 
 // Equal for values that clients cannot tell apart, however they were written.
-std::string DigestOfValue(const cluster::Value& value, const cluster::Container& container) {
+std::string DigestOfValue(const cluster::Value& value, cluster::Collection& items) {
   std::vector<std::string> parts;
-  cluster::SmallCollection items(&container, value.type, {});
-  items.Range(0, items.size(), [&parts](const cluster::Item& item) {
+  items.ForEach([&parts](const cluster::Item& item) {
     parts.push_back(fmt::format("{} {} {} {}{}", item.score, item.name.size(), item.value.size(),
                                 item.name, item.value));
   });
@@ -73,12 +74,13 @@ void DebugDigestValue(CommandContext& context) {
   context.reply.Array(context.args.size() - 2);
   for (const std::string_view key : context.args.subspan(2)) {
     const cluster::KeyRef ref{context.session.database, key};
+    store.page_work().FinishSweep(ref);
     const auto value = store.Read(ref, context.now.unix_ms());
     if (!value) {
       context.reply.Error(DamagedRecord(ref, value.error()));
       continue;
     }
-    context.reply.SimpleString(*value ? DigestOfValue(**value, store.container())
+    context.reply.SimpleString(*value ? DigestOfValue(**value, *OpenItems(store, (*value)->type))
                                       : std::string(kDigits, '0'));
   }
 }

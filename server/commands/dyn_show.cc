@@ -8,9 +8,9 @@
 #include "cluster/base/slot.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/siblings.h"
-#include "cluster/record/small_collection.h"
 #include "server/commands/fields.h"
 #include "server/core/server.h"
+#include "server/data/stored_items.h"
 #include "server/ops/encodings.h"
 #include "server/ops/version_text.h"
 #include "server/peers/gateway.h"
@@ -116,9 +116,10 @@ void DynKeyInfo(CommandContext& context) {
   const size_t siblings = cluster::SiblingsOf(container, now_ms, text).size();
   const cluster::Slot slot = cluster::SlotOf(ref.key);
   const auto shown = cluster::ShownValue(container, now_ms, text);
-  const cluster::SmallCollection items(&container, shown ? shown->type : cluster::Type::kString,
-                                       {});
-  reply.Map(16);
+  const cluster::Type type = shown ? shown->type : cluster::Type::kString;
+  cluster::LocalStore& store = context.server.store();
+  const cluster::LargeCollection* const large = store.large();
+  reply.Map(19);
   AddText(reply, "state", StateOf(container, shown.has_value()));
   AddInteger(reply, "slot", slot);
   AddInteger(reply, "partition", cluster::PartitionOf(slot));
@@ -136,9 +137,13 @@ void DynKeyInfo(CommandContext& context) {
   AddInteger(reply, "record_bytes", record_bytes);
   ReplyOwnerIds(context, slot);
   AddText(reply, "type", shown ? NameOf(shown->type) : "none");
-  AddInteger(reply, "items", items.size());
-  AddInteger(reply, "items_with_siblings", items.siblings().size());
+  AddInteger(reply, "items", CountItems(store, type));
+  AddInteger(reply, "items_with_siblings",
+             large != nullptr ? 0 : OpenItems(store, type)->siblings().size());
   AddInteger(reply, "elements", container.elements.size());
+  AddInteger(reply, "pages", large == nullptr ? 0 : large->directory.pages());
+  AddInteger(reply, "page_bytes", large == nullptr ? 0 : large->directory.bytes());
+  AddInteger(reply, "index_bytes", large == nullptr ? 0 : large->memory_bytes());
 }
 
 void DynConflictsGet(CommandContext& context) {

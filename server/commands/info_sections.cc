@@ -102,7 +102,7 @@ void AddMemory(InfoContext& info) {
   InfoText& text = info.text;
   const Config& config = info.server.config();
   const ProcessUsage& process = info.process;
-  const uint64_t dataset = info.server.store().engine().usage().bytes_in_memory;
+  const uint64_t dataset = info.server.store().memory_bytes();
   const uint64_t limit = config.max_memory();
   const uint64_t used = limit == 0 ? process.private_bytes
                                    : std::min(process.private_bytes, std::max(dataset, limit));
@@ -336,6 +336,7 @@ void AddNode(InfoText& text, Gateway& gateway, const cluster::Levels& levels) {
   text.Add("ryw_misses", of_node.ryw_misses);
   text.Add("copies_applied", of_node.copies_applied);
   text.Add("copies_refused", of_node.copies_refused);
+  text.Add("deltas_refused", of_node.deltas_refused);
   text.Add("hints_delivered", of_node.hints_delivered);
   text.Add("deletions_forgotten", of_node.deletions_forgotten);
   text.Add("unknown_messages", of_node.unknown_messages);

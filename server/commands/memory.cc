@@ -23,8 +23,7 @@ struct Figures {
 };
 
 Figures Measure(Server& server) {
-  Figures figures{.process = ReadProcessUsage(),
-                  .dataset = server.store().engine().usage().bytes_in_memory};
+  Figures figures{.process = ReadProcessUsage(), .dataset = server.store().memory_bytes()};
   for (const auto& [id, session] : server.sessions()) {
     figures.clients += sizeof(Session) + session->input.capacity() + session->output.capacity();
   }

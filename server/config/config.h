@@ -109,7 +109,7 @@ struct Config {
 
   // Collections: hashes, sets, sorted sets and lists. What Redis calls their encodings decides here
   // what OBJECT ENCODING says and DUMP writes.
-  uint64_t max_collection_bytes = 1UL << 20;  // of names and values
+  uint64_t collection_page_bytes = 1024;
   uint64_t hash_max_listpack_entries = 512;
   uint64_t hash_max_listpack_value = 64;
   uint64_t set_max_intset_entries = 512;

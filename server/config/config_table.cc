@@ -142,10 +142,10 @@ constexpr Option kOptions[] = {
     {"maxstorage-policy", kStorage, kAnyTime,
      ChoiceField<EvictionPolicy>{&Config::eviction_policy, kEvictionPolicies},
      "Another name of maxmemory-policy; the last one given counts."},
-    {"max-collection-bytes", kStorage, kAnyTime,
-     MemoryField{&Config::max_collection_bytes, 1, 512UL << 20},
-     "Bytes of names and values that a hash, set, sorted set or list may hold. A command that "
-     "would make it larger gets an error. Each change of a collection writes all of it."},
+    {"collection-page-bytes", kStorage, kAnyTime,
+     MemoryField{&Config::collection_page_bytes, 8, 2048},
+     "Bytes of items in one page of a large hash, set, sorted set or list. Smaller pages take more "
+     "memory, and a change copies less. Pages that exist keep their size until they change."},
     {"hash-max-listpack-entries", kStorage, kAnyTime,
      UInt64{&Config::hash_max_listpack_entries, 0, kMaxInt64},
      "Fields up to which OBJECT ENCODING and DUMP show a hash as a listpack."},

@@ -129,6 +129,12 @@ size_t Server::PrefetchKeys(const Session& session, std::string_view input) {
   for (const std::string_view key : arguments_ahead_)
     keys_ahead_.push_back({session.database, key});
   store_.Prefetch(keys_ahead_);
+  if (!store_.pages().has_any() || gateway_ != nullptr) return bytes;
+  store_.PrefetchPages([&](size_t key, cluster::Type type) {
+    const std::string_view first = resp::ArgumentBehind(input, arguments_ahead_[key]);
+    const std::string_view second = resp::ArgumentBehind(input, first);
+    return type == cluster::Type::kSortedSet && !second.empty() ? second : first;  // as of ZADD
+  });
   return bytes;
 }
 
@@ -175,6 +181,9 @@ Server::Outcome Server::Route(Session& session, Args args, Now now) {
   }
   if (session.in_transaction && !RunsInsideMulti(*command)) {
     Enqueue(session, *command, args);
+  } else if (gateway_ == nullptr && store_.pages().has_any() &&
+             MustAwaitPages(session, *command, args)) {
+    return Outcome::kPostponed;
   } else if (MustFollowLate(session, *command, args)) {
     session.waits_for_late = true;
     ReplyLater(session, INT64_MAX, "");

@@ -42,8 +42,11 @@ int64_t BytesToWrite(const Session& session, const Command& command, Args args) 
 }
 
 // Of keys and records.
-int64_t AllowedInMemory(const Config& config, int64_t volume_share) {
-  return static_cast<int64_t>(config.max_memory() / kWhole * static_cast<uint64_t>(volume_share));
+int64_t AllowedInMemory(const Config& config, const cluster::LocalStore& store,
+                        int64_t volume_share) {
+  const uint64_t indexes = std::min(store.pages().open().memory_bytes(), config.max_memory() / 2);
+  return static_cast<int64_t>((config.max_memory() - indexes) / kWhole *
+                              static_cast<uint64_t>(volume_share));
 }
 
 // What a transaction may still do when memory has run out.
@@ -65,9 +68,9 @@ bool Server::OutOfMemoryFor(const Session& session, const Command& command, Now 
   const bool needs_memory = (command.flags & kDenyOom) != 0 || grows_queue ||
                             (command.handler == Exec && session.HasQueued(kDenyOom));
   if (!needs_memory) return false;
-  if (!evicts()) return store_.engine().usage().bytes_in_memory > config.max_memory();
+  if (!evicts()) return store_.memory_bytes() > config.max_memory();
   if (makes_room_together()) return gateway_->node().eviction().is_stuck();
-  const int64_t too_much = store_.volume() - AllowedInMemory(config, volume_share_);
+  const int64_t too_much = store_.volume() - AllowedInMemory(config, store_, volume_share_);
   if (too_much <= 0) return false;
   if (grows_queue || MustPostpone(session, command)) return false;
   return !EvictBytes(static_cast<uint64_t>(too_much), kEvictionsPerCommand, now);
@@ -106,7 +109,12 @@ bool Server::PayEvictionDebt(Now now) {
 
 // How many went of these, `limit` keys at most; nullopt: there is nothing that may be deleted.
 std::optional<int64_t> Server::EvictBytes(uint64_t bytes, size_t limit, Now now) {
-  store_.SaveOpenRecords();
+  // Room is on its way: no other key has to go for it.
+  if (store_.pages().has_sweeps()) {
+    const int64_t before = store_.volume();
+    store_.pages().SweepAny();
+    return before - store_.volume();
+  }
   const auto evicted =
       store_.evictor().MakeRoom(victim_terms(), bytes, limit, random_state_, now.unix_ms());
   evictions_left_ -= std::min(evictions_left_, evicted.size());
@@ -170,6 +178,7 @@ void Server::TendSharedRoom(Now now) {
     need.bytes = room_target_.BytesToGo(usage.bytes_in_use - std::min(usage.bytes_in_use, long_log),
                                         config.max_storage(), store_.volume(), state.flushes);
   }
+  if (store_.pages().has_sweeps()) need.bytes = std::min<int64_t>(need.bytes, 0);
   room_needed_ = need.bytes;
   eviction.SetNeed(need, now.monotonic_us);
 }
@@ -180,7 +189,7 @@ void Server::TendStorage(Now now) {
   if (config.memory_only() && config.max_memory() != 0 && evicts() && !makes_room_together() &&
       pause_mode_ == PauseMode::kNone) {
     // After maxmemory was lowered, while nobody writes.
-    const int64_t too_much = store_.volume() - AllowedInMemory(config, volume_share_);
+    const int64_t too_much = store_.volume() - AllowedInMemory(config, store_, volume_share_);
     if (too_much > 0 && EvictBytes(static_cast<uint64_t>(too_much), kEvictionsPerCommand, now)) {
       next_engine_tick_us_ = now.monotonic_us + 1000;
     }

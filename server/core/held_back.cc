@@ -42,6 +42,7 @@ void Server::Tick(Now now) {
   if (peers_awaited_until_us_ != 0 && now.monotonic_us >= peers_awaited_until_us_) {
     EndAwaitingPeers(now);
   }
+  if (now.monotonic_us >= NextSlice()) WorkOnSlices(now);
   if (stalled_until_us_ == 0 && now.monotonic_us >= next_wake_us_) WakeSessions(now);
   if (now.monotonic_us >= next_reclaim_us_) ReclaimExpired(now);
   if (now.monotonic_us >= next_inspection_us_) InspectSessions(now);
@@ -55,7 +56,8 @@ void Server::Tick(Now now) {
 
 int64_t Server::NextDeadline() const {
   if (steps_->paused()) return 0;
-  int64_t deadline = std::min({next_reclaim_us_, next_inspection_us_, next_engine_tick_us_});
+  int64_t deadline =
+      std::min({next_reclaim_us_, next_inspection_us_, next_engine_tick_us_, NextSlice()});
   if (gateway_ != nullptr) deadline = std::min(deadline, gateway_->NextDeadline());
   if (members_ != nullptr) deadline = std::min(deadline, members_->NextDeadline());
   if (stalled_until_us_ != 0) return std::min(deadline, stalled_until_us_);
@@ -67,6 +69,7 @@ int64_t Server::NextDeadline() const {
 // Before anything else of a turn: the engine may give back memory that reads of the turn look at.
 void Server::TickEngine(Now now) {
   storage::Engine& engine = store_.engine();
+  if (store_.pages().has_any()) ShareMemory(now);
   engine.Tick(now.unix_ms(), now.monotonic_us / 1000);
   WatchWritesWait(now);
   next_engine_tick_us_ =

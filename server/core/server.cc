@@ -45,6 +45,7 @@ Server::Server(ServerOptions options, cluster::LocalStore store, Now now)
       random_state_(options_.seed),
       saved_unix_ms_(now.unix_ms()) {
   steps_ = std::make_unique<StepRunner>(*this);
+  store_.pages().SetPageBytes(options_.config.collection_page_bytes);
   statistics_.commands.resize(CommandTable().size());
   TakeEvictionOptions();
   TakeClusterSecret();
@@ -131,14 +132,16 @@ void Server::Receive(Session& session, std::string_view bytes, Now now) {
 void Server::EndOfInput(Session& session, Now now) {
   session.input_ended = true;
   // Who only waits because the disk is slow has said all it wanted, and gets its answers.
-  const bool throttled = session.postponed && store_.engine().WritesMustWait();
+  const bool throttled =
+      session.postponed && (store_.engine().WritesMustWait() || NextSlice() != INT64_MAX);
   if (session.waits_for_late) {
     // Others answer in their time; this one may wait for ever, and nobody could end it.
     EndWaitForCopies(session, "");
     return;
   }
   const bool saving = session.after_save != Session::AfterSave::kNothing;
-  if ((session.waiting() && !saving) || (session.postponed && !throttled)) {
+  if ((session.waiting() && !saving && !session.waits_for_copy) ||
+      (session.postponed && !throttled)) {
     Close(session, "disconnected while its request waited", true);
   } else if (!session.held_back()) {
     ResumeInput(session, now);
@@ -246,6 +249,7 @@ storage::Result<void> Server::Commit(Now now) {
   decider_.OnCommit();
   if (!committed) {
     ++statistics_.commit_failures;
+    slices_from_us_ = now.monotonic_us + kInspectionPeriodUs;
     commit_error_ = committed.error().message;
     if (now.monotonic_us - kCommitWarningPeriodUs >= last_commit_warning_us_) {
       last_commit_warning_us_ = now.monotonic_us;

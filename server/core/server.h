@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <expected>
 #include <map>
 #include <memory>
@@ -377,6 +378,20 @@ class Server {
   void CheckOutputLimit(Session& session, Now now);
   storage::Result<void> Commit(Now now);
   void FailReplies(const storage::Error& error);
+  // ---- slices.cc
+  struct CopyUnderWay {
+    std::unique_ptr<SlicedCopy> copy;
+    SessionId session = 0;
+    std::string reply;     // empty: the client wants none
+    bool durable = false;  // DW
+  };
+  bool MustAwaitPages(const Session& session, const Command& command, Args args);
+  void BeginCopy(Session& session, CopyUnderWay copy, size_t reply_began);
+  void EndCopy(CopyUnderWay ended, Now now);
+  int64_t NextSlice() const;
+  void WorkOnSlices(Now now);
+  void ShareMemory(Now now);
+
   void ReclaimExpired(Now now);
   void InspectSessions(Now now);
   void WatchSilence(Now now);
@@ -408,7 +423,9 @@ class Server {
     bool durable = false;  // DW
   };
   PausedStep paused_step_;
-  bool error_counted_ = false;  // that of the call which ends now
+  std::deque<CopyUnderWay> copies_;  // of a node without peers
+  int64_t slices_from_us_ = 0;       // after a commit that failed
+  bool error_counted_ = false;       // that of the call which ends now
   ScriptSearch script_search_;
   std::map<cluster::NodeId, ClientAddress> client_addresses_;  // as peers told
   std::map<cluster::NodeId, int64_t> links_;

@@ -6,6 +6,7 @@
 #include "cluster/base/slot.h"
 #include "cluster/record/container_digest.h"
 #include "server/core/server.h"
+#include "server/data/stored_items.h"
 #include "server/peers/keyspace_request.h"
 #include "server/table/handlers.h"
 #include "server/text/log.h"
@@ -353,8 +354,7 @@ StepRunner::State StepRunner::Abandon(std::string_view error) {
 }
 
 bool StepRunner::IsUnchanged(const Transaction::Watched& watched) {
-  const auto container = server_.store().ReadContainer(watched.ref);
-  return container && cluster::StateOf(**container, now_.unix_ms()) == watched.state;
+  return StateOfKey(server_.store(), watched.ref, now_.unix_ms()) == watched.state;
 }
 
 // One that its gateway has checked.

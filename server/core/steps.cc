@@ -209,7 +209,10 @@ bool Server::RunSteps(Now now) {
 }
 
 void Server::EndStep(CallId call, Now now) {
-  if (!steps_->missing().empty()) return gateway_->AddKeys(call, steps_->missing(), now);
+  if (!steps_->missing().empty()) {
+    steps_->ForgetView();  // it may hold keys
+    return gateway_->AddKeys(call, steps_->missing(), now);
+  }
   gateway_->EndStep(call, steps_->TakeReply(), steps_->view(), now);
   steps_->ForgetView();
   steps_->Publish(now);

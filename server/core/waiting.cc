@@ -20,6 +20,7 @@ void Server::WaitForKeys(Session& session, const Command& command, Args args, No
 void Server::ServeWaiting(Now now) {
   if (gateway_ != nullptr) return;  // it looks at them itself
   while (const auto key = changed_keys_.Take()) {
+    if (store_.page_work().IsHeld({key->first, key->second})) continue;  // it is noted again
     for (const SessionId id : waiting_.WaitingFor(*key)) {
       const auto value =
           store_.Read({key->first, key->second}, now.unix_ms(), /*leaves_packed=*/true);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/base/rendezvous.h"
+#include "cluster/record/pages.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/repair/shared_eviction.h"
 #include "server/text/damaged_record.h"
@@ -41,20 +42,76 @@ std::expected<void, std::string> Decider::Parse(const Command& command, Args arg
 
 bool Decider::Decide(const OperationRequest& request, cluster::Time now, resp::ReplyWriter& reply) {
   const Access access = AccessOf(request.operation);
-  if (KnowsSiblings(request.operation)) {
-    const auto container = store_.ReadContainer(request.keys[0]);
-    if (!container) {
-      reply.Error(DamagedRecord(request.keys[0], container.error()));
-      return false;
-    }
-    values_.clear();
-    collections_.clear();
-    Apply(request, access, *container, now, reply);
-    return true;
-  }
+  if (KnowsSiblings(request.operation)) return DecideOnContainer(request, access, now, reply);
   if (!ReadValues(nullptr, request, access, now, reply)) return false;
   Apply(request, access, nullptr, now, reply);
   return true;
+}
+
+bool Decider::DecideOnContainer(const OperationRequest& request, Access access, cluster::Time now,
+                                resp::ReplyWriter& reply) {
+  const auto fail = [&](cluster::ContainerFault fault) {
+    reply.Error(DamagedRecord(request.keys[0], fault));
+    return false;
+  };
+  Forget(0);
+  if (!MakeReady(nullptr, request, reply)) return false;
+  const auto container = store_.ReadContainer(request.keys[0]);
+  if (!container) return fail(container.error());
+  std::string text;
+  if (!cluster::ShowsPages(**container, now.unix_ms) ||
+      !cluster::ShownValue(**container, now.unix_ms, text)) {
+    Apply(request, access, *container, now, reply);
+    return true;
+  }
+  cluster::LargeCollection& large = *store_.large();
+  if (std::holds_alternative<DynVersionOp>(request.operation) &&
+      !store_.page_work().Finish(large, cluster::Needs::kDigest))
+    return fail(cluster::ContainerFault::kMalformed);
+  InPages pages{.digest = large.digest};
+  for (size_t i = 0; i < pages.items.size(); ++i)
+    pages.items[i] = large.directory.ItemsOf(cluster::kCollectionTypes[i]);
+  if (const auto* const get = std::get_if<DynGetOp>(&request.operation);
+      get != nullptr && get->item) {
+    cluster::StoredRecord page;
+    store_.pages().LoadToChange(
+        large, large.directory.At(cluster::ItemPlaceOf(large.type, *get->item)).range, page);
+    if (page.state == cluster::StoredRecord::State::kDamaged) return fail(page.fault);
+    pages.page = std::move(page.container);
+    for (const cluster::Element& expiry : (*container)->elements)
+      pages.page.elements.push_back(expiry);
+  }
+  Apply(request, access, *container, now, reply, &pages);
+  return true;
+}
+
+// Commands wait for the keys that they name (page_work.h). This is for the other keys, and for what
+// a step has begun itself. Returns false if a key is held: that is the reply.
+bool Decider::MakeReady(const KeyView* view, const OperationRequest& request,
+                        resp::ReplyWriter& reply) {
+  cluster::PageWork& work = store_.page_work();
+  if (!work.is_busy()) return true;
+  for (const cluster::KeyRef& ref : request.keys) {
+    if (view != nullptr ? view->IsHeldByOther(ref) : work.IsHeld(ref)) {
+      reply.Error("TRYAGAIN another command is still at work on the key '" +
+                  std::string(ShownInError(ref.key, kMostKeyShown)) + "'");
+      return false;
+    }
+    work.FinishSweep(ref);
+  }
+  return true;
+}
+
+// What the last operation saw. The next one has so many collections.
+void Decider::Forget(size_t collections) {
+  values_.clear();
+  waits_ = false;
+  if (collections_.empty() && collections == 0) return;
+  collections_.clear();
+  small_.clear();
+  paged_.clear();
+  containers_.clear();
+  small_.reserve(collections);
 }
 
 bool Decider::WantsMoreKeys(OperationRequest& request, size_t reply_began,
@@ -87,14 +144,10 @@ void Decider::DecideIn(KeyView& view, OperationRequest& request, cluster::Time n
 // `view`: nullptr outside of steps. Returns false if a record cannot be read: that is the reply.
 bool Decider::ReadValues(KeyView* view, const OperationRequest& request, Access access,
                          cluster::Time now, resp::ReplyWriter& reply) {
-  values_.clear();
-  collections_.clear();
+  const auto absent_is = access == Access::kBlindWrite ? std::nullopt : AbsentIs(request.operation);
+  Forget(absent_is ? request.keys.size() : 0);
+  if (!MakeReady(view, request, reply)) return false;
   if (access == Access::kBlindWrite) return true;
-  const auto absent_is = AbsentIs(request.operation);
-  if (absent_is) {
-    containers_.clear();
-    collections_.reserve(request.keys.size());
-  }
   // (The next key's items would take the place of what is packed.)
   const bool leaves_packed = !absent_is || request.keys.size() == 1;
   for (const cluster::KeyRef& ref : request.keys) {
@@ -109,12 +162,11 @@ bool Decider::ReadValues(KeyView* view, const OperationRequest& request, Access 
                view != nullptr ? view->siblings_found() : store_.siblings_found(), now);
     }
     values_.push_back(*value);
-    if (!absent_is) continue;
+    if (!absent_is || AddPaged(view, ref, now)) continue;
     const cluster::PackedElements* packed = view != nullptr ? view->packed() : store_.packed();
     if (packed != nullptr && value->has_value()) {
-      collections_.emplace_back(
-          *packed, cluster::SmallCollection::Options{.counts = !store_.is_alone(),
-                                                     .most_bytes = store_.most_bytes()});
+      collections_.push_back(&small_.emplace_back(
+          *packed, cluster::SmallCollection::Options{.counts = !store_.is_alone()}));
       continue;
     }
     const cluster::Container* container = view != nullptr ? view->container() : &store_.container();
@@ -124,66 +176,88 @@ bool Decider::ReadValues(KeyView* view, const OperationRequest& request, Access 
     } else if (request.keys.size() > 1) {
       container = &containers_.emplace_back(*container);
     }
-    AddCollection(*container, *absent_is, view != nullptr ? view->next_number(ref) : 1,
-                  view != nullptr ? cluster::BytesOf(*container) : store_.most_bytes());
+    AddCollection(*container, *absent_is, view != nullptr ? view->next_number(ref) : 1);
   }
   return true;
 }
 
 // Of the key whose value is the last one.
 void Decider::AddCollection(const cluster::Container& container, cluster::Type absent_is,
-                            uint64_t next_number, size_t most_bytes) {
+                            uint64_t next_number) {
   const std::optional<cluster::Value>& value = values_.back();
   const bool is_collection = value && value->type != cluster::Type::kString;
-  collections_.emplace_back(
+  collections_.push_back(&small_.emplace_back(
       is_collection ? &container : nullptr, value ? value->type : absent_is,
-      cluster::SmallCollection::Options{
-          .counts = !store_.is_alone(), .next_number = next_number, .most_bytes = most_bytes});
+      cluster::SmallCollection::Options{.counts = !store_.is_alone(), .next_number = next_number}));
 }
 
-// What the operation did to its collections becomes its changes. Returns false if one of them would
-// become too large: that is the reply.
-bool Decider::TakeCollectionChanges(std::span<const cluster::KeyRef> keys,
-                                    resp::ReplyWriter& reply) {
-  const uint64_t limit = config_.max_collection_bytes;
-  const auto refuse = [&](size_t key) {
-    reply.Error("ERR the collection '" + std::string(ShownInError(keys[key].key, kMostKeyShown)) +
-                "' would become larger than max-collection-bytes, which is " +
-                std::to_string(limit));
-    return false;
-  };
+// The same of the key that was just read. Returns false if it shows no large collection.
+bool Decider::AddPaged(KeyView* view, const cluster::KeyRef& ref, cluster::Time now) {
+  if (!values_.back() || values_.back()->type == cluster::Type::kString) return false;
+  cluster::PagedCollection* paged = nullptr;
+  if (view != nullptr) {
+    paged = view->Paged(ref, now.unix_ms);
+  } else if (cluster::LargeCollection* const large = store_.large()) {
+    paged = paged_
+                .emplace_back(std::make_unique<cluster::PagedCollection>(
+                    store_.pages(), store_.page_work(), *large))
+                .get();
+  }
+  if (paged != nullptr) collections_.push_back(paged);
+  return paged != nullptr;
+}
+
+bool Decider::CopiesInSlices(const OperationRequest& request) const {
+  if (paged_.empty() || request.keys.size() != 2 || (store_.is_alone() && !may_wait_)) return false;
+  cluster::PageStore& pages = store_.pages();
+  return collections_[0]->stored_bytes() > 4 * pages.slice() * pages.page_bytes() &&
+         std::ranges::all_of(request.keys,
+                             [this](const cluster::KeyRef& ref) { return store_.Owns(ref); });
+}
+
+// What the operation did to its collections becomes its changes.
+void Decider::TakeCollectionChanges() {
   for (size_t i = 0; i < collections_.size(); ++i) {
-    cluster::SmallCollection& collection = collections_[i];
-    if (changes_[i].kind() == cluster::Change::Kind::kElements) {
-      if (changes_[i].elements().bytes() > limit) return refuse(i);
-    } else if (collection.has_changes() && changes_[i].kind() == cluster::Change::Kind::kNone) {
-      if (collection.GrowsBeyond(limit)) return refuse(i);
+    cluster::ChangingCollection& collection = *collections_[i];
+    if (!collection.has_changes() || changes_[i].kind() != cluster::Change::Kind::kNone) continue;
+    const bool is_of_step = paged_.empty() && collection.stored_bytes();  // and keeps its changes
+    if (collection.size() == 0) {
       // A collection without items is no key, and nothing else of it stays.
-      if (collection.size() == 0) {
-        if (values_[i]) changes_[i] = cluster::Change::Delete();
-        continue;
-      }
-      cluster::ElementsChange&& change = collection.TakeChange();
+      if (values_[i]) changes_[i] = cluster::Change::Delete();
+    } else if (!is_of_step) {
+      cluster::ElementsChange change = collection.TakeChange();
       change.replaces = !values_[i] && !IsPlanted(Mutation::kKeepsHidden);
       changes_[i] = cluster::Change::Elements(std::move(change));
     }
   }
-  return true;
 }
 
 void Decider::Answer(const OperationRequest& request,
                      std::span<const cluster::Container* const> known, cluster::Time now,
                      resp::ReplyWriter& reply) {
-  values_.clear();
-  collections_.clear();
-  if (KnowsSiblings(request.operation)) return Apply(request, Access::kRead, known[0], now, reply);
+  const auto absent_is = AbsentIs(request.operation);
+  Forget(absent_is ? known.size() : 0);
+  const auto is_stored = [&](const cluster::Container* each) {
+    return each->paging && cluster::ShowsPages(*each, now.unix_ms);
+  };
+  if (KnowsSiblings(request.operation)) {
+    return is_stored(known[0]) ? void(DecideOnContainer(request, Access::kRead, now, reply))
+                               : Apply(request, Access::kRead, known[0], now, reply);
+  }
+  if (std::ranges::any_of(known, is_stored) && !MakeReady(nullptr, request, reply)) return;
   texts_.clear();
   texts_.resize(known.size());  // all at once: values are views into them
-  collections_.reserve(known.size());
-  const auto absent_is = AbsentIs(request.operation);
   for (size_t i = 0; i < known.size(); ++i) {
-    values_.push_back(cluster::ShownValue(*known[i], now.unix_ms, texts_[i]));
-    if (absent_is) AddCollection(*known[i], *absent_is, 1, SIZE_MAX);
+    if (!is_stored(known[i])) {
+      values_.push_back(cluster::ShownValue(*known[i], now.unix_ms, texts_[i]));
+      if (absent_is) AddCollection(*known[i], *absent_is, 1);
+      continue;
+    }
+    const auto value = store_.Read(request.keys[i], now.unix_ms);
+    if (!value) return reply.Error(DamagedRecord(request.keys[i], value.error()));
+    values_.push_back(*value);
+    if (absent_is && !AddPaged(nullptr, request.keys[i], now))
+      AddCollection(containers_.emplace_back(store_.container()), *absent_is, 1);
   }
   for (size_t i = 0; i < known.size(); ++i) {
     heads_.clear();
@@ -195,13 +269,11 @@ void Decider::Answer(const OperationRequest& request,
 
 void Decider::Apply(const OperationRequest& request, Access access,
                     const cluster::Container* container, cluster::Time now,
-                    resp::ReplyWriter& reply) {
+                    resp::ReplyWriter& reply, const InPages* pages) {
   changes_.clear();
   if (access != Access::kRead) changes_.resize(request.keys.size());
   seen_collections_.clear();
-  for (cluster::SmallCollection& collection : collections_) {
-    seen_collections_.push_back(&collection);
-  }
+  for (cluster::Collection* const each : collections_) seen_collections_.push_back(each);
   const size_t reply_began = reply.size();
   OpOutput out{.changes = changes_, .reply = reply};
   const bool asks_for_use = std::holds_alternative<ObjectOp>(request.operation);
@@ -215,14 +287,22 @@ void Decider::Apply(const OperationRequest& request, Access access,
               .encodings = collections_.empty() ? EncodingLimits{} : EncodingsOf(config_),
               .random = collections_.empty() ? 0 : cluster::NextRandom(random_state_),
               .may_wait = may_wait_,
+              .copies_in_slices = CopiesInSlices(request),
               .use = asks_for_use ? UseOf(store_.evictor().usage(), request.keys[0], now.unix_ms)
                                   : KeyUse{},
               .container = container,
+              .pages = pages,
               .identities = &identities_},
       out);
   waits_ = out.waits;
   if (!more_keys_.empty() || !out.more_keys.empty()) more_keys_ = std::move(out.more_keys);
   if (!collections_.empty()) EndOnCollections(request.keys, access, reply_began, now, reply);
+  if (out.copy_follows &&
+      std::ranges::none_of(collections_, &cluster::ChangingCollection::is_damaged)) {
+    const bool moves = std::exchange(changes_[0], {}).kind() == cluster::Change::Kind::kDelete;
+    sliced_copy_ = std::make_unique<SlicedCopy>(store_, request.keys, *values_[0],
+                                                collections_[0]->size(), moves);
+  }
   if (container == nullptr) return;
   if (out.siblings_to_warn_of > 0) {
     conflicts_.WarnOfSiblings(request.keys[0], out.siblings_to_warn_of, now.monotonic_us);
@@ -237,24 +317,22 @@ void Decider::Apply(const OperationRequest& request, Access access,
 // An error takes the place of the operation's reply, and then nothing changes.
 void Decider::EndOnCollections(std::span<const cluster::KeyRef> keys, Access access,
                                size_t reply_began, cluster::Time now, resp::ReplyWriter& reply) {
-  const size_t reply_ended = reply.size();
-  const auto damaged = std::ranges::find_if(collections_, &cluster::SmallCollection::is_damaged);
+  const auto damaged = std::ranges::find_if(collections_, &cluster::ChangingCollection::is_damaged);
   if (damaged != collections_.end()) {
+    reply.TakeBack(reply_began, reply.size());
     const auto key = static_cast<size_t>(damaged - collections_.begin());
     reply.Error(DamagedRecord(keys[key], cluster::ContainerFault::kMalformed));
-  } else if (!more_keys_.empty()) {
-    return;
-  } else if (access == Access::kRead || TakeCollectionChanges(keys, reply)) {
-    for (size_t i = 0; i < collections_.size(); ++i) {
-      for (const cluster::ItemSiblings& item : collections_[i].siblings()) {
-        statistics_.conflicts_noted +=
-            conflicts_.NoteItem(keys[i], item, now.unix_ms, config_.dyn_conflicts_max_len);
-      }
-    }
+    for (cluster::Change& change : changes_) change = {};
     return;
   }
-  reply.TakeBack(reply_began, reply_ended);
-  for (cluster::Change& change : changes_) change = {};
+  if (!more_keys_.empty()) return;
+  if (access != Access::kRead) TakeCollectionChanges();
+  for (size_t i = 0; i < collections_.size(); ++i) {
+    for (const cluster::ItemSiblings& item : collections_[i]->siblings()) {
+      statistics_.conflicts_noted +=
+          conflicts_.NoteItem(keys[i], item, now.unix_ms, config_.dyn_conflicts_max_len);
+    }
+  }
 }
 
 // `siblings`: those of which the client was shown one alone.

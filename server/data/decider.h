@@ -9,6 +9,7 @@
 
 #include <deque>
 #include <expected>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -18,9 +19,11 @@
 #include "cluster/record/identity.h"
 #include "cluster/record/small_collection.h"
 #include "cluster/replica/local_store.h"
+#include "cluster/replica/paged_collection.h"
 #include "resp/reply_writer.h"
 #include "server/config/config.h"
 #include "server/data/key_view.h"
+#include "server/data/sliced_copy.h"
 #include "server/session/changed_keys.h"
 #include "server/session/watch_table.h"
 #include "server/stats/conflict_log.h"
@@ -67,7 +70,8 @@ class Decider {
   // The same in a step, whose view gets the changes. Not for operations that know siblings.
   void DecideIn(KeyView& view, OperationRequest& request, cluster::Time now,
                 resp::ReplyWriter& reply);
-  // The same of an operation that only reads, on what replicas know together of each key.
+  // The same of an operation that only reads, on what replicas know together of each key. Of a root
+  // that shows pages, this node's replica has been brought up to date instead.
   void Answer(const OperationRequest& request, std::span<const cluster::Container* const> known,
               cluster::Time now, resp::ReplyWriter& reply);
 
@@ -77,6 +81,9 @@ class Decider {
   // Clients can be made to wait by the next operation: by none in a step.
   void LetWait(bool may_wait) { may_wait_ = may_wait; }
 
+  // Returns what the last operation has left to do instead of changes, or nullptr. Its reply waits
+  // for that.
+  std::unique_ptr<SlicedCopy> TakeSlicedCopy() { return std::move(sliced_copy_); }
   // What the operation decided: one change a key, kNone if the key stays as it is; none at all of
   // one that only reads. Valid until the next decision.
   std::span<const cluster::Change> changes() const { return changes_; }
@@ -104,15 +111,21 @@ class Decider {
  private:
   bool ReadValues(KeyView* view, const OperationRequest& request, Access access, cluster::Time now,
                   resp::ReplyWriter& reply);
+  bool MakeReady(const KeyView* view, const OperationRequest& request, resp::ReplyWriter& reply);
+  bool DecideOnContainer(const OperationRequest& request, Access access, cluster::Time now,
+                         resp::ReplyWriter& reply);
+  void Forget(size_t collections);
   void AddCollection(const cluster::Container& container, cluster::Type absent_is,
-                     uint64_t next_number, size_t most_bytes);
+                     uint64_t next_number);
+  bool AddPaged(KeyView* view, const cluster::KeyRef& ref, cluster::Time now);
+  bool CopiesInSlices(const OperationRequest& request) const;
   void EndOnCollections(std::span<const cluster::KeyRef> keys, Access access, size_t reply_began,
                         cluster::Time now, resp::ReplyWriter& reply);
-  bool TakeCollectionChanges(std::span<const cluster::KeyRef> keys, resp::ReplyWriter& reply);
+  void TakeCollectionChanges();
   void Make(const cluster::KeyRef& ref, const cluster::Change& change, const cluster::Seen* seen,
             bool knows_siblings, bool is_read, cluster::Time now);
   void Apply(const OperationRequest& request, Access access, const cluster::Container* container,
-             cluster::Time now, resp::ReplyWriter& reply);
+             cluster::Time now, resp::ReplyWriter& reply, const InPages* pages = nullptr);
   void NoteRead(const Operation& operation, const cluster::KeyRef& ref, bool found,
                 std::span<const cluster::SiblingHead> siblings, cluster::Time now);
   void NoteConflicts(ConflictKind kind, const cluster::KeyRef& ref,
@@ -135,8 +148,11 @@ class Decider {
   std::vector<cluster::Change> changes_;               // scratch, reused
   // Of an operation on collections, one for each key; scratch, reused.
   std::deque<cluster::Container> containers_;  // of several keys
-  std::vector<cluster::SmallCollection> collections_;
+  std::vector<cluster::SmallCollection> small_;
+  std::vector<std::unique_ptr<cluster::PagedCollection>> paged_;  // outside of steps
+  std::vector<cluster::ChangingCollection*> collections_;
   std::vector<cluster::Collection*> seen_collections_;
+  std::unique_ptr<SlicedCopy> sliced_copy_;
   uint64_t random_state_;
   std::vector<std::string> more_keys_;  // of the last operation
   bool is_read_ = false;  // the store's last read was of the single key that is to be written

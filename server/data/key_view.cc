@@ -29,12 +29,32 @@ std::expected<std::optional<cluster::Value>, cluster::ContainerFault> KeyView::R
       container_ = collection == nullptr ? nullptr : &collection->container;
       const auto& value = found->second.value;
       if (value && cluster::IsExpired(value->expire_at, now_ms)) return std::nullopt;
+      const auto& paged = found->second.paged;
+      if (paged != nullptr && !paged->Resume(store_.pages().Find(ref)))
+        return std::unexpected(cluster::ContainerFault::kChanged);
       return value;
     }
   }
   read_from_store_ = true;
   container_ = &store_.container();
   return store_.Read(ref, now_ms, leaves_packed);
+}
+
+cluster::PagedCollection* KeyView::Paged(const cluster::KeyRef& ref, int64_t now_ms) {
+  if (read_from_store_ && !store_.container().paging) return nullptr;
+  return EntryOf(ref, now_ms).paged.get();
+}
+
+bool KeyView::IsHeldByOther(const cluster::KeyRef& ref) const {
+  if (!store_.page_work().IsHeld(ref)) return false;
+  const auto found = entries_.find(ref);
+  return found == entries_.end() || found->second.hold == nullptr;
+}
+
+bool KeyView::has_changes() const {
+  return changed_ > 0 || std::ranges::any_of(entries_, [](const auto& each) {
+           return each.second.paged != nullptr && each.second.paged->has_changes();
+         });
 }
 
 uint64_t KeyView::next_number(const cluster::KeyRef& ref) const {
@@ -59,6 +79,12 @@ KeyView::Entry& KeyView::EntryOf(const cluster::KeyRef& ref, int64_t now_ms) {
   entry.value = **value;
   entry.value->bytes = entry.bytes;
   if (entry.value->type == cluster::Type::kString) return entry;
+  if (cluster::LargeCollection* const large = store_.large()) {
+    entry.paged = std::make_unique<cluster::PagedCollection>(store_.pages(), store_.page_work(),
+                                                             *large, /*lasts=*/true);
+    entry.hold = std::make_unique<cluster::PageWork::Hold>(store_.page_work(), ref);
+    return entry;
+  }
   entry.collection = std::make_unique<Changing>();
   entry.collection->base = cluster::OwnedContainer(store_.container());
   entry.collection->container = entry.collection->base.get();
@@ -66,10 +92,14 @@ KeyView::Entry& KeyView::EntryOf(const cluster::KeyRef& ref, int64_t now_ms) {
 }
 
 void KeyView::Keep(const cluster::KeyRef& ref, int64_t now_ms) {
+  store_.page_work().FinishSweep(ref);
   Entry& entry = EntryOf(ref, now_ms);
   if (entry.seen) return;
   const auto container = store_.ReadContainer(ref);
   if (container) entry.seen = cluster::SeenOf(**container);
+  if (entry.hold == nullptr && container && (*container)->paging) {
+    entry.hold = std::make_unique<cluster::PageWork::Hold>(store_.page_work(), ref);
+  }
 }
 
 void KeyView::Change(const cluster::KeyRef& ref, cluster::Change change, int64_t now_ms) {
@@ -91,6 +121,7 @@ void KeyView::Change(const cluster::KeyRef& ref, cluster::Change change, int64_t
     case Kind::kDelete:
       entry.value.reset();
       entry.collection.reset();
+      entry.paged.reset();
       entry.changes.clear();
       entry.changes.push_back(Change::Delete());
       return;
@@ -104,6 +135,7 @@ void KeyView::Change(const cluster::KeyRef& ref, cluster::Change change, int64_t
 void KeyView::Put(Entry& entry, std::string bytes, cluster::ExpireAt expire_at, cluster::Type type,
                   int64_t now_ms) {
   entry.collection.reset();
+  entry.paged.reset();
   entry.bytes = std::move(bytes);
   entry.value = cluster::Value{
       .type = type, .bytes = entry.bytes, .expire_at = expire_at, .written_at_ms = now_ms};
@@ -131,6 +163,7 @@ void KeyView::ChangeElements(Entry& entry, cluster::ElementsChange change, int64
   if (change.replaces) {
     // So that later commands can name the items of one that is stored whole, as by SUNIONSTORE.
     for (size_t i = 0; i < change.puts.size(); ++i) change.puts[i].number = i + 1;
+    entry.paged.reset();
     entry.changes.clear();
     entry.collection = std::make_unique<Changing>();
     entry.value = cluster::Value{
@@ -177,9 +210,16 @@ std::vector<KeyView::Changed> KeyView::changes() const {
   std::vector<Changed> changed;
   changed.reserve(changed_);
   for (const auto& [key, entry] : entries_) {
-    if (entry.changes.empty()) continue;
+    const bool has_paged = entry.paged != nullptr && entry.paged->has_changes();
+    if (entry.changes.empty() && !has_paged) continue;
+    if (has_paged && entry.with_paged.empty()) {
+      entry.with_paged.push_back(Change::Elements(entry.paged->TakeChange()));
+      // Any other change would have replaced the collection.
+      if (!entry.changes.empty())
+        entry.with_paged.push_back(Change::Expire(entry.value->expire_at));
+    }
     changed.push_back({.ref = {key.first, key.second},
-                       .changes = entry.changes,
+                       .changes = has_paged ? entry.with_paged : entry.changes,
                        .seen = entry.seen ? &*entry.seen : nullptr});
   }
   return changed;

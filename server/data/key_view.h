@@ -18,6 +18,7 @@
 #include "cluster/record/siblings.h"
 #include "cluster/record/value.h"
 #include "cluster/replica/local_store.h"
+#include "cluster/replica/paged_collection.h"
 #include "server/session/key_map.h"
 
 namespace cartwheel::server {
@@ -45,6 +46,11 @@ class KeyView {
   const cluster::PackedElements* packed() const {
     return read_from_store_ ? store_.packed() : nullptr;
   }
+  // Returns the large collection that the last Read found, which keeps the step's changes of its
+  // items itself, or nullptr if it found none.
+  cluster::PagedCollection* Paged(const cluster::KeyRef& ref, int64_t now_ms);
+  // Whether the key is held, and not by this step.
+  bool IsHeldByOther(const cluster::KeyRef& ref) const;
   // Of the next element that the step gives the key.
   uint64_t next_number(const cluster::KeyRef& ref) const;
   // Of the last Read, as LocalStore has them; none of a key that the step has changed.
@@ -52,10 +58,10 @@ class KeyView {
   // The change may borrow what the last Read of another key returned.
   void Change(const cluster::KeyRef& ref, cluster::Change change, int64_t now_ms);
   // The key stays as it is now, whatever becomes of it in the store: the step is paused. What
-  // others write meanwhile stands beside what it writes.
+  // others write meanwhile stands beside what it writes. A large collection is held instead.
   void Keep(const cluster::KeyRef& ref, int64_t now_ms);
 
-  bool has_changes() const { return changed_ > 0; }
+  bool has_changes() const;
   // By key. Valid until the next call of anything else.
   std::vector<Changed> changes() const;
   void Clear();
@@ -72,7 +78,10 @@ class KeyView {
     std::string bytes;
     std::vector<cluster::Change> changes;
     std::optional<cluster::Seen> seen;
-    std::unique_ptr<Changing> collection;  // while it is one
+    std::unique_ptr<Changing> collection;             // while it is a small one
+    std::unique_ptr<cluster::PagedCollection> paged;  // while it is the large one that is stored
+    mutable std::vector<cluster::Change> with_paged;  // as changes() has made them
+    std::unique_ptr<cluster::PageWork::Hold> hold;
   };
   Entry& EntryOf(const cluster::KeyRef& ref, int64_t now_ms);
   static void Put(Entry& entry, std::string bytes, cluster::ExpireAt expire_at, cluster::Type type,
@@ -84,6 +93,7 @@ class KeyView {
   cluster::LocalStore& store_;
   KeyMap<Entry> entries_;
   size_t changed_ = 0;
+
   bool read_from_store_ = false;
   const cluster::Container* container_ = nullptr;
 };

@@ -69,6 +69,9 @@ void ReplySiblings(const std::vector<cluster::Version>& siblings, int64_t now_ms
   }
 }
 
+constexpr std::string_view kNoContextOfPages =
+    "WRONGTYPE a context cannot name the items of a large collection; use SET or DEL";
+
 // Of a collection: what it is, and which others concurrent writes have left behind it.
 void ReplyCollection(cluster::Type type, const OpInput& in, OpOutput& out) {
   std::set<cluster::Type> hidden;
@@ -78,7 +81,12 @@ void ReplyCollection(cluster::Type type, const OpInput& in, OpOutput& out) {
   for (const cluster::ElementCounter& each : in.container->element_counters) {
     if (each.type != type && each.counter.IsLive()) hidden.insert(each.type);
   }
-  const uint64_t size = cluster::SmallCollection(in.container, type, {}).size();
+  uint64_t size = cluster::SmallCollection(in.container, type, {}).size();
+  for (size_t i = 0; in.pages != nullptr && i < in.pages->items.size(); ++i) {
+    const cluster::Type each = cluster::kCollectionTypes[i];
+    if (each == type) size = in.pages->items[i];
+    if (each != type && in.pages->items[i] > 0) hidden.insert(each);
+  }
   out.reply.Map(4);
   out.reply.Bulk("context");
   out.reply.Bulk(ContextText(in.keys[0], cluster::SeenOf(*in.container), *in.identities));
@@ -183,7 +191,8 @@ void Apply(const DynGetOp& op, const OpInput& in, OpOutput& out) {
   if (is_collection && !op.item) return ReplyCollection(shown->type, in, out);
   if (!is_collection && op.item && shown) return out.reply.Error(kWrongType);
   std::deque<std::string> texts;
-  const auto siblings = op.item ? cluster::SiblingsOfItem(*in.container, *op.item, in.now_ms, texts)
+  const cluster::Container& items = in.pages != nullptr ? in.pages->page : *in.container;
+  const auto siblings = op.item ? cluster::SiblingsOfItem(items, *op.item, in.now_ms, texts)
                                 : cluster::SiblingsOf(*in.container, in.now_ms, text);
   const std::string seen = ContextText(in.keys[0], cluster::SeenOf(*in.container), *in.identities);
   if (out.reply.protocol() == resp::Protocol::kResp2) {
@@ -200,10 +209,12 @@ void Apply(const DynGetOp& op, const OpInput& in, OpOutput& out) {
 }
 
 void Apply(const DynVersionOp&, const OpInput& in, OpOutput& out) {
-  out.reply.Bulk(cluster::StateOf(*in.container, in.now_ms));
+  out.reply.Bulk(
+      cluster::StateOf(*in.container, in.now_ms, in.pages == nullptr ? 0 : in.pages->digest));
 }
 
 void Apply(const DynSetOp& op, const OpInput& in, OpOutput& out) {
+  if (in.pages != nullptr) return out.reply.Error(kNoContextOfPages);
   const cluster::Container& container = *in.container;
   std::string text;
   const auto shown = cluster::ShownValue(container, in.now_ms, text);
@@ -224,6 +235,7 @@ void Apply(const DynSetOp& op, const OpInput& in, OpOutput& out) {
 
 // What is not there makes no event: a stale context deletes nothing.
 void Apply(const DynDelOp& op, const OpInput& in, OpOutput& out) {
+  if (in.pages != nullptr) return out.reply.Error(kNoContextOfPages);
   const bool covers = CoversShown(*in.container, op.seen, in.now_ms);
   if (covers) out.changes[0] = cluster::Change::Delete();
   out.reply.Integer(covers ? 1 : 0);

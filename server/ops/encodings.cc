@@ -12,7 +12,7 @@ using cluster::Item;
 
 size_t LongestIn(Collection& collection) {
   size_t longest = 0;
-  collection.Range(0, collection.size(), [&](const Item& item) {
+  collection.ForEach([&](const Item& item) {
     longest = std::max({longest, item.name.size(), item.value.size()});
   });
   return longest;
@@ -20,7 +20,7 @@ size_t LongestIn(Collection& collection) {
 
 bool HasOnlyIntegers(Collection& set) {
   bool only_integers = true;
-  set.Range(0, set.size(), [&](const Item& item) {
+  set.ForEach([&](const Item& item) {
     only_integers = only_integers && ParseInteger(item.name).has_value();
   });
   return only_integers;

@@ -154,7 +154,7 @@ void Apply(const HGetAllOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckHash(in, out)) return;
   Collection& hash = *in.collections[0];
   op.names&& op.values ? out.reply.Map(hash.size()) : out.reply.Array(hash.size());
-  hash.Range(0, hash.size(), [&](const Item& item) {
+  hash.ForEach([&](const Item& item) {
     if (op.names) out.reply.Bulk(item.name);
     if (op.values) out.reply.Bulk(item.value);
   });

@@ -46,15 +46,17 @@ bool ConditionHolds(ExpireOp::Condition condition, cluster::ExpireAt current, in
 }
 
 // The bytes of a key are copied: the store may move them once the first of the changes is made.
-Change PutCopyOf(const OpInput& in, size_t key) {
-  const Value& value = *in.values[key];
+void CopyFirstToSecond(const OpInput& in, OpOutput& out) {
+  const Value& value = *in.values[0];
   if (value.type == cluster::Type::kString) {
-    return Change::PutOwned(std::string(value.bytes), value.expire_at);
+    out.changes[1] = Change::PutOwned(std::string(value.bytes), value.expire_at);
+  } else if (in.copies_in_slices) {
+    out.copy_follows = true;
+  } else {
+    auto copy = cluster::ElementsChange::Replacing(value.type, value.expire_at);
+    in.collections[0]->ForEach([&](const cluster::Item& item) { copy.Append(item); });
+    out.changes[1] = Change::Elements(std::move(copy));
   }
-  auto copy = cluster::ElementsChange::Replacing(value.type, value.expire_at);
-  cluster::Collection& source = *in.collections[key];
-  source.Range(0, source.size(), [&](const cluster::Item& item) { copy.Append(item); });
-  return Change::Elements(std::move(copy));
 }
 
 Change PutRestored(RestoredValue value, cluster::ExpireAt expire_at) {
@@ -122,7 +124,7 @@ void Apply(const RenameOp& op, const OpInput& in, OpOutput& out) {
   if (op.only_if_absent && in.values[1]) return out.reply.Integer(0);
   if (!to_itself) {
     out.changes[0] = Change::Delete();
-    out.changes[1] = PutCopyOf(in, 0);
+    CopyFirstToSecond(in, out);
   }
   if (op.only_if_absent) return out.reply.Integer(1);
   out.reply.Ok();
@@ -130,14 +132,14 @@ void Apply(const RenameOp& op, const OpInput& in, OpOutput& out) {
 
 void Apply(const CopyOp& op, const OpInput& in, OpOutput& out) {
   if (!in.values[0] || (in.values[1] && !op.replace)) return out.reply.Integer(0);
-  out.changes[1] = PutCopyOf(in, 0);
+  CopyFirstToSecond(in, out);
   out.reply.Integer(1);
 }
 
 void Apply(const MoveOp&, const OpInput& in, OpOutput& out) {
   if (!in.values[0] || in.values[1]) return out.reply.Integer(0);
   out.changes[0] = Change::Delete();
-  out.changes[1] = PutCopyOf(in, 0);
+  CopyFirstToSecond(in, out);
   out.reply.Integer(1);
 }
 
@@ -171,10 +173,13 @@ void Apply(const MemoryUsageOp&, const OpInput& in, OpOutput& out) {
   std::string store_key;
   cluster::EncodeStoreKey(in.keys[0], store_key);
   size_t record = cluster::RecordBytesOf(*in.values[0]);
-  if (in.values[0]->type != cluster::Type::kString) {
+  if (const auto stored =
+          in.collections.empty() ? std::nullopt : in.collections[0]->stored_bytes()) {
+    record += *stored;
+  } else if (in.values[0]->type != cluster::Type::kString) {
     constexpr size_t kBesideAnItem = 3;  // lengths, and the number of its write
     cluster::Collection& collection = *in.collections[0];
-    collection.Range(0, collection.size(), [&](const cluster::Item& item) {
+    collection.ForEach([&](const cluster::Item& item) {
       record += kBesideAnItem + item.name.size() + item.value.size();
     });
   }

@@ -64,6 +64,30 @@ bool NamesKey(PopOp::Reply reply) {
   return reply == PopOp::Reply::kKeyAndValue || reply == PopOp::Reply::kKeyAndValues;
 }
 
+// Returns the ranks of the first `wanted` items with this value, among the `compared` ones at an
+// end. It goes through a long list only as far as it has to.
+std::vector<uint64_t> RanksOfValue(Collection& list, std::string_view value, bool from_end,
+                                   uint64_t wanted, uint64_t compared) {
+  std::vector<uint64_t> ranks;
+  uint64_t passed = 0;
+  const uint64_t last = list.size() - 1;
+  const auto look = [&](const Item& item) {
+    if (item.value == value && ranks.size() < wanted)
+      ranks.push_back(from_end ? last - passed : passed);
+    ++passed;
+  };
+  for (uint64_t begin = 0, count = 128; begin < compared && ranks.size() < wanted;
+       begin += count, count *= 2) {
+    const uint64_t here = std::min(count, compared - begin);
+    from_end ? list.RangeBack(last - begin, here, look) : list.Range(begin, here, look);
+  }
+  return ranks;
+}
+
+uint64_t MagnitudeOf(int64_t number) {
+  return number < 0 ? 0 - static_cast<uint64_t>(number) : static_cast<uint64_t>(number);
+}
+
 }  // namespace
 
 void Apply(const PushOp& op, const OpInput& in, OpOutput& out) {
@@ -152,34 +176,20 @@ void Apply(const LInsertOp& op, const OpInput& in, OpOutput& out) {
   if (!in.values[0]) return out.reply.Integer(0);
   if (!CheckTypes(in, kListType, out)) return;
   Collection& list = *in.collections[0];
-  std::optional<uint64_t> pivot;
-  uint64_t rank = 0;
-  list.Range(0, list.size(), [&](const Item& item) {
-    if (!pivot && item.value == op.pivot) pivot = rank;
-    ++rank;
-  });
-  if (!pivot) return out.reply.Integer(-1);
-  list.Insert(*pivot + (op.behind ? 1 : 0), std::span(&op.value, 1));
+  const std::vector<uint64_t> pivot = RanksOfValue(list, op.pivot, false, 1, list.size());
+  if (pivot.empty()) return out.reply.Integer(-1);
+  list.Insert(pivot[0] + (op.behind ? 1 : 0), std::span(&op.value, 1));
   out.reply.Integer(static_cast<int64_t>(list.size()));
 }
 
 void Apply(const LRemOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckTypes(in, kListType, out)) return;
   Collection& list = *in.collections[0];
-  std::vector<uint64_t> ranks;
-  uint64_t rank = 0;
-  list.Range(0, list.size(), [&](const Item& item) {
-    if (item.value == op.value) ranks.push_back(rank);
-    ++rank;
-  });
-  const uint64_t wanted =
-      op.count == 0
-          ? ranks.size()
-          : std::min<uint64_t>(ranks.size(), op.count < 0 ? 0 - static_cast<uint64_t>(op.count)
-                                                          : static_cast<uint64_t>(op.count));
-  const auto chosen = op.count < 0 ? std::span(ranks).last(wanted) : std::span(ranks).first(wanted);
-  list.EraseEach(chosen);
-  out.reply.Integer(static_cast<int64_t>(wanted));
+  const uint64_t wanted = op.count == 0 ? list.size() : MagnitudeOf(op.count);
+  std::vector<uint64_t> ranks = RanksOfValue(list, op.value, op.count < 0, wanted, list.size());
+  if (op.count < 0) std::ranges::reverse(ranks);
+  list.EraseEach(ranks);
+  out.reply.Integer(static_cast<int64_t>(ranks.size()));
 }
 
 void Apply(const LPosOp& op, const OpInput& in, OpOutput& out) {
@@ -187,23 +197,11 @@ void Apply(const LPosOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckTypes(in, kListType, out)) return;
   Collection& list = *in.collections[0];
   const uint64_t size = list.size();
-  const bool from_end = op.rank < 0;
-  uint64_t skipped =
-      (from_end ? 0 - static_cast<uint64_t>(op.rank) : static_cast<uint64_t>(op.rank)) - 1;
+  const uint64_t skipped = MagnitudeOf(op.rank) - 1;
   const uint64_t compared = op.most_compared == 0 ? size : std::min(op.most_compared, size);
   const uint64_t wanted = op.count.value_or(1) == 0 ? size : op.count.value_or(1);
-  std::vector<uint64_t> found;
-  uint64_t rank = from_end ? size - 1 : 0;
-  const auto look = [&](const Item& item) {
-    const bool matches = item.value == op.value && found.size() < wanted;
-    if (matches && skipped > 0) {
-      --skipped;
-    } else if (matches) {
-      found.push_back(rank);
-    }
-    from_end ? --rank : ++rank;
-  };
-  from_end ? list.RangeBack(size - 1, compared, look) : list.Range(0, compared, look);
+  const auto ranks = RanksOfValue(list, op.value, op.rank < 0, skipped + wanted, compared);
+  const auto found = std::span(ranks).subspan(std::min(skipped, ranks.size()));
   if (!op.count) {
     return found.empty() ? out.reply.Null() : out.reply.Integer(static_cast<int64_t>(found[0]));
   }

@@ -6,6 +6,7 @@
 // the simulator. It sees no engine, no session and no clock.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -30,6 +31,13 @@ struct KeyUse {
   std::optional<int64_t> idle_ms{};  // nullopt: not used since the start
 };
 
+// What an operation that knows of siblings is told of the pages of its key.
+struct InPages {
+  std::array<uint64_t, 4> items{};  // by cluster::kCollectionTypes
+  uint64_t digest = 0;
+  cluster::Container page{};  // of the item that it names
+};
+
 struct OpInput {
   std::span<const cluster::KeyRef> keys;
   // One for each key, in order; nullopt: absent or expired. Left empty for Access::kBlindWrite,
@@ -42,10 +50,12 @@ struct OpInput {
   EncodingLimits encodings{};
   uint64_t random = 0;    // another one for each operation
   bool may_wait = false;  // the client can be made to wait for what a blocking operation wants
+  bool copies_in_slices = false;  // the first key is too large to be copied at once
   KeyUse use{};
   // Of an operation that knows of siblings: everything that is known of its key, and what the
   // contexts of clients are bound to.
   const cluster::Container* container = nullptr;
+  const InPages* pages = nullptr;  // if it is a root that shows them
   const cluster::Identities* identities = nullptr;
 };
 
@@ -58,6 +68,7 @@ struct OpOutput {
   std::vector<std::string> more_keys{};
   // The reply comes later: nothing was there that a blocking operation could take.
   bool waits = false;
+  bool copy_follows = false;  // of the first key to the second, in slices
   size_t siblings_shown = 0;
   size_t siblings_to_warn_of = 0;  // that the key gets, if they have become many just now
 };

@@ -8,6 +8,9 @@ namespace cartwheel::server {
 
 namespace {
 
+template <typename Op, typename... Ops>
+constexpr bool kIsOneOf = (std::is_same_v<Op, Ops> || ...);
+
 // A plain SET is the write that must not cost a read.
 Access AccessOf(const SetOp& op) {
   const bool blind = !op.return_old && op.condition == SetOp::Condition::kNone &&
@@ -49,6 +52,31 @@ std::optional<cluster::Type> AbsentIs(const Operation& operation) {
         return std::nullopt;
       },
       operation);
+}
+
+std::vector<cluster::ItemPlace> PlacesOf(const Operation& operation) {
+  std::vector<cluster::ItemPlace> places;
+  const auto add = [&](std::string_view name) {
+    places.push_back(cluster::ItemPlaceOf(*AbsentIs(operation), name));
+  };
+  std::visit(
+      [&]<typename Op>(const Op& op) {
+        if constexpr (kIsOneOf<Op, HSetNxOp, HFieldOp, HIncrByOp, HIncrByFloatOp>) {
+          add(op.field);
+        } else if constexpr (kIsOneOf<Op, SMoveOp, ZIncrByOp>) {
+          add(op.member);
+        } else if constexpr (kIsOneOf<Op, HDelOp, HMGetOp>) {
+          std::ranges::for_each(op.fields, add);
+        } else if constexpr (kIsOneOf<Op, SAddOp, SRemOp, SIsMemberOp, ZRemOp, ZScoreOp>) {
+          std::ranges::for_each(op.members, add);
+        } else if constexpr (kIsOneOf<Op, ZAddOp>) {
+          std::ranges::for_each(op.members, add, &ZAddOp::Member::name);
+        } else if constexpr (kIsOneOf<Op, HSetOp>) {
+          for (size_t i = 0; i < op.pairs.size(); i += 2) add(op.pairs[i]);
+        }
+      },
+      operation);
+  return places;
 }
 
 int64_t TimeoutOf(const Operation& operation) {

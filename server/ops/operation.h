@@ -72,6 +72,8 @@ inline bool KnowsSiblings(const Operation& operation) {
 }
 // What a key is taken for that does not exist; nullopt if the operation looks at no collections.
 std::optional<cluster::Type> AbsentIs(const Operation& operation);
+// Returns the places of all items that it looks at, or none if it may look at any.
+std::vector<cluster::ItemPlace> PlacesOf(const Operation& operation);
 // Of a blocking operation: how long its client waits, 0 for ever; which keys it waits for; and,
 // once one of them has something, the request to take it from there.
 int64_t TimeoutOf(const Operation& operation);

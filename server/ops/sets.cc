@@ -32,7 +32,7 @@ ParseResult ParseSCombineStore(SetCombination combination, OperationRequest& req
 template <typename Wants>
 std::vector<std::string_view> Choose(Collection& set, const Wants& wants) {
   std::vector<std::string_view> members;
-  set.Range(0, set.size(), [&](const Item& item) {
+  set.ForEach([&](const Item& item) {
     if (wants(item.name)) members.push_back(item.name);
   });
   return members;
@@ -52,7 +52,7 @@ std::vector<std::string_view> Unite(Collections sets) {
   std::vector<std::string_view> members;
   std::unordered_set<std::string_view> seen;
   for (Collection* const set : sets) {
-    set->Range(0, set->size(), [&](const Item& item) {
+    set->ForEach([&](const Item& item) {
       if (seen.insert(item.name).second) members.push_back(item.name);
     });
   }

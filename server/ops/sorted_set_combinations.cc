@@ -133,7 +133,7 @@ double Aggregated(Aggregate aggregate, double score, double other) {
 std::vector<Item> IntersectScores(Aggregate aggregate, std::span<const Source> sources) {
   std::vector<Item> members;
   const Source& first = sources[0];
-  first.set->Range(0, first.set->size(), [&](const Item& item) {
+  first.set->ForEach([&](const Item& item) {
     double score = ZeroIfNaN(first.ScoreOf(item));
     for (const Source& other : sources.subspan(1)) {
       const std::optional<Item> found = other.set->Find(item.name);
@@ -149,7 +149,7 @@ std::vector<Item> UniteScores(Aggregate aggregate, std::span<const Source> sourc
   std::vector<Item> members;
   std::unordered_map<std::string_view, size_t> places;
   for (const Source& source : sources) {
-    source.set->Range(0, source.set->size(), [&](const Item& item) {
+    source.set->ForEach([&](const Item& item) {
       const double score = ZeroIfNaN(source.ScoreOf(item));
       const auto [place, is_new] = places.try_emplace(item.name, members.size());
       if (is_new) {
@@ -166,7 +166,7 @@ std::vector<Item> UniteScores(Aggregate aggregate, std::span<const Source> sourc
 std::vector<Item> SubtractScores(std::span<const Source> sources) {
   std::vector<Item> members;
   const Source& first = sources[0];
-  first.set->Range(0, first.set->size(), [&](const Item& item) {
+  first.set->ForEach([&](const Item& item) {
     const bool is_elsewhere = std::ranges::any_of(sources.subspan(1), [&](const Source& other) {
       return other.set->Find(item.name).has_value();
     });

@@ -46,6 +46,9 @@ inline constexpr std::string_view kOldMembers =
     "ERR a member of this cluster runs an earlier version, which knows strings alone; upgrade it "
     "before you write hashes, sets, sorted sets or lists";
 
+inline constexpr std::string_view kTooLargeToBorrow =
+    "CROSSSLOT the keys are on different nodes, and one holds a collection of more than 16 MiB; "
+    "give them one hash tag";
 inline constexpr std::string_view kCrossSlot =
     "CROSSSLOT Keys in request don't hash to the same slot";
 

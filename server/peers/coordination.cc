@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "cluster/record/pages.h"
 #include "cluster/record/shown_dots.h"
 #include "cluster/wire/frame.h"
 #include "server/peers/cluster_errors.h"
@@ -30,6 +31,13 @@ std::string DescribeRefused(const std::variant<WriteOutcome, cluster::Node::Busy
   return outcome == nullptr ? std::string(kTooManyRequests) : DescribeFailedWrite(*outcome);
 }
 
+bool KnowsAll(const cluster::Container& own, const cluster::Container& merged) {
+  if (!own.context.Includes(merged.context)) return false;
+  if (!merged.paging) return !own.paging || merged.context.empty();
+  return own.paging && merged.paging->pages.empty() &&
+         own.paging->cleared == merged.paging->cleared;
+}
+
 size_t BytesOf(Args args) {
   size_t bytes = 0;
   for (const std::string_view arg : args) bytes += arg.size();
@@ -50,13 +58,20 @@ CallId Coordination::Begin(const Command& command, Args args, const Terms& terms
   } else if (IsStep(command)) {
     BeginStep(call, now);
   } else if (Parse(call)) {
-    if (call.access == Access::kBlindWrite || CountsLocally(call.request, store_)) {
-      BeginWrites(call, now);
-    } else {
-      BeginReads(call, now);
-    }
+    Start(call, now);
   }
   return id;
+}
+
+void Coordination::Start(Call& call, cluster::Time now) {
+  if (store_.pages().has_any() && (ParkBehindOthers(call) || ParkForWork(call))) {
+    if (call.access != Access::kUpdate || CountsLocally(call.request, store_))
+      in_order_.insert(call.id);
+  } else if (call.access == Access::kBlindWrite || CountsLocally(call.request, store_)) {
+    BeginWrites(call, now);
+  } else {
+    ReadAgain(call, now);
+  }
 }
 
 Coordination::Call& Coordination::Add(const Command& command, Args args, const Terms& terms) {
@@ -109,12 +124,22 @@ void Coordination::BeginReads(Call& call, cluster::Time now) {
   for (size_t i = 0; i < keys; ++i) {
     const cluster::KeyRef& ref = call.request.keys[i];
     const cluster::Seen* const seen = SeenBy(call, i);
-    const auto request =
-        node_.BeginRead(ref, call.terms.levels, seen == nullptr ? nullptr : &seen->context, now);
+    const cluster::Context* session = seen == nullptr ? nullptr : &seen->context;
+    cluster::Context with_pages;
+    if (seen != nullptr && seen->in_pages.value_or(cluster::Dot{}) != cluster::Dot{}) {
+      with_pages.Append(*seen->in_pages);
+      with_pages.Join(*std::exchange(session, &with_pages));
+    }
+    const bool has_pages = store_.pages().has_any();
+    const auto request = node_.BeginRead(
+        ref, call.terms.levels, session, now,
+        has_pages ? PlacesOf(call.request.operation) : std::vector<cluster::ItemPlace>());
     if (!request) {
       boost::unordered::erase_if(parts_, [id](const auto& part) { return part.second.call == id; });
       return Fail(call, kTooManyRequests);
     }
+    if (has_pages && call.access == Access::kRead && node_.ReadsPages(*request))
+      in_order_.insert(id);
     parts_.emplace(*request, Part{id, i});
     ++call.waiting;
   }
@@ -124,6 +149,7 @@ void Coordination::OnRead(Call& call, size_t key, const cluster::Node::ReadDone&
                           cluster::Time now) {
   // Nodes that stand in know what was written since the owners were lost, and nothing from before.
   if (done.outcome.without_owner && done.merged->IsDeleted()) call.found_none_without_owner = true;
+  call.is_too_large |= done.is_too_large;
   if (done.uncommitted && !std::exchange(call.read_uncommitted, true)) {
     read_uncommitted_.push_back(call.id);
   }
@@ -138,16 +164,27 @@ void Coordination::OnRead(Call& call, size_t key, const cluster::Node::ReadDone&
 }
 
 void Coordination::OnReadsDone(Call& call, cluster::Time now) {
+  if (call.is_too_large) return Fail(call, kTooLargeToBorrow);
   if (call.failed_read) {
     return Fail(call, DescribeFailedRead(*call.failed_read, node_.in_cluster()));
   }
   if (call.found_none_without_owner && !config_.cluster_allow_reads_when_down) {
     return Fail(call, kNoOwner);
   }
-  for (size_t i = 0; i < call.request.keys.size(); ++i)
+  bool is_decided_here = call.access == Access::kUpdate;
+  for (size_t i = 0; i < call.request.keys.size(); ++i) {
     Learn(call, i, cluster::SeenOf(MergedOf(call, i)));
+    is_decided_here = is_decided_here || (MergedOf(call, i).paging &&
+                                          cluster::ShowsPages(MergedOf(call, i), now.unix_ms));
+  }
+  if (is_decided_here) {
+    if (ParkForWork(call) || !ReadOwnValues(call, now)) return;
+    const bool shows_turn =
+        call.access == Access::kRead && (decider_.uncommitted() || node_.has_staged());
+    if (shows_turn && !std::exchange(call.read_uncommitted, true))
+      read_uncommitted_.push_back(call.id);
+  }
   if (call.access == Access::kUpdate) {
-    if (!ReadOwnValues(call, now)) return;
     call.only = nullptr;
     if (IsStep(*call.command)) return ready_.push_back(call.id);
     return BeginWrites(call, now);
@@ -185,8 +222,12 @@ void Coordination::OnCommit(bool committed) {
 bool Coordination::ReadOwnValues(Call& call, cluster::Time now) {
   for (size_t i = 0; i < call.request.keys.size(); ++i) {
     const cluster::Container& merged = MergedOf(call, i);
+    if (call.access == Access::kRead && !cluster::ShowsPages(merged, now.unix_ms)) continue;
+    if (merged.paging && !store_.Owns(call.request.keys[i]) &&
+        !node_.cleanup().IsReleasing(cluster::PartitionOfKey(call.request.keys[i].key)))
+      store_.Borrow(call.request.keys[i]);
     const auto own = store_.ReadContainer(call.request.keys[i]);
-    if (own && (*own)->context.Includes(merged.context)) continue;
+    if (own && KnowsAll(**own, merged)) continue;
     decider_.NoteChange();
     node_.Stage();
     const auto applied = store_.MergeCopy(call.request.keys[i], merged,
@@ -208,6 +249,9 @@ void Coordination::BeginWrites(Call& call, cluster::Time now) {
   resp::ReplyWriter reply(call.reply, call.terms.protocol);
   if (!decider_.Decide(call.request, now, reply)) return Finish(call, false);
   if (decider_.WantsMoreKeys(call.request, 0, reply)) return ReadAgain(call, now);
+  NoteDecided(call);
+  call.copy = decider_.TakeSlicedCopy();
+  if (call.copy != nullptr) return WriteSlice(call, now);
   Plan plan;
   const auto changes = decider_.changes();
   for (size_t i = 0; i < changes.size(); ++i) {
@@ -268,23 +312,24 @@ void Coordination::WriteChanges(Call& call, const Plan& plan, cluster::Time now,
       continue;
     }
     NoteWritten(call, plan[i].key);
-    node_.Written(ids[i], dots, store_.copy(), now, plan.size() > 1 ? call.id : 0);
+    node_.Written(ids[i], dots, store_.copy(), now, plan.size() > 1 ? call.id : 0, store_.delta());
     parts_.emplace(ids[i], Part{call.id, plan[i].key});
     ++call.waiting;
   }
-  if (call.waiting == 0) Finish(call, decider_.uncommitted() || node_.has_staged());
+  if (call.waiting == 0) OnWritesDone(call, decider_.uncommitted() || node_.has_staged(), now);
 }
 
 // The writes that it took; the store has the copy.
 cluster::DotList Coordination::Make(Call& call, const Planned& planned, cluster::Time now,
                                     resp::ReplyWriter& reply) {
-  if (!IsStep(*call.command)) {
+  if (!IsStep(*call.command) && call.copy == nullptr) {
     const auto seen = SeenElsewhere(call, planned.key);
     decider_.Write(call.request, planned.key, seen ? &*seen : nullptr, now, reply);
     return store_.minted();
   }
   cluster::DotList dots;
   for (const Change& change : planned.changes) {
+    if (!dots.empty()) store_.FollowWrite();
     const auto& minted = decider_.Make(call.request.keys[planned.key], change, planned.seen, now);
     dots.insert(dots.end(), minted.begin(), minted.end());
   }
@@ -315,7 +360,7 @@ const cluster::Seen* Coordination::SeenBy(const Call& call, size_t key) const {
 }
 
 void Coordination::OnWrite(Call& call, size_t key, const cluster::Node::WriteDone& done,
-                           cluster::Time) {
+                           cluster::Time now) {
   NoteOwnWrites(call, done);
   if (done.outcome.kind != WriteOutcome::Kind::kAcknowledged) {
     if (!call.failed_write) call.failed_write = done.outcome;
@@ -324,7 +369,7 @@ void Coordination::OnWrite(Call& call, size_t key, const cluster::Node::WriteDon
   }
   if (--call.waiting > 0) return;
   if (call.failed_write) return Fail(call, DescribeFailedWrite(*call.failed_write));
-  Finish(call, false);  // it was committed before anybody else was asked
+  OnWritesDone(call, false, now);  // it was committed before anybody else was asked
 }
 
 // ---- what became of it
@@ -345,7 +390,7 @@ void Coordination::NoteOwnWrites(Call& call, const cluster::Node::WriteDone& don
 }
 
 void Coordination::Learn(Call& call, size_t key, const cluster::Seen& seen) {
-  if (seen.context.empty()) return;
+  if (seen.context.empty() && !seen.in_pages) return;
   if (call.terms.session != nullptr) {
     call.terms.session->Learn(call.request.keys[key], seen);
   } else if (call.seen != nullptr && call.request.keys.size() == 1) {
@@ -381,6 +426,7 @@ void Coordination::Finish(Call& call, bool uncommitted) {
                        .uncommitted = uncommitted,
                        .seen = std::move(call.seen),
                        .writes = std::move(call.writes)});
+  NoteDecided(call);
   calls_.erase(call.id);
 }
 

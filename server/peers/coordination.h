@@ -9,6 +9,9 @@
 // is given out by NextStep, and the server that runs it says what it changes. All of that is one
 // commit here, and one message to each other node.
 //
+// A large collection is read from this node's replica too, once that is up to date. A call is
+// parked while there is work on one of its keys (page_work.h).
+//
 // Calls are numbered, and replies are values: TakeFinished returns them in the order in which they
 // became known.
 #pragma once
@@ -19,6 +22,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -97,6 +101,10 @@ class Coordination {
   // It runs again, once these keys are here too.
   void AddKeys(CallId id, std::span<const std::string> keys, cluster::Time now);
 
+  // Work on pages has ended, so parked calls may go on. Resume returns whether it looked at any.
+  void OnPagesReady() { resumes_ = true; }
+  bool Resume(cluster::Time now);
+
   void OnCommit(bool committed);
   size_t calls_under_way() const { return calls_.size(); }
   // That would have changed something after their time.
@@ -120,6 +128,8 @@ class Coordination {
     std::optional<cluster::ReadOutcome> failed_read;
     bool found_none_without_owner = false;  // of a key: its owners may have it
     std::optional<cluster::WriteOutcome> failed_write;
+    bool is_too_large = false;
+    std::unique_ptr<SlicedCopy> copy;
     std::string reply;
     std::unique_ptr<cluster::Seen> seen;
     cluster::OwnWrites writes;  // of a client of another gateway
@@ -140,6 +150,14 @@ class Coordination {
   Call& Add(const Command& command, Args args, const Terms& terms);
   bool Parse(Call& call);
   void BeginStep(Call& call, cluster::Time now);
+  void Start(Call& call, cluster::Time now);
+  bool ParkForWork(Call& call);
+  bool ParkBehindOthers(Call& call);
+  void NoteDecided(const Call& call) {
+    resumes_ |= !in_order_.empty() && in_order_.erase(call.id) > 0;
+  }
+  void WriteSlice(Call& call, cluster::Time now);
+  void OnWritesDone(Call& call, bool uncommitted, cluster::Time now);
   void BeginReads(Call& call, cluster::Time now);
   void BeginWrites(Call& call, cluster::Time now);
   bool ReadOwnValues(Call& call, cluster::Time now);
@@ -173,6 +191,10 @@ class Coordination {
   boost::unordered_flat_map<cluster::RequestId, Part> parts_;
   std::deque<CallId> ready_;              // steps that can run
   std::vector<CallId> read_uncommitted_;  // calls, of the turn
+  std::set<CallId> parked_;
+  // Reads and blind writes that have not met their data yet, though their clients go on.
+  std::set<CallId> in_order_;
+  bool resumes_ = false;
   std::vector<Finished> finished_;
   CallId next_id_ = 1;
   uint64_t late_commands_ = 0;

@@ -24,7 +24,7 @@ void Coordination::BeginStep(Call& call, cluster::Time now) {
   for (const size_t index : indexes) {
     call.request.keys.push_back({call.terms.database, call.args[index]});
   }
-  indexes.empty() ? ready_.push_back(call.id) : BeginReads(call, now);
+  indexes.empty() ? ready_.push_back(call.id) : Start(call, now);
 }
 
 std::optional<Coordination::Step> Coordination::NextStep(cluster::Time now) {

@@ -430,7 +430,7 @@ std::vector<Gateway::Reply> Gateway::TakeReplies(Now now) {
 
 // False: there was nothing.
 bool Gateway::TakeEvents(Now now) {
-  bool any = false;
+  bool any = coordination_.Resume(TimeOf(now));
   while (const auto event = node_.NextEvent()) {
     any = true;
     if (const auto* listed = std::get_if<cluster::Node::ListDone>(&*event)) {

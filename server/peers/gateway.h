@@ -61,6 +61,7 @@ class Gateway {
   std::optional<Coordination::Step> NextStep(Now now) {
     return coordination_.NextStep(TimeOf(now));
   }
+  void OnPagesReady() { coordination_.OnPagesReady(); }
   void EndStep(CallId id, std::string reply, const KeyView& view, Now now) {
     coordination_.EndStep(id, std::move(reply), view, TimeOf(now));
   }

@@ -2,8 +2,8 @@
 // other gateways.
 #include <utility>
 
-#include "cluster/record/small_collection.h"
 #include "cluster/wire/message_codec.h"
+#include "server/data/stored_items.h"
 #include "server/peers/gateway.h"
 
 namespace cartwheel::server {
@@ -56,9 +56,9 @@ void Gateway::HearOfKeyWaits(cluster::NodeId from, const cluster::Message& messa
 }
 
 void Gateway::WakeFor(const cluster::KeyRef& ref, Now now) {
-  const auto value = store_.Read(ref, TimeOf(now).unix_ms);
+  const auto value = store_.Read(ref, TimeOf(now).unix_ms, /*leaves_packed=*/true);
   if (!value || !*value || (*value)->type == cluster::Type::kString) return;
-  const uint64_t items = cluster::SmallCollection(&store_.container(), (*value)->type, {}).size();
+  const uint64_t items = CountItems(store_, (*value)->type);
   for (const AwaitedKeys::Client& client :
        awaited_keys_.Wake(ref, (*value)->type, items, now.monotonic_us)) {
     if (client.gateway == options_.self) {

@@ -139,6 +139,7 @@ class Session {
   uint64_t next_slot = 1;
   std::unordered_multiset<uint64_t> updating;  // of all in `late`: who names one of them waits
   bool waits_for_late = false;   // its next request has to see what those before it do
+  bool waits_for_copy = false;   // its command is a SlicedCopy
   cluster::SessionContext seen;  // in a cluster: of the keys it used last
   // EXEC: commands of the transaction that have not begun.
   std::deque<QueuedCommand> exec_rest;

@@ -57,6 +57,26 @@ struct TableLine {
   std::string text;
 };
 
+constexpr std::string_view kComplexity = R"(
+## Complexity that differs from Redis's
+
+*n* is the number of items of a [large collection](collections.md#large-collections), or the length of a string. Work
+*in slices* lets commands on other keys go on.
+
+| commands | here | Redis |
+|---|---|---|
+| commands on one item, such as HGET, SADD, SPOP, ZSCORE, LPUSH, RPOP | O(log n), and one page | O(1) |
+| LINDEX, LSET, LRANGE in the middle of a list | O(log n) | O(n) |
+| ZRANK, ZRANGE, ZCOUNT, ZPOPMIN, GEOSEARCH and others by rank or score; scripts on a sorted set | the first one builds an index: O(n log n) in slices. Then as Redis | O(log n) and the reply |
+| DEL, UNLINK, SET over a collection, expiry, eviction | O(1), then O(n) in slices | O(n); UNLINK O(1) |
+| RENAME, RENAMENX, MOVE | O(n) in slices; at once in a script or transaction | O(1) |
+| COPY | the same | O(n) |
+| LTRIM | O(removed items) | O(removed blocks of items) |
+| WATCH in a cluster | the first one at a node: O(n) | O(1) |
+| a command on several keys that are on different nodes | O(n) of each collection that its node does not own | refused by Redis Cluster |
+| APPEND, SETBIT, SETRANGE | O(n) in memory; log and network get only the change | O(1) |
+)";
+
 // "client|id" as CLIENT ID.
 std::string DisplayName(std::string_view name) {
   std::string display(name);
@@ -116,7 +136,7 @@ std::string CommandsMarkdown() {
         group.title);
     for (const TableLine& line : LinesOf(group)) page += line.text;
   }
-  return page;
+  return page.append(kComplexity);
 }
 
 }  // namespace cartwheel::server

@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <string_view>
 
+#include "cluster/record/pages.h"
 #include "cluster/wire/message_codec.h"
 #include "tests/cluster/random_containers.h"
 
@@ -26,6 +27,16 @@ ReceivedDots SomeReceived() {
   return received;
 }
 
+Container ARootWithAPage() {
+  Container page;
+  Put(page, Element{.dot = {ActorId{7}, 13}, .hlc = {}, .type = Type::kSet, .name = "member"});
+  page.own_contiguous = false;
+  Container root;
+  root.paging.emplace().pages.push_back({RangeOfType(Type::kSet), page});
+  root.paging->cleared = EncodeCleared(SomeReceived());
+  return root;
+}
+
 std::vector<WriteRange> SomeWrites() {
   return {{.partition = 3, .actor = ActorId{7}, .first = 1, .last = 1},
           {.partition = 3, .actor = ActorId{8}, .first = 5, .last = kMaxDotNumber},
@@ -47,6 +58,9 @@ std::vector<Message> SampleMessages() {
             .client_host = "db1",
             .run_number = 4,
             .known = {.run = {2, 77}, .goes_on = true, .linked_ms = 5, .at = "db2:1"}},
+      Replicate{.container = ARootWithAPage(), .delta = Delta{5, {{ActorId{7}, 2}}, "patch"}},
+      Read{.pages = PagesAsked{{{ActorId{7}, 2}}, {1, UINT64_MAX}, {1, 2, 3, 4}, true}},
+      ReadReply{.as_known = true, .pages = PagesTold{{1, 2, 3, 4}, true, ARootWithAPage()}},
       Replicate{.id = RequestId{1},
                 .ref = {3, "key"},
                 .epoch = 300,

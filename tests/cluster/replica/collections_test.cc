@@ -38,7 +38,9 @@ class World {
         engine_(storage::NewMemoryEngine()),
         store_(
             *LocalStore::Open(*engine_, {.actor_seed = seed + 1, .ownership = OwnershipOf(alone)})),
-        plain_(type) {}
+        plain_(type) {
+    store_.pages().SetPageBytes(1 << 20);  // tests/server/core/slices_test.cc has pages
+  }
 
   // A step of several commands. Its view gathers what they change; the store gets it at the end,
   // or, at other times, each command by itself.

@@ -69,6 +69,14 @@ TEST(MessageCodec, ManyFramesStandOneBehindTheOther) {
   EXPECT_TRUE(rest.empty());
 }
 
+// Without what only some messages of its type have.
+Message WithoutItsEnd(Message message) {
+  if (auto* const copy = std::get_if<Replicate>(&message)) copy->delta.reset();
+  if (auto* const read = std::get_if<Read>(&message)) read->pages.reset();
+  if (auto* const reply = std::get_if<ReadReply>(&message)) reply->pages.reset();
+  return message;
+}
+
 TEST(MessageCodec, LookingAheadFindsTheKeysOfWholeFrames) {
   const std::string read = Encoded(Read{.ref = {2, "asked"}});
   const std::string copy = Encoded(Replicate{.ref = {0, "brought"}});
@@ -100,6 +108,7 @@ TEST(MessageCodec, ACutPayloadIsRefusedAndSoIsALongerOne) {
       const std::string cut = FrameOf(type, payload.substr(0, size));
       const auto decoded = Decoded(cut);
       if (message.index() == 0 && EndsAnEarlierHello(size, payload.size())) continue;
+      if (cut == Encoded(WithoutItsEnd(message))) continue;
       EXPECT_FALSE(decoded.has_value()) << message.index() << " cut to " << size;
     }
     const std::string longer = FrameOf(type, std::string(payload) + '\0');
@@ -168,7 +177,7 @@ TEST(MessageCodec, FieldsOutOfRangeAreRefused) {
   EXPECT_TRUE(refused(Read{.session_dots = {{ActorId{}, 1}}}));
   EXPECT_TRUE(refused(Read{.session_dots = {{ActorId{1}, 0}}}));
   EXPECT_TRUE(refused(Read{.session_dots = {{ActorId{1}, kMaxDotNumber + 1}}}));
-  EXPECT_TRUE(refused(ReplicateReply{.refusal = Refusal{8}}));
+  EXPECT_TRUE(refused(ReplicateReply{.refusal = Refusal{10}}));
   const WriteRange range{.partition = 3, .actor = ActorId{7}, .first = 5, .last = 9};
   const auto asks = [&](WriteRange other) {
     return !refused(AskReceived{.id = {}, .writes = {range, other}});

@@ -93,7 +93,7 @@ const std::map<std::string_view, std::vector<std::string>> kOtherValues = {
     {"cluster-port", {"1", "65535"}},
     {"cluster-zone", {"rack-1"}},
     {"cluster-weight", {"1", "10000"}},
-    {"max-collection-bytes", {"1", "536870912"}},
+    {"collection-page-bytes", {"8", "2048"}},
     {"hash-max-listpack-entries", {"0", "9223372036854775807"}},
     {"hash-max-listpack-value", {"0", "64000"}},
     {"set-max-intset-entries", {"0", "1"}},

@@ -77,13 +77,6 @@ TEST_F(CollectionsInACluster, ResetCountsGoThoughTheKeyIsNeverQuiet) {
   }
 }
 
-TEST_F(CollectionsInACluster, CountedFieldsKeepToTheLimit) {
-  Run("CONFIG SET max-collection-bytes 1024");
-  EXPECT_EQ(Run("HINCRBY k " + std::string(600, 'a') + " 1"), "(integer) 1");
-  EXPECT_EQ(Run("HINCRBY k " + std::string(600, 'a') + " 1"), "(integer) 2");
-  EXPECT_THAT(Run("HINCRBY k " + std::string(600, 'b') + " 1"), HasSubstr("max-collection-bytes"));
-}
-
 TEST_F(CollectionsInACluster, HugeIncrementsOfAScoreStayFinite) {
   Run("ZADD k -1e308 m");
   Run("ZINCRBY k 1e308 m");

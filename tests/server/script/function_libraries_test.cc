@@ -1,5 +1,6 @@
 #include "server/script/function_libraries.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "tests/server/script/script_tester.h"

@@ -20,6 +20,7 @@ using ::testing::Not;
 std::vector<std::string> TableLines() {
   std::vector<std::string> lines;
   std::string page = CommandsMarkdown();
+  page.resize(page.find("## Complexity"));
   for (size_t begin = 0; begin < page.size();) {
     size_t end = page.find('\n', begin);
     std::string line = page.substr(begin, end - begin);

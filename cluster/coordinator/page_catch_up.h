@@ -1,0 +1,56 @@
+// The read of a large collection. No quorum can merge all of it, so each replica that is asked
+// first brings the coordinator's own replica up to date. Then its answer counts, and the command
+// runs on that replica (docs/versions.md: R13).
+//
+// A replica tells of many changes in parts. One read asks for the next part, and other reads of the
+// key wait for it. A node that is no owner gets all pages at once.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "cluster/replica/local_store.h"
+#include "cluster/wire/message.h"
+
+namespace cartwheel::cluster {
+
+class PageCatchUp {
+ public:
+  // Of one read.
+  struct Wanted {
+    bool is_paged = false;          // a replica has a root
+    bool is_too_large = false;      // for a node that is no owner
+    uint32_t failures = 0;          // as when it was last begun
+    std::vector<ItemPlace> places;  // all that its command looks at; empty: any
+  };
+  enum class Next : uint8_t { kCounts, kAsksAgain, kWaits, kFailed };
+  struct Taken {
+    Next next = Next::kCounts;
+    bool merged = false;  // the store has changed
+  };
+
+  explicit PageCatchUp(LocalStore& store) : store_(store) {}
+
+  // Returns nullopt while no replica is known to have pages.
+  std::optional<PagesAsked> Question(NodeId peer, const KeyRef& ref, Wanted& wanted);
+  // Of an answer that is no refusal.
+  Taken Take(NodeId peer, const KeyRef& ref, Wanted& wanted, const ReadReply& reply,
+             int64_t now_ms);
+
+  // A commit that fails takes back pages of which questions under way say that they are here.
+  void OnFailedCommit() { ++failures_; }
+  uint32_t failures() const { return failures_; }
+
+  // Reads that wait for another one, with the peer that they have asked.
+  std::vector<std::pair<NodeId, RequestId>>& waiting() { return waiting_; }
+
+ private:
+  bool MayAskForPlaces(const LargeCollection* large, const Wanted& wanted) const;
+
+  LocalStore& store_;
+  uint32_t failures_ = 0;
+  std::vector<std::pair<NodeId, RequestId>> waiting_;
+};
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,49 @@
+#include "cluster/record/changed_order.h"
+
+namespace cartwheel::cluster {
+namespace {
+
+// Returns how many numbers from 0 on `holds` is true of. It is false of all behind them.
+template <typename Holds>
+uint64_t CountWhile(uint64_t end, const Holds& holds) {
+  uint64_t begin = 0;
+  while (begin < end) {
+    const uint64_t middle = begin + (end - begin) / 2;
+    holds(middle) ? begin = middle + 1 : end = middle;
+  }
+  return begin;
+}
+
+}  // namespace
+
+void ChangedOrder::TakeEdits() {
+  for (const auto& [member, comes] : edits_) {
+    if (!(comes ? gone_ : come_).Erase(member)) (comes ? come_ : gone_).Insert(member);
+  }
+  edits_.clear();
+}
+
+uint64_t ChangedOrder::CountBefore(const OrderIndex& stored, const Scored& member) {
+  TakeEdits();
+  return stored.CountBefore(member) - gone_.CountBefore(member) + come_.CountBefore(member);
+}
+
+void ChangedOrder::Range(const OrderIndex& stored, uint64_t first, uint64_t count,
+                         const std::function<void(const Scored&)>& each) {
+  TakeEdits();
+  if (gone_.size() + come_.size() == 0) return stored.Range(first, count, each);
+  const uint64_t size = stored.size() - gone_.size() + come_.size();
+  for (; first < size && count > 0; ++first, --count) each(At(stored, first));
+}
+
+Scored ChangedOrder::At(const OrderIndex& stored, uint64_t rank) {
+  const auto rank_of_new = [&](uint64_t i) { return CountBefore(stored, come_.At(i)); };
+  const uint64_t come = CountWhile(come_.size(), [&](uint64_t i) { return rank_of_new(i) < rank; });
+  if (come < come_.size() && rank_of_new(come) == rank) return come_.At(come);
+  rank -= come;
+  return stored.At(rank + CountWhile(gone_.size(), [&](uint64_t i) {
+                     return stored.CountBefore(gone_.At(i)) - i <= rank;
+                   }));
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,37 @@
+// The order of a large sorted set as a command or step sees it: the set's index, with changes on
+// top that are not stored yet.
+#pragma once
+
+#include <boost/container/small_vector.hpp>
+#include <cstdint>
+#include <functional>
+
+#include "cluster/record/order_index.h"
+
+namespace cartwheel::cluster {
+
+class ChangedOrder {
+ public:
+  // Names are borrowed until the next question. Most commands ask none after their changes.
+  void Insert(const Scored& member) { edits_.push_back({member, true}); }
+  void Erase(const Scored& member) { edits_.push_back({member, false}); }
+
+  // As OrderIndex's. `stored` is the same in each call.
+  uint64_t CountBefore(const OrderIndex& stored, const Scored& member);
+  void Range(const OrderIndex& stored, uint64_t first, uint64_t count,
+             const std::function<void(const Scored&)>& each);
+
+ private:
+  struct Edited {
+    Scored member;
+    bool comes;
+  };
+  void TakeEdits();
+  Scored At(const OrderIndex& stored, uint64_t rank);
+
+  boost::container::small_vector<Edited, 2> edits_;
+  OrderIndex gone_;  // of the stored members
+  OrderIndex come_;
+};
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,39 @@
+// The short form of a copy: what its write has changed (docs/versions.md: R9).
+//
+// The receiver makes the whole copy from the delta and its own record, and compares a digest. So a
+// delta gives exactly the whole copy, or is refused (P33).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "cluster/record/container.h"
+#include "cluster/record/dot_list.h"
+
+namespace cartwheel::cluster {
+
+// It travels with a container that has the copy's context, its new elements, its changed counters
+// and its version without the bytes.
+struct Delta {
+  uint64_t digest = 0;       // of the whole copy
+  DotList dropped{};         // elements; with a patch, the version that it is made of
+  std::string_view patch{};  // of a string (storage/patch.h)
+
+  bool operator==(const Delta&) const = default;
+};
+
+// `encoded`: a copy in its form in a message.
+uint64_t DigestOfCopy(std::string_view encoded);
+
+// Takes out of the items what the change has left alone. Its writes are those from `first` on.
+void KeepChanged(Container& items, const ElementsChange& change, Dot first);
+
+// Returns the whole copy, or nullopt if `own` is not what the write has changed. `own` is the key's
+// record or, if `changed` brings a page, that page. The copy borrows from both, and from `bytes`.
+std::optional<Container> WholeCopy(const Container& own, Container changed, const Delta& delta,
+                                   std::string& bytes);
+
+}  // namespace cartwheel::cluster

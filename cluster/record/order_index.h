@@ -1,0 +1,73 @@
+// The members of a large sorted set in the order of their scores, with their ranks. It is in memory
+// alone: the set's pages stand in the order of hashes.
+//
+// Members are packed into leaves, and leaves stand in groups. Both know how many members they hold.
+#pragma once
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string_view>
+#include <vector>
+
+#include "cluster/base/running_sums.h"
+#include "cluster/record/item.h"
+
+namespace cartwheel::cluster {
+
+struct Scored {
+  ItemOrder order = 0;
+  std::string_view name{};
+
+  auto operator<=>(const Scored&) const = default;
+};
+
+class OrderIndex {
+ public:
+  // Of a member that is not there.
+  void Insert(const Scored& member);
+  // Returns false if it is not there.
+  bool Erase(const Scored& member);
+
+  uint64_t size() const { return size_; }
+  uint64_t CountBefore(const Scored& member) const;
+  // Calls `each` for `count` members from this rank on, or for fewer if there are no more. Their
+  // names are valid until the next change.
+  void Range(uint64_t first, uint64_t count, const std::function<void(const Scored&)>& each) const;
+  Scored At(uint64_t rank) const;
+
+  size_t memory_bytes() const { return memory_; }
+  // Frees some of an index that is not used any more. Returns false if nothing is left.
+  bool FreeSome();
+
+ private:
+  using Leaf = std::vector<char>;  // of each member: u64 order, varint length, name
+  // No leaf and no group is empty.
+  struct Group {
+    std::vector<ItemOrder> firsts;
+    std::vector<uint32_t> counts;
+    std::vector<Leaf> leaves;
+  };
+  struct Spot {
+    size_t group = 0;
+    size_t leaf = 0;
+    size_t offset = 0;
+    uint32_t before = 0;  // members of the leaf
+    bool is_there = false;
+  };
+  Spot Find(const Scored& member) const;
+  void NoteFirst(const Spot& spot);
+  void SplitLeaf(const Spot& spot);
+  void SplitGroup(size_t index);
+  void EraseLeaf(const Spot& spot);
+  void Fit(Leaf& leaf, size_t bytes);
+
+  std::vector<ItemOrder> firsts_;
+  std::vector<Group> groups_;
+  RunningSums sums_;
+  uint64_t size_ = 0;
+  size_t memory_ = 0;
+};
+
+}  // namespace cartwheel::cluster

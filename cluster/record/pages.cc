@@ -1,0 +1,171 @@
+#include "cluster/record/pages.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "storage/mutation.h"
+
+namespace cartwheel::cluster {
+namespace {
+
+size_t StoredBytesOf(const Element& element) {
+  const size_t frame = element.type == Type::kList ? 4 : element.type == Type::kSet ? 7 : 11;
+  return frame + element.name.size() + element.value.size();
+}
+
+size_t StoredBytesOf(const ElementCounter& counter) {
+  constexpr size_t kEntry = 20;
+  return counter.name.size() + kEntry * counter.counter.entries().size();
+}
+
+// A push fills a page of a list up. The next pushes go beside the last one, so that page stays
+// full.
+std::vector<ItemPlace> CutBesidePush(const Elements& elements) {
+  if (elements.size() < 2 || elements.front().type != Type::kList) return {};
+  const auto newest = std::ranges::max_element(elements, {}, &Element::dot);
+  if (newest != elements.begin() && newest != elements.end() - 1) return {};
+  const auto behind = newest == elements.begin() ? newest + 1 : newest;
+  if (behind->place() == (behind - 1)->place()) return {};
+  return {behind->place()};
+}
+
+}  // namespace
+
+Container AsPaged(Container container) {
+  if (container.paging) return container;
+  Paging& paging = container.paging.emplace();
+  if (container.context.empty()) return container;
+  paging.pages.push_back({{}, PartOf(container, {})});
+  EraseElements(container.elements, [](const Element& each) { return each.type != Type::kExpiry; });
+  container.element_counters.clear();
+  container.has_siblings = false;
+  return container;
+}
+
+Container SyncPaged(Container a, Container b) {
+  OptionalPaging ours = std::exchange(a.paging, {});
+  OptionalPaging theirs = std::exchange(b.paging, {});
+  if (ours->cleared != theirs->cleared && !theirs->cleared.empty()) {
+    ReceivedDots cleared = DecodeCleared(ours->cleared);
+    cleared.Join(DecodeCleared(theirs->cleared));
+    ours->cleared = EncodeCleared(cleared);
+  }
+  std::ranges::move(theirs->pages, std::back_inserter(ours->pages));
+  Container both = Sync(a, b);
+  both.paging = std::move(ours);
+  return both;
+}
+
+bool ShowsPages(const Container& container, int64_t now_ms) {
+  if (!container.paging) return false;
+  return container.versions.empty() ? !container.counter.IsLive()
+                                    : Winner(container, now_ms) == nullptr;
+}
+
+std::vector<Page> Cut(const Container& page, PageRange range, std::span<const ItemPlace> cuts) {
+  std::vector<Page> parts(cuts.size() + 1);
+  const auto part_at = [&](ItemPlace place) -> Container& {
+    return parts[static_cast<size_t>(std::ranges::upper_bound(cuts, place) - cuts.begin())]
+        .container;
+  };
+  for (const Element& element : page.elements) {
+    if (element.type == Type::kExpiry) continue;
+    const ItemPlace place = element.place();
+    if (range.Has(place)) part_at(place).elements.push_back(element);
+  }
+  for (const ElementCounter& counter : page.element_counters) {
+    const ItemPlace place = counter.place();
+    if (range.Has(place)) part_at(place).element_counters.push_back(counter);
+  }
+  for (size_t i = 0; i < parts.size(); ++i) {
+    parts[i].range = {i == 0 ? range.first : cuts[i - 1],
+                      i == cuts.size() ? range.last : cuts[i] - 1};
+    Container& part = parts[i].container;
+    if (IsPlanted(Mutation::kSplitsWithoutContext) && StoredBytesOfItems(part) == 0) continue;
+    part.context = page.context;
+    part.own_contiguous = page.own_contiguous;
+    if (page.has_siblings) NoteSiblings(part);
+  }
+  return parts;
+}
+
+Container PartOf(const Container& page, PageRange range) {
+  return std::move(Cut(page, range, {}).front().container);
+}
+
+std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes) {
+  const size_t total = StoredBytesOfItems(page);
+  if (total <= page_bytes) return {};
+  std::vector<ItemPlace> cuts;
+  const size_t parts = total / (page_bytes - page_bytes / 4) + 1;
+  if (parts == 2) cuts = CutBesidePush(page.elements);
+  if (!cuts.empty()) return cuts;
+  std::vector<std::pair<ItemPlace, size_t>> items;
+  items.reserve(page.elements.size() + page.element_counters.size());
+  for (const Element& each : page.elements) items.emplace_back(each.place(), StoredBytesOf(each));
+  for (const ElementCounter& each : page.element_counters)
+    items.emplace_back(each.place(), StoredBytesOf(each));
+  std::ranges::sort(items);
+  size_t filled = items.front().second;
+  for (size_t i = 1; i < items.size(); ++i) {
+    const auto [place, bytes] = items[i];
+    const bool is_full = filled >= total / parts || filled + bytes > page_bytes;
+    if (is_full && place != items[i - 1].first) {
+      cuts.push_back(place);
+      filled = 0;
+    }
+    filled += bytes;
+  }
+  return cuts;
+}
+
+size_t StoredBytesOfItems(const Container& container) {
+  size_t bytes = 0;
+  for (const Element& each : container.elements) bytes += StoredBytesOf(each);
+  for (const ElementCounter& each : container.element_counters) bytes += StoredBytesOf(each);
+  return bytes;
+}
+
+DotList LiveDotsOfItems(const Container& page) {
+  DotList dots;
+  dots.reserve(page.elements.size());
+  for (const Element& element : page.elements) dots.push_back(element.dot);
+  for (const ElementCounter& each : page.element_counters) {
+    for (const Counter::Entry& entry : each.counter.entries()) {
+      if (entry.IsLive()) dots.push_back(entry.last());
+    }
+  }
+  return dots;
+}
+
+ReceivedDots DecodeCleared(std::string_view cleared) {
+  ReceivedDots dots;
+  if (cleared.empty() || !ReceivedDots::TakeFrom(cleared, dots)) return {};
+  return dots;
+}
+
+std::string EncodeCleared(const ReceivedDots& cleared) {
+  std::string bytes;
+  if (cleared != ReceivedDots()) cleared.EncodeTo(bytes);
+  return bytes;
+}
+
+bool DropCleared(Container& page, const ReceivedDots& cleared) {
+  return DropIf(page, [&cleared](Dot dot) { return cleared.Has(dot); });
+}
+
+bool DropIf(Container& page, const std::function<bool(Dot)>& goes) {
+  bool any = EraseElements(page.elements, [&](const Element& each) { return goes(each.dot); }) > 0;
+  if (any && page.has_siblings) NoteSiblings(page);
+  for (ElementCounter& each : page.element_counters) {
+    each.counter.ResetIf([&](const Counter::Entry& entry) {
+      const bool is_reset = goes(entry.last());
+      any |= is_reset;
+      return is_reset;
+    });
+  }
+  return any;
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,233 @@
+#include "cluster/replica/item_writer.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "cluster/record/apply.h"
+#include "cluster/record/pages.h"
+#include "cluster/replica/page_merger.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::cluster {
+namespace {
+
+ItemPlace PlaceOfPut(const ElementsChange& change, const ElementsChange::Put& put) {
+  return ItemPlaceOf(change.type, put.name, put.order);
+}
+
+// Returns the place of all items that change, or nullopt if they have several.
+std::optional<ItemPlace> OnlyPlaceOf(const ElementsChange& change) {
+  std::optional<ItemPlace> only;
+  const auto is_only = [&only](ItemPlace place) {
+    return std::exchange(only, place).value_or(place) == place;
+  };
+  const auto of_name = [&change](std::string_view name) { return ItemPlaceOf(change.type, name); };
+  const bool is_one =
+      std::ranges::all_of(change.puts, is_only,
+                          [&](const auto& put) { return PlaceOfPut(change, put); }) &&
+      std::ranges::all_of(change.dropped_at, is_only) &&
+      std::ranges::all_of(change.reset, is_only, of_name) &&
+      std::ranges::all_of(change.added, is_only,
+                          [&](const auto& added) { return of_name(added.name); });
+  return is_one ? only : std::nullopt;
+}
+
+std::map<PageRange, ElementsChange> ByPage(const ElementsChange& change,
+                                           const PageDirectory& directory) {
+  std::map<PageRange, ElementsChange> parts;
+  auto last = parts.end();
+  const auto part_at = [&](ItemPlace place) -> ElementsChange& {
+    if (last == parts.end() || !last->first.Has(place))
+      last = parts.try_emplace(directory.At(place).range).first;
+    last->second.type = change.type;
+    return last->second;
+  };
+  for (size_t i = 0; i < change.dropped.size(); ++i)
+    part_at(change.dropped_at[i]).Drop(change.dropped[i], change.dropped_at[i]);
+  for (const auto& put : change.puts) part_at(PlaceOfPut(change, put)).puts.push_back(put);
+  for (const auto& added : change.added)
+    part_at(ItemPlaceOf(change.type, added.name)).added.push_back(added);
+  for (const auto name : change.reset)
+    part_at(ItemPlaceOf(change.type, name)).reset.push_back(name);
+  return parts;
+}
+
+}  // namespace
+
+// ---- one record
+
+bool ItemWriter::IsOfFew(const ElementsChange& change) {
+  constexpr size_t kFew = 8;
+  return !change.replaces && change.dropped.size() <= kFew && change.puts.size() <= kFew &&
+         change.added.empty() && change.reset.empty() && change.expire_at == kNoExpiry;
+}
+
+// Each element that comes has a dot of its own. Those that go share another one, unless they are
+// replaced where they stand: a cut may part them from the element that comes.
+void ItemWriter::Change(StoredRecord& record, const ElementsChange& change, Hlc now, bool is_read) {
+  const size_t minted_before = minted_.size();
+  MakeElements(record.partition(), change, now);
+  if (record.packed.empty() || !ChangePacked(record, change, is_read))
+    ChangeUnpacked(record, change);
+  const bool removes_others = !records_->ownership().alone &&
+                              !(change.dropped.empty() && change.reset.empty()) &&
+                              !OnlyPlaceOf(change) && !IsPlanted(Mutation::kSharesRemovalDots);
+  if (minted_.size() == minted_before || removes_others)
+    NoteDeletion(record.container, Mint(record.partition()));
+}
+
+void ItemWriter::MakeElements(Partition partition, const ElementsChange& change, Hlc now) {
+  // A member of a set, and an item where it was pushed, have no other value.
+  const bool has_times = change.type == Type::kHash || change.type == Type::kSortedSet;
+  new_elements_.clear();
+  for (const ElementsChange::Put& put : change.puts) {
+    const bool is_timed = has_times || (change.type == Type::kList && IsWholePath(put.name));
+    new_elements_.push_back({.dot = Mint(partition),
+                             .hlc = is_timed ? now : Hlc{},
+                             .type = change.type,
+                             .order = put.order,
+                             .name = put.name,
+                             .value = put.value});
+  }
+}
+
+// Returns false if it has to be made otherwise.
+bool ItemWriter::ChangePacked(StoredRecord& record, const ElementsChange& change, bool is_read) {
+  const auto packed = Edit(record.packed, change.dropped, is_read ? change.found_at : std::nullopt,
+                           new_elements_, records_->vnodes().ActorsOf(record.partition()), edited_);
+  if (!packed || packed->empty()) return false;
+  record.packed = *packed;
+  // The container has the context alone.
+  for (const Element& element : new_elements_) NoteDeletion(record.container, element.dot);
+  return true;
+}
+
+void ItemWriter::ChangeUnpacked(StoredRecord& record, const ElementsChange& change) {
+  records_->Unpack(record);
+  Container& container = record.container;
+  Drop(container, change.dropped);
+  for (const std::string_view name : change.reset) ResetCount(container, change.type, name);
+  PutAll(container, new_elements_);
+  if (IsPlanted(Mutation::kSharesDots) && !new_elements_.empty()) {
+    for (Element& each : container.elements) {
+      if (each.dot == new_elements_.back().dot) each.dot = new_elements_.front().dot;
+    }
+  }
+  for (const ElementsChange::Added& added : change.added) {
+    const Dot dot = Mint(record.partition());
+    change.type == Type::kHash ? IncrementField(container, added.name, dot, added.integer)
+                               : IncrementScore(container, added.name, dot, added.score);
+  }
+  if (container.has_siblings) NoteSiblings(container);
+}
+
+void ItemWriter::Split(StoredRecord& record) {
+  PageMerger::Split(*pages_, record, /*cuts=*/true);
+  touched_.emplace_back();
+}
+
+// ---- pages
+
+void ItemWriter::ChangePages(LargeCollection& large, const ElementsChange& change,
+                             const Terms& terms) {
+  if (const auto place = OnlyPlaceOf(change)) {
+    ChangePage(large, large.directory.At(*place).range, change, terms);
+  } else {
+    for (const auto& [range, part] : ByPage(change, large.directory))
+      ChangePage(large, range, part, terms);
+  }
+  if (change.replaces) pages_->SetType(large, change.type);
+  pages_->Settle(large);
+}
+
+void ItemWriter::ChangePage(LargeCollection& large, PageRange range, const ElementsChange& change,
+                            const Terms& terms) {
+  pages_->LoadToChange(large, range, page_, /*leaves_packed=*/IsOfFew(change) && !terms.is_late);
+  Change(page_, change, terms.now, terms.is_read);
+  if (terms.is_late) NoteSiblings(page_.container);
+  if (page_.packed.bytes.size() > pages_->page_bytes()) records_->Unpack(page_);
+  SavePage(large, range);
+}
+
+void ItemWriter::SavePage(LargeCollection& large, PageRange range) {
+  for (ElementCounter& each : page_.container.element_counters)
+    each.counter.NoteResetsKnownTo(minted_.back());
+  // A page is cut by an estimate of its bytes, which must not leave one whole that is known to be
+  // full.
+  const bool is_full = page_.bytes > page_.store_key.size() + pages_->page_bytes();
+  pages_->Save(
+      large, range, page_,
+      CutsOf(page_.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0)));
+  touched_.push_back(range);
+}
+
+// A few items go by writes to their pages. Of many, the root clears all that were received, and
+// only strays need such writes (docs/versions.md: R11).
+void ItemWriter::RemoveAll(LargeCollection& large) {
+  const Partition partition = large.partition();
+  if (records_->ownership().alone)
+    return pages_->Clear(large, pages_->DotsAround(large), /*is_all=*/true);
+  const PageDirectory& directory = large.directory;
+  if (!records_->ownership().Owns(partition) ||
+      std::min(directory.items(), directory.pages()) <= 2 * pages_->slice()) {
+    RemoveIf(large, [](Dot) { return true; });
+    return pages_->SetType(large, Type::kString);
+  }
+  // This dot is cleared too, so that no reset is forgotten before all owners have the deletion.
+  page_.store_key = large.store_key;
+  records_->LoadToChange(page_);
+  NoteDeletion(page_.container, Mint(partition));
+  records_->Save(page_, 0);
+  const ReceivedDots received = records_->vnodes().ReceivedWithTurn(partition);
+  const bool has_strays =
+      !records_->IsComplete(partition) || !IsAllReceived(large.strays, received);
+  if (has_strays && !IsPlanted(Mutation::kClearsOnlyReceived)) {
+    RemoveIf(large, [&received](Dot dot) { return !received.Has(dot); });
+  }
+  pages_->Clear(large, received, /*is_all=*/true);
+}
+
+void ItemWriter::RemoveIf(LargeCollection& large, const std::function<bool(Dot)>& goes) {
+  for (uint64_t rank = 0; rank < large.directory.items();) {
+    uint64_t within = rank;
+    const PageDirectory::Entry entry = large.directory.OfRank(within);
+    pages_->LoadToChange(large, entry.range, page_);
+    if (page_.state != StoredRecord::State::kSound) {
+      pages_->Erase(large, entry.range, page_);
+    } else if (DropIf(page_.container, goes)) {
+      NoteDeletion(page_.container, Mint(large.partition()));
+      SavePage(large, entry.range);
+    } else {
+      rank += entry.items;
+    }
+  }
+}
+
+void ItemWriter::OnCommit() {
+  constexpr size_t kKept = 16'384;
+  GiveBackLarge(edited_);
+  if (new_elements_.capacity() <= kKept) return;
+  std::vector<Element>().swap(new_elements_);
+  minted_.clear();
+  minted_.shrink_to_fit();
+  page_ = {};
+}
+
+std::vector<Page> ItemWriter::Touched(const LargeCollection& large) {
+  std::ranges::sort(touched_);
+  std::vector<Page> pages;
+  for (const PageRange range : touched_) {
+    const PageDirectory::Entry* entry = large.directory.From(range.first);
+    for (; entry != nullptr && entry->range.first <= range.last;
+         entry = large.directory.Behind(entry->range)) {
+      if (!pages.empty() && entry->range <= pages.back().range) continue;
+      EncodePageKey(large.store_key, entry->range, page_.store_key);
+      records_->Load(page_);
+      pages.push_back({entry->range, std::move(page_.container)});
+    }
+  }
+  return pages;
+}
+
+}  // namespace cartwheel::cluster

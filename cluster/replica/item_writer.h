@@ -1,0 +1,68 @@
+// Makes a command's changes of items in this node's replica: in the record of their key, or in the
+// pages of a large collection. It gives the writes their dots (docs/versions.md: R8), and remembers
+// the pages that other nodes need a copy of.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/record/dot_list.h"
+#include "cluster/record/elements_change.h"
+#include "cluster/replica/page_store.h"
+
+namespace cartwheel::cluster {
+
+class ItemWriter {
+ public:
+  explicit ItemWriter(PageStore& pages) : pages_(&pages), records_(&pages.records()) {}
+
+  // Before each write. `follows`: it has one copy with the last one.
+  void Begin(bool follows) {
+    minted_.clear();
+    if (!follows) touched_.clear();
+  }
+  Dot Mint(Partition partition) { return minted_.emplace_back(records_->vnodes().Mint(partition)); }
+  const DotList& minted() const { return minted_; }
+
+  // Whether a change is worth making in the bytes of a record.
+  static bool IsOfFew(const ElementsChange& change);
+  // Changes a record, which the caller saves. `is_read`: it is as the command saw it.
+  void Change(StoredRecord& record, const ElementsChange& change, Hlc now, bool is_read);
+  // Makes a root and pages of a record, and saves them.
+  void Split(StoredRecord& record);
+
+  // These three save what they change. `is_late`: items may have come since the command decided.
+  struct Terms {
+    Hlc now;
+    bool is_read = false;
+    bool is_late = false;
+  };
+  void ChangePages(LargeCollection& large, const ElementsChange& change, const Terms& terms);
+  void RemoveIf(LargeCollection& large, const std::function<bool(Dot)>& goes);
+  void RemoveAll(LargeCollection& large);
+
+  // Returns the pages that the write has changed. They borrow from the engine.
+  std::vector<Page> Touched(const LargeCollection& large);
+  void OnCommit();
+
+ private:
+  void MakeElements(Partition partition, const ElementsChange& change, Hlc now);
+  bool ChangePacked(StoredRecord& record, const ElementsChange& change, bool is_read);
+  void ChangeUnpacked(StoredRecord& record, const ElementsChange& change);
+  void ChangePage(LargeCollection& large, PageRange range, const ElementsChange& change,
+                  const Terms& terms);
+
+  void SavePage(LargeCollection& large, PageRange range);
+
+  PageStore* pages_;
+  RecordStore* records_;
+  DotList minted_;
+  std::vector<PageRange> touched_;
+  StoredRecord page_;  // scratch, reused, as the next two
+  std::vector<Element> new_elements_;
+  std::string edited_;
+};
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,294 @@
+#include "cluster/replica/page_directory.h"
+
+#include <algorithm>
+#include <optional>
+#include <span>
+#include <utility>
+
+#include "cluster/base/encoding.h"
+#include "cluster/record/record_checksum.h"
+#include "cluster/record/store_key.h"
+
+namespace cartwheel::cluster {
+namespace {
+
+using DirectoryEntry = PageDirectory::Entry;
+
+constexpr size_t kPagesInChunk = 32;
+constexpr size_t kStoredEntry = 24;
+constexpr uint32_t kBytesRounded = 64;
+constexpr size_t kChunkNumberAt = kDirectoriesKey.size() + 1 + 8;
+constexpr uint64_t kTakenOff = UINT64_MAX;  // times -1
+
+std::string ChunkKey(std::string_view root, uint32_t number) {
+  std::string key(kChunkNumberAt + 4 + root.size() - kStoreKeyPrefix, '\0');
+  root.copy(std::ranges::copy(kDirectoriesKey, key.data()).out, 1 + 8, sizeof(Slot));
+  StoreBig<4>(number, &key[kChunkNumberAt]);
+  root.copy(&key[kChunkNumberAt + 4], root.size(), kStoreKeyPrefix);
+  return key;
+}
+
+void PutChunk(storage::Engine& engine, std::string_view key,
+              std::span<const DirectoryEntry> entries) {
+  char bytes[kPagesInChunk * kStoredEntry + kChecksumBytes];
+  bytes[0] = 0;
+  char* at = bytes;
+  for (const DirectoryEntry& entry : entries) {
+    StoreLittle<8>(entry.range.first, at);
+    StoreLittle<8>(entry.range.last, at + 8);
+    StoreLittle<4>(entry.items, at + 16);
+    StoreLittle<4>(entry.bytes, at + 20);
+    at += kStoredEntry;
+  }
+  StoreLittle<kChecksumBytes>(RecordChecksum(key, {bytes, at}), at);
+  engine.Edit(storage::Keyspace::kMeta, key, {bytes, at + kChecksumBytes});
+}
+
+std::optional<std::vector<DirectoryEntry>> DecodeChunk(std::string_view key, std::string_view bytes,
+                                                       uint64_t stamp) {
+  if (bytes.size() % kStoredEntry != kChecksumBytes || bytes.size() > kPagesInChunk * kStoredEntry)
+    return std::nullopt;
+  bytes.remove_suffix(kChecksumBytes);
+  if (LoadLittle<kChecksumBytes>(bytes.data() + bytes.size()) != RecordChecksum(key, bytes))
+    return std::nullopt;
+  std::vector<DirectoryEntry> entries;
+  entries.reserve(bytes.size() / kStoredEntry);
+  for (; !bytes.empty(); bytes.remove_prefix(kStoredEntry)) {
+    const PageRange range{LoadLittle<8>(bytes.data()), LoadLittle<8>(&bytes[8])};
+    const bool follows = entries.empty() || entries.back().range.last < range.first;
+    if (!follows || range.first > range.last || TypeAt(range.first) != TypeAt(range.last))
+      return std::nullopt;
+    entries.push_back({range, static_cast<uint32_t>(LoadLittle<4>(&bytes[16])),
+                       static_cast<uint32_t>(LoadLittle<4>(&bytes[20])), stamp});
+  }
+  return entries;
+}
+
+// Counting has no branch that a processor could guess wrong.
+template <typename Entries>
+auto EntryFrom(Entries& entries, ItemPlace place) {
+  ptrdiff_t before = 0;
+  for (const DirectoryEntry& each : entries) before += each.range.last < place ? 1 : 0;
+  return entries.begin() + before;
+}
+
+}  // namespace
+
+// ---- stored
+
+bool PageDirectory::Load(storage::Engine& engine, std::string_view root, uint64_t stamp) {
+  const std::string first = ChunkKey(root, 0);
+  const std::string prefix = first.substr(0, kChunkNumberAt);
+  const auto cursor = engine.NewCursor(storage::Keyspace::kMeta);
+  cursor->StopAt(prefix + std::string(4, '\xff'));
+  std::vector<Chunk> found;
+  bool is_sound = true;
+  for (cursor->Seek(prefix); cursor->Valid() && cursor->key().starts_with(prefix); cursor->Next()) {
+    const std::string_view key = cursor->key();
+    if (key.size() != first.size() || !key.ends_with(root.substr(kStoreKeyPrefix))) continue;
+    const auto number = static_cast<uint32_t>(LoadBig<4>(&key[kChunkNumberAt]));
+    next_number_ = std::max(next_number_, number + 1);
+    auto entries = DecodeChunk(key, cursor->value(), stamp);
+    is_sound = is_sound && entries;
+    entries && !entries->empty()
+        ? found.push_back({.number = number, .entries = *std::move(entries)})
+        : unused_.push_back(number);
+  }
+  std::ranges::sort(found, {}, [](const Chunk& chunk) { return chunk.entries[0].range.first; });
+  for (Chunk& chunk : found) {
+    is_sound = is_sound && (lasts_.empty() || lasts_.back() < chunk.entries[0].range.first);
+    for (const Entry& entry : chunk.entries) Count(entry, 1);
+    AddChunk(chunks_.size(), std::move(chunk));
+  }
+  if (!is_sound) Clear();
+  return is_sound && next_number_ != 0;
+}
+
+void PageDirectory::Save(storage::Engine& engine, std::string_view root) {
+  for (Chunk* const chunk : changed_) {
+    PutChunk(engine, ChunkKey(root, chunk->number), chunk->entries);
+    chunk->has_changed = false;
+  }
+  changed_.clear();
+  for (const uint32_t number : unused_)
+    engine.Delete(storage::Keyspace::kMeta, ChunkKey(root, number));
+  unused_.clear();
+  if (!chunks_.empty()) return;
+  next_number_ = 1;
+  PutChunk(engine, ChunkKey(root, unused_.emplace_back(0)), {});
+}
+
+void PageDirectory::Erase(storage::Engine& engine, std::string_view root) {
+  Clear();
+  for (const uint32_t number : unused_)
+    engine.Delete(storage::Keyspace::kMeta, ChunkKey(root, number));
+  unused_.clear();
+}
+
+// ---- changes
+
+void PageDirectory::Set(Entry entry) {
+  entry.bytes = (entry.bytes + kBytesRounded / 2) / kBytesRounded * kBytesRounded;
+  Count(entry, 1);
+  if (chunks_.empty()) {
+    AddChunk(0, {.number = NewNumber(), .entries = {entry}});
+    return NoteChange(0);
+  }
+  const size_t index = std::min(ChunkAt(entry.range.first), chunks_.size() - 1);
+  std::vector<Entry>& entries = chunks_[index]->entries;
+  stamps_[index] = std::max(stamps_[index], entry.stamp);
+  const auto at = EntryFrom(entries, entry.range.first);
+  if (at != entries.end() && at->range == entry.range) {
+    const Entry before = std::exchange(*at, entry);
+    Count(before, kTakenOff);
+    if (before.items == entry.items && before.bytes == entry.bytes) return;
+    sums_.Add(index, uint64_t{entry.items} - before.items);
+  } else {
+    entries.insert(at, entry);
+    sums_.Add(index, entry.items);
+  }
+  NoteChange(index);
+  if (entries.size() == kPagesInChunk) Split(index);
+}
+
+void PageDirectory::Remove(PageRange range) {
+  const size_t index = ChunkAt(range.first);
+  if (index == chunks_.size()) return;
+  Chunk& chunk = *chunks_[index];
+  const auto at = EntryFrom(chunk.entries, range.first);
+  if (at->range != range) return;
+  Count(*at, kTakenOff);
+  sums_.Add(index, kTakenOff * at->items);
+  chunk.entries.erase(at);
+  if (!chunk.entries.empty()) return NoteChange(index);
+  unused_.push_back(chunk.number);
+  std::erase(changed_, &chunk);
+  const auto offset = static_cast<ptrdiff_t>(index);
+  chunks_.erase(chunks_.begin() + offset);
+  lasts_.erase(lasts_.begin() + offset);
+  stamps_.erase(stamps_.begin() + offset);
+  sums_.Erase(index);
+}
+
+void PageDirectory::Clear() {
+  PageDirectory empty;
+  empty.next_number_ = next_number_;
+  empty.unused_ = std::move(unused_);
+  for (const auto& chunk : chunks_) empty.unused_.push_back(chunk->number);
+  *this = std::move(empty);
+}
+
+void PageDirectory::AddChunk(size_t index, Chunk chunk) {
+  uint64_t items = 0;
+  for (const Entry& entry : chunk.entries) items += entry.items;
+  sums_.Insert(index, items);
+  const auto offset = static_cast<ptrdiff_t>(index);
+  lasts_.insert(lasts_.begin() + offset, chunk.entries.back().range.last);
+  stamps_.insert(stamps_.begin() + offset,
+                 std::ranges::max(chunk.entries, {}, &Entry::stamp).stamp);
+  chunks_.insert(chunks_.begin() + offset, std::make_unique<Chunk>(std::move(chunk)));
+}
+
+void PageDirectory::Split(size_t index) {
+  std::vector<Entry>& lower = chunks_[index]->entries;
+  Chunk upper{.number = NewNumber(), .entries = {lower.begin() + kPagesInChunk / 2, lower.end()}};
+  lower.resize(kPagesInChunk / 2);
+  for (const Entry& entry : upper.entries) sums_.Add(index, kTakenOff * entry.items);
+  AddChunk(index + 1, std::move(upper));
+  NoteChange(index);
+  NoteChange(index + 1);
+}
+
+void PageDirectory::Count(const Entry& entry, uint64_t sign) {
+  items_[entry.range.first >> kPlaceBitsOfItem] += sign * entry.items;
+  bytes_ += sign * entry.bytes;
+  pages_ += sign;
+}
+
+void PageDirectory::NoteChange(size_t index) {
+  Chunk& chunk = *chunks_[index];
+  lasts_[index] = chunk.entries.back().range.last;
+  if (!std::exchange(chunk.has_changed, true)) changed_.push_back(&chunk);
+}
+
+uint32_t PageDirectory::NewNumber() {
+  if (unused_.empty()) return next_number_++;
+  const uint32_t number = unused_.back();
+  unused_.pop_back();
+  return number;
+}
+
+// ---- questions
+
+// The first one that ends at or behind the place.
+size_t PageDirectory::ChunkAt(ItemPlace place) const {
+  if (lasts_.empty()) return 0;
+  size_t index = 0;
+  for (size_t left = lasts_.size(); left > 1; left -= left / 2) {
+    index += lasts_[index + left / 2] < place ? left / 2 : 0;
+  }
+  return index + (lasts_[index] < place ? 1 : 0);
+}
+
+const DirectoryEntry* PageDirectory::From(ItemPlace place) const {
+  const size_t index = ChunkAt(place);
+  return index == chunks_.size() ? nullptr : &*EntryFrom(chunks_[index]->entries, place);
+}
+
+const DirectoryEntry* PageDirectory::ChangedFrom(ItemPlace place, uint64_t since) const {
+  for (size_t index = ChunkAt(place); index < stamps_.size(); ++index) {
+    if (stamps_[index] <= since) continue;
+    for (const Entry& entry : chunks_[index]->entries) {
+      if (entry.stamp > since && entry.range.last >= place) return &entry;
+    }
+  }
+  return nullptr;
+}
+
+DirectoryEntry PageDirectory::At(ItemPlace place) const {
+  PageRange gap = RangeOfType(TypeAt(place));
+  const size_t index = ChunkAt(place);
+  if (index > 0) gap.first = std::max(gap.first, lasts_[index - 1] + 1);
+  if (index == chunks_.size()) return {.range = gap};
+  const std::vector<Entry>& entries = chunks_[index]->entries;
+  const auto at = EntryFrom(entries, place);
+  if (at->range.Has(place)) return *at;
+  gap.last = std::min(gap.last, at->range.first - 1);
+  if (at != entries.begin()) gap.first = std::max(gap.first, (at - 1)->range.last + 1);
+  return {.range = gap};
+}
+
+void PageDirectory::Prefetch(ItemPlace place) const {
+  const size_t index = ChunkAt(place);
+  if (index == chunks_.size()) return;
+  const std::vector<Entry>& entries = chunks_[index]->entries;
+  for (size_t i = 0; i < entries.size(); i += 2) __builtin_prefetch(&entries[i]);
+}
+
+uint64_t PageDirectory::ItemsBefore(ItemPlace place) const {
+  const size_t index = ChunkAt(place);
+  uint64_t items = sums_.Before(index);
+  if (index == chunks_.size()) return items;
+  for (const Entry& entry : chunks_[index]->entries)
+    items += entry.range.last < place ? entry.items : 0;
+  return items;
+}
+
+const DirectoryEntry& PageDirectory::OfRank(uint64_t& rank) const {
+  auto at = chunks_[sums_.Find(rank)]->entries.begin();
+  for (; rank >= at->items; ++at) rank -= at->items;
+  return *at;
+}
+
+Type PageDirectory::type() const {
+  for (const Type type : kCollectionTypes) {
+    if (ItemsOf(type) > 0) return type;
+  }
+  return Type::kString;
+}
+
+size_t PageDirectory::memory_bytes() const {
+  return chunks_.size() * (2 * sizeof(Chunk) + kPagesInChunk * sizeof(Entry));
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,97 @@
+// Which pages a large collection has at this replica, and how many items each holds. It finds the
+// page of a place or of a rank. Pages do not overlap, and each is of one type. Of a gap between
+// them the replica knows nothing.
+//
+// It is stored in chunks, in the batch of its pages, and can be made again from these.
+//
+//   "pages" u8 database, u64 hash of the key, u32 number of the chunk, key  (in the keyspace kMeta)
+//   of each page: u64 first place, u64 last place, u32 items, u32 bytes; u32 checksum
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/base/running_sums.h"
+#include "cluster/record/page_range.h"
+#include "storage/engine.h"
+
+namespace cartwheel::cluster {
+
+inline constexpr std::string_view kDirectoriesKey = "pages";
+
+class PageDirectory {
+ public:
+  struct Entry {
+    PageRange range;
+    uint32_t items = 0;
+    uint32_t bytes = 0;  // rounded, so that few changes of a value change the directory
+    uint64_t stamp = 0;  // of the last change; in memory alone
+  };
+
+  // `root`: the store key of the collection's key. All pages get the stamp. Returns false, and has
+  // no pages, if nothing is stored or a chunk is damaged.
+  bool Load(storage::Engine& engine, std::string_view root, uint64_t stamp);
+  // Stores what has changed. An empty directory has a chunk too, until it is erased.
+  void Save(storage::Engine& engine, std::string_view root);
+  void Erase(storage::Engine& engine, std::string_view root);
+
+  // Adds a page in a gap, or replaces the one with this range.
+  void Set(Entry entry);
+  void Remove(PageRange range);
+  void Clear();
+
+  // Returns the first page that ends at or behind the place, or nullptr. Valid until a change.
+  const Entry* From(ItemPlace place) const;
+  const Entry* Behind(PageRange range) const {
+    return range.last == UINT64_MAX ? nullptr : From(range.last + 1);
+  }
+  // The same among the pages with a later stamp than `since`.
+  const Entry* ChangedFrom(ItemPlace place, uint64_t since) const;
+  // Returns the page that holds the place or, with the stamp 0, the gap within its type.
+  Entry At(ItemPlace place) const;
+  // A hint for the processor that At will be asked for the place.
+  void Prefetch(ItemPlace place) const;
+
+  // Ranks count the items of all types. Of the pages that end before the place:
+  uint64_t ItemsBefore(ItemPlace place) const;
+  // Returns the page of a rank that there is, and takes the items before that page off `rank`.
+  const Entry& OfRank(uint64_t& rank) const;
+
+  uint64_t ItemsOf(Type type) const { return items_[static_cast<size_t>(type) - 1]; }
+  uint64_t items() const { return items_[0] + items_[1] + items_[2] + items_[3]; }
+  // The first one that has items, or kString if none has.
+  Type type() const;
+  uint64_t pages() const { return pages_; }
+  uint64_t bytes() const { return bytes_; }
+  size_t memory_bytes() const;
+
+ private:
+  struct Chunk {
+    uint32_t number = 0;
+    bool has_changed = false;
+    std::vector<Entry> entries{};  // at least one
+  };
+  size_t ChunkAt(ItemPlace place) const;
+  void AddChunk(size_t index, Chunk chunk);
+  void Split(size_t index);
+  void Count(const Entry& entry, uint64_t sign);
+  void NoteChange(size_t index);
+  uint32_t NewNumber();
+
+  std::vector<std::unique_ptr<Chunk>> chunks_;
+  std::vector<ItemPlace> lasts_;  // of each chunk, as the next two
+  std::vector<uint64_t> stamps_;
+  RunningSums sums_;
+  std::vector<Chunk*> changed_;
+  std::vector<uint32_t> unused_;  // numbers of stored chunks that have no pages
+  uint32_t next_number_ = 0;
+  std::array<uint64_t, 4> items_{};
+  uint64_t pages_ = 0;
+  uint64_t bytes_ = 0;
+};
+
+}  // namespace cartwheel::cluster

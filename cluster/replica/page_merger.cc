@@ -1,0 +1,220 @@
+#include "cluster/replica/page_merger.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/record/apply.h"
+#include "cluster/record/owned_container.h"
+#include "cluster/record/pages.h"
+#include "cluster/record/removed.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::cluster {
+
+PageMerger::PageMerger(PageStore& pages, Rule rule, std::span<const Dot> dots)
+    : pages_(pages), records_(pages.records()), rule_(rule), dots_(dots.begin(), dots.end()) {
+  std::ranges::sort(dots_);
+}
+
+void PageMerger::Split(PageStore& pages, StoredRecord& record, bool cuts) {
+  pages.records().Unpack(record);
+  const OwnedContainer whole(std::move(record.container));
+  record.container = AsPaged(whole.get());
+  const std::vector<Page> items = std::exchange(record.container.paging->pages, {});
+  pages.records().Save(record, 0);
+  PageMerger merger(pages, Rule::kRestores);
+  merger.is_own_ = true;
+  merger.cuts_ = cuts;
+  LargeCollection& large = *(merger.large_ = &pages.Open(record, /*is_new=*/true));
+  for (const Page& page : items) merger.MergePage(page);
+  std::string store_key;
+  for (const auto* page = large.directory.From(0); page != nullptr;
+       page = large.directory.Behind(page->range)) {
+    EncodePageKey(large.store_key, page->range, store_key);
+    pages.hints().PassOn(large.store_key, store_key);
+  }
+  if (large.directory.pages() > 0) pages.Settle(large, merger.strays_);
+  pages.records().LoadToChange(record);
+}
+
+std::expected<PageMerger::Merged, Refusal> PageMerger::Merge(StoredRecord& record,
+                                                             const Container& theirs,
+                                                             int64_t now_ms) {
+  const bool was_absent = record.state == StoredRecord::State::kAbsent;
+  if (record.state == StoredRecord::State::kDamaged) rule_ = Rule::kRestores;
+  merged_.is_cut_otherwise = !was_absent && (!record.container.paging || !theirs.paging);
+  if (!record.container.paging) Split(pages_, record, /*cuts=*/false);
+  if (!record.container.paging) return std::unexpected(Refusal::kFailed);
+  large_ = &pages_.Open(record);
+
+  Container root = AsPaged(theirs);
+  const std::vector<Page> pages = std::move(root.paging->pages);
+  ReceivedDots cleared = DecodeCleared(root.paging->cleared);
+  root.paging.emplace();
+  MergeRoot(record, std::move(root), now_ms);
+  // The key is gone here, with all that was received of it.
+  if (was_absent && merged_.was_lost && rule_ == Rule::kRemoves) cleared.Join(received());
+  if (!large_->cleared.Includes(cleared)) {
+    merged_.changed = true;
+    pages_.Clear(*large_, cleared, /*is_all=*/false);
+    // A node that has become alone drops a root without pages.
+    if (pages_.Find(record.store_key) == nullptr) return std::unexpected(Refusal::kStale);
+  }
+  const bool is_sound =
+      std::ranges::all_of(pages, [this](const Page& page) { return MergePage(page); });
+  pages_.Settle(*large_, strays_);
+  if (!is_sound) return std::unexpected(Refusal::kFailed);
+  return std::move(merged_);
+}
+
+void PageMerger::MergeRoot(StoredRecord& root, Container theirs, int64_t now_ms) {
+  if (theirs.context.empty()) return;
+  theirs.own_contiguous = false;
+  merged_.was_lost = owns() && HasLost(theirs, root.container, received());
+  if (owns() && rule_ != Rule::kRestores) DropRemovedAtPeer(theirs, &root.container, received());
+  const bool is_doubted = merged_.was_lost && rule_ == Rule::kCopy &&
+                          root.container.context.empty() && theirs.IsDeleted() &&
+                          IsAllReceived(theirs.context, received());
+  merged_.may_differ = is_doubted;
+  Container both = Sync(root.container, theirs);
+  if (is_doubted || both == root.container) return;
+  root.container = std::move(both);
+  records_.Save(root, now_ms);
+  merged_.changed = true;
+}
+
+// Returns false if a page here is damaged, as the next ones do.
+bool PageMerger::MergePage(const Page& theirs) {
+  for (PageRange part : PartsToMerge(theirs)) {
+    const bool is_finer = part != theirs.range;
+    if (IsPlanted(Mutation::kMergesIntoCoarser)) part = large_->directory.At(part.first).range;
+    if (!CutAround(part)) return false;
+    if (!MergePart(part, is_finer ? PartOf(theirs.container, part) : theirs.container, is_finer))
+      return false;
+  }
+  return true;
+}
+
+// The pages and gaps here, as far as they lie in the other one's page.
+std::vector<PageRange> PageMerger::PartsToMerge(const Page& theirs) {
+  const auto part_at = [&](ItemPlace place) {
+    const PageRange here = large_->directory.At(place).range;
+    return PageRange{std::max(here.first, theirs.range.first),
+                     std::min(here.last, theirs.range.last)};
+  };
+  std::vector<PageRange> parts = {part_at(theirs.range.first)};
+  while (parts.back().last != theirs.range.last) {
+    parts.push_back(part_at(parts.back().last + 1));
+    if (parts.size() != std::size(kCollectionTypes) + pages_.slice()) continue;
+    const auto places = PlacesWithNews(theirs);
+    if (!places) continue;
+    parts.clear();
+    for (const ItemPlace place : *places) {
+      if (parts.empty() || !parts.back().Has(place)) parts.push_back(part_at(place));
+    }
+    merged_.is_cut_otherwise = true;
+    break;
+  }
+  return parts;
+}
+
+// One page may meet thousands. If the removals that it knows of were received here, only its own
+// items are news. One more removal, of items that were received, concerns only pages with items.
+std::optional<std::vector<ItemPlace>> PageMerger::PlacesWithNews(const Page& theirs) {
+  if (!owns()) return std::nullopt;
+  const Container& page = theirs.container;
+  ReceivedDots known = records_.vnodes().ReceivedWithTurn(large_->partition());
+  for (const Dot dot : LiveDotsOfItems(page)) known.Add(dot);
+  std::vector<ItemPlace> places;
+  if (!IsAllReceived(page.context, known)) {
+    const auto news = std::ranges::count_if(dots_, [&known](Dot dot) { return known.Add(dot); });
+    if (news > 1 || !IsAllReceived(page.context, known)) return std::nullopt;
+    const PageDirectory& directory = large_->directory;
+    for (uint64_t rank = directory.ItemsBefore(theirs.range.first); rank < directory.items();) {
+      uint64_t within = rank;
+      const PageDirectory::Entry& entry = directory.OfRank(within);
+      if (entry.range.first > theirs.range.last) break;
+      places.push_back(std::max(entry.range.first, theirs.range.first));
+      rank += entry.items;
+    }
+  }
+  for (const Element& each : page.elements) places.push_back(each.place());
+  for (const ElementCounter& each : page.element_counters) places.push_back(each.place());
+  std::ranges::sort(places);
+  return places;
+}
+
+bool PageMerger::CutAround(PageRange range) {
+  const PageDirectory::Entry here = large_->directory.At(range.first);
+  if (here.stamp == 0 || here.range == range) return true;
+  merged_.is_cut_otherwise = true;
+  pages_.LoadToChange(*large_, here.range, page_);
+  if (page_.state != StoredRecord::State::kSound) {
+    if (rule_ == Rule::kCopy) return false;
+    rule_ = Rule::kRestores;
+    pages_.Erase(*large_, here.range, page_);
+    return true;
+  }
+  std::vector<ItemPlace> cuts;
+  if (here.range.first < range.first) cuts.push_back(range.first);
+  if (range.last < here.range.last) cuts.push_back(range.last + 1);
+  pages_.Save(*large_, here.range, page_, cuts);
+  return true;
+}
+
+bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
+  pages_.LoadToChange(*large_, range, page_);
+  const Container& here = page_.container;
+  const bool exists = page_.state == StoredRecord::State::kSound;
+  const bool is_damaged = !exists && large_->directory.At(range.first).stamp != 0;
+  if (is_damaged && rule_ == Rule::kCopy) return false;
+  if (is_finer) {
+    merged_.is_cut_otherwise = true;
+    merged_.may_differ |= !theirs.IsDeleted();
+    if (!theirs.IsDeleted()) merged_.finer.push_back(range);
+  }
+  theirs.own_contiguous &= is_own_;
+  DropCleared(theirs, large_->cleared);
+  const bool is_lost = owns() && HasLost(theirs, here, received());
+  merged_.was_lost |= is_lost;
+  if (is_lost && rule_ != Rule::kRestores && !is_damaged)
+    DropRemovedAtPeer(theirs, &here, received());
+  // As in ApplyCopy: a context that says nothing new would turn a loss here into a removal.
+  const bool is_known = !exists && !is_damaged && !is_own_ && owns() && theirs.IsDeleted() &&
+                        IsAllReceived(theirs.context, received());
+  if (is_known && !(is_lost && rule_ == Rule::kRemoves)) {
+    merged_.may_differ |= is_lost;
+    return true;
+  }
+  Container both = Sync(here, theirs);
+  if (exists && both == here) return true;
+  // Only this replica may know how much of a count was cleared.
+  const bool has_cleared_counts =
+      !both.element_counters.empty() && large_->cleared != ReceivedDots();
+  merged_.may_differ |= has_cleared_counts && DigestOfLive(both) != DigestOfLive(theirs);
+  NoteNewDots(theirs, here);
+  page_.container = std::move(both);
+  pages_.Save(*large_, range, page_,
+              cuts_ ? CutsOf(page_.container, pages_.page_bytes()) : std::vector<ItemPlace>());
+  merged_.changed = true;
+  return true;
+}
+
+// The dots of a page are scattered over those of its collection. Noted one by one, they would leave
+// millions of gaps while a replica is filled. So those far from the received ones are strays, until
+// owners have compared.
+void PageMerger::NoteNewDots(const Container& theirs, const Container& here) {
+  for (const Dot dot : LiveDotsOfItems(theirs)) {
+    if (here.context.Covers(dot)) continue;
+    if (owns() && (received().Has(dot) || std::ranges::binary_search(dots_, dot))) continue;
+    if (owns() && dot.number <= received().BaseOf(dot.actor) + pages_.slice() * pages_.slice()) {
+      records_.vnodes().Receive(large_->partition(), dot);
+    } else if (!strays_.Covers(dot)) {
+      Context around;
+      around.AppendInterval({dot.actor, 1, dot.number});
+      strays_.Join(around);
+    }
+  }
+}
+
+}  // namespace cartwheel::cluster

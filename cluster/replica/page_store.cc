@@ -1,0 +1,394 @@
+#include "cluster/replica/page_store.h"
+
+#include "cluster/record/apply.h"
+#include "cluster/record/owned_container.h"
+#include "cluster/record/pages.h"
+#include "cluster/replica/key_walk.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::cluster {
+namespace {
+
+constexpr std::string_view kSweepsKey = "sweep";
+
+std::string SweepKey(std::string_view store_key) {
+  return std::string(kSweepsKey).append(store_key);
+}
+
+std::string BehindPrefix(std::string prefix) {
+  ++prefix.back();
+  return prefix;
+}
+
+}  // namespace
+
+// The mark stays when the directories go, so that the next start knows that there may be pages.
+PageStore::PageStore(RecordStore& records, Hints& hints, uint64_t run, bool may_lack)
+    : records_(records), hints_(hints), run_(run) {
+  const std::string prefix(kDirectoriesKey);
+  has_any_ = records_.engine().Get(storage::Keyspace::kMeta, prefix).has_value();
+  if (may_lack && has_any_)
+    records_.engine().DeleteRange(storage::Keyspace::kMeta, prefix + '\0', BehindPrefix(prefix));
+  if (!IsPlanted(Mutation::kForgetsSweeps)) LoadSweeps();
+}
+
+// Redis keeps the order of a hash's fields up to 128 of them, and pages keep none.
+bool PageStore::NeedsPages(const StoredRecord& record) const {
+  const Container& container = record.container;
+  const bool is_packed = !record.packed.empty();
+  const size_t bytes = is_packed ? record.packed.bytes.size() : StoredBytesOfItems(container);
+  const size_t items = is_packed ? record.packed.count
+                                 : container.elements.size() + container.element_counters.size();
+  return bytes > (items > page_bytes_ / 8 ? 4 : 32) * page_bytes_;
+}
+
+// ---- collections
+
+LargeCollection& PageStore::Open(const StoredRecord& root, bool is_new) {
+  if (LargeCollection* const open = open_.Find(root.store_key)) {
+    open->type = root.container.paging->type;
+    return *open;
+  }
+  has_any_ = true;
+  LargeCollection& large = open_.Add(root.store_key);
+  large.stamp = ++stamp_;
+  large.type = root.container.paging->type;
+  large.cleared = DecodeCleared(root.container.paging->cleared);
+  large.strays = root.container.paging->strays;
+  const bool is_stored = large.directory.Load(records_.engine(), large.store_key, large.stamp);
+  if (is_new) {
+    records_.engine().Put(storage::Keyspace::kMeta, kDirectoriesKey, {});
+  } else if (!is_stored && (!Rebuild(large).empty() || large.directory.type() != large.type)) {
+    Distrust(large);  // a read may not write
+  }
+  return large;
+}
+
+LargeCollection* PageStore::Find(std::string_view store_key) {
+  if (LargeCollection* const open = open_.Find(store_key)) return open;
+  const auto stored = records_.engine().Get(storage::Keyspace::kData, store_key);
+  if (!stored || !PeekIsRoot(*stored)) return nullptr;
+  root_.store_key = store_key;
+  records_.Load(root_);
+  return root_.container.paging ? &Open(root_) : nullptr;
+}
+
+LargeCollection* PageStore::Find(const KeyRef& ref) {
+  if (!has_any_) return nullptr;
+  EncodeStoreKey(ref, key_);
+  return Find(key_);
+}
+
+void PageStore::Adopt(StoredRecord& damaged) {
+  if (!has_any_) return;
+  PageDirectory stored;
+  const LargeCollection* const open = open_.Find(damaged.store_key);
+  if (open == nullptr && !stored.Load(records_.engine(), damaged.store_key, 1)) return;
+  damaged.container.paging.emplace().type = (open == nullptr ? stored : open->directory).type();
+}
+
+void PageStore::LoadRoot(const LargeCollection& large) {
+  root_.store_key = large.store_key;
+  records_.LoadToChange(root_);
+  if (!root_.container.paging) root_.container.paging.emplace().type = large.type;  // it was lost
+}
+
+void PageStore::SetType(LargeCollection& large, Type type) {
+  if (std::exchange(large.type, type) == type) return;
+  LoadRoot(large);
+  root_.container.paging->type = type;
+  records_.Save(root_, 0);
+}
+
+void PageStore::Settle(LargeCollection& large, const Context& strays) {
+  if (!large.strays.Includes(strays)) {
+    large.strays.Join(strays);
+    LoadRoot(large);
+    root_.container.paging->strays = large.strays;
+    records_.Save(root_, 0);
+  }
+  if (IsSwept(large.store_key)) return;
+  SetType(large, large.directory.type());
+  if (large.directory.pages() > 0 || !records_.ownership().alone) return;
+  LoadRoot(large);
+  root_.container.paging.reset();
+  root_.container.elements.clear();
+  root_.container.IsDeleted() ? records_.Erase(root_) : void(records_.Save(root_, 0));
+  Drop(large);
+}
+
+void PageStore::Drop(LargeCollection& large) {
+  large.directory.Erase(records_.engine(), large.store_key);
+  open_.Close(large);
+}
+
+void PageStore::EraseRecord(StoredRecord& record) {
+  if (record.is_page()) {
+    LargeCollection* const large = Find({record.database(), record.key()});
+    if (large == nullptr || record.state == StoredRecord::State::kAbsent)
+      return records_.Erase(record);
+    Erase(*large, *DecodeStoreKey(record.store_key)->page, record);
+    Settle(*large);
+    if (large->directory.pages() > 0 || records_.ownership().Owns(large->partition())) return;
+    LoadRoot(*large);
+    if (root_.container.context.empty() && !hints_.IsOwed(root_.store_key)) EraseRecord(root_);
+  } else if (!record.container.paging) {
+    records_.Erase(record);
+  } else if (LargeCollection& large = Open(record); large.directory.pages() == 0) {
+    records_.Erase(record);
+    Drop(large);
+  } else {
+    OptionalPaging paging = std::move(record.container.paging);
+    record.container.clear();
+    record.container.paging = std::move(paging);
+    records_.Save(record, 0);
+  }
+}
+
+// A sweep ends when it finds no root.
+void PageStore::ForgetDatabase(std::optional<Database> database) {
+  if (!has_any_) return;
+  const std::string prefix(kDirectoriesKey);
+  const std::string begin = prefix + static_cast<char>(database.value_or(0));
+  records_.engine().DeleteRange(storage::Keyspace::kMeta, begin,
+                                BehindPrefix(database ? begin : prefix));
+  open_.ForEach([&](LargeCollection& large) {
+    if (!database || large.ref().database == database) open_.Close(large);
+  });
+}
+
+// ---- pages
+
+void PageStore::Load(const LargeCollection& large, PageRange range, StoredRecord& page) {
+  EncodePageKey(large.store_key, range, page.store_key);
+  records_.LoadPacked(page);
+}
+
+void PageStore::LoadToChange(const LargeCollection& large, PageRange range, StoredRecord& page,
+                             bool leaves_packed) {
+  Load(large, range, page);
+  const bool is_swept = IsSwept(large.store_key);
+  const bool has_digests = records_.trees().Follows(large.partition()) ||
+                           large.digest_survey.state != Survey::State::kUnwanted;
+  if (!leaves_packed || is_swept || has_digests) records_.Unpack(page);
+  records_.PrepareToChange(page);
+  if (is_swept) DropCleared(page.container, large.cleared);
+}
+
+void PageStore::Save(LargeCollection& large, PageRange range, StoredRecord& page,
+                     std::span<const ItemPlace> cuts) {
+  const bool is_empty = page.packed.empty() && page.container.IsDeleted();
+  if (is_empty && records_.ownership().alone) return Erase(large, range, page);
+  Follow(large, range, page);
+  if (cuts.empty()) return Store(large, range, page);
+  const OwnedContainer whole(std::move(page.container));
+  records_.Erase(page);
+  large.directory.Remove(range);
+  for (Page& part : Cut(whole.get(), range, cuts)) {
+    other_ = {};
+    EncodePageKey(large.store_key, part.range, other_.store_key);
+    other_.container = std::move(part.container);
+    Store(large, part.range, other_);
+    hints_.PassOn(page.store_key, other_.store_key);
+  }
+}
+
+void PageStore::Store(LargeCollection& large, PageRange range, StoredRecord& page) {
+  const uint32_t items = ItemsIn(page, TypeAt(range.first));
+  const auto bytes = static_cast<uint32_t>(records_.Save(page, 0));
+  NoteChange(large);
+  large.directory.Set({.range = range, .items = items, .bytes = bytes, .stamp = large.stamp});
+}
+
+void PageStore::Erase(LargeCollection& large, PageRange range, StoredRecord& page) {
+  page.packed.clear();
+  page.container.clear();
+  Follow(large, range, page);
+  records_.Erase(page);
+  large.directory.Remove(range);
+  NoteChange(large);
+}
+
+void PageStore::NoteChange(LargeCollection& large) {
+  large.stamp = ++stamp_;
+  open_.NoteChange(large);
+}
+
+// Before the page is stored.
+void PageStore::Follow(LargeCollection& large, PageRange range, const StoredRecord& page) {
+  if (page.state != StoredRecord::State::kSound && large.directory.At(range.first).stamp != 0)
+    return DropSurveys(large);  // it is damaged or lost
+  const bool has_order =
+      large.order_survey.Follows(range) && TypeAt(range.first) == Type::kSortedSet;
+  const bool has_digest = large.digest_survey.Follows(range);
+  if (!has_order && !has_digest) return;
+  Load(large, range, other_);
+  if (has_order) Reindex(other_, page, large.order);
+  if (!has_digest) return;
+  records_.Unpack(other_);
+  large.digest ^= DigestOfLive(other_.container) ^ DigestOfLive(page.container);
+}
+
+void PageStore::DropSurveys(LargeCollection& large) {
+  open_.DropOrder(large);
+  large.digest_survey = {};
+  large.digest = 0;
+}
+
+Container PageStore::WithRoot(const KeyRef& ref, Page page) {
+  EncodeStoreKey(ref, root_.store_key);
+  records_.Load(root_);
+  const Container& root = root_.container;
+  Container both = root.paging && root.versions.empty() ? root : Container();
+  both.paging.emplace().pages.push_back(std::move(page));
+  if (root.paging) both.paging->cleared = root.paging->cleared;
+  return both;
+}
+
+// ---- a directory that is lost
+
+// Reads all pages of the slot. A damaged log can have kept both a page and some of its parts.
+// Returns such pages, and leaves them out.
+std::vector<PageRange> PageStore::Rebuild(LargeCollection& large) {
+  const KeyRef ref = large.ref();
+  const std::string first = StoreKeyPrefix(SlotIn(large.store_key), PagesOf(ref.database), 0);
+  std::vector<PageDirectory::Entry> found;
+  NoteChange(large);
+  other_.packed.clear();
+  KeyWalk walk(records_, large.partition());
+  for (walk.Seek(first); walk.AtKey() && walk.store_key().starts_with(first.substr(0, 3));
+       walk.Next()) {
+    if (walk.parts().key != ref.key) continue;
+    const PageRange range = *walk.parts().page;
+    const uint32_t items = walk.Read(other_.container) ? ItemsIn(other_, TypeAt(range.first)) : 1;
+    found.push_back({range, items, static_cast<uint32_t>(walk.bytes()), large.stamp});
+  }
+  std::ranges::sort(found, {}, [](const auto& each) {
+    return std::pair(each.range.last - each.range.first, each.range.first);
+  });
+  DropSurveys(large);
+  large.directory.Clear();
+  std::vector<PageRange> overlapped;
+  for (const PageDirectory::Entry& entry : found) {
+    const PageDirectory::Entry* const next = large.directory.From(entry.range.first);
+    const bool fits = next == nullptr || next->range.first > entry.range.last;
+    fits ? large.directory.Set(entry) : overlapped.push_back(entry.range);
+  }
+  return overlapped;
+}
+
+void PageStore::FillGaps(LargeCollection& large, PageRange overlapped) {
+  StoredRecord page;
+  LoadToChange(large, overlapped, page);
+  const OwnedContainer whole(page.container);
+  records_.Erase(page);
+  for (PageRange rest = overlapped;;) {
+    const PageDirectory::Entry here = large.directory.At(rest.first);
+    const PageRange part{rest.first, std::min(here.range.last, rest.last)};
+    if (here.stamp == 0) {
+      LoadToChange(large, part, page);
+      page.container = PartOf(whole.get(), part);
+      Save(large, part, page);
+    }
+    if (part.last == rest.last) return;
+    rest.first = part.last + 1;
+  }
+}
+
+// ---- sweeps
+
+ReceivedDots PageStore::DotsAround(const LargeCollection& large) {
+  ReceivedDots dots = records_.vnodes().ReceivedWithTurn(large.partition());
+  for (const ActorId actor : dots.actors()) dots.RaiseBase(actor, dots.HighestOf(actor));
+  for (const Context::Interval& each : large.strays.intervals())
+    dots.RaiseBase(each.actor, each.last);
+  if (!records_.ownership().alone) return dots;
+  // Damage may have taken what was noted of earlier actors. None of them writes any more.
+  const Vnode& vnode = records_.vnodes().Of(large.partition());
+  for (size_t i = 0; i < vnode.actors.size(); ++i) {
+    if (vnode.actors.ActorOf(i) != vnode.actor) dots.Close(*vnode.actors.ActorOf(i));
+  }
+  return dots;
+}
+
+void PageStore::Clear(LargeCollection& large, const ReceivedDots& dots, bool is_all) {
+  large.cleared.Join(dots);
+  if (is_all) large.type = Type::kString;
+  LoadRoot(large);
+  root_.container.paging->cleared = EncodeCleared(large.cleared);
+  root_.container.paging->type = large.type;
+  records_.Save(root_, 0);
+  DropSurveys(large);
+  NoteChange(large);
+  records_.engine().Put(storage::Keyspace::kMeta, SweepKey(large.store_key), {});
+  sweeps_[large.store_key] = 0;
+  Sweep(large.store_key);
+}
+
+void PageStore::Sweep(const std::string& store_key) {
+  const auto sweep = sweeps_.find(store_key);
+  LargeCollection* const large = Find(store_key);
+  const PageDirectory::Entry* next =
+      large == nullptr ? nullptr : large->directory.From(sweep->second);
+  for (size_t left = 4 * slice(); next != nullptr && left > 0; --left) {
+    const PageRange range = next->range;
+    SweepPage(*large, range);
+    next = large->directory.Behind(range);
+  }
+  if (next != nullptr) {
+    sweep->second = next->range.first;
+    return;
+  }
+  records_.engine().Delete(storage::Keyspace::kMeta, SweepKey(store_key));
+  sweeps_.erase(sweep);
+  if (large != nullptr) Settle(*large);
+}
+
+// A page goes if the root says all that it would say. Counters stay: a concurrent increment has to
+// meet their sums.
+void PageStore::SweepPage(LargeCollection& large, PageRange range) {
+  StoredRecord page;
+  Load(large, range, page);
+  const Container& container = page.container;
+  const bool goes =
+      container.element_counters.empty() && IsAllReceived(container.context, large.cleared);
+  if (!goes || records_.trees().Follows(large.partition())) records_.Unpack(page);
+  records_.PrepareToChange(page);
+  if (goes) {
+    hints_.PassOn(page.store_key, large.store_key);
+    Erase(large, range, page);
+  } else if (DropCleared(page.container, large.cleared) || records_.ownership().alone) {
+    Save(large, range, page);
+  }
+}
+
+void PageStore::LoadSweeps() {
+  sweeps_.clear();
+  const auto cursor = records_.engine().NewCursor(storage::Keyspace::kMeta);
+  for (cursor->Seek(kSweepsKey); cursor->Valid() && cursor->key().starts_with(kSweepsKey);
+       cursor->Next()) {
+    const std::string_view store_key = cursor->key().substr(kSweepsKey.size());
+    if (DecodeStoreKey(store_key)) sweeps_.emplace(store_key, 0);
+  }
+}
+
+// ---- the turn
+
+void PageStore::Stage() {
+  if (!has_any_) return;
+  for (const std::string& store_key : std::exchange(distrusted_, {})) {
+    LargeCollection* const large = Find(store_key);
+    if (large == nullptr) continue;
+    for (const PageRange range : Rebuild(*large)) FillGaps(*large, range);
+    Settle(*large);
+  }
+  open_.Stage(records_.engine());
+}
+
+void PageStore::OnCommit(bool committed) {
+  if (committed || !has_any_) return;
+  open_.ForEach([this](LargeCollection& large) { open_.Close(large); });
+  LoadSweeps();
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,130 @@
+// The pages of this node's large collections, and everything that changes with one: its directory,
+// the order index, what is owed of it, and what the root says about its pages.
+//
+// Invariant: a key that has pages has a root. All that is stored changes in one batch.
+//
+// A collection is deleted by a note in its root: these dots are cleared. A sweep then removes their
+// items in slices, also after a restart. Until it ends, the directory's counts are of no use.
+//
+//   "sweep" store key of the root  (in the keyspace kMeta, without a value)
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "cluster/replica/hints.h"
+#include "cluster/replica/open_collections.h"
+#include "cluster/replica/record_store.h"
+
+namespace cartwheel::cluster {
+
+class PageStore {
+ public:
+  // `run`: another one, and not 0, for each start. `may_lack`: the log was damaged, so that
+  // directories may not match their pages.
+  PageStore(RecordStore& records, Hints& hints, uint64_t run, bool may_lack);
+
+  // A page is cut beyond so many bytes of items. The other limits follow from it.
+  void SetPageBytes(size_t bytes) { page_bytes_ = bytes; }
+  size_t page_bytes() const { return page_bytes_; }
+  // So many pages are about a millisecond of work.
+  size_t slice() const { return std::clamp<size_t>(page_bytes_ / 32, 1, 32); }
+  // Whether the items have outgrown the record of their key.
+  bool NeedsPages(const StoredRecord& record) const;
+
+  // ---- collections; valid until the turn ends
+
+  // Whether a key may have pages.
+  bool has_any() const { return has_any_; }
+  // `root` has Paging. `is_new`: since this moment.
+  LargeCollection& Open(const StoredRecord& root, bool is_new = false);
+  // Returns nullptr if the key has no root.
+  LargeCollection* Find(std::string_view store_key);
+  LargeCollection* Find(const KeyRef& ref);
+  // Gives a damaged record that has pages the Paging by which it becomes their root again.
+  void Adopt(StoredRecord& damaged);
+  // After pages have changed: the root gets their type, and these strays. A root without pages goes
+  // if no node needs it.
+  void Settle(LargeCollection& large, const Context& strays = {});
+  // The same with the type of a write, which may come before a sweep has ended.
+  void SetType(LargeCollection& large, Type type);
+  // Erases a record of any kind that was loaded to be changed. A root with pages is only emptied.
+  void EraseRecord(StoredRecord& record);
+  // Forgets all about a database, or about all, whose records were erased.
+  void ForgetDatabase(std::optional<Database> database);
+
+  // ---- pages; `range` is that of a page, or lies in a gap
+
+  // Leaves the items packed where it can.
+  void Load(const LargeCollection& large, PageRange range, StoredRecord& page);
+  void LoadToChange(const LargeCollection& large, PageRange range, StoredRecord& page,
+                    bool leaves_packed = false);
+  // Stores it as one page more than there are `cuts`.
+  void Save(LargeCollection& large, PageRange range, StoredRecord& page,
+            std::span<const ItemPlace> cuts = {});
+  void Erase(LargeCollection& large, PageRange range, StoredRecord& page);
+  // The directory does not match the pages, and is made again with the turn's commit.
+  void Distrust(const LargeCollection& large) { distrusted_.insert(large.store_key); }
+  // Returns a page as it travels to another node, with its root if that is small.
+  Container WithRoot(const KeyRef& ref, Page page);
+
+  // ---- sweeps
+
+  // Clears these dots, and sweeps a first slice. `is_all`: no item here has another dot.
+  void Clear(LargeCollection& large, const ReceivedDots& dots, bool is_all);
+  // Dots that include those of all items here, and of some that have not come yet.
+  ReceivedDots DotsAround(const LargeCollection& large);
+  bool IsSwept(std::string_view store_key) const {
+    return !sweeps_.empty() && sweeps_.contains(store_key);
+  }
+  bool has_sweeps() const { return !sweeps_.empty(); }
+  // A slice of one sweep, or of the first.
+  void Sweep(const std::string& store_key);
+  void SweepAny() { Sweep(std::string(sweeps_.begin()->first)); }
+
+  // ---- the turn
+
+  void Stage();
+  void OnCommit(bool committed);
+  OpenCollections& open() { return open_; }
+  RecordStore& records() { return records_; }
+  Hints& hints() { return hints_; }
+  // The present, as a cursor that has told of all changes.
+  PageCursor now() const { return {.run = run_, .since = stamp_}; }
+
+ private:
+  void LoadRoot(const LargeCollection& large);
+  void Drop(LargeCollection& large);
+  void Follow(LargeCollection& large, PageRange range, const StoredRecord& page);
+  void Store(LargeCollection& large, PageRange range, StoredRecord& page);
+  void NoteChange(LargeCollection& large);
+  void DropSurveys(LargeCollection& large);
+  std::vector<PageRange> Rebuild(LargeCollection& large);
+  void FillGaps(LargeCollection& large, PageRange overlapped);
+  void SweepPage(LargeCollection& large, PageRange range);
+  void LoadSweeps();
+
+  RecordStore& records_;
+  Hints& hints_;
+  OpenCollections open_;
+  std::map<std::string, ItemPlace, std::less<>> sweeps_;  // where each goes on
+  std::set<std::string> distrusted_;
+  size_t page_bytes_ = 1024;
+  uint64_t run_;
+  uint64_t stamp_ = 0;
+  bool has_any_ = false;
+  StoredRecord root_;  // scratch, reused, as the next two
+  StoredRecord other_;
+  std::string key_;
+};
+
+}  // namespace cartwheel::cluster

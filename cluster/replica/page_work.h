@@ -1,0 +1,65 @@
+// Work on large collections that takes more than one turn: sweeps, surveys, and commands that hold
+// a key meanwhile. A command on such a key waits. Commands on other keys do not.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "cluster/replica/page_store.h"
+
+namespace cartwheel::cluster {
+
+// What a command needs of a large collection besides its pages.
+enum class Needs : uint8_t { kNothing, kOrder, kDigest };
+
+class PageWork {
+ public:
+  explicit PageWork(PageStore& pages) : pages_(pages) {}
+
+  // While there is one, other commands wait for the key, and its copies are refused.
+  class Hold {
+   public:
+    Hold(PageWork& work, const KeyRef& ref);
+    ~Hold();
+    Hold(const Hold&) = delete;
+    Hold& operator=(const Hold&) = delete;
+
+   private:
+    PageWork& work_;
+    std::multiset<std::string, std::less<>>::iterator held_;
+  };
+  bool IsHeld(const KeyRef& ref) { return !held_.empty() && held_.contains(StoreKeyOf(ref)); }
+  bool IsSwept(const KeyRef& ref) { return pages_.has_sweeps() && pages_.IsSwept(StoreKeyOf(ref)); }
+  // Whether any key is held or swept.
+  bool is_busy() const { return !held_.empty() || pages_.has_sweeps(); }
+
+  // Whether a command can run now. If not, the work that it waits for is under way.
+  bool Prepare(const KeyRef& ref, Needs needs);
+  // For a command that cannot wait: ends the key's sweep, or a survey. Returns false if a page is
+  // damaged.
+  void FinishSweep(const KeyRef& ref);
+  bool Finish(LargeCollection& large, Needs needs);
+
+  bool has_work() const;
+  // One slice of each kind.
+  void Work();
+  // Whether something has ended since the last call that commands may wait for.
+  bool TakeProgress();
+
+ private:
+  const std::string& StoreKeyOf(const KeyRef& ref);
+  bool Advance(LargeCollection& large, Needs needs);
+
+  PageStore& pages_;
+  std::multiset<std::string, std::less<>> held_;
+  std::set<std::pair<std::string, Needs>> surveys_;
+  std::set<std::string> awaited_sweeps_;
+  bool is_hold_awaited_ = false;
+  bool has_progress_ = false;
+  std::string key_;  // scratch, reused
+};
+
+}  // namespace cartwheel::cluster

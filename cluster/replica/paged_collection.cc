@@ -1,0 +1,353 @@
+#include "cluster/replica/paged_collection.h"
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "cluster/record/owned_container.h"
+#include "cluster/record/small_collection.h"
+
+namespace cartwheel::cluster {
+
+struct PagedCollection::OpenPage {
+  PageRange range;
+  uint64_t stored = 0;  // items, before the changes
+  bool is_changed = false;
+  StoredRecord record;
+  std::unique_ptr<OwnedContainer> owned;
+  std::optional<SmallCollection> items;
+};
+
+PagedCollection::PagedCollection(PageStore& pages, PageWork& work, LargeCollection& large,
+                                 bool lasts)
+    : pages_(pages),
+      work_(work),
+      large_(&large),
+      stamp_(large.stamp),
+      type_(large.type),
+      lasts_(lasts),
+      size_(large.directory.ItemsOf(large.type)) {
+  if (size_ > 0) return;
+  pages_.Distrust(large);
+  is_damaged_ = true;
+  size_ = 1;  // as commands expect of a key that exists
+}
+
+PagedCollection::~PagedCollection() = default;
+
+bool PagedCollection::Resume(LargeCollection* large) {
+  last_.reset();
+  decoded_.clear();
+  large_ = large;
+  return large != nullptr && large->stamp == stamp_;
+}
+
+bool PagedCollection::is_damaged() const {
+  return is_damaged_ || (last_ != nullptr && last_->items->is_damaged());
+}
+
+std::string_view PagedCollection::Keep(std::string bytes) {
+  if (bytes.empty()) return {};
+  return kept_.emplace_front(std::move(bytes));
+}
+
+ElementsChange PagedCollection::TakeChange() {
+  ElementsChange all;
+  all.type = type_;
+  for (const auto& [last, page] : changed_) all.Join(page->items->change());
+  if (changed_.size() == 1) all.found_at = changed_.begin()->second->items->change().found_at;
+  return all;
+}
+
+std::span<const ItemSiblings> PagedCollection::siblings() {
+  siblings_.clear();
+  for (const OpenPages* const pages : {&decoded_, &changed_}) {
+    for (const auto& [last, page] : *pages) {
+      for (const ItemSiblings& item : page->items->siblings()) siblings_.push_back(item);
+    }
+    if (lasts_) break;  // or each command would count those of the commands before it
+  }
+  return siblings_;
+}
+
+// ---- pages
+
+// Valid until the next page is looked at, unless it is changed. A gap is an empty page.
+PagedCollection::OpenPage& PagedCollection::PageAt(ItemPlace place) {
+  for (OpenPages* const pages : {&changed_, &decoded_}) {
+    const auto found = pages->lower_bound(place);
+    if (found != pages->end() && found->second->range.Has(place)) return *found->second;
+  }
+  if (last_ != nullptr && last_->range.Has(place)) return *last_;
+  return Load(large_->directory.At(place));
+}
+
+PagedCollection::OpenPage& PagedCollection::Load(const PageDirectory::Entry& entry) {
+  is_damaged_ = is_damaged();
+  if (last_ == nullptr) last_ = std::make_unique_for_overwrite<OpenPage>();
+  OpenPage& page = *last_;
+  page.range = entry.range;
+  page.stored = entry.items;
+  pages_.Load(*large_, entry.range, page.record);
+  const SmallCollection::Options options{.counts = !pages_.records().ownership().alone};
+  const bool is_packed = !page.record.packed.empty();
+  is_packed ? page.items.emplace(page.record.packed, options)
+            : page.items.emplace(&page.record.container, type_, options);
+  if (page.record.state == StoredRecord::State::kDamaged) {
+    is_damaged_ = true;
+  } else if (page.items->size() != entry.items) {
+    is_damaged_ = true;
+    pages_.Distrust(*large_);
+  }
+  if (!is_packed) decoded_[entry.range.last] = std::move(last_);
+  return page;
+}
+
+// In the order of pages. Takes the items before the page off `rank`. Returns nullptr after damage.
+PagedCollection::OpenPage* PagedCollection::PageOfRank(uint64_t& rank) {
+  if (is_damaged_ || rank >= size_) return nullptr;
+  const PageDirectory& directory = large_->directory;  // the type that is shown is its first
+  for (const auto& [last, page] : changed_) {
+    const uint64_t before = directory.ItemsBefore(page->range.first);
+    if (rank < before) break;
+    if (rank < before + page->items->size()) {
+      rank -= before;
+      return page.get();
+    }
+    rank += page->stored - page->items->size();
+  }
+  OpenPage& page = PageAt(directory.OfRank(rank).range.first);
+  return is_damaged_ ? nullptr : &page;
+}
+
+uint64_t PagedCollection::ItemsBefore(const OpenPage& page) const {
+  uint64_t items = large_->directory.ItemsBefore(page.range.first);
+  for (const auto& [last, each] : changed_) {
+    if (last < page.range.first) items += each->items->size() - each->stored;
+  }
+  return items;
+}
+
+// `look` may look at other pages meanwhile.
+template <typename Look>
+void PagedCollection::Visit(OpenPage& page, const Look& look) {
+  std::unique_ptr<OpenPage> visited = last_.get() == &page ? std::move(last_) : nullptr;
+  look(*page.items);
+  if (visited != nullptr) last_ = std::move(visited);
+}
+
+template <typename Edit>
+void PagedCollection::ChangePage(OpenPage& page, const Edit& edit) {
+  if (is_damaged_) return;
+  if (!std::exchange(page.is_changed, true)) {
+    changed_[page.range.last] = last_.get() == &page
+                                    ? std::move(last_)
+                                    : std::move(decoded_.extract(page.range.last).mapped());
+    if (lasts_) {
+      pages_.records().Unpack(page.record);
+      page.owned = std::make_unique<OwnedContainer>(page.record.container);
+      page.items.emplace(&page.owned->get(), type_,
+                         SmallCollection::Options{.counts = !pages_.records().ownership().alone});
+      is_damaged_ = page.items->size() != page.stored;
+      if (is_damaged_) return;
+    }
+  }
+  size_ -= page.items->size();
+  edit(*page.items);
+  size_ += page.items->size();
+  is_damaged_ = page.items->is_damaged();
+}
+
+// ---- by name
+
+// The caller tells the order what comes.
+template <typename Edit>
+void PagedCollection::ChangeItem(std::string_view name, const Edit& edit) {
+  ChangePage(PageAt(ItemPlaceOf(type_, name)), [&](SmallCollection& items) {
+    const std::string_view lasting = Lasting(name);
+    if (type_ == Type::kSortedSet) {
+      if (const auto before = items.Find(lasting)) order_.Erase({OrderOf(before->score), lasting});
+    }
+    edit(items, lasting);
+  });
+}
+
+std::optional<Item> PagedCollection::Find(std::string_view name) {
+  return PageAt(ItemPlaceOf(type_, name)).items->Find(name);
+}
+
+std::optional<uint64_t> PagedCollection::RankOf(std::string_view name) {
+  OpenPage& page = PageAt(ItemPlaceOf(type_, name));
+  const auto item = page.items->Find(name);
+  if (!item) return std::nullopt;
+  if (type_ != Type::kSortedSet) return ItemsBefore(page) + *page.items->RankOf(name);
+  return HasOrder() ? order_.CountBefore(large_->order, {OrderOf(item->score), name}) : 0;
+}
+
+void PagedCollection::Put(const Item& item) {
+  ChangeItem(item.name, [&](SmallCollection& items, std::string_view name) {
+    items.Put({.name = name, .value = Lasting(item.value), .score = item.score});
+    if (type_ == Type::kSortedSet) order_.Insert({OrderOf(item.score), name});
+  });
+}
+
+bool PagedCollection::Remove(std::string_view name) {
+  if (!Find(name)) return false;
+  ChangeItem(name, [](SmallCollection& items, std::string_view kept) { items.Remove(kept); });
+  return true;
+}
+
+void PagedCollection::AddInteger(std::string_view name, int64_t delta) {
+  ChangeItem(name, [delta](SmallCollection& items, std::string_view kept) {
+    items.AddInteger(kept, delta);
+  });
+}
+
+void PagedCollection::AddScore(std::string_view name, double delta) {
+  ChangeItem(name, [&](SmallCollection& items, std::string_view kept) {
+    order_.Insert({OrderOf(items.Find(kept).value_or(Item{}).score + delta), kept});
+    items.AddScore(kept, delta);
+  });
+}
+
+// A cursor is the beginning of a place, as in a small collection. So a scan goes on at another
+// replica, and after a cut (P38).
+ScanPlace PagedCollection::Scan(ScanPlace from, size_t count, const Each& each) {
+  constexpr int kLeftOut = kPlaceBitsOfItem - kScanBitsOfItem;
+  if (from > ScanPlace{1} << kScanBitsOfItem) return 0;
+  const ItemPlace first = RangeOfType(type_).first;
+  std::vector<std::pair<ScanPlace, Item>> found;
+  ScanPlace until = from;  // all before it is found
+  uint64_t rank = ItemsBefore(PageAt(first + ((std::max<ScanPlace>(from, 1) - 1) << kLeftOut)));
+  while (rank < size_ && (found.size() < count || until <= std::max<ScanPlace>(from, 1))) {
+    uint64_t within = rank;
+    OpenPage* const page = PageOfRank(within);
+    if (page == nullptr) return 0;
+    page->items->ForEach([&](const Item& item) {
+      const ScanPlace place = ScanPlaceOfItem(item.name);
+      if (place >= from) found.emplace_back(place, item);
+    });
+    rank += page->items->size();
+    until = ((page->range.last + 1 - first) >> kLeftOut) + 1;
+  }
+  for (const auto& [place, item] : found) {
+    if (place < until || rank >= size_) each(item);
+  }
+  return rank < size_ ? until : 0;
+}
+
+// ---- by rank
+
+bool PagedCollection::HasOrder() {
+  is_damaged_ = is_damaged_ || !work_.Finish(*large_, Needs::kOrder);
+  if (!is_damaged_ && large_->order.size() != large_->directory.ItemsOf(type_)) {
+    is_damaged_ = true;
+    pages_.Distrust(*large_);
+  }
+  return !is_damaged_;
+}
+
+void PagedCollection::WalkPages(uint64_t first, uint64_t count, const Each& each) {
+  while (count > 0) {
+    uint64_t within = first;
+    OpenPage* const page = PageOfRank(within);
+    if (page == nullptr) return;
+    const uint64_t here = std::min(count, page->items->size() - within);
+    Visit(*page, [&](SmallCollection& items) { items.Range(within, here, each); });
+    first += here;
+    count -= here;
+  }
+}
+
+void PagedCollection::Range(uint64_t first, uint64_t count, const Each& each) {
+  if (type_ != Type::kSortedSet) return WalkPages(first, count, each);
+  if (!HasOrder()) return;
+  order_.Range(large_->order, first, count, [&each](const Scored& member) {
+    each({.name = member.name, .score = ScoreOf(member.order)});
+  });
+}
+
+void PagedCollection::RangeBack(uint64_t first, uint64_t count, const Each& each) {
+  constexpr uint64_t kAtOnce = 512;
+  if (first >= size_) return;
+  if (count == 1) return each(At(first));
+  std::vector<Item> items;
+  for (uint64_t end = first + 1, left = std::min(count, end); left > 0;) {
+    const uint64_t here = std::min(left, kAtOnce);
+    end -= here;
+    left -= here;
+    items.clear();
+    Range(end, here, [&items](const Item& item) { items.push_back(item); });
+    for (const Item& item : std::views::reverse(items)) each(item);
+  }
+}
+
+Item PagedCollection::At(uint64_t rank) {
+  Item found;
+  if (type_ == Type::kSortedSet) {
+    Range(rank, 1, [&found](const Item& item) { found = item; });
+  } else if (OpenPage* const page = PageOfRank(rank)) {
+    found = page->items->At(rank);
+  }
+  return found;
+}
+
+// From the end, as the next one: ranks before the changed pages are found at once.
+void PagedCollection::Erase(uint64_t first, uint64_t count) {
+  if (type_ == Type::kSortedSet) {
+    std::vector<std::string_view> names;
+    Range(first, count, [&](const Item& item) { names.push_back(Keep(std::string(item.name))); });
+    for (const std::string_view name : names) Remove(name);
+    return;
+  }
+  while (count > 0) {
+    uint64_t within = first + count - 1;
+    OpenPage* const page = PageOfRank(within);
+    if (page == nullptr) return;
+    const uint64_t here = std::min(count, within + 1);
+    ChangePage(*page, [&](SmallCollection& items) { items.Erase(within + 1 - here, here); });
+    count -= here;
+  }
+}
+
+void PagedCollection::EraseEach(std::span<const uint64_t> ranks) {
+  for (const uint64_t rank : std::views::reverse(ranks)) Erase(rank, 1);
+}
+
+uint64_t PagedCollection::CountBelow(double score, bool with_equal) {
+  return HasOrder() ? order_.CountBefore(large_->order, {OrderOf(score) + (with_equal ? 1 : 0)})
+                    : 0;
+}
+
+uint64_t PagedCollection::CountBefore(std::string_view member, bool with_equal) {
+  const std::string bound = std::string(member).append(with_equal ? 1 : 0, '\0');
+  return HasOrder() ? order_.CountBefore(large_->order, {OrderOf(At(0).score), bound}) : 0;
+}
+
+// ---- a list
+
+void PagedCollection::Insert(uint64_t rank, std::span<const std::string_view> values) {
+  const auto element_at = [this](uint64_t at) {
+    OpenPage* const page = PageOfRank(at);
+    return page == nullptr ? Element{} : page->items->OfRank(at);
+  };
+  const Element before = rank == 0 ? Element{} : element_at(rank - 1);
+  const Element behind = element_at(rank);
+  if (is_damaged()) return;
+  PositionsBetween positions(rank == 0 ? nullptr : &before, rank == size_ ? nullptr : &behind,
+                             values.size());
+  for (const std::string_view value : values) {
+    PositionsBetween::Position position = positions.Next();
+    OpenPage& page = PageAt(ItemPlaceOf(type_, {}, position.order));
+    ChangePage(
+        page, [&](SmallCollection& items) { items.InsertAt(std::move(position), Lasting(value)); });
+  }
+}
+
+void PagedCollection::Replace(uint64_t rank, std::string_view value) {
+  OpenPage* const page = PageOfRank(rank);
+  if (page == nullptr) return;
+  ChangePage(*page, [&](SmallCollection& items) { items.Replace(rank, Lasting(value)); });
+}
+
+}  // namespace cartwheel::cluster

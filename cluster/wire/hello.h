@@ -1,0 +1,64 @@
+// The first two messages of a link: which node speaks, what it can do, and the proof of that.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "cluster/base/mac.h"
+#include "cluster/base/node_id.h"
+#include "cluster/base/run.h"
+
+namespace cartwheel::cluster {
+
+// The versions of the protocol that this program speaks. In the first one nobody proved anything:
+// were it still spoken, nobody would have to. The second knew no partitions that move.
+inline constexpr uint16_t kOldestProtocol = 3;
+inline constexpr uint16_t kNewestProtocol = 3;
+
+// What a node can do that others of the same protocol cannot: a bit each, for Hello::capabilities.
+// kTakesSteps: transactions and scripts that are passed on, Together, and what tells of scripts.
+// kTakesElements: containers with the elements of collections.
+// kTakesPages: roots and pages, reads of them, and deltas.
+inline constexpr uint64_t kTakesSteps = 1;
+inline constexpr uint64_t kTakesElements = 2;
+inline constexpr uint64_t kTakesPages = 4;
+inline constexpr uint64_t kCapabilities =
+    kTakesSteps | kTakesElements | kTakesPages;  // of this program
+
+// What a node makes the other end of a connection prove its knowledge on. Random, so that no two
+// connections have the same: what was heard on one is of no use on another.
+using Challenge = std::array<uint8_t, 16>;
+
+// The first message in each direction, and the only one whose form never changes but by additions
+// at its end, which older versions pass over. Nothing that it says is proven before the Proof.
+struct Hello {
+  uint16_t oldest_protocol = kOldestProtocol;
+  uint16_t newest_protocol = kNewestProtocol;
+  uint64_t cluster_id = 0;  // another cluster's messages are never looked at
+  NodeId node = kNoNode;
+  // New with every start. Two that live at the same time are a cloned data directory.
+  uint64_t boot_nonce = 0;
+  uint64_t epoch = 0;         // of the topology
+  uint64_t capabilities = 0;  // a bit each, for what is not a version of everything
+  // Where clients reach the node. An empty host: where the other nodes do; port 0: nowhere.
+  uint16_t client_port = 0;
+  std::string client_host{};
+  Challenge challenge{};
+  uint64_t run_number = 0;  // its nonce is the boot nonce; 0: of a version that counts none
+  Acquaintance known{};     // what the sender knows of who it speaks to
+  bool operator==(const Hello&) const = default;
+};
+
+// The second message in each direction: what both Hellos said is true, says somebody who knows the
+// secret of the cluster (link_proof.h).
+struct Proof {
+  Mac mac{};
+  bool operator==(const Proof&) const = default;
+};
+
+// The newest version that both speak; nullopt: none.
+std::optional<uint16_t> CommonProtocol(const Hello& a, const Hello& b);
+
+}  // namespace cartwheel::cluster

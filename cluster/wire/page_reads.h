@@ -1,0 +1,42 @@
+// What a read of a large collection asks a replica besides the key's root, and what it is told: the
+// pages that know a write which the coordinator lacks (docs/versions.md: R13).
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "cluster/record/container.h"
+#include "cluster/record/dot_list.h"
+#include "cluster/record/page_range.h"
+
+namespace cartwheel::cluster {
+
+// How far a replica has told of its pages. Stamps number the changes of pages in one run of it.
+struct PageCursor {
+  uint64_t run = 0;
+  uint64_t since = 0;  // all changes up to this stamp
+  // Of a pass over the pages that is under way: also those up to `began`, before the place `next`.
+  uint64_t began = 0;
+  ItemPlace next = 0;
+
+  bool operator==(const PageCursor&) const = default;
+};
+
+struct PagesAsked {
+  DotList bases{};                  // the coordinator has received each actor's writes up to these
+  std::vector<ItemPlace> places{};  // only their pages; empty: all
+  PageCursor cursor{};
+  bool at_once = false;  // the coordinator is no owner, and cannot keep a part
+
+  bool operator==(const PagesAsked&) const = default;
+};
+
+struct PagesTold {
+  PageCursor cursor{};  // of the run 0 if places were asked for
+  bool is_all = false;
+  Container pages{};  // a root that only brings them
+
+  bool operator==(const PagesTold&) const = default;
+};
+
+}  // namespace cartwheel::cluster
