@@ -18,16 +18,32 @@ struct Item {
   bool is_removed = false;
 };
 
+// A removal without an item is a DEL.
+void NoteDeletion(const Evidence& evidence, const Operation& deletion, Item& item) {
+  if (item.put == nullptr || deletion.outcome == Outcome::kFailed) return;
+  const bool is_done = deletion.outcome == Outcome::kOk;
+  item.may_be_removed |= !is_done || item.put->invoked_us <= deletion.returned_us;
+  item.is_removed |= is_done && item.put->outcome == Outcome::kOk &&
+                     item.put->returned_us < deletion.invoked_us && evidence.strict &&
+                     evidence.Calm(item.put->invoked_us, deletion.returned_us);
+}
+
 // By key and item.
-std::map<std::string, std::map<std::string, Item>> ItemsOf(const History& history) {
+std::map<std::string, std::map<std::string, Item>> ItemsOf(const Evidence& evidence) {
+  const History& history = evidence.history;
   std::map<std::string, std::map<std::string, Item>> items;
   for (const Operation& operation : history) {
     if (operation.kind == Kind::kPutItem) items[operation.key][operation.value].put = &operation;
     if (operation.kind != Kind::kRemoveItem || operation.outcome == Outcome::kFailed) continue;
+    if (operation.value.empty()) continue;
     Item& item = items[operation.key][operation.value];
     const bool found_none = operation.outcome == Outcome::kOk && operation.number == 0;
     item.may_be_removed = item.may_be_removed || !found_none;
     item.is_removed = item.is_removed || (operation.outcome == Outcome::kOk && !found_none);
+  }
+  for (const Operation& operation : history) {
+    if (operation.kind != Kind::kRemoveItem || !operation.value.empty()) continue;
+    for (auto& [name, item] : items[operation.key]) NoteDeletion(evidence, operation, item);
   }
   return items;
 }
@@ -71,7 +87,7 @@ void CheckOrder(const Evidence& evidence, const std::string& key,
 
 Violations CheckItems(const Evidence& evidence) {
   Violations violations;
-  for (const auto& [key, items] : ItemsOf(evidence.history)) {
+  for (const auto& [key, items] : ItemsOf(evidence)) {
     const auto found = evidence.end.find(key);
     const std::vector<std::string> end =
         found == evidence.end.end() ? std::vector<std::string>() : found->second.items;

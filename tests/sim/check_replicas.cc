@@ -82,6 +82,9 @@ void DotRegister::Note(std::string_view key, const Container& container, const s
         {"containers are consistent", std::string(key), where + " has " + Describe(container)});
   }
   NoteElements(key, container, where);
+  if (container.paging) {
+    for (const cluster::Page& page : container.paging->pages) Note(key, page.container, where);
+  }
   for (const Version& version : container.versions) {
     const auto [at, is_new] = writes_.try_emplace(version.dot);
     if (is_new) {
@@ -164,6 +167,8 @@ Violations CheckConvergence(const std::string& key, const std::vector<Replica>& 
     if (!owner.has_record || !first.has_record) {
       return !owner.container.IsDeleted() || !first.container.IsDeleted();
     }
+    if (owner.is_paged || first.is_paged)
+      return cluster::DigestOfLive(owner.container) != cluster::DigestOfLive(first.container);
     return Comparable(owner) != Comparable(first);
   });
   if (!differ) return {};

@@ -69,6 +69,7 @@ class OwedRegister {
 struct Replica {
   std::string owner;
   bool damaged = false;
+  bool is_paged = false;  // reads make only its items equal, not the contexts of its pages
   bool has_record = false;
   cluster::Container container;  // its bytes live elsewhere
 };

@@ -330,7 +330,8 @@ void Cluster::Observe(const Connection& connection, const cluster::Message& mess
     return;
   }
   if (const auto* copy = std::get_if<cluster::Replicate>(&message)) {
-    dots_.NoteMessage(copy->ref.key, copy->container, connection.dialler);
+    const bool has_values = !copy->delta || copy->delta->patch.empty();
+    if (has_values) dots_.NoteMessage(copy->ref.key, copy->container, connection.dialler);
   }
   if (!tells_messages_) return;
   messages_.Note(now_us(), connection.dialler, connection.acceptor, message);

@@ -14,6 +14,7 @@
 #include "storage/memory_engine.h"
 #include "tests/doubles/reply_reader.h"
 #include "tests/random.h"
+#include "tests/sim/bare_replica.h"
 #include "tests/sim/item_oracle.h"
 #include "tests/sim/trace.h"
 
@@ -33,24 +34,8 @@ struct Knowledge {
   std::set<Dot> writes;
 };
 
-struct Replica {
-  explicit Replica(size_t number, uint64_t seed)
-      : store(*cluster::LocalStore::Open(
-            *engine, {.actor_seed = seed,
-                      .ownership = {.alone = false,
-                                    .owned = cluster::PartitionSet().set(
-                                        cluster::PartitionOfKey(kKeys[0]), number < kOwners)}})) {}
-
-  std::unique_ptr<storage::Engine> engine = storage::NewMemoryEngine();
-  cluster::LocalStore store;
-  server::WatchTable watches;
-  server::ChangedKeys changed;
-  server::Statistics statistics;
-  server::ConflictLog conflicts;
-  server::Config config;
-  cluster::Identities identities;
-  server::Decider decider{store, watches, changed, statistics, conflicts, config, identities, 1};
-  cluster::Bases bases;
+struct Replica : BareReplica {
+  using BareReplica::BareReplica;
   std::array<Knowledge, 2> knows;  // by key
 };
 
@@ -65,9 +50,8 @@ class World {
  public:
   explicit World(const WorldOptions& options) : options_(options), random_(options.seed) {
     for (size_t node = 0; node <= kOwners; ++node) {
-      cluster::LocalStore& store = replicas_.emplace_back(node, random_.Next()).store;
-      store.ActorOf(partition_);
-      store.MarkComplete(partition_);
+      replicas_.emplace_back(partition_, node < kOwners, random_.Next());
+      replicas_.back().store.pages().SetPageBytes(1 << 20);  // the oracle knows whole keys
     }
   }
 
@@ -217,15 +201,9 @@ class World {
   }
 
   resp::Reply Call(size_t node, const Words& words) {
-    Replica& replica = replicas_[node];
-    const std::vector<std::string_view> args(words.begin(), words.end());
-    server::OperationRequest request;
-    replica.decider.Parse(*server::FindCommand(args[0]), args, 0, request).value();
-    std::string bytes;
-    resp::ReplyWriter reply(bytes, resp::Protocol::kResp2);
-    replica.decider.Run(request, {.unix_ms = now_ms_, .monotonic_us = 0}, reply);
-    replica.store.Commit().value();
-    return resp::ReadReplies(bytes)->front();
+    resp::Reply reply = replicas_[node].Call(words, now_ms_);
+    replicas_[node].store.Commit().value();
+    return reply;
   }
 
   Words Read(size_t node, const Words& words) {

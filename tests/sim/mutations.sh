@@ -23,6 +23,8 @@ for mutation in $("$simulate" --list-mutations); do
     dials-record-only | records-unreached | two-decide) continue ;;
     # The next client looks at its keys after five seconds anyway: tests/server/core/waiting_test.cc sees the delay.
     waits-for-silent) continue ;;
+    splits-without-* | merges-into-coarser | shares-removal-dots | tests-last-number | takes-any-delta | \
+      clears-only-received | forgets-sweeps | tells-only-live-pages | skips-changes) runs=('--pages --seeds 3000') ;;
     serves-previous-epoch | skips-* | answers-the-dead) runs=('--small-moves --jobs 2 --seeds 4000') ;;
     creates-alone | serves-alone | leaves-copies-missing | stays-halted) runs=('--birth --seeds 400') ;;
     merges-all-items | shares-dots | continues-reset-counts | forgets-counts-early | trusts-early-words | keeps-hidden | \

@@ -7,6 +7,7 @@
 #include "server/peers/gateway.h"
 #include "server/peers/membership_driver.h"
 #include "storage/check.h"
+#include "tests/sim/flat_record.h"
 
 namespace cartwheel::sim {
 namespace {
@@ -291,9 +292,11 @@ std::vector<OwedRegister::Debt> Node::Owed() {
 
 bool Node::Has(const std::string& key, cluster::Dot dot, bool may_be_forgotten) {
   cluster::LocalStore& store = server_->store();
-  if (!store.HasReceived(cluster::PartitionOf(cluster::SlotOf(key)), dot)) return false;
-  const auto container = store.ReadContainer({0, key});
-  return may_be_forgotten || (container && (*container)->context.Covers(dot));
+  const auto container = FlatRecord(store, key);
+  // A hint of a collection that was cut since brings no dots.
+  if (store.large() == nullptr && !store.HasReceived(cluster::PartitionOfKey(key), dot))
+    return false;
+  return may_be_forgotten || (container && container->context.Covers(dot));
 }
 
 }  // namespace cartwheel::sim

@@ -257,6 +257,7 @@ Command Workload::Items() {
   const std::string key = Key("hezl"[random_.Below(4)], 0);
   collections_.insert(key);
   if (random_.Percent(20)) return ReadItems(key);
+  if (random_.Percent(3)) return {{.kind = Kind::kRemoveItem, .key = key}, {"DEL", key}};
   std::vector<std::string>& items = items_[key];
   if (!items.empty() && random_.Percent(30)) {
     const std::string& item = items[random_.Below(items.size())];

@@ -17,6 +17,7 @@
 #include "tests/sim/check_steps.h"
 #include "tests/sim/check_writes.h"
 #include "tests/sim/faults.h"
+#include "tests/sim/flat_record.h"
 #include "tests/sim/story.h"
 
 namespace cartwheel::sim {
@@ -95,6 +96,7 @@ ClusterSetup World::Setup() {
   config.cluster_repair_interval =
       intervals.Percent(30) ? 0 : static_cast<int64_t>(1 + intervals.Below(20));
   config.cluster_allow_reads_when_down = intervals.Percent(50);
+  if (intervals.Percent(60)) config.collection_page_bytes = 8 + intervals.Below(12);
   config.appendfsync =
       durable_at_once_ ? storage::Durability::kAlways : storage::Durability::kEverySecond;
   // So that data are flushed several times in a run.
@@ -257,8 +259,8 @@ void World::Audit() {
     Node& node = cluster_.node(host);
     if (!node.running()) continue;
     for (const std::string& key : keys_) {
-      const auto container = node.store().ReadContainer({0, key});
-      if (container) cluster_.dots().NoteStore(key, **container, host);
+      const auto container = FlatRecord(node.store(), key);
+      if (container) cluster_.dots().NoteStore(key, *container, host);
     }
     for (const OwedRegister::Debt& debt : node.Owed()) cluster_.owed().Note(host, debt);
   }
@@ -271,9 +273,10 @@ std::vector<Replica> World::OwnersOf(const std::string& key) {
     Node& node = cluster_.node(HostOf(owner));
     Replica replica{.owner = "node " + std::to_string(HostOf(owner)), .container = {}};
     if (node.running()) {
-      const auto container = node.store().ReadContainer({0, key});
+      const auto container = FlatRecord(node.store(), key);
       replica.damaged = !container;
-      if (container) replica.container = **container;
+      replica.is_paged = node.store().large() != nullptr;
+      if (container) replica.container = *container;
     }
     replica.has_record = !replica.container.context.empty();
     replicas.push_back(std::move(replica));

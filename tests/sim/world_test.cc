@@ -5,6 +5,7 @@
 
 #include "server/text/log.h"
 #include "tests/sim/item_world.h"
+#include "tests/sim/page_world.h"
 
 namespace cartwheel::sim::world_test {
 namespace {
@@ -56,6 +57,13 @@ TEST(World, EveryPropertyHoldsInMemory) {
 TEST(World, ReplicasOfCollectionsShowWhatTheOracleSays) {
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     const WorldResult result = RunItemWorld({.seed = seed, .operations = 100});
+    ASSERT_TRUE(result.violations.empty()) << "seed " << seed << "\n" << Text(result);
+  }
+}
+
+TEST(World, PagesHoldWhatNoWriteRemoved) {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    const WorldResult result = RunPageWorld({.seed = seed});
     ASSERT_TRUE(result.violations.empty()) << "seed " << seed << "\n" << Text(result);
   }
 }

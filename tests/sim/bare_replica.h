@@ -1,0 +1,60 @@
+// A store under a Decider, without a node around them: a replica in the small worlds of
+// collections.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "cluster/record/bases.h"
+#include "server/data/decider.h"
+#include "server/table/command.h"
+#include "storage/memory_engine.h"
+#include "tests/doubles/reply_reader.h"
+
+namespace cartwheel::sim {
+
+struct BareReplica {
+  using Words = std::vector<std::string>;
+
+  BareReplica(cluster::Partition of, bool is_owner, uint64_t seed)
+      : partition(of), owns(is_owner), store(Open(seed)) {}
+
+  cluster::LocalStore Open(uint64_t seed) {
+    const cluster::Ownership ownership{.alone = false,
+                                       .owned = cluster::PartitionSet().set(partition, owns)};
+    cluster::LocalStore opened =
+        *cluster::LocalStore::Open(*engine, {.actor_seed = seed, .ownership = ownership});
+    opened.ActorOf(partition);
+    opened.MarkComplete(partition);
+    return opened;
+  }
+
+  // Does not commit.
+  resp::Reply Call(const Words& words, int64_t now_ms) {
+    const std::vector<std::string_view> args(words.begin(), words.end());
+    server::OperationRequest request;
+    decider.Parse(*server::FindCommand(args[0]), args, 0, request).value();
+    std::string bytes;
+    resp::ReplyWriter reply(bytes, resp::Protocol::kResp2);
+    decider.Run(request, {.unix_ms = now_ms, .monotonic_us = 0}, reply);
+    return resp::ReadReplies(bytes)->front();
+  }
+
+  const cluster::Vnode& vnode() { return store.VnodeOf(partition); }
+
+  const cluster::Partition partition;
+  const bool owns;
+  std::unique_ptr<storage::Engine> engine = storage::NewMemoryEngine();
+  cluster::LocalStore store;
+  server::WatchTable watches;
+  server::ChangedKeys changed;
+  server::Statistics statistics;
+  server::ConflictLog conflicts;
+  server::Config config;
+  cluster::Identities identities;
+  server::Decider decider{store, watches, changed, statistics, conflicts, config, identities, 1};
+  cluster::Bases bases;
+};
+
+}  // namespace cartwheel::sim
