@@ -25,7 +25,7 @@ compile = @mkdir -p build && { flock 9 && cmake --preset $(1) $(3) > /dev/null &
 # One apt at a time; the builds themselves are parallel.
 .NOTPARALLEL:
 .PHONY: help packages run-packages test-packages clang-packages build server run install uninstall package package-test cluster cluster-stop test nightly asan asan-unit \
-  tsan headers crash moves sim sim-mutations tidy format format-check fuzz fuzz-seeds compat compat-quick bench bench-collections bench-cluster bench-repair bench-eviction soak loss docs docs-check \
+  tsan headers crash moves sim sim-mutations tidy format format-check fuzz fuzz-seeds compat compat-quick bench bench-collections bench-large bench-cluster bench-repair bench-eviction soak loss docs docs-check \
   docker docker-up docker-down docker-test docker-upgrade-test clean
 
 help: ## this list
@@ -116,7 +116,7 @@ FIRST ?= 1
 NODES ?= 5
 STEPS ?= 300
 # --moves: owners change meanwhile; --small-moves: those of one partition alone, in a small world; --birth: new
-# clusters; --items: concurrent commands on collections.
+# clusters; --items: concurrent commands on collections; --pages: on large ones.
 SIM ?=
 SIM_OPTIONS = --nodes $(NODES) --steps $(STEPS) $(SIM)
 sim: test-packages ## whole clusters in virtual time, from SEEDS seeds (1000) or one SEED
@@ -165,6 +165,10 @@ bench: server ## throughput, p50/p99 and CPU per operation beside redis-server, 
 bench-collections: server ## CPU per command on hashes, lists, sets and sorted sets beside redis-server, same run
 	@.ci/install-packages $(BENCH_PACKAGES)
 	@python3 tests/bench/collection_commands.py $(BENCH)
+
+bench-large: server ## collections of millions: CPU, memory and log beside redis-server; waits of other clients
+	@.ci/install-packages $(BENCH_PACKAGES)
+	@python3 tests/bench/large_collections.py $(BENCH)
 
 bench-cluster: build ## three nodes beside Redis with replicas and WAIT, and beside a single Redis, same run
 	@.ci/install-packages $(BENCH_PACKAGES)
