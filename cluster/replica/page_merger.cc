@@ -182,7 +182,7 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
   // As in ApplyCopy: a context that says nothing new would turn a loss here into a removal.
   const bool is_known = !exists && !is_damaged && !is_own_ && owns() && theirs.IsDeleted() &&
                         IsAllReceived(theirs.context, received());
-  if (is_known && !(is_lost && rule_ == Rule::kRemoves)) {
+  if (is_known && (!is_lost || rule_ != Rule::kRemoves)) {
     merged_.may_differ |= is_lost;
     return true;
   }
