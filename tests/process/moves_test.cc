@@ -88,12 +88,13 @@ bool IsSettled(const std::string& plan) {
   return reply == "OK" && AwaitThatPlan(nodes, node, IsSettled);
 }
 
-// As soon as nobody has anything against it any more.
+// As soon as no member has anything against it, unless the cluster has tried again by itself.
 [[nodiscard]] bool CommitInTheEnd(ServerCluster& nodes, int node) {
-  const auto may_be_done = [](const std::string& plan) {
-    return plan.contains("CLUSTER COMMIT carries it out");
-  };
-  return AwaitThatPlan(nodes, node, may_be_done) && Commit(nodes, node);
+  return AwaitThatPlan(nodes, node, [&](const std::string& plan) {
+    if (plan.contains("CLUSTER COMMIT carries it out"))
+      nodes.Connect(node).Call({"CLUSTER", "COMMIT"});
+    return IsSettled(plan);
+  });
 }
 
 void ExpectNothingLost(const SteadyLoad& load) {
