@@ -262,7 +262,10 @@ void PageDirectory::Prefetch(ItemPlace place) const {
   const size_t index = ChunkAt(place);
   if (index == chunks_.size()) return;
   const std::vector<Entry>& entries = chunks_[index]->entries;
-  for (size_t i = 0; i < entries.size(); i += 2) __builtin_prefetch(&entries[i]);
+  for (size_t i = 0; i < entries.size(); i += 2) {
+    __builtin_prefetch(&entries[i]);
+    asm volatile("");  // g++ drops a function that only prefetches
+  }
 }
 
 uint64_t PageDirectory::ItemsBefore(ItemPlace place) const {

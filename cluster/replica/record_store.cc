@@ -131,15 +131,15 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   return bytes;
 }
 
-// Of `bytes_`. A collection changes by items. A string is mostly replaced, so only a long one is
-// worth the comparison.
+// Of `bytes_`. To find what has changed costs more than to log a short record. A string is mostly
+// replaced, so only a long one is worth it.
 void RecordStore::Put(const StoredRecord& record, bool is_live) {
-  constexpr size_t kEditedCollection = 128;
+  constexpr size_t kEditedCollection = 512;
   constexpr size_t kEditedString = 4096;
   const bool has_string = !record.container.versions.empty();
   if (!is_live || (record.container.paging && !has_string)) {  // a full disk has to take a clearing
     engine_->PutRemains(Keyspace::kData, record.store_key, bytes_);
-  } else if (record.bytes >= (has_string ? kEditedString : kEditedCollection)) {
+  } else if (record.is_page() || record.bytes >= (has_string ? kEditedString : kEditedCollection)) {
     engine_->Edit(Keyspace::kData, record.store_key, bytes_);
   } else {
     engine_->Put(Keyspace::kData, record.store_key, bytes_);

@@ -63,9 +63,10 @@ def commands(options: argparse.Namespace, stack: ExitStack) -> None:
             fill(server, key, MEMBERS)
             server.call("ZRANK", "z", f"{0:012}")
             grown[server.name] = (int(server.info("used_memory_dataset")) - before) / MEMBERS
-            server.call("LTRIM", "l", "0", str(LISTED - 1))
         print(f"memory, {FILLS[key][0]:<6}", beside(grown.pop("cartwheel"), grown, "B "), flush=True)
     print("whole process ", beside(servers[0].memory_mib()[1], {s.name: s.memory_mib()[1] for s in servers[1:]}, "MiB"))
+    for server in servers:
+        server.call("LTRIM", "l", "0", str(LISTED - 1))
     figures: dict[tuple[str, str], list[float]] = {}
     for repetition in range(options.n):
         for command in WORKLOADS:
