@@ -483,7 +483,7 @@ void Node::SendCopies(std::span<const RequestId> written, bool committed, bool d
     request->is_sent = true;
     request->delta = {};
     // A long string is read again if it is needed. A write to pages cannot be.
-    constexpr size_t kKeptCopy = 64 << 10;
+    constexpr size_t kKeptCopy = 256 << 10;
     if (request->copy.size() > kKeptCopy && !PeekIsRoot(request->copy))
       std::string().swap(request->copy);
     Pump(*request, now);

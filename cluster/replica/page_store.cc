@@ -32,14 +32,20 @@ PageStore::PageStore(RecordStore& records, Hints& hints, uint64_t run, bool may_
   if (!IsPlanted(Mutation::kForgetsSweeps)) LoadSweeps();
 }
 
-// Redis keeps the order of a hash's fields up to 128 of them, and pages keep none.
 bool PageStore::NeedsPages(const StoredRecord& record) const {
   const Container& container = record.container;
   const bool is_packed = !record.packed.empty();
   const size_t bytes = is_packed ? record.packed.bytes.size() : StoredBytesOfItems(container);
   const size_t items = is_packed ? record.packed.count
                                  : container.elements.size() + container.element_counters.size();
-  return bytes > (items > page_bytes_ / 8 ? 4 : 32) * page_bytes_;
+  if (bytes <= (items > page_bytes_ / 8 ? 4 : 16) * page_bytes_) return false;
+  constexpr size_t kMostOrdered = 128 << 10;  // each change copies them
+  constexpr size_t kBesideField = 16;
+  const Type type = is_packed                    ? record.packed.type()
+                    : container.elements.empty() ? Type::kString
+                                                 : container.elements.front().type;
+  return type != Type::kHash || items > ordered_fields_ || bytes > kMostOrdered ||
+         bytes / items / 2 > ordered_bytes_ + kBesideField;
 }
 
 // ---- collections

@@ -38,6 +38,12 @@ class PageStore {
   size_t page_bytes() const { return page_bytes_; }
   // So many pages are about a millisecond of work.
   size_t slice() const { return std::clamp<size_t>(page_bytes_ / 32, 1, 32); }
+  // Pages keep no order of fields. Redis keeps that of a hash with up to so many, whose names and
+  // values have up to so many bytes.
+  void SetOrderedHash(uint64_t fields, uint64_t bytes) {
+    ordered_fields_ = fields;
+    ordered_bytes_ = bytes;
+  }
   // Whether the items have outgrown the record of their key.
   bool NeedsPages(const StoredRecord& record) const;
 
@@ -119,6 +125,8 @@ class PageStore {
   std::map<std::string, ItemPlace, std::less<>> sweeps_;  // where each goes on
   std::set<std::string> distrusted_;
   size_t page_bytes_ = 1024;
+  uint64_t ordered_fields_ = 0;
+  uint64_t ordered_bytes_ = 0;
   uint64_t run_;
   uint64_t stamp_ = 0;
   bool has_any_ = false;

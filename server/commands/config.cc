@@ -6,6 +6,7 @@
 #include "server/config/config_file.h"
 #include "server/core/cache_mark.h"
 #include "server/core/server.h"
+#include "server/data/stored_items.h"
 #include "server/peers/gateway.h"
 #include "server/table/handlers.h"
 #include "server/text/file.h"
@@ -23,7 +24,7 @@ void ApplyChanges(Server& server, const Config& before, Now now) {
   if (config.loglevel != before.loglevel) SetLogLevel(config.loglevel);
   server.store().engine().Configure(StorageSettings(config));
   server.store().SetAlwaysDurable(config.appendfsync == storage::Durability::kAlways);
-  server.store().pages().SetPageBytes(config.collection_page_bytes);
+  ConfigurePages(config, server.store());
   server.TakeEvictionOptions();
   server.TakeClusterSecret();
   if (Gateway* const gateway = server.gateway()) {

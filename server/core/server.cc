@@ -6,6 +6,7 @@
 #include "cluster/base/rendezvous.h"
 #include "server/core/shared_functions.h"
 #include "server/core/step_runner.h"
+#include "server/data/stored_items.h"
 #include "server/peers/gateway.h"
 #include "server/peers/membership_driver.h"
 #include "server/text/config_text.h"
@@ -45,7 +46,7 @@ Server::Server(ServerOptions options, cluster::LocalStore store, Now now)
       random_state_(options_.seed),
       saved_unix_ms_(now.unix_ms()) {
   steps_ = std::make_unique<StepRunner>(*this);
-  store_.pages().SetPageBytes(options_.config.collection_page_bytes);
+  ConfigurePages(options_.config, store_);
   statistics_.commands.resize(CommandTable().size());
   TakeEvictionOptions();
   TakeClusterSecret();

@@ -12,6 +12,11 @@
 
 namespace cartwheel::server {
 
+void ConfigurePages(const Config& config, cluster::LocalStore& store) {
+  store.pages().SetPageBytes(config.collection_page_bytes);
+  store.pages().SetOrderedHash(config.hash_max_listpack_entries, config.hash_max_listpack_value);
+}
+
 cluster::Needs NeedsOf(const Command& command) {
   static constexpr auto kWithoutRanks = std::to_array<OperationParser>(
       {ParseZAdd, ParseZIncrBy, ParseZScore, ParseZMScore, ParseZRem, ParseZCard, ParseZScan,

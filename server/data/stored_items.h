@@ -8,9 +8,12 @@
 
 #include "cluster/record/changing_collection.h"
 #include "cluster/replica/local_store.h"
+#include "server/config/config.h"
 #include "server/table/command.h"
 
 namespace cartwheel::server {
+
+void ConfigurePages(const Config& config, cluster::LocalStore& store);
 
 // What the command needs of a large collection. A step is taken to ask for ranks.
 cluster::Needs NeedsOf(const Command& command);

@@ -11,6 +11,7 @@ namespace cartwheel::server {
 inline Config WithPagesOf(uint64_t bytes) {
   Config config = ServerTester::InMemory();
   config.collection_page_bytes = bytes;
+  config.hash_max_listpack_entries = 0;
   return config;
 }
 

@@ -97,6 +97,7 @@ ClusterSetup World::Setup() {
       intervals.Percent(30) ? 0 : static_cast<int64_t>(1 + intervals.Below(20));
   config.cluster_allow_reads_when_down = intervals.Percent(50);
   if (intervals.Percent(60)) config.collection_page_bytes = 8 + intervals.Below(12);
+  config.hash_max_listpack_entries = 0;
   config.appendfsync =
       durable_at_once_ ? storage::Durability::kAlways : storage::Durability::kEverySecond;
   // So that data are flushed several times in a run.

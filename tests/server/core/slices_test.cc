@@ -84,6 +84,15 @@ TEST(Pages, AnswerLikeOneRecordAlsoInAScript) {
   }
 }
 
+TEST(Pages, LeaveAHashItsOrderAsLongAsRedisKeepsIt) {
+  ServerTester redis;
+  redis.Run("client", "HSET k" + NumberedItems(0, 512, true));
+  const resp::Reply fields = redis.Send("client", "HKEYS k");
+  for (size_t i = 0; i < 512; ++i) ASSERT_EQ(fields.elements.at(i).text, std::to_string(i));
+  redis.Run("client", "HSET k one more");
+  EXPECT_TRUE(redis.server().store().pages().has_any());
+}
+
 // ---- work in slices
 
 class Slices : public testing::Test {
