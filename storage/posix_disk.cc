@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "storage/posix_file.h"
+#include "storage/worker.h"
 
 namespace cartwheel::storage {
 namespace {
@@ -19,9 +20,37 @@ namespace {
 constexpr size_t kMaxPieces = 64;
 static_assert(kMaxPieces <= IOV_MAX);
 
+// The last close of a file that was removed frees its blocks. For a full segment of the log that
+// takes a tenth of a second, so a helper thread does it.
+class FileCloser {
+ public:
+  FileCloser() = default;
+  FileCloser(const FileCloser&) = delete;
+  FileCloser& operator=(const FileCloser&) = delete;
+  ~FileCloser() {
+    if (worker_ != nullptr) worker_->Wait();
+  }
+
+  void Close(UniqueFd fd) {
+    constexpr off_t kLarge = 8 << 20;
+    struct stat status{};
+    if (::fstat(fd.get(), &status) != 0 || status.st_nlink > 0 || status.st_size < kLarge) return;
+    if (worker_ == nullptr) worker_ = NewThreadWorker("close");
+    worker_->Wait();
+    closing_ = std::move(fd);
+    worker_->Start([this] { closing_ = UniqueFd(); });
+  }
+
+ private:
+  UniqueFd closing_;
+  std::unique_ptr<Worker> worker_;
+};
+
 class PosixFile : public File {
  public:
-  PosixFile(UniqueFd fd, std::string path) : fd_(std::move(fd)), path_(std::move(path)) {}
+  PosixFile(UniqueFd fd, std::string path, FileCloser& closer)
+      : fd_(std::move(fd)), path_(std::move(path)), closer_(closer) {}
+  ~PosixFile() override { closer_.Close(std::move(fd_)); }
 
   Result<void> Write(uint64_t offset, std::span<const std::string_view> pieces) override {
     std::array<iovec, kMaxPieces> at_once;
@@ -93,6 +122,7 @@ class PosixFile : public File {
 
   UniqueFd fd_;
   std::string path_;
+  FileCloser& closer_;
 };
 
 class PosixDisk : public Disk {
@@ -136,10 +166,11 @@ class PosixDisk : public Disk {
     std::string path = PathOf(name);
     UniqueFd fd(::open(path.c_str(), O_RDWR | O_CLOEXEC | flags, 0600));
     if (!fd.valid()) return std::unexpected(ErrnoError(errno, path));
-    return std::make_unique<PosixFile>(std::move(fd), std::move(path));
+    return std::make_unique<PosixFile>(std::move(fd), std::move(path), closer_);
   }
 
   const std::string directory_;
+  FileCloser closer_;
 };
 
 }  // namespace

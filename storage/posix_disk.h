@@ -8,7 +8,8 @@
 
 namespace cartwheel::storage {
 
-// `directory` exists. Errors name the path and what the operator can do.
+// `directory` exists. Errors name the path and what the operator can do. It has to outlive its
+// files.
 std::unique_ptr<Disk> NewPosixDisk(const std::string& directory);
 
 }  // namespace cartwheel::storage

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <csignal>
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <sys/resource.h>
@@ -124,6 +125,22 @@ TEST_F(PosixDiskTest, AWriteCutShortByAFullDiskSaysSo) {
   });
   if (status == 77) GTEST_SKIP() << "file-size limits cannot be set here";
   EXPECT_EQ(status, 0);
+}
+
+TEST(PosixDiskFiles, ALargeOneThatWasRemovedIsClosedInTheEnd) {
+  const auto open_files = [] {
+    return std::ranges::distance(std::filesystem::directory_iterator("/proc/self/fd"));
+  };
+  const TempDirectory directory;
+  const auto before = open_files();
+  auto disk = NewPosixDisk(directory.path());
+  for (int i = 0; i < 3; ++i) {
+    const auto file = disk->Create("large").value();
+    ASSERT_TRUE(file->Truncate(16 << 20));
+    ASSERT_TRUE(disk->Remove("large"));
+  }
+  disk.reset();
+  EXPECT_EQ(open_files(), before);
 }
 
 }  // namespace
