@@ -214,7 +214,7 @@ size_t SharedEviction::DecideAlone(Time now) {
   for (size_t i = 0; i < kTries && need_.bytes > 0; ++i) {
     const auto partition = NextPartition();
     if (!partition) break;
-    const auto doomed = store_.evictor().Choose(*partition, terms_, options_.bytes_a_request,
+    const auto doomed = store_.evictor().Choose(partition, terms_, options_.bytes_a_request,
                                                 options_.most_keys, random_state_, now.unix_ms);
     found_none_ = doomed.empty();
     const int64_t last_progress_us = progress_us_;
