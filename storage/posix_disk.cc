@@ -6,6 +6,7 @@
 #include <climits>
 #include <dirent.h>
 #include <fcntl.h>
+#include <list>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <utility>
@@ -24,26 +25,25 @@ static_assert(kMaxPieces <= IOV_MAX);
 // takes a tenth of a second, so a helper thread does it.
 class FileCloser {
  public:
-  FileCloser() = default;
-  FileCloser(const FileCloser&) = delete;
-  FileCloser& operator=(const FileCloser&) = delete;
-  ~FileCloser() {
-    if (worker_ != nullptr) worker_->Wait();
-  }
-
   void Close(UniqueFd fd) {
     constexpr off_t kLarge = 8 << 20;
     struct stat status{};
     if (::fstat(fd.get(), &status) != 0 || status.st_nlink > 0 || status.st_size < kLarge) return;
-    if (worker_ == nullptr) worker_ = NewThreadWorker("close");
-    worker_->Wait();
-    closing_ = std::move(fd);
-    worker_->Start([this] { closing_ = UniqueFd(); });
+    // One flush may cover several segments.
+    auto helper =
+        std::ranges::find_if(helpers_, [](const Helper& each) { return each.worker->idle(); });
+    if (helper == helpers_.end())
+      helper = helpers_.insert(helper, {UniqueFd(), NewThreadWorker("close")});
+    helper->closing = std::move(fd);
+    helper->worker->Start([helper] { helper->closing = UniqueFd(); });
   }
 
  private:
-  UniqueFd closing_;
-  std::unique_ptr<Worker> worker_;
+  struct Helper {
+    UniqueFd closing;
+    std::unique_ptr<Worker> worker;  // ends first
+  };
+  std::list<Helper> helpers_;
 };
 
 class PosixFile : public File {
