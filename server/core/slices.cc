@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "server/core/server.h"
+#include "server/core/step_runner.h"
 #include "server/data/stored_items.h"
+#include "server/peers/gateway.h"
 #include "server/table/handlers.h"
 
 namespace cartwheel::server {

@@ -71,10 +71,10 @@ class Writes {
       while (wanted && !store_->reader().BuildTree(partition, limit)) {
       }
     }
-    Random(keys_ / 20, false);  // what building had in the processor's caches goes
+    AtRandom(keys_ / 20, false);  // what building had in the processor's caches goes
   }
   // CPU of one of them.
-  double Random(uint64_t writes, bool looks_ahead) {
+  double AtRandom(uint64_t writes, bool looks_ahead) {
     std::vector<std::string> keys;  // made before: they are no part of it
     for (uint64_t i = 0; i < writes; ++i) keys.push_back(KeyOf(random_.Below(keys_)));
     const int64_t began_ns = ThreadCpuNs();
@@ -120,8 +120,8 @@ void Measure(const char* name, storage::Engine& engine, const TreeCostPlan& plan
   for (uint64_t i = 0; i < 2 * plan.blocks; ++i) {
     const bool trees = ((i + 1) / 2) % 2 == 1;  // off, on, on, off, off, ...
     if (i == 0 || trees != ((i / 2) % 2 == 1)) writes.SetTrees(trees);
-    samples[trees ? 1 : 0].one_by_one.push_back(writes.Random(plan.writes, false));
-    samples[trees ? 1 : 0].ahead.push_back(writes.Random(plan.writes, true));
+    samples[trees ? 1 : 0].one_by_one.push_back(writes.AtRandom(plan.writes, false));
+    samples[trees ? 1 : 0].ahead.push_back(writes.AtRandom(plan.writes, true));
   }
   const auto print = [&](const char* how, std::vector<double> Sample::* field) {
     const double without = Median(samples[0].*field);

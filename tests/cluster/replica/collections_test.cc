@@ -14,6 +14,7 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/record/owned_container.h"
 #include "cluster/record/small_collection.h"
 #include "cluster/replica/local_store.h"
 #include "storage/memory_engine.h"
