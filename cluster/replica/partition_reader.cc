@@ -21,13 +21,14 @@ void PartitionReader::Append(const StoreKeyParts& parts, Part& part) {
 PartitionReader::Part PartitionReader::ReadPart(Partition partition, std::string_view after,
                                                 const ReceivedDots& known, size_t max_bytes,
                                                 size_t max_records) {
+  constexpr size_t kRecordsForPage = 6;  // to take in a page takes as long as so many strings
   Part part;
   part.next = after;
   KeyWalk walk(*records_, partition);
   size_t looked_at = 0;
   for (walk.SeekBehind(after); walk.AtKey(); walk.Next()) {
     if (looked_at >= max_records || part.records.size() >= max_bytes) break;
-    ++looked_at;
+    looked_at += walk.parts().page ? kRecordsForPage : 1;
     part.next = walk.store_key();
     if (!walk.Read(container_) || IsAllReceived(container_.context, known)) continue;
     Append(walk.parts(), part);
