@@ -12,8 +12,8 @@
 
 namespace cartwheel::cluster {
 
-// The versions of the protocol that this program speaks. In the first one nobody proved anything:
-// were it still spoken, nobody would have to. The second knew no partitions that move.
+// The versions of the protocol that this program speaks. Version 1 had no proof, so a peer could
+// use it to avoid one. Version 2 could not move partitions.
 inline constexpr uint16_t kOldestProtocol = 3;
 inline constexpr uint16_t kNewestProtocol = 3;
 
@@ -47,12 +47,12 @@ struct Hello {
   std::string client_host{};
   Challenge challenge{};
   uint64_t run_number = 0;  // its nonce is the boot nonce; 0: of a version that counts none
-  Acquaintance known{};     // what the sender knows of who it speaks to
+  Acquaintance known{};     // what the sender knows of the receiver
   bool operator==(const Hello&) const = default;
 };
 
-// The second message in each direction: what both Hellos said is true, says somebody who knows the
-// secret of the cluster (link_proof.h).
+// The second message in each direction. It confirms both Hellos, and shows that the sender knows
+// the secret of the cluster (link_proof.h).
 struct Proof {
   Mac mac{};
   bool operator==(const Proof&) const = default;
