@@ -369,7 +369,7 @@ void Coordination::OnWrite(Call& call, size_t key, const cluster::Node::WriteDon
   }
   if (--call.waiting > 0) return;
   if (call.failed_write) return Fail(call, DescribeFailedWrite(*call.failed_write));
-  OnWritesDone(call, false, now);  // it was committed before anybody else was asked
+  OnWritesDone(call, false, now);  // it was committed before any other node was asked
 }
 
 // ---- what became of it

@@ -74,7 +74,7 @@ constexpr std::string_view kComplexity = R"(
 | LTRIM | O(removed items) | O(removed blocks of items) |
 | WATCH in a cluster | the first one at a node: O(n) | O(1) |
 | a command on several keys that are on different nodes | O(n) of each collection that its node does not own | refused by Redis Cluster |
-| APPEND, SETBIT, SETRANGE | O(n) in memory; log and network get only the change | O(1) |
+| APPEND, SETBIT, SETRANGE | O(n) in memory; the log gets only the change, and so do other owners if a [delta](versions.md#r9-deltas) fits | O(1) |
 )";
 
 // "client|id" as CLIENT ID.
