@@ -103,14 +103,14 @@ bool Server::WantsDurable(const Session& session, const Command& command) const 
 // This node is the whole quorum.
 void Server::CallHere(Session& session, const Command& command, Args args, Now now) {
   resp::ReplyWriter reply = session.writer();
-  const auto parsed = decider_.Parse(command, args, session.database, request_);
+  const auto parsed = executor_.Parse(command, args, session.database, request_);
   if (!parsed) return reply.Error(parsed.error());
   const size_t reply_began = session.output.size();
-  decider_.LetWait(!session.in_exec && !session.is_script());
-  decider_.Run(request_, {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us}, reply);
-  decider_.LetWait(false);
-  if (decider_.waits()) WaitForKeys(session, command, args, now);
-  if (auto copy = decider_.TakeSlicedCopy()) {
+  executor_.LetWait(!session.in_exec && !session.is_script());
+  executor_.Run(request_, {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us}, reply);
+  executor_.LetWait(false);
+  if (executor_.waits()) WaitForKeys(session, command, args, now);
+  if (auto copy = executor_.TakeSlicedCopy()) {
     BeginCopy(session, {std::move(copy), session.id, "", WantsDurable(session, command)},
               reply_began);
   }

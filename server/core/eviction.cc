@@ -119,7 +119,7 @@ std::optional<int64_t> Server::EvictBytes(uint64_t bytes, size_t limit, Now now)
       store_.evictor().MakeRoom(victim_terms(), bytes, limit, random_state_, now.unix_ms());
   evictions_left_ -= std::min(evictions_left_, evicted.size());
   if (evicted.empty()) return std::nullopt;
-  decider_.NoteChange();
+  executor_.NoteChange();
   return NoteEvicted(evicted);
 }
 

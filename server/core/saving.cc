@@ -16,7 +16,7 @@ int64_t Server::last_save_unix_ms() const {
 void Server::StartSave(Now now) {
   const storage::Persistence state = store_.engine().persistence();
   const bool anything =
-      state.dirty_keys > 0 || state.changes_since_flush > 0 || decider_.uncommitted();
+      state.dirty_keys > 0 || state.changes_since_flush > 0 || executor_.uncommitted();
   if (options_.config.memory_only() || !anything) {
     saved_unix_ms_ = now.unix_ms();
   } else {

@@ -39,8 +39,8 @@ constexpr std::string_view kProtectedMode =
 Server::Server(ServerOptions options, cluster::LocalStore store, Now now)
     : options_(std::move(options)),
       store_(std::move(store)),
-      decider_(store_, watches_, changed_keys_, statistics_, conflicts_, options_.config,
-               cluster_keys_.identities, options_.seed),
+      executor_(store_, watches_, changed_keys_, statistics_, conflicts_, options_.config,
+                cluster_keys_.identities, options_.seed),
       started_at_(now),
       last_commit_at_(now),
       random_state_(options_.seed),
@@ -54,7 +54,7 @@ Server::Server(ServerOptions options, cluster::LocalStore store, Now now)
     functions_ = std::make_unique<SharedFunctions>(*this);
     return;
   }
-  gateway_ = std::make_unique<Gateway>(store_, watches_, changed_keys_, decider_, options_.config,
+  gateway_ = std::make_unique<Gateway>(store_, watches_, changed_keys_, executor_, options_.config,
                                        *options_.cluster);
   TakeClusterSecret();
   TakeEvictionOptions();
@@ -76,7 +76,7 @@ void Server::TakeClusterSecret() {
 }
 
 bool Server::HasUncommitted() const {
-  return gateway_ == nullptr ? decider_.uncommitted() : gateway_->uncommitted();
+  return gateway_ == nullptr ? executor_.uncommitted() : gateway_->uncommitted();
 }
 
 bool Server::is_formed() const {
@@ -247,7 +247,7 @@ storage::Result<void> Server::Commit(Now now) {
   const bool had_changes = HasUncommitted();
   const int64_t started_us = options_.stopwatch_us();
   const auto committed = store_.Commit();
-  decider_.OnCommit();
+  executor_.OnCommit();
   if (!committed) {
     ++statistics_.commit_failures;
     slices_from_us_ = now.monotonic_us + kInspectionPeriodUs;

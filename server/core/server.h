@@ -30,7 +30,7 @@
 #include "cluster/wire/message.h"
 #include "server/config/config.h"
 #include "server/core/room_target.h"
-#include "server/data/decider.h"
+#include "server/data/executor.h"
 #include "server/peers/cluster_map.h"
 #include "server/peers/cluster_options.h"
 #include "server/peers/membership_options.h"
@@ -408,7 +408,7 @@ class Server {
   ConflictLog conflicts_;
   ChangedKeys changed_keys_;
   WaitingClients waiting_{changed_keys_};
-  Decider decider_;
+  Executor executor_;
   std::unique_ptr<Gateway> gateway_;           // nullptr: no cluster
   std::unique_ptr<MembershipDriver> members_;  // nullptr: its members are fixed
   std::unique_ptr<StepRunner> steps_;

@@ -67,8 +67,8 @@ void Server::WorkOnSlices(Now now) {
     copies_.pop_front();
     if (!next.copy->MustWait()) {
       const SlicedCopy::Slice slice = next.copy->Next(now.unix_ms());
-      decider_.Make(next.copy->ref(slice.key), slice.change, nullptr,
-                    {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us});
+      executor_.Make(next.copy->ref(slice.key), slice.change, nullptr,
+                     {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us});
     }
     next.copy->is_over() ? EndCopy(std::move(next), now) : copies_.push_back(std::move(next));
   }

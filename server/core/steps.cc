@@ -34,20 +34,20 @@ bool AreOfOneSlot(Args keys) {
 }  // namespace
 
 void Server::NoteChange() {
-  decider_.NoteChange();
+  executor_.NoteChange();
   if (gateway_ != nullptr) gateway_->node().Stage();
 }
 
 void Server::MakeChanges(const KeyView& view, Now now) {
-  decider_.MakeAll(view, {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us});
+  executor_.MakeAll(view, {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us});
 }
 
 void Server::CallInStep(Session& session, const Command& command, Args args, Now now) {
   resp::ReplyWriter reply = session.writer();
-  const auto parsed = decider_.Parse(command, args, session.database, request_);
+  const auto parsed = executor_.Parse(command, args, session.database, request_);
   if (!parsed) return reply.Error(parsed.error());
-  decider_.DecideIn(*session.view, request_,
-                    {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us}, reply);
+  executor_.DecideIn(*session.view, request_,
+                     {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us}, reply);
 }
 
 // ---- a client's script

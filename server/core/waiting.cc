@@ -37,15 +37,15 @@ void Server::TryToServe(Session& session, const StoredKey& key, cluster::Type ty
   if (waiting == nullptr) return;
   const cluster::KeyRef ref{key.first, key.second};
   const std::vector<std::string_view> args(waiting->args.begin(), waiting->args.end());
-  const auto parsed = decider_.Parse(*waiting->command, args, session.database, request_);
+  const auto parsed = executor_.Parse(*waiting->command, args, session.database, request_);
   if (!parsed || type != AbsentIs(request_.operation)) return;
   ChooseKey(request_, ref);
   const size_t begin = session.output.size();
   resp::ReplyWriter reply = session.writer();
-  decider_.LetWait(true);
-  decider_.Run(request_, {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us}, reply);
-  decider_.LetWait(false);
-  if (decider_.waits()) return;
+  executor_.LetWait(true);
+  executor_.Run(request_, {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us}, reply);
+  executor_.LetWait(false);
+  if (executor_.waits()) return;
   const bool is_silent = session.silent();
   waiting_.Remove(session.id);
   is_silent ? session.output.resize(begin)

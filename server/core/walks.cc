@@ -90,7 +90,7 @@ void Server::DeleteAll(std::optional<cluster::Database> database, Now now) {
     return !value || value->has_value();
   });
   database ? store_.Flush(*database) : store_.FlushAll();
-  decider_.NoteChange();
+  executor_.NoteChange();
 }
 
 }  // namespace cartwheel::server

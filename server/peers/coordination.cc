@@ -90,8 +90,8 @@ Coordination::Call& Coordination::Add(const Command& command, Args args, const T
 }
 
 bool Coordination::Parse(Call& call) {
-  const auto parsed = decider_.Parse(*call.command, {call.args.data(), call.args.size()},
-                                     call.terms.database, call.request);
+  const auto parsed = executor_.Parse(*call.command, {call.args.data(), call.args.size()},
+                                      call.terms.database, call.request);
   if (!parsed) {
     Fail(call, parsed.error());
     return false;
@@ -180,7 +180,7 @@ void Coordination::OnReadsDone(Call& call, cluster::Time now) {
   if (is_decided_here) {
     if (ParkForWork(call) || !ReadOwnValues(call, now)) return;
     const bool shows_turn =
-        call.access == Access::kRead && (decider_.uncommitted() || node_.has_staged());
+        call.access == Access::kRead && (executor_.uncommitted() || node_.has_staged());
     if (shows_turn && !std::exchange(call.read_uncommitted, true))
       read_uncommitted_.push_back(call.id);
   }
@@ -196,8 +196,8 @@ void Coordination::Answer(Call& call, cluster::Time now) {
   known_.clear();
   for (size_t i = 0; i < call.request.keys.size(); ++i) known_.push_back(&MergedOf(call, i));
   resp::ReplyWriter reply(call.reply, call.terms.protocol);
-  decider_.Answer(call.request, known_, now, reply);
-  if (decider_.WantsMoreKeys(call.request, 0, reply)) return ReadAgain(call, now);
+  executor_.Answer(call.request, known_, now, reply);
+  if (executor_.WantsMoreKeys(call.request, 0, reply)) return ReadAgain(call, now);
   Finish(call, call.read_uncommitted);
 }
 
@@ -228,7 +228,7 @@ bool Coordination::ReadOwnValues(Call& call, cluster::Time now) {
       store_.Borrow(call.request.keys[i]);
     const auto own = store_.ReadContainer(call.request.keys[i]);
     if (own && KnowsAll(**own, merged)) continue;
-    decider_.NoteChange();
+    executor_.NoteChange();
     node_.Stage();
     const auto applied = store_.MergeCopy(call.request.keys[i], merged,
                                           cluster::DotsOfVersions(merged), now.unix_ms);
@@ -247,13 +247,13 @@ bool Coordination::ReadOwnValues(Call& call, cluster::Time now) {
 void Coordination::BeginWrites(Call& call, cluster::Time now) {
   if (IsTooLate(call, now)) return;
   resp::ReplyWriter reply(call.reply, call.terms.protocol);
-  if (!decider_.Decide(call.request, now, reply)) return Finish(call, false);
-  if (decider_.WantsMoreKeys(call.request, 0, reply)) return ReadAgain(call, now);
+  if (!executor_.Decide(call.request, now, reply)) return Finish(call, false);
+  if (executor_.WantsMoreKeys(call.request, 0, reply)) return ReadAgain(call, now);
   NoteDecided(call);
-  call.copy = decider_.TakeSlicedCopy();
+  call.copy = executor_.TakeSlicedCopy();
   if (call.copy != nullptr) return WriteSlice(call, now);
   Plan plan;
-  const auto changes = decider_.changes();
+  const auto changes = executor_.changes();
   for (size_t i = 0; i < changes.size(); ++i) {
     if (changes[i].kind() != Change::Kind::kNone) plan.push_back({i, changes.subspan(i, 1)});
   }
@@ -316,7 +316,7 @@ void Coordination::WriteChanges(Call& call, const Plan& plan, cluster::Time now,
     parts_.emplace(ids[i], Part{call.id, plan[i].key});
     ++call.waiting;
   }
-  if (call.waiting == 0) OnWritesDone(call, decider_.uncommitted() || node_.has_staged(), now);
+  if (call.waiting == 0) OnWritesDone(call, executor_.uncommitted() || node_.has_staged(), now);
 }
 
 // The writes that it took; the store has the copy.
@@ -324,13 +324,13 @@ cluster::DotList Coordination::Make(Call& call, const Planned& planned, cluster:
                                     resp::ReplyWriter& reply) {
   if (!IsStep(*call.command) && call.copy == nullptr) {
     const auto seen = SeenElsewhere(call, planned.key);
-    decider_.Write(call.request, planned.key, seen ? &*seen : nullptr, now, reply);
+    executor_.Write(call.request, planned.key, seen ? &*seen : nullptr, now, reply);
     return store_.minted();
   }
   cluster::DotList dots;
   for (const Change& change : planned.changes) {
     if (!dots.empty()) store_.FollowWrite();
-    const auto& minted = decider_.Make(call.request.keys[planned.key], change, planned.seen, now);
+    const auto& minted = executor_.Make(call.request.keys[planned.key], change, planned.seen, now);
     dots.insert(dots.end(), minted.begin(), minted.end());
   }
   return dots;
@@ -346,7 +346,7 @@ std::optional<cluster::Seen> Coordination::SeenElsewhere(const Call& call, size_
                           std::holds_alternative<DelOp>(operation) ||
                           IsPlanted(Mutation::kSupersedesUnread);
   const cluster::Seen* const seen = is_clients ? SeenBy(call, key) : nullptr;
-  if (seen == nullptr || decider_.changes()[key].kind() == Change::Kind::kAdd) return std::nullopt;
+  if (seen == nullptr || executor_.changes()[key].kind() == Change::Kind::kAdd) return std::nullopt;
   const auto own = store_.ReadContainer(call.request.keys[key]);
   if (!own || (*own)->context.Includes(seen->context)) return std::nullopt;
   cluster::Seen both = cluster::SeenOf(**own);

@@ -1,9 +1,9 @@
 // Clients' operations on a node that has peers: each waits for a quorum of its keys' replicas.
 //
-// A read asks R replicas of each key, and the Decider answers it from what they know together. A
+// A read asks R replicas of each key, and the Executor answers it from what they know together. A
 // blind write changes this node's replica at once and waits for W copies. An update reads first and
-// takes what it learnt into this node's replica; there the Decider reads, decides and writes in one
-// step. So updates of a key that go through the same node never overwrite each other.
+// takes what it learnt into this node's replica; there the Executor reads, decides and writes in
+// one step. So updates of a key that go through the same node never overwrite each other.
 //
 // A step (step.h) is an update of all its keys at once. Once what others know of them is here, it
 // is given out by NextStep, and the server that runs it says what it changes. All of that is one
@@ -32,7 +32,7 @@
 #include "cluster/record/session_context.h"
 #include "resp/reply_writer.h"
 #include "server/config/config.h"
-#include "server/data/decider.h"
+#include "server/data/executor.h"
 #include "server/data/step.h"
 #include "server/table/command.h"
 
@@ -66,9 +66,9 @@ class Coordination {
   };
 
   // All outlive it.
-  Coordination(cluster::Node& node, cluster::LocalStore& store, Decider& decider,
+  Coordination(cluster::Node& node, cluster::LocalStore& store, Executor& executor,
                const Config& config)
-      : node_(node), store_(store), decider_(decider), config_(config) {}
+      : node_(node), store_(store), executor_(executor), config_(config) {}
 
   // Begins the operation of a command whose arity fits. An ill-formed one is finished at once.
   // `seen`: by a client of another gateway, instead of terms.session; nullptr: one of this node's.
@@ -185,7 +185,7 @@ class Coordination {
 
   cluster::Node& node_;
   cluster::LocalStore& store_;
-  Decider& decider_;
+  Executor& executor_;
   const Config& config_;
   boost::unordered_flat_map<CallId, std::unique_ptr<Call>> calls_;
   boost::unordered_flat_map<cluster::RequestId, Part> parts_;

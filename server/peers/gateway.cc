@@ -80,17 +80,17 @@ int64_t UntilOf(const cluster::Forward& message, Now now) {
 }  // namespace
 
 Gateway::Gateway(cluster::LocalStore& store, WatchTable& watches, ChangedKeys& changed_keys,
-                 Decider& decider, const Config& config, const ClusterOptions& options)
+                 Executor& executor, const Config& config, const ClusterOptions& options)
     : options_(options),
       store_(store),
       watches_(watches),
       changed_keys_(changed_keys),
       clock_(options.self),
       node_(store, RingOf(options), NodeOptions(options, config)),
-      decider_(decider),
-      coordination_(node_, store, decider, config),
+      executor_(executor),
+      coordination_(node_, store, executor, config),
       next_sequence_(RememberedReplies::FirstSequence(options.boot_nonce)) {
-  decider.TellUses(node_.eviction());
+  executor.TellUses(node_.eviction());
   node_.gossip().SetCluster(options_.cluster_id);
   clock_.SetMembers(node_.ring().members());
   store_.SetClockLag(cluster::ClusterClock::kNever);  // until it has heard the others' clocks

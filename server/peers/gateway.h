@@ -45,7 +45,7 @@ class Gateway {
 
   // All outlive it.
   Gateway(cluster::LocalStore& store, WatchTable& watches, ChangedKeys& changed_keys,
-          Decider& decider, const Config& config, const ClusterOptions& options);
+          Executor& executor, const Config& config, const ClusterOptions& options);
   ~Gateway();
 
   // Begins an operation for a client. True: it is an update, whose session's next request must wait
@@ -112,7 +112,7 @@ class Gateway {
   const cluster::Node& node() const { return node_; }
   const ClusterOptions& options() const { return options_; }
   // The turn has changed something here, be it for clients or for other nodes.
-  bool uncommitted() const { return node_.has_staged() || decider_.uncommitted(); }
+  bool uncommitted() const { return node_.has_staged() || executor_.uncommitted(); }
   // Operations of this node's clients, or their parts: those whose keys it coordinates, and those
   // that needed a second hop.
   struct Hops {
@@ -238,7 +238,7 @@ class Gateway {
   cluster::ClusterClock clock_;
   ClockWatch clock_watch_;
   cluster::Node node_;
-  Decider& decider_;
+  Executor& executor_;
   Coordination coordination_;
   boost::unordered_flat_map<CallId, Origin> origins_;
   std::map<uint64_t, Forwarded> forwarded_;

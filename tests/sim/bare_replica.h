@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cluster/record/bases.h"
-#include "server/data/decider.h"
+#include "server/data/executor.h"
 #include "server/table/command.h"
 #include "storage/memory_engine.h"
 #include "tests/doubles/reply_reader.h"

@@ -9,7 +9,7 @@
 #include "cluster/record/bases.h"
 #include "cluster/record/owned_container.h"
 #include "cluster/record/shown_dots.h"
-#include "server/data/decider.h"
+#include "server/data/executor.h"
 #include "server/ops/encodings.h"
 #include "storage/memory_engine.h"
 #include "tests/doubles/reply_reader.h"

@@ -38,12 +38,12 @@ namespace cartwheel::server {
 
 EncodingLimits EncodingsOf(const Config& config);
 
-class Decider {
+class Executor {
  public:
   // All outlive it.
-  Decider(cluster::LocalStore& store, WatchTable& watches, ChangedKeys& changed_keys,
-          Statistics& statistics, ConflictLog& conflicts, const Config& config,
-          const cluster::Identities& identities, uint64_t seed)
+  Executor(cluster::LocalStore& store, WatchTable& watches, ChangedKeys& changed_keys,
+           Statistics& statistics, ConflictLog& conflicts, const Config& config,
+           const cluster::Identities& identities, uint64_t seed)
       : store_(store),
         watches_(watches),
         changed_keys_(changed_keys),

@@ -1,4 +1,4 @@
-#include "server/data/decider.h"
+#include "server/data/executor.h"
 
 #include <algorithm>
 
@@ -26,9 +26,9 @@ EncodingLimits EncodingsOf(const Config& config) {
           .list_size = config.list_max_listpack_size};
 }
 
-std::expected<void, std::string> Decider::Parse(const Command& command, Args args,
-                                                cluster::Database database,
-                                                OperationRequest& request) {
+std::expected<void, std::string> Executor::Parse(const Command& command, Args args,
+                                                 cluster::Database database,
+                                                 OperationRequest& request) {
   KeyIndexesOf(command, args, key_indexes_);
   request.keys.clear();
   if (!request.more_keys.empty()) request.more_keys.clear();
@@ -40,7 +40,8 @@ std::expected<void, std::string> Decider::Parse(const Command& command, Args arg
                        request);
 }
 
-bool Decider::Decide(const OperationRequest& request, cluster::Time now, resp::ReplyWriter& reply) {
+bool Executor::Decide(const OperationRequest& request, cluster::Time now,
+                      resp::ReplyWriter& reply) {
   const Access access = AccessOf(request.operation);
   if (KnowsSiblings(request.operation)) return DecideOnContainer(request, access, now, reply);
   if (!ReadValues(nullptr, request, access, now, reply)) return false;
@@ -48,8 +49,8 @@ bool Decider::Decide(const OperationRequest& request, cluster::Time now, resp::R
   return true;
 }
 
-bool Decider::DecideOnContainer(const OperationRequest& request, Access access, cluster::Time now,
-                                resp::ReplyWriter& reply) {
+bool Executor::DecideOnContainer(const OperationRequest& request, Access access, cluster::Time now,
+                                 resp::ReplyWriter& reply) {
   const auto fail = [&](cluster::ContainerFault fault) {
     reply.Error(DamagedRecord(request.keys[0], fault));
     return false;
@@ -87,8 +88,8 @@ bool Decider::DecideOnContainer(const OperationRequest& request, Access access, 
 
 // Commands wait for the keys that they name (page_work.h). This is for the other keys, and for what
 // a step has begun itself. Returns false if a key is held: that is the reply.
-bool Decider::MakeReady(const KeyView* view, const OperationRequest& request,
-                        resp::ReplyWriter& reply) {
+bool Executor::MakeReady(const KeyView* view, const OperationRequest& request,
+                         resp::ReplyWriter& reply) {
   cluster::PageWork& work = store_.page_work();
   if (!work.is_busy()) return true;
   for (const cluster::KeyRef& ref : request.keys) {
@@ -103,7 +104,7 @@ bool Decider::MakeReady(const KeyView* view, const OperationRequest& request,
 }
 
 // What the last operation saw. The next one has so many collections.
-void Decider::Forget(size_t collections) {
+void Executor::Forget(size_t collections) {
   values_.clear();
   waits_ = false;
   if (collections_.empty() && collections == 0) return;
@@ -114,8 +115,8 @@ void Decider::Forget(size_t collections) {
   small_.reserve(collections);
 }
 
-bool Decider::WantsMoreKeys(OperationRequest& request, size_t reply_began,
-                            resp::ReplyWriter& reply) {
+bool Executor::WantsMoreKeys(OperationRequest& request, size_t reply_began,
+                             resp::ReplyWriter& reply) {
   if (more_keys_.empty()) return false;
   reply.TakeBack(reply_began, reply.size());
   const cluster::Database database = request.keys[0].database;
@@ -128,8 +129,8 @@ bool Decider::WantsMoreKeys(OperationRequest& request, size_t reply_began,
   return true;
 }
 
-void Decider::DecideIn(KeyView& view, OperationRequest& request, cluster::Time now,
-                       resp::ReplyWriter& reply) {
+void Executor::DecideIn(KeyView& view, OperationRequest& request, cluster::Time now,
+                        resp::ReplyWriter& reply) {
   const Access access = AccessOf(request.operation);
   const size_t reply_began = reply.size();
   do {
@@ -142,8 +143,8 @@ void Decider::DecideIn(KeyView& view, OperationRequest& request, cluster::Time n
 }
 
 // `view`: nullptr outside of steps. Returns false if a record cannot be read: that is the reply.
-bool Decider::ReadValues(KeyView* view, const OperationRequest& request, Access access,
-                         cluster::Time now, resp::ReplyWriter& reply) {
+bool Executor::ReadValues(KeyView* view, const OperationRequest& request, Access access,
+                          cluster::Time now, resp::ReplyWriter& reply) {
   const auto absent_is = access == Access::kBlindWrite ? std::nullopt : AbsentIs(request.operation);
   Forget(absent_is ? request.keys.size() : 0);
   if (!MakeReady(view, request, reply)) return false;
@@ -182,8 +183,8 @@ bool Decider::ReadValues(KeyView* view, const OperationRequest& request, Access 
 }
 
 // Of the key whose value is the last one.
-void Decider::AddCollection(const cluster::Container& container, cluster::Type absent_is,
-                            uint64_t next_number) {
+void Executor::AddCollection(const cluster::Container& container, cluster::Type absent_is,
+                             uint64_t next_number) {
   const std::optional<cluster::Value>& value = values_.back();
   const bool is_collection = value && value->type != cluster::Type::kString;
   collections_.push_back(&small_.emplace_back(
@@ -192,7 +193,7 @@ void Decider::AddCollection(const cluster::Container& container, cluster::Type a
 }
 
 // The same of the key that was just read. Returns false if it shows no large collection.
-bool Decider::AddPaged(KeyView* view, const cluster::KeyRef& ref, cluster::Time now) {
+bool Executor::AddPaged(KeyView* view, const cluster::KeyRef& ref, cluster::Time now) {
   if (!values_.back() || values_.back()->type == cluster::Type::kString) return false;
   cluster::PagedCollection* paged = nullptr;
   if (view != nullptr) {
@@ -207,7 +208,7 @@ bool Decider::AddPaged(KeyView* view, const cluster::KeyRef& ref, cluster::Time 
   return paged != nullptr;
 }
 
-bool Decider::CopiesInSlices(const OperationRequest& request) const {
+bool Executor::CopiesInSlices(const OperationRequest& request) const {
   if (paged_.empty() || request.keys.size() != 2 || (store_.is_alone() && !may_wait_)) return false;
   cluster::PageStore& pages = store_.pages();
   return collections_[0]->stored_bytes() > 4 * pages.slice() * pages.page_bytes() &&
@@ -216,7 +217,7 @@ bool Decider::CopiesInSlices(const OperationRequest& request) const {
 }
 
 // What the operation did to its collections becomes its changes.
-void Decider::TakeCollectionChanges() {
+void Executor::TakeCollectionChanges() {
   for (size_t i = 0; i < collections_.size(); ++i) {
     cluster::ChangingCollection& collection = *collections_[i];
     if (!collection.has_changes() || changes_[i].kind() != cluster::Change::Kind::kNone) continue;
@@ -232,9 +233,9 @@ void Decider::TakeCollectionChanges() {
   }
 }
 
-void Decider::Answer(const OperationRequest& request,
-                     std::span<const cluster::Container* const> known, cluster::Time now,
-                     resp::ReplyWriter& reply) {
+void Executor::Answer(const OperationRequest& request,
+                      std::span<const cluster::Container* const> known, cluster::Time now,
+                      resp::ReplyWriter& reply) {
   const auto absent_is = AbsentIs(request.operation);
   Forget(absent_is ? known.size() : 0);
   const auto is_stored = [&](const cluster::Container* each) {
@@ -267,9 +268,9 @@ void Decider::Answer(const OperationRequest& request,
   Apply(request, Access::kRead, nullptr, now, reply);
 }
 
-void Decider::Apply(const OperationRequest& request, Access access,
-                    const cluster::Container* container, cluster::Time now,
-                    resp::ReplyWriter& reply, const InPages* pages) {
+void Executor::Apply(const OperationRequest& request, Access access,
+                     const cluster::Container* container, cluster::Time now,
+                     resp::ReplyWriter& reply, const InPages* pages) {
   changes_.clear();
   if (access != Access::kRead) changes_.resize(request.keys.size());
   seen_collections_.clear();
@@ -315,8 +316,8 @@ void Decider::Apply(const OperationRequest& request, Access access,
 }
 
 // An error takes the place of the operation's reply, and then nothing changes.
-void Decider::EndOnCollections(std::span<const cluster::KeyRef> keys, Access access,
-                               size_t reply_began, cluster::Time now, resp::ReplyWriter& reply) {
+void Executor::EndOnCollections(std::span<const cluster::KeyRef> keys, Access access,
+                                size_t reply_began, cluster::Time now, resp::ReplyWriter& reply) {
   const auto damaged = std::ranges::find_if(collections_, &cluster::ChangingCollection::is_damaged);
   if (damaged != collections_.end()) {
     reply.TakeBack(reply_began, reply.size());
@@ -336,8 +337,8 @@ void Decider::EndOnCollections(std::span<const cluster::KeyRef> keys, Access acc
 }
 
 // `siblings`: those of which the client was shown one alone.
-void Decider::NoteRead(const Operation& operation, const cluster::KeyRef& ref, bool found,
-                       std::span<const cluster::SiblingHead> siblings, cluster::Time now) {
+void Executor::NoteRead(const Operation& operation, const cluster::KeyRef& ref, bool found,
+                        std::span<const cluster::SiblingHead> siblings, cluster::Time now) {
   ++(found ? statistics_.keyspace_hits : statistics_.keyspace_misses);
   if (!found) return;
   statistics_.CountSiblings(siblings.size());
@@ -345,19 +346,19 @@ void Decider::NoteRead(const Operation& operation, const cluster::KeyRef& ref, b
   if (IsUse(operation)) NoteUse(ref, now);
 }
 
-void Decider::NoteConflicts(ConflictKind kind, const cluster::KeyRef& ref,
-                            std::span<const cluster::SiblingHead> siblings, cluster::Time now) {
+void Executor::NoteConflicts(ConflictKind kind, const cluster::KeyRef& ref,
+                             std::span<const cluster::SiblingHead> siblings, cluster::Time now) {
   statistics_.conflicts_noted +=
       conflicts_.Note(kind, ref, siblings, now.unix_ms, config_.dyn_conflicts_max_len);
 }
 
-void Decider::NoteUse(const cluster::KeyRef& ref, cluster::Time now) {
+void Executor::NoteUse(const cluster::KeyRef& ref, cluster::Time now) {
   if (eviction_ != nullptr) return eviction_->NoteUse(ref, now);
   store_.evictor().NoteUse(ref, now.unix_ms);
 }
 
-void Decider::Write(const OperationRequest& request, size_t key, const cluster::Seen* seen,
-                    cluster::Time now, resp::ReplyWriter& reply) {
+void Executor::Write(const OperationRequest& request, size_t key, const cluster::Seen* seen,
+                     cluster::Time now, resp::ReplyWriter& reply) {
   const cluster::KeyRef& ref = request.keys[key];
   const cluster::Seen* const in_context = SeenBy(request.operation);
   Make(ref, changes_[key], in_context != nullptr ? in_context : seen, in_context != nullptr,
@@ -372,16 +373,16 @@ void Decider::Write(const OperationRequest& request, size_t key, const cluster::
                reply);
 }
 
-const cluster::DotList& Decider::Make(const cluster::KeyRef& ref, const cluster::Change& change,
-                                      const cluster::Seen* seen, cluster::Time now) {
+const cluster::DotList& Executor::Make(const cluster::KeyRef& ref, const cluster::Change& change,
+                                       const cluster::Seen* seen, cluster::Time now) {
   Make(ref, change, seen, false, false, now);
   return store_.minted();
 }
 
 // `knows_siblings`: `seen` is what the client said itself, which hides no conflict from it.
-void Decider::Make(const cluster::KeyRef& ref, const cluster::Change& change,
-                   const cluster::Seen* seen, bool knows_siblings, bool is_read,
-                   cluster::Time now) {
+void Executor::Make(const cluster::KeyRef& ref, const cluster::Change& change,
+                    const cluster::Seen* seen, bool knows_siblings, bool is_read,
+                    cluster::Time now) {
   if (store_.Write(ref, change, now.unix_ms, seen, is_read)) {
     watches_.Touch(ref);
     changed_keys_.Note(ref);
@@ -394,13 +395,13 @@ void Decider::Make(const cluster::KeyRef& ref, const cluster::Change& change,
   uncommitted_ = uncommitted_ || store_.is_alone() || !store_.minted().empty();
 }
 
-void Decider::MakeAll(const KeyView& view, cluster::Time now) {
+void Executor::MakeAll(const KeyView& view, cluster::Time now) {
   for (const KeyView::Changed& changed : view.changes()) {
     for (const cluster::Change& change : changed.changes) Make(changed.ref, change, nullptr, now);
   }
 }
 
-void Decider::Run(OperationRequest& request, cluster::Time now, resp::ReplyWriter& reply) {
+void Executor::Run(OperationRequest& request, cluster::Time now, resp::ReplyWriter& reply) {
   const size_t reply_began = reply.size();
   do {
     if (!Decide(request, now, reply)) return;
