@@ -41,7 +41,7 @@ namespace {
 
 int64_t StopwatchMicros() {
   timespec time{};
-  clock_gettime(CLOCK_MONOTONIC, &time);
+  clock_gettime(CLOCK_BOOTTIME, &time);
   return time.tv_sec * 1'000'000 + time.tv_nsec / 1000;
 }
 

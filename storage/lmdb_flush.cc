@@ -131,7 +131,13 @@ class Packing {
 int ApplyChanges(LmdbTransaction& transaction, Packing& packing, size_t keyspace,
                  const FlushPlan::Changes& changes) {
   if (const int code = ApplyAllRanges(transaction, changes.ranges); code != 0) return code;
-  for (const Entry* entry : changes.entries) {
+  constexpr size_t kAhead = 8;  // entries in key order lie all over the memory
+  for (size_t i = 0; i < changes.entries.size(); ++i) {
+    const Entry* const entry = changes.entries[i];
+    if (i + kAhead < changes.entries.size()) {
+      const char* const ahead = reinterpret_cast<const char*>(changes.entries[i + kAhead]);
+      for (const size_t line : {0, 64, 128}) __builtin_prefetch(ahead + line);
+    }
     if (packing.is_on() && transaction.IsFullFor(entry->memory())) {
       if (const int code = transaction.Commit(); code != 0) return code;
       packing.Follow({.keyspace = keyspace, .key = std::string(StoredKey(entry->key()).view())});

@@ -69,6 +69,24 @@ enum class Mutation : uint8_t {
   kTellsOnlyLivePages,    // P35: a coordinator is not told of pages that have become empty
   kSkipsChanges,          // P35: a cursor counts changes that are still to come
   kSplitsWithoutHints,    // P11: the parts of a page that is owed are not owed
+  kSkipsThirdOwner,       // L1: W copies are enough
+  kReadsAloneForEver,     // L2: answers do not age
+  kAgesFromAnswer,        // L2: answers age from their arrival, not from the question
+  kReadsClockEarly,       // L2: the owner reads the clock before the request
+  kConfirmsRebuilding,    // L2: an owner that rebuilds answers too
+  kReadsWithoutNews,      // L2: the owner may lack writes that the answers named
+  kConfirmsAnyEpoch,      // L1: answers of other epochs count
+  kSkipsLeaver,           // L1: a move ends before the departing owner has heard of it
+  kDecidesUnread,         // L5: the decider may lack writes that the other owners know
+  kForgetsPromises,       // L5: owners do not keep their promises
+  kTakesEarlierTerms,     // L5: owners accept copies of earlier terms
+  kCountsOneSide,         // L5: one of a move's two majorities is enough
+  kSaysNoAtOnce,          // L5: a "no" may rest on what only the decider has
+  kCarriesNothingOver,    // L5: a first decision that changes nothing writes nothing
+  kKeepsForks,            // L5: versions of earlier terms stay
+  kIgnoresLaterTerms,     // L5: a decider that finds a later term in a record goes on
+  kVotesAfterLoss,        // L5: an owner that lost its disk counts at once
+  kTakesTokensFromClock,  // L6: a token is the time of the decider's clock
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -131,6 +149,24 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "tells-only-live-pages",
     "skips-changes",
     "splits-without-hints",
+    "nowait",
+    "forever",
+    "replytime",
+    "turnclock",
+    "rebuilding",
+    "unread-alone",
+    "anyepoch",
+    "leaver",
+    "unread",
+    "nopromise",
+    "nofence",
+    "oneside",
+    "unconfirmed",
+    "unwritten",
+    "forks",
+    "later",
+    "amnesia",
+    "clocks",
 });
 
 inline Mutation planted_mutation = Mutation::kNone;

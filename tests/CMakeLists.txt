@@ -98,6 +98,7 @@ if(TARGET process_tests)
     set(slowdown 10)
   endif()
   target_compile_definitions(process_tests PRIVATE CARTWHEEL_SLOWDOWN=${slowdown})
+  target_sources(process_tests PRIVATE sim/lock_history.cc)
   add_dependencies(process_tests cartwheel-server)
 endif()
 

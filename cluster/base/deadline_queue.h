@@ -48,6 +48,13 @@ class DeadlineQueue {
     return what;
   }
 
+  // Drops the first entries for as long as they are of no use, so that no timer is set for them.
+  void DropWhile(const auto& is_over) {
+    for (Lane& lane : lanes_) {
+      while (!lane.empty() && is_over(lane.front().second)) lane.pop_front();
+    }
+  }
+
  private:
   using Entry = std::pair<int64_t, What>;
   using Lane = std::deque<Entry>;

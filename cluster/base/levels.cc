@@ -24,6 +24,14 @@ Levels Levels::Over(size_t owners) const {
   return over;
 }
 
+Levels Levels::OverMajority(size_t owners) const {
+  Levels over = Over(owners);
+  for (uint8_t* level : {&over.r, &over.w, &over.pr, &over.pw}) {
+    *level = std::max(*level, static_cast<uint8_t>(MajorityOf(owners)));
+  }
+  return over;
+}
+
 std::expected<void, std::string> Validate(const Levels& levels) {
   if (levels.n < 1 || levels.n > kMaxCopies) {
     return std::unexpected("N must be between 1 and " + std::to_string(kMaxCopies) + ", not " +

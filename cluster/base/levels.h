@@ -17,6 +17,10 @@ inline constexpr uint8_t kMaxCopies = 7;
 enum class Level : uint8_t { kR, kW, kPR, kPW, kDW };
 std::string_view NameOf(Level level);
 
+constexpr size_t MajorityOf(size_t owners) {
+  return owners / 2 + 1;
+}
+
 struct Levels {
   uint8_t n = 3;   // owners of a partition
   uint8_t r = 2;   // replicas that answer a read, fallbacks included
@@ -28,6 +32,8 @@ struct Levels {
   // In a cluster of fewer than N members every owner there can be is asked for instead: a node
   // alone is a cluster with N=1.
   Levels Over(size_t owners) const;
+  // The same for a decision, which needs more than half of the owners themselves.
+  Levels OverMajority(size_t owners) const;
   bool operator==(const Levels&) const = default;
 };
 

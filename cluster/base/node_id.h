@@ -16,6 +16,8 @@ struct Candidate {
   // Of an owner: the quorums that its copy counts to, as bits. While a partition moves there are
   // two, of the owners before and of those after, and a write needs both (ring.h).
   uint8_t quorums = 1;
+  // An owner that may read alone. A write waits for it even when it has W copies.
+  bool awaited = false;
 };
 
 }  // namespace cartwheel::cluster

@@ -14,6 +14,7 @@ std::string_view Describe(Refusal refusal) {
     case Refusal::kStale: return "asked under owners that are others by now";
     case Refusal::kNeedsWhole: return "it needs the whole copy";
     case Refusal::kTooLarge: return "the collection is too large to be sent at once";
+    case Refusal::kLaterTerm: return "another owner decides by now";
   }
   return "unknown";
 }

@@ -17,8 +17,9 @@ enum class Refusal : uint8_t {
   kStale = 7,       // it knows of a later change of the partition's owners than who asks
   kNeedsWhole = 8,  // it lacks what the delta is made of
   kTooLarge = 9,    // the collection, for a node that is no owner
+  kLaterTerm = 10,  // it has promised a later term than that of the decision
 };
-inline constexpr Refusal kLastRefusal = Refusal::kTooLarge;
+inline constexpr Refusal kLastRefusal = Refusal::kLaterTerm;
 
 // A few words for the log.
 std::string_view Describe(Refusal refusal);

@@ -37,72 +37,6 @@ Node::Node(LocalStore& store, Ring ring, const Options& options)
 
 Node::~Node() = default;
 
-// ---- who is asked
-
-// One that rebuilds does not know what it lacks, and may hold what was deleted: what it decided, or
-// superseded, would be wrong. So others do it for it, if one is complete. Before they have told
-// whether they are, one that holds such records takes it that they are. A full disk takes no write.
-NodeId Node::CoordinatorOf(const KeyRef& ref, bool writes) const {
-  const Partition partition = PartitionOfKey(ref.key);
-  const auto owners = ring_.OwnersOf(partition);
-  const auto can = [&](NodeId node) { return IsHealthy(node) && !(writes && IsFull(node)); };
-  const auto is_complete = [&](NodeId node) {
-    const OwnerWord* const word = collector_.LastWordOf(partition, node);
-    const bool complete =
-        word == nullptr ? store_.HoldsEarlierRecords(partition) : !word->rebuilding;
-    return complete && node != options_.self && can(node);
-  };
-  const bool owns = std::ranges::find(owners, options_.self) != owners.end();
-  if (owns) {
-    if (store_.IsComplete(partition) && can(options_.self)) return options_.self;
-    const auto complete = std::ranges::find_if(owners, is_complete);
-    if (complete != owners.end()) return *complete;
-  }
-  // One whose disk is full may not know yet who owns what.
-  const auto is_fit = [this](NodeId node) { return IsHealthy(node) && !IsFull(node); };
-  if (owns && is_fit(options_.self)) return options_.self;
-  const auto fit = std::ranges::find_if(owners, is_fit);
-  if (fit != owners.end()) return *fit;
-  const auto healthy = std::ranges::find_if(owners, [this](NodeId n) { return IsHealthy(n); });
-  return owns || healthy == owners.end() ? options_.self : *healthy;
-}
-
-Node::Candidates Node::CandidatesForWrite(Partition partition, bool deletes) const {
-  Candidates candidates;
-  const size_t holders = ring_.HoldersOf(partition).size();
-  size_t at = 0;
-  for (const NodeId node : ring_.PreferenceList(partition)) {
-    const bool healthy = IsHealthy(node) && (deletes || !IsFull(node));
-    Candidate candidate{.node = node, .owner = at < holders, .healthy = healthy};
-    if (candidate.owner) candidate.quorums = ring_.QuorumsOf(partition, at);
-    candidates.push_back(candidate);
-    ++at;
-  }
-  return candidates;
-}
-
-// This node first, whose answer costs nothing, then by how fast they usually are: among owners, and
-// among those that stand in.
-Node::Candidates Node::CandidatesForRead(Partition partition) const {
-  Candidates candidates;
-  const size_t owners = ring_.OwnersOf(partition).size();
-  for (const NodeId node : ring_.PreferenceList(partition)) {
-    candidates.push_back(
-        {.node = node, .owner = candidates.size() < owners, .healthy = IsHealthy(node)});
-  }
-  const auto rank = [this](const Candidate& candidate) {
-    const int64_t answer =
-        candidate.node == options_.self ? -1 : peers_.TypicalAnswer(candidate.node);
-    return std::tuple(!candidate.healthy, !candidate.owner, candidate.owner ? answer : 0);
-  };
-  const auto before = [&](const Candidate& a, const Candidate& b) { return rank(a) < rank(b); };
-  // Insertion: few, mostly in order, and equal ones stay so.
-  for (auto at = candidates.begin(); at != candidates.end(); ++at) {
-    std::rotate(std::upper_bound(candidates.begin(), at, *at, before), at, at + 1);
-  }
-  return candidates;
-}
-
 // ---- requests
 
 Node::Request& Node::Add(std::unique_ptr<Request> request, const KeyRef& ref, Partition partition,
@@ -110,6 +44,7 @@ Node::Request& Node::Add(std::unique_ptr<Request> request, const KeyRef& ref, Pa
   request->id = RequestId{next_id_++};
   request->epoch = ring_.EpochOf(partition);
   request->database = ref.database;
+  request->key = spare_keys_.Take();
   request->key = ref.key;
   request->partition = partition;
   request->began_us = now.monotonic_us;
@@ -139,7 +74,7 @@ Node::Request* Node::FindByWire(RequestId id) {
 
 std::optional<RequestId> Node::BeginRead(const KeyRef& ref, const Levels& levels,
                                          const Context* session, Time now,
-                                         std::vector<ItemPlace> places) {
+                                         std::vector<ItemPlace> places, Term term) {
   if (by_id_.size() >= options_.max_requests) return std::nullopt;
   ++statistics_.reads;
   if (!in_cluster_) return FailedRead(ref, levels, now);
@@ -147,9 +82,13 @@ std::optional<RequestId> Node::BeginRead(const KeyRef& ref, const Levels& levels
   const Candidates candidates = CandidatesForRead(partition);
   Context seen = session == nullptr ? Context() : *session;
   if (!store_.IsComplete(partition)) SeeOwnWrites(ref, partition, seen);
-  Request& request = Add(std::make_unique<Request>(
-                             ReadQuorum(candidates, levels, seen, options_.read, now.monotonic_us)),
+  ReadQuorum::Options options = options_.read;
+  options.needs_majority = term != kNoTerm;
+  if (options.needs_majority) options.deadline_us /= 2;  // a plain write may go on without
+  Request& request = Add(std::make_unique<Request>(std::in_place_type<ReadQuorum>, candidates,
+                                                   levels, seen, options, now.monotonic_us),
                          ref, partition, now);
+  request.term = term;
   request.pages = {.failures = catch_up_.failures(), .places = std::move(places)};
   Pump(request, now);
   return request.id;
@@ -181,7 +120,7 @@ void Node::SeeOwnWrites(const KeyRef& ref, Partition partition, Context& seen) {
 }
 
 std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrite(
-    const KeyRef& ref, const Levels& levels, Time now, bool deletes) {
+    const KeyRef& ref, const Levels& levels, Time now, bool deletes, Term term) {
   if (by_id_.size() >= options_.max_requests) return std::unexpected(Busy{});
   // Nobody else could coordinate it either, or it would not be here.
   if (is_full() && !deletes) {
@@ -194,9 +133,12 @@ std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrit
                                         .needed = levels.w});
   }
   const Partition partition = PartitionOfKey(ref.key);
-  const Candidates candidates = CandidatesForWrite(partition, deletes);
-  auto request = std::make_unique<Request>(
-      WriteQuorum(options_.self, candidates, levels, options_.write, now.monotonic_us));
+  const Candidates candidates = CandidatesForWrite(partition, levels, deletes);
+  WriteQuorum::Options options = options_.write;
+  options.needs_majority = term != kNoTerm;
+  auto request = std::make_unique<Request>(std::in_place_type<WriteQuorum>, options_.self,
+                                           candidates, levels, options, now.monotonic_us);
+  request->term = term;
   if (const auto& outcome = std::get<WriteQuorum>(request->quorum).outcome()) {
     ++statistics_.refused_writes;
     return std::unexpected(*outcome);
@@ -212,6 +154,7 @@ void Node::Written(RequestId id, const DotList& dots, std::string_view copy, Tim
   if (request == nullptr) return;
   staged_ = true;
   request->dots = dots;
+  request->copy = spare_copies_.Take();
   request->copy = copy;
   request->step = step;
   // A delta that is refused would leave a part of a step behind.
@@ -278,8 +221,14 @@ std::optional<Node::Event> Node::NextEvent() {
     last_reported_ = request->id;
     if (const auto* read = std::get_if<ReadQuorum>(&request->quorum)) {
       if (request->failed) return ReadDone{request->id, kNothingRead, &read->merged()};
-      return ReadDone{request->id, *read->outcome(), &read->merged(), request->shows_turn == turn_,
-                      request->pages.is_too_large};
+      const bool is_agreed =
+          request->term != kNoTerm && !ring_.IsMoving(request->partition) && read->IsAgreed();
+      return ReadDone{request->id,
+                      *read->outcome(),
+                      &read->merged(),
+                      request->shows_turn == turn_,
+                      request->pages.is_too_large,
+                      is_agreed};
     }
     if (const auto* list = std::get_if<ListQuorum>(&request->quorum)) {
       return ListDone{request->id, request->failed ? kNothingRead : *list->outcome(), list};
@@ -299,6 +248,8 @@ void Node::RemoveIfOver(Request& request) {
   if (!over && !request.failed) return;
   const bool writes = std::holds_alternative<WriteQuorum>(request.quorum);
   if (writes && request.sloppy) ++statistics_.sloppy_writes;
+  spare_keys_.Keep(std::move(request.key));
+  if (writes) spare_copies_.Keep(std::move(request.copy));
   by_id_.erase(request.id);
 }
 
@@ -307,6 +258,7 @@ void Node::RemoveIfOver(Request& request) {
 void Node::PeerUp(NodeId peer, Time now, uint64_t capabilities) {
   if (!peers_.LinkUp(peer, now.monotonic_us, capabilities)) return;
   copies_.PeerUp(peer);
+  lone_reads_.Forget(PartitionSet().set());
   TellRebuilding(now);
   if (const auto news = copies_.ForNewLink()) peers_.Send(peer, *news);
   collector_.PeerUp(peer);
@@ -318,6 +270,8 @@ void Node::PeerUp(NodeId peer, Time now, uint64_t capabilities) {
 void Node::PeerDown(NodeId peer, Time now) {
   if (!peers_.LinkDown(peer)) return;
   DropParkedOf(peer);
+  lone_reads_.Forget(PartitionSet().set());
+  deciders_.PeerDown(peer);
   delivery_.PeerDown(peer);
   fetcher_.PeerDown(peer, now.monotonic_us);
   anti_entropy_.PeerDown(peer, now.monotonic_us);
@@ -344,6 +298,8 @@ void Node::OnTime(Time now) {
   peers_.OnTime(now.monotonic_us);
   for (const NodeId silent : peers_.TakeSilenced()) gossip_.Doubt(silent, now.monotonic_us);
   gossip_.OnTime(now.monotonic_us);
+  lone_reads_.OnTime(now.monotonic_us);
+  if (now.monotonic_us >= deciders_.NextDeadline()) deciders_.OnTime(now);
   if (now.monotonic_us >= delivery_.NextDeadline()) {
     staged_ = true;
     delivery_.OnTime(now.monotonic_us);
@@ -406,7 +362,7 @@ int64_t Node::NextDeadline() const {
                    collector_.NextDeadline(), fetcher_.NextDeadline(), cleanup_.NextDeadline(),
                    anti_entropy_.NextDeadline(), NextVerification(), eviction_.NextDeadline(),
                    retirement_.NextDeadline(), deadlines_.Next().value_or(INT64_MAX),
-                   look_at_disk_us_});
+                   look_at_disk_us_, lone_reads_.NextDeadline(), deciders_.NextDeadline()});
 }
 
 // What was answered here with what has not been kept. Reads that are reported already are the
@@ -454,7 +410,7 @@ void Node::Committed(bool committed, bool durable, Time now) {
   fetcher_.Committed(committed, now.monotonic_us);
   anti_entropy_.Committed(committed, now.monotonic_us);
   SendAnswers(committed, durable);
-  const auto written = std::exchange(written_, {});
+  const std::span<const RequestId> written = written_;
   const auto step_of = [this](RequestId id) {
     const Request* const request = Find(id);
     return request == nullptr ? 0 : request->step;
@@ -467,6 +423,8 @@ void Node::Committed(bool committed, bool durable, Time now) {
     SendCopies({at, end}, committed, durable, now);
     at = end;
   }
+  written_.clear();
+  deadlines_.DropWhile([this](RequestId id) { return !by_id_.contains(id); });
   peers_.Mark();
 }
 
@@ -481,6 +439,9 @@ void Node::SendCopies(std::span<const RequestId> written, bool committed, bool d
     committed ? quorum.LocalStored(durable, now.monotonic_us) : quorum.LocalFailed();
     PumpWrite(*request, quorum, now);
     request->is_sent = true;
+    // One early look serves all deadlines of a write that ends in time.
+    request->scheduled_us = now.monotonic_us + options_.write.patience_us;
+    deadlines_.Add(request->scheduled_us, id);
     request->delta = {};
     // A long string is read again if it is needed. A write to pages cannot be.
     constexpr size_t kKeptCopy = 256 << 10;

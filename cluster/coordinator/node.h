@@ -30,10 +30,14 @@
 #include "cluster/base/deadline_queue.h"
 #include "cluster/base/levels.h"
 #include "cluster/base/node_id.h"
+#include "cluster/base/spares.h"
 #include "cluster/base/time.h"
 #include "cluster/coordinator/copies_wait.h"
+#include "cluster/coordinator/deciders.h"
 #include "cluster/coordinator/differing_keys.h"
 #include "cluster/coordinator/list_quorum.h"
+#include "cluster/coordinator/lone_reads.h"
+#include "cluster/coordinator/node_statistics.h"
 #include "cluster/coordinator/page_catch_up.h"
 #include "cluster/coordinator/read_quorum.h"
 #include "cluster/coordinator/verification.h"
@@ -77,6 +81,8 @@ class Node {
     Verification::Options verification;
     DifferingKeys::Options differing_keys;
     SharedEviction::Options eviction;
+    LoneReads::Options lone_reads;
+    Deciders::Options deciders;
     // Under way at one time, for the clients of all gateways. Past it BeginRead and BeginWrite
     // refuse.
     size_t max_requests = 65'536;
@@ -89,6 +95,7 @@ class Node {
     const Container* merged = nullptr;  // valid until the next call
     bool uncommitted = false;           // it shows what only the turn's commit makes last
     bool is_too_large = false;          // a collection, for this node, which is no owner
+    bool is_agreed = false;             // a majority had all of it; only with a term
   };
   struct WriteDone {
     RequestId id{};
@@ -151,6 +158,10 @@ class Node {
   ActorRetirement& retirement() { return retirement_; }
   const AntiEntropy& anti_entropy() const { return anti_entropy_; }
   AntiEntropy& anti_entropy() { return anti_entropy_; }
+  LoneReads& lone_reads() { return lone_reads_; }
+  const LoneReads& lone_reads() const { return lone_reads_; }
+  Deciders& deciders() { return deciders_; }
+  const Deciders& deciders() const { return deciders_; }
   SharedEviction& eviction() { return eviction_; }
   const SharedEviction& eviction() const { return eviction_; }
   // Whether all owners of each partition hold the same; VerifyDone comes within a minute.
@@ -161,18 +172,18 @@ class Node {
 
   // Merges what R replicas know. `session`: what the client has seen of the key; nullptr: nothing.
   // nullopt: too many requests are under way. Of a large collection: page_catch_up.h.
+  // With a term, here and in BeginWrite, it needs a majority of owners that have promised no later
+  // one.
   std::optional<RequestId> BeginRead(const KeyRef& ref, const Levels& levels,
                                      const Context* session, Time now,
-                                     std::vector<ItemPlace> places = {});
+                                     std::vector<ItemPlace> places = {}, Term term = kNoTerm);
   bool ReadsPages(RequestId id) { return Find(id)->pages.is_paged; }
   // Whether a write can be begun: the caller then makes it in the store and says Written, all in
   // one turn. kNoReplicas, or kNotStored: nothing may be done. kBusy as above. `deletes`: full
   // disks take it too.
   struct Busy {};
-  std::expected<RequestId, std::variant<WriteOutcome, Busy>> BeginWrite(const KeyRef& ref,
-                                                                        const Levels& levels,
-                                                                        Time now,
-                                                                        bool deletes = false);
+  std::expected<RequestId, std::variant<WriteOutcome, Busy>> BeginWrite(
+      const KeyRef& ref, const Levels& levels, Time now, bool deletes = false, Term term = kNoTerm);
   // `dots`: of the writes that the store made for it; `copy`: the record with them, in its form in
   // a message (LocalStore::minted and copy). The copies go out once they are committed.
   // The copies of writes with the same `step`, unless it is 0, reach each node as a whole.
@@ -216,27 +227,7 @@ class Node {
   // This node's disk takes nothing: it keeps to reads and deletions, and has told the others so.
   bool is_full() const { return look_at_disk_us_ != INT64_MAX; }
 
-  struct Statistics {
-    uint64_t reads = 0;
-    uint64_t writes = 0;
-    uint64_t sloppy_writes = 0;   // acknowledged with a stand-in's copy, or hinted in the end
-    uint64_t degraded_reads = 0;  // replicas that rebuild had to be counted
-    uint64_t ryw_misses = 0;      // nobody knew what the session had seen
-    uint64_t failed_reads = 0;
-    uint64_t reads_without_owner = 0;  // answered by nodes that stand in, and no others
-    uint64_t uncertain_writes = 0;
-    uint64_t refused_writes = 0;
-    uint64_t repairs = 0;          // of replicas that lacked something a read had found
-    uint64_t divergent_reads = 0;  // reads after which there was something to repair
-    uint64_t copies_applied = 0;
-    uint64_t copies_refused = 0;
-    uint64_t hints_delivered = 0;
-    uint64_t deletions_forgotten = 0;
-    uint64_t unknown_messages = 0;
-    uint64_t restarted = 0;  // requests, as owners changed under them
-    uint64_t refused_stale = 0;
-    uint64_t deltas_refused = 0;
-  };
+  using Statistics = NodeStatistics;
   const Statistics& statistics() const { return statistics_; }
   // Of those that it owns: it may lack what others know, and does not count to R.
   size_t RebuildingPartitions() const;
@@ -250,6 +241,7 @@ class Node {
     uint64_t epoch = 0;    // of the partition, or of the listed ones the largest
     uint64_t attempt = 0;  // answers to earlier ones are not for this one
     RequestId wire_id() const;
+    Term term = kNoTerm;
     Partition partition = 0;
     KeyRef ref() const { return {database, key}; }
     Database database = 0;
@@ -274,10 +266,8 @@ class Node {
     bool sloppy = false;      // a write: others stand in; a read: replicas differed
     std::variant<ReadQuorum, WriteQuorum, ListQuorum, CopiesWait> quorum;
 
-    explicit Request(ReadQuorum&& read) : quorum(std::move(read)) {}
-    explicit Request(WriteQuorum&& write) : quorum(std::move(write)) {}
-    explicit Request(ListQuorum&& list) : quorum(std::move(list)) {}
-    explicit Request(CopiesWait&& wait) : quorum(std::move(wait)) {}
+    template <typename... Arguments>
+    explicit Request(Arguments&&... arguments) : quorum(std::forward<Arguments>(arguments)...) {}
   };
   // Of the turn: copies for others, whose answer waits for the commit.
   struct Answer {
@@ -290,7 +280,7 @@ class Node {
 
   std::vector<Partition> Rebuilding() const;
   void TellRebuilding(Time now);
-  Candidates CandidatesForWrite(Partition partition, bool deletes) const;
+  Candidates CandidatesForWrite(Partition partition, const Levels& levels, bool deletes) const;
   Candidates CandidatesForRead(Partition partition) const;
   bool IsHealthy(NodeId node) const { return node == options_.self || peers_.IsHealthy(node); }
   bool IsFull(NodeId node) const { return node == options_.self ? is_full() : peers_.IsFull(node); }
@@ -401,7 +391,12 @@ class Node {
   void On(NodeId from, const OtherRoots& message, Time now) { Compare(from, message, now); }
   void On(NodeId from, const UnknownMessage& message, Time now);
   void On(NodeId from, const RebuildingReplicas& message, Time) { copies_.On(from, message); }
-  void On(NodeId, const Pong&, Time) {}
+  void On(NodeId from, const Pong& message, Time now);
+  void On(NodeId from, const Stored& message, Time now);
+  void On(NodeId from, const AskNews& message, Time now);
+  void On(NodeId from, const TellNews& message, Time now);
+  void On(NodeId from, const AskPromise& message, Time now);
+  void On(NodeId from, const TellPromise& message, Time now);
   void On(NodeId, const Hello&, Time) {}
   void On(NodeId, const Forward&, Time) {}
   void On(NodeId, const ForwardReply&, Time) {}
@@ -418,8 +413,8 @@ class Node {
   void On(NodeId, const JoinTalk&, Time) {}
   void On(NodeId, const Proof&, Time) {}
   void On(NodeId from, const SwimTalk& message, Time now);
-  Refusal ApplyCopy(const Replicate& message, Time now);
-  void AnswerCopy(NodeId from, const Replicate& message, Refusal refusal);
+  Refusal ApplyCopy(const Replicate& message, Partition partition, Time now);
+  void AnswerCopy(NodeId from, RequestId id, Partition partition, Refusal refusal);
   void SendAnswers(bool committed, bool durable);
   void SendCopies(std::span<const RequestId> written, bool committed, bool durable, Time now);
 
@@ -436,6 +431,8 @@ class Node {
   AntiEntropy anti_entropy_;
   SharedEviction eviction_;
   CopiesKnown copies_;
+  LoneReads lone_reads_{store_, ring_, peers_, options_.self, options_.lone_reads};
+  Deciders deciders_{store_, ring_, collector_, peers_, options_.self, options_.deciders};
   PageCatchUp catch_up_{store_};
   std::map<RequestId, Verifying> verifications_;
   uint64_t next_verification_ = 1;
@@ -451,6 +448,8 @@ class Node {
   std::vector<NodeId> ahead_;
   boost::unordered_flat_map<RequestId, std::unique_ptr<Request>> by_id_;
   DeadlineQueue<RequestId> deadlines_;
+  Spares<std::string> spare_keys_;
+  Spares<std::string> spare_copies_;
   uint64_t next_id_ = 1;
   std::vector<RequestId> written_;       // of the turn
   std::vector<RequestId> read_of_turn_;  // answered here with what the turn has staged

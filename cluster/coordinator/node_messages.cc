@@ -6,6 +6,7 @@
 #include "cluster/coordinator/node.h"
 #include "cluster/record/removed.h"
 #include "cluster/replica/page_answers.h"
+#include "storage/mutation.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -40,29 +41,39 @@ void Node::On(NodeId from, const Replicate& message, Time now) {
   const Partition partition = PartitionOfKey(message.ref.key);
   const Fence fence = Admit(from, message, ring_.EpochOf(partition), now);
   if (fence == Fence::kNotYet) return;
-  AnswerCopy(from, message, fence == Fence::kStale ? Refusal::kStale : ApplyCopy(message, now));
+  AnswerCopy(from, message.id, partition,
+             fence == Fence::kStale ? Refusal::kStale : ApplyCopy(message, partition, now));
 }
 
 // One that is taken is acknowledged once it is committed.
-void Node::AnswerCopy(NodeId from, const Replicate& message, Refusal refusal) {
+void Node::AnswerCopy(NodeId from, RequestId id, Partition partition, Refusal refusal) {
   ++(refusal == Refusal::kNone         ? statistics_.copies_applied
      : refusal == Refusal::kNeedsWhole ? statistics_.deltas_refused
                                        : statistics_.copies_refused);
-  if (message.id == RequestId{}) return;
-  const ActorId actor = store_.ActorOf(PartitionOfKey(message.ref.key));
+  if (id == RequestId{}) return;
+  const ActorId actor = store_.ActorOf(partition);
   if (refusal == Refusal::kNone) {
-    answers_.push_back({.to = from, .id = message.id, .actor = actor});
+    answers_.push_back({.to = from, .id = id, .actor = actor});
   } else {
-    peers_.SendAnyway(from, ReplicateReply{.id = message.id, .refusal = refusal, .actor = actor});
+    peers_.SendAnyway(from, ReplicateReply{.id = id, .refusal = refusal, .actor = actor});
   }
 }
 
 // Those to copies that came as a whole go back as a whole: if one of them were late, its key alone
 // would go to a node that stands in.
 void Node::SendAnswers(bool committed, bool durable) {
-  const auto answers = std::exchange(answers_, {});
-  for (auto at = answers.begin(); at != answers.end();) {
-    const auto end = std::ranges::find(at + 1, answers.end(), false, &Answer::follows);
+  for (auto at = answers_.begin(); at != answers_.end();) {
+    const NodeId to = at->to;
+    const bool has_more = at + 1 != answers_.end() && at[1].to == to;
+    if (committed && has_more && peers_.Takes(to, kTakesTerms)) {
+      Stored stored{.durable = durable};
+      stored.ids.reserve(static_cast<size_t>(answers_.end() - at));
+      for (; at != answers_.end() && at->to == to; ++at)
+        stored.ids.push_back(static_cast<uint64_t>(at->id));
+      peers_.Send(to, stored);
+      continue;
+    }
+    const auto end = std::ranges::find(at + 1, answers_.end(), false, &Answer::follows);
     std::optional<Peers::Whole> whole;
     if (end - at > 1) whole.emplace(peers_);
     for (; at != end; ++at) {
@@ -72,10 +83,10 @@ void Node::SendAnswers(bool committed, bool durable) {
                                          .actor = at->actor});
     }
   }
+  answers_.clear();
 }
 
-Refusal Node::ApplyCopy(const Replicate& message, Time now) {
-  const Partition partition = PartitionOfKey(message.ref.key);
+Refusal Node::ApplyCopy(const Replicate& message, Partition partition, Time now) {
   const bool owner = ring_.Owns(options_.self, partition);
   if (message.hint_for == kNoNode) {
     if (!owner || message.target != store_.ActorOf(partition)) return Refusal::kWrongActor;
@@ -83,6 +94,10 @@ Refusal Node::ApplyCopy(const Replicate& message, Time now) {
     return Refusal::kRebuilding;
   } else if (owns_nothing_ && IsLeaving(ring_, options_.self)) {
     return Refusal::kBusy;
+  }
+  if (message.term != kNoTerm && !IsPlanted(Mutation::kTakesEarlierTerms)) {
+    const Refusal refusal = deciders_.Fence(partition, message.term);
+    if (refusal != Refusal::kNone) return refusal;
   }
   staged_ = true;
   if (message.wants_durable) store_.SyncNextCommit();
@@ -119,10 +134,12 @@ void Node::On(NodeId from, const ReplicateReply& message, Time now) {
     // It begins again when this node knows of them too.
     if (!quorum->outcome()) return;
   }
-  if (ring_.Owns(from, request->partition)) {
+  if (message.actor != ActorId{} && ring_.Owns(from, request->partition)) {
     peers_.LearnActor(from, request->partition, message.actor);
   }
+  if (message.refusal == Refusal::kLaterTerm) deciders_.Deposed(request->partition, request->term);
   if (message.refusal == Refusal::kNone) {
+    if (quorum->IsInTime(now.monotonic_us)) peers_.WaitForAgain(from);
     peers_.NoteAnswer(from, now.monotonic_us - request->began_us);
     quorum->Acknowledged(from, message.durable, now.monotonic_us);
   } else if (message.refusal != Refusal::kNeedsWhole ||
@@ -140,6 +157,11 @@ void Node::On(NodeId from, const Read& message, Time now) {
     peers_.Send(from, ReadReply{.id = message.id, .refusal = Refusal::kStale});
     return;
   }
+  if (const Refusal refusal = deciders_.Fence(partition, message.term); refusal != Refusal::kNone) {
+    peers_.SendAnyway(from, ReadReply{.id = message.id, .refusal = refusal});
+    return;
+  }
+  staged_ |= message.term != kNoTerm && store_.promises().has_unstored();
   const auto container = store_.ReadContainer(message.ref);
   ReadReply reply{.id = message.id, .complete = store_.IsComplete(partition)};
   if (!container) {
@@ -171,6 +193,7 @@ void Node::On(NodeId from, const ReadReply& message, Time now) {
     KnowsMore(from);
     if (!quorum->outcome()) return;
   }
+  if (message.refusal == Refusal::kLaterTerm) deciders_.Deposed(request->partition, request->term);
   const bool is_paged = request->pages.is_paged || (message.container && message.container->paging);
   if (is_paged && !CatchUp(*request, from, message, now)) return;
   peers_.NoteAnswer(from, now.monotonic_us - request->began_us);
@@ -255,7 +278,7 @@ void Node::On(NodeId from, const Together& message, Time now) {
   for (const Message& each : messages) {
     const auto* const copy = std::get_if<Replicate>(&each);
     if (refuses && copy != nullptr) {
-      AnswerCopy(from, *copy, Refusal::kFull);
+      AnswerCopy(from, copy->id, PartitionOfKey(copy->ref.key), Refusal::kFull);
     } else {
       OnMessage(from, each, now);
     }
@@ -265,6 +288,44 @@ void Node::On(NodeId from, const Together& message, Time now) {
 
 void Node::On(NodeId from, const Ping& message, Time) {
   peers_.SendAnyway(from, Pong{.nonce = message.nonce});
+}
+
+void Node::On(NodeId from, const Pong& message, Time now) {
+  const uint64_t took_us = static_cast<uint64_t>(now.monotonic_us) - message.nonce;
+  if (std::cmp_less(took_us, options_.write.patience_us)) peers_.WaitForAgain(from);
+}
+
+void Node::On(NodeId from, const Stored& message, Time now) {
+  // Other work has pushed the requests out of the cache.
+  for (const uint64_t id : message.ids) {
+    const auto* const request = reinterpret_cast<const char*>(Find(RequestId{id}));
+    constexpr size_t kUsedBytes = sizeof(Request) - sizeof(Request::quorum) + sizeof(WriteQuorum);
+    for (size_t at = 0; request != nullptr && at < kUsedBytes; at += 64)
+      __builtin_prefetch(request + at);
+  }
+  const Peers::Whole whole(peers_);
+  for (const uint64_t id : message.ids)
+    On(from, ReplicateReply{.id = RequestId{id}, .durable = message.durable}, now);
+}
+
+void Node::On(NodeId from, const AskNews& message, Time now) {
+  lone_reads_.On(from, message, now.monotonic_us);
+}
+
+void Node::On(NodeId from, const TellNews& message, Time now) {
+  lone_reads_.On(from, message, now.monotonic_us);
+}
+
+void Node::On(NodeId from, const AskPromise& message, Time now) {
+  const Fence fence = Admit(from, message, ring_.EpochOf(message.partition), now);
+  if (fence == Fence::kServe) deciders_.On(from, message, now);
+  if (fence == Fence::kStale)
+    peers_.Send(from, TellPromise{message.partition, message.term, kNoTerm, Refusal::kStale});
+}
+
+void Node::On(NodeId from, const TellPromise& message, Time now) {
+  if (message.refusal == Refusal::kStale) KnowsMore(from);
+  deciders_.On(from, message, now);
 }
 
 void Node::On(NodeId from, const SwimTalk& message, Time now) {

@@ -66,13 +66,16 @@ void Node::AskForRead(Request& request, ReadQuorum& quorum, NodeId node, Time no
   if (node == options_.self) return AnswerOwnRead(request, quorum, now);
   auto pages = catch_up_.Question(node, request.ref(), request.pages);
   const bool wants_root = pages && pages->at_once;
+  const Term term = ring_.Owns(node, request.partition) ? request.term : kNoTerm;
   const bool sent =
+      (term == kNoTerm || peers_.Takes(node, kTakesTerms)) &&
       peers_.SendAnyway(node, Read{.id = request.wire_id(),
                                    .ref = request.ref(),
                                    .epoch = request.epoch,
                                    .session_dots = quorum.session_dots(),
                                    .known = wants_root ? std::nullopt : Known(request, quorum),
-                                   .pages = std::move(pages)});
+                                   .pages = std::move(pages),
+                                   .term = term});
   if (!sent) quorum.Lost(node, now.monotonic_us);
 }
 
@@ -142,6 +145,8 @@ void Node::PumpWrite(Request& request, WriteQuorum& quorum, Time now) {
       } else if (const auto* hint = std::get_if<WriteQuorum::StoreHint>(&output)) {
         request.sloppy = true;
         Owe(hint->owner, request, now);
+      } else if (const auto* passed = std::get_if<WriteQuorum::PassOver>(&output)) {
+        lone_reads_.PassOver(passed->owner);
       } else {
         const auto& outcome = std::get<WriteOutcome>(output);
         if (outcome.kind == WriteOutcome::Kind::kUncertain) ++statistics_.uncertain_writes;
@@ -192,7 +197,9 @@ bool Node::SendCopy(const Request& request, const WriteQuorum& quorum,
       .hint_for = hint_for,
       .wants_durable = quorum.wants_durable(),
       .dots = request.dots,
-      .container = {}};
+      .container = {},
+      .term = hint_for == kNoNode ? request.term : kNoTerm};
+  if (message.term != kNoTerm && !peers_.Takes(node, kTakesTerms)) return false;
   const auto send_as = [&](std::string_view encoded) {
     return !encoded.empty() && peers_.Send(send.node, ReplicateEncoded{message, encoded});
   };

@@ -46,6 +46,7 @@ void Node::SetRing(Ring ring, const Ownership& ownership, Time now) {
   store_.SetOwnership(ownership);
   staged_ = true;
   collector_.RingChanged(changed);
+  lone_reads_.Forget(changed);
   fetcher_.RingChanged(now.monotonic_us);
   in_cluster_ = ownership.alone || ownership.owned.any() || ring_.members().size() > 1;
   owns_nothing_ = in_cluster_ && !ownership.alone && ownership.owned.none();
@@ -106,7 +107,8 @@ void Node::Restart(Request& request, Time now) {
     request.pages.failures = catch_up_.failures();
     read->Restart(CandidatesForRead(request.partition), now.monotonic_us);
   } else if (auto* const write = std::get_if<WriteQuorum>(&request.quorum)) {
-    write->Restart(options_.self, CandidatesForWrite(request.partition, request.deletes),
+    write->Restart(options_.self,
+                   CandidatesForWrite(request.partition, write->levels(), request.deletes),
                    now.monotonic_us);
     const NodeId owner = write->local_hint_for();
     if (owner != kNoNode) Owe(owner, request, now);
@@ -160,6 +162,7 @@ template Node::Fence Node::Admit(NodeId, const Read&, uint64_t, Time);
 template Node::Fence Node::Admit(NodeId, const ListKeys&, uint64_t, Time);
 template Node::Fence Node::Admit(NodeId, const Fetch&, uint64_t, Time);
 template Node::Fence Node::Admit(NodeId, const AskWord&, uint64_t, Time);
+template Node::Fence Node::Admit(NodeId, const AskPromise&, uint64_t, Time);
 
 void Node::TakeParked(Time now) {
   parked_bytes_ = 0;
@@ -209,11 +212,11 @@ void Node::On(NodeId from, const Fetch& message, Time now) {
     peers_.Send(from, reply);
     return;
   }
-  store_.ActorOf(message.partition);  // who has received nothing says so, too
+
   const auto part =
       store_.reader().ReadPart(message.partition, message.after, message.known,
                                std::min(message.max_bytes, kMostPartBytes), kRecordsPerPart);
-  reply.word = WordOf(store_.VnodeOf(message.partition));
+  reply.word = store_.WordOn(message.partition, peers_.Takes(from, kTakesTerms));
   reply.next = part.next;
   reply.last = part.last;
   staged_ = true;  // its commit makes sure of what is sent
@@ -232,8 +235,7 @@ void Node::On(NodeId from, const AskWord& message, Time now) {
   } else if (!ring_.Owns(options_.self, message.partition)) {
     reply.refusal = Refusal::kWrongActor;
   } else {
-    store_.ActorOf(message.partition);
-    reply.word = WordOf(store_.VnodeOf(message.partition));
+    reply.word = store_.WordOn(message.partition, peers_.Takes(from, kTakesTerms));
     staged_ = true;
   }
   peers_.Send(from, reply);
@@ -244,15 +246,6 @@ void Node::On(NodeId from, const Fetched& message, Time now) {
   if (!PartitionFetcher::IsFetch(message.id)) return;
   staged_ = true;
   fetcher_.On(from, message, now);
-}
-
-NodeId Node::DeciderOf(const KeyRef& ref) const {
-  const Partition partition = PartitionOfKey(ref.key);
-  const auto owners = ring_.OwnersOf(partition);
-  const auto decides = std::ranges::find_if(owners, [&](NodeId node) {
-    return IsHealthy(node) && !IsFull(node) && copies_.IsComplete(node, partition);
-  });
-  return decides == owners.end() ? CoordinatorOf(ref, true) : *decides;
 }
 
 }  // namespace cartwheel::cluster

@@ -19,7 +19,8 @@ bool SameKnowledge(const Container& a, const Container& b) {
       return false;
   }
   return a.context == b.context && a.versions == b.versions && a.counter == b.counter &&
-         a.elements == b.elements && a.element_counters == b.element_counters;
+         a.elements == b.elements && a.element_counters == b.element_counters &&
+         a.decision == b.decision;
 }
 
 }  // namespace
@@ -40,7 +41,9 @@ void ReadQuorum::TakeCandidates(std::span<const Candidate> best_first) {
   candidates_.assign(best_first.begin(), best_first.end());
   const auto owners = std::ranges::count_if(best_first, &Candidate::owner);
   storage::Check(owners > 0, "a partition has owners");
-  levels_ = asked_for_.Over(static_cast<size_t>(owners));
+  const auto count = static_cast<size_t>(owners);
+  levels_ = options_.needs_majority ? asked_for_.OverMajority(count) : asked_for_.Over(count);
+  if (options_.needs_majority && IsPlanted(Mutation::kDecidesUnread)) levels_.r = levels_.pr = 1;
   unconfirmed_ = session_dots_;
 }
 
@@ -126,6 +129,11 @@ const ReadQuorum::Asked* ReadQuorum::Find(NodeId node) const {
 bool ReadQuorum::Knows(NodeId node) const {
   const Asked* const asked = Find(node);
   return asked != nullptr && asked->Counts() && asked->merge == merge_;
+}
+
+bool ReadQuorum::IsAgreed() const {
+  const auto agrees = [this](const Asked& asked) { return asked.owner && Knows(asked.node); };
+  return std::ranges::count_if(asked_, agrees) >= levels_.pr;
 }
 
 // Containers only grow as they merge: who was equal to the merge before and is not any more, or

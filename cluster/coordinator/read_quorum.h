@@ -60,6 +60,7 @@ class ReadQuorum {
     int64_t rpc_timeout_us = 250'000;
     // When the client is told, whatever is known.
     int64_t deadline_us = 1'000'000;
+    bool needs_majority = false;  // the read is for a decision
   };
 
   struct Answer {
@@ -117,6 +118,8 @@ class ReadQuorum {
   bool IsOver() const { return over_; }
   // Whether the merge so far is what this complete node answered.
   bool Knows(NodeId node) const;
+  // Whether PR owners have answered all of it.
+  bool IsAgreed() const;
   // Valid until the next call that is not const.
   const Container& merged() const { return merged_.get(); }
 

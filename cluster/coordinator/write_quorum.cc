@@ -21,6 +21,7 @@ WriteQuorum::WriteQuorum(NodeId self, std::span<const Candidate> preference_list
 void WriteQuorum::TakeCandidates(NodeId self, std::span<const Candidate> preference_list) {
   copies_.clear();
   candidates_.clear();
+  patient_until_us_ = INT64_MAX;
   bool self_is_there = false;
   std::array<size_t, kMostQuorums> sizes{};
   for (const Candidate& candidate : preference_list) {
@@ -28,13 +29,18 @@ void WriteQuorum::TakeCandidates(NodeId self, std::span<const Candidate> prefere
     if (!candidate.owner) continue;
     copies_.push_back({.owner = candidate.node,
                        .quorums = candidate.quorums,
-                       .healthy = candidate.healthy || candidate.node == self});
+                       .healthy = candidate.healthy || candidate.node == self,
+                       .awaited = candidate.awaited});
     for (size_t i = 0; i < kMostQuorums; ++i) sizes[i] += (candidate.quorums >> i) & 1;
   }
   storage::Check(self_is_there && sizes[0] > 0,
                  "a coordinator is in the preference list of what it writes");
   for (size_t i = 0; i < kMostQuorums; ++i) {
-    of_quorum_[i] = sizes[i] == 0 ? std::nullopt : std::optional(levels_.Over(sizes[i]));
+    of_quorum_[i].reset();
+    if (sizes[i] == 0) continue;
+    of_quorum_[i] =
+        options_.needs_majority ? levels_.OverMajority(sizes[i]) : levels_.Over(sizes[i]);
+    if (IsPlanted(Mutation::kCountsOneSide) && i > 0) of_quorum_[i] = Levels{.w = 0};
   }
 
   // A fallback coordinates only while owners are away: it stands in for the first of those.
@@ -229,7 +235,7 @@ void WriteQuorum::OnTime(int64_t now_us) {
 std::optional<int64_t> WriteQuorum::NextDeadline() const {
   if (!stored_here_) return std::nullopt;
   std::optional<int64_t> next;
-  if (!outcome_) next = deadline_us_;
+  if (!outcome_) next = std::min(deadline_us_, patient_until_us_);
   for (const Asked& asked : asked_) {
     if (asked.state != Asked::State::kWaiting) continue;
     const int64_t at = std::min(asked.silent_at_us, deadline_us_);
@@ -246,7 +252,7 @@ bool WriteQuorum::IsAwaited(size_t copy) const {
 
 // One more at this owner itself would help one of its quorums.
 bool WriteQuorum::LacksOwners(const Copy& copy) const {
-  if (levels_.pw == 0) return false;
+  if (levels_.pw == 0 && !options_.needs_majority) return false;
   const Standings standings = Count(true);
   for (size_t i = 0; i < kMostQuorums; ++i) {
     const bool counts = ((copy.quorums >> i) & 1) != 0;
@@ -275,7 +281,7 @@ WriteQuorum::Copy WriteQuorum::Expected(size_t copy) const {
 
 WriteQuorum::Standings WriteQuorum::Count(bool or_may_be) const {
   Standings standings;
-  for (size_t quorum = 0; quorum < kMostQuorums; ++quorum) {
+  for (size_t quorum = 0; quorum < kMostQuorums && of_quorum_[quorum]; ++quorum) {
     Standing& standing = standings[quorum];
     int out_of_reach = 0;
     Standing elsewhere;  // at owners of the other quorum alone
@@ -318,10 +324,26 @@ void WriteQuorum::Decide(const WriteOutcome& outcome) {
   outputs_.emplace_back(outcome);
 }
 
+// The levels are reached. An owner that reads alone must not miss the write without being told.
+void WriteQuorum::AwaitOwners(int64_t now_us) {
+  patient_until_us_ = std::min(patient_until_us_, now_us + options_.patience_us);
+  bool waits = false;
+  for (size_t i = 0; i < copies_.size(); ++i) {
+    Copy& copy = copies_[i];
+    if (!copy.awaited || copy.at_owner) continue;
+    copy.awaited = IsInTime(now_us) && !IsOutOfReach(i);
+    waits |= copy.awaited;
+    if (!copy.awaited) outputs_.emplace_back(PassOver{copy.owner});
+  }
+  if (!waits) Decide({});
+}
+
 // Everything that follows from what is known.
 void WriteQuorum::Advance(int64_t now_us) {
-  if (!outcome_ && !ShortOf(Count(false))) Decide({});
-  if (!outcome_) {
+  if (!outcome_ && !ShortOf(Count(false))) {
+    AwaitOwners(now_us);
+  } else if (!outcome_) {
+    patient_until_us_ = INT64_MAX;
     for (size_t i = 0; i < copies_.size(); ++i) {
       if (!copies_[i].stored() && !IsAwaited(i)) AskNext(i, now_us);
     }

@@ -1,9 +1,10 @@
 // One write's life at its coordinator, after the local replica has made it: who is asked to store
 // it, when the client can be told, and who needs a hint in the end ("Dynamo", sections 4.5, 4.6).
 //
-// It keeps three promises, in whatever order answers come, get lost or come twice:
+// It keeps four promises, in whatever order answers come, get lost or come twice:
 //   - acknowledged means that W of the partition's owners have a stored copy, each at itself or at
 //     a fallback that keeps it as a hint for it, and PW of them at themselves;
+//   - it also means that each awaited owner has the copy itself, or that there is a PassOver;
 //   - the outcome is decided once, and a write that was refused was not begun;
 //   - for every owner without a copy by then there is a StoreHint.
 //
@@ -55,6 +56,10 @@ class WriteQuorum {
     int64_t rpc_timeout_us = 250'000;
     // When the client is told, whatever is known.
     int64_t deadline_us = 1'000'000;
+    // How long an awaited owner may take once the levels are reached. A slow coordinator, or a
+    // network that is slow for all, therefore passes no owner over.
+    int64_t patience_us = 20'000;
+    bool needs_majority = false;  // the write is a decision
   };
 
   // Ask the node to store the copy.
@@ -68,8 +73,14 @@ class WriteQuorum {
     NodeId owner;
     bool operator==(const StoreHint&) const = default;
   };
-  // Once, when outcome() is there.
-  using Output = std::variant<Send, StoreHint, WriteOutcome>;
+  // The write is acknowledged without this awaited owner.
+  struct PassOver {
+    NodeId owner;
+
+    bool operator==(const PassOver&) const = default;
+  };
+  // WriteOutcome comes once, when outcome() is there.
+  using Output = std::variant<Send, StoreHint, PassOver, WriteOutcome>;
   using Outputs = boost::container::small_vector<Output, 4>;
 
   // Of the fallbacks that are offered so many are remembered. More failures in one write than that
@@ -94,6 +105,7 @@ class WriteQuorum {
   // kNoNode: the coordinator is an owner.
   NodeId local_hint_for() const { return local_hint_for_; }
 
+  const Levels& levels() const { return levels_; }
   // Copies count that are on disk.
   bool wants_durable() const { return levels_.dw > 0; }
 
@@ -111,6 +123,9 @@ class WriteQuorum {
   // When OnTime has something to do; nullopt: nothing any more.
   std::optional<int64_t> NextDeadline() const;
 
+  // Whether an owner that answers now is quick enough to be awaited.
+  bool IsInTime(int64_t now_us) const { return now_us < patient_until_us_; }
+
   // What to do since the last call, in order.
   Outputs TakeOutputs();
   bool HasOutputs() const { return !outputs_.empty(); }
@@ -127,6 +142,7 @@ class WriteQuorum {
     NodeId owner;
     uint8_t quorums;
     bool healthy;  // when it was to be asked
+    bool awaited;
     bool at_owner = false;
     bool at_fallback = false;
     bool durable = false;
@@ -167,6 +183,7 @@ class WriteQuorum {
   std::optional<WriteOutcome> ShortOf(const Levels& levels, const Standing& standing) const;
   bool LacksOwners(const Copy& copy) const;
   void Decide(const WriteOutcome& outcome);
+  void AwaitOwners(int64_t now_us);
   void Advance(int64_t now_us);
   void HintIfNeeded(Copy& copy);
 
@@ -174,6 +191,7 @@ class WriteQuorum {
   std::array<std::optional<Levels>, kMostQuorums> of_quorum_;
   Options options_;
   int64_t deadline_us_;
+  int64_t patient_until_us_ = INT64_MAX;  // so until the levels are reached
   NodeId local_hint_for_ = kNoNode;
   std::optional<size_t> local_copy_;  // none: it counts to none
   bool stored_here_ = false;

@@ -49,6 +49,7 @@ bool Peers::LinkUp(NodeId node, int64_t now_us, uint64_t capabilities) {
   peer->backlog = 0;
   peer->full = false;
   peer->capabilities = capabilities;
+  WaitForAgain(node);
   return true;
 }
 
@@ -93,14 +94,24 @@ bool Peers::IsFull(NodeId node) const {
   return peer != nullptr && peer->full;
 }
 
-bool Peers::TakesSteps(NodeId node) const {
+bool Peers::Takes(NodeId node, uint64_t capability) const {
   const Peer* const peer = Find(node);
-  return peer != nullptr && (peer->capabilities & kTakesSteps) != 0;
+  return peer != nullptr && (peer->capabilities.value_or(0) & capability) != 0;
+}
+
+bool Peers::Lacks(NodeId node, uint64_t capability) const {
+  const Peer* const peer = Find(node);
+  return peer != nullptr && (peer->capabilities.value_or(capability) & capability) == 0;
+}
+
+bool Peers::AnyLacks(uint64_t capability) const {
+  return std::ranges::any_of(peers_,
+                             [&](const auto& each) { return Lacks(each.first, capability); });
 }
 
 bool Peers::AllTakeElements() const {
   return std::ranges::none_of(peers_, [](const auto& each) {
-    return each.second.linked && (each.second.capabilities & kTakesPages) == 0;
+    return each.second.linked && (*each.second.capabilities & kTakesPages) == 0;
   });
 }
 
@@ -146,7 +157,7 @@ void Peers::OnTime(int64_t now_us) {
   for (auto& [node, peer] : peers_) {
     if (!peer.linked) continue;
     if (now_us - peer.heard_us >= options_.silent_intervals * every_us) Silence(node, peer);
-    SendAnyway(node, Ping{.nonce = next_nonce_++});
+    SendAnyway(node, Ping{.nonce = static_cast<uint64_t>(now_us)});
   }
 }
 
@@ -171,7 +182,7 @@ void Peers::Missed(NodeId node) {
 void Peers::Nudge(NodeId node, int64_t now_us) {
   Peer* const peer = Find(node);
   if (peer == nullptr || std::exchange(peer->nudged_us, now_us) == now_us) return;
-  SendAnyway(node, Ping{.nonce = next_nonce_++});
+  SendAnyway(node, Ping{.nonce = static_cast<uint64_t>(now_us)});
 }
 
 void Peers::NoteAnswer(NodeId node, int64_t took_us) {
@@ -224,7 +235,7 @@ void Peers::EndWhole() {
   in_whole_ = false;
   if (IsPlanted(Mutation::kSplitsSteps)) return;
   for (auto& [node, peer] : peers_) {
-    if (TakesSteps(node) && peer.output.size() > peer.whole_from) PutTogether(peer);
+    if (Takes(node, kTakesSteps) && peer.output.size() > peer.whole_from) PutTogether(peer);
   }
 }
 
@@ -251,6 +262,8 @@ std::string Peers::TakeOutput(NodeId node) {
   if (std::exchange(peer->touched, false)) std::erase(touched_, node);
   peer->mark = 0;
   peer->standing.clear();
+  constexpr size_t kMostReserved = 64UL << 10;
+  peer->last_output = std::min(peer->output.size(), kMostReserved);
   return std::exchange(peer->output, {});
 }
 

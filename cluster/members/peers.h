@@ -10,8 +10,10 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/container/flat_set.hpp>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -61,8 +63,10 @@ class Peers {
   // Linked, and what waits for it is not too much already.
   bool HasRoom(NodeId node) const;
   bool IsMember(NodeId node) const { return peers_.contains(node); }
-  // Whether its version knows kTakesSteps.
-  bool TakesSteps(NodeId node) const;
+  // Whether its version has a capability (hello.h), and whether it is known not to have it.
+  bool Takes(NodeId node, uint64_t capability) const;
+  bool Lacks(NodeId node, uint64_t capability) const;
+  bool AnyLacks(uint64_t capability) const;
   // Whether no linked node lacks kTakesPages.
   bool AllTakeElements() const;
 
@@ -78,6 +82,11 @@ class Peers {
   void Missed(NodeId node);
   // It is asked to say something now, once a turn; so its silence will mean something.
   void Nudge(NodeId node, int64_t now_us);
+  // Writes do not wait for a peer that is passed over. That ends when it answers a copy or a ping
+  // in time. PassOver returns false if it was so already.
+  bool PassOver(NodeId node) { return passed_over_.insert(node).second; }
+  bool IsPassedOver(NodeId node) const { return passed_over_.contains(node); }
+  void WaitForAgain(NodeId node) { passed_over_.erase(node); }
   // How long it took to answer a request.
   void NoteAnswer(NodeId node, int64_t took_us);
   // Smoothed; 0: no answer yet.
@@ -92,7 +101,9 @@ class Peers {
   template <typename M>
   bool Send(NodeId node, const M& message) {
     Peer* const peer = Find(node);
-    if (peer == nullptr || !peer->linked || !AppendFrame(message, peer->output)) return false;
+    if (peer == nullptr || !peer->linked) return false;
+    if (peer->output.empty()) peer->output.reserve(peer->last_output);
+    if (!AppendFrame(message, peer->output)) return false;
     Touch(node, *peer);
     return true;
   }
@@ -151,9 +162,10 @@ class Peers {
     int64_t answer_us = 0;
     size_t backlog = 0;
     bool full = false;
-    uint64_t capabilities = 0;
-    size_t whole_from = 0;  // in `output`, while there is a Whole
+    std::optional<uint64_t> capabilities;  // as it told last
+    size_t whole_from = 0;                 // in `output`, while there is a Whole
     size_t mark = 0;
+    size_t last_output = 0;                           // its bytes
     std::vector<std::pair<size_t, size_t>> standing;  // since the mark: from and to in `output`
     std::string output;
     std::array<ActorId, kPartitions> actors{};
@@ -176,7 +188,7 @@ class Peers {
   std::vector<NodeId> silenced_;
   int64_t next_ping_us_ = 0;
   int64_t next_accused_us_ = INT64_MAX;  // when the first that is accused has to have answered
-  uint64_t next_nonce_ = 1;
+  boost::container::flat_set<NodeId> passed_over_;
 };
 
 }  // namespace cartwheel::cluster

@@ -1,6 +1,7 @@
 #include "cluster/record/actor_table.h"
 
 #include <utility>
+#include <vector>
 
 #include "cluster/base/encoding.h"
 #include "storage/check.h"

@@ -5,12 +5,12 @@
 // of the first record that uses a new number. It is this replica's alone: messages carry full ids.
 #pragma once
 
+#include <boost/container/small_vector.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "cluster/record/dot.h"
 
@@ -42,7 +42,8 @@ class ActorTable {
  private:
   uint32_t Append(ActorId actor);
 
-  std::vector<ActorId> actors_;  // by number; a handful over the life of a partition
+  boost::container::small_vector<ActorId, 4>
+      actors_;  // by number; a handful over the life of a partition
 };
 
 }  // namespace cartwheel::cluster

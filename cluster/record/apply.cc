@@ -59,4 +59,15 @@ bool MayForget(const Container& container, const Floor& floor) {
          });
 }
 
+bool ReplacesAll(const Container& copy, const Container& local, const ReceivedDots& received) {
+  const auto has_only_strings = [](const Container& each) {
+    return each.counter.empty() && each.elements.empty() && each.element_counters.empty() &&
+           !each.paging && each.decision == 0;
+  };
+  if (copy.versions.size() != 1 || !has_only_strings(copy) || !has_only_strings(local))
+    return false;
+  const Dot dot = copy.versions[0].dot;
+  return !local.context.Covers(dot) && copy.context.Includes(local.context) && !received.Has(dot);
+}
+
 }  // namespace cartwheel::cluster

@@ -37,4 +37,8 @@ bool ForgetResetCounts(Container& container, const Floor& floor);
 // Whether everybody has seen the deletion, so that the record can be forgotten.
 bool MayForget(const Container& container, const Floor& floor);
 
+// Whether the result of ApplyCopy is the copy itself, as it is for nearly every SET: one new string
+// whose writer has seen all that is here.
+bool ReplacesAll(const Container& copy, const Container& local, const ReceivedDots& received);
+
 }  // namespace cartwheel::cluster

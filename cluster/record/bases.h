@@ -15,6 +15,7 @@
 #include "cluster/base/node_id.h"
 #include "cluster/record/floor.h"
 #include "cluster/record/received_dots.h"
+#include "cluster/record/term.h"
 #include "cluster/record/vnode.h"
 
 namespace cartwheel::cluster {
@@ -26,6 +27,7 @@ struct OwnerWord {
   // Then what it has received does not count for the floor, nor does what it told before.
   bool rebuilding = false;
   ReceivedDots received;
+  Term promised = kNoTerm;  // an owner that rebuilds takes it over
 
   bool operator==(const OwnerWord&) const = default;
 };

@@ -124,7 +124,10 @@ bool Container::IsConsistent() const {
   for (size_t i = 0; i < versions.size(); ++i) {
     if (i > 0 && !(versions[i - 1].dot < versions[i].dot)) return false;
     if (!context.Covers(versions[i].dot)) return false;
-    if (versions[i].value_dot != versions[i].dot && !context.Covers(versions[i].value_dot)) {
+    if (versions[i].is_decided()) {
+      if (versions[i].value_dot.number == 0 || versions[i].value_dot.number > decision)
+        return false;
+    } else if (versions[i].value_dot != versions[i].dot && !context.Covers(versions[i].value_dot)) {
       return false;
     }
   }
@@ -140,6 +143,7 @@ void Container::clear() {
   context.clear();
   own_contiguous = false;
   paging.reset();
+  decision = 0;
 }
 
 void Seen::Join(const Seen& other) {
@@ -165,6 +169,7 @@ Container ContainerOf(const Seen& seen) {
   container.context = seen.context;
   container.counter = seen.counter;
   container.element_counters = seen.element_counters;
+  container.decision = seen.decision;
   if (!seen.in_pages) return container;
   Paging& paging = container.paging.emplace();
   if (*seen.in_pages != Dot{}) paging.pages.emplace_back().container.context.Append(*seen.in_pages);
@@ -189,7 +194,7 @@ std::optional<Seen> SeenIn(Container container) {
     return ContainerOf(seen) == container ? std::optional(std::move(seen)) : std::nullopt;
   }
   return Seen{std::move(container.context), std::move(container.counter),
-              std::move(container.element_counters)};
+              std::move(container.element_counters), std::nullopt, container.decision};
 }
 
 Container Sync(const Container& a, const Container& b) {
@@ -223,7 +228,18 @@ Container Sync(const Container& a, const Container& b) {
   both.context = a.context;
   both.context.Join(b.context);
   both.own_contiguous = a.own_contiguous || b.own_contiguous;
+  NoteDecision(both, std::max(a.decision, b.decision));
   return both;
+}
+
+void NoteDecision(Container& container, DecisionNumber decision) {
+  container.decision = std::max(container.decision, decision);
+  if (container.decision == 0 || IsPlanted(Mutation::kKeepsForks)) return;
+  const auto is_outdated = [term = TermOf(container.decision)](const Version& version) {
+    return version.is_decided() && TermOf(version.value_dot.number) < term;
+  };
+  auto& versions = container.versions;
+  versions.erase(std::remove_if(versions.begin(), versions.end(), is_outdated), versions.end());
 }
 
 void Discard(Container& container, const Seen& seen) {

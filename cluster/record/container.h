@@ -25,6 +25,7 @@
 #include "cluster/record/dot.h"
 #include "cluster/record/element.h"
 #include "cluster/record/hlc.h"
+#include "cluster/record/term.h"
 #include "cluster/record/value.h"
 
 namespace cartwheel::cluster {
@@ -32,13 +33,15 @@ namespace cartwheel::cluster {
 struct Version {
   Dot dot;  // of the write
   // Of the write that gave the value: the same, but for a write that only changed the expiry.
-  // Versions with the same value dot are one sibling to a client.
+  // Versions with the same value dot are one sibling to a client. A value that a decider wrote has
+  // kDeciders and the number of the decision here.
   Dot value_dot;
   Hlc hlc;  // of the write that gave the value
   Type type = Type::kString;
   ExpireAt expire_at = kNoExpiry;
   std::string_view bytes;  // borrowed: of the record or the message that was decoded
 
+  bool is_decided() const { return value_dot.actor == kDeciders; }
   bool operator==(const Version&) const = default;
 };
 
@@ -88,6 +91,11 @@ struct Container {
   // The key's items are in pages (pages.h). This container is then the key's root: it holds strings
   // and the expiry, and its context says nothing about items.
   OptionalPaging paging{};
+  // The last decision that wrote or deleted a string here, or 0 if there was none.
+  DecisionNumber decision = 0;
+
+  // Whether plain writes of the key go to its decider too.
+  bool IsDecided() const { return decision != 0 && !HoldsCollection(); }
 
   // nullptr: not live here.
   const Version* Find(Dot dot) const;
@@ -142,6 +150,8 @@ struct Seen {
   ElementCounters element_counters{};
   // Has a value if `context` is that of a root: the reader's last write to a page, or no dot.
   std::optional<Dot> in_pages{};
+  // Has no effect. Nodes without deciders take the number for a part of the context, and send it.
+  DecisionNumber decision = 0;
 
   void Join(const Seen& other);
   bool operator==(const Seen&) const = default;
@@ -154,6 +164,10 @@ std::optional<Seen> SeenIn(Container container);
 
 // What both know together. Pages that they bring are only gathered: a store merges them.
 Container Sync(const Container& a, const Container& b);
+
+// Takes in the number of a decision, and drops the versions that earlier terms have decided. That
+// decision would have replaced them if they had been acknowledged.
+void NoteDecision(Container& container, DecisionNumber decision);
 
 // Removes what `seen` covers and takes `seen` in: what a write does to the versions that its writer
 // had read.

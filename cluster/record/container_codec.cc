@@ -62,7 +62,7 @@ uint8_t StoredFlags(const Container& container) {
 }
 
 size_t MostBytes(const Container& container) {
-  size_t most = kMostHead + container.context.intervals().size() * kMostInterval +
+  size_t most = kMostHead + (container.context.intervals().size() + 1) * kMostInterval +
                 container.counter.entries().size() * kMostEntry + kChecksumBytes;
   for (const Version& version : container.versions) most += kMostVersion + version.bytes.size();
   if (!HasElements(container)) return most;
@@ -91,8 +91,9 @@ char* PutDot(const Actors& actors, Dot dot, char* at) {
 }
 
 template <typename Actors>
-char* PutContext(const Actors& actors, std::span<const Context::Interval> intervals, char* at) {
-  uint64_t count = 0;
+char* PutContext(const Actors& actors, std::span<const Context::Interval> intervals,
+                 DecisionNumber decision, char* at) {
+  uint64_t count = decision == 0 ? 0 : 1;
   ActorId actor{};
   for (const Context::Interval& interval : intervals) {
     if (interval.actor != actor) ++count;
@@ -110,7 +111,9 @@ char* PutContext(const Actors& actors, std::span<const Context::Interval> interv
       before = intervals[i].last;
     }
   }
-  return at;
+  if (decision == 0) return at;
+  at = PutVarint(1, actors.Put(kDeciders, at));
+  return PutVarint(decision - 1, PutVarint(1, at));
 }
 
 template <typename Actors>
@@ -173,7 +176,7 @@ char* PutContainer(const Actors& actors, const Container& container, uint8_t fla
   const OptionalPaging& paging = container.paging;
   const uint8_t format = !has_elements ? kContainerFormat : paging ? kRootFormat : kElementsFormat;
   *at++ = static_cast<char>(format << 4 | flags);
-  at = PutContext(actors, container.context.intervals(), at);
+  at = PutContext(actors, container.context.intervals(), container.decision, at);
   at = PutVarint(container.versions.size(), at);
   for (const Version& version : container.versions) at = PutVersion(actors, version, at);
   if (!container.counter.empty()) at = PutCounter(actors, container.counter, /*of_item=*/false, at);
@@ -184,7 +187,7 @@ char* PutContainer(const Actors& actors, const Container& container, uint8_t fla
   at = std::ranges::copy(paging->cleared, PutVarint(paging->cleared.size(), at)).out;
   if (std::is_same_v<Actors, StoredActors>) {
     *at++ = static_cast<char>(paging->type);
-    return PutContext(actors, paging->strays.intervals(), at);
+    return PutContext(actors, paging->strays.intervals(), 0, at);
   }
   at = PutVarint(paging->pages.size(), at);
   for (const Page& page : paging->pages) {
@@ -195,7 +198,7 @@ char* PutContainer(const Actors& actors, const Container& container, uint8_t fla
   return at;
 }
 
-void TakeContext(ContainerReader& in, Context& context) {
+void TakeContext(ContainerReader& in, Context& context, DecisionNumber& decision) {
   ActorId before{};
   for (uint64_t actors = in.Varint(); actors > 0 && in.ok(); --actors) {
     const ActorId actor = in.Actor();
@@ -212,7 +215,10 @@ void TakeContext(ContainerReader& in, Context& context) {
       }
       const uint64_t first = last + distance;
       last = first + length;
-      if (!context.AppendInterval({actor, first, last})) {
+      if (actor == kDeciders) {
+        in.Require(first == 1 && intervals == 1 && last <= kMaxDotNumber);
+        decision = last;
+      } else if (!context.AppendInterval({actor, first, last})) {
         return in.Fail(ContainerFault::kMalformed);
       }
     }
@@ -290,7 +296,9 @@ void TakePaging(ContainerReader& in, Container& root) {
   }
   paging.type = Type{in.Byte()};
   in.Require(paging.type <= Type::kHash);
-  TakeContext(in, paging.strays);
+  DecisionNumber none = 0;
+  TakeContext(in, paging.strays, none);
+  in.Require(none == 0);
 }
 
 // `packed`: nullptr, or where the items of a collection stay as they are if they can.
@@ -305,7 +313,7 @@ void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
     return in.Fail(ContainerFault::kMalformed);
   }
   out.own_contiguous = (head & kOwnContiguous) != 0;
-  TakeContext(in, out.context);
+  TakeContext(in, out.context, out.decision);
   for (uint64_t versions = in.Varint(); versions > 0 && in.ok(); --versions) {
     TakeVersion(in, out.versions.emplace_back());
   }
@@ -377,7 +385,7 @@ void EncodeStored(std::string_view store_key, const Container& container,
   out.resize_and_overwrite(MostBytes(container) + MostBytes(packed), [&](char* begin, size_t) {
     char* at = begin;
     *at++ = static_cast<char>(kElementsFormat << 4 | flags);
-    at = PutContext(StoredActors(actors), container.context.intervals(), at);
+    at = PutContext(StoredActors(actors), container.context.intervals(), container.decision, at);
     at = PutVarint(0, at);  // versions
     at = PutVarint(0, at);  // counters
     return Seal(store_key, begin, PutPacked(packed, at));

@@ -17,6 +17,9 @@
 //           message: varint number of pages, of each: u64 first place, u64 last place, container
 //   u32     stored form only: RecordChecksum of all that
 //
+// The number of the last decision stands in the context, as the interval from 1 of the actor
+// kDeciders. So a program without deciders reads such a record, and keeps the number.
+//
 // Integers are little endian; varints are LEB128, in their shortest form. An actor is a varint of
 // the partition's ActorTable in the stored form, and its u64 id in a message, whose frame has a
 // checksum of its own. own_contiguous is never sent. A container has exactly one stored form under

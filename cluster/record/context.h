@@ -73,8 +73,9 @@ class Context {
   bool operator==(const Context&) const = default;
 
  private:
-  // Most keys are written through one or two vnodes.
-  using Intervals = boost::container::small_vector<Interval, 2>;
+  // Most keys are written through their three owners.
+  using Intervals = boost::container::small_vector<Interval, 3>;
+
   // Behind the actor's last interval, or where one would stand.
   Intervals::iterator EndOf(ActorId actor);
 

@@ -226,10 +226,13 @@ void ReceivedDots::Join(const ReceivedDots& other) {
 }
 
 bool ReceivedDots::Includes(const ReceivedDots& other) const {
-  ReceivedDots both = *this;
-  both.Join(other);
-  return std::ranges::all_of(other.of_actor_,
-                             [&](const auto& entry) { return IsSameOf(entry.first, both); });
+  return std::ranges::all_of(other.of_actor_, [&](const auto& entry) {
+    const OfActor& theirs = entry.second;
+    if (BaseOf(entry.first) < theirs.base) return false;
+    return !theirs.above || std::ranges::all_of(theirs.above->Runs(), [&](Above::Run run) {
+      return HasAll(entry.first, run.first, run.last);
+    });
+  });
 }
 
 uint64_t ReceivedDots::BaseOf(ActorId actor) const {

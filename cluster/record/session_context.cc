@@ -76,7 +76,8 @@ void SessionContext::ForgetOldest() {
   key_bytes_ -= oldest.key.size();
   places_.erase(oldest.hash);
   oldest.key.clear();
-  oldest.key.shrink_to_fit();
+  constexpr size_t kKeptForNext = 64;
+  if (oldest.key.capacity() > kKeptForNext) oldest.key.shrink_to_fit();
   oldest.seen = {};
   free_.push_back(place);
   // The next request mostly forgets the next one, and links the one behind that.

@@ -10,9 +10,11 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "cluster/base/slot.h"
 #include "cluster/record/container.h"
 #include "cluster/record/own_writes.h"
 #include "cluster/record/value.h"
@@ -42,6 +44,15 @@ class SessionContext {
   OwnWrites& writes() { return writes_; }
   const OwnWrites& writes() const { return writes_; }
 
+  // The partitions of which it has reads under way that ask other owners. These may show more than
+  // this replica has, so its later reads of them have to ask too.
+  struct Asking {
+    PartitionSet partitions;
+    bool keeps_from_reading_alone = false;
+  };
+  std::optional<Asking>& asking() { return asking_; }
+  bool IsAsking(Partition partition) const { return asking_ && asking_->partitions[partition]; }
+
  private:
   using Place = uint16_t;
   // The first entry is none but the ends of a ring: what it calls newer is the oldest key.
@@ -66,6 +77,7 @@ class SessionContext {
   boost::unordered_flat_map<uint64_t, Place> places_;
   size_t key_bytes_ = 0;
   OwnWrites writes_;
+  std::optional<Asking> asking_;
 };
 
 }  // namespace cartwheel::cluster

@@ -104,7 +104,9 @@ bool PartitionFetcher::HasEnough(Partition partition, const Job& job) const {
   for (size_t i = 0; i < holders.size(); ++i) {
     owners += (ring_.QuorumsOf(partition, i) & kOfOwners) != 0 ? 1 : 0;
   }
-  const size_t needed = owners - options_.levels.Over(owners).w + 1;
+  // A write is at W owners, and a promise at a majority.
+  const size_t needed =
+      owners - std::min<size_t>(options_.levels.Over(owners).w, MajorityOf(owners)) + 1;
   const auto passed =
       std::ranges::count_if(sources, [&job](NodeId node) { return job.passed.contains(node); });
   return static_cast<size_t>(passed) >= needed;
@@ -131,6 +133,7 @@ bool PartitionFetcher::FinishPasses() {
     const FetchPass pass = std::move(*job.pass);
     EndPass(partition, job);
     store_.JoinReceived(partition, pass.word->received);
+    store_.promises().Promise(partition, pass.word->promised);
     (pass.word->rebuilding ? job.doubted : job.passed).insert(pass.source);
     changed = true;
     if (!HasEnough(partition, job)) continue;

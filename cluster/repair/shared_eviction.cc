@@ -52,7 +52,7 @@ void SharedEviction::RingChanged(const PartitionSet& changed) {
 }
 
 // Who was never linked is not healthy either.
-NodeId SharedEviction::DeciderOf(Partition partition) const {
+NodeId SharedEviction::ChooserOf(Partition partition) const {
   for (const NodeId owner : ring_.OwnersOf(partition)) {
     if (owner == self_ || peers_.IsHealthy(owner)) return owner;
   }
@@ -119,8 +119,8 @@ bool SharedEviction::Ask(Time now) {
     if (!partition) break;
     const uint64_t bytes = std::min(options_.bytes_a_request, share - asked_bytes);
     asked_bytes += bytes;
-    const NodeId decider = DeciderOf(*partition);
-    if (decider == self_) {
+    const NodeId chooser = ChooserOf(*partition);
+    if (chooser == self_) {
       changed = Decide(*partition, bytes, kNoNode, {}, now) > 0 || changed;
       continue;
     }
@@ -128,7 +128,7 @@ bool SharedEviction::Ask(Time now) {
                                .partition = *partition,
                                .epoch = ring_.EpochOf(*partition),
                                .bytes = bytes};
-    if (!peers_.HasRoom(decider) || !peers_.Send(decider, request)) continue;
+    if (!peers_.HasRoom(chooser) || !peers_.Send(chooser, request)) continue;
     asked_[request.id] = {.bytes = bytes, .until_us = now.monotonic_us + options_.answer_within_us};
     ++totals_.requests;
   }
@@ -164,7 +164,7 @@ void SharedEviction::LookFurther(Choice& choice, uint64_t bytes, Time now) {
   const size_t most_partitions = 8 * terms_.samples;
   for (size_t i = 1; i < most_partitions && found < terms_.samples; ++i) {
     const auto next = static_cast<Partition>((first + i) % kPartitions);
-    if (!MayDecide(next, ring_.EpochOf(next)) || DeciderOf(next) != self_) continue;
+    if (!MayDecide(next, ring_.EpochOf(next)) || ChooserOf(next) != self_) continue;
     Choice other = Choose(next, bytes, now);
     if (other.doomed.empty()) continue;
     found += other.doomed.size();
@@ -305,9 +305,9 @@ void SharedEviction::NoteUse(const KeyRef& ref, Time now) {
   if (!store_.evictor().NoteUse(ref, now.unix_ms)) return;
   std::string store_key;
   EncodeStoreKey(ref, store_key);
-  const NodeId decider = DeciderOf(PartitionOf(DecodeStoreKey(store_key)->slot));
-  if (decider == self_ || decider == kNoNode) return;
-  auto& waiting = uses_[decider];
+  const NodeId chooser = ChooserOf(PartitionOf(DecodeStoreKey(store_key)->slot));
+  if (chooser == self_ || chooser == kNoNode) return;
+  auto& waiting = uses_[chooser];
   if (waiting.size() >= options_.most_uses) {
     ++totals_.uses_dropped;
     return;

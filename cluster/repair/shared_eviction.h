@@ -20,7 +20,7 @@
 // then looks again: three that are full at once do not evict three times too much.
 //
 // One that stays full though it asked for some time chooses for itself alone. It keeps no cluster
-// waiting for a decider that does not answer; replicas then differ in what went.
+// waiting for a chooser that does not answer; replicas then differ in what went.
 #pragma once
 
 #include <cstdint>
@@ -130,7 +130,7 @@ class SharedEviction {
   };
 
   bool evicts() const { return terms_.policy != EvictionPolicy::kNoEviction; }
-  NodeId DeciderOf(Partition partition) const;
+  NodeId ChooserOf(Partition partition) const;
   bool MayDecide(Partition partition, uint64_t epoch) const;
   std::optional<Partition> NextPartition();
   void DropLate(int64_t now_us);

@@ -91,8 +91,7 @@ void TombstoneCollector::TellNext() {
 void TombstoneCollector::Tell(Partition partition, NodeId node, Messages& messages) {
   const bool both = ring_.Owns(self_, partition) && ring_.Owns(node, partition);
   if (!both || !peers_.IsLinked(node)) return;
-  store_.ActorOf(partition);  // one that has received nothing says so, too
-  OwnerWord word = WordOf(store_.VnodeOf(partition));
+  OwnerWord word = store_.WordOn(partition, peers_.Takes(node, kTakesTerms));
   OwnerWord& told = told_[node][partition];
   if (told == word) return;
   told = word;
@@ -151,16 +150,22 @@ size_t TombstoneCollector::CompleteNext() {
   for (Partition i = 0; i < options_.completes_partitions; ++i) {
     const Partition partition = next_completed_;
     next_completed_ = static_cast<Partition>((next_completed_ + 1) % kPartitions);
-    // What comes here is complete when it has been brought (partition_fetcher.h).
-    if (store_.IsComplete(partition) || ring_.IsMoving(partition)) continue;
-    const auto heard = bases_.find(partition);
-    if (heard == bases_.end()) continue;
-    const Vnode& vnode = store_.VnodeOf(partition);
-    if (!heard->second.IsAllHere(OtherOwnersOf(partition), vnode.received)) continue;
-    store_.MarkComplete(partition);
-    ++completed;
+    completed += CompleteIfAllIsHere(partition) ? 1 : 0;
   }
   return completed;
+}
+
+bool TombstoneCollector::CompleteIfAllIsHere(Partition partition) {
+  // What comes here is complete when it has been brought (partition_fetcher.h).
+  if (store_.IsComplete(partition) || ring_.IsMoving(partition)) return false;
+  const auto heard = bases_.find(partition);
+  if (heard == bases_.end()) return false;
+  const std::vector<NodeId> others = OtherOwnersOf(partition);
+  if (!heard->second.IsAllHere(others, store_.VnodeOf(partition).received)) return false;
+  for (const NodeId node : others)
+    store_.promises().Promise(partition, heard->second.LastOf(node)->promised);
+  store_.MarkComplete(partition);
+  return true;
 }
 
 }  // namespace cartwheel::cluster

@@ -63,6 +63,9 @@ class TombstoneCollector {
   const OwnerWord* LastWordOf(Partition partition, NodeId owner) const;
   // What every owner is known to have received.
   Floor FloorOf(Partition partition);
+  // Ends the rebuilding of a replica that has all that the other owners told of. Returns whether
+  // it did, which changes the store.
+  bool CompleteIfAllIsHere(Partition partition);
   // The others are told of this partition at the next step.
   void TellSoon(Partition partition) { soon_.insert(partition); }
 

@@ -33,6 +33,7 @@ LocalStore::LocalStore(storage::Engine& engine, const DatabaseCounts& counts,
     : records_(std::make_unique<RecordStore>(engine, counts, options.actor_seed, options.ownership,
                                              damage_)),
       hints_(std::make_unique<Hints>(engine)),
+      promises_(std::make_unique<Promises>(engine)),
       pages_(std::make_unique<PageStore>(*records_, *hints_, options.actor_seed << 1 | 1,
                                          options.may_have_lost_writes)),
       page_work_(std::make_unique<PageWork>(*pages_)),
@@ -46,6 +47,10 @@ LocalStore::LocalStore(storage::Engine& engine, const DatabaseCounts& counts,
     vnodes().RotateAll();
   } else if (runs_.past() == Past::kMayBeOld) {
     vnodes().TakeNewActors();
+  }
+  for (const Partition partition : promises_->Load()) {
+    damage_.push_back("partition " + std::to_string(partition) + ": the term that it promised");
+    vnodes().Rotate(partition);
   }
   for (Partition partition = 0; partition < kPartitions; ++partition) NoteEarlierRecords(partition);
   TakeOwnership(options.ownership, is_new);
@@ -221,6 +226,7 @@ storage::Result<void> LocalStore::Commit() {
   for (const std::string& store_key : borrowed_) DropBorrowed(store_key);
   borrowed_.clear();
   pages_->Stage();
+  promises_->Stage();
   records_->StageCounts();
   const bool mark_run = runs_.Stage();
   if (ownership_due_) engine().Put(Keyspace::kMeta, kOwnershipKey, EncodeOwnership(ownership()));
@@ -236,6 +242,7 @@ storage::Result<void> LocalStore::Commit() {
   if (committed) {
     ownership_due_ = false;
     runs_.Committed();
+    promises_->Committed();
   }
   if (committed && mark_run) {
     committed = engine().Sync();

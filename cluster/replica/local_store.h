@@ -22,6 +22,7 @@
 
 #include "cluster/base/refusal.h"
 #include "cluster/base/scan_place.h"
+#include "cluster/record/bases.h"
 #include "cluster/record/container.h"
 #include "cluster/record/delta.h"
 #include "cluster/record/dot_list.h"
@@ -37,6 +38,7 @@
 #include "cluster/replica/ownership.h"
 #include "cluster/replica/page_work.h"
 #include "cluster/replica/partition_reader.h"
+#include "cluster/replica/promises.h"
 #include "cluster/replica/reaper.h"
 #include "cluster/replica/record_store.h"
 #include "cluster/replica/runs.h"
@@ -148,6 +150,29 @@ class LocalStore {
    private:
     LocalStore& store_;
   };
+  // While there is one, the writes to strings of the partition are one decision. With kNoTerm it
+  // does nothing.
+  class Deciding {
+   public:
+    Deciding(LocalStore& store, Partition partition, Term term) : store_(store) {
+      store_.deciding_in_ = partition;
+      store_.decision_ = term == kNoTerm ? 0 : store_.promises().Draw(partition);
+    }
+    ~Deciding() { store_.decision_ = 0; }
+    Deciding(const Deciding&) = delete;
+    Deciding& operator=(const Deciding&) = delete;
+
+   private:
+    LocalStore& store_;
+  };
+  // Makes the copy of a key that the decision leaves as it is. Returns the dots that it brings.
+  DotList Confirm(const KeyRef& ref, int64_t now_ms);
+  // Returns a number above all that were returned for the key, or 0 if this node does not decide.
+  DecisionNumber TokenFor(const KeyRef& ref, int64_t now_ms);
+  // As Container::IsDecided. Costs nothing in a partition that never had a decider.
+  bool IsDecided(const KeyRef& ref, Partition partition);
+  Promises& promises() const { return *promises_; }
+
   // The dots that the last Write gave its writes, for the nodes that get a copy.
   const DotList& minted() const { return items_.minted(); }
   // The record that the last Write made, in its form in a message, for those that get a copy; a
@@ -186,6 +211,7 @@ class LocalStore {
 
   const Counts& counts(Database database) const { return records_->counts()[database]; }
   bool is_alone() const { return records_->ownership().alone; }  // there is no other node
+  bool Owns(Partition partition) const { return ownership().Owns(partition); }
   bool Owns(const KeyRef& ref) const { return ownership().Owns(PartitionOfKey(ref.key)); }
   bool IsEmpty() const;  // no record at all, not even of what was deleted
 
@@ -237,6 +263,9 @@ class LocalStore {
   void MarkComplete(Partition partition) { records_->vnodes().MarkComplete(partition); }
   // All that is known of the partition's replica here. Valid until the next call of anything else.
   const Vnode& VnodeOf(Partition partition) { return records_->vnodes().Of(partition); }
+
+  // What this owner tells another one. Nodes without kTakesTerms are told no promise.
+  OwnerWord WordOn(Partition partition, bool with_promise);
 
   // The target lacks these writes of the key, whose record is here: true. False: there is none (it
   // was delivered to somebody else and went), so that the copy has to be applied first.
@@ -346,6 +375,11 @@ class LocalStore {
   void NoteEarlierRecords(Partition partition);
   void Supersede(StoredRecord& record, const Seen* seen);
   void PutValue(StoredRecord& record, const Change& change, int64_t now_ms);
+  DecisionNumber DecisionOn(const StoredRecord& record) const {
+    return decision_ != 0 && record.partition() == deciding_in_ ? decision_ : 0;
+  }
+  void CarryOver(StoredRecord& record, int64_t now_ms);
+  void ObserveTerm(Partition partition, const Container& copy);
   void MoveExpiryOfWinner(StoredRecord& record, ExpireAt expire_at, int64_t now_ms);
   void MoveExpiryOfCollection(StoredRecord& record, ExpireAt expire_at);
   void WriteRecord(const Change& change, std::optional<Type> shown, int64_t now_ms,
@@ -374,6 +408,7 @@ class LocalStore {
   std::vector<std::string> damage_;
   std::unique_ptr<RecordStore> records_;  // where the others find them when this moves
   std::unique_ptr<Hints> hints_;
+  std::unique_ptr<Promises> promises_;
   std::unique_ptr<PageStore> pages_;
   std::unique_ptr<PageWork> page_work_;
   Evictor evictor_;
@@ -383,6 +418,8 @@ class LocalStore {
   Runs runs_;
   HybridClock clock_;
   std::optional<Hlc> same_time_;  // see SameTime
+  DecisionNumber decision_ = 0;   // see Deciding
+  Partition deciding_in_ = 0;
   PartitionSet holds_earlier_;
   std::vector<Partition> doubted_;
   std::vector<std::string> borrowed_;  // store keys, of the turn

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "cluster/record/container_codec.h"
+#include "cluster/record/shown_dots.h"
 #include "cluster/replica/local_store.h"
 #include "cluster/wire/message_codec.h"
 #include "storage/mutation.h"
@@ -69,6 +70,7 @@ void LocalStore::WriteRecord(const Change& change, std::optional<Type> shown, in
     case Change::Kind::kElements: return ChangeElements(change.elements(), now_ms, seen);
     case Change::Kind::kNone: return;
   }
+  if (decision_ != 0) CarryOver(record_, now_ms);
   Copy(record_, now_ms);
   if (replaced && !is_alone()) MakeDelta(*replaced);
   records_->Save(record_, now_ms);
@@ -79,9 +81,11 @@ void LocalStore::Delete(StoredRecord& record, int64_t now_ms, const Seen* seen) 
   const bool in_vain = record.state != StoredRecord::State::kDamaged && container.IsDeleted() &&
                        (seen == nullptr || container.context.Includes(seen->context));
   if (in_vain && !is_alone()) return;
+  const bool is_of_string = !container.versions.empty();
   Supersede(record, seen);
   if (container.IsDeleted() && is_alone()) return pages_->EraseRecord(record);
   if (minted().empty() || container.paging) NoteDeletion(container, Mint(record));
+  if (is_of_string) NoteDecision(container, DecisionOn(record));
   Copy(record, now_ms);
   records_->Save(record, now_ms);
 }
@@ -107,8 +111,10 @@ void LocalStore::Supersede(StoredRecord& record, const Seen* seen) {
 
 void LocalStore::PutValue(StoredRecord& record, const Change& change, int64_t now_ms) {
   const Dot dot = Mint(record);
+  const DecisionNumber decision = DecisionOn(record);
+  if (decision != 0) NoteDecision(record.container, decision);
   Put(record.container, {.dot = dot,
-                         .value_dot = dot,
+                         .value_dot = decision == 0 ? dot : Dot{kDeciders, decision},
                          .hlc = TimeOfWrite(now_ms),
                          .type = change.type(),
                          .expire_at = change.expire_at(),
@@ -163,6 +169,62 @@ void LocalStore::ChangeElements(const ElementsChange& change, int64_t now_ms, co
   Copy(record_, now_ms);
   if (!is_alone()) MakeDelta(container, change);
   records_->Save(record_, now_ms);
+}
+
+// ---- decisions
+
+// What an earlier term has decided becomes a decision of this term. Otherwise an unacknowledged
+// decision of a term between the two could still replace it. A plain value is never written again,
+// since that would undo a concurrent DEL.
+void LocalStore::CarryOver(StoredRecord& record, int64_t now_ms) {
+  Container& container = record.container;
+  const DecisionNumber number = CarriedOverBy(DecisionOn(record));
+  if (!container.IsDecided() || TermOf(container.decision) >= TermOf(number)) return;
+  if (IsPlanted(Mutation::kCarriesNothingOver)) return;
+  if (const Version* const winner = Winner(container, now_ms); winner == nullptr) {
+    if (!container.versions.empty()) container.counter.ResetAll();  // it has expired with them
+    NoteDeletion(container, Mint(record));
+  } else if (winner->is_decided()) {
+    Version carried = *winner;
+    container.versions.erase(container.versions.begin() + (winner - container.versions.data()));
+    carried.dot = Mint(record);
+    carried.value_dot.number = number;
+    Put(container, carried);
+  } else {
+    return;
+  }
+  NoteDecision(container, number);
+}
+
+DotList LocalStore::Confirm(const KeyRef& ref, int64_t now_ms) {
+  items_.Begin(/*follows=*/false);
+  copy_.clear();
+  delta_.clear();
+  EncodeStoreKey(ref, record_.store_key);
+  records_->LoadToChange(record_);
+  CarryOver(record_, now_ms);
+  EncodeToMessage(record_.container, copy_);
+  if (minted().empty()) return DotsOfVersions(record_.container);
+  records_->Save(record_, now_ms);
+  return minted();
+}
+
+// A node alone is its own majority.
+DecisionNumber LocalStore::TokenFor(const KeyRef& ref, int64_t now_ms) {
+  if (IsPlanted(Mutation::kTakesTokensFromClock)) return clock_.Next(now_ms).bits;
+  if (!is_alone()) return decision_;
+  const Partition partition = PartitionOfKey(ref.key);
+  if (!promises_->HasNumbersLeft(partition)) {
+    promises_->Promise(partition, TermAfter(promises_->promised(partition), now_ms));
+    promises_->Hold(partition);
+  }
+  return promises_->Draw(partition);
+}
+
+bool LocalStore::IsDecided(const KeyRef& ref, Partition partition) {
+  if (promises_->promised(partition) == kNoTerm) return false;
+  Load(ref);
+  return record_.packed.empty() && record_.container.IsDecided();
 }
 
 // ---- a root and its pages

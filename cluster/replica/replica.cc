@@ -71,6 +71,13 @@ void LocalStore::NoteEarlierRecords(Partition partition) {
   holds_earlier_[partition] = walk.AtKey();
 }
 
+OwnerWord LocalStore::WordOn(Partition partition, bool with_promise) {
+  ActorOf(partition);  // an owner that has received nothing says so, too
+  OwnerWord word = WordOf(VnodeOf(partition));
+  if (with_promise) word.promised = promises_->promised(partition);
+  return word;
+}
+
 // ---- copies
 
 std::expected<bool, Refusal> LocalStore::MergeCopy(const KeyRef& ref, const Container& copy,
@@ -88,6 +95,15 @@ std::expected<bool, Refusal> LocalStore::MergeCopy(const KeyRef& ref, const Cont
       vnodes().IsBehind(partition, copy.context) ||
       std::ranges::any_of(dots, [&](Dot dot) { return vnodes().IsBehind(partition, dot); });
   if (behind) RotateAll();
+  ObserveTerm(partition, copy);
+  if (Owns(partition) && ReplacesAll(copy, record_.container, VnodeOf(partition).received)) {
+    ReceiveAll(partition, copy.context, dots);
+    const bool changed = ShownValue(copy, now_ms, text_) != *shown_before;
+    record_.container.versions = copy.versions;
+    record_.container.context = copy.context;
+    records_->Save(record_, now_ms);
+    return changed;
+  }
   if (copy.paging || record_.container.paging) {
     const auto paged = MergePaged(copy, dots, std::nullopt, now_ms, kNoNode);
     if (!paged) return std::unexpected(paged.error());
@@ -117,6 +133,12 @@ void LocalStore::ObserveClocks(const Container& copy, int64_t now_ms) {
   for (const Element& element : copy.elements) clock_.Observe(element.hlc, now_ms);
   if (!copy.paging) return;
   for (const Page& page : copy.paging->pages) ObserveClocks(page.container, now_ms);
+}
+
+// A decider that meets a later term in a record stops deciding.
+void LocalStore::ObserveTerm(Partition partition, const Container& copy) {
+  if (copy.decision == 0 || IsPlanted(Mutation::kIgnoresLaterTerms)) return;
+  promises_->Promise(partition, TermOf(copy.decision));
 }
 
 // A node that stands in for an owner has no received dots to judge by: once it has handed on a copy
@@ -233,6 +255,7 @@ std::expected<LocalStore::Reconciled, Refusal> LocalStore::Reconcile(const KeyRe
     RotateAll();
     return std::unexpected(Refusal::kRebuilding);
   }
+  ObserveTerm(partition, theirs);
   records_->LoadToChange(record_);
   if (record_.state == StoredRecord::State::kDamaged) pages_->Adopt(record_);
   if (theirs.paging || record_.container.paging)

@@ -86,9 +86,9 @@ class Vnodes {
   [[gnu::always_inline]] void Prefetch(Partition partition) const {
     const Held* const held = held_[partition].get();
     if (held == nullptr) return;
-    __builtin_prefetch(held);
-    __builtin_prefetch(&held->vnode.actors);
-    __builtin_prefetch(&held->period);
+    constexpr size_t kCacheLine = 64;
+    for (size_t at = 0; at < sizeof(Held); at += kCacheLine)
+      __builtin_prefetch(reinterpret_cast<const char*>(held) + at);
   }
 
  private:

@@ -61,8 +61,10 @@ struct Round {
 
   size_t W(size_t owners) const { return std::clamp<size_t>(options.levels.w, 1, owners); }
   size_t R(size_t owners) const { return std::clamp<size_t>(options.levels.r, 1, owners); }
-  // So many of the owners that neither W nor R of them are left.
-  size_t Enough(size_t owners) const { return owners - std::min(W(owners), R(owners)) + 1; }
+  // So many of the owners that neither W, R nor a majority of them is left.
+  size_t Enough(size_t owners) const {
+    return owners - std::min({W(owners), R(owners), MajorityOf(owners)}) + 1;
+  }
   // Of whom enough are as `is` asks for; where too few are left alive, all who are.
   bool EnoughAre(Row owners, auto&& is) const {
     const auto alive = static_cast<size_t>(
@@ -85,7 +87,8 @@ struct Round {
 
 bool IsAdopted(const Round& round, const Move& move) {
   if (IsPlanted(Mutation::kSkipsAdoption)) return true;
-  const bool skips_source = IsPlanted(Mutation::kSkipsSource) && move.step == MoveStep::kPrepare;
+  const bool skips_source =
+      IsPlanted(move.step == MoveStep::kPrepare ? Mutation::kSkipsSource : Mutation::kSkipsLeaver);
   const uint64_t epoch = round.topology.epochs[move.partition];
   return round.TheyAre(RowOf(round.topology.owners, move.partition), move.to, !skips_source,
                        [&](NodeId node) { return round.HasAdopted(node, epoch); });

@@ -21,11 +21,13 @@ inline constexpr uint16_t kNewestProtocol = 3;
 // kTakesSteps: transactions and scripts that are passed on, Together, and what tells of scripts.
 // kTakesElements: containers with the elements of collections.
 // kTakesPages: roots and pages, reads of them, and deltas.
+// kTakesTerms: terms and owner_talk.h. Its writes wait for owners that read alone.
 inline constexpr uint64_t kTakesSteps = 1;
 inline constexpr uint64_t kTakesElements = 2;
 inline constexpr uint64_t kTakesPages = 4;
+inline constexpr uint64_t kTakesTerms = 8;
 inline constexpr uint64_t kCapabilities =
-    kTakesSteps | kTakesElements | kTakesPages;  // of this program
+    kTakesSteps | kTakesElements | kTakesPages | kTakesTerms;  // of this program
 
 // What a node makes the other end of a connection prove its knowledge on. Random, so that no two
 // connections have the same: what was heard on one is of no use on another.

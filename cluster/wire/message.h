@@ -32,6 +32,7 @@
 #include "cluster/wire/client_news.h"
 #include "cluster/wire/forward.h"
 #include "cluster/wire/hello.h"
+#include "cluster/wire/owner_talk.h"
 #include "cluster/wire/page_reads.h"
 
 namespace cartwheel::cluster {
@@ -53,6 +54,7 @@ struct Replicate {
   DotList dots{};  // of the writes that the copy brings, for the received dots
   Container container{};
   std::optional<Delta> delta{};  // the container has only what has changed
+  Term term = kNoTerm;           // of the decision that it brings
 
   bool operator==(const Replicate&) const = default;
 };
@@ -74,6 +76,7 @@ struct Read {
   // Of what is known already: who has the very same says so instead of sending it.
   std::optional<ContainerDigest> known{};
   std::optional<PagesAsked> pages{};
+  Term term = kNoTerm;  // of the decision that it is for
 
   bool operator==(const Read&) const = default;
 };
@@ -93,7 +96,7 @@ struct ReadReply {
 
 // Is the connection alive, and how long does an answer take?
 struct Ping {
-  uint64_t nonce = 0;
+  uint64_t nonce = 0;  // the sender's monotonic time
   bool operator==(const Ping&) const = default;
 };
 
@@ -450,6 +453,7 @@ using Message =
                  AskTree, TreeReply, AskKeys, KeysReply, Swap, Swapped, AskRoots, RootsReply,
                  EvictRequest, Evict, Used, SameRoots, OtherRoots, AskDigests, Digests, AskFormer,
                  FormerReply, RebuildingReplicas, Clocks, Together, AskScript, TellScript,
-                 ForgetScripts, TellLibrary, AwaitKey, KeyReady, UnknownMessage>;
+                 ForgetScripts, TellLibrary, AwaitKey, KeyReady, AskNews, TellNews, AskPromise,
+                 TellPromise, Stored, UnknownMessage>;
 
 }  // namespace cartwheel::cluster

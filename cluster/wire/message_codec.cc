@@ -26,7 +26,7 @@ bool AppendReplicate(const Replicate& head, const Container& container, std::str
       .Varint(head.epoch)
       .Name(head.target)
       .Name(head.hint_for)
-      .U8(head.wants_durable ? 1 : 0)
+      .FlagAndTerm(head.wants_durable, head.term)
       .Dots(head.dots)
       .Value(container)
       .End(MessageType::kReplicate);
@@ -46,27 +46,6 @@ void WriteRoots(const std::vector<RootsReply::OfPartition>& roots, Writer& write
 }
 
 }  // namespace
-
-bool AppendFrame(const Hello& message, std::string& out) {
-  return Writer(out)
-      .Little<2>(message.oldest_protocol)
-      .Little<2>(message.newest_protocol)
-      .U64(message.cluster_id)
-      .Name(message.node)
-      .U64(message.boot_nonce)
-      .U64(message.epoch)
-      .U64(message.capabilities)
-      .Little<2>(message.client_port)
-      .Bytes(message.client_host)
-      .Value(message.challenge)
-      .U64(message.run_number)
-      .U64(message.known.run.number)
-      .U64(message.known.run.nonce)
-      .U8(message.known.goes_on ? 1 : 0)
-      .U64(message.known.linked_ms)
-      .Bytes(message.known.at)
-      .End(MessageType::kHello);
-}
 
 bool AppendFrame(const Replicate& message, std::string& out) {
   if (!message.delta) return AppendReplicate(message, message.container, out);
@@ -94,6 +73,7 @@ bool AppendFrame(const Read& message, std::string& out) {
       .Key(message.ref)
       .Varint(message.epoch)
       .Dots(message.session_dots)
+      .FlagAndTerm(message.known.has_value(), message.term)
       .Known(message.known)
       .Value(message.pages)
       .End(MessageType::kRead);

@@ -64,6 +64,9 @@
 //   ForgetScripts  55  nothing
 //   TellLibrary    56  bytes name, u64 time, u64 node, u8 deleted, bytes code
 //
+// The bytes wants_durable, known and rebuilding may have the bit 2 set. Then a varint term follows.
+// owner_talk.h has the types from 59 on.
+//
 //   bytes           varint length, the bytes
 //   key             u8 database, bytes
 //   dots            varint number, of each: u64 actor, varint number

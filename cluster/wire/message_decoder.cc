@@ -16,51 +16,17 @@ constexpr uint8_t kNewestResp = 3;
 
 // Members of a braced list are read in their order, so the structs' members stand as the fields do.
 
-// It becomes a word of lines that clients read.
-bool IsOfHost(char c) {
-  return c > ' ' && c <= '~';
-}
-
-Hello TakeHello(FieldsIn& in) {
-  Hello hello;
-  hello.oldest_protocol = static_cast<uint16_t>(in.Little<2>());
-  hello.newest_protocol = static_cast<uint16_t>(in.Little<2>());
-  hello.cluster_id = in.U64();
-  hello.node = in.Name<NodeId>();
-  hello.boot_nonce = in.U64();
-  hello.epoch = in.U64();
-  hello.capabilities = in.U64();
-  if (in.ok() && !in.empty()) {  // not of the first nodes
-    hello.client_port = static_cast<uint16_t>(in.Little<2>());
-    hello.client_host = in.Bytes();
-    in.Require(std::ranges::all_of(hello.client_host, IsOfHost));
-  }
-  if (in.ok() && !in.empty()) {  // not of those that prove nothing
-    hello.challenge = in.Fixed<std::tuple_size_v<Challenge>>();
-  }
-  if (in.ok() && !in.empty()) {  // not of those that do not count their runs
-    hello.run_number = in.U64();
-    hello.known.run.number = in.U64();
-    hello.known.run.nonce = in.U64();
-    hello.known.goes_on = in.Flag();
-    hello.known.linked_ms = in.U64();
-    hello.known.at = in.Bytes();
-    in.Require(std::ranges::all_of(hello.known.at, IsOfHost));
-  }
-  in.Require(hello.oldest_protocol <= hello.newest_protocol && hello.node != kNoNode);
-  return hello;
-}
-
-Replicate TakeReplicate(FieldsIn& in) {
-  return {.id = in.Name<RequestId>(),
-          .ref = in.Key(),
-          .epoch = in.Varint(),
-          .target = in.Name<ActorId>(),
-          .hint_for = in.Name<NodeId>(),
-          .wants_durable = in.Flag(),
-          .dots = in.Dots(),
-          .container = in.Value(),
-          .delta = in.TakeDelta()};
+// In place, since a container is large and copies are many.
+void TakeReplicate(FieldsIn& in, Replicate& copy) {
+  copy.id = in.Name<RequestId>();
+  copy.ref = in.Key();
+  copy.epoch = in.Varint();
+  copy.target = in.Name<ActorId>();
+  copy.hint_for = in.Name<NodeId>();
+  copy.wants_durable = in.FlagAndTerm(copy.term);
+  copy.dots = in.Dots();
+  in.Value(copy.container);
+  if (!in.empty()) copy.delta = in.TakeDelta();
 }
 
 ReplicateReply TakeReplicateReply(FieldsIn& in) {
@@ -76,7 +42,7 @@ Read TakeRead(FieldsIn& in) {
             .epoch = in.Varint(),
             .session_dots = in.Dots(),
             .known = {}};
-  if (in.Flag()) read.known = {.low = in.U64(), .high = in.U64()};
+  if (in.FlagAndTerm(read.term)) read.known = {.low = in.U64(), .high = in.U64()};
   read.pages = in.TakePagesAsked();
   return read;
 }
@@ -155,10 +121,9 @@ ForwardReply TakeForwardReply(FieldsIn& in) {
 }
 
 OwnerWord TakeOwnerWord(FieldsIn& in) {
-  OwnerWord told{.actor = in.Name<ActorId>(),
-                 .counter = in.Varint(),
-                 .rebuilding = in.Flag(),
-                 .received = in.Received()};
+  OwnerWord told{.actor = in.Name<ActorId>(), .counter = in.Varint(), .received = {}};
+  told.rebuilding = in.FlagAndTerm(told.promised);
+  told.received = in.Received();
   in.Require(told.actor != ActorId{} && told.counter <= kMaxDotNumber);
   return told;
 }
@@ -397,7 +362,7 @@ FormerReply TakeFormerReply(FieldsIn& in) {
 void Take(MessageType type, uint8_t raw_type, FieldsIn& in, Message& out) {
   switch (type) {
     case MessageType::kHello: out.emplace<Hello>(TakeHello(in)); return;
-    case MessageType::kReplicate: out.emplace<Replicate>(TakeReplicate(in)); return;
+    case MessageType::kReplicate: TakeReplicate(in, out.emplace<Replicate>()); return;
     case MessageType::kReplicateReply: out.emplace<ReplicateReply>(TakeReplicateReply(in)); return;
     case MessageType::kRead: out.emplace<Read>(TakeRead(in)); return;
     case MessageType::kReadReply: out.emplace<ReadReply>(TakeReadReply(in)); return;
@@ -447,6 +412,11 @@ void Take(MessageType type, uint8_t raw_type, FieldsIn& in, Message& out) {
       out.emplace<RebuildingReplicas>(RebuildingReplicas{in.Partitions()});
       return;
     case MessageType::kTogether: out.emplace<Together>(TakeTogether(in)); return;
+    case MessageType::kAskNews: out.emplace<AskNews>(TakeAskNews(in)); return;
+    case MessageType::kTellNews: out.emplace<TellNews>(TakeTellNews(in)); return;
+    case MessageType::kAskPromise: out.emplace<AskPromise>(TakeAskPromise(in)); return;
+    case MessageType::kTellPromise: out.emplace<TellPromise>(TakeTellPromise(in)); return;
+    case MessageType::kStored: out.emplace<Stored>(TakeStored(in)); return;
     case MessageType::kAskScript: out.emplace<AskScript>(in.Bytes()); return;
     case MessageType::kTellScript:
       out.emplace<TellScript>(

@@ -69,12 +69,21 @@ enum class MessageType : uint8_t {
   kTellLibrary = 56,
   kAwaitKey = 57,
   kKeyReady = 58,
+  kAskNews = 59,
+  kTellNews = 60,
+  kAskPromise = 61,
+  kTellPromise = 62,
+  kStored = 63,
+
 };
 // For people.
 std::string_view NameOf(MessageType type);
 
 // What a replica tells of its record.
 enum class Told : uint8_t { kNothing = 0, kAsKnown = 1, kContainer = 2 };
+
+// A bit in the byte of a flag.
+inline constexpr uint8_t kTermFollows = 2;
 
 // Appends a payload, field by field.
 class MessageWriter : public FieldWriter<MessageWriter> {
@@ -112,8 +121,11 @@ class MessageWriter : public FieldWriter<MessageWriter> {
     for (const uint64_t digest : digests) U64(digest);
     return *this;
   }
+  MessageWriter& FlagAndTerm(bool flag, Term term) {
+    U8((flag ? 1 : 0) | (term == kNoTerm ? 0 : kTermFollows));
+    return term == kNoTerm ? *this : Varint(term);
+  }
   MessageWriter& Known(const std::optional<ContainerDigest>& digest) {
-    U8(digest ? 1 : 0);
     return digest ? U64(digest->low).U64(digest->high) : *this;
   }
   template <size_t kBytes>
@@ -134,7 +146,10 @@ class MessageWriter : public FieldWriter<MessageWriter> {
     return *this;
   }
   MessageWriter& Value(const OwnerWord& word) {
-    return Name(word.actor).Varint(word.counter).U8(word.rebuilding ? 1 : 0).Value(word.received);
+    return Name(word.actor)
+        .Varint(word.counter)
+        .FlagAndTerm(word.rebuilding, word.promised)
+        .Value(word.received);
   }
   MessageWriter& Value(const PageCursor& cursor) {
     return U64(cursor.run).Varint(cursor.since).Varint(cursor.began).Varint(cursor.next);
@@ -257,6 +272,20 @@ class MessageReader : public ByteReader {
     if (!ReceivedDots::TakeFrom(rest_, received)) Fail();
     return received;
   }
+  Term TakeTerm() {
+    const Term term = Varint();
+    Require(term <= kMaxTerm);
+    return term;
+  }
+  bool FlagAndTerm(Term& term) {
+    const uint8_t bits = U8();
+    term = bits < kTermFollows ? kNoTerm : TakeTerm();
+    Require(bits <= (kTermFollows | 1) && (bits < kTermFollows || term != kNoTerm));
+    return (bits & 1) != 0;
+  }
+  void Value(Container& container) {
+    if (!TakeFromMessage(rest_, container)) Fail();
+  }
   Refusal TakeRefusal() {
     const uint8_t refusal = U8();
     Require(refusal <= static_cast<uint8_t>(kLastRefusal));
@@ -264,7 +293,7 @@ class MessageReader : public ByteReader {
   }
   Container Value() {
     Container container;
-    if (!TakeFromMessage(rest_, container)) Fail();
+    Value(container);
     return container;
   }
   PageCursor Cursor() { return {U64(), Varint(), Varint(), Varint()}; }
@@ -292,5 +321,15 @@ class MessageReader : public ByteReader {
 
 // message_frames.cc
 Together TakeTogether(MessageReader& in);
+
+// owner_talk.cc
+AskNews TakeAskNews(MessageReader& in);
+TellNews TakeTellNews(MessageReader& in);
+AskPromise TakeAskPromise(MessageReader& in);
+TellPromise TakeTellPromise(MessageReader& in);
+Stored TakeStored(MessageReader& in);
+
+// hello.cc
+Hello TakeHello(MessageReader& in);
 
 }  // namespace cartwheel::cluster

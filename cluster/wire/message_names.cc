@@ -54,6 +54,11 @@ std::string_view NameOf(MessageType type) {
     case MessageType::kKeyReady: return "KeyReady";
     case MessageType::kForgetScripts: return "ForgetScripts";
     case MessageType::kTellLibrary: return "TellLibrary";
+    case MessageType::kAskNews: return "AskNews";
+    case MessageType::kTellNews: return "TellNews";
+    case MessageType::kAskPromise: return "AskPromise";
+    case MessageType::kTellPromise: return "TellPromise";
+    case MessageType::kStored: return "Stored";
   }
   return "unknown message";
 }

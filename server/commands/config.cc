@@ -8,6 +8,7 @@
 #include "server/core/server.h"
 #include "server/data/stored_items.h"
 #include "server/peers/gateway.h"
+#include "server/peers/node_options.h"
 #include "server/table/handlers.h"
 #include "server/text/file.h"
 #include "server/text/log.h"
@@ -28,8 +29,7 @@ void ApplyChanges(Server& server, const Config& before, Now now) {
   server.TakeEvictionOptions();
   server.TakeClusterSecret();
   if (Gateway* const gateway = server.gateway()) {
-    gateway->node().fetcher().SetMaxBytesPerSecond(config.cluster_move_bandwidth);
-    gateway->SetRepairs(config, now);
+    Reconfigure(gateway->node(), config, now.monotonic_us);
   }
   // Without a password everybody is let in, also those who have not given the old one.
   if (!config.requirepass.empty()) return;

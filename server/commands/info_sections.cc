@@ -324,6 +324,13 @@ void AddNode(InfoText& text, Gateway& gateway, const cluster::Levels& levels) {
   const cluster::Node::Statistics& of_node = node.statistics();
   text.Add("quorum_reads", of_node.reads);
   text.Add("quorum_writes", of_node.writes);
+  const Coordination::Counts& counts = gateway.counts();
+  text.Add("lone_reads", counts.lone_reads);
+  text.Add("asked_reads", counts.asked_reads);
+  text.Add("passed_over", node.lone_reads().passed_over());
+  text.Add("decisions", counts.decisions);
+  text.Add("undecided_writes", counts.undecided_writes);
+  text.Add("take_overs", node.deciders().take_overs());
   text.Add("sloppy_writes", of_node.sloppy_writes);
   text.Add("refused_writes", of_node.refused_writes);
   text.Add("uncertain_writes", of_node.uncertain_writes);

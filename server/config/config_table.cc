@@ -259,7 +259,7 @@ constexpr Option kOptions[] = {
      "to. A node alone ignores it."},
     {"cluster-allow-reads-when-down", kCluster, kAnyTime,
      BoolField{&Config::cluster_allow_reads_when_down},
-     "A key whose owners are all lost reads as missing, and SET NX takes it; no: CLUSTERDOWN."},
+     "A key whose owners are all lost reads as missing; no: CLUSTERDOWN."},
     {"cluster-link-sendbuf-limit", kCluster, kAtStart,
      MemoryField{&Config::cluster_link_sendbuf_limit, cluster::kMaxFrameBytes, kMaxSize},
      "Bytes that wait to be sent to one member. Over it they are dropped with the connection, "
@@ -270,6 +270,12 @@ constexpr Option kOptions[] = {
      "R: of those N, how many answer a read before the client gets its reply."},
     {"dyn-w", kCluster, kAtStart, Int{&Config::dyn_w, 1, cluster::kMaxCopies},
      "W: of those N, how many have stored a write before it is acknowledged."},
+    {"dyn-lone-reads", kCluster, kAnyTime, BoolField{&Config::dyn_lone_reads},
+     "An owner answers reads from its own copy while the other owners confirm that it lacks "
+     "nothing. With no, every read asks R replicas, and writes wait for W copies only."},
+    {"dyn-undecided", kCluster, kAnyTime, BoolField{&Config::dyn_undecided},
+     "SET NX, pops, transactions and scripts go on without a majority of the key's owners. Two "
+     "clients can then get the same lock or item. With no, the reply is NOREPLICAS."},
     {"dyn-rpc-timeout", kCluster, kAtStart, Int64{&Config::dyn_rpc_timeout, 1, kMaxMs},
      "Milliseconds that one member is waited for before another one stands in."},
     {"dyn-deadline", kCluster, kAtStart, Int64{&Config::dyn_deadline, 1, kMaxMs},

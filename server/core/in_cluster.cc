@@ -46,12 +46,16 @@ void Server::WaitForLate(Session& session) {
 }
 
 void Server::CallInCluster(Session& session, const Command& command, Args args, Now now) {
-  const Gateway::Place place = TakeLatePlace(session);
   const Coordination::Terms terms{.database = session.database,
                                   .protocol = session.protocol,
                                   .levels = session.command_levels.value_or(session.levels),
                                   .session = &session.seen,
                                   .writes = &session.seen.writes()};
+  auto& asking = session.seen.asking();
+  if (session.awaited == 0) asking.reset();
+  const bool only_reads = (command.flags & kReadOnly) != 0;
+  if (only_reads && gateway_->ReadAlone(command, args, terms, now, session.writer())) return;
+  const Gateway::Place place = TakeLatePlace(session);
   session.late.back().command = &command;
   if ((command.flags & kBlocking) != 0 && !session.in_exec) {
     gateway_->BeginKeyWait(place, command, args, terms, now);
@@ -60,7 +64,9 @@ void Server::CallInCluster(Session& session, const Command& command, Args args, 
   const bool update = gateway_->Begin(place, command, args, terms, now);
   if (update) NoteUpdate(session, command, args);
   const bool ordered = update && (session.in_exec || session.late.back().updates.empty());
-  if (ordered || session.awaited >= kMostLateReplies) WaitForLate(session);
+  // A pipeline that never runs empty would go on asking other owners for ever.
+  const bool drains = asking && asking->keeps_from_reading_alone;
+  if (ordered || drains || session.awaited >= kMostLateReplies) WaitForLate(session);
 }
 
 // What changes a key after reading it waits for other nodes in between. Requests about other keys

@@ -278,6 +278,8 @@ void Executor::Apply(const OperationRequest& request, Access access,
   const size_t reply_began = reply.size();
   OpOutput out{.changes = changes_, .reply = reply};
   const bool asks_for_use = std::holds_alternative<ObjectOp>(request.operation);
+  const bool asks_for_token = std::holds_alternative<DynTokenOp>(request.operation);
+  uncommitted_ |= asks_for_token;  // it may take a new term
   server::Apply(
       request.operation,
       OpInput{.keys = request.keys,
@@ -291,6 +293,7 @@ void Executor::Apply(const OperationRequest& request, Access access,
               .copies_in_slices = CopiesInSlices(request),
               .use = asks_for_use ? UseOf(store_.evictor().usage(), request.keys[0], now.unix_ms)
                                   : KeyUse{},
+              .token = asks_for_token ? store_.TokenFor(request.keys[0], now.unix_ms) : 0,
               .container = container,
               .pages = pages,
               .identities = &identities_},

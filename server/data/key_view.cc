@@ -11,7 +11,7 @@ namespace {
 
 using cluster::Change;
 
-int64_t IntegerOf(std::string_view text) {
+int64_t IntegerOrZero(std::string_view text) {
   int64_t number = 0;
   std::from_chars(text.data(), text.data() + text.size(), number);
   return number;
@@ -187,7 +187,7 @@ void KeyView::ChangeElements(Entry& entry, cluster::ElementsChange change, int64
 // What is counted stays apart from the value, so that increments elsewhere are not lost; but for a
 // value that the step has put itself.
 void KeyView::Add(Entry& entry, int64_t delta, int64_t now_ms) {
-  const int64_t sum = (entry.value ? IntegerOf(entry.value->bytes) : 0) + delta;
+  const int64_t sum = (entry.value ? IntegerOrZero(entry.value->bytes) : 0) + delta;
   const cluster::ExpireAt expire_at = entry.value ? entry.value->expire_at : cluster::kNoExpiry;
   if (entry.changes.size() == 1 && entry.changes[0].kind() == Change::Kind::kPut) {
     return Put(entry, std::to_string(sum), expire_at, entry.changes[0].type(), now_ms);

@@ -248,4 +248,19 @@ void ReplyWritten(const cluster::KeyRef& ref, const cluster::Seen& seen,
   reply.Bulk(ContextText(ref, seen, identities));
 }
 
+ParseResult ParseDynToken(Args args, const ParseContext&, OperationRequest& request) {
+  request.operation = DynTokenOp{args[2]};
+  return {};
+}
+
+void Apply(const DynTokenOp& op, const OpInput& in, OpOutput& out) {
+  if (in.token == 0)
+    return out.reply.Error(
+        "NOREPLICAS a token needs a majority of the key's owners, and none of an earlier version");
+  const auto& value = in.values[0];
+  if (value && value->type != cluster::Type::kString) return out.reply.Error(kWrongType);
+  value && value->bytes == op.holder ? out.reply.Integer(static_cast<int64_t>(in.token))
+                                     : out.reply.Null();
+}
+
 }  // namespace cartwheel::server

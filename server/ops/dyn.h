@@ -35,6 +35,13 @@ struct DynVersionOp {
   static constexpr Access kAccess = Access::kRead;
 };
 
+// Unlike the others, it sees the value of its key.
+struct DynTokenOp {
+  static constexpr Access kAccess = Access::kUpdate;
+  std::string_view holder;
+};
+
+void Apply(const DynTokenOp& op, const OpInput& in, OpOutput& out);
 void Apply(const DynGetOp& op, const OpInput& in, OpOutput& out);
 void Apply(const DynVersionOp& op, const OpInput& in, OpOutput& out);
 void Apply(const DynSetOp& op, const OpInput& in, OpOutput& out);

@@ -52,6 +52,7 @@ struct OpInput {
   bool may_wait = false;  // the client can be made to wait for what a blocking operation wants
   bool copies_in_slices = false;  // the first key is too large to be copied at once
   KeyUse use{};
+  uint64_t token = 0;  // for DYN.TOKEN; 0: this node does not decide
   // Of an operation that knows of siblings: everything that is known of its key, and what the
   // contexts of clients are bound to.
   const cluster::Container* container = nullptr;

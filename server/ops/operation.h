@@ -32,14 +32,14 @@ using Operation =
                  StrLenOp, GetRangeOp, SetRangeOp, IncrByOp, IncrByFloatOp, LcsOp, DelOp,
                  DeleteExpiredOp, ExistsOp, TypeOp, TtlOp, ExpireOp, PersistOp, RenameOp, CopyOp,
                  MoveOp, ObjectOp, MemoryUsageOp, DumpOp, RestoreOp, SetBitOp, GetBitOp, BitCountOp,
-                 BitPosOp, BitOpOp, BitFieldOp, DynGetOp, DynSetOp, DynDelOp, DynVersionOp, SizeOp,
-                 ScanItemsOp, HSetOp, HSetNxOp, HDelOp, HFieldOp, HMGetOp, HGetAllOp, HIncrByOp,
-                 HIncrByFloatOp, HRandFieldOp, SAddOp, SRemOp, SIsMemberOp, SMoveOp, SPopOp,
-                 SRandMemberOp, SCombineOp, SCombineStoreOp, SInterCardOp, PushOp, PopOp, LMoveOp,
-                 LRangeOp, LTrimOp, LIndexOp, LSetOp, LInsertOp, LRemOp, LPosOp, SortOp, ZAddOp,
-                 ZIncrByOp, ZRemOp, ZScoreOp, ZRankOp, ZRandMemberOp, ZRangeOp, ZRangeStoreOp,
-                 ZRemRangeOp, ZCountOp, ZCombineOp, ZCombineStoreOp, ZInterCardOp, ZPopOp, ZMPopOp,
-                 BZPopOp, GeoAddOp, GeoDistOp, GeoPosOp, GeoSearchOp, GeoStoreOp>;
+                 BitPosOp, BitOpOp, BitFieldOp, DynGetOp, DynSetOp, DynDelOp, DynVersionOp,
+                 DynTokenOp, SizeOp, ScanItemsOp, HSetOp, HSetNxOp, HDelOp, HFieldOp, HMGetOp,
+                 HGetAllOp, HIncrByOp, HIncrByFloatOp, HRandFieldOp, SAddOp, SRemOp, SIsMemberOp,
+                 SMoveOp, SPopOp, SRandMemberOp, SCombineOp, SCombineStoreOp, SInterCardOp, PushOp,
+                 PopOp, LMoveOp, LRangeOp, LTrimOp, LIndexOp, LSetOp, LInsertOp, LRemOp, LPosOp,
+                 SortOp, ZAddOp, ZIncrByOp, ZRemOp, ZScoreOp, ZRankOp, ZRandMemberOp, ZRangeOp,
+                 ZRangeStoreOp, ZRemRangeOp, ZCountOp, ZCombineOp, ZCombineStoreOp, ZInterCardOp,
+                 ZPopOp, ZMPopOp, BZPopOp, GeoAddOp, GeoDistOp, GeoPosOp, GeoSearchOp, GeoStoreOp>;
 
 // An operation on its keys. Borrows from the arguments it was parsed from.
 struct OperationRequest {

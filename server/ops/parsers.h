@@ -198,6 +198,7 @@ ParseResult ParseGeoRadiusByMemberRo(Args args, const ParseContext& context,
 // dyn.cc
 ParseResult ParseDynGet(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseDynVersion(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseDynToken(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseDynSet(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseDynDel(Args args, const ParseContext& context, OperationRequest& request);
 

@@ -36,6 +36,15 @@ inline constexpr std::string_view kWriteOfLostCoordinator =
     "UNCERTAIN acked=0 need=1 the node that serves this key was lost before it answered";
 inline constexpr std::string_view kTooLate =
     "NOREPLICAS the command reached the node that serves this key too late; nothing was done";
+inline constexpr std::string_view kNoMajority =
+    "NOREPLICAS this command needs a majority of the key's owners, and fewer can be reached; "
+    "nothing was done. With dyn-undecided yes it runs without";
+// The gateway tries again after this error, until the deadline.
+inline constexpr std::string_view kNoDecider =
+    "NOREPLICAS the key's owners have not agreed on a decider in time: too few of them answer, or "
+    "they rebuild their data; nothing was done";
+inline constexpr std::string_view kDeposed =
+    "NOREPLICAS the key's decider lost its majority while the command ran; nothing was done";
 inline constexpr std::string_view kNoOwner =
     "CLUSTERDOWN none of the nodes that hold this key can be reached, so nobody knows whether it "
     "exists; nothing was changed. With cluster-allow-reads-when-down yes it reads as missing";

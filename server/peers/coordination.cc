@@ -14,7 +14,6 @@ namespace cartwheel::server {
 namespace {
 
 using cluster::Change;
-using cluster::ReadOutcome;
 using cluster::WriteOutcome;
 
 // Of a counter each complete replica may count by itself: increments are added up, so none has to
@@ -29,13 +28,6 @@ bool CountsLocally(const OperationRequest& request, const cluster::LocalStore& s
 std::string DescribeRefused(const std::variant<WriteOutcome, cluster::Node::Busy>& refusal) {
   const auto* const outcome = std::get_if<WriteOutcome>(&refusal);
   return outcome == nullptr ? std::string(kTooManyRequests) : DescribeFailedWrite(*outcome);
-}
-
-bool KnowsAll(const cluster::Container& own, const cluster::Container& merged) {
-  if (!own.context.Includes(merged.context)) return false;
-  if (!merged.paging) return !own.paging || merged.context.empty();
-  return own.paging && merged.paging->pages.empty() &&
-         own.paging->cleared == merged.paging->cleared;
 }
 
 size_t BytesOf(Args args) {
@@ -53,6 +45,7 @@ CallId Coordination::Begin(const Command& command, Args args, const Terms& terms
   Call& call = Add(command, args, terms);
   const CallId id = call.id;
   if (seen != nullptr) call.seen = std::make_unique<cluster::Seen>(*seen);
+  call.exactness = ExactnessOf(command, args);
   if (BytesOf(args) > kMaxReplicatedBytes) {
     Fail(call, kTooLongToReplicate);
   } else if (IsStep(command)) {
@@ -67,7 +60,10 @@ void Coordination::Start(Call& call, cluster::Time now) {
   if (store_.pages().has_any() && (ParkBehindOthers(call) || ParkForWork(call))) {
     if (call.access != Access::kUpdate || CountsLocally(call.request, store_))
       in_order_.insert(call.id);
-  } else if (call.access == Access::kBlindWrite || CountsLocally(call.request, store_)) {
+  } else if (BeginDecision(call, now)) {
+    return;
+  } else if (call.decision == nullptr &&
+             (call.access == Access::kBlindWrite || CountsLocally(call.request, store_))) {
     BeginWrites(call, now);
   } else {
     ReadAgain(call, now);
@@ -79,6 +75,8 @@ Coordination::Call& Coordination::Add(const Command& command, Args args, const T
   call->id = next_id_++;
   call->command = &command;
   call->terms = terms;
+  call->request.keys = spare_keys_.Take();
+  call->owned = spare_arguments_.Take();
   call->owned.reserve(BytesOf(args));
   for (const std::string_view arg : args) call->owned += arg;
   size_t begin = 0;
@@ -102,8 +100,10 @@ bool Coordination::Parse(Call& call) {
 
 bool Coordination::LastWasUpdate() const {
   const auto found = calls_.find(next_id_ - 1);
-  return found != calls_.end() && found->second->access == Access::kUpdate &&
-         !CountsLocally(found->second->request, store_);
+  if (found == calls_.end()) return false;
+  const Call& call = *found->second;
+  return call.decision != nullptr ||
+         (call.access == Access::kUpdate && !CountsLocally(call.request, store_));
 }
 
 void Coordination::Forget(const cluster::SessionContext& session) {
@@ -113,139 +113,12 @@ void Coordination::Forget(const cluster::SessionContext& session) {
   }
 }
 
-// ---- reading
-
-void Coordination::BeginReads(Call& call, cluster::Time now) {
-  const CallId id = call.id;
-  const size_t keys = call.request.keys.size();
-  if (keys > 1) call.merged.resize(keys);
-  // Each replica answers for all keys from one state of its own.
-  const cluster::Peers::Whole whole(node_.peers());
-  for (size_t i = 0; i < keys; ++i) {
-    const cluster::KeyRef& ref = call.request.keys[i];
-    const cluster::Seen* const seen = SeenBy(call, i);
-    const cluster::Context* session = seen == nullptr ? nullptr : &seen->context;
-    cluster::Context with_pages;
-    if (seen != nullptr && seen->in_pages.value_or(cluster::Dot{}) != cluster::Dot{}) {
-      with_pages.Append(*seen->in_pages);
-      with_pages.Join(*std::exchange(session, &with_pages));
-    }
-    const bool has_pages = store_.pages().has_any();
-    const auto request = node_.BeginRead(
-        ref, call.terms.levels, session, now,
-        has_pages ? PlacesOf(call.request.operation) : std::vector<cluster::ItemPlace>());
-    if (!request) {
-      boost::unordered::erase_if(parts_, [id](const auto& part) { return part.second.call == id; });
-      return Fail(call, kTooManyRequests);
-    }
-    if (has_pages && call.access == Access::kRead && node_.ReadsPages(*request))
-      in_order_.insert(id);
-    parts_.emplace(*request, Part{id, i});
-    ++call.waiting;
-  }
-}
-
-void Coordination::OnRead(Call& call, size_t key, const cluster::Node::ReadDone& done,
-                          cluster::Time now) {
-  // Nodes that stand in know what was written since the owners were lost, and nothing from before.
-  if (done.outcome.without_owner && done.merged->IsDeleted()) call.found_none_without_owner = true;
-  call.is_too_large |= done.is_too_large;
-  if (done.uncommitted && !std::exchange(call.read_uncommitted, true)) {
-    read_uncommitted_.push_back(call.id);
-  }
-  if (done.outcome.kind == ReadOutcome::Kind::kTooFew) {
-    call.failed_read = done.outcome;
-  } else if (call.request.keys.size() == 1) {
-    call.only = done.merged;
-  } else {
-    call.merged[key] = cluster::OwnedContainer(*done.merged);
-  }
-  if (--call.waiting == 0) OnReadsDone(call, now);
-}
-
-void Coordination::OnReadsDone(Call& call, cluster::Time now) {
-  if (call.is_too_large) return Fail(call, kTooLargeToBorrow);
-  if (call.failed_read) {
-    return Fail(call, DescribeFailedRead(*call.failed_read, node_.in_cluster()));
-  }
-  if (call.found_none_without_owner && !config_.cluster_allow_reads_when_down) {
-    return Fail(call, kNoOwner);
-  }
-  bool is_decided_here = call.access == Access::kUpdate;
-  for (size_t i = 0; i < call.request.keys.size(); ++i) {
-    Learn(call, i, cluster::SeenOf(MergedOf(call, i)));
-    is_decided_here = is_decided_here || (MergedOf(call, i).paging &&
-                                          cluster::ShowsPages(MergedOf(call, i), now.unix_ms));
-  }
-  if (is_decided_here) {
-    if (ParkForWork(call) || !ReadOwnValues(call, now)) return;
-    const bool shows_turn =
-        call.access == Access::kRead && (executor_.uncommitted() || node_.has_staged());
-    if (shows_turn && !std::exchange(call.read_uncommitted, true))
-      read_uncommitted_.push_back(call.id);
-  }
-  if (call.access == Access::kUpdate) {
-    call.only = nullptr;
-    if (IsStep(*call.command)) return ready_.push_back(call.id);
-    return BeginWrites(call, now);
-  }
-  Answer(call, now);
-}
-
-void Coordination::Answer(Call& call, cluster::Time now) {
-  known_.clear();
-  for (size_t i = 0; i < call.request.keys.size(); ++i) known_.push_back(&MergedOf(call, i));
-  resp::ReplyWriter reply(call.reply, call.terms.protocol);
-  executor_.Answer(call.request, known_, now, reply);
-  if (executor_.WantsMoreKeys(call.request, 0, reply)) return ReadAgain(call, now);
-  Finish(call, call.read_uncommitted);
-}
-
-void Coordination::ReadAgain(Call& call, cluster::Time now) {
-  call.only = nullptr;
-  call.merged.clear();
-  BeginReads(call, now);
-}
-
-// What a call that waits for more keys was told of the turn is not so.
-void Coordination::OnCommit(bool committed) {
-  for (const CallId id : std::exchange(read_uncommitted_, {})) {
-    const auto call = calls_.find(id);
-    if (call == calls_.end()) continue;
-    call->second->read_uncommitted = false;
-    if (!committed)
-      call->second->failed_read = ReadOutcome{.kind = ReadOutcome::Kind::kTooFew, .needed = 1};
-  }
-}
-
-// What the quorum knows becomes part of this node's replica, where the update is decided.
-bool Coordination::ReadOwnValues(Call& call, cluster::Time now) {
-  for (size_t i = 0; i < call.request.keys.size(); ++i) {
-    const cluster::Container& merged = MergedOf(call, i);
-    if (call.access == Access::kRead && !cluster::ShowsPages(merged, now.unix_ms)) continue;
-    if (merged.paging && !store_.Owns(call.request.keys[i]) &&
-        !node_.cleanup().IsReleasing(cluster::PartitionOfKey(call.request.keys[i].key)))
-      store_.Borrow(call.request.keys[i]);
-    const auto own = store_.ReadContainer(call.request.keys[i]);
-    if (own && KnowsAll(**own, merged)) continue;
-    executor_.NoteChange();
-    node_.Stage();
-    const auto applied = store_.MergeCopy(call.request.keys[i], merged,
-                                          cluster::DotsOfVersions(merged), now.unix_ms);
-    if (!applied) {
-      Fail(call, std::string("CLUSTERDOWN this node cannot take what the others know: ")
-                     .append(cluster::Describe(applied.error())));
-      return false;
-    }
-  }
-  return true;
-}
-
 // ---- writing
 
 // Reads this node's replica, decides and writes, in one step.
 void Coordination::BeginWrites(Call& call, cluster::Time now) {
-  if (IsTooLate(call, now)) return;
+  if (IsTooLate(call, now) || !MayDecide(call, now)) return;
+  const auto deciding = Deciding(call);
   resp::ReplyWriter reply(call.reply, call.terms.protocol);
   if (!executor_.Decide(call.request, now, reply)) return Finish(call, false);
   if (executor_.WantsMoreKeys(call.request, 0, reply)) return ReadAgain(call, now);
@@ -257,6 +130,7 @@ void Coordination::BeginWrites(Call& call, cluster::Time now) {
   for (size_t i = 0; i < changes.size(); ++i) {
     if (changes[i].kind() != Change::Kind::kNone) plan.push_back({i, changes.subspan(i, 1)});
   }
+  AddConfirmations(call, plan);
   WriteChanges(call, plan, now, reply);
 }
 
@@ -271,8 +145,7 @@ bool Coordination::IsTooLate(Call& call, cluster::Time now) {
 }
 
 // All or none of the keys: a refusal comes before anything is done.
-bool Coordination::BeginQuorums(Call& call, const Plan& plan, cluster::Time now,
-                                std::vector<cluster::RequestId>& ids) {
+bool Coordination::BeginQuorums(Call& call, const Plan& plan, cluster::Time now, RequestIds& ids) {
   // A full disk takes deletions, but no step of which they are only a part.
   const bool deletes = std::ranges::all_of(plan, [](const Planned& planned) {
     return planned.changes.size() == 1 && planned.changes[0].kind() == Change::Kind::kDelete;
@@ -287,8 +160,8 @@ bool Coordination::BeginQuorums(Call& call, const Plan& plan, cluster::Time now,
     return false;
   }
   for (const Planned& planned : plan) {
-    const auto begun =
-        node_.BeginWrite(call.request.keys[planned.key], call.terms.levels, now, deletes);
+    const auto begun = node_.BeginWrite(call.request.keys[planned.key], call.terms.levels, now,
+                                        deletes, TermOf(call, planned.key));
     if (begun) {
       ids.push_back(*begun);
       continue;
@@ -302,12 +175,12 @@ bool Coordination::BeginQuorums(Call& call, const Plan& plan, cluster::Time now,
 
 void Coordination::WriteChanges(Call& call, const Plan& plan, cluster::Time now,
                                 resp::ReplyWriter& reply) {
-  std::vector<cluster::RequestId> ids;
+  RequestIds ids;
   if (!BeginQuorums(call, plan, now, ids)) return;
   const cluster::LocalStore::SameTime same_time(store_, now.unix_ms);
   for (size_t i = 0; i < ids.size(); ++i) {
     const cluster::DotList dots = Make(call, plan[i], now, reply);
-    if (dots.empty()) {  // there was nothing to delete
+    if (dots.empty() && !plan[i].changes.empty()) {  // there was nothing to delete
       node_.Abandon(ids[i]);
       continue;
     }
@@ -322,6 +195,7 @@ void Coordination::WriteChanges(Call& call, const Plan& plan, cluster::Time now,
 // The writes that it took; the store has the copy.
 cluster::DotList Coordination::Make(Call& call, const Planned& planned, cluster::Time now,
                                     resp::ReplyWriter& reply) {
+  if (planned.changes.empty()) return store_.Confirm(call.request.keys[planned.key], now.unix_ms);
   if (!IsStep(*call.command) && call.copy == nullptr) {
     const auto seen = SeenElsewhere(call, planned.key);
     executor_.Write(call.request, planned.key, seen ? &*seen : nullptr, now, reply);
@@ -368,6 +242,8 @@ void Coordination::OnWrite(Call& call, size_t key, const cluster::Node::WriteDon
     Learn(call, key, call.written[key]);
   }
   if (--call.waiting > 0) return;
+  if (call.failed_write && call.decision != nullptr && !call.decision->changes)
+    return Fail(call, kDeposed);
   if (call.failed_write) return Fail(call, DescribeFailedWrite(*call.failed_write));
   OnWritesDone(call, false, now);  // it was committed before any other node was asked
 }
@@ -427,7 +303,18 @@ void Coordination::Finish(Call& call, bool uncommitted) {
                        .seen = std::move(call.seen),
                        .writes = std::move(call.writes)});
   NoteDecided(call);
+  if (call.decision != nullptr) LeaveTerm(call);
+  if (running_ == call.id) running_ = 0;
+  spare_arguments_.Keep(std::move(call.owned));
+  spare_keys_.Keep(std::move(call.request.keys));
   calls_.erase(call.id);
+}
+
+std::optional<Coordination::Finished> Coordination::TakeFinished() {
+  if (taken_ < finished_.size()) return std::move(finished_[taken_++]);
+  finished_.clear();
+  taken_ = 0;
+  return std::nullopt;
 }
 
 }  // namespace cartwheel::server

@@ -9,6 +9,9 @@
 // is given out by NextStep, and the server that runs it says what it changes. All of that is one
 // commit here, and one message to each other node.
 //
+// A decision (exactness.h) is an update under a term: it reads a majority of the owners, and a
+// majority stores what it wrote or what its reply rests on.
+//
 // A large collection is read from this node's replica too, once that is up to date. A call is
 // parked while there is work on one of its keys (page_work.h).
 //
@@ -27,6 +30,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/base/spares.h"
 #include "cluster/coordinator/node.h"
 #include "cluster/record/owned_container.h"
 #include "cluster/record/session_context.h"
@@ -34,6 +38,7 @@
 #include "server/config/config.h"
 #include "server/data/executor.h"
 #include "server/data/step.h"
+#include "server/peers/exactness.h"
 #include "server/table/command.h"
 
 namespace cartwheel::server {
@@ -74,6 +79,10 @@ class Coordination {
   // `seen`: by a client of another gateway, instead of terms.session; nullptr: one of this node's.
   CallId Begin(const Command& command, Args args, const Terms& terms, const cluster::Seen* seen,
                cluster::Time now);
+  // Answers the read of one key as a node without peers does. Returns false if it has to be begun
+  // instead. The terms have a session.
+  bool ReadAlone(const Command& command, Args args, const Terms& terms, cluster::Time now,
+                 resp::ReplyWriter& reply);
   // Whether the call that was begun last is not over and an update: what its client asks for next
   // has to see what it does.
   bool LastWasUpdate() const;
@@ -82,7 +91,8 @@ class Coordination {
 
   // Takes in what became of one of the node's requests.
   void On(const cluster::Node::Event& event, cluster::Time now);
-  std::vector<Finished> TakeFinished() { return std::exchange(finished_, {}); }
+  // Returns nullopt if there is none.
+  std::optional<Finished> TakeFinished();
 
   // One that can run now. Its views are valid until it is ended or asks for keys.
   struct Step {
@@ -106,11 +116,28 @@ class Coordination {
   bool Resume(cluster::Time now);
 
   void OnCommit(bool committed);
+  // Lets the decisions go on that have waited for a term. Returns whether there were any.
+  bool TakeAdmitted(cluster::Time now);
+
+  struct Counts {
+    uint64_t lone_reads = 0;  // of keys, as the next
+    uint64_t asked_reads = 0;
+    uint64_t decisions = 0;
+    uint64_t undecided_writes = 0;  // they went on without the decider that they wanted
+  };
+  const Counts& counts() const { return counts_; }
   size_t calls_under_way() const { return calls_.size(); }
   // That would have changed something after their time.
   uint64_t late_commands() const { return late_commands_; }
 
  private:
+  struct Decision {
+    cluster::Partition partition = 0;  // keys of other partitions are read and written without term
+    int64_t until_us = 0;              // it waits for a term no longer
+    cluster::Term term = cluster::kNoTerm;
+    std::map<size_t, cluster::Context> agreed{};  // by key: what a majority had when it was read
+    bool changes = false;
+  };
   struct Call {
     CallId id = 0;
     const Command* command = nullptr;
@@ -119,6 +146,8 @@ class Coordination {
     boost::container::small_vector<std::string_view, 4> args;  // views into `owned`
     OperationRequest request;                                  // borrows from `args`
     Access access = Access::kRead;
+    Exactness exactness = Exactness::kNone;
+    std::unique_ptr<Decision> decision;
     int rounds = 0;                               // of a step: how often it has asked for keys
     size_t waiting = 0;                           // requests of the node
     bool read_uncommitted = false;                // one of its keys, in this turn
@@ -137,10 +166,11 @@ class Coordination {
   // What is to be made of one of a call's keys.
   struct Planned {
     size_t key;
-    std::span<const cluster::Change> changes;
-    const cluster::Seen* seen = nullptr;  // of a step
+    std::span<const cluster::Change> changes;  // none: a decision confirms the key
+    const cluster::Seen* seen = nullptr;       // of a step
   };
   using Plan = boost::container::small_vector<Planned, 2>;
+  using RequestIds = boost::container::small_vector<cluster::RequestId, 2>;
   // One of the node's requests that a call waits for.
   struct Part {
     CallId call;
@@ -158,14 +188,26 @@ class Coordination {
   }
   void WriteSlice(Call& call, cluster::Time now);
   void OnWritesDone(Call& call, bool uncommitted, cluster::Time now);
+  // coordination_decisions.cc
+  bool BeginDecision(Call& call, cluster::Time now);
+  void AskForTerm(Call& call, cluster::Time now);
+  void LeaveTerm(const Call& call);
+  void GoOnUndecided(Call& call, std::string_view error, cluster::Time now);
+  bool HasMajority(Call& call, cluster::Time now);
+  bool MayDecide(Call& call, cluster::Time now);
+  bool MayBeHeldStill(const Call& call, cluster::Time now);
+  void AddConfirmations(Call& call, Plan& plan);
+  static cluster::Term TermOf(const Call& call, size_t key);
+  cluster::LocalStore::Deciding Deciding(const Call& call);
+  // coordination_reads.cc
+  cluster::Levels LevelsOfRead(const Call& call, size_t key, cluster::Time now);
   void BeginReads(Call& call, cluster::Time now);
   void BeginWrites(Call& call, cluster::Time now);
   bool ReadOwnValues(Call& call, cluster::Time now);
   void Answer(Call& call, cluster::Time now);
   void ReadAgain(Call& call, cluster::Time now);
   void WriteChanges(Call& call, const Plan& plan, cluster::Time now, resp::ReplyWriter& reply);
-  bool BeginQuorums(Call& call, const Plan& plan, cluster::Time now,
-                    std::vector<cluster::RequestId>& ids);
+  bool BeginQuorums(Call& call, const Plan& plan, cluster::Time now, RequestIds& ids);
   cluster::DotList Make(Call& call, const Planned& planned, cluster::Time now,
                         resp::ReplyWriter& reply);
   bool IsTooLate(Call& call, cluster::Time now);
@@ -196,8 +238,14 @@ class Coordination {
   std::set<CallId> in_order_;
   bool resumes_ = false;
   std::vector<Finished> finished_;
+  size_t taken_ = 0;  // of them
   CallId next_id_ = 1;
   uint64_t late_commands_ = 0;
+  Counts counts_;
+  cluster::Spares<std::string> spare_arguments_;
+  cluster::Spares<std::vector<cluster::KeyRef>> spare_keys_;
+  CallId running_ = 0;                            // the step that was given out and has not ended
+  OperationRequest lone_request_;                 // scratch, reused
   std::vector<const cluster::Container*> known_;  // scratch, reused
 };
 

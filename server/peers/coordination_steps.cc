@@ -31,8 +31,10 @@ std::optional<Coordination::Step> Coordination::NextStep(cluster::Time now) {
   while (!ready_.empty()) {
     const auto found = calls_.find(ready_.front());
     ready_.pop_front();
-    if (found == calls_.end() || IsTooLate(*found->second, now)) continue;
+    if (found == calls_.end() || IsTooLate(*found->second, now) || !MayDecide(*found->second, now))
+      continue;
     const Call& call = *found->second;
+    if (running_ == 0) running_ = call.id;
     return Step{.id = call.id,
                 .command = call.command,
                 .args = {call.args.data(), call.args.size()},
@@ -47,6 +49,11 @@ void Coordination::EndStep(CallId id, std::string reply, const KeyView& view, cl
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
   Call& call = *found->second;
+  running_ = 0;
+  if (call.decision != nullptr &&
+      !node_.deciders().Holds(call.decision->partition, call.decision->term))
+    return Fail(call, kDeposed);
+  const auto deciding = Deciding(call);
   call.reply = std::move(reply);
   Plan plan;
   if (view.has_changes()) {
@@ -61,6 +68,7 @@ void Coordination::EndStep(CallId id, std::string reply, const KeyView& view, cl
       plan.push_back({key.first->second, changed.changes, changed.seen});
     }
   }
+  AddConfirmations(call, plan);
   resp::ReplyWriter unused(call.reply, call.terms.protocol);
   WriteChanges(call, plan, now, unused);
 }
@@ -74,12 +82,18 @@ void Coordination::AddKeys(CallId id, std::span<const std::string> keys, cluster
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
   Call& call = *found->second;
+  running_ = 0;
   if (++call.rounds > kMostRounds) return Fail(call, kAsksForEver);
+  const bool has_no_key = call.request.keys.empty();
   for (const std::string& key : keys) {
     call.request.keys.push_back({call.terms.database, call.request.more_keys.emplace_back(key)});
   }
-  call.merged.clear();
-  BeginReads(call, now);
+  // A script that has declared no key runs where its client is, and only an owner can decide.
+  if (has_no_key && !store_.Owns(cluster::PartitionOfKey(call.request.keys[0].key))) {
+    ++counts_.undecided_writes;
+    call.exactness = Exactness::kNone;
+  }
+  if (!BeginDecision(call, now)) ReadAgain(call, now);
 }
 
 }  // namespace cartwheel::server

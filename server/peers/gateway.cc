@@ -7,6 +7,7 @@
 #include "cluster/wire/message_codec.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/gather.h"
+#include "server/peers/node_options.h"
 #include "server/table/command.h"
 #include "server/text/log.h"
 #include "server/text/text.h"
@@ -14,59 +15,8 @@
 namespace cartwheel::server {
 namespace {
 
-constexpr int64_t kSecondUs = 1'000'000;
-
-// As long as there is no limit nothing goes.
-cluster::EvictionPolicy PolicyOf(const Config& config) {
-  const uint64_t limit = config.memory_only() ? config.max_memory() : config.max_storage();
-  return limit != 0 ? config.eviction_policy : cluster::EvictionPolicy::kNoEviction;
-}
-
-// About as often as owners compare, but never twice within what can be under way between two nodes.
-int64_t ClosesEvery(const Config& config) {
-  constexpr int64_t kLeastUs = 10 * kSecondUs;
-  constexpr int64_t kMostUs = 30 * kSecondUs;
-  const int64_t compares_us = config.cluster_repair_interval * kSecondUs;
-  return compares_us == 0 ? kMostUs : std::clamp(compares_us, kLeastUs, kMostUs);
-}
-
-cluster::Node::Options NodeOptions(const ClusterOptions& options, const Config& config) {
-  cluster::Node::Options node;
-  node.self = options.self;
-  node.write.rpc_timeout_us = node.read.rpc_timeout_us = options.rpc_timeout_us;
-  node.write.deadline_us = node.read.deadline_us = options.deadline_us;
-  node.fetcher.levels = options.levels;
-  node.fetcher.max_bytes_per_second = config.cluster_move_bandwidth;
-  node.anti_entropy.every_us = config.cluster_repair_interval * kSecondUs;
-  node.anti_entropy.scrub_every_us = config.cluster_scrub_interval * kSecondUs;
-  node.anti_entropy.first_after_us =
-      std::min(node.anti_entropy.first_after_us, node.anti_entropy.every_us);
-  node.anti_entropy.max_bytes_per_second = config.cluster_repair_bandwidth;
-  node.anti_entropy.eviction_policy = PolicyOf(config);
-  node.retirement.every_us = ClosesEvery(config);
-  node.gossip.boot_nonce = options.boot_nonce;
-  node.eviction.seed = options.boot_nonce ^ static_cast<uint64_t>(options.self);
-  node.gossip.seed = options.boot_nonce ^ static_cast<uint64_t>(options.self);
-  node.gossip.incarnation = options.incarnation;
-  return node;
-}
-
 cluster::Time OwnTime(Now now) {
   return {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us};
-}
-
-// Scripts and transactions, and what clients take locks with: who was first has to be decided at
-// one node.
-bool DecidesByWhatIsThere(const Command& command, Args args) {
-  // Hashes, sets, sorted sets and lists: their replies say what was there.
-  if ((command.acl & (kAclHash | kAclSet | kAclSortedSet | kAclList | kAclGeo)) != 0) return true;
-  constexpr auto kAlways = std::to_array<std::string_view>({"setnx", "msetnx", "getset", "getdel"});
-  if (IsStep(command) || std::ranges::find(kAlways, command.name) != kAlways.end()) return true;
-  if (command.name != "set" || args.size() <= 3) return false;
-  return std::ranges::any_of(args.subspan(3), [](std::string_view option) {
-    return EqualsIgnoreCase(option, "nx") || EqualsIgnoreCase(option, "xx") ||
-           EqualsIgnoreCase(option, "get");
-  });
 }
 
 // When the command changes nothing any more. A message of the future shows that the clock here
@@ -91,6 +41,7 @@ Gateway::Gateway(cluster::LocalStore& store, WatchTable& watches, ChangedKeys& c
       coordination_(node_, store, executor, config),
       next_sequence_(RememberedReplies::FirstSequence(options.boot_nonce)) {
   executor.TellUses(node_.eviction());
+  node_.lone_reads().SetEnabled(config.dyn_lone_reads);
   node_.gossip().SetCluster(options_.cluster_id);
   clock_.SetMembers(node_.ring().members());
   store_.SetClockLag(cluster::ClusterClock::kNever);  // until it has heard the others' clocks
@@ -108,38 +59,37 @@ void Gateway::SetTopology(const cluster::Topology* topology, Now now) {
   node_.SetRing(std::move(ring), ownership, TimeOf(now));
 }
 
-void Gateway::SetRepairs(const Config& config, Now now) {
-  node_.anti_entropy().SetEvery(config.cluster_repair_interval * kSecondUs, now.monotonic_us);
-  node_.retirement().SetEvery(ClosesEvery(config));
-  node_.anti_entropy().SetScrubEvery(config.cluster_scrub_interval * kSecondUs, now.monotonic_us);
-  node_.anti_entropy().SetMaxBytesPerSecond(config.cluster_repair_bandwidth);
-  node_.anti_entropy().SetEvictionPolicy(PolicyOf(config));
-}
-
 // ---- a client's operation
 
 bool Gateway::Begin(Place place, const Command& command, Args args,
                     const Coordination::Terms& terms, Now now) {
   KeyIndexesOf(command, args, key_indexes_);
   const bool writes = (command.flags & kReadOnly) == 0;
-  const bool decides = writes && DecidesByWhatIsThere(command, args);
-  const auto coordinator_of = [&](size_t index) {
+  const Exactness exactness = ExactnessOf(command, args);
+  if (exactness == Exactness::kAlways && !key_indexes_.empty()) {
+    BeginDecision(place, command, args, terms, now);
+    return true;
+  }
+  const cluster::NodeId first =
+      key_indexes_.empty()
+          ? options_.self
+          : CoordinatorOf(command, exactness, {terms.database, args[key_indexes_[0]]});
+  const auto goes_with_first = [&](size_t index) {
     const cluster::KeyRef ref{terms.database, args[index]};
-    return decides ? node_.DeciderOf(ref) : node_.CoordinatorOf(ref, writes);
+    const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+    if (partition == cluster::PartitionOfKey(args[key_indexes_[0]])) return true;
+    const bool needs_own_term =
+        exactness == Exactness::kOfDecidedKeys && store_.IsDecided(ref, partition);
+    return !needs_own_term && CoordinatorOf(command, exactness, ref) == first;
   };
-  cluster::NodeId first = key_indexes_.empty() ? options_.self : coordinator_of(key_indexes_[0]);
-  // A node of an earlier version runs none: this one does it instead.
-  if (IsStep(command) && !node_.peers().TakesSteps(first)) first = options_.self;
-  const bool one = key_indexes_.size() <= 1 || IsStep(command) ||
-                   std::ranges::all_of(
-                       key_indexes_, [&](size_t index) { return coordinator_of(index) == first; });
+  const bool one = key_indexes_.size() <= 1 || std::ranges::all_of(key_indexes_, goes_with_first);
   if (one) {
     BeginAt(first, place, command, args, terms, now);
   } else if (IsOfIndependentKeys(command)) {
     Scatter(place, command, args, terms, now);
   } else {
     // What is taken from the first key is taken at one node.
-    const bool at_first = decides || (writes && node_.is_full());
+    const bool at_first = exactness == Exactness::kOneOwner || (writes && node_.is_full());
     BeginAt(at_first ? first : options_.self, place, command, args, terms, now);
   }
   // Whether what another node runs is an update is not known here, unless it only reads.
@@ -147,7 +97,46 @@ bool Gateway::Begin(Place place, const Command& command, Args args,
   return here ? coordination_.LastWasUpdate() : writes;
 }
 
+bool Gateway::ReadAlone(const Command& command, Args args, const Coordination::Terms& terms,
+                        Now now, resp::ReplyWriter reply) {
+  if (!coordination_.ReadAlone(command, args, terms, TimeOf(now), reply)) return false;
+  ++hops_.coordinated_here;
+  return true;
+}
+
+cluster::NodeId Gateway::CoordinatorOf(const Command& command, Exactness exactness,
+                                       const cluster::KeyRef& ref) {
+  const bool at_decider = exactness == Exactness::kOfDecidedKeys
+                              ? store_.IsDecided(ref, cluster::PartitionOfKey(ref.key))
+                              : exactness != Exactness::kNone;
+  const cluster::NodeId node = at_decider
+                                   ? node_.DeciderOf(ref)
+                                   : node_.CoordinatorOf(ref, (command.flags & kReadOnly) == 0);
+  // A node of an earlier version runs no steps: this one does it instead.
+  return IsStep(command) && !node_.peers().Takes(node, cluster::kTakesSteps) ? options_.self : node;
+}
+
+void Gateway::BeginDecision(DecisionAttempts::Client client, const Command& command, Args args,
+                            const Coordination::Terms& terms, Now now) {
+  Attempt(attempts_.Add({client,
+                         &command,
+                         {args.begin(), args.end()},
+                         terms,
+                         now.monotonic_us + options_.deadline_us}),
+          now);
+}
+
+void Gateway::Attempt(uint64_t decision, Now now) {
+  const DecisionAttempts::Decision& kept = attempts_.at(decision);
+  const std::vector<std::string_view> args(kept.args.begin(), kept.args.end());
+  KeyIndexesOf(*kept.command, args, key_indexes_);
+  const cluster::KeyRef ref{kept.terms.database, args[key_indexes_[0]]};
+  BeginAt(CoordinatorOf(*kept.command, Exactness::kAlways, ref), ForDecision{decision},
+          *kept.command, args, kept.terms, now);
+}
+
 void Gateway::Forget(const cluster::SessionContext& session) {
+  attempts_.Forget(session);
   coordination_.Forget(session);
   key_waits_.Forget(session);
   for (auto& [sequence, call] : forwarded_) {
@@ -173,10 +162,11 @@ void Gateway::Scatter(const Origin& origin, const Command& command, Args args,
                                   .command = &command,
                                   .replies = std::vector<std::string>(parts.size()),
                                   .missing = parts.size()});
-  const bool writes = (command.flags & kReadOnly) == 0;
+  const Exactness exactness = ExactnessOf(command, args);
   for (size_t i = 0; i < parts.size(); ++i) {
     const cluster::KeyRef ref{terms.database, parts[i][1]};
-    BeginAt(node_.CoordinatorOf(ref, writes), ForGatherer{id, i}, command, parts[i], terms, now);
+    BeginAt(CoordinatorOf(command, exactness, ref), ForGatherer{id, i}, command, parts[i], terms,
+            now);
   }
 }
 
@@ -361,6 +351,7 @@ void Gateway::OnTime(Now now) {
     OnSilence(sequence, now);
   }
   while (UntilLost() <= now.monotonic_us) LoseForwarded(forwarded_.begin()->first, now);
+  while (const auto decision = attempts_.TakeDue(now.monotonic_us)) Attempt(*decision, now);
   key_waits_.OnTime(TimeOf(now));
   awaited_keys_.OnTime(now.monotonic_us);
 }
@@ -368,7 +359,8 @@ void Gateway::OnTime(Now now) {
 int64_t Gateway::NextDeadline() const {
   if (node_.has_staged()) return 0;
   return std::min({node_.NextDeadline(), UntilNudge(), UntilSilence(), UntilLost(),
-                   key_waits_.NextDeadline(), awaited_keys_.NextDeadline()});
+                   key_waits_.NextDeadline(), awaited_keys_.NextDeadline(),
+                   attempts_.NextDeadline()});
 }
 
 int64_t Gateway::UntilNudge() const {
@@ -430,7 +422,9 @@ std::vector<Gateway::Reply> Gateway::TakeReplies(Now now) {
 
 // False: there was nothing.
 bool Gateway::TakeEvents(Now now) {
-  bool any = coordination_.Resume(TimeOf(now));
+  const cluster::Time time = TimeOf(now);
+  bool any = coordination_.Resume(time);
+  any |= coordination_.TakeAdmitted(time);
   while (const auto event = node_.NextEvent()) {
     any = true;
     if (const auto* listed = std::get_if<cluster::Node::ListDone>(&*event)) {
@@ -440,16 +434,16 @@ bool Gateway::TakeEvents(Now now) {
     } else if (const auto* verified = std::get_if<cluster::Node::VerifyDone>(&*event)) {
       OnVerified(*verified);
     } else {
-      coordination_.On(*event, TimeOf(now));
+      coordination_.On(*event, time);
     }
   }
-  for (Coordination::Finished& finished : coordination_.TakeFinished()) {
+  while (auto finished = coordination_.TakeFinished()) {
     any = true;
-    const auto found = origins_.find(finished.id);
+    const auto found = origins_.find(finished->id);
     if (found == origins_.end()) continue;
     const Origin origin = found->second;
     origins_.erase(found);
-    Deliver(origin, std::move(finished.reply), finished.uncommitted, now, &finished);
+    Deliver(origin, std::move(finished->reply), finished->uncommitted, now, &*finished);
   }
   return any;
 }
@@ -462,8 +456,12 @@ void Gateway::Deliver(const Origin& origin, std::string bytes, bool uncommitted,
     DeliverToPeer(*peer, std::move(bytes), uncommitted, call);
   } else if (const auto* part = std::get_if<ForGatherer>(&origin)) {
     DeliverPart(*part, std::move(bytes), uncommitted, now);
-  } else if (const auto* wait = std::get_if<ForKeyWait>(&origin)) {
-    key_waits_.Tried(wait->wait, std::move(bytes), uncommitted);
+  } else if (const auto* attempt = std::get_if<ForDecision>(&origin)) {
+    const auto client = attempts_.Answered(attempt->decision, bytes, now.monotonic_us);
+    if (!client) return;
+    if (const auto* wait = std::get_if<WaitId>(&*client))
+      return key_waits_.Tried(*wait, std::move(bytes), uncommitted);
+    replies_.push_back({std::get<Place>(*client), std::move(bytes), uncommitted});
   } else {
     OnAnsweredAbout(std::get<ForWalk>(origin), std::move(bytes), uncommitted, now);
   }

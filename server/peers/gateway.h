@@ -26,6 +26,7 @@
 #include "server/peers/clock_watch.h"
 #include "server/peers/cluster_options.h"
 #include "server/peers/coordination.h"
+#include "server/peers/decision_attempts.h"
 #include "server/peers/key_waits.h"
 #include "server/peers/keyspace_walk.h"
 #include "server/peers/remembered_replies.h"
@@ -52,7 +53,10 @@ class Gateway {
   // for its reply.
   bool Begin(Place place, const Command& command, Args args, const Coordination::Terms& terms,
              Now now);
-  // The same as one operation of its kind for each key, whose reply is an array.
+  // As Coordination's.
+  bool ReadAlone(const Command& command, Args args, const Coordination::Terms& terms, Now now,
+                 resp::ReplyWriter reply);
+  // Begins one operation of its kind for each key, whose reply is an array.
   void BeginForEach(Place place, const Command& command, Args args,
                     const Coordination::Terms& terms, Now now) {
     Scatter(place, command, args, terms, now);
@@ -90,8 +94,6 @@ class Gateway {
   // Begins to find out whether all owners of each partition hold the same. The session's next
   // request must wait for the reply, a text for people.
   void BeginVerify(Place place, resp::Protocol protocol, bool with_keys, Now now);
-  // How often, and how fast, owners compare what they hold.
-  void SetRepairs(const Config& config, Now now);
   // The session is gone: what it has begun goes on, for nobody.
   void Forget(const cluster::SessionContext& session);
 
@@ -119,6 +121,7 @@ class Gateway {
     uint64_t coordinated_here = 0;
     uint64_t passed_on = 0;
   };
+  const Coordination::Counts& counts() const { return coordination_.counts(); }
   const Hops& hops() const { return hops_; }
   size_t calls_under_way() const { return coordination_.calls_under_way() + forwarded_.size(); }
 
@@ -143,10 +146,11 @@ class Gateway {
     uint64_t walk;
     size_t key;
   };
-  struct ForKeyWait {
-    WaitId wait;
+
+  struct ForDecision {
+    uint64_t decision;
   };
-  using Origin = std::variant<Place, ForPeer, ForGatherer, ForWalk, ForKeyWait>;
+  using Origin = std::variant<Place, ForPeer, ForGatherer, ForWalk, ForDecision>;
   // An operation in parts, one a key.
   struct Gatherer {
     Origin origin;
@@ -185,6 +189,11 @@ class Gateway {
     bool reads() const { return !arguments.empty(); }
   };
 
+  cluster::NodeId CoordinatorOf(const Command& command, Exactness exactness,
+                                const cluster::KeyRef& ref);
+  void BeginDecision(DecisionAttempts::Client client, const Command& command, Args args,
+                     const Coordination::Terms& terms, Now now);
+  void Attempt(uint64_t decision, Now now);
   void Scatter(const Origin& origin, const Command& command, Args args,
                const Coordination::Terms& terms, Now now);
   void BeginAt(cluster::NodeId coordinator, const Origin& origin, const Command& command, Args args,
@@ -252,6 +261,7 @@ class Gateway {
   std::map<cluster::RequestId, Wait> waits_;
   std::map<cluster::RequestId, Verifying> verifying_;
   KeyWaits key_waits_;
+  DecisionAttempts attempts_;
   AwaitedKeys awaited_keys_{changed_keys_};
   uint64_t next_gatherer_ = 1;  // or walk
   uint64_t next_sequence_;

@@ -23,12 +23,9 @@ bool Gateway::DoForKeyWaits(Now now) {
   return !outputs.empty();
 }
 
-// One node decides which client takes an item, so that no item is taken twice while all are well.
 void Gateway::Do(KeyWaits::Try& output, Now now) {
   const std::vector<std::string_view> args(output.args.begin(), output.args.end());
-  KeyIndexesOf(*output.command, args, key_indexes_);
-  const cluster::KeyRef ref{output.terms.database, args[key_indexes_[0]]};
-  BeginAt(node_.DeciderOf(ref), ForKeyWait{output.wait}, *output.command, args, output.terms, now);
+  BeginDecision(output.wait, *output.command, args, output.terms, now);
 }
 
 void Gateway::Do(KeyWaits::Tell& output, Now now) {

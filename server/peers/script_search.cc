@@ -22,7 +22,8 @@ ScriptSearch::State ScriptSearch::Look(const std::string& name, cluster::Peers& 
   if (searches_.size() >= kMostSearches) return State::kNowhere;
   Search search{.until_us = now_us + kAnswersWithinUs, .awaited = {}};
   for (const cluster::NodeId node : peers.Healthy()) {
-    if (peers.TakesSteps(node) && peers.SendAnyway(node, cluster::AskScript{.name = name})) {
+    if (peers.Takes(node, cluster::kTakesSteps) &&
+        peers.SendAnyway(node, cluster::AskScript{.name = name})) {
       search.awaited.insert(node);
     }
   }

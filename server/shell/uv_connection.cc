@@ -118,6 +118,7 @@ void UvConnection::OnRead(uv_stream_t* stream, ssize_t length, const uv_buf_t* b
   if (length == 0 || connection->session_ == nullptr) return;
   Session& session = *connection->session_;
   if (length > 0) {
+    loop.HearPeersFirst();
     loop.server().Receive(session, {buffer->base, static_cast<size_t>(length)}, loop.now());
     // After a full buffer libuv would go on reading; one buffer a turn keeps a flood from delaying
     // the other clients. Flush reads on. (Stopping costs two system calls, so only then.)

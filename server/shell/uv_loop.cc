@@ -49,9 +49,16 @@ UvLoop::~UvLoop() {
 Now UvLoop::now() {
   if (!turn_running_) {
     turn_running_ = true;
-    now_ = {.unix_us = ReadClock(CLOCK_REALTIME), .monotonic_us = ReadClock(CLOCK_MONOTONIC)};
+    now_ = {.unix_us = ReadClock(CLOCK_REALTIME), .monotonic_us = ReadClock(CLOCK_BOOTTIME)};
   }
   return now_;
+}
+
+void UvLoop::HearPeersFirst(const UvPeerSocket* but) {
+  constexpr int64_t kEveryUs = 5'000;  // a quarter of the time that a write waits for this node
+  if (peers_ == nullptr || ReadClocksAgain().monotonic_us - heard_peers_us_ < kEveryUs) return;
+  heard_peers_us_ = now_.monotonic_us;
+  peers_->ReadNow(but);
 }
 
 // On all addresses of `bind`; nothing for port 0.

@@ -21,6 +21,7 @@ namespace cartwheel::server {
 
 class UvConnection;
 class UvPeers;
+class UvPeerSocket;
 
 class UvLoop {
  public:
@@ -49,6 +50,9 @@ class UvLoop {
     turn_running_ = false;
     return now();
   }
+  // Comes between reading a request and running it, for the sake of lone reads. It reads the clocks
+  // again. A process that stood still may have been passed over, so it reads its links too.
+  void HearPeersFirst(const UvPeerSocket* but = nullptr);
   std::span<char> read_buffer() { return read_buffer_; }
 
   void Add(UvConnection& connection) { connections_.insert(&connection); }
@@ -78,6 +82,7 @@ class UvLoop {
   bool turn_running_ = false;
   bool shutting_down_ = false;
   int64_t scheduled_us_ = 0;
+  int64_t heard_peers_us_ = 0;
 };
 
 }  // namespace cartwheel::server

@@ -33,6 +33,7 @@ class UvPeerIncoming final : UvPeerSocket::Owner {
   UvPeerIncoming& operator=(const UvPeerIncoming&) = delete;
 
   bool established() const { return link_.established(); }
+  UvPeerSocket* socket() const { return socket_; }
   void SetPeerUp(bool up);
   // Nobody is told.
   void Close();

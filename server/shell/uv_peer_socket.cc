@@ -1,6 +1,7 @@
 #include "server/shell/uv_peer_socket.h"
 
 #include <algorithm>
+#include <array>
 #include <netinet/tcp.h>
 #include <span>
 #include <sys/socket.h>
@@ -92,10 +93,28 @@ void UvPeerSocket::SetReading(bool wanted) {
 
 void UvPeerSocket::OnRead(uv_stream_t* stream, ssize_t length, const uv_buf_t* buffer) {
   auto* socket = static_cast<UvPeerSocket*>(stream->data);
+  socket->loop_.HearPeersFirst(socket);
   if (length < 0) {
     socket->End(static_cast<int>(length));
   } else if (length > 0 && socket->owner_ != nullptr) {
     socket->owner_->OnBytes({buffer->base, static_cast<size_t>(length)});
+  }
+}
+
+int UvPeerSocket::file() {
+  uv_os_fd_t file = -1;
+  uv_fileno(handle(), &file);
+  return file;
+}
+
+// Not into the loop's buffer, which holds the bytes of the caller.
+void UvPeerSocket::ReadNow() {
+  constexpr int kMostReads = 32;  // as libuv's own
+  std::array<char, 64UL << 10> bytes;
+  for (int i = 0; i < kMostReads && reading_ && owner_ != nullptr; ++i) {
+    const ssize_t length = recv(file(), bytes.data(), bytes.size(), MSG_DONTWAIT);
+    if (length <= 0) return;
+    owner_->OnBytes({bytes.data(), static_cast<size_t>(length)});
   }
 }
 

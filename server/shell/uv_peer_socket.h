@@ -38,6 +38,9 @@ class UvPeerSocket {
   void set_owner(Owner& owner) { owner_ = &owner; }
 
   void SetReading(bool wanted);
+  // Reads what has arrived, without waiting for the loop to find it.
+  void ReadNow();
+  int file();
   // Owner::OnEnd is not called from here but from the loop, should it fail.
   void Send(std::string bytes);
   // Bytes that the system has not taken.

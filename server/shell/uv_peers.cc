@@ -1,6 +1,7 @@
 #include "server/shell/uv_peers.h"
 
 #include <algorithm>
+#include <poll.h>
 #include <utility>
 
 #include <fmt/format.h>
@@ -240,6 +241,21 @@ void UvPeers::SendDatagrams() {
         std::ranges::find(peers_, datagram.to, [](const Peer& each) { return each.member.id; });
     const sockaddr* const to = peer == peers_.end() ? nullptr : peer->link->reached();
     if (to != nullptr) datagrams_->Send(*to, datagram.bytes);
+  }
+}
+
+void UvPeers::ReadNow(const UvPeerSocket* but) {
+  std::vector<UvPeerSocket*> sockets;
+  std::vector<pollfd> files;
+  for (const Peer& peer : peers_) {
+    UvPeerSocket* const socket = peer.incoming == nullptr ? nullptr : peer.incoming->socket();
+    if (socket == nullptr || socket == but) continue;
+    sockets.push_back(socket);
+    files.push_back({socket->file(), POLLIN, 0});
+  }
+  if (poll(files.data(), files.size(), 0) <= 0) return;
+  for (size_t i = 0; i < files.size(); ++i) {
+    if (files[i].revents == POLLIN) sockets[i]->ReadNow();
   }
 }
 

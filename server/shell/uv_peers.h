@@ -50,6 +50,8 @@ class UvPeers {
   // After the turn's commit: sends what the server has for the peers, one write each, asks whom it
   // wants to be asked, and takes over who its peers are, where they come and go.
   void Flush();
+  // Reads the links on which something has arrived.
+  void ReadNow(const UvPeerSocket* but);
   void Stop();
 
   // --- For links and connections

@@ -99,6 +99,17 @@ inline constexpr Command kDynRows[] = {
              "supersedes nothing and adds a sibling. `-BADCTX`: the context is of another key or "
              "cluster, or damaged. `-SIBLINGSLIMIT`: the key has 64 siblings, and the context does "
              "not reduce them."},
+    {.name = "dyn.token",
+     .arity = 3,
+     .flags = kWrite | kFast | kNoScript,
+     .acl = kAclString,
+     .keys = OneKey(kKeyRw | kKeyAccess),
+     .parse = ParseDynToken,
+     .group = "dynamo",
+     .syntax = "key value",
+     .summary = "Returns a fencing token if the key has this value, and nil otherwise.",
+     .note = "The token is an integer above all tokens of earlier holders of the lock "
+             "([consistency.md](consistency.md#fencing-tokens))."},
     {.name = "dyn.version",
      .arity = 2,
      .flags = kReadOnly | kFast,

@@ -1,4 +1,4 @@
-// A store under a Decider, without a node around them: a replica in the small worlds of
+// A store under an Executor, without a node around them: a replica in the small worlds of
 // collections.
 #pragma once
 
@@ -34,10 +34,10 @@ struct BareReplica {
   resp::Reply Call(const Words& words, int64_t now_ms) {
     const std::vector<std::string_view> args(words.begin(), words.end());
     server::OperationRequest request;
-    decider.Parse(*server::FindCommand(args[0]), args, 0, request).value();
+    executor.Parse(*server::FindCommand(args[0]), args, 0, request).value();
     std::string bytes;
     resp::ReplyWriter reply(bytes, resp::Protocol::kResp2);
-    decider.Run(request, {.unix_ms = now_ms, .monotonic_us = 0}, reply);
+    executor.Run(request, {.unix_ms = now_ms, .monotonic_us = 0}, reply);
     return resp::ReadReplies(bytes)->front();
   }
 
@@ -53,7 +53,7 @@ struct BareReplica {
   server::ConflictLog conflicts;
   server::Config config;
   cluster::Identities identities;
-  server::Decider decider{store, watches, changed, statistics, conflicts, config, identities, 1};
+  server::Executor executor{store, watches, changed, statistics, conflicts, config, identities, 1};
   cluster::Bases bases;
 };
 

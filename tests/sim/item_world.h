@@ -1,5 +1,5 @@
 // A small world in which nearly all commands on collections are concurrent: three owners and a node
-// that stands in, each a real store under a real Decider. Copies come late, twice or never; owners
+// that stands in, each a real store under a real Executor. Copies come late, twice or never; owners
 // compare, tell what they have received, and forget.
 //
 // After each step a replica has to show exactly what the oracle says (item_oracle.h). That checks

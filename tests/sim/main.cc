@@ -6,6 +6,7 @@
 //   simulate --birth ...             nodes that start for the first time (birth_world.h)
 //   simulate --items ...             concurrent commands on collections (item_world.h)
 //   simulate --pages ...             the same on large ones (page_world.h)
+//   simulate --locks ...             deciders and lone reads (lock_world.h)
 //   simulate --seed S [--messages] [--key KEY] ...
 //                                    --messages: the story has what nodes said about the key, too
 //   simulate --until-broken ...      stops at the first seed that breaks something
@@ -26,6 +27,7 @@
 #include "storage/mutation.h"
 #include "tests/sim/birth_world.h"
 #include "tests/sim/item_world.h"
+#include "tests/sim/lock_world.h"
 #include "tests/sim/move_world.h"
 #include "tests/sim/page_world.h"
 #include "tests/sim/world.h"
@@ -150,6 +152,8 @@ bool Parse(const std::vector<std::string>& words, Plan& plan) {
       plan.run = RunItemWorld;
     } else if (words[i] == "--pages") {
       plan.run = RunPageWorld;
+    } else if (words[i] == "--locks") {
+      plan.run = RunLockWorld;
     } else if (words[i] == "--until-broken") {
       plan.until_broken = true;
     } else if (words[i] == "--messages") {
@@ -178,7 +182,8 @@ int Main(const std::vector<std::string>& words) {
   Plan plan;
   if (!Parse(words, plan)) {
     std::cerr << "usage: simulate [--seeds N] [--first S] [--nodes N] [--steps N] [--jobs N] "
-                 "[--memory] [--no-faults] [--moves | --small-moves | --birth | --items | --pages] "
+                 "[--memory] [--no-faults] [--moves | --small-moves | --birth | --items | --pages "
+                 "| --locks] "
                  "[--until-broken] | --seed S [--messages] [--key KEY] ... | --list-mutations\n";
     return 2;
   }

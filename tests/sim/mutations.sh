@@ -25,6 +25,10 @@ for mutation in $("$simulate" --list-mutations); do
     waits-for-silent) continue ;;
     splits-without-* | merges-into-coarser | shares-removal-dots | tests-last-number | takes-any-delta | \
       clears-only-received | forgets-sweeps | tells-only-live-pages | skips-changes) runs=('--pages --seeds 3000') ;;
+    # 400 seeds met none of these. LoneReadRule and DecisionRule in tests/server/peers/ plant them.
+    replytime | rebuilding | unwritten | later) continue ;;
+    nowait | forever | turnclock | unread* | anyepoch | leaver | nopromise | nofence | \
+      oneside | unconfirmed | forks | amnesia | clocks) runs=('--locks --seeds 3000') ;;
     serves-previous-epoch | skips-* | answers-the-dead) runs=('--small-moves --jobs 2 --seeds 4000') ;;
     creates-alone | serves-alone | leaves-copies-missing | stays-halted) runs=('--birth --seeds 400') ;;
     merges-all-items | shares-dots | continues-reset-counts | forgets-counts-early | trusts-early-words | keeps-hidden | \

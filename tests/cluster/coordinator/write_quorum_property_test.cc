@@ -139,6 +139,8 @@ class WriteRun {
     }
   }
 
+  static void Take(const WriteQuorum::PassOver&) { ADD_FAILURE() << "no owner is awaited"; }
+
   void Take(const WriteQuorum::StoreHint& hint) {
     ASSERT_TRUE(hints_.insert(hint.owner).second) << "one hint is enough";
     ASSERT_FALSE(has_copy_.contains(hint.owner)) << "a hint for who has a copy";

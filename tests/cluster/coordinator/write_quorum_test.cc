@@ -43,6 +43,10 @@ std::string Text(const WriteQuorum::Send& send) {
 std::string Text(const WriteQuorum::StoreHint& hint) {
   return "hint " + Letter(hint.owner);
 }
+std::string Text(const WriteQuorum::PassOver& passed) {
+  return "pass over " + std::to_string(static_cast<uint64_t>(passed.owner));
+}
+
 std::string Text(const WriteOutcome& outcome) {
   const std::string numbers = " " + std::string(NameOf(outcome.level)) + " " +
                               std::to_string(outcome.reached) + "/" +

@@ -6,6 +6,7 @@
 
 #include "storage/mutation.h"
 #include "tests/cluster/forming_world.h"
+#include "tests/planted.h"
 
 namespace cartwheel::cluster::membership_places_test {
 namespace {
@@ -15,14 +16,6 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
 constexpr int64_t kSecond = 1'000'000;
-
-class Planted {
- public:
-  explicit Planted(Mutation mutation) { planted_mutation = mutation; }
-  Planted(const Planted&) = delete;
-  Planted& operator=(const Planted&) = delete;
-  ~Planted() { planted_mutation = Mutation::kNone; }
-};
 
 std::vector<NodeAddress> Addresses(size_t first, size_t last) {
   std::vector<NodeAddress> addresses;

@@ -177,7 +177,7 @@ TEST(MessageCodec, FieldsOutOfRangeAreRefused) {
   EXPECT_TRUE(refused(Read{.session_dots = {{ActorId{}, 1}}}));
   EXPECT_TRUE(refused(Read{.session_dots = {{ActorId{1}, 0}}}));
   EXPECT_TRUE(refused(Read{.session_dots = {{ActorId{1}, kMaxDotNumber + 1}}}));
-  EXPECT_TRUE(refused(ReplicateReply{.refusal = Refusal{10}}));
+  EXPECT_TRUE(refused(ReplicateReply{.refusal = Refusal{11}}));
   const WriteRange range{.partition = 3, .actor = ActorId{7}, .first = 5, .last = 9};
   const auto asks = [&](WriteRange other) {
     return !refused(AskReceived{.id = {}, .writes = {range, other}});

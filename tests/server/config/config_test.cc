@@ -118,6 +118,8 @@ const std::map<std::string_view, std::vector<std::string>> kOtherValues = {
     {"cluster-outside-ip", {"db1.example", "10.0.0.1"}},
     {"cluster-redirect", {"yes"}},
     {"cluster-allow-reads-when-down", {"yes"}},
+    {"dyn-lone-reads", {"no"}},
+    {"dyn-undecided", {"yes"}},
     {"cluster-link-sendbuf-limit", {"67108864", "9223372036854775807"}},
     {"dyn-n", {"1", "7"}},
     {"dyn-r", {"1", "7"}},

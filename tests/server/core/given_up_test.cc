@@ -24,6 +24,7 @@ TEST(GivenUp, AnUpdateSupersedesWhatItHasReadAndNotWhatItsClientHasSeenElsewhere
   cluster.Freeze(nodes[1]);
   cluster.Thaw(nodes[2]);
   cluster.Advance(3 * kSecond);
+  cluster.Run(nodes[2], "CONFIG SET dyn-undecided yes");
   EXPECT_EQ(cluster.Run(nodes[4], "SETNX k mine"), "(integer) 1");
   cluster.Thaw(nodes[0]);
   cluster.Thaw(nodes[1]);
@@ -91,13 +92,13 @@ TEST(GivenUp, AKeyWhoseOwnersAreAllLostIsNotTakenForMissing) {
   cluster.Advance(kSecond);
   for (size_t owner = 0; owner < 3; ++owner) cluster.CutOff(nodes[owner]);
   cluster.Advance(kSecond);
-  for (const std::string command :
-       {"GET k", "SET k mine NX", "DEL k", "EXISTS k", "DYN.GET k", "APPEND k x"}) {
+  for (const std::string command : {"GET k", "DEL k", "EXISTS k", "DYN.GET k", "APPEND k x"}) {
     EXPECT_THAT(cluster.Run(nodes[3], command),
                 StartsWith("(error) CLUSTERDOWN none of the nodes that hold this key"))
         << command;
   }
-  EXPECT_THAT(cluster.Run(nodes[3], "INFO dynamo"), HasSubstr("reads_without_owner:6"));
+  EXPECT_THAT(cluster.Run(nodes[3], "INFO dynamo"), HasSubstr("reads_without_owner:5"));
+  EXPECT_THAT(cluster.Run(nodes[3], "SET k mine NX"), StartsWith("(error) NOREPLICAS"));
   cluster.Run(nodes[3], "CONFIG SET cluster-allow-reads-when-down yes");
   EXPECT_EQ(cluster.Run(nodes[3], "GET k"), "(nil)");
   cluster.Run(nodes[3], "CONFIG SET cluster-allow-reads-when-down no");

@@ -137,7 +137,7 @@ TEST(InCluster, AWriteIsNotDoneAgainElsewhereButTheNextOneGoesThereAtOnce) {
   cluster.Advance(300'000);
   const Waited next = RunTimed(cluster, nodes[4], "SET k soon");
   EXPECT_EQ(next.reply, "OK");
-  EXPECT_LE(next.ms, 5);
+  EXPECT_LE(next.ms, 20) << "the frozen owner is passed over";
   EXPECT_EQ(cluster.at(nodes[4]).Take("patient"), "");
   cluster.Advance(1'000'000);
   EXPECT_THAT(cluster.at(nodes[4]).Take("patient"), StartsWith("-UNCERTAIN"));

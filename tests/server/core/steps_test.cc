@@ -306,7 +306,9 @@ size_t CountIn(const cluster::Message& message) {
     }
     return count;
   }
-  return std::holds_alternative<M>(message) ? 1 : 0;
+  if (!std::holds_alternative<M>(message)) return 0;
+  const auto* const stored = std::get_if<cluster::Stored>(&message);
+  return stored == nullptr ? 1 : stored->ids.size();
 }
 
 // Of what a node says to the others: how many there are in each message that has any.
@@ -354,7 +356,7 @@ TEST(StepsInCluster, WhatATransactionWroteReachesEachReplicaInOneMessage) {
                                      *cluster::DecodeMessage(reader.frame()), replica.now());
   }
   replica.EndTurn();
-  EXPECT_THAT(Count<cluster::ReplicateReply>(replica.TakePeerOutput()), testing::ElementsAre(2));
+  EXPECT_THAT(Count<cluster::Stored>(replica.TakePeerOutput()), testing::ElementsAre(2));
 }
 
 TEST(StepsInCluster, ATransactionOfOneSlotIsAnsweredAsByOneNode) {
@@ -386,7 +388,8 @@ TEST(StepsInCluster, ATransactionMayHoldScripts) {
 // Without the same time for all that a step writes, the nodes' counters within a millisecond would
 // let one step win the first key and another one the last.
 TEST(StepsInCluster, OfTwoStepsThatRacedOneWinsAllItsKeys) {
-  const Config config = ServerTester::InMemory();
+  Config config = ServerTester::InMemory();
+  config.dyn_undecided = true;
   for (int i = 0; i < 8; ++i) {
     ClusterTester cluster(3, {.n = 3, .r = 1, .w = 1, .pr = 0, .pw = 0, .dw = 0}, config);
     const std::string tag = "{" + std::to_string(i) + "}";

@@ -1,0 +1,34 @@
+// Keeps the memory of strings and vectors from one request for the next.
+#pragma once
+
+#include <cstddef>
+#include <utility>
+#include <vector>
+
+namespace cartwheel::cluster {
+
+template <typename Buffer>
+class Spares {
+ public:
+  // Returns an empty one.
+  Buffer Take() {
+    if (kept_.empty()) return {};
+    Buffer buffer = std::move(kept_.back());
+    kept_.pop_back();
+    return buffer;
+  }
+  void Keep(Buffer buffer) {
+    const bool is_small = buffer.capacity() * sizeof(buffer[0]) <= kMostBytes;
+    if (!is_small || kept_.size() == kMostKept) return;
+    buffer.clear();
+    kept_.push_back(std::move(buffer));
+  }
+
+ private:
+  static constexpr size_t kMostBytes = 512;
+  static constexpr size_t kMostKept = 1024;
+
+  std::vector<Buffer> kept_;
+};
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,105 @@
+// When an owner may answer reads from its own replica (docs/deciders.md: L1 to L4).
+//
+// The owner asks the other owners what they have received, for each partition that clients read. If
+// it has all that R-1 of them name, their answers are the rest of a quorum read, asked in advance.
+// Later writes wait for this owner (write_quorum.h), or their coordinator says that they do not.
+//
+// Time is monotonic microseconds. An answer ages from the moment of its question.
+#pragma once
+
+#include <boost/container/small_vector.hpp>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <vector>
+
+#include "cluster/base/levels.h"
+#include "cluster/members/peers.h"
+#include "cluster/replica/local_store.h"
+#include "cluster/ring/ring.h"
+#include "cluster/wire/owner_talk.h"
+
+namespace cartwheel::cluster {
+
+class LoneReads {
+ public:
+  struct Options {
+    Levels levels;  // of the cluster
+    int64_t holds_for_us = 250'000;
+    int64_t ask_every_us = 80'000;      // so two answers in a row may be of no use
+    int64_t wanted_for_us = 5'000'000;  // after the last read of a partition
+  };
+
+  // All outlive it.
+  LoneReads(LocalStore& store, const Ring& ring, Peers& peers, NodeId self, const Options& options)
+      : store_(store), ring_(ring), peers_(peers), self_(self), options_(options) {}
+
+  // If not, this node's writes wait for W copies only. So the other owners stop reading alone too.
+  void SetEnabled(bool enabled);
+
+  // Whether this replica answers a read with these levels. The caller has read the clock after the
+  // request. The other owners are asked about the partition from now on.
+  bool Allows(Partition partition, const Levels& levels, int64_t now_us);
+  // Whether all owners are known to have these writes, so that no later read can show less.
+  bool IsEverywhere(Partition partition, const Context& context) const;
+
+  // Whether a write with these levels waits for a healthy owner, and what to do if it stops
+  // waiting.
+  bool Awaits(NodeId owner, Partition partition, const Levels& levels) const;
+  void PassOver(NodeId owner);
+  uint64_t passed_over() const { return passed_over_; }
+
+  void On(NodeId from, const AskNews& message, int64_t now_us);
+  void On(NodeId from, const TellNews& message, int64_t now_us);
+  void OnTime(int64_t now_us);
+  int64_t NextDeadline() const { return wanted_.empty() ? INT64_MAX : next_round_us_; }
+  // The answers about these partitions count no more: they have other owners, or a link has
+  // changed.
+  void Forget(const PartitionSet& partitions);
+
+ private:
+  // For each actor, the number up to which writes are received.
+  using Bases = boost::container::small_vector<Dot, 3>;
+
+  struct State {
+    int64_t alone_until_us = 0;
+    int64_t wanted_until_us = 0;  // 0: it is not in `wanted_`
+  };
+  struct Question {
+    Partition partition;
+    int confirmations_missing;
+    int answers_missing;
+    Bases common;                        // to this owner and those that have answered
+    std::vector<ReceivedDots> not_here;  // answers that named writes on their way
+  };
+  struct Round {
+    uint64_t number;
+    int64_t asked_us;
+    std::vector<NodeId> awaited;
+    std::vector<Question> questions;  // by partition
+  };
+
+  bool IsRead(Partition partition) const;
+  uint64_t DigestOfReceived(Partition partition);
+  void Ask(int64_t now_us);
+  void Confirm(Question& question, int64_t asked_us);
+  void ConfirmArrived(Round& round);
+
+  LocalStore& store_;
+  const Ring& ring_;
+  Peers& peers_;
+  NodeId self_;
+  Options options_;
+  bool enabled_ = true;
+  std::vector<State> states_{kPartitions};
+  std::vector<Bases> everywhere_{kPartitions};  // what all owners have
+  std::vector<Partition> wanted_;
+  std::deque<Round> rounds_;  // whose answers would still count
+  uint64_t last_round_ = 0;
+  int64_t next_round_us_ = 0;
+  int64_t not_before_us_ = 0;  // this owner was passed over
+  uint64_t passed_over_ = 0;
+  std::string encoded_;  // scratch, reused
+};
+
+}  // namespace cartwheel::cluster

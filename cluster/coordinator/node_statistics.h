@@ -1,0 +1,30 @@
+// What a Node counts for INFO.
+#pragma once
+
+#include <cstdint>
+
+namespace cartwheel::cluster {
+
+struct NodeStatistics {
+  uint64_t reads = 0;
+  uint64_t writes = 0;
+  uint64_t sloppy_writes = 0;   // acknowledged with a stand-in's copy, or hinted in the end
+  uint64_t degraded_reads = 0;  // replicas that rebuild had to be counted
+  uint64_t ryw_misses = 0;      // nobody knew what the session had seen
+  uint64_t failed_reads = 0;
+  uint64_t reads_without_owner = 0;  // answered by nodes that stand in, and no others
+  uint64_t uncertain_writes = 0;
+  uint64_t refused_writes = 0;
+  uint64_t repairs = 0;          // of replicas that lacked something a read had found
+  uint64_t divergent_reads = 0;  // reads after which there was something to repair
+  uint64_t copies_applied = 0;
+  uint64_t copies_refused = 0;
+  uint64_t hints_delivered = 0;
+  uint64_t deletions_forgotten = 0;
+  uint64_t unknown_messages = 0;
+  uint64_t restarted = 0;  // requests, as owners changed under them
+  uint64_t refused_stale = 0;
+  uint64_t deltas_refused = 0;
+};
+
+}  // namespace cartwheel::cluster

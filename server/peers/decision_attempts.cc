@@ -1,0 +1,39 @@
+#include "server/peers/decision_attempts.h"
+
+#include "server/peers/cluster_errors.h"
+
+namespace cartwheel::server {
+
+uint64_t DecisionAttempts::Add(Decision decision) {
+  decisions_.emplace_hint(decisions_.end(), next_id_, std::move(decision));
+  return next_id_++;
+}
+
+std::optional<DecisionAttempts::Client> DecisionAttempts::Answered(uint64_t id,
+                                                                   std::string_view reply,
+                                                                   int64_t now_us) {
+  constexpr int64_t kAgainAfterUs = 10'000;
+  const auto found = decisions_.find(id);
+  if (found == decisions_.end()) return std::nullopt;
+  const bool is_open = reply.starts_with('-') && reply.substr(1).starts_with(kNoDecider);
+  if (!is_open || now_us >= found->second.until_us)
+    return decisions_.extract(found).mapped().client;
+  due_.emplace_back(now_us + kAgainAfterUs, id);
+  return std::nullopt;
+}
+
+std::optional<uint64_t> DecisionAttempts::TakeDue(int64_t now_us) {
+  while (NextDeadline() <= now_us) {
+    const uint64_t id = due_.front().second;
+    due_.pop_front();
+    if (decisions_.contains(id)) return id;
+  }
+  return std::nullopt;
+}
+
+void DecisionAttempts::Forget(const cluster::SessionContext& session) {
+  std::erase_if(decisions_,
+                [&](const auto& each) { return each.second.terms.session == &session; });
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,56 @@
+#include "server/peers/node_options.h"
+
+#include <algorithm>
+
+namespace cartwheel::server {
+namespace {
+
+// As long as there is no limit nothing goes.
+cluster::EvictionPolicy PolicyOf(const Config& config) {
+  const uint64_t limit = config.memory_only() ? config.max_memory() : config.max_storage();
+  return limit != 0 ? config.eviction_policy : cluster::EvictionPolicy::kNoEviction;
+}
+
+// About as often as owners compare, but never twice within what can be under way between two nodes.
+int64_t ClosesEvery(const Config& config) {
+  constexpr int64_t kLeastUs = 10 * cluster::kSecondUs;
+  constexpr int64_t kMostUs = 30 * cluster::kSecondUs;
+  const int64_t compares_us = config.cluster_repair_interval * cluster::kSecondUs;
+  return compares_us == 0 ? kMostUs : std::clamp(compares_us, kLeastUs, kMostUs);
+}
+
+}  // namespace
+
+cluster::Node::Options NodeOptions(const ClusterOptions& options, const Config& config) {
+  cluster::Node::Options node;
+  node.self = options.self;
+  node.write.rpc_timeout_us = node.read.rpc_timeout_us = options.rpc_timeout_us;
+  node.write.deadline_us = node.read.deadline_us = options.deadline_us;
+  node.deciders.timeout_us = options.rpc_timeout_us;
+  node.fetcher.levels = node.lone_reads.levels = options.levels;
+  node.fetcher.max_bytes_per_second = config.cluster_move_bandwidth;
+  node.anti_entropy.every_us = config.cluster_repair_interval * cluster::kSecondUs;
+  node.anti_entropy.scrub_every_us = config.cluster_scrub_interval * cluster::kSecondUs;
+  node.anti_entropy.first_after_us =
+      std::min(node.anti_entropy.first_after_us, node.anti_entropy.every_us);
+  node.anti_entropy.max_bytes_per_second = config.cluster_repair_bandwidth;
+  node.anti_entropy.eviction_policy = PolicyOf(config);
+  node.retirement.every_us = ClosesEvery(config);
+  node.gossip.boot_nonce = options.boot_nonce;
+  node.eviction.seed = options.boot_nonce ^ static_cast<uint64_t>(options.self);
+  node.gossip.seed = options.boot_nonce ^ static_cast<uint64_t>(options.self);
+  node.gossip.incarnation = options.incarnation;
+  return node;
+}
+
+void Reconfigure(cluster::Node& node, const Config& config, int64_t now_us) {
+  node.lone_reads().SetEnabled(config.dyn_lone_reads);
+  node.fetcher().SetMaxBytesPerSecond(config.cluster_move_bandwidth);
+  node.anti_entropy().SetEvery(config.cluster_repair_interval * cluster::kSecondUs, now_us);
+  node.retirement().SetEvery(ClosesEvery(config));
+  node.anti_entropy().SetScrubEvery(config.cluster_scrub_interval * cluster::kSecondUs, now_us);
+  node.anti_entropy().SetMaxBytesPerSecond(config.cluster_repair_bandwidth);
+  node.anti_entropy().SetEvictionPolicy(PolicyOf(config));
+}
+
+}  // namespace cartwheel::server
