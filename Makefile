@@ -25,7 +25,7 @@ compile = @mkdir -p build && { flock 9 && cmake --preset $(1) $(3) > /dev/null &
 # One apt at a time; the builds themselves are parallel.
 .NOTPARALLEL:
 .PHONY: help packages run-packages test-packages clang-packages build server run install uninstall package package-test cluster cluster-stop test nightly asan asan-unit \
-  tsan headers crash moves sim sim-mutations tidy format format-check fuzz fuzz-seeds compat compat-quick bench bench-collections bench-large bench-cluster bench-repair bench-eviction soak loss docs docs-check \
+  tsan headers crash locks moves sim sim-mutations tidy format format-check fuzz fuzz-seeds compat compat-quick bench bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction soak loss docs docs-check \
   docker docker-up docker-down docker-test docker-upgrade-test clean
 
 help: ## this list
@@ -105,6 +105,9 @@ headers: clang-packages ## parses each source alone, which finds missing include
 crash: build ## kill -9 under load, a hundred times for each appendfsync
 	@CARTWHEEL_CRASHES=100 build/tests/process_tests --gtest_filter='*Kill*'
 
+locks: build ## 10,000 races for a lock; linearizable histories while real nodes die, pause and are cut off
+	@CARTWHEEL_LOCKS=1 build/tests/process_tests --gtest_filter='Locks.*'
+
 MB ?= 1000
 moves: build ## nodes come and go under load; how long clients wait, how fast MB (1000) are moved
 	@CARTWHEEL_MOVES=1 CARTWHEEL_MOVES_MB=$(MB) build/tests/process_tests --gtest_filter='Moves.*'
@@ -116,7 +119,7 @@ FIRST ?= 1
 NODES ?= 5
 STEPS ?= 300
 # --moves: owners change meanwhile; --small-moves: those of one partition alone, in a small world; --birth: new
-# clusters; --items: concurrent commands on collections; --pages: on large ones.
+# clusters; --items: concurrent commands on collections; --pages: on large ones; --locks: deciders and lone reads.
 SIM ?=
 SIM_OPTIONS = --nodes $(NODES) --steps $(STEPS) $(SIM)
 sim: test-packages ## whole clusters in virtual time, from SEEDS seeds (1000) or one SEED
@@ -174,6 +177,11 @@ bench-cluster: build ## three nodes beside Redis with replicas and WAIT, and bes
 	@.ci/install-packages $(BENCH_PACKAGES)
 	$(call compile,release,bench_load)
 	@python3 tests/bench/cluster.py $(BENCH)
+
+bench-failover: build ## how long reads, writes and decisions stop when a node dies; lone reads after overload
+	@.ci/install-packages $(BENCH_PACKAGES)
+	$(call compile,release,bench_load)
+	@python3 tests/bench/failover.py $(BENCH)
 
 bench-repair: test-packages ## what owners that compare say to each other, in bytes, and what trees cost writes
 	$(call compile,release,bench_repair)

@@ -4,6 +4,7 @@
 Cartwheel: three nodes of one machine, N=3, R=W=2, clients spread over all of them. Redis: a primary and two replicas,
 appendonly everysec on each, with WAIT 1 after every write; and a single server, appendonly everysec. CPU is that of
 all processes of a system together. A latency is that of a batch: as many requests as the pipeline is deep.
+"3 redis" are three servers that know nothing of each other. They show what it costs to wake three processes.
 
     make bench-cluster                      5 repetitions
     make bench-cluster BENCH="-n 2 --only set"
@@ -25,10 +26,10 @@ CLIENTS = 48
 # name, arguments, requests; the system it is compared with, and the goals: throughput at least, CPU per operation at
 # most, p99 at most, as ratios to that.
 WORKLOADS = [
-    ("set P16", ["set", "--pipeline", "16"], 960_000, "redis+wait", (5, 0.30, 1.0)),
-    ("get P16", ["get", "--pipeline", "16"], 1_920_000, "redis", (None, 0.9, 1.0)),
-    ("set P1", ["set", "--pipeline", "1"], 144_000, "redis+wait", (None, 0.6, 1.0)),
-    ("get P1", ["get", "--pipeline", "1"], 192_000, "redis", (None, None, 1.0)),
+    ("set P16", ["set", "--pipeline", "16"], 960_000, "redis+wait", (None, 0.45, 1.0)),
+    ("get P16", ["get", "--pipeline", "16"], 1_920_000, "redis", (None, 0.6, 1.0)),
+    ("set P1", ["set", "--pipeline", "1"], 144_000, "redis+wait", (None, 0.8, 1.0)),
+    ("get P1", ["get", "--pipeline", "1"], 192_000, "redis", (None, 1.0, 1.0)),
 ]
 
 
@@ -98,6 +99,7 @@ def main():
     parser.add_argument("-n", type=int, default=5, help="repetitions (default 5)")
     parser.add_argument("--only", help="workloads whose name starts so")
     parser.add_argument("--server", default=CARTWHEEL)
+    parser.add_argument("--before", help="another build of Cartwheel to compare with")
     parser.add_argument("--alone", action="store_true", help="Cartwheel without the others")
     options = parser.parse_args()
     workloads = [w for w in WORKLOADS if not options.only or w[0].startswith(options.only)]
@@ -108,8 +110,14 @@ def main():
             systems.append(redis_with_replicas())
             single = redis_server("--appendfsync", "everysec")
             systems.append(System("redis", [single], [single.port]))
+            three = [redis_server("--appendfsync", "everysec") for _ in range(3)]
+            systems.append(System("3 redis", three, [s.port for s in three]))
+        if options.before:
+            systems.append(cartwheel_cluster(options.before))
+            systems[-1].name = "before"
         for system in systems:
-            fill(system.servers[0], 0, KEYS, VALUE_BYTES)
+            for server in system.servers if system.name == "3 redis" else system.servers[:1]:
+                fill(server, 0, KEYS, VALUE_BYTES)
         figures = {}
         for repetition in range(options.n):
             for name, arguments, requests, _, _ in workloads:

@@ -56,6 +56,8 @@ std::vector<std::string> ServerCluster::OptionsOf(int id) const {
   } else {
     words = {"--cluster-enabled", "yes", "--cluster-port", std::to_string(cluster_port(id))};
   }
+  if (!listed && options_.wires != nullptr)
+    words.insert(words.end(), {"--cluster-bind", Switch::AddressOf(id)});
   words.insert(words.end(), {"--dyn-deadline", kDeadlineMs});
   words.insert(words.end(), options_.of_all.begin(), options_.of_all.end());
   return words;
