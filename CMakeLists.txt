@@ -50,6 +50,7 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(LIBUV REQUIRED IMPORTED_TARGET libuv)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET libcrypto)
+pkg_check_modules(SSL REQUIRED IMPORTED_TARGET libssl)
 pkg_check_modules(LUAJIT REQUIRED IMPORTED_TARGET luajit)
 find_package(spdlog REQUIRED)
 find_library(LMDB_LIBRARY lmdb REQUIRED)
@@ -78,7 +79,7 @@ target_include_directories(cluster SYSTEM PUBLIC ${BOOST_INCLUDE})
 
 add_library(server STATIC ${SERVER_SOURCES})
 target_link_libraries(server PUBLIC cluster resp spdlog::spdlog PkgConfig::LIBUV
-  PRIVATE ${LZF_LIBRARY} PkgConfig::CRYPTO ${CJSON_LIBRARY} PkgConfig::LUAJIT)
+  PRIVATE ${LZF_LIBRARY} PkgConfig::SSL PkgConfig::CRYPTO ${CJSON_LIBRARY} PkgConfig::LUAJIT)
 
 add_executable(cartwheel-server server/main.cc)
 target_link_libraries(cartwheel-server PRIVATE server)

@@ -17,6 +17,7 @@
 #include "cluster/record/identity.h"
 #include "cluster/replica/local_store.h"
 #include "cluster/replica/run_mark.h"
+#include "server/acl/user_files.h"
 #include "server/config/cluster_config.h"
 #include "server/config/config.h"
 #include "server/core/cache_mark.h"
@@ -97,7 +98,10 @@ std::string HowToConnect(const Config& config) {
   if (config.port != 0) {
     text += "redis-cli " + HostOption(config.bind) + "-p " + std::to_string(config.port);
   }
-  if (config.port != 0 && !config.unixsocket.empty()) text += " or ";
+  if (config.port != 0 && config.tls_port != 0) text += " or ";
+  if (config.tls_port != 0)
+    text += "redis-cli --tls " + HostOption(config.bind) + "-p " + std::to_string(config.tls_port);
+  if (config.port + config.tls_port != 0 && !config.unixsocket.empty()) text += " or ";
   if (!config.unixsocket.empty()) text += "redis-cli -s " + config.unixsocket;
   if (!config.requirepass.empty()) text += " (a password is set)";
   return text;
@@ -207,6 +211,11 @@ int Serve(CommandLine command_line) {
   if (auto opened = OpenLog(config.logfile, config.loglevel); !opened) return Fail(opened.error());
   const auto cluster_config = ClusterConfigOf(config);
   if (!cluster_config) return Fail(cluster_config.error());
+  if (const auto line = WhyOpenToStrangers(config, *cluster_config)) LogWarning(*line);
+  auto users = ReadUsers(config);
+  if (!users) return Fail(users.error());
+  TlsContext tls;
+  if (const auto loaded = tls.Load(config); !loaded) return Fail(loaded.error());
   const int clients_that_fit = RaiseFileLimit(config.maxclients, MostMembers(*cluster_config));
   if (clients_that_fit < config.maxclients) {
     LogWarning("the limit of open files leaves room for " + std::to_string(clients_that_fit) +
@@ -251,8 +260,10 @@ int Serve(CommandLine command_line) {
                  .cluster = std::move(cluster_options),
                  .members = std::move(members),
                  .stopwatch_us = StopwatchMicros,
-                 .identity = *identity},
+                 .identity = *identity,
+                 .users = *std::move(users)},
                 std::move(*store), ReadClocks());
+  server.tls() = std::move(tls);
   UvLoop loop(server);
   if (auto listening = loop.Listen(); !listening) return Fail(listening.error());
   if (!cluster_config->alone()) {
@@ -279,6 +290,13 @@ int Serve(CommandLine command_line) {
   return 0;
 }
 
+int CheckFiles(const Config& config) {
+  if (const auto users = ReadUsers(config); !users) return Fail(users.error());
+  if (const auto loaded = TlsContext().Load(config); !loaded) return Fail(loaded.error());
+  std::cout << "the configuration is good\n";
+  return 0;
+}
+
 int Main(std::span<const std::string> args) {
   auto command_line = ParseCommandLine(args);
   if (!command_line) return Fail(command_line.error());
@@ -287,7 +305,7 @@ int Main(std::span<const std::string> args) {
     case CommandLine::Action::kVersion:
       std::cout << "Cartwheel " << kVersion << " (Redis " << kRedisVersion << ")\n";
       return 0;
-    case CommandLine::Action::kCheckConfig: std::cout << "the configuration is good\n"; return 0;
+    case CommandLine::Action::kCheckConfig: return CheckFiles(command_line->config);
     case CommandLine::Action::kCheckData: {
       const DataReport report = CheckData(command_line->data_to_check);
       (report.exit_code == 2 ? std::cerr : std::cout) << report.text;

@@ -25,7 +25,7 @@ endfunction()
 file(GLOB DOUBLES CONFIGURE_DEPENDS doubles/*.cc)
 add_library(doubles STATIC ${DOUBLES})
 target_compile_options(doubles PRIVATE -O2)  # every write of the simulator goes through them
-target_link_libraries(doubles PUBLIC storage resp)
+target_link_libraries(doubles PUBLIC storage resp PkgConfig::CRYPTO)
 
 # One source alone knows where the checkout lies, so that the compiler cache serves all others in any checkout.
 add_library(paths STATIC paths.cc)
@@ -118,6 +118,8 @@ add_subdirectory(docs)
 if(NOT CARTWHEEL_SANITIZE)
   set_target_properties(installable PROPERTIES EXCLUDE_FROM_ALL OFF)
   add_test(NAME install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/tree ${PROJECT_BINARY_DIR})
+  add_test(NAME checklist COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/checklist.sh $<TARGET_FILE:cartwheel-server>)
+  set_tests_properties(checklist PROPERTIES SKIP_RETURN_CODE 77)
 endif()
 
 if(CARTWHEEL_FUZZ)

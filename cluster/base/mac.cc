@@ -22,4 +22,16 @@ Mac HmacSha256(std::span<const uint8_t> key, std::string_view bytes) {
   return mac;
 }
 
+Mac Sha256(std::string_view bytes) {
+  Mac digest;
+  storage::Check(
+      EVP_Digest(bytes.data(), bytes.size(), digest.data(), nullptr, EVP_sha256(), nullptr) == 1,
+      "libcrypto has SHA-256");
+  return digest;
+}
+
+bool SameBytes(std::string_view a, std::string_view b) {
+  return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
+}
+
 }  // namespace cartwheel::cluster

@@ -28,4 +28,9 @@ struct Keys {
 
 Mac HmacSha256(std::span<const uint8_t> key, std::string_view bytes);
 
+Mac Sha256(std::string_view bytes);
+
+// In a time that depends only on their lengths.
+bool SameBytes(std::string_view a, std::string_view b);
+
 }  // namespace cartwheel::cluster

@@ -397,21 +397,11 @@ class Node {
   void On(NodeId from, const TellNews& message, Time now);
   void On(NodeId from, const AskPromise& message, Time now);
   void On(NodeId from, const TellPromise& message, Time now);
-  void On(NodeId, const Hello&, Time) {}
-  void On(NodeId, const Forward&, Time) {}
-  void On(NodeId, const ForwardReply&, Time) {}
-  void On(NodeId, const Published&, Time) {}
-  void On(NodeId, const Clocks&, Time) {}
-  void On(NodeId, const AskScript&, Time) {}
-  void On(NodeId, const TellScript&, Time) {}
-  void On(NodeId, const ForgetScripts&, Time) {}
-  void On(NodeId, const TellLibrary&, Time) {}
-  void On(NodeId, const AwaitKey&, Time) {}
-  void On(NodeId, const KeyReady&, Time) {}
-  void On(NodeId, const MemberNews&, Time) {}
-  void On(NodeId, const RegisterTalk&, Time) {}
-  void On(NodeId, const JoinTalk&, Time) {}
-  void On(NodeId, const Proof&, Time) {}
+  template <typename M>
+    requires kIsAmong<M, Hello, Proof, Forward, ForwardReply, Published, Clocks, AskScript,
+                      TellScript, ForgetScripts, TellLibrary, TellUsers, AwaitKey, KeyReady,
+                      MemberNews, RegisterTalk, JoinTalk>
+  void On(NodeId, const M&, Time) {}  // they are the caller's
   void On(NodeId from, const SwimTalk& message, Time now);
   Refusal ApplyCopy(const Replicate& message, Partition partition, Time now);
   void AnswerCopy(NodeId from, RequestId id, Partition partition, Refusal refusal);

@@ -75,4 +75,11 @@ struct KeyReady {
   bool operator==(const KeyReady&) const = default;
 };
 
+// Records of users, as the server's register encodes them. A new link begins with all of them.
+struct TellUsers {
+  std::string_view records{};
+
+  bool operator==(const TellUsers&) const = default;
+};
+
 }  // namespace cartwheel::cluster

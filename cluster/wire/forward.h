@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -30,6 +31,8 @@ struct Forward {
   std::vector<std::string_view> arguments{};  // the command's name first
   int64_t sent_us = 0;
   int64_t within_us = 0;  // 0: the sender has not heard of that clock yet
+  // The user whose rights a script has, unless that user may do everything.
+  std::optional<std::string_view> user{};
 
   bool operator==(const Forward&) const = default;
 };

@@ -17,8 +17,8 @@ bool IsOfHost(char c) {
 }  // namespace
 
 bool AppendFrame(const Hello& message, std::string& out) {
-  return MessageWriter(out)
-      .Little<2>(message.oldest_protocol)
+  MessageWriter writer(out);
+  writer.Little<2>(message.oldest_protocol)
       .Little<2>(message.newest_protocol)
       .U64(message.cluster_id)
       .Name(message.node)
@@ -33,8 +33,9 @@ bool AppendFrame(const Hello& message, std::string& out) {
       .U64(message.known.run.nonce)
       .U8(message.known.goes_on ? 1 : 0)
       .U64(message.known.linked_ms)
-      .Bytes(message.known.at)
-      .End(MessageType::kHello);
+      .Bytes(message.known.at);
+  if (message.client_tls_port != 0) writer.Little<2>(message.client_tls_port);
+  return writer.End(MessageType::kHello);
 }
 
 Hello TakeHello(MessageReader& in) {
@@ -63,6 +64,8 @@ Hello TakeHello(MessageReader& in) {
     hello.known.at = in.Bytes();
     in.Require(std::ranges::all_of(hello.known.at, IsOfHost));
   }
+  if ((hello.capabilities & kTakesUsers) != 0 && in.ok() && !in.empty())
+    hello.client_tls_port = static_cast<uint16_t>(in.Little<2>());
   in.Require(hello.oldest_protocol <= hello.newest_protocol && hello.node != kNoNode);
   return hello;
 }

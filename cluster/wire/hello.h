@@ -22,12 +22,14 @@ inline constexpr uint16_t kNewestProtocol = 3;
 // kTakesElements: containers with the elements of collections.
 // kTakesPages: roots and pages, reads of them, and deltas.
 // kTakesTerms: terms and owner_talk.h. Its writes wait for owners that read alone.
+// kTakesUsers: TellUsers, the user of a Forward, and the TLS port at the end of a Hello.
 inline constexpr uint64_t kTakesSteps = 1;
 inline constexpr uint64_t kTakesElements = 2;
 inline constexpr uint64_t kTakesPages = 4;
 inline constexpr uint64_t kTakesTerms = 8;
+inline constexpr uint64_t kTakesUsers = 16;
 inline constexpr uint64_t kCapabilities =
-    kTakesSteps | kTakesElements | kTakesPages | kTakesTerms;  // of this program
+    kTakesSteps | kTakesElements | kTakesPages | kTakesTerms | kTakesUsers;  // of this program
 
 // What a node makes the other end of a connection prove its knowledge on. Random, so that no two
 // connections have the same: what was heard on one is of no use on another.
@@ -50,6 +52,7 @@ struct Hello {
   Challenge challenge{};
   uint64_t run_number = 0;  // its nonce is the boot nonce; 0: of a version that counts none
   Acquaintance known{};     // what the sender knows of the receiver
+  uint16_t client_tls_port = 0;
   bool operator==(const Hello&) const = default;
 };
 

@@ -454,6 +454,9 @@ using Message =
                  EvictRequest, Evict, Used, SameRoots, OtherRoots, AskDigests, Digests, AskFormer,
                  FormerReply, RebuildingReplicas, Clocks, Together, AskScript, TellScript,
                  ForgetScripts, TellLibrary, AwaitKey, KeyReady, AskNews, TellNews, AskPromise,
-                 TellPromise, Stored, UnknownMessage>;
+                 TellPromise, Stored, TellUsers, UnknownMessage>;
+
+template <typename M, typename... Some>
+inline constexpr bool kIsAmong = (std::is_same_v<M, Some> || ...);
 
 }  // namespace cartwheel::cluster

@@ -105,6 +105,7 @@ bool AppendFrame(const Forward& message, std::string& out) {
   }
   writer.Value(message.session).Varint(message.arguments.size());
   for (const std::string_view argument : message.arguments) writer.Bytes(argument);
+  if (message.user) writer.U8(1).Bytes(*message.user);
   return writer.End(is_timed ? MessageType::kTimedForward : MessageType::kForward);
 }
 
@@ -470,6 +471,10 @@ void AppendDelta(const Container& changed, const Delta& delta, std::string& out)
   writer.U64(delta.digest).Varint(delta.dropped.size());
   for (const Dot dot : delta.dropped) writer.Name(dot.actor).Varint(dot.number);
   writer.Bytes(delta.patch);
+}
+
+bool AppendFrame(const TellUsers& message, std::string& out) {
+  return Writer(out).Bytes(message.records).End(MessageType::kTellUsers);
 }
 
 }  // namespace cartwheel::cluster

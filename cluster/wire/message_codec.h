@@ -13,7 +13,7 @@
 //   ReadReply       5  u64 id, u8 refusal, u8 complete, u64 actor, dots, u8 0 no record,
 //                      1 as known, 2: container; [of pages: cursor, u8 all, container]
 //   Forward         6  u64 sequence, u8 database, u8 resp, u8 n, r, w, pr, pw, dw, seen,
-//                      varint number of arguments, of each: bytes
+//                      varint number of arguments, of each: bytes; [u8 1, bytes user]
 //   ForwardReply    7  u64 sequence, seen, bytes
 //   Ping, Pong    8 9  u64 nonce
 //   TellReceived   10  varint number of partitions, of each: u16 partition, varint epoch, word
@@ -63,9 +63,10 @@
 //   TellScript     54  bytes name, u8 known, bytes body
 //   ForgetScripts  55  nothing
 //   TellLibrary    56  bytes name, u64 time, u64 node, u8 deleted, bytes code
+//   TellUsers      64  bytes
 //
 // The bytes wants_durable, known and rebuilding may have the bit 2 set. Then a varint term follows.
-// owner_talk.h has the types from 59 on.
+// owner_talk.h has the types 59 to 63.
 //
 //   bytes           varint length, the bytes
 //   key             u8 database, bytes
@@ -171,6 +172,7 @@ bool AppendFrame(const AwaitKey& message, std::string& out);
 bool AppendFrame(const KeyReady& message, std::string& out);
 bool AppendFrame(const ForgetScripts& message, std::string& out);
 bool AppendFrame(const TellLibrary& message, std::string& out);
+bool AppendFrame(const TellUsers& message, std::string& out);
 
 // The keys that the next `count` frames of `input` ask for or bring, without decoding them: a hint,
 // for whoever wants to have the keys' memory in the processor's cache by then. Replaces `keys` with

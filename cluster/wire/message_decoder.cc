@@ -81,6 +81,10 @@ Forward TakeForward(FieldsIn& in) {
   uint64_t left = in.Varint();
   in.Require(left > 0);
   for (; left > 0 && in.ok(); --left) forward.arguments.push_back(in.Bytes());
+  if (!in.empty()) {
+    in.Require(in.Flag());
+    forward.user = in.Bytes();
+  }
   return forward;
 }
 
@@ -417,6 +421,7 @@ void Take(MessageType type, uint8_t raw_type, FieldsIn& in, Message& out) {
     case MessageType::kAskPromise: out.emplace<AskPromise>(TakeAskPromise(in)); return;
     case MessageType::kTellPromise: out.emplace<TellPromise>(TakeTellPromise(in)); return;
     case MessageType::kStored: out.emplace<Stored>(TakeStored(in)); return;
+    case MessageType::kTellUsers: out.emplace<TellUsers>(in.Bytes()); return;
     case MessageType::kAskScript: out.emplace<AskScript>(in.Bytes()); return;
     case MessageType::kTellScript:
       out.emplace<TellScript>(

@@ -74,6 +74,7 @@ enum class MessageType : uint8_t {
   kAskPromise = 61,
   kTellPromise = 62,
   kStored = 63,
+  kTellUsers = 64,
 
 };
 // For people.

@@ -59,6 +59,7 @@ std::string_view NameOf(MessageType type) {
     case MessageType::kAskPromise: return "AskPromise";
     case MessageType::kTellPromise: return "TellPromise";
     case MessageType::kStored: return "Stored";
+    case MessageType::kTellUsers: return "TellUsers";
   }
   return "unknown message";
 }

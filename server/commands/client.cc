@@ -41,10 +41,12 @@ struct KillFilter {
   std::optional<ClientClass> client_class;
   std::string_view address;  // empty: any
   std::string_view local_address;
+  const User* user = nullptr;
   bool skip_caller = true;
 
   bool Matches(const Session& session) const {
-    return (!id || session.id == *id) && (!client_class || IsOfClass(session, *client_class)) &&
+    return (user == nullptr || session.user == user) && (!id || session.id == *id) &&
+           (!client_class || IsOfClass(session, *client_class)) &&
            (address.empty() || session.peer.address == address) &&
            (local_address.empty() || session.peer.local_address == local_address);
   }
@@ -68,7 +70,8 @@ bool ParseKillFilter(CommandContext& context, std::string_view name, std::string
   } else if (EqualsIgnoreCase(name, "laddr")) {
     filter.local_address = value;
   } else if (EqualsIgnoreCase(name, "user")) {
-    if (value == "default") return true;
+    filter.user = &context.server.access().UserNamed(value);
+    if (context.server.access().users().contains(value)) return true;
     context.reply.Error("ERR No such user '" + std::string(value) + "'");
     return false;
   } else if (EqualsIgnoreCase(name, "skipme") && EqualsIgnoreCase(value, "yes")) {

@@ -33,53 +33,6 @@ void WriteNamesWhere(resp::ReplyWriter& reply, Predicate matches) {
   }
 }
 
-// The bit of a category named without its '@', 0 when there is none.
-uint32_t AclCategoryByName(std::string_view name) {
-  for (const NamedBit& category : AclCategoryNames()) {
-    if (EqualsIgnoreCase(category.name.substr(1), name)) return category.bit;
-  }
-  return 0;
-}
-
-// With more than one word a container stands for its subcommand.
-const Command* FindByArgs(Args args) {
-  const Command* command = FindCommand(args[0]);
-  if (command == nullptr || args.size() == 1 || !IsContainer(*command)) return command;
-  return FindSubcommand(*command, args[1]);
-}
-
-// SET overwrites blindly unless it has GET: setGetKeys of Redis.
-uint32_t KeyFlagsOfSet(Args args) {
-  for (size_t i = 3; i < args.size(); ++i) {
-    if (EqualsIgnoreCase(args[i], "get")) return kKeyRw | kKeyAccess | kKeyUpdate;
-  }
-  return kKeyOw | kKeyUpdate;
-}
-
-// BITFIELD only reads if all its operations are well-formed GETs: bitfieldGetKeys of Redis.
-uint32_t KeyFlagsOfBitField(Args args) {
-  for (size_t i = 2; i < args.size(); ++i) {
-    size_t left = args.size() - i - 1;
-    if (EqualsIgnoreCase(args[i], "get") && left >= 2) {
-      i += 2;
-    } else if (EqualsIgnoreCase(args[i], "overflow") && left >= 1) {
-      i += 1;
-    } else {
-      return kKeyRw | kKeyAccess | kKeyUpdate;
-    }
-  }
-  return kKeyRo | kKeyAccess;
-}
-
-// What the command does with its n-th key.
-uint32_t KeyFlagsAt(const Command& command, Args args, size_t n) {
-  if (command.keys.flags & kKeyVariable) {
-    return command.name == "set" ? KeyFlagsOfSet(args) : KeyFlagsOfBitField(args);
-  }
-  if (n > 0 && command.keys.options_at != 0) return kKeyOw | kKeyUpdate;  // of STORE
-  return n > 0 && command.keys.flags_of_rest != 0 ? command.keys.flags_of_rest : command.keys.flags;
-}
-
 void WriteKeys(CommandContext& context, bool with_flags) {
   resp::ReplyWriter& reply = context.reply;
   Args args = context.args.subspan(2);

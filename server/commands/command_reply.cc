@@ -171,13 +171,6 @@ bool IsSubcommand(const Command& command) {
   return command.name.contains('|');
 }
 
-const Command* FindByFullName(std::string_view name) {
-  size_t bar = name.find('|');
-  const Command* command = FindCommand(name.substr(0, bar));
-  if (command == nullptr || bar == std::string_view::npos) return command;
-  return FindSubcommand(*command, name.substr(bar + 1));
-}
-
 size_t CountTopLevelCommands() {
   return CommandTable().size() -
          static_cast<size_t>(std::ranges::count_if(CommandTable(), IsSubcommand));

@@ -10,9 +10,6 @@ namespace cartwheel::server {
 
 bool IsSubcommand(const Command& command);
 
-// "client|id" or "get", in any case; nullptr when there is none.
-const Command* FindByFullName(std::string_view name);
-
 size_t CountTopLevelCommands();
 
 // One element of COMMAND INFO: ten fields, the last of them its subcommands in the same form.

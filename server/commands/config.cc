@@ -2,7 +2,9 @@
 #include "server/config/config.h"
 
 #include <string>
+#include <utility>
 
+#include "server/acl/user_files.h"
 #include "server/config/config_file.h"
 #include "server/core/cache_mark.h"
 #include "server/core/server.h"
@@ -13,6 +15,7 @@
 #include "server/text/file.h"
 #include "server/text/log.h"
 #include "server/text/process.h"
+#include "server/text/text.h"
 
 namespace cartwheel::server {
 namespace {
@@ -31,9 +34,14 @@ void ApplyChanges(Server& server, const Config& before, Now now) {
   if (Gateway* const gateway = server.gateway()) {
     Reconfigure(gateway->node(), config, now.monotonic_us);
   }
-  // Without a password everybody is let in, also those who have not given the old one.
-  if (!config.requirepass.empty()) return;
-  for (const auto& [id, session] : server.sessions()) session->authenticated = true;
+}
+
+// Returns the first option of a CONFIG SET that begins so, or "".
+std::string OptionAmong(Args args, std::string_view prefix) {
+  for (size_t i = 2; i < args.size(); i += 2) {
+    if (std::string name = ToLower(args[i]); name.starts_with(prefix)) return name;
+  }
+  return "";
 }
 
 }  // namespace
@@ -70,6 +78,19 @@ void ConfigSet(CommandContext& context) {
         std::to_string(fit));
     return;
   }
+  const std::string of_tls = OptionAmong(context.args, "tls-");
+  if (const auto loaded =
+          of_tls.empty() ? TlsContext::Result() : server.tls().Load(server.config());
+      !loaded) {
+    server.config() = before;
+    return context.reply.Error("ERR CONFIG SET failed (possibly related to argument '" + of_tls +
+                               "') - Unable to update TLS configuration: " + loaded.error());
+  }
+  // A second password without a first one must not take away those of ACL SETUSER.
+  const std::string of_password = OptionAmong(context.args, "requirepass");
+  const bool has_password = !before.requirepass.empty() || !server.config().requirepass.empty();
+  if (of_password == "requirepass" || (!of_password.empty() && has_password))
+    server.access().TakeRequirepass(context.now);
   ApplyChanges(server, before, context.now);
   context.reply.Ok();
 }
@@ -81,13 +102,16 @@ void ConfigRewrite(CommandContext& context) {
     return;
   }
   const auto old_text = ReadFile(config.config_file);
-  const auto written =
-      ReplaceFile(config.config_file, RewriteConfigText(InUtf8(old_text.value_or("")), config));
+  std::string text = RewriteConfigText(InUtf8(old_text.value_or("")), config);
+  Users users = context.server.access().ForFiles();
+  if (config.aclfile.empty()) text = WithUserLines(text, users);
+  const auto written = ReplaceFile(config.config_file, text);
   if (!written) {
     LogWarning("CONFIG REWRITE failed: " + config.config_file + ": " + written.error());
     context.reply.Error("ERR Rewriting config file: " + written.error());
     return;
   }
+  if (config.aclfile.empty()) context.server.access().NoteFiles(std::move(users));
   LogNotice("CONFIG REWRITE wrote " + config.config_file);
   context.reply.Ok();
 }

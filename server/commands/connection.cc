@@ -15,34 +15,15 @@ namespace {
 constexpr std::string_view kWrongPassword =
     "WRONGPASS invalid username-password pair or user is disabled.";
 
-// Takes the same time wherever the texts differ, so that a password cannot be found byte by byte.
-// The length of the secret is not hidden.
-bool EqualsInConstantTime(std::string_view given, std::string_view secret) {
-  unsigned difference = given.size() == secret.size() ? 0 : 1;
-  for (size_t i = 0; i < given.size(); ++i) {
-    const char expected = secret.empty() ? '\0' : secret[i % secret.size()];
-    difference |= static_cast<unsigned char>(given[i] ^ expected);
-  }
-  return difference == 0;
-}
-
-// There is one user. Without a password configured, any password is his.
-bool IsUser(const Config& config, std::string_view user, std::string_view password) {
-  if (user != "default") return false;
-  if (config.requirepass.empty() || EqualsInConstantTime(password, config.requirepass)) return true;
-  return !config.requirepass_also.empty() &&
-         EqualsInConstantTime(password, config.requirepass_also);
-}
-
 // [AUTH user password] [SETNAME name] of HELLO, any number of them. As in Redis each takes effect
 // as it is read, also when a later one is wrong. The error reply, or empty.
 std::string ApplyHelloOptions(CommandContext& context, Args options) {
   while (!options.empty()) {
     if (EqualsIgnoreCase(options[0], "auth") && options.size() > 2) {
-      if (!IsUser(context.server.config(), options[1], options[2])) {
+      if (!context.server.access().LogIn(context.session, options[1], options[2], context.now)) {
         return std::string(kWrongPassword);
       }
-      context.session.authenticated = true;
+
       options = options.subspan(3);
     } else if (EqualsIgnoreCase(options[0], "setname") && options.size() > 1) {
       if (!IsClientName(options[1])) return std::string(kInvalidClientName);
@@ -109,23 +90,23 @@ void Hello(CommandContext& context) {
 
 void Auth(CommandContext& context) {
   const Args args = context.args;
-  const Config& config = context.server.config();
+  AccessControl& access = context.server.access();
   if (args.size() > 3) {
     context.reply.Error(kSyntaxError);
     return;
   }
-  if (args.size() == 2 && config.requirepass.empty()) {
+  if (args.size() == 2 && access.default_user().has_no_password()) {
     context.reply.Error(
         "ERR AUTH <password> called without any password configured for the default user. Are you "
         "sure your configuration is correct?");
     return;
   }
-  const std::string_view user = args.size() == 3 ? args[1] : "default";
-  if (!IsUser(config, user, args.back())) {
+  const std::string_view user = args.size() == 3 ? args[1] : kDefaultUser;
+  if (!access.LogIn(context.session, user, args.back(), context.now)) {
     context.reply.Error(kWrongPassword);
     return;
   }
-  context.session.authenticated = true;
+
   context.reply.Ok();
 }
 
@@ -166,7 +147,7 @@ void Reset(CommandContext& context) {
   session.protocol = resp::Protocol::kResp2;
   session.database = 0;
   session.levels = context.server.default_levels();
-  session.authenticated = context.server.config().requirepass.empty();
+  context.server.access().LogOut(session);
   session.no_touch = false;
   session.reads_anywhere = false;
   session.asking = false;

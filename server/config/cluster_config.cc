@@ -102,11 +102,12 @@ std::expected<void, std::string> TakeForming(const Config& config, ClusterConfig
   cluster.announced_host = config.cluster_announce_bus_ip;
   cluster.announced_port = config.cluster_announce_bus_port;
   cluster.auto_commit = config.cluster_auto_commit;
-  cluster.port = config.cluster_port != 0 ? config.cluster_port : config.port + kBusPortOffset;
+  const int client_port = config.has_only_tls() ? config.tls_port : config.port;
+  cluster.port = config.cluster_port != 0 ? config.cluster_port : client_port + kBusPortOffset;
   if (cluster.port > kMaxPort) {
     return std::unexpected(
         fmt::format("cluster-port: say which, as {} more than the port {} is none", kBusPortOffset,
-                    config.port));
+                    client_port));
   }
   if (cluster.bind.empty() && !config.bind.empty()) {
     std::string_view first = config.bind.front();
@@ -127,7 +128,13 @@ std::expected<void, std::string> CheckClientPort(const Config& config) {
 // Where clients are told to go.
 int ClientPortOf(const Config& config) {
   if (config.cluster_announce_port != 0) return config.cluster_announce_port;
-  return config.cluster_client_port != 0 ? config.cluster_client_port : config.port;
+  if (config.cluster_client_port != 0) return config.cluster_client_port;
+  return config.has_only_tls() ? config.tls_port : config.port;
+}
+
+int ClientTlsPortOf(const Config& config) {
+  if (config.cluster_announce_tls_port != 0) return config.cluster_announce_tls_port;
+  return config.has_only_tls() ? ClientPortOf(config) : config.tls_port;
 }
 
 std::expected<void, std::string> CheckOutside(const Config& config) {
@@ -235,6 +242,7 @@ std::expected<ClusterConfig, std::string> ClusterConfigOf(const Config& config) 
                         .bind = config.cluster_bind,
                         .client_host = config.cluster_announce_ip,
                         .client_port = ClientPortOf(config),
+                        .client_tls_port = ClientTlsPortOf(config),
                         .levels = *levels,
                         .rpc_timeout_us = config.dyn_rpc_timeout * kMicrosPerMilli,
                         .deadline_us = config.dyn_deadline * kMicrosPerMilli,
@@ -276,6 +284,19 @@ uint64_t ClusterIdOf(std::string_view name) {
   uint64_t hash = 0xcbf29ce484222325;
   for (const char c : name) hash = (hash ^ static_cast<uint8_t>(c)) * 0x100000001b3;
   return hash;
+}
+
+std::optional<std::string> WhyOpenToStrangers(const Config& config, const ClusterConfig& cluster) {
+  constexpr size_t kShortestSecret = 16;
+  const bool is_local =
+      cluster.bind.starts_with("127.") || cluster.bind == "::1" || cluster.bind == "localhost";
+  if (cluster.alone() || is_local || config.cluster_secret.size() >= kShortestSecret)
+    return std::nullopt;
+  return fmt::format(
+      "other machines can reach {}:{}, and cluster-secret is {}: a stranger could join and read "
+      "all keys. Give all nodes one secret from `redis-cli ACL GENPASS`",
+      cluster.bind, cluster.port,
+      config.cluster_secret.empty() ? "not set" : "short enough to be guessed");
 }
 
 }  // namespace cartwheel::server

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <expected>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -58,6 +59,7 @@ struct ClusterConfig {
   // Where clients reach this node, as the others tell them. Empty: the host of its own entry.
   std::string client_host;
   int client_port = 0;
+  int client_tls_port = 0;
   cluster::Levels levels;
   int64_t rpc_timeout_us = 0;
   int64_t deadline_us = 0;          // of a request
@@ -97,5 +99,8 @@ struct ClusterKeys {
 };
 ClusterKeys ClusterKeysOf(const Config& config);
 cluster::Mac LinkKeyOf(std::string_view secret);
+
+// Returns a warning for the log, or nullopt if there is no reason for one.
+std::optional<std::string> WhyOpenToStrangers(const Config& config, const ClusterConfig& cluster);
 
 }  // namespace cartwheel::server

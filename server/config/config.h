@@ -35,6 +35,8 @@ struct OutputLimit {
 };
 enum class ClientClass : uint8_t { kNormal, kReplica, kPubSub };
 
+enum class Demand : uint8_t { kNo, kOptional, kYes };
+
 struct Config {
   // Network.
   int port = 6379;                                        // 0: no TCP
@@ -53,6 +55,38 @@ struct Config {
   std::array<OutputLimit, 3> client_output_buffer_limit = {OutputLimit{},
                                                            OutputLimit{256UL << 20, 64UL << 20, 60},
                                                            OutputLimit{32UL << 20, 8UL << 20, 60}};
+
+  // Users and TLS (docs/security.md).
+  struct UserLine {
+    std::string place;               // for errors: "file:line: "
+    std::vector<std::string> words;  // the name, then the rules
+  };
+  std::vector<UserLine> users;
+  std::string aclfile;
+  bool acl_all_channels = false;  // acl-pubsub-default
+  uint64_t acllog_max_len = 128;
+  int64_t auth_timeout = 60;  // seconds; 0: for ever
+  int max_unauthenticated_clients = 1000;
+  int tls_port = 0;
+  std::string tls_cert_file;
+  std::string tls_key_file;
+  std::string tls_key_file_pass;
+  std::string tls_client_cert_file;
+  std::string tls_client_key_file;
+  std::string tls_client_key_file_pass;
+  std::string tls_ca_cert_file;
+  std::string tls_ca_cert_dir;
+  std::string tls_protocols;
+  std::string tls_ciphers;
+  std::string tls_ciphersuites;
+  Demand tls_auth_clients = Demand::kYes;
+  bool tls_prefer_server_ciphers = false;
+  bool tls_session_caching = true;
+  int tls_session_cache_size = 20480;
+  int tls_session_cache_timeout = 300;  // seconds
+  Demand tls_cluster = Demand::kNo;
+  bool tls_cluster_verify_name = true;
+  int cluster_announce_tls_port = 0;  // 0: tls_port
 
   // Storage.
   std::string dir = "./data";
@@ -136,6 +170,9 @@ struct Config {
 
   // The file it came from, absolute, for CONFIG REWRITE and INFO; "" without one.
   std::string config_file;
+
+  // The ports for cluster-aware and outside clients speak TLS too, then.
+  bool has_only_tls() const { return port == 0 && tls_port != 0; }
 
   // Data live in memory only.
   bool memory_only() const { return save.empty() && !(appendonly_given && appendonly); }

@@ -78,6 +78,11 @@ Result ConfigReader::ReadOption(std::span<const std::string> words, std::string_
   const std::string prefix = fmt::format("{}{}: ", place, QuoteWord(words[0]));
   const std::span<const std::string> arguments = words.subspan(1);
   const std::string value = fmt::format("{}", fmt::join(arguments, " "));
+  if (name == "user") {
+    if (arguments.empty()) return std::unexpected(prefix + "wrong number of arguments");
+    config_.users.push_back({std::string(place), {arguments.begin(), arguments.end()}});
+    return {};
+  }
   const Option* option = FindOption(name);
   const RefusedOption* refused = FindRefusedOption(name);
   const bool ignored = IsIgnoredOption(name);
@@ -88,8 +93,9 @@ Result ConfigReader::ReadOption(std::span<const std::string> words, std::string_
   const auto comment = std::ranges::find_if(
       arguments, [](const std::string& word) { return word.starts_with('#'); });
   if (option != nullptr && arguments.size() > 1 && comment != arguments.end()) {
-    return std::unexpected(fmt::format(
-        "{}a comment has a line of its own; {} would be a part of the value", prefix, *comment));
+    return std::unexpected(
+        fmt::format("{}a comment has a line of its own; {} would be a part of the value", prefix,
+                    IsSecretOption(name) ? "what follows the #" : *comment));
   }
   if (arguments.empty() || (one_word && arguments.size() != 1)) {
     return std::unexpected(prefix + "wrong number of arguments");

@@ -54,6 +54,12 @@ constexpr std::array<std::pair<std::string_view, cluster::AutoCommit>, 3> kAutoC
      {"yes", cluster::AutoCommit::kYes},
      {"no", cluster::AutoCommit::kNo}}};
 
+constexpr std::array<std::pair<std::string_view, Demand>, 3> kDemands = {
+    {{"no", Demand::kNo}, {"yes", Demand::kYes}, {"optional", Demand::kOptional}}};
+
+constexpr std::array<std::pair<std::string_view, bool>, 2> kChannelDefaults = {
+    {{"allchannels", true}, {"resetchannels", false}}};
+
 constexpr Option kOptions[] = {
     {"port", kNetwork, kAtStart, Int{&Config::port, 0, 65535},
      "TCP port for clients; 0 listens on no TCP port."},
@@ -74,7 +80,7 @@ constexpr Option kOptions[] = {
     {"maxclients", kNetwork, kAnyTime, Int{&Config::maxclients, 1, kMaxInt},
      "Clients connected at the same time; one more is refused."},
     {"requirepass", kNetwork, kAnyTime, TextField{&Config::requirepass, kAny},
-     "Password clients must give with AUTH or HELLO; empty for none."},
+     "The password of the user `default`; empty for none."},
     {"requirepass-also", kNetwork, kAnyTime, TextField{&Config::requirepass_also, kAny},
      "A second password that is good too, so that clients can change theirs one after the other; "
      "empty for none. It counts only while there is a `requirepass`."},
@@ -91,6 +97,67 @@ constexpr Option kOptions[] = {
     {"lua-time-limit", kNetwork, kAnyTime, Int64{&Config::lua_time_limit, 0, kMaxInt},
      "Milliseconds after which a script no longer holds up other clients, which get -BUSY until it "
      "ends or SCRIPT KILL ends it; 0 for never."},
+
+    {"aclfile", kSecurity, kAtStart, TextField{&Config::aclfile, kPath},
+     "A file of `user NAME RULE ...` lines, for the start, ACL LOAD and ACL SAVE. Without it, such "
+     "lines may stand in the configuration."},
+    {"acl-pubsub-default", kSecurity, kAnyTime,
+     ChoiceField<bool>{&Config::acl_all_channels, kChannelDefaults},
+     "Whether new users may use all channels or none."},
+    {"acllog-max-len", kSecurity, kAnyTime, UInt64{&Config::acllog_max_len, 0, kMaxInt64},
+     "Entries that ACL LOG keeps."},
+    {"auth-timeout", kSecurity, kAnyTime, Int64{&Config::auth_timeout, 0, kMaxInt},
+     "Seconds that a new client has for the TLS handshake and its password; 0 for ever."},
+    {"max-unauthenticated-clients", kSecurity, kAnyTime,
+     Int{&Config::max_unauthenticated_clients, 1, kMaxInt},
+     "Clients that may take longer than a second for that. Beyond it the oldest ones are closed."},
+    {"tls-port", kSecurity, kAtStart, Int{&Config::tls_port, 0, 65535},
+     "TCP port for clients with TLS; 0 for none."},
+    {"tls-cert-file", kSecurity, kAnyTime, TextField{&Config::tls_cert_file, kPath},
+     "This node's certificate and its chain, in PEM. SIGHUP and CONFIG SET of any `tls-` option "
+     "read all files again."},
+    {"tls-key-file", kSecurity, kAnyTime, TextField{&Config::tls_key_file, kPath},
+     "The private key of that certificate, in PEM."},
+    {"tls-key-file-pass", kSecurity, kAnyTime, TextField{&Config::tls_key_file_pass, kAny},
+     "The passphrase of that key."},
+    {"tls-client-cert-file", kSecurity, kAnyTime, TextField{&Config::tls_client_cert_file, kPath},
+     "Another certificate for dialling other nodes; empty for the same."},
+    {"tls-client-key-file", kSecurity, kAnyTime, TextField{&Config::tls_client_key_file, kPath},
+     "The private key of that certificate."},
+    {"tls-client-key-file-pass", kSecurity, kAnyTime,
+     TextField{&Config::tls_client_key_file_pass, kAny}, "The passphrase of that key."},
+    {"tls-ca-cert-file", kSecurity, kAnyTime, TextField{&Config::tls_ca_cert_file, kPath},
+     "The authorities that sign the certificates of clients and nodes, in PEM."},
+    {"tls-ca-cert-dir", kSecurity, kAnyTime, TextField{&Config::tls_ca_cert_dir, kPath},
+     "A directory of such authorities, as `openssl rehash` makes it."},
+    {"tls-protocols", kSecurity, kAnyTime, TextField{&Config::tls_protocols, kAny},
+     "Some of TLSv1, TLSv1.1, TLSv1.2 and TLSv1.3, in one pair of quotes; empty for the last two."},
+    {"tls-ciphers", kSecurity, kAnyTime, TextField{&Config::tls_ciphers, kAny},
+     "OpenSSL's list of ciphers up to TLSv1.2; empty for its default."},
+    {"tls-ciphersuites", kSecurity, kAnyTime, TextField{&Config::tls_ciphersuites, kAny},
+     "The same for TLSv1.3."},
+    {"tls-auth-clients", kSecurity, kAnyTime,
+     ChoiceField<Demand>{&Config::tls_auth_clients, kDemands},
+     "Whether clients need a certificate. With optional, one that is shown has to be valid."},
+    {"tls-prefer-server-ciphers", kSecurity, kAnyTime,
+     BoolField{&Config::tls_prefer_server_ciphers},
+     "The server's order of ciphers counts, not the client's."},
+    {"tls-session-caching", kSecurity, kAnyTime, BoolField{&Config::tls_session_caching},
+     "Clients may resume an earlier session."},
+    {"tls-session-cache-size", kSecurity, kAnyTime,
+     Int{&Config::tls_session_cache_size, 0, kMaxInt},
+     "Sessions that are kept for that; 0 for no limit."},
+    {"tls-session-cache-timeout", kSecurity, kAnyTime,
+     Int{&Config::tls_session_cache_timeout, 0, kMaxInt},
+     "Seconds for which a session can be resumed."},
+    {"tls-cluster", kSecurity, kAtStart, ChoiceField<Demand>{&Config::tls_cluster, kDemands},
+     "With yes, all links between nodes use TLS, and both ends show a certificate. With optional "
+     "this node dials with TLS, and with no without; it then accepts both."},
+    {"tls-cluster-verify-name", kSecurity, kAnyTime, BoolField{&Config::tls_cluster_verify_name},
+     "A node's certificate has to name the host or address at which it is dialled."},
+    {"cluster-announce-tls-port", kSecurity, kAtStart,
+     Int{&Config::cluster_announce_tls_port, 0, 65535},
+     "The port that clients with TLS are told; 0 for `tls-port`."},
 
     {"dir", kStorage, kAtStart, TextField{&Config::dir, kRequiredPath},
      "Directory of the data; created if it is missing, used by one process at a time."},
@@ -379,6 +446,12 @@ std::string_view NearestOption(std::string_view name) {
   for (const Option& option : kOptions) consider(option.name);
   for (const std::string_view ignored : IgnoredOptions()) consider(ignored);
   return best;
+}
+
+bool IsSecretOption(std::string_view name) {
+  const std::string lower = ToLower(name);
+  return lower.starts_with("requirepass") || lower.starts_with("cluster-secret") ||
+         lower.ends_with("-pass") || lower.ends_with("auth");
 }
 
 }  // namespace cartwheel::server

@@ -15,10 +15,18 @@
 
 namespace cartwheel::server {
 
-enum class ConfigSection : uint8_t { kNetwork, kStorage, kCluster, kLogging, kCompatibility };
+enum class ConfigSection : uint8_t {
+  kNetwork,
+  kSecurity,
+  kStorage,
+  kCluster,
+  kLogging,
+  kCompatibility
+};
 // The sections in their order, with the titles that people read.
 inline constexpr std::pair<ConfigSection, std::string_view> kConfigSections[] = {
     {ConfigSection::kNetwork, "Network"},
+    {ConfigSection::kSecurity, "Users and TLS"},
     {ConfigSection::kStorage, "Storage"},
     {ConfigSection::kCluster, "Cluster and versions"},
     {ConfigSection::kLogging, "Logging and observation"},
@@ -58,5 +66,8 @@ std::string_view NameHere(std::string_view name);
 // The known name nearest to a mistyped one by edit distance; "" when none is close enough to be
 // what was meant.
 std::string_view NearestOption(std::string_view name);
+
+// Its value stands in no log and no error.
+bool IsSecretOption(std::string_view name);
 
 }  // namespace cartwheel::server

@@ -11,8 +11,6 @@ namespace cartwheel::server {
 namespace {
 
 constexpr std::string_view kIgnored[] = {
-    "acl-pubsub-default",
-    "acllog-max-len",
     "active-client-balancing",
     "active-defrag-cycle-max",
     "active-defrag-cycle-min",
@@ -53,7 +51,6 @@ constexpr std::string_view kIgnored[] = {
     "cluster-announce-client-tls-port",
     "cluster-announce-hostname",
     "cluster-announce-human-nodename",
-    "cluster-announce-tls-port",
     "cluster-blacklist-ttl",
     "cluster-compatibility-sample-ratio",
     "cluster-config-file",
@@ -187,6 +184,8 @@ constexpr std::string_view kIgnored[] = {
     "syslog-enabled",
     "syslog-facility",
     "syslog-ident",
+    "tls-dh-params-file",
+    "tls-replication",
     "tracking-table-max-keys",
     "use-exit-on-panic",
     "watchdog-period",
@@ -217,19 +216,16 @@ constexpr std::string_view kNoReplication =
     "Redis's replication is not spoken, so nothing would be replicated";
 constexpr std::string_view kNoReplicas =
     "there are no Redis replicas to count, so writes would go unguarded";
-constexpr std::string_view kNoUsers = "there are no ACL users yet; requirepass sets a password";
 
 constexpr RefusedOption kRefused[] = {
     {"replicaof", "no one", kNoReplication},
     {"slaveof", "no one", kNoReplication},
     {"min-replicas-to-write", "0", kNoReplicas},
     {"min-slaves-to-write", "0", kNoReplicas},
-    {"tls-port", "0", "there is no TLS yet, so clients would find nobody listening"},
-    {"tls-*", std::nullopt, "there is no TLS yet, so traffic would go unencrypted"},
-    {"aclfile", "", kNoUsers},
-    {"user", std::nullopt, kNoUsers},
+    {"tls-auth-clients-user", "off", "a certificate names no user here; clients need AUTH"},
     {"rename-command", std::nullopt,
-     "commands cannot be renamed, so a command meant to be hidden would stay reachable"},
+     "commands cannot be renamed, so a command meant to be hidden would stay reachable; take it "
+     "from the users with an ACL rule"},
     {"loadmodule", std::nullopt, "there are no modules"},
     {"include", std::nullopt, "only a configuration file includes others"},
     {"active-replica", "no", kNoReplication},

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "server/config/config_table.h"
 #include "server/core/server.h"
 #include "server/core/step_runner.h"
 #include "server/peers/gateway.h"
@@ -14,18 +15,16 @@
 namespace cartwheel::server {
 namespace {
 
-constexpr std::array<std::string_view, 4> kSecretOptions = {
-    "requirepass", "requirepass-also", "cluster-secret", "cluster-secret-also"};
-
 // Passwords never reach MONITOR or SLOWLOG.
 bool IsSecret(const Command& command, Args args, size_t index) {
   if (command.handler == Auth) return index > 0;
-  if (command.handler == ConfigSet) {
-    return index > 2 && index % 2 == 1 &&
-           std::ranges::any_of(kSecretOptions, [&](std::string_view name) {
-             return EqualsIgnoreCase(args[index - 1], name);
-           });
-  }
+  if (command.handler == ConfigSet)
+    return index > 2 && index % 2 == 1 && IsSecretOption(args[index - 1]);
+  if (command.handler == AclSetUser) return index > 1;
+  if (command.handler == AclDryRun) return index > 3;
+  // With a command behind it, this one is only called if its levels are wrong.
+  if (command.handler == DynQuorum)
+    return index > 1 && !ParseInteger(args[index]) && args[index].size() > 2;
   if (command.handler != Hello) return false;
   for (size_t i = 1; i < index; ++i) {
     if (EqualsIgnoreCase(args[i], "auth") && index <= i + 2) return true;
@@ -55,7 +54,11 @@ void Server::Call(Session& session, const Command& command, Args args, Now now) 
   const int64_t started_us = session.is_script() ? options_.stopwatch_us() : stopwatch_read_us_;
   const uint64_t slot = session.next_slot;
   if (WantsDurable(session, command)) store_.SyncNextCommit();
-  if (command.parse == nullptr) {
+  if ((command.flags & kBlocking) != 0) session.blocked_in.assign(args.begin(), args.end());
+  if (session.user != nullptr && !session.user->MayDoAll() &&
+      DeniesCall(session, command, args, now)) {
+    // That was its reply.
+  } else if (command.parse == nullptr) {
     const Now time = gateway_ == nullptr ? now : gateway_->ClusterTime(now);
     CommandContext context{*this, session, command, args, time, session.writer()};
     command.handler(context);
@@ -90,6 +93,19 @@ void Server::Call(Session& session, const Command& command, Args args, Now now) 
   if (monitor_count_ > 0 && (command.flags & (kSkipMonitor | kAdmin)) == 0) {
     FeedMonitors(session, command, args, now);
   }
+}
+
+// What the check of a request cannot know: its rights at the time of EXEC, and patterns of SORT.
+bool Server::DeniesCall(Session& session, const Command& command, Args args, Now now) {
+  std::string error =
+      session.in_exec ? access_.WhyDenied(session, command, args, AccessControl::Place::kExec, now)
+                      : "";
+  const std::string_view option = session.user->DeniedOptionOf(command, args);
+  if (error.empty() && !option.empty())
+    error = "ERR " + std::string(option) +
+            " option of SORT denied due to insufficient ACL permissions.";
+  if (!error.empty()) session.writer().Error(error);
+  return !error.empty();
 }
 
 // A node alone is all the replicas there are; DW still asks for its disk. (In a cluster each write

@@ -153,7 +153,8 @@ Server::Outcome Server::Dispatch(Session& session, Args args, Now now) {
 
 Server::Outcome Server::Route(Session& session, Args args, Now now) {
   const Command* command = FindCommand(args[0]);
-  if (command != nullptr && command->handler == DynQuorum && !session.command_levels) {
+  if (command != nullptr && command->handler == DynQuorum && !session.command_levels &&
+      !session.user->Check(*command, args)) {
     const auto request = ParseQuorumRequest(args, session.levels);
     // All else, and what is wrong with it, is the handler's to say.
     if (request && !request->command.empty()) return RouteWithLevels(session, *request, now);
@@ -208,6 +209,11 @@ std::string Server::WhyNot(Session& session, const Command& command, Args args, 
   if (!runs || !ArityMatches(command, args.size())) return WrongArity(command);
   if (MustAuthenticate(session) && (command.flags & kNoAuthNeeded) == 0) {
     return std::string(kNoAuth);
+  }
+  if (!session.user->MayDoAll()) {
+    std::string error =
+        access_.WhyDenied(session, command, args, AccessControl::Place::kRequest, now);
+    if (!error.empty()) return error;
   }
   if (!is_formed() && (command.flags & (kWrite | kReadOnly | kMayReplicate)) != 0) {
     return members_->WhyUnformed();

@@ -162,6 +162,9 @@ bool Server::MustPostpone(const Session& session, const Command& command) const 
   };
   if (store_.engine().WritesMustWait() && changes(kWrite)) return true;
   if (peers_awaited_until_us_ != 0 && changes(kWrite | kReadOnly)) return true;
+  if (access_.AwaitsUsers() && !MustAuthenticate(session) &&
+      (changes(kWrite | kReadOnly | kMayReplicate) || (command.acl & kAclScripting) != 0))
+    return true;
   if (session.monitoring) return false;  // Redis takes a monitor for a replica here
   switch (pause_mode_) {
     case PauseMode::kNone: return false;

@@ -46,11 +46,12 @@ void Server::WaitForLate(Session& session) {
 }
 
 void Server::CallInCluster(Session& session, const Command& command, Args args, Now now) {
-  const Coordination::Terms terms{.database = session.database,
-                                  .protocol = session.protocol,
-                                  .levels = session.command_levels.value_or(session.levels),
-                                  .session = &session.seen,
-                                  .writes = &session.seen.writes()};
+  Coordination::Terms terms{.database = session.database,
+                            .protocol = session.protocol,
+                            .levels = session.command_levels.value_or(session.levels),
+                            .session = &session.seen,
+                            .writes = &session.seen.writes()};
+  if (IsStep(command) && !session.user->MayDoAll()) terms.user = session.user->name();
   auto& asking = session.seen.asking();
   if (session.awaited == 0) asking.reset();
   const bool only_reads = (command.flags & kReadOnly) != 0;
@@ -338,6 +339,7 @@ ClusterMap::Node Server::MapNode(cluster::NodeId id, const Session& session) con
     node.cluster_port = listed->second.port;
     if (node.address.host.empty()) node.address.host = listed->second.host;
   }
+  if (session.peer.tls && node.address.tls_port != 0) node.address.port = node.address.tls_port;
   if (IsOutside(session)) node.address.host = options_.config.cluster_outside_ip;
   return node;
 }
@@ -349,12 +351,15 @@ void Server::PeerUp(cluster::NodeId peer, Now now, uint64_t capabilities) {
   gateway_->PeerUp(peer, now, capabilities);
   if (members_ != nullptr) members_->PeerUp(peer);
   functions_->PeerUp(peer);
+  access_.PeerUp(peer);
   if (peers_awaited_until_us_ != 0 && AllAreLinked()) EndAwaitingPeers(now);
 }
 
 void Server::PeerDown(cluster::NodeId peer, Now now) {
   if (gateway_ == nullptr) return;
   links_.erase(peer);
+  if (access_.AwaitsUsers()) next_wake_us_ = now.monotonic_us;
+  access_.PeerDown(peer);
   twin_.SetLinked(!links_.empty(), now.monotonic_us);
   gateway_->PeerDown(peer, now);
   if (members_ != nullptr) members_->PeerDown(peer);
@@ -376,6 +381,10 @@ void Server::ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& messa
   }
   if (!gateway_->node().peers().IsMember(peer)) return;
   HearOfScripts(peer, message, now);
+  if (const auto* const users = std::get_if<cluster::TellUsers>(&message)) {
+    if (access_.AwaitsUsers()) next_wake_us_ = now.monotonic_us;
+    access_.On(peer, *users);
+  }
   const auto* published = std::get_if<cluster::Published>(&message);
   if (published == nullptr) return;
   PublishHere(published->shard ? PubSub::Kind::kShard : PubSub::Kind::kChannel, published->channel,

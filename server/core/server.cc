@@ -44,7 +44,8 @@ Server::Server(ServerOptions options, cluster::LocalStore store, Now now)
       started_at_(now),
       last_commit_at_(now),
       random_state_(options_.seed),
-      saved_unix_ms_(now.unix_ms()) {
+      saved_unix_ms_(now.unix_ms()),
+      access_(*this, std::move(options_.users), now) {
   steps_ = std::make_unique<StepRunner>(*this);
   ConfigurePages(options_.config, store_);
   statistics_.commands.resize(CommandTable().size());
@@ -86,7 +87,9 @@ bool Server::is_formed() const {
 Session& Server::Connect(Peer peer, Now now) {
   const SessionId id = next_client_id_++;
   Session& session = *(sessions_[id] = std::make_unique<Session>(id, std::move(peer), now));
-  session.authenticated = options_.config.requirepass.empty();
+  access_.LogOut(session);
+  session.shakes_hands = session.peer.tls;
+  session.is_stranger = !session.authenticated || session.shakes_hands;
   session.levels = default_levels();
   std::string_view refusal;
   if (sessions_.size() > static_cast<size_t>(options_.config.maxclients)) {
@@ -193,6 +196,7 @@ void Server::InspectSessions(Now now) {
   ops_rate_.Sample(statistics_.total_commands_processed, now.monotonic_us);
   input_rate_.Sample(statistics_.total_net_input_bytes, now.monotonic_us);
   output_rate_.Sample(statistics_.total_net_output_bytes, now.monotonic_us);
+  access_.LimitStrangers(now);
   total_unsent_ = 0;
   const int64_t timeout_us = options_.config.timeout * 1'000'000;
   for (auto& [id, session] : sessions_) {
@@ -209,6 +213,9 @@ void Server::InspectSessions(Now now) {
 void Server::CheckOutputLimit(Session& session, Now now) {
   if (session.close_now) return;
   const size_t owed = session.unsent_bytes();
+  constexpr size_t kMostForStranger = 64UL << 10;
+  if (owed > kMostForStranger && session.is_stranger && MustAuthenticate(session))
+    return Close(session, "it sends many requests without a password", false);
   const OutputLimit& limit =
       options_.config.client_output_buffer_limit[static_cast<size_t>(session.client_class())];
   if (limit.soft == 0 || owed <= limit.soft) {
@@ -246,7 +253,9 @@ void Server::EndTurn(Now now) {
 storage::Result<void> Server::Commit(Now now) {
   const bool had_changes = HasUncommitted();
   const int64_t started_us = options_.stopwatch_us();
+  access_.Stage();
   const auto committed = store_.Commit();
+  if (committed) access_.Committed();
   executor_.OnCommit();
   if (!committed) {
     ++statistics_.commit_failures;

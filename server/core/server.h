@@ -29,7 +29,9 @@
 #include "cluster/replica/local_store.h"
 #include "cluster/wire/message.h"
 #include "server/config/config.h"
+#include "server/core/access_control.h"
 #include "server/core/room_target.h"
+#include "server/core/server_options.h"
 #include "server/data/executor.h"
 #include "server/peers/cluster_map.h"
 #include "server/peers/cluster_options.h"
@@ -47,6 +49,7 @@
 #include "server/stats/slow_log.h"
 #include "server/stats/statistics.h"
 #include "server/text/now.h"
+#include "server/tls/tls_context.h"
 
 namespace cartwheel::server {
 
@@ -59,22 +62,6 @@ struct KeyspaceRequest;
 struct QuorumRequest;
 class SharedFunctions;
 class StepRunner;
-
-struct ServerOptions {
-  Config config;
-  std::string run_id;      // 40 hex digits, new for every start
-  std::string executable;  // path, for INFO
-  int64_t pid = 0;
-  bool has_manager = false;  // systemd, which started this process and is told when it is ready
-  uint64_t seed = 0;         // of everything random: RANDOMKEY, cursors of choice
-  // Nothing: a node without peers.
-  std::optional<ClusterOptions> cluster;
-  // Besides, of one whose members come and go.
-  std::optional<MembershipOptions> members = {};
-  // Microseconds of a monotonic clock, read around each command for SLOWLOG and command statistics.
-  int64_t (*stopwatch_us)() = nullptr;
-  cluster::Identity identity = {};  // what the context tokens of clients are bound to
-};
 
 class Server {
  public:
@@ -159,6 +146,8 @@ class Server {
   Config& config() { return options_.config; }
   const ServerOptions& options() const { return options_; }
   cluster::LocalStore& store() { return store_; }
+  AccessControl& access() { return access_; }
+  TlsContext& tls() { return tls_; }
   PubSub& pub_sub() { return pub_sub_; }
   // To subscribers on this node and, in a cluster, on those that are linked. Returns how many there
   // are on this one.
@@ -257,9 +246,9 @@ class Server {
   void ReplyLater(Session& session, int64_t until_us, std::string reply);
   // MONITOR on and off.
   void SetMonitoring(Session& session, bool on);
-  // Whether it still has to give the password; not once `requirepass` is cleared.
+  // Whether it still has to give a password.
   bool MustAuthenticate(const Session& session) const {
-    return !session.authenticated && !options_.config.requirepass.empty();
+    return !session.authenticated && !access_.default_user().IsOpen();
   }
 
  private:
@@ -286,6 +275,7 @@ class Server {
   void TryToServe(Session& session, const StoredKey& key, cluster::Type type, Now now);
 
   // call.cc
+  bool DeniesCall(Session& session, const Command& command, Args args, Now now);
   bool WantsDurable(const Session& session, const Command& command) const;
   void CallHere(Session& session, const Command& command, Args args, Now now);
   // What a call leaves in statistics, SLOWLOG and LATENCY; `error` is empty or the reply after its
@@ -477,6 +467,8 @@ class Server {
   Rate ops_rate_;
   Rate input_rate_;
   Rate output_rate_;
+  TlsContext tls_;
+  AccessControl access_;  // last, as it looks at the rest
 };
 
 }  // namespace cartwheel::server

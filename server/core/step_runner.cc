@@ -21,12 +21,6 @@ constexpr int64_t kSliceUs = 10'000;
 constexpr std::string_view kTooLongInTransaction =
     "ERR the script ran for longer than lua-time-limit, which none may in a transaction";
 
-const Command* FindByWords(Args args) {
-  const Command* const command = FindCommand(args[0]);
-  if (command == nullptr || !IsContainer(*command) || args.size() == 1) return command;
-  return FindSubcommand(*command, args[1]);
-}
-
 bool IsPublish(const Command& command) {
   return command.handler == Publish || command.handler == SPublish;
 }
@@ -68,6 +62,8 @@ StepRunner::State StepRunner::Run(const Command& command, Args args, const Terms
   read_only_ = allows_oom_ = has_written_through_ = error_counted_ = overdue_ = false;
   began_us_ = server_.stopwatch_read_us();
   session_.database = terms.database;
+  session_.caller = terms.caller;
+  FindUser();
   session_.protocol = terms.protocol;
   session_.view = &view_;
   return &command == &kTransactionStep ? RunTransaction(args) : RunScript(command, args);
@@ -170,7 +166,12 @@ std::string StepRunner::WhyNotRun(const ScriptFlags& flags, bool read_only) {
 
 // The time of a script is that of its beginning.
 StepRunner::State StepRunner::Resume() {
+  FindUser();  // another node may have deleted it meanwhile
   return End(engine_->Resume(kSliceUs));
+}
+
+void StepRunner::FindUser() {
+  session_.user = terms_.user ? &server_.access().UserNamed(*terms_.user) : nullptr;
 }
 
 StepRunner::State StepRunner::End(ScriptEngine::State state) {
@@ -216,7 +217,7 @@ std::optional<std::string> StepRunner::Kill(bool function) {
 // ---- what scripts call
 
 void StepRunner::Call(Args args, resp::Protocol protocol, std::string& reply) {
-  const Command* const command = FindByWords(args);
+  const Command* const command = FindByArgs(args);
   if (const std::string error = WhyNotCall(command, args); !error.empty()) {
     server_.CountRefused(command, error);
     return resp::ReplyWriter(reply, protocol).Error(error);
@@ -240,9 +241,9 @@ void StepRunner::Call(Args args, resp::Protocol protocol, std::string& reply) {
 }
 
 std::optional<bool> StepRunner::MayCall(Args args) {
-  const Command* const command = FindByWords(args);
+  const Command* const command = FindByArgs(args);
   if (command == nullptr) return std::nullopt;
-  return true;
+  return session_.user == nullptr || !session_.user->Check(*command, args);
 }
 
 void StepRunner::Log(ScriptLogLevel level, std::string_view text) {
@@ -264,6 +265,11 @@ std::string StepRunner::WhyNotCall(const Command* command, Args args) {
   }
   if ((command->flags & kNoScript) != 0) {
     return "ERR This Redis command is not allowed from script";
+  }
+  if (session_.user != nullptr) {
+    std::string error =
+        server_.access().WhyDenied(session_, *command, args, AccessControl::Place::kScript, now_);
+    if (!error.empty()) return error;
   }
   if (read_only_ && (command->flags & (kWrite | kMayReplicate)) != 0) {
     return "ERR Write commands are not allowed from read-only scripts.";
@@ -359,7 +365,7 @@ bool StepRunner::IsUnchanged(const Transaction::Watched& watched) {
 
 // One that its gateway has checked.
 void StepRunner::CallQueued(Args args, std::string& reply) {
-  const Command* const command = FindByWords(args);
+  const Command* const command = FindByArgs(args);
   session_.protocol = terms_.protocol;
   if (command == nullptr || !ArityMatches(*command, args.size())) {
     return resp::ReplyWriter(reply, terms_.protocol).Error("ERR this node has no such command");

@@ -35,7 +35,9 @@ class StepRunner final : ScriptHost {
     resp::Protocol protocol = resp::Protocol::kResp2;
     // In a cluster: the keys of which this node's replica knows all. nullopt: it has every key.
     std::optional<std::span<const cluster::KeyRef>> keys;
-    bool pauses = true;  // false: a script that runs for too long ends with an error
+    bool pauses = true;                 // false: a script that runs for too long ends with an error
+    std::optional<std::string> user{};  // nullopt: one that may do everything
+    SessionId caller = 0;
   };
 
   // `server` outlives it.
@@ -86,6 +88,7 @@ class StepRunner final : ScriptHost {
   std::optional<bool> MayCall(Args args) override;
   void Log(ScriptLogLevel level, std::string_view text) override;
 
+  void FindUser();
   State RunScript(const Command& command, Args args);
   State RunTransaction(Args args);
   State Abandon(std::string_view error);

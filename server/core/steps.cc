@@ -66,10 +66,13 @@ void Server::RunScript(CommandContext& context) {
   }
   if (gateway_ != nullptr) return PassScript(context);
   Session& session = context.session;
-  const StepRunner::Terms terms{.database = session.database,
-                                .protocol = session.protocol,
-                                .keys = std::nullopt,
-                                .pauses = !session.in_exec};
+  const StepRunner::Terms terms{
+      .database = session.database,
+      .protocol = session.protocol,
+      .keys = std::nullopt,
+      .pauses = !session.in_exec,
+      .user = session.user->MayDoAll() ? std::nullopt : std::optional(session.user->name()),
+      .caller = session.id};
   if (steps_->Run(context.command, context.args, terms, context.now) ==
       StepRunner::State::kPaused) {
     paused_step_ = {.session = session.id,
@@ -196,8 +199,10 @@ bool Server::RunSteps(Now now) {
       gateway_->FailStep(step->id, steps_->WhyBusy());
       continue;
     }
-    const StepRunner::Terms terms{
-        .database = step->database, .protocol = step->protocol, .keys = step->keys};
+    const StepRunner::Terms terms{.database = step->database,
+                                  .protocol = step->protocol,
+                                  .keys = step->keys,
+                                  .user = step->user};
     const auto state = steps_->Run(*step->command, step->args, terms, gateway_->ClusterTime(now));
     if (state == StepRunner::State::kPaused) {
       paused_step_ = {.call = step->id};
@@ -274,6 +279,10 @@ bool Server::BeginTransaction(Session& session, std::span<const Session::QueuedC
   for (const Session::QueuedCommand& queued : queue) {
     if (!RunsAnywhere(*queued.command) || queued.levels) return false;
     auto& command = transaction.commands.emplace_back(queued.args.begin(), queued.args.end());
+    // Command by command, each one that is denied gets its error.
+    if (session.user->Check(*queued.command, command) ||
+        !session.user->DeniedOptionOf(*queued.command, command).empty())
+      return false;
     if (!NameAsText(*queued.command, command)) return false;
     for (const std::string_view arg : command) bytes += arg.size();
     KeyIndexesOf(*queued.command, command, key_indexes_);

@@ -21,6 +21,7 @@ namespace cartwheel::server {
 struct ClientAddress {
   std::string host;
   int port = 0;
+  int tls_port = 0;
 
   bool operator==(const ClientAddress&) const = default;
 };

@@ -49,7 +49,8 @@ ClusterOptions OptionsOf(const ClusterConfig& config, uint64_t boot_nonce) {
   options.levels = config.levels;
   options.rpc_timeout_us = config.rpc_timeout_us;
   options.deadline_us = config.deadline_us;
-  options.client_address = {.host = config.client_host, .port = config.client_port};
+  options.client_address = {
+      .host = config.client_host, .port = config.client_port, .tls_port = config.client_tls_port};
   if (config.forms) TakeTopology(nullptr, options);
   for (const ClusterMember& member : config.members) {
     options.members.push_back({.node = member.id, .zone = member.zone});

@@ -59,6 +59,7 @@ class Coordination {
     cluster::OwnWrites* writes = nullptr;
     // Monotonic time from which on the call changes nothing any more: nobody waits for it.
     int64_t until_us = INT64_MAX;
+    std::optional<std::string> user{};  // as in cluster::Forward
   };
   struct Finished {
     CallId id = 0;
@@ -102,6 +103,7 @@ class Coordination {
     cluster::Database database = 0;
     resp::Protocol protocol = resp::Protocol::kResp2;
     std::span<const cluster::KeyRef> keys;
+    std::optional<std::string> user;
   };
   std::optional<Step> NextStep(cluster::Time now);
   // It has run: its changes are made, and its reply is given when W nodes have them.

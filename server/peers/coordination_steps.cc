@@ -40,7 +40,8 @@ std::optional<Coordination::Step> Coordination::NextStep(cluster::Time now) {
                 .args = {call.args.data(), call.args.size()},
                 .database = call.terms.database,
                 .protocol = call.terms.protocol,
-                .keys = call.request.keys};
+                .keys = call.request.keys,
+                .user = call.terms.user};
   }
   return std::nullopt;
 }

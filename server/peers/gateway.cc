@@ -112,8 +112,8 @@ cluster::NodeId Gateway::CoordinatorOf(const Command& command, Exactness exactne
   const cluster::NodeId node = at_decider
                                    ? node_.DeciderOf(ref)
                                    : node_.CoordinatorOf(ref, (command.flags & kReadOnly) == 0);
-  // A node of an earlier version runs no steps: this one does it instead.
-  return IsStep(command) && !node_.peers().Takes(node, cluster::kTakesSteps) ? options_.self : node;
+  // A node of an earlier version runs no steps, or knows no users: this one does it instead.
+  return IsStep(command) && !node_.peers().Takes(node, cluster::kTakesUsers) ? options_.self : node;
 }
 
 void Gateway::BeginDecision(DecisionAttempts::Client client, const Command& command, Args args,
@@ -205,6 +205,7 @@ void Gateway::ForwardTo(cluster::NodeId coordinator, const Origin& origin, const
       terms.session == nullptr || keys.size() != 1 ? nullptr : terms.session->Find(ref);
   if (seen != nullptr) message.session = *seen;
   message.arguments.assign(args.begin(), args.end());
+  message.user = terms.user;
   if (!node_.peers().SendAnyway(coordinator, message)) {
     return Deliver(origin, ErrorReply(kCoordinatorLost, terms.protocol), false, now);
   }
@@ -296,6 +297,7 @@ void Gateway::OnForward(cluster::NodeId from, const cluster::Forward& message, N
   }
   Coordination::Terms terms{
       .database = message.database, .protocol = protocol, .levels = message.levels};
+  terms.user = message.user;
   if (message.within_us != 0) terms.until_us = UntilOf(message, now);
   BeginAt(options_.self, origin, *command, args, terms, now, &message.session);
 }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "server/acl/user.h"
+
 namespace cartwheel::server {
 namespace {
 
@@ -97,7 +99,7 @@ std::string DescribeClient(const Session& session, Now now) {
   AddState(line, session);
   AddBuffers(line, session);
   line.Add("cmd", session.last_command != nullptr ? session.last_command->name : "NULL");
-  line.Add("user", "default");
+  line.Add("user", session.user == nullptr ? kDefaultUser : session.user->name());
   line.Add("redir", -1);
   line.Add("resp", static_cast<int64_t>(session.protocol));
   line.Add("lib-name", session.library_name);

@@ -26,6 +26,7 @@
 namespace cartwheel::server {
 
 class KeyView;
+class User;
 
 using SessionId = uint64_t;
 
@@ -41,6 +42,7 @@ struct Peer {
   bool loopback = false;
   bool unix_socket = false;
   int fd = -1;  // shown by CLIENT LIST, nothing else
+  bool tls = false;
 };
 
 // A key that EXEC depends on.
@@ -70,7 +72,10 @@ class Session {
   std::string library_version;
   resp::Protocol protocol = resp::Protocol::kResp2;
   cluster::Database database = 0;
+  const User* user = nullptr;  // nullptr only in a step whose client may do everything
   bool authenticated = false;
+  bool is_stranger = true;    // it has never been authenticated
+  bool shakes_hands = false;  // of TLS; the shell says so
   bool no_evict = false;
   bool no_touch = false;
   bool monitoring = false;
@@ -156,8 +161,9 @@ class Session {
   // What holds its next request back, if anything does.
   uint64_t hold_ticket = 0;  // its place among the sessions held back; 0: none
   bool postponed = false;    // CLIENT PAUSE, DEBUG SLEEP, a slow disk: the request is in `input`
-  int64_t waiting_until_us = 0;  // monotonic; 0: not waiting; INT64_MAX: for ever
-  std::string waiting_reply;     // given then
+  int64_t waiting_until_us = 0;         // monotonic; 0: not waiting; INT64_MAX: for ever
+  std::string waiting_reply;            // given then
+  std::vector<std::string> blocked_in;  // its last blocking command
   // SAVE and SHUTDOWN SAVE wait for the end of the turn, and what they do then.
   enum class AfterSave : uint8_t { kNothing, kReply, kShutDown, kShutDownAnyway };
   AfterSave after_save = AfterSave::kNothing;
@@ -173,6 +179,7 @@ class Session {
   std::vector<WatchedKey> watched;
 
   KeyView* view = nullptr;  // of a step, whose commands run as this session's
+  SessionId caller = 0;     // of that step, if it is known
 
   // Subscriptions, sorted so that replies do not depend on hashing.
   std::set<std::string, std::less<>> channels;

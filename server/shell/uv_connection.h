@@ -9,15 +9,16 @@
 #include <uv.h>
 
 #include "server/session/session.h"
+#include "server/shell/uv_stream.h"
 
 namespace cartwheel::server {
 
 class UvLoop;
 
-class UvConnection {
+class UvConnection final : UvStream::Owner {
  public:
   // Serves a client that has been accepted; `file` is its socket. Deletes itself when closed.
-  static void Serve(UvLoop& loop, int file, bool unix_socket);
+  static void Serve(UvLoop& loop, int file, UvStream::Port port);
 
   // Sends what the session is owed, obeys its wish to close, starts or stops reading.
   void Flush();
@@ -30,27 +31,18 @@ class UvConnection {
   void Close();
 
  private:
-  UvConnection(UvLoop& loop, bool unix_socket);
+  UvConnection(UvLoop& loop, UvStream& stream, UvStream::Port port);
   ~UvConnection() = default;
 
-  void Start();
-  Peer DescribePeer();
-  void Write();
-  void SetReading(bool wanted);
-  static void OnAllocate(uv_handle_t* handle, size_t suggested, uv_buf_t* buffer);
-  static void OnRead(uv_stream_t* stream, ssize_t length, const uv_buf_t* buffer);
-  static void OnWritten(uv_write_t* request, int status);
-
-  uv_stream_t* stream() { return reinterpret_cast<uv_stream_t*>(&handle_); }
-  uv_handle_t* handle() { return reinterpret_cast<uv_handle_t*>(&handle_); }
+  Peer DescribePeer(UvStream::Port port);
+  void OnSecured() override;
+  void OnBytes(std::string_view bytes) override;
+  void OnSent() override;
+  bool OnEndOfInput() override;
+  void OnEnd(const std::string& reason) override;
 
   UvLoop& loop_;
-  const bool unix_socket_;
-  uv_any_handle handle_{};
-  uv_write_t write_request_{};
-  std::string write_buffer_;  // owned by the write under way
-  bool writing_ = false;
-  bool reading_ = false;
+  UvStream& stream_;            // outlives it
   Session* session_ = nullptr;  // null once closed
 };
 

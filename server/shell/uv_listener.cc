@@ -52,8 +52,8 @@ int ClearSocketPath(const std::string& path, sockaddr_un& address) {
   return unlink(path.c_str()) == 0 ? 0 : uv_translate_sys_error(errno);
 }
 
-UvAcceptor::Take ServeIn(UvLoop& loop, bool unix_socket) {
-  return [&loop, unix_socket](int file) { UvConnection::Serve(loop, file, unix_socket); };
+UvAcceptor::Take ServeIn(UvLoop& loop, UvStream::Port port) {
+  return [&loop, port](int file) { UvConnection::Serve(loop, file, port); };
 }
 
 }  // namespace
@@ -67,8 +67,11 @@ UvListener::Result UvListener::ListenTcp(UvLoop& loop, const std::string& addres
       return CannotListen(name, code, "; 'bind' takes addresses of this machine, or its names");
     }
   }
-  auto acceptor = UvAcceptor::Bind(loop.loop(), storage, {.name = name, .ipv6_only = true},
-                                   ServeIn(loop, false));
+  const Config& config = loop.server().config();
+  const bool has_tls = port == config.tls_port || config.has_only_tls();
+  auto acceptor =
+      UvAcceptor::Bind(loop.loop(), storage, {.name = name, .ipv6_only = true},
+                       ServeIn(loop, has_tls ? UvStream::Port::kTls : UvStream::Port::kPlain));
   const int code = acceptor ? (*acceptor)->Listen(backlog) : acceptor.error();
   if (code == 0) return Owner(new UvListener(*std::move(acceptor), ""));
   const std::string advice = "; another server runs there, choose another with --";
@@ -81,7 +84,8 @@ UvListener::Result UvListener::ListenUnix(UvLoop& loop, const Config& config) {
   if (int code = ClearSocketPath(path, reinterpret_cast<sockaddr_un&>(storage)); code != 0) {
     return CannotListen(path, code, "; choose another with --unixsocket");
   }
-  auto acceptor = UvAcceptor::Bind(loop.loop(), storage, {.name = path}, ServeIn(loop, true));
+  auto acceptor =
+      UvAcceptor::Bind(loop.loop(), storage, {.name = path}, ServeIn(loop, UvStream::Port::kUnix));
   if (!acceptor) {
     const std::filesystem::path directory = std::filesystem::path(path).parent_path();
     std::error_code ignored;

@@ -6,6 +6,7 @@
 #include "server/shell/uv_connection.h"
 #include "server/shell/uv_peers.h"
 #include "server/text/log.h"
+#include "server/text/process.h"
 
 namespace cartwheel::server {
 namespace {
@@ -54,7 +55,7 @@ Now UvLoop::now() {
   return now_;
 }
 
-void UvLoop::HearPeersFirst(const UvPeerSocket* but) {
+void UvLoop::HearPeersFirst(const UvStream* but) {
   constexpr int64_t kEveryUs = 5'000;  // a quarter of the time that a write waits for this node
   if (peers_ == nullptr || ReadClocksAgain().monotonic_us - heard_peers_us_ < kEveryUs) return;
   heard_peers_us_ = now_.monotonic_us;
@@ -81,6 +82,9 @@ std::expected<void, std::string> UvLoop::ListenAt(int port, std::string_view opt
 std::expected<void, std::string> UvLoop::Listen() {
   const Config& config = server_.config();
   if (auto done = ListenAt(config.port, "port"); !done) return done;
+  if (config.tls_port != 0 && config.tls_port == config.port)
+    return std::unexpected("tls-port is `port` too; set port 0 to speak TLS only");
+  if (auto done = ListenAt(config.tls_port, "tls-port"); !done) return done;
   auto adding_up = ListenAt(config.cluster_client_port, "cluster-client-port");
   if (!adding_up) return adding_up;
   auto outside = ListenAt(config.cluster_outside_port, "cluster-outside-port");
@@ -94,13 +98,12 @@ std::expected<void, std::string> UvLoop::Listen() {
     return std::unexpected("nothing to listen on: set 'port' with 'bind', or 'unixsocket'");
   }
   // Before anybody is told that it is ready.
-  const std::array<int, 2> numbers = {SIGINT, SIGTERM};
+  const std::array<int, 3> numbers = {SIGINT, SIGTERM, SIGHUP};
   for (size_t i = 0; i < signals_.size(); ++i) {
     uv_signal_start(
         &signals_[i],
         [](uv_signal_t* handle, int number) {
-          static_cast<UvLoop*>(handle->data)
-              ->server_.RequestShutdown(number == SIGINT ? "SIGINT" : "SIGTERM");
+          static_cast<UvLoop*>(handle->data)->OnSignal(number);
         },
         numbers[i]);
   }
@@ -128,6 +131,19 @@ bool UvLoop::Run() {
     if (handles == 0) return false;
   }
   return true;
+}
+
+void UvLoop::OnSignal(int number) {
+  if (number != SIGHUP) return server_.RequestShutdown(number == SIGINT ? "SIGINT" : "SIGTERM");
+  if (!server_.tls().is_loaded()) return;
+  const auto loaded = server_.tls().Load(server_.config());
+  loaded ? LogNotice("the certificates were read again")
+         : LogWarning("the earlier certificates stay in use: " + loaded.error());
+}
+
+void UvLoop::WarnOfClient(const std::string& address, const std::string& reason) {
+  if (told_.IsNews(reason, now().monotonic_us))
+    LogWarning("a client at " + address + " is refused: " + reason);
 }
 
 void UvLoop::OnTimer() {
@@ -199,6 +215,7 @@ void UvLoop::CloseHandles() {
   close(reinterpret_cast<uv_handle_t*>(&timer_));
   close(reinterpret_cast<uv_handle_t*>(&shutdown_timer_));
   for (uv_signal_t& signal : signals_) close(reinterpret_cast<uv_handle_t*>(&signal));
+  IgnoreHarmlessSignals();  // libuv has given SIGHUP back to the system
   uv_stop(&loop_);
 }
 

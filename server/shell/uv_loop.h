@@ -16,12 +16,13 @@
 #include "server/config/cluster_config.h"
 #include "server/core/server.h"
 #include "server/shell/uv_listener.h"
+#include "server/text/repeated_lines.h"
 
 namespace cartwheel::server {
 
 class UvConnection;
 class UvPeers;
-class UvPeerSocket;
+class UvStream;
 
 class UvLoop {
  public:
@@ -52,9 +53,11 @@ class UvLoop {
   }
   // Comes between reading a request and running it, for the sake of lone reads. It reads the clocks
   // again. A process that stood still may have been passed over, so it reads its links too.
-  void HearPeersFirst(const UvPeerSocket* but = nullptr);
+  void HearPeersFirst(const UvStream* but = nullptr);
   std::span<char> read_buffer() { return read_buffer_; }
 
+  // Logs the same reason once in ten minutes, from whichever address.
+  void WarnOfClient(const std::string& address, const std::string& reason);
   void Add(UvConnection& connection) { connections_.insert(&connection); }
   void Remove(UvConnection& connection);
 
@@ -62,6 +65,7 @@ class UvLoop {
   std::expected<void, std::string> ListenAt(int port, std::string_view option);
   void EndTurn();
   void OnTimer();
+  void OnSignal(int number);
   void ScheduleTimer();
   void BeginShutdown();
   void ForceShutdown();
@@ -73,11 +77,12 @@ class UvLoop {
   uv_check_t check_{};
   uv_timer_t timer_{};
   uv_timer_t shutdown_timer_{};
-  std::array<uv_signal_t, 2> signals_{};
+  std::array<uv_signal_t, 3> signals_{};
   std::vector<UvListener::Owner> listeners_;
   std::set<UvConnection*> connections_;
   std::unique_ptr<UvPeers> peers_;  // null: a node alone
   std::array<char, 128UL << 10> read_buffer_;
+  RepeatedLines told_;
   Now now_;
   bool turn_running_ = false;
   bool shutting_down_ = false;

@@ -100,7 +100,7 @@ void UvPeerLink::Connect(const sockaddr_storage& address) {
   dials_ = address;
   attempt_until_us_ = loop_.now().monotonic_us + kAttemptUs;
   WaitUntil(attempt_until_us_);
-  socket_ = UvPeerSocket::Dial(loop_, *this, reinterpret_cast<const sockaddr&>(address));
+  socket_ = UvStream::Dial(loop_, *this, reinterpret_cast<const sockaddr&>(address), dialled_.host);
   if (socket_ == nullptr) Fail("cannot open a socket to its address");
 }
 

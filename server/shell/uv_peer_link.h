@@ -18,7 +18,7 @@
 #include "cluster/base/backoff.h"
 #include "cluster/wire/link.h"
 #include "server/config/cluster_config.h"
-#include "server/shell/uv_peer_socket.h"
+#include "server/shell/uv_stream.h"
 
 namespace cartwheel::server {
 
@@ -26,7 +26,7 @@ class UvLoop;
 class UvPeers;
 
 // Lives until the loop has let go of its handles.
-class UvPeerLink final : UvPeerSocket::Owner {
+class UvPeerLink final : UvStream::Owner {
  public:
   UvPeerLink(UvLoop& loop, UvPeers& peers, cluster::NodeId id, uint64_t seed);
   UvPeerLink(const UvPeerLink&) = delete;
@@ -90,7 +90,7 @@ class UvPeerLink final : UvPeerSocket::Owner {
   sockaddr_storage dials_{};
   std::optional<sockaddr_storage> reached_;
   int64_t attempt_until_us_ = 0;  // to connect and to shake hands
-  UvPeerSocket* socket_ = nullptr;
+  UvStream* socket_ = nullptr;
   std::optional<cluster::OutgoingLink> link_;  // once connected
   bool was_up_ = false;                        // the peer, while connected
   std::string broken_;                         // why it is to break; "": it is not

@@ -19,7 +19,7 @@ constexpr size_t kMaxHeldBytes = 1UL << 20;
 
 }  // namespace
 
-UvPeerIncoming::UvPeerIncoming(UvPeerListener& listener, UvPeerSocket& socket)
+UvPeerIncoming::UvPeerIncoming(UvPeerListener& listener, UvStream& socket)
     : listener_(listener),
       socket_(&socket),
       from_(socket.RemoteAddress()),
@@ -176,7 +176,7 @@ std::expected<void, std::string> UvPeerListener::Listen(const std::string& host,
 }
 
 void UvPeerListener::Welcome(int file) {
-  UvPeerSocket* const socket = UvPeerSocket::Open(loop_, file);
+  UvStream* const socket = UvStream::Open(loop_, file, UvStream::Port::kCluster);
   if (socket == nullptr) return;
   const ptrdiff_t strangers = std::ranges::count_if(
       connections_, [](const UvPeerIncoming* each) { return !each->established(); });

@@ -12,7 +12,7 @@
 
 #include "cluster/wire/link.h"
 #include "server/shell/uv_acceptor.h"
-#include "server/shell/uv_peer_socket.h"
+#include "server/shell/uv_stream.h"
 #include "server/text/now.h"
 
 namespace cartwheel::server {
@@ -25,15 +25,15 @@ class UvPeers;
 //
 // What it says is passed on only while the peer is up, that is, while it can be answered; until
 // then it waits here or in the network.
-class UvPeerIncoming final : UvPeerSocket::Owner {
+class UvPeerIncoming final : UvStream::Owner {
  public:
   // Deletes itself when closed.
-  UvPeerIncoming(UvPeerListener& listener, UvPeerSocket& socket);
+  UvPeerIncoming(UvPeerListener& listener, UvStream& socket);
   UvPeerIncoming(const UvPeerIncoming&) = delete;
   UvPeerIncoming& operator=(const UvPeerIncoming&) = delete;
 
   bool established() const { return link_.established(); }
-  UvPeerSocket* socket() const { return socket_; }
+  UvStream* socket() const { return socket_; }
   void SetPeerUp(bool up);
   // Nobody is told.
   void Close();
@@ -55,7 +55,7 @@ class UvPeerIncoming final : UvPeerSocket::Owner {
   void Lose(const std::string& reason);
 
   UvPeerListener& listener_;
-  UvPeerSocket* socket_;  // null once closed
+  UvStream* socket_;  // null once closed
   const std::string from_;
   cluster::IncomingLink link_;
   uv_timer_t timer_{};  // of the handshake

@@ -48,7 +48,8 @@ UvPeers::UvPeers(UvLoop& loop, ClusterConfig config, uint64_t boot_nonce, uint64
           .boot_nonce = boot_nonce,
           .capabilities = cluster::kCapabilities,
           .client_port = static_cast<uint16_t>(config_.client_port),
-          .client_host = config_.client_host};
+          .client_host = config_.client_host,
+          .client_tls_port = static_cast<uint16_t>(config_.client_tls_port)};
   if (config_.forms) {
     own_.node = loop_.server().gateway()->options().self;
     config_.self = own_.node;
@@ -244,11 +245,11 @@ void UvPeers::SendDatagrams() {
   }
 }
 
-void UvPeers::ReadNow(const UvPeerSocket* but) {
-  std::vector<UvPeerSocket*> sockets;
+void UvPeers::ReadNow(const UvStream* but) {
+  std::vector<UvStream*> sockets;
   std::vector<pollfd> files;
   for (const Peer& peer : peers_) {
-    UvPeerSocket* const socket = peer.incoming == nullptr ? nullptr : peer.incoming->socket();
+    UvStream* const socket = peer.incoming == nullptr ? nullptr : peer.incoming->socket();
     if (socket == nullptr || socket == but) continue;
     sockets.push_back(socket);
     files.push_back({socket->file(), POLLIN, 0});
@@ -301,7 +302,8 @@ std::optional<std::string> UvPeers::OnOutgoing(UvPeerLink& link, const cluster::
   if (verdict == Verdict::kCloned) return RunsTwice(hello.node);
   if (verdict == Verdict::kReplacesOther) std::exchange(peer.incoming, nullptr)->Close();
   peer.capabilities = hello.capabilities;
-  loop_.server().LearnClientAddress(hello.node, {hello.client_host, hello.client_port});
+  loop_.server().LearnClientAddress(hello.node,
+                                    {hello.client_host, hello.client_port, hello.client_tls_port});
   loop_.server().store().runs().Learn(hello.node, {hello.run_number, hello.boot_nonce});
   Update(peer, "it has started anew");
   return std::nullopt;

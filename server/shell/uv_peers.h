@@ -51,7 +51,7 @@ class UvPeers {
   // wants to be asked, and takes over who its peers are, where they come and go.
   void Flush();
   // Reads the links on which something has arrived.
-  void ReadNow(const UvPeerSocket* but);
+  void ReadNow(const UvStream* but);
   void Stop();
 
   // --- For links and connections

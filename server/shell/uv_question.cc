@@ -96,7 +96,7 @@ void UvQuestion::OnResolved(int status, addrinfo* found) {
 void UvQuestion::Connect() {
   const sockaddr_storage address = addresses_.back();
   addresses_.pop_back();
-  socket_ = UvPeerSocket::Dial(loop_, *this, reinterpret_cast<const sockaddr&>(address));
+  socket_ = UvStream::Dial(loop_, *this, reinterpret_cast<const sockaddr&>(address), to_.host);
   if (socket_ == nullptr) End({}, "cannot open a socket to its address");
 }
 

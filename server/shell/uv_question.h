@@ -11,7 +11,7 @@
 
 #include "cluster/members/join.h"
 #include "cluster/wire/frame_stream.h"
-#include "server/shell/uv_peer_socket.h"
+#include "server/shell/uv_stream.h"
 
 namespace cartwheel::server {
 
@@ -20,7 +20,7 @@ class UvPeers;
 
 // Deletes itself once it is over and the loop has let go of its handles. UvPeers hears of its end
 // once, after Ask has returned, unless it was stopped.
-class UvQuestion final : UvPeerSocket::Owner {
+class UvQuestion final : UvStream::Owner {
  public:
   static UvQuestion* Ask(UvLoop& loop, UvPeers& peers, const cluster::NodeAddress& to,
                          std::string frame, uint64_t timeout_ms);
@@ -53,7 +53,7 @@ class UvQuestion final : UvPeerSocket::Owner {
   uv_timer_t timer_{};
   uv_getaddrinfo_t resolve_request_{};
   std::vector<sockaddr_storage> addresses_;  // not yet tried, the next one last
-  UvPeerSocket* socket_ = nullptr;
+  UvStream* socket_ = nullptr;
   cluster::FrameStream answer_;
   bool resolving_ = false;
   bool over_ = false;

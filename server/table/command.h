@@ -61,6 +61,9 @@ enum AclCategory : uint32_t {
   kAclSet = 1U << 16,
   kAclSortedSet = 1U << 17,
   kAclGeo = 1U << 18,
+  // Rules may name these, though no command has them.
+  kAclHyperLogLog = 1U << 19,
+  kAclStream = 1U << 20,
 };
 
 enum KeyFlag : uint32_t {
@@ -123,6 +126,10 @@ const Command* FindCommand(std::string_view name);
 // Finds "client", "id".
 const Command* FindSubcommand(const Command& container, std::string_view name);
 
+// Finds "get" or "client|id".
+const Command* FindByFullName(std::string_view name);
+// With more than one word a container stands for its subcommand.
+const Command* FindByArgs(Args args);
 bool IsContainer(const Command& command);                        // has subcommands
 std::span<const Command> SubcommandsOf(const Command& command);  // empty when it has none
 size_t IndexOf(const Command& command);  // its row, for counters kept per command
@@ -135,6 +142,9 @@ bool ArityMatches(const Command& command, size_t arg_count);
 // Positions in args of the keys, first to last. For a subcommand args[0] is still the container's
 // name. Empty when the arguments are too few; shard channels (kKeyNotKey) are no keys.
 void KeyIndexesOf(const Command& command, Args args, std::vector<size_t>& indexes);
+
+// What the command does with the n-th of these keys: KeyFlag.
+uint32_t KeyFlagsAt(const Command& command, Args args, size_t n);
 
 // Commands of Redis 7.0 that Cartwheel does not have, for docs/commands.md.
 struct MissingCommand {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/table/command.h"
+#include "server/text/text.h"
 
 namespace cartwheel::server {
 namespace {
@@ -39,7 +40,9 @@ constexpr NamedBit kAclCategories[] = {
     {kAclHash, "@hash"},
     {kAclString, "@string"},
     {kAclBitmap, "@bitmap"},
+    {kAclHyperLogLog, "@hyperloglog"},
     {kAclGeo, "@geo"},
+    {kAclStream, "@stream"},
     {kAclPubSub, "@pubsub"},
     {kAclAdmin, "@admin"},
     {kAclFast, "@fast"},
@@ -77,6 +80,13 @@ void WriteNames(resp::ReplyWriter& reply, std::span<const NamedBit> names, uint3
   for (const NamedBit& named : names) {
     if (is_set(named)) reply.SimpleString(named.name);
   }
+}
+
+uint32_t AclCategoryByName(std::string_view name) {
+  for (const NamedBit& category : AclCategoryNames()) {
+    if (EqualsIgnoreCase(category.name.substr(1), name)) return category.bit;
+  }
+  return 0;
 }
 
 }  // namespace cartwheel::server

@@ -22,4 +22,7 @@ std::span<const NamedBit> KeyFlagNames();      // "RW", "access"
 // The names of the bits that are set, as a set of simple strings.
 void WriteNames(resp::ReplyWriter& reply, std::span<const NamedBit> names, uint32_t bits);
 
+// Returns the bit of a category named without its '@', or 0 if there is none.
+uint32_t AclCategoryByName(std::string_view name);
+
 }  // namespace cartwheel::server

@@ -2,6 +2,7 @@
 #include <array>
 #include <charconv>
 
+#include "server/table/acl_rows.h"
 #include "server/table/bitmap_rows.h"
 #include "server/table/cluster_rows.h"
 #include "server/table/command.h"
@@ -35,7 +36,7 @@ constexpr auto Concatenate(const Command (&... groups)[kSizes]) {
 constexpr auto kRows =
     Concatenate(kStringRows, kBitmapRows, kHashRows, kListRows, kSetRows, kSortedSetRows, kGeoRows,
                 kGenericRows, kTransactionRows, kPubSubRows, kConnectionRows, kClusterRows,
-                kScriptingRows, kServerRows, kObserveRows, kDynRows);
+                kScriptingRows, kAclRows, kServerRows, kObserveRows, kDynRows);
 
 constexpr bool IsSubcommandOf(std::string_view name, std::string_view container) {
   return name.size() > container.size() && name.starts_with(container) &&
@@ -116,6 +117,29 @@ void KeyIndexOfStore(size_t options_at, Args args, std::vector<size_t>& indexes)
   if (found != 0) indexes.push_back(found);
 }
 
+// SET overwrites blindly unless it has GET: setGetKeys of Redis.
+uint32_t KeyFlagsOfSet(Args args) {
+  for (size_t i = 3; i < args.size(); ++i) {
+    if (EqualsIgnoreCase(args[i], "get")) return kKeyRw | kKeyAccess | kKeyUpdate;
+  }
+  return kKeyOw | kKeyUpdate;
+}
+
+// BITFIELD only reads if all its operations are well-formed GETs: bitfieldGetKeys of Redis.
+uint32_t KeyFlagsOfBitField(Args args) {
+  for (size_t i = 2; i < args.size(); ++i) {
+    size_t left = args.size() - i - 1;
+    if (EqualsIgnoreCase(args[i], "get") && left >= 2) {
+      i += 2;
+    } else if (EqualsIgnoreCase(args[i], "overflow") && left >= 1) {
+      i += 1;
+    } else {
+      return kKeyRw | kKeyAccess | kKeyUpdate;
+    }
+  }
+  return kKeyRo | kKeyAccess;
+}
+
 }  // namespace
 
 std::span<const Command> CommandTable() {
@@ -181,6 +205,27 @@ void KeyIndexesOf(const Command& command, Args args, std::vector<size_t>& indexe
     indexes.push_back(static_cast<size_t>(i));
   }
   if (keys.options_at != 0) KeyIndexOfStore(static_cast<size_t>(keys.options_at), args, indexes);
+}
+
+const Command* FindByFullName(std::string_view name) {
+  size_t bar = name.find('|');
+  const Command* command = FindCommand(name.substr(0, bar));
+  if (command == nullptr || bar == std::string_view::npos) return command;
+  return FindSubcommand(*command, name.substr(bar + 1));
+}
+
+const Command* FindByArgs(Args args) {
+  const Command* command = FindCommand(args[0]);
+  if (command == nullptr || args.size() == 1 || !IsContainer(*command)) return command;
+  return FindSubcommand(*command, args[1]);
+}
+
+uint32_t KeyFlagsAt(const Command& command, Args args, size_t n) {
+  if (command.keys.flags & kKeyVariable) {
+    return command.name == "set" ? KeyFlagsOfSet(args) : KeyFlagsOfBitField(args);
+  }
+  if (n > 0 && command.keys.options_at != 0) return kKeyOw | kKeyUpdate;  // of STORE
+  return n > 0 && command.keys.flags_of_rest != 0 ? command.keys.flags_of_rest : command.keys.flags;
 }
 
 }  // namespace cartwheel::server

@@ -177,4 +177,18 @@ void PubSubNumPat(CommandContext& context);
 void PubSubShardChannels(CommandContext& context);
 void PubSubShardNumSub(CommandContext& context);
 
+// acl.cc
+void AclCat(CommandContext& context);
+void AclDelUser(CommandContext& context);
+void AclDryRun(CommandContext& context);
+void AclGenPass(CommandContext& context);
+void AclGetUser(CommandContext& context);
+void AclList(CommandContext& context);
+void AclLoad(CommandContext& context);
+void AclShowLog(CommandContext& context);
+void AclSave(CommandContext& context);
+void AclSetUser(CommandContext& context);
+void AclUsers(CommandContext& context);
+void AclWhoAmI(CommandContext& context);
+
 }  // namespace cartwheel::server

@@ -49,7 +49,6 @@ constexpr MissingCommand kMissing[] = {
     {"cluster|setslot", "cluster", kOwnersOfSlots},
     {"client|caching", "connection", kTracking},
     {"client|tracking", "connection", kTracking},
-    {"acl", "server", "there is one user, with the password of requirepass"},
     {"failover", "server", "there are no Redis replicas: nodes are equal"},
     {"latency|graph", "server", "LATENCY HISTORY has the samples"},
     {"lolwut", "server", "a piece of art that belongs to Redis"},

@@ -107,7 +107,10 @@ TEST(MessageCodec, ACutPayloadIsRefusedAndSoIsALongerOne) {
     for (size_t size = 0; size < payload.size(); ++size) {
       const std::string cut = FrameOf(type, payload.substr(0, size));
       const auto decoded = Decoded(cut);
-      if (message.index() == 0 && EndsAnEarlierHello(size, payload.size())) continue;
+      if (const auto* const hello = std::get_if<Hello>(&message)) {
+        const size_t without_port = payload.size() - (hello->client_tls_port == 0 ? 0 : 2);
+        if (size == without_port || EndsAnEarlierHello(size, without_port)) continue;
+      }
       if (cut == Encoded(WithoutItsEnd(message))) continue;
       EXPECT_FALSE(decoded.has_value()) << message.index() << " cut to " << size;
     }

@@ -127,9 +127,9 @@ TEST_F(CommandLineFiles, ARelativeFileBecomesAbsolute) {
 }
 
 TEST_F(CommandLineFiles, AnOptionTakesBackARefusalOfTheFile) {
-  const std::string path = Write("c.conf", "port 1\ntls-port 2\n");
-  EXPECT_EQ(Error({path, "--rdbcompression", "yes", "--tls-port", "0"}), "");
-  EXPECT_THAT(Error({path}), StartsWith(path + ":2: tls-port: "));
+  const std::string path = Write("c.conf", "port 1\nrdma-port 2\n");
+  EXPECT_EQ(Error({path, "--rdbcompression", "yes", "--rdma-port", "0"}), "");
+  EXPECT_THAT(Error({path}), StartsWith(path + ":2: rdma-port: "));
 }
 
 TEST_F(CommandLineFiles, AFileIncludesOthers) {

@@ -101,18 +101,10 @@ TEST(ConfigReader, OptionsWithoutEffectAreListedOnce) {
 
 TEST(ConfigReader, WhatWouldBeSilentlyBrokenIsRefusedWithTheReason) {
   const std::pair<const char*, const char*> cases[] = {
-      {"replicaof 10.0.0.1 6379", "replication"},
-      {"slaveof 10.0.0.1 6379", "replication"},
-      {"min-replicas-to-write 1", "unguarded"},
-      {"min-slaves-to-write 1", "unguarded"},
-      {"tls-port 6380", "TLS"},
-      {"tls-cert-file x", "TLS"},
-      {"aclfile /etc/users.acl", "ACL"},
-      {"user alice on", "ACL"},
-      {"rename-command CONFIG \"\"", "renamed"},
-      {"loadmodule x.so", "modules"},
-      {"include other.conf", "include"},
-      {"notify-keyspace-events Ex", "notifications"},
+      {"replicaof 10.0.0.1 6379", "replication"}, {"slaveof 10.0.0.1 6379", "replication"},
+      {"min-replicas-to-write 1", "unguarded"},   {"min-slaves-to-write 1", "unguarded"},
+      {"rename-command CONFIG \"\"", "renamed"},  {"loadmodule x.so", "modules"},
+      {"include other.conf", "include"},          {"notify-keyspace-events Ex", "notifications"},
   };
   for (const auto& [text, reason] : cases) {
     const std::string name(text, std::string_view(text).find(' '));
@@ -122,7 +114,7 @@ TEST(ConfigReader, WhatWouldBeSilentlyBrokenIsRefusedWithTheReason) {
 }
 
 TEST(ConfigReader, HarmlessValuesOfRefusedOptionsAreAccepted) {
-  EXPECT_EQ(Apply("replicaof no one\nslaveof NO ONE\nmin-replicas-to-write 0\ntls-port 0\n"
+  EXPECT_EQ(Apply("replicaof no one\nslaveof NO ONE\nmin-replicas-to-write 0\nrdma-port 0\n"
                   "aclfile \"\"\ndaemonize no\ncluster-enabled no\nnotify-keyspace-events \"\"\n"
                   "maxmemory-policy noeviction\n")
                 .error,
@@ -131,17 +123,17 @@ TEST(ConfigReader, HarmlessValuesOfRefusedOptionsAreAccepted) {
 
 TEST(ConfigReader, ALaterSettingTakesARefusalBack) {
   EXPECT_EQ(Apply("replicaof a 1\nport 1\nreplicaof no one\n").error, "");
-  EXPECT_EQ(Apply("tls-port 6380\ntls-port 0\n").error, "");
-  EXPECT_THAT(Apply("replicaof a 1\ntls-port 6380\nreplicaof no one\n").error,
-              StartsWith("c.conf:2: tls-port: "));
-  EXPECT_THAT(Apply("tls-port 0\ntls-port 6380\n").error, StartsWith("c.conf:2: tls-port: "));
+  EXPECT_EQ(Apply("rdma-port 6380\nrdma-port 0\n").error, "");
+  EXPECT_THAT(Apply("replicaof a 1\nrdma-port 6380\nreplicaof no one\n").error,
+              StartsWith("c.conf:2: rdma-port: "));
+  EXPECT_THAT(Apply("rdma-port 0\nrdma-port 6380\n").error, StartsWith("c.conf:2: rdma-port: "));
 }
 
 TEST(ConfigReader, AllThatIsWrongIsToldAtOnce) {
   EXPECT_THAT(Apply("port x\nmaxmemory 1gb\nnosuch 1\n").error,
               MatchesRegex("c.conf:1: port: [^\n]*\nc.conf:3: nosuch: [^\n]*"));
-  EXPECT_THAT(Apply("tls-port 1\nreplicaof a 1\n").error,
-              MatchesRegex("c.conf:1: tls-port: [^\n]*\nc.conf:2: replicaof: [^\n]*"));
+  EXPECT_THAT(Apply("rdma-port 1\nreplicaof a 1\n").error,
+              MatchesRegex("c.conf:1: rdma-port: [^\n]*\nc.conf:2: replicaof: [^\n]*"));
 }
 
 TEST(ConfigReader, ACommentBehindAValueIsNamedAsTheCause) {

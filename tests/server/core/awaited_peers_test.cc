@@ -26,6 +26,7 @@ class AwaitedPeers : public testing::Test {
   }
   void PeerUp(uint64_t id) {
     node_.server().PeerUp(cluster::NodeId{id}, node_.now());
+    node_.server().ReceiveFromPeer(cluster::NodeId{id}, cluster::TellUsers{}, node_.now());
     node_.Advance(kMillisecond);
   }
   void Say(const std::string& line) {

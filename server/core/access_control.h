@@ -1,0 +1,79 @@
+// The users that hold on this node, and what becomes of connections when they change
+// (docs/security.md).
+//
+// A node alone has the users of its files, as Redis has. A member has those of its UserRegister.
+// The default user is each member's own, from its files and requirepass, until a client changes it.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "cluster/wire/client_news.h"
+#include "server/acl/acl_log.h"
+#include "server/acl/user_register.h"
+#include "server/session/session.h"
+
+namespace cartwheel::server {
+
+class Server;
+
+class AccessControl {
+ public:
+  // Where a command runs. Redis words its refusal differently in each.
+  enum class Place : uint8_t { kRequest, kExec, kScript };
+
+  // `server` outlives it.
+  AccessControl(Server& server, Users in_files, Now now);
+
+  const Users& users() const { return users_; }
+  // Returns a user that may do nothing if there is none. Valid until that user is deleted.
+  const User& UserNamed(std::string_view name) const;
+  const User& default_user() const { return *default_; }
+  AclLog& log() { return log_; }
+
+  // The session is the default user's, as a new one is.
+  void LogOut(Session& session) const;
+  bool LogIn(Session& session, std::string_view name, std::string_view password, Now now);
+  // Returns the error, which is logged, or "" if the session may run the command.
+  std::string WhyDenied(const Session& session, const Command& command, Args args, Place place,
+                        Now now);
+  // Closes clients that take too long to authenticate, or are too many.
+  void LimitStrangers(Now now);
+
+  void Set(const User& user, Now now);
+  void Delete(const std::string& name, Now now);
+  void Load(Users in_file, Now now);
+  void TakeRequirepass(Now now);
+  // What a file has to hold. That includes the default user unless requirepass says all about it.
+  Users ForFiles() const;
+  void NoteFiles(Users in_files);
+
+  void PeerUp(cluster::NodeId peer);
+  void PeerDown(cluster::NodeId peer) { awaited_.erase(peer); }
+  void On(cluster::NodeId peer, const cluster::TellUsers& told);
+  // Since its start this node reaches others, but none has told it of the users yet.
+  bool AwaitsUsers() const { return !awaited_.empty(); }
+  void Stage();
+  void Committed();
+
+ private:
+  User DefaultOfRequirepass() const;
+  void Adopt(const std::string& name, std::optional<User> user);
+  void Announce(std::string_view records, cluster::NodeId but = cluster::kNoNode);
+  void Log(const Session& session, Denial::Reason reason, std::string_view object,
+           std::string_view user, Now now);
+
+  Server& server_;
+  std::optional<UserRegister> register_;  // of a member
+  const User nobody_{""};
+  User own_default_;
+  Users users_;
+  const User* default_ = nullptr;  // among them
+  AclLog log_;
+  bool was_told_ = false;
+  std::set<cluster::NodeId> awaited_;
+};
+
+}  // namespace cartwheel::server

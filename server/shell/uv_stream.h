@@ -1,0 +1,104 @@
+// One connection of a client or another node, in plain text or with TLS: bytes in, bytes out, and
+// nothing of their meaning. It deletes itself when it is closed.
+//
+// The bytes of a turn leave in one write. What the socket does not take at once waits here.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include <uv.h>
+
+#include "server/tls/tls_stream.h"
+
+namespace cartwheel::server {
+
+class UvLoop;
+
+class UvStream {
+ public:
+  // Where a connection was accepted.
+  enum class Port : uint8_t { kUnix, kPlain, kTls, kCluster };
+
+  class Owner {
+   public:
+    virtual void OnConnected() {}
+    virtual void OnSecured() {}  // the TLS handshake is over
+    virtual void OnBytes(std::string_view bytes) = 0;
+    // Some of what waited has been taken.
+    virtual void OnSent() {}
+    // The other end says nothing more. Returns whether the connection stays open for replies.
+    virtual bool OnEndOfInput() { return false; }
+    // The stream is closed. `reason` is a part of one line for the log.
+    virtual void OnEnd(const std::string& reason) = 0;
+
+   protected:
+    ~Owner() = default;
+  };
+
+  // Dials the node that is known as `host`. OnConnected or OnEnd follow after this has returned.
+  static UvStream* Dial(UvLoop& loop, Owner& owner, const sockaddr& address,
+                        const std::string& host);
+  // Returns an accepted connection without an owner, or nullptr if `file` cannot be used.
+  static UvStream* Open(UvLoop& loop, int file, Port port);
+  void set_owner(Owner& owner) { owner_ = &owner; }
+  void set_on_deleted(std::function<void()> call) { on_deleted_ = std::move(call); }
+
+  void SetReading(bool wanted);
+  // Reads what has arrived, without waiting for the loop to find it.
+  void ReadNow();
+  // Empties `bytes`, and leaves them their memory if it can. A failure is told from the loop.
+  void SendFrom(std::string& bytes);
+  void Send(std::string bytes) { SendFrom(bytes); }
+  // Bytes that the system has not taken, and whether OnSent is going to follow.
+  size_t unsent_bytes();
+  bool is_sending() const { return writing_ || (tls_ != nullptr && tls_->waiting_bytes() > 0); }
+
+  int file();
+  // The other end's address, without its port.
+  std::string RemoteAddress();
+
+  // The owner hears nothing more.
+  void Close();
+  // The same, after what waits has been sent, or could not be.
+  void CloseOnceSent();
+
+ private:
+  UvStream(UvLoop& loop, Port port);
+  ~UvStream() = default;
+
+  void Configure();
+  void Take(std::string_view bytes);
+  void TakeFirst(std::string_view bytes);
+  void Decrypt(std::string_view bytes);
+  void Write(std::string& bytes);
+  void EndInput();
+  void Refuse(const std::string& reason);
+  void End(const std::string& reason);
+  static void OnRead(uv_stream_t* stream, ssize_t length, const uv_buf_t* buffer);
+  static void OnWritten(uv_write_t* request, int status);
+  uv_stream_t* stream() { return &handle_.stream; }
+  uv_handle_t* handle() { return &handle_.handle; }
+
+  UvLoop& loop_;
+  const Port port_;
+  Owner* owner_ = nullptr;
+  std::unique_ptr<TlsStream> tls_;
+  bool has_begun_ = false;  // its first bytes have shown whether it speaks TLS
+  bool writing_ = false;
+  bool reading_ = false;
+  bool close_once_sent_ = false;
+  uv_any_handle handle_{};
+  uv_connect_t connect_request_{};
+  uv_write_t write_request_{};
+  std::string first_;    // too few to tell
+  std::string written_;  // owned by the write under way
+  std::string waiting_;  // behind it
+  std::function<void()> on_deleted_;
+};
+
+}  // namespace cartwheel::server

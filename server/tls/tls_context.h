@@ -1,0 +1,39 @@
+// This node's certificates and TLS options. A connection keeps those that it began with, so they
+// can be replaced at any time.
+#pragma once
+
+#include <expected>
+#include <memory>
+#include <string>
+
+#include "server/config/config.h"
+#include "server/tls/tls_stream.h"
+
+struct ssl_ctx_st;
+
+namespace cartwheel::server {
+
+class TlsContext {
+ public:
+  using Result = std::expected<void, std::string>;
+
+  // Reads all files. The error names option and file, and then nothing has changed.
+  Result Load(const Config& config);
+  bool is_loaded() const { return accepts_ != nullptr; }
+
+  // Another node always needs a certificate.
+  std::unique_ptr<TlsStream> Accept(bool from_node) const;
+  std::unique_ptr<TlsStream> Dial(const std::string& host) const;
+
+ private:
+  struct Free {
+    void operator()(ssl_ctx_st* context) const;
+  };
+  using Context = std::unique_ptr<ssl_ctx_st, Free>;
+
+  Context accepts_;
+  Context dials_;
+  bool verifies_names_ = true;
+};
+
+}  // namespace cartwheel::server
