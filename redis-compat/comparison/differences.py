@@ -293,6 +293,7 @@ NOT_SENT = {
     "CLIENT NO-TOUCH": "of Redis 7.2, unknown to the reference",
     "CLUSTER MYSHARDID": "of Redis 7.2, unknown to the reference",
     **dict.fromkeys(_OWN_CLUSTER, "our own"),
+    **{name: "users.py sends it" for name in SUPPORT.here if name.startswith("ACL")},
     "values out of the bounds of maxclients and proto-max-bulk-len": "our own bounds",
     "sizes without digits": "0 in Redis's configuration, refused here",
     "times after the year 10889": "refused here; docs/commands.md",
