@@ -13,9 +13,9 @@ BUILD_PACKAGES := g++ cmake ninja-build pkg-config ccache libuv1-dev liblmdb-dev
   libspdlog-dev libfmt-dev libmimalloc-dev liblzf-dev libboost1.81-dev/libboost-dev libroaring-dev libssl-dev \
   libluajit-5.1-dev lua-cjson-dev
 RUN_PACKAGES := redis-tools
-TEST_PACKAGES := iproute2 libgtest-dev libgmock-dev libhiredis-dev redis-tools
+TEST_PACKAGES := openssl iproute2 libgtest-dev libgmock-dev libhiredis-dev redis-tools
 CLANG_PACKAGES := clang-19 clang-tidy-19 clang-format-19 libclang-rt-19-dev llvm-19
-BENCH_PACKAGES := redis-server redis-tools python3
+BENCH_PACKAGES := openssl redis-server redis-tools python3
 LOSS_PACKAGES := iproute2 $(BENCH_PACKAGES)
 
 # $(call compile,PRESET[,TARGETS[,OPTIONS]]). The lock lets two runs of make share a build directory.
@@ -25,7 +25,7 @@ compile = @mkdir -p build && { flock 9 && cmake --preset $(1) $(3) > /dev/null &
 # One apt at a time; the builds themselves are parallel.
 .NOTPARALLEL:
 .PHONY: help packages run-packages test-packages clang-packages build server run install uninstall package package-test cluster cluster-stop test nightly asan asan-unit \
-  tsan headers crash locks moves sim sim-mutations tidy format format-check fuzz fuzz-seeds compat compat-quick bench bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction soak loss docs docs-check \
+  tsan headers crash locks upgrade-test moves sim sim-mutations tidy format format-check fuzz fuzz-seeds compat compat-quick bench bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction soak loss docs docs-check \
   docker docker-up docker-down docker-test docker-upgrade-test clean
 
 help: ## this list
@@ -108,6 +108,13 @@ crash: build ## kill -9 under load, a hundred times for each appendfsync
 locks: build ## 10,000 races for a lock; linearizable histories while real nodes die, pause and are cut off
 	@CARTWHEEL_LOCKS=1 build/tests/process_tests --gtest_filter='Locks.*'
 
+RELEASE ?= 9bccf38
+upgrade-test: server ## three nodes of RELEASE (9bccf38) become nodes of this tree and go back, under load
+	@.ci/install-packages git python3
+	@mkdir -p build/of-$(RELEASE) && git archive $(RELEASE) | tar -xC build/of-$(RELEASE)
+	@$(MAKE) -C build/of-$(RELEASE) server
+	@python3 tests/bench/upgrade.py build/of-$(RELEASE)/build/cartwheel-server
+
 MB ?= 1000
 moves: build ## nodes come and go under load; how long clients wait, how fast MB (1000) are moved
 	@CARTWHEEL_MOVES=1 CARTWHEEL_MOVES_MB=$(MB) build/tests/process_tests --gtest_filter='Moves.*'
@@ -158,8 +165,8 @@ compat: server ## real Redis clients, then random requests compared with redis-s
 	@redis-compat/compare --commands 150 --canary | grep 'SETRANGE canary' > /dev/null
 
 compat-quick: server ## redis-cli, hiredis and redis-py alone
-	@.ci/install-packages redis-tools g++ libhiredis-dev python3 python3-redis
-	@redis-compat/run --only redis-cli --only hiredis --only redis-py
+	@.ci/install-packages redis-tools g++ libhiredis-dev openssl python3 python3-redis
+	@redis-compat/run --only redis-cli --only hiredis --only redis-py --only redis-cli-tls --only redis-py-tls
 
 bench: server ## throughput, p50/p99 and CPU per operation beside redis-server, same run
 	@.ci/install-packages $(BENCH_PACKAGES)

@@ -16,9 +16,10 @@ import shlex
 import statistics
 import subprocess
 import sys
+import tempfile
 
 import scenarios
-from servers import CARTWHEEL, Server, fill, redis_version
+from servers import CARTWHEEL, Server, fill, free_port, make_certificates, redis_version
 
 KEYS = 1_000_000
 VALUE_BYTES = 100
@@ -38,6 +39,10 @@ WORKLOADS = [
     ("incr P16", ["-t", "incr", "-P", "16"], 1_000_000, (None, None, None)),
     ("mset P16", ["-t", "mset", "-P", "16"], 100_000, (None, None, None)),
     ("ping P16", ["-t", "ping_mbulk", "-P", "16"], 2_000_000, (None, None, None)),
+    ("tls get 16", ["--tls", "-t", "get", "-P", "16"], 1_000_000, (None, 0.8, None)),
+    ("tls get 1", ["--tls", "-t", "get", "-P", "1"], 100_000, (None, 0.8, None)),
+    ("tls set 16", ["--tls", "-t", "set", "-P", "16"], 1_000_000, (None, 0.8, None)),
+    ("tls set 1", ["--tls", "-t", "set", "-P", "1"], 100_000, (None, 0.8, None)),
     # Last, as they delete.
     ("script P16", ["-P", "16", *UNLOCK_CALL], 300_000, (None, 0.9, None)),
     ("script P1", ["-P", "1", *UNLOCK_CALL], 200_000, (None, 0.9, None)),
@@ -46,9 +51,10 @@ WORKLOADS = [
 
 def benchmark(server, arguments, requests):
     """One redis-benchmark run: (requests/s, p50 ms, p99 ms, server CPU us per request)."""
+    address = server.tls_address if "--tls" in arguments else ["-p", str(server.port)]
     before = server.cpu_seconds()
     done = subprocess.run(
-        ["redis-benchmark", "-p", str(server.port), "-n", str(requests), "-c", str(CLIENTS), "-r", str(KEYS),
+        ["redis-benchmark", *address, "-n", str(requests), "-c", str(CLIENTS), "-r", str(KEYS),
          "-d", str(VALUE_BYTES), "--csv", *arguments],
         capture_output=True, text=True, timeout=600)
     cpu = server.cpu_seconds() - before
@@ -70,7 +76,8 @@ def main():
     workloads = [w for w in WORKLOADS if not options.only or w[0].startswith(options.only)]
 
     if workloads:
-        run_workloads(options, workloads)
+        with tempfile.TemporaryDirectory() as certificates:
+            run_workloads(options, workloads, make_certificates(certificates))
     rows = []
     for name, scenario in scenarios.SCENARIOS.items():
         if not options.only or name.startswith(options.only):
@@ -78,11 +85,18 @@ def main():
     scenarios.report(rows)
 
 
-def run_workloads(options, workloads):
+def with_tls(name, command, certificates):
+    port = str(free_port())
+    server = Server(name, [*command, *certificates, "--tls-port", port, "--tls-auth-clients", "no"])
+    server.tls_address = ["-p", port, "--cacert", certificates[-1]]
+    return server
+
+
+def run_workloads(options, workloads, certificates):
     servers = []
     try:
-        servers = [Server("cartwheel", [options.server]),
-                   Server("redis", ["redis-server", *shlex.split(options.redis_options)])]
+        servers.append(with_tls("cartwheel", [options.server], certificates))
+        servers.append(with_tls("redis", ["redis-server", *shlex.split(options.redis_options)], certificates))
         for server in servers:
             fill(server, 0, KEYS, VALUE_BYTES)
             server.call("SCRIPT", "LOAD", UNLOCK)
