@@ -75,6 +75,22 @@ TEST_F(StoredUsers, ADamagedOneIsOff) {
   EXPECT_FALSE(users_->Find("default")->Accepts(""));
 }
 
+TEST(UserFiles, ARewrittenConfigurationHasTheSameUsersAndNoPassword) {
+  const Users users = *ParseAclFile("user a\"b on >sesame ~it's (%R~x +get)", "", false);
+  const std::string text = WithUserLines("USER gone on\nport 1\n", users);
+  EXPECT_FALSE(text.contains("sesame"));
+  Config config;
+  std::vector<std::string> ignored;
+  ASSERT_TRUE(ApplyConfigText(text, "c.conf", config, ignored));
+  EXPECT_EQ(config.port, 1);
+  EXPECT_EQ(FormatAclFile(ReadUsers(config).value()).value(), FormatAclFile(users).value());
+}
+
+TEST(UserFiles, AUserStandsOnceInAFile) {
+  EXPECT_EQ(ParseAclFile("user a\n\nuser a on", "u.acl", false).error(),
+            "u.acl:3: Duplicate user 'a' found");
+}
+
 }  // namespace
 
 }  // namespace cartwheel::server

@@ -156,5 +156,18 @@ TEST(ClusterConfig, TheNameTellsClustersApartTheSameWayForEver) {
   EXPECT_EQ(ClusterIdOf("a"), 0xaf63dc4c8601ec8c);  // of the FNV-1a test vectors
 }
 
+TEST(ClusterSecret, AWeakOneIsToldWhereOtherMachinesReachTheNode) {
+  const auto warning = [](const std::string& address, const std::string& secret) {
+    Config config;
+    config.cluster_secret = secret;
+    return WhyOpenToStrangers(config, Parse("cluster-enabled yes\ncluster-bind " + address).cluster)
+        .value_or("");
+  };
+  EXPECT_THAT(warning("0.0.0.0", ""), HasSubstr("cluster-secret is not set"));
+  EXPECT_THAT(warning("0.0.0.0", "abc"), HasSubstr("short enough to be guessed"));
+  EXPECT_EQ(warning("0.0.0.0", "of this test alone"), "");
+  EXPECT_EQ(warning("127.0.0.1", ""), "");
+}
+
 }  // namespace
 }  // namespace cartwheel::server::cluster_config_test
