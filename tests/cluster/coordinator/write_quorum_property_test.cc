@@ -106,7 +106,7 @@ class WriteRun {
 
   void TakeOutputs(WriteQuorum& quorum) {
     for (const WriteQuorum::Output& output : quorum.TakeOutputs()) {
-      std::visit([this](const auto& each) { Take(each); }, output);
+      std::visit([&](const auto& each) { Take(each); }, output);
     }
     ASSERT_EQ(outcomes_ == 1, quorum.outcome().has_value());
     // As soon as can be, and not before.
