@@ -57,7 +57,8 @@ Result<void> DurableEngine::Recover() {
       disk_, covered,
       [&](LogPosition end, std::string_view payload) {
         if (options_.on_replay) options_.on_replay(end - covered, total);
-        return Replay(end, payload);
+        // The next start has to find the damage too, if this one ends before it has acted on it.
+        return Replay(end, payload, recovery.damaged_bytes == 0 ? end : last_seal_);
       },
       recovery);
   if (!log) return std::unexpected(log.error());
@@ -79,8 +80,9 @@ Result<void> DurableEngine::Recover() {
   return {};
 }
 
-// A log larger than the memory is flushed piece by piece while it is read.
-Result<void> DurableEngine::Replay(LogPosition end, std::string_view payload) {
+// A log larger than the memory is flushed piece by piece while it is read. Such a flush covers the
+// log up to `covers`.
+Result<void> DurableEngine::Replay(LogPosition end, std::string_view payload, LogPosition covers) {
   const bool had_failed = failed_read_.has_value();
   while (const auto operation = TakeOperation(payload)) {
     switch (operation->kind) {
@@ -99,7 +101,7 @@ Result<void> DurableEngine::Replay(LogPosition end, std::string_view payload) {
   table_.Accept();
   const uint64_t limit = settings_.memory_bytes / kFlushShare;
   if (limit == 0 || table_.dirty_bytes() < limit) return {};
-  auto flushed = FlushAndWait(end);
+  auto flushed = FlushAndWait(covers);
   while (flushed && table_.Reclaim(kReclaimPerTick)) {
   }
   return flushed;

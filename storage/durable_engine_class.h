@@ -67,7 +67,7 @@ class DurableEngine : public Engine {
   std::string_view name() const override { return "durable"; }
 
  private:
-  Result<void> Replay(LogPosition end, std::string_view payload);
+  Result<void> Replay(LogPosition end, std::string_view payload, LogPosition covers);
   void ReplayEdit(const LogOperation& edit);
   Result<void> CommitBatch();
   Result<void> AppendBatch();

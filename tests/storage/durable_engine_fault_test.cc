@@ -393,6 +393,25 @@ TEST(DurableEngineFault, ADamagedBatchIsToldOfAndTheRestIsThere) {
   EXPECT_THAT(machine.state().damage[0], HasSubstr(name));
 }
 
+TEST(DurableEngineFault, AStartThatFlushesWhileItReplaysLeavesTheDamageToBeFoundAgain) {
+  DurableMachine machine(With(Durability::kAlways));
+  for (int i = 0; i < 100; ++i) {
+    const std::string key = std::to_string(i);
+    ASSERT_TRUE(machine.Set(key, "value of " + key + std::string(1000, '.')).has_value());
+  }
+  const std::string name = machine.disk().List()->back();
+  const size_t at = machine.disk().Contents(name).find("value of 2.");
+  machine.Kill();
+  machine.disk().FlipBit(name, at, 2);
+  machine.settings().memory_bytes = 40'000;
+  for (int start = 0; start < 2; ++start) {
+    machine.Start();
+    EXPECT_GT(machine.state().damaged_bytes, 0U) << start;
+    EXPECT_THAT(machine.Get("99"), HasSubstr("value of 99"));
+    machine.Kill();
+  }
+}
+
 TEST(DurableEngineFault, ASegmentThatCannotBeRemovedIsRemovedByTheNextFlush) {
   DurableMachine machine;
   machine.set_helpers_at_once(true);
