@@ -1,5 +1,7 @@
 #include "server/peers/cluster_errors.h"
 
+#include <algorithm>
+
 namespace cartwheel::server {
 namespace {
 
@@ -34,6 +36,18 @@ std::string ErrorReply(std::string_view error, resp::Protocol protocol) {
   std::string bytes;
   resp::ReplyWriter(bytes, protocol).Error(error);
   return bytes;
+}
+
+bool MayHaveWritten(std::string_view reply) {
+  return !reply.starts_with('-') || reply.starts_with("-UNCERTAIN ");
+}
+
+// That nothing was done is true of that write alone, so these words are left out.
+std::string DescribePartlyDone(size_t done, size_t needed, std::string_view failed) {
+  const size_t end =
+      std::min({failed.find("; nothing"), failed.find(" and nothing"), failed.find('\r')});
+  return "UNCERTAIN acked=" + std::to_string(done) + " need=" + std::to_string(needed) +
+         " not all keys were written: " + std::string(failed.substr(1, end - 1));
 }
 
 std::string DescribeFailedRead(const cluster::ReadOutcome& outcome, bool in_cluster) {

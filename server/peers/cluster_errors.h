@@ -48,6 +48,12 @@ inline constexpr std::string_view kDeposed =
 inline constexpr std::string_view kNoOwner =
     "CLUSTERDOWN none of the nodes that hold this key can be reached, so nobody knows whether it "
     "exists; nothing was changed. With cluster-allow-reads-when-down yes it reads as missing";
+inline constexpr std::string_view kBehindSession =
+    "CLUSTERDOWN none of the nodes that can be reached knows what this connection has written or "
+    "read of the key; nothing was changed";
+inline constexpr std::string_view kOwesUnknownPages =
+    "CLUSTERDOWN this node holds items of a key for an owner that is away, and the other owners do "
+    "not know them; nothing was changed. Try another node";
 inline constexpr std::string_view kNotForwardable =
     "ERR another node passed on what this one cannot run; are all of the same version?";
 
@@ -70,6 +76,12 @@ std::string DescribeTwin(std::string_view at);
 
 // As a whole reply.
 std::string ErrorReply(std::string_view error, resp::Protocol protocol);
+
+// Whether a write that got this whole reply may have changed something.
+bool MayHaveWritten(std::string_view reply);
+// Of a command that is made of `needed` writes, some of which may have happened. `failed`: the
+// whole reply to one that has failed.
+std::string DescribePartlyDone(size_t done, size_t needed, std::string_view failed);
 
 // `in_cluster`: whether the node that read still is.
 std::string DescribeFailedRead(const cluster::ReadOutcome& outcome, bool in_cluster);

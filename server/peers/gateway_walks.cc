@@ -52,7 +52,8 @@ void Gateway::Go(uint64_t id, KeyspaceWalk::Step step, Now now) {
   const Coordination::Terms& terms = walks_.at(id).terms;
   const auto request =
       node_.BeginList(list.database, list.from, list.until, list.count, terms.levels, TimeOf(now));
-  if (!request) return EndWalk(id, ErrorReply(kTooManyRequests, terms.protocol));
+  if (!request)
+    return Go(id, walks_.at(id).walk.Failed(ErrorReply(kTooManyRequests, terms.protocol)), now);
   listings_.emplace(*request, id);
 }
 
@@ -64,7 +65,7 @@ void Gateway::OnListed(const cluster::Node::ListDone& done, Now now) {
   Walk& walk = walks_.at(id);
   if (done.outcome.kind == cluster::ReadOutcome::Kind::kTooFew) {
     const std::string error = DescribeFailedRead(done.outcome, node_.in_cluster());
-    return EndWalk(id, ErrorReply(error, walk.terms.protocol));
+    return Go(id, walk.walk.Failed(ErrorReply(error, walk.terms.protocol)), now);
   }
   walk.uncommitted = uncommitted();
   Go(id,

@@ -51,11 +51,9 @@ std::string Gather(const Command& command, std::span<const std::string> replies,
   const auto first = std::ranges::find_if(replies, failed);
   if (first != replies.end()) {
     const auto done = replies.size() - static_cast<size_t>(std::ranges::count_if(replies, failed));
-    if ((command.flags & kWrite) == 0 || done == 0) return *first;
-    return ErrorReply("UNCERTAIN acked=" + std::to_string(done) +
-                          " need=" + std::to_string(replies.size()) +
-                          " not all keys were written: " + first->substr(1, first->find('\r') - 1),
-                      protocol);
+    if ((command.flags & kWrite) == 0 || std::ranges::none_of(replies, MayHaveWritten))
+      return *first;
+    return ErrorReply(DescribePartlyDone(done, replies.size(), *first), protocol);
   }
   std::string out;
   resp::ReplyWriter writer(out, protocol);

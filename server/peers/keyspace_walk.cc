@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/record/store_key.h"
+#include "server/peers/cluster_errors.h"
 
 namespace cartwheel::server {
 namespace {
@@ -75,7 +76,9 @@ KeyspaceWalk::Step KeyspaceWalk::Listed(Page page) {
 KeyspaceWalk::Step KeyspaceWalk::Answered(std::span<const std::string> replies) {
   const auto failed = std::ranges::find_if(
       replies, [](const std::string& reply) { return reply.starts_with('-'); });
-  if (failed != replies.end()) return Done{*failed};
+  if (request_.Flushes())
+    deleted_ += static_cast<size_t>(std::ranges::count_if(replies, MayHaveWritten));
+  if (failed != replies.end()) return Failed(*failed);
   if (request_.Flushes()) return NextPage();
   const std::string wanted = request_.type.empty() ? ":1\r\n" : "+" + request_.type + "\r\n";
   auto reply = replies.begin();
@@ -84,6 +87,11 @@ KeyspaceWalk::Step KeyspaceWalk::Answered(std::span<const std::string> replies) 
   }
   std::erase_if(page_, [](const auto& key) { return !key.agreed; });
   return TakePage();
+}
+
+KeyspaceWalk::Done KeyspaceWalk::Failed(std::string reply) const {
+  if (deleted_ == 0) return {std::move(reply)};
+  return {ErrorReply(DescribePartlyDone(0, 1, reply), protocol_)};
 }
 
 KeyspaceWalk::Step KeyspaceWalk::TakePage() {

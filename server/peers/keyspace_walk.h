@@ -64,6 +64,8 @@ class KeyspaceWalk {
   Step Deleted() { return End(); }
   // The replies it waits for, in the order of the keys.
   Step Answered(std::span<const std::string> replies);
+  // It ends with this error reply, unless a flush has deleted keys already.
+  Done Failed(std::string reply) const;
 
  private:
   using Kind = KeyspaceRequest::Kind;
@@ -82,6 +84,7 @@ class KeyspaceWalk {
   std::vector<std::string> found_;
   size_t pages_ = 0;
   size_t looked_at_ = 0;
+  size_t deleted_ = 0;  // keys that a flush may have deleted
   // RANDOMKEY: the slot of a key is sought first, from a place of choice on, then the key in it:
   // else a database with few slots would nearly always give the first key of one.
   cluster::ScanPlace random_place_;
