@@ -227,7 +227,11 @@ cluster::RunStart BeginRun(const Config& config, uint64_t nonce, storage::Engine
   const bool is_original = storage::HasBirthmark(config.dir, before);
   const std::string birthmark = storage::NewBirthmark(config.dir, before);
   MarkRunning(config.dir, birthmark);
-  return {.boot_id = BootId(), .nonce = nonce, .birthmark = birthmark, .is_original = is_original};
+  return {.boot_id = BootId(),
+          .nonce = nonce,
+          .birthmark = birthmark,
+          .is_original = is_original,
+          .has_torn_log = engine.persistence().torn_bytes > 0};
 }
 
 int Serve(CommandLine command_line) {

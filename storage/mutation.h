@@ -87,6 +87,13 @@ enum class Mutation : uint8_t {
   kIgnoresLaterTerms,     // L5: a decider that finds a later term in a record goes on
   kVotesAfterLoss,        // L5: an owner that lost its disk counts at once
   kTakesTokensFromClock,  // L6: a token is the time of the decider's clock
+  kKeepsReceivedOfLost,   // R5: writes that a damaged disk has lost still count as received
+  kKeepsBorrowed,         // a node keeps the records that it has borrowed for one command
+  kIgnoresWatch,          // a transaction that runs command by command looks at no watched key
+  kBelievesOldHints,      // R14: a read shows what a stand-in holds and the owners have forgotten
+  kCountsBlankStandIns,   // R14: an update rests on a stand-in that knows nothing of the key
+  kAnswersWithoutSession,  // P10: a read may lack what its connection has seen
+  kShowsDrafts,            // R15: the items of a copy are shown before it has ended
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -167,6 +174,13 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "later",
     "amnesia",
     "clocks",
+    "keeps-received-of-lost",
+    "keeps-borrowed",
+    "ignores-watch",
+    "believes-old-hints",
+    "counts-blank-stand-ins",
+    "answers-without-session",
+    "shows-drafts",
 });
 
 inline Mutation planted_mutation = Mutation::kNone;

@@ -103,7 +103,8 @@ if(TARGET process_tests)
 endif()
 
 # Debian's own Python, which has its python3-redis.
-foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipeline.Order dynamo.Page dynamo.RingOfMd5)
+foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipeline.Order dynamo.Page dynamo.RingOfMd5
+    nothing_lost.Damage nothing_lost.Rename)
   string(REPLACE . "_test.py;" arguments ${suite})
   add_test(NAME process.${suite} COMMAND /usr/bin/python3 -B ${arguments}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/process)

@@ -74,7 +74,8 @@ Node::Request* Node::FindByWire(RequestId id) {
 
 std::optional<RequestId> Node::BeginRead(const KeyRef& ref, const Levels& levels,
                                          const Context* session, Time now,
-                                         std::vector<ItemPlace> places, Term term) {
+                                         std::vector<ItemPlace> places, Term term,
+                                         bool needs_knowledge) {
   if (by_id_.size() >= options_.max_requests) return std::nullopt;
   ++statistics_.reads;
   if (!in_cluster_) return FailedRead(ref, levels, now);
@@ -84,12 +85,17 @@ std::optional<RequestId> Node::BeginRead(const KeyRef& ref, const Levels& levels
   if (!store_.IsComplete(partition)) SeeOwnWrites(ref, partition, seen);
   ReadQuorum::Options options = options_.read;
   options.needs_majority = term != kNoTerm;
+  options.needs_knowledge = needs_knowledge;
   if (options.needs_majority) options.deadline_us /= 2;  // a plain write may go on without
   Request& request = Add(std::make_unique<Request>(std::in_place_type<ReadQuorum>, candidates,
                                                    levels, seen, options, now.monotonic_us),
                          ref, partition, now);
   request.term = term;
   request.pages = {.failures = catch_up_.failures(), .places = std::move(places)};
+  // A command that changes the key meets this node's record, whichever nodes answer.
+  if (!ring_.Owns(options_.self, partition)) {
+    if (const auto own = store_.ReadContainer(ref)) NoteOldHint(request, **own);
+  }
   Pump(request, now);
   return request.id;
 }
@@ -228,7 +234,9 @@ std::optional<Node::Event> Node::NextEvent() {
                       &read->merged(),
                       request->shows_turn == turn_,
                       request->pages.is_too_large,
-                      is_agreed};
+                      is_agreed,
+                      read->outcome()->session_missed && read->HaveAllAnswered(),
+                      read->IsSloppy()};
     }
     if (const auto* list = std::get_if<ListQuorum>(&request->quorum)) {
       return ListDone{request->id, request->failed ? kNothingRead : *list->outcome(), list};

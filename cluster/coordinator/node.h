@@ -38,6 +38,7 @@
 #include "cluster/coordinator/list_quorum.h"
 #include "cluster/coordinator/lone_reads.h"
 #include "cluster/coordinator/node_statistics.h"
+#include "cluster/coordinator/old_hints.h"
 #include "cluster/coordinator/page_catch_up.h"
 #include "cluster/coordinator/read_quorum.h"
 #include "cluster/coordinator/verification.h"
@@ -96,6 +97,8 @@ class Node {
     bool uncommitted = false;           // it shows what only the turn's commit makes last
     bool is_too_large = false;          // a collection, for this node, which is no owner
     bool is_agreed = false;             // a majority had all of it; only with a term
+    bool have_all_answered = false;     // every member has; only where the session was missed
+    bool is_sloppy = false;             // a stand-in had to be counted
   };
   struct WriteDone {
     RequestId id{};
@@ -174,10 +177,11 @@ class Node {
   // Merges what R replicas know. `session`: what the client has seen of the key; nullptr: nothing.
   // nullopt: too many requests are under way. Of a large collection: page_catch_up.h.
   // With a term, here and in BeginWrite, it needs a majority of owners that have promised no later
-  // one.
+  // one. `needs_knowledge`: as in ReadQuorum::Options.
   std::optional<RequestId> BeginRead(const KeyRef& ref, const Levels& levels,
                                      const Context* session, Time now,
-                                     std::vector<ItemPlace> places = {}, Term term = kNoTerm);
+                                     std::vector<ItemPlace> places = {}, Term term = kNoTerm,
+                                     bool needs_knowledge = false);
   bool ReadsPages(RequestId id) { return Find(id)->pages.is_paged; }
   // Whether a write can be begun: the caller then makes it in the store and says Written, all in
   // one turn. kNoReplicas, or kNotStored: nothing may be done. kBusy as above. `deletes`: full
@@ -258,6 +262,7 @@ class Node {
     int64_t began_us = 0;
     int64_t scheduled_us = 0;  // when the next look at its deadlines is due; 0: none is
     std::unique_ptr<ListKeys> listing;
+    std::unique_ptr<OldHints> old_hints;  // of a read; nullptr: no stand-in has anything
     bool reported = false;
     bool decided = false;     // a listing or a wait: it is among done_
     bool failed = false;      // a read: what it was answered here has not been kept
@@ -346,6 +351,10 @@ class Node {
   void AskForRead(Request& request, ReadQuorum& quorum, NodeId node, Time now);
   const std::optional<ContainerDigest>& Known(Request& request, const ReadQuorum& quorum);
   bool CatchUp(Request& request, NodeId from, const ReadReply& message, Time now);
+  bool JudgesForgotten(Partition partition) const {
+    return ring_.Owns(options_.self, partition) && store_.IsComplete(partition);
+  }
+  static bool NoteOldHint(Request& request, const Container& record);
   void AddHint(NodeId owner, const Request& request, Time now);
   void AnswerOwnRead(Request& request, ReadQuorum& quorum, Time now);
   DotList ReceivedOf(const DotList& dots, Partition partition);

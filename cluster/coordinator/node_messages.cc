@@ -4,23 +4,11 @@
 
 #include "cluster/base/slot.h"
 #include "cluster/coordinator/node.h"
-#include "cluster/record/removed.h"
 #include "cluster/replica/page_answers.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
 namespace {
-
-// An owner that rebuilds may hold what was deleted, and forgotten, while it did not hear of it.
-// This complete owner knows: it has received it, and has no record any more. Of a record the read
-// knows already what it said when it was asked; what was written since is not to be mixed with
-// that.
-Container WithoutRemoved(LocalStore& store, const KeyRef& ref, Container theirs) {
-  const auto own = store.ReadContainer(ref);
-  if (!own || !(*own)->context.empty()) return theirs;
-  DropRemovedAtPeer(theirs, nullptr, store.VnodeOf(PartitionOfKey(ref.key)).received);
-  return theirs;
-}
 
 // Once it has said that it owes nobody anything, it is taken out: what came after that would be
 // lost.
@@ -202,16 +190,23 @@ void Node::On(NodeId from, const ReadReply& message, Time now) {
   if (message.refusal != Refusal::kNone || in_vain) {
     quorum->Lost(from, now.monotonic_us);
   } else {
-    if (ring_.Owns(from, request->partition)) {
-      peers_.LearnActor(from, request->partition, message.actor);
-    }
+    const bool is_owner = ring_.Owns(from, request->partition);
+    if (is_owner) peers_.LearnActor(from, request->partition, message.actor);
     const Container* container = message.container ? &*message.container : nullptr;
+    // A stand-in, and an owner that rebuilds, may hold what was deleted and forgotten (R14).
+    const bool may_be_old =
+        container != nullptr &&
+        (is_owner ? !message.complete : !IsPlanted(Mutation::kBelievesOldHints));
     std::optional<Container> kept;
-    const bool may_be_old = container != nullptr && !message.complete;
-    if (may_be_old && ring_.Owns(options_.self, request->partition) &&
-        store_.IsComplete(request->partition)) {
-      container = &kept.emplace(WithoutRemoved(store_, request->ref(), *container));
+    if (may_be_old && JudgesForgotten(request->partition)) {
+      kept = store_.WithoutForgotten(request->ref(), *container, now.unix_ms);
+    } else if (may_be_old && !is_owner && !quorum->outcome() && NoteOldHint(*request, *container)) {
+      return Restart(*request, now);
+    } else if (is_owner && message.complete && !message.as_known && request->old_hints) {
+      kept = request->old_hints->WithDeletions(message.container.value_or(Container()),
+                                               message.received);
     }
+    if (kept) container = &*kept;
     if (message.pages && container != nullptr && !ring_.Owns(options_.self, request->partition)) {
       container = &kept.emplace(Sync(*container, message.pages->pages));
     }

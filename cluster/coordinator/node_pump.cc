@@ -67,16 +67,26 @@ void Node::AskForRead(Request& request, ReadQuorum& quorum, NodeId node, Time no
   auto pages = catch_up_.Question(node, request.ref(), request.pages);
   const bool wants_root = pages && pages->at_once;
   const Term term = ring_.Owns(node, request.partition) ? request.term : kNoTerm;
+  DotList dots = quorum.session_dots();
+  if (const auto& hints = request.old_hints)
+    dots.insert(dots.end(), hints->dots().begin(), hints->dots().end());
   const bool sent =
       (term == kNoTerm || peers_.Takes(node, kTakesTerms)) &&
       peers_.SendAnyway(node, Read{.id = request.wire_id(),
                                    .ref = request.ref(),
                                    .epoch = request.epoch,
-                                   .session_dots = quorum.session_dots(),
+                                   .session_dots = std::move(dots),
                                    .known = wants_root ? std::nullopt : Known(request, quorum),
                                    .pages = std::move(pages),
                                    .term = term});
   if (!sent) quorum.Lost(node, now.monotonic_us);
+}
+
+// Returns whether the owners have to be asked about more dots.
+bool Node::NoteOldHint(Request& request, const Container& record) {
+  if (record.IsDeleted() || IsPlanted(Mutation::kBelievesOldHints)) return false;
+  if (request.old_hints == nullptr) request.old_hints = std::make_unique<OldHints>();
+  return request.old_hints->Add(record);
 }
 
 // Replicas mostly agree: then nobody has to send what is here already.

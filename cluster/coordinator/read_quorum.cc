@@ -70,6 +70,7 @@ void ReadQuorum::Ask(size_t candidate, int64_t now_us) {
        .silent_at_us = now_us + (at->healthy ? options_.rpc_timeout_us : options_.hedge_after_us)});
   outputs_.emplace_back(Send{at->node});
   candidates_.erase(at);
+  has_asked_all_ = candidates_.empty();
 }
 
 bool ReadQuorum::AskNext(bool owners_only, int64_t now_us) {
@@ -85,6 +86,15 @@ bool ReadQuorum::AskNext(bool owners_only, int64_t now_us) {
 void ReadQuorum::Answered(NodeId node, const Answer& answer, int64_t now_us) {
   const auto asked = std::ranges::find(asked_, node, &Asked::node);
   if (over_ || asked == asked_.end() || asked->state == Asked::State::kAnswered) return;
+  const Asked* const same = Find(answer.same_as);
+  asked->is_blank = same != nullptr
+                        ? same->is_blank
+                        : answer.container == nullptr ||
+                              (answer.container->context.empty() && !answer.container->paging);
+  if (options_.needs_knowledge && !asked->owner && asked->is_blank) {
+    asked->state = Asked::State::kBlank;
+    return Advance(now_us);
+  }
   asked->state = Asked::State::kAnswered;
   asked->complete = answer.complete;
   asked->actor = answer.actor;
@@ -99,7 +109,6 @@ void ReadQuorum::Answered(NodeId node, const Answer& answer, int64_t now_us) {
     }
   }
   if (answer.same_as != kNoNode) {
-    const Asked* const same = Find(answer.same_as);
     storage::Check(asked->complete && same != nullptr && same->Counts(),
                    "who is the same as another is complete, as that one is");
     asked->has_record = same->has_record;
@@ -129,6 +138,12 @@ const ReadQuorum::Asked* ReadQuorum::Find(NodeId node) const {
 bool ReadQuorum::Knows(NodeId node) const {
   const Asked* const asked = Find(node);
   return asked != nullptr && asked->Counts() && asked->merge == merge_;
+}
+
+bool ReadQuorum::HaveAllAnswered() const {
+  return has_asked_all_ && std::ranges::all_of(asked_, [](const Asked& asked) {
+           return asked.Answered() || asked.state == Asked::State::kBlank;
+         });
 }
 
 bool ReadQuorum::IsAgreed() const {

@@ -7,7 +7,8 @@
 // owner that answered less than the whole gets a Repair.
 //
 // A node that is no owner counts to R in place of an owner that cannot be reached, which it may
-// have stood in for; never in place of one that is merely slow, or rebuilds.
+// have stood in for; never in place of one that is merely slow, or rebuilds. Where the caller is
+// going to write what it reads, such a node counts only if it has a record of the key.
 //
 // An owner that rebuilds its data may hold what was deleted long ago, and may lack what it had
 // acknowledged before. So its answer does not count to R, and is merged only when there is no
@@ -60,7 +61,8 @@ class ReadQuorum {
     int64_t rpc_timeout_us = 250'000;
     // When the client is told, whatever is known.
     int64_t deadline_us = 1'000'000;
-    bool needs_majority = false;  // the read is for a decision
+    bool needs_majority = false;   // the read is for a decision
+    bool needs_knowledge = false;  // a stand-in without a record does not count
   };
 
   struct Answer {
@@ -118,6 +120,10 @@ class ReadQuorum {
   bool IsOver() const { return over_; }
   // Whether the merge so far is what this complete node answered.
   bool Knows(NodeId node) const;
+  // Whether every node that could know of the key has answered.
+  bool HaveAllAnswered() const;
+  // Whether fewer than R owners have answered.
+  bool IsSloppy() const { return Count(&Asked::Answered).owners < levels_.r; }
   // Whether PR owners have answered all of it.
   bool IsAgreed() const;
   // Valid until the next call that is not const.
@@ -125,7 +131,7 @@ class ReadQuorum {
 
  private:
   struct Asked {
-    enum class State : uint8_t { kWaiting, kSilent, kFailed, kAnswered };
+    enum class State : uint8_t { kWaiting, kSilent, kFailed, kBlank, kAnswered };
     NodeId node;
     bool owner;
     bool healthy;  // when it was asked
@@ -133,6 +139,7 @@ class ReadQuorum {
     State state = State::kWaiting;
     bool complete = false;
     bool has_record = false;
+    bool is_blank = false;  // it knows of no write to the key
     ActorId actor{};
     // The merge that it was equal to; kLacking: it was equal to none.
     uint64_t merge = 0;
@@ -191,6 +198,7 @@ class ReadQuorum {
   int64_t hedge_at_us_;
   int64_t deadline_us_;
   bool hedged_ = false;
+  bool has_asked_all_ = false;
   bool asks_no_more_ = false;  // the deadline has passed
   bool over_ = false;
   DotList session_dots_;

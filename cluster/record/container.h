@@ -128,8 +128,8 @@ struct Page {
 };
 
 struct Paging {
-  // Encoded ReceivedDots, or empty. Items and increments with these dots are removed, whatever
-  // their pages say (docs/versions.md: R11).
+  // Empty, or the dots that are cleared and the drafts, encoded as pages.h says. Whatever the pages
+  // say, cleared items are removed (docs/versions.md: R11), and drafts are not shown (R15).
   std::string cleared;
   // Only in a message: the pages that travel with the root.
   std::vector<Page> pages;

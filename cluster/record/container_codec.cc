@@ -292,7 +292,7 @@ void TakePaging(ContainerReader& in, Container& root) {
   Paging& paging = root.paging.emplace();
   paging.cleared = in.Bytes(in.Varint());
   if (in.actors() == nullptr) {
-    return in.Require(EncodeCleared(DecodeCleared(paging.cleared)) == paging.cleared);
+    return in.Require(JoinCleared(paging.cleared, {}) == paging.cleared);
   }
   paging.type = Type{in.Byte()};
   in.Require(paging.type <= Type::kHash);

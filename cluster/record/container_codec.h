@@ -13,8 +13,9 @@
 //           name, counter; and the elements (element_codec.h). Behind the sums of a reset these
 //           counters have the varint number of `reset_by`, and its actor if that is not 0
 //   format 4, of a root: as format 3, whose elements are expiries; varint length and the dots that
-//           are cleared. Then in the stored form: u8 type, and the strays as a context. In a
-//           message: varint number of pages, of each: u64 first place, u64 last place, container
+//           are cleared, with the drafts (pages.h). Then in the stored form: u8 type, and the
+//           strays as a context. In a message: varint number of pages, of each: u64 first place,
+//           u64 last place, container
 //   u32     stored form only: RecordChecksum of all that
 //
 // The number of the last decision stands in the context, as the interval from 1 of the actor

@@ -35,6 +35,10 @@ struct ElementsChange {
   Type type = Type::kHash;
   // Everything that is known of the key goes before: it did not exist, or becomes another.
   bool replaces = false;
+  // A collection that is written in slices is a draft, which no command sees (docs/versions.md:
+  // R15). The change that ends the draft has no items, and replaces what the key held.
+  enum class Draft : uint8_t { kNone, kBegins, kGoesOn, kEnds };
+  Draft draft = Draft::kNone;
   ExpireAt expire_at = kNoExpiry;  // of one that replaces
   boost::container::small_vector<Dot, 1> dropped;
   boost::container::small_vector<ItemPlace, 1> dropped_at;  // the place of each
@@ -80,6 +84,7 @@ struct ElementsChange {
   // Of one step: what the next command does after this one. Both own their bytes.
   void Follow(ElementsChange next);
 
+  bool is_unseen() const { return draft == Draft::kBegins || draft == Draft::kGoesOn; }
   bool empty() const {
     return !replaces && dropped.empty() && puts.empty() && added.empty() && reset.empty();
   }

@@ -8,6 +8,7 @@
 #include <xxhash.h>
 
 #include "cluster/base/slot.h"
+#include "cluster/record/pages.h"
 #include "cluster/record/store_key.h"
 #include "storage/check.h"
 
@@ -72,7 +73,7 @@ uint64_t DigestOfLive(const Container& container) {
 }
 
 RecordDigest DigestOfRecord(std::string_view store_key, const Container& container) {
-  if (container.IsDeleted()) return 0;
+  if (container.IsDeleted() && !HasDrafts(container)) return 0;
   uint64_t live = DigestOfLive(container);
   if (const OptionalPaging& paging = container.paging)
     live ^= XXH3_64bits(paging->cleared.data(), paging->cleared.size());

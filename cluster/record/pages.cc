@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "cluster/base/byte_fields.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -46,11 +47,8 @@ Container AsPaged(Container container) {
 Container SyncPaged(Container a, Container b) {
   OptionalPaging ours = std::exchange(a.paging, {});
   OptionalPaging theirs = std::exchange(b.paging, {});
-  if (ours->cleared != theirs->cleared && !theirs->cleared.empty()) {
-    ReceivedDots cleared = DecodeCleared(ours->cleared);
-    cleared.Join(DecodeCleared(theirs->cleared));
-    ours->cleared = EncodeCleared(cleared);
-  }
+  if (ours->cleared != theirs->cleared && !theirs->cleared.empty())
+    ours->cleared = JoinCleared(ours->cleared, theirs->cleared);
   std::ranges::move(theirs->pages, std::back_inserter(ours->pages));
   Container both = Sync(a, b);
   both.paging = std::move(ours);
@@ -145,10 +143,38 @@ ReceivedDots DecodeCleared(std::string_view cleared) {
   return dots;
 }
 
-std::string EncodeCleared(const ReceivedDots& cleared) {
+Context DecodeDrafts(std::string_view cleared) {
+  ReceivedDots dots;
+  if (cleared.empty() || !ReceivedDots::TakeFrom(cleared, dots)) return {};
+  Context drafts;
+  for (ByteReader in(cleared); !in.empty();) {
+    const Context::Interval draft{in.Name<ActorId>(), in.Varint(), in.Varint()};
+    const bool fits_a_set = draft.last - draft.first < ReceivedDots::kMaxAboveBases / 2;
+    if (!in.ok() || !fits_a_set || !drafts.AppendInterval(draft)) return {};
+  }
+  return drafts;
+}
+
+std::string EncodeCleared(const ReceivedDots& cleared, const Context& drafts) {
+  std::string of_drafts;
+  for (const auto& [actor, first, last] : drafts.intervals()) {
+    if (!cleared.Has({actor, first})) ByteWriter(of_drafts).Name(actor).Varint(first).Varint(last);
+  }
   std::string bytes;
-  if (cleared != ReceivedDots()) cleared.EncodeTo(bytes);
-  return bytes;
+  if (cleared != ReceivedDots() || !of_drafts.empty()) cleared.EncodeTo(bytes);
+  return bytes + of_drafts;
+}
+
+std::string JoinCleared(std::string_view a, std::string_view b) {
+  ReceivedDots cleared = DecodeCleared(a);
+  cleared.Join(DecodeCleared(b));
+  Context drafts = DecodeDrafts(a);
+  drafts.Join(DecodeDrafts(b));
+  return EncodeCleared(cleared, drafts);
+}
+
+bool HasDrafts(const Container& root) {
+  return root.paging && !DecodeDrafts(root.paging->cleared).empty();
 }
 
 bool DropCleared(Container& page, const ReceivedDots& cleared) {

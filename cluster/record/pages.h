@@ -36,9 +36,14 @@ size_t StoredBytesOfItems(const Container& container);
 // Of elements, and of the last increments of counts.
 DotList LiveDotsOfItems(const Container& page);
 
-// Paging::cleared as a set, and back.
+// Paging::cleared has the dots that are cleared, and behind them for each draft: u64 actor, varint
+// first number, varint last number. A draft has ended once its first dot is cleared, and is left
+// out then.
 ReceivedDots DecodeCleared(std::string_view cleared);
-std::string EncodeCleared(const ReceivedDots& cleared);
+Context DecodeDrafts(std::string_view cleared);
+std::string EncodeCleared(const ReceivedDots& cleared, const Context& drafts = {});
+std::string JoinCleared(std::string_view a, std::string_view b);
+bool HasDrafts(const Container& root);
 // Removes the items and resets the counts that have these dots. Returns whether there were any.
 bool DropIf(Container& page, const std::function<bool(Dot)>& goes);
 bool DropCleared(Container& page, const ReceivedDots& cleared);

@@ -1,6 +1,7 @@
 #include "cluster/record/received_dots.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <utility>
@@ -87,12 +88,14 @@ class ReceivedDots::Above {
       roaring_bitmap_or_inplace(At(high), bitmap.get());
     }
   }
-  void RemoveUpTo(uint64_t number) {
-    bitmaps_.erase(bitmaps_.begin(), bitmaps_.lower_bound(HighOf(number)));
-    const auto first = bitmaps_.begin();
-    if (first == bitmaps_.end() || first->first != HighOf(number)) return;
-    roaring_bitmap_remove_range_closed(first->second.get(), 0, LowOf(number));
-    if (roaring_bitmap_is_empty(first->second.get())) bitmaps_.erase(first);
+  void Remove(Run run) {
+    for (auto at = bitmaps_.lower_bound(HighOf(run.first));
+         at != bitmaps_.end() && at->first <= HighOf(run.last);) {
+      roaring_bitmap_remove_range_closed(
+          at->second.get(), at->first == HighOf(run.first) ? LowOf(run.first) : 0,
+          at->first == HighOf(run.last) ? LowOf(run.last) : UINT32_MAX);
+      at = roaring_bitmap_is_empty(at->second.get()) ? bitmaps_.erase(at) : std::next(at);
+    }
   }
 
   // The last of the numbers after `number` that are all here; `number` itself if the next is not.
@@ -204,13 +207,31 @@ void ReceivedDots::Raise(OfActor& of_actor, uint64_t number) {
   of_actor.base = std::max(of_actor.base, number);
   if (!of_actor.above) return;
   of_actor.base = of_actor.above->LastAfter(of_actor.base);
-  of_actor.above->RemoveUpTo(of_actor.base);
+  of_actor.above->Remove({0, of_actor.base});
   if (of_actor.above->empty()) of_actor.above.reset();
 }
 
 void ReceivedDots::RaiseBase(ActorId actor, uint64_t number) {
   storage::Check(number <= kMaxDotNumber, "a dot's number is in its bounds");
   if (number != 0) Raise(of_actor_[actor], number);
+}
+
+void ReceivedDots::AddAll(ActorId actor, uint64_t first, uint64_t last) {
+  OfActor& of_actor = of_actor_[actor];
+  if (!of_actor.above) of_actor.above = std::make_unique<Above>();
+  of_actor.above->Add({first, last});
+  Raise(of_actor, of_actor.base);
+}
+
+void ReceivedDots::RemoveAll(ActorId actor, uint64_t first, uint64_t last) {
+  storage::Check(!IsClosed(actor), "a closed actor has too many numbers for a set");
+  OfActor& of_actor = of_actor_[actor];
+  if (!of_actor.above) of_actor.above = std::make_unique<Above>();
+  if (of_actor.base > last) of_actor.above->Add({last + 1, of_actor.base});
+  of_actor.above->Remove({first, last});
+  of_actor.base = std::min(of_actor.base, first - 1);
+  if (of_actor.above->empty()) of_actor.above.reset();
+  if (of_actor.base == 0 && !of_actor.above) of_actor_.erase(actor);
 }
 
 void ReceivedDots::Join(const ReceivedDots& other) {

@@ -40,6 +40,9 @@ class ReceivedDots {
   // yet. So is an actor that is nobody's any more (actor_retirement.h).
   void Close(ActorId actor) { RaiseBase(actor, kMaxDotNumber); }
   bool IsClosed(ActorId actor) const { return BaseOf(actor) == kMaxDotNumber; }
+  // Both take every number from `first` to `last`. RemoveAll is not for an actor that is closed.
+  void AddAll(ActorId actor, uint64_t first, uint64_t last);
+  void RemoveAll(ActorId actor, uint64_t first, uint64_t last);
   void Join(const ReceivedDots& other);
   // Whether all that the other has is here.
   bool Includes(const ReceivedDots& other) const;

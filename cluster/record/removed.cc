@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/record/pages.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -45,7 +46,7 @@ void DropRemovedAtPeer(Container& container, const Container* at_peer,
 }
 
 bool HasLost(const Container& theirs, const Container& here, const ReceivedDots& received) {
-  const auto is_lost = [&](Dot dot) { return received.Has(dot) && !here.context.Covers(dot); };
+  const auto is_lost = [&](Dot dot) { return !here.context.Covers(dot) && received.Has(dot); };
   const auto has_lost_count = [&](const Counter& counter) {
     return std::ranges::any_of(counter.entries(), [&](const Counter::Entry& entry) {
       return entry.IsLive() && is_lost(entry.last());
@@ -55,6 +56,14 @@ bool HasLost(const Container& theirs, const Container& here, const ReceivedDots&
          std::ranges::any_of(theirs.elements, is_lost, &Element::dot) ||
          has_lost_count(theirs.counter) ||
          std::ranges::any_of(theirs.element_counters, has_lost_count, &ElementCounter::counter);
+}
+
+void DropForgotten(Container& theirs, const Container& here, const ReceivedDots& received) {
+  const auto is_gone = [&](Dot dot) { return !here.context.Covers(dot) && received.Has(dot); };
+  const auto gone = std::ranges::remove_if(theirs.versions, is_gone, &Version::dot);
+  theirs.versions.erase(gone.begin(), gone.end());
+  theirs.counter.ResetIf([&](const Counter::Entry& entry) { return is_gone(entry.last()); });
+  DropIf(theirs, is_gone);
 }
 
 }  // namespace cartwheel::cluster

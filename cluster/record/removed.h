@@ -31,5 +31,7 @@ void DropRemovedAtPeer(Container& container, const Container* at_peer,
 
 // Whether something that is live in `theirs` was received here, and is gone without a trace.
 bool HasLost(const Container& theirs, const Container& here, const ReceivedDots& received);
+// Drops just that from `theirs`, and leaves the rest to a merge with `here`.
+void DropForgotten(Container& theirs, const Container& here, const ReceivedDots& received);
 
 }  // namespace cartwheel::cluster

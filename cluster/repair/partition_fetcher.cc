@@ -53,9 +53,11 @@ bool PartitionFetcher::FindJobs(int64_t now_us) {
       job->second = Job();
       job->second.since_us = now_us;
       job->second.epoch = epoch;
+      job->second.actor = store_.ActorOf(partition);
     }
     // Whom it waited for may be gone by now.
-    if (!job->second.pass && HasEnough(partition, job->second)) {
+    if (!job->second.pass && !BeginsAgainAfterLoss(partition, job->second) &&
+        HasEnough(partition, job->second)) {
       store_.MarkComplete(partition);
       jobs_.erase(job);
       changed = true;
@@ -85,6 +87,15 @@ std::vector<NodeId> PartitionFetcher::SourcesOf(Partition partition) const {
     sources.insert(goes ? sources.begin() : sources.end(), holders[i]);
   }
   return sources;
+}
+
+// A replica that has lost records meanwhile may lack what the sources have brought or left out.
+bool PartitionFetcher::BeginsAgainAfterLoss(Partition partition, Job& job) {
+  const ActorId actor = store_.ActorOf(partition);
+  if (std::exchange(job.actor, actor) == actor) return false;
+  job.passed.clear();
+  job.doubted.clear();
+  return true;
 }
 
 bool PartitionFetcher::HasEnough(Partition partition, const Job& job) const {
@@ -132,6 +143,7 @@ bool PartitionFetcher::FinishPasses() {
     if (!job.pass->kept || MustCompare(partition, *job.pass)) continue;
     const FetchPass pass = std::move(*job.pass);
     EndPass(partition, job);
+    if (BeginsAgainAfterLoss(partition, job)) continue;
     store_.JoinReceived(partition, pass.word->received);
     store_.promises().Promise(partition, pass.word->promised);
     (pass.word->rebuilding ? job.doubted : job.passed).insert(pass.source);

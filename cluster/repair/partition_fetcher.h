@@ -114,6 +114,7 @@ class PartitionFetcher {
     std::optional<FetchPass> pass;
     std::set<NodeId> passed;   // and complete
     std::set<NodeId> doubted;  // passed, but rebuilding as well
+    ActorId actor{};           // of this replica, when those passes began
     int64_t since_us = 0;
     int64_t not_before_us = 0;
     uint64_t epoch = 0;            // of the partition
@@ -122,6 +123,7 @@ class PartitionFetcher {
 
   bool FindJobs(int64_t now_us);
   std::vector<NodeId> SourcesOf(Partition partition) const;
+  bool BeginsAgainAfterLoss(Partition partition, Job& job);
   bool HasEnough(Partition partition, const Job& job) const;
   bool FinishPasses();
   bool MustCompare(Partition partition, const FetchPass& pass);

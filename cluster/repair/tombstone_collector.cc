@@ -159,7 +159,8 @@ bool TombstoneCollector::CompleteIfAllIsHere(Partition partition) {
   // What comes here is complete when it has been brought (partition_fetcher.h).
   if (store_.IsComplete(partition) || ring_.IsMoving(partition)) return false;
   const auto heard = bases_.find(partition);
-  if (heard == bases_.end()) return false;
+  // What the owners have told may be from before the writes that were lost here.
+  if (heard == bases_.end() || store_.pages().records().losses().HasAny(partition)) return false;
   const std::vector<NodeId> others = OtherOwnersOf(partition);
   if (!heard->second.IsAllHere(others, store_.VnodeOf(partition).received)) return false;
   for (const NodeId node : others)

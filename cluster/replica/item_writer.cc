@@ -141,6 +141,18 @@ void ItemWriter::ChangePages(LargeCollection& large, const ElementsChange& chang
   pages_->Settle(large);
 }
 
+// Each item takes one dot, so the draft knows them in advance.
+void ItemWriter::AddToDraft(LargeCollection& large, const ElementsChange& change, Hlc now) {
+  const Vnode& vnode = records_->vnodes().Of(large.partition());
+  const auto begun = large.DraftOf(vnode.actor);
+  const bool goes_on = begun && change.draft == ElementsChange::Draft::kGoesOn;
+  Context draft;
+  draft.AppendInterval(
+      {vnode.actor, goes_on ? begun->first : vnode.counter, vnode.counter + change.puts.size()});
+  pages_->AddDrafts(large, draft);
+  ChangePages(large, change, {.now = now, .is_late = true});
+}
+
 void ItemWriter::ChangePage(LargeCollection& large, PageRange range, const ElementsChange& change,
                             const Terms& terms) {
   pages_->LoadToChange(large, range, page_, /*leaves_packed=*/IsOfFew(change) && !terms.is_late);
@@ -179,16 +191,18 @@ void ItemWriter::RemoveAll(LargeCollection& large) {
   records_->LoadToChange(page_);
   NoteDeletion(page_.container, Mint(partition));
   records_->Save(page_, 0);
-  const ReceivedDots received = records_->vnodes().ReceivedWithTurn(partition);
+  ReceivedDots received = records_->vnodes().ReceivedWithTurn(partition);
   const bool has_strays =
       !records_->IsComplete(partition) || !IsAllReceived(large.strays, received);
   if (has_strays && !IsPlanted(Mutation::kClearsOnlyReceived)) {
     RemoveIf(large, [&received](Dot dot) { return !received.Has(dot); });
   }
+  PageStore::SpareDrafts(large, received);
   pages_->Clear(large, received, /*is_all=*/true);
 }
 
-void ItemWriter::RemoveIf(LargeCollection& large, const std::function<bool(Dot)>& goes) {
+void ItemWriter::RemoveIf(LargeCollection& large, const std::function<bool(Dot)>& is_chosen) {
+  const auto goes = [&](Dot dot) { return is_chosen(dot) && !large.drafts.Covers(dot); };
   for (uint64_t rank = 0; rank < large.directory.items();) {
     uint64_t within = rank;
     const PageDirectory::Entry entry = large.directory.OfRank(within);

@@ -33,14 +33,17 @@ class ItemWriter {
   // Makes a root and pages of a record, and saves them.
   void Split(StoredRecord& record);
 
-  // These three save what they change. `is_late`: items may have come since the command decided.
+  // These four save what they change. `is_late`: items may have come since the command decided.
   struct Terms {
     Hlc now;
     bool is_read = false;
     bool is_late = false;
   };
   void ChangePages(LargeCollection& large, const ElementsChange& change, const Terms& terms);
-  void RemoveIf(LargeCollection& large, const std::function<bool(Dot)>& goes);
+  // The draft begins at the last dot that was minted, or goes on.
+  void AddToDraft(LargeCollection& large, const ElementsChange& change, Hlc now);
+  // These two leave drafts.
+  void RemoveIf(LargeCollection& large, const std::function<bool(Dot)>& is_chosen);
   void RemoveAll(LargeCollection& large);
 
   // Returns the pages that the write has changed. They borrow from the engine.

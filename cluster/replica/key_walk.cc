@@ -58,8 +58,11 @@ bool KeyWalk::MayBeHidden() const {
 }
 
 bool KeyWalk::Read(Container& out) const {
-  const ActorTable& actors = records_.ActorsOf(PartitionOf(parts_->slot));
-  return DecodeStored(cursor_->key(), cursor_->value(), actors, out).has_value();
+  const Partition partition = PartitionOf(parts_->slot);
+  if (DecodeStored(cursor_->key(), cursor_->value(), records_.ActorsOf(partition), out))
+    return true;
+  records_.NoteLoss(partition, cursor_->key());
+  return false;
 }
 
 }  // namespace cartwheel::cluster

@@ -36,6 +36,7 @@ class KeyWalk {
   size_t bytes() const { return cursor_->key().size() + cursor_->value().size(); }
   // Whether it has to be read to know if clients are shown anything: false where they are.
   bool MayBeHidden() const;
+  bool IsRoot() const { return PeekIsRoot(cursor_->value()); }
   // Reads all that is known of it; its values are views. Returns false if the record is damaged.
   bool Read(Container& out) const;
 

@@ -59,6 +59,14 @@ KeyRef LargeCollection::ref() const {
   return {parts.database, parts.key};
 }
 
+std::optional<Context::Interval> LargeCollection::DraftOf(ActorId actor) const {
+  std::optional<Context::Interval> last;
+  for (const Context::Interval& draft : drafts.intervals()) {
+    if (draft.actor == actor) last = draft;
+  }
+  return last;
+}
+
 size_t LargeCollection::memory_bytes() const {
   return sizeof(LargeCollection) + store_key.size() + directory.memory_bytes() +
          order.memory_bytes();

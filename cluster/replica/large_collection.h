@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,7 @@ struct LargeCollection {
   // As the root has them.
   Type type = Type::kString;
   ReceivedDots cleared;
+  Context drafts;
   Context strays;
 
   Survey order_survey;
@@ -44,6 +46,8 @@ struct LargeCollection {
 
   Partition partition() const { return PartitionOf(SlotIn(store_key)); }
   KeyRef ref() const;
+  // Returns the draft that the actor has begun last, or nullopt if it has none.
+  std::optional<Context::Interval> DraftOf(ActorId actor) const;
   size_t memory_bytes() const;
 };
 

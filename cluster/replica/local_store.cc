@@ -6,6 +6,7 @@
 #include "cluster/record/shown_value.h"
 #include "cluster/record/store_key.h"
 #include "cluster/replica/database_walk.h"
+#include "cluster/replica/salvage.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -34,16 +35,19 @@ LocalStore::LocalStore(storage::Engine& engine, const DatabaseCounts& counts,
                                              damage_)),
       hints_(std::make_unique<Hints>(engine)),
       promises_(std::make_unique<Promises>(engine)),
-      pages_(std::make_unique<PageStore>(*records_, *hints_, options.actor_seed << 1 | 1,
-                                         options.may_have_lost_writes)),
+      pages_(std::make_unique<PageStore>(*records_, *hints_, options.actor_seed << 1 | 1)),
       page_work_(std::make_unique<PageWork>(*pages_)),
       evictor_(*pages_),
       reaper_(*pages_),
       reader_(*pages_),
       items_(*pages_),
       runs_(engine, options.start, options.always_durable) {
+  if (options.may_have_lost_writes || !damage_.empty()) Salvage(*pages_);
   const bool lost = options.may_have_lost_writes || (is_new && !ownership().alone);
-  if (lost || runs_.past() == Past::kMayLack) {
+  if (options.may_have_lost_writes && !ownership().alone) {
+    for (Partition partition = 0; partition < kPartitions; ++partition)
+      records_->losses().NoteAll(partition);
+  } else if (lost || runs_.past() == Past::kMayLack) {
     vnodes().RotateAll();
   } else if (runs_.past() == Past::kMayBeOld) {
     vnodes().TakeNewActors();
@@ -223,8 +227,10 @@ KeyPage LocalStore::List(Database database, ScanPlace from, ScanPlace until, siz
 // ---- the commit
 
 storage::Result<void> LocalStore::Commit() {
-  for (const std::string& store_key : borrowed_) DropBorrowed(store_key);
-  borrowed_.clear();
+  if (!keeps_borrowed_) {
+    for (const std::string& store_key : borrowed_) DropBorrowed(store_key);
+    borrowed_.clear();
+  }
   pages_->Stage();
   promises_->Stage();
   records_->StageCounts();

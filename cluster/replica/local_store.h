@@ -66,7 +66,7 @@ class LocalStore {
   struct Options {
     // Of a cryptographic source, new for every start.
     uint64_t actor_seed = 0;
-    // Committed writes are known to have been lost since the store was last open.
+    // The log had holes: any committed write may be lost, while later ones are here.
     bool may_have_lost_writes = false;
     // With it the store finds out whether some were, or its data are of an earlier time.
     RunStart start{};
@@ -220,9 +220,7 @@ class LocalStore {
   // Takes in the copy of a key that another node sends, with the `dots` of the writes that it
   // brings (docs/versions.md calls it R1: apply.h). True when the visible state changed. The copy
   // must not be what ReadContainer returned. Refuses
-  //   kFailed      the record here is damaged. What it knew is lost: with the received dots alone
-  //                the copy's live versions would look like ones that were removed here, and
-  //                without them removed ones would come back. So it waits for a write or repair;
+  //   kFailed      the record here is damaged, and no rebuild is going to mend it (losses.h);
   //   kFull        together they are larger than a record can be, or RefuseValues holds.
   //   kBusy        a command holds the key (page_work.h).
   // A copy that knows writes of this vnode's own that it never made shows that its data went back
@@ -235,9 +233,14 @@ class LocalStore {
   // Returns the copy that a delta stands for, or nullopt if this replica cannot tell.
   std::optional<OwnedContainer> WholeCopyOf(const KeyRef& ref, const Container& changed,
                                             const Delta& delta);
-  // A node that is no owner is going to take in the pages of a key, for one command. Those that it
-  // owes to no node go now, and again with the turn's commit.
+  // Returns what another replica has of a key, without what was deleted here and forgotten since.
+  // Only a complete owner can tell.
+  Container WithoutForgotten(const KeyRef& ref, Container theirs, int64_t now_ms);
+  // A node that is no owner is going to take in a key for one command. The records of the key that
+  // it owes to no node go now, and again with the turn's commit, ...
   void Borrow(const KeyRef& ref);
+  // ... unless that command has not ended yet.
+  void KeepBorrowed(bool keep) { keeps_borrowed_ = keep; }
   void RefuseValues(bool refuse) { refuses_values_ = refuse; }  // of copies; deletions are taken
 
   // The vnode's present incarnation; the first call makes it, and it is stored with the turn.
@@ -248,7 +251,11 @@ class LocalStore {
   bool IsComplete(Partition partition) const { return records_->IsComplete(partition); }
   // Whether it held records when it began to rebuild: others may have removed, and forgotten, what
   // is still live in them.
-  bool HoldsEarlierRecords(Partition partition) const { return holds_earlier_[partition]; }
+  bool HoldsEarlierRecords(Partition partition) const {
+    return holds_earlier_[partition] || records_->losses().HasAny(partition);
+  }
+  // Damaged records that this owner has found since the start.
+  uint64_t lost_records() const { return records_->losses().count(); }
   // Another owner has received this. Writes of this vnode's own among it that it never made show
   // that its data went back in time: as in MergeCopy. True: so it is.
   bool RotateIfBehind(Partition partition, const ReceivedDots& received);
@@ -386,6 +393,7 @@ class LocalStore {
                    const Seen* seen);
   void WritePaged(const Change& change, std::optional<Type> shown, int64_t now_ms,
                   const Seen* seen);
+  void WriteDraft(const ElementsChange& items, int64_t now_ms);
   void ChangeElements(const ElementsChange& change, int64_t now_ms, const Seen* seen);
   void Delete(StoredRecord& record, int64_t now_ms, const Seen* seen);
   void CopyPaged(const ElementsChange* change);
@@ -399,6 +407,8 @@ class LocalStore {
   bool ForgetPaged(const std::string& store_key, const Floor& floor);
   void Copy(StoredRecord& record, int64_t now_ms);
 
+  void DropDamaged();
+  void LookForLoss(const Container& theirs, int64_t now_ms);
   void ObserveClocks(const Container& copy, int64_t now_ms);
   std::optional<Container> Merge(const StoredRecord& record, const Container& copy,
                                  const Floor& floor);
@@ -427,6 +437,7 @@ class LocalStore {
   bool syncs_next_commit_ = false;
   bool synced_ = false;
   bool refuses_values_ = false;
+  bool keeps_borrowed_ = false;
   // Scratch of every call; siblings_found, minted, copy and what the writer has seen are read from
   // it until the next one.
   StoredRecord record_;

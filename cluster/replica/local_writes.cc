@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "cluster/record/container_codec.h"
+#include "cluster/record/pages.h"
 #include "cluster/record/shown_dots.h"
 #include "cluster/replica/local_store.h"
 #include "cluster/wire/message_codec.h"
@@ -32,6 +33,10 @@ bool LocalStore::Write(const KeyRef& ref, const Change& change, int64_t now_ms, 
   if (change.kind() == Kind::kExpire && !type) return false;
 
   if (!shown) pages_->Adopt(record_);
+  if (change.kind() == Kind::kElements && change.elements().is_unseen()) {
+    WriteDraft(change.elements(), now_ms);
+    return false;
+  }
   const bool is_paged =
       record_.container.paging || (seen != nullptr && seen->in_pages && !is_alone());
   is_paged ? WritePaged(change, type, now_ms, seen) : WriteRecord(change, type, now_ms, seen);
@@ -261,19 +266,42 @@ void LocalStore::WritePaged(const Change& change, std::optional<Type> shown, int
     WriteRecord(change.kind() == Kind::kPut ? put : change, shown, now_ms, seen);
     return CopyPaged(nullptr);
   }
-  if (replaces &&
-      (!minted().empty() || !record_.container.IsDeleted() || items->expire_at != kNoExpiry)) {
+  const auto draft = items->draft == ElementsChange::Draft::kEnds
+                         ? large()->DraftOf(VnodeOf(record_.partition()).actor)
+                         : std::nullopt;
+  if (replaces && (draft || !minted().empty() || !record_.container.IsDeleted() ||
+                   items->expire_at != kNoExpiry)) {
     Supersede(record_, seen);
     items->expire_at == kNoExpiry ? NoteDeletion(record_.container, Mint(record_))
                                   : MoveExpiryOfCollection(record_, items->expire_at);
     records_->Save(record_, now_ms);
     wrote_root_ = true;
   }
+  if (draft) {
+    LargeCollection& all = *large();
+    pages_->SetType(all, items->type);
+    pages_->EndDraft(all, *draft);
+    return CopyPaged(nullptr);
+  }
   items_.ChangePages(*large(), *items,
                      {.now = TimeOfWrite(now_ms),
                       .is_read = is_read_,
                       .is_late = seen != nullptr || (replaces && !is_alone())});
   CopyPaged(items);
+}
+
+// The first dot of a draft is no item's: clearing it ends the draft.
+void LocalStore::WriteDraft(const ElementsChange& items, int64_t now_ms) {
+  if (!record_.container.paging || record_.state == StoredRecord::State::kDamaged)
+    items_.Split(record_);
+  if (!record_.container.paging) return;  // the disk has failed, and so will the commit
+  if (items.draft == ElementsChange::Draft::kBegins) {
+    NoteDeletion(record_.container, Mint(record_));
+    records_->Save(record_, now_ms);
+    wrote_root_ = true;
+  }
+  items_.AddToDraft(*large(), items, TimeOfWrite(now_ms));
+  CopyPaged(nullptr);
 }
 
 // ---- the copy
@@ -294,10 +322,13 @@ void LocalStore::CopyPaged(const ElementsChange* change) {
   if (!record_.container.paging) return;  // the disk has failed, and so will the commit
   Container copy = wrote_root_ ? record_.container : Container();
   if (!wrote_root_) copy.paging.emplace();
-  copy.paging->pages = items_.Touched(*pages_->Find(record_.store_key));
+  const LargeCollection& large = *pages_->Find(record_.store_key);
+  // No replica may get the items of a draft without knowing that they are.
+  if (!large.drafts.empty()) copy.paging->cleared = EncodeCleared(large.cleared, large.drafts);
+  copy.paging->pages = items_.Touched(large);
   copy_.clear();
   EncodeToMessage(copy, copy_);
-  if (change != nullptr && !wrote_root_ && copy.paging->pages.size() == 1)
+  if (change != nullptr && !wrote_root_ && copy.paging->pages.size() == 1 && large.drafts.empty())
     MakeDelta(std::move(copy), *change);
 }
 

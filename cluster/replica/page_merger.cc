@@ -50,8 +50,10 @@ std::expected<PageMerger::Merged, Refusal> PageMerger::Merge(StoredRecord& recor
   Container root = AsPaged(theirs);
   const std::vector<Page> pages = std::move(root.paging->pages);
   ReceivedDots cleared = DecodeCleared(root.paging->cleared);
+  const Context drafts = DecodeDrafts(root.paging->cleared);
   root.paging.emplace();
   MergeRoot(record, std::move(root), now_ms);
+  pages_.AddDrafts(*large_, drafts);
   // The key is gone here, with all that was received of it.
   if (was_absent && merged_.was_lost && rule_ == Rule::kRemoves) cleared.Join(received());
   if (!large_->cleared.Includes(cleared)) {
@@ -150,7 +152,7 @@ bool PageMerger::CutAround(PageRange range) {
   merged_.is_cut_otherwise = true;
   pages_.LoadToChange(*large_, here.range, page_);
   if (page_.state != StoredRecord::State::kSound) {
-    if (rule_ == Rule::kCopy) return false;
+    if (!MayReplaceDamaged()) return false;
     rule_ = Rule::kRestores;
     pages_.Erase(*large_, here.range, page_);
     return true;
@@ -167,7 +169,7 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
   const Container& here = page_.container;
   const bool exists = page_.state == StoredRecord::State::kSound;
   const bool is_damaged = !exists && large_->directory.At(range.first).stamp != 0;
-  if (is_damaged && rule_ == Rule::kCopy) return false;
+  if (is_damaged && !MayReplaceDamaged()) return false;
   if (is_finer) {
     merged_.is_cut_otherwise = true;
     merged_.may_differ |= !theirs.IsDeleted();

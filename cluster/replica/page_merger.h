@@ -50,6 +50,10 @@ class PageMerger {
   void NoteNewDots(const Container& theirs, const Container& here);
   const ReceivedDots& received() { return records_.vnodes().Of(large_->partition()).received; }
   bool owns() const { return records_.ownership().Owns(large_->partition()); }
+  // An owner rebuilds after a loss, so a copy may take the place of the damaged page.
+  bool MayReplaceDamaged() const {
+    return rule_ != Rule::kCopy || (owns() && !records_.ownership().alone);
+  }
 
   PageStore& pages_;
   RecordStore& records_;

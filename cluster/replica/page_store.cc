@@ -10,6 +10,11 @@ namespace cartwheel::cluster {
 namespace {
 
 constexpr std::string_view kSweepsKey = "sweep";
+constexpr std::string_view kDraftsKey = "draft";
+
+std::string DraftKey(std::string_view store_key) {
+  return std::string(kDraftsKey).append(store_key);
+}
 
 std::string SweepKey(std::string_view store_key) {
   return std::string(kSweepsKey).append(store_key);
@@ -23,13 +28,24 @@ std::string BehindPrefix(std::string prefix) {
 }  // namespace
 
 // The mark stays when the directories go, so that the next start knows that there may be pages.
-PageStore::PageStore(RecordStore& records, Hints& hints, uint64_t run, bool may_lack)
+PageStore::PageStore(RecordStore& records, Hints& hints, uint64_t run)
     : records_(records), hints_(hints), run_(run) {
+  has_any_ = records_.engine().Get(storage::Keyspace::kMeta, kDirectoriesKey).has_value();
+  if (!IsPlanted(Mutation::kForgetsSweeps)) LoadMarks();
+}
+
+void PageStore::StartAnew(std::span<const std::string> roots) {
+  has_any_ = has_any_ || !roots.empty();
+  if (!has_any_) return;
   const std::string prefix(kDirectoriesKey);
-  has_any_ = records_.engine().Get(storage::Keyspace::kMeta, prefix).has_value();
-  if (may_lack && has_any_)
-    records_.engine().DeleteRange(storage::Keyspace::kMeta, prefix + '\0', BehindPrefix(prefix));
-  if (!IsPlanted(Mutation::kForgetsSweeps)) LoadSweeps();
+  records_.engine().DeleteRange(storage::Keyspace::kMeta, prefix + '\0', BehindPrefix(prefix));
+  records_.engine().Put(storage::Keyspace::kMeta, prefix, {});
+  for (const std::string& store_key : roots) {
+    root_.store_key = store_key;
+    records_.Load(root_);
+    if (!root_.container.paging->cleared.empty()) BeginSweep(store_key);
+    if (records_.ownership().alone && HasDrafts(root_.container)) drafted_.insert(store_key);
+  }
 }
 
 bool PageStore::NeedsPages(const StoredRecord& record) const {
@@ -60,6 +76,7 @@ LargeCollection& PageStore::Open(const StoredRecord& root, bool is_new) {
   large.stamp = ++stamp_;
   large.type = root.container.paging->type;
   large.cleared = DecodeCleared(root.container.paging->cleared);
+  large.drafts = DecodeDrafts(root.container.paging->cleared);
   large.strays = root.container.paging->strays;
   const bool is_stored = large.directory.Load(records_.engine(), large.store_key, large.stamp);
   if (is_new) {
@@ -168,6 +185,15 @@ void PageStore::ForgetDatabase(std::optional<Database> database) {
 void PageStore::Load(const LargeCollection& large, PageRange range, StoredRecord& page) {
   EncodePageKey(large.store_key, range, page.store_key);
   records_.LoadPacked(page);
+  if (page.state != StoredRecord::State::kAbsent) return;
+  const PageDirectory::Entry listed = large.directory.At(range.first);
+  if (listed.stamp != 0 && listed.range == range)
+    records_.NoteLoss(large.partition(), page.store_key);
+}
+
+void PageStore::LoadShown(const LargeCollection& large, PageRange range, StoredRecord& page) {
+  Load(large, range, page);
+  HideDrafts(large, page);
 }
 
 void PageStore::LoadToChange(const LargeCollection& large, PageRange range, StoredRecord& page,
@@ -176,7 +202,7 @@ void PageStore::LoadToChange(const LargeCollection& large, PageRange range, Stor
   const bool is_swept = IsSwept(large.store_key);
   const bool has_digests = records_.trees().Follows(large.partition()) ||
                            large.digest_survey.state != Survey::State::kUnwanted;
-  if (!leaves_packed || is_swept || has_digests) records_.Unpack(page);
+  if (!leaves_packed || is_swept || has_digests || !large.drafts.empty()) records_.Unpack(page);
   records_.PrepareToChange(page);
   if (is_swept) DropCleared(page.container, large.cleared);
 }
@@ -200,7 +226,7 @@ void PageStore::Save(LargeCollection& large, PageRange range, StoredRecord& page
 }
 
 void PageStore::Store(LargeCollection& large, PageRange range, StoredRecord& page) {
-  const uint32_t items = ItemsIn(page, TypeAt(range.first));
+  const uint32_t items = CountShown(large, range, page);
   const auto bytes = static_cast<uint32_t>(records_.Save(page, 0));
   NoteChange(large);
   large.directory.Set({.range = range, .items = items, .bytes = bytes, .stamp = large.stamp});
@@ -228,11 +254,14 @@ void PageStore::Follow(LargeCollection& large, PageRange range, const StoredReco
       large.order_survey.Follows(range) && TypeAt(range.first) == Type::kSortedSet;
   const bool has_digest = large.digest_survey.Follows(range);
   if (!has_order && !has_digest) return;
-  Load(large, range, other_);
-  if (has_order) Reindex(other_, page, large.order);
+  LoadShown(large, range, other_);
+  std::optional<StoredRecord> without_drafts;
+  if (!large.drafts.empty()) HideDrafts(large, without_drafts.emplace(page));
+  const StoredRecord& shown = without_drafts ? *without_drafts : page;
+  if (has_order) Reindex(other_, shown, large.order);
   if (!has_digest) return;
   records_.Unpack(other_);
-  large.digest ^= DigestOfLive(other_.container) ^ DigestOfLive(page.container);
+  large.digest ^= DigestOfLive(other_.container) ^ DigestOfLive(shown.container);
 }
 
 void PageStore::DropSurveys(LargeCollection& large) {
@@ -266,7 +295,7 @@ std::vector<PageRange> PageStore::Rebuild(LargeCollection& large) {
        walk.Next()) {
     if (walk.parts().key != ref.key) continue;
     const PageRange range = *walk.parts().page;
-    const uint32_t items = walk.Read(other_.container) ? ItemsIn(other_, TypeAt(range.first)) : 1;
+    const uint32_t items = walk.Read(other_.container) ? CountShown(large, range, other_) : 1;
     found.push_back({range, items, static_cast<uint32_t>(walk.bytes()), large.stamp});
   }
   std::ranges::sort(found, {}, [](const auto& each) {
@@ -308,27 +337,36 @@ ReceivedDots PageStore::DotsAround(const LargeCollection& large) {
   for (const ActorId actor : dots.actors()) dots.RaiseBase(actor, dots.HighestOf(actor));
   for (const Context::Interval& each : large.strays.intervals())
     dots.RaiseBase(each.actor, each.last);
-  if (!records_.ownership().alone) return dots;
   // Damage may have taken what was noted of earlier actors. None of them writes any more.
   const Vnode& vnode = records_.vnodes().Of(large.partition());
-  for (size_t i = 0; i < vnode.actors.size(); ++i) {
+  for (size_t i = 0; records_.ownership().alone && i < vnode.actors.size(); ++i) {
     if (vnode.actors.ActorOf(i) != vnode.actor) dots.Close(*vnode.actors.ActorOf(i));
   }
+  SpareDrafts(large, dots);
   return dots;
 }
 
 void PageStore::Clear(LargeCollection& large, const ReceivedDots& dots, bool is_all) {
   large.cleared.Join(dots);
   if (is_all) large.type = Type::kString;
-  LoadRoot(large);
-  root_.container.paging->cleared = EncodeCleared(large.cleared);
-  root_.container.paging->type = large.type;
-  records_.Save(root_, 0);
+  SaveCleared(large);
   DropSurveys(large);
   NoteChange(large);
-  records_.engine().Put(storage::Keyspace::kMeta, SweepKey(large.store_key), {});
-  sweeps_[large.store_key] = 0;
+  BeginSweep(large.store_key);
   Sweep(large.store_key);
+}
+
+void PageStore::SaveCleared(LargeCollection& large) {
+  LoadRoot(large);
+  root_.container.paging->cleared = EncodeCleared(large.cleared, large.drafts);
+  root_.container.paging->type = large.type;
+  if (!large.drafts.empty()) large.drafts = DecodeDrafts(root_.container.paging->cleared);
+  records_.Save(root_, 0);
+}
+
+void PageStore::BeginSweep(const std::string& store_key) {
+  records_.engine().Put(storage::Keyspace::kMeta, SweepKey(store_key), {});
+  sweeps_[store_key] = 0;
 }
 
 void PageStore::Sweep(const std::string& store_key) {
@@ -351,7 +389,7 @@ void PageStore::Sweep(const std::string& store_key) {
 }
 
 // A page goes if the root says all that it would say. Counters stay: a concurrent increment has to
-// meet their sums.
+// meet their sums. The items of a draft that has ended are counted from now on.
 void PageStore::SweepPage(LargeCollection& large, PageRange range) {
   StoredRecord page;
   Load(large, range, page);
@@ -363,19 +401,87 @@ void PageStore::SweepPage(LargeCollection& large, PageRange range) {
   if (goes) {
     hints_.PassOn(page.store_key, large.store_key);
     Erase(large, range, page);
-  } else if (DropCleared(page.container, large.cleared) || records_.ownership().alone) {
+  } else if (page.state == StoredRecord::State::kDamaged && !records_.ownership().alone) {
+    Erase(large, range, page);  // the rebuild brings what is left of it
+  } else if (DropCleared(page.container, large.cleared) || records_.ownership().alone ||
+             CountShown(large, range, page) != large.directory.At(range.first).items) {
     Save(large, range, page);
   }
 }
 
-void PageStore::LoadSweeps() {
-  sweeps_.clear();
+std::set<std::string> PageStore::LoadMarked(std::string_view prefix) {
+  std::set<std::string> roots;
   const auto cursor = records_.engine().NewCursor(storage::Keyspace::kMeta);
-  for (cursor->Seek(kSweepsKey); cursor->Valid() && cursor->key().starts_with(kSweepsKey);
-       cursor->Next()) {
-    const std::string_view store_key = cursor->key().substr(kSweepsKey.size());
-    if (DecodeStoreKey(store_key)) sweeps_.emplace(store_key, 0);
+  for (cursor->Seek(prefix); cursor->Valid() && cursor->key().starts_with(prefix); cursor->Next()) {
+    const std::string_view store_key = cursor->key().substr(prefix.size());
+    if (DecodeStoreKey(store_key)) roots.emplace(store_key);
   }
+  return roots;
+}
+
+void PageStore::LoadMarks() {
+  sweeps_.clear();
+  for (const std::string& store_key : LoadMarked(kSweepsKey)) sweeps_.emplace(store_key, 0);
+  drafted_ = LoadMarked(kDraftsKey);
+}
+
+// ---- drafts
+
+void PageStore::AddDrafts(LargeCollection& large, const Context& drafts) {
+  if (large.drafts.Includes(drafts)) return;
+  large.drafts.Join(drafts);
+  SaveCleared(large);
+  if (records_.ownership().alone && drafted_.insert(large.store_key).second)
+    records_.engine().Put(storage::Keyspace::kMeta, DraftKey(large.store_key), {});
+}
+
+// A closed actor ends no draft any more.
+void PageStore::SpareDrafts(const LargeCollection& large, ReceivedDots& dots) {
+  for (const auto& [actor, first, last] : large.drafts.intervals()) {
+    if (!dots.IsClosed(actor)) dots.RemoveAll(actor, first, last);
+  }
+}
+
+void PageStore::EndDraft(LargeCollection& large, const Context::Interval& draft) {
+  ReceivedDots first;
+  first.Add({draft.actor, draft.first});
+  Clear(large, first, /*is_all=*/false);
+}
+
+// Only its writer ends a draft. So another node drops one only when all owners have all that this
+// actor wrote: otherwise one node could clear the new items, and another one the old ones.
+void PageStore::DropAbandonedDrafts(LargeCollection& large) {
+  const Vnode& vnode = records_.vnodes().Of(large.partition());
+  const bool is_alone = records_.ownership().alone;
+  ReceivedDots abandoned;
+  for (const auto& [actor, first, last] : large.drafts.intervals()) {
+    if (is_alone || actor == vnode.actor || vnode.received.IsClosed(actor))
+      abandoned.AddAll(actor, first, last);
+  }
+  if (abandoned == ReceivedDots()) return;
+  LoadRoot(large);
+  NoteDeletion(root_.container, records_.vnodes().Mint(large.partition()));  // so owners compare
+  records_.Save(root_, 0);
+  Clear(large, abandoned, /*is_all=*/false);
+}
+
+void PageStore::ForgetDrafted(const std::string& store_key) {
+  records_.engine().Delete(storage::Keyspace::kMeta, DraftKey(store_key));
+  drafted_.erase(store_key);
+}
+
+void PageStore::HideDrafts(const LargeCollection& large, StoredRecord& page) {
+  if (large.drafts.empty() || IsPlanted(Mutation::kShowsDrafts)) return;
+  records_.Unpack(page);
+  DropIf(page.container, [&large](Dot dot) { return large.drafts.Covers(dot); });
+}
+
+uint32_t PageStore::CountShown(const LargeCollection& large, PageRange range,
+                               const StoredRecord& page) {
+  if (large.drafts.empty()) return ItemsIn(page, TypeAt(range.first));
+  StoredRecord shown = page;
+  HideDrafts(large, shown);
+  return ItemsIn(shown, TypeAt(range.first));
 }
 
 // ---- the turn
@@ -394,7 +500,7 @@ void PageStore::Stage() {
 void PageStore::OnCommit(bool committed) {
   if (committed || !has_any_) return;
   open_.ForEach([this](LargeCollection& large) { open_.Close(large); });
-  LoadSweeps();
+  LoadMarks();
 }
 
 }  // namespace cartwheel::cluster

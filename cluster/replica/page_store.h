@@ -6,7 +6,10 @@
 // A collection is deleted by a note in its root: these dots are cleared. A sweep then removes their
 // items in slices, also after a restart. Until it ends, the directory's counts are of no use.
 //
+// A root also names drafts: items that are stored, but neither shown nor counted.
+//
 //   "sweep" store key of the root  (in the keyspace kMeta, without a value)
+//   "draft" store key of the root  (the same, on a node without peers)
 #pragma once
 
 #include <algorithm>
@@ -29,9 +32,11 @@ namespace cartwheel::cluster {
 
 class PageStore {
  public:
-  // `run`: another one, and not 0, for each start. `may_lack`: the log was damaged, so that
-  // directories may not match their pages.
-  PageStore(RecordStore& records, Hints& hints, uint64_t run, bool may_lack);
+  // `run`: another one, and not 0, for each start.
+  PageStore(RecordStore& records, Hints& hints, uint64_t run);
+  // After damage, before any collection is open: these are all roots. Their directories are made
+  // again from the pages, and their sweeps are repeated.
+  void StartAnew(std::span<const std::string> roots);
 
   // A page is cut beyond so many bytes of items. The other limits follow from it.
   void SetPageBytes(size_t bytes) { page_bytes_ = bytes; }
@@ -72,6 +77,8 @@ class PageStore {
 
   // Leaves the items packed where it can.
   void Load(const LargeCollection& large, PageRange range, StoredRecord& page);
+  // The same without the drafts: what commands see.
+  void LoadShown(const LargeCollection& large, PageRange range, StoredRecord& page);
   void LoadToChange(const LargeCollection& large, PageRange range, StoredRecord& page,
                     bool leaves_packed = false);
   // Stores it as one page more than there are `cuts`.
@@ -87,7 +94,7 @@ class PageStore {
 
   // Clears these dots, and sweeps a first slice. `is_all`: no item here has another dot.
   void Clear(LargeCollection& large, const ReceivedDots& dots, bool is_all);
-  // Dots that include those of all items here, and of some that have not come yet.
+  // Dots that include those of all items here, and of some that have not come yet, but for drafts.
   ReceivedDots DotsAround(const LargeCollection& large);
   bool IsSwept(std::string_view store_key) const {
     return !sweeps_.empty() && sweeps_.contains(store_key);
@@ -96,6 +103,20 @@ class PageStore {
   // A slice of one sweep, or of the first.
   void Sweep(const std::string& store_key);
   void SweepAny() { Sweep(std::string(sweeps_.begin()->first)); }
+
+  // ---- drafts
+
+  // Before the items with these dots are stored.
+  void AddDrafts(LargeCollection& large, const Context& drafts);
+  // Takes the dots of drafts out of those that a deletion is going to clear.
+  static void SpareDrafts(const LargeCollection& large, ReceivedDots& dots);
+  // The items of the draft are shown from now on, once the sweep has counted them.
+  void EndDraft(LargeCollection& large, const Context::Interval& draft);
+  // Clears the drafts that no node can end any more. No command of this node is writing one.
+  void DropAbandonedDrafts(LargeCollection& large);
+  // On a node without peers: the roots that may have drafts, until ForgetDrafted.
+  const std::set<std::string>& drafted() const { return drafted_; }
+  void ForgetDrafted(const std::string& store_key);
 
   // ---- the turn
 
@@ -117,12 +138,18 @@ class PageStore {
   std::vector<PageRange> Rebuild(LargeCollection& large);
   void FillGaps(LargeCollection& large, PageRange overlapped);
   void SweepPage(LargeCollection& large, PageRange range);
-  void LoadSweeps();
+  void SaveCleared(LargeCollection& large);
+  void BeginSweep(const std::string& store_key);
+  void HideDrafts(const LargeCollection& large, StoredRecord& page);
+  uint32_t CountShown(const LargeCollection& large, PageRange range, const StoredRecord& page);
+  std::set<std::string> LoadMarked(std::string_view prefix);
+  void LoadMarks();
 
   RecordStore& records_;
   Hints& hints_;
   OpenCollections open_;
   std::map<std::string, ItemPlace, std::less<>> sweeps_;  // where each goes on
+  std::set<std::string> drafted_;
   std::set<std::string> distrusted_;
   size_t page_bytes_ = 1024;
   uint64_t ordered_fields_ = 0;

@@ -64,7 +64,7 @@ bool PageWork::Advance(LargeCollection& large, Needs needs) {
     const PageDirectory::Entry* const next = large.directory.From(survey.next);
     survey.Pass(next == nullptr ? PageRange{} : next->range);
     if (next == nullptr || next->items == 0) continue;
-    pages_.Load(large, next->range, page);
+    pages_.LoadShown(large, next->range, page);
     pages_.records().Unpack(page);
     if (page.state != StoredRecord::State::kSound) survey.state = Survey::State::kFailed;
     if (page.state == StoredRecord::State::kAbsent) pages_.Distrust(large);
@@ -79,12 +79,26 @@ bool PageWork::Advance(LargeCollection& large, Needs needs) {
 
 bool PageWork::has_work() const {
   return has_progress_ || pages_.has_sweeps() || !surveys_.empty() || !awaited_sweeps_.empty() ||
-         pages_.open().has_garbage();
+         pages_.open().has_garbage() || NextDrafted() != nullptr;
+}
+
+// Returns a root that may have drafts and whose copy is over, or nullptr.
+const std::string* PageWork::NextDrafted() const {
+  const auto& drafted = pages_.drafted();
+  const auto next =
+      std::ranges::find_if(drafted, [this](const auto& key) { return !held_.contains(key); });
+  return next == drafted.end() ? nullptr : &*next;
 }
 
 // Of the surveys the smallest goes on, and of the sweeps one that a command waits for.
 void PageWork::Work() {
   pages_.open().FreeSome();
+  if (const std::string* const drafted = NextDrafted()) {
+    const std::string store_key = *drafted;
+    pages_.ForgetDrafted(store_key);
+    LargeCollection* const large = pages_.Find(store_key);
+    if (large != nullptr && pages_.records().ownership().alone) pages_.DropAbandonedDrafts(*large);
+  }
   has_progress_ |=
       std::erase_if(awaited_sweeps_, [this](const auto& key) { return !pages_.IsSwept(key); }) > 0;
   if (pages_.has_sweeps())

@@ -51,6 +51,7 @@ class PageWork {
 
  private:
   const std::string& StoreKeyOf(const KeyRef& ref);
+  const std::string* NextDrafted() const;
   bool Advance(LargeCollection& large, Needs needs);
 
   PageStore& pages_;

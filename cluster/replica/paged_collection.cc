@@ -88,7 +88,7 @@ PagedCollection::OpenPage& PagedCollection::Load(const PageDirectory::Entry& ent
   OpenPage& page = *last_;
   page.range = entry.range;
   page.stored = entry.items;
-  pages_.Load(*large_, entry.range, page.record);
+  pages_.LoadShown(*large_, entry.range, page.record);
   const SmallCollection::Options options{.counts = !pages_.records().ownership().alone};
   const bool is_packed = !page.record.packed.empty();
   is_packed ? page.items.emplace(page.record.packed, options)

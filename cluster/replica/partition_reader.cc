@@ -100,7 +100,8 @@ void PartitionReader::WalkLeaves(Partition partition, uint32_t leaves,
     };
     const Database end = pages_->has_any() ? PagesOf(kMaxDatabases) : kMaxDatabases;
     for (Database database = 0, found = 0; database < end; ++database) {
-      if (database < found || (database < kMaxDatabases && records_->counts()[database].keys == 0))
+      // A root that has only drafts is not counted as a key.
+      if (database < found || (!pages_->has_any() && records_->counts()[database].keys == 0))
         continue;
       for (walk.Seek(StoreKeyPrefix(slot, database, hash)); database_at() == database;
            walk.Next()) {

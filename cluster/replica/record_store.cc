@@ -35,6 +35,15 @@ bool RecordStore::IsComplete(Partition partition) const {
          IsPlanted(Mutation::kIsCompleteAfterLoss);
 }
 
+void RecordStore::NoteLoss(Partition partition, std::string_view store_key) {
+  if (!ownership_.alone && ownership_.Owns(partition)) losses_.Note(partition, store_key);
+}
+
+void RecordStore::Recount(const DatabaseCounts& counts) {
+  counts_ = committed_counts_ = counts;
+  counts_due_ = true;
+}
+
 // ---- one record
 
 void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
@@ -57,7 +66,7 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
     record.state = StoredRecord::State::kDamaged;
     record.fault = decoded.error();
     record.counted = !record.is_page();  // as nearly all are
-    return;
+    return NoteLoss(record.partition(), record.store_key);
   }
   record.state = StoredRecord::State::kSound;
   record.counted = !record.is_page() && (!record.packed.empty() || !record.container.IsDeleted());
@@ -73,6 +82,7 @@ void RecordStore::UnpackItems(StoredRecord& record) {
   record.container.clear();
   record.state = StoredRecord::State::kDamaged;
   record.fault = ContainerFault::kMalformed;
+  NoteLoss(record.partition(), record.store_key);
 }
 
 void RecordStore::LoadToChange(StoredRecord& record) {
@@ -122,6 +132,7 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   const bool is_live = is_packed || !record.container.IsDeleted();
   const bool counted = is_live && !record.is_page();
   Put(record, is_live);
+  losses_.OnReplaced(partition, record.store_key);
   const size_t bytes = record.store_key.size() + bytes_.size();
 
   volume_ += static_cast<int64_t>(bytes) - static_cast<int64_t>(record.bytes);
@@ -152,6 +163,7 @@ void RecordStore::Erase(const StoredRecord& record) {
   NoteChange(record, 0);
   MoveExpiry(record, kNoExpiry);
   engine_->Delete(Keyspace::kData, record.store_key);
+  losses_.OnReplaced(record.partition(), record.store_key);
   volume_ -= static_cast<int64_t>(record.bytes);
   if (record.counted) Decrement(counts_[record.database()].keys);
 }

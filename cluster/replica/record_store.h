@@ -19,6 +19,7 @@
 #include "cluster/record/store_key.h"
 #include "cluster/replica/counts.h"
 #include "cluster/replica/expiry_index.h"
+#include "cluster/replica/losses.h"
 #include "cluster/replica/ownership.h"
 #include "cluster/replica/trees.h"
 #include "cluster/replica/vnodes.h"
@@ -107,6 +108,13 @@ class RecordStore {
   bool EraseDatabase(Database database, bool has_pages);
   void EraseAll();
 
+  // The record is damaged, or gone though it should be here. An owner that has peers rebuilds.
+  void NoteLoss(Partition partition, std::string_view store_key);
+  Losses& losses() { return losses_; }
+  const Losses& losses() const { return losses_; }
+  // Takes the place of counts that damage has made wrong.
+  void Recount(const DatabaseCounts& counts);
+
   // Whether this node's replica of the partition has all that it ever acknowledged, so that it
   // counts to R. A node that owns nothing of the partition has nothing to rebuild.
   bool IsComplete(Partition partition) const;
@@ -139,7 +147,7 @@ class RecordStore {
 
  private:
   void LoadAs(StoredRecord& record, PackedElements* packed);
-  static void UnpackItems(StoredRecord& record);
+  void UnpackItems(StoredRecord& record);
   void Put(const StoredRecord& record, bool is_live);
   void NoteChange(const StoredRecord& record, RecordDigest after);
   void MoveExpiry(const StoredRecord& record, ExpireAt to);
@@ -147,6 +155,7 @@ class RecordStore {
   storage::Engine* engine_;
   ExpiryIndex expiries_;
   Vnodes vnodes_;
+  Losses losses_{*engine_, vnodes_};
   Trees trees_;
   Ownership ownership_;
   PartitionSet keeps_deletions_;

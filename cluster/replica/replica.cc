@@ -89,6 +89,7 @@ std::expected<bool, Refusal> LocalStore::MergeCopy(const KeyRef& ref, const Cont
   ObserveClocks(copy, now_ms);
   EncodeStoreKey(ref, record_.store_key);
   records_->LoadToChange(record_);
+  if (record_.state == StoredRecord::State::kDamaged) DropDamaged();
   const Shown shown_before = Look(record_, now_ms);
   if (!shown_before) return std::unexpected(Refusal::kFailed);
   const Partition partition = record_.partition();
@@ -110,6 +111,7 @@ std::expected<bool, Refusal> LocalStore::MergeCopy(const KeyRef& ref, const Cont
     if (!paged) return std::unexpected(paged.error());
     return paged->changed;
   }
+  LookForLoss(copy, now_ms);
   auto merged = Merge(record_, copy, floor);
   if (merged && BytesOf(*merged) > kMostRecordBytes) return std::unexpected(Refusal::kFull);
   ReceiveAll(partition, copy.context, dots);
@@ -125,6 +127,30 @@ std::expected<bool, Refusal> LocalStore::MergeCopy(const KeyRef& ref, const Cont
     records_->Save(record_, now_ms);
   }
   return changed;
+}
+
+// Of the record at hand. Its partition rebuilds, so other replicas can bring all that it had.
+void LocalStore::DropDamaged() {
+  if (is_alone() || !Owns(record_.partition())) return;
+  pages_->Adopt(record_);
+  record_.container.paging ? void(records_->Save(record_, 0)) : records_->Erase(record_);
+  records_->LoadToChange(record_);
+}
+
+// Before the received dots decide that something of `theirs` was removed from the record at hand.
+void LocalStore::LookForLoss(const Container& theirs, int64_t now_ms) {
+  const Partition partition = record_.partition();
+  if (!is_alone() && Owns(partition) &&
+      HasLost(theirs, record_.container, VnodeOf(partition).received))
+    records_->losses().LookAround(record_.store_key, now_ms);
+}
+
+// The context of a root says nothing about items, and pages come in by MergeCopy.
+Container LocalStore::WithoutForgotten(const KeyRef& ref, Container theirs, int64_t now_ms) {
+  if (!ReadContainer(ref) || record_.container.paging) return theirs;
+  LookForLoss(theirs, now_ms);
+  DropForgotten(theirs, record_.container, VnodeOf(record_.partition()).received);
+  return theirs;
 }
 
 // A version that a broken clock has stamped is taken in like any other: it was acknowledged, and
@@ -261,6 +287,7 @@ std::expected<LocalStore::Reconciled, Refusal> LocalStore::Reconcile(const KeyRe
   if (record_.state == StoredRecord::State::kDamaged) pages_->Adopt(record_);
   if (theirs.paging || record_.container.paging)
     return MergePaged(theirs, dots, gone, now_ms, from);
+  if (gone == Gone::kWasRemoved) LookForLoss(theirs, now_ms);
   const Container& here = record_.container;
   const bool is_damaged = record_.state == StoredRecord::State::kDamaged;
   const bool exists = record_.state != StoredRecord::State::kAbsent;
@@ -355,10 +382,11 @@ LocalStore::Walked LocalStore::Forget(Partition partition, const Floor& floor, s
       if (!at_end) break;
       ++walked.looked_at;
       after = walk.store_key();
-      if (!walk.MayBeHidden()) continue;
+      if (!walk.MayBeHidden() && !walk.IsRoot()) continue;
       if (!walk.Read(record_.container)) continue;
       if (walk.parts().page || record_.container.paging) {
-        if (MayForget(record_.container, floor) || ForgetResetCounts(record_.container, floor))
+        if (HasDrafts(record_.container) || MayForget(record_.container, floor) ||
+            ForgetResetCounts(record_.container, floor))
           paged.emplace_back(after);
         continue;
       }
@@ -391,6 +419,10 @@ bool LocalStore::ForgetPaged(const std::string& store_key, const Floor& floor) {
   const KeyRef ref{parts.database, parts.key};
   LargeCollection* const large = pages_->Find(ref);
   if (large == nullptr || page_work_->IsHeld(ref) || page_work_->IsSwept(ref)) return false;
+  if (!large->drafts.empty()) {
+    pages_->DropAbandonedDrafts(*large);
+    return false;
+  }
   const auto all_have = [&](ActorId actor) {
     return large->cleared.HighestOf(actor) <= floor(actor);
   };

@@ -63,6 +63,7 @@ Past PastOf(std::optional<std::string_view> stored, const RunStart& start) {
   const bool is_same_boot = mark->boot_id == start.boot_id;
   const bool is_copy = !mark->birthmark.empty() && !start.is_original;
   if (is_copy && !IsPlanted(Mutation::kTrustsCopies)) return Past::kMayLack;
+  if (is_same_boot && start.has_torn_log) return Past::kMayLack;
   if (!is_same_boot && !mark->ended && !mark->always_durable) return Past::kMayLack;
   const bool is_proven = is_same_boot && !mark->birthmark.empty();
   return is_proven ? Past::kGoesOn : Past::kMayBeOld;

@@ -50,6 +50,9 @@ struct RunStart {
   std::string birthmark{};  // that the directory has been given for it
   // The directory has the birthmark of the run before, so it is no copy.
   bool is_original = true;
+  // The log ended with bytes that could not be read. A crash leaves such bytes, but so does damage
+  // to the last commits.
+  bool has_torn_log = false;
 };
 
 enum class Past : uint8_t {

@@ -248,7 +248,22 @@ void Vnodes::Renew(Partition partition) {
   held.vnode.received = {};
   held.period = period_;
   vnodes_due_ = true;
+  ForgetTurnOf(partition);
   Rotate(partition);
+}
+
+// A start would take an own write of the turn's entry as proof that all writes before it are here.
+void Vnodes::ForgetTurnOf(Partition partition) {
+  std::erase_if(received_, [&](const Received& each) { return each.partition == partition; });
+  std::string kept;
+  const char* const end = entry_.data() + entry_.size();
+  for (const char* at = entry_.data(); at != end;) {
+    uint64_t unused = 0;
+    const char* const next = TakeVarint(TakeVarint(at + 2, end, unused), end, unused);
+    if ((LoadBig<2>(at) & ~(kOwnBit | kRebuildingBit)) != partition) kept.append(at, next);
+    at = next;
+  }
+  entry_ = std::move(kept);
 }
 
 void Vnodes::JoinReceived(Partition partition, const ReceivedDots& received) {

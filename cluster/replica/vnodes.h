@@ -44,8 +44,8 @@ class Vnodes {
   // From here on all write as other actors, and have all that they had: the numbers that their
   // present ones would give next may have been given already.
   void TakeNewActors();
-  // As Rotate, of a partition that comes to this node: what it once had of it, and handed on, has
-  // been received no more. So nothing of what it is sent looks removed.
+  // As Rotate, but nothing counts as received any more: the partition comes to this node, or
+  // records of it were lost here. So nothing that other owners send looks removed.
   void Renew(Partition partition);
   // All that another replica had received is in the records here, as the last commit left them.
   // From here on; stored with the next commit that succeeds.
@@ -116,6 +116,7 @@ class Vnodes {
   void Restate(Partition partition) { restated_.push_back(partition); }
   void Note(Partition partition, Dot dot, uint64_t flags);
   void NoteOwn(Partition partition);
+  void ForgetTurnOf(Partition partition);
   void StageActors();
   void StageVnodes();
   void LoadActors(std::vector<std::string>& damage);

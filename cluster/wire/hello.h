@@ -24,15 +24,17 @@ inline constexpr uint16_t kNewestProtocol = 3;
 // kTakesTerms: terms and owner_talk.h. Its writes wait for owners that read alone.
 // kTakesUsers: TellUsers, the user of a Forward, and the TLS port at the end of a Hello.
 // kTakesPhases: Started, Stopping and Released.
+// kTakesDrafts: roots that name drafts (docs/versions.md: R15).
 inline constexpr uint64_t kTakesSteps = 1;
 inline constexpr uint64_t kTakesElements = 2;
 inline constexpr uint64_t kTakesPages = 4;
 inline constexpr uint64_t kTakesTerms = 8;
 inline constexpr uint64_t kTakesUsers = 16;
 inline constexpr uint64_t kTakesPhases = 64;
+inline constexpr uint64_t kTakesDrafts = 256;
 // Of this program.
-inline constexpr uint64_t kCapabilities =
-    kTakesSteps | kTakesElements | kTakesPages | kTakesTerms | kTakesUsers | kTakesPhases;
+inline constexpr uint64_t kCapabilities = kTakesSteps | kTakesElements | kTakesPages | kTakesTerms |
+                                          kTakesUsers | kTakesPhases | kTakesDrafts;
 // The node places keys by MD5. Both ends of a link have this bit, or neither.
 inline constexpr uint64_t kRingOfMd5 = 32;
 

@@ -386,6 +386,7 @@ void AddAntiEntropy(InfoContext& info) {
   text.Add("comparisons_failed", totals.failed);
   text.Add("records_changed", totals.changed);
   text.Add("possible_silent_loss", totals.restored);
+  text.Add("damaged_records_found", info.server.store().lost_records());
   text.Add("partitions_scrubbed", totals.scrubbed);
   text.Add("compared_bytes", totals.bytes);
   text.Add("former_actors_closed", node.retirement().closed());

@@ -122,8 +122,9 @@ void Server::WakeSessions(Now now) {
     session->Append(std::exchange(session->waiting_reply, {}));
     session->last_active_us = now.monotonic_us;  // it was not its client that was idle
     Release(*session);
-    if (!session->exec_rest.empty()) {
-      RunRestOfExec(*session, now);
+    if (session->watched_exec != nullptr || !session->exec_rest.empty()) {
+      session->watched_exec != nullptr ? GoOnWithWatchedExec(*session, now)
+                                       : RunRestOfExec(*session, now);
       EndReply(*session);
     }
     if (!session->waiting()) ResumeInput(*session, now);

@@ -1,13 +1,16 @@
 // A node that has peers: clients' operations wait for other nodes, and their replies take their
 // places among those of the session when they are known.
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "server/core/server.h"
 #include "server/core/shared_functions.h"
+#include "server/peers/cluster_errors.h"
 #include "server/peers/gateway.h"
 #include "server/peers/membership_driver.h"
 #include "server/table/handlers.h"
+#include "storage/mutation.h"
 
 namespace cartwheel::server {
 namespace {
@@ -29,6 +32,20 @@ void NoteReadsElsewhere(Args args, std::span<const size_t> keys, const cluster::
     auto& asking = session.asking();
     if (!asking) asking = cluster::SessionContext::Asking{};
     asking->partitions.set(partition);
+  }
+}
+
+// The reply is one that a watched EXEC waits for.
+void TakeReplyOfWatchedExec(Session& session, Session::LateReply& reply) {
+  using Stage = Session::WatchedExec::Stage;
+  Session::WatchedExec& exec = *session.watched_exec;
+  if (exec.stage == Stage::kChecking) {
+    if (reply.bytes != "*0\r\n") exec.refusal = reply.bytes;
+  } else if (reply.bytes == ErrorReply(kTooLargeToBorrow, session.protocol)) {
+    exec.stage = Stage::kUnchecked;
+    reply.silent = true;
+  } else {
+    session.watched_exec.reset();
   }
 }
 
@@ -254,6 +271,8 @@ void Server::GiveLateReply(Session& session, uint64_t slot, std::string bytes, b
   reply.uncommitted = uncommitted;
   reply.turn = turn_;
   reply.bytes = std::move(bytes);
+  if (session.watched_exec != nullptr && slot >= session.watched_exec->first_slot)
+    TakeReplyOfWatchedExec(session, reply);
   --session.awaited;
   KnowElement(session, reply.head);
   SendKnownReplies(session);
@@ -281,9 +300,51 @@ void Server::FailLateReplies(const std::string& text, bool of_read) {
 void Server::RunExec(Session& session, std::vector<Session::QueuedCommand> queue,
                      std::span<const WatchedKey> watched, Now now) {
   const bool has_parts = queue.size() > 1 || !watched.empty();
-  if (has_parts && BeginTransaction(session, queue, watched, now)) return;
-  session.exec_head = session.next_slot++;
+  const uint64_t slot = session.next_slot;
+  const bool is_one_step = has_parts && BeginTransaction(session, queue, watched, now);
+  if (is_one_step && watched.empty()) return;
   session.exec_silent = session.silent();
+  session.exec_levels = session.command_levels;
+  if (watched.empty() || (!is_one_step && IsPlanted(Mutation::kIgnoresWatch)))
+    return RunOneByOne(session, std::move(queue), now);
+  using Stage = Session::WatchedExec::Stage;
+  session.watched_exec = std::make_unique<Session::WatchedExec>(
+      Session::WatchedExec{.stage = is_one_step ? Stage::kAsOneStep : Stage::kUnchecked,
+                           .first_slot = slot,
+                           .queue = std::move(queue),
+                           .watched = {watched.begin(), watched.end()}});
+  is_one_step ? WaitForLate(session) : GoOnWithWatchedExec(session, now);
+}
+
+// The commands cannot run as one step. So the watched keys of each slot are compared first, by a
+// step without commands.
+void Server::GoOnWithWatchedExec(Session& session, Now now) {
+  using Stage = Session::WatchedExec::Stage;
+  if (std::exchange(session.watched_exec->stage, Stage::kChecking) == Stage::kChecking) {
+    const auto exec = std::move(session.watched_exec);
+    session.replying = true;  // until the caller's EndReply
+    if (exec->refusal.empty()) return RunOneByOne(session, std::move(exec->queue), now);
+    if (!session.exec_silent) session.Append(exec->refusal);
+    return Touch(session);
+  }
+  std::map<std::pair<cluster::Database, cluster::Slot>, std::vector<WatchedKey>> by_slot;
+  for (const WatchedKey& key : session.watched_exec->watched)
+    by_slot[{key.database, cluster::SlotOf(key.key)}].push_back(key);
+  const cluster::Database database = session.database;
+  const auto levels = std::exchange(session.command_levels, session.exec_levels);
+  for (const auto& [place, keys] : by_slot) {
+    session.database = place.first;
+    BeginTransaction(session, {}, keys, now);
+    session.late.back().silent = true;
+    session.late.back().command = nullptr;
+  }
+  session.database = database;
+  session.command_levels = levels;
+  WaitForLate(session);
+}
+
+void Server::RunOneByOne(Session& session, std::vector<Session::QueuedCommand> queue, Now now) {
+  session.exec_head = session.next_slot++;
   std::string head;
   resp::ReplyWriter(head, session.protocol).Array(queue.size());
   session.late.push_back({.slot = session.exec_head,
@@ -293,7 +354,6 @@ void Server::RunExec(Session& session, std::vector<Session::QueuedCommand> queue
                           .missing = queue.size(),
                           .bytes = std::move(head)});
   session.exec_length = queue.size();
-  session.exec_levels = session.command_levels;
   session.exec_rest.assign(std::make_move_iterator(queue.begin()),
                            std::make_move_iterator(queue.end()));
   RunRestOfExec(session, now);

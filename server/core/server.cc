@@ -258,6 +258,7 @@ storage::Result<void> Server::Commit(Now now) {
   const bool had_changes = HasUncommitted();
   const int64_t started_us = options_.stopwatch_us();
   access_.Stage();
+  store_.KeepBorrowed(steps_->paused());
   const auto committed = store_.Commit();
   if (committed) access_.Committed();
   executor_.OnCommit();

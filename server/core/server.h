@@ -64,6 +64,7 @@ struct KeyspaceRequest;
 struct QuorumRequest;
 class SharedFunctions;
 class StepRunner;
+struct Transaction;
 
 class Server {
  public:
@@ -336,6 +337,9 @@ class Server {
   void ResumeStep(Now now);
   bool BeginTransaction(Session& session, std::span<const Session::QueuedCommand> queue,
                         std::span<const WatchedKey> watched, Now now);
+  bool MayRunOnSeveralSlots(const Transaction& transaction);
+  void GoOnWithWatchedExec(Session& session, Now now);
+  void RunOneByOne(Session& session, std::vector<Session::QueuedCommand> queue, Now now);
   static std::string TakeWatched(Session& session, std::string_view versions);
 
   // eviction.cc

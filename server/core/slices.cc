@@ -66,9 +66,10 @@ void Server::WorkOnSlices(Now now) {
     CopyUnderWay next = std::move(copies_.front());
     copies_.pop_front();
     if (!next.copy->MustWait()) {
-      const SlicedCopy::Slice slice = next.copy->Next(now.unix_ms());
-      executor_.Make(next.copy->ref(slice.key), slice.change, nullptr,
-                     {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us});
+      for (const auto& [key, change] : next.copy->Next(now.unix_ms())) {
+        executor_.Make(next.copy->ref(key), change, nullptr,
+                       {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us});
+      }
     }
     next.copy->is_over() ? EndCopy(std::move(next), now) : copies_.push_back(std::move(next));
   }

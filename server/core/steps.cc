@@ -7,9 +7,11 @@
 #include "server/core/shared_functions.h"
 #include "server/core/step_runner.h"
 #include "server/peers/cluster_errors.h"
+#include "server/peers/exactness.h"
 #include "server/peers/gateway.h"
 #include "server/table/handlers.h"
 #include "server/text/text.h"
+#include "storage/mutation.h"
 
 namespace cartwheel::server {
 namespace {
@@ -265,7 +267,21 @@ void Server::AccountPaused(const Session& session, const PausedStep& step, std::
 
 // ---- transactions
 
-// Of a cluster: as one step, if all of its keys are of one slot and nothing in it needs this node.
+// A transaction that watches keys is one step on several slots too, so that no command comes
+// between the comparison and its writes. Only the first watched key's slot is decided by a majority
+// then, and commands that need one for another slot have to go to their own deciders.
+bool Server::MayRunOnSeveralSlots(const Transaction& transaction) {
+  if (transaction.watched.empty() || IsPlanted(Mutation::kIgnoresWatch)) return false;
+  const cluster::Slot decided = cluster::SlotOf(transaction.watched[0].ref.key);
+  return std::ranges::none_of(transaction.commands, [&](const auto& args) {
+    const Command& command = *FindByArgs(args);
+    KeyIndexesOf(command, args, key_indexes_);
+    return ExactnessOf(command, args) == Exactness::kAlways &&
+           (key_indexes_.empty() || cluster::SlotOf(args[key_indexes_[0]]) != decided);
+  });
+}
+
+// Of a cluster: as one step, if its keys allow that and nothing in it needs this node.
 bool Server::BeginTransaction(Session& session, std::span<const Session::QueuedCommand> queue,
                               std::span<const WatchedKey> watched, Now now) {
   Transaction transaction;
@@ -276,6 +292,8 @@ bool Server::BeginTransaction(Session& session, std::span<const Session::QueuedC
     if (key.database != session.database) return false;
     keys.push_back(key.key);
   }
+  // So that transactions which watch the same keys meet at one node.
+  std::ranges::sort(transaction.watched, {}, [](const auto& each) { return each.ref.key; });
   for (const Session::QueuedCommand& queued : queue) {
     if (!RunsAnywhere(*queued.command) || queued.levels) return false;
     auto& command = transaction.commands.emplace_back(queued.args.begin(), queued.args.end());
@@ -289,10 +307,13 @@ bool Server::BeginTransaction(Session& session, std::span<const Session::QueuedC
     KeyIndexesOf(*queued.command, command, key_indexes_);
     for (const size_t index : key_indexes_) keys.push_back(command[index]);
   }
-  if (keys.empty() || !AreOfOneSlot(keys) || bytes > kMaxReplicatedBytes / 2) return false;
+  if (keys.empty() || bytes > kMaxReplicatedBytes / 2) return false;
+  if (!AreOfOneSlot(keys) && !MayRunOnSeveralSlots(transaction)) return false;
   std::ranges::sort(keys);
   const auto [end, last] = std::ranges::unique(keys);
   keys.erase(end, last);
+  if (!watched.empty())
+    std::iter_swap(keys.begin(), std::ranges::find(keys, transaction.watched[0].ref.key));
   const std::string program = EncodeTransaction(transaction);
   const std::string count = std::to_string(keys.size());
   std::vector<std::string_view> args = {kTransactionStep.name, program, count};

@@ -75,8 +75,9 @@ bool Executor::DecideOnContainer(const OperationRequest& request, Access access,
   if (const auto* const get = std::get_if<DynGetOp>(&request.operation);
       get != nullptr && get->item) {
     cluster::StoredRecord page;
-    store_.pages().LoadToChange(
+    store_.pages().LoadShown(
         large, large.directory.At(cluster::ItemPlaceOf(large.type, *get->item)).range, page);
+    store_.pages().records().Unpack(page);
     if (page.state == cluster::StoredRecord::State::kDamaged) return fail(page.fault);
     pages.page = std::move(page.container);
     for (const cluster::Element& expiry : (*container)->elements)
@@ -209,7 +210,8 @@ bool Executor::AddPaged(KeyView* view, const cluster::KeyRef& ref, cluster::Time
 }
 
 bool Executor::CopiesInSlices(const OperationRequest& request) const {
-  if (paged_.empty() || request.keys.size() != 2 || (store_.is_alone() && !may_wait_)) return false;
+  if (paged_.empty() || request.keys.size() != 2) return false;
+  if (store_.is_alone() ? !may_wait_ : !peers_take_drafts_) return false;
   cluster::PageStore& pages = store_.pages();
   return collections_[0]->stored_bytes() > 4 * pages.slice() * pages.page_bytes() &&
          std::ranges::all_of(request.keys,

@@ -81,6 +81,8 @@ class Executor {
   // Clients can be made to wait by the next operation: by none in a step.
   void LetWait(bool may_wait) { may_wait_ = may_wait; }
 
+  // Unless all peers take drafts, a large collection is copied in one write.
+  void SetPeersTakeDrafts(bool take) { peers_take_drafts_ = take; }
   // Returns what the last operation has left to do instead of changes, or nullptr. Its reply waits
   // for that.
   std::unique_ptr<SlicedCopy> TakeSlicedCopy() { return std::move(sliced_copy_); }
@@ -157,6 +159,7 @@ class Executor {
   std::vector<std::string> more_keys_;  // of the last operation
   bool is_read_ = false;  // the store's last read was of the single key that is to be written
   bool may_wait_ = false;
+  bool peers_take_drafts_ = true;
   bool waits_ = false;
 };
 

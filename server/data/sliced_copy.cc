@@ -24,17 +24,14 @@ bool SlicedCopy::MustWait() {
 }
 
 SlicedCopy::Slice SlicedCopy::Next(int64_t now_ms) {
-  if (!std::exchange(has_begun_, true)) return {1, cluster::Change::Delete()};
-  if (SizeOf(1, now_ms) != copied_ || SizeOf(0, now_ms) != items_) return GiveUp(now_ms);
-  if (copied_ == items_) {
-    is_over_ = true;
-    return {0, cluster::Change::Delete()};
-  }
+  using Draft = cluster::ElementsChange::Draft;
+  if ((copied_ > 0 && !IsDraftWhole()) || !IsSourceWhole(now_ms)) return GiveUp(now_ms);
+  if (copied_ == items_) return End();
   cluster::LargeCollection& large = *store_.large();
   cluster::PagedCollection source(store_.pages(), store_.page_work(), large);
-  auto part =
-      cluster::ElementsChange::Replacing(type_, copied_ == 0 ? expire_at_ : cluster::kNoExpiry);
-  part.replaces = copied_ == 0;
+  cluster::ElementsChange part;
+  part.type = type_;
+  part.draft = copied_ == 0 ? Draft::kBegins : Draft::kGoesOn;
   for (size_t bytes = 0; bytes < store_.pages().slice() * store_.pages().page_bytes() &&
                          copied_ + part.puts.size() < items_;) {
     uint64_t rank = copied_ + part.puts.size();
@@ -45,21 +42,44 @@ SlicedCopy::Slice SlicedCopy::Next(int64_t now_ms) {
     bytes += page.bytes;
   }
   copied_ += part.puts.size();
-  is_over_ = copied_ == items_ && !moves_;
-  return {1, cluster::Change::Elements(std::move(part))};
+  const cluster::Partition partition = cluster::PartitionOfKey(names_[1]);
+  reached_ = {store_.ActorOf(partition), store_.VnodeOf(partition).counter + part.puts.size()};
+  Slice slice;
+  slice.push_back({1, cluster::Change::Elements(std::move(part))});
+  return slice;
 }
 
-uint64_t SlicedCopy::SizeOf(size_t key, int64_t now_ms) {
-  const auto value = store_.Read(ref(key), now_ms, /*leaves_packed=*/true);
-  if (!value || !*value || store_.page_work().IsSwept(ref(key))) return 0;
-  return CountItems(store_, (*value)->type);
+// A commit may have failed, or the key may have been flushed. A new actor cannot end the draft.
+bool SlicedCopy::IsDraftWhole() {
+  const cluster::LargeCollection* const large = store_.pages().Find(ref(1));
+  return large != nullptr && large->drafts.Covers(reached_) && store_.Owns(ref(1)) &&
+         store_.ActorOf(large->partition()) == reached_.actor;
 }
 
-// A copy that has expired with its source is as good as made.
+// The source is the store's last read afterwards.
+bool SlicedCopy::IsSourceWhole(int64_t now_ms) {
+  const auto value = store_.Read(ref(0), now_ms, /*leaves_packed=*/true);
+  return value && *value && !store_.page_work().IsSwept(ref(0)) &&
+         CountItems(store_, (*value)->type) == items_;
+}
+
+SlicedCopy::Slice SlicedCopy::End() {
+  is_over_ = true;
+  auto end = cluster::ElementsChange::Replacing(type_, expire_at_);
+  end.draft = cluster::ElementsChange::Draft::kEnds;
+  Slice slice;
+  slice.push_back({1, cluster::Change::Elements(std::move(end))});
+  if (moves_) slice.push_back({0, cluster::Change::Delete()});
+  return slice;
+}
+
+// A copy that has expired with its source is as good as made. The store drops the draft.
 SlicedCopy::Slice SlicedCopy::GiveUp(int64_t now_ms) {
   is_over_ = true;
   has_failed_ = !cluster::IsExpired(expire_at_, now_ms);
-  return {1, cluster::Change::Delete()};
+  Slice slice;
+  if (!has_failed_) slice.push_back({1, cluster::Change::Delete()});
+  return slice;
 }
 
 }  // namespace cartwheel::server

@@ -1,11 +1,12 @@
-// COPY, RENAME or MOVE of a large collection, as one small change a turn. It holds both keys, so
-// other commands at this node see all of it or nothing.
+// COPY, RENAME or MOVE of a large collection, as one small change a turn.
 //
-// The source is deleted last. If the copy is cut short, the source is whole, and the destination
-// may have a part.
+// The items gather in a draft of the destination, which no command sees on any node. The last slice
+// ends the draft, replaces what the destination held, and deletes the source, all in one commit. If
+// the copy is cut short, both keys are as they were (docs/versions.md: R15).
 #pragma once
 
 #include <array>
+#include <boost/container/small_vector.hpp>
 #include <cstdint>
 #include <span>
 #include <string>
@@ -17,22 +18,25 @@
 namespace cartwheel::server {
 
 inline constexpr std::string_view kCopyFailed =
-    "ERR the copy was given up, and the destination is deleted: one of the keys was evicted or "
-    "flushed meanwhile, or could not be read or stored";
+    "ERR the copy was given up, and changed nothing: one of the keys was evicted or flushed "
+    "meanwhile, or could not be read or stored";
 
 class SlicedCopy {
  public:
-  // `keys`: source and destination. The source is `value`, and has so many items.
+  // `keys`: source and destination, which it holds from now on. The source is `value`, and has so
+  // many items.
   SlicedCopy(cluster::LocalStore& store, std::span<const cluster::KeyRef> keys,
              const cluster::Value& value, uint64_t items, bool moves);
 
-  struct Slice {
+  struct Part {
     size_t key = 0;
     cluster::Change change;
   };
-  // Whether what the destination held is still being swept.
+  using Slice = boost::container::small_vector<Part, 2>;
+  // Whether deleted items of the destination are still being swept.
   bool MustWait();
-  // Only while it is not over. The caller makes the change.
+  // Only while it is not over. The caller makes the changes, in one commit. There are none if the
+  // copy has failed.
   Slice Next(int64_t now_ms);
 
   cluster::KeyRef ref(size_t key) const { return {databases_[key], names_[key]}; }
@@ -40,7 +44,9 @@ class SlicedCopy {
   bool has_failed() const { return has_failed_; }
 
  private:
-  uint64_t SizeOf(size_t key, int64_t now_ms);
+  bool IsDraftWhole();
+  bool IsSourceWhole(int64_t now_ms);
+  Slice End();
   Slice GiveUp(int64_t now_ms);
 
   cluster::LocalStore& store_;
@@ -52,7 +58,7 @@ class SlicedCopy {
   uint64_t items_;
   bool moves_;
   uint64_t copied_ = 0;
-  bool has_begun_ = false;
+  cluster::Dot reached_{};  // the draft has this dot if the last slice was stored
   bool is_over_ = false;
   bool has_failed_ = false;
 };

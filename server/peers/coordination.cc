@@ -130,6 +130,12 @@ void Coordination::BeginWrites(Call& call, cluster::Time now) {
   for (size_t i = 0; i < changes.size(); ++i) {
     if (changes[i].kind() != Change::Kind::kNone) plan.push_back({i, changes.subspan(i, 1)});
   }
+  // An SADD that finds its member writes nothing, so its effect rests on what it has read.
+  if (plan.empty() && call.was_read_sloppily && (call.command->flags & kDenyOom) != 0 &&
+      !std::exchange(call.needs_knowledge, true)) {
+    call.reply.clear();
+    return ReadAgain(call, now);
+  }
   AddConfirmations(call, plan);
   WriteChanges(call, plan, now, reply);
 }

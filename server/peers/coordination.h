@@ -158,6 +158,12 @@ class Coordination {
     boost::container::small_vector<cluster::Seen, 1> written;  // by key
     std::optional<cluster::ReadOutcome> failed_read;
     bool found_none_without_owner = false;  // of a key: its owners may have it
+    // What its connection has seen of a key is known to no node that answered.
+    enum class Missed : uint8_t { kNothing, kByAllNodes, kBySomeNodes };
+    Missed missed = Missed::kNothing;
+    bool has_asked_twice = false;    // for that reason
+    bool was_read_sloppily = false;  // fewer than R owners answered
+    bool needs_knowledge = false;    // its changes rest on what it reads (docs/versions.md: R14)
     std::optional<cluster::WriteOutcome> failed_write;
     bool is_too_large = false;
     std::unique_ptr<SlicedCopy> copy;
@@ -205,6 +211,9 @@ class Coordination {
   cluster::Levels LevelsOfRead(const Call& call, size_t key, cluster::Time now);
   void BeginReads(Call& call, cluster::Time now);
   void BeginWrites(Call& call, cluster::Time now);
+  bool NeedsKnowledge(const Call& call) const;
+  bool KnowsSession(Call& call, cluster::Time now);
+  bool Borrow(const cluster::KeyRef& ref, const cluster::Container& merged);
   bool ReadOwnValues(Call& call, cluster::Time now);
   void Answer(Call& call, cluster::Time now);
   void ReadAgain(Call& call, cluster::Time now);

@@ -52,8 +52,10 @@ void Coordination::WriteSlice(Call& call, cluster::Time now) {
     return;
   }
   const SlicedCopy::Slice slice = call.copy->Next(now.unix_ms);
+  Plan plan;
+  for (const auto& [key, change] : slice) plan.push_back({key, std::span(&change, 1)});
   resp::ReplyWriter unused(call.reply, call.terms.protocol);
-  WriteChanges(call, {{slice.key, std::span(&slice.change, 1)}}, now, unused);
+  WriteChanges(call, plan, now, unused);
 }
 
 void Coordination::OnWritesDone(Call& call, bool uncommitted, cluster::Time now) {

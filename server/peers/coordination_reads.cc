@@ -9,6 +9,7 @@
 #include "server/data/step.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/coordination.h"
+#include "storage/mutation.h"
 
 namespace cartwheel::server {
 namespace {
@@ -81,7 +82,18 @@ cluster::Levels Coordination::LevelsOfRead(const Call& call, size_t key, cluster
 
 // ---- a quorum
 
+// With dyn-undecided the operator has chosen to let decisions go on with whatever nodes there are.
+bool Coordination::NeedsKnowledge(const Call& call) const {
+  if (call.access == Access::kRead || IsPlanted(Mutation::kCountsBlankStandIns)) return false;
+  if (config_.dyn_undecided &&
+      ExactnessOf(*call.command, {call.args.data(), call.args.size()}) == Exactness::kAlways)
+    return false;
+  return call.needs_knowledge || IsStep(*call.command) || !MergesWithUnread(call.request.operation);
+}
+
 void Coordination::BeginReads(Call& call, cluster::Time now) {
+  call.needs_knowledge = NeedsKnowledge(call);
+  call.missed = Call::Missed::kNothing;
   const CallId id = call.id;
   const size_t keys = call.request.keys.size();
   if (keys > 1) call.merged.resize(keys);
@@ -100,7 +112,7 @@ void Coordination::BeginReads(Call& call, cluster::Time now) {
     const auto request = node_.BeginRead(
         ref, LevelsOfRead(call, i, now), session, now,
         has_pages ? PlacesOf(call.request.operation) : std::vector<cluster::ItemPlace>(),
-        TermOf(call, i));
+        TermOf(call, i), call.needs_knowledge);
     if (!request) {
       boost::unordered::erase_if(parts_, [id](const auto& part) { return part.second.call == id; });
       return Fail(call, kTooManyRequests);
@@ -116,6 +128,12 @@ void Coordination::OnRead(Call& call, size_t key, const cluster::Node::ReadDone&
                           cluster::Time now) {
   // Nodes that stand in know what was written since the owners were lost, and nothing from before.
   if (done.outcome.without_owner && done.merged->IsDeleted()) call.found_none_without_owner = true;
+  const bool may_look_missing = config_.cluster_allow_reads_when_down && done.outcome.without_owner;
+  if (done.outcome.session_missed && !may_look_missing) {
+    call.missed = std::max(call.missed, done.have_all_answered ? Call::Missed::kByAllNodes
+                                                               : Call::Missed::kBySomeNodes);
+  }
+  call.was_read_sloppily |= done.is_sloppy;
   call.is_too_large |= done.is_too_large;
   if (done.is_agreed) call.decision->agreed[key] = done.merged->context;
   if (done.uncommitted && !std::exchange(call.read_uncommitted, true)) {
@@ -140,6 +158,7 @@ void Coordination::OnReadsDone(Call& call, cluster::Time now) {
   if (call.found_none_without_owner && !config_.cluster_allow_reads_when_down) {
     return Fail(call, kNoOwner);
   }
+  if (!KnowsSession(call, now)) return;
   bool runs_here = call.access != Access::kRead;
   for (size_t i = 0; i < call.request.keys.size(); ++i) {
     Learn(call, i, cluster::SeenOf(MergedOf(call, i)));
@@ -160,6 +179,22 @@ void Coordination::OnReadsDone(Call& call, cluster::Time now) {
     return BeginWrites(call, now);
   }
   Answer(call, now);
+}
+
+// Returns false if the call has failed, or reads again. A hint may pass from a stand-in to an owner
+// between their answers. A write that all nodes lack twice is lost, and no waiting brings it back.
+bool Coordination::KnowsSession(Call& call, cluster::Time now) {
+  const bool rests_on_read = call.access == Access::kRead || call.needs_knowledge;
+  if (call.missed == Call::Missed::kNothing || !rests_on_read ||
+      IsPlanted(Mutation::kAnswersWithoutSession))
+    return true;
+  if (call.missed == Call::Missed::kBySomeNodes) {
+    Fail(call, kBehindSession);
+    return false;
+  }
+  if (std::exchange(call.has_asked_twice, true)) return true;
+  ReadAgain(call, now);
+  return false;
 }
 
 void Coordination::Answer(Call& call, cluster::Time now) {
@@ -188,16 +223,30 @@ void Coordination::OnCommit(bool committed) {
   }
 }
 
+// Records from the time when this node was an owner stay until HandoffCleanup has seen to them.
+// Returns false if this node owes pages of a collection that the owners know nothing of: they may
+// have deleted it, and forgotten that.
+bool Coordination::Borrow(const cluster::KeyRef& ref, const cluster::Container& merged) {
+  const bool is_left_over =
+      node_.cleanup().IsReleasing(cluster::PartitionOfKey(ref.key)) && store_.RecordBytes(ref) > 0;
+  if (!is_left_over && (merged.paging || !IsPlanted(Mutation::kKeepsBorrowed))) store_.Borrow(ref);
+  const cluster::LargeCollection* const own = merged.paging ? nullptr : store_.pages().Find(ref);
+  return own == nullptr || own->directory.items() == 0;
+}
+
 // What the quorum knows becomes part of this node's replica, where the update is decided.
 bool Coordination::ReadOwnValues(Call& call, cluster::Time now) {
   for (size_t i = 0; i < call.request.keys.size(); ++i) {
     const cluster::Container& merged = MergedOf(call, i);
     if (call.access == Access::kRead && !cluster::ShowsPages(merged, now.unix_ms)) continue;
-    if (merged.paging && !store_.Owns(call.request.keys[i]) &&
-        !node_.cleanup().IsReleasing(cluster::PartitionOfKey(call.request.keys[i].key)))
-      store_.Borrow(call.request.keys[i]);
+    if (!store_.Owns(call.request.keys[i]) && !Borrow(call.request.keys[i], merged)) {
+      Fail(call, kOwesUnknownPages);
+      return false;
+    }
     const auto own = store_.ReadContainer(call.request.keys[i]);
-    if (own && KnowsAll(**own, merged)) continue;
+    // What a node that is no owner has may be deleted without any dot that it lacks (R14).
+    const bool may_be_old = own && !store_.Owns(call.request.keys[i]) && !(*own)->IsDeleted();
+    if (own && KnowsAll(**own, merged) && !may_be_old) continue;
     executor_.NoteChange();
     node_.Stage();
     const auto applied = store_.MergeCopy(call.request.keys[i], merged,

@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <string_view>
+#include <type_traits>
+#include <variant>
 
+#include "cluster/wire/message.h"
 #include "server/data/step.h"
 #include "server/text/text.h"
 
@@ -38,6 +41,23 @@ Exactness ExactnessOf(const Command& command, Args args) {
   if (command.name != "set") return ExactnessOfRow(command);
   return std::ranges::any_of(args.subspan(3), IsConditionOfSet) ? Exactness::kAlways
                                                                 : Exactness::kOfDecidedKeys;
+}
+
+bool MergesWithUnread(const Operation& operation) {
+  return std::visit(
+      []<typename Op>(const Op& op) {
+        if constexpr (std::is_same_v<Op, ZAddOp> || std::is_same_v<Op, ZIncrByOp>) {
+          return op.condition.AllowsMember(true) && op.condition.AllowsMember(false) &&
+                 op.condition.AllowsScore(0, 0);
+        } else if constexpr (std::is_same_v<Op, GeoAddOp>) {
+          return op.condition == GeoAddOp::Condition::kNone;
+        } else {
+          return cluster::kIsAmong<Op, DelOp, DynDelOp, DynSetOp, IncrByOp, HSetOp, HDelOp,
+                                   HIncrByOp, SAddOp, SRemOp, PushOp, LInsertOp, LRemOp, LTrimOp,
+                                   ZRemOp, ZRemRangeOp>;
+        }
+      },
+      operation);
 }
 
 }  // namespace cartwheel::server

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "server/ops/operation.h"
 #include "server/table/command.h"
 
 namespace cartwheel::server {
@@ -15,5 +16,9 @@ enum class Exactness : uint8_t {
 };
 
 Exactness ExactnessOf(const Command& command, Args args);
+
+// Whether the update's changes merge with writes that it has not read: it adds, counts, or removes
+// what it sees. Any other update writes again what it has read, and can make an old value new.
+bool MergesWithUnread(const Operation& operation);
 
 }  // namespace cartwheel::server

@@ -75,7 +75,9 @@ bool Gateway::Begin(Place place, const Command& command, Args args,
     return !needs_own_term && CoordinatorOf(command, exactness, ref) == first;
   };
   const bool one = key_indexes_.size() <= 1 || std::ranges::all_of(key_indexes_, goes_with_first);
-  if (one) {
+  if (one && !writes && NeedsSessionHere(args, terms)) {
+    BeginAt(options_.self, place, command, args, terms, now);
+  } else if (one) {
     BeginAt(first, place, command, args, terms, now);
   } else if (IsOfIndependentKeys(command)) {
     Scatter(place, command, args, terms, now);
@@ -87,6 +89,21 @@ bool Gateway::Begin(Place place, const Command& command, Args args,
   // Whether what another node runs is an update is not known here, unless it only reads.
   const bool here = one && first == options_.self;
   return here ? coordination_.LastWasUpdate() : writes;
+}
+
+// Of the read whose keys are in key_indexes_. A forward tells what the connection has seen of one
+// key only. That matters while an owner is away, as the others may lack it.
+bool Gateway::NeedsSessionHere(Args args, const Coordination::Terms& terms) {
+  if (key_indexes_.size() < 2 || terms.session == nullptr) return false;
+  const auto is_away = [this](cluster::NodeId owner) {
+    return owner != options_.self && !node_.peers().IsHealthy(owner);
+  };
+  return std::ranges::any_of(key_indexes_, [&](size_t index) {
+    const cluster::Seen* const seen = terms.session->Find({terms.database, args[index]});
+    return seen != nullptr && !seen->in_pages &&
+           std::ranges::any_of(node_.ring().OwnersOf(cluster::PartitionOfKey(args[index])),
+                               is_away);
+  });
 }
 
 bool Gateway::ReadAlone(const Command& command, Args args, const Coordination::Terms& terms,
@@ -181,6 +198,7 @@ void Gateway::BeginAt(cluster::NodeId coordinator, const Origin& origin, const C
 
 void Gateway::PeerUp(cluster::NodeId peer, Now now, uint64_t capabilities) {
   node_.PeerUp(peer, TimeOf(now), capabilities);
+  executor_.SetPeersTakeDrafts(!node_.peers().AnyLacks(cluster::kTakesDrafts));
   TellClocks(peer, now);
   availability_.PeerUp(peer);
 }

@@ -201,6 +201,7 @@ class Gateway {
   void BeginDecision(DecisionAttempts::Client client, const Command& command, Args args,
                      const Coordination::Terms& terms, Now now);
   void Attempt(uint64_t decision, Now now);
+  bool NeedsSessionHere(Args args, const Coordination::Terms& terms);
   void Scatter(const Origin& origin, const Command& command, Args args,
                const Coordination::Terms& terms, Now now);
   void BeginAt(cluster::NodeId coordinator, const Origin& origin, const Command& command, Args args,

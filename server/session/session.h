@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -154,6 +155,19 @@ class Session {
   uint64_t exec_head = 0;                      // the slot of its reply's head
   bool exec_silent = false;                    // CLIENT REPLY OFF or SKIP held when it began
   std::optional<cluster::Levels> exec_levels;  // of EXEC itself, by DYN.QUORUM: for all
+
+  // An EXEC that waits for the owners of its watched keys.
+  struct WatchedExec {
+    // kAsOneStep: the whole transaction is under way. kChecking: the watched keys are compared, and
+    // its commands follow one by one.
+    enum class Stage : uint8_t { kAsOneStep, kUnchecked, kChecking };
+    Stage stage = Stage::kUnchecked;
+    uint64_t first_slot = 0;  // of the replies that it waits for
+    std::vector<QueuedCommand> queue;
+    std::vector<WatchedKey> watched;
+    std::string refusal{};  // the reply of a check that has failed
+  };
+  std::unique_ptr<WatchedExec> watched_exec;
 
   // How the connection ends.
   bool close_after_reply = false;  // no more input; closed once the output is sent

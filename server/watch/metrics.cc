@@ -70,6 +70,8 @@ constexpr MetricOfInfo kMetricsOfInfo[] = {
     {"comparisons_under_way", "comparisons_under_way", "Partitions that owners compare now."},
     {"partitions_compared_total", "partitions_compared", "Comparisons that ended."},
     {"repaired_records_total", "records_changed", "Records that a comparison changed here."},
+    {"damaged_records_found_total", "damaged_records_found",
+     "Damaged records that began a rebuild."},
     {"silently_lost_records_total", "possible_silent_loss", "Records that this disk had lost."},
     {"import_keys_total", "import_keys", "Keys of the import's snapshot that were read."},
     {"import_lag_bytes", "import_lag_bytes", "The source's commands that are not done here yet."},

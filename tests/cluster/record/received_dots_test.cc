@@ -32,6 +32,25 @@ TEST(ReceivedDots, TheBaseFollowsWhatArrivesInOrder) {
   EXPECT_FALSE(dots.Has({kB, 1}));
 }
 
+TEST(ReceivedDots, RangesComeAndGoAsSingleNumbersWould) {
+  Random random(1);
+  for (const uint64_t offset : {uint64_t{0}, kHuge - 20}) {
+    ReceivedDots dots;
+    std::set<uint64_t> model;
+    for (int i = 0; i < 500; ++i) {
+      const uint64_t first = offset + 1 + random.Below(30);
+      const uint64_t last = first + random.Below(20);
+      const bool adds = random.Percent(50);
+      adds ? dots.AddAll(kA, first, last) : dots.RemoveAll(kA, first, last);
+      for (uint64_t number = first; number <= last; ++number)
+        adds ? void(model.insert(number)) : void(model.erase(number));
+      ReceivedDots singly;
+      for (const uint64_t number : model) singly.Add({kA, number});
+      ASSERT_EQ(Stored(dots), Stored(singly)) << i;
+    }
+  }
+}
+
 TEST(ReceivedDots, GapsAreKnownUntilTheyAreFilled) {
   ReceivedDots dots;
   EXPECT_TRUE(dots.Add({kA, 3}));

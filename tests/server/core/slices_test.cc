@@ -180,14 +180,32 @@ TEST_F(Slices, ARenameHoldsItsKeysAndNoOthers) {
   EXPECT_EQ(Run("ZRANGE k 0 -1"), "1) \"late\"");
 }
 
-TEST_F(Slices, ARenameThatCannotBeStoredLeavesItsSource) {
+TEST_F(Slices, ARenameThatCannotBeStoredLeavesBothKeysAndNoOtherPages) {
+  Run("ZADD new 1 old 2 m7");
   redis_.Exchange("renames", "RENAME k new\r\n");
   redis_.Advance(10);
   redis_.engine().FailCommits(storage::Error::Kind::kNoSpace);
   redis_.Advance(300'000);
   EXPECT_THAT(redis_.Take("renames"), HasSubstr("given up"));
   EXPECT_EQ(Run("ZCOUNT k -inf +inf"), "(integer) 500");
-  EXPECT_EQ(Run("EXISTS new"), "(integer) 0");
+  EXPECT_EQ(Run("ZRANGE new 0 -1"), "1) \"old\"\n2) \"m7\"");
+  Run("DEL k new");
+  ExpectNothingLeft();
+  EXPECT_EQ(StoreKeysOf(redis_, Keyspace::kMeta, "draft").size(), 0U);
+}
+
+TEST_F(Slices, ACopyOutlastsTheExpiryOfWhatItReplaces) {
+  for (const std::string make : {"SET new v", "ZADD new 1 old"}) {
+    Run(make);
+    Run("PEXPIRE new 1");
+    redis_.Exchange("copies", "COPY k new REPLACE\r\n");
+    redis_.Advance(10);
+    redis_.StandStill(300'000);
+    redis_.Advance(300'000);
+    EXPECT_EQ(redis_.Take("copies"), ":1\r\n");
+    EXPECT_EQ(Run("ZCOUNT new -inf +inf"), "(integer) 500");
+    EXPECT_EQ(Run("TTL new"), "(integer) -1");
+  }
 }
 
 TEST_F(Slices, AFailedCommitLeavesSizeAndRanks) {

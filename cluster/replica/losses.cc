@@ -1,0 +1,61 @@
+#include "cluster/replica/losses.h"
+
+#include <utility>
+
+#include "cluster/base/encoding.h"
+#include "cluster/record/record_checksum.h"
+#include "cluster/record/store_key.h"
+#include "storage/checksum.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::cluster {
+namespace {
+
+// Past it the noted records are forgotten, and each one makes its partition rebuild once more.
+constexpr size_t kMostNotedLosses = 1 << 20;
+
+bool HasRightChecksum(std::string_view store_key, std::string_view record) {
+  if (record.size() <= kChecksumBytes) return false;
+  const std::string_view covered = record.substr(0, record.size() - kChecksumBytes);
+  return LoadLittle<kChecksumBytes>(covered.data() + covered.size()) ==
+         RecordChecksum(store_key, covered);
+}
+
+}  // namespace
+
+uint64_t Losses::IdOf(Partition partition, std::string_view store_key) {
+  return storage::ChecksumOf(store_key, partition);
+}
+
+void Losses::Note(Partition partition, std::string_view store_key) {
+  if (noted_.size() >= kMostNotedLosses) noted_.clear();
+  if (!noted_.insert(IdOf(partition, store_key)).second) return;
+  ++count_;
+  NoteAll(partition);
+}
+
+void Losses::NoteAll(Partition partition) {
+  partitions_.set(partition);
+  IsPlanted(Mutation::kKeepsReceivedOfLost) ? vnodes_->Rotate(partition)
+                                            : vnodes_->Renew(partition);
+}
+
+// The damaged record stands where the sound one stood, but may name any slot. So the look begins in
+// the slot before, and ends at the first sound record behind the slot.
+void Losses::LookAround(std::string_view store_key, int64_t now_ms) {
+  const Slot slot = SlotIn(store_key);
+  if (std::exchange(second_, now_ms / 1000) != now_ms / 1000) looked_at_.reset();
+  if (looked_at_[slot]) return;
+  looked_at_.set(slot);
+  const auto cursor = engine_->NewCursor(storage::Keyspace::kData);
+  for (cursor->Seek(slot == 0 ? "" : StoreKeyPrefix(slot - 1, 0, 0)); cursor->Valid();
+       cursor->Next()) {
+    if (!HasRightChecksum(cursor->key(), cursor->value())) {
+      Note(PartitionOf(slot), cursor->key());
+    } else if (SlotIn(cursor->key()) > slot) {
+      return;
+    }
+  }
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,99 @@
+"""Real servers whose disks are damaged, or that are killed in the middle of a command."""
+import threading
+import time
+import unittest
+
+import redis
+
+from lab import PATIENT, Lab, until
+
+
+def flip_byte_in_log(node, text):
+    """Changes one byte where the log has this text for the first time."""
+    for path in sorted(node.directory.glob("log-*")):
+        at = path.read_bytes().find(text)
+        if at >= 0:
+            with path.open("r+b") as log:
+                log.seek(at)
+                log.write(b"X")
+            return
+    raise AssertionError(f"no log has {text}")
+
+
+def await_complete(nodes):
+    until(lambda: all(node.info("min_copies") == len(nodes) for node in nodes))
+
+
+class Damage(unittest.TestCase):
+    def setUp(self):
+        self.nodes = self.enterContext(Lab()).cluster(3, "--appendfsync", "always", *PATIENT)
+
+    def assert_everywhere(self, expected, *read):
+        for node in self.nodes:
+            node("DYN.QUORUM", "R", 3, *read)  # repairs
+        for node in self.nodes:
+            self.assertEqual(node("DYN.QUORUM", "R", 1, *read), expected)
+
+    def test_one_byte_in_the_log_of_one_node_loses_nothing(self):
+        items = [b"item-%030d" % i for i in range(40)]
+        for victim in self.nodes:
+            key = f"{{{victim.port}}}"
+            for item in items:
+                victim("DYN.QUORUM", "W", 3, "RPUSH", key + "list", item + key.encode())
+            for name, value in (("a", "first"), ("a", "second"), ("b", "third")):
+                victim("DYN.QUORUM", "W", 3, "SET", key + name, f"{value} value{key}")
+            victim.kill()
+            flip_byte_in_log(victim, items[25] + key.encode())
+            flip_byte_in_log(victim, f"second value{key}".encode())
+            victim.start()
+            self.assertGreater(victim.info("log_damaged_bytes"), 0)
+            await_complete(self.nodes)
+            self.assert_everywhere([item + key.encode() for item in items], "LRANGE", key + "list", 0, -1)
+            self.assert_everywhere(f"second value{key}".encode(), "GET", key + "a")
+        self.assertEqual([node("DBSIZE") for node in self.nodes], [9] * 3)
+
+    def test_damage_that_looks_like_the_end_of_the_log_gives_no_number_twice(self):
+        victim = self.nodes[0]
+        victim("DYN.QUORUM", "W", 3, "SET", "{k}a", "first")
+        victim("DYN.QUORUM", "W", 3, "SET", "{k}b", "the last write")
+        for node in self.nodes:
+            node.kill()
+        flip_byte_in_log(victim, b"the last write")
+        victim.start()
+        victim("DYN.QUORUM", "W", 1, "SET", "{k}c", "after the start")
+        for node in self.nodes[1:]:
+            node.start()
+        await_complete(self.nodes)
+        self.assert_everywhere([b"the last write", b"after the start"], "MGET", "{k}b", "{k}c")
+
+
+class Rename(unittest.TestCase):
+    MEMBERS = 60_000
+
+    def test_a_node_that_is_killed_meanwhile_has_both_keys_or_the_renamed_one(self):
+        node = self.enterContext(Lab()).cartwheel()
+        for first in range(0, self.MEMBERS, 2000):
+            node("SADD", "new", *(f"member-{i:020}" for i in range(first, first + 2000)))
+        node("SADD", "live", "old")
+        size = node.info("log_bytes")
+
+        def rename():
+            try:
+                node.connect().execute_command("RENAME", "new", "live")
+            except redis.ConnectionError:
+                pass
+
+        renamer = threading.Thread(target=rename)
+        renamer.start()
+        deadline = time.monotonic() + 60
+        while node("INFO", "persistence")["log_bytes"] < size + 100_000 and time.monotonic() < deadline:
+            pass
+        node.kill()
+        renamer.join()
+        node.start()
+        state = node("SCARD", "new"), node("SCARD", "live"), node("SISMEMBER", "live", "old")
+        self.assertIn(state, [(self.MEMBERS, 1, 1), (0, self.MEMBERS, 0)])
+
+
+if __name__ == "__main__":
+    unittest.main()

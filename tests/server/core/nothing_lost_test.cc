@@ -1,0 +1,417 @@
+// What clients of a cluster see where data could get lost, or deleted data come back. The tests use
+// commands and faults alone, so they hold however the nodes are built.
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "cluster/record/store_key.h"
+#include "tests/server/cluster_tester.h"
+#include "tests/server/large_collections.h"
+
+namespace cartwheel::server::nothing_lost_test {
+namespace {
+
+using storage::Keyspace;
+using testing::AnyOf;
+using testing::HasSubstr;
+using testing::Not;
+using testing::StartsWith;
+
+constexpr int64_t kSecond = 1'000'000;
+// Until the owners have forgotten a deletion.
+constexpr int64_t kForgotten = 15 * kSecond;
+
+// Nodes are numbered by their place for the key k: 0 to 2 own it.
+class Nodes : public testing::Test {
+ protected:
+  explicit Nodes(size_t count, uint64_t page_bytes = 1024)
+      : cluster_(count, {}, WithPagesOf(page_bytes)) {}
+
+  std::string Run(size_t node, const std::string& line, std::string_view client = "client") {
+    return cluster_.Run(nodes_[node], client, line);
+  }
+  ServerTester& At(size_t node) { return cluster_.at(nodes_[node]); }
+  void CutOff(size_t node) { cluster_.CutOff(nodes_[node]); }
+  void Heal(size_t a, size_t b) { cluster_.Heal(nodes_[a], nodes_[b]); }
+  // Returns a key whose first owner is this node.
+  std::string KeyAt(std::string key, size_t owner) {
+    while (cluster_.NodesFor(key)[0] != nodes_[owner]) key += "+";
+    return key;
+  }
+  // Returns a key that these nodes do not own.
+  std::string KeyNotAt(std::string key, size_t a, size_t b) {
+    const auto is_avoided = [&](size_t node) { return node == nodes_[a] || node == nodes_[b]; };
+    for (;; key += "+") {
+      const std::vector<size_t> nodes = cluster_.NodesFor(key);
+      if (std::none_of(nodes.begin(), nodes.begin() + 3, is_avoided)) return key;
+    }
+  }
+  std::string Exec(size_t node, const std::vector<std::string>& lines) {
+    Run(node, "MULTI");
+    for (const std::string& line : lines) Run(node, line);
+    return Run(node, "EXEC");
+  }
+
+  ClusterTester cluster_;
+  const std::vector<size_t> nodes_ = cluster_.NodesFor("k");
+};
+
+// ---- a damaged disk
+
+class DamagedDisk : public Nodes {
+ protected:
+  DamagedDisk() : Nodes(3, 64) {}
+
+  // The last record of the node, or only its store key, gets another last byte.
+  void Damage(size_t node, bool of_store_key) {
+    storage::Engine& engine = At(node).engine();
+    std::string store_key = StoreKeysOf(At(node), Keyspace::kData).back();
+    std::string record(*engine.Get(Keyspace::kData, store_key));
+    engine.Delete(Keyspace::kData, store_key);
+    (of_store_key ? store_key : record).back() ^= 1;
+    engine.Put(Keyspace::kData, store_key, record);
+    cluster_.Settle();
+  }
+  void ExpectEverywhere(const std::string& line, const std::string& reply) {
+    cluster_.Advance(10 * kSecond);
+    for (size_t node = 0; node < 3; ++node)
+      EXPECT_EQ(Run(node, "DYN.QUORUM R 1 " + line), reply) << node;
+  }
+};
+
+TEST_F(DamagedDisk, ARecordIsFetchedAgainOnceItsDamageIsMet) {
+  Run(0, "RPUSH k a b c");
+  Damage(0, false);
+  EXPECT_EQ(Run(0, "RPUSH k d"), "(integer) 4");
+  ExpectEverywhere("LLEN k", "(integer) 4");
+}
+
+TEST_F(DamagedDisk, APageIsFetchedAgainOnceItsDamageIsMet) {
+  Run(0, "RPUSH k" + NumberedItems(0, 300));
+  Damage(0, false);
+  Run(0, "LINDEX k -1");
+  ExpectEverywhere("LINDEX k -1", "\"m299\"");
+}
+
+TEST_F(DamagedDisk, ARecordUnderAWrongKeyIsNotTakenForADeletion) {
+  Run(0, "RPUSH k a b c");
+  Damage(1, true);
+  Run(0, "RPUSH k d");
+  Run(1, "DYN.QUORUM R 3 LLEN k");
+  ExpectEverywhere("LLEN k", "(integer) 4");
+}
+
+// ---- keys that a node has only borrowed
+
+class Borrowing : public Nodes {
+ protected:
+  Borrowing() : Nodes(5) {}
+  const std::string own_ = KeyAt("own", 4);
+};
+
+TEST_F(Borrowing, LeavesNothingAtTheNode) {
+  Run(4, "SET k secret");
+  EXPECT_EQ(Run(4, "COPY k " + own_), "(integer) 1");
+  Run(4, "DEL " + own_);
+  cluster_.Advance(kForgotten);
+  EXPECT_TRUE(At(4).server().store().IsEmpty());
+}
+
+TEST_F(Borrowing, NoCommandFindsAKeyThatWasDeletedSince) {
+  const std::vector<std::pair<std::string, std::string>> cases = {
+      {"SET k v", "COPY k " + own_ + " REPLACE"},
+      {"SET k v", "BITOP OR " + own_ + " k"},
+      {"SADD k a", "SUNIONSTORE " + own_ + " k"},
+      {"ZADD k 1 a", "ZUNIONSTORE " + own_ + " 1 k"}};
+  for (const auto& [make, use] : cases) {
+    Run(4, make);
+    EXPECT_EQ(Run(4, use), "(integer) 1");
+    Run(4, "FLUSHALL");
+    cluster_.Advance(kForgotten);
+    EXPECT_EQ(Run(4, use, "another"), "(integer) 0") << use;
+  }
+}
+
+// As release 0.2 left them. A start looks at the store as a change of the members does.
+TEST_F(Borrowing, RecordsThatStayedBehindGoAndBringNothingBack) {
+  Run(0, "SET k secret");
+  cluster::LocalStore& store = At(4).server().store();
+  store.MergeCopy({0, "k"}, *At(0).server().store().ReadContainer({0, "k"}).value(), {}, 0).value();
+  Run(0, "DEL k");
+  cluster_.Advance(kForgotten);
+  cluster::Node& node = At(4).server().gateway()->node();
+  node.SetRing(node.ring(), OwnershipOf(node.ring(), node.self()),
+               {.unix_ms = At(4).now().unix_ms(), .monotonic_us = At(4).now().monotonic_us});
+  EXPECT_EQ(Run(4, "COPY k " + own_), "(integer) 0");
+  cluster_.Advance(kSecond);
+  for (size_t each = 0; each < 5; ++each) EXPECT_TRUE(At(each).server().store().IsEmpty()) << each;
+}
+
+TEST_F(Borrowing, NoItemIsPoppedTwice) {
+  Run(4, "RPUSH " + own_ + " urgent");
+  Run(4, "RPUSH k job");
+  EXPECT_THAT(Run(4, "LMPOP 2 " + own_ + " k LEFT"), HasSubstr("urgent"));
+  EXPECT_EQ(Run(4, "LPOP k"), "\"job\"");
+  cluster_.Advance(kForgotten);
+  EXPECT_EQ(Run(4, "LMPOP 2 " + own_ + " k LEFT"), "(nil array)");
+}
+
+// ---- WATCH
+
+class WatchOnFive : public Nodes {
+ protected:
+  WatchOnFive() : Nodes(5) {}
+  const std::string other_ = KeyAt("other", 4);
+};
+
+TEST_F(WatchOnFive, HoldsWhateverTheTransactionHas) {
+  for (const std::string& second :
+       {"SET " + other_ + " v", "LPOP " + other_ + "{list}", std::string("SELECT 0")}) {
+    for (const bool changes : {true, false}) {
+      Run(4, "WATCH k");
+      if (changes) Run(0, "SET k theirs");
+      EXPECT_THAT(Exec(4, {"SET k mine", second}), StartsWith(changes ? "(nil array)" : "1) OK"));
+      EXPECT_EQ(Run(1, "GET k"), changes ? "\"theirs\"" : "\"mine\"") << second;
+    }
+  }
+}
+
+TEST_F(WatchOnFive, HoldsForAKeyOfAnotherDatabase) {
+  Run(4, "WATCH k");
+  Run(4, "SELECT 1");
+  Run(0, "SET k theirs");
+  EXPECT_EQ(Exec(4, {"SET k mine"}), "(nil array)");
+  EXPECT_EQ(Run(4, "EXISTS k"), "(integer) 0");
+}
+
+TEST_F(WatchOnFive, LetsOneOfTwoTransactionsOnSeveralSlotsRun) {
+  for (const size_t node : {3, 4}) {
+    const std::vector<std::string> lines = {"WATCH k", "MULTI", "INCR k", "INCR " + other_};
+    for (const std::string& line : lines) Run(node, line);
+  }
+  for (const size_t node : {3, 4}) At(node).Receive("client", "EXEC\r\nPING\r\n");
+  cluster_.Advance(kSecond);
+  EXPECT_THAT((std::vector{At(3).Take("client"), At(4).Take("client")}),
+              testing::UnorderedElementsAre("*2\r\n:1\r\n:1\r\n+PONG\r\n", "*-1\r\n+PONG\r\n"));
+}
+
+TEST_F(WatchOnFive, HoldsBesideACollectionThatIsTooLargeToBorrow) {
+  const std::string large = KeyAt("large", 1);
+  const std::string item(1 << 20, 'x');
+  for (int i = 0; i < 17; ++i) {
+    At(1).Receive("filler", "*3\r\n$5\r\nRPUSH\r\n$" + std::to_string(large.size()) + "\r\n" +
+                                large + "\r\n$1048576\r\n" + item + "\r\n");
+    cluster_.Settle();
+  }
+  for (const bool changes : {true, false}) {
+    Run(4, "WATCH k");
+    if (changes) Run(0, "SET k theirs");
+    EXPECT_EQ(Exec(4, {"SET k mine", "LLEN " + large}),
+              changes ? "(nil array)" : "1) OK\n2) (integer) 17");
+  }
+}
+
+// ---- nodes that stand in
+
+class StandIns : public Nodes {
+ protected:
+  StandIns() : Nodes(5) {}
+
+  // Node 3 keeps a hint for node 2, of a value that all owners have deleted and forgotten.
+  void LeaveOldHint() {
+    CutOff(2);
+    Run(0, "SET k old", "writer");
+    CutOff(3);
+    for (const size_t node : {0, 1, 4}) Heal(2, node);
+    cluster_.Advance(2 * kForgotten);
+    Run(0, "DEL k", "writer");
+    cluster_.Advance(kForgotten);
+    CutOff(2);
+    for (const size_t node : {0, 1, 4}) Heal(3, node);
+    cluster_.Advance(2 * kSecond);
+    ASSERT_GT(At(3).server().store().RecordBytes({0, "k"}), 0U);
+    ASSERT_EQ(At(0).server().store().RecordBytes({0, "k"}), 0U);
+  }
+  // Node 0 misses the writes, and then reaches only node 4, which knows nothing of the key.
+  void HealFirstLinkAfter(const std::vector<std::string>& writes) {
+    CutOff(0);
+    for (const std::string& line : writes) Run(1, line, "writer");
+    Heal(0, 4);
+    cluster_.Advance(2 * kSecond);
+  }
+};
+
+TEST_F(StandIns, AnOldHintIsNotShown) {
+  LeaveOldHint();
+  cluster_.Stall(nodes_[1]);
+  EXPECT_EQ(Run(0, "GET k"), "(nil)");
+}
+
+TEST_F(StandIns, AnOldHintIsNotCopiedByItsNodeNorByAnotherThatOwnsNothing) {
+  LeaveOldHint();
+  const std::string destination = KeyNotAt("destination", 0, 1);
+  cluster_.Stall(nodes_[1]);
+  EXPECT_EQ(Run(4, "COPY k " + destination), "(integer) 0");
+  cluster_.Resume(nodes_[1]);
+  EXPECT_EQ(Run(3, "COPY k " + destination), "(integer) 0");
+}
+
+TEST_F(StandIns, ThatKnowNothingLetNoUpdateMakeAnOldValueNew) {
+  Run(0, "SET k old");
+  Run(0, "SET {k}session anna");
+  Run(0, "SADD {k}set a");
+  HealFirstLinkAfter({"SET k new", "DEL {k}session", "SREM {k}set a"});
+  for (const std::string line : {"APPEND k +", "EXPIRE {k}session 100", "SETBIT k 1 0",
+                                 "COPY k {k}session REPLACE", "SADD {k}set a"})
+    EXPECT_THAT(Run(0, line), StartsWith("(error) CLUSTERDOWN")) << line;
+  cluster_.HealAll();
+  cluster_.Advance(5 * kSecond);
+  EXPECT_EQ(Run(2, "MGET k {k}session"), "1) \"new\"\n2) (nil)");
+}
+
+TEST_F(StandIns, LetWritesThatMergeGoOn) {
+  HealFirstLinkAfter({"SADD k theirs"});
+  EXPECT_EQ(Run(0, "SADD k mine"), "(integer) 1");
+  EXPECT_EQ(Run(0, "INCR {k}count"), "(integer) 1");
+  cluster_.HealAll();
+  cluster_.Advance(5 * kSecond);
+  EXPECT_EQ(Run(2, "SCARD k"), "(integer) 2");
+}
+
+TEST_F(StandIns, AConnectionGetsAnErrorRatherThanLessThanItsOwnWrite) {
+  Run(0, "SET k old");
+  CutOff(2);
+  Run(4, "SET k new");
+  CutOff(4);
+  Heal(2, 4);
+  cluster_.Advance(2 * kSecond);
+  for (const std::string line : {"GET k", "MGET k {k}other", "APPEND k +"})
+    EXPECT_THAT(Run(4, line), StartsWith("(error) CLUSTERDOWN")) << line;
+  cluster_.HealAll();
+  cluster_.Advance(2 * kSecond);
+  EXPECT_EQ(Run(4, "GET k"), "\"new\"");
+}
+
+TEST_F(StandIns, AConnectionGoesOnOnceNoNodeHasItsWrite) {
+  Run(4, "SET k v");
+  for (const size_t owner : {0, 1, 2}) cluster_.LoseData(nodes_[owner]);
+  cluster_.HealAll();
+  cluster_.Advance(5 * kSecond);
+  EXPECT_EQ(Run(4, "GET k"), "(nil)");
+}
+
+// ---- "nothing was done"
+
+class NothingWasDone : public Nodes {
+ protected:
+  NothingWasDone() : Nodes(5) {}
+};
+
+TEST_F(NothingWasDone, IsNotSaidOfAnMsetThatMayHaveWrittenAKey) {
+  const std::string other = KeyNotAt("other", 0, 1);
+  for (const size_t node : {0, 1, 4}) CutOff(node);
+  cluster_.Freeze(nodes_[3]);
+  const std::string reply = Run(2, "DYN.QUORUM PW 2 MSET k 1 " + other + " 1");
+  EXPECT_THAT(reply, StartsWith("(error) UNCERTAIN"));
+  EXPECT_THAT(reply, Not(HasSubstr("nothing")));
+}
+
+TEST_F(NothingWasDone, IsNotSaidOfAFlushThatHasDeletedKeys) {
+  const std::string other = KeyNotAt("other", 0, 1);
+  Run(2, "MSET k 1 " + other + " 1");
+  CutOff(0);
+  EXPECT_THAT(Run(2, "DYN.QUORUM PW 3 FLUSHALL"), StartsWith("(error) UNCERTAIN"));
+  EXPECT_EQ(Run(2, "EXISTS " + other), "(integer) 0");
+}
+
+// ---- a large collection takes the place of another
+
+class LargeRename : public Nodes {
+ protected:
+  LargeRename() : Nodes(3, 64) {
+    Run(0, "SADD {k}new" + NumberedItems(0, 1000));
+    Run(0, "SADD k old m7");
+  }
+  // One slice is written and acknowledged.
+  void Step() {
+    At(0).EndTurn();
+    cluster_.Carry(nodes_[0], At(0).TakePeerOutput());
+  }
+  // What the owner shows by itself; nothing while it is at work on the key.
+  std::string Shown(size_t node, const std::string& line) {
+    return At(node).Exchange("reader" + std::to_string(++readers_),
+                             "DYN.QUORUM R 1 " + line + "\r\n");
+  }
+  void BeginAndStep(int steps) {
+    At(0).Receive("renamer", "RENAME {k}new k\r\n");
+    for (int i = 0; i < steps; ++i) Step();
+  }
+
+  int readers_ = 0;
+};
+
+TEST_F(LargeRename, OtherNodesShowTheOldDestinationUntilTheWholeNewOne) {
+  BeginAndStep(0);
+  int old = 0;
+  for (int step = 0; step < 1000 && At(0).Take("renamer").empty(); ++step) {
+    Step();
+    const std::string size = Shown(1, "SCARD k");
+    ASSERT_THAT(size, AnyOf(":2\r\n", ":1000\r\n", ""));
+    old += size == ":2\r\n" ? 1 : 0;
+  }
+  EXPECT_GT(old, 10);
+  EXPECT_EQ(Run(1, "SMISMEMBER k old m7 m999"), "1) (integer) 0\n2) (integer) 1\n3) (integer) 1");
+  EXPECT_EQ(Run(2, "SCARD k"), "(integer) 1000");
+  EXPECT_EQ(Run(2, "EXISTS {k}new"), "(integer) 0");
+}
+
+TEST_F(LargeRename, ThatIsRefusedHalfwayLeavesBothKeysAndInTheEndNoPages) {
+  BeginAndStep(10);
+  cluster_.Freeze(nodes_[0]);
+  CutOff(0);
+  cluster_.Thaw(nodes_[0]);
+  cluster_.Advance(2 * kSecond);
+  EXPECT_THAT(At(0).Take("renamer"), StartsWith("-"));
+  cluster_.HealAll();
+  for (size_t node = 0; node < 3; ++node) {
+    EXPECT_EQ(Run(node, "SCARD k"), "(integer) 2");
+    EXPECT_EQ(Run(node, "SCARD {k}new"), "(integer) 1000");
+  }
+  Run(1, "DEL k {k}new");
+  cluster_.Advance(90 * kSecond);
+  for (size_t node = 0; node < 3; ++node) EXPECT_TRUE(At(node).server().store().IsEmpty()) << node;
+}
+
+TEST_F(LargeRename, WhoseNodeLosesItsDiskLeavesBothKeysAndCanBeRepeated) {
+  BeginAndStep(10);
+  cluster_.Freeze(nodes_[0]);
+  cluster_.LoseData(nodes_[0]);
+  cluster_.Thaw(nodes_[0]);
+  cluster_.HealAll();
+  cluster_.Advance(10 * kSecond);
+  EXPECT_EQ(Run(0, "SCARD k"), "(integer) 2");
+  EXPECT_EQ(Run(1, "RENAME {k}new k"), "OK");
+  for (size_t node = 0; node < 3; ++node) EXPECT_EQ(Run(node, "SCARD k"), "(integer) 1000");
+  Run(1, "DEL k");
+  cluster_.Advance(240 * kSecond);
+  for (size_t node = 0; node < 3; ++node) EXPECT_TRUE(At(node).server().store().IsEmpty()) << node;
+}
+
+TEST_F(LargeRename, IsNotCutShortByADeletionAtAnotherNode) {
+  BeginAndStep(10);
+  At(1).Receive("client", "DEL k\r\n");
+  for (int i = 0; i < 3; ++i) {
+    At(1).EndTurn();
+    cluster_.Carry(nodes_[1], At(1).TakePeerOutput());
+  }
+  cluster_.Advance(5 * kSecond);
+  EXPECT_EQ(At(0).Take("renamer"), "+OK\r\n");
+  for (size_t node = 0; node < 3; ++node)
+    EXPECT_EQ(Run(node, "SCARD k", "reader"), "(integer) 1000");
+}
+
+}  // namespace
+}  // namespace cartwheel::server::nothing_lost_test
