@@ -232,6 +232,8 @@ void Cluster::ScheduleWork(Host node) {
 
 void Cluster::Perform(Host node, Node::Output output) {
   for (Node::ToClient& to : output.to_clients) {
+    if (const auto local = local_.find(to.connection); local != local_.end())
+      local->second += to.bytes;
     Connection* connection = network_.Find(to.connection);
     if (connection == nullptr) continue;
     if (!to.bytes.empty()) network_.Send(*connection, false, std::move(to.bytes));
@@ -442,6 +444,18 @@ void Cluster::Handle(const Hangup& event) {
 }
 
 // ---- clients
+
+ConnectionId Cluster::ConnectLocally(Host node) {
+  const ConnectionId connection = next_local_--;
+  local_[connection];
+  GiveToNode(node, Node::Accepted{connection});
+  return connection;
+}
+
+void Cluster::CloseLocally(Host node, ConnectionId connection) {
+  local_.erase(connection);
+  GiveToNode(node, Node::Closed{connection});
+}
 
 void Cluster::Wake(size_t client) {
   scheduler_.At(now_us(), ClientWakes{client, ++alarms_[client]});

@@ -81,6 +81,15 @@ class Cluster {
   // A client that has nothing to do is told to look again.
   void Wake(size_t client);
 
+  // A connection from the node's own machine, which no fault of the network touches. Its caller
+  // sends and reads the bytes.
+  ConnectionId ConnectLocally(Host node);
+  void SendLocally(Host node, ConnectionId connection, std::string bytes) {
+    GiveToNode(node, Node::Received{connection, std::move(bytes)});
+  }
+  void CloseLocally(Host node, ConnectionId connection);
+  std::string& ReceivedLocally(ConnectionId connection) { return local_.at(connection); }
+
   // A line for the story, with the time.
   void Tell(const std::string& line);
   const std::vector<std::pair<int64_t, std::string>>& told() const { return told_; }
@@ -147,6 +156,8 @@ class Cluster {
   std::vector<bool> turn_scheduled_;
   std::vector<uint64_t> epochs_;  // that nodes had when they last hung up
   std::vector<int64_t> timer_at_us_;
+  std::map<ConnectionId, std::string> local_;  // what these connections have received
+  ConnectionId next_local_ = UINT64_MAX;       // counts down, so it meets none of the network's
   std::set<Host> paused_;
   std::set<Host> stopping_;
   std::map<Host, std::vector<Event>> put_off_;

@@ -15,20 +15,25 @@ constexpr uint64_t kLoseAllPercent = 20;
 constexpr uint64_t kLongPauseUs = 60'000'000;
 
 constexpr std::array<std::string_view, kFaults> kNames = {
-    "kill -9",          "clean stop",       "pause",        "power loss",      "disk wiped",
-    "disk rolled back", "disk full",        "slow disk",    "disk fails",      "clock jumps",
-    "clock drifts",     "most clocks jump", "slow network", "clients cut off", "node isolated",
-    "one way",          "single link cut",  "halves",       "bridge",          "majority ring"};
+    "kill -9",          "clean stop",    "pause",          "power loss",       "disk wiped",
+    "disk rolled back", "log damaged",   "record damaged", "disk full",        "slow disk",
+    "disk fails",       "clock jumps",   "clock drifts",   "most clocks jump", "slow network",
+    "clients cut off",  "node isolated", "link by link",   "one way",          "single link cut",
+    "halves",           "bridge",        "majority ring"};
 
+bool Damages(Fault fault) {
+  return fault == Fault::kDamageLog || fault == Fault::kDamageRecord;
+}
 bool EndsProcess(Fault fault) {
   return fault == Fault::kKill || fault == Fault::kStop || fault == Fault::kLosePower ||
-         fault == Fault::kWipeDisk || fault == Fault::kRollBack;
+         fault == Fault::kWipeDisk || fault == Fault::kRollBack || Damages(fault);
 }
+// What is lost may be of any age.
 bool LosesAll(Fault fault) {
-  return fault == Fault::kWipeDisk || fault == Fault::kRollBack;
+  return fault == Fault::kWipeDisk || fault == Fault::kRollBack || Damages(fault);
 }
 bool NeedsPeers(Fault fault) {
-  return fault >= Fault::kIsolate;
+  return fault >= Fault::kIsolate || Damages(fault);
 }
 // A start does not: what is left of the log is made durable first.
 bool HindersSyncs(Fault fault) {
@@ -63,7 +68,8 @@ void Faults::ScheduleNext() {
 
 void Faults::OnEvent(const Event& event) {
   if (healed_) return;
-  if (const auto* ends = std::get_if<FaultEnds>(&event)) return Undo(active_[ends->fault]);
+  if (const auto* ends = std::get_if<FaultEnds>(&event))
+    return HealNextLink(ends->fault) ? void() : Undo(active_[ends->fault]);
   Strike();
   ScheduleNext();
 }
@@ -164,6 +170,15 @@ void Faults::Apply(Fault fault, Host node) {
     case Fault::kLosePower:
     case Fault::kWipeDisk:
     case Fault::kRollBack: return LoseData(fault, node);
+    case Fault::kDamageLog:
+    case Fault::kDamageRecord:
+      cluster_.Kill(node);
+      cluster_.dots().LoseStore(node);
+      cluster_.owed().LoseStore(node);
+      lost_power_at_us_ = now_us;
+      lost_data_ = true;
+      return machine.FlipBit(fault == Fault::kDamageLog ? Machine::Damage::kLog
+                                                        : Machine::Damage::kRecord);
     case Fault::kFullDisk: return machine.FillDisk(random_.Below(20'000));
     case Fault::kSlowDisk:
       return machine.SetSyncTime(static_cast<int64_t>(random_.Below(5'000'000)) + 1);
@@ -265,6 +280,7 @@ void Faults::ApplyToNetwork(Fault fault, Host node) {
         BlockBoth(node, cluster_.HostOfClient(i));
       }
       return;
+    case Fault::kLinkByLink: active_.back().cut_from = nodes; [[fallthrough]];
     case Fault::kIsolate:
       return cut_if([&](size_t i, size_t j) { return nodes[i] == node || nodes[j] == node; });
     case Fault::kOneWay: return cluster_.network().Block(node, other);
@@ -292,6 +308,20 @@ void Faults::ApplyToNetwork(Fault fault, Host node) {
   }
 }
 
+// Returns false if the fault has no link left that heals by itself.
+bool Faults::HealNextLink(size_t fault) {
+  constexpr uint64_t kMostBetweenLinksUs = 1'500'000;
+  Active& active = active_[fault];
+  if (active.cut_from.empty()) return false;
+  cluster_.Tell("healed: the link from node " + std::to_string(active.node) + " to node " +
+                std::to_string(active.cut_from.back()));
+  cluster_.network().Heal(active.node, active.cut_from.back());
+  active.cut_from.pop_back();
+  cluster_.scheduler().After(static_cast<int64_t>(random_.Below(kMostBetweenLinksUs)),
+                             FaultEnds{fault});
+  return true;
+}
+
 void Faults::Undo(Active& active) {
   if (std::exchange(active.over, true)) return;
   cluster_.Tell("over: " + std::string(NameOf(active.fault)));
@@ -301,6 +331,8 @@ void Faults::Undo(Active& active) {
     case Fault::kStop:
     case Fault::kLosePower:
     case Fault::kWipeDisk:
+    case Fault::kDamageLog:
+    case Fault::kDamageRecord:
     case Fault::kRollBack: cluster_.Start(active.node); break;
     case Fault::kPause: cluster_.Resume(active.node); break;
     case Fault::kFullDisk: machine.EmptyDisk(); break;

@@ -18,6 +18,8 @@ enum class Fault : uint8_t {
   kLosePower,
   kWipeDisk,
   kRollBack,
+  kDamageLog,     // one bit
+  kDamageRecord,  // one bit, in the data file
   kFullDisk,
   kSlowDisk,
   kFailDisk,
@@ -27,6 +29,7 @@ enum class Fault : uint8_t {
   kSlowNetwork,
   kCutClients,   // from one node
   kIsolate,      // one node from all others
+  kLinkByLink,   // the same, and its links come back one after the other
   kOneWay,       // what one node says to another is not heard
   kSingleLink,   // two nodes do not reach each other
   kHalves,       // of the nodes, each with some clients
@@ -71,6 +74,7 @@ class Faults {
     Host node;
     size_t interval;
     bool over = false;
+    std::vector<Host> cut_from{};  // of kLinkByLink
   };
 
   void Strike();
@@ -80,6 +84,7 @@ class Faults {
   void Apply(Fault fault, Host node);
   void ApplyToNetwork(Fault fault, Host node);
   void LoseData(Fault fault, Host node);
+  bool HealNextLink(size_t fault);
   void Undo(Active& active);
   int64_t ClockError();
   int64_t EarliestLoss() const;

@@ -17,6 +17,8 @@ std::optional<cluster::Container> FlatRecord(cluster::LocalStore& store, std::st
     store.pages().LoadToChange(*large, at->range, page);
     if (page.state != cluster::StoredRecord::State::kSound) return std::nullopt;
     cluster::DropCleared(page.container, large->cleared);
+    cluster::DropIf(page.container,
+                    [large](cluster::Dot dot) { return large->drafts.Covers(dot); });
     flat.context.Join(page.container.context);
     for (const cluster::Element& each : page.container.elements) flat.elements.push_back(each);
     for (const cluster::ElementCounter& each : page.container.element_counters) {

@@ -1,8 +1,11 @@
 #include "tests/sim/machine.h"
 
+#include <iterator>
 #include <limits>
 #include <utility>
+#include <vector>
 
+#include "storage/log_format.h"
 #include "storage/memory_engine.h"
 
 namespace cartwheel::sim {
@@ -76,6 +79,35 @@ void Machine::Wipe() {
   base_contents_ = std::make_unique<MemoryBaseStore::Contents>();
   snapshot_.reset();
   births_.clear();
+}
+
+void Machine::FlipBit(Damage where) {
+  if (where == Damage::kLog) return FlipBitOfLog();
+  auto state = std::make_shared<MemoryBaseStore::State>(*base_contents_->Get());
+  auto& records = state->keyspaces[static_cast<size_t>(storage::Keyspace::kData)];
+  if (records.empty()) return;
+  auto record = records.extract(
+      std::next(records.begin(), static_cast<ptrdiff_t>(random_.Below(records.size()))));
+  // In a data file a record keeps its place. Here it would move away with a bit of its slot.
+  constexpr size_t kSlotAndDatabase = 3;
+  std::string& bytes = where == Damage::kRecord ? record.mapped() : record.key();
+  const size_t first = where == Damage::kRecord ? 0 : kSlotAndDatabase;
+  char& byte = bytes[first + random_.Below(bytes.size() - first)];
+  byte = static_cast<char>(byte ^ (1 << random_.Below(8)));
+  records.insert(std::move(record));
+  base_contents_->Set(std::move(state));
+}
+
+// Zeros may stand ready behind the end of a segment.
+void Machine::FlipBitOfLog() {
+  std::vector<std::string> names = *disk_->List();
+  std::erase_if(names, [](const std::string& name) { return !storage::ParseSegmentName(name); });
+  if (names.empty()) return;
+  const std::string& name = names[random_.Below(names.size())];
+  const size_t end = disk_->Contents(name).find_last_not_of('\0') + 1;
+  if (end <= storage::kSegmentHeaderBytes) return;
+  const uint64_t offset = random_.Below(end - storage::kSegmentHeaderBytes);
+  disk_->FlipBit(name, storage::kSegmentHeaderBytes + offset, static_cast<int>(random_.Below(8)));
 }
 
 void Machine::TakeSnapshot(int64_t now_us) {

@@ -38,6 +38,11 @@ class Machine {
   enum class Back : uint8_t { kCopied, kWholeDisk };
   void RollBack(Back how);
 
+  // After the process ended, one bit changes: in the log, in a record of the data file, or in the
+  // key under which a record stands there.
+  enum class Damage : uint8_t { kLog, kRecord, kStoreKey };
+  void FlipBit(Damage where);
+
   void TakeSnapshot(int64_t now_us);
   bool has_snapshot() const { return snapshot_ != nullptr; }
   int64_t snapshot_at_us() const { return snapshot_->at_us; }
@@ -80,6 +85,7 @@ class Machine {
   };
   Job& job(Helper helper) { return helper == Helper::kSyncer ? sync_ : flush_; }
   void LoseProcess();
+  void FlipBitOfLog();
 
   uint64_t boots_ = 1;
   std::set<std::string> births_;

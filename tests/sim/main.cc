@@ -7,6 +7,7 @@
 //   simulate --items ...             concurrent commands on collections (item_world.h)
 //   simulate --pages ...             the same on large ones (page_world.h)
 //   simulate --locks ...             deciders and lone reads (lock_world.h)
+//   simulate --model ...             a cluster beside a lone node, in episodes (model_world.h)
 //   simulate --md5 ...               any of these on a ring of MD5
 //   simulate --seed S [--messages] [--key KEY] ...
 //                                    --messages: the story has what nodes said about the key, too
@@ -30,6 +31,7 @@
 #include "tests/sim/birth_world.h"
 #include "tests/sim/item_world.h"
 #include "tests/sim/lock_world.h"
+#include "tests/sim/model_world.h"
 #include "tests/sim/move_world.h"
 #include "tests/sim/page_world.h"
 #include "tests/sim/world.h"
@@ -160,6 +162,8 @@ bool Parse(const std::vector<std::string>& words, Plan& plan) {
       cluster::UseRingHash(cluster::RingHash::kMd5);
     } else if (words[i] == "--locks") {
       plan.run = RunLockWorld;
+    } else if (words[i] == "--model") {
+      plan.run = RunModelWorld;
     } else if (words[i] == "--until-broken") {
       plan.until_broken = true;
     } else if (words[i] == "--messages") {
@@ -191,7 +195,7 @@ int Main(const std::vector<std::string>& words) {
   if (!Parse(words, plan)) {
     std::cerr << "usage: simulate [--seeds N] [--first S] [--nodes N] [--steps N] [--jobs N] "
                  "[--memory] [--no-faults] [--moves | --small-moves | --birth | --items | --pages "
-                 "| --locks] [--md5] "
+                 "| --locks | --model] [--md5] "
                  "[--until-broken] | --seed S [--messages] [--key KEY] ... | --list-mutations\n";
     return 2;
   }

@@ -30,6 +30,8 @@ for mutation in $("$simulate" --list-mutations); do
     nowait | forever | turnclock | unread* | anyepoch | leaver | nopromise | nofence | \
       oneside | unconfirmed | forks | amnesia | clocks) runs=('--locks --seeds 3000') ;;
     serves-previous-epoch | skips-* | answers-the-dead) runs=('--small-moves --jobs 2 --seeds 4000') ;;
+    keeps-received-of-lost | keeps-borrowed | ignores-watch | believes-old-hints | counts-blank-stand-ins | \
+      answers-without-session | shows-drafts) runs=('--model --seeds 500') ;;
     creates-alone | serves-alone | leaves-copies-missing | stays-halted) runs=('--birth --seeds 400') ;;
     merges-all-items | shares-dots | continues-reset-counts | forgets-counts-early | trusts-early-words | keeps-hidden | \
       places-without-dots | ignores-received | forgets-unseen) runs=('--items --seeds 1000') ;;

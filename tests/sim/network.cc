@@ -125,10 +125,21 @@ void Network::Close(ConnectionId id, Host by, bool told) {
 void Network::Heal() {
   blocked_.clear();
   slowness_.clear();
+  LetStuckBytesGo();
+}
+
+void Network::Heal(Host a, Host b) {
+  blocked_.erase({a, b});
+  blocked_.erase({b, a});
+  LetStuckBytesGo();
+}
+
+void Network::LetStuckBytesGo() {
   for (auto& [id, connection] : connections_) {
     for (const bool forward : {true, false}) {
       Connection::Stream& stream = connection.stream(forward);
       const Host from = connection.From(forward);
+      if (!Reaches(from, connection.To(forward))) continue;
       for (; stream.stuck > 0; --stream.stuck) {
         stream.last_arrival_us = std::max(
             stream.last_arrival_us, scheduler_.now_us() + Delay(from, connection.To(forward)));

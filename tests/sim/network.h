@@ -72,10 +72,13 @@ class Network {
   // Everything that this host sends and receives takes so many times as long.
   void SetSlowness(Host host, uint32_t times) { slowness_[host] = times; }
   void Heal();
+  // Both directions between two hosts.
+  void Heal(Host a, Host b);
   // What the next packet takes.
   int64_t Delay(Host from, Host to);
 
  private:
+  void LetStuckBytesGo();
   void Schedule(Connection& connection, bool forward, std::string bytes, int64_t delay_us);
 
   Scheduler<Event>& scheduler_;

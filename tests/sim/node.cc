@@ -98,7 +98,8 @@ cluster::RunStart Node::BeginRun() {
   return {.boot_id = machine_.boot_id(),
           .nonce = nonce,
           .birthmark = machine_.NewBirthmark(before),
-          .is_original = is_original};
+          .is_original = is_original,
+          .has_torn_log = engine_->persistence().torn_bytes > 0};
 }
 
 Node::Output Node::RunTurn(int64_t now_us) {

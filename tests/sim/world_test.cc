@@ -5,6 +5,7 @@
 
 #include "server/text/log.h"
 #include "tests/sim/item_world.h"
+#include "tests/sim/model_world.h"
 #include "tests/sim/page_world.h"
 
 namespace cartwheel::sim::world_test {
@@ -66,6 +67,14 @@ TEST(World, PagesHoldWhatNoWriteRemoved) {
     const WorldResult result = RunPageWorld({.seed = seed});
     ASSERT_TRUE(result.violations.empty()) << "seed " << seed << "\n" << Text(result);
   }
+}
+
+TEST(World, AClusterAnswersAsALoneNodeThroughEveryEpisode) {
+  ASSERT_TRUE(server::OpenLog("/dev/null", server::LogLevel::kWarning).has_value());
+  const WorldResult result = RunModelWorld({.seed = 1});
+  EXPECT_TRUE(result.violations.empty()) << Text(result);
+  EXPECT_GT(result.acknowledged, 100U);
+  EXPECT_GT(result.faults, 1U);
 }
 
 TEST(World, WithoutFaultsNothingIsUncertain) {

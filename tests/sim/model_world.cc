@@ -1,0 +1,454 @@
+#include "tests/sim/model_world.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <sstream>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tests/sim/caller.h"
+
+namespace cartwheel::sim {
+namespace model_world {
+namespace {
+
+using resp::Reply;
+using Words = Caller::Words;
+using Patterns = std::vector<std::string>;
+
+constexpr int64_t kSecond = 1'000'000;
+// Until owners have told each other what they have, and have forgotten their deletions.
+constexpr int64_t kForgottenUs = 15 * kSecond;
+constexpr int64_t kLongestRepairUs = 180 * kSecond;
+
+// In a pattern S, C, L, E and Z are keys of strings, counters, lists, sets and sorted sets, a new
+// choice each; V is a new value, and M one of a few members.
+constexpr std::string_view kKinds = "SCLEZ";
+constexpr size_t kKeysOfKind = 3;
+const Patterns kOnOneKey = {"SET S V",
+                            "APPEND S V",
+                            "GET S",
+                            "DEL S",
+                            "INCR C",
+                            "GET C",
+                            "RPUSH L V V V V",
+                            "LPOP L",
+                            "LRANGE L 0 -1",
+                            "DEL L",
+                            "SADD E M M",
+                            "SREM E M",
+                            "DEL E",
+                            "ZADD Z 1 M 2 M",
+                            "ZINCRBY Z 3 M",
+                            "SMEMBERS E",
+                            "DEL Z",
+                            "DEL C",
+                            "ZRANGE Z 0 -1 WITHSCORES"};
+const Patterns kOnSeveralKeys = {
+    "COPY S S REPLACE",  "COPY L L REPLACE",     "RENAME S S",          "RENAME E E",
+    "MSETNX S V S V",    "MSET S V S V",         "MGET S S S",          "DEL S L E Z",
+    "BITOP OR S S S",    "LMOVE L L LEFT RIGHT", "LMPOP 2 L L LEFT",    "SMOVE E E M",
+    "SUNIONSTORE E E E", "SUNION E E",           "ZUNIONSTORE Z 2 Z Z", "EXISTS S L E Z"};
+// They write again what they have read.
+const Patterns kRewrites = {"APPEND S V",       "EXPIRE S 100000", "SETRANGE S 1 V",
+                            "COPY S S REPLACE", "RENAME S S",      "GETEX S EX 100000"};
+
+bool IsError(const Reply& reply, std::string_view word) {
+  return reply.type == Reply::Type::kError && reply.text.starts_with(word);
+}
+bool PromisesNothing(const Reply& reply) {
+  return IsError(reply, "CLUSTERDOWN") || IsError(reply, "NOREPLICAS");
+}
+
+std::string LineOf(const Words& words) {
+  std::string line;
+  for (const std::string& word : words) line += (line.empty() ? "" : " ") + word;
+  return line.substr(0, 100);
+}
+
+ClusterSetup SetupOf(uint64_t seed, size_t nodes, uint64_t page_bytes) {
+  ClusterSetup setup;
+  setup.seed = seed;
+  setup.nodes = nodes;
+  setup.clients = 0;
+  setup.skews_us.resize(nodes);
+  setup.config.protected_mode = false;
+  setup.config.cluster_move_bandwidth = 0;
+  setup.config.collection_page_bytes = page_bytes;
+  setup.config.checkpoint_interval = 0;
+  if (nodes == 1) setup.config.save = "";
+  return setup;
+}
+
+class World {
+ public:
+  explicit World(const WorldOptions& options) : options_(options), random_(options.seed) {}
+
+  WorldResult Run() {
+    AwaitHealth();
+    constexpr std::array kEpisodes = {&World::Calm,       &World::Watch,   &World::DamageDisk,
+                                      &World::LinkByLink, &World::OldHint, &World::LoseOwners,
+                                      &World::RenameLarge};
+    while (result_.operations < options_.operations / 2 && result_.violations.empty())
+      (this->*kEpisodes[random_.Below(kEpisodes.size())])();
+    CheckAllKeys();
+    CheckOnlyOwnersHaveRecords();
+    for (const Violation& violation : cluster_.violations())
+      result_.violations.push_back(violation);
+    if (!result_.violations.empty()) {
+      for (const auto& [at_us, line] : cluster_.told())
+        result_.story += "  " + std::to_string(at_us / 1000) + " ms\t" + line + "\n";
+    }
+    result_.trace = cluster_.trace().hash();
+    result_.virtual_us = cluster_.now_us();
+    return result_;
+  }
+
+ private:
+  // ---- episodes; each begins and ends with a healthy cluster
+
+  void Calm() {
+    for (int i = 0; i < 15; ++i)
+      Compare(AnyNode(), Choose(random_.Percent(50) ? kOnOneKey : kOnSeveralKeys));
+    if (random_.Percent(10)) Compare(AnyNode(), {"FLUSHALL"});
+    if (random_.Percent(50)) Wait(kForgottenUs);
+  }
+
+  // With CLIENT, or a pop in another slot, the transaction runs command by command.
+  void Watch() {
+    Caller watcher(cluster_, AnyNode());
+    Caller in_model(model_, 0);
+    const Words watch = Choose({"WATCH S", "WATCH S S"});
+    std::vector<Words> commands = {watch, {"MULTI"}, Choose({"SET S V"}), Choose({"RPUSH L V"})};
+    if (random_.Percent(50)) commands.push_back(Choose({"CLIENT GETNAME", "LPOP L"}));
+    for (const Words& command : commands) Compare(watcher, in_model, command);
+    if (random_.Percent(50)) Compare(AnyNode(), {"SET", watch.back(), NewValue()});
+    // A deletion that is forgotten meanwhile counts as a change.
+    const Reply reply = Call(watcher, {"EXEC"});
+    if (reply.type == Reply::Type::kNullArray) return;
+    Require(reply == in_model.Call({"EXEC"}), "EXEC never runs after a watched key has changed",
+            {"EXEC"});
+  }
+
+  void DamageDisk() {
+    const auto where = static_cast<Machine::Damage>(random_.Below(3));
+    const Host victim = OwnersAndOthers(Key('S'))[random_.Below(3)];
+    if (where == Machine::Damage::kLog) Caller(cluster_, victim).Call({"SAVE"});
+    for (int i = 0; i < 12; ++i) Compare(victim, Choose(kOnOneKey));
+    if (where != Machine::Damage::kLog) Caller(cluster_, victim).Call({"SAVE"});
+    // Only a later batch can say that the damaged one was on the disk.
+    Wait(static_cast<int64_t>(random_.Below(3 * kSecond)));
+    Compare(victim, Choose({"RPUSH L V"}));
+    Fault("a bit changes on the disk of node " + std::to_string(victim));
+    cluster_.Kill(victim);
+    cluster_.node(victim).machine().FlipBit(where);
+    cluster_.Start(victim);
+    // The node learns of a damaged record when it meets it. One that stands under a wrong key looks
+    // missing until then, so only what lasts is judged.
+    if (where == Machine::Damage::kLog) {
+      Wait(static_cast<int64_t>(random_.Below(5 * kSecond)));
+      for (int i = 0; i < 8; ++i) Compare(AnyNode(), Choose(kOnOneKey));
+    } else {
+      AwaitHealth();
+      is_healthy_ = false;
+      for (int i = 0; i < 8; ++i)
+        Compare(AnyNode(), Choose({"RPUSH L V", "APPEND S V", "SADD E M", "ZADD Z 4 M"}), false);
+      Caller(cluster_, victim).Call({"CLUSTER", "REPAIR"});
+      Wait(5 * kSecond);
+    }
+    AwaitHealth();
+    CheckAllKeys();
+  }
+
+  void LinkByLink() {
+    const std::vector<Host> nodes = OwnersAndOthers(Key('S'));
+    const Host away = nodes[0];
+    Fault("node " + std::to_string(away) + " is cut off");
+    for (const Host other : nodes) Cut(away, other);
+    Wait(4 * kSecond);
+    for (int i = 0; i < 6; ++i) Compare(nodes[1], Choose({"SET S V", "DEL S", "APPEND S V"}));
+    for (size_t i = nodes.size() - 1; i > 0; --i) {
+      cluster_.Tell("it reaches node " + std::to_string(nodes[i]));
+      cluster_.network().Heal(away, nodes[i]);
+      for (int j = 0; j < 2; ++j) {
+        Wait(3 * kSecond);
+        Compare(away, Choose(kRewrites));
+      }
+    }
+    AwaitHealth();
+    CheckAllKeys();
+  }
+
+  void OldHint() {
+    const char kind = "SLE"[random_.Below(3)];
+    const std::string key = Key(kind);
+    const std::vector<Host> nodes = OwnersAndOthers(key);
+    const Host away = nodes[2];
+    const Host stand_in = nodes[3];
+    Fault("a hint for " + key + " outlasts its deletion");
+    cluster_.Kill(away);
+    Wait(kSecond);
+    Compare(nodes[0], {kind == 'S' ? "SET" : kind == 'L' ? "RPUSH" : "SADD", key, NewValue()});
+    Wait(kSecond);
+    cluster_.Kill(stand_in);
+    cluster_.Start(away);
+    Wait(2 * kForgottenUs);
+    Compare(nodes[0], {"DEL", key});
+    Wait(kForgottenUs);
+    cluster_.Kill(away);
+    cluster_.Start(stand_in);
+    Wait(3 * kSecond);
+    for (int i = 0; i < 4; ++i) {
+      Caller caller(cluster_, std::array{nodes[0], stand_in, nodes.back()}[random_.Below(3)]);
+      const Words command =
+          random_.Percent(50) ? ReadOf(key) : Words{"COPY", key, Key(kind), "REPLACE"};
+      cluster_.Pause(nodes[1]);
+      caller.Send(command);
+      Wait(static_cast<int64_t>(random_.Below(100'000)));
+      cluster_.Resume(nodes[1]);
+      Caller in_model(model_, 0);
+      Judge(Note(caller, command, caller.AwaitReply()), in_model, command, true);
+      Wait(kSecond);
+    }
+    cluster_.Start(away);
+    AwaitHealth();
+  }
+
+  // A connection's node loses the owners that have its write, and meets the one that has not.
+  void LoseOwners() {
+    const std::string key = Key('S');
+    const std::vector<Host> nodes = OwnersAndOthers(key);
+    Caller caller(cluster_, nodes.back());
+    Caller in_model(model_, 0);
+    Fault("node " + std::to_string(nodes[2]) + " misses a write");
+    for (const Host other : nodes) Cut(nodes[2], other);
+    Wait(4 * kSecond);
+    const bool has_written = Compare(caller, in_model, {"SET", key, NewValue()});
+    for (const Host other : nodes) Cut(nodes.back(), other);
+    cluster_.network().Heal(nodes.back(), nodes[2]);
+    for (int i = 0; has_written && i < 3; ++i) {
+      Wait(3 * kSecond);
+      Compare(caller, in_model, i == 1 ? Words{"MGET", key, key} : Words{"GET", key});
+    }
+    cluster_.network().Heal();
+    AwaitHealth();
+  }
+
+  void RenameLarge() {
+    const std::string source = "{large}new";
+    const std::string destination = "{large}live";
+    const Host at = OwnersAndOthers(source)[random_.Below(3)];
+    const std::array<size_t, 3> old_sizes = {0, 2, 150};
+    const auto before = Fill(destination, old_sizes[random_.Below(3)]);
+    const auto after = Fill(source, 200);
+    const bool is_killed = random_.Percent(50);
+    Caller renamer(cluster_, at);
+    Caller reader(cluster_, (at + 1 + random_.Below(nodes_ - 1)) % nodes_);
+    renamer.Send({"RENAME", source, destination});
+    const auto read = [&](Caller& caller, const std::string& key) {
+      Reply reply = caller.Call({"SMEMBERS", key});
+      std::ranges::sort(reply.elements, {}, &Reply::text);
+      return reply;
+    };
+    std::optional<Reply> reply;
+    for (uint64_t reads = is_killed ? random_.Below(60) : 10'000; reads > 0 && !reply; --reads) {
+      const Reply shown = read(reader, destination);
+      Require(shown == before || shown == after, "R15 a destination is the old or the new one",
+              {"SMEMBERS", destination, "has", std::to_string(shown.elements.size())});
+      reply = renamer.TakeReply();
+    }
+    cluster_.Tell("RENAME at node " + std::to_string(at) + " -> " +
+                  (reply ? resp::ToString(*reply) : "nothing yet"));
+    Require(is_killed || (reply && reply->text == "OK"), "a healthy cluster renames", {source});
+    if (is_killed) {
+      Fault("the node dies");
+      cluster_.Kill(at);
+      cluster_.Start(at);
+      Wait(3 * kForgottenUs);
+    }
+    AwaitHealth();
+    for (Host node = 0; node < nodes_; ++node) {
+      Caller caller(cluster_, node);
+      const std::pair shown(read(caller, source), read(caller, destination));
+      const bool is_done = shown.first.elements.empty() && shown.second == after;
+      Require(is_done || (!reply && shown == std::pair(after, before)),
+              "R15 a RENAME happens whole or not at all", {"at node", std::to_string(node)});
+    }
+    Call(reader, {"DEL", source, destination});
+  }
+
+  // Returns the members as SMEMBERS gives them, sorted.
+  Reply Fill(const std::string& key, size_t members) {
+    Words add = {"SADD", key};
+    Reply all{.type = Reply::Type::kArray};
+    for (size_t i = 0; i < members; ++i) {
+      add.push_back(i % 2 == 0 ? "m" + std::to_string(i) : NewValue());
+      all.elements.push_back({.type = Reply::Type::kBulk, .text = add.back()});
+    }
+    std::ranges::sort(all.elements, {}, &Reply::text);
+    Caller caller(cluster_, AnyNode());
+    if (members > 0) Call(caller, add);
+    return all;
+  }
+
+  // ---- commands
+
+  std::string Key(char kind) { return KeyOf(kind, random_.Below(kKeysOfKind)); }
+  // The keys of one number share a slot, so their writes share a vnode.
+  std::string KeyOf(char kind, size_t number) const {
+    return "{" + std::to_string(options_.seed) + "." + std::to_string(number) + "}" + kind;
+  }
+  std::string NewValue() { return "v" + std::to_string(next_value_++); }
+  Host AnyNode() { return random_.Below(nodes_); }
+
+  static Words ReadOf(const std::string& key) {
+    switch (key.back()) {
+      case 'L': return {"LRANGE", key, "0", "-1"};
+      case 'E': return {"SMEMBERS", key};
+      case 'Z': return {"ZRANGE", key, "0", "-1", "WITHSCORES"};
+      default: return {"GET", key};
+    }
+  }
+
+  Words Choose(const Patterns& patterns) {
+    std::istringstream pattern(patterns[random_.Below(patterns.size())]);
+    Words words;
+    for (std::string word; pattern >> word; words.push_back(word)) {
+      if (word == "V") word = NewValue();
+      if (word == "M") word = "m" + std::to_string(random_.Below(12));
+      if (word.size() == 1 && kKinds.contains(word[0])) word = Key(word[0]);
+    }
+    return words;
+  }
+
+  Reply Call(Caller& caller, const Words& command) {
+    return Note(caller, command, caller.Call(command));
+  }
+
+  Reply Note(const Caller& caller, const Words& command, Reply reply) {
+    ++result_.operations;
+    ++(PromisesNothing(reply)        ? result_.failed
+       : IsError(reply, "UNCERTAIN") ? result_.uncertain
+                                     : result_.acknowledged);
+    std::string text = resp::ToString(reply).substr(0, 200);
+    std::ranges::replace(text, '\n', ' ');
+    cluster_.Tell("node " + std::to_string(caller.node()) + ": " + LineOf(command) + " -> " + text);
+    return reply;
+  }
+
+  void Compare(Host node, const Words& command, bool judges_reply = true) {
+    Caller caller(cluster_, node);
+    Caller in_model(model_, 0);
+    Judge(Call(caller, command), in_model, command, judges_reply);
+  }
+  bool Compare(Caller& caller, Caller& in_model, const Words& command) {
+    return Judge(Call(caller, command), in_model, command, true);
+  }
+
+  // Returns whether the command has run, and so runs in the model too. No fault begins while a
+  // write is under way, so none is uncertain.
+  bool Judge(Reply reply, Caller& in_model, const Words& command, bool judges_reply) {
+    const bool names_damage = IsError(reply, "ERR the stored record") && !judges_reply;
+    if ((!is_healthy_ && PromisesNothing(reply)) || names_damage) return false;
+    Reply expected = in_model.Call(command);
+    if (command[0] == "SMEMBERS" || command[0] == "SUNION") {
+      for (Reply* const each : {&reply, &expected})
+        std::ranges::sort(each->elements, {}, &Reply::text);
+    }
+    Words text = command;
+    text.push_back("is in the model " + resp::ToString(expected));
+    Require(reply == expected || (!judges_reply && reply.type != Reply::Type::kError),
+            "a reply is the model's", text);
+    return true;
+  }
+
+  // ---- the cluster
+
+  std::vector<Host> OwnersAndOthers(const std::string& key) const {
+    std::vector<Host> nodes;
+    for (const cluster::NodeId node : cluster_.ring().PreferenceList(cluster::PartitionOfKey(key)))
+      nodes.push_back(HostOf(node));
+    return nodes;
+  }
+
+  void Wait(int64_t microseconds) { cluster_.RunUntil(cluster_.now_us() + microseconds); }
+
+  void Cut(Host a, Host b) {
+    if (a == b) return;
+    cluster_.network().Block(a, b);
+    cluster_.network().Block(b, a);
+  }
+
+  void Fault(const std::string& what) {
+    cluster_.Tell("fault: " + what);
+    is_healthy_ = false;
+    ++result_.faults;
+  }
+
+  bool IsHealthy(Host node) {
+    if (!cluster_.node(node).running()) return false;
+    const std::string info = Caller(cluster_, node).Call({"INFO", "dynamo"}).text;
+    return info.contains("min_copies:3") && info.contains("rebuilding_partitions:0") &&
+           cluster_.node(node).hints() == 0;
+  }
+
+  void AwaitHealth() {
+    const int64_t end_us = cluster_.now_us() + kLongestRepairUs;
+    for (is_healthy_ = false; !is_healthy_ && cluster_.now_us() < end_us;) {
+      Wait(2 * kSecond);
+      is_healthy_ = true;
+      for (Host node = 0; node < nodes_ && is_healthy_; ++node) is_healthy_ = IsHealthy(node);
+    }
+    cluster_.Tell("all is well");
+    Require(is_healthy_, "the cluster heals", {"within three minutes"});
+  }
+
+  void CheckAllKeys() {
+    const uint64_t operations = result_.operations;
+    for (size_t i = 0; i < kKinds.size() * kKeysOfKind && result_.violations.empty(); ++i) {
+      const std::string key = KeyOf(kKinds[i / kKeysOfKind], i % kKeysOfKind);
+      const std::vector<Host> nodes = OwnersAndOthers(key);
+      for (size_t owner = 0; owner < 3; ++owner) Compare(nodes[owner], ReadOf(key));
+    }
+    result_.acknowledged -= std::exchange(result_.operations, operations) - operations;
+  }
+
+  void CheckOnlyOwnersHaveRecords() {
+    Wait(2 * kSecond);
+    for (size_t i = 0; i < kKinds.size() * kKeysOfKind; ++i) {
+      const std::string key = KeyOf(kKinds[i / kKeysOfKind], i % kKeysOfKind);
+      const std::vector<Host> nodes = OwnersAndOthers(key);
+      for (size_t other = 3; other < nodes.size(); ++other) {
+        Require(cluster_.node(nodes[other]).store().RecordBytes({0, key}) == 0,
+                "a node keeps nothing that it has borrowed",
+                {key, "is at node", std::to_string(nodes[other])});
+      }
+    }
+  }
+
+  void Require(bool holds, const char* rule, const Words& what) {
+    if (holds || !result_.violations.empty()) return;
+    cluster_.Tell("BROKEN");
+    result_.violations.push_back({rule, "", LineOf(what)});
+  }
+
+  const WorldOptions options_;
+  Random random_;
+  const size_t nodes_ = std::array<size_t, 4>{4, 5, 5, 7}[random_.Below(4)];
+  Cluster cluster_{SetupOf(random_.Next(), nodes_, random_.Percent(50) ? 24 : 64)};
+  Cluster model_{SetupOf(1, 1, 1024)};
+  bool is_healthy_ = false;
+  uint64_t next_value_ = 1;
+  WorldResult result_;
+};
+
+}  // namespace
+}  // namespace model_world
+
+WorldResult RunModelWorld(const WorldOptions& options) {
+  return model_world::World(options).Run();
+}
+
+}  // namespace cartwheel::sim
