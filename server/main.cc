@@ -278,6 +278,7 @@ int Serve(CommandLine command_line) {
     auto prepared = PrepareMembership(*cluster_config, boot_nonce, **engine, *cluster_options);
     if (!prepared) return Fail(prepared.error().message);
     members = *std::move(prepared);
+    members->membership.is_cache = config.memory_only();
   }
   auto store = cluster::LocalStore::Open(
       **engine,

@@ -18,12 +18,13 @@ using Verdict = JoinReply::Verdict;
 }  // namespace
 
 Membership::Membership(const Options& options, const std::optional<Register::State>& stored,
-                       uint64_t seed)
+                       uint64_t seed, FormerMembers former)
     : options_(options),
       founding_({.look_us = options.founding.look_us,
                  .wait_us = options.founding.wait_us,
                  .enough = std::max<size_t>(options.founding.enough, options.levels.w)}),
       random_state_(seed),
+      former_(std::move(former)),
       halt_watch_(options.halts) {
   for (const NodeAddress& address : options_.seeds) targets_.try_emplace(address);
   if (!stored) return;
@@ -101,6 +102,7 @@ void Membership::ChooseTargets() {
         std::ranges::copy(PlacesOf(member.node), std::back_inserter(wanted));
       }
     }
+    for (const auto& [address, node] : former_.by_address()) wanted.push_back(address);
     // Is this node where the record has it?
     if (!IsSingle()) wanted.push_back(FindMember(known_->topology, options_.self)->address);
   }
@@ -157,6 +159,9 @@ void Membership::Replied(const NodeAddress& to, const JoinReply& reply, int64_t 
   target.found = reply.verdict == Verdict::kUnformed ? Found::kUnformed : Found::kCluster;
   target.other_cluster = 0;
   if (target.found == Found::kCluster) OnCluster(target, to, reply, now_us);
+  if (!former_.by_address().contains(to)) return;
+  const auto record = DecodeChosen(reply.record);
+  if (former_.Answered(to, reply.node, record && record->epoch >= epoch())) changed_ = true;
 }
 
 void Membership::OnCluster(Target& target, const NodeAddress& to, const JoinReply& reply,
@@ -166,7 +171,8 @@ void Membership::OnCluster(Target& target, const NodeAddress& to, const JoinRepl
       return OnForeignCluster(target, to, reply, now_us);
     }
     FoundMember(reply.node, to);
-    if (!reply.reason.empty() && std::exchange(target.told, reply.reason) != reply.reason) {
+    const bool complains = !reply.reason.empty() && !former_.by_address().contains(to);
+    if (complains && std::exchange(target.told, reply.reason) != reply.reason) {
       Say("the node at " + Text(to) + " does not find this one: " + reply.reason, true);
     }
     if (!reply.record.empty()) LearnRecord(reply.node, reply.record, now_us);
@@ -231,6 +237,8 @@ void Membership::OnForeignCluster(Target& target, const NodeAddress& to, const J
   const bool gives_way =
       reply.members > 1 || reply.cluster_id < own || reply.cluster_id == keeps_keys_;
   if (IsSingle() && !HoldsKeys() && asked_for && gives_way) {
+    Say("gives up its cluster of one, which holds nothing, to join the cluster " +
+        ClusterText(reply.cluster_id));
     return Abandon(reply.cluster_id, to, now_us);
   }
   const bool it_gives_way = reply.members == 1 && IsSingle() && !gives_way;
@@ -243,12 +251,12 @@ void Membership::OnForeignCluster(Target& target, const NodeAddress& to, const J
 }
 
 void Membership::Abandon(uint64_t for_cluster, const NodeAddress& at, int64_t now_us) {
-  Say("gives up its cluster of one, which holds nothing, to join the cluster " +
-      ClusterText(for_cluster));
   register_.reset();
   known_.reset();
   founding_.Abandoned();
   pending_.clear();
+  former_ = {};
+  wanted_change_.reset();
   changed_ = true;
   adopt_due_ = true;
   wanted_ = for_cluster;
@@ -288,6 +296,7 @@ void Membership::OnTime(int64_t now_us) {
   if (MayCreate(now_us)) Create();
   OpenDue(now_us);
   SayWhoIsAwaited(now_us);
+  WatchMajority(now_us);
   AskDue(now_us);
   if (register_) register_->OnTime(now_us);
   ProposeWanted(now_us);
@@ -303,7 +312,7 @@ void Membership::OnTime(int64_t now_us) {
 
 int64_t Membership::NextDeadline() const {
   if (started_us_ < 0) return 0;
-  int64_t next = next_news_us_;
+  int64_t next = std::min(next_news_us_, majority_watch_.NextDeadline());
   const bool looked_for = IsLookedFor();
   for (const auto& [address, target] : targets_) {
     if (IsAsked(address, looked_for)) next = std::min(next, target.next_us);
@@ -356,7 +365,8 @@ void Membership::Committed(bool committed) {
     ChooseTargets();
     const Topology* const adopted = topology();
     outputs_.emplace_back(
-        Adopt{adopted == nullptr ? std::optional<Topology>() : std::optional(*adopted)});
+        Adopt{.topology = adopted == nullptr ? std::optional<Topology>() : std::optional(*adopted),
+              .drops_keys = std::exchange(drops_keys_, false)});
     TellAll();
   }
 }

@@ -21,11 +21,16 @@
 // is back. It keeps the record that says so, so it stays out, also when it starts again, until it
 // is told to join.
 //
+// Without a majority of the voters nothing is agreed on. Then an operator lets the cluster recover,
+// and a cache does so by itself (recovery.h). If the nodes of a cache have already created another
+// cluster in the places of its voters, the members that are left drop their keys and join it.
+//
 // A turn is: inputs; the caller stores TakeState() and commits; Committed; then the outputs are to
 // be carried out. Time is monotonic microseconds and never goes back from call to call.
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <map>
 #include <optional>
 #include <set>
@@ -37,14 +42,18 @@
 #include "cluster/base/halt_watch.h"
 #include "cluster/base/levels.h"
 #include "cluster/base/node_id.h"
+#include "cluster/members/former_members.h"
 #include "cluster/members/founding.h"
 #include "cluster/members/join.h"
+#include "cluster/members/majority_watch.h"
 #include "cluster/members/register.h"
 #include "cluster/ring/known_places.h"
 #include "cluster/ring/moves.h"
 #include "cluster/ring/topology.h"
 
 namespace cartwheel::cluster {
+
+class Recovery;
 
 class Membership {
  public:
@@ -59,7 +68,8 @@ class Membership {
     uint8_t n = 3;  // copies of a key, of a cluster that it creates
     AutoCommit auto_commit = AutoCommit::kWhenEmpty;
     RingHash ring_hash = RingHashInUse();
-    Levels levels;               // the least that clients ask for, as in MoveOptions
+    bool is_cache = false;  // data are in memory only, so a node that starts again is a new one
+    Levels levels;          // the least that clients ask for, as in MoveOptions
     size_t moves_at_once = 256;  // as in MoveOptions
     int64_t ask_every_us = 100'000;
     int64_t ask_timeout_us = 1'000'000;
@@ -111,6 +121,7 @@ class Membership {
   // left one that was empty for another, or was taken out.
   struct Adopt {
     std::optional<Topology> topology;
+    bool drops_keys = false;  // it has left a cache that cannot go on, and joins another one empty
   };
   struct Notice {
     std::string text;  // one line for the log
@@ -119,8 +130,9 @@ class Membership {
   using Output = std::variant<Ask, Talk, Tell, PassOn, Adopt, Notice>;
 
   // `stored`: what TakeState gave last; nullopt: the node was in no cluster. Its record must decode
-  // as a topology. `seed`: random, new for every start.
-  Membership(const Options& options, const std::optional<Register::State>& stored, uint64_t seed);
+  // as a topology. `seed`: random, new for every start. `former`: as it was stored with that.
+  Membership(const Options& options, const std::optional<Register::State>& stored, uint64_t seed,
+             FormerMembers former = {});
   ~Membership();
 
   // What is agreed on, as far as it is stored here; nullptr: the node is in no cluster.
@@ -182,6 +194,13 @@ class Membership {
   std::string Cancel(int64_t now_us);
   // As Commit would answer now; of who has a plan.
   std::string WhyNotCommit() const;
+  // Returns what Recover would give up, as lines, or why it is refused, as one line.
+  std::expected<std::vector<std::string>, std::string> LossesOfRecovery(int64_t now_us) const;
+  // Gives up the members that do not answer, although they are most of the voters. Returns why it
+  // is refused, or nothing.
+  std::string Recover(int64_t now_us);
+  // Members that are linked and do not answer: a process that is stopped keeps its links.
+  void SetSilent(std::set<NodeId> silent) { silent_ = std::move(silent); }
   // Whether this node holds keys, as of the last commit.
   void SetHoldsKeys(bool holds_keys);
   // In every turn, as of the last Adopt that was carried out: what was said of partitions that have
@@ -208,6 +227,7 @@ class Membership {
   // only committed, before Committed(true).
   bool TakeChanged();
   std::optional<Register::State> TakeState() const;
+  const FormerMembers& former() const { return former_; }
   // If it failed, what was to be sent is as good as lost on the way, but for what this node has to
   // say of itself, and it will be stored with the next one.
   void Committed(bool committed);
@@ -290,6 +310,8 @@ class Membership {
   void Create();
   void OpenDue(int64_t now_us);
   void SayWhoIsAwaited(int64_t now_us);
+  std::optional<OtherCluster> ClusterInPlaceOfVoters() const;
+  void GiveWay(const OtherCluster& other, int64_t now_us);
   void OnCluster(Target& target, const NodeAddress& to, const JoinReply& reply, int64_t now_us);
   void OnForeignCluster(Target& target, const NodeAddress& to, const JoinReply& reply,
                         int64_t now_us);
@@ -354,6 +376,12 @@ class Membership {
   Topology Changed(const Topology& topology, const Wanted& wanted) const;
   std::string Change(const Wanted& wanted, int64_t now_us);
   void ProposeWanted(int64_t now_us);
+  std::set<NodeId> Answering() const;
+  bool MissesMajority() const;
+  std::string WhyNotRecover() const;
+  Recovery RecoveryAtHand() const;
+  void CarryOut(const Recovery& recovery, Topology next, int64_t now_us);
+  void WatchMajority(int64_t now_us);
 
   // membership_moves.cc: partitions on their way to other owners
   bool HasMovesToMake() const;
@@ -396,8 +424,12 @@ class Membership {
   uint64_t undecodable_epoch_ = 0;  // of a record that a later version wrote
   bool changed_ = false;
   bool adopt_due_ = false;
+  bool drops_keys_ = false;  // with the Adopt that is due
   std::map<NodeId, Pending> pending_;
   std::map<NodeId, Peer> peers_;
+  std::set<NodeId> silent_;
+  MajorityWatch majority_watch_;
+  FormerMembers former_;
   int64_t next_news_us_ = 0;
   int64_t propose_not_before_us_ = 0;
   std::optional<Wanted> wanted_change_;  // until it is agreed on

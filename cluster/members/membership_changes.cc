@@ -1,10 +1,13 @@
-// What an operator wants changed of the members, on any of them: it proposes the change itself.
+// What an operator wants changed of the members, on any of them: it proposes the change itself, or
+// makes it alone if the voters are lost.
 #include <algorithm>
 #include <set>
 #include <span>
 #include <utility>
 
+#include "cluster/base/node_name.h"
 #include "cluster/members/membership.h"
+#include "cluster/members/recovery.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -77,7 +80,7 @@ bool Membership::IsReached(NodeId node) const {
 
 std::string Membership::WhyNotCommit() const {
   const Topology* const topology = this->topology();
-  if (topology == nullptr) return kInNone;
+  if (!is_formed()) return kInNone;
   if (!HasPlan(*topology) && topology->halt.empty()) return "nothing is planned";
   if (std::ranges::none_of(topology->members, &TopologyMember::weight_to_be)) {
     return "nobody would be left";
@@ -257,6 +260,7 @@ Topology Membership::Changed(const Topology& topology, const Wanted& wanted) con
 }
 
 std::string Membership::Change(const Wanted& wanted, int64_t now_us) {
+  if (!is_formed()) return kInNone;
   if (wanted_change_) return "another change is under way";
   if (std::string reason = WhyNot(wanted); !reason.empty()) return reason;
   wanted_change_ = wanted;
@@ -275,6 +279,121 @@ void Membership::ProposeWanted(int64_t now_us) {
     return Say("a change of the members came to nothing: " + reason, true);
   }
   Propose(std::move(next), now_us);
+}
+
+// ---- without a majority
+
+std::set<NodeId> Membership::Answering() const {
+  std::set<NodeId> answering;
+  for (const TopologyMember& member : committed_->topology.members) {
+    const bool answers = !member.gone && IsLinked(member.node) && !silent_.contains(member.node);
+    if (answers || member.node == options_.self) answering.insert(member.node);
+  }
+  return answering;
+}
+
+// A member that is gone misses nothing: the cluster goes on without it.
+bool Membership::MissesMajority() const {
+  if (!is_formed() || FindMember(known_->topology, options_.self)->gone) return false;
+  const std::set<NodeId> answering = Answering();
+  const std::vector<NodeId>& voters = committed_->record.voters;
+  const auto answer =
+      std::ranges::count_if(voters, [&](NodeId it) { return answering.contains(it); });
+  return static_cast<size_t>(answer) < MajorityOf(voters.size());
+}
+
+// A recovery builds on the latest record that any member at hand has acted on.
+std::string Membership::WhyNotRecover() const {
+  if (!is_formed()) return kInNone;
+  if (FindMember(known_->topology, options_.self)->gone)
+    return "the cluster has given this node up";
+  if (!MissesMajority()) {
+    return "most of the members that decide answer; CLUSTER FORGET takes out a member that is dead";
+  }
+  const auto is_ahead = [this](NodeId node) {
+    const MemberNews* const news = NewsOf(node);
+    return news == nullptr || news->epoch > epoch();
+  };
+  if (committed_->record != register_->chosen() || std::ranges::any_of(Answering(), is_ahead)) {
+    return "this node is still learning of the latest change of the members; try again";
+  }
+  return {};
+}
+
+Recovery Membership::RecoveryAtHand() const {
+  std::vector<TopologyMember> newcomers;
+  for (const auto& [node, pending] : pending_) {
+    const bool is_new = FindMember(known_->topology, node) == nullptr;
+    if (is_new && IsThere(pending).value_or(false))
+      newcomers.push_back(LetIn(pending.member, false));
+  }
+  return {known_->record, known_->topology, Answering(), std::move(newcomers)};
+}
+
+std::expected<std::vector<std::string>, std::string> Membership::LossesOfRecovery(
+    int64_t now_us) const {
+  if (std::string reason = WhyNotRecover(); !reason.empty()) return std::unexpected(reason);
+  if (!majority_watch_.IsMissed(now_us)) {
+    return std::unexpected(
+        "this node has only just begun to miss the other members; try again in a few seconds");
+  }
+  for (const auto& [address, target] : targets_) {
+    const TopologyMember* const member = FindMember(known_->topology, target.node);
+    if (member == nullptr || member->gone || target.node == options_.self || IsLinked(target.node))
+      continue;
+    return std::unexpected("the member " + Text(target.node) + " still runs at " + Text(address) +
+                           "; wait until it is linked, or stop it");
+  }
+  const Recovery recovery = RecoveryAtHand();
+  const Topology next = recovery.Next(Recovery::GivesUp::kAllThatDoNotAnswer);
+  if (OwningMembers(next).empty()) {
+    return std::unexpected("all members that answer are leaving; start a new node first");
+  }
+  return recovery.Losses(next, options_.levels);
+}
+
+std::string Membership::Recover(int64_t now_us) {
+  if (const auto losses = LossesOfRecovery(now_us); !losses) return losses.error();
+  const Recovery recovery = RecoveryAtHand();
+  CarryOut(recovery, recovery.Next(Recovery::GivesUp::kAllThatDoNotAnswer), now_us);
+  return {};
+}
+
+// The other members hear of the record with this node's news, once it is stored.
+void Membership::CarryOut(const Recovery& recovery, Topology next, int64_t now_us) {
+  for (const std::string& loss : recovery.Losses(next, options_.levels)) {
+    Say("recovers the cluster, and gives up " + loss, true);
+  }
+  const Chosen chosen{recovery.RecordOf(std::move(next), Random())};
+  register_->On(options_.self, RegisterMessage(chosen), now_us);
+  majority_watch_.SeeMajority();
+  wanted_change_.reset();
+  StopMoving();
+  DrainRegister(now_us);
+}
+
+void Membership::WatchMajority(int64_t now_us) {
+  using Remedy = MajorityWatch::Remedy;
+  if (!MissesMajority()) return majority_watch_.SeeMajority();
+  Remedy remedy = Remedy::kNone;
+  if (options_.is_cache && WhyNotRecover().empty()) {
+    if (ClusterInPlaceOfVoters()) remedy = Remedy::kJoinOtherCluster;
+    if (RecoveryAtHand().HasEnoughSuccessors()) remedy = Remedy::kRecover;
+  }
+  const auto rank =
+      std::ranges::count_if(Answering(), [this](NodeId it) { return it < options_.self; });
+  majority_watch_.MissMajority(remedy, static_cast<size_t>(rank), now_us);
+  if (remedy == Remedy::kNone && majority_watch_.TakeWarning(now_us)) {
+    Say("the members of the cluster cannot change: " + WhyNoMajority(), true);
+  }
+  switch (majority_watch_.TakeDue(now_us)) {
+    case Remedy::kNone: return;
+    case Remedy::kJoinOtherCluster: return GiveWay(*ClusterInPlaceOfVoters(), now_us);
+    case Remedy::kRecover: {
+      const Recovery recovery = RecoveryAtHand();
+      return CarryOut(recovery, recovery.Next(Recovery::GivesUp::kSucceeded), now_us);
+    }
+  }
 }
 
 }  // namespace cartwheel::cluster

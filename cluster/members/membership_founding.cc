@@ -88,6 +88,40 @@ void Membership::OpenDue(int64_t now_us) {
       true);
 }
 
+// ---- a cache whose voters have started again, and have created another cluster
+
+// The nodes of that cluster are at the addresses of so many voters that the others are no majority.
+// One of them is in this node's list, so it is not by chance that they have these addresses.
+std::optional<Membership::OtherCluster> Membership::ClusterInPlaceOfVoters() const {
+  const std::vector<NodeId>& voters = known_->record.voters;
+  const auto cluster_at = [this](const NodeAddress& address) -> uint64_t {
+    const auto target = targets_.find(address);
+    const bool answers = target != targets_.end() && target->second.node != kNoNode;
+    return answers ? target->second.other_cluster : 0;
+  };
+  for (const NodeAddress& seed : options_.seeds) {
+    const uint64_t other = cluster_at(seed);
+    if (other == 0) continue;
+    const auto left = std::ranges::count_if(voters, [&](NodeId voter) {
+      const TopologyMember* const member = FindMember(known_->topology, voter);
+      return member == nullptr || cluster_at(member->address) != other;
+    });
+    if (static_cast<size_t>(left) >= MajorityOf(voters.size())) continue;
+    return OtherCluster{
+        .at = seed, .cluster_id = other, .members = targets_.at(seed).other_members};
+  }
+  return std::nullopt;
+}
+
+// Its keys go, since clients may have changed or deleted them in the other cluster.
+void Membership::GiveWay(const OtherCluster& other, int64_t now_us) {
+  Say("the members that decide have started again and created the cluster " +
+          ClusterText(other.cluster_id) + ": this node drops the keys of its cache, and joins them",
+      true);
+  Abandon(other.cluster_id, other.at, now_us);
+  drops_keys_ = true;
+}
+
 // ---- two clusters, none of which gives way
 
 std::optional<Membership::OtherCluster> Membership::FindOtherCluster() const {

@@ -178,6 +178,7 @@ bool Membership::IsInvited(const NodeAddress& address) const {
 // `looked_for`: as IsLookedFor says.
 bool Membership::IsAsked(const NodeAddress& address, bool looked_for) const {
   if (looked_for || IsAwaited(address) || IsInvited(address)) return true;
+  if (former_.by_address().contains(address)) return true;
   // Whether this node is where the record has it is found out once.
   return options_.address.host.empty() && !targets_.at(address).tried &&
          FindMember(known_->topology, options_.self)->address == address;
@@ -232,18 +233,21 @@ void Membership::PassOnFound(const NodeAddress& at) {
 // ---- what a change waits for
 
 std::string Membership::WhyNoMajority() const {
+  const std::set<NodeId> answering = Answering();
   std::vector<std::string> away;
   for (const NodeId voter : committed_->record.voters) {
     const TopologyMember* const member = FindMember(committed_->topology, voter);
-    if (voter == options_.self || IsLinked(voter) || member == nullptr) continue;
+    if (answering.contains(voter) || member == nullptr) continue;
     away.push_back(Text(member->address));
   }
   if (away.size() == 1) {
-    return "it needs the member at " + away.front() + ", which does not answer; start it";
+    return "it needs the member at " + away.front() +
+           ", which does not answer; start it, or see CLUSTER RECOVER if its data are lost";
   }
   return std::to_string(away.size()) + " of the " +
          std::to_string(committed_->record.voters.size()) +
-         " members that decide do not answer: " + AsList(away) + "; start them";
+         " members that decide do not answer: " + AsList(away) +
+         "; start them, or see CLUSTER RECOVER if their data are lost";
 }
 
 }  // namespace cartwheel::cluster

@@ -4,6 +4,7 @@
 
 #include "cluster/base/node_name.h"
 #include "cluster/members/membership.h"
+#include "cluster/members/recovery.h"
 #include "cluster/members/register_codec.h"
 #include "cluster/ring/enough_owners.h"
 
@@ -37,8 +38,8 @@ JoinReply Membership::OnRequest(const JoinRequest& request, const std::string& f
   if (complete.address.host.empty()) complete.address.host = from_host;
   if (!is_self && !request.record.empty()) LearnRecord(request.node, request.record, now_us);
   if (committed_ && is_taken_out() && request.cluster_id == committed_->topology.cluster_id &&
-      FindMember(committed_->topology, request.node) != nullptr) {
-    // Who left may be the only one that knows.
+      (FindMember(committed_->topology, request.node) != nullptr || IsBehind(request))) {
+    // Who left may be the only one that knows, or the only one that the asking node reaches.
     reply.cluster_id = request.cluster_id;
     reply.members = committed_->topology.members.size();
     reply.verdict = Verdict::kFormed;
@@ -84,6 +85,8 @@ JoinReply Membership::OnRequest(const JoinRequest& request, const std::string& f
     reply.verdict = Verdict::kPending;
     Admit(complete, now_us);
     reply.reason = WhyNotThere(complete);
+    if (reply.reason.empty() && majority_watch_.has_warned() && MissesMajority())
+      reply.reason = WhyNoMajority();
   }
   DrainRegister(now_us);
   return reply;
@@ -393,6 +396,15 @@ bool Membership::Decode() {
     }
     return false;
   }
+  if (known_ && IsRecovery(known_->record.epoch, record.epoch)) {
+    former_.Note(known_->topology, *topology);
+    const TopologyMember* const self = FindMember(*topology, options_.self);
+    if (self == nullptr || self->gone) {
+      former_ = {};
+      Say("the cluster has recovered without this node, which serves no key any more", true);
+    }
+  }
+  former_.DropTaken(*topology);
   known_ = Known{.record = record, .topology = *std::move(topology)};
   has_moves_to_make_.reset();
   return true;

@@ -37,4 +37,17 @@ void StageMembership(const std::optional<Register::State>& state, storage::Engin
   }
 }
 
+FormerMembers LoadFormerMembers(storage::Engine& engine) {
+  const auto stored = engine.Get(Keyspace::kMeta, kFormerMembersKey);
+  return stored ? FormerMembers::Decode(*stored).value_or(FormerMembers()) : FormerMembers();
+}
+
+void StageFormerMembers(const FormerMembers& former, storage::Engine& engine) {
+  if (!former.by_address().empty()) {
+    engine.Put(Keyspace::kMeta, kFormerMembersKey, former.Encode());
+  } else if (engine.Get(Keyspace::kMeta, kFormerMembersKey)) {
+    engine.Delete(Keyspace::kMeta, kFormerMembersKey);
+  }
+}
+
 }  // namespace cartwheel::cluster

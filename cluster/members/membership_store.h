@@ -1,10 +1,11 @@
 // Where a node keeps what it knows of its membership: "register" in the keyspace kMeta, as
-// register_codec.h says; no entry: it is in no cluster.
+// register_codec.h says; no entry: it is in no cluster. Beside it "former" (former_members.h).
 #pragma once
 
 #include <expected>
 #include <optional>
 
+#include "cluster/members/former_members.h"
 #include "cluster/members/register.h"
 #include "storage/engine.h"
 
@@ -19,5 +20,10 @@ std::expected<std::optional<Register::State>, storage::Error> LoadMembership(
 
 // Into the engine's pending batch.
 void StageMembership(const std::optional<Register::State>& state, storage::Engine& engine);
+
+// Returns none if the entry cannot be read: former members that miss this node still ask it.
+FormerMembers LoadFormerMembers(storage::Engine& engine);
+// Into the engine's pending batch.
+void StageFormerMembers(const FormerMembers& former, storage::Engine& engine);
 
 }  // namespace cartwheel::cluster

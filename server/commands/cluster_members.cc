@@ -1,5 +1,5 @@
-// CLUSTER MEET, JOIN, LEAVE, REPLACE, REWEIGHT, PLAN, COMMIT, CANCEL and FORGET: who the members of
-// the cluster are to be.
+// CLUSTER MEET, JOIN, LEAVE, REPLACE, REWEIGHT, PLAN, COMMIT, CANCEL, FORGET and RECOVER: who the
+// members of the cluster are to be.
 #include <optional>
 #include <string>
 #include <string_view>
@@ -178,6 +178,24 @@ void ClusterForget(CommandContext& context) {
     return context.reply.Error("ERR I tried hard but I can't forget myself...");
   }
   ReplyUnless(context, members->Forget(node->id, context.now));
+}
+
+void ClusterRecover(CommandContext& context) {
+  MembershipDriver* const members = TakeMembers(context);
+  if (members == nullptr) return;
+  const bool is_confirmed = context.args.size() > 2;
+  if (context.args.size() > 3 || (is_confirmed && !EqualsIgnoreCase(context.args[2], "yes"))) {
+    return context.reply.Error("ERR CLUSTER RECOVER takes YES, or nothing");
+  }
+  if (is_confirmed) return ReplyUnless(context, members->Recover(context.now));
+  const auto losses = members->LossesOfRecovery(context.now);
+  if (!losses) return context.reply.Error("ERR " + losses.error());
+  std::string text = "CLUSTER RECOVER YES gives up for good:\n";
+  for (const std::string& loss : *losses) text += "- " + loss + '\n';
+  text +=
+      "If one of these members can start with its data, start it instead. If one still runs, stop "
+      "it first: the cluster never gets the writes that it takes.\n";
+  context.reply.Verbatim(text, "txt");
 }
 
 }  // namespace cartwheel::server

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 #include "cluster/members/join.h"
@@ -47,7 +48,10 @@ Membership::Options MembershipOptionsOf(const ClusterConfig& config, cluster::No
 
 MembershipDriver::MembershipDriver(const MembershipOptions& options, uint64_t seed,
                                    cluster::LocalStore& store, Gateway& gateway)
-    : membership_(options.membership, options.stored, seed), store_(store), gateway_(gateway) {}
+    : membership_(options.membership, options.stored, seed,
+                  cluster::LoadFormerMembers(store.engine())),
+      store_(store),
+      gateway_(gateway) {}
 
 std::string MembershipDriver::WhyUnformed() const {
   if (membership_.is_taken_out()) return std::string(kTakenOut);
@@ -63,6 +67,15 @@ bool MembershipDriver::HoldsKeys() const {
     if (store_.counts(database).keys > 0) return true;
   }
   return false;
+}
+
+void MembershipDriver::TellWhoIsSilent() {
+  const cluster::Peers& peers = gateway_.node().peers();
+  std::set<cluster::NodeId> silent;
+  for (const cluster::NodeId peer : peers.Linked()) {
+    if (!peers.IsHealthy(peer)) silent.insert(peer);
+  }
+  membership_.SetSilent(std::move(silent));
 }
 
 // ---- inputs
@@ -108,6 +121,16 @@ std::string MembershipDriver::Replace(cluster::NodeId old, cluster::NodeId by, N
 
 std::string MembershipDriver::Cancel(Now now) {
   return membership_.Cancel(now.monotonic_us);
+}
+
+std::expected<std::vector<std::string>, std::string> MembershipDriver::LossesOfRecovery(Now now) {
+  TellWhoIsSilent();
+  return membership_.LossesOfRecovery(now.monotonic_us);
+}
+
+std::string MembershipDriver::Recover(Now now) {
+  TellWhoIsSilent();
+  return membership_.Recover(now.monotonic_us);
 }
 
 // Each time with what the turn has changed so far: a node that holds keys gives up nothing.
@@ -164,6 +187,11 @@ void MembershipDriver::OnMessage(cluster::NodeId from, const cluster::Message& m
   }
 }
 
+void MembershipDriver::OnTime(Now now) {
+  TellWhoIsSilent();
+  membership_.OnTime(now.monotonic_us);
+}
+
 int64_t MembershipDriver::NextDeadline() const {
   return wants_turn_ ? 0 : membership_.NextDeadline();
 }
@@ -177,6 +205,7 @@ void MembershipDriver::Stage(Now now) {
   held_back_ = changed && now.monotonic_us < stage_not_before_us_;
   if (!changed || held_back_) return;
   cluster::StageMembership(membership_.TakeState(), store_.engine());
+  cluster::StageFormerMembers(membership_.former(), store_.engine());
   // What was promised has to outlive the machine.
   store_.SyncNextCommit();
 }
@@ -234,6 +263,7 @@ void MembershipDriver::Carry(Membership::Output&& output, Now now) {
     peers.Send(passed->to, cluster::JoinTalk{bytes});
   } else if (const auto* const adopt = std::get_if<Membership::Adopt>(&output)) {
     gateway_.SetTopology(adopt->topology ? &*adopt->topology : nullptr, now);
+    if (adopt->drops_keys) store_.FlushAll();
     adopted_ = wants_turn_ = true;
   } else if (const auto* const notice = std::get_if<Membership::Notice>(&output)) {
     notice->warning ? LogWarning(notice->text) : LogNotice(notice->text);

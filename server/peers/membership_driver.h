@@ -3,6 +3,7 @@
 // shell's to do.
 #pragma once
 
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -43,6 +44,8 @@ class MembershipDriver {
   std::string Reweight(cluster::NodeId node, uint32_t weight, Now now);
   std::string Replace(cluster::NodeId old, cluster::NodeId by, Now now);
   std::string Cancel(Now now);
+  std::expected<std::vector<std::string>, std::string> LossesOfRecovery(Now now);
+  std::string Recover(Now now);
   cluster::JoinReply OnRequest(const cluster::JoinRequest& request, const std::string& from_host,
                                Now now);
   void Replied(const cluster::NodeAddress& to, const cluster::JoinReply& reply, Now now);
@@ -51,7 +54,7 @@ class MembershipDriver {
   void PeerDown(cluster::NodeId peer) { membership_.PeerDown(peer); }
   // Messages that are not about it are passed over.
   void OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);
-  void OnTime(Now now) { membership_.OnTime(now.monotonic_us); }
+  void OnTime(Now now);
   int64_t NextDeadline() const;
 
   // --- The end of a turn
@@ -71,6 +74,7 @@ class MembershipDriver {
 
  private:
   bool HoldsKeys() const;
+  void TellWhoIsSilent();
   bool IsOfTwin(const cluster::JoinRequest& request, Now now) const;
   cluster::Membership::Report ReportOf(Now now);
   void Carry(cluster::Membership::Output&& output, Now now);

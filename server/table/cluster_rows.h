@@ -207,6 +207,16 @@ inline constexpr Command kClusterRows[] = {
      .note = "For people: its form may change. What is planned with CLUSTER LEAVE, REWEIGHT and "
              "REPLACE and, under cluster-auto-commit, with nodes that join: how much would be "
              "moved, and about how long that takes; while it is moved, how much is left."},
+    {.name = "cluster|recover",
+     .arity = -2,
+     .flags = kAdmin | kStale | kNoAsyncLoading,
+     .handler = ClusterRecover,
+     .group = "cluster",
+     .syntax = "[YES]",
+     .summary = "Lets the cluster go on after most of its members are lost.",
+     .note = "Without YES it changes nothing, and says which members and data it would give up. "
+             "With YES the members that do not answer are taken out for good. Refused while most "
+             "of the members that decide answer. Not with the fixed list of cluster-nodes."},
     {.name = "cluster|repair",
      .arity = -2,
      .flags = kAdmin | kStale,

@@ -50,6 +50,7 @@ void ClusterVerify(CommandContext& context);
 void ClusterRepair(CommandContext& context);
 void ClusterCommit(CommandContext& context);
 void ClusterForget(CommandContext& context);
+void ClusterRecover(CommandContext& context);
 void ClusterCountKeysInSlot(CommandContext& context);
 void ClusterGetKeysInSlot(CommandContext& context);
 void ClusterReplicas(CommandContext& context);

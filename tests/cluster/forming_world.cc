@@ -44,13 +44,15 @@ void FormingWorld::Start(size_t at) {
                                               .weight = 1,
                                               .n = n,
                                               .auto_commit = auto_commit,
+                                              .is_cache = is_cache,
                                               .levels = {},
                                               .moves_at_once = moves_at_once,
                                               .founding = {},
                                               .move_stuck_us = move_stuck_us,
                                               .halts = halts,
                                               .reg = {}},
-                          node.stored, random_.Next());
+                          node.stored, random_.Next(),
+                          FormerMembers::Decode(node.former).value_or(FormerMembers()));
   node.membership->SetHoldsKeys(node.holds_keys);
   node.adopted.reset();
   if (node.membership->topology() != nullptr) node.adopted = *node.membership->topology();
@@ -72,6 +74,7 @@ void FormingWorld::Wipe(size_t at) {
   storage::Check(!runs(at), "data are wiped under no process");
   nodes_[at].stored.reset();
   nodes_[at].committed.reset();
+  nodes_[at].former.clear();
   nodes_[at].id = NodeId{random_.Next() | 1};
 }
 
@@ -141,6 +144,7 @@ void FormingWorld::Turn(size_t at) {
   if (membership.TakeChanged()) {
     if (stores_late) node.stored = node.committed;
     node.committed = membership.TakeState();
+    node.former = membership.former().Encode();
     if (!stores_late) node.stored = node.committed;
   }
   membership.Committed(true);
@@ -177,6 +181,10 @@ void FormingWorld::Perform(size_t at, const Membership::Output& output) {
                 .news = {}});
   } else if (const auto* adopt = std::get_if<Membership::Adopt>(&output)) {
     nodes_[at].adopted = adopt->topology;
+    if (adopt->drops_keys) {
+      nodes_[at].holds_keys = false;
+      nodes_[at].membership->SetHoldsKeys(false);
+    }
     ChooseArrivals(at);
   } else {
     nodes_[at].notices.push_back(std::get<Membership::Notice>(output).text);
@@ -264,7 +272,7 @@ void FormingWorld::Handle(const Event& event) {
 bool FormingWorld::Wants(size_t from, size_t to) const {
   if (!runs(from) || !nodes_[from].adopted) return false;
   const TopologyMember* const member = FindMember(*nodes_[from].adopted, nodes_[to].id);
-  if (member == nullptr) return false;
+  if (member == nullptr || member->gone) return false;
   return std::ranges::any_of(nodes_[from].membership->PlacesOf(member->node),
                              [&](const auto& address) { return FindPlace(address) == to; });
 }

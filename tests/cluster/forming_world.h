@@ -27,6 +27,7 @@ class FormingWorld {
   int64_t move_stuck_us = 5'000'000;
   HaltWatch::Options halts;  // of nodes that start from here on, as the next one
   uint8_t n = 3;
+  bool is_cache = false;  // of nodes that start from here on; Wipe is still the test's to do
   uint64_t arrives_within_us = 300'000;  // what is on its way, each partition at its own time
 
   // Adds a node at an address of its own that does not run yet; the result names it.
@@ -50,6 +51,7 @@ class FormingWorld {
   // Its data are gone, and with them who it was.
   void Wipe(size_t node);
   void SetHoldsKeys(size_t node, bool holds_keys);
+  bool holds_keys(size_t node) const { return nodes_[node].holds_keys; }
   // Why it cannot take what is on its way to it, as it tells; empty: it can.
   void SetTrouble(size_t node, std::string trouble);
   // What is on its way to it never arrives.
@@ -81,6 +83,7 @@ class FormingWorld {
     std::optional<NodeAddress> announced;
     std::optional<Membership> membership;
     std::optional<Register::State> stored;
+    std::string former;                        // stored with it
     std::optional<Register::State> committed;  // with stores_late it is stored by the next one
     std::optional<Topology> adopted;
     std::vector<std::string> notices;

@@ -128,7 +128,7 @@ TEST(MembershipPlaces, ANewAddressWaitsForAMajority) {
                "members that decide do not answer: " +
                std::string(world.IdOf(1) < world.IdOf(2) ? "node-1:7000 and node-2:7000"
                                                          : "node-2:7000 and node-1:7000") +
-               "; start them"));
+               "; start them, or see CLUSTER RECOVER if their data are lost"));
 }
 
 // ---- a node is recorded only where it is

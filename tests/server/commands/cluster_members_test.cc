@@ -334,9 +334,10 @@ TEST(ClusterMoves, KeysAreReadAtEveryNodeWhileOneComesAndOneGoes) {
 
 TEST(ClusterMembers, OfAFixedListStayWhoTheyAre) {
   ClusterTester cluster(3, {.n = 3, .r = 2, .w = 2});
-  for (const char* line : {"CLUSTER PLAN", "CLUSTER COMMIT", "CLUSTER CANCEL", "CLUSTER FORGET x",
-                           "CLUSTER LEAVE", "CLUSTER REWEIGHT x 1", "CLUSTER REPLACE x y",
-                           "CLUSTER JOIN node-1 7000", "CLUSTER MEET node-1 7000"}) {
+  for (const char* line :
+       {"CLUSTER PLAN", "CLUSTER COMMIT", "CLUSTER CANCEL", "CLUSTER FORGET x", "CLUSTER LEAVE",
+        "CLUSTER REWEIGHT x 1", "CLUSTER REPLACE x y", "CLUSTER JOIN node-1 7000",
+        "CLUSTER MEET node-1 7000", "CLUSTER RECOVER YES"}) {
     EXPECT_EQ(cluster.Run(0, line),
               "(error) ERR the members of this cluster are those of cluster-nodes")
         << line;

@@ -1,0 +1,113 @@
+#include "cluster/members/recovery.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/base/node_name.h"
+#include "cluster/ring/enough_owners.h"
+#include "cluster/ring/moves.h"
+
+namespace cartwheel::cluster {
+namespace {
+
+// Ten changes a second would take 13 years. Epochs end at 2^62, after 500 million recoveries.
+constexpr uint64_t kRecoveryLeap = uint64_t{1} << 32;
+
+}  // namespace
+
+bool IsRecovery(uint64_t earlier_epoch, uint64_t later_epoch) {
+  return later_epoch >= earlier_epoch + kRecoveryLeap;
+}
+
+Recovery::Recovery(const Record& record, const Topology& topology, std::set<NodeId> answering,
+                   std::vector<TopologyMember> newcomers)
+    : record_(record),
+      topology_(topology),
+      answering_(std::move(answering)),
+      newcomers_(std::move(newcomers)) {
+  // A member that answers has moved, and keeps its place.
+  for (const NodeId node : answering_) {
+    const NodeAddress& address = FindMember(topology_, node)->address;
+    std::erase_if(newcomers_, [&](const TopologyMember& it) { return it.address == address; });
+  }
+}
+
+NodeId Recovery::SuccessorOf(NodeId node) const {
+  const TopologyMember* const member = FindMember(topology_, node);
+  if (member == nullptr) return kNoNode;
+  const auto found = std::ranges::find(newcomers_, member->address, &TopologyMember::address);
+  return found == newcomers_.end() ? kNoNode : found->node;
+}
+
+std::vector<NodeId> Recovery::VotersAtHand() const {
+  std::vector<NodeId> voters;
+  for (const NodeId voter : record_.voters) {
+    if (answering_.contains(voter)) voters.push_back(voter);
+  }
+  for (const NodeId voter : record_.voters) {
+    if (const NodeId successor = SuccessorOf(voter); successor != kNoNode) {
+      voters.push_back(successor);
+    }
+  }
+  return voters;
+}
+
+bool Recovery::HasEnoughSuccessors() const {
+  return VotersAtHand().size() >= MajorityOf(record_.voters.size());
+}
+
+Topology Recovery::Next(GivesUp gives_up) const {
+  Topology next = With(topology_, newcomers_, Placing::kByMoves);
+  std::set<NodeId> away;
+  for (const TopologyMember& member : topology_.members) {
+    if (answering_.contains(member.node)) continue;
+    away.insert(member.node);
+    if (gives_up == GivesUp::kAllThatDoNotAnswer) {
+      next = Without(next, member.node, Placing::kByMoves);
+    }
+  }
+  if (next.halt != kCancelled) next.halt.clear();
+  return WithEnoughOwners(next, away, Placing::kByMoves);
+}
+
+Record Recovery::RecordOf(Topology next, uint64_t random) const {
+  const uint64_t epoch = record_.epoch + kRecoveryLeap + random % kRecoveryLeap;
+  std::ranges::fill(next.epochs, epoch);
+  // The nodes at hand come first, so that they are a majority of the next voters.
+  std::vector<NodeId> preferred = VotersAtHand();
+  const bool one_has_voted = !preferred.empty() && answering_.contains(preferred.front());
+  if (!one_has_voted) preferred.insert(preferred.begin(), *answering_.begin());
+  preferred.resize(std::min(preferred.size(), kMaxVoters));
+  return {.epoch = epoch, .voters = VotersOf(next, preferred), .bytes = EncodeTopology(next)};
+}
+
+std::vector<std::string> Recovery::Losses(const Topology& next, const Levels& levels) const {
+  std::vector<std::string> lines;
+  for (const TopologyMember& member : topology_.members) {
+    const TopologyMember* const after = FindMember(next, member.node);
+    if (after != nullptr && !after->gone) continue;
+    const bool is_succeeded = !member.gone && SuccessorOf(member.node) != kNoNode;
+    lines.push_back("the member " + Text(member.node) + " at " + Text(member.address) +
+                    (is_succeeded ? ": a new node there takes its place" : ": it does not answer"));
+  }
+  const Ring ring = RingOf(next);
+  size_t emptied = 0;
+  size_t at_risk = 0;
+  for (Partition partition = 0; partition < kPartitions; ++partition) {
+    const auto owners = ring.OwnersOf(partition);
+    const auto gone = static_cast<size_t>(
+        std::ranges::count_if(owners, [&ring](NodeId owner) { return ring.IsGone(owner); }));
+    if (gone == owners.size()) {
+      ++emptied;
+    } else if (gone >= levels.w) {
+      ++at_risk;
+    }
+  }
+  const std::string of_all = " of the " + std::to_string(kPartitions) + " partitions";
+  lines.push_back("all keys in " + std::to_string(emptied) + of_all +
+                  ", which have no other owner");
+  lines.push_back("writes that only these members have, in " + std::to_string(at_risk) + of_all);
+  return lines;
+}
+
+}  // namespace cartwheel::cluster
