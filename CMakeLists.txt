@@ -3,7 +3,7 @@
 # Folder = namespace = target; the link lines below are the architecture diagram:
 #   resp <- server,  storage <- cluster <- server,  and nothing else.
 cmake_minimum_required(VERSION 3.25)
-project(cartwheel VERSION 0.1.0 LANGUAGES C CXX)
+project(cartwheel VERSION 0.3.0 LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

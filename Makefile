@@ -108,12 +108,16 @@ crash: build ## kill -9 under load, a hundred times for each appendfsync
 locks: build ## 10,000 races for a lock; linearizable histories while real nodes die, pause, are cut off and have wrong clocks
 	@CARTWHEEL_LOCKS=1 build/tests/process_tests --gtest_filter='Locks.*'
 
-RELEASE ?= 9bccf38
-upgrade-test: server ## three nodes of RELEASE (9bccf38) become nodes of this tree and go back, under load
+# The name of a release, or a commit.
+RELEASE ?= 0.2
+COMMIT_OF_0.1 := 9bccf38
+COMMIT_OF_0.2 := 8d011cc
+EARLIER = $(or $(COMMIT_OF_$(RELEASE)),$(RELEASE))
+upgrade-test: server ## three nodes of RELEASE (0.2, or 0.1) become nodes of this tree and go back, under load
 	@.ci/install-packages git python3
-	@mkdir -p build/of-$(RELEASE) && git archive $(RELEASE) | tar -xC build/of-$(RELEASE)
-	@$(MAKE) -C build/of-$(RELEASE) server
-	@python3 tests/bench/upgrade.py build/of-$(RELEASE)/build/cartwheel-server
+	@mkdir -p build/of-$(EARLIER) && git archive $(EARLIER) | tar -xC build/of-$(EARLIER)
+	@$(MAKE) -C build/of-$(EARLIER) server
+	@python3 tests/bench/upgrade.py build/of-$(EARLIER)/build/cartwheel-server
 
 watch-test: server ## the status page in Chromium and the alerts in Prometheus, while nodes die and join
 	@.ci/install-packages chromium chromium-driver prometheus python3-selenium python3-redis redis-tools openssl

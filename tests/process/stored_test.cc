@@ -1,6 +1,6 @@
-// Data that the first release wrote: a lone node's, and those of the three members of a cluster.
+// Data that release 0.1 wrote: a lone node's, and those of the three members of a cluster.
 // Each was ended by kill -9 with a part of its changes in the data file and the rest in the log.
-// stored/ has them, but for the files that every start writes anew.
+// stored/0.1/ has them, but for the files that every start writes anew.
 #include <filesystem>
 #include <memory>
 #include <string>
@@ -21,7 +21,7 @@ using testing::HasSubstr;
 
 std::string CopyOf(const std::string& name, const TemporaryDirectory& directory) {
   std::string copy = directory / name;
-  std::filesystem::copy(std::string(kTestsDirectory) + "/process/stored/" + name, copy);
+  std::filesystem::copy(std::string(kTestsDirectory) + "/process/stored/0.1/" + name, copy);
   return copy;
 }
 
