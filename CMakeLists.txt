@@ -16,6 +16,7 @@ endif()
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG")
 
 option(CARTWHEEL_TESTS "Build the tests (GoogleTest, hiredis)" ON)
+option(CARTWHEEL_WERROR "Treat warnings as errors, as all presets do" OFF)
 option(CARTWHEEL_FUZZ "Build the libFuzzer targets (clang only)" OFF)
 option(CARTWHEEL_UNITY "Compile sources twelve at a time, as one" ON)
 set(CARTWHEEL_SANITIZE "" CACHE STRING "Sanitizers, for example address,undefined or thread")
@@ -26,13 +27,15 @@ if(CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros
     CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
 endif()
+# It lets warnings pass in what the Makefile builds for users.
+list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER ${PROJECT_SOURCE_DIR}/.ci/compile)
 
 # Most of a source's compile time is its headers', so that twelve sources cost little more than one. Names of one folder
 # must not clash, then, also in unnamed namespaces. Without, a missing include shows: `make nightly` builds so.
 set(CMAKE_UNITY_BUILD ${CARTWHEEL_UNITY})
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 12)
 
-add_compile_options(-Wall -Wextra -Wpedantic -Werror -fno-omit-frame-pointer)
+add_compile_options(-Wall -Wextra -Wpedantic $<$<BOOL:${CARTWHEEL_WERROR}>:-Werror> -fno-omit-frame-pointer)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   add_compile_options(-Wno-restrict)  # GCC bug 105651: std::string's own insert
   if(CARTWHEEL_UNITY)

@@ -19,8 +19,12 @@ BENCH_PACKAGES := openssl redis-server redis-tools python3
 LOSS_PACKAGES := iproute2 $(BENCH_PACKAGES)
 
 # $(call compile,PRESET[,TARGETS[,OPTIONS]]). The lock lets two runs of make share a build directory.
-compile = @mkdir -p build && { flock 9 && cmake --preset $(1) $(3) > /dev/null && \
+compile = @mkdir -p build && { flock 9 && $(if $(CARTWHEEL_WARNED),,$(drop_warned) &&) \
+  cmake --preset $(1) $(3) > /dev/null && \
   cmake --build --preset $(1) -j $(JOBS) $(if $(2),--target $(2)); } 9> build/$(1).lock
+# A warning does not stop these targets, which users build. The others compile such sources again (.ci/compile).
+server install package: export CARTWHEEL_WARNED = $(CURDIR)/build/warned
+drop_warned = touch build/warned && xargs -rd '\n' rm -f < build/warned && rm -f build/warned
 
 # One apt at a time; the builds themselves are parallel.
 .NOTPARALLEL:

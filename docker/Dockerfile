@@ -13,6 +13,7 @@ COPY Makefile ./
 COPY .ci/install-packages .ci/
 RUN make packages
 COPY CMakeLists.txt CMakePresets.json ./
+COPY .ci/compile .ci/
 COPY resp resp
 COPY storage storage
 COPY cluster cluster

@@ -131,6 +131,7 @@ if(NOT CARTWHEEL_SANITIZE)
   add_test(NAME install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/tree ${PROJECT_BINARY_DIR})
   add_test(NAME checklist COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/checklist.sh $<TARGET_FILE:cartwheel-server>)
   set_tests_properties(checklist PROPERTIES SKIP_RETURN_CODE 77)
+  add_test(NAME warnings COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/warnings.sh ${CMAKE_CXX_COMPILER})
 endif()
 
 if(CARTWHEEL_FUZZ)
