@@ -29,7 +29,7 @@ drop_warned = touch build/warned && xargs -rd '\n' rm -f < build/warned && rm -f
 # One apt at a time; the builds themselves are parallel.
 .NOTPARALLEL:
 .PHONY: help packages run-packages test-packages clang-packages build server run install uninstall package package-test cluster cluster-stop test nightly asan asan-unit \
-  tsan headers crash locks upgrade-test watch-test moves sim sim-mutations tidy format format-check fuzz fuzz-seeds compat compat-quick bench bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction bench-migration bench-dynamo soak loss docs docs-check \
+  tsan headers crash locks upgrade-test watch-test moves sim sim-mutations tidy lint format format-check fuzz fuzz-seeds compat compat-quick bench bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction bench-migration bench-dynamo soak loss docs docs-check \
   docker docker-up docker-down docker-test docker-upgrade-test clean
 
 help: ## this list
@@ -154,6 +154,10 @@ SINCE ?=
 tidy: clang-packages ## layering, house rules and clang-tidy; of what changed since the commit SINCE, if given
 	@tests/tidy.sh --self-test && tests/tidy.sh
 	@tests/clang-tidy.sh --self-test && tests/clang-tidy.sh $(JOBS) $(SINCE)
+
+lint: ## shellcheck, flake8 and mypy on scripts, but for those of tests/older_scripts.txt
+	@.ci/install-packages git shellcheck flake8 mypy
+	@tests/lint.sh --self-test && tests/lint.sh
 
 format: clang-packages ## rewrites all sources as .clang-format says
 	@git ls-files -co --exclude-standard '*.h' '*.cc' | xargs clang-format-19 -i
