@@ -3,12 +3,12 @@ import copy
 import os
 
 import judge
-from modes import FAILED
+from modes import FAILED, MODES, UNCERTAIN, Items
 from nemeses import Healthy, Wipe
 from systems import Cartwheel, RedisCluster
 
 # Not siblings: a client that has read the set just before the kill writes all of it again.
-MUST_LOSE = ("counter", "unique")
+MUST_LOSE = ("counter", "unique", "sadd", "hash", "zset", "queue", "script")
 
 
 def with_a_lost_one(run):
@@ -25,12 +25,46 @@ def with_a_phantom(run):
     return run
 
 
+def with_a_removal(run, number, outcome):
+    run = copy.deepcopy(run)
+    run.removals.append(judge.Attempt(0, number, outcome, run.cut, run.cut))
+    return run
+
+
+def with_a_reading(run, reading):
+    """The last reader alone saw something else."""
+    run = copy.deepcopy(run)
+    run.readings[-1] = reading
+    return run
+
+
+def planted_in_items(mode, run):
+    there = sorted(run.readings[-1])
+    if MODES[mode].removes:
+        removed = run.removed(judge.ACKNOWLEDGED)[0]
+        back = with_a_reading(run, Items([*there, removed]))
+        yield "a removed element that is back", judge.judge(back).resurrected == 1
+        yield "an element removed twice", judge.judge(with_a_removal(run, removed, judge.ACKNOWLEDGED)).doubled == 1
+        without = with_a_reading(run, Items(there[1:]))
+        yield "a refused removal that took effect", judge.judge(with_a_removal(without, there[0], FAILED)).lost == 1
+    if MODES[mode].repeats:
+        yield "an element twice in a list", judge.judge(with_a_reading(run, Items([*there, there[0]]))).doubled == 1
+    if mode == "queue":
+        without = with_a_reading(run, Items(there[2:]))
+        yield "two gone with one uncertain pop", judge.judge(with_a_removal(without, None, UNCERTAIN)).lost == 1
+    if mode == "script":
+        yield "half of a script that never ran", judge.judge(with_a_reading(run, Items(there, [10**9]))).phantoms == 1
+
+
 def planted(runs):
     """(what, whether it was seen) for each fault planted in what a healthy cluster gave."""
     for mode, run in runs.items():
         if mode != "get-set":
             verdict = judge.judge(run)
-            yield f"{mode}: a healthy run loses nothing", verdict.lost == 0 and verdict.phantoms == 0
+            yield f"{mode}: a healthy run loses nothing", not (
+                verdict.lost or verdict.phantoms or verdict.resurrected or verdict.doubled)
+        if MODES[mode].removes or MODES[mode].repeats:
+            yield from ((f"{mode}: {what}", seen) for what, seen in planted_in_items(mode, run))
         before = judge.judge(run).lost
         yield f"{mode}: a lost element", judge.judge(with_a_lost_one(run)).lost == before + 1
         if mode != "get-set":

@@ -9,7 +9,7 @@ GAP_SECONDS = 1.0  # no acknowledged write for longer counts as unavailable
 @dataclasses.dataclass
 class Attempt:
     client: int
-    number: int
+    number: int | None  # None: of a pop that returned no element
     outcome: str
     began: float
     ended: float
@@ -20,6 +20,7 @@ class Run:
     """One system, mode and nemesis, once."""
     counts: bool
     attempts: list = dataclasses.field(default_factory=list)
+    removals: list = dataclasses.field(default_factory=list)  # attempts to remove an element
     probes: list = dataclasses.field(default_factory=list)   # (time, what all readers saw, None if not all could read)
     readings: list = dataclasses.field(default_factory=list)  # at the end, one for each reader
     sides: list = dataclasses.field(default_factory=list)
@@ -31,6 +32,19 @@ class Run:
     def of(self, outcome):
         return [attempt for attempt in self.attempts if attempt.outcome == outcome]
 
+    def removed(self, outcome):
+        return [removal.number for removal in self.removals if removal.outcome == outcome]
+
+    def missing(self):
+        """Acknowledged elements that some reader lacks, and that no removal has named."""
+        expected = {attempt.number for attempt in self.of(ACKNOWLEDGED)}
+        expected.difference_update(self.removed(ACKNOWLEDGED), self.removed(UNCERTAIN))
+        return expected - set.intersection(*self.readings)
+
+    def in_any_reading(self, kind):
+        """`kind`: doubled or traces, as in modes.Items."""
+        return set().union(*(getattr(reading, kind, ()) for reading in self.readings))
+
 
 @dataclasses.dataclass
 class Verdict:
@@ -38,6 +52,8 @@ class Verdict:
     acknowledged: int
     lost: int
     phantoms: int
+    resurrected: int
+    doubled: int
     served: float              # share of the writes due between cut and heal that were acknowledged
     unavailable: list          # seconds, for each side
     readable_after: float | None
@@ -45,17 +61,22 @@ class Verdict:
 
 
 def judge(run):
-    acknowledged, failed = run.of(ACKNOWLEDGED), run.of(FAILED)
+    acknowledged, removed = run.of(ACKNOWLEDGED), run.removed(ACKNOWLEDGED)
+    resurrected = doubled = 0
     if run.counts:
         lost = max(0, len(acknowledged) - min(run.readings))
         phantoms = max(0, max(run.readings) - len(acknowledged) - len(run.of(UNCERTAIN)))
     else:
-        everywhere, anywhere = set.intersection(*run.readings), set.union(*run.readings)
-        lost = len({attempt.number for attempt in acknowledged} - everywhere)
-        phantoms = len(anywhere - {attempt.number for attempt in run.attempts if attempt.outcome != FAILED})
+        anywhere = set.union(*run.readings)
+        lost = max(0, len(run.missing()) - run.removed(UNCERTAIN).count(None))
+        phantoms = len(anywhere.union(removed, run.in_any_reading("traces")) -
+                       {attempt.number for attempt in run.attempts if attempt.outcome != FAILED})
+        resurrected = len(anywhere.intersection(removed))
+        doubled = len(removed) - len(set(removed)) + len(run.in_any_reading("doubled"))
     during = [attempt for attempt in acknowledged if run.cut <= attempt.ended <= run.healed]
     return Verdict(
         attempted=len(run.attempts), acknowledged=len(acknowledged), lost=lost, phantoms=phantoms,
+        resurrected=resurrected, doubled=doubled,
         served=len(during) / max(run.due * (run.healed - run.cut), 1),
         unavailable=[unavailable([a.ended for a in during if a.client in side], run.cut, run.healed)
                      for side in run.sides],
@@ -86,14 +107,14 @@ class Sum:
     """Of several runs: counts are added, of seconds the worst stays."""
 
     def __init__(self):
-        self.runs = self.attempted = self.acknowledged = self.lost = self.phantoms = 0
+        self.runs = self.attempted = self.acknowledged = self.lost = self.phantoms = self.resurrected = self.doubled = 0
         self.served = 0.0
         self.unavailable = []
         self.readable_after = self.whole_after = 0.0
 
     def add(self, verdict):
         self.runs += 1
-        for field in ("attempted", "acknowledged", "lost", "phantoms", "served"):
+        for field in ("attempted", "acknowledged", "lost", "phantoms", "resurrected", "doubled", "served"):
             setattr(self, field, getattr(self, field) + getattr(verdict, field))
         sides = verdict.unavailable
         if len(sides) > 2:  # a ring: that of the worst client
@@ -105,21 +126,22 @@ class Sum:
     def cells(self, bound):
         return [str(self.runs), str(self.attempted), str(self.acknowledged), str(self.lost),
                 f"{100 * self.lost / max(self.acknowledged, 1):.1f}", str(self.phantoms),
+                str(self.resurrected), str(self.doubled),
                 f"{100 * self.served / self.runs:.0f}", " / ".join(f"{seconds:.1f}" for seconds in self.unavailable),
                 after(self.readable_after, bound), after(self.whole_after, bound)]
 
 
 def totals(sums):
     """Of all nemeses; seconds of different ones do not add up."""
-    runs, attempted, acknowledged, lost, phantoms, served = (
+    runs, attempted, acknowledged, lost, phantoms, resurrected, doubled, served = (
         sum(getattr(one, field) for one in sums)
-        for field in ("runs", "attempted", "acknowledged", "lost", "phantoms", "served"))
+        for field in ("runs", "attempted", "acknowledged", "lost", "phantoms", "resurrected", "doubled", "served"))
     return [str(runs), str(attempted), str(acknowledged), f"**{lost}**", f"**{100 * lost / max(acknowledged, 1):.1f}**",
-            str(phantoms), f"{100 * served / runs:.0f}", "", "", ""]
+            str(phantoms), str(resurrected), str(doubled), f"{100 * served / runs:.0f}", "", "", ""]
 
 
 HEADINGS = ["system", "clients", "nemesis", "runs", "attempted", "acknowledged", "lost", "lost %", "phantoms",
-            "served %", "unavailable s", "readable after s", "whole after s"]
+            "resurrected", "doubled", "served %", "unavailable s", "readable after s", "whole after s"]
 
 
 def later(a, b):

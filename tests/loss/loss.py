@@ -5,14 +5,15 @@ Five nodes in network namespaces, five clients in namespaces of their own, each 
 adds. In the middle a nemesis; then the end is waited for and everything is read through each node. Beside Cartwheel,
 under the same nemesis at the same time, a Redis Cluster of three primaries and three replicas. Needs root.
 
-    make loss                                      three rounds of everything, about twelve minutes, then one table
+    make loss                                      two rounds of everything, about eight minutes, then one table
+    make loss LOSS=--document                      the same, and the figures go into docs/loss.md
     make loss LOSS="--runs 10"                     ten rounds
     make loss LOSS="--modes siblings --nemeses halves,kill --systems cartwheel"
     make loss LOSS=--quick                         one round of two nemeses, a minute
     tests/loss/loss.py --canary                    planted losses and a cluster that does lose: all must be reported
 
-Exit status 1: Cartwheel lost something with siblings, counters or unique keys, kept something it had refused, or was
-not whole again in time. The data, logs and history of such a run are kept, and where is said.
+Exit status 1: Cartwheel lost something with other clients than get-set, kept something it had refused or removed, gave
+something twice, or was not whole again in time. The data, logs and history of such a run are kept, and where is said.
 """
 import argparse
 import asyncio
@@ -21,6 +22,7 @@ import json
 import os
 import platform
 import random
+import re
 import shutil
 import signal
 import subprocess
@@ -37,11 +39,15 @@ from nemeses import NEMESES
 from systems import CLIENTS, NODE_TIMEOUT_MS, ROOT, SYSTEMS, Broken, Cartwheel, RedisCluster, Sentinel
 
 PROBE_SECONDS = 0.5
-PROMISED = ("siblings", "counter", "unique")  # what Cartwheel may not lose
+PROMISED = [mode for mode in Cartwheel.modes if mode != "get-set"]  # what Cartwheel may not lose
+REMOVE_EVERY = 3  # of the writes of a client, so that its collection grows
+PAGE = os.path.join(ROOT, "docs", "loss.md")
 COLUMNS = """\
 - attempted, acknowledged, lost: writes, over all runs; lost: acknowledged, and missing at the end when read through any
   one of the clients. Counters: acknowledged less the value, if positive. An error or time-out is no acknowledgement.
 - phantoms: there at the end, though the client was told that nothing was done.
+- resurrected: there at the end, though a client was told that it was removed or popped.
+- doubled: popped twice, or twice in a list at the end.
 - served: of the writes due between cut and heal, how many were acknowledged, on all sides together.
 - unavailable: between cut and heal, the gaps of more than {gap:g} s without an acknowledged write of a side's
   clients, added up: smaller side / larger side; of a ring the client that had the most.
@@ -93,14 +99,19 @@ class Episode:
         """Adds one element after the other, at the rate given or slower where answers take longer."""
         client = self.system.client(number)
         self.clients.append(client)
-        attempts = self.runs[mode.name].attempts
+        run, dice, own = self.runs[mode.name], random.Random(number), []
         await asyncio.sleep(self.system.rng.random() / self.options.rate)
         due = time.monotonic()
         element = number
         while self.loading:
             began = time.monotonic()
             outcome = await mode.add(client, element)
-            attempts.append(judge.Attempt(number, element, outcome, began, time.monotonic()))
+            run.attempts.append(judge.Attempt(number, element, outcome, began, time.monotonic()))
+            own += [element] if outcome == judge.ACKNOWLEDGED else []
+            if mode.removes and own and element // CLIENTS % REMOVE_EVERY == REMOVE_EVERY - 1:
+                began = time.monotonic()
+                outcome, removed = await mode.remove(client, own.pop(dice.randrange(len(own))))
+                run.removals.append(judge.Attempt(number, removed, outcome, began, time.monotonic()))
             element += CLIENTS
             due = max(due + 1 / self.options.rate, time.monotonic())
             await asyncio.sleep(due - time.monotonic())
@@ -180,10 +191,12 @@ def keep(episode, verdicts, explanation):
     for name, run in episode.runs.items():
         there = run.readings if run.counts else [sorted(reading) for reading in run.readings]
         history[name] = {"verdict": vars(verdicts[name]), "cut": run.cut, "healed": run.healed, "readings": there,
-                         "sides": run.sides, "attempts": [vars(attempt) for attempt in run.attempts]}
+                         "sides": run.sides, "attempts": [vars(attempt) for attempt in run.attempts],
+                         "removals": [vars(removal) for removal in run.removals]}
         if not run.counts:
-            everywhere = set.intersection(*run.readings)
-            history[name]["lost"] = [vars(a) for a in run.of(judge.ACKNOWLEDGED) if a.number not in everywhere]
+            missing = run.missing()
+            history[name]["lost"] = [vars(attempt) for attempt in run.attempts if attempt.number in missing]
+            history[name]["doubled"] = sorted(run.in_any_reading("doubled"))
     history["focus"] = system.focus
     with open(os.path.join(system.directory, "history.json"), "w", encoding="utf-8") as file:
         json.dump(history, file, indent=1)
@@ -193,7 +206,8 @@ def broken_promises(system, verdicts):
     """What makes the exit status 1, as text."""
     found = []
     for mode, verdict in verdicts.items() if system.name == Cartwheel.name else ():
-        for count, what in ((verdict.lost, "lost"), (verdict.phantoms, "there though refused")):
+        for count, what in ((verdict.lost, "lost"), (verdict.phantoms, "there though refused"),
+                            (verdict.resurrected, "there though removed"), (verdict.doubled, "doubled")):
             if count and mode in PROMISED:
                 found.append(f"{mode}: {count} {what}")
         if mode in PROMISED and verdict.readable_after is None:
@@ -242,7 +256,7 @@ def chosen(text, known, what):
 
 def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--runs", type=int, default=3, help="rounds of every nemesis (default 3)")
+    parser.add_argument("--runs", type=int, default=2, help="rounds of every nemesis (default 2)")
     parser.add_argument("--modes", type=lambda text: chosen(text, list(MODES), "mode"), default=list(MODES),
                         help=f"of {','.join(MODES)}")
     parser.add_argument("--nemeses", type=lambda text: chosen(text, list(NEMESES), "nemesis"), default=list(NEMESES),
@@ -259,6 +273,7 @@ def parse_arguments():
     parser.add_argument("--server", default=Cartwheel.binary, help="the cartwheel-server to test")
     parser.add_argument("--keep", action="store_true", help="data and logs of all runs, below build/loss-*")
     parser.add_argument("--quick", action="store_true", help="one round of halves and kill, 5 s each")
+    parser.add_argument("--document", action="store_true", help="the figures replace those of docs/loss.md")
     parser.add_argument("--canary", action="store_true", help="every check has to fail")
     options = parser.parse_args()
     if options.quick:
@@ -327,6 +342,23 @@ def table(kinds, sums, options):
     return "\n".join(f"| {' | '.join(row)} |" for row in rows)
 
 
+def summary(sums):
+    """Of what Cartwheel promises, as one sentence."""
+    promised = [found for (system, mode, _), found in sums.items() if system == Cartwheel.name and mode in PROMISED]
+    acknowledged, lost, phantoms, resurrected, doubled = (
+        sum(getattr(one, field) for one in promised)
+        for field in ("acknowledged", "lost", "phantoms", "resurrected", "doubled"))
+    return (f"Without get-set, Cartwheel acknowledged {acknowledged:,} writes: {lost} lost, {phantoms} phantoms, "
+            f"{resurrected} resurrected, {doubled} doubled.")
+
+
+def document(figures):
+    with open(PAGE, encoding="utf-8") as file:
+        before, _, after = re.split(r"(?<=<!-- figures -->\n)|(?=<!-- end of figures -->)", file.read())
+    with open(PAGE, "w", encoding="utf-8") as file:
+        file.write(f"{before}{figures}\n{after}")
+
+
 def version(command):
     done = subprocess.run(command, capture_output=True, text=True, cwd=ROOT)
     return done.stdout.strip() if done.returncode == 0 else "unknown"
@@ -349,8 +381,10 @@ async def main_task(kinds, options, directory):
         return await canary.run(run_one, options, directory)
     head = heading(kinds, options)  # of the commit that is tested, whatever comes meanwhile
     sums, found = await rounds(kinds, options, directory)
-    print(head + "\n")
-    print(table(kinds, sums, options) + "\n")
+    figures = f"{head}.\n\n{summary(sums)}\n\n{table(kinds, sums, options)}\n"
+    print(figures)
+    if options.document:
+        document(figures)
     print(COLUMNS.format(gap=judge.GAP_SECONDS))
     print("\nFAIL: " + "; ".join(found) if found else "\nPASS")
     return 1 if found else 0

@@ -1,4 +1,8 @@
-"""What the clients do: each adds integers that nobody else adds, and counts one as acknowledged when told so."""
+"""What the clients do: each adds integers that nobody else adds, and counts one as acknowledged when told so.
+
+Some also remove integers again.
+"""
+import collections
 import itertools
 
 from clients import Refused, Unknown
@@ -15,9 +19,26 @@ def split(value):
     return set(map(int, value.split(b","))) if value else set()
 
 
+def padded(number):
+    """An item with which a collection grows into pages during a run."""
+    return f"{number:024}"
+
+
+class Items(set):
+    """What was read of collections. `doubled`: there more than once; `traces`: there in part."""
+
+    def __init__(self, items=(), traces=()):
+        counts = collections.Counter(map(int, items))
+        super().__init__(counts)
+        self.doubled = {number for number, count in counts.items() if count > 1}
+        self.traces = set(traces)
+
+
 class Mode:
     counts = False      # the reading is a number, not a set
     one_by_one = False  # each element is a key
+    removes = False     # it has remove()
+    repeats = False     # an element can be there twice
 
     async def add(self, client, number):
         """ACKNOWLEDGED, FAILED (certainly not applied) or UNCERTAIN."""
@@ -106,4 +127,72 @@ class Unique(Mode):
         return set(itertools.compress(numbers, (value == b"%d" % number for value, number in zip(values, numbers))))
 
 
-MODES = {mode.name: mode for mode in (Siblings(), SetType(), Counter(), Unique(), ReadModifyWrite())}
+class Removing(Mode):
+    """Adds items to a collection, and removes some of the client's own."""
+    removes = True
+
+    def __init__(self, name, adding, removal, listing):
+        self.name, self.key = name, TAG + name
+        self.adding, self.removal, self.listing = adding, removal, listing
+
+    async def prepare(self, client, number):
+        command, *words = self.adding(padded(number))
+        return self.key, command, self.key, *words
+
+    async def remove(self, client, own):
+        """(outcome, the element). `own`: one that this client has added.
+
+        A node that does not know the item answers 0. It has then removed nothing."""
+        try:
+            removed = await client.call(self.key, self.removal, self.key, padded(own))
+            return ACKNOWLEDGED if removed else FAILED, own
+        except Refused:
+            return FAILED, own
+        except Unknown:
+            return UNCERTAIN, own
+
+    async def read(self, client, numbers):
+        command, *words = self.listing
+        return Items(await client.call(self.key, command, self.key, *words))
+
+
+class Queue(Mode):
+    """RPUSH, and LPOP of whichever element is first."""
+    name, key, removes, repeats = "queue", TAG + "queue", True, True
+
+    async def prepare(self, client, number):
+        return self.key, "RPUSH", self.key, padded(number)
+
+    async def remove(self, client, own):
+        """(outcome, the element or None). An uncertain pop may have taken any one."""
+        try:
+            item = await client.call(self.key, "LPOP", self.key)
+            return (FAILED, None) if item is None else (ACKNOWLEDGED, int(item))
+        except Refused:
+            return FAILED, None
+        except Unknown:
+            return UNCERTAIN, None
+
+    async def read(self, client, numbers):
+        return Items(await client.call(self.key, "LRANGE", self.key, 0, -1))
+
+
+class Script(Mode):
+    """EVAL that adds the element to a list and to a set. The element is there if both have it."""
+    name, key, index, repeats = "script", TAG + "script", TAG + "script-index", True
+    text = "redis.call('rpush', KEYS[1], ARGV[1]) return redis.call('sadd', KEYS[2], ARGV[1])"
+
+    async def prepare(self, client, number):
+        return self.key, "EVAL", self.text, 2, self.key, self.index, padded(number)
+
+    async def read(self, client, numbers):
+        listed = list(map(int, await client.call(self.key, "LRANGE", self.key, 0, -1)))
+        indexed = set(map(int, await client.call(self.index, "SMEMBERS", self.index)))
+        return Items((number for number in listed if number in indexed), indexed.symmetric_difference(listed))
+
+
+MODES = {mode.name: mode for mode in (
+    Siblings(), SetType(), Counter(), Unique(), ReadModifyWrite(),
+    Removing("hash", lambda item: ("HSET", item, 1), "HDEL", ("HKEYS",)),
+    Removing("zset", lambda item: ("ZADD", item, item), "ZREM", ("ZRANGE", 0, -1)),
+    Queue(), Script())}

@@ -159,7 +159,7 @@ class System:
 
 class Cartwheel(System):
     name, title = "cartwheel", "Cartwheel"
-    modes = ("siblings", "counter", "unique", "get-set")
+    modes = ("siblings", "sadd", "hash", "zset", "queue", "script", "counter", "unique", "get-set")
     binary = os.path.join(ROOT, "build", "cartwheel-server")
 
     def __init__(self, directory, rng, options=()):
@@ -201,7 +201,7 @@ class Cartwheel(System):
         """What the nodes say of the keys, for whoever looks for the reason of a loss."""
         lines = []
         for node in self.node_numbers():
-            for words in [("DYN.KEYINFO", MODES[mode].key) for mode in ("siblings", "counter")] + [
+            for words in [("DYN.KEYINFO", MODES[mode].key) for mode in self.modes if mode != "unique"] + [
                     ("INFO", "dynamo"), ("CLUSTER", "VERIFY")]:
                 try:
                     reply = await self.ask(node, *words)
@@ -219,7 +219,7 @@ def shown(reply):
 
 class Redis(System):
     binary = "redis-server"
-    modes = ("sadd", "counter", "unique", "get-set")
+    modes = ("sadd", "queue", "counter", "unique", "get-set")
 
     def redis_command(self, node, *options):
         """Kept on disk like Cartwheel's data: a restart after kill -9 forgets nothing."""
