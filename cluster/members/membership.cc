@@ -277,15 +277,21 @@ bool Membership::IsOld(const JoinReply& reply) const {
 void Membership::EndMembership() {
   const std::string keeps =
       HoldsKeys() ? "; it keeps the keys that it holds, and serves none of them" : "";
-  Say("was taken out of the cluster " + ClusterText(known_->topology.cluster_id) + keeps +
-          "; CLUSTER MEET lets it in again",
-      true);
+  const std::string then = joins_again_ ? "; it drops the keys of its cache, and joins again"
+                                        : keeps + "; CLUSTER MEET lets it in again";
+  Say("was taken out of the cluster " + ClusterText(known_->topology.cluster_id) + then, true);
   pending_.clear();
   met_.clear();
   peers_.clear();
   wanted_change_.reset();
   wanted_ = 0;
   StopMoving();
+  if (!joins_again_) return;
+  // It keeps the record meanwhile, so it creates no cluster of its own.
+  drops_keys_ = true;
+  for (const TopologyMember& member : known_->topology.members) {
+    if (!member.gone) met_.push_back(member.address);
+  }
 }
 
 // ---- time

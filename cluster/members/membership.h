@@ -24,6 +24,7 @@
 // Without a majority of the voters nothing is agreed on. Then an operator lets the cluster recover,
 // and a cache does so by itself (recovery.h). If the nodes of a cache have already created another
 // cluster in the places of its voters, the members that are left drop their keys and join it.
+// A node of a cache that a recovery has left out does the same.
 //
 // A turn is: inputs; the caller stores TakeState() and commits; Committed; then the outputs are to
 // be carried out. Time is monotonic microseconds and never goes back from call to call.
@@ -121,7 +122,7 @@ class Membership {
   // left one that was empty for another, or was taken out.
   struct Adopt {
     std::optional<Topology> topology;
-    bool drops_keys = false;  // it has left a cache that cannot go on, and joins another one empty
+    bool drops_keys = false;  // the node of a cache is going to join anew, which it does empty
   };
   struct Notice {
     std::string text;  // one line for the log
@@ -360,6 +361,7 @@ class Membership {
   void ProposeEnoughOwners(int64_t now_us);
   void LearnRecord(NodeId from, const std::string& bytes, int64_t now_us);
   void DrainRegister(int64_t now_us);
+  void FollowRecovery(const Topology& next, uint64_t epoch);
   bool Decode();
   void TellNews(NodeId to);
   void TellAll();
@@ -424,7 +426,8 @@ class Membership {
   uint64_t undecodable_epoch_ = 0;  // of a record that a later version wrote
   bool changed_ = false;
   bool adopt_due_ = false;
-  bool drops_keys_ = false;  // with the Adopt that is due
+  bool drops_keys_ = false;   // with the Adopt that is due
+  bool joins_again_ = false;  // a recovery has left this node of a cache out
   std::map<NodeId, Pending> pending_;
   std::map<NodeId, Peer> peers_;
   std::set<NodeId> silent_;

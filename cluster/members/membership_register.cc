@@ -383,6 +383,24 @@ void Membership::DrainRegister(int64_t now_us) {
   Decode();
 }
 
+// `next` is going to replace the known topology.
+void Membership::FollowRecovery(const Topology& next, uint64_t epoch) {
+  const auto stays_in = [this](const Topology& topology) {
+    const TopologyMember* const self = FindMember(topology, options_.self);
+    return self != nullptr && !self->gone;
+  };
+  const bool has_recovered = stays_in(known_->topology) && IsRecovery(known_->record.epoch, epoch);
+  if (stays_in(next)) {
+    if (has_recovered) former_.Note(known_->topology, next);
+    former_.DropTaken(next);
+    if (std::exchange(joins_again_, false)) met_.clear();
+  } else if (has_recovered) {
+    former_ = {};
+    joins_again_ = options_.is_cache;
+    Say("the cluster has recovered without this node", true);
+  }
+}
+
 // False: the record is one that this version cannot read; the one before it stays in use.
 bool Membership::Decode() {
   const Record& record = register_->chosen();
@@ -396,15 +414,7 @@ bool Membership::Decode() {
     }
     return false;
   }
-  if (known_ && IsRecovery(known_->record.epoch, record.epoch)) {
-    former_.Note(known_->topology, *topology);
-    const TopologyMember* const self = FindMember(*topology, options_.self);
-    if (self == nullptr || self->gone) {
-      former_ = {};
-      Say("the cluster has recovered without this node, which serves no key any more", true);
-    }
-  }
-  former_.DropTaken(*topology);
+  if (known_) FollowRecovery(*topology, record.epoch);
   known_ = Known{.record = record, .topology = *std::move(topology)};
   has_moves_to_make_.reset();
   return true;

@@ -12,11 +12,14 @@ namespace {
 
 // Ten changes a second would take 13 years. Epochs end at 2^62, after 500 million recoveries.
 constexpr uint64_t kRecoveryLeap = uint64_t{1} << 32;
+// Two recoveries from one record are closer than a leap, but hardly ever closer than this. A member
+// that has really missed so many changes takes them for a recovery, and looks for the former ones.
+constexpr uint64_t kLeastRecoveryGap = uint64_t{1} << 16;
 
 }  // namespace
 
 bool IsRecovery(uint64_t earlier_epoch, uint64_t later_epoch) {
-  return later_epoch >= earlier_epoch + kRecoveryLeap;
+  return later_epoch >= earlier_epoch + kLeastRecoveryGap;
 }
 
 Recovery::Recovery(const Record& record, const Topology& topology, std::set<NodeId> answering,

@@ -7,7 +7,7 @@
 //    billions of changes to get there, and two recoveries do not end at the same epoch.
 // 2. A node of any release adopts the record with the larger epoch, from whichever node of its
 //    cluster it hears of it. If the record gives the node up, the node is linked with no member
-//    any more, and is taken out. It keeps its keys.
+//    any more, and is taken out. It keeps its keys, unless it is of a cache and joins again.
 // 3. The members that stay go on asking at the addresses of the members that were given up
 //    (former_members.h). A member that misses another one asks too. So the histories meet as soon
 //    as the network allows it.
@@ -33,7 +33,7 @@
 
 namespace cartwheel::cluster {
 
-// Whether a recovery lies between two records of a cluster.
+// Whether the later record of a cluster comes from a recovery that the earlier one does not know.
 bool IsRecovery(uint64_t earlier_epoch, uint64_t later_epoch);
 
 class Recovery {

@@ -66,7 +66,7 @@ class Cache(OfThree):
         survivor.process.send_signal(signal.SIGCONT)
         until(lambda: is_whole(self.nodes))
         until(lambda: answer(survivor, "DYN.QUORUM", "R", 3, "MGET", *KEYS[:2]) == [b"new", None])
-        until(lambda: b"hold the same" in survivor("CLUSTER VERIFY"))
+        until(lambda: "hold the same" in str(answer(survivor, "CLUSTER VERIFY")))
 
 
 class LostDisks(OfThree):

@@ -170,8 +170,36 @@ TEST_F(LostMajority, MembersThatOnlySeemedSucceededAreTakenOutAfterTheCut) {
   world_.RunFor(15 * kSecond);
   ASSERT_TRUE(HasRecovered(0));
   world_.MendAll();
-  world_.RunFor(5 * kSecond);
+  world_.RunFor(10 * kSecond);
   EXPECT_THAT(Members(), ElementsAre(0, 3, 4));
+  EXPECT_THAT(world_.notices(1), Contains(HasSubstr("it says that it is at node-1:7000")));
+  EXPECT_TRUE(world_.holds_keys(0));
+  EXPECT_FALSE(world_.holds_keys(1) || world_.holds_keys(2));
+}
+
+// Two survivors recover, each with a successor that the other one never hears of.
+TEST_F(LostMajority, NodesOfACacheThatOnlyTheLosingRecoveryKnowsJoinAgain) {
+  FormCache(4);
+  Cut({0, 1}, {2, 3});
+  StartEmpty({1, 3});
+  world_.RunFor(4 * kSecond);
+  ASSERT_EQ(Recover(0), "");
+  ASSERT_EQ(Recover(2), "");
+  world_.RunFor(10 * kSecond);
+  ASSERT_THAT(Members(), SizeIs(4));
+  world_.MendAll();
+  EXPECT_TRUE(world_.RunUntilSettled(4, 30 * kSecond));
+}
+
+TEST_F(LostMajority, ANodeOfACacheThatIsForgottenStaysOut) {
+  FormCache(3);
+  Cut({2}, {0, 1});
+  world_.RunFor(kSecond);
+  ASSERT_EQ(world_.node(0).Forget(world_.IdOf(2), world_.now_us()), "");
+  world_.RunFor(5 * kSecond);
+  world_.MendAll();
+  world_.RunFor(10 * kSecond);
+  EXPECT_THAT(Members(), ElementsAre(0, 1));
 }
 
 TEST_F(LostMajority, ASurvivorJoinsTheClusterThatWasCreatedWhileItWasCutOff) {
