@@ -5,8 +5,8 @@
 
 #include <lua.hpp>
 
+#include "server/script/json_size.h"
 #include "server/script/lua_libraries.h"
-#include "server/script/pack_buffer.h"
 #include "server/script/sandbox_lua.h"
 #include "server/script/tail_calls.h"
 #include "storage/check.h"
@@ -53,27 +53,6 @@ int Random(lua_State* lua) {
 
 int RandomSeed(lua_State* lua) {
   Interpreter::Of(lua).random().Seed(static_cast<int32_t>(luaL_checkinteger(lua, 1)));
-  return 0;
-}
-
-// Counts the bytes that cjson takes for the value at the top, and removes it.
-void CountJson(lua_State* lua, int depth, PackGuard& guard) {
-  constexpr int kDeeperThanCjson = 1001;   // which refuses such tables itself
-  constexpr size_t kBytesOfCharacter = 6;  // the longest escape
-  const bool is_string = lua_type(lua, -1) == LUA_TSTRING;
-  guard.Add(kBytesOfCharacter * (is_string ? lua_objlen(lua, -1) : 1));
-  if (lua_istable(lua, -1) && depth < kDeeperThanCjson) {
-    luaL_checkstack(lua, 3, "too many nested tables");
-    for (lua_pushnil(lua); lua_next(lua, -2) != 0;) CountJson(lua, depth + 1, guard);
-  }
-  lua_pop(lua, 1);
-}
-
-int CheckJsonSize(lua_State* lua) {
-  if (lua_gettop(lua) == 0) return 0;
-  PackGuard guard(lua);
-  lua_settop(lua, 1);
-  CountJson(lua, 0, guard);
   return 0;
 }
 

@@ -22,7 +22,9 @@ class PackGuard {
   void Add(size_t bytes) {
     const size_t limit = Interpreter::Of(lua_).heap().limit();
     if (bytes > limit || bytes_ > limit - bytes) {
-      lua_pushliteral(lua_, "the packed values are longer than the limit of a script's memory");
+      lua_pushfstring(lua_,
+                      "the packed values are longer than the limit of a script's memory, %f bytes",
+                      static_cast<lua_Number>(limit));
       lua_error(lua_);
     }
     bytes_ += bytes;

@@ -40,6 +40,7 @@ bool ReadCommand(lua_State* lua, std::vector<std::string_view>& words) {
     PushError(lua, "Please specify at least one argument for this redis lib call");
     return false;
   }
+  size_t bytes = 0;
   for (int i = 1; i <= count; ++i) {
     if (lua_type(lua, i) == LUA_TNUMBER) {
       PushNumberText(lua, lua_tonumber(lua, i));
@@ -51,8 +52,12 @@ bool ReadCommand(lua_State* lua, std::vector<std::string_view>& words) {
     size_t size = 0;
     const char* word = lua_tolstring(lua, i, &size);
     words.emplace_back(word, size);
+    bytes += size;
   }
-  return true;
+  // One string can stand for thousands of arguments, which the command would each copy.
+  if (bytes <= Interpreter::Of(lua).heap().limit()) return true;
+  PushError(lua, "The arguments of the command are longer than the limit of a script's memory");
+  return false;
 }
 
 int CallCommand(lua_State* lua, bool raises) {

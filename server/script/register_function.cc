@@ -90,6 +90,14 @@ const char* ReadPositionalArguments(lua_State* lua, ScriptFunction& function) {
   return nullptr;
 }
 
+// Names and descriptions are copied out of Lua's heap, where one string can stand for all of them.
+bool HasTooMuchText(lua_State* lua, const FunctionLibrary& library) {
+  size_t bytes = 0;
+  for (const ScriptFunction& function : library.functions)
+    bytes += function.name.size() + (function.description ? function.description->size() : 0);
+  return bytes > Interpreter::Of(lua).heap().limit();
+}
+
 // The library gets the function before anything can fail, and so frees it in each case.
 const char* AddFunction(lua_State* lua, FunctionLibrary& library) {
   const int arguments = lua_gettop(lua);
@@ -102,6 +110,8 @@ const char* AddFunction(lua_State* lua, FunctionLibrary& library) {
   const char* error = arguments == 1 ? ReadNamedArguments(lua, function, named)
                                      : ReadPositionalArguments(lua, function);
   if (error != nullptr) return error;
+  if (HasTooMuchText(lua, library))
+    return "the names and descriptions are longer than the limit of a script's memory";
   if (!IsFunctionName(function.name)) return kBadFunctionName.data();
   if (library.Find(function.name) != &function) return "Function already exists in the library";
   return nullptr;

@@ -213,8 +213,9 @@ end
 
 local json = native.cjson
 local encode, keep_buffer = json.encode, json.encode_keep_buffer
+local max_depth, sparse_array = json.encode_max_depth, json.encode_sparse_array
 function json.encode(...)
-  native.check_size(...)
+  native.check_size((...), max_depth(), sparse_array())
   return encode(...)
 end
 function json.encode_keep_buffer() return true end

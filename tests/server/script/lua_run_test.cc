@@ -170,6 +170,20 @@ TEST(LuaRun, AScriptThatNeedsTooMuchMemoryEnds) {
   }
 }
 
+TEST(LuaRun, AStringThatStandsForThousandsEndsAtTheLimitInEachLibrary) {
+  const std::string shared = "local s, t = ('a'):rep(1e5), {} for i = 1, 7000 do t[i] = s end ";
+  for (const char* const call :
+       {"cjson.encode(t)", "cmsgpack.pack(t)", "struct.pack(('s'):rep(#t), unpack(t))", "s:rep(#t)",
+        "s:gsub('a', s)", "('%s'):rep(#t):format(unpack(t))", "table.concat(t)",
+        "redis.log(redis.LOG_DEBUG, unpack(t))", "redis.call('rpush', 'list', unpack(t))"}) {
+    ScriptTester tester(4 << 20);
+    EXPECT_THAT(tester.Run(shared + "return #" + call),
+                testing::AllOf(testing::StartsWith("-ERR "), testing::HasSubstr("the limit of")))
+        << call;
+    EXPECT_TRUE(tester.host.calls.empty() && tester.host.log.empty()) << call;
+  }
+}
+
 TEST(LuaRun, GarbageIsNoNeedOfMemory) {
   ScriptTester tester(4 << 20);
   EXPECT_EQ(tester.Run("local n = 0 for i = 1, 1e5 do n = n + #(i .. string.rep('x', 1000)) end "
