@@ -105,7 +105,11 @@ void ConfigRewrite(CommandContext& context) {
   std::string text = RewriteConfigText(InUtf8(old_text.value_or("")), config);
   Users users = context.server.access().ForFiles();
   if (config.aclfile.empty()) text = WithUserLines(text, users);
-  const auto written = ReplaceFile(config.config_file, text);
+  const auto written = text.size() <= kMaxConfigBytes
+                           ? ReplaceFile(config.config_file, text)
+                           : std::unexpected("a start reads no file of more than " +
+                                             std::to_string(kMaxConfigBytes >> 20) +
+                                             " MiB; keep the users in an aclfile");
   if (!written) {
     LogWarning("CONFIG REWRITE failed: " + config.config_file + ": " + written.error());
     context.reply.Error("ERR Rewriting config file: " + written.error());

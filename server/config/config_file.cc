@@ -1,5 +1,6 @@
 #include "server/config/config_file.h"
 
+#include <array>
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
@@ -10,9 +11,6 @@
 
 namespace cartwheel::server {
 namespace {
-
-// No configuration comes near it; a wrong path such as /dev/zero does.
-constexpr size_t kMaxConfigBytes = 1 << 20;
 
 void AppendUtf8(uint32_t code, std::string& out) {
   if (code < 0x80) {
@@ -63,14 +61,19 @@ std::string InUtf8(std::string text) {
 }
 
 std::expected<std::string, std::string> ReadConfigText(std::FILE* file, std::string_view name) {
-  std::string text(kMaxConfigBytes + 1, '\0');
-  text.resize(std::fread(text.data(), 1, text.size(), file));
+  std::string text;
+  std::array<char, 16UL << 10> buffer;
+  for (size_t got = buffer.size(); got == buffer.size() && text.size() <= kMaxConfigBytes;) {
+    got = std::fread(buffer.data(), 1, buffer.size(), file);
+    text.append(buffer.data(), got);
+  }
   if (std::ferror(file) != 0) {
     return std::unexpected(
         fmt::format("can't read config file '{}': {}", name, std::strerror(errno)));
   }
   if (text.size() > kMaxConfigBytes) {
-    return std::unexpected(fmt::format("config file '{}' is larger than 1 MiB", name));
+    return std::unexpected(
+        fmt::format("config file '{}' is larger than {} MiB", name, kMaxConfigBytes >> 20));
   }
   return InUtf8(std::move(text));
 }

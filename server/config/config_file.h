@@ -1,6 +1,7 @@
 // Configuration files as people really save them.
 #pragma once
 
+#include <cstddef>
 #include <cstdio>
 #include <expected>
 #include <string>
@@ -8,6 +9,10 @@
 #include <vector>
 
 namespace cartwheel::server {
+
+// A longer file is neither read nor written. It would hold half a million users; a wrong path such
+// as /dev/zero gets there sooner.
+inline constexpr size_t kMaxConfigBytes = 64UL << 20;
 
 // The text in UTF-8, whatever Unicode it was saved in. The error names the file.
 std::expected<std::string, std::string> ReadConfigFile(const std::string& path);

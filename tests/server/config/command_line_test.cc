@@ -182,8 +182,7 @@ TEST_F(CommandLineFiles, UnreadableFilesAreErrors) {
   EXPECT_EQ(Error({missing}),
             "can't open config file '" + missing + "': No such file or directory");
   EXPECT_THAT(Error({directory_.string()}), EndsWith("Is a directory"));
-  EXPECT_THAT(Error({Write("huge.conf", std::string((1 << 20) + 1, '\n'))}),
-              HasSubstr("larger than 1 MiB"));
+  EXPECT_THAT(Error({"/dev/zero"}), HasSubstr("larger than 64 MiB"));
 }
 
 TEST_F(CommandLineFiles, ADashReadsStandardInputAfterTheFile) {
