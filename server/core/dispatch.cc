@@ -100,8 +100,10 @@ size_t Server::RunRequests(Session& session, std::string_view input, Now now) {
     if (used != 0 && used >= prefetched_until) {
       prefetched_until = used + PrefetchKeys(session, input.substr(used));
     }
-    const resp::RequestLimits limits{.max_bulk_bytes = options_.config.proto_max_bulk_len,
-                                     .authenticated = !MustAuthenticate(session)};
+    // An import's payload is longer than the longest string in it.
+    const resp::RequestLimits limits{
+        .max_bulk_bytes = session.is_own ? SIZE_MAX : options_.config.proto_max_bulk_len,
+        .authenticated = !MustAuthenticate(session)};
     auto status = session.parser.Parse(input.substr(used), limits);
     if (status == resp::RequestParser::Status::kIncomplete) break;
     if (status == resp::RequestParser::Status::kError) {

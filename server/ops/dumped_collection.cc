@@ -11,6 +11,7 @@
 #include "server/ops/encodings.h"
 #include "server/ops/intset.h"
 #include "server/ops/listpack.h"
+#include "server/ops/payload_budget.h"
 #include "server/ops/rdb_objects.h"
 #include "server/ops/rdb_strings.h"
 #include "server/text/text.h"
@@ -53,7 +54,7 @@ class ListNodes {
   void Add(std::string_view element) {
     const bool large = element.size() >= kLargeElement;
     if (large || !NodeHasRoom(node_, element.size(), list_size_)) EndNode();
-    if (large) return AppendNode(kPlainNode, element);
+    if (large) return AppendNode(kPlainNode, element, 1);
     node_.Add(element);
   }
 
@@ -65,17 +66,19 @@ class ListNodes {
 
  private:
   void EndNode() {
-    if (node_.count() > 0) AppendNode(kListpackNode, node_.Finish());
+    if (const uint64_t items = node_.count(); items > 0)
+      AppendNode(kListpackNode, node_.Finish(), items);
   }
-  void AppendNode(uint64_t kind, std::string_view bytes) {
+  void AppendNode(uint64_t kind, std::string_view bytes, uint64_t items) {
     AppendRdbLength(kind, nodes_);
-    AppendRdbString(bytes, nodes_);
+    budget_.Append(bytes, items, nodes_);
     ++count_;
   }
 
   int64_t list_size_;
   ListpackWriter node_;  // the last one, which may have room
   std::string nodes_;
+  PayloadBudget budget_;
   uint64_t count_ = 0;
 };
 
@@ -99,7 +102,8 @@ void DumpIntegerSet(Collection& set, std::string& out) {
 void DumpSet(Collection& set, std::string& out) {
   AppendRdbObject(RdbObject::kSet, out);
   AppendRdbLength(set.size(), out);
-  EachItemOf(set, [&](const Item& item) { AppendRdbString(item.name, out); });
+  PayloadBudget budget;
+  EachItemOf(set, [&](const Item& item) { budget.Append(item.name, 1, out); });
 }
 
 // ---- sorted sets
@@ -118,15 +122,16 @@ void DumpSmallSortedSet(Collection& set, std::string& out) {
     listpack.Add(ScoreInListpack(item.score));
   });
   AppendRdbObject(RdbObject::kSortedSetListpack, out);
-  AppendRdbString(listpack.Finish(), out);
+  PayloadBudget().Append(listpack.Finish(), set.size(), out);
 }
 
 // From the highest score down.
 void DumpSortedSet(Collection& set, std::string& out) {
   AppendRdbObject(RdbObject::kSortedSet, out);
   AppendRdbLength(set.size(), out);
+  PayloadBudget budget;
   set.RangeBack(set.size() - 1, set.size(), [&](const Item& item) {
-    AppendRdbString(item.name, out);
+    budget.Append(item.name, 1, out);
     cluster::ByteWriter(out).U64(std::bit_cast<uint64_t>(item.score));
   });
 }
@@ -140,15 +145,16 @@ void DumpSmallHash(Collection& hash, std::string& out) {
     listpack.Add(item.value);
   });
   AppendRdbObject(RdbObject::kHashListpack, out);
-  AppendRdbString(listpack.Finish(), out);
+  PayloadBudget().Append(listpack.Finish(), hash.size(), out);
 }
 
 void DumpHash(Collection& hash, std::string& out) {
   AppendRdbObject(RdbObject::kHash, out);
   AppendRdbLength(hash.size(), out);
+  PayloadBudget budget;
   EachItemOf(hash, [&](const Item& item) {
-    AppendRdbString(item.name, out);
-    AppendRdbString(item.value, out);
+    budget.Append(item.name, 1, out);
+    budget.Append(item.value, 0, out);
   });
 }
 

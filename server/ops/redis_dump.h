@@ -5,8 +5,8 @@
 //   u16  RDB version, little endian (10: Redis 7.0)
 //   u64  CRC-64 of everything above, little endian
 //
-// Payloads are the same bytes as those of a Redis 7.0 in its default configuration; the same value
-// always gives the same payload.
+// Payloads are the same bytes as those of a Redis 7.0 in its default configuration, as far as
+// payload_budget.h lets them be compressed. The same value always gives the same payload.
 #pragma once
 
 #include <cstddef>
@@ -29,9 +29,10 @@ inline constexpr std::string_view kDumpVersionOrChecksum =
 inline constexpr std::string_view kDumpBadFormat = "ERR Bad data format";
 inline constexpr std::string_view kDumpFieldsExpire =
     "ERR The payload holds a hash with fields that expire, and only keys can expire here";
-// Only a list of more than a million equal elements can be meant and refused.
+// The limits are those of payload_budget.h.
 inline constexpr std::string_view kDumpTooManyItems =
-    "ERR The payload holds more elements than a payload of its size may";
+    "ERR The payload holds more than a payload of its size may: beyond 1048576 elements or 512 MiB "
+    "it needs a byte for each element and for each 8 bytes";
 
 // `collection`: what the value holds; not looked at for a string.
 std::string EncodeRedisDump(const cluster::Value& value, cluster::Collection* collection,

@@ -13,6 +13,7 @@
 
 #include "server/ops/intset.h"
 #include "server/ops/listpack.h"
+#include "server/ops/payload_budget.h"
 #include "server/ops/redis_dump.h"
 #include "server/ops/ziplist.h"
 #include "server/ops/zipmap.h"
@@ -24,10 +25,6 @@ namespace {
 using cluster::Type;
 
 constexpr size_t kLargestPack = 1UL << 30;  // Redis makes no larger ones
-
-// An item takes some 100 bytes of memory, and dozens of equal ones a single compressed byte. Beyond
-// this many, a payload must have a byte for each: what differs has more, compressed or not.
-constexpr size_t kItemsOfAnyPayload = 1UL << 20;
 
 Type CollectionTypeOf(RdbObject object) {
   switch (object) {
@@ -71,7 +68,7 @@ class DumpedReader {
   DumpedReader(Type type, RdbReader& in, size_t max_string_bytes)
       : in_(in),
         max_string_bytes_(max_string_bytes),
-        max_items_(kItemsOfAnyPayload + in.left()),
+        payload_bytes_(in.left() + 1),
         elements_(cluster::ElementsChange::Replacing(type)) {}
 
   void Read(RdbObject object);
@@ -85,7 +82,12 @@ class DumpedReader {
   void Repeat(ReadOne read) {
     for (uint64_t left = in_.Length(); left > 0 && in_.ok(); --left) read();
   }
-  std::string String() { return in_.String(max_string_bytes_); }
+  std::string String() { return Counted(in_.String(max_string_bytes_)); }
+  std::string Counted(std::string string) {
+    budget_.Count(0, string.size());
+    in_.Require(budget_.FitsIn(payload_bytes_));
+    return string;
+  }
   void Packed(Unpack unpack);
   void ListNode();
   void ExpiringListpack();
@@ -98,7 +100,8 @@ class DumpedReader {
 
   RdbReader& in_;
   size_t max_string_bytes_;
-  size_t max_items_;
+  size_t payload_bytes_;  // with the byte of the type
+  PayloadBudget budget_;
   cluster::ElementsChange elements_;
   std::optional<std::string> name_;  // whose value or score comes next
   bool fields_expire_ = false;
@@ -144,7 +147,7 @@ void DumpedReader::Read(RdbObject object) {
 }
 
 void DumpedReader::Packed(Unpack unpack) {
-  const std::string bytes = in_.String(kLargestPack);
+  const std::string bytes = Counted(in_.String(kLargestPack));
   in_.Require(unpack(bytes, [this](std::string_view text) { return Add(text); }));
 }
 
@@ -158,7 +161,7 @@ void DumpedReader::ListNode() {
 // Fields, values and times in turn; the time 0 says that the field stays.
 void DumpedReader::ExpiringListpack() {
   in_.U64();  // the time at which the first field expires
-  const std::string bytes = in_.String(kLargestPack);
+  const std::string bytes = Counted(in_.String(kLargestPack));
   uint64_t texts = 0;
   in_.Require(ReadListpack(bytes, [&](std::string_view text) {
     if (++texts % 3 != 0) return Add(text);
@@ -183,7 +186,8 @@ bool DumpedReader::Add(std::string_view text) {
 
 bool DumpedReader::AddItem(const cluster::Item& item) {
   if (std::max(item.name.size(), item.value.size()) > max_string_bytes_) return false;
-  if (!in_.ok() || std::isnan(item.score) || elements_.puts.size() == max_items_) return false;
+  budget_.Count(1, 0);
+  if (!in_.ok() || std::isnan(item.score) || !budget_.FitsIn(payload_bytes_)) return false;
   elements_.Append(item);
   return true;
 }
@@ -199,7 +203,7 @@ bool DumpedReader::HasDuplicates() const {
 }
 
 std::expected<cluster::ElementsChange, std::string_view> DumpedReader::Finish() {
-  if (elements_.puts.size() == max_items_) return std::unexpected(kDumpTooManyItems);
+  if (!budget_.FitsIn(payload_bytes_)) return std::unexpected(kDumpTooManyItems);
   const bool at_end = in_.ok() && in_.empty() && !name_;
   if (!at_end || elements_.puts.empty() || HasDuplicates()) return std::unexpected(kDumpBadFormat);
   if (fields_expire_) return std::unexpected(kDumpFieldsExpire);

@@ -1,5 +1,6 @@
 #include "server/transfer/rdb_cursor.h"
 
+#include <algorithm>
 #include <bit>
 
 #include "server/ops/rdb_strings.h"
@@ -87,7 +88,7 @@ void RdbCursor::SkipString() {
   const uint64_t first = Little(1);
   if (first == kCompressed) {
     const uint64_t length = Number();
-    Number();
+    expanded_bytes_ += std::min(Number(), kLongestRdbString);
     Take(length);
   } else {
     Take(first >= kInteger && first < kCompressed ? uint64_t{1} << (first - kInteger)

@@ -33,6 +33,8 @@ class RdbCursor {
   State state() const { return state_; }
   bool ok() const { return state_ == State::kGood; }
   std::string_view taken() const { return bytes_.substr(0, at_); }
+  // The bytes that the compressed strings so far stand for.
+  uint64_t expanded_bytes() const { return expanded_bytes_; }
 
   std::string_view Take(uint64_t length);
   uint64_t Little(size_t bytes);
@@ -53,6 +55,7 @@ class RdbCursor {
 
   std::string_view bytes_;
   size_t at_ = 0;
+  uint64_t expanded_bytes_ = 0;
   State state_ = State::kGood;
 };
 

@@ -83,7 +83,8 @@ RdbParser::Status RdbParser::ParseKey(RdbObject object, RdbCursor& in) {
 
 RdbParser::Status RdbParser::ParsePiece(RdbCursor& in) {
   uint64_t left = *items_left_;
-  while (left > 0 && in.ok() && in.taken().size() < kPieceBytes) {
+  while (left > 0 && in.ok() && in.taken().size() < kPieceBytes &&
+         in.expanded_bytes() < kExpandedPieceBytes) {
     if (piece_.object != RdbObject::kModule) {
       in.Skip(piece_.shape.item);
       --left;

@@ -31,7 +31,9 @@ struct RdbPiece {
 class RdbParser {
  public:
   enum class Status : uint8_t { kPiece, kFunction, kOther, kEnd, kIncomplete, kError };
+  // A piece ends with the item that takes it to one of these sizes: in the file, and uncompressed.
   static constexpr size_t kPieceBytes = 32UL << 10;
+  static constexpr size_t kExpandedPieceBytes = 128UL << 10;
 
   // `input` begins behind what earlier calls have consumed. kEnd and kError are final.
   Status Parse(std::string_view input);

@@ -12,6 +12,7 @@
 
 #include "cluster/base/rendezvous.h"
 #include "server/ops/listpack.h"
+#include "server/ops/payload_budget.h"
 #include "tests/server/ops/dump_payloads.h"
 
 namespace cartwheel::server::restored_collection_test {
@@ -198,6 +199,22 @@ TEST(RestoredCollection, AFewBytesDoNotStandForMillionsOfElements) {
   const std::string payload = list_of(1'200'000);
   EXPECT_LT(payload.size(), 40'000);
   EXPECT_EQ(Holds(payload), kDumpTooManyItems);
+}
+
+TEST(RestoredCollection, APayloadIsCompressedAsFarAsItsBudgetGoesAndNoFurther) {
+  const std::string zeros(8000, '\0');
+  for (const auto& [items, bytes] : {std::pair(PayloadBudget::kFreeItems, uint64_t{0}),
+                                     {uint64_t{0}, PayloadBudget::kFreeBytes}}) {
+    PayloadBudget budget;
+    budget.Count(items, bytes);
+    EXPECT_TRUE(budget.FitsIn(1));
+    std::string payload;
+    for (int i = 0; i < 100; ++i) {
+      budget.Append(zeros, 4000, payload);
+      ASSERT_TRUE(budget.FitsIn(payload.size())) << i;
+    }
+    EXPECT_FALSE(budget.FitsIn(payload.size() / 2));
+  }
 }
 
 // ---- random ones
