@@ -50,6 +50,8 @@ std::string Importer::BeginFile(const std::string& path, Session* caller) {
 }
 
 std::string Importer::BeginCutover(bool fences, Session& caller) {
+  if (status_.state == ImportState::kFailed)
+    return "a cutover needs import_state:following, and the import has failed: " + status_.error;
   if (status_.state != ImportState::kFollowing)
     return fmt::format("a cutover needs import_state:following, and it is {}; see INFO import",
                        NameOf(status_.state));

@@ -1,6 +1,7 @@
 #include "server/transfer/cutover.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "server/ops/rdb_strings.h"
 #include "server/ops/redis_dump.h"
@@ -30,11 +31,12 @@ std::string DumpAsFile(std::string_view key, std::string_view payload) {
 
 }  // namespace
 
-Cutover::Cutover(SourceClient& source, const ReplicaLink& replica, Loader& loader, bool fences,
-                 Now now)
+Cutover::Cutover(SourceClient& source, const ReplicaLink& replica, Loader& loader,
+                 SourceSlots* slots, bool fences, Now now)
     : source_(source),
       replica_(replica),
       loader_(loader),
+      slots_(slots),
       fences_(fences),
       asked_us_(now.monotonic_us),
       until_us_(now.monotonic_us + kCatchUpWithinUs) {
@@ -42,7 +44,7 @@ Cutover::Cutover(SourceClient& source, const ReplicaLink& replica, Loader& loade
     source_.Ask({"CONFIG", "GET", kFenceOption});
     source_.Ask({"CONFIG", "GET", "min-replicas-max-lag"});
   }
-  source_.Ask({"INFO"});
+  AskForState();
 }
 
 std::optional<std::string> Cutover::Work(Now now) {
@@ -62,6 +64,12 @@ std::optional<std::string> Cutover::Work(Now now) {
   return stage_ == Stage::kOver ? std::optional(error_) : std::nullopt;
 }
 
+// The slots come second, so they show each move whose commands are within the offset of INFO.
+void Cutover::AskForState() {
+  source_.Ask({"INFO"});
+  if (slots_ != nullptr) source_.Ask({"CLUSTER", "NODES"});
+}
+
 void Cutover::OnAnswers(const std::vector<FlatReply>& answers, Now now) {
   if (stage_ == Stage::kUnfencing) {
     stage_ = Stage::kOver;
@@ -73,9 +81,15 @@ void Cutover::OnAnswers(const std::vector<FlatReply>& answers, Now now) {
       Copy(to_copy_.back(), answers[i + 1], answers[i + 2], now.unix_ms());
     return;
   }
-  info_ = ParseSourceInfo(answers.back().text);
+  info_ = ParseSourceInfo(answers[answers.size() - (slots_ == nullptr ? 1 : 2)].text);
   if (!info_.offset || info_.history != replica_.history())
     return Abort("the server at the source's address is not the one that the import follows");
+  if (std::string why = slots_ == nullptr ? "" : slots_->Check(answers.back().text); !why.empty())
+    return loader_.queue().Fail(std::move(why));
+  if (info_.has_own_writes)
+    return Abort(
+        "the source is a replica that takes writes, and it passes none of them on. If it has taken "
+        "none, set its replica-read-only to yes");
   if (stage_ != Stage::kLooking) return;
   stage_ = Stage::kCatchingUp;
   if (!fences_) return;
@@ -84,6 +98,10 @@ void Cutover::OnAnswers(const std::vector<FlatReply>& answers, Now now) {
     return Abort(
         "the source cannot be fenced: it is a replica, or its min-replicas-max-lag is 0. Stop its "
         "writers, and add NOFENCE");
+  if (!info_.fences_scripts)
+    return Abort(
+        "the source cannot be fenced: before Redis 6.2.7, scripts write in spite of "
+        "min-replicas-to-write. Stop its writers, and add NOFENCE");
   unfenced_ = answers[0].items[1];
 }
 
@@ -105,7 +123,7 @@ void Cutover::OnCaughtUp(Now now) {
     }
   }
   asked_us_ = now.monotonic_us;
-  source_.Ask({"INFO"});
+  AskForState();
 }
 
 void Cutover::AskForCopies() {

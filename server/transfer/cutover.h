@@ -16,14 +16,16 @@
 
 #include "server/transfer/replica_link.h"
 #include "server/transfer/source_client.h"
+#include "server/transfer/source_slots.h"
 
 namespace cartwheel::server {
 
 class Cutover {
  public:
   // All outlive it, and `source` is not asking. Without `fences` the operator has stopped the
-  // writers.
-  Cutover(SourceClient& source, const ReplicaLink& replica, Loader& loader, bool fences, Now now);
+  // writers. `slots` is nullptr for a source that is in no cluster.
+  Cutover(SourceClient& source, const ReplicaLink& replica, Loader& loader, SourceSlots* slots,
+          bool fences, Now now);
 
   // Returns nullopt until it is over; then why it has failed, or "".
   std::optional<std::string> Work(Now now);
@@ -33,6 +35,7 @@ class Cutover {
  private:
   enum class Stage : uint8_t { kLooking, kCatchingUp, kDraining, kCopying, kUnfencing, kOver };
 
+  void AskForState();
   void OnAnswers(const std::vector<FlatReply>& answers, Now now);
   void OnCaughtUp(Now now);
   void AskForCopies();
@@ -42,6 +45,7 @@ class Cutover {
   SourceClient& source_;
   const ReplicaLink& replica_;
   Loader& loader_;
+  SourceSlots* slots_;
   bool fences_;
   Stage stage_ = Stage::kLooking;
   SourceInfo info_;

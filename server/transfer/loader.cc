@@ -9,6 +9,7 @@
 #include "server/ops/redis_dump.h"
 #include "server/text/log.h"
 #include "server/text/text.h"
+#include "server/transfer/source_slots.h"
 
 namespace cartwheel::server {
 namespace {
@@ -51,6 +52,16 @@ std::vector<std::string> CommandThatAdds(const std::string& key,
     if (type == kList || type == kHash) args.emplace_back(put.value);
   }
   return args;
+}
+
+// Returns why the command of one primary of a Redis Cluster cannot run here, or "".
+std::string WhyNotAmongPrimaries(Args args) {
+  if (IsNamed(args[0], {"restore-asking"})) return std::string(kSlotsMove);
+  const bool deletes_functions =
+      IsNamed(args[0], {"function"}) && args.size() > 1 && IsNamed(args[1], {"flush", "delete"});
+  if (!deletes_functions && !IsNamed(args[0], {"flushall", "flushdb"})) return "";
+  return "the source ran " + ToLower(args[0]) + (deletes_functions ? " " + ToLower(args[1]) : "") +
+         ", which would also delete what the other primaries of its cluster hold";
 }
 
 }  // namespace
@@ -149,7 +160,14 @@ void Loader::CountLeftOut(std::string what, const std::string& first) {
 
 // ---- commands
 
+void Loader::BeginStream(uint64_t database) {
+  if (source_ == Source::kLive && HasDatabase(database))
+    database_ = static_cast<cluster::Database>(database);
+}
+
 void Loader::Run(Args args, int64_t now_ms) {
+  if (std::string why = has_other_sources_ ? WhyNotAmongPrimaries(args) : ""; !why.empty())
+    return queue_.Fail(std::move(why));
   if (RunWithoutKeys(args)) return;
   ++counts_.commands;
   for (ReplayedCommand& replayed : ToReplay(args, now_ms)) RunOnKeys(replayed, now_ms);

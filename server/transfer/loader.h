@@ -34,6 +34,11 @@ class Loader {
   // It first asks whether this server has keys. Nothing is to be added before queue() is settled.
   Loader(Source source, int databases);
 
+  // The source is one primary of a Redis Cluster, and other imports bring the keys of the others.
+  void ExpectOtherSources() { has_other_sources_ = true; }
+  // A replica passes its master's stream on without a new SELECT. Files always begin with one.
+  void BeginStream(uint64_t database);
+
   // `again`: the key is in doubt, and stays so.
   void Put(const RdbPiece& piece, int64_t now_ms, bool again = false);
   void Delete(const StoredKey& key);
@@ -66,6 +71,7 @@ class Loader {
   Source source_;
   uint64_t databases_;
   cluster::Database database_ = 0;  // of the commands
+  bool has_other_sources_ = false;
   WriteQueue queue_;
   Counts counts_;
   // The expiry that each key got last, which it may have lost since. 0: the key was left out.

@@ -55,7 +55,7 @@ RdbParser::Status RdbParser::ParseEntry(RdbCursor& in) {
     case kModuleData: in.Skip("nM"); break;
     case kIdleTime: in.Skip("n"); break;
     case kFrequency: in.Take(1); break;
-    case kNote: in.Skip("ss"); break;
+    case kNote: ParseNote(in); break;
     case kTableSizes: in.Skip("nn"); break;
     case kExpiryMs: next_expiry_ = static_cast<int64_t>(in.Little(8)); break;
     case kExpirySeconds: next_expiry_ = static_cast<int64_t>(in.Little(4) * 1000); break;
@@ -65,6 +65,14 @@ RdbParser::Status RdbParser::ParseEntry(RdbCursor& in) {
     default: return ParseKey(RdbObject{byte}, in);
   }
   return Status::kOther;
+}
+
+void RdbParser::ParseNote(RdbCursor& in) {
+  if (in.String() != "repl-stream-db") {
+    in.Skip("s");
+  } else if (const auto database = ParseInteger(in.String()); database >= 0) {
+    stream_database_ = static_cast<uint64_t>(*database);
+  }
 }
 
 RdbParser::Status RdbParser::ParseKey(RdbObject object, RdbCursor& in) {

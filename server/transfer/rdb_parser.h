@@ -42,10 +42,13 @@ class RdbParser {
   const RdbPiece& piece() const { return piece_; }
   // The code of a library after kFunction; what is wrong after kError.
   const std::string& text() const { return text_; }
+  // The database in which a replication stream goes on behind the snapshot, until its next SELECT.
+  uint64_t stream_database() const { return stream_database_; }
 
  private:
   Status ParseHeader(RdbCursor& in);
   Status ParseEntry(RdbCursor& in);
+  void ParseNote(RdbCursor& in);
   Status ParseKey(RdbObject object, RdbCursor& in);
   Status ParsePiece(RdbCursor& in);
   Status ParseEnd(RdbCursor& in);
@@ -54,6 +57,7 @@ class RdbParser {
   int64_t version_ = 0;  // 0: the header comes next
   bool is_valkey_ = false;
   uint64_t crc_ = 0;
+  uint64_t stream_database_ = 0;
   size_t consumed_ = 0;
   std::optional<int64_t> next_expiry_;
   std::optional<uint64_t> items_left_;  // inside a value

@@ -8,10 +8,10 @@ namespace cartwheel::server {
 
 bool RedisImport::Work(Now now, ImportStatus& status) {
   using enum ImportStatus::State;
-  const bool more = replica_.Work(now, !cutover_ || !cutover_->is_copying());
+  const bool more = info_ && replica_.Work(now, !cutover_ || !cutover_->is_copying());
   if (!cutover_) Poll(now);
   if (wants_fence_ && !cutover_ && !source_.is_asking())
-    cutover_.emplace(source_, replica_, *loader_, *wants_fence_, now);
+    cutover_.emplace(source_, replica_, *loader_, slots_ ? &*slots_ : nullptr, *wants_fence_, now);
   const auto outcome = cutover_ ? cutover_->Work(now) : std::nullopt;
   if (outcome) {
     cutover_.reset();
@@ -37,11 +37,29 @@ bool RedisImport::Work(Now now, ImportStatus& status) {
 void RedisImport::Poll(Now now) {
   constexpr int64_t kPollUs = 250'000;
   if (const auto answers = source_.Take(now.monotonic_us)) {
-    if (*answers) info_ = ParseSourceInfo((*answers)->back().text);
-    if (!info_) loader_->queue().Fail(answers->error());
-    poll_at_us_ = now.monotonic_us + kPollUs;
+    if (*answers) {
+      OnPolled(**answers);
+    } else if (!info_) {
+      loader_->queue().Fail(answers->error());
+    }
+    if (info_) poll_at_us_ = now.monotonic_us + kPollUs;
   }
-  if (!source_.is_asking() && now.monotonic_us >= poll_at_us_) source_.Ask({"INFO"});
+  if (source_.is_asking() || now.monotonic_us < poll_at_us_) return;
+  source_.Ask({"INFO"});
+  if (slots_) source_.Ask({"CLUSTER", "NODES"});
+}
+
+// The slots of a source in a cluster are known before its snapshot is asked for.
+void RedisImport::OnPolled(const std::vector<FlatReply>& answers) {
+  SourceInfo info = ParseSourceInfo(answers[0].text);
+  if (slots_) {
+    std::string why = slots_->Check(answers.back().text);
+    if (!why.empty()) return loader_->queue().Fail(std::move(why));
+  } else if (info.is_in_cluster) {
+    slots_.emplace();
+    return loader_->ExpectOtherSources();
+  }
+  info_ = std::move(info);
 }
 
 // A cutover takes its fence away before the import fails.

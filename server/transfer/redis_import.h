@@ -5,11 +5,13 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "server/transfer/cutover.h"
 #include "server/transfer/import.h"
 #include "server/transfer/replica_link.h"
 #include "server/transfer/source_client.h"
+#include "server/transfer/source_slots.h"
 
 namespace cartwheel::server {
 
@@ -29,12 +31,14 @@ class RedisImport final : public Import {
 
  private:
   void Poll(Now now);
+  void OnPolled(const std::vector<FlatReply>& answers);
   ImportStatus::State StateNow() const;
 
   SourceAddress address_;
   ReplicaLink replica_;
   SourceClient source_;
-  std::optional<SourceInfo> info_;
+  std::optional<SourceInfo> info_;    // nothing is imported before it is known
+  std::optional<SourceSlots> slots_;  // of a source in a Redis Cluster
   int64_t poll_at_us_ = 0;
   std::optional<bool> wants_fence_;  // while a cutover is asked for
   std::optional<Cutover> cutover_;

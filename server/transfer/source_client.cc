@@ -1,11 +1,28 @@
 #include "server/transfer/source_client.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "server/text/info_text.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
+namespace {
+
+using SourceVersion = std::array<int64_t, 3>;
+
+SourceVersion ParseSourceVersion(std::string_view text) {
+  SourceVersion version{};
+  for (int64_t& part : version) {
+    const std::string_view digits = text.substr(0, text.find('.'));
+    part = ParseInteger(digits).value_or(0);
+    text.remove_prefix(std::min(digits.size() + 1, text.size()));
+  }
+  return version;
+}
+
+}  // namespace
 
 void SourceClient::Ask(std::initializer_list<std::string_view> args) {
   if (link_.state == SourceLink::State::kClosed || (link_.end && !is_asking())) {
@@ -45,11 +62,14 @@ SourceClient::Answers SourceClient::GiveUp(std::string why) {
 
 SourceInfo ParseSourceInfo(std::string_view text) {
   InfoFields fields = FieldsOfInfo(text);
-  const std::string_view version = fields["redis_version"];
+  const SourceVersion version = ParseSourceVersion(fields["redis_version"]);
   SourceInfo info{.history = std::string(fields["master_replid"]),
                   .offset = ParseInteger(fields["master_repl_offset"]),
                   .is_replica = fields["role"] != "master",
-                  .tells_expiry_times = ParseInteger(version.substr(0, version.find('.'))) >= 7};
+                  .has_own_writes = fields["slave_read_only"] == "0",
+                  .is_in_cluster = fields["cluster_enabled"] == "1",
+                  .tells_expiry_times = version[0] >= 7,
+                  .fences_scripts = version >= SourceVersion{6, 2, 7}};
   for (const auto& [name, value] : fields) {
     if (name.starts_with("db") && value.starts_with("keys="))
       info.keys +=

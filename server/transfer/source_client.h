@@ -45,7 +45,10 @@ struct SourceInfo {
   std::optional<uint64_t> offset;
   uint64_t keys = 0;
   bool is_replica = false;
+  bool has_own_writes = false;  // it is a replica that takes writes, which it passes on to nobody
+  bool is_in_cluster = false;
   bool tells_expiry_times = false;  // PEXPIRETIME
+  bool fences_scripts = false;      // min-replicas-to-write holds for them
 };
 SourceInfo ParseSourceInfo(std::string_view text);
 

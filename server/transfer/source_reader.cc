@@ -46,6 +46,7 @@ SourceReader::Taken SourceReader::ReadSnapshot(std::string_view input, Loader* l
   const RdbParser::Status status = snapshot_.Parse(input);
   if (status == kError) return std::unexpected(snapshot_.text());
   if (status == kEnd) part_ = trailer_bytes_ > 0 ? Part::kTrailer : Part::kCommands;
+  if (status == kEnd && loader != nullptr) loader->BeginStream(snapshot_.stream_database());
   if (status == kPiece && loader != nullptr) loader->Put(snapshot_.piece(), now_ms);
   if (status == kFunction && loader != nullptr) loader->LoadFunction(snapshot_.text());
   const bool was_empty = status == kPiece && snapshot_.consumed() == 0;
