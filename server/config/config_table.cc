@@ -92,7 +92,8 @@ constexpr Option kOptions[] = {
      "Largest single argument of a request, and the largest string."},
     {"client-query-buffer-limit", kNetwork, kAnyTime,
      MemoryField{&Config::client_query_buffer_limit, kMiB, kMaxSize},
-     "Bytes of one unfinished request before its client is disconnected."},
+     "Bytes of a client's requests that have not run yet, before the client is disconnected. They "
+     "gather behind a blocking command, and while the client does not read its replies."},
     {"client-output-buffer-limit", kNetwork, kAnyTime, OutputLimitField{},
      "Unsent replies at which a client of that class is disconnected: at once past the hard size, "
      "after the seconds past the soft one; 0 for no limit."},

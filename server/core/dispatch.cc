@@ -20,6 +20,10 @@ namespace {
 // Redis shows at most this much of an unknown command's arguments.
 constexpr size_t kShownArgumentBytes = 128;
 
+// Input that has gathered behind a wait runs in slices of this size. Each slice is a turn and a
+// commit of its own.
+constexpr size_t kMostInputInATurn = 16UL << 20;
+
 // A command's own name in errors and statistics: "get", "client|id".
 std::string WrongArity(const Command& command) {
   return "ERR wrong number of arguments for '" + std::string(command.name) + "' command";
@@ -95,6 +99,12 @@ size_t Server::RunRequests(Session& session, std::string_view input, Now now) {
     // A client that does not read what it asked for is not served further until it does.
     if (OwesTooMuch(session)) {
       Hold(session);
+      break;
+    }
+    if (used >= kMostInputInATurn) {
+      session.postponed = true;
+      Hold(session);
+      next_wake_us_ = now.monotonic_us;
       break;
     }
     if (used != 0 && used >= prefetched_until) {
@@ -177,6 +187,11 @@ Server::Outcome Server::Route(Session& session, Args args, Now now) {
     Reject(session, command, error);
     // Redis shows EXEC to monitors whatever becomes of it.
     if (command->handler == Exec && monitor_count_ > 0) FeedMonitors(session, *command, args, now);
+    return Outcome::kDone;
+  }
+  // The item that such a command takes would be lost with a client that is gone.
+  if (session.input_ended && (command->flags & kBlocking) != 0 && !session.in_transaction) {
+    Close(session, "disconnected before its blocking request began", true);
     return Outcome::kDone;
   }
   if (MustPostpone(session, *command) || MustAwaitScript(*command, args, now)) {

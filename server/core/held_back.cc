@@ -24,10 +24,8 @@ namespace {
 constexpr size_t kMaxOwed = 64UL << 20;
 constexpr size_t kMaxOwedInTotal = 512UL << 20;
 constexpr size_t kMaxOwedWhenTight = 1UL << 20;
-// Input gathered behind a request that waits; the rest stays in the socket.
+// Input gathered behind a request that this node delays; the rest stays in the socket.
 constexpr size_t kMaxInputHeldBack = 1UL << 20;
-// Input buffers keep their memory for the next request up to this size.
-constexpr size_t kKeptInputBytes = 256UL << 10;
 // Of the engine. Clients that wait for it to take in a finished flush should not wait for long.
 constexpr int64_t kTickUs = 100'000;
 constexpr int64_t kTickUsWhileWritesWait = 10'000;
@@ -153,13 +151,18 @@ void Server::Release(Session& session) {
 void Server::ResumeInput(Session& session, Now now) {
   if (session.closing()) return;
   Touch(session);  // even when no request was complete: the shell reads on
-  session.input.erase(0, RunRequests(session, session.input, now));
-  if (session.input.empty() && session.input.capacity() > kKeptInputBytes) {
-    session.input.shrink_to_fit();
-  }
-  if (session.input_ended && !session.held_back() && session.late.empty()) {
-    Close(session, "", true);
-  }
+  session.input.Consume(RunRequests(session, session.input.bytes(), now));
+  if (!session.input_ended) return;
+  if (session.held_back()) return EndIfBlocked(session, now);
+  if (session.late.empty()) Close(session, "", true);
+}
+
+// The client's input has ended, so the client may be gone. Redis runs its requests up to the first
+// one that blocks, and drops the rest. A request that this node only delays still runs. Whether a
+// command in a cluster had to wait shows with its reply, in GiveLateReply.
+void Server::EndIfBlocked(Session& session, Now now) {
+  if (!session.waits_for_late && session.IsBlocked(pause_mode_ != PauseMode::kNone, now))
+    Close(session, "disconnected while its request waited", true);
 }
 
 bool Server::MustPostpone(const Session& session, const Command& command) const {
@@ -211,21 +214,25 @@ bool Server::OwesTooMuch(const Session& session) const {
   return session.unsent_bytes() > MostOwed();
 }
 
-bool Server::WantsInput(const Session& session) const {
-  if (session.closing()) return false;
-  // Many clients write a whole pipeline before they read a reply. Its requests are taken in and
-  // wait, up to client-query-buffer-limit: otherwise both sides would wait for each other.
-  if (OwesTooMuch(session)) return true;
-  return !session.held_back() || session.input.size() < kMaxInputHeldBack;
+// Reading stops only for a wait that ends without the client. Many clients write a whole pipeline
+// before they read a reply, so both sides would wait for each other. And the end of a blocked
+// client's connection shows only behind its last byte. The input of these clients gathers up to
+// client-query-buffer-limit; that of a closing session is dropped.
+bool Server::WantsInput(const Session& session, Now now) const {
+  if (session.closing() || !session.held_back() || session.held_by_owing()) return true;
+  if (session.IsBlocked(pause_mode_ != PauseMode::kNone, now) && !MustAuthenticate(session))
+    return true;
+  return session.input.size() <
+         std::min<size_t>(kMaxInputHeldBack, options_.config.client_query_buffer_limit / 2);
 }
 
 void Server::Sent(Session& session, size_t bytes, Now now) {
   statistics_.total_net_output_bytes += bytes;
   ++statistics_.total_writes_processed;
   session.last_active_us = now.monotonic_us;
-  const bool held_by_owing = session.held_back() && !session.postponed && !session.waiting();
-  // Much at a time, as what is left of its input moves each time.
-  if (held_by_owing && session.unsent_bytes() <= MostOwed() / 2) next_wake_us_ = now.monotonic_us;
+  // The session goes on when it has room for many replies, which then leave in one write.
+  if (session.held_by_owing() && session.unsent_bytes() <= MostOwed() / 2)
+    next_wake_us_ = now.monotonic_us;
 }
 
 void Server::Pause(PauseMode mode, int64_t until_us) {

@@ -49,6 +49,10 @@ void TakeReplyOfWatchedExec(Session& session, Session::LateReply& reply) {
   }
 }
 
+bool IsNullOrError(std::string_view reply) {
+  return reply.starts_with('-') || reply.starts_with('_') || reply.starts_with("*-1");
+}
+
 // `port` 0: nobody does.
 bool CameInAt(int port, const Session& session) {
   if (port == 0 || session.peer.unix_socket) return false;
@@ -89,6 +93,7 @@ void Server::CallInCluster(Session& session, const Command& command, Args args, 
   const Gateway::Place place = TakeLatePlace(session);
   session.late.back().command = &command;
   if ((command.flags & kBlocking) != 0 && !session.in_exec) {
+    session.blocked_slot = place.slot;
     gateway_->BeginKeyWait(place, command, args, terms, now);
     return WaitForLate(session);
   }
@@ -130,6 +135,7 @@ void Server::WaitForCopies(Session& session, size_t replicas, int64_t until_us, 
       .replicas = replicas, .until_us = until_us, .once = session.in_exec || session.input_ended};
   gateway_->BeginWait(place, session.seen, session.protocol, terms, now);
   WaitForLate(session);
+  if (!session.in_exec && replicas > 0) session.blocked_slot = place.slot;
 }
 
 void Server::ReplyVerified(Session& session, bool with_keys, Now now) {
@@ -266,6 +272,13 @@ void Server::GiveLateReply(Session& session, uint64_t slot, std::string bytes, b
   CountLateReply(session, reply, bytes.starts_with('-'), now);
   if (reply.command != nullptr && reply.command->handler == Watch) {
     bytes = TakeWatched(session, bytes);
+  }
+  if (slot == session.blocked_slot) {
+    session.blocked_slot = 0;
+    // Only a command that has found an item was not blocked. WAIT has no `command`.
+    const bool found_item = reply.command != nullptr && !IsNullOrError(bytes);
+    if (session.input_ended && !found_item)
+      Close(session, "disconnected while its request waited", true);
   }
   reply.known = true;
   reply.uncommitted = uncommitted;

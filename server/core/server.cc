@@ -118,42 +118,30 @@ void Server::Receive(Session& session, std::string_view bytes, Now now) {
   ++statistics_.total_reads_processed;
   if (session.closing()) return;
   if (session.input.empty() && !session.held_back()) {
-    session.input.append(bytes.substr(RunRequests(session, bytes, now)));
+    session.input.Append(bytes.substr(RunRequests(session, bytes, now)));
   } else {
-    session.input.append(bytes);
+    session.input.Append(bytes);
     if (!session.held_back()) ResumeInput(session, now);
   }
   TakeLateReplies(now);
   // What a transaction has queued is input too: a client could otherwise pile it up without end.
   const size_t gathered = session.input.size() + session.queued_bytes;
-  if (gathered > options_.config.client_query_buffer_limit) {
+  if (gathered > options_.config.client_query_buffer_limit && !session.is_own) {
     ++statistics_.client_query_buffer_limit_disconnections;
-    Close(session,
-          OwesTooMuch(session) ? "it sends requests, more than client-query-buffer-limit, and does "
-                                 "not read their replies"
-                               : "its request is larger than client-query-buffer-limit",
-          false);
+    const char* const why = session.held_by_owing() ? "it does not read its replies"
+                            : session.held_back()   ? "it sends on behind a request that waits"
+                                                    : "its request or transaction is too large";
+    LogWarning("client " + session.peer.address + " closed: " + why + " (" +
+               std::to_string(gathered) + " bytes wait, see client-query-buffer-limit)");
+    Close(session, "", false);
   }
   Touch(session);
 }
 
 void Server::EndOfInput(Session& session, Now now) {
   session.input_ended = true;
-  // Who only waits because the disk is slow has said all it wanted, and gets its answers.
-  const bool throttled =
-      session.postponed && (store_.engine().WritesMustWait() || NextSlice() != INT64_MAX);
-  if (session.waits_for_late) {
-    // Others answer in their time; this one may wait for ever, and nobody could end it.
-    EndWaitForCopies(session, "");
-    return;
-  }
-  const bool saving = session.after_save != Session::AfterSave::kNothing;
-  if ((session.waiting() && !saving && !session.waits_for_copy) ||
-      (session.postponed && !throttled)) {
-    Close(session, "disconnected while its request waited", true);
-  } else if (!session.held_back()) {
-    ResumeInput(session, now);
-  }
+  if (session.blocked_slot != 0) EndWaitForCopies(session, "");
+  session.held_back() ? EndIfBlocked(session, now) : ResumeInput(session, now);
 }
 
 void Server::Disconnect(Session& session) {
@@ -329,6 +317,7 @@ void Server::Close(Session& session, std::string_view reason, bool after_reply) 
               : session.late.empty() ? session.close_after_reply
                                      : session.close_behind_late;
   how = true;
+  if (session.blocked_slot != 0) EndWaitForCopies(session, "");  // it takes no item any more
   Detach(session);
   Touch(session);
 }

@@ -78,7 +78,7 @@ class Server {
   // mode) it comes with the error in its output and close_after_reply set.
   Session& Connect(Peer peer, Now now);
   void Receive(Session& session, std::string_view bytes, Now now);
-  // The peer sent its last byte: what was received is answered, then the session closes.
+  // The peer sent its last byte: its requests run up to one that would block; the session closes.
   void EndOfInput(Session& session, Now now);
   // The connection is gone; forgets the session.
   void Disconnect(Session& session);
@@ -137,9 +137,8 @@ class Server {
   std::string TakePeerOutput(cluster::NodeId peer);
   // For members, each once; they may be lost.
   std::vector<cluster::Gossip::Datagram> TakeDatagrams();
-  // Whether the shell should go on reading from the session: false while it is owed more than it
-  // takes.
-  bool WantsInput(const Session& session) const;
+  // Whether the shell should go on reading: false while the session sends faster than it is served.
+  bool WantsInput(const Session& session, Now now) const;
   // Monotonic time of the next Tick that has work.
   int64_t NextDeadline() const;
   // After EndTurn: the shell sends what is left, and ends the process.
@@ -374,6 +373,7 @@ class Server {
   void Release(Session& session);
   void WakeSessions(Now now);
   void ResumeInput(Session& session, Now now);
+  void EndIfBlocked(Session& session, Now now);
   bool MustPostpone(const Session& session, const Command& command) const;
   void AwaitPeers(Now now);
   void EndAwaitingPeers(Now now);

@@ -12,6 +12,13 @@ Session::Session(SessionId client_id, Peer client_peer, Now now)
 
 Session::~Session() = default;
 
+bool Session::IsBlocked(bool is_paused, Now now) const {
+  if (waits_for_late) return blocked_slot != 0;
+  if (!waiting()) return postponed && is_paused;
+  return now.monotonic_us < waiting_until_us && !waits_for_copy &&
+         after_save == AfterSave::kNothing;
+}
+
 void Session::Append(std::string_view bytes) {
   if (!bytes.empty()) (late.empty() ? output : AddKnown()) += bytes;
 }

@@ -19,7 +19,9 @@
 #include "resp/reply_writer.h"
 #include "resp/request_parser.h"
 #include "server/config/config.h"
+#include "server/session/pending_input.h"
 #include "server/session/survey.h"
+#include "server/session/transaction_reply.h"
 #include "server/stats/kept_args.h"
 #include "server/table/command.h"
 #include "server/text/now.h"
@@ -98,10 +100,9 @@ class Session {
   const Command* last_command = nullptr;  // null too after an unknown one
   Survey survey = Survey::kBegins;
 
-  // Input: bytes received that no executed request has consumed; they start at a request's first
-  // byte.
+  // Input.
   resp::RequestParser parser;
-  std::string input;
+  PendingInput input;
   bool input_ended = false;  // the peer sends no more
 
   // Output: replies and pushes in order; the shell takes them after the turn's commit.
@@ -138,6 +139,7 @@ class Session {
     size_t missing = 0;        // of a head: elements that are not known
     std::string bytes;
     std::vector<uint64_t> updates{};  // hashes of the keys that its request changes after reading
+    std::vector<size_t> places{};     // of an MGET that repeats keys: core/repeated_keys.h
     // Of a command whose time is what its client waits; nullptr: it has been accounted for.
     const Command* command = nullptr;
     KeptArgs args{};
@@ -146,6 +148,7 @@ class Session {
   std::deque<LateReply> late;
   size_t awaited = 0;  // of them: those that other nodes are waited for
   uint64_t next_slot = 1;
+  uint64_t blocked_slot = 0;  // of the BLPOP or WAIT among them that may wait for ever; 0: none
   std::unordered_multiset<uint64_t> updating;  // of all in `late`: who names one of them waits
   bool waits_for_late = false;   // its next request has to see what those before it do
   bool waits_for_copy = false;   // its command is a SlicedCopy
@@ -194,6 +197,7 @@ class Session {
   std::vector<QueuedCommand> queue;
   size_t queued_bytes = 0;  // arguments in `queue`
   std::vector<WatchedKey> watched;
+  TransactionReply exec_reply;
 
   KeyView* view = nullptr;  // of a step, whose commands run as this session's
   SessionId caller = 0;     // of that step, if it is known
@@ -217,6 +221,11 @@ class Session {
   bool held_back() const { return hold_ticket != 0; }
   bool is_script() const { return id == 0; }  // its commands are those of a step
   bool waiting() const { return waiting_until_us != 0; }
+  // Nothing but the replies that its client has not read holds it back.
+  bool held_by_owing() const { return held_back() && !postponed && !waiting(); }
+  // Whether it waits where a client of Redis would wait too: for a key, for WAIT, for the end of a
+  // pause. Any other wait is a delay by this node, and ends by itself.
+  bool IsBlocked(bool is_paused, Now now) const;
   bool silent() const { return reply_mode == ReplyMode::kOff || reply_mode == ReplyMode::kSkip; }
   // Whether a command of the transaction has one of the CommandFlags.
   bool HasQueued(uint32_t flags) const {

@@ -87,6 +87,15 @@ bool UvConnection::OnEndOfInput() {
   return true;
 }
 
+// A client that writes and closes at once resets the connection at the first reply. Redis has run
+// all of its requests by then, and this node may still delay some.
+bool UvConnection::OnBroken() {
+  if (!session_->held_back() || session_->held_by_owing()) return false;
+  is_broken_ = true;
+  OnSent();
+  return OnEndOfInput();
+}
+
 void UvConnection::OnEnd(const std::string& reason) {
   loop_.server().Close(*session_, reason, false);
 }
@@ -100,14 +109,13 @@ void UvConnection::Flush() {
   if (session_ == nullptr) return;
   if (!session_->close_now && !session_->output.empty() && !stream_.is_sending()) {
     session_->in_flight += session_->output.size();
-    stream_.SendFrom(session_->output);
+    is_broken_ ? session_->output.clear() : stream_.SendFrom(session_->output);
     ReportProgress();
   }
   const bool sent = session_->output.empty() && !stream_.is_sending();
   if (session_->close_now || (session_->close_after_reply && sent)) return Close();
-  // A client that is refused hears why after the handshake.
-  stream_.SetReading(session_->shakes_hands ||
-                     (!session_->input_ended && loop_.server().WantsInput(*session_)));
+  // A closing session is read too, so a client that is refused hears why after its handshake.
+  stream_.SetReading(!session_->input_ended && loop_.server().WantsInput(*session_, loop_.now()));
 }
 
 void UvConnection::ReportProgress() {

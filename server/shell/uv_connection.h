@@ -25,7 +25,7 @@ class UvConnection final : UvStream::Owner {
   // Tells the server how far the write under way has come, for the session's limits and its idle
   // time.
   void ReportProgress();
-  // The node stops: reads no more, closes once the output is sent.
+  // The node stops: runs no more requests, closes once the output is sent.
   void Finish();
   // Drops the session and closes the socket.
   void Close();
@@ -39,11 +39,13 @@ class UvConnection final : UvStream::Owner {
   void OnBytes(std::string_view bytes) override;
   void OnSent() override;
   bool OnEndOfInput() override;
+  bool OnBroken() override;
   void OnEnd(const std::string& reason) override;
 
   UvLoop& loop_;
   UvStream& stream_;            // outlives it
   Session* session_ = nullptr;  // null once closed
+  bool is_broken_ = false;      // the session finishes its requests, and its replies are dropped
 };
 
 }  // namespace cartwheel::server

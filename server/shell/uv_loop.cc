@@ -190,7 +190,7 @@ void UvLoop::ScheduleTimer() {
       &timer_, [](uv_timer_t* timer) { static_cast<UvLoop*>(timer->data)->OnTimer(); }, wait_ms, 0);
 }
 
-// Nothing more is accepted or read; what was answered has been committed and is sent.
+// Nothing more is accepted or run; what was answered has been committed and is sent.
 void UvLoop::BeginShutdown() {
   if (shutting_down_) return;
   shutting_down_ = true;

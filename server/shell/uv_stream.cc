@@ -121,7 +121,7 @@ void UvStream::OnRead(uv_stream_t* stream, ssize_t length, const uv_buf_t* buffe
   socket->loop_.HearPeersFirst(socket);
   if (length == 0 || socket->owner_ == nullptr) return;
   if (length == UV_EOF) return socket->EndInput();
-  if (length < 0) return socket->End(uv_strerror(static_cast<int>(length)));
+  if (length < 0) return socket->Break(static_cast<int>(length));
   socket->Take({buffer->base, static_cast<size_t>(length)});
   // After a full buffer libuv would go on reading. One buffer a turn keeps a flood from delaying
   // the other clients; the owner reads on. Stopping costs two system calls, so it is only done
@@ -197,6 +197,12 @@ void UvStream::EndInput() {
   if (shakes_hands || !owner_->OnEndOfInput()) End("the other end closed the connection");
 }
 
+void UvStream::Break(int status) {
+  SetReading(false);
+  EmptyBuffer(waiting_);
+  if (owner_ == nullptr || !owner_->OnBroken()) End(uv_strerror(status));
+}
+
 // The owners of links log their ends themselves.
 void UvStream::Refuse(const std::string& reason) {
   if (port_ != Port::kCluster && port_ != Port::kSource)
@@ -239,10 +245,7 @@ void UvStream::OnWritten(uv_write_t* request, int status) {
   socket->writing_ = false;
   EmptyBuffer(socket->written_);
   if (uv_is_closing(socket->handle()) != 0) return;
-  if (status < 0) {
-    socket->End(uv_strerror(status));
-    return;
-  }
+  if (status < 0) return socket->Break(status);
   socket->Write(socket->waiting_);
   if (socket->close_once_sent_ && !socket->writing_) {
     socket->Close();

@@ -33,6 +33,8 @@ class UvStream {
     virtual void OnSent() {}
     // The other end says nothing more. Returns whether the connection stays open for replies.
     virtual bool OnEndOfInput() { return false; }
+    // Reading or writing has failed. Returns whether the owner closes the stream itself, later.
+    virtual bool OnBroken() { return false; }
     // The stream is closed. `reason` is a part of one line for the log.
     virtual void OnEnd(const std::string& reason) = 0;
 
@@ -80,6 +82,7 @@ class UvStream {
   void Decrypt(std::string_view bytes);
   void Write(std::string& bytes);
   void EndInput();
+  void Break(int status);
   void Refuse(const std::string& reason);
   void End(const std::string& reason);
   static void OnRead(uv_stream_t* stream, ssize_t length, const uv_buf_t* buffer);

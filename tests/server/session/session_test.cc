@@ -223,7 +223,8 @@ TEST(Session, AClientThatDoesNotReadIsNotServedUntilItDoes) {
   redis.Exchange("alice", Repeat("GET big\r\n", kRequests) + "INCR done\r\n");
   Session& alice = redis.session("alice");
   EXPECT_LT(alice.output.size(), 66UL << 20);
-  EXPECT_TRUE(redis.server().WantsInput(alice)) << "it may have more to write before it reads";
+  EXPECT_TRUE(redis.server().WantsInput(alice, redis.now()))
+      << "it may have more to write before it reads";
   EXPECT_EQ(redis.Run("bob", "EXISTS done"), "(integer) 0");
   redis.Advance(1'000'000);
   EXPECT_EQ(redis.Run("bob", "EXISTS done"), "(integer) 0");
@@ -233,7 +234,7 @@ TEST(Session, AClientThatDoesNotReadIsNotServedUntilItDoes) {
   const std::string received = redis.Take("alice");
   EXPECT_EQ(received.size(), kRequests * (std::string_view("$1048576\r\n").size() + (1 << 20) + 2) +
                                  std::string_view(":1\r\n").size());
-  EXPECT_TRUE(redis.server().WantsInput(alice));
+  EXPECT_TRUE(redis.server().WantsInput(alice, redis.now()));
 }
 
 TEST(Session, AHeldBackClientWhoseInputEndsIsAnsweredAndClosed) {
@@ -250,15 +251,39 @@ TEST(Session, AHeldBackClientWhoseInputEndsIsAnsweredAndClosed) {
   EXPECT_EQ(redis.Run("bob", "GET done"), "\"1\"");
 }
 
-TEST(Session, InputBehindARequestThatWaitsHasALimit) {
+TEST(Session, InputBehindARequestThatTheDiskDelaysStaysInTheSocket) {
   ServerTester redis;
-  redis.Exchange("alice", "WAIT 1 0\r\n");
-  Session& alice = redis.session("alice");
-  EXPECT_TRUE(redis.server().WantsInput(alice));
+  redis.engine().writes_must_wait = true;
+  redis.Exchange("alice", "SET k v\r\n");
+  const Session& alice = redis.session("alice");
+  EXPECT_TRUE(redis.server().WantsInput(alice, redis.now()));
   redis.Exchange("alice", std::string(1 << 20, 'x'));
-  EXPECT_FALSE(redis.server().WantsInput(alice));
+  EXPECT_FALSE(redis.server().WantsInput(alice, redis.now()));
   redis.Disconnect("alice");
   redis.Advance(1'000'000);  // nobody is left to wake
+}
+
+TEST(Session, InputBehindABlockedRequestIsReadUpToTheQueryBufferLimit) {
+  Config config = ServerTester::InMemory();
+  config.client_query_buffer_limit = 3 << 20;
+  ServerTester redis(config);
+  redis.Exchange("alice", "WAIT 1 0\r\n" + std::string(2 << 20, 'x'));
+  EXPECT_TRUE(redis.server().WantsInput(redis.session("alice"), redis.now()));
+  redis.Exchange("alice", std::string(2 << 20, 'x'));
+  EXPECT_FALSE(redis.connected("alice"));
+}
+
+TEST(Session, ABlockingRequestDoesNotBeginAfterTheEndOfInput) {
+  ServerTester redis;
+  redis.Run("bob", "RPUSH jobs a");
+  redis.engine().writes_must_wait = true;
+  redis.Exchange("alice", "SET before 1\r\nBLPOP jobs 0\r\nSET behind 1\r\n");
+  redis.EndInput("alice");
+  redis.engine().writes_must_wait = false;
+  redis.Advance(100'000);
+  EXPECT_FALSE(redis.connected("alice"));
+  EXPECT_EQ(redis.Exchange("bob", "EXISTS before\r\nLLEN jobs\r\nEXISTS behind\r\n"),
+            ":1\r\n:1\r\n:0\r\n");
 }
 
 Config SmallPubSubLimits() {
