@@ -105,7 +105,8 @@ endif()
 # Debian's own Python, which has its python3-redis.
 foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipeline.Order dynamo.Page dynamo.RingOfMd5
     nothing_lost.Damage nothing_lost.Rename
-    recovery.Cache recovery.LostDisks stored.Release02)
+    recovery.Cache recovery.LostDisks stored.Release02
+    connections.Gone connections.Pipelines results.Commands results.Scripts round_trip.Data round_trip.Files sources.Single sources.Cluster)
   string(REPLACE . "_test.py;" arguments ${suite})
   add_test(NAME process.${suite} COMMAND /usr/bin/python3 -B ${arguments}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/process)

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "server/core/server.h"
+#include "server/ops/repeats.h"
 #include "server/session/client_info.h"
 #include "server/table/handlers.h"
 #include "server/text/errors.h"
@@ -120,6 +121,7 @@ void ListByIds(CommandContext& context, Args ids) {
     const auto& sessions = context.server.sessions();
     const auto found = sessions.find(static_cast<SessionId>(*id));
     if (found == sessions.end() || found->second->close_now) continue;
+    if (lines.size() > kMostRepeatedBytes) return context.reply.Error(kRepeatsTooMuch);
     lines += DescribeClient(*found->second, context.now) + '\n';
   }
   ReplyLines(context, lines);

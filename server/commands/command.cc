@@ -2,6 +2,7 @@
 #include <vector>
 
 #include "server/commands/command_reply.h"
+#include "server/commands/named_again.h"
 #include "server/core/server.h"
 #include "server/table/command_names.h"
 #include "server/table/handlers.h"
@@ -75,8 +76,10 @@ void CommandCount(CommandContext& context) {
 void CommandInfo(CommandContext& context) {
   Args names = context.args.subspan(2);
   if (names.empty()) return WriteAll(context);
+  const size_t begin = context.reply.size();
   context.reply.Array(names.size());
   for (std::string_view name : names) {
+    if (!CheckDescriptions(context.reply, begin)) return;
     const Command* command = FindByFullName(name);
     if (command == nullptr) {
       context.reply.Null();
@@ -97,8 +100,10 @@ void CommandDocs(CommandContext& context) {
       if (!IsSubcommand(command)) commands.push_back(&command);
     }
   }
+  const size_t begin = context.reply.size();
   context.reply.Map(commands.size());
   for (const Command* command : commands) {
+    if (!CheckDescriptions(context.reply, begin)) return;
     context.reply.Bulk(command->name);
     WriteCommandDocs(context.reply, *command);
   }

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "server/commands/named_again.h"
 #include "server/core/server.h"
 #include "server/table/handlers.h"
 #include "server/text/text.h"
@@ -117,8 +118,10 @@ void LatencyHistogram(CommandContext& context) {
     const auto& latency = statistics[IndexOf(*command)].latency;
     return latency == nullptr || latency->count() == 0;
   });
+  const size_t begin = context.reply.size();
   context.reply.Map(shown.size());
   for (const Command* command : shown) {
+    if (!CheckDescriptions(context.reply, begin)) return;
     ReplyHistogram(context.reply, *command, statistics[IndexOf(*command)]);
   }
 }

@@ -24,6 +24,7 @@ bool WatchedKeyExpired(const Session& session, int64_t now_ms) {
 void RunQueue(CommandContext& context, std::vector<Session::QueuedCommand> queue,
               std::span<const WatchedKey> watched) {
   Session& session = context.session;
+  session.exec_reply = {};
   if (context.server.gateway() != nullptr) {
     return context.server.RunExec(session, std::move(queue), watched, context.now);
   }

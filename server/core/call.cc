@@ -58,6 +58,8 @@ void Server::Call(Session& session, const Command& command, Args args, Now now) 
   if (session.user != nullptr && !session.user->MayDoAll() &&
       DeniesCall(session, command, args, now)) {
     // That was its reply.
+  } else if (session.in_exec && session.exec_reply.is_full() && (command.flags & kReadOnly) != 0) {
+    session.writer().Error(TransactionReply::kNotRun);
   } else if (command.parse == nullptr) {
     const Now time = gateway_ == nullptr ? now : gateway_->ClusterTime(now);
     CommandContext context{*this, session, command, args, time, session.writer()};
@@ -69,6 +71,7 @@ void Server::Call(Session& session, const Command& command, Args args, Now now) 
   } else {
     CallInCluster(session, command, args, now);
   }
+  if (session.in_exec) session.exec_reply.Add(session.output, begin);
   const bool is_late = session.next_slot != slot;
   if (!is_late && !session.late.empty()) {
     PlaceBehindLate(session, begin, DependsOnCommit(command));

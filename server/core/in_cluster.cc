@@ -4,8 +4,10 @@
 #include <map>
 #include <utility>
 
+#include "server/core/repeated_keys.h"
 #include "server/core/server.h"
 #include "server/core/shared_functions.h"
+#include "server/ops/parsers.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/gateway.h"
 #include "server/peers/membership_driver.h"
@@ -96,6 +98,11 @@ void Server::CallInCluster(Session& session, const Command& command, Args args, 
     session.blocked_slot = place.slot;
     gateway_->BeginKeyWait(place, command, args, terms, now);
     return WaitForLate(session);
+  }
+  std::vector<std::string_view> each_key_once;
+  if (command.parse == ParseMGet) {
+    session.late.back().places = WithoutRepeatedKeys(args, each_key_once);
+    if (!each_key_once.empty()) args = each_key_once;
   }
   const bool update = gateway_->Begin(place, command, args, terms, now);
   if (only_reads) {
@@ -266,6 +273,8 @@ void Server::GiveLateReply(Session& session, uint64_t slot, std::string bytes, b
   if (index >= session.late.size()) return;
   Session::LateReply& reply = session.late[index];
   if (reply.known) return;
+  if (!reply.places.empty()) bytes = WithRepeatedValues(bytes, reply.places, session.protocol);
+  if (reply.head != 0) session.exec_reply.Add(bytes, 0);
   if (bytes.starts_with('-')) {
     statistics_.CountError(std::string_view(bytes).substr(1, bytes.find('\r') - 1));
   }

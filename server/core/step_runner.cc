@@ -351,6 +351,7 @@ StepRunner::State StepRunner::RunTransaction(Args args) {
     for (const auto& command : transaction->commands) {
       CallQueued(command, reply_);
       if (overdue_) return Abandon(kTooLongInTransaction);
+      if (reply_.size() > TransactionReply::kMostBytes) return Abandon(TransactionReply::kNotRun);
     }
   }
   return State::kEnded;

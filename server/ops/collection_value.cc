@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/base/rendezvous.h"
+#include "server/ops/repeats.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
@@ -100,6 +101,20 @@ std::vector<uint64_t> PickRanks(const PickOptions& options, uint64_t size, uint6
     for (uint64_t& rank : ranks) rank = cluster::NextRandom(random) % size;
   }
   return ranks;
+}
+
+bool CheckPicks(const PickOptions& options, cluster::Collection& collection,
+                std::span<const uint64_t> ranks, OpOutput& out) {
+  if (options.count.value_or(0) >= 0) return true;
+  constexpr size_t kLongestScore = 24;
+  const size_t score_bytes = collection.type() == cluster::Type::kSortedSet ? kLongestScore : 0;
+  const auto bytes = [&](size_t i) {
+    const cluster::Item item = collection.At(ranks[i]);
+    return item.name.size() + (options.with_values ? item.value.size() + score_bytes : 0);
+  };
+  if (!RepeatsTooMuch(ranks.size(), [&](size_t i) { return ranks[i]; }, bytes)) return true;
+  out.reply.Error(kRepeatsTooMuch);
+  return false;
 }
 
 }  // namespace cartwheel::server

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <expected>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -53,5 +54,8 @@ struct PickOptions {
 std::expected<PickOptions, std::string> ParsePickOptions(Args options, std::string_view with);
 // The ranks that such a command replies, of a collection that is not empty.
 std::vector<uint64_t> PickRanks(const PickOptions& options, uint64_t size, uint64_t random);
+// Returns false, with the error replied, if these items repeat more than a result may (repeats.h).
+bool CheckPicks(const PickOptions& options, cluster::Collection& collection,
+                std::span<const uint64_t> ranks, OpOutput& out);
 
 }  // namespace cartwheel::server

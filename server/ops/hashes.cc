@@ -1,11 +1,13 @@
 #include "server/ops/hashes.h"
 
+#include <boost/container/small_vector.hpp>
 #include <cmath>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "server/ops/parsers.h"
+#include "server/ops/repeats.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
@@ -143,11 +145,13 @@ void Apply(const HFieldOp& op, const OpInput& in, OpOutput& out) {
 
 void Apply(const HMGetOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckHash(in, out)) return;
-  out.reply.Array(op.fields.size());
-  for (const std::string_view field : op.fields) {
-    const std::optional<Item> item = in.collections[0]->Find(field);
-    item ? out.reply.Bulk(item->value) : out.reply.Null();
-  }
+  boost::container::small_vector<std::optional<Item>, 16> items;
+  for (const std::string_view field : op.fields) items.push_back(in.collections[0]->Find(field));
+  const auto name = [&](size_t i) { return op.fields[i]; };
+  const auto bytes = [&](size_t i) { return items[i] ? items[i]->value.size() : 0; };
+  if (RepeatsTooMuch(items.size(), name, bytes)) return out.reply.Error(kRepeatsTooMuch);
+  out.reply.Array(items.size());
+  for (const auto& item : items) item ? out.reply.Bulk(item->value) : out.reply.Null();
 }
 
 void Apply(const HGetAllOp& op, const OpInput& in, OpOutput& out) {
@@ -197,6 +201,7 @@ void Apply(const HRandFieldOp& op, const OpInput& in, OpOutput& out) {
   }
   if (hash.size() == 0) return out.reply.Array(0);
   const std::vector<uint64_t> ranks = PickRanks(op.options, hash.size(), in.random);
+  if (!CheckPicks(op.options, hash, ranks, out)) return;
   const bool in_pairs = op.options.with_values && out.reply.protocol() == resp::Protocol::kResp3;
   out.reply.Array(op.options.with_values && !in_pairs ? 2 * ranks.size() : ranks.size());
   for (const uint64_t rank : ranks) {

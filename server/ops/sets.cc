@@ -226,6 +226,7 @@ void Apply(const SRandMemberOp& op, const OpInput& in, OpOutput& out) {
   Collection& set = *in.collections[0];
   if (set.size() == 0) return op.options.count ? out.reply.Array(0) : out.reply.Null();
   const std::vector<uint64_t> ranks = PickRanks(op.options, set.size(), in.random);
+  if (!CheckPicks(op.options, set, ranks, out)) return;
   if (op.options.count) out.reply.Array(ranks.size());
   for (const uint64_t rank : ranks) out.reply.Bulk(set.At(rank).name);
 }

@@ -9,6 +9,7 @@
 
 #include "server/ops/collection_value.h"
 #include "server/ops/parsers.h"
+#include "server/ops/repeats.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
@@ -75,6 +76,25 @@ struct Sorted {
   double number = 0;
 };
 
+// Each pattern makes a key and a row of each element, and so repeats the element and itself. A few
+// short patterns are free, however many the elements are.
+bool PatternsRepeatTooMuch(std::span<const std::string_view> patterns,
+                           std::span<const Sorted> elements) {
+  constexpr size_t kRowBytes = 32;
+  constexpr size_t kFreeCopies = 16;
+  size_t pattern_bytes = 0;
+  for (const std::string_view pattern : patterns) pattern_bytes += pattern.size();
+  size_t made = 0;
+  size_t allowed = kMostRepeatedBytes;
+  for (const Sorted& each : elements) {
+    const size_t bytes = kRowBytes + each.element.size();
+    made += patterns.size() * bytes + pattern_bytes;
+    allowed += kFreeCopies * bytes;
+    if (made > allowed) return true;
+  }
+  return false;
+}
+
 // A missing weight counts 0, or comes before all others. Returns false if one is no number.
 bool Weigh(const SortOp& op, const std::optional<Pattern>& by, NamedValues& values,
            std::vector<Sorted>& elements) {
@@ -127,6 +147,10 @@ Rows Get(const SortOp& op, std::span<const Sorted> elements, NamedValues& values
 }
 
 void ReplyRows(const SortOp& op, const Rows& rows, const OpInput& in, OpOutput& out) {
+  // Rows that show the same value borrow the same bytes.
+  const auto place = [&](size_t i) { return rows[i].value_or("").data(); };
+  const auto bytes = [&](size_t i) { return rows[i].value_or("").size(); };
+  if (RepeatsTooMuch(rows.size(), place, bytes)) return out.reply.Error(kRepeatsTooMuch);
   if (!op.stores) {
     out.reply.Array(rows.size());
     for (const auto& row : rows) row ? out.reply.Bulk(*row) : out.reply.Null();
@@ -198,6 +222,7 @@ void Apply(const SortOp& op, const OpInput& in, OpOutput& out) {
   source.Range(0, source.size(), [&](const cluster::Item& item) {
     elements.push_back({.element = is_list ? item.value : item.name, .weight = {}});
   });
+  if (by && PatternsRepeatTooMuch({&*op.by, 1}, elements)) return out.reply.Error(kRepeatsTooMuch);
   // BY a text without a star asks for no order; a set that is stored gets one all the same.
   const bool is_stored_set = op.stores && source.type() == cluster::Type::kSet;
   const bool asks_for_none = op.by && !by;
@@ -211,7 +236,9 @@ void Apply(const SortOp& op, const OpInput& in, OpOutput& out) {
   } else if (op.descending && source.type() == cluster::Type::kSortedSet) {
     std::ranges::reverse(elements);
   }
-  ReplyRows(op, Get(op, Limit(op, elements), values), in, out);
+  const std::span<const Sorted> shown = Limit(op, elements);
+  if (PatternsRepeatTooMuch(op.get, shown)) return out.reply.Error(kRepeatsTooMuch);
+  ReplyRows(op, Get(op, shown, values), in, out);
 }
 
 }  // namespace cartwheel::server

@@ -185,12 +185,12 @@ void Apply(const ZRandMemberOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckSortedSet(in.values[0], out)) return;
   Collection& set = *in.collections[0];
   if (set.size() == 0) return op.options.count ? out.reply.Array(0) : out.reply.Null();
-  const std::vector<uint64_t> ranks = PickRanks(op.options, set.size(), in.random);
-  if (op.options.count) ReplyMemberCount(ranks.size(), op.options.with_values, out.reply);
+  std::vector<uint64_t> ranks = PickRanks(op.options, set.size(), in.random);
   // From the highest score on: where all members are replied, Redis has them in this order.
-  for (const uint64_t rank : ranks) {
-    ReplyMember(set.At(set.size() - 1 - rank), op.options.with_values, out.reply);
-  }
+  for (uint64_t& rank : ranks) rank = set.size() - 1 - rank;
+  if (!CheckPicks(op.options, set, ranks, out)) return;
+  if (op.options.count) ReplyMemberCount(ranks.size(), op.options.with_values, out.reply);
+  for (const uint64_t rank : ranks) ReplyMember(set.At(rank), op.options.with_values, out.reply);
 }
 
 // ---- replies

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/ops/expiry.h"
+#include "server/ops/repeats.h"
 #include "server/ops/string_value.h"
 #include "server/text/text.h"
 
@@ -100,6 +101,11 @@ void Apply(const GetExOp& op, const OpInput& in, OpOutput& out) {
 }
 
 void Apply(const MGetOp&, const OpInput& in, OpOutput& out) {
+  const auto key = [&](size_t i) { return in.keys[i].key; };
+  const auto bytes = [&](size_t i) {
+    return HoldsOtherType(in.values[i]) ? 0 : BytesOf(in.values[i]).size();
+  };
+  if (RepeatsTooMuch(in.values.size(), key, bytes)) return out.reply.Error(kRepeatsTooMuch);
   out.reply.Array(in.values.size());
   for (const OptionalValue& value : in.values) {
     ReplyBytes(HoldsOtherType(value) ? std::nullopt : value, out);
