@@ -138,7 +138,8 @@ FIRST ?= 1
 NODES ?= 5
 STEPS ?= 300
 # --moves: owners change meanwhile; --small-moves: those of one partition alone, in a small world; --birth: new
-# clusters; --items: concurrent commands on collections; --pages: on large ones; --locks: deciders and lone reads.
+# clusters; --items: concurrent commands on collections; --pages: on large ones; --locks: deciders and lone reads;
+# --model: keys of several slots, damaged disks and cuts that heal link by link, beside a lone node as the model.
 SIM ?=
 SIM_OPTIONS = --nodes $(NODES) --steps $(STEPS) $(SIM)
 sim: test-packages ## whole clusters in virtual time, from SEEDS seeds (1000) or one SEED

@@ -197,7 +197,7 @@ void ItemWriter::RemoveAll(LargeCollection& large) {
   if (has_strays && !IsPlanted(Mutation::kClearsOnlyReceived)) {
     RemoveIf(large, [&received](Dot dot) { return !received.Has(dot); });
   }
-  PageStore::SpareDrafts(large, received);
+  large.SpareDrafts(received);
   pages_->Clear(large, received, /*is_all=*/true);
 }
 

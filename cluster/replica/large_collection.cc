@@ -67,6 +67,13 @@ std::optional<Context::Interval> LargeCollection::DraftOf(ActorId actor) const {
   return last;
 }
 
+// A closed actor ends no draft any more.
+void LargeCollection::SpareDrafts(ReceivedDots& dots) const {
+  for (const auto& [actor, first, last] : drafts.intervals()) {
+    if (!dots.IsClosed(actor)) dots.RemoveAll(actor, first, last);
+  }
+}
+
 size_t LargeCollection::memory_bytes() const {
   return sizeof(LargeCollection) + store_key.size() + directory.memory_bytes() +
          order.memory_bytes();

@@ -48,6 +48,8 @@ struct LargeCollection {
   KeyRef ref() const;
   // Returns the draft that the actor has begun last, or nullopt if it has none.
   std::optional<Context::Interval> DraftOf(ActorId actor) const;
+  // Takes the dots of drafts out of those that a deletion is going to clear.
+  void SpareDrafts(ReceivedDots& dots) const;
   size_t memory_bytes() const;
 };
 

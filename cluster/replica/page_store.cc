@@ -342,7 +342,7 @@ ReceivedDots PageStore::DotsAround(const LargeCollection& large) {
   for (size_t i = 0; records_.ownership().alone && i < vnode.actors.size(); ++i) {
     if (vnode.actors.ActorOf(i) != vnode.actor) dots.Close(*vnode.actors.ActorOf(i));
   }
-  SpareDrafts(large, dots);
+  large.SpareDrafts(dots);
   return dots;
 }
 
@@ -433,13 +433,6 @@ void PageStore::AddDrafts(LargeCollection& large, const Context& drafts) {
   SaveCleared(large);
   if (records_.ownership().alone && drafted_.insert(large.store_key).second)
     records_.engine().Put(storage::Keyspace::kMeta, DraftKey(large.store_key), {});
-}
-
-// A closed actor ends no draft any more.
-void PageStore::SpareDrafts(const LargeCollection& large, ReceivedDots& dots) {
-  for (const auto& [actor, first, last] : large.drafts.intervals()) {
-    if (!dots.IsClosed(actor)) dots.RemoveAll(actor, first, last);
-  }
 }
 
 void PageStore::EndDraft(LargeCollection& large, const Context::Interval& draft) {

@@ -108,8 +108,6 @@ class PageStore {
 
   // Before the items with these dots are stored.
   void AddDrafts(LargeCollection& large, const Context& drafts);
-  // Takes the dots of drafts out of those that a deletion is going to clear.
-  static void SpareDrafts(const LargeCollection& large, ReceivedDots& dots);
   // The items of the draft are shown from now on, once the sweep has counted them.
   void EndDraft(LargeCollection& large, const Context::Interval& draft);
   // Clears the drafts that no node can end any more. No command of this node is writing one.

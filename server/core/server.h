@@ -320,7 +320,6 @@ class Server {
   void FailLateReplies(const std::string& text, bool of_read);
   void FinishTurnInCluster(bool committed, Now now);
   bool HasUncommitted() const;
-  void RunRestOfExec(Session& session, Now now);
 
   // steps.cc
   struct PausedStep;
@@ -339,6 +338,7 @@ class Server {
   bool MayRunOnSeveralSlots(const Transaction& transaction);
   void GoOnWithWatchedExec(Session& session, Now now);
   void RunOneByOne(Session& session, std::vector<Session::QueuedCommand> queue, Now now);
+  void RunRestOfExec(Session& session, Now now);
   static std::string TakeWatched(Session& session, std::string_view versions);
 
   // eviction.cc

@@ -1,5 +1,6 @@
-// Steps of clients: scripts, and the transactions of a cluster whose keys are of one slot.
+// Steps of clients: scripts, and the transactions of a cluster.
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "cluster/base/slot.h"
@@ -327,6 +328,91 @@ bool Server::BeginTransaction(Session& session, std::span<const Session::QueuedC
   CallInCluster(session, kTransactionStep, args, now);
   session.late.back().command = FindCommand(kTransactionStep.name);
   return true;
+}
+
+void Server::RunExec(Session& session, std::vector<Session::QueuedCommand> queue,
+                     std::span<const WatchedKey> watched, Now now) {
+  const bool has_parts = queue.size() > 1 || !watched.empty();
+  const uint64_t slot = session.next_slot;
+  const bool is_one_step = has_parts && BeginTransaction(session, queue, watched, now);
+  if (is_one_step && watched.empty()) return;
+  session.exec_silent = session.silent();
+  session.exec_levels = session.command_levels;
+  if (watched.empty() || (!is_one_step && IsPlanted(Mutation::kIgnoresWatch)))
+    return RunOneByOne(session, std::move(queue), now);
+  using Stage = Session::WatchedExec::Stage;
+  session.watched_exec = std::make_unique<Session::WatchedExec>(
+      Session::WatchedExec{.stage = is_one_step ? Stage::kAsOneStep : Stage::kUnchecked,
+                           .first_slot = slot,
+                           .queue = std::move(queue),
+                           .watched = {watched.begin(), watched.end()}});
+  is_one_step ? WaitForLate(session) : GoOnWithWatchedExec(session, now);
+}
+
+// The commands cannot run as one step. So the watched keys of each slot are compared first, by a
+// step without commands.
+void Server::GoOnWithWatchedExec(Session& session, Now now) {
+  using Stage = Session::WatchedExec::Stage;
+  if (std::exchange(session.watched_exec->stage, Stage::kChecking) == Stage::kChecking) {
+    const auto exec = std::move(session.watched_exec);
+    session.replying = true;  // until the caller's EndReply
+    if (exec->refusal.empty()) return RunOneByOne(session, std::move(exec->queue), now);
+    if (!session.exec_silent) session.Append(exec->refusal);
+    return Touch(session);
+  }
+  std::map<std::pair<cluster::Database, cluster::Slot>, std::vector<WatchedKey>> by_slot;
+  for (const WatchedKey& key : session.watched_exec->watched)
+    by_slot[{key.database, cluster::SlotOf(key.key)}].push_back(key);
+  const cluster::Database database = session.database;
+  const auto levels = std::exchange(session.command_levels, session.exec_levels);
+  for (const auto& [place, keys] : by_slot) {
+    session.database = place.first;
+    BeginTransaction(session, {}, keys, now);
+    session.late.back().silent = true;
+    session.late.back().command = nullptr;
+  }
+  session.database = database;
+  session.command_levels = levels;
+  WaitForLate(session);
+}
+
+void Server::RunOneByOne(Session& session, std::vector<Session::QueuedCommand> queue, Now now) {
+  session.exec_head = session.next_slot++;
+  std::string head;
+  resp::ReplyWriter(head, session.protocol).Array(queue.size());
+  session.late.push_back({.slot = session.exec_head,
+                          .known = queue.empty(),
+                          .silent = session.exec_silent,
+                          .on_data = false,
+                          .missing = queue.size(),
+                          .bytes = std::move(head)});
+  session.exec_length = queue.size();
+  session.exec_rest.assign(std::make_move_iterator(queue.begin()),
+                           std::make_move_iterator(queue.end()));
+  RunRestOfExec(session, now);
+}
+
+// Until one has to wait: then the rest follows with its reply.
+void Server::RunRestOfExec(Session& session, Now now) {
+  session.in_exec = true;
+  std::vector<std::string_view> args;
+  while (!session.exec_rest.empty() && !session.waits_for_late) {
+    const Session::QueuedCommand& next = session.exec_rest.front();
+    args.assign(next.args.begin(), next.args.end());
+    if (MustFollowLate(session, *next.command, args)) {
+      session.waits_for_late = true;
+      break;
+    }
+    const Session::QueuedCommand queued = std::move(session.exec_rest.front());
+    session.exec_rest.pop_front();
+    session.command_levels = queued.levels ? queued.levels : session.exec_levels;
+    args.assign(queued.args.begin(), queued.args.end());
+    Call(session, *queued.command, args, now);
+  }
+  session.command_levels.reset();
+  session.in_exec = false;
+  if (session.waits_for_late) ReplyLater(session, INT64_MAX, "");
+  MoveKnownReplies(session);
 }
 
 // What EXEC compares comes from the nodes that own the keys.
