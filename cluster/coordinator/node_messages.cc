@@ -4,6 +4,7 @@
 
 #include "cluster/base/slot.h"
 #include "cluster/coordinator/node.h"
+#include "cluster/record/pages.h"
 #include "cluster/replica/page_answers.h"
 #include "storage/mutation.h"
 
@@ -15,6 +16,14 @@ namespace {
 bool IsLeaving(const Ring& ring, NodeId self) {
   const auto own = std::ranges::find(ring.members(), self, &Member::node);
   return own != ring.members().end() && own->weight == 0;
+}
+
+// The answer that lacks a replacement of the items may be older than the pages that belong to it
+// (R15). If it lacks that once more, its replica is stale.
+constexpr uint64_t kMostAttemptsForCleared = 2;
+bool DiffersInCleared(const Container* answer, const Container& others) {
+  return answer != nullptr && answer->paging && others.paging &&
+         DecodeCleared(answer->paging->cleared) != DecodeCleared(others.paging->cleared);
 }
 
 }  // namespace
@@ -207,6 +216,9 @@ void Node::On(NodeId from, const ReadReply& message, Time now) {
                                                message.received);
     }
     if (kept) container = &*kept;
+    if (!quorum->outcome() && request->attempt < kMostAttemptsForCleared &&
+        DiffersInCleared(container, quorum->merged()))
+      return Restart(*request, now);
     if (message.pages && container != nullptr && !ring_.Owns(options_.self, request->partition)) {
       container = &kept.emplace(Sync(*container, message.pages->pages));
     }

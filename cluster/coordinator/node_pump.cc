@@ -170,6 +170,13 @@ void Node::PumpWrite(Request& request, WriteQuorum& quorum, Time now) {
 void Node::Owe(NodeId owner, const Request& request, Time now) {
   staged_ = true;
   delivery_.Wake(now.monotonic_us);
+  // A node that stands in drops the record with its last hint, which may have been delivered.
+  if (!ring_.Owns(options_.self, request.partition) && store_.RecordBytes(request.ref()) == 0) {
+    Container copy;
+    std::string_view encoded = request.copy;
+    if (TakeFromMessage(encoded, copy))
+      std::ignore = store_.MergeCopy(request.ref(), copy, request.dots, now.unix_ms);
+  }
   if (ring_.Owns(owner, request.partition)) {
     AddHint(owner, request, now);
     return;

@@ -23,6 +23,15 @@ bool KnowsAll(const cluster::Container& own, const cluster::Container& merged) {
          own.paging->cleared == merged.paging->cleared;
 }
 
+// A peer that has told only a part of its pages has brought a root that replaces the items. The
+// answers that count may be older than that root, and lack pages that belong to it (R15).
+bool IsAheadOfQuorum(const cluster::LargeCollection* own, const cluster::Container& merged) {
+  const auto is_partial = [](const auto& told) { return told.second.began != 0; };
+  return own != nullptr && std::ranges::any_of(own->told, is_partial) &&
+         !cluster::DecodeCleared(merged.paging ? merged.paging->cleared : "")
+              .Includes(own->cleared);
+}
+
 }  // namespace
 
 // ---- alone
@@ -161,6 +170,11 @@ void Coordination::OnReadsDone(Call& call, cluster::Time now) {
   if (!KnowsSession(call, now)) return;
   bool runs_here = call.access != Access::kRead;
   for (size_t i = 0; i < call.request.keys.size(); ++i) {
+    const cluster::KeyRef& ref = call.request.keys[i];
+    if (store_.pages().has_any() && store_.Owns(ref) &&
+        store_.IsComplete(cluster::PartitionOfKey(ref.key)) &&
+        IsAheadOfQuorum(store_.pages().Find(ref), MergedOf(call, i)))
+      return ReadAgain(call, now);
     Learn(call, i, cluster::SeenOf(MergedOf(call, i)));
     runs_here = runs_here ||
                 (MergedOf(call, i).paging && cluster::ShowsPages(MergedOf(call, i), now.unix_ms));

@@ -21,6 +21,8 @@ using Patterns = std::vector<std::string>;
 constexpr int64_t kSecond = 1'000'000;
 // Until owners have told each other what they have, and have forgotten their deletions.
 constexpr int64_t kForgottenUs = 15 * kSecond;
+constexpr int64_t kPatienceUs = 20'000;
+constexpr int64_t kLoneReadsEndUs = 250'000;
 constexpr int64_t kLongestRepairUs = 180 * kSecond;
 
 // In a pattern S, C, L, E and Z are keys of strings, counters, lists, sets and sorted sets, a new
@@ -256,7 +258,8 @@ class World {
     for (uint64_t reads = is_killed ? random_.Below(60) : 10'000; reads > 0 && !reply; --reads) {
       const Reply shown = read(reader, destination);
       Require(shown == before || shown == after, "R15 a destination is the old or the new one",
-              {"SMEMBERS", destination, "has", std::to_string(shown.elements.size())});
+              {"SMEMBERS at node", std::to_string(reader.node()), "has",
+               std::to_string(shown.elements.size())});
       reply = renamer.TakeReply();
     }
     cluster_.Tell("RENAME at node " + std::to_string(at) + " -> " +
@@ -323,8 +326,13 @@ class World {
     return words;
   }
 
+  // A slow owner may have been passed over, and answer lone reads for a while
+  // (docs/consistency.md).
   Reply Call(Caller& caller, const Words& command) {
-    return Note(caller, command, caller.Call(command));
+    const int64_t began_us = cluster_.now_us();
+    Reply reply = Note(caller, command, caller.Call(command));
+    if (cluster_.now_us() - began_us >= kPatienceUs) Wait(kLoneReadsEndUs);
+    return reply;
   }
 
   Reply Note(const Caller& caller, const Words& command, Reply reply) {

@@ -204,7 +204,7 @@ TEST_F(AntiEntropyTest, AScrubShowsWhatADiskLostBehindATree) {
   ExpectEqual();
   EXPECT_EQ(ValueAt(kX, 3), "v3");
   EXPECT_EQ(ValueAt(kX, 11), "v11");
-  EXPECT_EQ(TotalsOf(kX).restored, 11U);
+  EXPECT_EQ(machines_[kX].store->lost_records(), 1U) << "the damaged one made it rebuild";
 }
 
 TEST_F(AntiEntropyTest, WhatIsEvictedAtOneOwnerGoesAtAll) {

@@ -246,13 +246,14 @@ TEST_F(ReplicaTest, WhatHasExpiredIsRemovedWhenItHasForTheSlowestClock) {
   EXPECT_THAT(a_.store.reaper().Reap(kNow + 60'011 + kMargin, 100), testing::SizeIs(1));
 }
 
-TEST_F(ReplicaTest, ADamagedRecordTakesNoCopy) {
+TEST_F(ReplicaTest, ACopyReplacesADamagedRecordWhosePartitionThenRebuilds) {
   Put(a_, "value");
   const Copy copy = CopyOf(a_);
   ASSERT_TRUE(Apply(b_, copy).has_value());
   Damage(b_);
-  EXPECT_EQ(Apply(b_, copy), std::unexpected(Refusal::kFailed));
-  EXPECT_EQ(Shown(b_), "(damaged)");
+  EXPECT_TRUE(Apply(b_, copy).has_value());
+  EXPECT_EQ(Shown(b_), "value");
+  EXPECT_FALSE(b_.store.IsComplete(PartitionOfKey(kKey.key)));
 }
 
 TEST_F(ReplicaTest, CountsOfBothAddUp) {

@@ -159,6 +159,17 @@ TEST_F(Borrowing, NoItemIsPoppedTwice) {
   EXPECT_EQ(Run(4, "LMPOP 2 " + own_ + " k LEFT"), "(nil array)");
 }
 
+TEST_F(Borrowing, AWriteIsOwedToAnOwnerThatFailsAfterTheOthersHaveIt) {
+  Run(4, "SET " + own_ + " v");
+  cluster_.Stall(nodes_[1]);
+  At(4).Receive("client", "COPY " + own_ + " k\r\n");
+  cluster_.Advance(kSecond / 10);
+  EXPECT_EQ(At(4).Take("client"), ":1\r\n");
+  CutOff(1);
+  cluster_.Advance(kSecond);
+  EXPECT_GT(At(4).server().store().RecordBytes({0, "k"}), 0U);
+}
+
 // ---- WATCH
 
 class WatchOnFive : public Nodes {
@@ -312,9 +323,9 @@ class NothingWasDone : public Nodes {
 
 TEST_F(NothingWasDone, IsNotSaidOfAnMsetThatMayHaveWrittenAKey) {
   const std::string other = KeyNotAt("other", 0, 1);
-  for (const size_t node : {0, 1, 4}) CutOff(node);
-  cluster_.Freeze(nodes_[3]);
-  const std::string reply = Run(2, "DYN.QUORUM PW 2 MSET k 1 " + other + " 1");
+  for (const size_t node : {0, 2}) CutOff(node);
+  cluster_.Freeze(nodes_[4]);
+  const std::string reply = Run(3, "DYN.QUORUM PW 2 MSET k 1 " + other + " 1");
   EXPECT_THAT(reply, StartsWith("(error) UNCERTAIN"));
   EXPECT_THAT(reply, Not(HasSubstr("nothing")));
 }
