@@ -92,18 +92,21 @@ TEST(GivenUp, AKeyWhoseOwnersAreAllLostIsNotTakenForMissing) {
   cluster.Advance(kSecond);
   for (size_t owner = 0; owner < 3; ++owner) cluster.CutOff(nodes[owner]);
   cluster.Advance(kSecond);
-  for (const std::string command : {"GET k", "DEL k", "EXISTS k", "DYN.GET k", "APPEND k x"}) {
+  for (const std::string command : {"GET k", "DEL k", "EXISTS k", "DYN.GET k"}) {
     EXPECT_THAT(cluster.Run(nodes[3], command),
                 StartsWith("(error) CLUSTERDOWN none of the nodes that hold this key"))
         << command;
   }
-  EXPECT_THAT(cluster.Run(nodes[3], "INFO dynamo"), HasSubstr("reads_without_owner:5"));
+  EXPECT_THAT(cluster.Run(nodes[3], "INFO dynamo"), HasSubstr("reads_without_owner:4"));
+  EXPECT_THAT(cluster.Run(nodes[3], "APPEND k x"), StartsWith("(error) CLUSTERDOWN R=2"));
   EXPECT_THAT(cluster.Run(nodes[3], "SET k mine NX"), StartsWith("(error) NOREPLICAS"));
   cluster.Run(nodes[3], "CONFIG SET cluster-allow-reads-when-down yes");
   EXPECT_EQ(cluster.Run(nodes[3], "GET k"), "(nil)");
   cluster.Run(nodes[3], "CONFIG SET cluster-allow-reads-when-down no");
   EXPECT_EQ(cluster.Run(nodes[3], "SET k new"), "OK") << "it is always writable";
-  EXPECT_EQ(cluster.Run(nodes[4], "GET k"), "\"new\"") << "and what was written is read";
+  EXPECT_EQ(cluster.Run(nodes[4], "reader", "GET k"), "\"new\"") << "and what was written is read";
+  EXPECT_THAT(cluster.Run(nodes[4], "GET k"), StartsWith("(error) CLUSTERDOWN"))
+      << "no node here can tell whether that is newer than this connection's write";
 }
 
 }  // namespace

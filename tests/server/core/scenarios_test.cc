@@ -208,7 +208,7 @@ TEST(Scenarios, HalfOfTheNodesGoOnAndTheOthersCatchUpByThemselves) {
   for (size_t gone = 3; gone < kNodes; ++gone) cluster.CutOff(gone);
   for (size_t i = 0; i < 60; ++i) {
     ASSERT_EQ(cluster.Run(i % 3, Name("SET k", i) + " new"), "OK");
-    ASSERT_EQ(cluster.Run((i + 1) % 3, Name("GET k", i)), "\"new\"");
+    ASSERT_EQ(cluster.Run((i + 1) % 3, "reader", Name("GET k", i)), "\"new\"");
   }
   cluster.HealAll();
   cluster.Advance(20 * kSecondUs);
