@@ -253,7 +253,7 @@ TEST_F(ReplicaTest, ACopyReplacesADamagedRecordWhosePartitionThenRebuilds) {
   Damage(b_);
   EXPECT_TRUE(Apply(b_, copy).has_value());
   EXPECT_EQ(Shown(b_), "value");
-  EXPECT_FALSE(b_.store.IsComplete(PartitionOfKey(kKey.key)));
+  EXPECT_FALSE(b_.store.IsComplete(PartitionOfKey()));
 }
 
 TEST_F(ReplicaTest, CountsOfBothAddUp) {
