@@ -39,7 +39,7 @@ JoinReply Membership::OnRequest(const JoinRequest& request, const std::string& f
   if (!is_self && !request.record.empty()) LearnRecord(request.node, request.record, now_us);
   if (committed_ && is_taken_out() && request.cluster_id == committed_->topology.cluster_id &&
       (FindMember(committed_->topology, request.node) != nullptr || IsBehind(request))) {
-    // Who left may be the only one that knows, or the only one that the asking node reaches.
+    // A former member may be the only node that knows, or the only one that the asker reaches.
     reply.cluster_id = request.cluster_id;
     reply.members = committed_->topology.members.size();
     reply.verdict = Verdict::kFormed;
