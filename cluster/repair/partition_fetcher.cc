@@ -58,7 +58,7 @@ bool PartitionFetcher::FindJobs(int64_t now_us) {
     // Whom it waited for may be gone by now.
     if (!job->second.pass && !BeginsAgainAfterLoss(partition, job->second) &&
         HasEnough(partition, job->second)) {
-      store_.MarkComplete(partition);
+      store_.MarkRebuilt(partition);
       jobs_.erase(job);
       changed = true;
       continue;
@@ -149,7 +149,7 @@ bool PartitionFetcher::FinishPasses() {
     (pass.word->rebuilding ? job.doubted : job.passed).insert(pass.source);
     changed = true;
     if (!HasEnough(partition, job)) continue;
-    store_.MarkComplete(partition);
+    store_.MarkRebuilt(partition);
     completed.push_back(partition);
   }
   for (const Partition partition : completed) jobs_.erase(partition);

@@ -268,6 +268,9 @@ class LocalStore {
   void Renew(Partition partition) { records_->vnodes().Renew(partition); }
   // It has compared all it has with enough other owners.
   void MarkComplete(Partition partition) { records_->vnodes().MarkComplete(partition); }
+  // The same after other owners have sent all that they have. A record that is still damaged then
+  // is of a key that they have deleted, and goes.
+  void MarkRebuilt(Partition partition);
   // All that is known of the partition's replica here. Valid until the next call of anything else.
   const Vnode& VnodeOf(Partition partition) { return records_->vnodes().Of(partition); }
 

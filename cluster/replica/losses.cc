@@ -28,10 +28,19 @@ uint64_t Losses::IdOf(Partition partition, std::string_view store_key) {
 }
 
 void Losses::Note(Partition partition, std::string_view store_key) {
-  if (noted_.size() >= kMostNotedLosses) noted_.clear();
+  if (noted_.size() >= kMostNotedLosses) {
+    noted_.clear();
+    store_keys_.clear();
+  }
   if (!noted_.insert(IdOf(partition, store_key)).second) return;
   ++count_;
+  store_keys_[partition].emplace_back(store_key);
   NoteAll(partition);
+}
+
+std::vector<std::string> Losses::TakeNoted(Partition partition) {
+  auto noted = store_keys_.extract(partition);
+  return noted.empty() ? std::vector<std::string>() : std::move(noted.mapped());
 }
 
 void Losses::NoteAll(Partition partition) {

@@ -8,7 +8,10 @@
 #include <bitset>
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
+#include <map>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "cluster/base/slot.h"
 #include "cluster/replica/vnodes.h"
@@ -34,6 +37,9 @@ class Losses {
   // so this looks for damage among the records around it, at most once a second for a slot.
   void LookAround(std::string_view store_key, int64_t now_ms);
 
+  // Returns the store keys that were noted in the partition since the last call.
+  std::vector<std::string> TakeNoted(Partition partition);
+
   // Whether the partition has had a loss since the start.
   bool HasAny(Partition partition) const { return partitions_[partition]; }
   // Records that were noted since the start.
@@ -45,6 +51,7 @@ class Losses {
   storage::Engine* engine_;
   Vnodes* vnodes_;
   boost::unordered_flat_set<uint64_t> noted_;
+  std::map<Partition, std::vector<std::string>> store_keys_;
   PartitionSet partitions_;
   uint64_t count_ = 0;
   int64_t second_ = 0;

@@ -137,6 +137,26 @@ void LocalStore::DropDamaged() {
   records_->LoadToChange(record_);
 }
 
+void LocalStore::MarkRebuilt(Partition partition) {
+  for (std::string& store_key : records_->losses().TakeNoted(partition)) {
+    const auto parts = DecodeStoreKey(store_key);
+    if (!parts || PartitionOf(parts->slot) != partition) continue;
+    const std::optional<PageRange> page = parts->page;
+    record_.store_key = std::move(store_key);
+    records_->LoadToChange(record_);
+    if (record_.state != StoredRecord::State::kDamaged) continue;
+    if (!page) {
+      DropDamaged();
+      continue;
+    }
+    // The range in a damaged store key may be that of no page.
+    const LargeCollection* const large = pages_->Find({record_.database(), record_.key()});
+    const bool is_listed = large != nullptr && large->directory.At(page->first).range == *page;
+    is_listed ? pages_->EraseRecord(record_) : records_->Erase(record_);
+  }
+  MarkComplete(partition);
+}
+
 // Before the received dots decide that something of `theirs` was removed from the record at hand.
 void LocalStore::LookForLoss(const Container& theirs, int64_t now_ms) {
   const Partition partition = record_.partition();

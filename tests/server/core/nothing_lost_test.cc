@@ -89,6 +89,15 @@ TEST_F(DamagedDisk, ARecordIsFetchedAgainOnceItsDamageIsMet) {
   ExpectEverywhere("LLEN k", "(integer) 4");
 }
 
+TEST_F(DamagedDisk, ATombstoneGoesOnceItsDamageIsMet) {
+  Run(0, "SET k v");
+  Run(0, "DEL k");
+  Damage(0, false);
+  EXPECT_EQ(Run(0, "GET k"), "(nil)");
+  cluster_.Advance(10 * kSecond);
+  EXPECT_THAT(StoreKeysOf(At(0), Keyspace::kData), testing::IsEmpty());
+}
+
 TEST_F(DamagedDisk, APageIsFetchedAgainOnceItsDamageIsMet) {
   Run(0, "RPUSH k" + NumberedItems(0, 300));
   Damage(0, false);
