@@ -149,10 +149,12 @@ void LocalStore::MarkRebuilt(Partition partition) {
       DropDamaged();
       continue;
     }
-    // The range in a damaged store key may be that of no page.
+    // A damaged store key may name no page, or one that is stored under its right key too.
     const LargeCollection* const large = pages_->Find({record_.database(), record_.key()});
-    const bool is_listed = large != nullptr && large->directory.At(page->first).range == *page;
-    is_listed ? pages_->EraseRecord(record_) : records_->Erase(record_);
+    std::string listed;
+    if (large != nullptr)
+      EncodePageKey(large->store_key, large->directory.At(page->first).range, listed);
+    listed == record_.store_key ? pages_->EraseRecord(record_) : records_->Erase(record_);
   }
   MarkComplete(partition);
 }

@@ -105,6 +105,21 @@ TEST_F(DamagedDisk, APageIsFetchedAgainOnceItsDamageIsMet) {
   ExpectEverywhere("LINDEX k -1", "\"m299\"");
 }
 
+TEST_F(DamagedDisk, APageUnderAWrongHashDoesNotTakeTheRightOneWithIt) {
+  Run(0, "RPUSH k" + NumberedItems(0, 300));
+  storage::Engine& engine = At(0).engine();
+  std::string store_key = StoreKeysOf(At(0), Keyspace::kData).back();
+  const std::string page(*engine.Get(Keyspace::kData, store_key));
+  const size_t records = StoreKeysOf(At(0), Keyspace::kData).size();
+  engine.Delete(Keyspace::kData, store_key);
+  store_key[4] ^= 1;
+  engine.Put(Keyspace::kData, store_key, page);
+  cluster_.Settle();
+  Run(0, "LINDEX k -1");
+  ExpectEverywhere("LLEN k", "(integer) 300");
+  EXPECT_EQ(StoreKeysOf(At(0), Keyspace::kData).size(), records);
+}
+
 TEST_F(DamagedDisk, ARecordUnderAWrongKeyIsNotTakenForADeletion) {
   Run(0, "RPUSH k a b c");
   Damage(1, true);
