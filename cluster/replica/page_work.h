@@ -8,12 +8,10 @@
 #include <string>
 #include <string_view>
 
+#include "cluster/replica/needs.h"
 #include "cluster/replica/page_store.h"
 
 namespace cartwheel::cluster {
-
-// What a command needs of a large collection besides its pages.
-enum class Needs : uint8_t { kNothing, kOrder, kDigest };
 
 class PageWork {
  public:

@@ -20,10 +20,8 @@ bool IsOnlyInRedis(std::string_view name) {
 
 // They follow the name of the command.
 size_t CountChannels(const Command& command, Args args) {
-  if (command.handler == Publish || command.handler == SPublish) return args.size() > 1 ? 1 : 0;
-  const bool subscribes = command.handler == Subscribe || command.handler == SSubscribe ||
-                          command.handler == PSubscribe;
-  return subscribes ? args.size() - 1 : 0;
+  if (command.channels == Channels::kNone) return 0;
+  return command.publishes() ? std::min<size_t>(args.size() - 1, 1) : args.size() - 1;
 }
 
 }  // namespace
@@ -147,7 +145,7 @@ std::optional<Denial> Selector::Check(const Command& command, Args args) const {
     }
   }
   for (size_t i = 1, channels = CountChannels(command, args); i <= channels; ++i) {
-    if (!AllowsChannel(args[i], command.handler == PSubscribe))
+    if (!AllowsChannel(args[i], command.channels == Channels::kPatterns))
       return Denial{Denial::Reason::kChannel, i};
   }
   return std::nullopt;

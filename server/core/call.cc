@@ -15,27 +15,10 @@
 namespace cartwheel::server {
 namespace {
 
-// Passwords never reach MONITOR or SLOWLOG.
-bool IsSecret(const Command& command, Args args, size_t index) {
-  if (command.handler == Auth) return index > 0;
-  if (command.handler == ConfigSet)
-    return index > 2 && index % 2 == 1 && IsSecretOption(args[index - 1]);
-  if (command.handler == AclSetUser) return index > 1;
-  if (command.handler == AclDryRun || command.handler == DynImportFrom) return index > 3;
-  // With a command behind it, this one is only called if its levels are wrong.
-  if (command.handler == DynQuorum)
-    return index > 1 && !ParseInteger(args[index]) && args[index].size() > 2;
-  if (command.handler != Hello) return false;
-  for (size_t i = 1; i < index; ++i) {
-    if (EqualsIgnoreCase(args[i], "auth") && index <= i + 2) return true;
-  }
-  return false;
-}
-
 std::vector<std::string_view> WithoutSecrets(const Command& command, Args args) {
   std::vector<std::string_view> shown(args.begin(), args.end());
   for (size_t i = 0; i < shown.size(); ++i) {
-    if (IsSecret(command, args, i)) shown[i] = "(redacted)";
+    if (command.is_secret != nullptr && command.is_secret(args, i)) shown[i] = "(redacted)";
   }
   return shown;
 }
@@ -79,7 +62,7 @@ void Server::Call(Session& session, const Command& command, Args args, Now now) 
   stopwatch_read_us_ = options_.stopwatch_us();
   // DEBUG SLEEP sleeps behind its turn.
   const int64_t sleeps_us =
-      command.handler == Debug ? std::max(stalled_until_us_ - now.monotonic_us, int64_t{0}) : 0;
+      command.HasTrait(kMaySleep) ? std::max(stalled_until_us_ - now.monotonic_us, int64_t{0}) : 0;
   CountCall(command);
   const bool is_paused = steps_->paused() && paused_step_.session == session.id;
   if (is_paused) paused_step_.began_us = started_us;

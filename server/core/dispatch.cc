@@ -49,27 +49,9 @@ std::string UnknownSubcommand(Args args) {
          "'. Try " + container + " HELP.";
 }
 
-// What a command of a transaction that is being queued may still do at once.
-bool RunsInsideMulti(const Command& command) {
-  for (CommandHandler handler : {Exec, Discard, Multi, Watch, Quit, Reset}) {
-    if (command.handler == handler) return true;
-  }
-  return false;
-}
-
-bool RunsWhileSubscribed(const Command& command) {
-  for (CommandHandler handler : {Ping, Subscribe, Unsubscribe, PSubscribe, PUnsubscribe, SSubscribe,
-                                 SUnsubscribe, Quit, Reset}) {
-    if (command.handler == handler) return true;
-  }
-  return false;
-}
-
-// Of SHUTDOWN, what does not wait for the script.
 bool RunsWhileBusy(const Command& command, Args args) {
-  if (command.handler != Shutdown) return (command.flags & kAllowBusy) != 0;
-  return args.size() == 2 &&
-         (EqualsIgnoreCase(args[1], "nosave") || EqualsIgnoreCase(args[1], "abort"));
+  return command.HasFlag(kAllowBusy) &&
+         (command.allows_busy == nullptr || command.allows_busy(args));
 }
 
 // A browser tricked into posting to this port would otherwise run the lines of its body.
@@ -79,7 +61,8 @@ bool IsHttp(std::string_view word) {
 
 // ASKING is about the command behind it; about a whole transaction if that is MULTI.
 void EndAsking(Session& session) {
-  const bool said_now = session.last_command != nullptr && session.last_command->handler == Asking;
+  const bool said_now =
+      session.last_command != nullptr && session.last_command->HasTrait(kAboutNextCommand);
   if (!session.in_transaction && !said_now) session.asking = false;
 }
 
@@ -87,8 +70,7 @@ void EndAsking(Session& session) {
 
 bool Server::DependsOnCommit(const Command& command) {
   return command.parse != nullptr || IsStep(command) ||
-         (command.flags & (kWrite | kReadOnly)) != 0 || command.handler == Exec ||
-         command.handler == BgSave;
+         (command.flags & (kWrite | kReadOnly)) != 0 || command.HasTrait(kAfterCommit);
 }
 
 size_t Server::RunRequests(Session& session, std::string_view input, Now now) {
@@ -165,7 +147,7 @@ Server::Outcome Server::Dispatch(Session& session, Args args, Now now) {
 
 Server::Outcome Server::Route(Session& session, Args args, Now now) {
   const Command* command = FindCommand(args[0]);
-  if (command != nullptr && command->handler == DynQuorum && !session.command_levels &&
+  if (command != nullptr && command->HasTrait(kWrapsCommand) && !session.command_levels &&
       !session.user->Check(*command, args)) {
     const auto request = ParseQuorumRequest(args, session.levels);
     // All else, and what is wrong with it, is the handler's to say.
@@ -186,7 +168,8 @@ Server::Outcome Server::Route(Session& session, Args args, Now now) {
   if (const std::string error = WhyNot(session, *command, args, now); !error.empty()) {
     Reject(session, command, error);
     // Redis shows EXEC to monitors whatever becomes of it.
-    if (command->handler == Exec && monitor_count_ > 0) FeedMonitors(session, *command, args, now);
+    if (command->HasTrait(kRunsQueue) && monitor_count_ > 0)
+      FeedMonitors(session, *command, args, now);
     return Outcome::kDone;
   }
   // The item that such a command takes would be lost with a client that is gone.
@@ -197,7 +180,7 @@ Server::Outcome Server::Route(Session& session, Args args, Now now) {
   if (MustPostpone(session, *command) || MustAwaitScript(*command, args, now)) {
     return Outcome::kPostponed;
   }
-  if (session.in_transaction && !RunsInsideMulti(*command)) {
+  if (session.in_transaction && !command->HasTrait(kNotQueued)) {
     Enqueue(session, *command, args);
   } else if (gateway_ == nullptr && store_.pages().has_any() &&
              MustAwaitPages(session, *command, args)) {
@@ -254,7 +237,7 @@ std::string Server::WhyNot(Session& session, const Command& command, Args args, 
   }
   if (std::string error = WhyNoRoom(session, command, args, now); !error.empty()) return error;
   if (session.subscribed() && session.protocol == resp::Protocol::kResp2 &&
-      !RunsWhileSubscribed(command)) {
+      !command.HasTrait(kWhileSubscribed)) {
     return "ERR Can't execute '" + std::string(command.name) +
            "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this "
            "context";
@@ -298,7 +281,7 @@ void Server::Enqueue(Session& session, const Command& command, Args args) {
 void Server::Reject(Session& session, const Command* command, std::string_view error) {
   if (command != nullptr) ++statistics_.commands[IndexOf(*command)].rejected_calls;
   std::string text(error);
-  if (command != nullptr && command->handler == Exec) {
+  if (command != nullptr && command->HasTrait(kRunsQueue)) {
     ResetTransaction(session);
     if (!IsRedirection(text)) {
       if (text.starts_with("ERR ")) text.erase(0, 4);
@@ -321,7 +304,7 @@ void Server::RunCommand(Session& session, const Command& command, Args args, Now
   const bool was_silent = session.silent();
   session.replying = true;
   Call(session, command, args, now);
-  const bool silent = command.handler == Exec ? was_silent : session.silent();
+  const bool silent = command.HasTrait(kRunsQueue) ? was_silent : session.silent();
   if (silent) {
     session.output.resize(begin);
     session.data_replies.resize(noted);

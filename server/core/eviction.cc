@@ -33,7 +33,7 @@ constexpr int64_t kFullFlushPeriodUs = 1'000'000;
 constexpr int64_t kFullWarningPeriodUs = 60'000'000;
 
 int64_t BytesToWrite(const Session& session, const Command& command, Args args) {
-  if (command.handler == Exec) {
+  if (command.HasTrait(kRunsQueue)) {
     return static_cast<int64_t>(session.queued_bytes + kRecordOverhead * session.queue.size());
   }
   int64_t bytes = kRecordOverhead;
@@ -49,14 +49,6 @@ int64_t AllowedInMemory(const Config& config, const cluster::LocalStore& store,
                               static_cast<uint64_t>(volume_share));
 }
 
-// What a transaction may still do when memory has run out.
-bool EndsTransaction(const Command& command) {
-  for (CommandHandler handler : {Exec, Discard, Quit, Reset}) {
-    if (command.handler == handler) return true;
-  }
-  return false;
-}
-
 }  // namespace
 
 // Besides commands that need memory, a transaction must not go on growing, nor run with one of them
@@ -64,9 +56,9 @@ bool EndsTransaction(const Command& command) {
 bool Server::OutOfMemoryFor(const Session& session, const Command& command, Now now) {
   const Config& config = options_.config;
   if (!config.memory_only() || config.max_memory() == 0) return false;
-  const bool grows_queue = session.in_transaction && !EndsTransaction(command);
+  const bool grows_queue = session.in_transaction && !command.HasTrait(kEndsTransaction);
   const bool needs_memory = (command.flags & kDenyOom) != 0 || grows_queue ||
-                            (command.handler == Exec && session.HasQueued(kDenyOom));
+                            (command.HasTrait(kRunsQueue) && session.HasQueued(kDenyOom));
   if (!needs_memory) return false;
   if (!evicts()) return store_.memory_bytes() > config.max_memory();
   if (makes_room_together()) return gateway_->node().eviction().is_stuck();
@@ -79,13 +71,13 @@ bool Server::OutOfMemoryFor(const Session& session, const Command& command, Now 
 // Whether the command needs room in a full store in which nothing can be deleted for it.
 bool Server::OutOfStorageFor(const Session& session, const Command& command, Args args, Now now) {
   if (options_.config.max_storage() == 0 || options_.config.memory_only()) return false;
-  const bool needs_room =
-      (command.flags & kDenyOom) != 0 || (command.handler == Exec && session.HasQueued(kDenyOom));
+  const bool needs_room = (command.flags & kDenyOom) != 0 ||
+                          (command.HasTrait(kRunsQueue) && session.HasQueued(kDenyOom));
   // What is postponed is looked at again when it runs.
   if (!needs_room || !store_.engine().IsFull() || MustPostpone(session, command)) return false;
   if (!evicts()) return true;
   if (makes_room_together()) return gateway_->node().eviction().is_stuck();
-  const bool queued = session.in_transaction && command.handler != Exec;
+  const bool queued = session.in_transaction && !command.HasTrait(kRunsQueue);
   if (queued) return false;
   const int64_t written = BytesToWrite(session, command, args);
   eviction_debt_ += written;

@@ -168,7 +168,8 @@ void Server::EndIfBlocked(Session& session, Now now) {
 bool Server::MustPostpone(const Session& session, const Command& command) const {
   if (stalled_until_us_ != 0 || shutdown_ != ShutdownPhase::kNone) return true;
   const auto changes = [&](uint32_t flags) {
-    return (command.flags & flags) != 0 || (command.handler == Exec && session.HasQueued(flags));
+    return (command.flags & flags) != 0 ||
+           (command.HasTrait(kRunsQueue) && session.HasQueued(flags));
   };
   if (store_.engine().WritesMustWait() && changes(kWrite)) return true;
   if (peers_awaited_until_us_ != 0 && changes(kWrite | kReadOnly)) return true;

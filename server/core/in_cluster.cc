@@ -98,7 +98,7 @@ void Server::CallInCluster(Session& session, const Command& command, Args args, 
     return WaitForLate(session);
   }
   std::vector<std::string_view> each_key_once;
-  if (command.parse == ParseMGet) {
+  if (command.gather == Gather::kElements) {
     session.late.back().places = WithoutRepeatedKeys(args, each_key_once);
     if (!each_key_once.empty()) args = each_key_once;
   }
@@ -157,10 +157,8 @@ bool Server::EndWaitForCopies(const Session& session, std::string_view error) {
 // published. While keys are being updated, requests and transactions on other keys do not wait.
 bool Server::MustFollowLate(const Session& session, const Command& command, Args args) {
   if (session.awaited == 0) return false;
-  const bool publishes = command.handler == Publish || command.handler == SPublish;
-  if (IsOnKeyspace(command) || command.keys.by_patterns || publishes || command.handler == Wait)
-    return true;
-  if (command.handler == Exec) {
+  if (command.HasTrait(kAfterEarlierCalls)) return true;
+  if (command.HasTrait(kRunsQueue)) {
     const auto must_follow = [&](const Session::QueuedCommand& queued) {
       const std::vector<std::string_view> its_args(queued.args.begin(), queued.args.end());
       // A script may use keys that it has not declared.
@@ -181,7 +179,7 @@ bool Server::MustFollowLate(const Session& session, const Command& command, Args
   if (session.updating.empty()) return false;
   if (command.parse != nullptr || IsStep(command)) return IsUpdatingAny(session, command, args);
   const bool on_data = (command.flags & (kWrite | kReadOnly)) != 0;
-  return on_data || command.handler == Watch;
+  return on_data || command.HasTrait(kWatchesKeys);
 }
 
 // The reply counts this node's subscribers alone, as Redis's cluster does.
@@ -277,7 +275,7 @@ void Server::GiveLateReply(Session& session, uint64_t slot, std::string bytes, b
     statistics_.CountError(std::string_view(bytes).substr(1, bytes.find('\r') - 1));
   }
   CountLateReply(session, reply, bytes.starts_with('-'), now);
-  if (reply.command != nullptr && reply.command->handler == Watch) {
+  if (reply.command != nullptr && reply.command->HasTrait(kWatchesKeys)) {
     bytes = TakeWatched(session, bytes);
   }
   if (slot == session.blocked_slot) {

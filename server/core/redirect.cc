@@ -57,7 +57,7 @@ bool HasGoneInVain(Session& session, Args args, uint64_t turn) {
 }
 
 bool OnlyReads(const Session& session, const Command& command) {
-  if (command.handler == Exec) return !session.HasQueued(kWrite);
+  if (command.HasTrait(kRunsQueue)) return !session.HasQueued(kWrite);
   return (command.flags & kReadOnly) != 0;
 }
 
@@ -83,7 +83,7 @@ std::string Server::WhatSendsElsewhere(const Session& session, const Command& co
     for (const size_t index : key_indexes_) slots.Add(arguments[index]);
   };
   add(command, args);
-  if (command.handler == Exec) {
+  if (command.HasTrait(kRunsQueue)) {
     for (const Session::QueuedCommand& queued : session.queue) {
       add(*queued.command, std::vector<std::string_view>(queued.args.begin(), queued.args.end()));
     }

@@ -12,13 +12,13 @@ namespace cartwheel::server {
 
 // Without peers. In a cluster the command waits at its coordinator.
 bool Server::MustAwaitPages(const Session& session, const Command& command, Args args) {
-  if (command.handler == Exec) {
+  if (command.HasTrait(kRunsQueue)) {
     return std::ranges::any_of(session.queue, [&](const Session::QueuedCommand& queued) {
       const std::vector<std::string_view> words(queued.args.begin(), queued.args.end());
       return MustAwaitPages(session, *queued.command, words);
     });
   }
-  const cluster::Needs needs = NeedsOf(command);
+  const cluster::Needs needs = command.needs;
   if (needs == cluster::Needs::kNothing && !store_.page_work().is_busy()) return false;
   KeyIndexesOf(command, args, key_indexes_);
   return !std::ranges::all_of(key_indexes_, [&](size_t index) {

@@ -21,15 +21,6 @@ constexpr int64_t kSliceUs = 10'000;
 constexpr std::string_view kTooLongInTransaction =
     "ERR the script ran for longer than lua-time-limit, which none may in a transaction";
 
-bool IsPublish(const Command& command) {
-  return command.handler == Publish || command.handler == SPublish;
-}
-
-// What looks at more than the values of its keys.
-bool NeedsStore(const Command& command) {
-  return IsOnKeyspace(command) || command.group == "dynamo";
-}
-
 void CallHandler(Server& server, Session& session, const Command& command, Args args, Now now) {
   CommandContext context{server, session, command, args, now, session.writer()};
   command.handler(context);
@@ -105,7 +96,7 @@ StepRunner::State StepRunner::RunScript(const Command& command, Args args) {
     what_ = {.name = std::string(args[1]),
              .command = {args.begin(), args.end()},
              .began_us = now_.monotonic_us,
-             .is_function = command.handler == FCall};
+             .is_function = command.program == Program::kFunction};
   }
   return End(state);
 }
@@ -123,7 +114,7 @@ ScriptEngine::State StepRunner::BeginScript(const Command& command, Args args,
     allows_oom_ = flags.allow_oom;
     return error.empty();
   };
-  if (command.handler == FCall) {
+  if (command.program == Program::kFunction) {
     const ScriptFunction* const function = engine.functions().Find(args[1]);
     if (function == nullptr) {
       error = kNoSuchFunction;
@@ -133,7 +124,7 @@ ScriptEngine::State StepRunner::BeginScript(const Command& command, Args args,
     return ScriptEngine::State::kEnded;
   }
   const Script* script = nullptr;
-  if (command.handler == EvalSha) {
+  if (command.program == Program::kSha) {
     script = engine.Find(args[1]);
     if (script == nullptr) error = kNoMatchingScript;
   } else if (const auto loaded = engine.Load(args[1]); loaded) {
@@ -222,9 +213,9 @@ void StepRunner::Call(Args args, resp::Protocol protocol, std::string& reply) {
     server_.CountRefused(command, error);
     return resp::ReplyWriter(reply, protocol).Error(error);
   }
-  if (terms_.keys && IsPublish(*command)) return Defer(args, protocol, reply);
+  if (terms_.keys && command->publishes()) return Defer(args, protocol, reply);
   session_.protocol = protocol;
-  const bool needs_store = NeedsStore(*command);
+  const bool needs_store = command->HasTrait(kNeedsReplica);
   if (needs_store) {
     has_written_through_ =
         has_written_through_ || view_.has_changes() || (command->flags & kWrite) != 0;
@@ -234,7 +225,7 @@ void StepRunner::Call(Args args, resp::Protocol protocol, std::string& reply) {
   }
   // Keys expire by the time at which the script began; TIME goes on.
   Now now = now_;
-  if (command->handler == Time) now.unix_us += server_.options().stopwatch_us() - began_us_;
+  if (command->HasTrait(kReadsClock)) now.unix_us += server_.options().stopwatch_us() - began_us_;
   server_.Call(session_, *command, args, now);
   session_.view = &view_;
   TakeOutput(reply);
@@ -288,8 +279,8 @@ std::string StepRunner::WhyNotCall(const Command* command, Args args) {
   }
   if (!terms_.keys) return {};
   const bool selects_other =
-      command->handler == Select && args[1] != std::to_string(terms_.database);
-  if (NeedsStore(*command) || selects_other) {
+      command->HasTrait(kSelectsDatabase) && args[1] != std::to_string(terms_.database);
+  if (command->HasTrait(kNeedsReplica) || selects_other) {
     return "ERR '" + std::string(command->name) + "' is not allowed from a script in a cluster";
   }
   if (ReadsByPattern(*command, args))
@@ -321,8 +312,9 @@ std::string StepRunner::WhyNotKeys(const Command& command, Args args) {
 // A script that may run again must not publish twice: what it says goes out at its end.
 void StepRunner::Defer(Args args, resp::Protocol protocol, std::string& reply) {
   published_.emplace_back(args.begin(), args.end());
-  const auto kind =
-      FindCommand(args[0])->handler == SPublish ? PubSub::Kind::kShard : PubSub::Kind::kChannel;
+  const auto kind = FindCommand(args[0])->channels == Channels::kPublishesToShard
+                        ? PubSub::Kind::kShard
+                        : PubSub::Kind::kChannel;
   const size_t receivers = server_.pub_sub().ReceiverCount(kind, args[1]);
   resp::ReplyWriter(reply, protocol).Integer(static_cast<int64_t>(receivers));
 }
@@ -378,7 +370,7 @@ void StepRunner::CallQueued(Args args, std::string& reply) {
   if (command == nullptr || !ArityMatches(*command, args.size())) {
     return resp::ReplyWriter(reply, terms_.protocol).Error("ERR this node has no such command");
   }
-  if (IsPublish(*command)) return Defer(args, terms_.protocol, reply);
+  if (command->publishes()) return Defer(args, terms_.protocol, reply);
   if (IsStep(*command)) {
     std::ignore = RunScript(*command, args);  // replies where the others do
     return;

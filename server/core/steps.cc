@@ -8,7 +8,6 @@
 #include "server/core/shared_functions.h"
 #include "server/core/step_runner.h"
 #include "server/peers/cluster_errors.h"
-#include "server/peers/exactness.h"
 #include "server/peers/gateway.h"
 #include "server/table/handlers.h"
 #include "server/text/text.h"
@@ -23,10 +22,8 @@ constexpr std::string_view kFunctionPrefix = "fcall:";
 
 // What a transaction may hold, besides operations on keys, to run at the coordinator of its keys.
 bool RunsAnywhere(const Command& command) {
-  for (const CommandHandler handler : {Ping, Echo, Time, Publish, SPublish, Eval, EvalSha, FCall}) {
-    if (command.handler == handler) return true;
-  }
-  return command.parse != nullptr && command.group != "dynamo";
+  return command.parse != nullptr ? !command.HasTrait(kNeedsReplica)
+                                  : command.HasTrait(kRunsOnAnyNode);
 }
 
 bool AreOfOneSlot(Args keys) {
@@ -60,10 +57,10 @@ void Server::RunScript(CommandContext& context) {
   if (monitor_count_ > 0) {
     FeedMonitors(context.session, context.command, context.args, context.now);
   }
-  if (context.command.handler == EvalSha && context.args[1].size() != kShaDigits) {
+  if (context.command.program == Program::kSha && context.args[1].size() != kShaDigits) {
     return context.reply.Error(kNoMatchingScript);
   }
-  if (context.command.handler == FCall &&
+  if (context.command.program == Program::kFunction &&
       steps_->MakeEngine().functions().Find(context.args[1]) == nullptr) {
     return context.reply.Error(kNoSuchFunction);
   }
@@ -97,7 +94,7 @@ void Server::PassScript(CommandContext& context) {
   if (!parts) return context.reply.Error(parts.error());
   if (!AreOfOneSlot(parts->keys)) return context.reply.Error(kCrossSlot);
   std::vector<std::string_view> args(context.args.begin(), context.args.end());
-  if (context.command.handler == Eval) {
+  if (context.command.program == Program::kText) {
     const auto loaded = steps_->MakeEngine().Load(args[1]);
     if (!loaded) return context.reply.Error("ERR " + loaded.error());
   } else if (!NameAsText(context.command, args)) {
@@ -109,7 +106,7 @@ void Server::PassScript(CommandContext& context) {
 
 // Of EVALSHA makes EVAL. Returns false if the script is not known.
 bool Server::NameAsText(const Command& command, std::vector<std::string_view>& args) {
-  if (command.handler != EvalSha) return true;
+  if (command.program != Program::kSha) return true;
   const Script* const script = steps_->MakeEngine().Find(args[1]);
   if (script == nullptr) return false;
   args[0] = (command.flags & kReadOnly) != 0 ? "eval_ro" : "eval";
@@ -122,12 +119,12 @@ bool Server::MustAwaitScript(const Command& command, Args args, Now now) {
   if (gateway_ == nullptr || (command.acl & kAclScripting) == 0) return false;
   std::vector<std::string> unknown;
   const ScriptEngine& engine = steps_->MakeEngine();
-  if (command.handler == FCall) {
+  if (command.program == Program::kFunction) {
     if (engine.functions().Find(args[1]) == nullptr) {
       unknown.push_back(std::string(kFunctionPrefix).append(args[1]));
     }
-  } else if (command.handler == EvalSha || command.handler == ScriptExists) {
-    const bool evaluates = command.handler == EvalSha;
+  } else if (command.program == Program::kSha || command.HasTrait(kAsksForScripts)) {
+    const bool evaluates = command.program == Program::kSha;
     for (const std::string_view name : evaluates ? args.subspan(1, 1) : args.subspan(2)) {
       if (name.size() == kShaDigits && engine.Find(name) == nullptr) {
         unknown.push_back(ToLower(name));
@@ -277,7 +274,7 @@ bool Server::MayRunOnSeveralSlots(const Transaction& transaction) {
   return std::ranges::none_of(transaction.commands, [&](const auto& args) {
     const Command& command = *FindByArgs(args);
     KeyIndexesOf(command, args, key_indexes_);
-    return ExactnessOf(command, args) == Exactness::kAlways &&
+    return OrderingOf(command, args) == Ordering::kLinearizable &&
            (key_indexes_.empty() || cluster::SlotOf(args[key_indexes_[0]]) != decided);
   });
 }

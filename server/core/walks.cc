@@ -27,10 +27,9 @@ std::vector<std::string> TypesOf(const KeyspaceWalk::Ask& ask, cluster::LocalSto
 }  // namespace
 
 bool Server::IsToldShare(const Session& session, const KeyspaceRequest& request) const {
-  using Kind = KeyspaceRequest::Kind;
-  if (request.kind == Kind::kDbSize && session.survey == Survey::kKnowsNodes) return true;
-  const bool adds_up =
-      request.kind == Kind::kDbSize || request.kind == Kind::kScan || request.kind == Kind::kKeys;
+  if (request.kind == WalkKind::kDbSize && session.survey == Survey::kKnowsNodes) return true;
+  const bool adds_up = request.kind == WalkKind::kDbSize || request.kind == WalkKind::kScan ||
+                       request.kind == WalkKind::kKeys;
   return adds_up && AddsUp(session);
 }
 

@@ -52,8 +52,8 @@ std::optional<Transaction> DecodeTransaction(std::string_view program) {
 std::expected<StepArgs, std::string> ParseStepArgs(const Command& command, Args args) {
   const auto count = ParseInteger(args[2]);
   if (!count) {
-    return std::unexpected(
-        std::string(command.handler == FCall ? "ERR Bad number of keys provided" : kNotInteger));
+    return std::unexpected(std::string(
+        command.program == Program::kFunction ? "ERR Bad number of keys provided" : kNotInteger));
   }
   if (*count > static_cast<int64_t>(args.size()) - 3) {
     return std::unexpected("ERR Number of keys can't be greater than number of args");

@@ -21,6 +21,8 @@ namespace cartwheel::server {
 inline constexpr Command kTransactionStep = {.name = "exec",
                                              .arity = -3,
                                              .keys = {.flags = kKeyRw, .count_at = 2},
+                                             .ordering = Ordering::kLinearizable,
+                                             .needs = cluster::Needs::kOrder,
                                              .group = "transactions",
                                              .summary = "A transaction that is passed on."};
 

@@ -17,20 +17,6 @@ void ConfigurePages(const Config& config, cluster::LocalStore& store) {
   store.pages().SetOrderedHash(config.hash_max_listpack_entries, config.hash_max_listpack_value);
 }
 
-cluster::Needs NeedsOf(const Command& command) {
-  static constexpr auto kWithoutRanks = std::to_array<OperationParser>(
-      {ParseZAdd, ParseZIncrBy, ParseZScore, ParseZMScore, ParseZRem, ParseZCard, ParseZScan,
-       ParseZUnion, ParseZInter, ParseZDiff, ParseZUnionStore, ParseZInterStore, ParseZDiffStore,
-       ParseZInterCard, ParseGeoAdd, ParseGeoDist, ParseGeoHash, ParseGeoPos});
-  if (command.parse == ParseDynVersion) return cluster::Needs::kDigest;
-  const bool has_ranks =
-      command.parse == nullptr
-          ? IsStep(command)
-          : (command.acl & (kAclSortedSet | kAclGeo)) != 0 &&
-                std::ranges::find(kWithoutRanks, command.parse) == kWithoutRanks.end();
-  return has_ranks ? cluster::Needs::kOrder : cluster::Needs::kNothing;
-}
-
 uint64_t CountItems(cluster::LocalStore& store, cluster::Type type) {
   if (type == cluster::Type::kString) return 0;
   const cluster::LargeCollection* const large = store.large();

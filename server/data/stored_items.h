@@ -15,9 +15,6 @@ namespace cartwheel::server {
 
 void ConfigurePages(const Config& config, cluster::LocalStore& store);
 
-// What the command needs of a large collection. A step is taken to ask for ranks.
-cluster::Needs NeedsOf(const Command& command);
-
 // Both are of the key that the store has just read, which showed this type.
 uint64_t CountItems(cluster::LocalStore& store, cluster::Type type);
 // The key is not being swept. Valid until the next call of the store.

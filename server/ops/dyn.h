@@ -22,11 +22,13 @@ struct DynGetOp {
   std::optional<std::string_view> item{};  // of a collection
 };
 struct DynSetOp {
+  static constexpr bool kMergesWithUnread = true;
   cluster::Seen seen;  // nothing without a CONTEXT
   std::string_view value;
   ExpiryOption expiry;
 };
 struct DynDelOp {
+  static constexpr bool kMergesWithUnread = true;
   static constexpr Access kAccess = Access::kUpdate;  // it counts what it finds
   cluster::Seen seen;
 };

@@ -10,6 +10,7 @@ namespace cartwheel::server {
 
 // HSET, HMSET: the first replies how many fields are new.
 struct HSetOp {
+  static constexpr bool kMergesWithUnread = true;
   static constexpr Access kAccess = Access::kUpdate;
   static constexpr cluster::Type kAbsentIs = cluster::Type::kHash;
   Args pairs;  // field, value, field, value ...
@@ -24,6 +25,7 @@ struct HSetNxOp {
 };
 
 struct HDelOp {
+  static constexpr bool kMergesWithUnread = true;
   static constexpr Access kAccess = Access::kUpdate;
   static constexpr cluster::Type kAbsentIs = cluster::Type::kHash;
   Args fields;
@@ -53,6 +55,7 @@ struct HGetAllOp {
 };
 
 struct HIncrByOp {
+  static constexpr bool kMergesWithUnread = true;
   static constexpr Access kAccess = Access::kUpdate;
   static constexpr cluster::Type kAbsentIs = cluster::Type::kHash;
   std::string_view field;

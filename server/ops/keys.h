@@ -11,6 +11,7 @@ namespace cartwheel::server {
 
 // DEL, UNLINK: the reply is the number of keys that went.
 struct DelOp {
+  static constexpr bool kMergesWithUnread = true;
   static constexpr Access kAccess = Access::kUpdate;
 };
 

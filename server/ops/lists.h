@@ -14,6 +14,7 @@ enum class ListEnd : uint8_t { kLeft, kRight };
 
 // LPUSH, RPUSH, LPUSHX, RPUSHX.
 struct PushOp {
+  static constexpr bool kMergesWithUnread = true;
   static constexpr Access kAccess = Access::kUpdate;
   static constexpr cluster::Type kAbsentIs = cluster::Type::kList;
   Args values;
@@ -53,6 +54,7 @@ struct LRangeOp {
 };
 
 struct LTrimOp {
+  static constexpr bool kMergesWithUnread = true;
   static constexpr Access kAccess = Access::kUpdate;
   static constexpr cluster::Type kAbsentIs = cluster::Type::kList;
   int64_t start = 0;
@@ -74,6 +76,7 @@ struct LSetOp {
 };
 
 struct LInsertOp {
+  static constexpr bool kMergesWithUnread = true;
   static constexpr Access kAccess = Access::kUpdate;
   static constexpr cluster::Type kAbsentIs = cluster::Type::kList;
   std::string_view pivot;
@@ -82,6 +85,7 @@ struct LInsertOp {
 };
 
 struct LRemOp {
+  static constexpr bool kMergesWithUnread = true;
   static constexpr Access kAccess = Access::kUpdate;
   static constexpr cluster::Type kAbsentIs = cluster::Type::kList;
   int64_t count = 0;  // 0: all; below 0: from the end

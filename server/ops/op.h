@@ -77,6 +77,10 @@ struct OpOutput {
 // An operation on collections says what a key is taken for that does not exist:
 //   static constexpr cluster::Type kAbsentIs = cluster::Type::kHash;
 
+// An update that adds, counts, or removes what it sees says so. Any other one writes again what it
+// has read, and can make an old value new:
+//   static constexpr bool kMergesWithUnread = true;
+
 // How an operation treats its keys' values: what decides which quorums it needs.
 enum class Access : uint8_t {
   kRead,        // reads, never changes

@@ -45,6 +45,21 @@ Access AccessOf(const Operation& operation) {
   return std::visit([](const auto& op) { return AccessOf(op); }, operation);
 }
 
+bool MergesWithUnread(const Operation& operation) {
+  return std::visit(
+      []<typename Op>(const Op& op) {
+        if constexpr (kIsOneOf<Op, ZAddOp, ZIncrByOp>) {
+          return op.condition.AllowsMember(true) && op.condition.AllowsMember(false) &&
+                 op.condition.AllowsScore(0, 0);
+        } else if constexpr (kIsOneOf<Op, GeoAddOp>) {
+          return op.condition == GeoAddOp::Condition::kNone;
+        } else {
+          return requires { Op::kMergesWithUnread; };
+        }
+      },
+      operation);
+}
+
 std::optional<cluster::Type> AbsentIs(const Operation& operation) {
   return std::visit(
       []<typename Op>(const Op&) -> std::optional<cluster::Type> {

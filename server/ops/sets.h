@@ -9,12 +9,14 @@
 namespace cartwheel::server {
 
 struct SAddOp {
+  static constexpr bool kMergesWithUnread = true;
   static constexpr Access kAccess = Access::kUpdate;
   static constexpr cluster::Type kAbsentIs = cluster::Type::kSet;
   Args members;
 };
 
 struct SRemOp {
+  static constexpr bool kMergesWithUnread = true;
   static constexpr Access kAccess = Access::kUpdate;
   static constexpr cluster::Type kAbsentIs = cluster::Type::kSet;
   Args members;

@@ -62,6 +62,7 @@ struct ZRangeStoreOp {
 
 // ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX.
 struct ZRemRangeOp {
+  static constexpr bool kMergesWithUnread = true;
   static constexpr Access kAccess = Access::kUpdate;
   static constexpr cluster::Type kAbsentIs = cluster::Type::kSortedSet;
   SortedSetRange range;

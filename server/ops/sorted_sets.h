@@ -46,6 +46,7 @@ struct ZIncrByOp {
 };
 
 struct ZRemOp {
+  static constexpr bool kMergesWithUnread = true;
   static constexpr Access kAccess = Access::kUpdate;
   static constexpr cluster::Type kAbsentIs = cluster::Type::kSortedSet;
   Args members;

@@ -75,6 +75,7 @@ struct SetRangeOp {
 
 // INCR, DECR, INCRBY, DECRBY.
 struct IncrByOp {
+  static constexpr bool kMergesWithUnread = true;
   static constexpr Access kAccess = Access::kUpdate;
   int64_t delta = 1;
 };

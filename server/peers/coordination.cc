@@ -45,7 +45,7 @@ CallId Coordination::Begin(const Command& command, Args args, const Terms& terms
   Call& call = Add(command, args, terms);
   const CallId id = call.id;
   if (seen != nullptr) call.seen = std::make_unique<cluster::Seen>(*seen);
-  call.exactness = ExactnessOf(command, args);
+  call.ordering = OrderingOf(command, args);
   if (BytesOf(args) > kMaxReplicatedBytes) {
     Fail(call, kTooLongToReplicate);
   } else if (IsStep(command)) {

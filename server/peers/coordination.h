@@ -9,7 +9,7 @@
 // is given out by NextStep, and the server that runs it says what it changes. All of that is one
 // commit here, and one message to each other node.
 //
-// A decision (exactness.h) is an update under a term: it reads a majority of the owners, and a
+// A decision (table/traits.h) is an update under a term: it reads a majority of the owners, and a
 // majority stores what it wrote or what its reply rests on.
 //
 // A large collection is read from this node's replica too, once that is up to date. A call is
@@ -38,7 +38,6 @@
 #include "server/config/config.h"
 #include "server/data/executor.h"
 #include "server/data/step.h"
-#include "server/peers/exactness.h"
 #include "server/table/command.h"
 
 namespace cartwheel::server {
@@ -148,7 +147,7 @@ class Coordination {
     boost::container::small_vector<std::string_view, 4> args;  // views into `owned`
     OperationRequest request;                                  // borrows from `args`
     Access access = Access::kRead;
-    Exactness exactness = Exactness::kNone;
+    Ordering ordering = Ordering::kMerges;
     std::unique_ptr<Decision> decision;
     int rounds = 0;                               // of a step: how often it has asked for keys
     size_t waiting = 0;                           // requests of the node

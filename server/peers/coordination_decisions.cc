@@ -16,12 +16,11 @@ using cluster::kNoTerm;
 
 // Returns false if the call is no decision, or is one already.
 bool Coordination::BeginDecision(Call& call, cluster::Time now) {
-  if (call.decision != nullptr || call.exactness < Exactness::kOfDecidedKeys ||
-      call.request.keys.empty())
+  if (call.decision != nullptr || call.ordering < Ordering::kLikeKey || call.request.keys.empty())
     return false;
   const cluster::KeyRef& ref = call.request.keys[0];
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  if (call.exactness != Exactness::kAlways && !store_.IsDecided(ref, partition)) return false;
+  if (call.ordering != Ordering::kLinearizable && !store_.IsDecided(ref, partition)) return false;
   if (!node_.deciders().AreInUse(partition) || !node_.in_cluster()) return false;
   // With the half that its read may take, that leaves time to go on without a decider.
   const int64_t until_us = now.monotonic_us + config_.dyn_deadline * 1000 * 2 / 5;
@@ -36,7 +35,7 @@ void Coordination::AskForTerm(Call& call, cluster::Time now) {
   Decision& decision = *call.decision;
   decision.agreed.clear();
   cluster::Deciders& deciders = node_.deciders();
-  const bool is_plain = call.exactness != Exactness::kAlways;
+  const bool is_plain = call.ordering != Ordering::kLinearizable;
   if (!deciders.ReachesMajority(decision.partition, is_plain) || (is_plain && node_.is_full()))
     return GoOnUndecided(call, kNoMajority, now);
   // The gateway knows other owners than this node does.
@@ -62,11 +61,11 @@ void Coordination::LeaveTerm(const Call& call) {
 
 // Plain writes never depend on a majority.
 void Coordination::GoOnUndecided(Call& call, std::string_view error, cluster::Time now) {
-  if (call.exactness == Exactness::kAlways && !config_.dyn_undecided) return Fail(call, error);
+  if (call.ordering == Ordering::kLinearizable && !config_.dyn_undecided) return Fail(call, error);
   ++counts_.undecided_writes;
   LeaveTerm(call);
   call.decision.reset();
-  call.exactness = Exactness::kNone;
+  call.ordering = Ordering::kMerges;
   call.failed_read.reset();
   Start(call, now);
 }
@@ -90,7 +89,7 @@ bool Coordination::HasMajority(Call& call, cluster::Time now) {
 bool Coordination::MayDecide(Call& call, cluster::Time now) {
   if (call.decision == nullptr) return true;
   if (!HasMajority(call, now)) return false;
-  const bool is_plain = call.exactness != Exactness::kAlways;
+  const bool is_plain = call.ordering != Ordering::kLinearizable;
   // A script that is paused has read its keys, and is going to write them.
   const Decision* const paused =
       running_ == 0 || IsStep(*call.command) ? nullptr : calls_.at(running_)->decision.get();

@@ -10,7 +10,7 @@ namespace cartwheel::server {
 // Returns whether it has parked the call, as the next one does. A parked call starts anew.
 bool Coordination::ParkForWork(Call& call) {
   if (!store_.pages().has_any()) return false;
-  const cluster::Needs needs = NeedsOf(*call.command);
+  const cluster::Needs needs = call.command->needs;
   if (needs == cluster::Needs::kNothing && !store_.page_work().is_busy()) return false;
   const bool is_ready = std::ranges::all_of(call.request.keys, [&](const cluster::KeyRef& ref) {
     return !store_.Owns(ref) || store_.page_work().Prepare(ref, needs);

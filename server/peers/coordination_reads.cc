@@ -95,7 +95,7 @@ cluster::Levels Coordination::LevelsOfRead(const Call& call, size_t key, cluster
 bool Coordination::NeedsKnowledge(const Call& call) const {
   if (call.access == Access::kRead || IsPlanted(Mutation::kCountsBlankStandIns)) return false;
   if (config_.dyn_undecided &&
-      ExactnessOf(*call.command, {call.args.data(), call.args.size()}) == Exactness::kAlways)
+      OrderingOf(*call.command, {call.args.data(), call.args.size()}) == Ordering::kLinearizable)
     return false;
   return call.needs_knowledge || IsStep(*call.command) || !MergesWithUnread(call.request.operation);
 }

@@ -92,7 +92,7 @@ void Coordination::AddKeys(CallId id, std::span<const std::string> keys, cluster
   // A script that has declared no key runs where its client is, and only an owner can decide.
   if (has_no_key && !store_.Owns(cluster::PartitionOfKey(call.request.keys[0].key))) {
     ++counts_.undecided_writes;
-    call.exactness = Exactness::kNone;
+    call.ordering = Ordering::kMerges;
   }
   if (!BeginDecision(call, now)) ReadAgain(call, now);
 }

@@ -57,33 +57,32 @@ bool Gateway::Begin(Place place, const Command& command, Args args,
                     const Coordination::Terms& terms, Now now) {
   KeyIndexesOf(command, args, key_indexes_);
   const bool writes = (command.flags & kReadOnly) == 0;
-  const Exactness exactness = ExactnessOf(command, args);
-  if (exactness == Exactness::kAlways && !key_indexes_.empty()) {
+  const Ordering ordering = OrderingOf(command, args);
+  if (ordering == Ordering::kLinearizable && !key_indexes_.empty()) {
     BeginDecision(place, command, args, terms, now);
     return true;
   }
   const cluster::NodeId first =
       key_indexes_.empty()
           ? options_.self
-          : CoordinatorOf(command, exactness, {terms.database, args[key_indexes_[0]]});
+          : CoordinatorOf(command, ordering, {terms.database, args[key_indexes_[0]]});
   const auto goes_with_first = [&](size_t index) {
     const cluster::KeyRef ref{terms.database, args[index]};
     const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
     if (partition == cluster::PartitionOfKey(args[key_indexes_[0]])) return true;
-    const bool needs_own_term =
-        exactness == Exactness::kOfDecidedKeys && store_.IsDecided(ref, partition);
-    return !needs_own_term && CoordinatorOf(command, exactness, ref) == first;
+    const bool needs_own_term = ordering == Ordering::kLikeKey && store_.IsDecided(ref, partition);
+    return !needs_own_term && CoordinatorOf(command, ordering, ref) == first;
   };
   const bool one = key_indexes_.size() <= 1 || std::ranges::all_of(key_indexes_, goes_with_first);
   if (one && !writes && NeedsSessionHere(args, terms)) {
     BeginAt(options_.self, place, command, args, terms, now);
   } else if (one) {
     BeginAt(first, place, command, args, terms, now);
-  } else if (IsOfIndependentKeys(command)) {
+  } else if (command.gather != Gather::kNever) {
     Scatter(place, command, args, terms, now);
   } else {
     // What is taken from the first key is taken at one node.
-    const bool at_first = exactness == Exactness::kOneOwner || (writes && node_.is_full());
+    const bool at_first = ordering == Ordering::kAtCoordinator || (writes && node_.is_full());
     BeginAt(at_first ? first : options_.self, place, command, args, terms, now);
   }
   // Whether what another node runs is an update is not known here, unless it only reads.
@@ -113,11 +112,11 @@ bool Gateway::ReadAlone(const Command& command, Args args, const Coordination::T
   return true;
 }
 
-cluster::NodeId Gateway::CoordinatorOf(const Command& command, Exactness exactness,
+cluster::NodeId Gateway::CoordinatorOf(const Command& command, Ordering ordering,
                                        const cluster::KeyRef& ref) {
-  const bool at_decider = exactness == Exactness::kOfDecidedKeys
+  const bool at_decider = ordering == Ordering::kLikeKey
                               ? store_.IsDecided(ref, cluster::PartitionOfKey(ref.key))
-                              : exactness != Exactness::kNone;
+                              : ordering > Ordering::kMerges;
   const cluster::NodeId node = at_decider
                                    ? node_.DeciderOf(ref)
                                    : node_.CoordinatorOf(ref, (command.flags & kReadOnly) == 0);
@@ -140,7 +139,7 @@ void Gateway::Attempt(uint64_t decision, Now now) {
   const std::vector<std::string_view> args(kept.args.begin(), kept.args.end());
   KeyIndexesOf(*kept.command, args, key_indexes_);
   const cluster::KeyRef ref{kept.terms.database, args[key_indexes_[0]]};
-  BeginAt(CoordinatorOf(*kept.command, Exactness::kAlways, ref), ForDecision{decision},
+  BeginAt(CoordinatorOf(*kept.command, Ordering::kLinearizable, ref), ForDecision{decision},
           *kept.command, args, kept.terms, now);
 }
 
@@ -171,10 +170,10 @@ void Gateway::Scatter(const Origin& origin, const Command& command, Args args,
                                   .command = &command,
                                   .replies = std::vector<std::string>(parts.size()),
                                   .missing = parts.size()});
-  const Exactness exactness = ExactnessOf(command, args);
+  const Ordering ordering = OrderingOf(command, args);
   for (size_t i = 0; i < parts.size(); ++i) {
     const cluster::KeyRef ref{terms.database, parts[i][1]};
-    BeginAt(CoordinatorOf(command, exactness, ref), ForGatherer{id, i}, command, parts[i], terms,
+    BeginAt(CoordinatorOf(command, ordering, ref), ForGatherer{id, i}, command, parts[i], terms,
             now);
   }
 }
@@ -398,8 +397,8 @@ void Gateway::DeliverPart(const ForGatherer& part, std::string bytes, bool uncom
   if (--gatherer.missing > 0) return;
   const Gatherer whole = std::move(gatherer);
   gatherers_.erase(found);
-  Deliver(whole.origin, Gather(*whole.command, whole.replies, whole.protocol), whole.uncommitted,
-          now);
+  Deliver(whole.origin, GatherReplies(*whole.command, whole.replies, whole.protocol),
+          whole.uncommitted, now);
 }
 
 }  // namespace cartwheel::server

@@ -196,7 +196,7 @@ class Gateway {
     bool reads() const { return !arguments.empty(); }
   };
 
-  cluster::NodeId CoordinatorOf(const Command& command, Exactness exactness,
+  cluster::NodeId CoordinatorOf(const Command& command, Ordering ordering,
                                 const cluster::KeyRef& ref);
   void BeginDecision(DecisionAttempts::Client client, const Command& command, Args args,
                      const Coordination::Terms& terms, Now now);

@@ -21,7 +21,7 @@ int64_t UntilOf(const cluster::Forward& message, Now now) {
 }
 
 bool HasLongReply(const Command* command) {
-  return command != nullptr && command->parse == ParseDynDump;
+  return command != nullptr && command->HasTrait(kLongReply);
 }
 
 }  // namespace

@@ -18,6 +18,7 @@ constexpr Command kDeleteExpired = {.name = "expired",
                                     .flags = kWrite,
                                     .keys = {.first = 1, .last = 1, .step = 1, .flags = kKeyRw},
                                     .parse = ParseDeleteExpired,
+                                    .ordering = Ordering::kLikeKey,
                                     .group = "generic",
                                     .summary = "Deletes a key that has expired."};
 

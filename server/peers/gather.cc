@@ -10,9 +10,6 @@
 namespace cartwheel::server {
 namespace {
 
-constexpr std::array<std::string_view, 6> kIndependent = {"mget",   "mset",   "del",
-                                                          "unlink", "exists", "touch"};
-
 // The single element of "*1\r\n...".
 std::string_view OnlyElement(std::string_view reply) {
   const size_t end = reply.find("\r\n");
@@ -27,13 +24,6 @@ int64_t IntegerOf(std::string_view reply) {
 
 }  // namespace
 
-bool IsOfIndependentKeys(const Command& command) {
-  for (const std::string_view name : kIndependent) {
-    if (command.name == name) return true;
-  }
-  return false;
-}
-
 std::vector<std::vector<std::string_view>> SplitByKey(const Command& command, Args args) {
   const auto step = static_cast<size_t>(command.keys.step);
   std::vector<std::vector<std::string_view>> parts;
@@ -45,8 +35,8 @@ std::vector<std::vector<std::string_view>> SplitByKey(const Command& command, Ar
   return parts;
 }
 
-std::string Gather(const Command& command, std::span<const std::string> replies,
-                   resp::Protocol protocol) {
+std::string GatherReplies(const Command& command, std::span<const std::string> replies,
+                          resp::Protocol protocol) {
   const auto failed = [](const std::string& reply) { return reply.starts_with('-'); };
   const auto first = std::ranges::find_if(replies, failed);
   if (first != replies.end()) {
@@ -57,12 +47,12 @@ std::string Gather(const Command& command, std::span<const std::string> replies,
   }
   std::string out;
   resp::ReplyWriter writer(out, protocol);
-  if (command.name == "mset") {
+  if (command.gather == Gather::kOk) {
     writer.Ok();
-  } else if (command.name == "mget") {
+  } else if (command.gather == Gather::kElements) {
     writer.Array(replies.size());
     for (const std::string& reply : replies) writer.Raw(OnlyElement(reply));
-  } else if (command.name == "dyn.version") {
+  } else if (command.gather == Gather::kReplies) {
     writer.Array(replies.size());
     for (const std::string& reply : replies) writer.Raw(reply);
   } else {

@@ -10,16 +10,12 @@
 
 namespace cartwheel::server {
 
-// Whether each key of the command stands for itself, so that the command is the same as one of its
-// own kind for each of its keys.
-bool IsOfIndependentKeys(const Command& command);
-
 // The commands, one a key, in order; arguments are views into `args`.
 std::vector<std::vector<std::string_view>> SplitByKey(const Command& command, Args args);
 
 // The reply to the whole: the first error if there is one, as a part of an answer must never look
 // like the whole; UNCERTAIN, with that error, where other keys were written.
-std::string Gather(const Command& command, std::span<const std::string> replies,
-                   resp::Protocol protocol);
+std::string GatherReplies(const Command& command, std::span<const std::string> replies,
+                          resp::Protocol protocol);
 
 }  // namespace cartwheel::server

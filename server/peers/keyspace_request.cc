@@ -13,16 +13,6 @@
 namespace cartwheel::server {
 namespace {
 
-using Kind = KeyspaceRequest::Kind;
-
-constexpr std::array<std::pair<std::string_view, Kind>, 6> kKinds = {
-    {{"scan", Kind::kScan},
-     {"keys", Kind::kKeys},
-     {"randomkey", Kind::kRandomKey},
-     {"dbsize", Kind::kDbSize},
-     {"flushdb", Kind::kFlushDb},
-     {"flushall", Kind::kFlushAll}}};
-
 // The error reply, or empty.
 std::string_view ParseScan(Args args, KeyspaceRequest& request) {
   const auto cursor = ParseCursor(args[1]);
@@ -60,18 +50,12 @@ bool KeyspaceRequest::Matches(std::string_view key) const {
   return (!share || share->Has(key)) && (pattern == "*" || GlobMatch(pattern, key));
 }
 
-bool IsOnKeyspace(const Command& command) {
-  return command.handler == WalkKeyspace;
-}
-
 std::expected<KeyspaceRequest, std::string> ParseKeyspaceRequest(const Command& command,
                                                                  Args args) {
-  const auto* const kind =
-      std::ranges::find(kKinds, command.name, &decltype(kKinds)::value_type::first);
-  KeyspaceRequest request{.kind = kind->second};
+  KeyspaceRequest request{.kind = command.walk};
   std::string_view error;
-  if (request.kind == Kind::kScan) error = ParseScan(args, request);
-  if (request.kind == Kind::kKeys) request.pattern = args[1];
+  if (request.kind == WalkKind::kScan) error = ParseScan(args, request);
+  if (request.kind == WalkKind::kKeys) request.pattern = args[1];
   if (request.Flushes()) error = ParseFlush(args);
   if (!error.empty()) return std::unexpected(std::string(error));
   return request;

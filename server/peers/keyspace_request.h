@@ -20,23 +20,18 @@ namespace cartwheel::server {
 inline constexpr size_t kKeysPage = 4096;
 
 struct KeyspaceRequest {
-  enum class Kind : uint8_t { kScan, kKeys, kRandomKey, kDbSize, kFlushDb, kFlushAll };
-
-  Kind kind = Kind::kScan;
+  WalkKind kind = WalkKind::kScan;
   cluster::ScanPlace cursor = 0;    // kScan
   size_t count = 10;                // kScan: about so many keys
   std::string pattern = "*";        // kScan, kKeys
   std::string type{};               // kScan: as TYPE says it; empty: any
   std::optional<OwnShare> share{};  // kScan, kKeys, kDbSize: of whoever adds up what nodes answer
 
-  bool Flushes() const { return kind == Kind::kFlushDb || kind == Kind::kFlushAll; }
+  bool Flushes() const { return kind == WalkKind::kFlushDb || kind == WalkKind::kFlushAll; }
   bool Matches(std::string_view key) const;
 };
 
-// Whether it is one of them.
-bool IsOnKeyspace(const Command& command);
-
-// Of a command that is one, and whose arity fits. The error is a reply.
+// The command is a walk whose arity fits. The error is the text of the reply.
 std::expected<KeyspaceRequest, std::string> ParseKeyspaceRequest(const Command& command, Args args);
 
 // Of KEYS, and of SCAN: where it goes on (kEndPlace: nowhere), and its keys.

@@ -18,9 +18,9 @@ constexpr size_t kMostScanPages = 16;
 constexpr int kPlaceBits = 48;
 
 size_t PageOf(const KeyspaceRequest& request) {
-  if (request.kind == KeyspaceRequest::Kind::kScan) return request.count;
-  if (request.kind == KeyspaceRequest::Kind::kKeys) return kKeysPage;
-  if (request.kind == KeyspaceRequest::Kind::kDbSize) return 0;
+  if (request.kind == WalkKind::kScan) return request.count;
+  if (request.kind == WalkKind::kKeys) return kKeysPage;
+  if (request.kind == WalkKind::kDbSize) return 0;
   return request.Flushes() ? kFlushPage : 1;
 }
 
@@ -42,17 +42,17 @@ KeyspaceWalk::Done KeyspaceWalk::Reply(Write write) const {
 }
 
 KeyspaceWalk::Step KeyspaceWalk::Begin(bool has_peers) {
-  if (!has_peers && request_.kind == Kind::kFlushAll) return DeleteAll{};
-  if (!has_peers && request_.kind == Kind::kFlushDb) return DeleteAll{list_.database};
-  if (request_.kind == Kind::kFlushAll) list_.database = 0;
-  if (request_.kind == Kind::kRandomKey) list_.from = random_place_;
-  if (request_.kind == Kind::kScan) list_.from = request_.cursor;
+  if (!has_peers && request_.kind == WalkKind::kFlushAll) return DeleteAll{};
+  if (!has_peers && request_.kind == WalkKind::kFlushDb) return DeleteAll{list_.database};
+  if (request_.kind == WalkKind::kFlushAll) list_.database = 0;
+  if (request_.kind == WalkKind::kRandomKey) list_.from = random_place_;
+  if (request_.kind == WalkKind::kScan) list_.from = request_.cursor;
   if (list_.from >= cluster::kEndPlace) return End();
   return list_;
 }
 
 KeyspaceWalk::Step KeyspaceWalk::Listed(Page page) {
-  if (request_.kind == Kind::kDbSize) {
+  if (request_.kind == WalkKind::kDbSize) {
     const uint64_t keys = page.database_keys;
     const uint64_t told = request_.share ? request_.share->Of(keys) : keys;
     return Reply([told](resp::ReplyWriter& reply) { reply.Integer(static_cast<int64_t>(told)); });
@@ -97,15 +97,15 @@ KeyspaceWalk::Done KeyspaceWalk::Failed(std::string reply) const {
 KeyspaceWalk::Step KeyspaceWalk::TakePage() {
   for (auto& [key, agreed] : page_) found_.push_back(std::move(key));
   page_.clear();
-  if (request_.kind == Kind::kRandomKey) return TakeRandomKey();
-  const bool enough =
-      request_.kind == Kind::kScan && (looked_at_ >= request_.count || pages_ >= kMostScanPages);
+  if (request_.kind == WalkKind::kRandomKey) return TakeRandomKey();
+  const bool enough = request_.kind == WalkKind::kScan &&
+                      (looked_at_ >= request_.count || pages_ >= kMostScanPages);
   return enough ? End() : NextPage();
 }
 
 KeyspaceWalk::Step KeyspaceWalk::NextPage() {
   if (list_.from < list_.until) return list_;
-  if (request_.kind == Kind::kFlushAll && list_.database + 1 < cluster::kMaxDatabases) {
+  if (request_.kind == WalkKind::kFlushAll && list_.database + 1 < cluster::kMaxDatabases) {
     ++list_.database;
     list_.from = 0;
     return list_;
@@ -134,12 +134,14 @@ KeyspaceWalk::Step KeyspaceWalk::TakeRandomKey() {
 KeyspaceWalk::Step KeyspaceWalk::End() {
   return Reply([this](resp::ReplyWriter& reply) {
     switch (request_.kind) {
-      case Kind::kScan: return ReplyPage(std::min(list_.from, cluster::kEndPlace), found_, reply);
-      case Kind::kKeys: return ReplyKeys(found_, reply);
-      case Kind::kRandomKey: return found_.empty() ? reply.Null() : reply.Bulk(found_.back());
-      case Kind::kDbSize: return reply.Integer(0);
-      case Kind::kFlushDb:
-      case Kind::kFlushAll: return reply.Ok();
+      case WalkKind::kScan:
+        return ReplyPage(std::min(list_.from, cluster::kEndPlace), found_, reply);
+      case WalkKind::kKeys: return ReplyKeys(found_, reply);
+      case WalkKind::kRandomKey: return found_.empty() ? reply.Null() : reply.Bulk(found_.back());
+      case WalkKind::kDbSize: return reply.Integer(0);
+      case WalkKind::kNone:
+      case WalkKind::kFlushDb:
+      case WalkKind::kFlushAll: return reply.Ok();
     }
   });
 }

@@ -68,8 +68,6 @@ class KeyspaceWalk {
   Done Failed(std::string reply) const;
 
  private:
-  using Kind = KeyspaceRequest::Kind;
-
   Step NextPage();
   Step TakePage();
   Step TakeRandomKey();

@@ -7,6 +7,21 @@
 
 namespace cartwheel::server {
 
+// BITFIELD only reads if all its operations are well-formed GETs: bitfieldGetKeys of Redis.
+inline uint32_t KeyFlagsOfBitField(Args args) {
+  for (size_t i = 2; i < args.size(); ++i) {
+    size_t left = args.size() - i - 1;
+    if (EqualsIgnoreCase(args[i], "get") && left >= 2) {
+      i += 2;
+    } else if (EqualsIgnoreCase(args[i], "overflow") && left >= 1) {
+      i += 1;
+    } else {
+      return kKeyRw | kKeyAccess | kKeyUpdate;
+    }
+  }
+  return kKeyRo | kKeyAccess;
+}
+
 inline constexpr Command kBitmapRows[] = {
     {.name = "bitcount",
      .arity = -2,
@@ -23,8 +38,9 @@ inline constexpr Command kBitmapRows[] = {
      .arity = -2,
      .flags = kWrite | kDenyOom,
      .acl = kAclBitmap,
-     .keys = OneKey(kKeyRw | kKeyAccess | kKeyUpdate | kKeyVariable),
+     .keys = OneKeyByArgs(KeyFlagsOfBitField),
      .parse = ParseBitField,
+     .ordering = Ordering::kLikeKey,
      .group = "bitmap",
      .since = "3.2.0",
      .complexity = "O(1) for each operation",
@@ -48,6 +64,7 @@ inline constexpr Command kBitmapRows[] = {
      .acl = kAclBitmap,
      .keys = {2, -1, 1, kKeyOw | kKeyUpdate, kKeyRo | kKeyAccess},
      .parse = ParseBitOp,
+     .ordering = Ordering::kLikeKey,
      .group = "bitmap",
      .since = "2.6.0",
      .complexity = "O(N), N being the length of the longest string",
@@ -80,6 +97,7 @@ inline constexpr Command kBitmapRows[] = {
      .acl = kAclBitmap,
      .keys = OneKey(kKeyRw | kKeyAccess | kKeyUpdate),
      .parse = ParseSetBit,
+     .ordering = Ordering::kLikeKey,
      .group = "bitmap",
      .since = "2.2.0",
      .syntax = "key offset value",

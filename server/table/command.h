@@ -1,5 +1,5 @@
-// One row a command: the single source for arity, flags, key positions, ACL categories, COMMAND
-// replies and the compatibility page.
+// One row a command. The row is all that the server knows of it: arity, flags, key positions, ACL
+// categories, its traits, and the texts of COMMAND and of the compatibility page.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,9 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/replica/needs.h"
 #include "server/ops/operation.h"
+#include "server/table/traits.h"
 
 namespace cartwheel::server {
 
@@ -92,6 +94,7 @@ struct KeyPositions {
                      // the first one if there is one
   int options_at = 0;        // where options begin, of which STORE names another key
   bool by_patterns = false;  // BY and GET make names of more keys from what the first one holds
+  uint32_t (*flags_of)(Args args) = nullptr;  // with kKeyVariable: the flags for these arguments
 };
 
 struct Command {
@@ -106,8 +109,23 @@ struct Command {
   CommandHandler handler = nullptr;  // or this; neither for a container, which has subcommands
                                      // only. COMMAND alone is a container with a handler, for the
                                      // call without a subcommand.
-  std::string_view group;            // "string", "generic", ...: as COMMAND DOCS
-  std::string_view since = {};       // Redis version; empty: our own
+
+  uint32_t traits = 0;  // Trait
+  // A write has one of these two, or the table does not compile.
+  Ordering ordering = Ordering::kNone;
+  Ordering (*ordering_of)(Args args) = nullptr;
+  Gather gather = Gather::kNever;
+  cluster::Needs needs = cluster::Needs::kNothing;  // of a large collection
+  WalkKind walk = WalkKind::kNone;
+  Program program = Program::kNone;
+  Channels channels = Channels::kNone;
+  // Whether an argument is a password, which MONITOR and SLOWLOG do not show.
+  bool (*is_secret)(Args args, size_t index) = nullptr;
+  // With kAllowBusy: whether these arguments may run while a script is paused. nullptr: all may.
+  bool (*allows_busy)(Args args) = nullptr;
+
+  std::string_view group;       // "string", "generic", ...: as COMMAND DOCS
+  std::string_view since = {};  // Redis version; empty: our own
   std::string_view complexity = "O(1)";
   std::string_view syntax = {};  // the arguments: "key value [NX | XX] [GET] [EX seconds | ...]"
   std::string_view summary;      // our own words
@@ -116,7 +134,18 @@ struct Command {
   std::string_view replaced_by = {};
   Support support = Support::kYes;
   std::string_view note = {};  // what is different, for docs/commands.md
+
+  // Both return whether the row has one of the bits.
+  constexpr bool HasFlag(uint32_t any) const { return (flags & any) != 0; }
+  constexpr bool HasTrait(uint32_t any) const { return (traits & any) != 0; }
+  constexpr bool publishes() const {
+    return channels == Channels::kPublishes || channels == Channels::kPublishesToShard;
+  }
 };
+
+inline Ordering OrderingOf(const Command& command, Args args) {
+  return command.ordering_of == nullptr ? command.ordering : command.ordering_of(args);
+}
 
 // Every command, containers directly before their subcommands.
 std::span<const Command> CommandTable();

@@ -38,6 +38,14 @@ constexpr auto kRows =
                 kGenericRows, kTransactionRows, kPubSubRows, kConnectionRows, kClusterRows,
                 kScriptingRows, kAclRows, kServerRows, kObserveRows, kDynRows);
 
+constexpr bool StatesOrdering(const Command& row) {
+  const bool runs_on_keys = row.parse != nullptr || row.program != Program::kNone;
+  const bool states = row.ordering != Ordering::kNone || row.ordering_of != nullptr;
+  return states == (runs_on_keys && !row.HasFlag(kReadOnly));
+}
+static_assert(std::ranges::all_of(kRows, StatesOrdering),
+              "a command that writes keys says how a cluster orders it, and no other does");
+
 constexpr bool IsSubcommandOf(std::string_view name, std::string_view container) {
   return name.size() > container.size() && name.starts_with(container) &&
          name[container.size()] == '|';
@@ -115,29 +123,6 @@ void KeyIndexOfStore(size_t options_at, Args args, std::vector<size_t>& indexes)
     }
   }
   if (found != 0) indexes.push_back(found);
-}
-
-// SET overwrites blindly unless it has GET: setGetKeys of Redis.
-uint32_t KeyFlagsOfSet(Args args) {
-  for (size_t i = 3; i < args.size(); ++i) {
-    if (EqualsIgnoreCase(args[i], "get")) return kKeyRw | kKeyAccess | kKeyUpdate;
-  }
-  return kKeyOw | kKeyUpdate;
-}
-
-// BITFIELD only reads if all its operations are well-formed GETs: bitfieldGetKeys of Redis.
-uint32_t KeyFlagsOfBitField(Args args) {
-  for (size_t i = 2; i < args.size(); ++i) {
-    size_t left = args.size() - i - 1;
-    if (EqualsIgnoreCase(args[i], "get") && left >= 2) {
-      i += 2;
-    } else if (EqualsIgnoreCase(args[i], "overflow") && left >= 1) {
-      i += 1;
-    } else {
-      return kKeyRw | kKeyAccess | kKeyUpdate;
-    }
-  }
-  return kKeyRo | kKeyAccess;
 }
 
 }  // namespace
@@ -221,9 +206,7 @@ const Command* FindByArgs(Args args) {
 }
 
 uint32_t KeyFlagsAt(const Command& command, Args args, size_t n) {
-  if (command.keys.flags & kKeyVariable) {
-    return command.name == "set" ? KeyFlagsOfSet(args) : KeyFlagsOfBitField(args);
-  }
+  if (command.keys.flags_of != nullptr) return command.keys.flags_of(args);
   if (n > 0 && command.keys.options_at != 0) return kKeyOw | kKeyUpdate;  // of STORE
   return n > 0 && command.keys.flags_of_rest != 0 ? command.keys.flags_of_rest : command.keys.flags;
 }

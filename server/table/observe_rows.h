@@ -1,11 +1,16 @@
 // Rows of the command table: commands on the server that have subcommands.
 #pragma once
 
+#include "server/config/config_table.h"
 #include "server/ops/parsers.h"
 #include "server/table/handlers.h"
 #include "server/table/row_helpers.h"
 
 namespace cartwheel::server {
+
+inline bool IsSecretOfConfigSet(Args args, size_t index) {
+  return index > 2 && index % 2 == 1 && IsSecretOption(args[index - 1]);
+}
 
 inline constexpr Command kObserveRows[] = {
     {.name = "command",
@@ -113,6 +118,7 @@ inline constexpr Command kObserveRows[] = {
      .arity = -4,
      .flags = kAdmin | kNoScript | kLoading | kStale,
      .handler = ConfigSet,
+     .is_secret = IsSecretOfConfigSet,
      .group = "server",
      .since = "2.0.0",
      .complexity = "O(N), N being the number of options",

@@ -3,11 +3,17 @@
 #pragma once
 
 #include "server/table/handlers.h"
+#include "server/text/text.h"
 
 namespace cartwheel::server {
 
 constexpr KeyPositions OneKey(uint32_t flags) {
   return {1, 1, 1, flags};
+}
+constexpr KeyPositions OneKeyByArgs(uint32_t (*flags_of)(Args args)) {
+  KeyPositions keys = OneKey(kKeyRw | kKeyAccess | kKeyUpdate | kKeyVariable);
+  keys.flags_of = flags_of;
+  return keys;
 }
 constexpr KeyPositions KeyAfterSubcommand(uint32_t flags) {
   return {2, 2, 1, flags};
@@ -17,6 +23,12 @@ constexpr KeyPositions AllKeys(uint32_t flags) {
 }
 constexpr KeyPositions TwoKeys(uint32_t flags, uint32_t flags_of_second) {
   return {1, 2, 1, flags, flags_of_second};
+}
+
+// For Command::is_secret: all arguments behind this one.
+template <size_t kLastShown>
+bool IsBehind(Args /*args*/, size_t index) {
+  return index > kLastShown;
 }
 
 constexpr Command ContainerRow(std::string_view name, std::string_view group,

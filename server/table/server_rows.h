@@ -6,6 +6,11 @@
 
 namespace cartwheel::server {
 
+inline bool WaitsForNoScript(Args shutdown) {
+  return shutdown.size() == 2 &&
+         (EqualsIgnoreCase(shutdown[1], "nosave") || EqualsIgnoreCase(shutdown[1], "abort"));
+}
+
 inline constexpr Command kServerRows[] = {
     {.name = "bgrewriteaof",
      .arity = 1,
@@ -20,6 +25,7 @@ inline constexpr Command kServerRows[] = {
      .arity = -1,
      .flags = kAdmin | kNoScript | kNoAsyncLoading,
      .handler = BgSave,
+     .traits = kAfterCommit,
      .group = "server",
      .since = "1.0.0",
      .syntax = "[SCHEDULE]",
@@ -33,6 +39,8 @@ inline constexpr Command kServerRows[] = {
      .flags = kReadOnly | kFast,
      .acl = kAclKeyspace,
      .handler = WalkKeyspace,
+     .traits = kAfterEarlierCalls | kNeedsReplica | kPartOfSurvey,
+     .walk = WalkKind::kDbSize,
      .group = "server",
      .since = "1.0.0",
      .summary = "Returns the number of keys in this database.",
@@ -43,6 +51,7 @@ inline constexpr Command kServerRows[] = {
      .arity = -2,
      .flags = kAdmin | kNoScript | kLoading | kStale,
      .handler = Debug,
+     .traits = kMaySleep,
      .group = "server",
      .since = "1.0.0",
      .syntax = "subcommand [arg [arg ...]]",
@@ -55,6 +64,8 @@ inline constexpr Command kServerRows[] = {
      .flags = kWrite,
      .acl = kAclKeyspace | kAclDangerous,
      .handler = WalkKeyspace,
+     .traits = kAfterEarlierCalls | kNeedsReplica,
+     .walk = WalkKind::kFlushAll,
      .group = "server",
      .since = "1.0.0",
      .complexity = "O(N), N being the number of keys in all databases",
@@ -69,6 +80,8 @@ inline constexpr Command kServerRows[] = {
      .flags = kWrite,
      .acl = kAclKeyspace | kAclDangerous,
      .handler = WalkKeyspace,
+     .traits = kAfterEarlierCalls | kNeedsReplica,
+     .walk = WalkKind::kFlushDb,
      .group = "server",
      .since = "1.0.0",
      .complexity = "O(N), N being the number of keys in the database",
@@ -83,6 +96,7 @@ inline constexpr Command kServerRows[] = {
      .flags = kLoading | kStale,
      .acl = kAclDangerous,
      .handler = Info,
+     .traits = kPartOfSurvey,
      .group = "server",
      .since = "1.0.0",
      .syntax = "[section [section ...]]",
@@ -138,6 +152,7 @@ inline constexpr Command kServerRows[] = {
      .arity = -1,
      .flags = kAdmin | kNoScript | kLoading | kStale | kNoMulti | kAllowBusy,
      .handler = Shutdown,
+     .allows_busy = WaitsForNoScript,
      .group = "server",
      .since = "1.0.0",
      .syntax = "[NOSAVE | SAVE] [NOW] [FORCE] [ABORT]",
@@ -160,6 +175,7 @@ inline constexpr Command kServerRows[] = {
      .arity = 1,
      .flags = kLoading | kStale | kFast,
      .handler = Time,
+     .traits = kRunsOnAnyNode | kReadsClock,
      .group = "server",
      .since = "2.6.0",
      .summary = "Returns the clock: Unix seconds and microseconds.",

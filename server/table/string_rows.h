@@ -1,11 +1,30 @@
 // Rows of the command table: commands on strings.
 #pragma once
 
+#include <algorithm>
+
 #include "server/ops/parsers.h"
 #include "server/table/handlers.h"
 #include "server/table/row_helpers.h"
 
 namespace cartwheel::server {
+
+// SET overwrites blindly unless it has GET: setGetKeys of Redis.
+inline uint32_t KeyFlagsOfSet(Args args) {
+  for (size_t i = 3; i < args.size(); ++i) {
+    if (EqualsIgnoreCase(args[i], "get")) return kKeyRw | kKeyAccess | kKeyUpdate;
+  }
+  return kKeyOw | kKeyUpdate;
+}
+
+inline Ordering OrderingOfSet(Args args) {
+  const auto is_condition = [](std::string_view option) {
+    return EqualsIgnoreCase(option, "nx") || EqualsIgnoreCase(option, "xx") ||
+           EqualsIgnoreCase(option, "get");
+  };
+  return std::ranges::any_of(args.subspan(3), is_condition) ? Ordering::kLinearizable
+                                                            : Ordering::kLikeKey;
+}
 
 inline constexpr Command kStringRows[] = {
     {.name = "append",
@@ -14,6 +33,7 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = OneKey(kKeyRw | kKeyInsert),
      .parse = ParseAppend,
+     .ordering = Ordering::kLikeKey,
      .group = "string",
      .since = "2.0.0",
      .complexity = "O(1) amortized: the appended bytes are copied and the space they go to grows "
@@ -26,6 +46,7 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = OneKey(kKeyRw | kKeyAccess | kKeyUpdate),
      .parse = ParseDecr,
+     .ordering = Ordering::kMerges,
      .group = "string",
      .since = "1.0.0",
      .syntax = "key",
@@ -36,6 +57,7 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = OneKey(kKeyRw | kKeyAccess | kKeyUpdate),
      .parse = ParseDecrBy,
+     .ordering = Ordering::kMerges,
      .group = "string",
      .since = "1.0.0",
      .syntax = "key decrement",
@@ -56,6 +78,7 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = OneKey(kKeyRw | kKeyAccess | kKeyDelete),
      .parse = ParseGetDel,
+     .ordering = Ordering::kLinearizable,
      .group = "string",
      .since = "6.2.0",
      .syntax = "key",
@@ -66,6 +89,7 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = OneKey(kKeyRw | kKeyAccess | kKeyUpdate),
      .parse = ParseGetEx,
+     .ordering = Ordering::kLikeKey,
      .group = "string",
      .since = "6.2.0",
      .syntax = "key [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
@@ -88,6 +112,7 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = OneKey(kKeyRw | kKeyAccess | kKeyUpdate),
      .parse = ParseGetSet,
+     .ordering = Ordering::kLinearizable,
      .group = "string",
      .since = "1.0.0",
      .syntax = "key value",
@@ -100,6 +125,7 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = OneKey(kKeyRw | kKeyAccess | kKeyUpdate),
      .parse = ParseIncr,
+     .ordering = Ordering::kMerges,
      .group = "string",
      .since = "1.0.0",
      .syntax = "key",
@@ -110,6 +136,7 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = OneKey(kKeyRw | kKeyAccess | kKeyUpdate),
      .parse = ParseIncrBy,
+     .ordering = Ordering::kMerges,
      .group = "string",
      .since = "1.0.0",
      .syntax = "key increment",
@@ -120,6 +147,7 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = OneKey(kKeyRw | kKeyAccess | kKeyUpdate),
      .parse = ParseIncrByFloat,
+     .ordering = Ordering::kLikeKey,
      .group = "string",
      .since = "2.6.0",
      .syntax = "key float-increment",
@@ -141,6 +169,7 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = AllKeys(kKeyRo | kKeyAccess),
      .parse = ParseMGet,
+     .gather = Gather::kElements,
      .group = "string",
      .since = "1.0.0",
      .complexity = "O(N), N being the number of keys",
@@ -153,6 +182,8 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = {1, -1, 2, kKeyOw | kKeyUpdate},
      .parse = ParseMSet,
+     .ordering = Ordering::kLikeKey,
+     .gather = Gather::kOk,
      .group = "string",
      .since = "1.0.1",
      .complexity = "O(N), N being the number of keys",
@@ -165,6 +196,7 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = {1, -1, 2, kKeyOw | kKeyInsert},
      .parse = ParseMSetNx,
+     .ordering = Ordering::kLinearizable,
      .group = "string",
      .since = "1.0.1",
      .complexity = "O(N), N being the number of keys",
@@ -177,6 +209,7 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = OneKey(kKeyOw | kKeyUpdate),
      .parse = ParsePSetEx,
+     .ordering = Ordering::kLikeKey,
      .group = "string",
      .since = "2.6.0",
      .syntax = "key milliseconds value",
@@ -185,8 +218,9 @@ inline constexpr Command kStringRows[] = {
      .arity = -3,
      .flags = kWrite | kDenyOom,
      .acl = kAclString,
-     .keys = OneKey(kKeyRw | kKeyAccess | kKeyUpdate | kKeyVariable),
+     .keys = OneKeyByArgs(KeyFlagsOfSet),
      .parse = ParseSet,
+     .ordering_of = OrderingOfSet,
      .group = "string",
      .since = "1.0.0",
      .syntax = "key value [NX | XX] [GET] [EX seconds | PX milliseconds | EXAT unix-time-seconds | "
@@ -198,6 +232,7 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = OneKey(kKeyOw | kKeyUpdate),
      .parse = ParseSetEx,
+     .ordering = Ordering::kLikeKey,
      .group = "string",
      .since = "2.0.0",
      .syntax = "key seconds value",
@@ -208,6 +243,7 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = OneKey(kKeyOw | kKeyInsert),
      .parse = ParseSetNx,
+     .ordering = Ordering::kLinearizable,
      .group = "string",
      .since = "1.0.0",
      .syntax = "key value",
@@ -218,6 +254,7 @@ inline constexpr Command kStringRows[] = {
      .acl = kAclString,
      .keys = OneKey(kKeyRw | kKeyUpdate),
      .parse = ParseSetRange,
+     .ordering = Ordering::kLikeKey,
      .group = "string",
      .since = "2.2.0",
      .complexity = "O(1) for short values, else O(M), M being the length of the value",

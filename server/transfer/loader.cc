@@ -34,7 +34,7 @@ WriteQueue::Write::Grouping GroupingOf(const Command& command, size_t keys) {
   if (command.keys.by_patterns) return kClosesAll;
   if (keys != 1) return kNever;
   if ((command.acl & (kAclHash | kAclSet | kAclSortedSet | kAclList | kAclGeo)) != 0) return kOpens;
-  return IsNamed(command.name, {"pexpireat", "persist"}) ? kJoins : kNever;
+  return command.HasTrait(kSetsExpiry | kDropsExpiry) ? kJoins : kNever;
 }
 
 std::vector<std::string> CommandThatAdds(const std::string& key,
@@ -222,18 +222,12 @@ Loader::Write Loader::WriteOf(const Command& command, Args args) {
   Write write{.database = database_};
   std::vector<size_t> indexes;
   KeyIndexesOf(command, args, indexes);
-  for (const size_t index : indexes) write.keys.emplace_back(database_, args[index]);
-  const auto move_last_key = [&](std::string_view number) {
-    const auto database = static_cast<uint64_t>(ParseInteger(number).value_or(-1));
-    if (HasDatabase(database)) write.keys.back().first = static_cast<cluster::Database>(database);
-  };
-  if (command.name == "move") {
-    write.keys.emplace_back(database_, args[1]);
-    move_last_key(args[2]);
-  }
-  for (size_t i = 3; command.name == "copy" && i + 1 < args.size(); ++i) {
-    if (EqualsIgnoreCase(args[i], "db")) move_last_key(args[i + 1]);
-  }
+  OperationRequest request;
+  for (const size_t index : indexes) request.keys.push_back({database_, args[index]});
+  // The parsers of MOVE and COPY know the database of the destination.
+  if (command.HasTrait(kMovesKey | kCopiesKey))
+    std::ignore = command.parse(args, {.databases = static_cast<int>(databases_)}, request);
+  for (const cluster::KeyRef& ref : request.keys) write.keys.emplace_back(ref.database, ref.key);
   for (const StoredKey& key : write.keys) {
     if (const auto found = expiries_.find(key); found != expiries_.end())
       write.good_until_ms = std::min(write.good_until_ms, found->second);
@@ -252,13 +246,13 @@ std::string Loader::NoteExpiry(const StoredKey& key, int64_t at_ms, int64_t now_
 }
 
 void Loader::FollowExpiry(const Command& command, const Write& write) {
-  if (write.replaces || command.name == "persist") {
+  if (write.replaces || command.HasTrait(kDropsExpiry)) {
     for (const StoredKey& key : write.keys) expiries_.erase(key);
-  } else if (IsNamed(command.name, {"rename", "renamenx", "move", "copy"})) {
+  } else if (command.HasTrait(kMovesKey | kCopiesKey) && write.keys.size() == 2) {
     const auto found = expiries_.find(write.keys[0]);
     if (found == expiries_.end()) return;
     const int64_t at_ms = found->second;
-    if (command.name != "copy") expiries_.erase(found);
+    if (command.HasTrait(kMovesKey)) expiries_.erase(found);
     expiries_[write.keys[1]] = at_ms;
   }
 }
