@@ -148,8 +148,8 @@ sim: test-packages ## whole clusters in virtual time, from SEEDS seeds (1000) or
 	  else build/tests/simulate --seed $(SEED) $(SIM_OPTIONS); fi
 
 sim-mutations: test-packages ## faults planted in the sources, each of which the simulator must find
-	$(call compile,release,simulate)
-	@tests/sim/mutations.sh build/tests/simulate $(SIM_OPTIONS)
+	$(call compile,mutations,simulate)
+	@tests/sim/mutations.sh build-mutations/tests/simulate $(SIM_OPTIONS)
 
 SINCE ?=
 tidy: clang-packages ## layering, house rules and clang-tidy; of what changed since the commit SINCE, if given

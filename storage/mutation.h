@@ -1,5 +1,8 @@
-// Faults planted on purpose, to see that the simulator finds each of them. The
-// simulator plants one with --mutation, and tests of worlds of their own do.
+// Faults planted on purpose, to see that the simulator finds each of them. The simulator plants one
+// with --mutation, and tests of worlds of their own do.
+//
+// They exist only in a build with CARTWHEEL_MUTATIONS. In any other build IsPlanted is constantly
+// false, and the compiler drops the faulty code.
 #pragma once
 
 #include <array>
@@ -183,9 +186,21 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "shows-drafts",
 });
 
+#ifdef CARTWHEEL_MUTATIONS
+inline constexpr bool kHasMutations = true;
 inline Mutation planted_mutation = Mutation::kNone;
 inline bool IsPlanted(Mutation mutation) {
   return planted_mutation == mutation;
 }
+inline void Plant(Mutation mutation) {
+  planted_mutation = mutation;
+}
+#else
+inline constexpr bool kHasMutations = false;
+constexpr bool IsPlanted(Mutation /*mutation*/) {
+  return false;
+}
+constexpr void Plant(Mutation /*mutation*/) {}
+#endif
 
 }  // namespace cartwheel

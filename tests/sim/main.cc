@@ -12,7 +12,7 @@
 //   simulate --seed S [--messages] [--key KEY] ...
 //                                    --messages: the story has what nodes said about the key, too
 //   simulate --until-broken ...      stops at the first seed that breaks something
-//   simulate --mutation NAME ...     with a planted fault (storage/mutation.h)
+//   simulate --mutation NAME ...     with a planted fault (storage/mutation.h), in build-mutations/
 //   simulate --list-mutations
 #include <charconv>
 #include <csignal>
@@ -126,11 +126,12 @@ int RunJobs(const Plan& plan) {
 }
 
 // Returns false if there is no such fault.
-bool Plant(std::string_view name) {
+bool PlantByName(std::string_view name) {
   for (size_t i = 0; i < kMutationNames.size(); ++i) {
     if (kMutationNames[i] != name) continue;
-    planted_mutation = static_cast<Mutation>(i);
-    return true;
+    if (!kHasMutations) std::cerr << "this build has no planted faults; see `make sim-mutations`\n";
+    Plant(static_cast<Mutation>(i));
+    return kHasMutations;
   }
   return false;
 }
@@ -175,7 +176,7 @@ bool Parse(const std::vector<std::string>& words, Plan& plan) {
     } else if (words[i] == "--list-mutations") {
       plan.list = true;
     } else if (words[i] == "--mutation") {
-      if (++i == words.size() || !Plant(words[i])) return false;
+      if (++i == words.size() || !PlantByName(words[i])) return false;
       plan.flags += " " + words[i];
     } else {
       const auto number = numbers.find(words[i]);

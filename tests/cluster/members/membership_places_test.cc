@@ -86,6 +86,7 @@ TEST(MembershipPlaces, MembersThatComeBackElsewhereFindEachOther) {
 }
 
 TEST(MembershipPlaces, TheWorldFindsWhoLooksOnlyWhereTheRecordSays) {
+  if (!kHasMutations) GTEST_SKIP() << kNoMutations;
   const Planted planted(Mutation::kDialsRecordOnly);
   size_t found = 0;
   for (uint64_t seed = 1; seed <= 10; ++seed) found += FaultOfMoves(seed).empty() ? 0 : 1;
@@ -196,6 +197,7 @@ TEST(MembershipPlaces, ANodeBecomesAMemberWhereItIsReached) {
 }
 
 TEST(MembershipPlaces, TheWorldFindsNodesThatAreRecordedUnreached) {
+  if (!kHasMutations) GTEST_SKIP() << kNoMutations;
   const Planted planted(Mutation::kRecordsUnreached);
   EXPECT_FALSE(GrowsOnceItCan(1));
 }
@@ -217,6 +219,7 @@ TEST(MembershipPlaces, TheFirstOfTwoOutlivesTheSecond) {
 }
 
 TEST(MembershipPlaces, TheWorldFindsTwoThatNeedEachOther) {
+  if (!kHasMutations) GTEST_SKIP() << kNoMutations;
   const Planted planted(Mutation::kTwoDecide);
   EXPECT_FALSE(OutlivesTheSecond(1));
 }

@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "storage/mutation.h"
+#include "tests/planted.h"
 #include "tests/server/cluster_tester.h"
 
 namespace cartwheel::server::waiting_test {
@@ -144,9 +144,9 @@ std::string BehindASilentClient() {
 
 TEST(WaitingInACluster, ASilentClientHoldsUpTheNextOneForASecond) {
   EXPECT_THAT(BehindASilentClient(), HasSubstr("a\r\n"));
-  planted_mutation = Mutation::kWaitsForSilent;
+  if (!kHasMutations) return;
+  const Planted planted(Mutation::kWaitsForSilent);
   EXPECT_EQ(BehindASilentClient(), "");
-  planted_mutation = Mutation::kNone;
 }
 
 }  // namespace

@@ -70,7 +70,7 @@ TEST_F(Decisions, AnUnacknowledgedOneDoesNotOutliveALaterTerm) {
 
 // Each runs without and with its mutation, which random faults seldom find.
 class DecisionRule : public Decisions, public testing::WithParamInterface<bool> {};
-INSTANTIATE_TEST_SUITE_P(IsMutated, DecisionRule, testing::Bool());
+INSTANTIATE_TEST_SUITE_P(IsMutated, DecisionRule, testing::ValuesIn(WithoutAndWithFault()));
 
 // As scylladb#6299.
 TEST_P(DecisionRule, ANoKeepsTheValueThatItRestsOn) {

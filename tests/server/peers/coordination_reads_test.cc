@@ -94,7 +94,7 @@ TEST_F(LoneRead, DoesNotOvertakeAReadOfItsPipelineThatAsks) {
 
 // Each runs without and with its mutation, which random faults seldom find.
 class LoneReadRule : public LoneRead, public testing::WithParamInterface<bool> {};
-INSTANTIATE_TEST_SUITE_P(IsMutated, LoneReadRule, testing::Bool());
+INSTANTIATE_TEST_SUITE_P(IsMutated, LoneReadRule, testing::ValuesIn(WithoutAndWithFault()));
 
 TEST_P(LoneReadRule, AnAnswerAgesFromItsQuestion) {
   const Planted planted(GetParam() ? Mutation::kAgesFromAnswer : Mutation::kNone);
