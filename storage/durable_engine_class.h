@@ -1,5 +1,4 @@
-// The durable engine's class, for its own sources alone: durable_engine.cc has the start, the turn
-// and the figures, durable_engine_upkeep.cc what happens between turns.
+// The durable engine's class. Other code knows only durable_engine.h.
 #pragma once
 
 #include <memory>

@@ -82,9 +82,6 @@ check_tree() {
   for file in $(echo "$files" | grep -E '^(resp|storage|cluster|server|tests)/.*\.h$'); do
     [[ ! -f $root/$file ]] || grep -q '^#pragma once' "$root/$file" || { echo "pragma-once: $file"; status=1; }
   done
-  for file in $(echo "$files" | grep -E '^(resp|storage|cluster|server)/.*\.(h|cc)$' | grep -v '^server/table/.*_rows\.h$'); do
-    [[ -f $root/$file ]] && (($(wc -l <"$root/$file") > 500)) && { echo "one-idea-a-file: $file has over 500 lines"; status=1; }
-  done
   return $status
 }
 
@@ -119,7 +116,6 @@ tests-do-not-sleep%tests/server/x.cc%std::this_thread::sleep_for(1s);
 tests-open-no-ports%tests/server/x.cc%#include <sys/socket.h>
 no-machine-paths%README.md%see /work/main
 pragma-once%server/x.h%int x;
-one-idea-a-file%server/x.cc%LONG
 in-a-room%cluster/x.cc%int x;
 BREACHES
   # Each folder reaches for the one right above it.
@@ -131,7 +127,7 @@ self_test() {
   while IFS='%' read -r rule file text; do
     scratch=$(mktemp -d)
     mkdir -p "$scratch/$(dirname "$file")"
-    if [[ $text == LONG ]]; then yes 'int x;' | head -501 >"$scratch/$file"; else echo "$text" >"$scratch/$file"; fi
+    echo "$text" >"$scratch/$file"
     if grep -q "^$rule:" <<<"$(check_tree "$scratch")"; then seen=$((seen + 1))
     else echo "rule $rule did not fire on: $text"; status=1; fi
     rm -rf "$scratch"

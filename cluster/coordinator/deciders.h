@@ -1,5 +1,5 @@
 // How an owner becomes the decider of a partition, and how the other owners fence earlier deciders
-// (docs/deciders.md: L5 to L8).
+// (docs/terms-and-leases.md: L5 to L8).
 //
 // An owner takes over when it is given something to decide. It first sounds the other owners, and
 // then asks a majority to promise a term above all that they named. Only the promises are needed

@@ -1,4 +1,4 @@
-// When an owner may answer reads from its own replica (docs/deciders.md: L1 to L4).
+// When an owner may answer reads from its own replica (docs/terms-and-leases.md: L1 to L4).
 //
 // The owner asks the other owners what they have received, for each partition that clients read. If
 // it has all that R-1 of them name, their answers are the rest of a quorum read, asked in advance.

@@ -2,9 +2,17 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
+#include <utility>
+#include <vector>
 
 #include "cluster/base/slot.h"
+#include "cluster/record/pages.h"
+#include "cluster/record/shown_dots.h"
 #include "cluster/record/store_key.h"
+#include "cluster/replica/page_answers.h"
+#include "cluster/wire/message_codec.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -13,6 +21,27 @@ namespace {
 // Of a read whose own replica's part has not been kept.
 constexpr ReadOutcome kNothingRead{
     .kind = ReadOutcome::Kind::kTooFew, .level = Level::kR, .reached = 0, .needed = 1};
+
+// Once it has said that it owes nobody anything, it is taken out: what came after that would be
+// lost.
+bool IsLeaving(const Ring& ring, NodeId self) {
+  const auto own = std::ranges::find(ring.members(), self, &Member::node);
+  return own != ring.members().end() && own->weight == 0;
+}
+
+// The answer that lacks a replacement of the items may be older than the pages that belong to it
+// (R15). If it lacks that once more, its replica is stale.
+constexpr uint64_t kMostAttemptsForCleared = 2;
+bool DiffersInCleared(const Container* answer, const Container& others) {
+  return answer != nullptr && answer->paging && others.paging &&
+         DecodeCleared(answer->paging->cleared) != DecodeCleared(others.paging->cleared);
+}
+
+// A record of the topology that does not come for so long does not come.
+constexpr int64_t kParkedForUs = 1'000'000;
+
+// Ids of the questions for keys, so that each verification has its own.
+constexpr uint64_t kQuestionsOfOne = uint64_t{1} << 20;
 
 }  // namespace
 
@@ -457,6 +486,1094 @@ void Node::SendCopies(std::span<const RequestId> written, bool committed, bool d
       std::string().swap(request->copy);
     Pump(*request, now);
   }
+}
+
+// ---- the choice of the coordinator and of the replicas
+
+// One that rebuilds does not know what it lacks, and may hold what was deleted: what it decided, or
+// superseded, would be wrong. So others do it for it, if one is complete. Before they have told
+// whether they are, one that holds such records takes it that they are. A full disk takes no write.
+NodeId Node::CoordinatorOf(const KeyRef& ref, bool writes) const {
+  const Partition partition = PartitionOfKey(ref.key);
+  const auto owners = ring_.OwnersOf(partition);
+  const auto can = [&](NodeId node) { return TakesCommands(node) && !(writes && IsFull(node)); };
+  const auto is_complete = [&](NodeId node) {
+    const OwnerWord* const word = collector_.LastWordOf(partition, node);
+    const bool complete =
+        word == nullptr ? store_.HoldsEarlierRecords(partition) : !word->rebuilding;
+    return complete && node != options_.self && can(node);
+  };
+  const bool owns = std::ranges::find(owners, options_.self) != owners.end();
+  if (owns) {
+    if (store_.IsComplete(partition) && can(options_.self)) return options_.self;
+    auto complete = std::ranges::find_if(
+        owners, [&](NodeId node) { return is_complete(node) && Serves(node); });
+    if (complete == owners.end()) complete = std::ranges::find_if(owners, is_complete);
+    if (complete != owners.end()) return *complete;
+  }
+  // One whose disk is full may not know yet who owns what.
+  const auto is_fit = [this](NodeId node) { return Serves(node) && !IsFull(node); };
+  if (owns && is_fit(options_.self)) return options_.self;
+  const auto fit = std::ranges::find_if(owners, is_fit);
+  if (fit != owners.end()) return *fit;
+  const auto healthy = std::ranges::find_if(owners, [this](NodeId n) { return TakesCommands(n); });
+  return owns || healthy == owners.end() ? options_.self : *healthy;
+}
+
+Node::Candidates Node::CandidatesForWrite(Partition partition, const Levels& levels,
+                                          bool deletes) const {
+  Candidates candidates;
+  const size_t holders = ring_.HoldersOf(partition).size();
+  size_t at = 0;
+  for (const NodeId node : ring_.PreferenceList(partition)) {
+    const bool healthy = IsHealthy(node) && (deletes || !IsFull(node));
+    Candidate candidate{.node = node, .owner = at < holders, .healthy = healthy};
+    if (candidate.owner) candidate.quorums = ring_.QuorumsOf(partition, at);
+    candidate.awaited = candidate.owner && healthy && lone_reads_.Awaits(node, partition, levels);
+    candidates.push_back(candidate);
+    ++at;
+  }
+  return candidates;
+}
+
+// This node first, whose answer costs nothing, then by how fast they usually are: among owners, and
+// among those that stand in.
+Node::Candidates Node::CandidatesForRead(Partition partition) const {
+  Candidates candidates;
+  const size_t owners = ring_.OwnersOf(partition).size();
+  for (const NodeId node : ring_.PreferenceList(partition)) {
+    candidates.push_back(
+        {.node = node, .owner = candidates.size() < owners, .healthy = IsHealthy(node)});
+  }
+  const auto rank = [this](const Candidate& candidate) {
+    const int64_t answer =
+        candidate.node == options_.self ? -1 : peers_.TypicalAnswer(candidate.node);
+    return std::tuple(!candidate.healthy, !candidate.owner, candidate.owner ? answer : 0);
+  };
+  const auto before = [&](const Candidate& a, const Candidate& b) { return rank(a) < rank(b); };
+  // Insertion: few, mostly in order, and equal ones stay so.
+  for (auto at = candidates.begin(); at != candidates.end(); ++at) {
+    std::rotate(std::upper_bound(candidates.begin(), at, *at, before), at, at + 1);
+  }
+  return candidates;
+}
+
+NodeId Node::DeciderOf(const KeyRef& ref) const {
+  const Partition partition = PartitionOfKey(ref.key);
+  const auto owners = ring_.OwnersOf(partition);
+  const auto decides = std::ranges::find_if(owners, [&](NodeId node) {
+    return Serves(node) && !IsFull(node) && copies_.IsComplete(node, partition);
+  });
+  return decides == owners.end() ? CoordinatorOf(ref, true) : *decides;
+}
+
+// ---- quorums: requests, read repair and hints
+
+void Node::Pump(Request& request, Time now) {
+  if (auto* read = std::get_if<ReadQuorum>(&request.quorum)) {
+    PumpRead(request, *read, now);
+  } else if (auto* write = std::get_if<WriteQuorum>(&request.quorum)) {
+    PumpWrite(request, *write, now);
+  } else if (const auto* list = std::get_if<ListQuorum>(&request.quorum)) {
+    PumpList(request, *list);
+  } else {
+    PumpWait(request, std::get<CopiesWait>(request.quorum), now);
+  }
+  Schedule(request);
+  RemoveIfOver(request);
+}
+
+void Node::Schedule(Request& request) {
+  const auto deadline =
+      std::visit([](const auto& quorum) { return quorum.NextDeadline(); }, request.quorum);
+  if (!deadline || (request.scheduled_us != 0 && request.scheduled_us <= *deadline)) return;
+  request.scheduled_us = *deadline;
+  deadlines_.Add(*deadline, request.id);
+}
+
+void Node::PumpRead(Request& request, ReadQuorum& quorum, Time now) {
+  while (quorum.HasOutputs()) {
+    for (const ReadQuorum::Output& output : quorum.TakeOutputs()) {
+      if (const auto* send = std::get_if<ReadQuorum::Send>(&output)) {
+        AskForRead(request, quorum, send->node, now);
+      } else if (const auto* repair = std::get_if<ReadQuorum::Repair>(&output)) {
+        Repair(request, quorum, repair->node, repair->actor, now);
+      } else {
+        const auto& outcome = std::get<ReadOutcome>(output);
+        statistics_.degraded_reads += outcome.degraded ? 1 : 0;
+        statistics_.ryw_misses += outcome.session_missed ? 1 : 0;
+        statistics_.reads_without_owner += outcome.without_owner ? 1 : 0;
+        const bool too_few = outcome.kind == ReadOutcome::Kind::kTooFew;
+        statistics_.failed_reads += too_few ? 1 : 0;
+        if (too_few && owns_nothing_) {
+          TellLater(request, now);
+        } else {
+          done_.push_back(request.id);
+        }
+      }
+    }
+  }
+}
+
+// Who is taken out loses its links a moment before it learns why: it waits for that word.
+void Node::TellLater(Request& request, Time now) {
+  constexpr int64_t kComesWithinUs = 1'000'000;
+  request.told_at_us = now.monotonic_us + kComesWithinUs;
+  deadlines_.Add(request.told_at_us, request.id);
+}
+
+void Node::AskForRead(Request& request, ReadQuorum& quorum, NodeId node, Time now) {
+  if (node == options_.self) return AnswerOwnRead(request, quorum, now);
+  auto pages = catch_up_.Question(node, request.ref(), request.pages);
+  const bool wants_root = pages && pages->at_once;
+  const Term term = ring_.Owns(node, request.partition) ? request.term : kNoTerm;
+  DotList dots = quorum.session_dots();
+  if (const auto& hints = request.old_hints)
+    dots.insert(dots.end(), hints->dots().begin(), hints->dots().end());
+  const bool sent =
+      (term == kNoTerm || peers_.Takes(node, kTakesTerms)) &&
+      peers_.SendAnyway(node, Read{.id = request.wire_id(),
+                                   .ref = request.ref(),
+                                   .epoch = request.epoch,
+                                   .session_dots = std::move(dots),
+                                   .known = wants_root ? std::nullopt : Known(request, quorum),
+                                   .pages = std::move(pages),
+                                   .term = term});
+  if (!sent) quorum.Lost(node, now.monotonic_us);
+}
+
+// Returns whether the owners have to be asked about more dots.
+bool Node::NoteOldHint(Request& request, const Container& record) {
+  if (record.IsDeleted() || IsPlanted(Mutation::kBelievesOldHints)) return false;
+  if (request.old_hints == nullptr) request.old_hints = std::make_unique<OldHints>();
+  return request.old_hints->Add(record);
+}
+
+// Replicas mostly agree: then nobody has to send what is here already.
+const std::optional<ContainerDigest>& Node::Known(Request& request, const ReadQuorum& quorum) {
+  if (!request.known && quorum.Knows(options_.self)) {
+    request.known = DigestOf(quorum.merged(), encoded_);
+  }
+  return request.known;
+}
+
+void Node::AnswerOwnRead(Request& request, ReadQuorum& quorum, Time now) {
+  const auto container = store_.ReadContainer(request.ref());
+  if (!container) return quorum.Lost(options_.self, now.monotonic_us);
+  if ((*container)->paging) request.pages.is_paged = true;
+  const DotList received = ReceivedOf(quorum.session_dots(), request.partition);
+  if (staged_) {
+    read_of_turn_.push_back(request.id);
+    request.shows_turn = turn_;
+  }
+  quorum.Answered(options_.self,
+                  {.container = *container,
+                   .complete = store_.IsComplete(request.partition),
+                   .actor = store_.ActorOf(request.partition),
+                   .received = received},
+                  now.monotonic_us);
+}
+
+DotList Node::ReceivedOf(const DotList& dots, Partition partition) {
+  DotList received;
+  for (const Dot dot : dots) {
+    if (store_.HasReceived(partition, dot)) received.push_back(dot);
+  }
+  return received;
+}
+
+void Node::Repair(Request& request, const ReadQuorum& quorum, NodeId node, ActorId actor,
+                  Time now) {
+  // Hints and comparisons bring pages. A node that borrows them has just come to know all.
+  const OptionalPaging& paging = quorum.merged().paging;
+  if (paging && paging->pages.size() > 1) return;
+  if (!std::exchange(request.sloppy, true)) ++statistics_.divergent_reads;
+  ++statistics_.repairs;
+  const DotList dots = DotsOfVersions(quorum.merged());
+  if (node == options_.self) {
+    std::ignore = store_.MergeCopy(request.ref(), quorum.merged(), dots, now.unix_ms);
+    staged_ = true;
+    return;
+  }
+  peers_.Send(node, Replicate{.ref = request.ref(),
+                              .epoch = request.epoch,
+                              .target = actor,
+                              .dots = dots,
+                              .container = quorum.merged()});
+}
+
+void Node::PumpWrite(Request& request, WriteQuorum& quorum, Time now) {
+  while (quorum.HasOutputs()) {
+    for (const WriteQuorum::Output& output : quorum.TakeOutputs()) {
+      if (const auto* send = std::get_if<WriteQuorum::Send>(&output)) {
+        request.sloppy = request.sloppy || send->hint_for != kNoNode;
+        if (!SendCopy(request, quorum, *send)) {
+          quorum.Lost(send->node, now.monotonic_us);
+        } else if (IsPlanted(Mutation::kCountsWhatItSent)) {
+          quorum.Acknowledged(send->node, false, now.monotonic_us);
+        }
+      } else if (const auto* hint = std::get_if<WriteQuorum::StoreHint>(&output)) {
+        request.sloppy = true;
+        Owe(hint->owner, request, now);
+      } else if (const auto* passed = std::get_if<WriteQuorum::PassOver>(&output)) {
+        lone_reads_.PassOver(passed->owner);
+      } else {
+        const auto& outcome = std::get<WriteOutcome>(output);
+        if (outcome.kind == WriteOutcome::Kind::kUncertain) ++statistics_.uncertain_writes;
+        done_.push_back(request.id);
+      }
+    }
+  }
+}
+
+// Who is no owner any more needs nothing: those who are, do.
+void Node::Owe(NodeId owner, const Request& request, Time now) {
+  staged_ = true;
+  delivery_.Wake(now.monotonic_us);
+  // A node that stands in drops the record with its last hint, which may have been delivered.
+  if (!ring_.Owns(options_.self, request.partition) && store_.RecordBytes(request.ref()) == 0) {
+    Container copy;
+    std::string_view encoded = request.copy;
+    if (TakeFromMessage(encoded, copy))
+      std::ignore = store_.MergeCopy(request.ref(), copy, request.dots, now.unix_ms);
+  }
+  if (ring_.Owns(owner, request.partition)) {
+    AddHint(owner, request, now);
+    return;
+  }
+  for (const NodeId now_owner : ring_.OwnersOf(request.partition)) {
+    if (now_owner == options_.self) continue;
+    AddHint(now_owner, request, now);
+  }
+}
+
+void Node::AddHint(NodeId owner, const Request& request, Time now) {
+  Container copy;
+  std::string_view encoded = request.copy;
+  if (PeekIsRoot(encoded)) std::ignore = TakeFromMessage(encoded, copy);
+  store_.AddHint(owner, request.ref(), request.dots, now.unix_ms, &copy);
+}
+
+void Node::PumpList(Request& request, const ListQuorum& quorum) {
+  if (!quorum.IsOver() || std::exchange(request.decided, true)) return;
+  done_.push_back(request.id);
+}
+
+// At first as the write made it; what is sent to others in the end is the record as it is by then:
+// what came after the write may go with it. A node that stands in may have handed the write on to
+// all it was for, and forgotten it; then there is nothing to send, least of all a claim that the
+// write is in what is left.
+bool Node::SendCopy(const Request& request, const WriteQuorum& quorum,
+                    const WriteQuorum::Send& send) {
+  const auto [node, hint_for] = send;
+  Replicate message{
+      .id = request.wire_id(),
+      .ref = request.ref(),
+      .epoch = request.epoch,
+      .target = hint_for == kNoNode ? peers_.ActorAt(node, request.partition) : ActorId{},
+      .hint_for = hint_for,
+      .wants_durable = quorum.wants_durable(),
+      .dots = request.dots,
+      .container = {},
+      .term = hint_for == kNoNode ? request.term : kNoTerm};
+  if (message.term != kNoTerm && !peers_.Takes(node, kTakesTerms)) return false;
+  const auto send_as = [&](std::string_view encoded) {
+    return !encoded.empty() && peers_.Send(send.node, ReplicateEncoded{message, encoded});
+  };
+  if (!request.delta.empty() && hint_for == kNoNode) return send_as(request.delta);
+  if ((!request.is_sent && !request.copy.empty()) || PeekIsRoot(request.copy))
+    return send_as(request.copy);
+  const auto container = store_.ReadContainer(request.ref());
+  if (!container) return false;
+  if ((*container)->paging) return send_as(request.copy);  // it was cut since
+  const bool is_there =
+      std::ranges::all_of(request.dots, [&](Dot dot) { return (*container)->context.Covers(dot); });
+  if (!is_there) return false;
+  message.container = **container;
+  return peers_.Send(node, message);
+}
+
+// ---- messages from other nodes
+
+void Node::OnMessage(NodeId from, const Message& message, Time now) {
+  if (!peers_.IsMember(from)) return;
+  peers_.Heard(from, now.monotonic_us);
+  std::visit([&](const auto& m) { On(from, m, now); }, message);
+}
+
+void Node::On(NodeId from, const Replicate& message, Time now) {
+  const Partition partition = PartitionOfKey(message.ref.key);
+  const Fence fence = Admit(from, message, ring_.EpochOf(partition), now);
+  if (fence == Fence::kNotYet) return;
+  AnswerCopy(from, message.id, partition,
+             fence == Fence::kStale ? Refusal::kStale : ApplyCopy(message, partition, now));
+}
+
+// One that is taken is acknowledged once it is committed.
+void Node::AnswerCopy(NodeId from, RequestId id, Partition partition, Refusal refusal) {
+  ++(refusal == Refusal::kNone         ? statistics_.copies_applied
+     : refusal == Refusal::kNeedsWhole ? statistics_.deltas_refused
+                                       : statistics_.copies_refused);
+  if (id == RequestId{}) return;
+  const ActorId actor = store_.ActorOf(partition);
+  if (refusal == Refusal::kNone) {
+    answers_.push_back({.to = from, .id = id, .actor = actor});
+  } else {
+    peers_.SendAnyway(from, ReplicateReply{.id = id, .refusal = refusal, .actor = actor});
+  }
+}
+
+// Those to copies that came as a whole go back as a whole: if one of them were late, its key alone
+// would go to a node that stands in.
+void Node::SendAnswers(bool committed, bool durable) {
+  for (auto at = answers_.begin(); at != answers_.end();) {
+    const NodeId to = at->to;
+    const bool has_more = at + 1 != answers_.end() && at[1].to == to;
+    if (committed && has_more && peers_.Takes(to, kTakesTerms)) {
+      Stored stored{.durable = durable};
+      stored.ids.reserve(static_cast<size_t>(answers_.end() - at));
+      for (; at != answers_.end() && at->to == to; ++at)
+        stored.ids.push_back(static_cast<uint64_t>(at->id));
+      peers_.Send(to, stored);
+      continue;
+    }
+    const auto end = std::ranges::find(at + 1, answers_.end(), false, &Answer::follows);
+    std::optional<Peers::Whole> whole;
+    if (end - at > 1) whole.emplace(peers_);
+    for (; at != end; ++at) {
+      peers_.Send(at->to, ReplicateReply{.id = at->id,
+                                         .refusal = committed ? Refusal::kNone : Refusal::kFull,
+                                         .durable = committed && durable,
+                                         .actor = at->actor});
+    }
+  }
+  answers_.clear();
+}
+
+Refusal Node::ApplyCopy(const Replicate& message, Partition partition, Time now) {
+  const bool owner = ring_.Owns(options_.self, partition);
+  if (message.hint_for == kNoNode) {
+    if (!owner || message.target != store_.ActorOf(partition)) return Refusal::kWrongActor;
+  } else if (owner && !store_.IsComplete(partition)) {
+    return Refusal::kRebuilding;
+  } else if (owns_nothing_ && IsLeaving(ring_, options_.self)) {
+    return Refusal::kBusy;
+  }
+  if (message.term != kNoTerm && !IsPlanted(Mutation::kTakesEarlierTerms)) {
+    const Refusal refusal = deciders_.Fence(partition, message.term);
+    if (refusal != Refusal::kNone) return refusal;
+  }
+  staged_ = true;
+  if (message.wants_durable) store_.SyncNextCommit();
+  std::optional<OwnedContainer> whole;
+  if (message.delta) whole = store_.WholeCopyOf(message.ref, message.container, *message.delta);
+  if (message.delta && !whole) return Refusal::kNeedsWhole;
+  const Container& copy = whole ? whole->get() : message.container;
+  const auto applied = store_.MergeCopy(message.ref, copy, message.dots, now.unix_ms);
+  if (!applied) return applied.error();
+  // Read repairs, which nobody waits for, and hints that are handed on tell of no use.
+  const bool is_write = message.id != RequestId{} && !HintDelivery::IsDelivery(message.id);
+  if (is_write) store_.evictor().NoteCopy(message.ref, now.unix_ms);
+  if (message.hint_for != kNoNode) {
+    store_.AddHint(message.hint_for, message.ref, message.dots, now.unix_ms, &copy);
+    delivery_.Wake(now.monotonic_us);
+  }
+  return Refusal::kNone;
+}
+
+void Node::On(NodeId from, const ReplicateReply& message, Time now) {
+  if (message.id == RequestId{}) return peers_.SetFull(from, message.refusal == Refusal::kFull);
+  if (HintDelivery::IsDelivery(message.id)) {
+    staged_ = true;
+    if (delivery_.Answered(from, message, now.monotonic_us) && message.refusal == Refusal::kNone) {
+      ++statistics_.hints_delivered;
+    }
+    return;
+  }
+  Request* const request = FindByWire(message.id);
+  auto* const quorum = request == nullptr ? nullptr : std::get_if<WriteQuorum>(&request->quorum);
+  if (quorum == nullptr) return;
+  if (message.refusal == Refusal::kStale) {
+    KnowsMore(from);
+    // It begins again when this node knows of them too.
+    if (!quorum->outcome()) return;
+  }
+  if (message.actor != ActorId{} && ring_.Owns(from, request->partition)) {
+    peers_.LearnActor(from, request->partition, message.actor);
+  }
+  if (message.refusal == Refusal::kLaterTerm) deciders_.Deposed(request->partition, request->term);
+  if (message.refusal == Refusal::kNone) {
+    if (quorum->IsInTime(now.monotonic_us)) peers_.WaitForAgain(from);
+    peers_.NoteAnswer(from, now.monotonic_us - request->began_us);
+    quorum->Acknowledged(from, message.durable, now.monotonic_us);
+  } else if (message.refusal != Refusal::kNeedsWhole ||
+             !SendCopy(*request, *quorum, {from, kNoNode})) {
+    quorum->Refused(from, message.refusal, now.monotonic_us);
+  }
+  Pump(*request, now);
+}
+
+void Node::On(NodeId from, const Read& message, Time now) {
+  const Partition partition = PartitionOfKey(message.ref.key);
+  const Fence fence = Admit(from, message, ring_.EpochOf(partition), now);
+  if (fence == Fence::kNotYet) return;
+  if (fence == Fence::kStale) {
+    peers_.Send(from, ReadReply{.id = message.id, .refusal = Refusal::kStale});
+    return;
+  }
+  if (const Refusal refusal = deciders_.Fence(partition, message.term); refusal != Refusal::kNone) {
+    peers_.SendAnyway(from, ReadReply{.id = message.id, .refusal = refusal});
+    return;
+  }
+  staged_ |= message.term != kNoTerm && store_.promises().has_unstored();
+  const auto container = store_.ReadContainer(message.ref);
+  ReadReply reply{.id = message.id, .complete = store_.IsComplete(partition)};
+  if (!container) {
+    reply.refusal = Refusal::kFailed;
+  } else {
+    reply.actor = store_.ActorOf(partition);
+    reply.received = ReceivedOf(message.session_dots, partition);
+    reply.as_known =
+        reply.complete && message.known && *message.known == DigestOf(**container, encoded_);
+    const bool tells = !reply.as_known && (!(*container)->context.empty() || (*container)->paging);
+    if (tells) reply.container = **container;
+    if (message.pages && (*container)->paging) {
+      auto told = TellPages(store_.pages(), *store_.large(), *message.pages);
+      told ? void(reply.pages = *std::move(told)) : void(reply.refusal = told.error());
+    }
+  }
+  if (!staged_) {
+    peers_.SendAnyway(from, reply);
+  } else if (peers_.Send(from, reply)) {
+    shown_.emplace_back(from, message.id);
+  }
+}
+
+void Node::On(NodeId from, const ReadReply& message, Time now) {
+  Request* const request = FindByWire(message.id);
+  auto* const quorum = request == nullptr ? nullptr : std::get_if<ReadQuorum>(&request->quorum);
+  if (quorum == nullptr || request->failed) return;
+  if (message.refusal == Refusal::kStale) {
+    KnowsMore(from);
+    if (!quorum->outcome()) return;
+  }
+  if (message.refusal == Refusal::kLaterTerm) deciders_.Deposed(request->partition, request->term);
+  const bool is_paged = request->pages.is_paged || (message.container && message.container->paging);
+  if (is_paged && !CatchUp(*request, from, message, now)) return;
+  peers_.NoteAnswer(from, now.monotonic_us - request->began_us);
+  // Who is the same as something that it was not told, or rebuilds and says so, is not believed.
+  const bool in_vain = message.as_known && !(message.complete && request->known);
+  if (message.refusal != Refusal::kNone || in_vain) {
+    quorum->Lost(from, now.monotonic_us);
+  } else {
+    const bool is_owner = ring_.Owns(from, request->partition);
+    if (is_owner) peers_.LearnActor(from, request->partition, message.actor);
+    const Container* container = message.container ? &*message.container : nullptr;
+    // A stand-in, and an owner that rebuilds, may hold what was deleted and forgotten (R14).
+    const bool may_be_old =
+        container != nullptr &&
+        (is_owner ? !message.complete : !IsPlanted(Mutation::kBelievesOldHints));
+    std::optional<Container> kept;
+    if (may_be_old && JudgesForgotten(request->partition)) {
+      kept = store_.WithoutForgotten(request->ref(), *container, now.unix_ms);
+    } else if (may_be_old && !is_owner && !quorum->outcome() && NoteOldHint(*request, *container)) {
+      return Restart(*request, now);
+    } else if (is_owner && message.complete && !message.as_known && request->old_hints) {
+      kept = request->old_hints->WithDeletions(message.container.value_or(Container()),
+                                               message.received);
+    }
+    if (kept) container = &*kept;
+    if (!quorum->outcome() && request->attempt < kMostAttemptsForCleared &&
+        DiffersInCleared(container, quorum->merged()))
+      return Restart(*request, now);
+    if (message.pages && container != nullptr && !ring_.Owns(options_.self, request->partition)) {
+      container = &kept.emplace(Sync(*container, message.pages->pages));
+    }
+    quorum->Answered(from,
+                     {.container = container,
+                      .complete = message.complete,
+                      .actor = message.actor,
+                      .received = message.received,
+                      .same_as = message.as_known ? options_.self : kNoNode},
+                     now.monotonic_us);
+  }
+  Pump(*request, now);
+}
+
+// Returns whether the answer is one for the quorum. If not, the request may be gone.
+bool Node::CatchUp(Request& request, NodeId from, const ReadReply& message, Time now) {
+  using Next = PageCatchUp::Next;
+  auto& quorum = std::get<ReadQuorum>(request.quorum);
+  if (request.pages.failures != catch_up_.failures() || request.epoch != EpochNowOf(request)) {
+    Restart(request, now);
+    return false;
+  }
+  request.pages.is_too_large |= message.refusal == Refusal::kTooLarge;
+  if (message.refusal != Refusal::kNone) return true;
+  const PageCatchUp::Taken taken =
+      catch_up_.Take(from, request.ref(), request.pages, message, now.unix_ms);
+  staged_ |= taken.merged;
+  if (staged_ && std::exchange(request.shows_turn, turn_) != turn_)
+    read_of_turn_.push_back(request.id);
+  for (const auto& [peer, id] : std::exchange(catch_up_.waiting(), {})) {
+    Request* const other = FindByWire(id);
+    if (other == nullptr || (other == &request && peer == from)) continue;
+    const bool is_told =
+        peer == from && other->ref() == request.ref() && request.pages.places.empty();
+    if (is_told) std::get<ReadQuorum>(other->quorum).Prolong(from, now.monotonic_us);
+    if (is_told && taken.next == Next::kCounts) {
+      AskForRead(*other, std::get<ReadQuorum>(other->quorum), from, now);
+      Pump(*other, now);
+    } else {
+      catch_up_.waiting().emplace_back(peer, id);
+    }
+  }
+  if (taken.next == Next::kCounts) return true;
+  taken.next == Next::kFailed ? quorum.Lost(from, now.monotonic_us)
+                              : quorum.Prolong(from, now.monotonic_us);
+  if (taken.next == Next::kAsksAgain) AskForRead(request, quorum, from, now);
+  if (taken.next == Next::kWaits) catch_up_.waiting().emplace_back(from, request.wire_id());
+  Pump(request, now);
+  return false;
+}
+
+// A replica whose disk is full would take the deletions of a step without its values: it takes
+// neither. What the messages set off goes back as a whole, too: requests that begin again, say.
+void Node::On(NodeId from, const Together& message, Time now) {
+  const Peers::Whole whole(peers_);
+  std::vector<Message> messages;
+  for (const Frame& frame : FramesOf(message)) messages.push_back(*DecodeMessage(frame));
+  const auto brings_value = [](const Message& each) {
+    const auto* const copy = std::get_if<Replicate>(&each);
+    return copy != nullptr && !copy->container.IsDeleted();
+  };
+  const bool refuses = is_full() && std::ranges::any_of(messages, brings_value);
+  const size_t answers = answers_.size();
+  for (const Message& each : messages) {
+    const auto* const copy = std::get_if<Replicate>(&each);
+    if (refuses && copy != nullptr) {
+      AnswerCopy(from, copy->id, PartitionOfKey(copy->ref.key), Refusal::kFull);
+    } else {
+      OnMessage(from, each, now);
+    }
+  }
+  for (size_t i = answers + 1; i < answers_.size(); ++i) answers_[i].follows = true;
+}
+
+void Node::On(NodeId from, const Ping& message, Time) {
+  peers_.SendAnyway(from, Pong{.nonce = message.nonce});
+}
+
+void Node::On(NodeId from, const Pong& message, Time now) {
+  const uint64_t took_us = static_cast<uint64_t>(now.monotonic_us) - message.nonce;
+  if (std::cmp_less(took_us, options_.write.patience_us)) peers_.WaitForAgain(from);
+}
+
+void Node::On(NodeId from, const Stored& message, Time now) {
+  // Other work has pushed the requests out of the cache.
+  for (const uint64_t id : message.ids) {
+    const auto* const request = reinterpret_cast<const char*>(Find(RequestId{id}));
+    constexpr size_t kUsedBytes = sizeof(Request) - sizeof(Request::quorum) + sizeof(WriteQuorum);
+    for (size_t at = 0; request != nullptr && at < kUsedBytes; at += 64)
+      __builtin_prefetch(request + at);
+  }
+  const Peers::Whole whole(peers_);
+  for (const uint64_t id : message.ids)
+    On(from, ReplicateReply{.id = RequestId{id}, .durable = message.durable}, now);
+}
+
+void Node::On(NodeId from, const AskNews& message, Time now) {
+  lone_reads_.On(from, message, now.monotonic_us);
+}
+
+void Node::On(NodeId from, const TellNews& message, Time now) {
+  lone_reads_.On(from, message, now.monotonic_us);
+}
+
+void Node::On(NodeId from, const AskPromise& message, Time now) {
+  const Fence fence = Admit(from, message, ring_.EpochOf(message.partition), now);
+  if (fence == Fence::kServe) deciders_.On(from, message, now);
+  if (fence == Fence::kStale)
+    peers_.Send(from, TellPromise{message.partition, message.term, kNoTerm, Refusal::kStale});
+}
+
+void Node::On(NodeId from, const TellPromise& message, Time now) {
+  if (message.refusal == Refusal::kStale) KnowsMore(from);
+  deciders_.On(from, message, now);
+}
+
+void Node::On(NodeId from, const SwimTalk& message, Time now) {
+  gossip_.OnTalk(from, message.bytes, now.monotonic_us);
+}
+
+void Node::On(NodeId from, const TellReceived& message, Time) {
+  if (collector_.Heard(from, message)) staged_ = true;
+}
+
+void Node::On(NodeId from, const EvictRequest& message, Time now) {
+  staged_ = true;
+  eviction_.On(from, message, now);
+}
+
+void Node::On(NodeId from, const Evict& message, Time now) {
+  staged_ = true;
+  eviction_.On(from, message, now);
+}
+
+void Node::On(NodeId from, const Used& message, Time now) {
+  eviction_.On(from, message, now);
+}
+
+void Node::On(NodeId, const UnknownMessage&, Time) {
+  ++statistics_.unknown_messages;
+}
+
+void Node::On(NodeId from, const ListKeys& message, Time now) {
+  const uint64_t own = EpochOfRange(message.from, message.until);
+  if (Admit(from, message, own, now) == Fence::kNotYet) return;
+  const ListQuorum::Answer answer = AnswerList(message, now);
+  const auto& keys = answer.page.keys;
+  KeyList reply{.id = message.id,
+                .epoch = own,
+                .complete = answer.complete,
+                .database_keys = answer.database_keys,
+                .next = answer.page.next,
+                .keys = {keys.begin(), keys.end()}};
+  peers_.Send(from, reply);
+}
+
+ListQuorum::Answer Node::AnswerList(const ListKeys& asked, Time now) {
+  constexpr uint64_t kMostKeys = 65'536;
+  ListQuorum::Answer answer;
+  answer.page = store_.List(asked.database, asked.from, asked.until,
+                            std::min(asked.count, kMostKeys), now.unix_ms);
+  answer.database_keys = store_.counts(asked.database).keys;
+  const Partition last = PartitionOf(SlotAt(std::max(answer.page.next, asked.from + 1) - 1));
+  for (Partition at = PartitionOf(SlotAt(asked.from)); at <= last; ++at) {
+    const bool rebuilds = ring_.Owns(options_.self, at) && !store_.IsComplete(at);
+    answer.complete = answer.complete && !rebuilds;
+  }
+  return answer;
+}
+
+void Node::On(NodeId from, const KeyList& message, Time now) {
+  Request* const request = FindByWire(message.id);
+  auto* const quorum = request == nullptr ? nullptr : std::get_if<ListQuorum>(&request->quorum);
+  if (quorum == nullptr) return;
+  if (message.epoch > request->epoch) return KnowsMore(from);
+  quorum->Answered(
+      from,
+      {.page = {.next = message.next, .keys = {message.keys.begin(), message.keys.end()}},
+       .complete = message.complete,
+       .database_keys = message.database_keys},
+      now.monotonic_us);
+  Pump(*request, now);
+}
+
+// ---- changes of the ring
+
+Ownership OwnershipOf(const Ring& ring, NodeId self) {
+  Ownership ownership;
+  ownership.alone = ring.members().size() == 1;
+  for (Partition partition = 0; partition < kPartitions; ++partition) {
+    ownership.owned[partition] = ring.Owns(self, partition);
+    if (ring.IsPreparedFor(self, partition)) {
+      ownership.arriving[partition] = ring.EpochOf(partition);
+    }
+  }
+  return ownership;
+}
+
+void Node::SetRing(Ring ring, const Ownership& ownership, Time now) {
+  for (const Member& member : ring_.members()) {
+    const bool stays =
+        std::ranges::find(ring.members(), member.node, &Member::node) != ring.members().end();
+    if (!stays && member.node != options_.self) PeerDown(member.node, now);
+  }
+  const bool was_given = std::exchange(was_given_ring_, true);
+  const bool was_alone = std::exchange(is_alone_, ownership.alone);
+  const PartitionSet changed =
+      was_given && was_alone == ownership.alone ? ring.DifferentFrom(ring_) : PartitionSet().set();
+  ring_ = std::move(ring);
+  peers_.SetMembers(ring_.members());
+  gossip_.SetMembers(ring_.members());
+  store_.SetOwnership(ownership);
+  staged_ = true;
+  collector_.RingChanged(changed);
+  lone_reads_.Forget(changed);
+  fetcher_.RingChanged(now.monotonic_us);
+  in_cluster_ = ownership.alone || ownership.owned.any() || ring_.members().size() > 1;
+  owns_nothing_ = in_cluster_ && !ownership.alone && ownership.owned.none();
+  cleanup_.SetInCluster(in_cluster_);
+  cleanup_.RingChanged(now.monotonic_us);
+  anti_entropy_.RingChanged(changed, now.monotonic_us);
+  eviction_.RingChanged(changed);
+  retirement_.RingChanged(changed);
+  delivery_.Wake(now.monotonic_us);
+  TellRebuilding(now);
+  RestartMoved(now);
+  TakeParked(now);
+}
+
+// ---- requests under way
+
+uint64_t Node::EpochOfRange(ScanPlace from, ScanPlace until) const {
+  uint64_t epoch = 0;
+  const Partition last = PartitionOf(SlotAt(until - 1));
+  for (Partition at = PartitionOf(SlotAt(from)); at <= last; ++at) {
+    epoch = std::max(epoch, ring_.EpochOf(at));
+  }
+  return epoch;
+}
+
+uint64_t Node::EpochNowOf(const Request& request) const {
+  if (request.listing == nullptr) return ring_.EpochOf(request.partition);
+  return EpochOfRange(request.listing->from, request.listing->until);
+}
+
+void Node::RestartMoved(Time now) {
+  std::vector<RequestId> ids;  // gathered first: what becomes of one may remove it
+  for (const auto& [id, request] : by_id_) {
+    const bool waits = std::holds_alternative<CopiesWait>(request->quorum);
+    const bool moved = !in_cluster_ || EpochNowOf(*request) != request->epoch;
+    if (!waits && moved) ids.push_back(id);
+  }
+  std::ranges::sort(ids);
+  const Peers::Whole whole(peers_);
+  for (const RequestId id : ids) {
+    if (Request* const request = Find(id)) Restart(*request, now);
+  }
+}
+
+// What is decided already ends under the owners that it began with.
+void Node::Restart(Request& request, Time now) {
+  const bool decided =
+      std::visit([](const auto& quorum) { return quorum.outcome().has_value(); }, request.quorum);
+  if (std::exchange(request.told_at_us, 0) != 0) return done_.push_back(request.id);
+  if (decided || request.failed) return;
+  if (!in_cluster_) return GiveUp(request);
+  ++statistics_.restarted;
+  ++request.attempt;
+  request.epoch = EpochNowOf(request);
+  request.scheduled_us = 0;
+  if (auto* const read = std::get_if<ReadQuorum>(&request.quorum)) {
+    request.known.reset();
+    request.pages.failures = catch_up_.failures();
+    read->Restart(CandidatesForRead(request.partition), now.monotonic_us);
+  } else if (auto* const write = std::get_if<WriteQuorum>(&request.quorum)) {
+    write->Restart(options_.self,
+                   CandidatesForWrite(request.partition, write->levels(), request.deletes),
+                   now.monotonic_us);
+    const NodeId owner = write->local_hint_for();
+    if (owner != kNoNode) Owe(owner, request, now);
+  } else if (auto* const list = std::get_if<ListQuorum>(&request.quorum)) {
+    list->Restart(Healthy());
+    return AskForList(request, now);
+  }
+  Pump(request, now);
+}
+
+// This node alone, which has been taken out, knows nothing of what others hold.
+void Node::GiveUp(Request& request) {
+  if (auto* const write = std::get_if<WriteQuorum>(&request.quorum)) {
+    write->GiveUp();
+    done_.push_back(request.id);
+    return;
+  }
+  request.failed = true;
+  done_.push_back(request.id);
+}
+
+// ---- what is meant for other owners
+
+Node::Fence Node::FenceOf(uint64_t epoch, uint64_t own) {
+  if (epoch == own) return Fence::kServe;
+  if (epoch > own) return Fence::kNotYet;
+  if (IsPlanted(Mutation::kServesPreviousEpoch)) return Fence::kServe;
+  ++statistics_.refused_stale;
+  return Fence::kStale;
+}
+
+template <typename M>
+Node::Fence Node::Admit(NodeId from, const M& message, uint64_t own, Time now) {
+  const Fence fence = FenceOf(message.epoch, own);
+  if (fence != Fence::kNotYet) return fence;
+  KnowsMore(from);
+  Parked parked{.from = from, .since_us = now.monotonic_us, .frame = {}};
+  AppendFrame(message, parked.frame);
+  parked_bytes_ += parked.frame.size();
+  parked_.push_back(std::move(parked));
+  while (parked_bytes_ > kMostParkedBytes ||
+         (!parked_.empty() && now.monotonic_us - parked_.front().since_us > kParkedForUs)) {
+    parked_bytes_ -= parked_.front().frame.size();
+    parked_.pop_front();
+  }
+  return fence;
+}
+
+template Node::Fence Node::Admit(NodeId, const Replicate&, uint64_t, Time);
+template Node::Fence Node::Admit(NodeId, const Read&, uint64_t, Time);
+template Node::Fence Node::Admit(NodeId, const ListKeys&, uint64_t, Time);
+template Node::Fence Node::Admit(NodeId, const Fetch&, uint64_t, Time);
+template Node::Fence Node::Admit(NodeId, const AskWord&, uint64_t, Time);
+template Node::Fence Node::Admit(NodeId, const AskPromise&, uint64_t, Time);
+
+void Node::TakeParked(Time now) {
+  parked_bytes_ = 0;
+  for (const Parked& parked : std::exchange(parked_, {})) {
+    if (now.monotonic_us - parked.since_us > kParkedForUs) continue;
+    FrameReader reader;
+    storage::Check(reader.Parse(parked.frame) == FrameReader::Status::kComplete,
+                   "what was kept is a frame");
+    const auto message = DecodeMessage(reader.frame());
+    storage::Check(message.has_value(), "what was understood once is so again");
+    OnMessage(parked.from, *message, now);
+  }
+}
+
+// What a broken link carried is lost: the next process of the peer gives the same numbers to
+// requests of its own, and would take the answers for theirs.
+void Node::DropParkedOf(NodeId peer) {
+  if (IsPlanted(Mutation::kAnswersTheDead)) return;
+  std::erase_if(parked_, [&](const Parked& parked) {
+    if (parked.from != peer) return false;
+    parked_bytes_ -= parked.frame.size();
+    return true;
+  });
+}
+
+void Node::KnowsMore(NodeId node) {
+  if (std::ranges::find(ahead_, node) == ahead_.end()) ahead_.push_back(node);
+}
+
+// ---- parts of partitions
+
+void Node::On(NodeId from, const Fetch& message, Time now) {
+  constexpr uint64_t kMostPartBytes = 4UL << 20;
+  // About half a millisecond, here and where it is taken in: clients of both wait for that.
+  constexpr size_t kRecordsPerPart = 100;
+  const uint64_t own = ring_.EpochOf(message.partition);
+  Fetched reply{.id = message.id};
+  const bool unfenced = IsPlanted(Mutation::kSkipsSource);
+  const Fence fence = unfenced ? Fence::kServe : Admit(from, message, own, now);
+  if (fence == Fence::kNotYet) return;
+  if (fence == Fence::kStale) {
+    reply.refusal = Refusal::kStale;
+  } else if (!ring_.Owns(options_.self, message.partition)) {
+    reply.refusal = Refusal::kWrongActor;
+  }
+  if (reply.refusal != Refusal::kNone) {
+    peers_.Send(from, reply);
+    return;
+  }
+
+  const auto part =
+      store_.reader().ReadPart(message.partition, message.after, message.known,
+                               std::min(message.max_bytes, kMostPartBytes), kRecordsPerPart);
+  reply.word = store_.WordOn(message.partition, peers_.Takes(from, kTakesTerms));
+  reply.next = part.next;
+  reply.last = part.last;
+  staged_ = true;  // its commit makes sure of what is sent
+  if (!peers_.Send(from, FetchedEncoded{reply, part.count, part.records})) {
+    peers_.Send(from, Fetched{.id = message.id, .refusal = Refusal::kFailed});
+  }
+}
+
+void Node::On(NodeId from, const AskWord& message, Time now) {
+  const uint64_t own = ring_.EpochOf(message.partition);
+  const Fence fence = Admit(from, message, own, now);
+  if (fence == Fence::kNotYet) return;
+  Fetched reply{.id = message.id, .last = true};
+  if (fence == Fence::kStale) {
+    reply.refusal = Refusal::kStale;
+  } else if (!ring_.Owns(options_.self, message.partition)) {
+    reply.refusal = Refusal::kWrongActor;
+  } else {
+    reply.word = store_.WordOn(message.partition, peers_.Takes(from, kTakesTerms));
+    staged_ = true;
+  }
+  peers_.Send(from, reply);
+}
+
+void Node::On(NodeId from, const Fetched& message, Time now) {
+  if (HandoffCleanup::IsCleanup(message.id)) return cleanup_.On(from, message, now.monotonic_us);
+  if (!PartitionFetcher::IsFetch(message.id)) return;
+  staged_ = true;
+  fetcher_.On(from, message, now);
+}
+
+// ---- WAIT
+
+std::optional<RequestId> Node::BeginWait(const OwnWrites& writes, const CopiesWait::Terms& terms,
+                                         Time now) {
+  if (by_id_.size() >= options_.max_requests) return std::nullopt;
+  Request& request = Add(std::make_unique<Request>(CopiesWait(ring_, writes.Ranges(), terms,
+                                                              options_.wait, now.monotonic_us)),
+                         {}, 0, now);
+  const RequestId id = request.id;
+  Pump(request, now);
+  return id;
+}
+
+size_t Node::EndWait(RequestId id) {
+  const Request* const request = Find(id);
+  if (request == nullptr) return 0;
+  const size_t replicas = std::get<CopiesWait>(request->quorum).replicas();
+  by_id_.erase(id);
+  return replicas;
+}
+
+void Node::PumpWait(Request& request, CopiesWait& wait, Time now) {
+  if (wait.IsRoundDue(now.monotonic_us)) {
+    for (const NodeId node : wait.BeginRound(Healthy(), now.monotonic_us)) {
+      AskReceived question{.id = request.id, .writes = wait.WritesAt(node)};
+      if (node == options_.self) {
+        wait.Answered(node, HeldOf(question.writes), now.monotonic_us);
+      } else if (!peers_.Send(node, question)) {
+        wait.Lost(node, now.monotonic_us);
+      }
+    }
+  }
+  if (wait.IsOver() && !std::exchange(request.decided, true)) done_.push_back(request.id);
+}
+
+// What others have written counts as received once it is committed; what this node itself has
+// written in this turn nobody can have heard of.
+std::vector<Partition> Node::HeldOf(std::span<const WriteRange> writes) {
+  std::vector<Partition> held;
+  for (auto at = writes.begin(); at != writes.end();) {
+    const Partition partition = at->partition;
+    const ReceivedDots& received = store_.VnodeOf(partition).received;
+    bool all = ring_.Owns(options_.self, partition) && store_.IsComplete(partition);
+    for (; at != writes.end() && at->partition == partition; ++at) {
+      all = all && received.HasAll(at->actor, at->first, at->last);
+    }
+    if (all) held.push_back(partition);
+  }
+  return held;
+}
+
+void Node::On(NodeId from, const AskReceived& message, Time) {
+  peers_.Send(from, ReceivedReply{.id = message.id, .held = HeldOf(message.writes)});
+}
+
+void Node::On(NodeId from, const ReceivedReply& message, Time now) {
+  Request* const request = Find(message.id);
+  auto* const wait = request == nullptr ? nullptr : std::get_if<CopiesWait>(&request->quorum);
+  if (wait == nullptr) return;
+  wait->Answered(from, message.held, now.monotonic_us);
+  Pump(*request, now);
+}
+
+// ---- CLUSTER VERIFY
+
+RequestId Node::BeginVerify(bool with_keys, Time now) {
+  const RequestId id{next_verification_++};
+  verifications_.emplace(
+      id, Verifying{.roots = Verification(ring_, options_.verification, now.monotonic_us),
+                    .wants_keys = with_keys});
+  PumpVerifications(now);
+  return id;
+}
+
+void Node::PumpVerifications(Time now) {
+  for (auto& [id, verifying] : verifications_) {
+    verifying.roots.OnTime(now.monotonic_us);
+    if (verifying.roots.IsRoundDue(now.monotonic_us)) AskForRoots(id, verifying.roots, now);
+    if (verifying.WaitsForKeys()) AskForKeys(id, verifying, now);
+  }
+}
+
+void Node::AskForRoots(RequestId id, Verification& verification, Time now) {
+  const int64_t now_us = now.monotonic_us;
+  const auto members = Healthy();
+  verification.BeginRound(members, now_us);
+  for (const NodeId node : members) {
+    if (node == options_.self) {
+      verification.Answered(node, anti_entropy_.Roots(now_us), now_us);
+    } else if (!peers_.Send(node, AskRoots{.id = id})) {
+      verification.Lost(node, now_us);
+    }
+  }
+}
+
+// What is not sent, or answered here at once, leads to the next questions.
+void Node::AskForKeys(RequestId id, Verifying& verifying, Time now) {
+  const int64_t now_us = now.monotonic_us;
+  if (!verifying.keys) {
+    verifying.keys.emplace(ring_, verifying.roots.result().different,
+                           static_cast<uint64_t>(id) * kQuestionsOfOne, options_.differing_keys,
+                           now_us);
+  }
+  DifferingKeys& keys = *verifying.keys;
+  keys.OnTime(now_us);
+  for (auto questions = keys.TakeQuestions(); !questions.empty();
+       questions = keys.TakeQuestions()) {
+    for (const auto& [node, question] : questions) {
+      if (node == options_.self) {
+        std::vector<PartitionReader::NamedDigest> names;
+        keys.Answered(node, DigestsFor(question, names, now), now_us);
+      } else if (!peers_.Send(node, question)) {
+        keys.Lost(node, now_us);
+      }
+    }
+  }
+}
+
+int64_t Node::NextVerification() const {
+  int64_t next_us = INT64_MAX;
+  for (const auto& [id, verifying] : verifications_) {
+    next_us = std::min(next_us, verifying.roots.NextDeadline());
+    if (!verifying.WaitsForKeys()) continue;
+    next_us = std::min(next_us, verifying.keys ? verifying.keys->NextDeadline() : 0);
+  }
+  return next_us;
+}
+
+std::optional<Node::VerifyDone> Node::TakeVerified() {
+  const auto over =
+      std::ranges::find_if(verifications_, [](const auto& each) { return each.second.IsOver(); });
+  if (over == verifications_.end()) return std::nullopt;
+  const Verifying& verifying = over->second;
+  VerifyDone done{.id = over->first, .verified = verifying.roots.result(), .keys = {}};
+  if (verifying.keys) done.keys = verifying.keys->result();
+  verifications_.erase(over);
+  return done;
+}
+
+// `keys` owns the names.
+Digests Node::DigestsFor(const AskDigests& message, std::vector<PartitionReader::NamedDigest>& keys,
+                         Time now) {
+  AntiEntropy::Told told = anti_entropy_.Tell(message, now.monotonic_us);
+  keys = std::move(told.keys);
+  Digests digests{.id = message.id, .refusal = told.refusal, .leaves = std::move(told.leaves)};
+  for (const auto& [database, key, digest] : keys)
+    digests.keys.push_back({{database, key}, digest});
+  return digests;
+}
+
+void Node::On(NodeId from, const AskDigests& message, Time now) {
+  std::vector<PartitionReader::NamedDigest> names;
+  peers_.Send(from, DigestsFor(message, names, now));
+}
+
+void Node::On(NodeId from, const Digests& message, Time now) {
+  const RequestId id{static_cast<uint64_t>(message.id) / kQuestionsOfOne};
+  const auto found = verifications_.find(id);
+  if (found == verifications_.end() || !found->second.keys) return;
+  found->second.keys->Answered(from, message, now.monotonic_us);
+  PumpVerifications(now);
+}
+
+void Node::On(NodeId from, const AskRoots& message, Time now) {
+  peers_.Send(from, RootsReply{.id = message.id, .roots = anti_entropy_.Roots(now.monotonic_us)});
+}
+
+void Node::On(NodeId from, const RootsReply& message, Time now) {
+  const auto found = verifications_.find(message.id);
+  if (found == verifications_.end()) return;
+  found->second.roots.Answered(from, message.roots, now.monotonic_us);
+  PumpVerifications(now);
 }
 
 }  // namespace cartwheel::cluster

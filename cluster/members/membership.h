@@ -322,7 +322,7 @@ class Membership {
   void EndMembership();
   void TellRefusal(Target& target, const NodeAddress& to, const std::string& reason);
 
-  // membership_places.cc: where members are
+  // ---- where members are
   NodeAddress OwnAddress() const;
   std::optional<NodeAddress> NewOwnAddress() const;
   bool IsLost() const;
@@ -341,7 +341,7 @@ class Membership {
   JoinRequest RequestTo(const NodeAddress& to, uint64_t nonce) const;
   std::string WhyNoMajority() const;
 
-  // membership_register.cc: letting others in
+  // ---- letting others in
   void MeetBack(const JoinRequest& request, const NodeAddress& address);
   bool HoldsKeys() const { return own_news_.holds_keys; }
   bool SomebodyHoldsKeys() const;
@@ -367,7 +367,7 @@ class Membership {
   void TellAll();
   void TakeBackReport(const Topology& adopted, uint64_t known_epoch);
 
-  // membership_changes.cc: what an operator wants
+  // ---- what an operator wants
   std::string WhyNotForget(NodeId node) const;
   std::string WhyNotLeave(NodeId node) const;
   std::string WhyNotReweight(NodeId node, uint32_t weight) const;
@@ -385,7 +385,7 @@ class Membership {
   void CarryOut(const Recovery& recovery, Topology next, int64_t now_us);
   void WatchMajority(int64_t now_us);
 
-  // membership_moves.cc: partitions on their way to other owners
+  // ---- partitions on their way to other owners
   bool HasMovesToMake() const;
   MemberStates StatesOfMembers() const;
   std::string TextOf(NodeId node) const;

@@ -1,4 +1,4 @@
-// Terms, and the numbers of the decisions that are made under them (docs/deciders.md).
+// Terms, and the numbers of the decisions that are made under them (docs/terms-and-leases.md).
 //
 // A majority of a partition's owners promises each term to one decider at most. The number of a
 // decision begins with its term, so later decisions have larger numbers whatever the clocks say.

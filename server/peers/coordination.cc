@@ -1,12 +1,21 @@
 #include "server/peers/coordination.h"
 
 #include <algorithm>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
 #include <variant>
+#include <vector>
 
 #include "cluster/record/pages.h"
 #include "cluster/record/shown_dots.h"
 #include "cluster/wire/frame.h"
+#include "server/data/step.h"
+#include "server/data/stored_items.h"
 #include "server/peers/cluster_errors.h"
+#include "server/session/key_map.h"
 #include "server/text/damaged_record.h"
 #include "storage/mutation.h"
 
@@ -35,6 +44,29 @@ size_t BytesOf(Args args) {
   for (const std::string_view arg : args) bytes += arg.size();
   return bytes;
 }
+
+using cluster::ReadOutcome;
+
+bool KnowsAll(const cluster::Container& own, const cluster::Container& merged) {
+  if (!own.context.Includes(merged.context) || own.decision < merged.decision) return false;
+  if (!merged.paging) return !own.paging || merged.context.empty();
+  return own.paging && merged.paging->pages.empty() &&
+         own.paging->cleared == merged.paging->cleared;
+}
+
+// A peer that has told only a part of its pages has brought a root that replaces the items. The
+// answers that count may be older than that root, and lack pages that belong to it (R15).
+bool IsAheadOfQuorum(const cluster::LargeCollection* own, const cluster::Container& merged) {
+  const auto is_partial = [](const auto& told) { return told.second.began != 0; };
+  return own != nullptr && std::ranges::any_of(own->told, is_partial) &&
+         !cluster::DecodeCleared(merged.paging ? merged.paging->cleared : "")
+              .Includes(own->cleared);
+}
+
+// A script names nearly all of its keys at the first attempt, whether it has declared them or not.
+constexpr int kMostRounds = 10;
+constexpr std::string_view kAsksForEver =
+    "ERR the script uses other keys each time it runs; in a cluster it has to declare them";
 
 }  // namespace
 
@@ -321,6 +353,529 @@ std::optional<Coordination::Finished> Coordination::TakeFinished() {
   finished_.clear();
   taken_ = 0;
   return std::nullopt;
+}
+
+// ---- alone
+
+bool Coordination::ReadAlone(const Command& command, Args args, const Terms& terms,
+                             cluster::Time now, resp::ReplyWriter& reply) {
+  const KeyPositions& keys = command.keys;
+  const bool has_one_key = keys.first == 1 && (keys.last == 1 || args.size() == 2);
+  if (!has_one_key || keys.by_patterns || !in_order_.empty()) return false;
+  const cluster::KeyRef ref{terms.database, args[1]};
+  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+  cluster::SessionContext& session = *terms.session;
+  if (!node_.lone_reads().Allows(partition, terms.levels, now.monotonic_us) ||
+      session.IsAsking(partition))
+    return false;
+  if (store_.pages().has_any() &&
+      (store_.page_work().IsHeld(ref) || store_.pages().Find(ref) != nullptr))
+    return false;
+  if (const cluster::Seen* const seen = session.Find(ref)) {
+    const auto is_here = [&](const cluster::Context::Interval& each) {
+      return store_.HasReceived(partition, {each.actor, each.last});
+    };
+    if (seen->in_pages || !std::ranges::all_of(seen->context.intervals(), is_here)) return false;
+  }
+  if (!executor_.Parse(command, args, terms.database, lone_request_)) return false;
+  const size_t reply_began = reply.size();
+  if (!executor_.Decide(lone_request_, now, reply)) {  // other owners may have a sound record
+    reply.TakeBack(reply_began, reply.size());
+    return false;
+  }
+  ++counts_.lone_reads;
+  if (!node_.lone_reads().IsEverywhere(partition, store_.container().context))
+    session.Learn(ref, cluster::SeenOf(store_.container()));
+  return true;
+}
+
+// A quorum of one begins with this replica, and asks on only if the session has seen more.
+cluster::Levels Coordination::LevelsOfRead(const Call& call, size_t key, cluster::Time now) {
+  cluster::Levels levels = call.terms.levels;
+  if (call.access != Access::kRead) return levels;
+  const cluster::Partition partition = cluster::PartitionOfKey(call.request.keys[key].key);
+  cluster::SessionContext* const session = call.terms.session;
+  const bool is_allowed = node_.lone_reads().Allows(partition, levels, now.monotonic_us);
+  if (is_allowed && (session == nullptr || !session->IsAsking(partition))) {
+    ++counts_.lone_reads;
+    levels.r = 1;
+    return levels;
+  }
+  ++counts_.asked_reads;
+  if (session == nullptr) return levels;
+  auto& asking = session->asking();
+  if (!asking) asking = cluster::SessionContext::Asking{};
+  asking->partitions.set(partition);
+  asking->keeps_from_reading_alone |= is_allowed;
+  return levels;
+}
+
+// ---- a quorum
+
+// With dyn-undecided the operator has chosen to let decisions go on with whatever nodes there are.
+bool Coordination::NeedsKnowledge(const Call& call) const {
+  if (call.access == Access::kRead || IsPlanted(Mutation::kCountsBlankStandIns)) return false;
+  if (config_.dyn_undecided &&
+      OrderingOf(*call.command, {call.args.data(), call.args.size()}) == Ordering::kLinearizable)
+    return false;
+  return call.needs_knowledge || IsStep(*call.command) || !MergesWithUnread(call.request.operation);
+}
+
+void Coordination::BeginReads(Call& call, cluster::Time now) {
+  call.needs_knowledge = NeedsKnowledge(call);
+  call.missed = Call::Missed::kNothing;
+  const CallId id = call.id;
+  const size_t keys = call.request.keys.size();
+  if (keys > 1) call.merged.resize(keys);
+  // Each replica answers for all keys from one state of its own.
+  const cluster::Peers::Whole whole(node_.peers());
+  for (size_t i = 0; i < keys; ++i) {
+    const cluster::KeyRef& ref = call.request.keys[i];
+    const cluster::Seen* const seen = SeenBy(call, i);
+    const cluster::Context* session = seen == nullptr ? nullptr : &seen->context;
+    cluster::Context with_pages;
+    if (seen != nullptr && seen->in_pages.value_or(cluster::Dot{}) != cluster::Dot{}) {
+      with_pages.Append(*seen->in_pages);
+      with_pages.Join(*std::exchange(session, &with_pages));
+    }
+    const bool has_pages = store_.pages().has_any();
+    const auto request = node_.BeginRead(
+        ref, LevelsOfRead(call, i, now), session, now,
+        has_pages ? PlacesOf(call.request.operation) : std::vector<cluster::ItemPlace>(),
+        TermOf(call, i), call.needs_knowledge);
+    if (!request) {
+      boost::unordered::erase_if(parts_, [id](const auto& part) { return part.second.call == id; });
+      return Fail(call, kTooManyRequests);
+    }
+    if (has_pages && call.access == Access::kRead && node_.ReadsPages(*request))
+      in_order_.insert(id);
+    parts_.emplace(*request, Part{id, i});
+    ++call.waiting;
+  }
+}
+
+void Coordination::OnRead(Call& call, size_t key, const cluster::Node::ReadDone& done,
+                          cluster::Time now) {
+  // Nodes that stand in know what was written since the owners were lost, and nothing from before.
+  if (done.outcome.without_owner && done.merged->IsDeleted()) call.found_none_without_owner = true;
+  const bool may_look_missing = config_.cluster_allow_reads_when_down && done.outcome.without_owner;
+  if (done.outcome.session_missed && !may_look_missing) {
+    call.missed = std::max(call.missed, done.have_all_answered ? Call::Missed::kByAllNodes
+                                                               : Call::Missed::kBySomeNodes);
+  }
+  call.was_read_sloppily |= done.is_sloppy;
+  call.is_too_large |= done.is_too_large;
+  if (done.is_agreed) call.decision->agreed[key] = done.merged->context;
+  if (done.uncommitted && !std::exchange(call.read_uncommitted, true)) {
+    read_uncommitted_.push_back(call.id);
+  }
+  if (done.outcome.kind == ReadOutcome::Kind::kTooFew) {
+    call.failed_read = done.outcome;
+  } else if (call.request.keys.size() == 1) {
+    call.only = done.merged;
+  } else {
+    call.merged[key] = cluster::OwnedContainer(*done.merged);
+  }
+  if (--call.waiting == 0) OnReadsDone(call, now);
+}
+
+void Coordination::OnReadsDone(Call& call, cluster::Time now) {
+  if (call.is_too_large) return Fail(call, kTooLargeToBorrow);
+  if (call.decision != nullptr && !HasMajority(call, now)) return;
+  if (call.failed_read) {
+    return Fail(call, DescribeFailedRead(*call.failed_read, node_.in_cluster()));
+  }
+  if (call.found_none_without_owner && !config_.cluster_allow_reads_when_down) {
+    return Fail(call, kNoOwner);
+  }
+  if (!KnowsSession(call, now)) return;
+  bool runs_here = call.access != Access::kRead;
+  for (size_t i = 0; i < call.request.keys.size(); ++i) {
+    const cluster::KeyRef& ref = call.request.keys[i];
+    if (store_.pages().has_any() && store_.Owns(ref) &&
+        store_.IsComplete(cluster::PartitionOfKey(ref.key)) &&
+        IsAheadOfQuorum(store_.pages().Find(ref), MergedOf(call, i)))
+      return ReadAgain(call, now);
+    Learn(call, i, cluster::SeenOf(MergedOf(call, i)));
+    runs_here = runs_here ||
+                (MergedOf(call, i).paging && cluster::ShowsPages(MergedOf(call, i), now.unix_ms));
+  }
+  if (runs_here) {
+    if (ParkForWork(call) || !ReadOwnValues(call, now)) return;
+    const bool shows_turn =
+        call.access == Access::kRead && (executor_.uncommitted() || node_.has_staged());
+    if (shows_turn && !std::exchange(call.read_uncommitted, true))
+      read_uncommitted_.push_back(call.id);
+  }
+  if (call.access != Access::kRead) {
+    call.only = nullptr;
+    if (BeginDecision(call, now)) return;  // only other owners knew that the key is decided
+    if (IsStep(*call.command)) return ready_.push_back(call.id);
+    return BeginWrites(call, now);
+  }
+  Answer(call, now);
+}
+
+// Returns false if the call has failed, or reads again. A hint may pass from a stand-in to an owner
+// between their answers. A write that all nodes lack twice is lost, and no waiting brings it back.
+bool Coordination::KnowsSession(Call& call, cluster::Time now) {
+  const bool rests_on_read = call.access == Access::kRead || call.needs_knowledge;
+  if (call.missed == Call::Missed::kNothing || !rests_on_read ||
+      IsPlanted(Mutation::kAnswersWithoutSession))
+    return true;
+  if (call.missed == Call::Missed::kBySomeNodes) {
+    Fail(call, kBehindSession);
+    return false;
+  }
+  if (std::exchange(call.has_asked_twice, true)) return true;
+  ReadAgain(call, now);
+  return false;
+}
+
+void Coordination::Answer(Call& call, cluster::Time now) {
+  known_.clear();
+  for (size_t i = 0; i < call.request.keys.size(); ++i) known_.push_back(&MergedOf(call, i));
+  resp::ReplyWriter reply(call.reply, call.terms.protocol);
+  executor_.Answer(call.request, known_, now, reply);
+  if (executor_.WantsMoreKeys(call.request, 0, reply)) return ReadAgain(call, now);
+  Finish(call, call.read_uncommitted);
+}
+
+void Coordination::ReadAgain(Call& call, cluster::Time now) {
+  call.only = nullptr;
+  call.merged.clear();
+  BeginReads(call, now);
+}
+
+// What a call that waits for more keys was told of the turn is not so.
+void Coordination::OnCommit(bool committed) {
+  for (const CallId id : std::exchange(read_uncommitted_, {})) {
+    const auto call = calls_.find(id);
+    if (call == calls_.end()) continue;
+    call->second->read_uncommitted = false;
+    if (!committed)
+      call->second->failed_read = ReadOutcome{.kind = ReadOutcome::Kind::kTooFew, .needed = 1};
+  }
+}
+
+// Records from the time when this node was an owner stay until HandoffCleanup has seen to them.
+// Returns false if this node owes pages of a collection that the owners know nothing of: they may
+// have deleted it, and forgotten that.
+bool Coordination::Borrow(const cluster::KeyRef& ref, const cluster::Container& merged) {
+  const bool is_left_over =
+      node_.cleanup().IsReleasing(cluster::PartitionOfKey(ref.key)) && store_.RecordBytes(ref) > 0;
+  if (!is_left_over && (merged.paging || !IsPlanted(Mutation::kKeepsBorrowed))) store_.Borrow(ref);
+  const cluster::LargeCollection* const own = merged.paging ? nullptr : store_.pages().Find(ref);
+  return own == nullptr || own->directory.items() == 0;
+}
+
+// What the quorum knows becomes part of this node's replica, where the update is decided.
+bool Coordination::ReadOwnValues(Call& call, cluster::Time now) {
+  for (size_t i = 0; i < call.request.keys.size(); ++i) {
+    const cluster::Container& merged = MergedOf(call, i);
+    if (call.access == Access::kRead && !cluster::ShowsPages(merged, now.unix_ms)) continue;
+    if (!store_.Owns(call.request.keys[i]) && !Borrow(call.request.keys[i], merged)) {
+      Fail(call, kOwesUnknownPages);
+      return false;
+    }
+    const auto own = store_.ReadContainer(call.request.keys[i]);
+    // What a node that is no owner has may be deleted without any dot that it lacks (R14).
+    const bool may_be_old = own && !store_.Owns(call.request.keys[i]) && !(*own)->IsDeleted();
+    if (own && KnowsAll(**own, merged) && !may_be_old) continue;
+    executor_.NoteChange();
+    node_.Stage();
+    const auto applied = store_.MergeCopy(call.request.keys[i], merged,
+                                          cluster::DotsOfVersions(merged), now.unix_ms);
+    if (!applied) {
+      Fail(call, std::string("CLUSTERDOWN this node cannot take what the others know: ")
+                     .append(cluster::Describe(applied.error())));
+      return false;
+    }
+  }
+  return true;
+}
+
+// ---- calls under a term
+
+using cluster::kNoTerm;
+
+// Returns false if the call is no decision, or is one already.
+bool Coordination::BeginDecision(Call& call, cluster::Time now) {
+  if (call.decision != nullptr || call.ordering < Ordering::kLikeKey || call.request.keys.empty())
+    return false;
+  const cluster::KeyRef& ref = call.request.keys[0];
+  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+  if (call.ordering != Ordering::kLinearizable && !store_.IsDecided(ref, partition)) return false;
+  if (!node_.deciders().AreInUse(partition) || !node_.in_cluster()) return false;
+  // With the half that its read may take, that leaves time to go on without a decider.
+  const int64_t until_us = now.monotonic_us + config_.dyn_deadline * 1000 * 2 / 5;
+  call.decision = std::make_unique<Decision>(Decision{partition, until_us});
+  AskForTerm(call, now);
+  return true;
+}
+
+void Coordination::AskForTerm(Call& call, cluster::Time now) {
+  LeaveTerm(call);
+  call.failed_read.reset();
+  Decision& decision = *call.decision;
+  decision.agreed.clear();
+  cluster::Deciders& deciders = node_.deciders();
+  const bool is_plain = call.ordering != Ordering::kLinearizable;
+  if (!deciders.ReachesMajority(decision.partition, is_plain) || (is_plain && node_.is_full()))
+    return GoOnUndecided(call, kNoMajority, now);
+  // The gateway knows other owners than this node does.
+  if (!is_plain && !store_.Owns(decision.partition)) return Fail(call, kNoDecider);
+  decision.term = deciders.Enter(decision.partition, call.id, decision.until_us, now);
+  if (decision.term != kNoTerm) ReadAgain(call, now);
+}
+
+bool Coordination::TakeAdmitted(cluster::Time now) {
+  const auto admitted = node_.deciders().TakeAdmitted();
+  for (const auto& [id, term] : admitted) {
+    Call& call = *calls_.at(id);
+    call.decision->term = term;
+    term == kNoTerm ? GoOnUndecided(call, kNoDecider, now) : ReadAgain(call, now);
+  }
+  return !admitted.empty();
+}
+
+void Coordination::LeaveTerm(const Call& call) {
+  if (std::exchange(call.decision->term, kNoTerm) != kNoTerm)
+    node_.deciders().Leave(call.decision->partition);
+}
+
+// Plain writes never depend on a majority.
+void Coordination::GoOnUndecided(Call& call, std::string_view error, cluster::Time now) {
+  if (call.ordering == Ordering::kLinearizable && !config_.dyn_undecided) return Fail(call, error);
+  ++counts_.undecided_writes;
+  LeaveTerm(call);
+  call.decision.reset();
+  call.ordering = Ordering::kMerges;
+  call.failed_read.reset();
+  Start(call, now);
+}
+
+// Looks at a decision whose reads are over. If this or MayDecide returns false, the call has begun
+// again or is gone.
+bool Coordination::HasMajority(Call& call, cluster::Time now) {
+  const Decision& decision = *call.decision;
+  if (!node_.deciders().Holds(decision.partition, decision.term)) {
+    AskForTerm(call, now);
+    return false;
+  }
+  const bool is_clients_level =
+      call.failed_read && call.access == Access::kUpdate &&
+      std::cmp_greater(call.failed_read->needed, cluster::MajorityOf(call.terms.levels.n));
+  if (!call.failed_read || is_clients_level) return true;
+  GoOnUndecided(call, kNoDecider, now);
+  return false;
+}
+
+bool Coordination::MayDecide(Call& call, cluster::Time now) {
+  if (call.decision == nullptr) return true;
+  if (!HasMajority(call, now)) return false;
+  const bool is_plain = call.ordering != Ordering::kLinearizable;
+  // A script that is paused has read its keys, and is going to write them.
+  const Decision* const paused =
+      running_ == 0 || IsStep(*call.command) ? nullptr : calls_.at(running_)->decision.get();
+  const bool is_busy = paused != nullptr && paused->partition == call.decision->partition;
+  if (!is_plain && (is_busy || MayBeHeldStill(call, now))) {
+    Fail(call, kNoDecider);
+    return false;
+  }
+  if (is_busy || !node_.deciders().ReachesMajority(call.decision->partition, is_plain)) {
+    GoOnUndecided(call, kNoMajority, now);
+    return false;
+  }
+  ++counts_.decisions;
+  return true;
+}
+
+// Whether a lock has expired by this clock, but perhaps not by that of the decider that gave it.
+bool Coordination::MayBeHeldStill(const Call& call, cluster::Time now) {
+  const auto is_in_doubt = [&](const cluster::Version& version) {
+    return version.is_decided() &&
+           !cluster::IsMadeIn(call.decision->term, version.value_dot.number) &&
+           cluster::IsExpired(version.expire_at, now.unix_ms) &&
+           !cluster::IsExpired(version.expire_at, now.unix_ms - cluster::HybridClock::kMaxOffsetMs);
+  };
+  return std::ranges::any_of(call.request.keys, [&](const cluster::KeyRef& ref) {
+    return store_.IsDecided(ref, call.decision->partition) &&
+           std::ranges::any_of(store_.container().versions, is_in_doubt);
+  });
+}
+
+// A reply also rests on the keys that stay as they are. Their last decision may be under way still,
+// or of an earlier term.
+void Coordination::AddConfirmations(Call& call, Plan& plan) {
+  if (call.decision == nullptr) return;
+  Decision& decision = *call.decision;
+  decision.changes = !plan.empty();
+  if (plan.size() == call.request.keys.size() || IsPlanted(Mutation::kSaysNoAtOnce)) return;
+  std::set<cluster::KeyRef, KeyBefore> planned;
+  for (const Planned& each : plan) planned.insert(call.request.keys[each.key]);
+  for (size_t key = 0; key < call.request.keys.size(); ++key) {
+    const cluster::KeyRef& ref = call.request.keys[key];
+    if (TermOf(call, key) == kNoTerm || !planned.insert(ref).second ||
+        !store_.IsDecided(ref, decision.partition))
+      continue;
+    const cluster::Container& record = store_.container();
+    const bool is_settled =
+        cluster::TermOf(record.decision) == decision.term && decision.agreed[key] == record.context;
+    if (!is_settled) plan.push_back({key, {}});
+  }
+}
+
+cluster::Term Coordination::TermOf(const Call& call, size_t key) {
+  const bool is_decided =
+      call.decision != nullptr &&
+      cluster::PartitionOfKey(call.request.keys[key].key) == call.decision->partition;
+  return is_decided ? call.decision->term : kNoTerm;
+}
+
+cluster::LocalStore::Deciding Coordination::Deciding(const Call& call) {
+  if (call.decision == nullptr) return {store_, 0, kNoTerm};
+  return {store_, call.decision->partition, call.decision->term};
+}
+
+// ---- atomic blocks
+
+void Coordination::BeginStep(Call& call, cluster::Time now) {
+  call.access = Access::kUpdate;
+  std::vector<size_t> indexes;
+  KeyIndexesOf(*call.command, {call.args.data(), call.args.size()}, indexes);
+  for (const size_t index : indexes) {
+    call.request.keys.push_back({call.terms.database, call.args[index]});
+  }
+  indexes.empty() ? ready_.push_back(call.id) : Start(call, now);
+}
+
+std::optional<Coordination::Step> Coordination::NextStep(cluster::Time now) {
+  while (!ready_.empty()) {
+    const auto found = calls_.find(ready_.front());
+    ready_.pop_front();
+    if (found == calls_.end() || IsTooLate(*found->second, now) || !MayDecide(*found->second, now))
+      continue;
+    const Call& call = *found->second;
+    if (running_ == 0) running_ = call.id;
+    return Step{.id = call.id,
+                .command = call.command,
+                .args = {call.args.data(), call.args.size()},
+                .database = call.terms.database,
+                .protocol = call.terms.protocol,
+                .keys = call.request.keys,
+                .user = call.terms.user};
+  }
+  return std::nullopt;
+}
+
+void Coordination::EndStep(CallId id, std::string reply, const KeyView& view, cluster::Time now) {
+  const auto found = calls_.find(id);
+  if (found == calls_.end()) return;
+  Call& call = *found->second;
+  running_ = 0;
+  if (call.decision != nullptr &&
+      !node_.deciders().Holds(call.decision->partition, call.decision->term))
+    return Fail(call, kDeposed);
+  const auto deciding = Deciding(call);
+  call.reply = std::move(reply);
+  Plan plan;
+  if (view.has_changes()) {
+    std::map<cluster::KeyRef, size_t, KeyBefore> keys;
+    for (size_t i = 0; i < call.request.keys.size(); ++i) keys.emplace(call.request.keys[i], i);
+    for (const KeyView::Changed& changed : view.changes()) {
+      const auto key = keys.emplace(changed.ref, call.request.keys.size());
+      if (key.second) {  // COPY to another database
+        call.request.keys.push_back(
+            {changed.ref.database, call.request.more_keys.emplace_back(changed.ref.key)});
+      }
+      plan.push_back({key.first->second, changed.changes, changed.seen});
+    }
+  }
+  AddConfirmations(call, plan);
+  resp::ReplyWriter unused(call.reply, call.terms.protocol);
+  WriteChanges(call, plan, now, unused);
+}
+
+void Coordination::FailStep(CallId id, std::string_view error) {
+  const auto found = calls_.find(id);
+  if (found != calls_.end()) Fail(*found->second, error);
+}
+
+void Coordination::AddKeys(CallId id, std::span<const std::string> keys, cluster::Time now) {
+  const auto found = calls_.find(id);
+  if (found == calls_.end()) return;
+  Call& call = *found->second;
+  running_ = 0;
+  if (++call.rounds > kMostRounds) return Fail(call, kAsksForEver);
+  const bool has_no_key = call.request.keys.empty();
+  for (const std::string& key : keys) {
+    call.request.keys.push_back({call.terms.database, call.request.more_keys.emplace_back(key)});
+  }
+  // A script that has declared no key runs where its client is, and only an owner can decide.
+  if (has_no_key && !store_.Owns(cluster::PartitionOfKey(call.request.keys[0].key))) {
+    ++counts_.undecided_writes;
+    call.ordering = Ordering::kMerges;
+  }
+  if (!BeginDecision(call, now)) ReadAgain(call, now);
+}
+
+// ---- work on large collections
+
+// Returns whether it has parked the call, as the next one does. A parked call starts anew.
+bool Coordination::ParkForWork(Call& call) {
+  if (!store_.pages().has_any()) return false;
+  const cluster::Needs needs = call.command->needs;
+  if (needs == cluster::Needs::kNothing && !store_.page_work().is_busy()) return false;
+  const bool is_ready = std::ranges::all_of(call.request.keys, [&](const cluster::KeyRef& ref) {
+    return !store_.Owns(ref) || store_.page_work().Prepare(ref, needs);
+  });
+  if (!is_ready) parked_.insert(call.id);
+  return !is_ready;
+}
+
+// A read of pages sees the replica as it is when the read ends. So a later write of its pipeline
+// has to wait. The clients of other gateways cannot be told apart here, and count as one.
+bool Coordination::ParkBehindOthers(Call& call) {
+  const auto is_in_the_way = [&](CallId id) {
+    const Call& earlier = *calls_.at(id);
+    const auto& keys = earlier.request.keys;
+    return (earlier.access != Access::kRead || call.access != Access::kRead) &&
+           earlier.terms.session == call.terms.session &&
+           std::ranges::find_first_of(keys, call.request.keys) != keys.end();
+  };
+  if (call.access == Access::kRead && parked_.empty()) return false;
+  if (std::none_of(in_order_.begin(), in_order_.lower_bound(call.id), is_in_the_way)) return false;
+  parked_.insert(call.id);
+  return true;
+}
+
+bool Coordination::Resume(cluster::Time now) {
+  if (!std::exchange(resumes_, false) || parked_.empty()) return false;
+  for (const CallId id : std::exchange(parked_, {})) {
+    Call& call = *calls_.at(id);
+    call.failed_read.reset();
+    call.copy != nullptr ? WriteSlice(call, now) : Start(call, now);
+  }
+  return true;
+}
+
+// Each slice is a write with a quorum of its own.
+void Coordination::WriteSlice(Call& call, cluster::Time now) {
+  if (call.copy->MustWait()) {
+    parked_.insert(call.id);
+    return;
+  }
+  const SlicedCopy::Slice slice = call.copy->Next(now.unix_ms);
+  Plan plan;
+  for (const auto& [key, change] : slice) plan.push_back({key, std::span(&change, 1)});
+  resp::ReplyWriter unused(call.reply, call.terms.protocol);
+  WriteChanges(call, plan, now, unused);
+}
+
+void Coordination::OnWritesDone(Call& call, bool uncommitted, cluster::Time now) {
+  if (call.copy != nullptr && call.copy->has_failed()) return Fail(call, kCopyFailed);
+  call.copy == nullptr || call.copy->is_over() ? Finish(call, uncommitted) : WriteSlice(call, now);
 }
 
 }  // namespace cartwheel::server

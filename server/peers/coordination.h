@@ -195,7 +195,7 @@ class Coordination {
   }
   void WriteSlice(Call& call, cluster::Time now);
   void OnWritesDone(Call& call, bool uncommitted, cluster::Time now);
-  // coordination_decisions.cc
+  // ---- decisions
   bool BeginDecision(Call& call, cluster::Time now);
   void AskForTerm(Call& call, cluster::Time now);
   void LeaveTerm(const Call& call);
@@ -206,7 +206,7 @@ class Coordination {
   void AddConfirmations(Call& call, Plan& plan);
   static cluster::Term TermOf(const Call& call, size_t key);
   cluster::LocalStore::Deciding Deciding(const Call& call);
-  // coordination_reads.cc
+  // ---- reads
   cluster::Levels LevelsOfRead(const Call& call, size_t key, cluster::Time now);
   void BeginReads(Call& call, cluster::Time now);
   void BeginWrites(Call& call, cluster::Time now);

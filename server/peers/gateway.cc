@@ -2,12 +2,18 @@
 
 #include <algorithm>
 #include <array>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "cluster/wire/message_codec.h"
+#include "server/data/step.h"
+#include "server/data/stored_items.h"
+#include "server/ops/parsers.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/gather.h"
 #include "server/peers/node_options.h"
+#include "server/peers/verify_report.h"
 #include "server/table/command.h"
 #include "server/text/log.h"
 #include "server/text/text.h"
@@ -17,6 +23,34 @@ namespace {
 
 cluster::Time OwnTime(Now now) {
   return {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us};
+}
+
+// When the command changes nothing any more. A message of the future shows that the clock here
+// stood still, with the whole machine: nobody knows for how long the message has been waiting.
+int64_t UntilOf(const cluster::Forward& message, Now now) {
+  constexpr int64_t kDriftUs = 100'000;
+  const bool stood_still = message.sent_us > now.monotonic_us + kDriftUs;
+  return stood_still ? 0 : message.sent_us + message.within_us;
+}
+
+bool HasLongReply(const Command* command) {
+  return command != nullptr && command->HasTrait(kLongReply);
+}
+
+// Clients never send it.
+constexpr Command kDeleteExpired = {.name = "expired",
+                                    .arity = 2,
+                                    .flags = kWrite,
+                                    .keys = {.first = 1, .last = 1, .step = 1, .flags = kKeyRw},
+                                    .parse = ParseDeleteExpired,
+                                    .ordering = Ordering::kLikeKey,
+                                    .group = "generic",
+                                    .summary = "Deletes a key that has expired."};
+
+std::string IntegerReply(size_t number, resp::Protocol protocol) {
+  std::string bytes;
+  resp::ReplyWriter(bytes, protocol).Integer(static_cast<int64_t>(number));
+  return bytes;
 }
 
 }  // namespace
@@ -399,6 +433,357 @@ void Gateway::DeliverPart(const ForGatherer& part, std::string bytes, bool uncom
   gatherers_.erase(found);
   Deliver(whole.origin, GatherReplies(*whole.command, whole.replies, whole.protocol),
           whole.uncommitted, now);
+}
+
+// ---- forwarded operations
+
+void Gateway::ForwardTo(cluster::NodeId coordinator, const Origin& origin, const Command& command,
+                        Args args, const Coordination::Terms& terms, Now now) {
+  std::vector<size_t> keys;
+  KeyIndexesOf(command, args, keys);
+  const cluster::KeyRef ref{terms.database, args[keys[0]]};
+  cluster::Forward message{.sequence = next_sequence_++,
+                           .database = terms.database,
+                           .resp = static_cast<uint8_t>(terms.protocol),
+                           .levels = terms.levels};
+  // The client hears of an error after that, and never before: LoseForwarded.
+  if (const auto their_us = clock_.MonotonicOf(coordinator, now.monotonic_us)) {
+    message.sent_us = std::max<int64_t>(*their_us, 0);
+    message.within_us = options_.deadline_us;
+  }
+  const cluster::Seen* const seen =
+      terms.session == nullptr || keys.size() != 1 ? nullptr : terms.session->Find(ref);
+  if (seen != nullptr) message.session = *seen;
+  message.arguments.assign(args.begin(), args.end());
+  message.user = terms.user;
+  if (!node_.peers().SendAnyway(coordinator, message)) {
+    return Deliver(origin, ErrorReply(kCoordinatorLost, terms.protocol), false, now);
+  }
+  ++hops_.passed_on;
+  if (const auto* const place = std::get_if<Place>(&origin);
+      place != nullptr && HasLongReply(&command))
+    return long_receiver_.Await(message.sequence, coordinator, *place, now.monotonic_us);
+  Forwarded call{.origin = origin,
+                 .to = coordinator,
+                 .command = &command,
+                 .terms = terms,
+                 .sent_us = now.monotonic_us,
+                 .key = std::string(ref.key),
+                 .arguments = {}};
+  if (keys.size() != 1) call.terms.session = nullptr;
+  if ((command.flags & kReadOnly) != 0) call.arguments.assign(args.begin(), args.end());
+  forwarded_.emplace(message.sequence, std::move(call));
+  unanswered_.push_back(message.sequence);
+}
+
+void Gateway::OnForwardReply(cluster::NodeId from, const cluster::ForwardReply& message, Now now) {
+  if (auto whole = long_receiver_.Take(message.sequence, from, message.reply, now.monotonic_us))
+    return Deliver(whole->place, std::move(whole->bytes), false, now);
+  const auto found = forwarded_.find(message.sequence);
+  if (found == forwarded_.end() || found->second.to != from) return;
+  const Forwarded call = std::move(found->second);
+  forwarded_.erase(found);
+  ForgetAnswered();
+  if (call.terms.session != nullptr) {
+    call.terms.session->Learn({call.terms.database, call.key}, message.seen);
+  }
+  if (call.terms.writes != nullptr) {
+    for (const cluster::WriteRange& range : message.writes) call.terms.writes->Note(range);
+  }
+  Deliver(call.origin, std::string(message.reply), false, now);
+}
+
+void Gateway::LoseForwarded(uint64_t sequence, Now now) {
+  const auto found = forwarded_.find(sequence);
+  Forwarded call = std::move(found->second);
+  forwarded_.erase(found);
+  if (call.reads()) return SendElsewhere(std::move(call), now);
+  Deliver(call.origin, ErrorReply(kWriteOfLostCoordinator, call.terms.protocol), false, now);
+}
+
+void Gateway::LoseLongReplies(Now now, cluster::NodeId down) {
+  for (const Place place : long_receiver_.TakeLost(now.monotonic_us, down))
+    Deliver(place, ErrorReply(kCoordinatorLost, resp::Protocol::kResp2), false, now);
+}
+
+void Gateway::ForgetAnswered() {
+  for (std::deque<uint64_t>* each : {&unanswered_, &nudged_}) {
+    while (!each->empty() && !forwarded_.contains(each->front())) each->pop_front();
+  }
+}
+
+bool Gateway::OwesReplies(cluster::NodeId coordinator) const {
+  return std::ranges::any_of(forwarded_,
+                             [&](const auto& each) { return each.second.to == coordinator; });
+}
+
+void Gateway::Nudge(uint64_t sequence, Now now) {
+  const auto found = forwarded_.find(sequence);
+  if (found == forwarded_.end()) return;
+  found->second.nudged_us = now.monotonic_us;
+  node_.peers().Nudge(found->second.to, now.monotonic_us);
+  nudged_.push_back(sequence);
+}
+
+void Gateway::OnSilence(uint64_t sequence, Now now) {
+  const auto found = forwarded_.find(sequence);
+  if (found == forwarded_.end()) return;
+  // One that is alive, and waits for others itself, has said at least that.
+  if (node_.peers().HeardAt(found->second.to) > found->second.nudged_us) return;
+  node_.peers().Missed(found->second.to);
+  if (found->second.reads()) LoseForwarded(sequence, now);
+}
+
+// A node that was lost or silent is not chosen again, so in the end this node is left.
+void Gateway::SendElsewhere(Forwarded call, Now now) {
+  const std::vector<std::string_view> args(call.arguments.begin(), call.arguments.end());
+  const cluster::NodeId next = node_.CoordinatorOf({call.terms.database, call.key});
+  BeginAt(next == call.to ? options_.self : next, call.origin, *call.command, args, call.terms,
+          now);
+}
+
+void Gateway::OnForward(cluster::NodeId from, const cluster::Forward& message, Now now) {
+  const auto protocol = message.resp == 3 ? resp::Protocol::kResp3 : resp::Protocol::kResp2;
+
+  RememberedReplies& remembered = remembered_[from];
+  if (!remembered.Begin(message.sequence)) {
+    if (const auto* const answer = remembered.Find(message.sequence)) {
+      node_.peers().Send(from, cluster::ForwardReply{.sequence = message.sequence,
+                                                     .reply = answer->reply,
+                                                     .writes = answer->writes});
+    }
+    return;
+  }
+  const Args args(message.arguments.data(), message.arguments.size());
+  const Command* const command = FindForwarded(args);
+  const Origin origin = ForPeer{from, message.sequence, HasLongReply(command)};
+  if (command == nullptr || !Validate(message.levels) ||
+      message.database >= cluster::kMaxDatabases) {
+    return Deliver(origin, ErrorReply(kNotForwardable, protocol), false, now);
+  }
+  Coordination::Terms terms{
+      .database = message.database, .protocol = protocol, .levels = message.levels};
+  terms.user = message.user;
+  if (message.within_us != 0) terms.until_us = UntilOf(message, now);
+  BeginAt(options_.self, origin, *command, args, terms, now, &message.session);
+}
+
+// ---- blocked clients
+
+void Gateway::BeginKeyWait(Place place, const Command& command, Args args,
+                           const Coordination::Terms& terms, Now now) {
+  key_waits_.Begin(place, command, args, terms, TimeOf(now));
+}
+
+// Returns false if there was nothing to do.
+bool Gateway::DoForKeyWaits(Now now) {
+  while (const auto key = changed_keys_.Take()) WakeFor({key->first, key->second}, now);
+  auto outputs = key_waits_.TakeOutputs();
+  for (KeyWaits::Output& output : outputs) {
+    std::visit([&](auto& each) { Do(each, now); }, output);
+  }
+  return !outputs.empty();
+}
+
+void Gateway::Do(KeyWaits::Try& output, Now now) {
+  const std::vector<std::string_view> args(output.args.begin(), output.args.end());
+  BeginDecision(output.wait, *output.command, args, output.terms, now);
+}
+
+void Gateway::Do(KeyWaits::Tell& output, Now now) {
+  const cluster::AwaitKey message{.wait = output.wait,
+                                  .ref = {output.database, output.key},
+                                  .since_ms = static_cast<uint64_t>(output.since_ms),
+                                  .is_over = output.is_over,
+                                  .type = output.type};
+  const cluster::NodeId coordinator = node_.DeciderOf(message.ref);
+  if (coordinator == options_.self)
+    return awaited_keys_.Hear(coordinator, message, now.monotonic_us);
+  node_.peers().SendAnyway(coordinator, message);
+}
+
+void Gateway::Do(KeyWaits::Ended& output, Now) {
+  replies_.push_back({output.place, std::move(output.reply), output.uncommitted});
+}
+
+void Gateway::HearOfKeyWaits(cluster::NodeId from, const cluster::Message& message, Now now) {
+  if (const auto* await = std::get_if<cluster::AwaitKey>(&message)) {
+    awaited_keys_.Hear(from, *await, now.monotonic_us);
+  } else if (const auto* ready = std::get_if<cluster::KeyReady>(&message)) {
+    key_waits_.Ready(ready->wait, ready->ref.key);
+  }
+}
+
+void Gateway::WakeFor(const cluster::KeyRef& ref, Now now) {
+  const auto value = store_.Read(ref, TimeOf(now).unix_ms, /*leaves_packed=*/true);
+  if (!value || !*value || (*value)->type == cluster::Type::kString) return;
+  const uint64_t items = CountItems(store_, (*value)->type);
+  for (const AwaitedKeys::Client& client :
+       awaited_keys_.Wake(ref, (*value)->type, items, now.monotonic_us)) {
+    if (client.gateway == options_.self) {
+      key_waits_.Ready(client.wait, ref.key);
+    } else {
+      node_.peers().Send(client.gateway, cluster::KeyReady{.wait = client.wait, .ref = ref});
+    }
+  }
+}
+
+// Whether it changed anything is not asked: an EXEC that fails for nothing is tried again.
+void Gateway::TouchCopied(const cluster::Message& message) {
+  if (const auto* copy = std::get_if<cluster::Replicate>(&message)) {
+    watches_.Touch(copy->ref);
+    changed_keys_.Note(copy->ref);
+  }
+  const auto* const together = std::get_if<cluster::Together>(&message);
+  if (together == nullptr) return;
+  for (const cluster::Frame& frame : cluster::FramesOf(*together)) {
+    TouchCopied(*cluster::DecodeMessage(frame));
+  }
+}
+
+// ---- walks over the keyspace
+
+void Gateway::BeginWalk(Place place, const KeyspaceRequest& request,
+                        const Coordination::Terms& terms, uint64_t random, Now now) {
+  const uint64_t id = next_gatherer_++;
+  const auto [walk, added] =
+      walks_.emplace(id, Walk{.place = place,
+                              .terms = terms,
+                              .walk = KeyspaceWalk(request, terms.database, terms.protocol, random),
+                              .replies = {}});
+  walk->second.terms.session = nullptr;  // what it has seen of the keys does not matter
+  Go(id, walk->second.walk.Begin(true), now);
+}
+
+void Gateway::Go(uint64_t id, KeyspaceWalk::Step step, Now now) {
+  if (auto* done = std::get_if<KeyspaceWalk::Done>(&step)) {
+    return EndWalk(id, std::move(done->reply));
+  }
+  if (const auto* ask = std::get_if<KeyspaceWalk::Ask>(&step)) return Ask(id, *ask, now);
+  const auto& list = std::get<KeyspaceWalk::List>(step);
+  const Coordination::Terms& terms = walks_.at(id).terms;
+  const auto request =
+      node_.BeginList(list.database, list.from, list.until, list.count, terms.levels, TimeOf(now));
+  if (!request)
+    return Go(id, walks_.at(id).walk.Failed(ErrorReply(kTooManyRequests, terms.protocol)), now);
+  listings_.emplace(*request, id);
+}
+
+void Gateway::OnListed(const cluster::Node::ListDone& done, Now now) {
+  const auto found = listings_.find(done.id);
+  if (found == listings_.end()) return;
+  const uint64_t id = found->second;
+  listings_.erase(found);
+  Walk& walk = walks_.at(id);
+  if (done.outcome.kind == cluster::ReadOutcome::Kind::kTooFew) {
+    const std::string error = DescribeFailedRead(done.outcome, node_.in_cluster());
+    return Go(id, walk.walk.Failed(ErrorReply(error, walk.terms.protocol)), now);
+  }
+  walk.uncommitted = uncommitted();
+  Go(id,
+     walk.walk.Listed({.keys = done.list->keys(),
+                       .next = done.list->next(),
+                       .database_keys = done.list->database_keys()}),
+     now);
+}
+
+void Gateway::Ask(uint64_t id, const KeyspaceWalk::Ask& ask, Now now) {
+  Walk& walk = walks_.at(id);
+  walk.terms.database = ask.database;
+  walk.replies.assign(ask.keys.size(), {});
+  walk.missing = ask.keys.size();
+  walk.uncommitted = false;
+  const Coordination::Terms terms = walk.terms;  // the walk may be over with the last key
+  const Command& command = *FindCommand(ask.command);
+  const bool writes = (command.flags & kWrite) != 0;
+  for (size_t i = 0; i < ask.keys.size(); ++i) {
+    const std::array<std::string_view, 2> args = {command.name, ask.keys[i]};
+    const cluster::KeyRef ref{ask.database, ask.keys[i]};
+    BeginAt(node_.CoordinatorOf(ref, writes), ForWalk{id, i}, command, args, terms, now);
+  }
+}
+
+void Gateway::OnAnsweredAbout(const ForWalk& key, std::string bytes, bool uncommitted, Now now) {
+  const auto found = walks_.find(key.walk);
+  if (found == walks_.end()) return;
+  Walk& walk = found->second;
+  walk.replies[key.key] = std::move(bytes);
+  walk.uncommitted = walk.uncommitted || uncommitted;
+  if (--walk.missing == 0) Go(key.walk, walk.walk.Answered(walk.replies), now);
+}
+
+void Gateway::EndWalk(uint64_t id, std::string reply) {
+  const auto walk = walks_.extract(id);
+  replies_.push_back({walk.mapped().place, std::move(reply), walk.mapped().uncommitted});
+}
+
+// Any owner may be the only one that knows of a later expiry. After an hour R owners decide, so
+// that a node that stays away does not fill the disks of the others.
+void Gateway::DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt expire_at, Now now) {
+  constexpr int64_t kWaitsForAllMs = 3'600'000;
+  if (node_.DeciderOf(ref) != options_.self) return;
+  Coordination::Terms terms{.database = ref.database, .levels = options_.levels};
+  if (TimeOf(now).unix_ms - expire_at < kWaitsForAllMs) {
+    for (const cluster::NodeId owner : node_.ring().OwnersOf(cluster::PartitionOfKey(ref.key))) {
+      if (owner != options_.self && !node_.peers().IsHealthy(owner)) return;
+    }
+    terms.levels.r = terms.levels.pr = terms.levels.n;
+  }
+  const std::array<std::string_view, 2> args = {kDeleteExpired.name, ref.key};
+  BeginAt(options_.self, Place{}, kDeleteExpired, args, terms, now);
+}
+
+// ---- WAIT
+
+void Gateway::BeginWait(Place place, const cluster::SessionContext& session,
+                        resp::Protocol protocol, const cluster::CopiesWait::Terms& terms, Now now) {
+  if (!session.writes().complete()) {
+    replies_.push_back({place, IntegerReply(0, protocol)});
+    return;
+  }
+  const auto request = node_.BeginWait(session.writes(), terms, TimeOf(now));
+  if (request) {
+    waits_.emplace(*request, Wait{place, &session, protocol});
+  } else {
+    replies_.push_back({place, ErrorReply(kTooManyRequests, protocol)});
+  }
+}
+
+bool Gateway::EndWait(SessionId session, std::string_view error) {
+  if (key_waits_.End(session, error)) return true;
+  const auto wait = std::ranges::find_if(
+      waits_, [session](const auto& each) { return each.second.place.session == session; });
+  if (wait == waits_.end()) return false;
+  const auto [id, waiting] = *wait;
+  const size_t replicas = node_.EndWait(id);
+  if (error.empty()) {
+    OnWaited(id, replicas);
+  } else {
+    waits_.erase(wait);
+    replies_.push_back({waiting.place, ErrorReply(error, waiting.protocol)});
+  }
+  return true;
+}
+
+void Gateway::OnWaited(cluster::RequestId id, size_t replicas) {
+  const auto wait = waits_.extract(id);
+  if (wait.empty()) return;
+  replies_.push_back({wait.mapped().place, IntegerReply(replicas, wait.mapped().protocol)});
+}
+
+// ---- CLUSTER VERIFY
+
+void Gateway::BeginVerify(Place place, resp::Protocol protocol, bool with_keys, Now now) {
+  verifying_.emplace(node_.BeginVerify(with_keys, TimeOf(now)), Verifying{place, protocol});
+}
+
+void Gateway::OnVerified(const cluster::Node::VerifyDone& done) {
+  const auto verifying = verifying_.extract(done.id);
+  if (verifying.empty()) return;
+  std::string reply;
+  resp::ReplyWriter(reply, verifying.mapped().protocol)
+      .Verbatim(VerifyReport(done.verified, done.keys), "txt");
+  replies_.push_back({verifying.mapped().place, std::move(reply)});
 }
 
 }  // namespace cartwheel::server

@@ -230,7 +230,7 @@ class Gateway {
   void Nudge(uint64_t sequence, Now now);
   void OnSilence(uint64_t sequence, Now now);
   void TouchCopied(const cluster::Message& message);
-  // gateway_key_waits.cc
+  // ---- key waits
   bool DoForKeyWaits(Now now);
   void Do(KeyWaits::Try& output, Now now);
   void Do(KeyWaits::Tell& output, Now now);
