@@ -139,6 +139,7 @@ NODES ?= 5
 STEPS ?= 300
 # --moves: owners change meanwhile; --small-moves: those of one partition alone, in a small world; --birth: new
 # clusters; --items: concurrent commands on collections; --pages: on large ones; --locks: deciders and lone reads;
+# --feed: every visible change of a key must be in its node's feed;
 # --model: keys of several slots, damaged disks and cuts that heal link by link, beside a lone node as the model.
 SIM ?=
 SIM_OPTIONS = --nodes $(NODES) --steps $(STEPS) $(SIM)

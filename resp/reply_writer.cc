@@ -44,6 +44,7 @@ void ReplyWriter::SimpleString(std::string_view text) {
 }
 
 void ReplyWriter::Error(std::string_view text) {
+  Note({.kind = Scalar::Kind::kError});
   out_.push_back('-');
   const size_t start = out_.size();
   out_.append(text.substr(0, text.find_last_not_of(kLineEnd) + 1));
@@ -54,6 +55,7 @@ void ReplyWriter::Error(std::string_view text) {
 }
 
 void ReplyWriter::Integer(int64_t value) {
+  Note({.kind = Scalar::Kind::kInteger, .integer = value});
   Header(':', value);
 }
 
@@ -97,10 +99,12 @@ void ReplyWriter::BigNumber(std::string_view digits) {
 }
 
 void ReplyWriter::Null() {
+  Note({.kind = Scalar::Kind::kNull});
   out_.append(resp3() ? "_\r\n" : "$-1\r\n");
 }
 
 void ReplyWriter::NullArray() {
+  Note({.kind = Scalar::Kind::kNull});
   out_.append(resp3() ? "_\r\n" : "*-1\r\n");
 }
 

@@ -21,7 +21,10 @@ class ReplyWriter {
   Protocol protocol() const { return protocol_; }
   size_t size() const { return out_.size(); }
   // Takes back what was written while the string grew from one size to another.
-  void TakeBack(size_t from, size_t to) { out_.erase(from, to - from); }
+  void TakeBack(size_t from, size_t to) {
+    out_.erase(from, to - from);
+    scalar_ = {};
+  }
 
   void Ok() { out_.append("+OK\r\n", 5); }
   void SimpleString(std::string_view text);  // must hold no CR or LF
@@ -45,12 +48,27 @@ class ReplyWriter {
   // A reply that was written elsewhere for the same protocol.
   void Raw(std::string_view reply) { out_.append(reply); }
 
+  // What this writer has written from `begin` on, if that is one error, null or integer. So a
+  // caller can tell what a reply says without reading its bytes.
+  struct Scalar {
+    enum class Kind : uint8_t { kOther, kError, kNull, kInteger };
+    Kind kind = Kind::kOther;
+    int64_t integer = 0;
+  };
+  Scalar ScalarAt(size_t begin) const { return begin == scalar_at_ ? scalar_ : Scalar{}; }
+
  private:
+  void Note(Scalar scalar) {
+    scalar_ = scalar;
+    scalar_at_ = out_.size();
+  }
   bool resp3() const { return protocol_ == Protocol::kResp3; }
   void Header(char kind, int64_t number);  // a line: its type byte and a number
 
   std::string& out_;
   Protocol protocol_;
+  Scalar scalar_;  // the last one
+  size_t scalar_at_ = 0;
 };
 
 }  // namespace cartwheel::resp

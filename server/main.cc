@@ -16,7 +16,7 @@
 #include "cluster/members/membership_store.h"
 #include "cluster/members/ring_hash_mark.h"
 #include "cluster/record/identity.h"
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/replica.h"
 #include "cluster/replica/run_mark.h"
 #include "server/acl/user_files.h"
 #include "server/config/cluster_config.h"
@@ -161,12 +161,12 @@ void LogStart(const CommandLine& command_line, Server& server) {
   }
   uint64_t keys = 0;
   for (cluster::Database db = 0; db < cluster::kMaxDatabases; ++db) {
-    keys += server.store().counts(db).keys;
+    keys += server.parts().replica.counts(db).keys;
   }
-  LogNotice(WhereDataLives(config, server.store().engine()) + ", " + std::to_string(keys) +
+  LogNotice(WhereDataLives(config, server.parts().replica.engine()) + ", " + std::to_string(keys) +
             " keys");
   for (const std::string& line : WhatIsNotRead(config, command_line.to_import)) LogWarning(line);
-  for (const auto& line : DescribeReplay(server.store().engine().persistence())) {
+  for (const auto& line : DescribeReplay(server.parts().replica.engine().persistence())) {
     line.warning ? LogWarning(line.text) : LogNotice(line.text);
   }
   if (config.metrics_port != 0) {
@@ -280,7 +280,7 @@ int Serve(CommandLine command_line) {
     members = *std::move(prepared);
     members->membership.is_cache = config.memory_only();
   }
-  auto store = cluster::LocalStore::Open(
+  auto store = cluster::Replica::Open(
       **engine,
       {.actor_seed = NewSeed(),
        .may_have_lost_writes = (*engine)->persistence().damaged_bytes > 0,
@@ -301,9 +301,10 @@ int Serve(CommandLine command_line) {
                  .identity = *identity,
                  .users = *std::move(users)},
                 std::move(*store), ReadClocks());
-  server.tls() = std::move(tls);
+  server.parts().tls = std::move(tls);
   if (!command_line.to_import.empty()) {
-    const std::string error = server.importer().BeginFile(command_line.to_import, nullptr);
+    const std::string error =
+        server.parts().transfers.importer.BeginFile(command_line.to_import, nullptr);
     if (!error.empty()) return Fail("--import: " + error);
   }
   UvLoop loop(server);
@@ -319,14 +320,14 @@ int Serve(CommandLine command_line) {
   if (has_manager) NotifyManager("READY=1");
   const bool all_over = loop.Run();
   if (has_manager) NotifyManager("STOPPING=1");
-  if (auto ended = server.store().MarkEnd(); !ended) {
+  if (auto ended = server.parts().replica.MarkEnd(); !ended) {
     LogWarning("the end could not be noted in the store: " + ended.error().message);
   }
   if (!config.memory_only()) MarkStopped(config.dir);
   LogNotice("bye");
-  const int status = server.is_loading() ? 1 : 0;  // --import is not complete
+  const int status = server.parts().lifecycle.is_loading() ? 1 : 0;  // --import is not complete
   // The log has all that a flush would still bring to the data file, and nobody needs a name now.
-  if (!all_over || server.store().engine().persistence().flush_running) {
+  if (!all_over || server.parts().replica.engine().persistence().flush_running) {
     pid_file.reset();
     std::fflush(nullptr);
     std::_Exit(status);

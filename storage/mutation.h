@@ -97,6 +97,7 @@ enum class Mutation : uint8_t {
   kCountsBlankStandIns,   // R14: an update rests on a stand-in that knows nothing of the key
   kAnswersWithoutSession,  // P10: a read may lack what its connection has seen
   kShowsDrafts,            // R15: the items of a copy are shown before it has ended
+  kKeepsRepairsSecret,     // what read repair and comparisons change is not in the feed
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -184,6 +185,7 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "counts-blank-stand-ins",
     "answers-without-session",
     "shows-drafts",
+    "keeps-repairs-secret",
 });
 
 #ifdef CARTWHEEL_MUTATIONS

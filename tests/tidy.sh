@@ -42,7 +42,7 @@ RULES
 rooms() {
   cat <<'ROOMS'
 cluster base record ring wire replica members repair coordinator
-server text script config tls stats ops table acl session data peers transfer core commands watch shell
+server text script config tls stats ops table acl client execute peers calls transfer core commands watch shell
 ROOMS
 }
 
@@ -82,6 +82,12 @@ check_tree() {
   for file in $(echo "$files" | grep -E '^(resp|storage|cluster|server|tests)/.*\.h$'); do
     [[ ! -f $root/$file ]] || grep -q '^#pragma once' "$root/$file" || { echo "pragma-once: $file"; status=1; }
   done
+  # A definition begins in the first column, and names its class before the first parenthesis.
+  hits=$(echo "$files" | grep -E '^(resp|storage|cluster|server)/.*\.cc$' |
+    (cd "$root" && xargs -r -d '\n' grep -soHE '^([A-Za-z][^(=]*[ &*])?[A-Z][A-Za-z]*::~?[A-Za-z_]+\(') |
+    sed -E 's,^(([a-z]*)/[^:]*):(.*[ &*])?([A-Za-z]*)::~?[A-Za-z_]+\($,\2::\4 \1,' | sort -u |
+    awk '$1 == class { print "one-source-a-class: " $1 " is in " file " and " $2 } { class = $1; file = $2 }')
+  [[ -z $hits ]] || { echo "$hits"; status=1; }
   return $status
 }
 
@@ -116,6 +122,7 @@ tests-do-not-sleep%tests/server/x.cc%std::this_thread::sleep_for(1s);
 tests-open-no-ports%tests/server/x.cc%#include <sys/socket.h>
 no-machine-paths%README.md%see /work/main
 pragma-once%server/x.h%int x;
+one-source-a-class%server/core/x.cc%TWICE
 in-a-room%cluster/x.cc%int x;
 BREACHES
   # Each folder reaches for the one right above it.
@@ -127,7 +134,7 @@ self_test() {
   while IFS='%' read -r rule file text; do
     scratch=$(mktemp -d)
     mkdir -p "$scratch/$(dirname "$file")"
-    echo "$text" >"$scratch/$file"
+    if [[ $text == TWICE ]]; then echo 'void Room::Make() {' | tee "$scratch/server/core/y.cc"; else echo "$text"; fi >"$scratch/$file"
     if grep -q "^$rule:" <<<"$(check_tree "$scratch")"; then seen=$((seen + 1))
     else echo "rule $rule did not fire on: $text"; status=1; fi
     rm -rf "$scratch"

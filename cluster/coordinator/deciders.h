@@ -16,7 +16,7 @@
 #include "cluster/base/time.h"
 #include "cluster/members/peers.h"
 #include "cluster/repair/tombstone_collector.h"
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/owner_talk.h"
 
@@ -35,7 +35,7 @@ class Deciders {
   };
 
   // All outlive it.
-  Deciders(LocalStore& store, const Ring& ring, TombstoneCollector& collector, Peers& peers,
+  Deciders(Replica& store, const Ring& ring, TombstoneCollector& collector, Peers& peers,
            NodeId self, const Options& options)
       : store_(store),
         ring_(ring),
@@ -98,7 +98,7 @@ class Deciders {
   void Begin(Phase phase, Partition partition, Office& office, Time now);
   void Answer(NodeId to, Partition partition, Term asked);
 
-  LocalStore& store_;
+  Replica& store_;
   const Ring& ring_;
   TombstoneCollector& collector_;
   Peers& peers_;

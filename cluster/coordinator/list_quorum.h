@@ -22,7 +22,7 @@
 #include "cluster/base/node_id.h"
 #include "cluster/base/scan_place.h"
 #include "cluster/coordinator/read_quorum.h"
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
 
 namespace cartwheel::cluster {

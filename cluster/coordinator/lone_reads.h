@@ -15,7 +15,7 @@
 
 #include "cluster/base/levels.h"
 #include "cluster/members/peers.h"
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/owner_talk.h"
 
@@ -31,7 +31,7 @@ class LoneReads {
   };
 
   // All outlive it.
-  LoneReads(LocalStore& store, const Ring& ring, Peers& peers, NodeId self, const Options& options)
+  LoneReads(Replica& store, const Ring& ring, Peers& peers, NodeId self, const Options& options)
       : store_(store), ring_(ring), peers_(peers), self_(self), options_(options) {}
 
   // If not, this node's writes wait for W copies only. So the other owners stop reading alone too.
@@ -85,7 +85,7 @@ class LoneReads {
   void Confirm(Question& question, int64_t asked_us);
   void ConfirmArrived(Round& round);
 
-  LocalStore& store_;
+  Replica& store_;
   const Ring& ring_;
   Peers& peers_;
   NodeId self_;

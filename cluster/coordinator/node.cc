@@ -45,7 +45,7 @@ constexpr uint64_t kQuestionsOfOne = uint64_t{1} << 20;
 
 }  // namespace
 
-Node::Node(LocalStore& store, Ring ring, const Options& options)
+Node::Node(Replica& store, Ring ring, const Options& options)
     : store_(store),
       ring_(std::move(ring)),
       options_(options),
@@ -121,10 +121,7 @@ std::optional<RequestId> Node::BeginRead(const KeyRef& ref, const Levels& levels
                          ref, partition, now);
   request.term = term;
   request.pages = {.failures = catch_up_.failures(), .places = std::move(places)};
-  // A command that changes the key meets this node's record, whichever nodes answer.
-  if (!ring_.Owns(options_.self, partition)) {
-    if (const auto own = store_.ReadContainer(ref)) NoteOldHint(request, **own);
-  }
+  if (!ring_.Owns(options_.self, partition)) NoteOwnHint(request, candidates);
   Pump(request, now);
   return request.id;
 }
@@ -143,7 +140,7 @@ RequestId Node::FailedRead(const KeyRef& ref, const Levels& levels, Time now) {
 // While it rebuilds its replica is not to be believed, but for what it has written since: copies of
 // that may still be on their way to the others, which the read overtakes.
 void Node::SeeOwnWrites(const KeyRef& ref, Partition partition, Context& seen) {
-  const auto own = store_.ReadContainer(ref);
+  const auto own = store_.LoadContainer(ref, loaded_);
   if (!own) return;
   const ActorId self = store_.ActorOf(partition);
   for (const Context::Interval& interval : (*own)->context.intervals()) {
@@ -434,6 +431,7 @@ void Node::Committed(bool committed, bool durable, Time now) {
   const auto shown = std::exchange(shown_, {});
   constexpr size_t kScratchKept = 1 << 20;
   if (encoded_.capacity() > kScratchKept) std::string().swap(encoded_);
+  loaded_.Trim();
   if (!committed) {
     peers_.Unsend();
     collector_.Unsend();
@@ -642,9 +640,26 @@ void Node::AskForRead(Request& request, ReadQuorum& quorum, NodeId node, Time no
   if (!sent) quorum.Lost(node, now.monotonic_us);
 }
 
+// A command meets what this stand-in holds of the key, whichever nodes answer the read. Its pages
+// are loaded only if there is an owner to ask about them.
+void Node::NoteOwnHint(Request& request, const Candidates& candidates) {
+  const auto own = store_.LoadContainer(request.ref(), loaded_);
+  if (!own) return;
+  const auto can_judge = [](const Candidate& each) { return each.owner && each.healthy; };
+  const LargeCollection* const large = (*own)->paging && std::ranges::any_of(candidates, can_judge)
+                                           ? store_.pages().Find(request.ref())
+                                           : nullptr;
+  NoteOldHint(request, **own);
+  if (large == nullptr) return;
+  const auto told = TellPages(store_.pages(), *large, {.at_once = true});
+  if (told) NoteOldHint(request, told->pages);
+  request.pages.is_too_large = !told && told.error() == Refusal::kTooLarge;
+}
+
 // Returns whether the owners have to be asked about more dots.
 bool Node::NoteOldHint(Request& request, const Container& record) {
-  if (record.IsDeleted() || IsPlanted(Mutation::kBelievesOldHints)) return false;
+  if ((record.IsDeleted() && !record.paging) || IsPlanted(Mutation::kBelievesOldHints))
+    return false;
   if (request.old_hints == nullptr) request.old_hints = std::make_unique<OldHints>();
   return request.old_hints->Add(record);
 }
@@ -658,7 +673,7 @@ const std::optional<ContainerDigest>& Node::Known(Request& request, const ReadQu
 }
 
 void Node::AnswerOwnRead(Request& request, ReadQuorum& quorum, Time now) {
-  const auto container = store_.ReadContainer(request.ref());
+  const auto container = store_.LoadContainer(request.ref(), loaded_);
   if (!container) return quorum.Lost(options_.self, now.monotonic_us);
   if ((*container)->paging) request.pages.is_paged = true;
   const DotList received = ReceivedOf(quorum.session_dots(), request.partition);
@@ -691,7 +706,8 @@ void Node::Repair(Request& request, const ReadQuorum& quorum, NodeId node, Actor
   ++statistics_.repairs;
   const DotList dots = DotsOfVersions(quorum.merged());
   if (node == options_.self) {
-    std::ignore = store_.MergeCopy(request.ref(), quorum.merged(), dots, now.unix_ms);
+    std::ignore =
+        store_.MergeCopy(request.ref(), quorum.merged(), dots, now.unix_ms, Cause::kRepair);
     staged_ = true;
     return;
   }
@@ -735,7 +751,7 @@ void Node::Owe(NodeId owner, const Request& request, Time now) {
     Container copy;
     std::string_view encoded = request.copy;
     if (TakeFromMessage(encoded, copy))
-      std::ignore = store_.MergeCopy(request.ref(), copy, request.dots, now.unix_ms);
+      std::ignore = store_.MergeCopy(request.ref(), copy, request.dots, now.unix_ms, Cause::kMove);
   }
   if (ring_.Owns(owner, request.partition)) {
     AddHint(owner, request, now);
@@ -783,7 +799,7 @@ bool Node::SendCopy(const Request& request, const WriteQuorum& quorum,
   if (!request.delta.empty() && hint_for == kNoNode) return send_as(request.delta);
   if ((!request.is_sent && !request.copy.empty()) || PeekIsRoot(request.copy))
     return send_as(request.copy);
-  const auto container = store_.ReadContainer(request.ref());
+  const auto container = store_.LoadContainer(request.ref(), loaded_);
   if (!container) return false;
   if ((*container)->paging) return send_as(request.copy);  // it was cut since
   const bool is_there =
@@ -869,7 +885,8 @@ Refusal Node::ApplyCopy(const Replicate& message, Partition partition, Time now)
   if (message.delta) whole = store_.WholeCopyOf(message.ref, message.container, *message.delta);
   if (message.delta && !whole) return Refusal::kNeedsWhole;
   const Container& copy = whole ? whole->get() : message.container;
-  const auto applied = store_.MergeCopy(message.ref, copy, message.dots, now.unix_ms);
+  const Cause cause = message.id == RequestId{} ? Cause::kRepair : Cause::kCopy;
+  const auto applied = store_.MergeCopy(message.ref, copy, message.dots, now.unix_ms, cause);
   if (!applied) return applied.error();
   // Read repairs, which nobody waits for, and hints that are handed on tell of no use.
   const bool is_write = message.id != RequestId{} && !HintDelivery::IsDelivery(message.id);
@@ -926,7 +943,7 @@ void Node::On(NodeId from, const Read& message, Time now) {
     return;
   }
   staged_ |= message.term != kNoTerm && store_.promises().has_unstored();
-  const auto container = store_.ReadContainer(message.ref);
+  const auto container = store_.LoadContainer(message.ref, loaded_);
   ReadReply reply{.id = message.id, .complete = store_.IsComplete(partition)};
   if (!container) {
     reply.refusal = Refusal::kFailed;
@@ -938,7 +955,7 @@ void Node::On(NodeId from, const Read& message, Time now) {
     const bool tells = !reply.as_known && (!(*container)->context.empty() || (*container)->paging);
     if (tells) reply.container = **container;
     if (message.pages && (*container)->paging) {
-      auto told = TellPages(store_.pages(), *store_.large(), *message.pages);
+      auto told = TellPages(store_.pages(), *store_.LargeOf(loaded_), *message.pages);
       told ? void(reply.pages = *std::move(told)) : void(reply.refusal = told.error());
     }
   }
@@ -969,6 +986,10 @@ void Node::On(NodeId from, const ReadReply& message, Time now) {
     const bool is_owner = ring_.Owns(from, request->partition);
     if (is_owner) peers_.LearnActor(from, request->partition, message.actor);
     const Container* container = message.container ? &*message.container : nullptr;
+    std::optional<Container> with_pages;
+    if (message.pages && container != nullptr && !ring_.Owns(options_.self, request->partition)) {
+      container = &with_pages.emplace(Sync(*container, message.pages->pages));
+    }
     // A stand-in, and an owner that rebuilds, may hold what was deleted and forgotten (R14).
     const bool may_be_old =
         container != nullptr &&
@@ -979,16 +1000,13 @@ void Node::On(NodeId from, const ReadReply& message, Time now) {
     } else if (may_be_old && !is_owner && !quorum->outcome() && NoteOldHint(*request, *container)) {
       return Restart(*request, now);
     } else if (is_owner && message.complete && !message.as_known && request->old_hints) {
-      kept = request->old_hints->WithDeletions(message.container.value_or(Container()),
+      kept = request->old_hints->WithDeletions(container == nullptr ? Container() : *container,
                                                message.received);
     }
     if (kept) container = &*kept;
     if (!quorum->outcome() && request->attempt < kMostAttemptsForCleared &&
         DiffersInCleared(container, quorum->merged()))
       return Restart(*request, now);
-    if (message.pages && container != nullptr && !ring_.Owns(options_.self, request->partition)) {
-      container = &kept.emplace(Sync(*container, message.pages->pages));
-    }
     quorum->Answered(from,
                      {.container = container,
                       .complete = message.complete,

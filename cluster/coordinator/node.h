@@ -55,7 +55,7 @@
 #include "cluster/repair/shared_eviction.h"
 #include "cluster/repair/tombstone_collector.h"
 #include "cluster/replica/hints.h"
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
 
@@ -123,7 +123,7 @@ class Node {
   using Event = std::variant<ReadDone, WriteDone, ListDone, WaitDone, VerifyDone>;
 
   // `store` outlives it; self is a member of the ring.
-  Node(LocalStore& store, Ring ring, const Options& options);
+  Node(Replica& store, Ring ring, const Options& options);
   ~Node();
 
   NodeId self() const { return options_.self; }
@@ -190,7 +190,7 @@ class Node {
   std::expected<RequestId, std::variant<WriteOutcome, Busy>> BeginWrite(
       const KeyRef& ref, const Levels& levels, Time now, bool deletes = false, Term term = kNoTerm);
   // `dots`: of the writes that the store made for it; `copy`: the record with them, in its form in
-  // a message (LocalStore::minted and copy). The copies go out once they are committed.
+  // a message (Replica::minted and copy). The copies go out once they are committed.
   // The copies of writes with the same `step`, unless it is 0, reach each node as a whole.
   void Written(RequestId id, const DotList& dots, std::string_view copy, Time now,
                uint64_t step = 0, std::string_view delta = {});
@@ -223,7 +223,7 @@ class Node {
   int64_t NextDeadline() const;
 
   // What became of the turn's commit. `durable`: it is on disk, as it is whenever a write or a copy
-  // of the turn wanted it (LocalStore::synced), if there is a disk.
+  // of the turn wanted it (Replica::synced), if there is a disk.
   void Committed(bool committed, bool durable, Time now);
   // The store's batch has something of it: at the end of a turn, it waits for another one.
   bool has_staged() const { return staged_; }
@@ -354,6 +354,7 @@ class Node {
   bool JudgesForgotten(Partition partition) const {
     return ring_.Owns(options_.self, partition) && store_.IsComplete(partition);
   }
+  void NoteOwnHint(Request& request, const Candidates& candidates);
   static bool NoteOldHint(Request& request, const Container& record);
   void AddHint(NodeId owner, const Request& request, Time now);
   void AnswerOwnRead(Request& request, ReadQuorum& quorum, Time now);
@@ -425,7 +426,7 @@ class Node {
   void SendAnswers(bool committed, bool durable);
   void SendCopies(std::span<const RequestId> written, bool committed, bool durable, Time now);
 
-  LocalStore& store_;
+  Replica& store_;
   Ring ring_;
   Options options_;
   Peers peers_;
@@ -472,6 +473,7 @@ class Node {
   bool was_given_ring_ = false;
   bool is_alone_ = false;      // as the ring was given last
   bool owns_nothing_ = false;  // though it is in a cluster: it has not begun to own, or is to leave
+  Loaded loaded_;              // scratch, reused
   std::string encoded_;        // scratch, reused
   Statistics statistics_;
 };

@@ -10,23 +10,27 @@
 
 #include "cluster/record/dot_list.h"
 #include "cluster/record/owned_container.h"
+#include "cluster/record/received_dots.h"
 
 namespace cartwheel::cluster {
 
 class OldHints {
  public:
-  // Takes in a stand-in's record. Returns whether there are more dots to ask about now.
+  // Takes in a stand-in's record, with its pages. Returns whether there are more dots to ask about
+  // now.
   bool Add(const Container& record);
   const DotList& dots() const { return dots_; }
 
-  // `received`: those of dots() that the complete owner with this record has received. Returns its
-  // answer with the deletions that it has forgotten, or nullopt if there are none.
+  // `received`: those of dots() that the complete owner with this record and these pages has
+  // received. Returns its answer with the deletions that it has forgotten, or nullopt if there are
+  // none.
   std::optional<Container> WithDeletions(const Container& record,
                                          std::span<const Dot> received) const;
 
  private:
   OwnedContainer all_;
   DotList dots_;
+  ReceivedDots asked_;  // the same as dots_, for looking up
 };
 
 }  // namespace cartwheel::cluster

@@ -41,9 +41,9 @@ PageCatchUp::Taken PageCatchUp::Take(NodeId peer, const KeyRef& ref, Wanted& wan
     return {.next = told.is_all && reply.container ? Next::kCounts : Next::kFailed};
   const bool has_pages = !told.pages.paging->pages.empty();
   const bool merged = reply.container || has_pages;
-  if ((reply.container &&
-       !store_.MergeCopy(ref, *reply.container, DotsOfVersions(*reply.container), now_ms)) ||
-      (has_pages && !store_.MergeCopy(ref, told.pages, {}, now_ms))) {
+  if ((reply.container && !store_.MergeCopy(ref, *reply.container, DotsOfVersions(*reply.container),
+                                            now_ms, Cause::kRepair)) ||
+      (has_pages && !store_.MergeCopy(ref, told.pages, {}, now_ms, Cause::kRepair))) {
     return {Next::kFailed, merged};
   }
   LargeCollection* const large = store_.pages().Find(ref);

@@ -10,7 +10,7 @@
 #include <optional>
 #include <vector>
 
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/replica.h"
 #include "cluster/wire/message.h"
 
 namespace cartwheel::cluster {
@@ -30,7 +30,7 @@ class PageCatchUp {
     bool merged = false;  // the store has changed
   };
 
-  explicit PageCatchUp(LocalStore& store) : store_(store) {}
+  explicit PageCatchUp(Replica& store) : store_(store) {}
 
   // Returns nullopt while no replica is known to have pages.
   std::optional<PagesAsked> Question(NodeId peer, const KeyRef& ref, Wanted& wanted);
@@ -48,7 +48,7 @@ class PageCatchUp {
  private:
   bool MayAskForPlaces(const LargeCollection* large, const Wanted& wanted) const;
 
-  LocalStore& store_;
+  Replica& store_;
   uint32_t failures_ = 0;
   std::vector<std::pair<NodeId, RequestId>> waiting_;
 };

@@ -27,7 +27,7 @@
 #include "cluster/members/peers.h"
 #include "cluster/repair/handoff_cleanup.h"
 #include "cluster/repair/tombstone_collector.h"
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
 
@@ -41,7 +41,7 @@ class ActorRetirement {
   };
 
   // All outlive it.
-  ActorRetirement(LocalStore& store, const Ring& ring, TombstoneCollector& collector,
+  ActorRetirement(Replica& store, const Ring& ring, TombstoneCollector& collector,
                   const HandoffCleanup& cleanup, Peers& peers, NodeId self, const Options& options)
       : store_(store),
         ring_(ring),
@@ -77,7 +77,7 @@ class ActorRetirement {
   bool EndRound();
   void Close(Partition partition, const Actors& actors);
 
-  LocalStore& store_;
+  Replica& store_;
   const Ring& ring_;
   TombstoneCollector& collector_;
   const HandoffCleanup& cleanup_;

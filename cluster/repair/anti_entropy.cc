@@ -225,9 +225,9 @@ void AntiEntropy::On(NodeId from, const Swapped& message, Time now) {
                         store_.ActorOf(partition) == comparison->actor;
   if (!may_join) return Finish(*comparison, End::kFailed, now.monotonic_us);
   const bool of_refill = comparison->of_refill;
-  std::optional<LocalStore::Gone> gone;
-  if (of_refill && comparison->peer_rebuilds) gone = LocalStore::Gone::kWasRemoved;
-  if (of_refill && !comparison->peer_rebuilds) gone = LocalStore::Gone::kIsRestored;
+  std::optional<Replica::Gone> gone;
+  if (of_refill && comparison->peer_rebuilds) gone = Replica::Gone::kWasRemoved;
+  if (of_refill && !comparison->peer_rebuilds) gone = Replica::Gone::kIsRestored;
   const Joined joined = Join(from, gone, message.items, now.unix_ms);
   if (joined.refusal != Refusal::kNone) {
     return Finish(*comparison, End::kFailed, now.monotonic_us);
@@ -895,7 +895,7 @@ void AntiEntropy::On(NodeId from, const Swap& message, Time now) {
   }
   if (reply.refusal == Refusal::kNone) {
     const auto gone =
-        IsOfRefill(message.id) ? std::optional(LocalStore::Gone::kWasRemoved) : std::nullopt;
+        IsOfRefill(message.id) ? std::optional(Replica::Gone::kWasRemoved) : std::nullopt;
     const Joined joined = Join(from, gone, message.items, now.unix_ms);
     reply.refusal = joined.refusal;
     Opened& opened = opened_[{message.partition, from}];
@@ -911,15 +911,15 @@ void AntiEntropy::On(NodeId from, const Swap& message, Time now) {
 
 // ---- both
 
-LocalStore::Gone AntiEntropy::WhatIsGone(const Container& theirs) const {
+Replica::Gone AntiEntropy::WhatIsGone(const Container& theirs) const {
   const EvictionPolicy policy = options_.eviction_policy;
   const bool may_go = policy != EvictionPolicy::kNoEviction &&
                       (!TakesOnlyWhatExpires(policy) || GoneAt(theirs) != kNoExpiry);
-  return may_go ? LocalStore::Gone::kWasRemoved : LocalStore::Gone::kIsRestored;
+  return may_go ? Replica::Gone::kWasRemoved : Replica::Gone::kIsRestored;
 }
 
 // `gone`: of all; without it, what the policy says of each.
-AntiEntropy::Joined AntiEntropy::Join(NodeId from, std::optional<LocalStore::Gone> gone,
+AntiEntropy::Joined AntiEntropy::Join(NodeId from, std::optional<Replica::Gone> gone,
                                       const std::vector<Fetched::Item>& items, int64_t now_ms) {
   Joined all;
   for (const auto& [ref, container] : items) {

@@ -40,7 +40,7 @@
 #include "cluster/members/peers.h"
 #include "cluster/repair/partition_fetcher.h"
 #include "cluster/repair/tombstone_collector.h"
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
 
@@ -89,8 +89,8 @@ class AntiEntropy {
   };
 
   // All outlive it.
-  AntiEntropy(LocalStore& store, const Ring& ring, const TombstoneCollector& collector,
-              Peers& peers, NodeId self, const Options& options)
+  AntiEntropy(Replica& store, const Ring& ring, const TombstoneCollector& collector, Peers& peers,
+              NodeId self, const Options& options)
       : store_(store),
         ring_(ring),
         collector_(collector),
@@ -246,16 +246,16 @@ class AntiEntropy {
   Refusal MayAnswer(NodeId from, Partition partition, uint64_t epoch, RequestId id) const;
   void Same(NodeId from, const AskTree& message);
   bool IsOpen(NodeId from, Partition partition, RequestId id) const;
-  Joined Join(NodeId from, std::optional<LocalStore::Gone> gone,
+  Joined Join(NodeId from, std::optional<Replica::Gone> gone,
               const std::vector<Fetched::Item>& items, int64_t now_ms);
-  LocalStore::Gone WhatIsGone(const Container& theirs) const;
+  Replica::Gone WhatIsGone(const Container& theirs) const;
   bool IsOpenToAny(Partition partition) const;
   void KeepDeletionsOf(Partition partition);
   void Close(const Pair& pair);
   void Spend(uint64_t bytes, int64_t now_us);
   void Wake(int64_t at_us) { next_us_ = at_us < next_us_ ? at_us : next_us_; }
 
-  LocalStore& store_;
+  Replica& store_;
   const Ring& ring_;
   const TombstoneCollector& collector_;
   Peers& peers_;

@@ -98,7 +98,7 @@ void HandoffCleanup::On(NodeId from, const Fetched& message, int64_t now_us) {
 }
 
 bool HandoffCleanup::Walk(Partition partition, Left& left, Time now) {
-  std::vector<LocalStore::OwnerReceived> owners;
+  std::vector<Replica::OwnerReceived> owners;
   for (const NodeId owner : ring_.OwnersOf(partition)) {
     owners.push_back({owner, left.words.at(owner)});
   }

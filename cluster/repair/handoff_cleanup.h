@@ -19,7 +19,7 @@
 #include "cluster/base/node_id.h"
 #include "cluster/base/time.h"
 #include "cluster/members/peers.h"
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
 
@@ -37,7 +37,7 @@ class HandoffCleanup {
   static bool IsCleanup(RequestId id) { return (static_cast<uint64_t>(id) >> 61) == 1; }
 
   // All outlive it.
-  HandoffCleanup(LocalStore& store, const Ring& ring, Peers& peers, NodeId self,
+  HandoffCleanup(Replica& store, const Ring& ring, Peers& peers, NodeId self,
                  const Options& options)
       : store_(store), ring_(ring), peers_(peers), self_(self), options_(options) {}
 
@@ -70,7 +70,7 @@ class HandoffCleanup {
   bool Redirect(Time now);
   bool RedirectHintsOf(NodeId target, Time now);
 
-  LocalStore& store_;
+  Replica& store_;
   const Ring& ring_;
   Peers& peers_;
   NodeId self_;

@@ -65,7 +65,8 @@ std::optional<size_t> HintDelivery::Send(NodeId node, const Hint& hint, RequestI
   const auto parts = DecodeStoreKey(hint.store_key);
   if (!parts) return std::nullopt;
   const KeyRef ref{parts->database, parts->key};
-  const Container* const container = store_.ReadOwed(hint);
+  Loaded loaded;
+  const Container* const container = store_.LoadHinted(hint, loaded);
   if (container == nullptr) return std::nullopt;
   const Partition partition = PartitionOf(parts->slot);
   DotList dots = hint.dots;

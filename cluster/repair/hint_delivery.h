@@ -13,7 +13,7 @@
 #include "cluster/base/time.h"
 #include "cluster/members/peers.h"
 #include "cluster/replica/hints.h"
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
 
@@ -32,7 +32,7 @@ class HintDelivery {
   static bool IsDelivery(RequestId id) { return (static_cast<uint64_t>(id) & kIdBit) != 0; }
 
   // All outlive it.
-  HintDelivery(LocalStore& store, const Ring& ring, Peers& peers, const Options& options)
+  HintDelivery(Replica& store, const Ring& ring, Peers& peers, const Options& options)
       : store_(store), ring_(ring), peers_(peers), options_(options) {}
 
   // Sends what there is room for. Changes the store, for hints that have nothing to bring.
@@ -64,7 +64,7 @@ class HintDelivery {
   void SendTo(NodeId node, Target& target, int64_t now_us);
   std::optional<size_t> Send(NodeId node, const Hint& hint, RequestId id);
 
-  LocalStore& store_;
+  Replica& store_;
   const Ring& ring_;
   Peers& peers_;
   Options options_;

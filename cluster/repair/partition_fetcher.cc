@@ -342,7 +342,8 @@ Refusal PartitionFetcher::Take(const Fetched& message, Time now) {
   constexpr uint64_t kLeastCharged = 2048;
   uint64_t charged = 0;
   for (const auto& [ref, container] : message.items) {
-    const auto applied = store_.MergeCopy(ref, container, DotsShownBy(container), now.unix_ms);
+    const auto applied =
+        store_.MergeCopy(ref, container, DotsShownBy(container), now.unix_ms, Cause::kMove);
     if (!applied) return applied.error();
     const uint64_t bytes = ref.key.size() + BytesOf(container);
     bytes_ += bytes;

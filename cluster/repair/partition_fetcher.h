@@ -28,7 +28,7 @@
 #include "cluster/base/node_id.h"
 #include "cluster/base/time.h"
 #include "cluster/members/peers.h"
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
 
@@ -68,7 +68,7 @@ class PartitionFetcher {
   static bool IsFetch(RequestId id) { return (static_cast<uint64_t>(id) >> 61) == 2; }
 
   // All outlive it.
-  PartitionFetcher(LocalStore& store, const Ring& ring, Peers& peers, NodeId self,
+  PartitionFetcher(Replica& store, const Ring& ring, Peers& peers, NodeId self,
                    const Options& options)
       : store_(store), ring_(ring), peers_(peers), self_(self), options_(options) {}
 
@@ -137,7 +137,7 @@ class PartitionFetcher {
   int64_t WhenAllowed(int64_t now_us) const;
   void Spend(uint64_t bytes, int64_t now_us);
 
-  LocalStore& store_;
+  Replica& store_;
   const Ring& ring_;
   Peers& peers_;
   NodeId self_;

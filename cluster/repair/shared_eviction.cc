@@ -18,7 +18,7 @@ std::vector<Evict::Item> ItemsOf(const std::vector<Evictor::Doomed>& doomed) {
   return items;
 }
 
-uint64_t ColdnessIn(LocalStore& store, const Evictor::Doomed& doomed, Time now) {
+uint64_t ColdnessIn(Replica& store, const Evictor::Doomed& doomed, Time now) {
   const uint64_t hash = UseHashOf(KeyRef{doomed.database, doomed.key});
   return store.evictor().usage().ColdnessOf(hash, now.unix_ms);
 }

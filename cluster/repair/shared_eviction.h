@@ -35,7 +35,7 @@
 #include "cluster/base/time.h"
 #include "cluster/members/peers.h"
 #include "cluster/repair/tombstone_collector.h"
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
 
@@ -78,7 +78,7 @@ class SharedEviction {
   };
 
   // All outlive it.
-  SharedEviction(LocalStore& store, const Ring& ring, TombstoneCollector& collector, Peers& peers,
+  SharedEviction(Replica& store, const Ring& ring, TombstoneCollector& collector, Peers& peers,
                  NodeId self, const Options& options)
       : store_(store),
         ring_(ring),
@@ -146,7 +146,7 @@ class SharedEviction {
   void TellUses();
   void Wake(int64_t at_us) { next_us_ = at_us < next_us_ ? at_us : next_us_; }
 
-  LocalStore& store_;
+  Replica& store_;
   const Ring& ring_;
   TombstoneCollector& collector_;
   Peers& peers_;

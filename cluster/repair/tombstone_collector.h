@@ -18,7 +18,7 @@
 
 #include "cluster/members/peers.h"
 #include "cluster/record/bases.h"
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
 
@@ -40,7 +40,7 @@ class TombstoneCollector {
   };
 
   // All outlive it.
-  TombstoneCollector(LocalStore& store, const Ring& ring, Peers& peers, NodeId self,
+  TombstoneCollector(Replica& store, const Ring& ring, Peers& peers, NodeId self,
                      const Options& options)
       : store_(store), ring_(ring), peers_(peers), self_(self), options_(options) {}
 
@@ -84,7 +84,7 @@ class TombstoneCollector {
   size_t CompleteNext();
   std::vector<NodeId> OtherOwnersOf(Partition partition) const;
 
-  LocalStore& store_;
+  Replica& store_;
   const Ring& ring_;
   Peers& peers_;
   NodeId self_;

@@ -236,7 +236,10 @@ Evictor::Left Evictor::LetGo(const KeyRef& ref, std::span<const Dot> chosen, con
       has_doomed_count(container.counter) ||
       std::ranges::any_of(container.element_counters, has_doomed_count, &ElementCounter::counter);
   Left left;
-  if (has_any) left.evicted = Describe(now_ms);
+  if (has_any) {
+    left.evicted = Describe(now_ms);
+    records_->feed().Note(ref, left.evicted->was_shown ? Cause::kEvicted : Cause::kExpired);
+  }
   const bool is_early = NoteEarly(dots);
   if (!has_any && !is_early) return {};
   const auto gone = std::ranges::remove_if(container.versions, is_doomed);
@@ -270,6 +273,8 @@ Evictor::Left Evictor::LetGoOfPages(std::span<const Dot> dots, int64_t now_ms) {
   if (!root.IsDeleted()) {
     left.evicted = Describe(now_ms);
     left.evicted->bytes += large.directory.bytes();
+    records_->feed().Note(record_.ref(),
+                          left.evicted->was_shown ? Cause::kEvicted : Cause::kExpired);
   }
   DropRemovedAtPeer(root, nullptr, doomed);
   records_->Save(record_, now_ms);

@@ -11,6 +11,7 @@ std::vector<Reaper::Reaped> Reaper::Reap(int64_t now_ms, size_t limit) {
   const std::vector<std::string> entries = expiries.Expired(records_->ExpiredForAll(now_ms), limit);
   for (const std::string& entry : entries) {
     if (records_->LoadExpiring(entry, record_) && Take(now_ms)) {
+      records_->feed().Note(record_.ref(), Cause::kExpired);
       reaped.push_back({record_.database(), std::string(record_.key())});
     }
     if (!records_->ownership().alone) expiries.PassOver(entry);

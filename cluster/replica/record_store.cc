@@ -5,6 +5,7 @@
 #include "cluster/record/hlc.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/replica/database_walk.h"
+#include "cluster/replica/key_walk.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -37,6 +38,18 @@ bool RecordStore::IsComplete(Partition partition) const {
 
 void RecordStore::NoteLoss(Partition partition, std::string_view store_key) {
   if (!ownership_.alone && ownership_.Owns(partition)) losses_.Note(partition, store_key);
+}
+
+void RecordStore::RotateAll() {
+  vnodes_.RotateAll();
+  for (Partition partition = 0; partition < kPartitions; ++partition) NoteEarlierRecords(partition);
+  if (ownership_.alone) vnodes_.MarkAllComplete();
+}
+
+void RecordStore::NoteEarlierRecords(Partition partition) {
+  KeyWalk walk(*this, partition);
+  walk.SeekFirst();
+  holds_earlier_[partition] = walk.AtKey();
 }
 
 void RecordStore::Recount(const DatabaseCounts& counts) {

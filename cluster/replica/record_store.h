@@ -17,6 +17,7 @@
 #include "cluster/record/merkle_tree.h"
 #include "cluster/record/packed_elements.h"
 #include "cluster/record/store_key.h"
+#include "cluster/replica/change_feed.h"
 #include "cluster/replica/counts.h"
 #include "cluster/replica/expiry_index.h"
 #include "cluster/replica/losses.h"
@@ -62,6 +63,7 @@ struct StoredRecord {
   bool is_page() const { return IsPageKey(store_key); }
   Database database() const;
   std::string_view key() const;
+  KeyRef ref() const { return {database(), key()}; }
 };
 
 class RecordStore {
@@ -112,6 +114,13 @@ class RecordStore {
   void NoteLoss(Partition partition, std::string_view store_key);
   Losses& losses() { return losses_; }
   const Losses& losses() const { return losses_; }
+  // The disk went back in time as a whole. All partitions go on under new actors, and rebuild.
+  void RotateAll();
+  // The partition begins to rebuild. This notes whether it has records from before.
+  void NoteEarlierRecords(Partition partition);
+  bool HoldsEarlierRecords(Partition partition) const {
+    return holds_earlier_[partition] || losses_.HasAny(partition);
+  }
   // Takes the place of counts that damage has made wrong.
   void Recount(const DatabaseCounts& counts);
 
@@ -137,6 +146,7 @@ class RecordStore {
   const ActorTable& ActorsOf(Partition partition) { return vnodes_.ActorsOf(partition); }
   Trees& trees() { return trees_; }
   const Trees& trees() const { return trees_; }
+  ChangeFeed& feed() { return feed_; }
   ExpiryIndex& expiries() { return expiries_; }
   storage::Engine& engine() const { return *engine_; }
 
@@ -158,7 +168,9 @@ class RecordStore {
   Losses losses_{*engine_, vnodes_};
   Trees trees_;
   Ownership ownership_;
+  ChangeFeed feed_;
   PartitionSet keeps_deletions_;
+  PartitionSet holds_earlier_;
   DatabaseCounts counts_;
   DatabaseCounts committed_counts_;
   // Records without counts are damage at the next start, also where all counts are 0.

@@ -1,22 +1,342 @@
-// LocalStore as one replica of several: copies from other nodes, what it owes them, what it
-// compares with them, and records that all of them have.
+#include "cluster/replica/replica.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "cluster/record/apply.h"
+#include "cluster/record/container_codec.h"
 #include "cluster/record/pages.h"
 #include "cluster/record/removed.h"
 #include "cluster/record/shown_dots.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/store_key.h"
+#include "cluster/replica/database_walk.h"
 #include "cluster/replica/key_walk.h"
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/key_writer.h"
 #include "cluster/replica/page_merger.h"
+#include "cluster/replica/salvage.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
+namespace {
 
-void LocalStore::SetOwnership(const Ownership& now) {
+using storage::Keyspace;
+
+// Of engine steps per key asked for in a scan, as Redis allows empty buckets per element.
+constexpr size_t kScanStepsPerKey = 10;
+// A page is one message between nodes.
+constexpr size_t kMaxPageBytes = 1UL << 20;
+
+storage::Error CountsError(storage::Engine& engine, CountsFault fault) {
+  const std::string what = std::string(engine.name()) + " store: the counts of its keys ";
+  if (fault == CountsFault::kNewerFormat) {
+    return {storage::Error::Kind::kNewerFormat,
+            what + "were written by a later version; start that version on this store"};
+  }
+  return {storage::Error::Kind::kCorrupt, what + "are damaged; restore the store from a copy"};
+}
+
+}  // namespace
+
+Replica::Replica(storage::Engine& engine, const DatabaseCounts& counts, const Options& options,
+                 bool is_new)
+    : records_(std::make_unique<RecordStore>(engine, counts, options.actor_seed, options.ownership,
+                                             damage_)),
+      hints_(std::make_unique<Hints>(engine)),
+      promises_(std::make_unique<Promises>(engine)),
+      pages_(std::make_unique<PageStore>(*records_, *hints_, options.actor_seed << 1 | 1)),
+      page_work_(std::make_unique<PageWork>(*pages_)),
+      evictor_(*pages_),
+      reaper_(*pages_),
+      reader_(*pages_),
+      items_(*pages_),
+      runs_(engine, options.start, options.always_durable) {
+  if (options.may_have_lost_writes || !damage_.empty()) Salvage(*pages_);
+  const bool lost = options.may_have_lost_writes || (is_new && !ownership().alone);
+  if (options.may_have_lost_writes && !ownership().alone) {
+    for (Partition partition = 0; partition < kPartitions; ++partition)
+      records_->losses().NoteAll(partition);
+  } else if (lost || runs_.past() == Past::kMayLack) {
+    vnodes().RotateAll();
+  } else if (runs_.past() == Past::kMayBeOld) {
+    vnodes().TakeNewActors();
+  }
+  for (const Partition partition : promises_->Load()) {
+    damage_.push_back("partition " + std::to_string(partition) + ": the term that it promised");
+    vnodes().Rotate(partition);
+  }
+  for (Partition partition = 0; partition < kPartitions; ++partition)
+    records_->NoteEarlierRecords(partition);
+  TakeOwnership(options.ownership, is_new);
+}
+
+Replica::Replica(Replica&& other) noexcept = default;
+Replica& Replica::operator=(Replica&& other) noexcept = default;
+
+Replica::~Replica() = default;
+
+void Replica::TakeOwnership(const Ownership& now, bool is_new) {
+  const auto stored = engine().Get(Keyspace::kMeta, kOwnershipKey);
+  const auto before = stored ? DecodeOwnership(*stored) : std::nullopt;
+  if (stored && !before) {
+    damage_.emplace_back("which partitions this node owned: all go on under new actors");
+    vnodes().RotateAll();
+  }
+  if (before && !is_new) {
+    records_->SetOwnership(*before);
+    return SetOwnership(now);
+  }
+  ownership_due_ = !now.alone;
+  if (now.alone) vnodes().MarkAllComplete();
+}
+
+std::expected<Replica, storage::Error> Replica::Open(storage::Engine& engine,
+                                                     const Options& options) {
+  const auto stored = engine.Get(Keyspace::kMeta, kCountsKey);
+  if (!stored) {
+    const auto cursor = engine.NewCursor(Keyspace::kData);
+    cursor->Seek({});
+    if (cursor->Valid()) return std::unexpected(CountsError(engine, CountsFault::kDamaged));
+    return Replica(engine, {}, options, true);
+  }
+  const auto counts = DecodeCounts(*stored);
+  if (!counts) return std::unexpected(CountsError(engine, counts.error()));
+  return Replica(engine, *counts, options, false);
+}
+
+bool Replica::IsEmpty() const {
+  const auto cursor = engine().NewCursor(Keyspace::kData);
+  cursor->Seek({});
+  return !cursor->Valid();
+}
+
+// ---- reading
+
+void Replica::LoadPacked(const KeyRef& ref, StoredRecord& record) {
+  EncodeStoreKey(ref, record.store_key);
+  records_->LoadPacked(record);
+}
+
+Replica::Shown Replica::Look(Loaded& loaded, int64_t now_ms) {
+  const StoredRecord& record = loaded.record;
+  loaded.siblings.clear();
+  if (record.state == StoredRecord::State::kDamaged) return std::unexpected(record.fault);
+  if (record.state == StoredRecord::State::kAbsent) return std::nullopt;
+  if (const PackedElements& packed = record.packed; !packed.empty()) {
+    if (IsExpired(packed.expire_at, now_ms)) return std::nullopt;
+    return Value{
+        .type = packed.type(), .bytes = {}, .expire_at = packed.expire_at, .written_at_ms = now_ms};
+  }
+  if (record.container.versions.size() > 1) ListHeads(record.container, now_ms, loaded.siblings);
+  auto value = ShownValue(record.container, now_ms, text_);
+  if (value && value->bytes.data() == text_.data()) value->bytes = texts_.emplace_back(text_);
+  return value;
+}
+
+Replica::Shown Replica::Load(const KeyRef& ref, int64_t now_ms, Loaded& out, Items items) {
+  LoadPacked(ref, out.record);
+  if (items == Items::kUnpacked) records_->Unpack(out.record);
+  return Look(out, now_ms);
+}
+
+void Replica::Prefetch(std::span<const KeyRef> keys) {
+  if (prefetched_keys_.size() < keys.size()) prefetched_keys_.resize(keys.size());
+  prefetched_views_.clear();
+  for (size_t i = 0; i < keys.size(); ++i) {
+    std::string& store_key = prefetched_keys_[i];
+    EncodeStoreKey(keys[i], store_key);
+    prefetched_views_.emplace_back(store_key);
+    const Partition partition = PartitionOf(SlotIn(store_key));
+    vnodes().Prefetch(partition);
+    records_->trees().Prefetch(partition, store_key);
+  }
+  engine().Prefetch(Keyspace::kData, prefetched_views_);
+}
+
+void Replica::PrefetchPages(const std::function<std::string_view(size_t, Type)>& item_of) {
+  boost::container::small_vector<std::pair<const LargeCollection*, ItemPlace>, 16> items;
+  for (size_t i = 0; i < prefetched_views_.size(); ++i) {
+    const LargeCollection* const large = pages_->open().Find(prefetched_views_[i]);
+    if (large == nullptr || large->type <= Type::kList) continue;
+    const std::string_view item = item_of(i, large->type);
+    if (item.empty()) continue;
+    large->directory.Prefetch(items.emplace_back(large, ItemPlaceOf(large->type, item)).second);
+  }
+  prefetched_views_.clear();
+  for (const auto& [large, place] : items) {
+    std::string& store_key = prefetched_keys_[prefetched_views_.size()];
+    EncodePageKey(large->store_key, large->directory.At(place).range, store_key);
+    prefetched_views_.emplace_back(store_key);
+  }
+  if (!items.empty()) engine().Prefetch(Keyspace::kData, prefetched_views_);
+}
+
+std::expected<const Container*, ContainerFault> Replica::LoadContainer(const KeyRef& ref,
+                                                                       Loaded& out) {
+  StoredRecord& record = out.record;
+  LoadPacked(ref, record);
+  records_->Unpack(record);
+  if (record.state == StoredRecord::State::kDamaged) return std::unexpected(record.fault);
+  return &record.container;
+}
+
+size_t Replica::RecordBytes(const KeyRef& ref) {
+  EncodeStoreKey(ref, loaded_.record.store_key);
+  const auto record = engine().Get(Keyspace::kData, loaded_.record.store_key);
+  return record ? record->size() : 0;
+}
+
+// ---- writing
+
+void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const WriteOptions& options,
+                    Loaded& buffer, Effect& out) {
+  using Kind = Change::Kind;
+  StoredRecord& record = buffer.record;
+  KeyWriter writer(*pages_, items_, clock_, record, options, out);
+  bool is_loaded = options.is_loaded;
+  for (const Change& change : changes) {
+    const Kind kind = change.kind();
+    if (kind == Kind::kNone) continue;
+    const bool is_as_read = std::exchange(is_loaded, false);
+    if (!is_as_read) LoadPacked(ref, record);
+    // Copies and trees are made of all that is there.
+    const bool needs_all = !is_alone() || records_->trees().Follows(record.partition());
+    const bool is_of_few = kind == Kind::kElements && ItemWriter::IsOfFew(change.elements());
+    if (needs_all || options.seen != nullptr || !is_of_few) records_->Unpack(record);
+    records_->PrepareToChange(record);
+    const Shown shown = Look(buffer, options.now_ms);
+    if (buffer.siblings.size() > 1 && (kind == Kind::kPut || kind == Kind::kDelete))
+      out.replaced = buffer.siblings;
+    if (kind != Kind::kDelete) evictor_.NoteWrite(record, options.now_ms);
+    writer.Make(change, {.type = shown && *shown ? std::optional((*shown)->type) : std::nullopt,
+                         .is_damaged = !shown,
+                         .is_as_read = is_as_read});
+  }
+  if (out.is_visible) records_->feed().Note(ref, Cause::kWrite);
+}
+
+void Replica::Confirm(const KeyRef& ref, const WriteOptions& options, Effect& out) {
+  EncodeStoreKey(ref, loaded_.record.store_key);
+  records_->LoadToChange(loaded_.record);
+  KeyWriter(*pages_, items_, clock_, loaded_.record, options, out).Confirm();
+}
+
+// A node without peers is its own majority.
+DecisionNumber Replica::TokenFor(const KeyRef& ref, Decision decision, int64_t now_ms) {
+  if (IsPlanted(Mutation::kTakesTokensFromClock)) return clock_.Next(now_ms).bits;
+  if (!is_alone()) return decision.number;
+  const Partition partition = PartitionOfKey(ref.key);
+  if (!promises_->HasNumbersLeft(partition)) {
+    promises_->Promise(partition, TermAfter(promises_->promised(partition), now_ms));
+    promises_->Hold(partition);
+  }
+  return promises_->Draw(partition);
+}
+
+const Container* Replica::LoadIfDecided(const KeyRef& ref, Partition partition, Loaded& out) {
+  if (promises_->promised(partition) == kNoTerm) return nullptr;
+  LoadPacked(ref, out.record);
+  return out.packed() == nullptr && out.container().IsDecided() ? &out.container() : nullptr;
+}
+
+// ---- whole databases
+
+void Replica::Flush(Database database) {
+  const bool is_all = records_->EraseDatabase(database, pages_->has_any());
+  pages_->ForgetDatabase(is_all ? std::nullopt : std::optional(database));
+  if (is_all) hints_->Clear();
+  records_->feed().Note({database, {}}, Cause::kDatabaseFlushed);
+}
+
+void Replica::FlushAll() {
+  records_->EraseAll();
+  pages_->ForgetDatabase(std::nullopt);
+  hints_->Clear();
+  records_->feed().Note({}, Cause::kAllFlushed);
+}
+
+// ---- listing
+
+// Whether a listing shows the key. A record that cannot be read is listed, so that it can be found
+// and deleted; only a record that says it expired has to prove it.
+bool Replica::IsListed(const DatabaseWalk& walk, int64_t now_ms) {
+  if (!PeekMayBeHidden(walk.record())) return true;
+  const ActorTable& actors = records_->ActorsOf(PartitionOf(SlotAt(walk.place())));
+  Container& container = loaded_.record.container;
+  const auto decoded = DecodeStored(walk.store_key(), walk.record(), actors, container);
+  return !decoded || ShownValue(container, now_ms, text_).has_value();
+}
+
+KeyPage Replica::List(Database database, ScanPlace from, ScanPlace until, size_t count,
+                      int64_t now_ms) {
+  KeyPage page{.next = until, .keys = {}};
+  if (counts(database).keys == 0) return page;
+  constexpr size_t kMaxCount = DatabaseWalk::kUnbounded / kScanStepsPerKey;
+  count = std::clamp<size_t>(count, 1, kMaxCount);
+  DatabaseWalk walk(engine(), database, count * kScanStepsPerKey);
+  std::optional<ScanPlace> last;
+  size_t bytes = 0;
+  for (walk.Seek(from); walk.AtKey() && walk.place() < until; walk.Next()) {
+    const bool full = page.keys.size() >= count || bytes >= kMaxPageBytes || walk.Spent();
+    // Going on is possible between places only, and at least one is passed in every call.
+    if (full && last && walk.place() != *last) break;
+    last = walk.place();
+    if (!IsListed(walk, now_ms)) continue;
+    page.keys.emplace_back(walk.key());
+    bytes += page.keys.back().size();
+  }
+  page.next = std::min(walk.place(), until);
+  return page;
+}
+
+// ---- the commit
+
+storage::Result<Replica::Committed> Replica::Commit() {
+  if (!keeps_borrowed_) {
+    for (const std::string& store_key : borrowed_) DropBorrowed(store_key);
+    borrowed_.clear();
+  }
+  pages_->Stage();
+  promises_->Stage();
+  records_->StageCounts();
+  const bool mark_run = runs_.Stage();
+  if (ownership_due_) engine().Put(Keyspace::kMeta, kOwnershipKey, EncodeOwnership(ownership()));
+  vnodes().Stage();
+  auto committed = engine().Commit();
+  const bool was_synced = std::exchange(syncs_next_commit_, false);
+  records_->Settle(committed.has_value());
+  pages_->OnCommit(committed.has_value());
+  hints_->Settle(committed.has_value());
+  texts_.clear();
+  items_.OnCommit();
+  if (committed) {
+    ownership_due_ = false;
+    runs_.Committed();
+    promises_->Committed();
+  }
+  if (committed && mark_run) {
+    committed = engine().Sync();
+    if (committed) runs_.Marked();
+  }
+  GiveBackLarge(loaded_.record.store_key);
+  evictor_.OnCommit();
+  reaper_.OnCommit();
+  if (!committed) records_->feed().Note({}, Cause::kCommitFailed);
+  const std::span<const KeyEvent> feed = records_->feed().EndTurn();
+  if (!committed) return std::unexpected(std::move(committed).error());
+  return Committed{.feed = feed, .was_synced = was_synced};
+}
+
+storage::Result<void> Replica::MarkEnd() {
+  if (const auto committed = Commit(); !committed) return std::unexpected(committed.error());
+  if (!runs_.StageEnd()) return {};
+  if (auto committed = engine().Commit(); !committed) return committed;
+  return engine().Sync();
+}
+
+// ---- one replica of several
+
+void Replica::SetOwnership(const Ownership& now) {
   pages_->open().ForEach([&](LargeCollection& large) {
     if (!now.Owns(large.partition())) large.told.clear();
   });
@@ -35,44 +355,31 @@ void LocalStore::SetOwnership(const Ownership& now) {
     if (!now.Owns(partition)) continue;
     if (before.Owns(partition) && !begins_to_arrive(partition)) continue;
     vnodes().Renew(partition);
-    NoteEarlierRecords(partition);
+    records_->NoteEarlierRecords(partition);
   }
 }
 
-// The disk went back as a whole, whatever showed it.
-void LocalStore::RotateAll() {
-  vnodes().RotateAll();
-  for (Partition partition = 0; partition < kPartitions; ++partition) NoteEarlierRecords(partition);
-  if (ownership().alone) vnodes().MarkAllComplete();
-}
-
-bool LocalStore::RotateIfBehind(Partition partition, const ReceivedDots& received) {
+bool Replica::RotateIfBehind(Partition partition, const ReceivedDots& received) {
   const ActorId actor = VnodeOf(partition).actor;
   const uint64_t highest = actor == ActorId{} ? 0 : received.HighestOf(actor);
   if (highest == 0 || !vnodes().IsBehind(partition, Dot{actor, highest})) return false;
   if (received.IsClosed(actor)) {  // for an actor that is no longer in use (actor_retirement.h)
     vnodes().Rotate(partition);
-    NoteEarlierRecords(partition);
+    records_->NoteEarlierRecords(partition);
   } else {
-    RotateAll();
+    records_->RotateAll();
   }
   return true;
 }
 
-bool LocalStore::RotateIfPast(const Run& told) {
+bool Replica::RotateIfPast(const Run& told) {
   if (!runs_.IsLater(told)) return false;
   runs_.Follow(told);
-  RotateAll();
+  records_->RotateAll();
   return true;
 }
 
-void LocalStore::NoteEarlierRecords(Partition partition) {
-  KeyWalk walk(*records_, partition);
-  walk.SeekFirst();
-  holds_earlier_[partition] = walk.AtKey();
-}
-
-OwnerWord LocalStore::WordOn(Partition partition, bool with_promise) {
+OwnerWord Replica::WordOn(Partition partition, bool with_promise) {
   ActorOf(partition);  // an owner that has received nothing says so, too
   OwnerWord word = WordOf(VnodeOf(partition));
   if (with_promise) word.promised = promises_->promised(partition);
@@ -81,103 +388,125 @@ OwnerWord LocalStore::WordOn(Partition partition, bool with_promise) {
 
 // ---- copies
 
-std::expected<bool, Refusal> LocalStore::MergeCopy(const KeyRef& ref, const Container& copy,
-                                                   std::span<const Dot> dots, int64_t now_ms,
-                                                   const Floor& floor) {
+std::expected<bool, Refusal> Replica::MergeCopy(const KeyRef& ref, const Container& copy,
+                                                std::span<const Dot> dots, int64_t now_ms,
+                                                Cause cause, const Floor& floor) {
   if (refuses_values_ && !copy.IsDeleted()) return std::unexpected(Refusal::kFull);
   if (page_work_->IsHeld(ref)) return std::unexpected(Refusal::kBusy);
   ObserveClocks(copy, now_ms);
-  EncodeStoreKey(ref, record_.store_key);
-  records_->LoadToChange(record_);
-  if (record_.state == StoredRecord::State::kDamaged) DropDamaged();
-  const Shown shown_before = Look(record_, now_ms);
+  EncodeStoreKey(ref, loaded_.record.store_key);
+  records_->LoadToChange(loaded_.record);
+  if (loaded_.record.state == StoredRecord::State::kDamaged) DropDamaged();
+  const Shown shown_before = Look(loaded_, now_ms);
   if (!shown_before) return std::unexpected(Refusal::kFailed);
-  const Partition partition = record_.partition();
+  const Partition partition = loaded_.record.partition();
   const bool behind =
       vnodes().IsBehind(partition, copy.context) ||
       std::ranges::any_of(dots, [&](Dot dot) { return vnodes().IsBehind(partition, dot); });
-  if (behind) RotateAll();
+  if (behind) records_->RotateAll();
   ObserveTerm(partition, copy);
-  if (Owns(partition) && ReplacesAll(copy, record_.container, VnodeOf(partition).received)) {
+  if (Owns(partition) && ReplacesAll(copy, loaded_.record.container, VnodeOf(partition).received)) {
     ReceiveAll(partition, copy.context, dots);
     const bool changed = ShownValue(copy, now_ms, text_) != *shown_before;
-    record_.container.versions = copy.versions;
-    record_.container.context = copy.context;
-    records_->Save(record_, now_ms);
+    NoteMerged(copy, cause);
+    loaded_.record.container.versions = copy.versions;
+    loaded_.record.container.context = copy.context;
+    records_->Save(loaded_.record, now_ms);
     return changed;
   }
-  if (copy.paging || record_.container.paging) {
-    const auto paged = MergePaged(copy, dots, std::nullopt, now_ms, kNoNode);
+  if (copy.paging || loaded_.record.container.paging) {
+    const auto paged = MergePaged(copy, dots, std::nullopt, now_ms, kNoNode, cause);
     if (!paged) return std::unexpected(paged.error());
     return paged->changed;
   }
   LookForLoss(copy, now_ms);
-  auto merged = Merge(record_, copy, floor);
+  auto merged = Merge(loaded_.record, copy, floor);
   if (merged && BytesOf(*merged) > kMostRecordBytes) return std::unexpected(Refusal::kFull);
   ReceiveAll(partition, copy.context, dots);
   if (!merged && !copy.IsDeleted() && IsComplete(partition)) doubted_.push_back(partition);
-  const bool exists = record_.state != StoredRecord::State::kAbsent;
-  const bool nothing_new = !merged || (exists && *merged == record_.container);
+  const bool exists = loaded_.record.state != StoredRecord::State::kAbsent;
+  const bool nothing_new = !merged || (exists && *merged == loaded_.record.container);
   if (nothing_new) return false;
   const bool changed = ShownValue(*merged, now_ms, text_) != *shown_before;
-  record_.container = *std::move(merged);
-  if (ownership().alone && record_.container.IsDeleted()) {
-    records_->Erase(record_);
+  NoteMerged(*merged, cause);
+  loaded_.record.container = *std::move(merged);
+  if (ownership().alone && loaded_.record.container.IsDeleted()) {
+    records_->Erase(loaded_.record);
   } else {
-    records_->Save(record_, now_ms);
+    records_->Save(loaded_.record, now_ms);
   }
   return changed;
 }
 
-// Of the record at hand. Its partition rebuilds, so other replicas can bring all that it had.
-void LocalStore::DropDamaged() {
-  if (is_alone() || !Owns(record_.partition())) return;
-  pages_->Adopt(record_);
-  record_.container.paging ? void(records_->Save(record_, 0)) : records_->Erase(record_);
-  records_->LoadToChange(record_);
+// Before the record at hand becomes `merged`. A tombstone that only grows shows nothing new.
+void Replica::NoteMerged(const Container& merged, Cause cause) {
+  const bool was_live = loaded_.record.state == StoredRecord::State::kDamaged ||
+                        !loaded_.record.container.IsDeleted();
+  if (IsPlanted(Mutation::kKeepsRepairsSecret) && cause == Cause::kRepair) return;
+  if (was_live || !merged.IsDeleted()) records_->feed().Note(loaded_.record.ref(), cause);
 }
 
-void LocalStore::MarkRebuilt(Partition partition) {
+// Erases a record that was loaded to be changed, and that only other nodes hold from now on.
+void Replica::EraseMoved(StoredRecord& record) {
+  if (record.state == StoredRecord::State::kAbsent) return;
+  records_->feed().Note(record.ref(), Cause::kMove);
+  pages_->EraseRecord(record);
+}
+
+// Of the record at hand. Its partition rebuilds, so other replicas can bring all that it had.
+void Replica::DropDamaged() {
+  if (is_alone() || !Owns(loaded_.record.partition())) return;
+  records_->feed().Note(loaded_.record.ref(), Cause::kRepair);
+  pages_->Adopt(loaded_.record);
+  loaded_.record.container.paging ? void(records_->Save(loaded_.record, 0))
+                                  : records_->Erase(loaded_.record);
+  records_->LoadToChange(loaded_.record);
+}
+
+void Replica::MarkRebuilt(Partition partition) {
   for (std::string& store_key : records_->losses().TakeNoted(partition)) {
     const auto parts = DecodeStoreKey(store_key);
     if (!parts || PartitionOf(parts->slot) != partition) continue;
     const std::optional<PageRange> page = parts->page;
-    record_.store_key = std::move(store_key);
-    records_->LoadToChange(record_);
-    if (record_.state != StoredRecord::State::kDamaged) continue;
+    loaded_.record.store_key = std::move(store_key);
+    records_->LoadToChange(loaded_.record);
+    if (loaded_.record.state != StoredRecord::State::kDamaged) continue;
     if (!page) {
       DropDamaged();
       continue;
     }
+    records_->feed().Note(loaded_.record.ref(), Cause::kRepair);
     // A damaged store key may name no page, or one that is stored under its right key too.
-    const LargeCollection* const large = pages_->Find({record_.database(), record_.key()});
+    const LargeCollection* const large =
+        pages_->Find({loaded_.record.database(), loaded_.record.key()});
     std::string listed;
     if (large != nullptr)
       EncodePageKey(large->store_key, large->directory.At(page->first).range, listed);
-    listed == record_.store_key ? pages_->EraseRecord(record_) : records_->Erase(record_);
+    listed == loaded_.record.store_key ? pages_->EraseRecord(loaded_.record)
+                                       : records_->Erase(loaded_.record);
   }
   MarkComplete(partition);
 }
 
 // Before the received dots decide that something of `theirs` was removed from the record at hand.
-void LocalStore::LookForLoss(const Container& theirs, int64_t now_ms) {
-  const Partition partition = record_.partition();
+void Replica::LookForLoss(const Container& theirs, int64_t now_ms) {
+  const Partition partition = loaded_.record.partition();
   if (!is_alone() && Owns(partition) &&
-      HasLost(theirs, record_.container, VnodeOf(partition).received))
-    records_->losses().LookAround(record_.store_key, now_ms);
+      HasLost(theirs, loaded_.record.container, VnodeOf(partition).received))
+    records_->losses().LookAround(loaded_.record.store_key, now_ms);
 }
 
 // The context of a root says nothing about items, and pages come in by MergeCopy.
-Container LocalStore::WithoutForgotten(const KeyRef& ref, Container theirs, int64_t now_ms) {
-  if (!ReadContainer(ref) || record_.container.paging) return theirs;
+Container Replica::WithoutForgotten(const KeyRef& ref, Container theirs, int64_t now_ms) {
+  if (!LoadContainer(ref, loaded_) || loaded_.record.container.paging) return theirs;
   LookForLoss(theirs, now_ms);
-  DropForgotten(theirs, record_.container, VnodeOf(record_.partition()).received);
+  DropForgotten(theirs, loaded_.record.container, VnodeOf(loaded_.record.partition()).received);
   return theirs;
 }
 
 // A version that a broken clock has stamped is taken in like any other: it was acknowledged, and
 // the stamp only says which of several siblings is shown.
-void LocalStore::ObserveClocks(const Container& copy, int64_t now_ms) {
+void Replica::ObserveClocks(const Container& copy, int64_t now_ms) {
   for (const Version& version : copy.versions) clock_.Observe(version.hlc, now_ms);
   for (const Element& element : copy.elements) clock_.Observe(element.hlc, now_ms);
   if (!copy.paging) return;
@@ -185,15 +514,15 @@ void LocalStore::ObserveClocks(const Container& copy, int64_t now_ms) {
 }
 
 // A decider that meets a later term in a record stops deciding.
-void LocalStore::ObserveTerm(Partition partition, const Container& copy) {
+void Replica::ObserveTerm(Partition partition, const Container& copy) {
   if (copy.decision == 0 || IsPlanted(Mutation::kIgnoresLaterTerms)) return;
   promises_->Promise(partition, TermOf(copy.decision));
 }
 
 // A node that stands in for an owner has no received dots to judge by: once it has handed on a copy
 // and forgotten it, the next one like it would look removed.
-std::optional<Container> LocalStore::Merge(const StoredRecord& record, const Container& copy,
-                                           const Floor& floor) {
+std::optional<Container> Replica::Merge(const StoredRecord& record, const Container& copy,
+                                        const Floor& floor) {
   const Partition partition = record.partition();
   const Container* const local =
       record.state == StoredRecord::State::kAbsent ? nullptr : &record.container;
@@ -205,24 +534,23 @@ std::optional<Container> LocalStore::Merge(const StoredRecord& record, const Con
 
 // A write that the copy does not know has not come with it: were it noted as received, a later copy
 // that has it would look like one that was removed here.
-void LocalStore::ReceiveAll(Partition partition, const Context& brought,
-                            std::span<const Dot> dots) {
+void Replica::ReceiveAll(Partition partition, const Context& brought, std::span<const Dot> dots) {
   if (!ownership().Owns(partition)) return;
   for (const Dot& dot : dots) {
     if (brought.Covers(dot) && !HasReceived(partition, dot)) vnodes().Receive(partition, dot);
   }
 }
 
-std::optional<OwnedContainer> LocalStore::WholeCopyOf(const KeyRef& ref, const Container& changed,
-                                                      const Delta& delta) {
-  EncodeStoreKey(ref, record_.store_key);
+std::optional<OwnedContainer> Replica::WholeCopyOf(const KeyRef& ref, const Container& changed,
+                                                   const Delta& delta) {
+  EncodeStoreKey(ref, loaded_.record.store_key);
   if (changed.paging && !changed.paging->pages.empty()) {
-    EncodePageKey(std::string(record_.store_key), changed.paging->pages[0].range,
-                  record_.store_key);
+    EncodePageKey(std::string(loaded_.record.store_key), changed.paging->pages[0].range,
+                  loaded_.record.store_key);
   }
-  records_->Load(record_);
+  records_->Load(loaded_.record);
   std::string bytes;
-  auto whole = WholeCopy(record_.container, changed, delta, bytes);
+  auto whole = WholeCopy(loaded_.record.container, changed, delta, bytes);
   if (!whole) return std::nullopt;
   return OwnedContainer(*std::move(whole));
 }
@@ -230,31 +558,36 @@ std::optional<OwnedContainer> LocalStore::WholeCopyOf(const KeyRef& ref, const C
 // ---- large collections
 
 // Of the record at hand. `gone`: nullopt of a copy.
-std::expected<LocalStore::Reconciled, Refusal> LocalStore::MergePaged(const Container& theirs,
-                                                                      std::span<const Dot> dots,
-                                                                      std::optional<Gone> gone,
-                                                                      int64_t now_ms, NodeId from) {
+std::expected<Replica::Reconciled, Refusal> Replica::MergePaged(const Container& theirs,
+                                                                std::span<const Dot> dots,
+                                                                std::optional<Gone> gone,
+                                                                int64_t now_ms, NodeId from,
+                                                                Cause cause) {
   using Rule = PageMerger::Rule;
-  const Partition partition = record_.partition();
+  const Partition partition = loaded_.record.partition();
   Context brought = theirs.context;
   if (theirs.paging) {
     for (const Page& page : theirs.paging->pages) brought.Join(page.container.context);
     const bool is_behind = vnodes().IsBehind(partition, brought);
-    if (is_behind) RotateAll();
+    if (is_behind) records_->RotateAll();
     if ((RotateIfBehind(partition, DecodeCleared(theirs.paging->cleared)) || is_behind) && gone)
       return std::unexpected(Refusal::kRebuilding);
   }
   const Rule rule = !gone                       ? Rule::kCopy
                     : gone == Gone::kIsRestored ? Rule::kRestores
                                                 : Rule::kRemoves;
-  const auto merged = PageMerger(*pages_, rule, dots).Merge(record_, theirs, now_ms);
+  const bool was_damaged = loaded_.record.state == StoredRecord::State::kDamaged;
+  const auto merged = PageMerger(*pages_, rule, dots).Merge(loaded_.record, theirs, now_ms);
+  // A merge that fails may have changed some pages.
+  if (!merged || merged->changed || was_damaged) records_->feed().Note(loaded_.record.ref(), cause);
   if (!merged) return std::unexpected(merged.error());
   ReceiveAll(partition, brought, dots);
   const bool is_doubted = merged->may_differ || (gone && merged->is_cut_otherwise);
   if (is_doubted && ownership().Owns(partition) && IsComplete(partition))
     doubted_.push_back(partition);
   // A comparison names pages by their first places, so it does not find the parts of one.
-  const LargeCollection* const large = from == kNoNode ? nullptr : pages_->Find(record_.store_key);
+  const LargeCollection* const large =
+      from == kNoNode ? nullptr : pages_->Find(loaded_.record.store_key);
   if (large != nullptr) {
     for (const PageRange range : merged->finer) OwePages(from, *large, range, now_ms);
   }
@@ -263,20 +596,20 @@ std::expected<LocalStore::Reconciled, Refusal> LocalStore::MergePaged(const Cont
                     .equal = !merged->is_cut_otherwise};
 }
 
-void LocalStore::Borrow(const KeyRef& ref) {
+void Replica::Borrow(const KeyRef& ref) {
   std::string store_key;
   EncodeStoreKey(ref, store_key);
   if (std::ranges::find(borrowed_, store_key) != borrowed_.end()) return;
   DropBorrowed(borrowed_.emplace_back(std::move(store_key)));
 }
 
-void LocalStore::DropBorrowed(const std::string& store_key) {
+void Replica::DropBorrowed(const std::string& store_key) {
   const LargeCollection* const large = pages_->Find(store_key);
   if (ownership().Owns(PartitionOf(SlotIn(store_key)))) return;
   StoredRecord record;
   const auto drop = [&] {
     records_->LoadToChange(record);
-    if (!hints_->IsOwed(record.store_key)) pages_->EraseRecord(record);
+    if (!hints_->IsOwed(record.store_key)) EraseMoved(record);
   };
   for (const PageDirectory::Entry* page = large == nullptr ? nullptr : large->directory.From(0);
        page != nullptr;) {
@@ -291,28 +624,27 @@ void LocalStore::DropBorrowed(const std::string& store_key) {
 
 // ---- what differs at another owner
 
-std::expected<LocalStore::Reconciled, Refusal> LocalStore::Reconcile(const KeyRef& ref,
-                                                                     const Container& theirs,
-                                                                     std::span<const Dot> dots,
-                                                                     Gone gone, int64_t now_ms,
-                                                                     NodeId from) {
+std::expected<Replica::Reconciled, Refusal> Replica::Reconcile(const KeyRef& ref,
+                                                               const Container& theirs,
+                                                               std::span<const Dot> dots, Gone gone,
+                                                               int64_t now_ms, NodeId from) {
   if (page_work_->IsHeld(ref)) return std::unexpected(Refusal::kBusy);
   ObserveClocks(theirs, now_ms);
-  EncodeStoreKey(ref, record_.store_key);
-  const Partition partition = record_.partition();
+  EncodeStoreKey(ref, loaded_.record.store_key);
+  const Partition partition = loaded_.record.partition();
   if (vnodes().IsBehind(partition, theirs.context)) {
-    RotateAll();
+    records_->RotateAll();
     return std::unexpected(Refusal::kRebuilding);
   }
   ObserveTerm(partition, theirs);
-  records_->LoadToChange(record_);
-  if (record_.state == StoredRecord::State::kDamaged) pages_->Adopt(record_);
-  if (theirs.paging || record_.container.paging)
-    return MergePaged(theirs, dots, gone, now_ms, from);
+  records_->LoadToChange(loaded_.record);
+  if (loaded_.record.state == StoredRecord::State::kDamaged) pages_->Adopt(loaded_.record);
+  if (theirs.paging || loaded_.record.container.paging)
+    return MergePaged(theirs, dots, gone, now_ms, from, Cause::kRepair);
   if (gone == Gone::kWasRemoved) LookForLoss(theirs, now_ms);
-  const Container& here = record_.container;
-  const bool is_damaged = record_.state == StoredRecord::State::kDamaged;
-  const bool exists = record_.state != StoredRecord::State::kAbsent;
+  const Container& here = loaded_.record.container;
+  const bool is_damaged = loaded_.record.state == StoredRecord::State::kDamaged;
+  const bool exists = loaded_.record.state != StoredRecord::State::kAbsent;
   const ReceivedDots& received = VnodeOf(partition).received;
   const bool is_lost = HasLost(theirs, here, received);
   Container merged = theirs;
@@ -327,15 +659,16 @@ std::expected<LocalStore::Reconciled, Refusal> LocalStore::Reconcile(const KeyRe
   const bool nothing_new =
       exists ? merged == here && !is_damaged : is_known && !(removes && is_lost);
   if (nothing_new) return Reconciled{};
-  record_.container = std::move(merged);
-  records_->Save(record_, now_ms);
+  NoteMerged(merged, Cause::kRepair);
+  loaded_.record.container = std::move(merged);
+  records_->Save(loaded_.record, now_ms);
   return Reconciled{.changed = true, .restored = is_lost && !removes};
 }
 
 // ---- hints
 
-bool LocalStore::AddHint(NodeId target, const KeyRef& ref, std::span<const Dot> dots,
-                         int64_t now_ms, const Container* copy) {
+bool Replica::AddHint(NodeId target, const KeyRef& ref, std::span<const Dot> dots, int64_t now_ms,
+                      const Container* copy) {
   std::string store_key;
   EncodeStoreKey(ref, store_key);
   const auto stored = engine().Get(storage::Keyspace::kData, store_key);
@@ -351,8 +684,8 @@ bool LocalStore::AddHint(NodeId target, const KeyRef& ref, std::span<const Dot> 
   return true;
 }
 
-void LocalStore::OwePages(NodeId target, const LargeCollection& large, PageRange range,
-                          int64_t now_ms) {
+void Replica::OwePages(NodeId target, const LargeCollection& large, PageRange range,
+                       int64_t now_ms) {
   std::string store_key;
   const PageDirectory::Entry* page = large.directory.From(range.first);
   for (; page != nullptr && page->range.first <= range.last;
@@ -362,31 +695,31 @@ void LocalStore::OwePages(NodeId target, const LargeCollection& large, PageRange
   }
 }
 
-const Container* LocalStore::ReadOwed(const Hint& hint) {
+const Container* Replica::LoadHinted(const Hint& hint, Loaded& out) {
   const auto parts = DecodeStoreKey(hint.store_key);
   if (!parts) return nullptr;
-  record_.store_key = hint.store_key;
-  records_->Load(record_);
-  Container& container = record_.container;
+  out.record.store_key = hint.store_key;
+  records_->Load(out.record);
+  Container& container = out.record.container;
   if (container.context.empty() && !container.paging) return nullptr;
   if (parts->page)
     container = pages_->WithRoot({parts->database, parts->key}, {*parts->page, container});
   return &container;
 }
 
-void LocalStore::HintDelivered(const Hint& hint) {
+void Replica::HintDelivered(const Hint& hint) {
   if (!hints_->Done(hint) || hints_->IsOwed(hint.store_key)) return;
   const auto parts = DecodeStoreKey(hint.store_key);
   if (!parts || ownership().Owns(PartitionOf(parts->slot))) return;
-  record_.store_key = hint.store_key;
-  records_->LoadToChange(record_);
-  pages_->EraseRecord(record_);
+  loaded_.record.store_key = hint.store_key;
+  records_->LoadToChange(loaded_.record);
+  EraseMoved(loaded_.record);
 }
 
 // ---- what all owners have
 
-LocalStore::Walked LocalStore::Forget(Partition partition, const Floor& floor, size_t limit,
-                                      std::string& after) {
+Replica::Walked Replica::Forget(Partition partition, const Floor& floor, size_t limit,
+                                std::string& after) {
   struct Context {
     std::string store_key;
     size_t bytes;
@@ -405,15 +738,16 @@ LocalStore::Walked LocalStore::Forget(Partition partition, const Floor& floor, s
       ++walked.looked_at;
       after = walk.store_key();
       if (!walk.MayBeHidden() && !walk.IsRoot()) continue;
-      if (!walk.Read(record_.container)) continue;
-      if (walk.parts().page || record_.container.paging) {
-        if (HasDrafts(record_.container) || MayForget(record_.container, floor) ||
-            ForgetResetCounts(record_.container, floor))
+      if (!walk.Read(loaded_.record.container)) continue;
+      if (walk.parts().page || loaded_.record.container.paging) {
+        if (HasDrafts(loaded_.record.container) || MayForget(loaded_.record.container, floor) ||
+            ForgetResetCounts(loaded_.record.container, floor))
           paged.emplace_back(after);
         continue;
       }
-      if (!MayForget(record_.container, floor)) {
-        if (ForgetResetCounts(record_.container, floor)) with_reset_counts.emplace_back(after);
+      if (!MayForget(loaded_.record.container, floor)) {
+        if (ForgetResetCounts(loaded_.record.container, floor))
+          with_reset_counts.emplace_back(after);
         continue;
       }
       forgotten.push_back({std::string(walk.store_key()), walk.bytes()});
@@ -424,9 +758,9 @@ LocalStore::Walked LocalStore::Forget(Partition partition, const Floor& floor, s
     records_->EraseContext(context.store_key, context.bytes);
   }
   for (const std::string& store_key : with_reset_counts) {
-    record_.store_key = store_key;
-    records_->LoadToChange(record_);
-    if (ForgetResetCounts(record_.container, floor)) records_->Save(record_, 0);
+    loaded_.record.store_key = store_key;
+    records_->LoadToChange(loaded_.record);
+    if (ForgetResetCounts(loaded_.record.container, floor)) records_->Save(loaded_.record, 0);
   }
   walked.forgotten = forgotten.size();
   for (const std::string& store_key : paged)
@@ -436,7 +770,7 @@ LocalStore::Walked LocalStore::Forget(Partition partition, const Floor& floor, s
 
 // A root or a page. Nothing goes before all owners have what is cleared, and a root goes last.
 // Returns whether the record is gone.
-bool LocalStore::ForgetPaged(const std::string& store_key, const Floor& floor) {
+bool Replica::ForgetPaged(const std::string& store_key, const Floor& floor) {
   const StoreKeyParts parts = *DecodeStoreKey(store_key);
   const KeyRef ref{parts.database, parts.key};
   LargeCollection* const large = pages_->Find(ref);
@@ -450,19 +784,19 @@ bool LocalStore::ForgetPaged(const std::string& store_key, const Floor& floor) {
   };
   if (!std::ranges::all_of(large->cleared.actors(), all_have)) return false;
   if (!parts.page && large->directory.pages() > 0) return false;
-  record_.store_key = store_key;
-  records_->LoadToChange(record_);
-  if (MayForget(record_.container, floor)) {
-    pages_->EraseRecord(record_);
+  loaded_.record.store_key = store_key;
+  records_->LoadToChange(loaded_.record);
+  if (MayForget(loaded_.record.container, floor)) {
+    pages_->EraseRecord(loaded_.record);
     return true;
   }
-  if (parts.page && ForgetResetCounts(record_.container, floor))
-    pages_->Save(*large, *parts.page, record_);
+  if (parts.page && ForgetResetCounts(loaded_.record.container, floor))
+    pages_->Save(*large, *parts.page, loaded_.record);
   return false;
 }
 
-LocalStore::Released LocalStore::Release(Partition partition, std::span<const OwnerReceived> owners,
-                                         size_t limit, std::string& after, int64_t now_ms) {
+Replica::Released Replica::Release(Partition partition, std::span<const OwnerReceived> owners,
+                                   size_t limit, std::string& after, int64_t now_ms) {
   struct Held {
     std::string store_key;
     std::vector<NodeId> lacking;
@@ -478,8 +812,8 @@ LocalStore::Released LocalStore::Release(Partition partition, std::span<const Ow
     if (!at_end) break;
     ++released.looked_at;
     after = walk.store_key();
-    const Container& container = record_.container;
-    if (!walk.Read(record_.container)) continue;
+    const Container& container = loaded_.record.container;
+    if (!walk.Read(loaded_.record.container)) continue;
     Held held{.store_key = std::string(walk.store_key()),
               .lacking = {},
               .dots = DotsOfVersions(container)};
@@ -494,9 +828,9 @@ LocalStore::Released LocalStore::Release(Partition partition, std::span<const Ow
     for (const NodeId owner : held.lacking) hints_->Add(owner, held.store_key, held.dots, now_ms);
     ++(held.lacking.empty() ? released.deleted : released.owed);
     if (!held.lacking.empty()) continue;
-    record_.store_key = held.store_key;
-    records_->LoadToChange(record_);
-    pages_->EraseRecord(record_);
+    loaded_.record.store_key = held.store_key;
+    records_->LoadToChange(loaded_.record);
+    EraseMoved(loaded_.record);
   }
   return released;
 }

@@ -37,11 +37,35 @@ struct Forward {
   bool operator==(const Forward&) const = default;
 };
 
+// What a reply means to the nodes that handle it. It travels beside the reply's bytes, which are
+// for the client alone. The numbers are part of the protocol.
+enum class Status : uint8_t {
+  kDone = 0,
+  kEmpty = 1,  // a null: there was nothing to show or to take
+  // Errors. Nothing was changed, unless the status is kUncertain.
+  kError = 2,
+  kWrongType = 3,
+  kUncertain = 4,
+  kRetry = 5,     // the node could not get a term; another attempt may succeed
+  kTooLarge = 6,  // a key of another node is too large to be borrowed
+};
+inline constexpr Status kLastStatus = Status::kTooLarge;
+
+struct ReplySummary {
+  Status status = Status::kDone;
+  int64_t integer = 0;  // the reply, if that is an integer
+
+  bool is_error() const { return status >= Status::kError; }
+  bool may_have_written() const { return !is_error() || status == Status::kUncertain; }
+  bool operator==(const ReplySummary&) const = default;
+};
+
 struct ForwardReply {
   uint64_t sequence = 0;
-  std::string_view reply{};          // RESP, as the client gets it
-  Seen seen{};                       // what the client has seen of the key with that
-  std::vector<WriteRange> writes{};  // that were made for it, as OwnWrites::Ranges has them
+  std::string_view reply{};               // RESP, as the client gets it
+  Seen seen{};                            // what the client has seen of the key with that
+  std::vector<WriteRange> writes{};       // that were made for it, as OwnWrites::Ranges has them
+  std::optional<ReplySummary> summary{};  // only between nodes with kTakesStatus
 
   bool operator==(const ForwardReply&) const = default;
 };

@@ -25,6 +25,7 @@ inline constexpr uint16_t kNewestProtocol = 3;
 // kTakesUsers: TellUsers, the user of a Forward, and the TLS port at the end of a Hello.
 // kTakesPhases: Started, Stopping and Released.
 // kTakesDrafts: roots that name drafts (docs/versions.md: R15).
+// kTakesStatus: the ReplySummary at the end of a ForwardReply.
 inline constexpr uint64_t kTakesSteps = 1;
 inline constexpr uint64_t kTakesElements = 2;
 inline constexpr uint64_t kTakesPages = 4;
@@ -32,9 +33,10 @@ inline constexpr uint64_t kTakesTerms = 8;
 inline constexpr uint64_t kTakesUsers = 16;
 inline constexpr uint64_t kTakesPhases = 64;
 inline constexpr uint64_t kTakesDrafts = 256;
+inline constexpr uint64_t kTakesStatus = 512;
 // Of this program.
 inline constexpr uint64_t kCapabilities = kTakesSteps | kTakesElements | kTakesPages | kTakesTerms |
-                                          kTakesUsers | kTakesPhases | kTakesDrafts;
+                                          kTakesUsers | kTakesPhases | kTakesDrafts | kTakesStatus;
 // The node places keys by MD5. Both ends of a link have this bit, or neither.
 inline constexpr uint64_t kRingOfMd5 = 32;
 

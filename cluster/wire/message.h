@@ -119,7 +119,7 @@ struct TellReceived {
 };
 
 // Which keys of a database does the replica have, from one place to before another? About `count`
-// of them, in store order (LocalStore::List).
+// of them, in store order (Replica::List).
 struct ListKeys {
   RequestId id{};
   uint64_t epoch = 0;  // the largest of the partitions in the range, for the sender

@@ -110,12 +110,12 @@ bool AppendFrame(const Forward& message, std::string& out) {
 }
 
 bool AppendFrame(const ForwardReply& message, std::string& out) {
-  return Writer(out)
-      .U64(message.sequence)
-      .Value(message.seen)
-      .Writes(message.writes)
-      .Bytes(message.reply)
-      .End(MessageType::kForwardReply);
+  Writer writer(out);
+  writer.U64(message.sequence).Value(message.seen).Writes(message.writes).Bytes(message.reply);
+  if (const auto& summary = message.summary)
+    writer.U8(static_cast<uint8_t>(summary->status))
+        .Varint(static_cast<uint64_t>(summary->integer));
+  return writer.End(MessageType::kForwardReply);
 }
 
 bool AppendFrame(const Ping& message, std::string& out) {

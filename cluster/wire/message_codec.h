@@ -14,7 +14,7 @@
 //                      1 as known, 2: container; [of pages: cursor, u8 all, container]
 //   Forward         6  u64 sequence, u8 database, u8 resp, u8 n, r, w, pr, pw, dw, seen,
 //                      varint number of arguments, of each: bytes; [u8 1, bytes user]
-//   ForwardReply    7  u64 sequence, seen, bytes
+//   ForwardReply    7  u64 sequence, seen, bytes; with kTakesStatus: u8 status, varint integer
 //   Ping, Pong    8 9  u64 nonce
 //   TellReceived   10  varint number of partitions, of each: u16 partition, varint epoch, word
 //   ListKeys       11  u64 id, varint epoch, u8 database, u64 from, u64 until, varint count

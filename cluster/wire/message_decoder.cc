@@ -118,10 +118,15 @@ ForwardReply TakeForwardReply(FieldsIn& in) {
   const uint64_t sequence = in.U64();
   Seen seen = in.TakeSeen();
   std::vector<WriteRange> writes = in.Writes();
-  return {.sequence = sequence,
-          .reply = in.Bytes(),
-          .seen = std::move(seen),
-          .writes = std::move(writes)};
+  ForwardReply reply{.sequence = sequence,
+                     .reply = in.Bytes(),
+                     .seen = std::move(seen),
+                     .writes = std::move(writes)};
+  if (in.empty()) return reply;
+  const auto status = static_cast<Status>(in.U8());
+  in.Require(status <= kLastStatus);
+  reply.summary = {.status = status, .integer = static_cast<int64_t>(in.Varint())};
+  return reply;
 }
 
 OwnerWord TakeOwnerWord(FieldsIn& in) {

@@ -6,8 +6,10 @@
 #include <vector>
 
 #include "server/acl/user_files.h"
+#include "server/client/session.h"
 #include "server/commands/fields.h"
-#include "server/core/server.h"
+#include "server/config/config.h"
+#include "server/core/access_control.h"
 #include "server/table/command_names.h"
 #include "server/table/handlers.h"
 #include "server/text/errors.h"
@@ -35,12 +37,11 @@ void WriteSelector(resp::ReplyWriter& reply, const Selector& selector) {
 
 }  // namespace
 
-void AclSetUser(CommandContext& context) {
+void AclSetUser(CommandContext& context, const Config& config, AccessControl& access) {
   const std::string_view name = context.args[2];
   if (!IsOneWord(name))
     return context.reply.Error("ERR Usernames can't contain spaces or null characters");
-  AccessControl& access = context.server.access();
-  const bool all_channels = context.server.config().acl_all_channels;
+  const bool all_channels = config.acl_all_channels;
   User user = access.users().contains(name) ? access.UserNamed(name) : User(name, all_channels);
   const auto applied = user.Apply(context.args.subspan(3), all_channels);
   if (!applied) return context.reply.Error("ERR " + applied.error());
@@ -49,20 +50,19 @@ void AclSetUser(CommandContext& context) {
 }
 
 // A name that is unknown here is deleted too: the other side of a cut may have such a user.
-void AclDelUser(CommandContext& context) {
+void AclDelUser(CommandContext& context, AccessControl& access) {
   const Args names = context.args.subspan(2);
   if (std::ranges::count(names, kDefaultUser) > 0)
     return context.reply.Error("ERR The 'default' user cannot be removed");
-  AccessControl& access = context.server.access();
   const size_t before = access.users().size();
   for (const std::string_view name : names) access.Delete(std::string(name), context.now);
   context.reply.Integer(static_cast<int64_t>(before - access.users().size()));
 }
 
-void AclGetUser(CommandContext& context) {
+void AclGetUser(CommandContext& context, AccessControl& access) {
   resp::ReplyWriter& reply = context.reply;
-  if (!context.server.access().users().contains(context.args[2])) return reply.Null();
-  const User& user = context.server.access().UserNamed(context.args[2]);
+  if (!access.users().contains(context.args[2])) return reply.Null();
+  const User& user = access.UserNamed(context.args[2]);
   reply.Map(6);
   reply.Bulk("flags");
   reply.Set(user.Flags().size());
@@ -79,15 +79,14 @@ void AclGetUser(CommandContext& context) {
   }
 }
 
-void AclList(CommandContext& context) {
-  context.reply.Array(context.server.access().users().size());
-  for (const auto& [name, user] : context.server.access().users())
-    context.reply.Bulk(user.Describe());
+void AclList(CommandContext& context, AccessControl& access) {
+  context.reply.Array(access.users().size());
+  for (const auto& [name, user] : access.users()) context.reply.Bulk(user.Describe());
 }
 
-void AclUsers(CommandContext& context) {
-  context.reply.Array(context.server.access().users().size());
-  for (const auto& [name, user] : context.server.access().users()) context.reply.Bulk(name);
+void AclUsers(CommandContext& context, AccessControl& access) {
+  context.reply.Array(access.users().size());
+  for (const auto& [name, user] : access.users()) context.reply.Bulk(name);
 }
 
 void AclWhoAmI(CommandContext& context) {
@@ -125,8 +124,7 @@ void AclGenPass(CommandContext& context) {
   context.reply.Bulk(password.substr(0, digits));
 }
 
-void AclDryRun(CommandContext& context) {
-  const AccessControl& access = context.server.access();
+void AclDryRun(CommandContext& context, AccessControl& access) {
   const std::string name(context.args[2]);
   const Args args = context.args.subspan(3);
   if (!access.users().contains(name))
@@ -146,10 +144,10 @@ void AclDryRun(CommandContext& context) {
                      std::string(NameOfReason(denial->reason)));
 }
 
-void AclShowLog(CommandContext& context) {
+void AclShowLog(CommandContext& context, AccessControl& access) {
   if (context.args.size() > 3) return ReplyTooManyArguments(context);
   resp::ReplyWriter& reply = context.reply;
-  AclLog& log = context.server.access().log();
+  AclLog& log = access.log();
   if (EqualsIgnoreCase(context.args.back(), "reset")) {
     log.Clear();
     return reply.Ok();
@@ -175,27 +173,27 @@ void AclShowLog(CommandContext& context) {
   }
 }
 
-void AclLoad(CommandContext& context) {
-  if (context.server.config().aclfile.empty()) return context.reply.Error(kNoAclFile);
-  auto users = ReadUsers(context.server.config());
+void AclLoad(CommandContext& context, const Config& config, AccessControl& access) {
+  if (config.aclfile.empty()) return context.reply.Error(kNoAclFile);
+  auto users = ReadUsers(config);
   if (!users)
     return context.reply.Error("ERR " + users.error() +
                                ". WARNING: ACL errors detected, no change to the previously active "
                                "ACL rules was performed");
-  context.server.access().Load(*std::move(users), context.now);
+  access.Load(*std::move(users), context.now);
   context.reply.Ok();
 }
 
-void AclSave(CommandContext& context) {
-  const std::string& path = context.server.config().aclfile;
+void AclSave(CommandContext& context, const Config& config, AccessControl& access) {
+  const std::string& path = config.aclfile;
   if (path.empty()) return context.reply.Error(kNoAclFile);
-  Users users = context.server.access().ForFiles();
+  Users users = access.ForFiles();
   const auto text = FormatAclFile(users);
   const auto written = text ? ReplaceFile(path, *text) : std::unexpected(text.error());
   if (!written)
     return context.reply.Error("ERR There was an error trying to save the ACLs to " + path + ": " +
                                written.error());
-  context.server.access().NoteFiles(std::move(users));
+  access.NoteFiles(std::move(users));
   context.reply.Ok();
 }
 

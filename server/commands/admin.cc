@@ -4,8 +4,14 @@
 #include <expected>
 #include <string>
 
+#include "cluster/replica/replica.h"
+#include "server/calls/calls.h"
+#include "server/client/clients.h"
+#include "server/config/config.h"
 #include "server/core/exporter.h"
-#include "server/core/server.h"
+#include "server/core/lifecycle.h"
+#include "server/core/saves.h"
+#include "server/core/transfers.h"
 #include "server/table/handlers.h"
 #include "server/text/errors.h"
 #include "server/text/text.h"
@@ -49,8 +55,8 @@ std::expected<ShutdownOptions, std::string_view> ParseShutdownOptions(Args optio
   return ShutdownOptions{.save = save, .force = force, .now = now};
 }
 
-bool FlushRuns(CommandContext& context) {
-  return context.server.store().engine().persistence().flush_running;
+bool FlushRuns(cluster::Replica& replica) {
+  return replica.engine().persistence().flush_running;
 }
 
 }  // namespace
@@ -61,38 +67,36 @@ void Time(CommandContext& context) {
   context.reply.BulkInteger(context.now.unix_us % 1'000'000);
 }
 
-void LastSave(CommandContext& context) {
-  context.reply.Integer(context.server.last_save_unix_ms() / 1000);
+void LastSave(CommandContext& context, Saves& saves) {
+  context.reply.Integer(saves.last_save_unix_ms() / 1000);
 }
 
-void Save(CommandContext& context) {
-  Server& server = context.server;
-  if (server.config().rdb_file.empty())
-    return server.SaveAfterTurn(context.session, Session::AfterSave::kReply);
-  if (server.exporter().is_saving()) return context.reply.Error(kSaveRuns);
-  server.exporter().Save(&context.session, context.now);
+void Save(CommandContext& context, const Config& config, Saves& saves, Transfers& transfers) {
+  if (config.rdb_file.empty()) return saves.FlushAfterTurn(context.session, AfterSave::kReply);
+  if (transfers.exporter.is_saving()) return context.reply.Error(kSaveRuns);
+  transfers.exporter.Save(&context.session, context.now);
 }
 
-void BgSave(CommandContext& context) {
+void BgSave(CommandContext& context, const Config& config, cluster::Replica& replica, Saves& saves,
+            Transfers& transfers) {
   const Args args = context.args;
   if (args.size() > 2 || (args.size() == 2 && !EqualsIgnoreCase(args[1], "schedule"))) {
     context.reply.Error(kSyntaxError);
     return;
   }
-  Server& server = context.server;
-  const bool exports = !server.config().rdb_file.empty();
-  const bool runs = exports ? server.exporter().is_saving() : FlushRuns(context);
+  const bool exports = !config.rdb_file.empty();
+  const bool runs = exports ? transfers.exporter.is_saving() : FlushRuns(replica);
   if (runs && args.size() == 1) return context.reply.Error(kSaveRuns);
-  exports ? server.exporter().Save(nullptr, context.now) : server.StartSave(context.now);
-  context.reply.SimpleString(runs || context.session.in_exec ? "Background saving scheduled"
-                                                             : "Background saving started");
+  exports ? transfers.exporter.Save(nullptr, context.now) : saves.StartFlush(context.now);
+  context.reply.SimpleString(runs || context.session.exec.is_running ? "Background saving scheduled"
+                                                                     : "Background saving started");
 }
 
 // A flush is what makes the log short.
-void BgRewriteAof(CommandContext& context) {
-  const bool runs = FlushRuns(context);
-  context.server.StartSave(context.now);
-  context.reply.SimpleString(runs || context.session.in_exec
+void BgRewriteAof(CommandContext& context, cluster::Replica& replica, Saves& saves) {
+  const bool runs = FlushRuns(replica);
+  saves.StartFlush(context.now);
+  context.reply.SimpleString(runs || context.session.exec.is_running
                                  ? "Background append only file rewriting scheduled"
                                  : "Background append only file rewriting started");
 }
@@ -100,18 +104,18 @@ void BgRewriteAof(CommandContext& context) {
 // Answers nothing when it stops: clients see the connection close. Only SAVE flushes before: the
 // log has everything, and replaying it at the next start takes about a second, while a flush may
 // take longer than a service manager waits before it kills.
-void Shutdown(CommandContext& context) {
+void Shutdown(CommandContext& context, Lifecycle& lifecycle, Saves& saves) {
   const auto options = ParseShutdownOptions(context.args.subspan(1));
   if (!options) {
     context.reply.Error(options.error());
     return;
   }
   if (options->save) {
-    using enum Session::AfterSave;
-    context.server.SaveAfterTurn(context.session, options->force ? kShutDownAnyway : kShutDown);
+    using enum AfterSave;
+    saves.FlushAfterTurn(context.session, options->force ? kShutDownAnyway : kShutDown);
     return;
   }
-  context.server.RequestShutdown("SHUTDOWN from " + context.session.peer.address, options->now);
+  lifecycle.RequestShutdown("SHUTDOWN from " + context.session.endpoint.address, options->now);
 }
 
 void Role(CommandContext& context) {
@@ -121,9 +125,7 @@ void Role(CommandContext& context) {
   context.reply.Array(0);
 }
 
-// A node by itself has no replicas to wait for: with a count above 0 the time passes and the answer
-// is 0.
-void Wait(CommandContext& context) {
+void Wait(CommandContext& context, Calls& calls) {
   const auto replicas = ParseInteger(context.args[1]);
   if (!replicas) {
     context.reply.Error(kNotInteger);
@@ -136,24 +138,18 @@ void Wait(CommandContext& context) {
   }
   const bool for_ever = *until_us == context.now.monotonic_us;
   const int64_t ends_us = for_ever ? INT64_MAX : *until_us;
-  if (context.server.gateway() != nullptr) {
-    const auto wanted = static_cast<size_t>(std::max<int64_t>(*replicas, 0));
-    context.server.WaitForCopies(context.session, wanted, ends_us, context.now);
-  } else if (*replicas <= 0 || context.session.in_exec) {
-    context.reply.Integer(0);
-  } else {
-    context.server.ReplyLater(context.session, ends_us, ":0\r\n");
-  }
+  calls.AwaitCopies(context.session, static_cast<size_t>(std::max<int64_t>(*replicas, 0)), ends_us,
+                    context.now);
 }
 
 // Answers nothing when the client monitors already, as Redis.
-void Monitor(CommandContext& context) {
-  if (context.session.in_exec) {
+void Monitor(CommandContext& context, Clients& clients) {
+  if (context.session.exec.is_running) {
     context.reply.Error("ERR MONITOR isn't allowed for DENY BLOCKING client");
     return;
   }
   if (context.session.monitoring) return;
-  context.server.SetMonitoring(context.session, true);
+  clients.SetMonitoring(context.session, true);
   context.reply.Ok();
 }
 

@@ -2,9 +2,12 @@
 #include <optional>
 #include <string>
 
-#include "server/core/server.h"
+#include "server/calls/calls.h"
+#include "server/client/client_info.h"
+#include "server/client/clients.h"
+#include "server/core/access_control.h"
+#include "server/core/pauses.h"
 #include "server/ops/repeats.h"
-#include "server/session/client_info.h"
 #include "server/table/handlers.h"
 #include "server/text/errors.h"
 #include "server/text/text.h"
@@ -48,14 +51,14 @@ struct KillFilter {
   bool Matches(const Session& session) const {
     return (user == nullptr || session.user == user) && (!id || session.id == *id) &&
            (!client_class || IsOfClass(session, *client_class)) &&
-           (address.empty() || session.peer.address == address) &&
-           (local_address.empty() || session.peer.local_address == local_address);
+           (address.empty() || session.endpoint.address == address) &&
+           (local_address.empty() || session.endpoint.local_address == local_address);
   }
 };
 
 // One filter and its value. False after an error reply.
-bool ParseKillFilter(CommandContext& context, std::string_view name, std::string_view value,
-                     KillFilter& filter) {
+bool ParseKillFilter(CommandContext& context, AccessControl& access, std::string_view name,
+                     std::string_view value, KillFilter& filter) {
   if (EqualsIgnoreCase(name, "id")) {
     const auto id = ParseInteger(value);
     if (!id || *id < 1) {
@@ -71,8 +74,8 @@ bool ParseKillFilter(CommandContext& context, std::string_view name, std::string
   } else if (EqualsIgnoreCase(name, "laddr")) {
     filter.local_address = value;
   } else if (EqualsIgnoreCase(name, "user")) {
-    filter.user = &context.server.access().UserNamed(value);
-    if (context.server.access().users().contains(value)) return true;
+    filter.user = &access.UserNamed(value);
+    if (access.users().contains(value)) return true;
     context.reply.Error("ERR No such user '" + std::string(value) + "'");
     return false;
   } else if (EqualsIgnoreCase(name, "skipme") && EqualsIgnoreCase(value, "yes")) {
@@ -86,12 +89,12 @@ bool ParseKillFilter(CommandContext& context, std::string_view name, std::string
   return true;
 }
 
-size_t Kill(CommandContext& context, const KillFilter& filter) {
+size_t Kill(CommandContext& context, Clients& clients, const KillFilter& filter) {
   size_t killed = 0;
-  for (const auto& [id, session] : context.server.sessions()) {
+  for (const auto& [id, session] : clients.all()) {
     const bool caller = session.get() == &context.session;
     if ((caller && filter.skip_caller) || session->closing() || !filter.Matches(*session)) continue;
-    context.server.Close(*session, "CLIENT KILL", caller);
+    clients.Close(*session, "CLIENT KILL", caller);
     ++killed;
   }
   return killed;
@@ -101,16 +104,16 @@ void ReplyLines(CommandContext& context, const std::string& lines) {
   context.reply.Verbatim(lines, "txt");
 }
 
-void ListByClass(CommandContext& context, std::optional<ClientClass> wanted) {
+void ListByClass(CommandContext& context, Clients& clients, std::optional<ClientClass> wanted) {
   std::string lines;
-  for (const auto& [id, session] : context.server.sessions()) {
-    if (session->close_now || (wanted && !IsOfClass(*session, *wanted))) continue;
+  for (const auto& [id, session] : clients.all()) {
+    if (session->ending == Ending::kNow || (wanted && !IsOfClass(*session, *wanted))) continue;
     lines += DescribeClient(*session, context.now) + '\n';
   }
   ReplyLines(context, lines);
 }
 
-void ListByIds(CommandContext& context, Args ids) {
+void ListByIds(CommandContext& context, Clients& clients, Args ids) {
   std::string lines;
   for (std::string_view text : ids) {
     const auto id = ParseInteger(text);
@@ -118,9 +121,9 @@ void ListByIds(CommandContext& context, Args ids) {
       context.reply.Error("ERR Invalid client ID");
       return;
     }
-    const auto& sessions = context.server.sessions();
+    const auto& sessions = clients.all();
     const auto found = sessions.find(static_cast<SessionId>(*id));
-    if (found == sessions.end() || found->second->close_now) continue;
+    if (found == sessions.end() || found->second->ending == Ending::kNow) continue;
     if (lines.size() > kMostRepeatedBytes) return context.reply.Error(kRepeatsTooMuch);
     lines += DescribeClient(*found->second, context.now) + '\n';
   }
@@ -134,7 +137,7 @@ void ClientId(CommandContext& context) {
 }
 
 void ClientGetName(CommandContext& context) {
-  const std::string& name = context.session.name;
+  const std::string& name = context.session.settings.name;
   name.empty() ? context.reply.Null() : context.reply.Bulk(name);
 }
 
@@ -143,15 +146,15 @@ void ClientSetName(CommandContext& context) {
     context.reply.Error(kInvalidClientName);
     return;
   }
-  context.session.name = context.args[2];
+  context.session.settings.name = context.args[2];
   context.reply.Ok();
 }
 
 void ClientSetInfo(CommandContext& context) {
   const std::string option(context.args[2]);
   std::string* field = nullptr;
-  if (EqualsIgnoreCase(option, "lib-name")) field = &context.session.library_name;
-  if (EqualsIgnoreCase(option, "lib-ver")) field = &context.session.library_version;
+  if (EqualsIgnoreCase(option, "lib-name")) field = &context.session.settings.library_name;
+  if (EqualsIgnoreCase(option, "lib-ver")) field = &context.session.settings.library_version;
   if (field == nullptr) {
     context.reply.Error("ERR Unrecognized option '" + option + "'");
   } else if (!IsClientName(context.args[3])) {
@@ -167,26 +170,28 @@ void ClientInfo(CommandContext& context) {
   ReplyLines(context, DescribeClient(context.session, context.now) + '\n');
 }
 
-void ClientList(CommandContext& context) {
+void ClientList(CommandContext& context, Clients& clients) {
   const Args args = context.args;
   if (args.size() == 2) {
-    ListByClass(context, std::nullopt);
+    ListByClass(context, clients, std::nullopt);
   } else if (args.size() == 4 && EqualsIgnoreCase(args[2], "type")) {
-    if (const auto wanted = ParseClientClass(context, args[3])) ListByClass(context, wanted);
+    if (const auto wanted = ParseClientClass(context, args[3]))
+      ListByClass(context, clients, wanted);
   } else if (args.size() > 3 && EqualsIgnoreCase(args[2], "id")) {
-    ListByIds(context, args.subspan(3));
+    ListByIds(context, clients, args.subspan(3));
   } else {
     context.reply.Error(kSyntaxError);
   }
 }
 
-void ClientKill(CommandContext& context) {
+void ClientKill(CommandContext& context, Clients& clients, AccessControl& access) {
   const Args args = context.args;
   KillFilter filter;
   if (args.size() == 3) {
     filter.address = args[2];
     filter.skip_caller = false;
-    Kill(context, filter) > 0 ? context.reply.Ok() : context.reply.Error("ERR No such client");
+    Kill(context, clients, filter) > 0 ? context.reply.Ok()
+                                       : context.reply.Error("ERR No such client");
     return;
   }
   for (size_t i = 2; i < args.size(); i += 2) {
@@ -194,16 +199,16 @@ void ClientKill(CommandContext& context) {
       context.reply.Error(kSyntaxError);
       return;
     }
-    if (!ParseKillFilter(context, args[i], args[i + 1], filter)) return;
+    if (!ParseKillFilter(context, access, args[i], args[i + 1], filter)) return;
   }
-  context.reply.Integer(static_cast<int64_t>(Kill(context, filter)));
+  context.reply.Integer(static_cast<int64_t>(Kill(context, clients, filter)));
 }
 
 void ClientReply(CommandContext& context) {
-  using Mode = Session::ReplyMode;
+  using Mode = ReplyMode;
   Mode& mode = context.session.reply_mode;
   // In a transaction it is about what follows EXEC, whose reply has an element for each command.
-  bool replies = context.session.in_exec;
+  bool replies = context.session.exec.is_running;
   if (EqualsIgnoreCase(context.args[2], "on")) {
     mode = Mode::kOn;
     replies = true;
@@ -217,15 +222,15 @@ void ClientReply(CommandContext& context) {
   if (replies) context.reply.Ok();
 }
 
-void ClientPause(CommandContext& context) {
+void ClientPause(CommandContext& context, Pauses& pauses) {
   const Args args = context.args;
-  auto mode = Server::PauseMode::kAll;
+  auto mode = Pauses::Mode::kAll;
   if (args.size() > 4) {
     ReplyTooManyArguments(context);
     return;
   }
   if (args.size() == 4 && EqualsIgnoreCase(args[3], "write")) {
-    mode = Server::PauseMode::kWrite;
+    mode = Pauses::Mode::kWrite;
   } else if (args.size() == 4 && !EqualsIgnoreCase(args[3], "all")) {
     context.reply.Error("ERR CLIENT PAUSE mode must be WRITE or ALL");
     return;
@@ -235,17 +240,17 @@ void ClientPause(CommandContext& context) {
     context.reply.Error(until_us.error());
     return;
   }
-  context.server.Pause(mode, *until_us);
+  pauses.Pause(mode, *until_us);
   context.reply.Ok();
 }
 
-void ClientUnpause(CommandContext& context) {
-  context.server.Unpause(context.now);
+void ClientUnpause(CommandContext& context, Pauses& pauses) {
+  pauses.Unpause(context.now);
   context.reply.Ok();
 }
 
-// A client that waits in WAIT gets the reply it would have got in the end, or an error.
-void ClientUnblock(CommandContext& context) {
+// A blocked client gets the reply it would have got in the end, or an error.
+void ClientUnblock(CommandContext& context, Clients& clients, Calls& calls) {
   const Args args = context.args;
   if (args.size() > 4) {
     ReplyTooManyArguments(context);
@@ -261,40 +266,28 @@ void ClientUnblock(CommandContext& context) {
     context.reply.Error(kNotInteger);
     return;
   }
-  const auto found = context.server.sessions().find(static_cast<SessionId>(*id));
-  if (found == context.server.sessions().end() || !found->second->waiting() ||
-      found->second->waits_for_copy) {
-    context.reply.Integer(0);
-    return;
-  }
   constexpr std::string_view kUnblocked = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
-  Session& session = *found->second;
-  if (session.waits_for_late) {
-    // For its nodes, as it must, or in a WAIT.
-    const bool ended = context.server.EndWaitForCopies(session, by_error ? kUnblocked : "");
-    context.reply.Integer(ended ? 1 : 0);
-    return;
-  }
-  std::string reply = session.waiting_reply;
-  if (by_error) {
-    reply.clear();
-    resp::ReplyWriter(reply, session.protocol).Error(kUnblocked);
-  }
-  context.server.ReplyLater(session, context.now.monotonic_us, std::move(reply));
+  Session* const session = clients.Find(static_cast<SessionId>(*id));
+  if (session == nullptr) return context.reply.Integer(0);
+  const auto* const blocked = std::get_if<Blocked>(&session->wait);
+  if (blocked == nullptr)
+    return context.reply.Integer(calls.Unblock(*session, by_error ? kUnblocked : "") ? 1 : 0);
+  clients.Answer(*session, by_error ? ErrorReply(kUnblocked).bytes : blocked->at_timeout,
+                 Position::RestsOn::kNothing, context.now);
   context.reply.Integer(1);
 }
 
 void ClientNoEvict(CommandContext& context) {
   const auto on = ParseOnOff(context, context.args[2]);
   if (!on) return;
-  context.session.no_evict = *on;
+  context.session.settings.no_evict = *on;
   context.reply.Ok();
 }
 
 void ClientNoTouch(CommandContext& context) {
   const auto on = ParseOnOff(context, context.args[2]);
   if (!on) return;
-  context.session.no_touch = *on;
+  context.session.settings.no_touch = *on;
   context.reply.Ok();
 }
 

@@ -11,11 +11,13 @@
 
 #include "cluster/base/scan_place.h"
 #include "cluster/base/slot.h"
+#include "cluster/replica/replica.h"
+#include "server/client/session.h"
 #include "server/commands/cluster_reply.h"
-#include "server/core/server.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/cluster_map.h"
 #include "server/peers/gateway.h"
+#include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
 #include "server/peers/ring_report.h"
 #include "server/table/handlers.h"
@@ -38,18 +40,18 @@ std::optional<Slot> TakeSlot(CommandContext& context, std::string_view text) {
 }
 
 // As in Redis: out of this node's reach, or lost as members agree.
-std::string_view FailureOf(const CommandContext& context, const Node& node) {
+std::string_view FailureOf(const Member& member, const Node& node) {
   if (node.healthy) return "";
-  const cluster::Swim& swim = context.server.gateway()->node().gossip().swim();
+  const cluster::Swim& swim = member.gateway()->node().gossip().swim();
   return swim.HealthOf(node.id) == cluster::Health::kDead ? ",fail" : ",fail?";
 }
 
 // As "id host:port@cport flags master ping pong epoch link slots".
-std::string LineOf(const CommandContext& context, const Node& node) {
+std::string LineOf(const Member& member, const Node& node) {
   std::string line =
-      fmt::format("{} {}:{}@{} {}master{} - 0 0 1 {}", IdOf(context, node.id), node.address.host,
+      fmt::format("{} {}:{}@{} {}master{} - 0 0 1 {}", IdOf(member, node.id), node.address.host,
                   node.address.port, node.cluster_port, node.is_self ? "myself," : "",
-                  FailureOf(context, node), node.healthy ? "connected" : "disconnected");
+                  FailureOf(member, node), node.healthy ? "connected" : "disconnected");
   for (const auto& [first, last] : node.slots) {
     line += first == last ? fmt::format(" {}", first) : fmt::format(" {}-{}", first, last);
   }
@@ -61,10 +63,10 @@ void ReplyText(CommandContext& context, std::string_view key, std::string_view v
   context.reply.Bulk(value);
 }
 
-void ReplyShardNode(CommandContext& context, const Node& node) {
+void ReplyShardNode(CommandContext& context, const Member& member, const Node& node) {
   constexpr size_t kFields = 7;
   context.reply.Map(kFields);
-  ReplyText(context, "id", IdOf(context, node.id));
+  ReplyText(context, "id", IdOf(member, node.id));
   context.reply.Bulk("port");
   context.reply.Integer(node.address.port);
   ReplyText(context, "ip", node.address.host);
@@ -76,7 +78,8 @@ void ReplyShardNode(CommandContext& context, const Node& node) {
 }
 
 // Keys of this node's replica, `count` at most. On a ring of MD5 they can lie anywhere.
-std::vector<std::string> KeysIn(CommandContext& context, Slot slot, size_t count) {
+std::vector<std::string> KeysIn(CommandContext& context, cluster::Replica& replica, Slot slot,
+                                size_t count) {
   constexpr size_t kPage = 256;
   const bool is_spread = cluster::RingHashInUse() == cluster::RingHash::kMd5;
   const cluster::ScanPlace until =
@@ -84,8 +87,7 @@ std::vector<std::string> KeysIn(CommandContext& context, Slot slot, size_t count
   std::vector<std::string> keys;
   for (cluster::ScanPlace from = is_spread ? 0 : cluster::PlaceOf(slot, 0);
        from < until && keys.size() < count;) {
-    auto page = context.server.store().List(context.session.database, from, until, kPage,
-                                            context.now.unix_ms());
+    auto page = replica.List(context.session.database, from, until, kPage, context.now.unix_ms());
     for (std::string& key : page.keys) {
       if (cluster::RedisSlotOf(key) == slot) keys.push_back(std::move(key));
     }
@@ -97,20 +99,19 @@ std::vector<std::string> KeysIn(CommandContext& context, Slot slot, size_t count
 
 }  // namespace
 
-void ClusterHelp(CommandContext& context) {
-  if (InCluster(context)) ContainerHelp(context);
+void ClusterHelp(CommandContext& context, const Member& member) {
+  if (InCluster(context, member)) ContainerHelp(context);
 }
 
-void ClusterInfo(CommandContext& context) {
-  if (!InCluster(context)) return;
-  const ClusterMap map = context.server.MapOfCluster(context.session);
+void ClusterInfo(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return;
+  const ClusterMap map = member.MapFor(context.session);
   const size_t lost = static_cast<size_t>(
       std::ranges::count_if(map.nodes, [](const Node& node) { return !node.healthy; }));
-  const MembershipDriver* const members = context.server.members();
+  const MembershipDriver* const members = member.driver();
   const uint64_t epoch = members == nullptr ? 1 : members->membership().epoch();
-  const bool formed = context.server.is_formed() && !context.server.keeps_out();
-  const cluster::CopiesCount copies =
-      context.server.gateway()->node().CountCopies(context.server.default_levels());
+  const bool formed = member.is_formed() && !member.keeps_out();
+  const cluster::CopiesCount copies = member.gateway()->node().CountCopies(member.default_levels());
   const size_t assigned = formed ? cluster::kSlotCount : 0;
   const size_t failed =
       formed ? copies.without_owner * (cluster::kSlotCount / cluster::kPartitions) : 0;
@@ -124,7 +125,7 @@ void ClusterInfo(CommandContext& context) {
       map.nodes.size(), epoch, lost);
   text += fmt::format(
       "cluster_id:{:016x}\r\ncluster_min_copies:{}\r\ncluster_partitions_without_owner:{}\r\n",
-      context.server.gateway()->options().cluster_id, copies.least, copies.without_owner);
+      member.gateway()->options().cluster_id, copies.least, copies.without_owner);
   const auto other = members == nullptr ? std::nullopt : members->membership().FindOtherCluster();
   if (other) {
     text +=
@@ -133,9 +134,9 @@ void ClusterInfo(CommandContext& context) {
   context.reply.Verbatim(text, "txt");
 }
 
-void ClusterSlots(CommandContext& context) {
-  if (!InCluster(context)) return;
-  const ClusterMap map = context.server.MapOfCluster(context.session);
+void ClusterSlots(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return;
+  const ClusterMap map = member.MapFor(context.session);
   std::vector<std::pair<Node::Range, const Node*>> ranges;
   for (const Node& node : map.nodes) {
     for (const Node::Range& range : node.slots) ranges.emplace_back(range, &node);
@@ -149,14 +150,14 @@ void ClusterSlots(CommandContext& context) {
     context.reply.Array(4);
     context.reply.Bulk(node->address.host);
     context.reply.Integer(node->address.port);
-    context.reply.Bulk(IdOf(context, node->id));
+    context.reply.Bulk(IdOf(member, node->id));
     context.reply.Array(0);
   }
 }
 
-void ClusterShards(CommandContext& context) {
-  if (!InCluster(context)) return;
-  const ClusterMap map = context.server.MapOfCluster(context.session);
+void ClusterShards(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return;
+  const ClusterMap map = member.MapFor(context.session);
   const auto listed = static_cast<size_t>(std::ranges::count_if(map.nodes, &Node::listed));
   context.reply.Array(listed);
   for (const Node& node : map.nodes) {
@@ -170,40 +171,39 @@ void ClusterShards(CommandContext& context) {
     }
     context.reply.Bulk("nodes");
     context.reply.Array(1);
-    ReplyShardNode(context, node);
+    ReplyShardNode(context, member, node);
   }
 }
 
-void ClusterNodes(CommandContext& context) {
-  if (!InCluster(context)) return;
+void ClusterNodes(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return;
   std::string text;
-  for (const Node& node : context.server.MapOfCluster(context.session).nodes)
-    text += LineOf(context, node);
+  for (const Node& node : member.MapFor(context.session).nodes) text += LineOf(member, node);
   context.reply.Verbatim(text, "txt");
 }
 
-void ClusterRing(CommandContext& context) {
-  if (!InCluster(context)) return;
-  if (!context.server.is_formed()) {
-    return context.reply.Error(context.server.members()->WhyUnformed());
+void ClusterRing(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return;
+  if (!member.is_formed()) {
+    return context.reply.Error(member.driver()->WhyUnformed());
   }
-  const cluster::Ring& ring = context.server.gateway()->node().ring();
-  context.reply.Verbatim(RingReport(ring, context.server.MapOfCluster(context.session)), "txt");
+  const cluster::Ring& ring = member.gateway()->node().ring();
+  context.reply.Verbatim(RingReport(ring, member.MapFor(context.session)), "txt");
 }
 
 // Both directions stand or fall together here.
-void ClusterLinks(CommandContext& context) {
-  if (!InCluster(context)) return;
-  const auto& links = context.server.links();
+void ClusterLinks(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return;
+  const auto& links = member.links();
   context.reply.Array(2 * links.size());
   for (const auto& [node, since_ms] : links) {
-    const size_t waiting = context.server.gateway()->node().peers().Backlog(node);
+    const size_t waiting = member.gateway()->node().peers().Backlog(node);
     for (const std::string_view direction : {"to", "from"}) {
       constexpr size_t kFields = 6;
       const auto buffered = static_cast<int64_t>(direction == "to" ? waiting : 0);
       context.reply.Map(kFields);
       ReplyText(context, "direction", direction);
-      ReplyText(context, "node", IdOf(context, node));
+      ReplyText(context, "node", IdOf(member, node));
       context.reply.Bulk("create-time");
       context.reply.Integer(since_ms);
       ReplyText(context, "events", buffered > 0 ? "rw" : "r");
@@ -215,75 +215,78 @@ void ClusterLinks(CommandContext& context) {
   }
 }
 
-void ClusterMyId(CommandContext& context) {
-  if (!InCluster(context)) return;
-  context.reply.Bulk(IdOf(context, context.server.gateway()->options().self));
+void ClusterMyId(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return;
+  context.reply.Bulk(IdOf(member, member.gateway()->options().self));
 }
 
-void ClusterMyShardId(CommandContext& context) {
-  if (!InCluster(context)) return;
-  const ClusterOptions& options = context.server.gateway()->options();
+void ClusterMyShardId(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return;
+  const ClusterOptions& options = member.gateway()->options();
   context.reply.Bulk(RedisShardId(options.cluster_id, options.self));
 }
 
-void ClusterKeySlot(CommandContext& context) {
-  if (!InCluster(context)) return;
+void ClusterKeySlot(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return;
   context.reply.Integer(cluster::RedisSlotOf(context.args[2]));
 }
 
-void ClusterCountKeysInSlot(CommandContext& context) {
-  if (!InCluster(context)) return;
+void ClusterCountKeysInSlot(CommandContext& context, cluster::Replica& replica,
+                            const Member& member) {
+  if (!InCluster(context, member)) return;
   if (const auto slot = TakeSlot(context, context.args[2])) {
-    context.reply.Integer(static_cast<int64_t>(KeysIn(context, *slot, SIZE_MAX).size()));
+    context.reply.Integer(static_cast<int64_t>(KeysIn(context, replica, *slot, SIZE_MAX).size()));
   }
 }
 
-void ClusterGetKeysInSlot(CommandContext& context) {
-  if (!InCluster(context)) return;
+void ClusterGetKeysInSlot(CommandContext& context, cluster::Replica& replica,
+                          const Member& member) {
+  if (!InCluster(context, member)) return;
   const auto slot = TakeSlot(context, context.args[2]);
   if (!slot) return;
   const auto count = ParseInteger(context.args[3]);
   if (!count || *count < 0) return context.reply.Error("ERR Invalid number of keys");
-  const auto keys = KeysIn(context, *slot, static_cast<size_t>(*count));
+  const auto keys = KeysIn(context, replica, *slot, static_cast<size_t>(*count));
   context.reply.Array(keys.size());
   for (const std::string& key : keys) context.reply.Bulk(key);
 }
 
 // Nobody is anybody's replica.
-void ClusterReplicas(CommandContext& context) {
-  if (InCluster(context) && TakeNode(context, context.args[2])) context.reply.Array(0);
+void ClusterReplicas(CommandContext& context, const Member& member) {
+  if (InCluster(context, member) && TakeNode(context, member, context.args[2]))
+    context.reply.Array(0);
 }
 
 // As far as this node has heard: others are not asked.
-void ClusterCountFailureReports(CommandContext& context) {
-  if (!InCluster(context)) return;
-  if (const auto node = TakeNode(context, context.args[2])) {
-    const size_t others = context.server.gateway()->node().gossip().swim().SuspectedBy(node->id);
+void ClusterCountFailureReports(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return;
+  if (const auto node = TakeNode(context, member, context.args[2])) {
+    const size_t others = member.gateway()->node().gossip().swim().SuspectedBy(node->id);
     context.reply.Integer(node->healthy ? 0 : std::max<int64_t>(1, static_cast<int64_t>(others)));
   }
 }
 
-void ClusterReset(CommandContext& context) {
-  if (!InCluster(context)) return;
+void ClusterReset(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return;
   context.reply.Error("ERR a node does not leave its cluster by itself; nothing was changed");
 }
 
 // Any node reads and writes any key: these three matter under cluster-redirect alone.
-void Asking(CommandContext& context) {
-  if (!InCluster(context)) return;
-  context.session.asking = true;
+void Asking(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return;
+  context.session.settings.asking = true;
   context.reply.Ok();
 }
 
-void ReadOnly(CommandContext& context) {
-  if (!InCluster(context)) return;
-  context.session.reads_anywhere = true;
+void ReadOnly(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return;
+  context.session.settings.reads_anywhere = true;
   context.reply.Ok();
 }
 
-void ReadWrite(CommandContext& context) {
-  if (!InCluster(context)) return;
-  context.session.reads_anywhere = false;
+void ReadWrite(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return;
+  context.session.settings.reads_anywhere = false;
   context.reply.Ok();
 }
 

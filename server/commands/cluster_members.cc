@@ -4,10 +4,13 @@
 #include <string>
 #include <string_view>
 
+#include "server/calls/cluster_calls.h"
+#include "server/client/session.h"
 #include "server/commands/cluster_reply.h"
 #include "server/config/cluster_config.h"
-#include "server/core/server.h"
+#include "server/config/config.h"
 #include "server/peers/gateway.h"
+#include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
 #include "server/peers/plan_report.h"
 #include "server/table/handlers.h"
@@ -17,9 +20,9 @@ namespace cartwheel::server {
 namespace {
 
 // nullptr after the error reply.
-MembershipDriver* TakeMembers(CommandContext& context) {
-  if (!InCluster(context)) return nullptr;
-  MembershipDriver* const members = context.server.members();
+MembershipDriver* TakeMembers(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return nullptr;
+  MembershipDriver* const members = member.driver();
   if (members == nullptr) {
     context.reply.Error("ERR the members of this cluster are those of cluster-nodes");
   }
@@ -58,16 +61,16 @@ void ReplyUnless(CommandContext& context, const std::string& reason) {
 
 }  // namespace
 
-void ClusterMeet(CommandContext& context) {
-  MembershipDriver* const members = TakeMembers(context);
+void ClusterMeet(CommandContext& context, const Member& member) {
+  MembershipDriver* const members = TakeMembers(context, member);
   if (members == nullptr) return;
   const auto address = TakeAddress(context);
   if (address) ReplyUnless(context, members->Meet(*address));
 }
 
 // As CLUSTER MEET, for who wants to be told at once that it will come to nothing.
-void ClusterJoin(CommandContext& context) {
-  MembershipDriver* const members = TakeMembers(context);
+void ClusterJoin(CommandContext& context, const Member& member) {
+  MembershipDriver* const members = TakeMembers(context, member);
   if (members == nullptr) return;
   const auto address = TakeAddress(context);
   if (!address) return;
@@ -77,45 +80,44 @@ void ClusterJoin(CommandContext& context) {
   ReplyUnless(context, members->Meet(*address));
 }
 
-void ClusterPlan(CommandContext& context) {
-  const MembershipDriver* const members = TakeMembers(context);
+void ClusterPlan(CommandContext& context, const Config& config, const Member& member) {
+  const MembershipDriver* const members = TakeMembers(context, member);
   if (members == nullptr) return;
   const cluster::Topology* const topology = members->membership().topology();
   if (topology == nullptr) return context.reply.Error(members->WhyUnformed());
   PlanFacts facts{.why_not = members->membership().WhyNotCommit(),
-                  .bandwidth = context.server.config().cluster_move_bandwidth,
+                  .bandwidth = config.cluster_move_bandwidth,
                   .told = {}};
   for (const cluster::TopologyMember& member : topology->members) {
     const auto* const news = members->membership().NewsOf(member.node);
     if (news != nullptr) facts.told[member.node] = {.keys = news->keys, .bytes = news->bytes};
   }
-  context.reply.Verbatim(PlanReport(*topology, context.server.MapOfCluster(context.session), facts),
-                         "txt");
+  context.reply.Verbatim(PlanReport(*topology, member.MapFor(context.session), facts), "txt");
 }
 
-void ClusterCommit(CommandContext& context) {
-  MembershipDriver* const members = TakeMembers(context);
+void ClusterCommit(CommandContext& context, const Member& member) {
+  MembershipDriver* const members = TakeMembers(context, member);
   if (members != nullptr) ReplyUnless(context, members->Commit(context.now));
 }
 
 // Of this node, or of the one that is named.
-void ClusterLeave(CommandContext& context) {
-  MembershipDriver* const members = TakeMembers(context);
+void ClusterLeave(CommandContext& context, const Member& member) {
+  MembershipDriver* const members = TakeMembers(context, member);
   if (members == nullptr) return;
   if (context.args.size() > 3) return context.reply.Error("ERR syntax error");
-  cluster::NodeId node = context.server.gateway()->node().self();
+  cluster::NodeId node = member.gateway()->node().self();
   if (context.args.size() > 2) {
-    const auto named = TakeNode(context, context.args[2]);
+    const auto named = TakeNode(context, member, context.args[2]);
     if (!named) return;
     node = named->id;
   }
   ReplyUnless(context, members->Leave(node, context.now));
 }
 
-void ClusterReweight(CommandContext& context) {
-  MembershipDriver* const members = TakeMembers(context);
+void ClusterReweight(CommandContext& context, const Member& member) {
+  MembershipDriver* const members = TakeMembers(context, member);
   if (members == nullptr) return;
-  const auto node = TakeNode(context, context.args[2]);
+  const auto node = TakeNode(context, member, context.args[2]);
   if (!node) return;
   const auto weight = ParseInteger(context.args[3]);
   if (!weight || *weight < 1 || *weight > cluster::kMaxWeight) {
@@ -126,30 +128,30 @@ void ClusterReweight(CommandContext& context) {
   ReplyUnless(context, members->Reweight(node->id, static_cast<uint32_t>(*weight), context.now));
 }
 
-void ClusterReplace(CommandContext& context) {
-  MembershipDriver* const members = TakeMembers(context);
+void ClusterReplace(CommandContext& context, const Member& member) {
+  MembershipDriver* const members = TakeMembers(context, member);
   if (members == nullptr) return;
-  const auto old = TakeNode(context, context.args[2]);
-  const auto by = old ? TakeNode(context, context.args[3]) : std::nullopt;
+  const auto old = TakeNode(context, member, context.args[2]);
+  const auto by = old ? TakeNode(context, member, context.args[3]) : std::nullopt;
   if (by) ReplyUnless(context, members->Replace(old->id, by->id, context.now));
 }
 
 // ---- what its members hold
 
-void ClusterVerify(CommandContext& context) {
-  if (!InCluster(context)) return;
-  if (context.session.in_exec) {
+void ClusterVerify(CommandContext& context, const Member& member, ClusterCalls* cluster_calls) {
+  if (!InCluster(context, member)) return;
+  if (context.session.exec.is_running) {
     return context.reply.Error("ERR CLUSTER VERIFY isn't allowed in a transaction");
   }
   const bool with_keys = context.args.size() > 2;
   if (context.args.size() > 3 || (with_keys && !EqualsIgnoreCase(context.args[2], "keys"))) {
     return context.reply.Error("ERR CLUSTER VERIFY takes KEYS, or nothing");
   }
-  context.server.ReplyVerified(context.session, with_keys, context.now);
+  cluster_calls->Verify(context.session, with_keys, context.now);
 }
 
-void ClusterRepair(CommandContext& context) {
-  if (!InCluster(context)) return;
+void ClusterRepair(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return;
   std::optional<cluster::Partition> partition;
   if (context.args.size() > 2) {
     const auto number = ParseInteger(context.args[2]);
@@ -159,20 +161,20 @@ void ClusterRepair(CommandContext& context) {
     }
     partition = static_cast<cluster::Partition>(*number);
   }
-  context.server.gateway()->node().anti_entropy().CompareNow(partition, context.now.monotonic_us);
+  member.gateway()->node().anti_entropy().CompareNow(partition, context.now.monotonic_us);
   context.reply.Ok();
 }
 
-void ClusterCancel(CommandContext& context) {
-  MembershipDriver* const members = TakeMembers(context);
+void ClusterCancel(CommandContext& context, const Member& member) {
+  MembershipDriver* const members = TakeMembers(context, member);
   if (members != nullptr) ReplyUnless(context, members->Cancel(context.now));
 }
 
 // Here for the whole cluster, in a Redis Cluster for the node that is asked.
-void ClusterForget(CommandContext& context) {
-  MembershipDriver* const members = TakeMembers(context);
+void ClusterForget(CommandContext& context, const Member& member) {
+  MembershipDriver* const members = TakeMembers(context, member);
   if (members == nullptr) return;
-  const auto node = TakeNode(context, context.args[2]);
+  const auto node = TakeNode(context, member, context.args[2]);
   if (!node) return;
   if (node->is_self) {
     return context.reply.Error("ERR I tried hard but I can't forget myself...");
@@ -180,8 +182,8 @@ void ClusterForget(CommandContext& context) {
   ReplyUnless(context, members->Forget(node->id, context.now));
 }
 
-void ClusterRecover(CommandContext& context) {
-  MembershipDriver* const members = TakeMembers(context);
+void ClusterRecover(CommandContext& context, const Member& member) {
+  MembershipDriver* const members = TakeMembers(context, member);
   if (members == nullptr) return;
   const bool is_confirmed = context.args.size() > 2;
   if (context.args.size() > 3 || (is_confirmed && !EqualsIgnoreCase(context.args[2], "yes"))) {

@@ -1,29 +1,31 @@
 #include "server/commands/cluster_reply.h"
 
 #include "cluster/base/node_name.h"
-#include "server/core/server.h"
+#include "server/client/session.h"
 #include "server/peers/gateway.h"
+#include "server/peers/member.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
 
-bool InCluster(CommandContext& context) {
-  if (context.server.gateway() != nullptr) return true;
+bool InCluster(CommandContext& context, const Member& member) {
+  if (member.gateway() != nullptr) return true;
   context.reply.Error("ERR This instance has cluster support disabled");
   return false;
 }
 
-std::string IdOf(const CommandContext& context, cluster::NodeId node) {
-  return RedisNodeId(context.server.gateway()->options().cluster_id, node);
+std::string IdOf(const Member& member, cluster::NodeId node) {
+  return RedisNodeId(member.gateway()->options().cluster_id, node);
 }
 
-std::optional<ClusterMap::Node> TakeNode(CommandContext& context, std::string_view id) {
-  const ClusterMap map = context.server.MapOfCluster(context.session);
+std::optional<ClusterMap::Node> TakeNode(CommandContext& context, const Member& member,
+                                         std::string_view id) {
+  const ClusterMap map = member.MapFor(context.session);
   // As CLUSTER NODES shows it, whose first digits have not always been these; its last digits, as
   // CLUSTER RING does; as the log does.
   constexpr size_t kShortId = 16;
   for (const ClusterMap::Node& node : map.nodes) {
-    const std::string full = IdOf(context, node.id);
+    const std::string full = IdOf(member, node.id);
     const std::string_view last = std::string_view(full).substr(full.size() - kShortId);
     const std::string_view given = id.size() == full.size() ? id.substr(id.size() - kShortId) : id;
     if (EqualsIgnoreCase(given, last) || id == cluster::Text(node.id)) return node;

@@ -12,12 +12,13 @@
 namespace cartwheel::server {
 
 // False after the error reply.
-bool InCluster(CommandContext& context);
+bool InCluster(CommandContext& context, const Member& member);
 
 // A member's id as clients see it.
-std::string IdOf(const CommandContext& context, cluster::NodeId node);
+std::string IdOf(const Member& member, cluster::NodeId node);
 
 // The member with that id; nullopt after the error reply.
-std::optional<ClusterMap::Node> TakeNode(CommandContext& context, std::string_view id);
+std::optional<ClusterMap::Node> TakeNode(CommandContext& context, const Member& member,
+                                         std::string_view id);
 
 }  // namespace cartwheel::server

@@ -1,9 +1,10 @@
 #include <algorithm>
 #include <vector>
 
+#include "server/client/session.h"
 #include "server/commands/command_reply.h"
 #include "server/commands/named_again.h"
-#include "server/core/server.h"
+#include "server/peers/member.h"
 #include "server/table/command_names.h"
 #include "server/table/handlers.h"
 #include "server/text/errors.h"
@@ -13,12 +14,12 @@ namespace cartwheel::server {
 namespace {
 
 // Each node for the whole cluster.
-bool AnswersForAll(const CommandContext& context) {
-  return context.server.gateway() != nullptr && !context.server.AddsUp(context.session);
+bool AnswersForAll(const CommandContext& context, const Member& member) {
+  return member.gateway() != nullptr && !member.AddsUp(context.session);
 }
 
-void WriteAll(CommandContext& context) {
-  const bool for_all = AnswersForAll(context);
+void WriteAll(CommandContext& context, const Member& member) {
+  const bool for_all = AnswersForAll(context, member);
   context.reply.Array(CountTopLevelCommands());
   for (const Command& command : CommandTable()) {
     if (!IsSubcommand(command)) WriteCommandInfo(context.reply, command, for_all);
@@ -65,17 +66,17 @@ void WriteKeys(CommandContext& context, bool with_flags) {
 
 }  // namespace
 
-void CommandAll(CommandContext& context) {
-  WriteAll(context);
+void CommandAll(CommandContext& context, const Member& member) {
+  WriteAll(context, member);
 }
 
 void CommandCount(CommandContext& context) {
   context.reply.Integer(static_cast<int64_t>(CountTopLevelCommands()));
 }
 
-void CommandInfo(CommandContext& context) {
+void CommandInfo(CommandContext& context, const Member& member) {
   Args names = context.args.subspan(2);
-  if (names.empty()) return WriteAll(context);
+  if (names.empty()) return WriteAll(context, member);
   const size_t begin = context.reply.size();
   context.reply.Array(names.size());
   for (std::string_view name : names) {
@@ -84,7 +85,7 @@ void CommandInfo(CommandContext& context) {
     if (command == nullptr) {
       context.reply.Null();
     } else {
-      WriteCommandInfo(context.reply, *command, AnswersForAll(context));
+      WriteCommandInfo(context.reply, *command, AnswersForAll(context, member));
     }
   }
 }

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "server/commands/fields.h"
-#include "server/peers/keyspace_request.h"
 #include "server/table/command_names.h"
 #include "server/table/syntax_docs.h"
 
@@ -187,7 +186,7 @@ void WriteCommandInfo(resp::ReplyWriter& reply, const Command& command, bool for
   WriteNames(reply, AclCategoryNames(), AclCategoriesOf(command));
   std::vector<std::string_view> tips = SplitAtSpaces(command.tips);
   // A client that asked all nodes and added up would count thrice.
-  if (for_all && IsOnKeyspace(command)) {
+  if (for_all && command.walk != WalkKind::kNone) {
     std::erase_if(tips, [](std::string_view tip) { return tip.contains("_policy:"); });
   }
   reply.Set(tips.size());

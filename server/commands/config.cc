@@ -4,35 +4,40 @@
 #include <string>
 #include <utility>
 
+#include "cluster/replica/replica.h"
 #include "server/acl/user_files.h"
+#include "server/client/telemetry.h"
 #include "server/config/config_file.h"
+#include "server/core/access_control.h"
 #include "server/core/cache_mark.h"
-#include "server/core/server.h"
-#include "server/data/stored_items.h"
+#include "server/core/room.h"
+#include "server/execute/stored_items.h"
 #include "server/peers/gateway.h"
+#include "server/peers/member.h"
 #include "server/peers/node_options.h"
 #include "server/table/handlers.h"
 #include "server/text/file.h"
 #include "server/text/log.h"
 #include "server/text/process.h"
 #include "server/text/text.h"
+#include "server/tls/tls_context.h"
 
 namespace cartwheel::server {
 namespace {
 
 // What does not simply take effect the next time somebody looks at the option.
-void ApplyChanges(Server& server, const Config& before, Now now) {
-  const Config& config = server.config();
-  const uint64_t in_use = server.store().engine().usage().bytes_in_use;
-  if (const auto line = DecideWhetherCache(server.config(), in_use)) LogWarning(*line);
+void ApplyChanges(CommandContext& context, Config& config, cluster::Replica& replica,
+                  Member& member, Room& room, const Config& before) {
+  const uint64_t in_use = replica.engine().usage().bytes_in_use;
+  if (const auto line = DecideWhetherCache(config, in_use)) LogWarning(*line);
   if (config.loglevel != before.loglevel) SetLogLevel(config.loglevel);
-  server.store().engine().Configure(StorageSettings(config));
-  server.store().SetAlwaysDurable(config.appendfsync == storage::Durability::kAlways);
-  ConfigurePages(config, server.store());
-  server.TakeEvictionOptions();
-  server.TakeClusterSecret();
-  if (Gateway* const gateway = server.gateway()) {
-    Reconfigure(gateway->node(), config, now.monotonic_us);
+  replica.engine().Configure(StorageSettings(config));
+  replica.SetAlwaysDurable(config.appendfsync == storage::Durability::kAlways);
+  ConfigurePages(config, replica);
+  room.TakeOptions();
+  member.TakeSecret();
+  if (Gateway* const gateway = member.gateway()) {
+    Reconfigure(gateway->node(), config, context.now.monotonic_us);
   }
 }
 
@@ -46,8 +51,8 @@ std::string OptionAmong(Args args, std::string_view prefix) {
 
 }  // namespace
 
-void ConfigGet(CommandContext& context) {
-  const auto options = GetConfig(context.server.config(), context.args.subspan(2));
+void ConfigGet(CommandContext& context, const Config& config) {
+  const auto options = GetConfig(config, context.args.subspan(2));
   context.reply.Map(options.size());
   for (const auto& [name, value] : options) {
     context.reply.Bulk(name);
@@ -55,22 +60,22 @@ void ConfigGet(CommandContext& context) {
   }
 }
 
-void ConfigSet(CommandContext& context) {
-  Server& server = context.server;
+void ConfigSet(CommandContext& context, Config& config, cluster::Replica& replica, Member& member,
+               AccessControl& access, TlsContext& tls, Room& room) {
   if (context.args.size() % 2 == 1) {
     context.reply.Error("ERR wrong number of arguments for 'config|set' command");
     return;
   }
-  const Config before = server.config();
-  if (auto set = SetConfig(server.config(), context.args.subspan(2)); !set) {
+  const Config before = config;
+  if (auto set = SetConfig(config, context.args.subspan(2)); !set) {
     context.reply.Error(set.error());
     return;
   }
-  const int wanted = server.config().maxclients;
+  const int wanted = config.maxclients;
   const size_t members = before.cluster_nodes.size();
   const int fit = wanted > before.maxclients ? RaiseFileLimit(wanted, members) : wanted;
   if (fit < wanted) {
-    server.config() = before;
+    config = before;
     context.reply.Error(
         "ERR CONFIG SET failed (possibly related to argument 'maxclients') - The operating system "
         "is not able to handle the specified number of clients, try"
@@ -79,31 +84,28 @@ void ConfigSet(CommandContext& context) {
     return;
   }
   const std::string of_tls = OptionAmong(context.args, "tls-");
-  if (const auto loaded =
-          of_tls.empty() ? TlsContext::Result() : server.tls().Load(server.config());
-      !loaded) {
-    server.config() = before;
+  if (const auto loaded = of_tls.empty() ? TlsContext::Result() : tls.Load(config); !loaded) {
+    config = before;
     return context.reply.Error("ERR CONFIG SET failed (possibly related to argument '" + of_tls +
                                "') - Unable to update TLS configuration: " + loaded.error());
   }
   // A second password without a first one must not take away those of ACL SETUSER.
   const std::string of_password = OptionAmong(context.args, "requirepass");
-  const bool has_password = !before.requirepass.empty() || !server.config().requirepass.empty();
+  const bool has_password = !before.requirepass.empty() || !config.requirepass.empty();
   if (of_password == "requirepass" || (!of_password.empty() && has_password))
-    server.access().TakeRequirepass(context.now);
-  ApplyChanges(server, before, context.now);
+    access.TakeRequirepass(context.now);
+  ApplyChanges(context, config, replica, member, room, before);
   context.reply.Ok();
 }
 
-void ConfigRewrite(CommandContext& context) {
-  const Config& config = context.server.config();
+void ConfigRewrite(CommandContext& context, const Config& config, AccessControl& access) {
   if (config.config_file.empty()) {
     context.reply.Error("ERR The server is running without a config file");
     return;
   }
   const auto old_text = ReadFile(config.config_file);
   std::string text = RewriteConfigText(InUtf8(old_text.value_or("")), config);
-  Users users = context.server.access().ForFiles();
+  Users users = access.ForFiles();
   if (config.aclfile.empty()) text = WithUserLines(text, users);
   const auto written = text.size() <= kMaxConfigBytes
                            ? ReplaceFile(config.config_file, text)
@@ -115,15 +117,13 @@ void ConfigRewrite(CommandContext& context) {
     context.reply.Error("ERR Rewriting config file: " + written.error());
     return;
   }
-  if (config.aclfile.empty()) context.server.access().NoteFiles(std::move(users));
+  if (config.aclfile.empty()) access.NoteFiles(std::move(users));
   LogNotice("CONFIG REWRITE wrote " + config.config_file);
   context.reply.Ok();
 }
 
-void ConfigResetStat(CommandContext& context) {
-  Statistics& statistics = context.server.statistics();
-  statistics = {};
-  statistics.commands.resize(CommandTable().size());
+void ConfigResetStat(CommandContext& context, Telemetry& telemetry) {
+  telemetry.ResetStatistics();
   context.reply.Ok();
 }
 

@@ -2,8 +2,11 @@
 #include <cstdint>
 #include <string>
 
-#include "server/core/server.h"
-#include "server/session/client_info.h"
+#include "server/client/client_info.h"
+#include "server/client/clients.h"
+#include "server/config/config.h"
+#include "server/core/access_control.h"
+#include "server/peers/member.h"
 #include "server/table/handlers.h"
 #include "server/text/errors.h"
 #include "server/text/text.h"
@@ -17,17 +20,17 @@ constexpr std::string_view kWrongPassword =
 
 // [AUTH user password] [SETNAME name] of HELLO, any number of them. As in Redis each takes effect
 // as it is read, also when a later one is wrong. The error reply, or empty.
-std::string ApplyHelloOptions(CommandContext& context, Args options) {
+std::string ApplyHelloOptions(CommandContext& context, AccessControl& access, Args options) {
   while (!options.empty()) {
     if (EqualsIgnoreCase(options[0], "auth") && options.size() > 2) {
-      if (!context.server.access().LogIn(context.session, options[1], options[2], context.now)) {
+      if (!access.LogIn(context.session, options[1], options[2], context.now)) {
         return std::string(kWrongPassword);
       }
 
       options = options.subspan(3);
     } else if (EqualsIgnoreCase(options[0], "setname") && options.size() > 1) {
       if (!IsClientName(options[1])) return std::string(kInvalidClientName);
-      context.session.name = options[1];
+      context.session.settings.name = options[1];
       options = options.subspan(2);
     } else {
       return "ERR Syntax error in HELLO option '" + std::string(ShownInError(options[0])) + "'";
@@ -36,7 +39,7 @@ std::string ApplyHelloOptions(CommandContext& context, Args options) {
   return "";
 }
 
-void DescribeServer(CommandContext& context) {
+void DescribeServer(CommandContext& context, const Member& member) {
   resp::ReplyWriter reply = context.session.writer();
   reply.Map(7);
   reply.Bulk("server");
@@ -48,7 +51,7 @@ void DescribeServer(CommandContext& context) {
   reply.Bulk("id");
   reply.Integer(static_cast<int64_t>(context.session.id));
   reply.Bulk("mode");
-  reply.Bulk(context.server.gateway() == nullptr ? "standalone" : "cluster");
+  reply.Bulk(member.gateway() == nullptr ? "standalone" : "cluster");
   reply.Bulk("role");
   reply.Bulk("master");
   reply.Bulk("modules");
@@ -57,7 +60,7 @@ void DescribeServer(CommandContext& context) {
 
 }  // namespace
 
-void Hello(CommandContext& context) {
+void Hello(CommandContext& context, const Member& member, AccessControl& access) {
   Session& session = context.session;
   resp::Protocol protocol = session.protocol;
   if (context.args.size() > 1) {
@@ -71,13 +74,13 @@ void Hello(CommandContext& context) {
       return;
     }
     protocol = static_cast<resp::Protocol>(*version);
-    const std::string error = ApplyHelloOptions(context, context.args.subspan(2));
+    const std::string error = ApplyHelloOptions(context, access, context.args.subspan(2));
     if (!error.empty()) {
       context.reply.Error(error);
       return;
     }
   }
-  if (context.server.MustAuthenticate(session)) {
+  if (session.must_authenticate()) {
     context.reply.Error(
         "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO "
         "AUTH <user> <pass> option can be used to authenticate the client and select the RESP "
@@ -85,12 +88,11 @@ void Hello(CommandContext& context) {
     return;
   }
   session.protocol = protocol;
-  DescribeServer(context);
+  DescribeServer(context, member);
 }
 
-void Auth(CommandContext& context) {
+void Auth(CommandContext& context, AccessControl& access) {
   const Args args = context.args;
-  AccessControl& access = context.server.access();
   if (args.size() > 3) {
     context.reply.Error(kSyntaxError);
     return;
@@ -131,40 +133,40 @@ void Echo(CommandContext& context) {
   context.reply.Bulk(context.args[1]);
 }
 
-void Quit(CommandContext& context) {
+void Quit(CommandContext& context, Clients& clients) {
   context.reply.Ok();
-  context.server.Close(context.session, "QUIT", true);
+  clients.Close(context.session, "QUIT", true);
 }
 
 // The connection as it was when it was made, but for its id, its library and, as in Redis,
 // NO-EVICT.
-void Reset(CommandContext& context) {
+void Reset(CommandContext& context, Clients& clients, const Member& member, AccessControl& access) {
   Session& session = context.session;
-  context.server.ResetTransaction(session);
-  context.server.pub_sub().UnsubscribeAll(session);
-  context.server.SetMonitoring(session, false);
-  session.name.clear();
+  clients.ResetTransaction(session);
+  clients.pub_sub().UnsubscribeAll(session);
+  clients.SetMonitoring(session, false);
+  session.settings.name.clear();
   session.protocol = resp::Protocol::kResp2;
   session.database = 0;
-  session.levels = context.server.default_levels();
-  context.server.access().LogOut(session);
-  session.no_touch = false;
-  session.reads_anywhere = false;
-  session.asking = false;
+  session.levels = member.default_levels();
+  access.LogOut(session);
+  session.settings.no_touch = false;
+  session.settings.reads_anywhere = false;
+  session.settings.asking = false;
   // A RESET behind CLIENT REPLY SKIP is the one that is skipped.
-  if (session.reply_mode == Session::ReplyMode::kOff) {
-    session.reply_mode = Session::ReplyMode::kOn;
+  if (session.reply_mode == ReplyMode::kOff) {
+    session.reply_mode = ReplyMode::kOn;
   }
   session.writer().SimpleString("RESET");
 }
 
-void Select(CommandContext& context) {
+void Select(CommandContext& context, const Config& config) {
   const auto index = ParseInteger(context.args[1]);
   if (!index) {
     context.reply.Error(kNotInteger);
   } else if (*index < INT32_MIN || *index > INT32_MAX) {
     context.reply.Error("ERR value is out of range, value must between -2147483648 and 2147483647");
-  } else if (*index < 0 || *index >= context.server.config().databases) {
+  } else if (*index < 0 || *index >= config.databases) {
     context.reply.Error(kDbIndexOutOfRange);
   } else {
     context.session.database = static_cast<cluster::Database>(*index);

@@ -10,8 +10,13 @@
 
 #include <fmt/format.h>
 
-#include "server/core/server.h"
-#include "server/data/stored_items.h"
+#include "cluster/replica/replica.h"
+#include "server/client/clients.h"
+#include "server/config/config.h"
+#include "server/core/pauses.h"
+#include "server/core/saves.h"
+#include "server/core/transfers.h"
+#include "server/execute/stored_items.h"
 #include "server/ops/encodings.h"
 #include "server/script/sha1.h"
 #include "server/table/handlers.h"
@@ -28,31 +33,30 @@ double LeadingNumber(std::string_view text) {
   return std::isfinite(value) ? value : 0;
 }
 
-void DebugSleep(CommandContext& context) {
+void DebugSleep(CommandContext& context, Clients& clients, Pauses& pauses) {
   constexpr double kLongestSeconds = 1e9;
   const double seconds = std::clamp(LeadingNumber(context.args[2]), 0.0, kLongestSeconds);
   const int64_t until_us = context.now.monotonic_us + static_cast<int64_t>(seconds * 1e6);
-  if (until_us > context.now.monotonic_us) context.server.Stall(until_us);
-  if (context.session.in_exec || until_us == context.now.monotonic_us) {
+  if (until_us > context.now.monotonic_us) pauses.Stall(until_us);
+  if (context.session.exec.is_running || until_us == context.now.monotonic_us) {
     context.reply.Ok();
   } else {
-    context.server.ReplyLater(context.session, until_us, "+OK\r\n");
+    clients.Block(context.session, until_us, OkReply().bytes);
   }
 }
 
-void DebugObject(CommandContext& context) {
-  cluster::LocalStore& store = context.server.store();
+void DebugObject(CommandContext& context, const Config& config, cluster::Replica& replica) {
   const cluster::KeyRef ref{context.session.database, context.args[2]};
-  store.page_work().FinishSweep(ref);
-  const size_t bytes = store.RecordBytes(ref);
-  const auto value = store.Read(ref, context.now.unix_ms());
+  replica.page_work().FinishSweep(ref);
+  const size_t bytes = replica.RecordBytes(ref);
+  cluster::Loaded loaded;
+  const auto value = replica.Load(ref, context.now.unix_ms(), loaded);
   if (!value) return context.reply.Error(DamagedRecord(ref, value.error()));
   if (!*value) return context.reply.Error("ERR no such key");
-  const auto items = OpenItems(store, (*value)->type);
-  context.reply.SimpleString(
-      fmt::format("Value at:0x0 refcount:1 encoding:{} serializedlength:{}",
-                  NameOfEncoding(**value, items.get(), EncodingsOf(context.server.config())),
-                  bytes + items->stored_bytes().value_or(0)));
+  const auto items = OpenItems(replica, loaded, (*value)->type);
+  context.reply.SimpleString(fmt::format("Value at:0x0 refcount:1 encoding:{} serializedlength:{}",
+                                         NameOfEncoding(**value, items.get(), EncodingsOf(config)),
+                                         bytes + items->stored_bytes().value_or(0)));
 }
 
 // Equal for values that clients cannot tell apart, however they were written.
@@ -68,31 +72,37 @@ std::string DigestOfValue(const cluster::Value& value, cluster::Collection& item
   return Sha1Hex(all);
 }
 
-void DebugDigestValue(CommandContext& context) {
+void DebugDigestValue(CommandContext& context, cluster::Replica& replica) {
   constexpr size_t kDigits = 40;
-  cluster::LocalStore& store = context.server.store();
   context.reply.Array(context.args.size() - 2);
   for (const std::string_view key : context.args.subspan(2)) {
     const cluster::KeyRef ref{context.session.database, key};
-    store.page_work().FinishSweep(ref);
-    const auto value = store.Read(ref, context.now.unix_ms());
+    replica.page_work().FinishSweep(ref);
+    cluster::Loaded loaded;
+    const auto value = replica.Load(ref, context.now.unix_ms(), loaded);
     if (!value) {
       context.reply.Error(DamagedRecord(ref, value.error()));
       continue;
     }
-    context.reply.SimpleString(*value ? DigestOfValue(**value, *OpenItems(store, (*value)->type))
-                                      : std::string(kDigits, '0'));
+    context.reply.SimpleString(
+        *value ? DigestOfValue(**value, *OpenItems(replica, loaded, (*value)->type))
+               : std::string(kDigits, '0'));
   }
 }
 
 // Records have the same bytes in memory and on disk, so there is nothing to load again.
-void DebugReload(CommandContext& context) {
-  if (!context.session.in_exec) return Save(context);
+void DebugReload(CommandContext& context, const Config& config, Saves& saves,
+                 Transfers& transfers) {
+  if (!context.session.exec.is_running) return Save(context, config, saves, transfers);
   context.reply.Error("ERR Command not allowed inside a transaction");
 }
 
-void DebugSetActiveExpire(CommandContext& context) {
-  context.server.store().reaper().SetActive(LeadingNumber(context.args[2]) != 0);
+void DebugSetActiveExpire(CommandContext& context, cluster::Replica& replica) {
+  replica.reaper().SetActive(LeadingNumber(context.args[2]) != 0);
+  context.reply.Ok();
+}
+
+void DebugDoNothing(CommandContext& context) {
   context.reply.Ok();
 }
 
@@ -104,25 +114,25 @@ struct DebugTool {
   std::string_view help;
 };
 constexpr auto kDebugTools = std::to_array<DebugTool>({
-    {"digest-value", 0, SIZE_MAX, DebugDigestValue,
+    {"digest-value", 0, SIZE_MAX, With<DebugDigestValue>,
      "DIGEST-VALUE <key> [<key> ...]: a digest of each value. It is not the digest of Redis."},
-    {"object", 1, 1, DebugObject, "OBJECT <key>: the encoding, and the bytes of the record."},
-    {"quicklist-packed-threshold", 1, 1, [](CommandContext& context) { context.reply.Ok(); },
+    {"object", 1, 1, With<DebugObject>, "OBJECT <key>: the encoding, and the bytes of the record."},
+    {"quicklist-packed-threshold", 1, 1, With<DebugDoNothing>,
      "QUICKLIST-PACKED-THRESHOLD <size>: no effect, as lists are no quicklists here."},
-    {"reload", 0, 0, DebugReload, "RELOAD: the same as SAVE."},
-    {"set-active-expire", 1, 1, DebugSetActiveExpire,
+    {"reload", 0, 0, With<DebugReload>, "RELOAD: the same as SAVE."},
+    {"set-active-expire", 1, 1, With<DebugSetActiveExpire>,
      "SET-ACTIVE-EXPIRE <0|1>: whether expired keys are removed. They are hidden in any case."},
-    {"sleep", 1, 1, DebugSleep, "SLEEP <seconds>: serves no client for so long."},
+    {"sleep", 1, 1, With<DebugSleep>, "SLEEP <seconds>: serves no client for so long."},
 });
 
 }  // namespace
 
-void Debug(CommandContext& context) {
+void Debug(CommandContext& context, const Parts& parts) {
   const std::string_view name = context.args[1];
   const size_t count = context.args.size() - 2;
   for (const DebugTool& tool : kDebugTools) {
     const bool fits = count >= tool.fewest && count <= tool.most;
-    if (fits && EqualsIgnoreCase(name, tool.name)) return tool.run(context);
+    if (fits && EqualsIgnoreCase(name, tool.name)) return tool.run(context, parts);
   }
   if (count > 0 || !EqualsIgnoreCase(name, "help")) return ReplyTooManyArguments(context);
   context.reply.Array(kDebugTools.size());

@@ -10,12 +10,15 @@
 #include "cluster/base/slot.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/siblings.h"
+#include "cluster/replica/replica.h"
+#include "server/client/session.h"
+#include "server/client/telemetry.h"
 #include "server/commands/fields.h"
-#include "server/core/server.h"
-#include "server/data/stored_items.h"
+#include "server/execute/stored_items.h"
 #include "server/ops/encodings.h"
 #include "server/ops/version_text.h"
 #include "server/peers/gateway.h"
+#include "server/peers/member.h"
 #include "server/table/handlers.h"
 #include "server/table/quorum_request.h"
 #include "server/text/damaged_record.h"
@@ -66,9 +69,9 @@ std::string InForce(const cluster::Levels& levels) {
 
 // In the order in which they coordinate. Their ids are decimal here, as programs have read them
 // from the beginning; "owner_ids" has them as they are shown elsewhere.
-void ReplyOwners(CommandContext& context, cluster::Slot slot) {
+void ReplyOwners(CommandContext& context, const Member& member, cluster::Slot slot) {
   context.reply.Bulk("owners");
-  Gateway* const gateway = context.server.gateway();
+  Gateway* const gateway = member.gateway();
   if (gateway == nullptr) {
     context.reply.Array(1);
     return context.reply.Bulk("this node");
@@ -83,9 +86,9 @@ void ReplyOwners(CommandContext& context, cluster::Slot slot) {
   }
 }
 
-void ReplyOwnerIds(CommandContext& context, cluster::Slot slot) {
+void ReplyOwnerIds(CommandContext& context, const Member& member, cluster::Slot slot) {
   context.reply.Bulk("owner_ids");
-  const Gateway* const gateway = context.server.gateway();
+  const Gateway* const gateway = member.gateway();
   if (gateway == nullptr) return context.reply.Array(0);
   const auto owners = gateway->node().ring().OwnersOf(cluster::PartitionOf(slot));
   context.reply.Array(owners.size());
@@ -105,12 +108,13 @@ void ReplyLevels(resp::ReplyWriter& reply, const cluster::Levels& levels, size_t
 
 }  // namespace
 
-void DynKeyInfo(CommandContext& context) {
+void DynKeyInfo(CommandContext& context, cluster::Replica& replica, const Member& member) {
   const cluster::KeyRef ref{context.session.database, context.args[1]};
   const int64_t now_ms = context.now.unix_ms();
-  const size_t record_bytes = context.server.store().RecordBytes(ref);
+  const size_t record_bytes = replica.RecordBytes(ref);
   resp::ReplyWriter& reply = context.reply;
-  const auto found = context.server.store().ReadContainer(ref);
+  cluster::Loaded loaded;
+  const auto found = replica.LoadContainer(ref, loaded);
   if (!found) return reply.Error(DamagedRecord(ref, found.error()));
   const cluster::Container& container = **found;
   const cluster::Version* winner = cluster::Winner(container, now_ms);
@@ -119,14 +123,13 @@ void DynKeyInfo(CommandContext& context) {
   const cluster::Slot slot = cluster::SlotOf(ref.key);
   const auto shown = cluster::ShownValue(container, now_ms, text);
   const cluster::Type type = shown ? shown->type : cluster::Type::kString;
-  cluster::LocalStore& store = context.server.store();
-  const cluster::LargeCollection* const large = store.large();
+  const cluster::LargeCollection* const large = replica.LargeOf(loaded);
   const bool has_md5 = cluster::RingHashInUse() == cluster::RingHash::kMd5;
   reply.Map(has_md5 ? 20 : 19);
   AddText(reply, "state", StateOf(container, shown.has_value()));
   AddInteger(reply, "slot", slot);
   AddInteger(reply, "partition", cluster::PartitionOf(slot));
-  ReplyOwners(context, slot);
+  ReplyOwners(context, member, slot);
   AddInteger(reply, "siblings", siblings);
   reply.Bulk("versions");
   reply.Array(container.versions.size());
@@ -138,11 +141,11 @@ void DynKeyInfo(CommandContext& context) {
   AddText(reply, "hlc", winner == nullptr ? "none" : TextOf(winner->hlc));
   AddText(reply, "expires", ExpiryText(cluster::GoneAt(container), now_ms));
   AddInteger(reply, "record_bytes", record_bytes);
-  ReplyOwnerIds(context, slot);
+  ReplyOwnerIds(context, member, slot);
   AddText(reply, "type", shown ? NameOf(shown->type) : "none");
-  AddInteger(reply, "items", CountItems(store, type));
+  AddInteger(reply, "items", CountItems(replica, loaded, type));
   AddInteger(reply, "items_with_siblings",
-             large != nullptr ? 0 : OpenItems(store, type)->siblings().size());
+             large != nullptr ? 0 : OpenItems(replica, loaded, type)->siblings().size());
   AddInteger(reply, "elements", container.elements.size());
   AddInteger(reply, "pages", large == nullptr ? 0 : large->directory.pages());
   AddInteger(reply, "page_bytes", large == nullptr ? 0 : large->directory.bytes());
@@ -152,10 +155,10 @@ void DynKeyInfo(CommandContext& context) {
             fmt::format("{:02x}", fmt::join(cluster::Md5(cluster::HashTag(ref.key)), "")));
 }
 
-void DynConflictsGet(CommandContext& context) {
+void DynConflictsGet(CommandContext& context, Telemetry& telemetry) {
   const Args args = context.args;
   if (args.size() > 3) return ReplyTooManyArguments(context);
-  const auto& entries = context.server.conflicts().entries();
+  const auto& entries = telemetry.conflicts().entries();
   const auto wanted = args.size() == 3 ? ParseInteger(args[2]) : kDefaultConflicts;
   if (!wanted || *wanted < -1) {
     context.reply.Error("ERR count should be greater than or equal to -1");
@@ -167,17 +170,17 @@ void DynConflictsGet(CommandContext& context) {
   for (size_t i = 0; i < count; ++i) ReplyConflict(context.reply, entries[i]);
 }
 
-void DynConflictsLen(CommandContext& context) {
-  context.reply.Integer(static_cast<int64_t>(context.server.conflicts().entries().size()));
+void DynConflictsLen(CommandContext& context, Telemetry& telemetry) {
+  context.reply.Integer(static_cast<int64_t>(telemetry.conflicts().entries().size()));
 }
 
-void DynConflictsReset(CommandContext& context) {
-  context.server.conflicts().Clear();
+void DynConflictsReset(CommandContext& context, Telemetry& telemetry) {
+  telemetry.conflicts().Clear();
   context.reply.Ok();
 }
 
 // Behind a DYN.QUORUM with a command stands that command alone: Server::Route.
-void DynQuorum(CommandContext& context) {
+void DynQuorum(CommandContext& context, const Member& member) {
   Session& session = context.session;
   if (session.command_levels) {
     context.reply.Error("ERR DYN.QUORUM cannot run DYN.QUORUM");
@@ -186,11 +189,11 @@ void DynQuorum(CommandContext& context) {
   const auto request = ParseQuorumRequest(context.args, session.levels);
   if (!request) return context.reply.Error(request.error());
   if (!request->reset && !request->given) {
-    Gateway* const gateway = context.server.gateway();
+    Gateway* const gateway = member.gateway();
     const size_t owners = gateway == nullptr ? 1 : gateway->node().ring().copies();
     return ReplyLevels(context.reply, session.levels, owners);
   }
-  session.levels = request->reset ? context.server.default_levels() : request->levels;
+  session.levels = request->reset ? member.default_levels() : request->levels;
   context.reply.Ok();
 }
 

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "server/core/server.h"
+#include "server/config/config.h"
+#include "server/core/block_runner.h"
 #include "server/core/shared_functions.h"
-#include "server/core/step_runner.h"
 #include "server/ops/redis_dump.h"
 #include "server/table/handlers.h"
 #include "server/text/text.h"
@@ -64,49 +64,48 @@ std::expected<ListOptions, std::string> ParseListOptions(Args args) {
 }
 
 // What is loaded, if anything is.
-const FunctionLibraries* Loaded(CommandContext& context) {
-  const ScriptEngine* const engine = context.server.steps().engine();
+const FunctionLibraries* Loaded(BlockRunner& blocks) {
+  const ScriptEngine* const engine = blocks.engine();
   return engine == nullptr ? nullptr : &engine->functions();
 }
 
 }  // namespace
 
-void FunctionLoad(CommandContext& context) {
+void FunctionLoad(CommandContext& context, SharedFunctions& functions) {
   const Args options = context.args.subspan(2, context.args.size() - 3);
   for (const std::string_view option : options) {
     if (EqualsIgnoreCase(option, "replace")) continue;
     return context.reply.Error("ERR Unknown option given: " + std::string(ShownInError(option)));
   }
-  const auto name =
-      context.server.functions().Load(context.args.back(), !options.empty(), context.now);
+  const auto name = functions.Load(context.args.back(), !options.empty(), context.now);
   name ? context.reply.Bulk(*name) : context.reply.Error("ERR " + name.error());
 }
 
-void FunctionDelete(CommandContext& context) {
-  if (context.server.functions().Delete(context.args[2], context.now)) return context.reply.Ok();
+void FunctionDelete(CommandContext& context, SharedFunctions& functions) {
+  if (functions.Delete(context.args[2], context.now)) return context.reply.Ok();
   context.reply.Error("ERR Library not found");
 }
 
-void FunctionFlush(CommandContext& context) {
+void FunctionFlush(CommandContext& context, SharedFunctions& functions) {
   const Args how = context.args.subspan(2);
   if (how.size() > 1) return ReplyTooManyArguments(context);
   if (!how.empty() && !EqualsIgnoreCase(how[0], "sync") && !EqualsIgnoreCase(how[0], "async")) {
     return context.reply.Error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
   }
-  context.server.functions().DeleteAll(context.now);
+  functions.DeleteAll(context.now);
   context.reply.Ok();
 }
 
-void FunctionKill(CommandContext& context) {
-  const auto error = context.server.steps().Kill(true);
+void FunctionKill(CommandContext& context, BlockRunner& blocks) {
+  const auto error = blocks.Kill(true);
   error ? context.reply.Error(*error) : context.reply.Ok();
 }
 
-void FunctionList(CommandContext& context) {
+void FunctionList(CommandContext& context, BlockRunner& blocks) {
   const auto options = ParseListOptions(context.args.subspan(2));
   if (!options) return context.reply.Error(options.error());
   std::vector<const FunctionLibrary*> listed;
-  if (const FunctionLibraries* const loaded = Loaded(context)) {
+  if (const FunctionLibraries* const loaded = Loaded(blocks)) {
     for (const auto& [name, library] : loaded->all()) {
       if (!options->pattern || GlobMatch(ToLower(*options->pattern), ToLower(name))) {
         listed.push_back(&library);
@@ -119,15 +118,15 @@ void FunctionList(CommandContext& context) {
   }
 }
 
-void FunctionDump(CommandContext& context) {
+void FunctionDump(CommandContext& context, BlockRunner& blocks) {
   std::vector<std::string_view> codes;
-  if (const FunctionLibraries* const loaded = Loaded(context)) {
+  if (const FunctionLibraries* const loaded = Loaded(blocks)) {
     for (const auto& [name, library] : loaded->all()) codes.push_back(library.code);
   }
   context.reply.Bulk(EncodeFunctionsDump(codes));
 }
 
-void FunctionRestore(CommandContext& context) {
+void FunctionRestore(CommandContext& context, const Config& config, SharedFunctions& functions) {
   if (context.args.size() > 4) return ReplyTooManyArguments(context);
   using Policy = SharedFunctions::Policy;
   auto policy = Policy::kAppend;
@@ -142,21 +141,19 @@ void FunctionRestore(CommandContext& context) {
           "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
     }
   }
-  const auto codes =
-      DecodeFunctionsDump(context.args[2], context.server.config().proto_max_bulk_len);
+  const auto codes = DecodeFunctionsDump(context.args[2], config.proto_max_bulk_len);
   if (!codes) return context.reply.Error(codes.error());
-  const auto restored = context.server.functions().Restore(*codes, policy, context.now);
+  const auto restored = functions.Restore(*codes, policy, context.now);
   restored ? context.reply.Ok() : context.reply.Error("ERR " + restored.error());
 }
 
-void FunctionStats(CommandContext& context) {
-  const StepRunner& steps = context.server.steps();
+void FunctionStats(CommandContext& context, BlockRunner& blocks) {
   resp::ReplyWriter& reply = context.reply;
-  if (steps.paused() && !steps.paused_step().is_function) return reply.Error(steps.WhyBusy());
+  if (blocks.paused() && !blocks.paused_block().is_function) return reply.Error(blocks.WhyBusy());
   reply.Map(2);
   reply.Bulk("running_script");
-  if (steps.paused()) {
-    const StepRunner::Paused& running = steps.paused_step();
+  if (blocks.paused()) {
+    const BlockRunner::Paused& running = blocks.paused_block();
     reply.Map(3);
     reply.Bulk("name");
     reply.Bulk(running.name);
@@ -168,7 +165,7 @@ void FunctionStats(CommandContext& context) {
   } else {
     reply.Null();
   }
-  const FunctionLibraries* const loaded = Loaded(context);
+  const FunctionLibraries* const loaded = Loaded(blocks);
   reply.Bulk("engines");
   reply.Map(1);
   reply.Bulk(FunctionLibrary::kEngine);

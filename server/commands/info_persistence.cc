@@ -3,41 +3,48 @@
 #include <algorithm>
 #include <string_view>
 
+#include "cluster/replica/replica.h"
+#include "server/client/clients.h"
+#include "server/config/config.h"
 #include "server/core/exporter.h"
 #include "server/core/importer.h"
-#include "server/core/server.h"
+#include "server/core/lifecycle.h"
+#include "server/core/saves.h"
+#include "server/core/transfers.h"
+#include "server/core/upkeep.h"
+#include "server/table/parts.h"
 #include "storage/engine.h"
 
 namespace cartwheel::server {
 namespace {
 
 struct Context {
-  Server& server;
+  const Parts& parts;
   InfoText& text;
   storage::Persistence state;
   int64_t flush_runs_for_s;  // -1: none runs
 
-  bool on_disk() const { return !server.config().memory_only(); }
+  bool on_disk() const { return !parts.config.memory_only(); }
   int64_t last_flush_s() const { return state.flushes == 0 ? -1 : state.last_flush_us / 1'000'000; }
   std::string_view flush_status() const { return state.last_flush_error.empty() ? "ok" : "err"; }
   std::string_view write_status() const {
-    return server.commit_error().empty() && state.sync_errors == 0 ? "ok" : "err";
+    return parts.upkeep.commit_error().empty() && state.sync_errors == 0 ? "ok" : "err";
   }
 };
 
 void AddSnapshotFields(Context& info) {
   InfoText& text = info.text;
   const storage::Persistence& state = info.state;
-  const Exporter& exporter = info.server.exporter();
+  const Exporter& exporter = info.parts.transfers.exporter;
   const bool is_saving =
-      info.server.config().rdb_file.empty() ? state.flush_running : exporter.is_saving();
-  text.Add("loading", info.server.is_loading() ? 1 : 0);
+      info.parts.config.rdb_file.empty() ? state.flush_running : exporter.is_saving();
+  text.Add("loading", info.parts.lifecycle.is_loading() ? 1 : 0);
   text.AddZeros({"async_loading", "current_cow_peak", "current_cow_size", "current_cow_size_age"});
   text.Add("current_fork_perc", "0.00");
   text.AddZeros({"current_save_keys_processed", "current_save_keys_total"});
   text.Add("rdb_changes_since_last_save", state.data_changes_since_flush);
   text.Add("rdb_bgsave_in_progress", is_saving ? 1 : 0);
-  text.Add("rdb_last_save_time", info.server.last_save_unix_ms() / 1000);
+  text.Add("rdb_last_save_time", info.parts.saves.last_save_unix_ms() / 1000);
   text.Add("rdb_last_bgsave_status", exporter.save_error().empty() ? info.flush_status() : "err");
   text.Add("rdb_last_bgsave_time_sec", info.last_flush_s());
   text.Add("rdb_current_bgsave_time_sec", info.flush_runs_for_s);
@@ -48,7 +55,7 @@ void AddSnapshotFields(Context& info) {
 void AddLogFields(Context& info) {
   InfoText& text = info.text;
   const storage::Persistence& state = info.state;
-  const bool appends = info.on_disk() && info.server.config().appendonly;
+  const bool appends = info.on_disk() && info.parts.config.appendonly;
   text.Add("aof_enabled", appends ? 1 : 0);
   text.Add("aof_rewrite_in_progress", state.flush_running ? 1 : 0);
   text.Add("aof_rewrite_scheduled", 0);
@@ -62,7 +69,7 @@ void AddLogFields(Context& info) {
   text.AddZeros({"module_fork_in_progress", "module_fork_last_cow_size"});
   if (!appends) return;
   text.Add("aof_current_size", state.log_bytes);
-  text.Add("aof_base_size", info.server.persistence_watch().log_bytes_after_flush());
+  text.Add("aof_base_size", info.parts.upkeep.persistence_watch().log_bytes_after_flush());
   text.AddZeros({"aof_pending_rewrite", "aof_buffer_length"});
   text.Add("aof_pending_bio_fsync", state.sync_running ? 1 : 0);
   text.Add("aof_delayed_fsync", state.delayed_writes);
@@ -78,10 +85,11 @@ void AddOwnFields(Context& info) {
   text.Add("log_sync_errors", state.sync_errors);
   text.Add("dirty_bytes", state.dirty_bytes);
   text.Add("dirty_keys", state.dirty_keys);
-  text.Add("writes_waiting", info.server.store().engine().WritesMustWait() ? 1 : 0);
+  text.Add("writes_waiting", info.parts.replica.engine().WritesMustWait() ? 1 : 0);
   text.Add("writes_delayed", state.delayed_writes);
-  text.Add("clients_held_back", std::ranges::count_if(info.server.sessions(), [](const auto& each) {
-             return each.second->postponed;
+  text.Add("clients_held_back",
+           std::ranges::count_if(info.parts.clients.all(), [](const auto& each) {
+             return each.second->template Is<Postponed>();
            }));
   text.Add("last_flush_entries", state.last_flush_entries);
   text.Add("last_flush_ms", state.last_flush_us / 1000);
@@ -95,24 +103,24 @@ void AddOwnFields(Context& info) {
 
 }  // namespace
 
-void AddPersistenceInfo(Server& server, Now now, InfoText& text) {
-  Context info{.server = server,
+void AddPersistenceInfo(const Parts& parts, Now now, InfoText& text) {
+  Context info{.parts = parts,
                .text = text,
-               .state = server.store().engine().persistence(),
-               .flush_runs_for_s = server.persistence_watch().flush_runs_for_s(now)};
+               .state = parts.replica.engine().persistence(),
+               .flush_runs_for_s = parts.upkeep.persistence_watch().flush_runs_for_s(now)};
   text.Section("Persistence");
   AddSnapshotFields(info);
   AddLogFields(info);
   AddOwnFields(info);
 }
 
-void AddImportInfo(Server& server, InfoText& text) {
-  const ImportStatus& status = server.importer().status();
+void AddImportInfo(const Parts& parts, InfoText& text) {
+  const ImportStatus& status = parts.transfers.importer.status();
   if (status.state == ImportStatus::State::kNone) return;
   text.Section("Import");
   text.Add("import_state", NameOf(status.state));
   text.Add("import_source", status.source);
-  if (const Progress* const progress = server.importer().progress()) {
+  if (const Progress* const progress = parts.transfers.importer.progress()) {
     text.Add("import_percent", 100 * progress->share(), 1);
     text.Add("import_seconds_left", progress->SecondsLeft().value_or(-1));
   }

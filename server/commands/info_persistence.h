@@ -9,11 +9,11 @@
 
 namespace cartwheel::server {
 
-class Server;
+struct Parts;
 
-void AddPersistenceInfo(Server& server, Now now, InfoText& text);
+void AddPersistenceInfo(const Parts& parts, Now now, InfoText& text);
 
 // The section Import; nothing before the first import.
-void AddImportInfo(Server& server, InfoText& text);
+void AddImportInfo(const Parts& parts, InfoText& text);
 
 }  // namespace cartwheel::server

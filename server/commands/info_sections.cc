@@ -6,10 +6,18 @@
 #include <sys/utsname.h>
 
 #include "cluster/base/node_name.h"
+#include "cluster/replica/replica.h"
+#include "server/client/clients.h"
+#include "server/client/telemetry.h"
 #include "server/commands/info_persistence.h"
-#include "server/core/server.h"
-#include "server/core/step_runner.h"
+#include "server/config/config.h"
+#include "server/core/block_runner.h"
+#include "server/core/room.h"
+#include "server/core/server_options.h"
+#include "server/core/upkeep.h"
 #include "server/peers/gateway.h"
+#include "server/peers/member.h"
+#include "server/table/parts.h"
 #include "server/text/info_text.h"
 #include "server/text/process_usage.h"
 #include "server/text/text.h"
@@ -19,7 +27,7 @@ namespace cartwheel::server {
 namespace {
 
 struct InfoContext {
-  Server& server;
+  const Parts& parts;
   Now now;
   ProcessUsage process;
   InfoText text = {};
@@ -35,13 +43,13 @@ void AddServer(InfoContext& info) {
   constexpr int kTicksPerSecond = 10;
   constexpr int64_t kLruClockMask = (1 << 24) - 1;
   InfoText& text = info.text;
-  const ServerOptions& options = info.server.options();
+  const ServerOptions& options = info.parts.options;
   const int64_t uptime_s =
-      (info.now.monotonic_us - info.server.started_at().monotonic_us) / 1'000'000;
+      (info.now.monotonic_us - info.parts.telemetry.started_at().monotonic_us) / 1'000'000;
   text.Section("Server");
   text.Add("redis_version", kRedisVersion);
   text.Add("cartwheel_version", kVersion);
-  text.Add("redis_mode", info.server.gateway() == nullptr ? "standalone" : "cluster");
+  text.Add("redis_mode", info.parts.member.gateway() == nullptr ? "standalone" : "cluster");
   text.Add("os", OperatingSystem());
   text.Add("arch_bits", 8 * sizeof(void*));
   text.Add("monotonic_clock", "POSIX clock_gettime");
@@ -68,17 +76,18 @@ void AddClients(InfoContext& info) {
   size_t largest_output = 0;
   int blocked = 0;
   int with_timeout = 0;
-  for (const auto& [id, session] : info.server.sessions()) {
+  for (const auto& [id, session] : info.parts.clients.all()) {
     largest_input = std::max(largest_input, session->input.size());
     largest_output = std::max(largest_output, session->unsent_bytes());
-    if (session->waiting() || session->postponed) ++blocked;
-    if (session->waiting() && session->waiting_until_us != INT64_MAX) ++with_timeout;
+    if (session->waiting()) ++blocked;
+    const auto* const wait = std::get_if<Blocked>(&session->wait);
+    if (wait != nullptr && wait->until_us != INT64_MAX) ++with_timeout;
   }
   InfoText& text = info.text;
   text.Section("Clients");
-  text.Add("connected_clients", info.server.sessions().size());
+  text.Add("connected_clients", info.parts.clients.all().size());
   text.Add("cluster_connections", 0);
-  text.Add("maxclients", info.server.config().maxclients);
+  text.Add("maxclients", info.parts.config.maxclients);
   text.Add("client_recent_max_input_buffer", largest_input);
   text.Add("client_recent_max_output_buffer", largest_output);
   text.Add("blocked_clients", blocked);
@@ -86,10 +95,10 @@ void AddClients(InfoContext& info) {
   text.Add("clients_in_timeout_table", with_timeout);
 }
 
-size_t ClientBytes(const Server& server) {
+size_t ClientBytes(const Parts& parts) {
   size_t bytes = 0;
-  for (const auto& [id, session] : server.sessions()) {
-    bytes += sizeof(Session) + session->input.capacity() + session->output.capacity();
+  for (const auto& [id, session] : parts.clients.all()) {
+    bytes += sizeof(Session) + session->input.capacity() + session->replies.output().capacity();
   }
   return bytes;
 }
@@ -100,9 +109,9 @@ size_t ClientBytes(const Server& server) {
 // size.
 void AddMemory(InfoContext& info) {
   InfoText& text = info.text;
-  const Config& config = info.server.config();
+  const Config& config = info.parts.config;
   const ProcessUsage& process = info.process;
-  const uint64_t dataset = info.server.store().memory_bytes();
+  const uint64_t dataset = info.parts.replica.memory_bytes();
   const uint64_t limit = config.max_memory();
   const uint64_t used = limit == 0 ? process.private_bytes
                                    : std::min(process.private_bytes, std::max(dataset, limit));
@@ -116,7 +125,7 @@ void AddMemory(InfoContext& info) {
   text.Add("used_memory_dataset", dataset);
   text.Add("used_memory_dataset_perc", FormatFixed(100 * Ratio(dataset, used), 2) + '%');
   text.AddBytes("total_system_memory", process.machine_bytes);
-  const ScriptEngine* const engine = info.server.steps().engine();
+  const ScriptEngine* const engine = info.parts.blocks.engine();
   text.AddBytes("used_memory_lua", engine == nullptr ? 0 : engine->memory_bytes());
   text.Add("number_of_cached_scripts", engine == nullptr ? 0 : engine->script_count());
   text.Add("number_of_functions", engine == nullptr ? 0 : engine->functions().function_count());
@@ -128,29 +137,31 @@ void AddMemory(InfoContext& info) {
   text.Add("mem_fragmentation_bytes", process.resident_bytes - used);
   text.AddZeros({"mem_not_counted_for_evict", "mem_replication_backlog",
                  "mem_total_replication_buffers", "mem_clients_slaves"});
-  text.Add("mem_clients_normal", ClientBytes(info.server));
+  text.Add("mem_clients_normal", ClientBytes(info.parts));
   text.AddZeros({"mem_cluster_links", "mem_aof_buffer"});
   text.Add("mem_allocator", "mimalloc");
   text.AddZeros({"active_defrag_running", "lazyfree_pending_objects", "lazyfreed_objects"});
 }
 
 void AddPersistence(InfoContext& info) {
-  AddPersistenceInfo(info.server, info.now, info.text);
+  AddPersistenceInfo(info.parts, info.now, info.text);
 }
 
 void AddTraffic(InfoContext& info) {
   constexpr double kBytesPerKilobyte = 1024;
   InfoText& text = info.text;
-  const Server& server = info.server;
-  const Statistics& statistics = info.server.statistics();
+  const Parts& parts = info.parts;
+  const Statistics& statistics = info.parts.telemetry.statistics();
   text.Add("total_connections_received", statistics.total_connections_received);
   text.Add("total_commands_processed", statistics.total_commands_processed);
-  text.Add("instantaneous_ops_per_sec", static_cast<int64_t>(server.ops_per_second()));
+  text.Add("instantaneous_ops_per_sec", static_cast<int64_t>(parts.telemetry.ops_per_second()));
   text.Add("total_net_input_bytes", statistics.total_net_input_bytes);
   text.Add("total_net_output_bytes", statistics.total_net_output_bytes);
   text.AddZeros({"total_net_repl_input_bytes", "total_net_repl_output_bytes"});
-  text.Add("instantaneous_input_kbps", server.input_bytes_per_second() / kBytesPerKilobyte, 2);
-  text.Add("instantaneous_output_kbps", server.output_bytes_per_second() / kBytesPerKilobyte, 2);
+  text.Add("instantaneous_input_kbps", parts.telemetry.input_bytes_per_second() / kBytesPerKilobyte,
+           2);
+  text.Add("instantaneous_output_kbps",
+           parts.telemetry.output_bytes_per_second() / kBytesPerKilobyte, 2);
   text.Add("instantaneous_input_repl_kbps", "0.00");
   text.Add("instantaneous_output_repl_kbps", "0.00");
   text.Add("rejected_connections", statistics.rejected_connections);
@@ -158,8 +169,8 @@ void AddTraffic(InfoContext& info) {
 
 void AddStats(InfoContext& info) {
   InfoText& text = info.text;
-  const Statistics& statistics = info.server.statistics();
-  const PubSub& pub_sub = info.server.pub_sub();
+  const Statistics& statistics = info.parts.telemetry.statistics();
+  const PubSub& pub_sub = info.parts.clients.pub_sub();
   text.Section("Stats");
   AddTraffic(info);
   text.AddZeros({"sync_full", "sync_partial_ok", "sync_partial_err"});
@@ -196,7 +207,7 @@ void AddReplication(InfoContext& info) {
   text.Add("role", "master");
   text.Add("connected_slaves", 0);
   text.Add("master_failover_state", "no-failover");
-  text.Add("master_replid", info.server.options().run_id);
+  text.Add("master_replid", info.parts.options.run_id);
   text.Add("master_replid2", std::string(40, '0'));
   text.Add("master_repl_offset", 0);
   text.Add("second_repl_offset", -1);
@@ -226,7 +237,7 @@ void AddModules(InfoContext& info) {
 void AddCommandStats(InfoContext& info) {
   info.text.Section("Commandstats");
   for (const Command& command : CommandTable()) {
-    const CommandStatistics& of = info.server.statistics().commands[IndexOf(command)];
+    const CommandStatistics& of = info.parts.telemetry.statistics().commands[IndexOf(command)];
     if (of.calls == 0 && of.rejected_calls == 0) continue;
     const auto calls = static_cast<double>(std::max<uint64_t>(of.calls, 1));
     info.text.Add(
@@ -240,7 +251,7 @@ void AddCommandStats(InfoContext& info) {
 
 void AddErrorStats(InfoContext& info) {
   info.text.Section("Errorstats");
-  for (const auto& [code, count] : info.server.statistics().errors) {
+  for (const auto& [code, count] : info.parts.telemetry.statistics().errors) {
     info.text.Add("errorstat_" + code, "count=" + std::to_string(count));
   }
 }
@@ -254,10 +265,10 @@ std::string Shortest(double value) {
 void AddLatencyStats(InfoContext& info) {
   info.text.Section("Latencystats");
   for (const Command& command : CommandTable()) {
-    const auto& latency = info.server.statistics().commands[IndexOf(command)].latency;
+    const auto& latency = info.parts.telemetry.statistics().commands[IndexOf(command)].latency;
     if (latency == nullptr || latency->count() == 0) continue;
     std::string percentiles;
-    for (double p : info.server.config().latency_tracking_info_percentiles) {
+    for (double p : info.parts.config.latency_tracking_info_percentiles) {
       if (!percentiles.empty()) percentiles += ',';
       percentiles +=
           'p' + Shortest(p) + '=' + FormatFixed(static_cast<double>(latency->Percentile(p)), 3);
@@ -268,13 +279,13 @@ void AddLatencyStats(InfoContext& info) {
 
 void AddCluster(InfoContext& info) {
   info.text.Section("Cluster");
-  info.text.Add("cluster_enabled", info.server.gateway() == nullptr ? 0 : 1);
+  info.text.Add("cluster_enabled", info.parts.member.gateway() == nullptr ? 0 : 1);
 }
 
 void AddKeyspace(InfoContext& info) {
   info.text.Section("Keyspace");
-  for (int db = 0; db < info.server.config().databases; ++db) {
-    const auto& counts = info.server.store().counts(static_cast<cluster::Database>(db));
+  for (int db = 0; db < info.parts.config.databases; ++db) {
+    const auto& counts = info.parts.replica.counts(static_cast<cluster::Database>(db));
     if (counts.keys == 0 && counts.expires == 0) continue;
     info.text.Add("db" + std::to_string(db), "keys=" + std::to_string(counts.keys) + ",expires=" +
                                                  std::to_string(counts.expires) + ",avg_ttl=0");
@@ -283,9 +294,9 @@ void AddKeyspace(InfoContext& info) {
 
 void AddStorage(InfoContext& info) {
   InfoText& text = info.text;
-  const Statistics& statistics = info.server.statistics();
-  const Config& config = info.server.config();
-  const storage::Engine& engine = info.server.store().engine();
+  const Statistics& statistics = info.parts.telemetry.statistics();
+  const Config& config = info.parts.config;
+  const storage::Engine& engine = info.parts.replica.engine();
   const uint64_t commits = std::max<uint64_t>(statistics.commits, 1);
   text.Section("Storage");
   text.Add("engine", engine.name());
@@ -297,8 +308,8 @@ void AddStorage(InfoContext& info) {
   text.Add("commits", statistics.commits);
   text.Add("commit_failures", statistics.commit_failures);
   text.Add("commit_usec_average", static_cast<uint64_t>(statistics.commit_microseconds) / commits);
-  text.Add("last_commit_time", info.server.last_commit_at().unix_s());
-  text.Add("last_commit_error", info.server.commit_error());
+  text.Add("last_commit_time", info.parts.upkeep.last_commit_at().unix_s());
+  text.Add("last_commit_error", info.parts.upkeep.commit_error());
 }
 
 void AddMoves(InfoText& text, const cluster::Node& node) {
@@ -371,9 +382,9 @@ void AddNode(InfoText& text, Gateway& gateway, const cluster::Levels& levels) {
 }
 
 void AddAntiEntropy(InfoContext& info) {
-  if (info.server.gateway() == nullptr) return;
+  if (info.parts.member.gateway() == nullptr) return;
   InfoText& text = info.text;
-  const cluster::Node& node = info.server.gateway()->node();
+  const cluster::Node& node = info.parts.member.gateway()->node();
   const cluster::AntiEntropy& comparisons = node.anti_entropy();
   const cluster::AntiEntropy::Totals& totals = comparisons.totals();
   constexpr int64_t kSecondUs = 1'000'000;
@@ -386,7 +397,7 @@ void AddAntiEntropy(InfoContext& info) {
   text.Add("comparisons_failed", totals.failed);
   text.Add("records_changed", totals.changed);
   text.Add("possible_silent_loss", totals.restored);
-  text.Add("damaged_records_found", info.server.store().lost_records());
+  text.Add("damaged_records_found", info.parts.replica.lost_records());
   text.Add("partitions_scrubbed", totals.scrubbed);
   text.Add("compared_bytes", totals.bytes);
   text.Add("former_actors_closed", node.retirement().closed());
@@ -395,11 +406,12 @@ void AddAntiEntropy(InfoContext& info) {
 
 // How owners make room together: nothing of a node alone, whose evicted_keys say it all.
 void AddEviction(InfoContext& info) {
-  if (info.server.gateway() == nullptr) return;
-  const cluster::SharedEviction::Totals& totals = info.server.gateway()->node().eviction().totals();
+  if (info.parts.member.gateway() == nullptr) return;
+  const cluster::SharedEviction::Totals& totals =
+      info.parts.member.gateway()->node().eviction().totals();
   InfoText& text = info.text;
   text.Section("Eviction");
-  text.Add("eviction_bytes_needed", std::max<int64_t>(info.server.room_needed(), 0));
+  text.Add("eviction_bytes_needed", std::max<int64_t>(info.parts.room.needed(), 0));
   text.Add("eviction_requests_sent", totals.requests);
   text.Add("eviction_requests_unanswered", totals.unanswered);
   text.Add("eviction_requests_served", totals.served);
@@ -414,7 +426,7 @@ void AddEviction(InfoContext& info) {
 
 void AddDynamo(InfoContext& info) {
   InfoText& text = info.text;
-  const Statistics& statistics = info.server.statistics();
+  const Statistics& statistics = info.parts.telemetry.statistics();
   text.Section("Dynamo");
   text.Add("siblings_shown_1", statistics.siblings_shown[0]);
   text.Add("siblings_shown_2", statistics.siblings_shown[1]);
@@ -422,8 +434,8 @@ void AddDynamo(InfoContext& info) {
   text.Add("conflicts_noted", statistics.conflicts_noted);
   text.Add("siblings_limit_refused", statistics.siblings_limit_refused);
   text.Add("dyn_contexts_refused", statistics.dyn_contexts_refused);
-  if (info.server.gateway() != nullptr)
-    AddNode(text, *info.server.gateway(), info.server.default_levels());
+  if (info.parts.member.gateway() != nullptr)
+    AddNode(text, *info.parts.member.gateway(), info.parts.member.default_levels());
 }
 
 struct Section {
@@ -450,7 +462,7 @@ constexpr Section kSections[] = {
     {"dynamo", AddDynamo, true},
     {"antientropy", AddAntiEntropy, true},
     {"eviction", AddEviction, true},
-    {"import", [](InfoContext& info) { AddImportInfo(info.server, info.text); }, true},
+    {"import", [](InfoContext& info) { AddImportInfo(info.parts, info.text); }, true},
 };
 
 bool IsWanted(const Section& section, std::span<const std::string_view> wanted) {
@@ -464,8 +476,8 @@ bool IsWanted(const Section& section, std::span<const std::string_view> wanted) 
 
 }  // namespace
 
-std::string BuildInfo(Server& server, std::span<const std::string_view> sections, Now now) {
-  InfoContext info{.server = server, .now = now, .process = ReadProcessUsage()};
+std::string BuildInfo(const Parts& parts, std::span<const std::string_view> sections, Now now) {
+  InfoContext info{.parts = parts, .now = now, .process = ReadProcessUsage()};
   for (const Section& section : kSections) {
     if (IsWanted(section, sections)) section.add(info);
   }

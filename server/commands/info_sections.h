@@ -10,10 +10,10 @@
 
 namespace cartwheel::server {
 
-class Server;
+struct Parts;
 
 // `sections` are names in any case, also "default", "all" and "everything"; none is "default".
 // Unknown names stand for nothing. Sections come in Redis's order whatever the order asked for.
-std::string BuildInfo(Server& server, std::span<const std::string_view> sections, Now now);
+std::string BuildInfo(const Parts& parts, std::span<const std::string_view> sections, Now now);
 
 }  // namespace cartwheel::server

@@ -2,8 +2,10 @@
 #include <string>
 #include <string_view>
 
+#include "cluster/replica/replica.h"
+#include "server/client/clients.h"
 #include "server/commands/fields.h"
-#include "server/core/server.h"
+#include "server/config/config.h"
 #include "server/table/handlers.h"
 #include "server/text/info_text.h"
 #include "server/text/process.h"
@@ -22,21 +24,23 @@ struct Figures {
   uint64_t overhead() const { return used() > dataset ? used() - dataset : 0; }
 };
 
-Figures Measure(Server& server) {
-  Figures figures{.process = ReadProcessUsage(), .dataset = server.store().memory_bytes()};
-  for (const auto& [id, session] : server.sessions()) {
-    figures.clients += sizeof(Session) + session->input.capacity() + session->output.capacity();
+Figures Measure(const Config& config, cluster::Replica& replica, Clients& clients) {
+  Figures figures{.process = ReadProcessUsage(), .dataset = replica.memory_bytes()};
+  for (const auto& [id, session] : clients.all()) {
+    figures.clients +=
+        sizeof(Session) + session->input.capacity() + session->replies.output().capacity();
   }
-  for (int db = 0; db < server.config().databases; ++db) {
-    figures.keys += server.store().counts(static_cast<cluster::Database>(db)).keys;
+  for (int db = 0; db < config.databases; ++db) {
+    figures.keys += replica.counts(static_cast<cluster::Database>(db)).keys;
   }
   return figures;
 }
 
 }  // namespace
 
-void MemoryStats(CommandContext& context) {
-  const Figures figures = Measure(context.server);
+void MemoryStats(CommandContext& context, const Config& config, cluster::Replica& replica,
+                 Clients& clients) {
+  const Figures figures = Measure(config, replica, clients);
   const ProcessUsage& process = figures.process;
   resp::ReplyWriter& reply = context.reply;
   reply.Map(18);
@@ -60,8 +64,9 @@ void MemoryStats(CommandContext& context) {
   AddInteger(reply, "fragmentation.bytes", process.resident_bytes - figures.used());
 }
 
-void MemoryDoctor(CommandContext& context) {
-  const Figures figures = Measure(context.server);
+void MemoryDoctor(CommandContext& context, const Config& config, cluster::Replica& replica,
+                  Clients& clients) {
+  const Figures figures = Measure(config, replica, clients);
   context.reply.Verbatim(
       "The process holds " + FormatBytes(figures.used()) + " of memory, with mapped files " +
           FormatBytes(figures.process.resident_bytes) + ", at its peak " +

@@ -4,8 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "server/client/telemetry.h"
 #include "server/commands/named_again.h"
-#include "server/core/server.h"
+#include "server/config/config.h"
 #include "server/table/handlers.h"
 #include "server/text/text.h"
 
@@ -82,10 +83,10 @@ std::vector<const Command*> CommandsNamed(Args names) {
 
 }  // namespace
 
-void SlowLogGet(CommandContext& context) {
+void SlowLogGet(CommandContext& context, Telemetry& telemetry) {
   const Args args = context.args;
   if (args.size() > 3) return ReplyTooManyArguments(context);
-  const auto& entries = context.server.slow_log().entries();
+  const auto& entries = telemetry.slow_log().entries();
   const auto wanted = args.size() == 3 ? ParseInteger(args[2]) : kDefaultSlowLogEntries;
   if (!wanted || *wanted < -1) {
     context.reply.Error("ERR count should be greater than or equal to -1");
@@ -97,17 +98,17 @@ void SlowLogGet(CommandContext& context) {
   for (size_t i = 0; i < count; ++i) ReplyEntry(context.reply, entries[i]);
 }
 
-void SlowLogLen(CommandContext& context) {
-  context.reply.Integer(static_cast<int64_t>(context.server.slow_log().entries().size()));
+void SlowLogLen(CommandContext& context, Telemetry& telemetry) {
+  context.reply.Integer(static_cast<int64_t>(telemetry.slow_log().entries().size()));
 }
 
-void SlowLogReset(CommandContext& context) {
-  context.server.slow_log().Clear();
+void SlowLogReset(CommandContext& context, Telemetry& telemetry) {
+  telemetry.slow_log().Clear();
   context.reply.Ok();
 }
 
-void LatencyHistogram(CommandContext& context) {
-  const auto& statistics = context.server.statistics().commands;
+void LatencyHistogram(CommandContext& context, Telemetry& telemetry) {
+  const auto& statistics = telemetry.statistics().commands;
   std::vector<const Command*> shown;
   if (context.args.size() > 2) {
     shown = CommandsNamed(context.args.subspan(2));
@@ -126,8 +127,8 @@ void LatencyHistogram(CommandContext& context) {
   }
 }
 
-void LatencyLatest(CommandContext& context) {
-  const auto& events = context.server.latency_monitor().series();
+void LatencyLatest(CommandContext& context, Telemetry& telemetry) {
+  const auto& events = telemetry.latency_monitor().series();
   context.reply.Array(events.size());
   for (const auto& [event, series] : events) {
     context.reply.Array(4);
@@ -138,8 +139,8 @@ void LatencyLatest(CommandContext& context) {
   }
 }
 
-void LatencyHistory(CommandContext& context) {
-  const auto& events = context.server.latency_monitor().series();
+void LatencyHistory(CommandContext& context, Telemetry& telemetry) {
+  const auto& events = telemetry.latency_monitor().series();
   const auto found = events.find(context.args[2]);
   if (found == events.end()) {
     context.reply.Array(0);
@@ -153,8 +154,8 @@ void LatencyHistory(CommandContext& context) {
   }
 }
 
-void LatencyReset(CommandContext& context) {
-  LatencyMonitor& monitor = context.server.latency_monitor();
+void LatencyReset(CommandContext& context, Telemetry& telemetry) {
+  LatencyMonitor& monitor = telemetry.latency_monitor();
   std::vector<std::string> events(context.args.begin() + 2, context.args.end());
   if (events.empty()) {
     for (const auto& [event, series] : monitor.series()) events.push_back(event);
@@ -165,9 +166,9 @@ void LatencyReset(CommandContext& context) {
 }
 
 // Figures without advice: a person reads them.
-void LatencyDoctor(CommandContext& context) {
-  const auto& events = context.server.latency_monitor().series();
-  const int64_t threshold = context.server.config().latency_monitor_threshold;
+void LatencyDoctor(CommandContext& context, const Config& config, Telemetry& telemetry) {
+  const auto& events = telemetry.latency_monitor().series();
+  const int64_t threshold = config.latency_monitor_threshold;
   std::string text;
   if (threshold == 0) {
     text =

@@ -1,9 +1,11 @@
 // DYN.IMPORT, and the part of the replication protocol that `redis-cli --rdb` speaks.
 #include <string>
 
+#include "server/client/session.h"
 #include "server/core/exporter.h"
 #include "server/core/importer.h"
-#include "server/core/server.h"
+#include "server/core/transfers.h"
+#include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
 #include "server/table/handlers.h"
 #include "server/text/errors.h"
@@ -20,14 +22,14 @@ void ReplyIfRefused(CommandContext& context, const std::string& why) {
 }
 
 // Returns false after the error reply.
-bool MayTransfer(CommandContext& context) {
-  if (!context.server.is_formed()) context.reply.Error(context.server.members()->WhyUnformed());
-  return context.server.is_formed();
+bool MayTransfer(CommandContext& context, const Member& member) {
+  if (!member.is_formed()) context.reply.Error(member.driver()->WhyUnformed());
+  return member.is_formed();
 }
 
 }  // namespace
 
-void DynImportFrom(CommandContext& context) {
+void DynImportFrom(CommandContext& context, const Member& member, Transfers& transfers) {
   const Args args = context.args;
   const auto port = ParseInteger(args[3]);
   if (!IsHost(args[2])) return context.reply.Error("ERR the host is neither a name nor an address");
@@ -46,26 +48,26 @@ void DynImportFrom(CommandContext& context) {
           "requirepass is 'default'");
     }
   }
-  if (MayTransfer(context))
-    ReplyIfRefused(context, context.server.importer().BeginFrom(address, context.session));
+  if (MayTransfer(context, member))
+    ReplyIfRefused(context, transfers.importer.BeginFrom(address, context.session));
 }
 
-void DynImportFile(CommandContext& context) {
+void DynImportFile(CommandContext& context, const Member& member, Transfers& transfers) {
   const std::string path(context.args[2]);
   if (path.contains('\0')) return context.reply.Error("ERR the path holds a NUL");
-  if (MayTransfer(context))
-    ReplyIfRefused(context, context.server.importer().BeginFile(path, &context.session));
+  if (MayTransfer(context, member))
+    ReplyIfRefused(context, transfers.importer.BeginFile(path, &context.session));
 }
 
-void DynImportCutover(CommandContext& context) {
+void DynImportCutover(CommandContext& context, Transfers& transfers) {
   const Args options = context.args.subspan(2);
   if (options.size() > 1 || (options.size() == 1 && !EqualsIgnoreCase(options[0], "nofence")))
     return context.reply.Error(kSyntaxError);
-  ReplyIfRefused(context, context.server.importer().BeginCutover(options.empty(), context.session));
+  ReplyIfRefused(context, transfers.importer.BeginCutover(options.empty(), context.session));
 }
 
-void DynImportStop(CommandContext& context) {
-  ReplyIfRefused(context, context.server.importer().Stop(context.session));
+void DynImportStop(CommandContext& context, Transfers& transfers) {
+  ReplyIfRefused(context, transfers.importer.Stop(context.session));
 }
 
 // A replica says "capa eof capa psync2" at once and is refused. It would drop its keys for a
@@ -76,22 +78,23 @@ void ReplConf(CommandContext& context) {
            EqualsIgnoreCase(context.args[2], value);
   };
   if (says("capa", "eof")) {
-    context.session.takes_end_mark = true;
+    context.session.settings.takes_end_mark = true;
   } else if (says("rdb-filter-only", "functions")) {
-    context.session.syncs_only_functions = true;
+    context.session.settings.syncs_only_functions = true;
   } else if (!says("rdb-only", "1")) {
     return context.reply.Error(kOnlyRdb);
   }
   context.reply.Ok();
 }
 
-void Sync(CommandContext& context) {
+void Sync(CommandContext& context, const Member& member, Transfers& transfers) {
   Session& session = context.session;
-  if (!session.takes_end_mark) return context.reply.Error(kOnlyRdb);
-  if (!session.late.empty() || session.silent() || session.subscribed() || session.monitoring)
+  if (!session.settings.takes_end_mark) return context.reply.Error(kOnlyRdb);
+  if (session.replies.has_pending() || session.silent() || session.subscribed() ||
+      session.monitoring)
     return context.reply.Error("ERR SYNC needs a connection that does nothing else");
-  if (MayTransfer(context))
-    ReplyIfRefused(context, context.server.exporter().SendTo(session, context.now));
+  if (MayTransfer(context, member))
+    ReplyIfRefused(context, transfers.exporter.SendTo(session, context.now));
 }
 
 }  // namespace cartwheel::server

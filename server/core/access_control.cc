@@ -6,12 +6,17 @@
 #include <utility>
 #include <vector>
 
-#include "server/core/server.h"
+#include "server/client/client_info.h"
 #include "server/peers/gateway.h"
-#include "server/session/client_info.h"
 
 namespace cartwheel::server {
 namespace {
+
+constexpr std::string_view kProtectedMode =
+    "DENIED Cartwheel is running in protected mode: no password is set, so it accepts connections "
+    "from this machine only. Either set one ('requirepass' in the configuration, or CONFIG SET "
+    "requirepass from a connection on this machine), or, on a network you trust, turn the "
+    "protection off with 'protected-mode no'.";
 
 std::string TextOfDenial(Denial::Reason reason, const Command& command,
                          AccessControl::Place place) {
@@ -49,25 +54,31 @@ bool HasLostRight(const Session& session) {
       });
     });
   };
-  if (has_lost(session.channels, false) || has_lost(session.shard_channels, false) ||
-      has_lost(session.patterns, true))
+  if (has_lost(session.subscriptions.channels, false) ||
+      has_lost(session.subscriptions.shard_channels, false) ||
+      has_lost(session.subscriptions.patterns, true))
     return true;
   if (session.monitoring && user.Check(*FindCommand("monitor"), {})) return true;
   const std::vector<std::string_view> args(session.blocked_in.begin(), session.blocked_in.end());
-  return session.waiting() && !args.empty() && session.last_command == FindCommand(args[0]) &&
-         user.Check(*session.last_command, args);
+  return session.Is<Blocked, AwaitsCalls>() && !args.empty() &&
+         session.last_command == FindCommand(args[0]) && user.Check(*session.last_command, args);
 }
 
 }  // namespace
 
-AccessControl::AccessControl(Server& server, Users in_files, Now now)
-    : server_(server), own_default_(DefaultOfRequirepass()) {
+AccessControl::AccessControl(const Config& config, cluster::Replica& replica, Member& member,
+                             Clients& clients, Users in_files, Now now)
+    : config_(config),
+      replica_(replica),
+      member_(member),
+      clients_(clients),
+      own_default_(DefaultOfRequirepass()) {
   const auto [own, is_of_requirepass] = in_files.emplace(kDefaultUser, own_default_);
   own_default_ = own->second;
   users_ = std::move(in_files);
   default_ = &UserNamed(kDefaultUser);
-  if (!server.options().cluster) return;
-  register_.emplace(server.store().engine(), server.options().cluster->self);
+  if (!member.has_peers()) return;
+  register_.emplace(replica.engine(), member.gateway()->options().self);
   const bool default_has_changed = register_->TakeFiles(users_, now.unix_ms());
   for (const std::string& name : register_->Names()) Adopt(name, register_->Find(name));
   if (!default_has_changed || !register_->Find(kDefaultUser)) return;
@@ -79,7 +90,7 @@ AccessControl::AccessControl(Server& server, Users in_files, Now now)
 User AccessControl::DefaultOfRequirepass() const {
   User user(kDefaultUser);
   std::ignore = user.Apply(WordsOfRules("on ~* &* +@all"));
-  user.Require(server_.config().requirepass, server_.config().requirepass_also);
+  user.Require(config_.requirepass, config_.requirepass_also);
   return user;
 }
 
@@ -89,6 +100,17 @@ const User& AccessControl::UserNamed(std::string_view name) const {
 }
 
 // ---- sessions
+
+std::string_view AccessControl::Admit(Session& session) const {
+  const Endpoint& endpoint = session.endpoint;
+  LogOut(session);
+  session.socket.shakes_hands = endpoint.tls;
+  session.is_stranger = !session.authenticated || endpoint.tls;
+  if (clients_.all().size() > static_cast<size_t>(config_.maxclients))
+    return "ERR max number of clients reached";
+  const bool is_remote = !endpoint.loopback && !endpoint.unix_socket;
+  return config_.protected_mode && session.authenticated && is_remote ? kProtectedMode : "";
+}
 
 void AccessControl::LogOut(Session& session) const {
   session.user = default_;
@@ -119,33 +141,33 @@ std::string AccessControl::WhyDenied(const Session& session, const Command& comm
 
 void AccessControl::Log(const Session& session, Denial::Reason reason, std::string_view object,
                         std::string_view user, Now now) {
-  const bool is_multi = session.in_transaction || session.in_exec;
-  const auto caller = server_.sessions().find(session.caller);
-  log_.Add({.reason = reason,
-            .context = session.is_script() ? "lua"
-                       : is_multi          ? "multi"
-                                           : "toplevel",
-            .object = std::string(object.substr(0, AclLog::kMostBytes)),
-            .user = std::string(user.substr(0, AclLog::kMostBytes)),
-            .client =
-                DescribeClient(caller == server_.sessions().end() ? session : *caller->second, now),
-            .at_us = now.monotonic_us},
-           server_.config().acllog_max_len);
+  const bool is_multi = session.transaction.is_open || session.exec.is_running;
+  const auto caller = clients_.all().find(session.caller);
+  log_.Add(
+      {.reason = reason,
+       .context = session.is_script() ? "lua"
+                  : is_multi          ? "multi"
+                                      : "toplevel",
+       .object = std::string(object.substr(0, AclLog::kMostBytes)),
+       .user = std::string(user.substr(0, AclLog::kMostBytes)),
+       .client = DescribeClient(caller == clients_.all().end() ? session : *caller->second, now),
+       .at_us = now.monotonic_us},
+      config_.acllog_max_len);
 }
 
 // The oldest go first. So idle strangers cannot keep out a client that knows its password.
 void AccessControl::LimitStrangers(Now now) {
-  const Config& config = server_.config();
   int strangers = 0;
-  for (const auto& [id, session] : server_.sessions() | std::views::reverse) {
-    if (!session->shakes_hands && !server_.MustAuthenticate(*session)) session->is_stranger = false;
+  for (const auto& [id, session] : clients_.all() | std::views::reverse) {
+    if (!session->socket.shakes_hands && !session->must_authenticate())
+      session->is_stranger = false;
     const int64_t seconds =
         (now.monotonic_us - session->connected_at.monotonic_us) / cluster::kSecondUs;
-    if (!session->is_stranger || session->postponed || seconds < 1) continue;
-    if (config.auth_timeout > 0 && seconds >= config.auth_timeout) {
-      server_.Close(*session, "it has not authenticated within auth-timeout", false);
-    } else if (++strangers > config.max_unauthenticated_clients) {
-      server_.Close(*session, "there are more than max-unauthenticated-clients", false);
+    if (!session->is_stranger || session->Is<Postponed>() || seconds < 1) continue;
+    if (config_.auth_timeout > 0 && seconds >= config_.auth_timeout) {
+      clients_.Close(*session, "it has not authenticated within auth-timeout", false);
+    } else if (++strangers > config_.max_unauthenticated_clients) {
+      clients_.Close(*session, "there are more than max-unauthenticated-clients", false);
     }
   }
 }
@@ -157,12 +179,13 @@ void AccessControl::Adopt(const std::string& name, std::optional<User> user) {
   const User* const before = &UserNamed(name);
   if (user) users_.insert_or_assign(name, *user);
   if (before == &nobody_) return;
-  for (const auto& [id, session] : server_.sessions()) {
+  for (const auto& [id, session] : clients_.all()) {
     if (session->user != before) continue;
     if (!user) session->user = &nobody_;
     if (before == default_ && default_->IsOpen()) session->authenticated = true;
     if (!user || HasLostRight(*session))
-      server_.Close(*session, "its user was deleted, or lost a right", session->replying);
+      clients_.Close(*session, "its user was deleted, or lost a right",
+                     session->replies.holds_pushes());
   }
   if (!user) users_.erase(name);
 }
@@ -189,7 +212,7 @@ void AccessControl::Load(Users in_file, Now now) {
 void AccessControl::TakeRequirepass(Now now) {
   User user = *default_;
   for (User* const each : {&user, &own_default_})
-    each->Require(server_.config().requirepass, server_.config().requirepass_also);
+    each->Require(config_.requirepass, config_.requirepass_also);
   register_ && register_->Find(kDefaultUser) ? Set(user, now) : Adopt(user.name(), user);
 }
 
@@ -207,23 +230,29 @@ void AccessControl::NoteFiles(Users in_files) {
 // ---- other members
 
 void AccessControl::Announce(std::string_view records, cluster::NodeId but) {
-  server_.store().SyncNextCommit();
-  for (const auto& [peer, since] : server_.links()) {
-    cluster::Peers& peers = server_.gateway()->node().peers();
+  replica_.SyncNextCommit();
+  for (const auto& [peer, since] : member_.links()) {
+    cluster::Peers& peers = member_.gateway()->node().peers();
     if (peer != but && peers.Takes(peer, cluster::kTakesUsers))
       peers.SendAnyway(peer, cluster::TellUsers{records});
   }
 }
 
 void AccessControl::PeerUp(cluster::NodeId peer) {
-  cluster::Peers& peers = server_.gateway()->node().peers();
+  cluster::Peers& peers = member_.gateway()->node().peers();
   if (!peers.Takes(peer, cluster::kTakesUsers)) return;
   peers.SendAnyway(peer, cluster::TellUsers{register_->Encode(register_->Names())});
   if (!was_told_) awaited_.insert(peer);
 }
 
-// News are passed on, since their origin may not reach all members.
-void AccessControl::On(cluster::NodeId peer, const cluster::TellUsers& told) {
+void AccessControl::PeerDown(cluster::NodeId peer, Now now) {
+  if (AwaitsUsers()) clients_.WakeAt(now.monotonic_us);
+  awaited_.erase(peer);
+}
+
+// News are forwarded, since their origin may not reach all members.
+void AccessControl::On(cluster::NodeId peer, const cluster::TellUsers& told, Now now) {
+  if (AwaitsUsers()) clients_.WakeAt(now.monotonic_us);
   const bool is_first = !std::exchange(was_told_, true);
   awaited_.clear();
   const std::vector<std::string> changed = register_->Merge(told.records);
@@ -231,10 +260,10 @@ void AccessControl::On(cluster::NodeId peer, const cluster::TellUsers& told) {
   Announce(register_->Encode(changed), peer);
   for (const std::string& name : changed) Adopt(name, register_->Find(name));
   // These clients were let in by rules that the cluster had replaced before this node started.
-  for (const auto& [id, session] : server_.sessions()) {
+  for (const auto& [id, session] : clients_.all()) {
     const bool is_outdated = is_first && session->authenticated && !session->user->IsOpen() &&
                              std::ranges::count(changed, session->user->name()) > 0;
-    if (is_outdated) server_.Close(*session, "it has to authenticate again", false);
+    if (is_outdated) clients_.Close(*session, "it has to authenticate again", false);
   }
 }
 

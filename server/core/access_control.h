@@ -13,19 +13,19 @@
 #include "cluster/wire/client_news.h"
 #include "server/acl/acl_log.h"
 #include "server/acl/user_register.h"
-#include "server/session/session.h"
+#include "server/client/clients.h"
+#include "server/peers/member.h"
 
 namespace cartwheel::server {
-
-class Server;
 
 class AccessControl {
  public:
   // Where a command runs. Redis words its refusal differently in each.
   enum class Place : uint8_t { kRequest, kExec, kScript };
 
-  // `server` outlives it.
-  AccessControl(Server& server, Users in_files, Now now);
+  // All references outlive it.
+  AccessControl(const Config& config, cluster::Replica& replica, Member& member, Clients& clients,
+                Users in_files, Now now);
 
   const Users& users() const { return users_; }
   // Returns a user that may do nothing if there is none. Valid until that user is deleted.
@@ -33,6 +33,8 @@ class AccessControl {
   const User& default_user() const { return *default_; }
   AclLog& log() { return log_; }
 
+  // Logs a new session in as the default user. Returns the error if it is refused, or "".
+  std::string_view Admit(Session& session) const;
   // The session is the default user's, as a new one is.
   void LogOut(Session& session) const;
   bool LogIn(Session& session, std::string_view name, std::string_view password, Now now);
@@ -51,8 +53,8 @@ class AccessControl {
   void NoteFiles(Users in_files);
 
   void PeerUp(cluster::NodeId peer);
-  void PeerDown(cluster::NodeId peer) { awaited_.erase(peer); }
-  void On(cluster::NodeId peer, const cluster::TellUsers& told);
+  void PeerDown(cluster::NodeId peer, Now now);
+  void On(cluster::NodeId peer, const cluster::TellUsers& told, Now now);
   // Since its start this node reaches others, but none has told it of the users yet.
   bool AwaitsUsers() const { return !awaited_.empty(); }
   void Stage();
@@ -65,7 +67,10 @@ class AccessControl {
   void Log(const Session& session, Denial::Reason reason, std::string_view object,
            std::string_view user, Now now);
 
-  Server& server_;
+  const Config& config_;
+  cluster::Replica& replica_;
+  Member& member_;
+  Clients& clients_;
   std::optional<UserRegister> register_;  // of a member
   const User nobody_{""};
   User own_default_;

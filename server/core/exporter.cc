@@ -5,27 +5,28 @@
 
 #include <fmt/format.h>
 
-#include "server/core/server.h"
+#include "cluster/base/rendezvous.h"
 #include "server/peers/gateway.h"
 #include "server/text/log.h"
 
 namespace cartwheel::server {
 
-Exporter::Job::Job(Server& server, bool with_keys, Now now)
-    : client(server, "export", now),
-      rdb({.databases = with_keys ? server.config().databases : 0,
-           .owners = server.default_levels().r}),
+Exporter::Job::Job(Exporter& exporter, bool with_keys, Now now)
+    : client(exporter.server_, "export", now),
+      rdb({.databases = with_keys ? exporter.config_.databases : 0,
+           .owners = exporter.member_.default_levels().r}),
       progress("exporting", now.monotonic_us),
       complete_us(now.monotonic_us) {
-  server.WakeTransfers();
+  exporter.Wake();
 }
 
 std::string Exporter::SendTo(Session& client, Now now) {
   constexpr size_t kMostAtOnce = 4;
   if (jobs_.size() >= kMostAtOnce) return "too many exports run on this node; try again later";
-  Job& job = jobs_.emplace_back(server_, !client.syncs_only_functions, now);
-  job.mark = fmt::format("{:020}{:020}", server_.NextRandom(), server_.NextRandom());
-  job.caller = Caller(server_, client);
+  Job& job = jobs_.emplace_back(*this, !client.settings.syncs_only_functions, now);
+  job.mark = fmt::format("{:020}{:020}", cluster::NextRandom(random_state_),
+                         cluster::NextRandom(random_state_));
+  job.caller = Caller(clients_, client, /*streams=*/true);
   client.writer().Raw("$EOF:" + job.mark + "\r\n");
   return "";
 }
@@ -37,12 +38,12 @@ bool Exporter::is_saving() const {
 void Exporter::Save(Session* caller, Now now) {
   saves_again_ = is_saving();
   if (saves_again_) return;
-  Job& job = jobs_.emplace_back(server_, true, now);
-  job.file.emplace(server_.config().rdb_file);
-  if (caller != nullptr) job.caller = Caller(server_, *caller);
+  Job& job = jobs_.emplace_back(*this, true, now);
+  job.file.emplace(config_.rdb_file);
+  if (caller != nullptr) job.caller = Caller(clients_, *caller);
 }
 
-int64_t Exporter::Work(Now now) {
+void Exporter::Work(Now now) {
   constexpr int64_t kLookUs = 5'000;  // for a disk or a client that was behind
   jobs_.remove_if([&](Job& job) {
     const auto outcome = Continue(job, now);
@@ -50,20 +51,20 @@ int64_t Exporter::Work(Now now) {
     return outcome.has_value();
   });
   if (saves_again_) Save(nullptr, now);
-  return jobs_.empty() ? INT64_MAX : now.monotonic_us + kLookUs;
+  due_us_ = jobs_.empty() ? INT64_MAX : now.monotonic_us + kLookUs;
 }
 
 // Returns nullopt until the job is over; then why it has failed, or "".
 std::optional<std::string> Exporter::Continue(Job& job, Now now) {
   constexpr size_t kMostWaiting = 4UL << 20;
   constexpr int64_t kPatienceUs = 10'000'000;
-  Session* const client = job.caller.Find(server_);
+  Session* const client = job.caller.Find(clients_);
   if (!job.file && client == nullptr) return "its client is gone";
   if (std::string why = job.client.WhyClosed(); !why.empty()) return why;
   // Owners that are being filled would list too few keys.
-  Gateway* const gateway = server_.gateway();
+  Gateway* const gateway = member_.gateway();
   const bool is_complete =
-      gateway == nullptr || gateway->node().CountCopies(server_.default_levels()).least > 0;
+      gateway == nullptr || gateway->node().CountCopies(member_.default_levels()).least > 0;
   if (is_complete) job.complete_us = now.monotonic_us;
   if (now.monotonic_us - job.complete_us > kPatienceUs)
     return "some partitions have no complete copy that this node can reach";
@@ -76,22 +77,22 @@ std::optional<std::string> Exporter::Continue(Job& job, Now now) {
   job.progress.Update(job.rdb.keys(), job.rdb.keys_expected(), now.monotonic_us);
   if (job.file) return job.file->Write(bytes, job.rdb.is_done());
   if (job.rdb.is_done()) bytes += job.mark;
-  client->Append(bytes);
-  server_.Touch(*client);
+  client->replies.Append(bytes);
+  clients_.Touch(*client);
   return job.rdb.is_done() ? std::optional("") : std::nullopt;
 }
 
 // A client learns of a failure by a connection that ends before the mark.
 void Exporter::End(Job& job, const std::string& error, Now now) {
   error.empty() ? LogNotice(fmt::format("exported {} keys to {}", job.rdb.keys(),
-                                        job.file ? server_.config().rdb_file : "a client"))
+                                        job.file ? config_.rdb_file : "a client"))
                 : LogWarning("the export has failed: " + error);
   if (job.file) {
     save_error_ = error;
     if (error.empty()) saved_unix_ms_ = now.unix_ms();
-    job.caller.Answer(server_, error, now);
-  } else if (Session* const client = job.caller.Find(server_)) {
-    server_.Close(*client, error, error.empty());
+    job.caller.Answer(clients_, error, now);
+  } else if (Session* const client = job.caller.Find(clients_)) {
+    clients_.Close(*client, error, error.empty());
   }
 }
 

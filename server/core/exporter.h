@@ -7,6 +7,7 @@
 #include <string>
 
 #include "server/core/own_client.h"
+#include "server/peers/member.h"
 #include "server/text/progress.h"
 #include "server/transfer/growing_file.h"
 #include "server/transfer/rdb_export.h"
@@ -15,7 +16,10 @@ namespace cartwheel::server {
 
 class Exporter {
  public:
-  explicit Exporter(Server& server) : server_(server) {}
+  // All references outlive it. An export reads as a client of `server`.
+  Exporter(Server& server, const Config& config, const Member& member, Clients& clients,
+           uint64_t seed)
+      : server_(server), config_(config), member_(member), clients_(clients), random_state_(seed) {}
 
   // Returns why it cannot be done, or "". Then the file is the client's reply.
   std::string SendTo(Session& client, Now now);
@@ -23,8 +27,10 @@ class Exporter {
   // given, gets its reply at the end.
   void Save(Session* caller, Now now);
 
-  // Returns when there is work again, unless news come before.
-  int64_t Work(Now now);
+  // The work goes on at the next tick.
+  void Wake() { due_us_ = 0; }
+  int64_t due_us() const { return due_us_; }
+  void Work(Now now);
 
   bool is_saving() const;
   int64_t saved_unix_ms() const { return saved_unix_ms_; }  // 0: not since the start
@@ -33,7 +39,7 @@ class Exporter {
 
  private:
   struct Job {
-    Job(Server& server, bool with_keys, Now now);
+    Job(Exporter& exporter, bool with_keys, Now now);
 
     OwnClient client;
     RdbExport rdb;
@@ -48,6 +54,11 @@ class Exporter {
   void End(Job& job, const std::string& error, Now now);
 
   Server& server_;
+  const Config& config_;
+  const Member& member_;
+  Clients& clients_;
+  uint64_t random_state_;
+  int64_t due_us_ = INT64_MAX;
   std::list<Job> jobs_;
   bool saves_again_ = false;
   int64_t saved_unix_ms_ = 0;

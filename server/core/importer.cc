@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "server/core/server.h"
 #include "server/peers/gateway.h"
 #include "server/text/log.h"
 #include "server/transfer/file_import.h"
@@ -24,16 +23,16 @@ void Importer::Begin(std::unique_ptr<Import> import, std::string source, ImportS
   LogNotice("importing from " + source);
   import_ = std::move(import);
   status_ = {.state = state, .source = std::move(source), .counts = {}, .error = {}};
-  server_.WakeTransfers();
+  Wake();
 }
 
 std::string Importer::BeginFrom(const SourceAddress& address, Session& caller) {
   if (import_ != nullptr) return WhyNotBegin();
-  auto import = std::make_unique<RedisImport>(address, server_.config().databases);
+  auto import = std::make_unique<RedisImport>(address, config_.databases);
   from_redis_ = import.get();
   Begin(std::move(import), fmt::format("{}:{}", address.host, address.port),
         ImportState::kConnecting);
-  caller_ = Caller(server_, caller);
+  caller_ = Caller(clients_, caller);
   return "";
 }
 
@@ -41,11 +40,10 @@ std::string Importer::BeginFile(const std::string& path, Session* caller) {
   if (import_ != nullptr) return WhyNotBegin();
   auto files = OpenForImport(path);
   if (!files) return files.error();
-  Begin(std::make_unique<FileImport>(*std::move(files), server_.config().databases,
-                                     caller == nullptr),
-        path, ImportState::kChecking);
-  server_.set_loading(caller == nullptr);
-  if (caller != nullptr) caller_ = Caller(server_, *caller);
+  Begin(std::make_unique<FileImport>(*std::move(files), config_.databases, caller == nullptr), path,
+        ImportState::kChecking);
+  lifecycle_.set_loading(caller == nullptr);
+  if (caller != nullptr) caller_ = Caller(clients_, *caller);
   return "";
 }
 
@@ -57,8 +55,8 @@ std::string Importer::BeginCutover(bool fences, Session& caller) {
                        NameOf(status_.state));
   from_redis_->BeginCutover(fences);
   status_.state = ImportState::kCuttingOver;
-  caller_ = Caller(server_, caller);
-  server_.WakeTransfers();
+  caller_ = Caller(clients_, caller);
+  Wake();
   return "";
 }
 
@@ -67,35 +65,36 @@ std::string Importer::Stop(Session& caller) {
   if (status_.state == ImportState::kCuttingOver) return "the cutover runs; wait for its end";
   status_.state = ImportState::kStopped;
   status_.error = "it was stopped";
-  stopper_ = Caller(server_, caller);
-  server_.WakeTransfers();
+  stopper_ = Caller(clients_, caller);
+  Wake();
   return "";
 }
 
-int64_t Importer::Work(Now now) {
+void Importer::Work(Now now) {
   constexpr int64_t kLookUs = 20'000;
-  if (import_ == nullptr) return INT64_MAX;
+  due_us_ = INT64_MAX;
+  if (import_ == nullptr) return;
   const ImportState before = status_.state;
-  const bool may_work = !status_.is_over() && (client_ || server_.is_formed());
+  const bool may_work = !status_.is_over() && (client_ || member_.is_formed());
   const bool more = may_work && Exchange(now);
   if (status_.is_over()) {
     End(now);
   } else if (from_redis_ != nullptr && status_.state != before) {
-    caller_.Answer(server_, status_.error, now);
+    caller_.Answer(clients_, status_.error, now);
     if (status_.state == ImportState::kFollowing)
       LogNotice(
           fmt::format("the import has the snapshot's {} keys and follows its source; DYN.IMPORT "
                       "CUTOVER ends it",
                       status_.counts.keys));
   }
-  return more ? 0 : now.monotonic_us + kLookUs;
+  due_us_ = more ? 0 : now.monotonic_us + kLookUs;
 }
 
 bool Importer::Exchange(Now now) {
   if (!client_) client_.emplace(server_, "import", now);
-  const Now time = server_.gateway() == nullptr ? now : server_.gateway()->ClusterTime(now);
+  const Now time = member_.ClusterTime(now);
   if (Loader* const loader = import_->loader()) {
-    if (server_.gateway() != nullptr) loader->queue().UseGroups();
+    if (member_.has_peers()) loader->queue().UseGroups();
     loader->queue().OnReplies(client_->TakeReplies(now), time.unix_ms());
     if (std::string why = client_->WhyClosed(); !why.empty()) loader->queue().Fail(std::move(why));
   }
@@ -111,18 +110,18 @@ void Importer::End(Now now) {
   import_.reset();
   from_redis_ = nullptr;
   client_.reset();
-  caller_.Answer(server_, status_.error, now);
-  stopper_.Answer(server_, "", now);
+  caller_.Answer(clients_, status_.error, now);
+  stopper_.Answer(clients_, "", now);
   std::string counts = fmt::format("{} keys and {} commands were read", status_.counts.keys,
                                    status_.counts.commands);
   for (const auto& [what, count] : status_.counts.left_out)
     counts += fmt::format("; left out: {} {}", count, what);
   if (status_.state == ImportState::kDone) {
-    server_.set_loading(false);
+    lifecycle_.set_loading(false);
     return LogNotice("the import is done: " + counts);
   }
   LogWarning("the import is not complete: " + status_.error + " (" + counts + ")");
-  if (server_.is_loading()) server_.RequestShutdown("--import has failed");
+  if (lifecycle_.is_loading()) lifecycle_.RequestShutdown("--import has failed");
 }
 
 }  // namespace cartwheel::server

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "server/core/lifecycle.h"
 #include "server/core/own_client.h"
 #include "server/transfer/import.h"
 #include "server/transfer/source_link.h"
@@ -15,7 +16,14 @@ class RedisImport;
 
 class Importer {
  public:
-  explicit Importer(Server& server) : server_(server) {}
+  // All arguments outlive it. The import writes as a client of `server`.
+  Importer(Server& server, const Config& config, const Member& member, Clients& clients,
+           Lifecycle& lifecycle)
+      : server_(server),
+        config_(config),
+        member_(member),
+        clients_(clients),
+        lifecycle_(lifecycle) {}
 
   // Each returns why it cannot be done, or "". Then the caller gets its reply later: ...
   // ... when the source has accepted its replica, ...
@@ -26,8 +34,10 @@ class Importer {
   std::string BeginCutover(bool fences, Session& caller);
   std::string Stop(Session& caller);
 
-  // Returns when there is work again, unless news come before.
-  int64_t Work(Now now);
+  // The work goes on at the next tick.
+  void Wake() { due_us_ = 0; }
+  int64_t due_us() const { return due_us_; }
+  void Work(Now now);
 
   const ImportStatus& status() const { return status_; }
   const Progress* progress() const { return import_ == nullptr ? nullptr : import_->progress(); }
@@ -40,6 +50,11 @@ class Importer {
   void End(Now now);
 
   Server& server_;
+  const Config& config_;
+  const Member& member_;
+  Clients& clients_;
+  Lifecycle& lifecycle_;
+  int64_t due_us_ = INT64_MAX;
   std::unique_ptr<Import> import_;
   RedisImport* from_redis_ = nullptr;  // the same
   std::optional<OwnClient> client_;

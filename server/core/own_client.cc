@@ -16,7 +16,7 @@ OwnClient::OwnClient(Server& server, const std::string& name, Now now)
   session_.user = &user_;
   session_.authenticated = session_.is_own = true;
   session_.is_stranger = false;
-  session_.name = name;
+  session_.settings.name = name;
 }
 
 OwnClient::~OwnClient() {
@@ -28,8 +28,8 @@ void OwnClient::Send(std::string_view requests, Now now) {
 }
 
 std::string OwnClient::TakeReplies(Now now) {
-  if (session_.touched || session_.output.empty()) return {};
-  std::string replies = std::exchange(session_.output, {});
+  if (session_.touched || session_.replies.output().empty()) return {};
+  std::string replies = std::exchange(session_.replies.output(), {});
   server_.Sent(session_, replies.size(), now);
   return replies;
 }
@@ -38,26 +38,24 @@ std::string OwnClient::WhyClosed() const {
   return session_.closing() ? "the server closed its session: " + session_.close_reason : "";
 }
 
-Caller::Caller(Server& server, Session& session) : id_(session.id) {
-  server.ReplyLater(session, INT64_MAX, "-ERR the wait was ended; the work goes on\r\n");
+Caller::Caller(Clients& clients, Session& session, bool streams) : id_(session.id) {
+  clients.Hold(session,
+               Blocked{.reply = streams ? kNoReply : session.ReserveReply().reply,
+                       .at_timeout = ErrorReply("ERR the wait was ended; the work goes on").bytes});
   ticket_ = session.hold_ticket;
 }
 
-Session* Caller::Find(Server& server) const {
-  const auto found = server.sessions().find(id_);
-  return found != server.sessions().end() && found->second->hold_ticket == ticket_
-             ? found->second.get()
-             : nullptr;
+Session* Caller::Find(const Clients& clients) const {
+  Session* const session = clients.Find(id_);
+  return session != nullptr && session->hold_ticket == ticket_ && session->Is<Blocked>() ? session
+                                                                                         : nullptr;
 }
 
-void Caller::Answer(Server& server, std::string_view error, Now now) {
-  Session* const session = std::exchange(*this, {}).Find(server);
+void Caller::Answer(Clients& clients, std::string_view error, Now now) {
+  Session* const session = std::exchange(*this, {}).Find(clients);
   if (session == nullptr) return;
-  std::string reply;
-  resp::ReplyWriter writer(reply, session->protocol);
-  const bool wants_reply = !session->waiting_reply.empty();  // CLIENT REPLY
-  if (wants_reply) error.empty() ? writer.Ok() : writer.Error("ERR " + std::string(error));
-  server.ReplyLater(*session, now.monotonic_us, std::move(reply));
+  Reply reply = error.empty() ? OkReply() : ErrorReply("ERR " + std::string(error));
+  clients.Answer(*session, std::move(reply.bytes), Position::RestsOn::kNothing, now);
 }
 
 }  // namespace cartwheel::server

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "server/acl/user.h"
-#include "server/session/session.h"
+#include "server/client/clients.h"
 
 namespace cartwheel::server {
 
@@ -35,13 +35,13 @@ class OwnClient {
 class Caller {
  public:
   Caller() = default;
-  // The session waits from here on.
-  Caller(Server& server, Session& session);
+  // The session is blocked from here on. If it `streams`, the transfer writes to its output.
+  Caller(Clients& clients, Session& session, bool streams = false);
 
   // Returns nullptr if the client is gone or waits no more.
-  Session* Find(Server& server) const;
+  Session* Find(const Clients& clients) const;
   // Replies OK if `error` is empty. Only the first call counts.
-  void Answer(Server& server, std::string_view error, Now now);
+  void Answer(Clients& clients, std::string_view error, Now now);
 
  private:
   SessionId id_ = 0;

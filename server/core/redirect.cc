@@ -1,16 +1,13 @@
-// cluster-redirect: keys that this node does not hold are another's to serve, as in a Redis
-// Cluster. The checks and their order are those of getNodeByQuery in Redis's cluster.c.
+#include "server/core/redirect.h"
+
 #include <algorithm>
 #include <functional>
 #include <optional>
-#include <string>
 #include <string_view>
 #include <vector>
 
-#include "server/core/server.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/gateway.h"
-#include "server/table/handlers.h"
 
 namespace cartwheel::server {
 namespace {
@@ -46,7 +43,7 @@ size_t HashOf(Args args) {
 // what is sent at once everything is sent away, lest the client's own order be turned round.
 bool HasGoneInVain(Session& session, Args args, uint64_t turn) {
   constexpr int kInVain = 2;
-  Session::SentAway& last = session.sent_away;
+  SentAway& last = session.sent_away;
   const size_t request = HashOf(args);
   if (last.request != request) last = {.request = request};
   if (last.turn != turn) {
@@ -57,54 +54,54 @@ bool HasGoneInVain(Session& session, Args args, uint64_t turn) {
 }
 
 bool OnlyReads(const Session& session, const Command& command) {
-  if (command.HasTrait(kRunsQueue)) return !session.HasQueued(kWrite);
+  if (command.HasTrait(kRunsQueue)) return !session.transaction.HasQueued(kWrite);
   return (command.flags & kReadOnly) != 0;
-}
-
-}  // namespace
-
-// The error that sends its client elsewhere, or empty: also for a request that has been sent away
-// in vain.
-std::string Server::WhyElsewhere(Session& session, const Command& command, Args args) {
-  if (gateway_ == nullptr) return {};
-  std::string error = WhatSendsElsewhere(session, command, args);
-  if (session.in_transaction || !error.starts_with(kMoved)) {
-    session.sent_away = {};
-    return error;
-  }
-  return HasGoneInVain(session, args, turn_) ? "" : error;
-}
-
-// EXEC is about all that was queued.
-std::string Server::WhatSendsElsewhere(const Session& session, const Command& command, Args args) {
-  SlotsOfKeys slots;
-  const auto add = [&](const Command& of, Args arguments) {
-    KeyIndexesOf(of, arguments, key_indexes_);
-    for (const size_t index : key_indexes_) slots.Add(arguments[index]);
-  };
-  add(command, args);
-  if (command.HasTrait(kRunsQueue)) {
-    for (const Session::QueuedCommand& queued : session.queue) {
-      add(*queued.command, std::vector<std::string_view>(queued.args.begin(), queued.args.end()));
-    }
-  }
-  if (slots.several) return std::string(kCrossSlot);
-  if (!slots.slot || session.asking) return {};
-  if (session.reads_anywhere && OnlyReads(session, command)) return {};
-  return RedirectionOf(*slots.slot, session);
 }
 
 // To the owner with which CLUSTER SLOTS lists it. Whoever stands in for lost owners may as well be
 // this node.
-std::string Server::RedirectionOf(cluster::Slot slot, const Session& session) const {
-  const auto owners = gateway_->node().ring().OwnersOf(cluster::PartitionOf(slot));
-  const cluster::NodeId self = gateway_->options().self;
+std::string RedirectionOf(const Member& member, cluster::Slot slot, const Session& session) {
+  const auto owners = member.gateway()->node().ring().OwnersOf(cluster::PartitionOf(slot));
+  const cluster::NodeId self = member.gateway()->options().self;
   if (std::ranges::find(owners, self) != owners.end()) return {};
   for (const cluster::NodeId owner : owners) {
-    const ClusterMap::Node node = MapNode(owner, session);
+    const ClusterMap::Node node = member.NodeFor(owner, session);
     if (node.listed()) return Moved(slot, node.address);
   }
   return {};
+}
+
+// EXEC is about all that was queued.
+std::string WhatSendsElsewhere(const Member& member, const Session& session, const Command& command,
+                               Args args) {
+  SlotsOfKeys slots;
+  std::vector<size_t> indexes;
+  const auto add = [&](const Command& of, Args arguments) {
+    KeyIndexesOf(of, arguments, indexes);
+    for (const size_t index : indexes) slots.Add(arguments[index]);
+  };
+  add(command, args);
+  if (command.HasTrait(kRunsQueue)) {
+    for (const QueuedCommand& queued : session.transaction.queue) {
+      add(*queued.command, queued.views());
+    }
+  }
+  if (slots.several) return std::string(kCrossSlot);
+  if (!slots.slot || session.settings.asking) return {};
+  if (session.settings.reads_anywhere && OnlyReads(session, command)) return {};
+  return RedirectionOf(member, *slots.slot, session);
+}
+
+}  // namespace
+
+std::string WhyElsewhere(const Member& member, Session& session, const Command& command, Args args,
+                         uint64_t turn) {
+  std::string error = WhatSendsElsewhere(member, session, command, args);
+  if (session.transaction.is_open || !error.starts_with(kMoved)) {
+    session.sent_away = {};
+    return error;
+  }
+  return HasGoneInVain(session, args, turn) ? "" : error;
 }
 
 }  // namespace cartwheel::server

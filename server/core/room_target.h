@@ -14,7 +14,7 @@ namespace cartwheel::server {
 
 class RoomTarget {
  public:
-  // `in_use` of `limit` bytes of disk; `volume`: of keys and records (LocalStore::volume);
+  // `in_use` of `limit` bytes of disk; `volume`: of keys and records (Replica::volume);
   // `flushes` so far. How many bytes of keys and records are to go; below 0: so many may come.
   int64_t BytesToGo(uint64_t in_use, uint64_t limit, int64_t volume, uint64_t flushes) {
     const bool flushed = std::exchange(flushes_seen_, flushes) != flushes;

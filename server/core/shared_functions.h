@@ -11,20 +11,20 @@
 #include <string_view>
 
 #include "cluster/base/node_id.h"
-#include "server/data/library_register.h"
+#include "server/core/block_runner.h"
+#include "server/execute/library_register.h"
+#include "server/peers/member.h"
 #include "server/script/function_libraries.h"
 #include "server/text/now.h"
 
 namespace cartwheel::server {
 
-class Server;
-
 class SharedFunctions {
  public:
   using Policy = FunctionLibraries::Policy;
 
-  // `server` outlives it. Loads what is stored.
-  explicit SharedFunctions(Server& server);
+  // All arguments outlive it. Loads what is stored.
+  SharedFunctions(storage::Engine& engine, Member& member, BlockRunner& blocks);
 
   // FUNCTION LOAD; returns the library's name. The error is Redis's, without its code.
   std::expected<std::string, std::string> Load(std::string_view code, bool replaces, Now now);
@@ -40,8 +40,8 @@ class SharedFunctions {
   // Tells the peer the library of that function. Returns false if there is none.
   bool TellOf(std::string_view function, cluster::NodeId peer);
 
-  // Nothing can be loaded while a step is paused: what came meanwhile is loaded now.
-  void OnStepEnded();
+  // Nothing can be loaded while a script is paused: what came meanwhile is loaded now.
+  void OnBlockEnded();
   // What the turn has changed was not kept.
   void OnCommitFailed();
 
@@ -50,7 +50,8 @@ class SharedFunctions {
   void Announce(std::string_view library);
   cluster::NodeId self() const;
 
-  Server& server_;
+  Member& member_;
+  BlockRunner& blocks_;
   LibraryRegister register_;
   bool is_outdated_ = false;  // the loaded libraries are not those of the register
 };

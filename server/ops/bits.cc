@@ -151,7 +151,7 @@ void Apply(const BitPosOp& op, const OpInput& in, OpOutput& out) {
 
 void Apply(const BitOpOp& op, const OpInput& in, OpOutput& out) {
   const auto sources = in.values.subspan(1);
-  if (std::ranges::any_of(sources, HoldsOtherType)) return out.reply.Error(kWrongType);
+  if (std::ranges::any_of(sources, HoldsOtherType)) return out.ReplyWrongType();
   size_t longest = 0;
   for (const auto& source : sources) longest = std::max(longest, BytesOf(source).size());
   out.reply.Integer(static_cast<int64_t>(longest));

@@ -18,7 +18,7 @@ namespace cartwheel::server {
 inline bool CheckType(const std::optional<cluster::Value>& value, cluster::Type type,
                       OpOutput& out) {
   if (!value || value->type == type) return true;
-  out.reply.Error(kWrongType);
+  out.ReplyWrongType();
   return false;
 }
 // The same of all keys.

@@ -189,7 +189,7 @@ void Apply(const DynGetOp& op, const OpInput& in, OpOutput& out) {
   const auto shown = cluster::ShownValue(*in.container, in.now_ms, text);
   const bool is_collection = shown && shown->type != cluster::Type::kString;
   if (is_collection && !op.item) return ReplyCollection(shown->type, in, out);
-  if (!is_collection && op.item && shown) return out.reply.Error(kWrongType);
+  if (!is_collection && op.item && shown) return out.ReplyWrongType();
   std::deque<std::string> texts;
   const cluster::Container& items = in.pages != nullptr ? in.pages->page : *in.container;
   const auto siblings = op.item ? cluster::SiblingsOfItem(items, *op.item, in.now_ms, texts)
@@ -258,7 +258,7 @@ void Apply(const DynTokenOp& op, const OpInput& in, OpOutput& out) {
     return out.reply.Error(
         "NOREPLICAS a token needs a majority of the key's owners, and none of an earlier version");
   const auto& value = in.values[0];
-  if (value && value->type != cluster::Type::kString) return out.reply.Error(kWrongType);
+  if (value && value->type != cluster::Type::kString) return out.ReplyWrongType();
   value && value->bytes == op.holder ? out.reply.Integer(static_cast<int64_t>(in.token))
                                      : out.reply.Null();
 }

@@ -21,6 +21,7 @@
 #include "resp/reply_writer.h"
 #include "server/ops/encoding_limits.h"
 #include "server/text/args.h"
+#include "server/text/errors.h"
 
 namespace cartwheel::server {
 
@@ -72,6 +73,12 @@ struct OpOutput {
   bool copy_follows = false;  // of the first key to the second, in slices
   size_t siblings_shown = 0;
   size_t siblings_to_warn_of = 0;  // that the key gets, if they have become many just now
+  bool is_wrong_type = false;
+
+  void ReplyWrongType() {
+    reply.Error(kWrongType);
+    is_wrong_type = true;
+  }
 };
 
 // An operation on collections says what a key is taken for that does not exist:

@@ -212,7 +212,7 @@ ParseResult ParseSortRo(Args args, const ParseContext&, OperationRequest& reques
 void Apply(const SortOp& op, const OpInput& in, OpOutput& out) {
   const auto& value = in.values[0];
   if (value && (value->type == cluster::Type::kString || value->type == cluster::Type::kHash)) {
-    return out.reply.Error(kWrongType);
+    return out.ReplyWrongType();
   }
   const auto by = op.by ? ReadPattern(*op.by) : std::nullopt;
   NamedValues values(in, op.stores ? 2 : 1, out.more_keys);

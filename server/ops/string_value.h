@@ -13,7 +13,7 @@ inline bool HoldsOtherType(const std::optional<cluster::Value>& value) {
 // False, with the error replied, when the key holds no string. An absent key is fine.
 inline bool CheckString(const std::optional<cluster::Value>& value, OpOutput& out) {
   if (!HoldsOtherType(value)) return true;
-  out.reply.Error(kWrongType);
+  out.ReplyWrongType();
   return false;
 }
 

@@ -17,7 +17,7 @@ void AwaitedKeys::Hear(cluster::NodeId gateway, const cluster::AwaitKey& message
   waiting.type = message.type;
   KeepUntil(key, client, waiting, now_us + kAsleepUs);
   changed_.Follow(message.ref);
-  changed_.Note(message.ref);
+  changed_.LookAgain(message.ref);
 }
 
 void AwaitedKeys::Remove(cluster::NodeId gateway) {
@@ -66,7 +66,7 @@ void AwaitedKeys::Forget(const StoredKey& key, const Client& client) {
   due_.erase({waiting.mapped().until_us, client, key});
   if (found->second.empty()) keys_.erase(found);
   changed_.Unfollow({key.first, key.second});
-  changed_.Note({key.first, key.second});
+  changed_.LookAgain({key.first, key.second});
 }
 
 }  // namespace cartwheel::server

@@ -17,8 +17,8 @@
 #include "cluster/base/node_id.h"
 #include "cluster/record/value.h"
 #include "cluster/wire/client_news.h"
-#include "server/session/changed_keys.h"
-#include "server/session/key_map.h"
+#include "server/client/changed_keys.h"
+#include "server/client/key_map.h"
 
 namespace cartwheel::server {
 

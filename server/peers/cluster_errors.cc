@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "server/text/text.h"
+
 namespace cartwheel::server {
 namespace {
 
@@ -32,22 +34,28 @@ std::string DescribeTwin(std::string_view at) {
          "wanted; to add a node, start it with an empty 'dir'";
 }
 
-std::string ErrorReply(std::string_view error, resp::Protocol protocol) {
-  std::string bytes;
-  resp::ReplyWriter(bytes, protocol).Error(error);
-  return bytes;
+// That nothing was done is true only of the failed write, so these words are left out.
+Reply PartlyDoneReply(size_t done, size_t needed, const Reply& failed) {
+  const std::string_view text = ErrorTextOf(failed.bytes);
+  const size_t end = std::min(text.find("; nothing"), text.find(" and nothing"));
+  return ErrorReply("UNCERTAIN acked=" + std::to_string(done) + " need=" + std::to_string(needed) +
+                        " not all keys were written: " + std::string(text.substr(0, end)),
+                    Status::kUncertain);
 }
 
-bool MayHaveWritten(std::string_view reply) {
-  return !reply.starts_with('-') || reply.starts_with("-UNCERTAIN ");
-}
-
-// That nothing was done is true of that write alone, so these words are left out.
-std::string DescribePartlyDone(size_t done, size_t needed, std::string_view failed) {
-  const size_t end =
-      std::min({failed.find("; nothing"), failed.find(" and nothing"), failed.find('\r')});
-  return "UNCERTAIN acked=" + std::to_string(done) + " need=" + std::to_string(needed) +
-         " not all keys were written: " + std::string(failed.substr(1, end - 1));
+ReplySummary SummaryOfOldNode(std::string_view reply) {
+  if (reply == "*-1\r\n" || reply == "$-1\r\n" || reply == "_\r\n")
+    return {.status = Status::kEmpty};
+  if (reply.starts_with(':'))
+    return {.integer = ParseInteger(reply.substr(1, reply.find('\r') - 1)).value_or(0)};
+  if (!reply.starts_with('-')) return {};
+  const std::string_view text = ErrorTextOf(reply);
+  if (text.starts_with("WRONGTYPE ")) return {.status = Status::kWrongType};
+  if (text.starts_with("UNCERTAIN ")) return {.status = Status::kUncertain};
+  for (const Failure& failure : {kNoDecider, kTooLargeToBorrow}) {
+    if (text == failure.text) return {.status = failure.status};
+  }
+  return {.status = Status::kError};
 }
 
 std::string DescribeFailedRead(const cluster::ReadOutcome& outcome, bool in_cluster) {
@@ -55,20 +63,22 @@ std::string DescribeFailedRead(const cluster::ReadOutcome& outcome, bool in_clus
   return "CLUSTERDOWN " + Reached(outcome.level, outcome.reached, outcome.needed) + "answered";
 }
 
-std::string DescribeFailedWrite(const cluster::WriteOutcome& outcome) {
+Reply FailedWriteReply(const cluster::WriteOutcome& outcome) {
   using Kind = cluster::WriteOutcome::Kind;
   const std::string reached = Reached(outcome.level, outcome.reached, outcome.needed);
   switch (outcome.kind) {
-    case Kind::kNoReplicas: return "NOREPLICAS " + reached + "can be reached; nothing was done";
+    case Kind::kNoReplicas:
+      return ErrorReply("NOREPLICAS " + reached + "can be reached; nothing was done");
     case Kind::kUncertain:
-      return "UNCERTAIN acked=" + std::to_string(outcome.reached) +
-             " need=" + std::to_string(outcome.needed) +
-             " the write is stored on some replicas and may spread to the others";
+      return ErrorReply("UNCERTAIN acked=" + std::to_string(outcome.reached) +
+                            " need=" + std::to_string(outcome.needed) +
+                            " the write is stored on some replicas and may spread to the others",
+                        Status::kUncertain);
     case Kind::kNotStored:
-      return "MISCONF the data directory failed and nothing of this command was kept";
+      return ErrorReply("MISCONF the data directory failed and nothing of this command was kept");
     case Kind::kAcknowledged: break;
   }
-  return "";
+  return {};
 }
 
 }  // namespace cartwheel::server

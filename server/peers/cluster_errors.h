@@ -12,6 +12,7 @@
 #include "cluster/coordinator/read_quorum.h"
 #include "cluster/coordinator/write_quorum.h"
 #include "resp/reply_writer.h"
+#include "server/client/reply.h"
 #include "server/peers/cluster_map.h"
 
 namespace cartwheel::server {
@@ -32,17 +33,20 @@ inline constexpr std::string_view kTakenOut =
     "again";
 inline constexpr std::string_view kCoordinatorLost =
     "CLUSTERDOWN the node that serves this key was lost before it answered; nothing was changed";
-inline constexpr std::string_view kWriteOfLostCoordinator =
-    "UNCERTAIN acked=0 need=1 the node that serves this key was lost before it answered";
+inline constexpr Failure kWriteOfLostCoordinator = {
+    "UNCERTAIN acked=0 need=1 the node that serves this key was lost before it answered",
+    Status::kUncertain};
 inline constexpr std::string_view kTooLate =
     "NOREPLICAS the command reached the node that serves this key too late; nothing was done";
-inline constexpr std::string_view kNoMajority =
+inline constexpr Failure kNoMajority = {
     "NOREPLICAS this command needs a majority of the key's owners, and fewer can be reached; "
-    "nothing was done. With dyn-undecided yes it runs without";
+    "nothing was done. With dyn-undecided yes it runs without",
+    Status::kError};
 // The gateway tries again after this error, until the deadline.
-inline constexpr std::string_view kNoDecider =
+inline constexpr Failure kNoDecider = {
     "NOREPLICAS the key's owners have not agreed on a decider in time: too few of them answer, or "
-    "they rebuild their data; nothing was done";
+    "they rebuild their data; nothing was done",
+    Status::kRetry};
 inline constexpr std::string_view kDeposed =
     "NOREPLICAS the key's decider lost its majority while the command ran; nothing was done";
 inline constexpr std::string_view kNoOwner =
@@ -51,9 +55,6 @@ inline constexpr std::string_view kNoOwner =
 inline constexpr std::string_view kBehindSession =
     "CLUSTERDOWN none of the nodes that can be reached knows what this connection has written or "
     "read of the key; nothing was changed";
-inline constexpr std::string_view kOwesUnknownPages =
-    "CLUSTERDOWN this node holds items of a key for an owner that is away, and the other owners do "
-    "not know them; nothing was changed. Try another node";
 inline constexpr std::string_view kNotForwardable =
     "ERR another node passed on what this one cannot run; are all of the same version?";
 
@@ -61,9 +62,10 @@ inline constexpr std::string_view kOldMembers =
     "ERR a member of this cluster runs an earlier version, which knows strings alone; upgrade it "
     "before you write hashes, sets, sorted sets or lists";
 
-inline constexpr std::string_view kTooLargeToBorrow =
+inline constexpr Failure kTooLargeToBorrow = {
     "CROSSSLOT the keys are on different nodes, and one holds a collection of more than 16 MiB; "
-    "give them one hash tag";
+    "give them one hash tag",
+    Status::kTooLarge};
 inline constexpr std::string_view kCrossSlot =
     "CROSSSLOT Keys in request don't hash to the same slot";
 
@@ -74,17 +76,14 @@ bool IsRedirection(std::string_view error);
 // Another process is this node: what to do. `at`: where clients reach it; empty: that is not known.
 std::string DescribeTwin(std::string_view at);
 
-// As a whole reply.
-std::string ErrorReply(std::string_view error, resp::Protocol protocol);
-
-// Whether a write that got this whole reply may have changed something.
-bool MayHaveWritten(std::string_view reply);
-// Of a command that is made of `needed` writes, some of which may have happened. `failed`: the
-// whole reply to one that has failed.
-std::string DescribePartlyDone(size_t done, size_t needed, std::string_view failed);
+// The reply to a command that is made of `needed` writes, some of which may have happened. `failed`
+// is the reply to one that has not.
+Reply PartlyDoneReply(size_t done, size_t needed, const Reply& failed);
+// Nodes of releases 0.1 and 0.2 send no summary beside a reply, so it is read from the bytes.
+ReplySummary SummaryOfOldNode(std::string_view reply);
 
 // `in_cluster`: whether the node that read still is.
 std::string DescribeFailedRead(const cluster::ReadOutcome& outcome, bool in_cluster);
-std::string DescribeFailedWrite(const cluster::WriteOutcome& outcome);
+Reply FailedWriteReply(const cluster::WriteOutcome& outcome);
 
 }  // namespace cartwheel::server

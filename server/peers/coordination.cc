@@ -12,10 +12,10 @@
 #include "cluster/record/pages.h"
 #include "cluster/record/shown_dots.h"
 #include "cluster/wire/frame.h"
-#include "server/data/step.h"
-#include "server/data/stored_items.h"
+#include "server/client/key_map.h"
+#include "server/execute/block.h"
+#include "server/execute/stored_items.h"
 #include "server/peers/cluster_errors.h"
-#include "server/session/key_map.h"
 #include "server/text/damaged_record.h"
 #include "storage/mutation.h"
 
@@ -27,16 +27,16 @@ using cluster::WriteOutcome;
 
 // Of a counter each complete replica may count by itself: increments are added up, so none has to
 // be read before.
-bool CountsLocally(const OperationRequest& request, const cluster::LocalStore& store) {
+bool CountsLocally(const OperationRequest& request, const cluster::Replica& store) {
   return std::holds_alternative<IncrByOp>(request.operation) &&
          std::ranges::all_of(request.keys, [&store](const cluster::KeyRef& ref) {
            return store.IsComplete(cluster::PartitionOfKey(ref.key));
          });
 }
 
-std::string DescribeRefused(const std::variant<WriteOutcome, cluster::Node::Busy>& refusal) {
+Reply RefusedReply(const std::variant<WriteOutcome, cluster::Node::Busy>& refusal) {
   const auto* const outcome = std::get_if<WriteOutcome>(&refusal);
-  return outcome == nullptr ? std::string(kTooManyRequests) : DescribeFailedWrite(*outcome);
+  return outcome == nullptr ? ErrorReply(kTooManyRequests) : FailedWriteReply(*outcome);
 }
 
 size_t BytesOf(Args args) {
@@ -80,8 +80,8 @@ CallId Coordination::Begin(const Command& command, Args args, const Terms& terms
   call.ordering = OrderingOf(command, args);
   if (BytesOf(args) > kMaxReplicatedBytes) {
     Fail(call, kTooLongToReplicate);
-  } else if (IsStep(command)) {
-    BeginStep(call, now);
+  } else if (IsBlock(command)) {
+    BeginBlock(call, now);
   } else if (Parse(call)) {
     Start(call, now);
   }
@@ -147,29 +147,35 @@ void Coordination::Forget(const cluster::SessionContext& session) {
 
 // ---- writing
 
-// Reads this node's replica, decides and writes, in one step.
+// Reads this node's replica, decides and writes, in one go.
 void Coordination::BeginWrites(Call& call, cluster::Time now) {
   if (IsTooLate(call, now) || !MayDecide(call, now)) return;
-  const auto deciding = Deciding(call);
-  resp::ReplyWriter reply(call.reply, call.terms.protocol);
-  if (!executor_.Decide(call.request, now, reply)) return Finish(call, false);
-  if (executor_.WantsMoreKeys(call.request, 0, reply)) return ReadAgain(call, now);
+  const RunOptions options{.now = now,
+                           .only_decides = true,
+                           .may_slice = store_.pages().has_any() && !store_.is_alone() &&
+                                        !node_.peers().AnyLacks(cluster::kTakesDrafts),
+                           .decision = DrawDecision(call)};
+  resp::ReplyWriter reply(call.reply.bytes, call.terms.protocol);
+  Outcome outcome = executor_.Run(call.request, {}, options, reply);
+  call.reply.summary = outcome.summary;
+  if (outcome.is_unreadable) return Finish(call, false);
+  if (outcome.wants_more_keys) return ReadAgain(call, now);
   NoteDecided(call);
-  call.copy = executor_.TakeSlicedCopy();
+  call.copy = std::move(outcome.copy);
   if (call.copy != nullptr) return WriteSlice(call, now);
   Plan plan;
-  const auto changes = executor_.changes();
+  const auto changes = outcome.changes;
   for (size_t i = 0; i < changes.size(); ++i) {
     if (changes[i].kind() != Change::Kind::kNone) plan.push_back({i, changes.subspan(i, 1)});
   }
   // An SADD that finds its member writes nothing, so its effect rests on what it has read.
   if (plan.empty() && call.was_read_sloppily && (call.command->flags & kDenyOom) != 0 &&
       !std::exchange(call.needs_knowledge, true)) {
-    call.reply.clear();
+    call.reply = {};
     return ReadAgain(call, now);
   }
   AddConfirmations(call, plan);
-  WriteChanges(call, plan, now, reply);
+  WriteChanges(call, plan, options.decision, now);
 }
 
 // Its client has been told that it failed.
@@ -184,7 +190,7 @@ bool Coordination::IsTooLate(Call& call, cluster::Time now) {
 
 // All or none of the keys: a refusal comes before anything is done.
 bool Coordination::BeginQuorums(Call& call, const Plan& plan, cluster::Time now, RequestIds& ids) {
-  // A full disk takes deletions, but no step of which they are only a part.
+  // A full disk takes deletions, but no block of which they are only a part.
   const bool deletes = std::ranges::all_of(plan, [](const Planned& planned) {
     return planned.changes.size() == 1 && planned.changes[0].kind() == Change::Kind::kDelete;
   });
@@ -205,61 +211,61 @@ bool Coordination::BeginQuorums(Call& call, const Plan& plan, cluster::Time now,
       continue;
     }
     for (const cluster::RequestId id : ids) node_.Abandon(id);
-    Fail(call, DescribeRefused(begun.error()));
+    Fail(call, RefusedReply(begun.error()));
     return false;
   }
   return true;
 }
 
-void Coordination::WriteChanges(Call& call, const Plan& plan, cluster::Time now,
-                                resp::ReplyWriter& reply) {
+void Coordination::WriteChanges(Call& call, const Plan& plan, cluster::Decision decision,
+                                cluster::Time now) {
   RequestIds ids;
   if (!BeginQuorums(call, plan, now, ids)) return;
-  const cluster::LocalStore::SameTime same_time(store_, now.unix_ms);
+  const cluster::WriteOptions options{
+      .now_ms = now.unix_ms, .time = store_.NextTime(now.unix_ms), .decision = decision};
   for (size_t i = 0; i < ids.size(); ++i) {
-    const cluster::DotList dots = Make(call, plan[i], now, reply);
-    if (dots.empty() && !plan[i].changes.empty()) {  // there was nothing to delete
+    Make(call, plan[i], options);
+    if (effect_.dots.empty() && !plan[i].changes.empty()) {  // there was nothing to delete
       node_.Abandon(ids[i]);
       continue;
     }
-    NoteWritten(call, plan[i].key);
-    node_.Written(ids[i], dots, store_.copy(), now, plan.size() > 1 ? call.id : 0, store_.delta());
+    call.written.resize(call.request.keys.size());
+    call.written[plan[i].key] = std::move(effect_.seen);  // the client's, once it is acknowledged
+    node_.Written(ids[i], effect_.dots, effect_.copy, now, plan.size() > 1 ? call.id : 0,
+                  effect_.delta);
     parts_.emplace(ids[i], Part{call.id, plan[i].key});
     ++call.waiting;
   }
   if (call.waiting == 0) OnWritesDone(call, executor_.uncommitted() || node_.has_staged(), now);
 }
 
-// The writes that it took; the store has the copy.
-cluster::DotList Coordination::Make(Call& call, const Planned& planned, cluster::Time now,
-                                    resp::ReplyWriter& reply) {
-  if (planned.changes.empty()) return store_.Confirm(call.request.keys[planned.key], now.unix_ms);
-  if (!IsStep(*call.command) && call.copy == nullptr) {
-    const auto seen = SeenElsewhere(call, planned.key);
-    executor_.Write(call.request, planned.key, seen ? &*seen : nullptr, now, reply);
-    return store_.minted();
+// Fills effect_.
+void Coordination::Make(Call& call, const Planned& planned, cluster::WriteOptions options) {
+  const cluster::KeyRef& ref = call.request.keys[planned.key];
+  if (planned.changes.empty()) return store_.Confirm(ref, options, effect_);
+  if (IsBlock(*call.command) || call.copy != nullptr) {
+    options.seen = planned.seen;
+    return executor_.Write(ref, planned.changes, options, effect_);
   }
-  cluster::DotList dots;
-  for (const Change& change : planned.changes) {
-    if (!dots.empty()) store_.FollowWrite();
-    const auto& minted = executor_.Make(call.request.keys[planned.key], change, planned.seen, now);
-    dots.insert(dots.end(), minted.begin(), minted.end());
-  }
-  return dots;
+  const auto seen = SeenElsewhere(call, planned);
+  options.seen = seen ? &*seen : nullptr;
+  resp::ReplyWriter reply(call.reply.bytes, call.terms.protocol);
+  executor_.WriteDecided(call.request, planned.key, options, effect_, reply);
 }
 
 // What the write of a key replaces besides all that is here. An update has read what is here, and
 // replaces nothing else. A plain SET or DEL is the client's own decision: it also replaces what the
 // client has seen elsewhere.
-std::optional<cluster::Seen> Coordination::SeenElsewhere(const Call& call, size_t key) {
+std::optional<cluster::Seen> Coordination::SeenElsewhere(const Call& call, const Planned& planned) {
+  const size_t key = planned.key;
   const Operation& operation = call.request.operation;
   if (KnowsSiblings(operation)) return std::nullopt;  // its context says what
   const bool is_clients = call.access == Access::kBlindWrite ||
                           std::holds_alternative<DelOp>(operation) ||
                           IsPlanted(Mutation::kSupersedesUnread);
   const cluster::Seen* const seen = is_clients ? SeenBy(call, key) : nullptr;
-  if (seen == nullptr || executor_.changes()[key].kind() == Change::Kind::kAdd) return std::nullopt;
-  const auto own = store_.ReadContainer(call.request.keys[key]);
+  if (seen == nullptr || planned.changes[0].kind() == Change::Kind::kAdd) return std::nullopt;
+  const auto own = store_.LoadContainer(call.request.keys[key], loaded_);
   if (!own || (*own)->context.Includes(seen->context)) return std::nullopt;
   cluster::Seen both = cluster::SeenOf(**own);
   both.Join(*seen);
@@ -282,17 +288,11 @@ void Coordination::OnWrite(Call& call, size_t key, const cluster::Node::WriteDon
   if (--call.waiting > 0) return;
   if (call.failed_write && call.decision != nullptr && !call.decision->changes)
     return Fail(call, kDeposed);
-  if (call.failed_write) return Fail(call, DescribeFailedWrite(*call.failed_write));
+  if (call.failed_write) return Fail(call, FailedWriteReply(*call.failed_write));
   OnWritesDone(call, false, now);  // it was committed before any other node was asked
 }
 
 // ---- what became of it
-
-// Its client has seen it once it is acknowledged.
-void Coordination::NoteWritten(Call& call, size_t key) {
-  call.written.resize(call.request.keys.size());
-  call.written[key] = store_.SeenByWriter();
-}
 
 // Those too of which it is uncertain who has them: they are made, and on their way.
 void Coordination::NoteOwnWrites(Call& call, const cluster::Node::WriteDone& done) {
@@ -327,17 +327,16 @@ void Coordination::On(const cluster::Node::Event& event, cluster::Time now) {
   }
 }
 
-void Coordination::Fail(Call& call, std::string_view error) {
-  call.reply.clear();
-  resp::ReplyWriter(call.reply, call.terms.protocol).Error(error);
+void Coordination::Fail(Call& call, Reply error) {
+  call.reply = std::move(error);
   Finish(call, false);
 }
 
 // The call is gone. `uncommitted`: its reply says what only the commit of this turn makes true.
 void Coordination::Finish(Call& call, bool uncommitted) {
+  call.reply.uncommitted = uncommitted;
   finished_.push_back({.id = call.id,
                        .reply = std::move(call.reply),
-                       .uncommitted = uncommitted,
                        .seen = std::move(call.seen),
                        .writes = std::move(call.writes)});
   NoteDecided(call);
@@ -379,13 +378,15 @@ bool Coordination::ReadAlone(const Command& command, Args args, const Terms& ter
   }
   if (!executor_.Parse(command, args, terms.database, lone_request_)) return false;
   const size_t reply_began = reply.size();
-  if (!executor_.Decide(lone_request_, now, reply)) {  // other owners may have a sound record
+  const Outcome outcome =
+      executor_.Run(lone_request_, {}, {.now = now, .only_decides = true}, reply);
+  if (outcome.is_unreadable) {  // other owners may have a sound record
     reply.TakeBack(reply_began, reply.size());
     return false;
   }
   ++counts_.lone_reads;
-  if (!node_.lone_reads().IsEverywhere(partition, store_.container().context))
-    session.Learn(ref, cluster::SeenOf(store_.container()));
+  if (!node_.lone_reads().IsEverywhere(partition, outcome.last_read->context))
+    session.Learn(ref, cluster::SeenOf(*outcome.last_read));
   return true;
 }
 
@@ -418,7 +419,8 @@ bool Coordination::NeedsKnowledge(const Call& call) const {
   if (config_.dyn_undecided &&
       OrderingOf(*call.command, {call.args.data(), call.args.size()}) == Ordering::kLinearizable)
     return false;
-  return call.needs_knowledge || IsStep(*call.command) || !MergesWithUnread(call.request.operation);
+  return call.needs_knowledge || IsBlock(*call.command) ||
+         !MergesWithUnread(call.request.operation);
 }
 
 void Coordination::BeginReads(Call& call, cluster::Time now) {
@@ -480,7 +482,7 @@ void Coordination::OnRead(Call& call, size_t key, const cluster::Node::ReadDone&
 }
 
 void Coordination::OnReadsDone(Call& call, cluster::Time now) {
-  if (call.is_too_large) return Fail(call, kTooLargeToBorrow);
+  if (call.is_too_large) return Fail(call, ErrorReply(kTooLargeToBorrow));
   if (call.decision != nullptr && !HasMajority(call, now)) return;
   if (call.failed_read) {
     return Fail(call, DescribeFailedRead(*call.failed_read, node_.in_cluster()));
@@ -510,7 +512,7 @@ void Coordination::OnReadsDone(Call& call, cluster::Time now) {
   if (call.access != Access::kRead) {
     call.only = nullptr;
     if (BeginDecision(call, now)) return;  // only other owners knew that the key is decided
-    if (IsStep(*call.command)) return ready_.push_back(call.id);
+    if (IsBlock(*call.command)) return ready_.push_back(call.id);
     return BeginWrites(call, now);
   }
   Answer(call, now);
@@ -535,9 +537,11 @@ bool Coordination::KnowsSession(Call& call, cluster::Time now) {
 void Coordination::Answer(Call& call, cluster::Time now) {
   known_.clear();
   for (size_t i = 0; i < call.request.keys.size(); ++i) known_.push_back(&MergedOf(call, i));
-  resp::ReplyWriter reply(call.reply, call.terms.protocol);
-  executor_.Answer(call.request, known_, now, reply);
-  if (executor_.WantsMoreKeys(call.request, 0, reply)) return ReadAgain(call, now);
+  resp::ReplyWriter reply(call.reply.bytes, call.terms.protocol);
+  const Outcome outcome =
+      executor_.Run(call.request, {.merged = known_}, {.now = now, .only_decides = true}, reply);
+  if (outcome.wants_more_keys) return ReadAgain(call, now);
+  call.reply.summary = outcome.summary;
   Finish(call, call.read_uncommitted);
 }
 
@@ -549,6 +553,8 @@ void Coordination::ReadAgain(Call& call, cluster::Time now) {
 
 // What a call that waits for more keys was told of the turn is not so.
 void Coordination::OnCommit(bool committed) {
+  loaded_.Trim();
+  effect_.Trim();
   for (const CallId id : std::exchange(read_uncommitted_, {})) {
     const auto call = calls_.find(id);
     if (call == calls_.end()) continue;
@@ -559,14 +565,10 @@ void Coordination::OnCommit(bool committed) {
 }
 
 // Records from the time when this node was an owner stay until HandoffCleanup has seen to them.
-// Returns false if this node owes pages of a collection that the owners know nothing of: they may
-// have deleted it, and forgotten that.
-bool Coordination::Borrow(const cluster::KeyRef& ref, const cluster::Container& merged) {
+void Coordination::Borrow(const cluster::KeyRef& ref, const cluster::Container& merged) {
   const bool is_left_over =
       node_.cleanup().IsReleasing(cluster::PartitionOfKey(ref.key)) && store_.RecordBytes(ref) > 0;
   if (!is_left_over && (merged.paging || !IsPlanted(Mutation::kKeepsBorrowed))) store_.Borrow(ref);
-  const cluster::LargeCollection* const own = merged.paging ? nullptr : store_.pages().Find(ref);
-  return own == nullptr || own->directory.items() == 0;
 }
 
 // What the quorum knows becomes part of this node's replica, where the update is decided.
@@ -574,18 +576,16 @@ bool Coordination::ReadOwnValues(Call& call, cluster::Time now) {
   for (size_t i = 0; i < call.request.keys.size(); ++i) {
     const cluster::Container& merged = MergedOf(call, i);
     if (call.access == Access::kRead && !cluster::ShowsPages(merged, now.unix_ms)) continue;
-    if (!store_.Owns(call.request.keys[i]) && !Borrow(call.request.keys[i], merged)) {
-      Fail(call, kOwesUnknownPages);
-      return false;
-    }
-    const auto own = store_.ReadContainer(call.request.keys[i]);
+    if (!store_.Owns(call.request.keys[i])) Borrow(call.request.keys[i], merged);
+    const auto own = store_.LoadContainer(call.request.keys[i], loaded_);
     // What a node that is no owner has may be deleted without any dot that it lacks (R14).
     const bool may_be_old = own && !store_.Owns(call.request.keys[i]) && !(*own)->IsDeleted();
     if (own && KnowsAll(**own, merged) && !may_be_old) continue;
     executor_.NoteChange();
     node_.Stage();
-    const auto applied = store_.MergeCopy(call.request.keys[i], merged,
-                                          cluster::DotsOfVersions(merged), now.unix_ms);
+    const auto applied = store_.MergeCopy(
+        call.request.keys[i], merged, cluster::DotsOfVersions(merged), now.unix_ms,
+        store_.Owns(call.request.keys[i]) ? cluster::Cause::kRepair : cluster::Cause::kMove);
     if (!applied) {
       Fail(call, std::string("CLUSTERDOWN this node cannot take what the others know: ")
                      .append(cluster::Describe(applied.error())));
@@ -624,7 +624,7 @@ void Coordination::AskForTerm(Call& call, cluster::Time now) {
   if (!deciders.ReachesMajority(decision.partition, is_plain) || (is_plain && node_.is_full()))
     return GoOnUndecided(call, kNoMajority, now);
   // The gateway knows other owners than this node does.
-  if (!is_plain && !store_.Owns(decision.partition)) return Fail(call, kNoDecider);
+  if (!is_plain && !store_.Owns(decision.partition)) return Fail(call, ErrorReply(kNoDecider));
   decision.term = deciders.Enter(decision.partition, call.id, decision.until_us, now);
   if (decision.term != kNoTerm) ReadAgain(call, now);
 }
@@ -645,8 +645,9 @@ void Coordination::LeaveTerm(const Call& call) {
 }
 
 // Plain writes never depend on a majority.
-void Coordination::GoOnUndecided(Call& call, std::string_view error, cluster::Time now) {
-  if (call.ordering == Ordering::kLinearizable && !config_.dyn_undecided) return Fail(call, error);
+void Coordination::GoOnUndecided(Call& call, const Failure& failure, cluster::Time now) {
+  if (call.ordering == Ordering::kLinearizable && !config_.dyn_undecided)
+    return Fail(call, ErrorReply(failure));
   ++counts_.undecided_writes;
   LeaveTerm(call);
   call.decision.reset();
@@ -677,10 +678,10 @@ bool Coordination::MayDecide(Call& call, cluster::Time now) {
   const bool is_plain = call.ordering != Ordering::kLinearizable;
   // A script that is paused has read its keys, and is going to write them.
   const Decision* const paused =
-      running_ == 0 || IsStep(*call.command) ? nullptr : calls_.at(running_)->decision.get();
+      running_ == 0 || IsBlock(*call.command) ? nullptr : calls_.at(running_)->decision.get();
   const bool is_busy = paused != nullptr && paused->partition == call.decision->partition;
   if (!is_plain && (is_busy || MayBeHeldStill(call, now))) {
-    Fail(call, kNoDecider);
+    Fail(call, ErrorReply(kNoDecider));
     return false;
   }
   if (is_busy || !node_.deciders().ReachesMajority(call.decision->partition, is_plain)) {
@@ -700,8 +701,8 @@ bool Coordination::MayBeHeldStill(const Call& call, cluster::Time now) {
            !cluster::IsExpired(version.expire_at, now.unix_ms - cluster::HybridClock::kMaxOffsetMs);
   };
   return std::ranges::any_of(call.request.keys, [&](const cluster::KeyRef& ref) {
-    return store_.IsDecided(ref, call.decision->partition) &&
-           std::ranges::any_of(store_.container().versions, is_in_doubt);
+    const auto* const record = store_.LoadIfDecided(ref, call.decision->partition, loaded_);
+    return record != nullptr && std::ranges::any_of(record->versions, is_in_doubt);
   });
 }
 
@@ -716,12 +717,11 @@ void Coordination::AddConfirmations(Call& call, Plan& plan) {
   for (const Planned& each : plan) planned.insert(call.request.keys[each.key]);
   for (size_t key = 0; key < call.request.keys.size(); ++key) {
     const cluster::KeyRef& ref = call.request.keys[key];
-    if (TermOf(call, key) == kNoTerm || !planned.insert(ref).second ||
-        !store_.IsDecided(ref, decision.partition))
-      continue;
-    const cluster::Container& record = store_.container();
-    const bool is_settled =
-        cluster::TermOf(record.decision) == decision.term && decision.agreed[key] == record.context;
+    if (TermOf(call, key) == kNoTerm || !planned.insert(ref).second) continue;
+    const auto* const record = store_.LoadIfDecided(ref, decision.partition, loaded_);
+    if (record == nullptr) continue;
+    const bool is_settled = cluster::TermOf(record->decision) == decision.term &&
+                            decision.agreed[key] == record->context;
     if (!is_settled) plan.push_back({key, {}});
   }
 }
@@ -733,14 +733,14 @@ cluster::Term Coordination::TermOf(const Call& call, size_t key) {
   return is_decided ? call.decision->term : kNoTerm;
 }
 
-cluster::LocalStore::Deciding Coordination::Deciding(const Call& call) {
-  if (call.decision == nullptr) return {store_, 0, kNoTerm};
-  return {store_, call.decision->partition, call.decision->term};
+cluster::Decision Coordination::DrawDecision(const Call& call) {
+  if (call.decision == nullptr || call.decision->term == kNoTerm) return {};
+  return {call.decision->partition, store_.promises().Draw(call.decision->partition)};
 }
 
 // ---- atomic blocks
 
-void Coordination::BeginStep(Call& call, cluster::Time now) {
+void Coordination::BeginBlock(Call& call, cluster::Time now) {
   call.access = Access::kUpdate;
   std::vector<size_t> indexes;
   KeyIndexesOf(*call.command, {call.args.data(), call.args.size()}, indexes);
@@ -750,7 +750,7 @@ void Coordination::BeginStep(Call& call, cluster::Time now) {
   indexes.empty() ? ready_.push_back(call.id) : Start(call, now);
 }
 
-std::optional<Coordination::Step> Coordination::NextStep(cluster::Time now) {
+std::optional<Coordination::Block> Coordination::NextBlock(cluster::Time now) {
   while (!ready_.empty()) {
     const auto found = calls_.find(ready_.front());
     ready_.pop_front();
@@ -758,18 +758,18 @@ std::optional<Coordination::Step> Coordination::NextStep(cluster::Time now) {
       continue;
     const Call& call = *found->second;
     if (running_ == 0) running_ = call.id;
-    return Step{.id = call.id,
-                .command = call.command,
-                .args = {call.args.data(), call.args.size()},
-                .database = call.terms.database,
-                .protocol = call.terms.protocol,
-                .keys = call.request.keys,
-                .user = call.terms.user};
+    return Block{.id = call.id,
+                 .command = call.command,
+                 .args = {call.args.data(), call.args.size()},
+                 .database = call.terms.database,
+                 .protocol = call.terms.protocol,
+                 .keys = call.request.keys,
+                 .user = call.terms.user};
   }
   return std::nullopt;
 }
 
-void Coordination::EndStep(CallId id, std::string reply, const KeyView& view, cluster::Time now) {
+void Coordination::EndBlock(CallId id, Reply reply, const KeyView& view, cluster::Time now) {
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
   Call& call = *found->second;
@@ -777,7 +777,7 @@ void Coordination::EndStep(CallId id, std::string reply, const KeyView& view, cl
   if (call.decision != nullptr &&
       !node_.deciders().Holds(call.decision->partition, call.decision->term))
     return Fail(call, kDeposed);
-  const auto deciding = Deciding(call);
+  const cluster::Decision decision = DrawDecision(call);
   call.reply = std::move(reply);
   Plan plan;
   if (view.has_changes()) {
@@ -793,11 +793,10 @@ void Coordination::EndStep(CallId id, std::string reply, const KeyView& view, cl
     }
   }
   AddConfirmations(call, plan);
-  resp::ReplyWriter unused(call.reply, call.terms.protocol);
-  WriteChanges(call, plan, now, unused);
+  WriteChanges(call, plan, decision, now);
 }
 
-void Coordination::FailStep(CallId id, std::string_view error) {
+void Coordination::FailBlock(CallId id, std::string_view error) {
   const auto found = calls_.find(id);
   if (found != calls_.end()) Fail(*found->second, error);
 }
@@ -869,8 +868,7 @@ void Coordination::WriteSlice(Call& call, cluster::Time now) {
   const SlicedCopy::Slice slice = call.copy->Next(now.unix_ms);
   Plan plan;
   for (const auto& [key, change] : slice) plan.push_back({key, std::span(&change, 1)});
-  resp::ReplyWriter unused(call.reply, call.terms.protocol);
-  WriteChanges(call, plan, now, unused);
+  WriteChanges(call, plan, {}, now);
 }
 
 void Coordination::OnWritesDone(Call& call, bool uncommitted, cluster::Time now) {

@@ -3,11 +3,11 @@
 // A read asks R replicas of each key, and the Executor answers it from what they know together. A
 // blind write changes this node's replica at once and waits for W copies. An update reads first and
 // takes what it learnt into this node's replica; there the Executor reads, decides and writes in
-// one step. So updates of a key that go through the same node never overwrite each other.
+// one go. So updates of a key that go through the same node never overwrite each other.
 //
-// A step (step.h) is an update of all its keys at once. Once what others know of them is here, it
-// is given out by NextStep, and the server that runs it says what it changes. All of that is one
-// commit here, and one message to each other node.
+// An atomic block (block.h) is an update of all its keys at once. Once what others know of them is
+// here, it is given out by NextBlock, and the server that runs it says what it changes. All of that
+// is one commit here, and one message to each other node.
 //
 // A decision (table/traits.h) is an update under a term: it reads a majority of the owners, and a
 // majority stores what it wrote or what its reply rests on.
@@ -36,8 +36,8 @@
 #include "cluster/record/session_context.h"
 #include "resp/reply_writer.h"
 #include "server/config/config.h"
-#include "server/data/executor.h"
-#include "server/data/step.h"
+#include "server/execute/block.h"
+#include "server/execute/executor.h"
 #include "server/table/command.h"
 
 namespace cartwheel::server {
@@ -62,8 +62,7 @@ class Coordination {
   };
   struct Finished {
     CallId id = 0;
-    std::string reply;
-    bool uncommitted = false;  // it saw or made changes of this turn
+    Reply reply;
     // Of a call that began with `seen`: what its client has seen now.
     std::unique_ptr<cluster::Seen> seen;
     // ... and the writes that were made for it.
@@ -71,7 +70,7 @@ class Coordination {
   };
 
   // All outlive it.
-  Coordination(cluster::Node& node, cluster::LocalStore& store, Executor& executor,
+  Coordination(cluster::Node& node, cluster::Replica& store, Executor& executor,
                const Config& config)
       : node_(node), store_(store), executor_(executor), config_(config) {}
 
@@ -95,7 +94,7 @@ class Coordination {
   std::optional<Finished> TakeFinished();
 
   // One that can run now. Its views are valid until it is ended or asks for keys.
-  struct Step {
+  struct Block {
     CallId id = 0;
     const Command* command = nullptr;
     Args args;
@@ -104,11 +103,11 @@ class Coordination {
     std::span<const cluster::KeyRef> keys;
     std::optional<std::string> user;
   };
-  std::optional<Step> NextStep(cluster::Time now);
+  std::optional<Block> NextBlock(cluster::Time now);
   // It has run: its changes are made, and its reply is given when W nodes have them.
-  void EndStep(CallId id, std::string reply, const KeyView& view, cluster::Time now);
+  void EndBlock(CallId id, Reply reply, const KeyView& view, cluster::Time now);
   // Nothing of it happens.
-  void FailStep(CallId id, std::string_view error);
+  void FailBlock(CallId id, std::string_view error);
   // It runs again, once these keys are here too.
   void AddKeys(CallId id, std::span<const std::string> keys, cluster::Time now);
 
@@ -149,7 +148,7 @@ class Coordination {
     Access access = Access::kRead;
     Ordering ordering = Ordering::kMerges;
     std::unique_ptr<Decision> decision;
-    int rounds = 0;                               // of a step: how often it has asked for keys
+    int rounds = 0;                               // of a block: how often it has asked for keys
     size_t waiting = 0;                           // requests of the node
     bool read_uncommitted = false;                // one of its keys, in this turn
     std::vector<cluster::OwnedContainer> merged;  // by key, of reads of several
@@ -166,7 +165,7 @@ class Coordination {
     std::optional<cluster::WriteOutcome> failed_write;
     bool is_too_large = false;
     std::unique_ptr<SlicedCopy> copy;
-    std::string reply;
+    Reply reply;
     std::unique_ptr<cluster::Seen> seen;
     cluster::OwnWrites writes;  // of a client of another gateway
   };
@@ -174,7 +173,7 @@ class Coordination {
   struct Planned {
     size_t key;
     std::span<const cluster::Change> changes;  // none: a decision confirms the key
-    const cluster::Seen* seen = nullptr;       // of a step
+    const cluster::Seen* seen = nullptr;       // of a block
   };
   using Plan = boost::container::small_vector<Planned, 2>;
   using RequestIds = boost::container::small_vector<cluster::RequestId, 2>;
@@ -186,7 +185,7 @@ class Coordination {
 
   Call& Add(const Command& command, Args args, const Terms& terms);
   bool Parse(Call& call);
-  void BeginStep(Call& call, cluster::Time now);
+  void BeginBlock(Call& call, cluster::Time now);
   void Start(Call& call, cluster::Time now);
   bool ParkForWork(Call& call);
   bool ParkBehindOthers(Call& call);
@@ -199,27 +198,26 @@ class Coordination {
   bool BeginDecision(Call& call, cluster::Time now);
   void AskForTerm(Call& call, cluster::Time now);
   void LeaveTerm(const Call& call);
-  void GoOnUndecided(Call& call, std::string_view error, cluster::Time now);
+  void GoOnUndecided(Call& call, const Failure& failure, cluster::Time now);
   bool HasMajority(Call& call, cluster::Time now);
   bool MayDecide(Call& call, cluster::Time now);
   bool MayBeHeldStill(const Call& call, cluster::Time now);
   void AddConfirmations(Call& call, Plan& plan);
   static cluster::Term TermOf(const Call& call, size_t key);
-  cluster::LocalStore::Deciding Deciding(const Call& call);
+  cluster::Decision DrawDecision(const Call& call);
   // ---- reads
   cluster::Levels LevelsOfRead(const Call& call, size_t key, cluster::Time now);
   void BeginReads(Call& call, cluster::Time now);
   void BeginWrites(Call& call, cluster::Time now);
   bool NeedsKnowledge(const Call& call) const;
   bool KnowsSession(Call& call, cluster::Time now);
-  bool Borrow(const cluster::KeyRef& ref, const cluster::Container& merged);
+  void Borrow(const cluster::KeyRef& ref, const cluster::Container& merged);
   bool ReadOwnValues(Call& call, cluster::Time now);
   void Answer(Call& call, cluster::Time now);
   void ReadAgain(Call& call, cluster::Time now);
-  void WriteChanges(Call& call, const Plan& plan, cluster::Time now, resp::ReplyWriter& reply);
+  void WriteChanges(Call& call, const Plan& plan, cluster::Decision decision, cluster::Time now);
   bool BeginQuorums(Call& call, const Plan& plan, cluster::Time now, RequestIds& ids);
-  cluster::DotList Make(Call& call, const Planned& planned, cluster::Time now,
-                        resp::ReplyWriter& reply);
+  void Make(Call& call, const Planned& planned, cluster::WriteOptions options);
   bool IsTooLate(Call& call, cluster::Time now);
   void OnRead(Call& call, size_t key, const cluster::Node::ReadDone& done, cluster::Time now);
   void OnReadsDone(Call& call, cluster::Time now);
@@ -227,21 +225,21 @@ class Coordination {
   static const cluster::Container& MergedOf(const Call& call, size_t key) {
     return call.only == nullptr ? call.merged[key].get() : *call.only;
   }
-  void Fail(Call& call, std::string_view error);
+  void Fail(Call& call, Reply error);
+  void Fail(Call& call, std::string_view error) { Fail(call, ErrorReply(error)); }
   void Finish(Call& call, bool uncommitted);
   const cluster::Seen* SeenBy(const Call& call, size_t key) const;
-  std::optional<cluster::Seen> SeenElsewhere(const Call& call, size_t key);
-  void NoteWritten(Call& call, size_t key);
+  std::optional<cluster::Seen> SeenElsewhere(const Call& call, const Planned& planned);
   static void NoteOwnWrites(Call& call, const cluster::Node::WriteDone& done);
   void Learn(Call& call, size_t key, const cluster::Seen& seen);
 
   cluster::Node& node_;
-  cluster::LocalStore& store_;
+  cluster::Replica& store_;
   Executor& executor_;
   const Config& config_;
   boost::unordered_flat_map<CallId, std::unique_ptr<Call>> calls_;
   boost::unordered_flat_map<cluster::RequestId, Part> parts_;
-  std::deque<CallId> ready_;              // steps that can run
+  std::deque<CallId> ready_;              // blocks that can run
   std::vector<CallId> read_uncommitted_;  // calls, of the turn
   std::set<CallId> parked_;
   // Reads and blind writes that have not met their data yet, though their clients go on.
@@ -254,7 +252,9 @@ class Coordination {
   Counts counts_;
   cluster::Spares<std::string> spare_arguments_;
   cluster::Spares<std::vector<cluster::KeyRef>> spare_keys_;
-  CallId running_ = 0;                            // the step that was given out and has not ended
+  CallId running_ = 0;                            // the block that was given out and has not ended
+  cluster::Loaded loaded_;                        // scratch, reused
+  cluster::Effect effect_;                        // scratch, reused
   OperationRequest lone_request_;                 // scratch, reused
   std::vector<const cluster::Container*> known_;  // scratch, reused
 };

@@ -1,7 +1,5 @@
 #include "server/peers/decision_attempts.h"
 
-#include "server/peers/cluster_errors.h"
-
 namespace cartwheel::server {
 
 uint64_t DecisionAttempts::Add(Decision decision) {
@@ -9,14 +7,12 @@ uint64_t DecisionAttempts::Add(Decision decision) {
   return next_id_++;
 }
 
-std::optional<DecisionAttempts::Client> DecisionAttempts::Answered(uint64_t id,
-                                                                   std::string_view reply,
+std::optional<DecisionAttempts::Client> DecisionAttempts::Answered(uint64_t id, Status status,
                                                                    int64_t now_us) {
   constexpr int64_t kAgainAfterUs = 10'000;
   const auto found = decisions_.find(id);
   if (found == decisions_.end()) return std::nullopt;
-  const bool is_open = reply.starts_with('-') && reply.substr(1).starts_with(kNoDecider);
-  if (!is_open || now_us >= found->second.until_us)
+  if (status != Status::kRetry || now_us >= found->second.until_us)
     return decisions_.extract(found).mapped().client;
   due_.emplace_back(now_us + kAgainAfterUs, id);
   return std::nullopt;

@@ -13,9 +13,9 @@
 #include <variant>
 #include <vector>
 
+#include "server/client/session.h"
 #include "server/peers/coordination.h"
 #include "server/peers/key_waits.h"
-#include "server/session/session.h"
 
 namespace cartwheel::server {
 
@@ -33,7 +33,7 @@ class DecisionAttempts {
   uint64_t Add(Decision decision);
   const Decision& at(uint64_t id) const { return decisions_.at(id); }
   // Returns the client that gets the reply, or nullopt if there is going to be another attempt.
-  std::optional<Client> Answered(uint64_t id, std::string_view reply, int64_t now_us);
+  std::optional<Client> Answered(uint64_t id, Status status, int64_t now_us);
   bool empty() const { return decisions_.empty(); }
   std::optional<uint64_t> TakeDue(int64_t now_us);
   int64_t NextDeadline() const { return due_.empty() ? INT64_MAX : due_.front().first; }

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "cluster/wire/message_codec.h"
-#include "server/data/step.h"
-#include "server/data/stored_items.h"
+#include "server/execute/block.h"
+#include "server/execute/stored_items.h"
 #include "server/ops/parsers.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/gather.h"
@@ -33,6 +33,10 @@ int64_t UntilOf(const cluster::Forward& message, Now now) {
   return stood_still ? 0 : message.sent_us + message.within_us;
 }
 
+ReplySummary SummaryIn(const cluster::ForwardReply& message) {
+  return message.summary ? *message.summary : SummaryOfOldNode(message.reply);
+}
+
 bool HasLongReply(const Command* command) {
   return command != nullptr && command->HasTrait(kLongReply);
 }
@@ -47,19 +51,12 @@ constexpr Command kDeleteExpired = {.name = "expired",
                                     .group = "generic",
                                     .summary = "Deletes a key that has expired."};
 
-std::string IntegerReply(size_t number, resp::Protocol protocol) {
-  std::string bytes;
-  resp::ReplyWriter(bytes, protocol).Integer(static_cast<int64_t>(number));
-  return bytes;
-}
-
 }  // namespace
 
-Gateway::Gateway(cluster::LocalStore& store, WatchTable& watches, ChangedKeys& changed_keys,
-                 Executor& executor, const Config& config, const ClusterOptions& options)
+Gateway::Gateway(cluster::Replica& store, ChangedKeys& changed_keys, Executor& executor,
+                 const Config& config, const ClusterOptions& options)
     : options_(options),
       store_(store),
-      watches_(watches),
       changed_keys_(changed_keys),
       clock_(options.self),
       node_(store, RingOf(options), NodeOptions(options, config)),
@@ -154,8 +151,9 @@ cluster::NodeId Gateway::CoordinatorOf(const Command& command, Ordering ordering
   const cluster::NodeId node = at_decider
                                    ? node_.DeciderOf(ref)
                                    : node_.CoordinatorOf(ref, (command.flags & kReadOnly) == 0);
-  // A node of an earlier version runs no steps, or knows no users: this one does it instead.
-  return IsStep(command) && !node_.peers().Takes(node, cluster::kTakesUsers) ? options_.self : node;
+  // A node of an earlier version runs no blocks, or knows no users: this one does it instead.
+  return IsBlock(command) && !node_.peers().Takes(node, cluster::kTakesUsers) ? options_.self
+                                                                              : node;
 }
 
 void Gateway::BeginDecision(DecisionAttempts::Client client, const Command& command, Args args,
@@ -202,7 +200,7 @@ void Gateway::Scatter(const Origin& origin, const Command& command, Args args,
   gatherers_.emplace(id, Gatherer{.origin = origin,
                                   .protocol = terms.protocol,
                                   .command = &command,
-                                  .replies = std::vector<std::string>(parts.size()),
+                                  .replies = std::vector<Reply>(parts.size()),
                                   .missing = parts.size()});
   const Ordering ordering = OrderingOf(command, args);
   for (size_t i = 0; i < parts.size(); ++i) {
@@ -217,7 +215,7 @@ void Gateway::BeginAt(cluster::NodeId coordinator, const Origin& origin, const C
                       const cluster::Seen* seen) {
   // It was taken out while the operation waited for another node.
   if (options_.cluster_id == 0) {
-    return Deliver(origin, ErrorReply(kTakenOut, terms.protocol), false, now);
+    return Deliver(origin, ErrorReply(kTakenOut), now);
   }
   if (coordinator != options_.self) {
     return ForwardTo(coordinator, origin, command, args, terms, now);
@@ -231,7 +229,6 @@ void Gateway::BeginAt(cluster::NodeId coordinator, const Origin& origin, const C
 
 void Gateway::PeerUp(cluster::NodeId peer, Now now, uint64_t capabilities) {
   node_.PeerUp(peer, TimeOf(now), capabilities);
-  executor_.SetPeersTakeDrafts(!node_.peers().AnyLacks(cluster::kTakesDrafts));
   TellClocks(peer, now);
   availability_.PeerUp(peer);
 }
@@ -253,7 +250,6 @@ void Gateway::PeerDown(cluster::NodeId peer, Now now) {
 void Gateway::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {
   if (!node_.peers().IsMember(from)) return;
   node_.OnMessage(from, message, TimeOf(now));
-  if (!watches_.empty() || !awaited_keys_.empty()) TouchCopied(message);
   HearOfKeyWaits(from, message, now);
   availability_.OnMessage(from, message);
   if (const auto* forward = std::get_if<cluster::Forward>(&message)) {
@@ -356,7 +352,7 @@ void Gateway::OnClocks(cluster::NodeId from, const cluster::Clocks& message, Now
 
 // ---- replies
 
-std::vector<Gateway::Reply> Gateway::TakeReplies(Now now) {
+std::vector<Gateway::Answer> Gateway::TakeReplies(Now now) {
   // What becomes known may begin something else, which may be over at once.
   while (TakeEvents(now) || DoForKeyWaits(now)) {
   }
@@ -386,53 +382,61 @@ bool Gateway::TakeEvents(Now now) {
     if (found == origins_.end()) continue;
     const Origin origin = found->second;
     origins_.erase(found);
-    Deliver(origin, std::move(finished->reply), finished->uncommitted, now, &*finished);
+    Deliver(origin, std::move(finished->reply), now, &*finished);
   }
   return any;
 }
 
-void Gateway::Deliver(const Origin& origin, std::string bytes, bool uncommitted, Now now,
+void Gateway::Deliver(const Origin& origin, Reply reply, Now now,
                       const Coordination::Finished* call) {
   if (const auto* place = std::get_if<Place>(&origin)) {
-    replies_.push_back({*place, std::move(bytes), uncommitted});
+    replies_.push_back({*place, std::move(reply)});
   } else if (const auto* peer = std::get_if<ForPeer>(&origin)) {
-    DeliverToPeer(*peer, std::move(bytes), uncommitted, call);
+    DeliverToPeer(*peer, std::move(reply), call);
   } else if (const auto* part = std::get_if<ForGatherer>(&origin)) {
-    DeliverPart(*part, std::move(bytes), uncommitted, now);
+    DeliverPart(*part, std::move(reply), now);
   } else if (const auto* attempt = std::get_if<ForDecision>(&origin)) {
-    const auto client = attempts_.Answered(attempt->decision, bytes, now.monotonic_us);
+    const auto client =
+        attempts_.Answered(attempt->decision, reply.summary.status, now.monotonic_us);
     if (!client) return;
     if (const auto* wait = std::get_if<WaitId>(&*client))
-      return key_waits_.Tried(*wait, std::move(bytes), uncommitted);
-    replies_.push_back({std::get<Place>(*client), std::move(bytes), uncommitted});
+      return key_waits_.Tried(*wait, std::move(reply));
+    replies_.push_back({std::get<Place>(*client), std::move(reply)});
   } else {
-    OnAnsweredAbout(std::get<ForWalk>(origin), std::move(bytes), uncommitted, now);
+    OnAnsweredAbout(std::get<ForWalk>(origin), std::move(reply), now);
   }
 }
 
-void Gateway::DeliverToPeer(const ForPeer& peer, std::string bytes, bool uncommitted,
-                            const Coordination::Finished* call) {
-  if (peer.takes_long_reply && bytes.size() >= kLongReplyPart)
-    return long_sender_.Add(peer.gateway, peer.sequence, std::move(bytes), uncommitted);
-  cluster::ForwardReply reply{.sequence = peer.sequence, .reply = bytes};
-  if (call != nullptr) reply.writes = call->writes.Ranges();
-  if (call != nullptr && call->seen != nullptr) reply.seen = *call->seen;
-  uncommitted ? node_.peers().Send(peer.gateway, reply)
-              : node_.peers().SendAnyway(peer.gateway, reply);
-  remembered_[peer.gateway].Finish(peer.sequence, std::move(bytes), std::move(reply.writes));
+void Gateway::DeliverToPeer(const ForPeer& peer, Reply reply, const Coordination::Finished* call) {
+  if (peer.takes_long_reply && reply.bytes.size() >= kLongReplyPart)
+    return long_sender_.Add(peer.gateway, peer.sequence, std::move(reply.bytes), reply.uncommitted);
+  cluster::ForwardReply message = MessageOf(peer.gateway, peer.sequence, reply);
+  if (call != nullptr) message.writes = call->writes.Ranges();
+  if (call != nullptr && call->seen != nullptr) message.seen = *call->seen;
+  reply.uncommitted ? node_.peers().Send(peer.gateway, message)
+                    : node_.peers().SendAnyway(peer.gateway, message);
+  remembered_[peer.gateway].Finish(peer.sequence, std::move(reply), std::move(message.writes));
 }
 
-void Gateway::DeliverPart(const ForGatherer& part, std::string bytes, bool uncommitted, Now now) {
+cluster::ForwardReply Gateway::MessageOf(cluster::NodeId to, uint64_t sequence,
+                                         const Reply& reply) const {
+  cluster::ForwardReply message{.sequence = sequence, .reply = reply.bytes};
+  if (node_.peers().Takes(to, cluster::kTakesStatus)) message.summary = reply.summary;
+  return message;
+}
+
+void Gateway::DeliverPart(const ForGatherer& part, Reply reply, Now now) {
   const auto found = gatherers_.find(part.gatherer);
   if (found == gatherers_.end()) return;
   Gatherer& gatherer = found->second;
-  gatherer.replies[part.part] = std::move(bytes);
-  gatherer.uncommitted = gatherer.uncommitted || uncommitted;
+  gatherer.uncommitted |= reply.uncommitted;
+  gatherer.replies[part.part] = std::move(reply);
   if (--gatherer.missing > 0) return;
   const Gatherer whole = std::move(gatherer);
   gatherers_.erase(found);
-  Deliver(whole.origin, GatherReplies(*whole.command, whole.replies, whole.protocol),
-          whole.uncommitted, now);
+  Reply gathered = GatherReplies(*whole.command, whole.replies, whole.protocol);
+  gathered.uncommitted = whole.uncommitted;
+  Deliver(whole.origin, std::move(gathered), now);
 }
 
 // ---- forwarded operations
@@ -457,7 +461,7 @@ void Gateway::ForwardTo(cluster::NodeId coordinator, const Origin& origin, const
   message.arguments.assign(args.begin(), args.end());
   message.user = terms.user;
   if (!node_.peers().SendAnyway(coordinator, message)) {
-    return Deliver(origin, ErrorReply(kCoordinatorLost, terms.protocol), false, now);
+    return Deliver(origin, ErrorReply(kCoordinatorLost), now);
   }
   ++hops_.passed_on;
   if (const auto* const place = std::get_if<Place>(&origin);
@@ -477,8 +481,12 @@ void Gateway::ForwardTo(cluster::NodeId coordinator, const Origin& origin, const
 }
 
 void Gateway::OnForwardReply(cluster::NodeId from, const cluster::ForwardReply& message, Now now) {
-  if (auto whole = long_receiver_.Take(message.sequence, from, message.reply, now.monotonic_us))
-    return Deliver(whole->place, std::move(whole->bytes), false, now);
+  if (auto whole = long_receiver_.Take(message.sequence, from, message.reply, now.monotonic_us)) {
+    // A reply that came in parts is a value, and has no summary.
+    const bool is_short = whole->bytes.size() < kLongReplyPart;
+    const ReplySummary summary = is_short ? SummaryIn(message) : ReplySummary{};
+    return Deliver(whole->place, {std::move(whole->bytes), summary}, now);
+  }
   const auto found = forwarded_.find(message.sequence);
   if (found == forwarded_.end() || found->second.to != from) return;
   const Forwarded call = std::move(found->second);
@@ -490,7 +498,7 @@ void Gateway::OnForwardReply(cluster::NodeId from, const cluster::ForwardReply& 
   if (call.terms.writes != nullptr) {
     for (const cluster::WriteRange& range : message.writes) call.terms.writes->Note(range);
   }
-  Deliver(call.origin, std::string(message.reply), false, now);
+  Deliver(call.origin, {std::string(message.reply), SummaryIn(message)}, now);
 }
 
 void Gateway::LoseForwarded(uint64_t sequence, Now now) {
@@ -498,12 +506,12 @@ void Gateway::LoseForwarded(uint64_t sequence, Now now) {
   Forwarded call = std::move(found->second);
   forwarded_.erase(found);
   if (call.reads()) return SendElsewhere(std::move(call), now);
-  Deliver(call.origin, ErrorReply(kWriteOfLostCoordinator, call.terms.protocol), false, now);
+  Deliver(call.origin, ErrorReply(kWriteOfLostCoordinator), now);
 }
 
 void Gateway::LoseLongReplies(Now now, cluster::NodeId down) {
   for (const Place place : long_receiver_.TakeLost(now.monotonic_us, down))
-    Deliver(place, ErrorReply(kCoordinatorLost, resp::Protocol::kResp2), false, now);
+    Deliver(place, ErrorReply(kCoordinatorLost), now);
 }
 
 void Gateway::ForgetAnswered() {
@@ -548,9 +556,9 @@ void Gateway::OnForward(cluster::NodeId from, const cluster::Forward& message, N
   RememberedReplies& remembered = remembered_[from];
   if (!remembered.Begin(message.sequence)) {
     if (const auto* const answer = remembered.Find(message.sequence)) {
-      node_.peers().Send(from, cluster::ForwardReply{.sequence = message.sequence,
-                                                     .reply = answer->reply,
-                                                     .writes = answer->writes});
+      cluster::ForwardReply again = MessageOf(from, message.sequence, answer->reply);
+      again.writes = answer->writes;
+      node_.peers().Send(from, again);
     }
     return;
   }
@@ -559,7 +567,7 @@ void Gateway::OnForward(cluster::NodeId from, const cluster::Forward& message, N
   const Origin origin = ForPeer{from, message.sequence, HasLongReply(command)};
   if (command == nullptr || !Validate(message.levels) ||
       message.database >= cluster::kMaxDatabases) {
-    return Deliver(origin, ErrorReply(kNotForwardable, protocol), false, now);
+    return Deliver(origin, ErrorReply(kNotForwardable), now);
   }
   Coordination::Terms terms{
       .database = message.database, .protocol = protocol, .levels = message.levels};
@@ -603,7 +611,7 @@ void Gateway::Do(KeyWaits::Tell& output, Now now) {
 }
 
 void Gateway::Do(KeyWaits::Ended& output, Now) {
-  replies_.push_back({output.place, std::move(output.reply), output.uncommitted});
+  replies_.push_back({output.place, std::move(output.reply)});
 }
 
 void Gateway::HearOfKeyWaits(cluster::NodeId from, const cluster::Message& message, Now now) {
@@ -615,9 +623,10 @@ void Gateway::HearOfKeyWaits(cluster::NodeId from, const cluster::Message& messa
 }
 
 void Gateway::WakeFor(const cluster::KeyRef& ref, Now now) {
-  const auto value = store_.Read(ref, TimeOf(now).unix_ms, /*leaves_packed=*/true);
+  cluster::Loaded loaded;
+  const auto value = store_.Load(ref, TimeOf(now).unix_ms, loaded, cluster::Items::kMayStayPacked);
   if (!value || !*value || (*value)->type == cluster::Type::kString) return;
-  const uint64_t items = CountItems(store_, (*value)->type);
+  const uint64_t items = CountItems(store_, loaded, (*value)->type);
   for (const AwaitedKeys::Client& client :
        awaited_keys_.Wake(ref, (*value)->type, items, now.monotonic_us)) {
     if (client.gateway == options_.self) {
@@ -625,19 +634,6 @@ void Gateway::WakeFor(const cluster::KeyRef& ref, Now now) {
     } else {
       node_.peers().Send(client.gateway, cluster::KeyReady{.wait = client.wait, .ref = ref});
     }
-  }
-}
-
-// Whether it changed anything is not asked: an EXEC that fails for nothing is tried again.
-void Gateway::TouchCopied(const cluster::Message& message) {
-  if (const auto* copy = std::get_if<cluster::Replicate>(&message)) {
-    watches_.Touch(copy->ref);
-    changed_keys_.Note(copy->ref);
-  }
-  const auto* const together = std::get_if<cluster::Together>(&message);
-  if (together == nullptr) return;
-  for (const cluster::Frame& frame : cluster::FramesOf(*together)) {
-    TouchCopied(*cluster::DecodeMessage(frame));
   }
 }
 
@@ -664,8 +660,7 @@ void Gateway::Go(uint64_t id, KeyspaceWalk::Step step, Now now) {
   const Coordination::Terms& terms = walks_.at(id).terms;
   const auto request =
       node_.BeginList(list.database, list.from, list.until, list.count, terms.levels, TimeOf(now));
-  if (!request)
-    return Go(id, walks_.at(id).walk.Failed(ErrorReply(kTooManyRequests, terms.protocol)), now);
+  if (!request) return Go(id, walks_.at(id).walk.Failed(ErrorReply(kTooManyRequests)), now);
   listings_.emplace(*request, id);
 }
 
@@ -677,7 +672,7 @@ void Gateway::OnListed(const cluster::Node::ListDone& done, Now now) {
   Walk& walk = walks_.at(id);
   if (done.outcome.kind == cluster::ReadOutcome::Kind::kTooFew) {
     const std::string error = DescribeFailedRead(done.outcome, node_.in_cluster());
-    return Go(id, walk.walk.Failed(ErrorReply(error, walk.terms.protocol)), now);
+    return Go(id, walk.walk.Failed(ErrorReply(error)), now);
   }
   walk.uncommitted = uncommitted();
   Go(id,
@@ -703,18 +698,19 @@ void Gateway::Ask(uint64_t id, const KeyspaceWalk::Ask& ask, Now now) {
   }
 }
 
-void Gateway::OnAnsweredAbout(const ForWalk& key, std::string bytes, bool uncommitted, Now now) {
+void Gateway::OnAnsweredAbout(const ForWalk& key, Reply reply, Now now) {
   const auto found = walks_.find(key.walk);
   if (found == walks_.end()) return;
   Walk& walk = found->second;
-  walk.replies[key.key] = std::move(bytes);
-  walk.uncommitted = walk.uncommitted || uncommitted;
+  walk.uncommitted |= reply.uncommitted;
+  walk.replies[key.key] = std::move(reply);
   if (--walk.missing == 0) Go(key.walk, walk.walk.Answered(walk.replies), now);
 }
 
-void Gateway::EndWalk(uint64_t id, std::string reply) {
+void Gateway::EndWalk(uint64_t id, Reply reply) {
   const auto walk = walks_.extract(id);
-  replies_.push_back({walk.mapped().place, std::move(reply), walk.mapped().uncommitted});
+  reply.uncommitted = walk.mapped().uncommitted;
+  replies_.push_back({walk.mapped().place, std::move(reply)});
 }
 
 // Any owner may be the only one that knows of a later expiry. After an hour R owners decide, so
@@ -736,16 +732,16 @@ void Gateway::DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt expire
 // ---- WAIT
 
 void Gateway::BeginWait(Place place, const cluster::SessionContext& session,
-                        resp::Protocol protocol, const cluster::CopiesWait::Terms& terms, Now now) {
+                        const cluster::CopiesWait::Terms& terms, Now now) {
   if (!session.writes().complete()) {
-    replies_.push_back({place, IntegerReply(0, protocol)});
+    replies_.push_back({place, IntegerReply(0)});
     return;
   }
   const auto request = node_.BeginWait(session.writes(), terms, TimeOf(now));
   if (request) {
-    waits_.emplace(*request, Wait{place, &session, protocol});
+    waits_.emplace(*request, Wait{place, &session});
   } else {
-    replies_.push_back({place, ErrorReply(kTooManyRequests, protocol)});
+    replies_.push_back({place, ErrorReply(kTooManyRequests)});
   }
 }
 
@@ -760,7 +756,7 @@ bool Gateway::EndWait(SessionId session, std::string_view error) {
     OnWaited(id, replicas);
   } else {
     waits_.erase(wait);
-    replies_.push_back({waiting.place, ErrorReply(error, waiting.protocol)});
+    replies_.push_back({waiting.place, ErrorReply(error)});
   }
   return true;
 }
@@ -768,7 +764,7 @@ bool Gateway::EndWait(SessionId session, std::string_view error) {
 void Gateway::OnWaited(cluster::RequestId id, size_t replicas) {
   const auto wait = waits_.extract(id);
   if (wait.empty()) return;
-  replies_.push_back({wait.mapped().place, IntegerReply(replicas, wait.mapped().protocol)});
+  replies_.push_back({wait.mapped().place, IntegerReply(static_cast<int64_t>(replicas))});
 }
 
 // ---- CLUSTER VERIFY
@@ -780,8 +776,8 @@ void Gateway::BeginVerify(Place place, resp::Protocol protocol, bool with_keys, 
 void Gateway::OnVerified(const cluster::Node::VerifyDone& done) {
   const auto verifying = verifying_.extract(done.id);
   if (verifying.empty()) return;
-  std::string reply;
-  resp::ReplyWriter(reply, verifying.mapped().protocol)
+  Reply reply;
+  resp::ReplyWriter(reply.bytes, verifying.mapped().protocol)
       .Verbatim(VerifyReport(done.verified, done.keys), "txt");
   replies_.push_back({verifying.mapped().place, std::move(reply)});
 }

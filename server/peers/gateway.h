@@ -22,6 +22,7 @@
 #include "cluster/coordinator/node.h"
 #include "cluster/members/cluster_clock.h"
 #include "cluster/ring/topology.h"
+#include "server/client/session.h"
 #include "server/peers/availability.h"
 #include "server/peers/awaited_keys.h"
 #include "server/peers/clock_watch.h"
@@ -32,7 +33,6 @@
 #include "server/peers/keyspace_walk.h"
 #include "server/peers/long_replies.h"
 #include "server/peers/remembered_replies.h"
-#include "server/session/session.h"
 #include "server/text/now.h"
 
 namespace cartwheel::server {
@@ -40,15 +40,14 @@ namespace cartwheel::server {
 class Gateway {
  public:
   using Place = ReplyPlace;
-  struct Reply {
+  struct Answer {
     Place place;
-    std::string bytes;
-    bool uncommitted = false;  // it depends on what this turn commits
+    Reply reply;
   };
 
   // All outlive it.
-  Gateway(cluster::LocalStore& store, WatchTable& watches, ChangedKeys& changed_keys,
-          Executor& executor, const Config& config, const ClusterOptions& options);
+  Gateway(cluster::Replica& store, ChangedKeys& changed_keys, Executor& executor,
+          const Config& config, const ClusterOptions& options);
   ~Gateway();
 
   // Begins an operation for a client. True: it is an update, whose session's next request must wait
@@ -63,15 +62,15 @@ class Gateway {
                     const Coordination::Terms& terms, Now now) {
     Scatter(place, command, args, terms, now);
   }
-  // Steps whose keys this node coordinates, for the server to run: as Coordination has them.
-  std::optional<Coordination::Step> NextStep(Now now) {
-    return coordination_.NextStep(TimeOf(now));
+  // Blocks whose keys this node coordinates, for the server to run: as Coordination has them.
+  std::optional<Coordination::Block> NextBlock(Now now) {
+    return coordination_.NextBlock(TimeOf(now));
   }
   void OnPagesReady() { coordination_.OnPagesReady(); }
-  void EndStep(CallId id, std::string reply, const KeyView& view, Now now) {
-    coordination_.EndStep(id, std::move(reply), view, TimeOf(now));
+  void EndBlock(CallId id, Reply reply, const KeyView& view, Now now) {
+    coordination_.EndBlock(id, std::move(reply), view, TimeOf(now));
   }
-  void FailStep(CallId id, std::string_view error) { coordination_.FailStep(id, error); }
+  void FailBlock(CallId id, std::string_view error) { coordination_.FailBlock(id, error); }
   void AddKeys(CallId id, std::span<const std::string> keys, Now now) {
     coordination_.AddKeys(id, keys, TimeOf(now));
   }
@@ -81,7 +80,7 @@ class Gateway {
                  uint64_t random, Now now);
   // Begins to wait until owners hold what the session has written, which must have been answered.
   // Its next request must wait for the reply: how many do, less one.
-  void BeginWait(Place place, const cluster::SessionContext& session, resp::Protocol protocol,
+  void BeginWait(Place place, const cluster::SessionContext& session,
                  const cluster::CopiesWait::Terms& terms, Now now);
   // The session waits no longer: it is told what is known by now or, unless that is empty, the
   // error. False: it did not wait.
@@ -110,7 +109,7 @@ class Gateway {
   // What became of the turn's commit.
   void Committed(bool committed, bool durable, Now now);
   // Replies that have become known, in order.
-  std::vector<Reply> TakeReplies(Now now);
+  std::vector<Answer> TakeReplies(Now now);
 
   Availability& availability() { return availability_; }
   // Whether no peer and no client waits for a command that this node has begun.
@@ -163,7 +162,7 @@ class Gateway {
     Origin origin;
     resp::Protocol protocol;
     const Command* command;
-    std::vector<std::string> replies;
+    std::vector<Reply> replies;
     size_t missing;
     bool uncommitted = false;
   };
@@ -171,14 +170,13 @@ class Gateway {
     Place place;
     Coordination::Terms terms;
     KeyspaceWalk walk;
-    std::vector<std::string> replies;  // about keys
+    std::vector<Reply> replies;  // about keys
     size_t missing = 0;
     bool uncommitted = false;
   };
   struct Wait {
     Place place;
     const cluster::SessionContext* session;
-    resp::Protocol protocol;
   };
   struct Verifying {
     Place place;
@@ -211,16 +209,16 @@ class Gateway {
   void OnForward(cluster::NodeId from, const cluster::Forward& message, Now now);
   void OnForwardReply(cluster::NodeId from, const cluster::ForwardReply& message, Now now);
   // `call`: of this node, whose gateway hears of more than the reply.
-  void Deliver(const Origin& origin, std::string bytes, bool uncommitted, Now now,
+  void Deliver(const Origin& origin, Reply reply, Now now,
                const Coordination::Finished* call = nullptr);
-  void DeliverToPeer(const ForPeer& peer, std::string bytes, bool uncommitted,
-                     const Coordination::Finished* call);
-  void DeliverPart(const ForGatherer& part, std::string bytes, bool uncommitted, Now now);
+  void DeliverToPeer(const ForPeer& peer, Reply reply, const Coordination::Finished* call);
+  cluster::ForwardReply MessageOf(cluster::NodeId to, uint64_t sequence, const Reply& reply) const;
+  void DeliverPart(const ForGatherer& part, Reply reply, Now now);
   void OnListed(const cluster::Node::ListDone& done, Now now);
-  void OnAnsweredAbout(const ForWalk& key, std::string bytes, bool uncommitted, Now now);
+  void OnAnsweredAbout(const ForWalk& key, Reply reply, Now now);
   void Go(uint64_t walk, KeyspaceWalk::Step step, Now now);
   void Ask(uint64_t walk, const KeyspaceWalk::Ask& ask, Now now);
-  void EndWalk(uint64_t walk, std::string reply);
+  void EndWalk(uint64_t walk, Reply reply);
   void OnWaited(cluster::RequestId id, size_t replicas);
   void OnVerified(const cluster::Node::VerifyDone& done);
   void ForgetAnswered();
@@ -229,7 +227,6 @@ class Gateway {
   // in the other half, it is passed over from here on.
   void Nudge(uint64_t sequence, Now now);
   void OnSilence(uint64_t sequence, Now now);
-  void TouchCopied(const cluster::Message& message);
   // ---- key waits
   bool DoForKeyWaits(Now now);
   void Do(KeyWaits::Try& output, Now now);
@@ -251,8 +248,7 @@ class Gateway {
   int64_t UntilLost() const;
 
   ClusterOptions options_;
-  cluster::LocalStore& store_;
-  WatchTable& watches_;
+  cluster::Replica& store_;
   ChangedKeys& changed_keys_;
   cluster::ClusterClock clock_;
   ClockWatch clock_watch_;
@@ -279,7 +275,7 @@ class Gateway {
   uint64_t next_gatherer_ = 1;  // or walk
   uint64_t next_sequence_;
   Hops hops_;
-  std::vector<Reply> replies_;
+  std::vector<Answer> replies_;
   std::vector<size_t> key_indexes_;  // scratch, reused
 };
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "resp/reply_writer.h"
+#include "server/client/reply.h"
 #include "server/table/command.h"
 
 namespace cartwheel::server {
@@ -15,7 +16,7 @@ std::vector<std::vector<std::string_view>> SplitByKey(const Command& command, Ar
 
 // The reply to the whole: the first error if there is one, as a part of an answer must never look
 // like the whole; UNCERTAIN, with that error, where other keys were written.
-std::string GatherReplies(const Command& command, std::span<const std::string> replies,
-                          resp::Protocol protocol);
+Reply GatherReplies(const Command& command, std::span<const Reply> replies,
+                    resp::Protocol protocol);
 
 }  // namespace cartwheel::server

@@ -10,16 +10,6 @@
 namespace cartwheel::server {
 namespace {
 
-std::string NothingReply(resp::Protocol protocol) {
-  std::string reply;
-  resp::ReplyWriter(reply, protocol).NullArray();
-  return reply;
-}
-
-bool IsNothing(std::string_view reply) {
-  return reply == "*-1\r\n" || reply == "$-1\r\n" || reply == "_\r\n";
-}
-
 // Where an element goes is no key that is waited for.
 bool MovesElement(const Command& command) {
   return command.keys.flags_of_rest != 0;
@@ -56,18 +46,22 @@ void KeyWaits::Begin(ReplyPlace place, const Command& command, Args args,
   if (MovesElement(command)) indexes.resize(std::min<size_t>(indexes.size(), 1));
   for (const size_t index : indexes) wait.keys.emplace_back(args[index]);
   const auto parsed = command.parse(args, {}, request);
-  if (!parsed) return Finish(waits_.find(id), ErrorReply(parsed.error(), terms.protocol), false);
+  if (!parsed) return Finish(waits_.find(id), ErrorReply(parsed.error()));
   const int64_t timeout_ms = TimeoutOf(request.operation);
   if (timeout_ms != 0) wait.until_us = now.monotonic_us + timeout_ms * 1000;
   wait.type = *AbsentIs(request.operation);
   LookAtAll(id, wait, now.monotonic_us);
 }
 
-void KeyWaits::LookAtAll(WaitId id, Wait& wait, int64_t now_us) {
+void KeyWaits::Schedule(WaitId id, Wait& wait, int64_t now_us) {
   wait.due_us = IsPlanted(Mutation::kSubscribesOnce)
                     ? wait.until_us
-                    : std::min(wait.until_us, now_us + kLooksEveryUs);
+                    : std::min(wait.until_us, now_us + kTellsEveryUs);
   due_.emplace(wait.due_us, id);
+}
+
+void KeyWaits::LookAtAll(WaitId id, Wait& wait, int64_t now_us) {
+  Schedule(id, wait, now_us);
   const bool is_trying = !wait.to_try.empty();
   for (size_t key = 0; key < wait.keys.size(); ++key) {
     if (is_trying && std::ranges::count(wait.to_try, key, &Attempt::key) > 0) continue;
@@ -90,18 +84,20 @@ void KeyWaits::TryNext(WaitId id, Wait& wait) {
 
 // A client that waits already goes on when its key has become something else. If it was woken to
 // move an item, the wrong type is that of the destination.
-void KeyWaits::Tried(WaitId id, std::string reply, bool uncommitted) {
+void KeyWaits::Tried(WaitId id, Reply reply) {
   const auto found = waits_.find(id);
   if (found == waits_.end()) return;
   Wait& wait = found->second;
   const Attempt attempt = wait.to_try.front();
   wait.to_try.pop_front();
   const bool ignores_type = wait.is_told && (!attempt.was_woken || !MovesElement(*wait.command));
-  const bool is_nothing = IsNothing(reply) || (ignores_type && reply.starts_with("-WRONGTYPE"));
-  if (!is_nothing) return Finish(found, std::move(reply), uncommitted);
+  const Status status = reply.summary.status;
+  const bool is_nothing =
+      status == Status::kEmpty || (ignores_type && status == Status::kWrongType);
+  if (!is_nothing) return Finish(found, std::move(reply));
   // However short its time is, a client looks at each of its keys once.
   const bool has_seen_all = wait.is_told || wait.to_try.empty();
-  if (wait.last_reply && has_seen_all) return Finish(found, *std::move(wait.last_reply), false);
+  if (wait.last_reply && has_seen_all) return Finish(found, *std::move(wait.last_reply));
   // The coordinator, which may be another one by now, hears that the client still waits.
   if (wait.is_told) outputs_.emplace_back(TellOf(id, wait, attempt.key, false));
   TryNext(id, wait);
@@ -130,8 +126,12 @@ void KeyWaits::OnTime(cluster::Time now) {
   while (NextDeadline() <= now.monotonic_us) {
     const auto found = waits_.find(due_.extract(due_.begin()).value().second);
     auto& [id, wait] = *found;
-    now.monotonic_us >= wait.until_us ? GiveUp(found, NothingReply(wait.terms.protocol))
-                                      : LookAtAll(id, wait, now.monotonic_us);
+    if (now.monotonic_us >= wait.until_us) {
+      GiveUp(found, NullArrayReply(wait.terms.protocol));
+      continue;
+    }
+    Schedule(id, wait, now.monotonic_us);
+    if (wait.is_told) TellAll(id, wait, false);
   }
 }
 
@@ -144,13 +144,13 @@ bool KeyWaits::End(SessionId session, std::string_view error) {
       waits_, [session](const auto& each) { return each.second.place.session == session; });
   if (found == waits_.end()) return false;
   const resp::Protocol protocol = found->second.terms.protocol;
-  GiveUp(found, error.empty() ? NothingReply(protocol) : ErrorReply(error, protocol));
+  GiveUp(found, error.empty() ? NullArrayReply(protocol) : ErrorReply(error));
   return true;
 }
 
 // What the client is about to take is not lost.
-void KeyWaits::GiveUp(Waits::iterator wait, std::string reply) {
-  if (wait->second.to_try.empty()) return Finish(wait, std::move(reply), false);
+void KeyWaits::GiveUp(Waits::iterator wait, Reply reply) {
+  if (wait->second.to_try.empty()) return Finish(wait, std::move(reply));
   wait->second.last_reply = std::move(reply);
 }
 
@@ -179,9 +179,8 @@ void KeyWaits::TellAll(WaitId id, const Wait& wait, bool is_over) {
   }
 }
 
-void KeyWaits::Finish(Waits::iterator wait, std::string reply, bool uncommitted) {
-  outputs_.emplace_back(KeyWaits::Ended{
-      .place = wait->second.place, .reply = std::move(reply), .uncommitted = uncommitted});
+void KeyWaits::Finish(Waits::iterator wait, Reply reply) {
+  outputs_.emplace_back(KeyWaits::Ended{.place = wait->second.place, .reply = std::move(reply)});
   Erase(wait);
 }
 

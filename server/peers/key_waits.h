@@ -3,9 +3,9 @@
 //
 // The command is tried on one key after the other. If all are empty, the client waits, and the
 // keys' coordinators are told. A coordinator says when there is something (awaited_keys.h), and the
-// command is tried on that key. What it finds gone it leaves to others, and keeps its place. As a
-// coordinator may be lost, and with it what it was told, the client looks at all keys again now and
-// then.
+// command is tried on that key. What it finds gone it leaves to others, and keeps its place. A
+// coordinator may be lost with all that it was told, so the gateway tells the present one again
+// now and then.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +20,8 @@
 #include <vector>
 
 #include "cluster/record/session_context.h"
+#include "server/client/session.h"
 #include "server/peers/coordination.h"
-#include "server/session/session.h"
 
 namespace cartwheel::server {
 
@@ -29,7 +29,7 @@ using WaitId = uint64_t;
 
 class KeyWaits {
  public:
-  static constexpr int64_t kLooksEveryUs = 5'000'000;
+  static constexpr int64_t kTellsEveryUs = 5'000'000;
 
   // To be done, in this order: run the command with these arguments, whose reply is for Tried; ...
   struct Try {
@@ -50,15 +50,14 @@ class KeyWaits {
   // ... and the reply to the client.
   struct Ended {
     ReplyPlace place;
-    std::string reply;
-    bool uncommitted;
+    Reply reply;
   };
   using Output = std::variant<Try, Tell, Ended>;
 
   void Begin(ReplyPlace place, const Command& command, Args args, const Coordination::Terms& terms,
              cluster::Time now);
   // `reply`: of the last Try of the wait.
-  void Tried(WaitId wait, std::string reply, bool uncommitted);
+  void Tried(WaitId wait, Reply reply);
   // The key has something.
   void Ready(WaitId wait, std::string_view key);
   // A coordinator is going away: all clients look at their keys again.
@@ -88,21 +87,22 @@ class KeyWaits {
     cluster::Type type = cluster::Type::kList;
     int64_t since_ms = 0;
     int64_t until_us = INT64_MAX;
-    int64_t due_us = 0;            // it ends then, or looks at all keys again
+    int64_t due_us = 0;            // it ends then, or the coordinators are told again
     std::deque<Attempt> to_try{};  // the first one is under way
     bool is_told = false;          // coordinators know of it
     // It was ended while it tried: the reply, unless it takes something.
-    std::optional<std::string> last_reply{};
+    std::optional<Reply> last_reply{};
   };
   using Waits = std::map<WaitId, Wait>;
 
+  void Schedule(WaitId id, Wait& wait, int64_t now_us);
   void LookAtAll(WaitId id, Wait& wait, int64_t now_us);
-  void GiveUp(Waits::iterator wait, std::string reply);
+  void GiveUp(Waits::iterator wait, Reply reply);
   void Erase(Waits::iterator wait);
   void TryNext(WaitId id, Wait& wait);
   static Tell TellOf(WaitId id, const Wait& wait, size_t key, bool is_over);
   void TellAll(WaitId id, const Wait& wait, bool is_over);
-  void Finish(Waits::iterator wait, std::string reply, bool uncommitted);
+  void Finish(Waits::iterator wait, Reply reply);
 
   Waits waits_;
   std::set<std::pair<int64_t, WaitId>> due_;

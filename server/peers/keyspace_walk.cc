@@ -34,9 +34,9 @@ KeyspaceWalk::KeyspaceWalk(const KeyspaceRequest& request, cluster::Database dat
       random_place_(random >> (64 - kPlaceBits)) {}
 
 template <typename Write>
-KeyspaceWalk::Done KeyspaceWalk::Reply(Write write) const {
+KeyspaceWalk::Done KeyspaceWalk::Answer(Write write) const {
   Done done;
-  resp::ReplyWriter writer(done.reply, protocol_);
+  resp::ReplyWriter writer(done.reply.bytes, protocol_);
   write(writer);
   return done;
 }
@@ -55,7 +55,7 @@ KeyspaceWalk::Step KeyspaceWalk::Listed(Page page) {
   if (request_.kind == WalkKind::kDbSize) {
     const uint64_t keys = page.database_keys;
     const uint64_t told = request_.share ? request_.share->Of(keys) : keys;
-    return Reply([told](resp::ReplyWriter& reply) { reply.Integer(static_cast<int64_t>(told)); });
+    return Answer([told](resp::ReplyWriter& reply) { reply.Integer(static_cast<int64_t>(told)); });
   }
   ++pages_;
   looked_at_ += page.keys.size();
@@ -73,25 +73,28 @@ KeyspaceWalk::Step KeyspaceWalk::Listed(Page page) {
   return TakePage();
 }
 
-KeyspaceWalk::Step KeyspaceWalk::Answered(std::span<const std::string> replies) {
-  const auto failed = std::ranges::find_if(
-      replies, [](const std::string& reply) { return reply.starts_with('-'); });
-  if (request_.Flushes())
-    deleted_ += static_cast<size_t>(std::ranges::count_if(replies, MayHaveWritten));
+KeyspaceWalk::Step KeyspaceWalk::Answered(std::span<const Reply> replies) {
+  if (request_.Flushes()) {
+    deleted_ += static_cast<size_t>(
+        std::ranges::count_if(replies, &ReplySummary::may_have_written, &Reply::summary));
+  }
+  const auto failed = std::ranges::find_if(replies, &ReplySummary::is_error, &Reply::summary);
   if (failed != replies.end()) return Failed(*failed);
   if (request_.Flushes()) return NextPage();
-  const std::string wanted = request_.type.empty() ? ":1\r\n" : "+" + request_.type + "\r\n";
+  const std::string wanted_type = "+" + request_.type + "\r\n";
   auto reply = replies.begin();
   for (auto& [key, agreed] : page_) {
-    if (!agreed) agreed = *reply++ == wanted;
+    if (agreed) continue;
+    agreed = request_.type.empty() ? reply->summary.integer == 1 : reply->bytes == wanted_type;
+    ++reply;
   }
   std::erase_if(page_, [](const auto& key) { return !key.agreed; });
   return TakePage();
 }
 
-KeyspaceWalk::Done KeyspaceWalk::Failed(std::string reply) const {
+KeyspaceWalk::Done KeyspaceWalk::Failed(Reply reply) const {
   if (deleted_ == 0) return {std::move(reply)};
-  return {ErrorReply(DescribePartlyDone(0, 1, reply), protocol_)};
+  return {PartlyDoneReply(0, 1, reply)};
 }
 
 KeyspaceWalk::Step KeyspaceWalk::TakePage() {
@@ -132,7 +135,7 @@ KeyspaceWalk::Step KeyspaceWalk::TakeRandomKey() {
 }
 
 KeyspaceWalk::Step KeyspaceWalk::End() {
-  return Reply([this](resp::ReplyWriter& reply) {
+  return Answer([this](resp::ReplyWriter& reply) {
     switch (request_.kind) {
       case WalkKind::kScan:
         return ReplyPage(std::min(list_.from, cluster::kEndPlace), found_, reply);

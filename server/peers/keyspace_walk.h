@@ -16,6 +16,7 @@
 
 #include "cluster/coordinator/list_quorum.h"
 #include "resp/reply_writer.h"
+#include "server/client/reply.h"
 #include "server/peers/keyspace_request.h"
 
 namespace cartwheel::server {
@@ -42,7 +43,7 @@ class KeyspaceWalk {
     std::optional<cluster::Database> database;
   };
   struct Done {
-    std::string reply;
+    Reply reply;
   };
   using Step = std::variant<List, Ask, DeleteAll, Done>;
 
@@ -63,9 +64,9 @@ class KeyspaceWalk {
   Step Listed(Page page);
   Step Deleted() { return End(); }
   // The replies it waits for, in the order of the keys.
-  Step Answered(std::span<const std::string> replies);
+  Step Answered(std::span<const Reply> replies);
   // It ends with this error reply, unless a flush has deleted keys already.
-  Done Failed(std::string reply) const;
+  Done Failed(Reply reply) const;
 
  private:
   Step NextPage();
@@ -73,7 +74,7 @@ class KeyspaceWalk {
   Step TakeRandomKey();
   Step End();
   template <typename Write>
-  Done Reply(Write write) const;
+  Done Answer(Write write) const;
 
   KeyspaceRequest request_;
   resp::Protocol protocol_;

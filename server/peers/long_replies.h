@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "cluster/members/peers.h"
-#include "server/session/session.h"
+#include "server/client/session.h"
 
 namespace cartwheel::server {
 

@@ -47,7 +47,7 @@ Membership::Options MembershipOptionsOf(const ClusterConfig& config, cluster::No
 }
 
 MembershipDriver::MembershipDriver(const MembershipOptions& options, uint64_t seed,
-                                   cluster::LocalStore& store, Gateway& gateway)
+                                   cluster::Replica& store, Gateway& gateway)
     : membership_(options.membership, options.stored, seed,
                   cluster::LoadFormerMembers(store.engine())),
       store_(store),

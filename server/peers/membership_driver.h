@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "cluster/members/membership.h"
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/replica.h"
 #include "cluster/wire/message.h"
 #include "server/peers/gateway.h"
 #include "server/peers/membership_options.h"
@@ -22,7 +22,7 @@ namespace cartwheel::server {
 class MembershipDriver {
  public:
   // All outlive it.
-  MembershipDriver(const MembershipOptions& options, uint64_t seed, cluster::LocalStore& store,
+  MembershipDriver(const MembershipOptions& options, uint64_t seed, cluster::Replica& store,
                    Gateway& gateway);
   ~MembershipDriver();
 
@@ -80,7 +80,7 @@ class MembershipDriver {
   void Carry(cluster::Membership::Output&& output, Now now);
 
   cluster::Membership membership_;
-  cluster::LocalStore& store_;
+  cluster::Replica& store_;
   Gateway& gateway_;
   std::vector<cluster::Membership::Ask> asks_;
   bool adopted_ = false;

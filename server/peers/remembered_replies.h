@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "cluster/record/own_writes.h"
+#include "server/client/reply.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -25,7 +26,7 @@ class RememberedReplies {
   static constexpr size_t kMost = 4096;
   static constexpr size_t kLongestReply = 1024;
   struct Answer {
-    std::string reply;
+    Reply reply;
     std::vector<cluster::WriteRange> writes;  // that were made for it
   };
   // Of a sequence: what counts; the rest names the start.
@@ -47,9 +48,9 @@ class RememberedReplies {
     }
     return true;
   }
-  void Finish(uint64_t sequence, std::string reply, std::vector<cluster::WriteRange> writes) {
+  void Finish(uint64_t sequence, Reply reply, std::vector<cluster::WriteRange> writes) {
     const auto found = replies_.find(sequence);
-    if (found == replies_.end() || reply.size() > kLongestReply) return;
+    if (found == replies_.end() || reply.bytes.size() > kLongestReply) return;
     found->second = {.reply = std::move(reply), .writes = std::move(writes)};
   }
   // nullptr: it is under way, or the reply was long, or it is too old.

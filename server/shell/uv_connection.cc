@@ -42,9 +42,9 @@ UvConnection::UvConnection(UvLoop& loop, UvStream& stream, UvStream::Port port)
     loop_.Remove(*this);
     delete this;
   });
-  session_ = &loop.server().Connect(DescribePeer(port), loop.now());
-  session_->transport = this;
-  session_->closing() ? loop.server().Touch(*session_) : stream.SetReading(true);
+  session_ = &loop.server().Connect(DescribeEndpoint(port), loop.now());
+  session_->socket.handle = this;
+  session_->closing() ? loop.server().parts().clients.Touch(*session_) : stream.SetReading(true);
 }
 
 void UvConnection::Serve(UvLoop& loop, int file, UvStream::Port port) {
@@ -52,13 +52,13 @@ void UvConnection::Serve(UvLoop& loop, int file, UvStream::Port port) {
     new UvConnection(loop, *stream, port);
 }
 
-Peer UvConnection::DescribePeer(UvStream::Port port) {
-  Peer peer;
+Endpoint UvConnection::DescribeEndpoint(UvStream::Port port) {
+  Endpoint peer;
   peer.fd = stream_.file();
   peer.tls = port == UvStream::Port::kTls;
   peer.unix_socket = port == UvStream::Port::kUnix;
   if (peer.unix_socket) {
-    peer.address = peer.local_address = loop_.server().config().unixsocket + ":0";
+    peer.address = peer.local_address = loop_.server().parts().config.unixsocket + ":0";
     return peer;
   }
   sockaddr_storage storage{};
@@ -74,7 +74,7 @@ Peer UvConnection::DescribePeer(UvStream::Port port) {
 }
 
 void UvConnection::OnSecured() {
-  session_->shakes_hands = false;
+  session_->socket.shakes_hands = false;
   OnSent();
 }
 
@@ -90,44 +90,47 @@ bool UvConnection::OnEndOfInput() {
 // A client that writes and closes at once resets the connection at the first reply. Redis has run
 // all of its requests by then, and this node may still delay some.
 bool UvConnection::OnBroken() {
-  if (!session_->held_back() || session_->held_by_owing()) return false;
+  if (!session_->held_back() || session_->Is<MustRead>()) return false;
   is_broken_ = true;
   OnSent();
   return OnEndOfInput();
 }
 
 void UvConnection::OnEnd(const std::string& reason) {
-  loop_.server().Close(*session_, reason, false);
+  loop_.server().parts().clients.Close(*session_, reason, false);
 }
 
 void UvConnection::OnSent() {
   ReportProgress();
-  loop_.server().Touch(*session_);
+  loop_.server().parts().clients.Touch(*session_);
 }
 
 void UvConnection::Flush() {
   if (session_ == nullptr) return;
-  if (!session_->close_now && !session_->output.empty() && !stream_.is_sending()) {
-    session_->in_flight += session_->output.size();
-    is_broken_ ? session_->output.clear() : stream_.SendFrom(session_->output);
+  if (session_->ending != Ending::kNow && !session_->replies.output().empty() &&
+      !stream_.is_sending()) {
+    session_->socket.in_flight += session_->replies.output().size();
+    is_broken_ ? session_->replies.output().clear() : stream_.SendFrom(session_->replies.output());
     ReportProgress();
   }
-  const bool sent = session_->output.empty() && !stream_.is_sending();
-  if (session_->close_now || (session_->close_after_reply && sent)) return Close();
+  const bool sent = session_->replies.output().empty() && !stream_.is_sending();
+  if (session_->ending == Ending::kNow || (session_->ending == Ending::kAfterOutput && sent))
+    return Close();
   // A closing session is read too, so a client that is refused hears why after its handshake.
   stream_.SetReading(!session_->input_ended && loop_.server().WantsInput(*session_, loop_.now()));
 }
 
 void UvConnection::ReportProgress() {
-  if (session_ == nullptr || session_->in_flight == 0) return;
-  const size_t left = std::min(stream_.unsent_bytes(), session_->in_flight);  // TLS adds bytes
-  const size_t sent = std::exchange(session_->in_flight, left) - left;
+  if (session_ == nullptr || session_->socket.in_flight == 0) return;
+  const size_t left =
+      std::min(stream_.unsent_bytes(), session_->socket.in_flight);  // TLS adds bytes
+  const size_t sent = std::exchange(session_->socket.in_flight, left) - left;
   if (sent > 0) loop_.server().Sent(*session_, sent, loop_.now());
 }
 
 void UvConnection::Finish() {
   if (session_ == nullptr) return;
-  session_->close_after_reply = true;
+  session_->ending = std::max(session_->ending, Ending::kAfterOutput);
   Flush();
 }
 

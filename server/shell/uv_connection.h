@@ -8,7 +8,7 @@
 
 #include <uv.h>
 
-#include "server/session/session.h"
+#include "server/client/session.h"
 #include "server/shell/uv_stream.h"
 
 namespace cartwheel::server {
@@ -34,7 +34,7 @@ class UvConnection final : UvStream::Owner {
   UvConnection(UvLoop& loop, UvStream& stream, UvStream::Port port);
   ~UvConnection() = default;
 
-  Peer DescribePeer(UvStream::Port port);
+  Endpoint DescribeEndpoint(UvStream::Port port);
   void OnSecured() override;
   void OnBytes(std::string_view bytes) override;
   void OnSent() override;

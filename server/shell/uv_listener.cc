@@ -70,7 +70,7 @@ UvListener::Result UvListener::ListenTcp(UvLoop& loop, const std::string& addres
                               " takes addresses of this machine, or its names");
     }
   }
-  const Config& config = loop.server().config();
+  const Config& config = loop.server().parts().config;
   const bool has_tls = port == config.tls_port || config.has_only_tls();
   if (!take) take = ServeIn(loop, has_tls ? UvStream::Port::kTls : UvStream::Port::kPlain);
   auto acceptor =

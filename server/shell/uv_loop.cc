@@ -64,7 +64,7 @@ void UvLoop::HearPeersFirst(const UvStream* but) {
 
 // On all addresses of `bind`; nothing for port 0.
 std::expected<void, std::string> UvLoop::ListenAt(int port, std::string_view option) {
-  const Config& config = server_.config();
+  const Config& config = server_.parts().config;
   for (const std::string& address : config.bind) {
     if (port == 0) break;
     const bool optional = address.starts_with('-');
@@ -80,7 +80,7 @@ std::expected<void, std::string> UvLoop::ListenAt(int port, std::string_view opt
 }
 
 std::expected<void, std::string> UvLoop::Listen() {
-  const Config& config = server_.config();
+  const Config& config = server_.parts().config;
   if (auto done = ListenAt(config.port, "port"); !done) return done;
   if (config.tls_port != 0 && config.tls_port == config.port)
     return std::unexpected("tls-port is `port` too; set port 0 to speak TLS only");
@@ -141,9 +141,10 @@ bool UvLoop::Run() {
 }
 
 void UvLoop::OnSignal(int number) {
-  if (number != SIGHUP) return server_.RequestShutdown(number == SIGINT ? "SIGINT" : "SIGTERM");
-  if (!server_.tls().is_loaded()) return;
-  const auto loaded = server_.tls().Load(server_.config());
+  if (number != SIGHUP)
+    return server_.parts().lifecycle.RequestShutdown(number == SIGINT ? "SIGINT" : "SIGTERM");
+  if (!server_.parts().tls.is_loaded()) return;
+  const auto loaded = server_.parts().tls.Load(server_.parts().config);
   loaded ? LogNotice("the certificates were read again")
          : LogWarning("the earlier certificates stay in use: " + loaded.error());
 }
@@ -169,11 +170,11 @@ void UvLoop::EndTurn() {
   for (UvSource& source : sources_) shutting_down_ ? source.Close() : source.Flush();
   std::vector<UvConnection*> flushed;
   for (Session* session : server_.touched()) {
-    flushed.push_back(static_cast<UvConnection*>(session->transport));
+    flushed.push_back(static_cast<UvConnection*>(session->socket.handle));
   }
   server_.ClearTouched();
   for (UvConnection* connection : flushed) connection->Flush();
-  if (server_.may_stop()) BeginShutdown();
+  if (server_.parts().lifecycle.may_stop()) BeginShutdown();
   ScheduleTimer();
   turn_running_ = false;
 }

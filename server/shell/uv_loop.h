@@ -83,7 +83,7 @@ class UvLoop {
   std::vector<UvListener::Owner> listeners_;
   std::set<UvConnection*> connections_;
   std::unique_ptr<UvPeers> peers_;  // null: a node alone
-  LongWork long_work_{server_};
+  LongWork long_work_{server_.parts()};
   UvSite site_{*this, long_work_};
   std::array<UvSource, 2> sources_{{{*this, 0}, {*this, 1}}};
   std::array<char, 128UL << 10> read_buffer_;

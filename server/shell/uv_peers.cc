@@ -53,7 +53,7 @@ UvPeers::UvPeers(UvLoop& loop, ClusterConfig config, uint64_t boot_nonce, uint64
           .client_host = config_.client_host,
           .client_tls_port = static_cast<uint16_t>(config_.client_tls_port)};
   if (config_.forms) {
-    own_.node = loop_.server().gateway()->options().self;
+    own_.node = loop_.server().parts().member.gateway()->options().self;
     config_.self = own_.node;
   }
   listener_ = std::make_unique<UvPeerListener>(loop, *this);
@@ -61,19 +61,19 @@ UvPeers::UvPeers(UvLoop& loop, ClusterConfig config, uint64_t boot_nonce, uint64
 }
 
 const ClusterKeys& UvPeers::keys() const {
-  return loop_.server().cluster_keys();
+  return loop_.server().parts().member.keys();
 }
 
 cluster::Hello UvPeers::NewHello() const {
   cluster::Hello hello = own_;
   hello.challenge = NewChallenge();
-  hello.run_number = loop_.server().store().runs().own().number;
+  hello.run_number = loop_.server().parts().replica.runs().own().number;
   return hello;
 }
 
 cluster::Acquaintance UvPeers::KnownOf(const Peer& peer) const {
   const int64_t now_us = loop_.now().monotonic_us;
-  cluster::Acquaintance known = loop_.server().WhatIsKnownOf(peer.member.id);
+  cluster::Acquaintance known = loop_.server().parts().member.WhatIsKnownOf(peer.member.id);
   known.goes_on = peer.links.Living(now_us) == known.run.nonce;
   if (known.goes_on) {
     known.linked_ms = static_cast<uint64_t>(now_us - peer.links.met_us()) / 1000;
@@ -97,7 +97,7 @@ std::vector<cluster::NodeId> UvPeers::MemberIds() const {
 UvPeers::~UvPeers() = default;
 
 std::expected<void, std::string> UvPeers::Start() {
-  const int backlog = loop_.server().config().tcp_backlog;
+  const int backlog = loop_.server().parts().config.tcp_backlog;
   if (auto done = listener_->Listen(config_.bind, config_.port, backlog); !done) return done;
   const sockaddr_storage address = listener_->address();
   if (auto done = datagrams_->Listen(reinterpret_cast<const sockaddr&>(address)); !done) {
@@ -138,13 +138,13 @@ void UvPeers::Add(const ClusterMember& member) {
 }
 
 std::vector<cluster::NodeAddress> UvPeers::PlacesOf(const ClusterMember& member) const {
-  const MembershipDriver* const members = loop_.server().members();
+  const MembershipDriver* const members = loop_.server().parts().member.driver();
   if (members != nullptr) return members->membership().PlacesOf(member.id);
   return {{.host = member.host, .port = static_cast<uint16_t>(member.port)}};
 }
 
 void UvPeers::DialFound() {
-  for (const cluster::NodeId id : loop_.server().members()->TakeFound()) {
+  for (const cluster::NodeId id : loop_.server().parts().member.driver()->TakeFound()) {
     const auto peer =
         std::ranges::find(peers_, id, [](const Peer& each) { return each.member.id; });
     if (peer == peers_.end()) continue;
@@ -161,7 +161,7 @@ void UvPeers::Retire(Peer& peer) {
 }
 
 void UvPeers::TakeTopology() {
-  const ClusterOptions& options = loop_.server().gateway()->options();
+  const ClusterOptions& options = loop_.server().parts().member.gateway()->options();
   const bool other_cluster =
       std::exchange(own_.cluster_id, options.cluster_id) != options.cluster_id;
   config_.members.clear();
@@ -188,7 +188,7 @@ void UvPeers::TakeTopology() {
 
 void UvPeers::AskAround() {
   constexpr uint64_t kTimeoutMs = 1000;
-  for (cluster::Membership::Ask& ask : loop_.server().members()->TakeAsks()) {
+  for (cluster::Membership::Ask& ask : loop_.server().parts().member.driver()->TakeAsks()) {
     const std::string question = cluster::EncodeJoin(ask.request, keys().join.own);
     std::string frame;
     cluster::AppendFrame(cluster::JoinTalk{question}, frame);
@@ -198,7 +198,7 @@ void UvPeers::AskAround() {
 
 std::expected<std::string, std::string> UvPeers::Answer(std::string_view question,
                                                         const std::string& from_host) {
-  MembershipDriver* const members = loop_.server().members();
+  MembershipDriver* const members = loop_.server().parts().member.driver();
   if (members == nullptr) {
     return std::unexpected("it asks to be let in, and the members are those of cluster-nodes");
   }
@@ -223,7 +223,7 @@ std::expected<std::string, std::string> UvPeers::Answer(std::string_view questio
 void UvPeers::OnQuestionOver(UvQuestion& question, std::string_view answer,
                              const std::string& reason) {
   questions_.erase(&question);
-  MembershipDriver* const members = loop_.server().members();
+  MembershipDriver* const members = loop_.server().parts().member.driver();
   std::string why = reason;
   if (!answer.empty()) {
     const auto decoded = cluster::DecodeJoin(answer, keys().join.own);
@@ -278,16 +278,16 @@ void UvPeers::Flush() {
     }
     server.PeerBacklog(id, peer.link->unsent_bytes());
   }
-  if (server.members() == nullptr) return;
-  if (server.members()->TakeAdopted()) TakeTopology();
+  if (server.parts().member.driver() == nullptr) return;
+  if (server.parts().member.driver()->TakeAdopted()) TakeTopology();
   DialFound();
   AskAround();
 }
 
 // Where it has to keep out it gives up the links that it has, too.
 std::optional<std::string> UvPeers::HearOfSelf(const cluster::Hello& hello) {
-  auto refused = loop_.server().HearOfSelf(hello.node, hello.known, loop_.now());
-  if (!refused || !loop_.server().keeps_out()) return refused;
+  auto refused = loop_.server().parts().member.HearOfSelf(hello.node, hello.known, loop_.now());
+  if (!refused || !loop_.server().parts().member.keeps_out()) return refused;
   for (Peer& peer : peers_) {
     if (peer.incoming != nullptr) std::exchange(peer.incoming, nullptr)->Close();
     peer.links.LostIncoming();
@@ -304,9 +304,9 @@ std::optional<std::string> UvPeers::OnOutgoing(UvPeerLink& link, const cluster::
   if (verdict == Verdict::kCloned) return RunsTwice(hello.node);
   if (verdict == Verdict::kReplacesOther) std::exchange(peer.incoming, nullptr)->Close();
   peer.capabilities = hello.capabilities;
-  loop_.server().LearnClientAddress(hello.node,
-                                    {hello.client_host, hello.client_port, hello.client_tls_port});
-  loop_.server().store().runs().Learn(hello.node, {hello.run_number, hello.boot_nonce});
+  loop_.server().parts().member.LearnClientAddress(
+      hello.node, {hello.client_host, hello.client_port, hello.client_tls_port});
+  loop_.server().parts().replica.runs().Learn(hello.node, {hello.run_number, hello.boot_nonce});
   Update(peer, "it has started anew");
   return std::nullopt;
 }

@@ -24,6 +24,7 @@ namespace cartwheel::server {
 
 class UvDatagrams;
 class UvLoop;
+class UvStream;
 class UvPeerIncoming;
 class UvPeerLink;
 class UvPeerListener;

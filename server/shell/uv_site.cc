@@ -11,7 +11,7 @@ namespace cartwheel::server {
 void UvSite::Serve(int file) {
   constexpr ptrdiff_t kMostVisits = 64;
   constexpr int64_t kVisitUs = 10'000'000;
-  const bool has_tls = loop_.server().config().metrics_tls;
+  const bool has_tls = loop_.server().parts().config.metrics_tls;
   UvStream* const stream =
       UvStream::Open(loop_, file, has_tls ? UvStream::Port::kTls : UvStream::Port::kPlain);
   if (stream == nullptr) return;
@@ -30,10 +30,11 @@ void UvSite::CloseOverdue(int64_t now_us) {
 void UvSite::Visit::OnBytes(std::string_view bytes) {
   request += bytes;
   const std::string address = stream.RemoteAddress();
-  const Peer peer{.address = address + ":0",
-                  .local_address = {},
-                  .loopback = address.starts_with("127.") || address == "::1"};
-  auto response = AnswerHttp(site.loop_.server(), site.work_, peer, request, site.loop_.now());
+  const Endpoint peer{.address = address + ":0",
+                      .local_address = {},
+                      .loopback = address.starts_with("127.") || address == "::1"};
+  auto response =
+      AnswerHttp(site.loop_.server().parts(), site.work_, peer, request, site.loop_.now());
   if (!response) return;
   stream.Send(*std::move(response));
   stream.CloseOnceSent();

@@ -12,13 +12,13 @@
 namespace cartwheel::server {
 
 SourceLink* UvSource::OpenLink() {
-  RedisImport* const import = loop_.server().importer().from_redis();
+  RedisImport* const import = loop_.server().parts().transfers.importer.from_redis();
   const bool is_open = import != nullptr && import->link(index_).state == SourceLink::State::kOpen;
   return is_open ? &import->link(index_) : nullptr;
 }
 
 void UvSource::Flush() {
-  RedisImport* const import = loop_.server().importer().from_redis();
+  RedisImport* const import = loop_.server().parts().transfers.importer.from_redis();
   if (import == nullptr) return Close();
   SourceLink& link = import->link(index_);
   if (link.state != SourceLink::State::kOpen) Close();
@@ -39,7 +39,7 @@ void UvSource::Close() {
 }
 
 void UvSource::Resolve() {
-  const SourceAddress& address = loop_.server().importer().from_redis()->address();
+  const SourceAddress& address = loop_.server().parts().transfers.importer.from_redis()->address();
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = AI_NUMERICSERV;
@@ -67,10 +67,11 @@ void UvSource::OnResolved(int status, const addrinfo* found) {
 
 void UvSource::Connect() {
   if (OpenLink() == nullptr) return;
-  const SourceAddress& source = loop_.server().importer().from_redis()->address();
+  const SourceAddress& source = loop_.server().parts().transfers.importer.from_redis()->address();
   const sockaddr_storage address = addresses_.back();
   addresses_.pop_back();
-  auto tls = source.tls ? TlsContext::DialSource(loop_.server().config(), source.host) : nullptr;
+  auto tls =
+      source.tls ? TlsContext::DialSource(loop_.server().parts().config, source.host) : nullptr;
   if (!tls) return OnEnd(tls.error());
   stream_ = UvStream::Dial(loop_, *this, reinterpret_cast<const sockaddr&>(address),
                            UvStream::Port::kSource, *std::move(tls));
@@ -79,14 +80,14 @@ void UvSource::Connect() {
 
 void UvSource::OnBytes(std::string_view bytes) {
   if (SourceLink* const link = OpenLink()) link->input += bytes;
-  loop_.server().WakeTransfers();
+  loop_.server().parts().transfers.Wake();
 }
 
 void UvSource::OnEnd(const std::string& reason) {
   stream_ = nullptr;
   if (!std::exchange(is_connected_, false) && !addresses_.empty()) return Connect();
   if (SourceLink* const link = OpenLink()) link->end = reason;
-  loop_.server().WakeTransfers();
+  loop_.server().parts().transfers.Wake();
 }
 
 }  // namespace cartwheel::server

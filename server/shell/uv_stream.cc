@@ -35,14 +35,14 @@ UvStream::UvStream(UvLoop& loop, Port port) : loop_(loop), port_(port) {
   port == Port::kUnix ? uv_pipe_init(loop.loop(), &handle_.pipe, 0)
                       : uv_tcp_init(loop.loop(), &handle_.tcp);
   handle()->data = connect_request_.data = write_request_.data = this;
-  if (port == Port::kTls) tls_ = loop.server().tls().Accept(/*from_node=*/false);
+  if (port == Port::kTls) tls_ = loop.server().parts().tls.Accept(/*from_node=*/false);
 }
 
 UvStream* UvStream::Dial(UvLoop& loop, Owner& owner, const sockaddr& address,
                          const std::string& host) {
-  const bool has_tls = loop.server().config().tls_cluster != Demand::kNo;
+  const bool has_tls = loop.server().parts().config.tls_cluster != Demand::kNo;
   return Dial(loop, owner, address, Port::kCluster,
-              has_tls ? loop.server().tls().Dial(host) : nullptr);
+              has_tls ? loop.server().parts().tls.Dial(host) : nullptr);
 }
 
 UvStream* UvStream::Dial(UvLoop& loop, Owner& owner, const sockaddr& address, Port port,
@@ -85,7 +85,7 @@ void UvStream::Configure() {
   if (port_ == Port::kCluster) {
     uv_tcp_keepalive(&handle_.tcp, 1, kKeepaliveSeconds);
     setsockopt(file(), IPPROTO_TCP, TCP_USER_TIMEOUT, &kUnacknowledgedMs, sizeof kUnacknowledgedMs);
-  } else if (const int64_t seconds = loop_.server().config().tcp_keepalive; seconds > 0) {
+  } else if (const int64_t seconds = loop_.server().parts().config.tcp_keepalive; seconds > 0) {
     KeepAlive(file(), seconds);
   }
 }
@@ -160,11 +160,11 @@ void UvStream::TakeFirst(std::string_view bytes) {
   const std::string first = std::exchange(first_, {});
   Server& server = loop_.server();
   if (port_ == Port::kCluster && BeginsTls(first)) {
-    if (!server.tls().is_loaded())
+    if (!server.parts().tls.is_loaded())
       return Refuse(
           "it speaks TLS; give this node tls-cert-file, tls-key-file and tls-ca-cert-file");
-    tls_ = server.tls().Accept(/*from_node=*/true);
-  } else if (port_ == Port::kCluster && server.config().tls_cluster == Demand::kYes) {
+    tls_ = server.parts().tls.Accept(/*from_node=*/true);
+  } else if (port_ == Port::kCluster && server.parts().config.tls_cluster == Demand::kYes) {
     return Refuse("it speaks plain text; set tls-cluster there, or tls-cluster optional here");
   } else if (port_ == Port::kTls && first[0] != '\x16') {
     std::string reply = "-ERR this port speaks TLS; connect with redis-cli --tls or rediss://\r\n";

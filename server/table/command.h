@@ -16,10 +16,11 @@
 namespace cartwheel::server {
 
 struct CommandContext;
+struct Parts;
 
 // A command about connections, the server or the whole keyspace. It writes exactly one reply, or
 // none when it says so (SUBSCRIBE writes one for each channel).
-using CommandHandler = void (*)(CommandContext& context);
+using CommandHandler = void (*)(CommandContext& context, const Parts& parts);
 
 enum CommandFlag : uint32_t {
   kWrite = 1U << 0,

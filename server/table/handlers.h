@@ -3,62 +3,66 @@
 
 #include "server/ops/op.h"
 #include "server/table/command.h"
+#include "server/table/parts.h"
 #include "server/text/now.h"
 
 namespace cartwheel::server {
 
-class Server;
 class Session;
 
 struct CommandContext {
-  Server& server;
   Session& session;
   const Command& command;
   Args args;
   Now now;
   resp::ReplyWriter reply;
+
+  // A script's handler tells the statistics these.
+  bool is_error_counted = false;  // its reply is the error of one of its commands
+  bool is_paused = false;         // it is counted when it has ended
 };
 
 // commands/connection.cc
-void Hello(CommandContext& context);
-void Auth(CommandContext& context);
+void Hello(CommandContext& context, const Member& member, AccessControl& access);
+void Auth(CommandContext& context, AccessControl& access);
 void Ping(CommandContext& context);
 void Echo(CommandContext& context);
-void Quit(CommandContext& context);
-void Reset(CommandContext& context);
-void Select(CommandContext& context);
+void Quit(CommandContext& context, Clients& clients);
+void Reset(CommandContext& context, Clients& clients, const Member& member, AccessControl& access);
+void Select(CommandContext& context, const Config& config);
 
 // commands/cluster.cc
-void ClusterHelp(CommandContext& context);
-void ClusterInfo(CommandContext& context);
-void ClusterSlots(CommandContext& context);
-void ClusterShards(CommandContext& context);
-void ClusterNodes(CommandContext& context);
-void ClusterRing(CommandContext& context);
-void ClusterMyId(CommandContext& context);
-void ClusterMyShardId(CommandContext& context);
-void ClusterKeySlot(CommandContext& context);
-void ClusterLinks(CommandContext& context);
-void ClusterMeet(CommandContext& context);
-void ClusterJoin(CommandContext& context);
-void ClusterPlan(CommandContext& context);
-void ClusterLeave(CommandContext& context);
-void ClusterReweight(CommandContext& context);
-void ClusterReplace(CommandContext& context);
-void ClusterCancel(CommandContext& context);
-void ClusterVerify(CommandContext& context);
-void ClusterRepair(CommandContext& context);
-void ClusterCommit(CommandContext& context);
-void ClusterForget(CommandContext& context);
-void ClusterRecover(CommandContext& context);
-void ClusterCountKeysInSlot(CommandContext& context);
-void ClusterGetKeysInSlot(CommandContext& context);
-void ClusterReplicas(CommandContext& context);
-void ClusterCountFailureReports(CommandContext& context);
-void ClusterReset(CommandContext& context);
-void Asking(CommandContext& context);
-void ReadOnly(CommandContext& context);
-void ReadWrite(CommandContext& context);
+void ClusterHelp(CommandContext& context, const Member& member);
+void ClusterInfo(CommandContext& context, const Member& member);
+void ClusterSlots(CommandContext& context, const Member& member);
+void ClusterShards(CommandContext& context, const Member& member);
+void ClusterNodes(CommandContext& context, const Member& member);
+void ClusterRing(CommandContext& context, const Member& member);
+void ClusterMyId(CommandContext& context, const Member& member);
+void ClusterMyShardId(CommandContext& context, const Member& member);
+void ClusterKeySlot(CommandContext& context, const Member& member);
+void ClusterLinks(CommandContext& context, const Member& member);
+void ClusterMeet(CommandContext& context, const Member& member);
+void ClusterJoin(CommandContext& context, const Member& member);
+void ClusterPlan(CommandContext& context, const Config& config, const Member& member);
+void ClusterLeave(CommandContext& context, const Member& member);
+void ClusterReweight(CommandContext& context, const Member& member);
+void ClusterReplace(CommandContext& context, const Member& member);
+void ClusterCancel(CommandContext& context, const Member& member);
+void ClusterVerify(CommandContext& context, const Member& member, ClusterCalls* cluster_calls);
+void ClusterRepair(CommandContext& context, const Member& member);
+void ClusterCommit(CommandContext& context, const Member& member);
+void ClusterForget(CommandContext& context, const Member& member);
+void ClusterRecover(CommandContext& context, const Member& member);
+void ClusterCountKeysInSlot(CommandContext& context, cluster::Replica& replica,
+                            const Member& member);
+void ClusterGetKeysInSlot(CommandContext& context, cluster::Replica& replica, const Member& member);
+void ClusterReplicas(CommandContext& context, const Member& member);
+void ClusterCountFailureReports(CommandContext& context, const Member& member);
+void ClusterReset(CommandContext& context, const Member& member);
+void Asking(CommandContext& context, const Member& member);
+void ReadOnly(CommandContext& context, const Member& member);
+void ReadWrite(CommandContext& context, const Member& member);
 
 // commands/client.cc
 void ClientId(CommandContext& context);
@@ -66,12 +70,12 @@ void ClientGetName(CommandContext& context);
 void ClientSetName(CommandContext& context);
 void ClientSetInfo(CommandContext& context);
 void ClientInfo(CommandContext& context);
-void ClientList(CommandContext& context);
-void ClientKill(CommandContext& context);
+void ClientList(CommandContext& context, Clients& clients);
+void ClientKill(CommandContext& context, Clients& clients, AccessControl& access);
 void ClientReply(CommandContext& context);
-void ClientPause(CommandContext& context);
-void ClientUnpause(CommandContext& context);
-void ClientUnblock(CommandContext& context);
+void ClientPause(CommandContext& context, Pauses& pauses);
+void ClientUnpause(CommandContext& context, Pauses& pauses);
+void ClientUnblock(CommandContext& context, Clients& clients, Calls& calls);
 void ClientNoEvict(CommandContext& context);
 void ClientNoTouch(CommandContext& context);
 void ClientGetRedir(CommandContext& context);
@@ -83,121 +87,123 @@ void ContainerHelp(CommandContext& context);
 void ReplyTooManyArguments(CommandContext& context);
 
 // commands/command.cc
-void CommandAll(CommandContext& context);
+void CommandAll(CommandContext& context, const Member& member);
 void CommandCount(CommandContext& context);
 void CommandDocs(CommandContext& context);
-void CommandInfo(CommandContext& context);
+void CommandInfo(CommandContext& context, const Member& member);
 void CommandList(CommandContext& context);
 void CommandGetKeys(CommandContext& context);
 void CommandGetKeysAndFlags(CommandContext& context);
 
 // commands/config.cc
-void ConfigGet(CommandContext& context);
-void ConfigSet(CommandContext& context);
-void ConfigRewrite(CommandContext& context);
-void ConfigResetStat(CommandContext& context);
+void ConfigGet(CommandContext& context, const Config& config);
+void ConfigSet(CommandContext& context, Config& config, cluster::Replica& replica, Member& member,
+               AccessControl& access, TlsContext& tls, Room& room);
+void ConfigRewrite(CommandContext& context, const Config& config, AccessControl& access);
+void ConfigResetStat(CommandContext& context, Telemetry& telemetry);
 
 // commands/info.cc
-void Info(CommandContext& context);
+void Info(CommandContext& context, const Parts& parts);
 
 // commands/admin.cc
 void Time(CommandContext& context);
-void LastSave(CommandContext& context);
-void Save(CommandContext& context);
-void BgSave(CommandContext& context);
-void BgRewriteAof(CommandContext& context);
-void Shutdown(CommandContext& context);
+void LastSave(CommandContext& context, Saves& saves);
+void Save(CommandContext& context, const Config& config, Saves& saves, Transfers& transfers);
+void BgSave(CommandContext& context, const Config& config, cluster::Replica& replica, Saves& saves,
+            Transfers& transfers);
+void BgRewriteAof(CommandContext& context, cluster::Replica& replica, Saves& saves);
+void Shutdown(CommandContext& context, Lifecycle& lifecycle, Saves& saves);
 void Role(CommandContext& context);
-void Wait(CommandContext& context);
-void Monitor(CommandContext& context);
-void Debug(CommandContext& context);
+void Wait(CommandContext& context, Calls& calls);
+void Monitor(CommandContext& context, Clients& clients);
+void Debug(CommandContext& context, const Parts& parts);
 
 // commands/scripting.cc
-void Eval(CommandContext& context);     // and EVAL_RO
-void EvalSha(CommandContext& context);  // and EVALSHA_RO
-void FCall(CommandContext& context);    // and FCALL_RO
-void ScriptExists(CommandContext& context);
-void ScriptFlush(CommandContext& context);
-void ScriptKill(CommandContext& context);
-void ScriptLoad(CommandContext& context);
+void RunScript(CommandContext& context, Scripts& scripts);
+void ScriptExists(CommandContext& context, BlockRunner& blocks);
+void ScriptFlush(CommandContext& context, Scripts& scripts);
+void ScriptKill(CommandContext& context, BlockRunner& blocks);
+void ScriptLoad(CommandContext& context, Scripts& scripts);
 
 // commands/functions.cc
-void FunctionDelete(CommandContext& context);
-void FunctionDump(CommandContext& context);
-void FunctionFlush(CommandContext& context);
-void FunctionKill(CommandContext& context);
-void FunctionList(CommandContext& context);
-void FunctionLoad(CommandContext& context);
-void FunctionRestore(CommandContext& context);
-void FunctionStats(CommandContext& context);
+void FunctionDelete(CommandContext& context, SharedFunctions& functions);
+void FunctionDump(CommandContext& context, BlockRunner& blocks);
+void FunctionFlush(CommandContext& context, SharedFunctions& functions);
+void FunctionKill(CommandContext& context, BlockRunner& blocks);
+void FunctionList(CommandContext& context, BlockRunner& blocks);
+void FunctionLoad(CommandContext& context, SharedFunctions& functions);
+void FunctionRestore(CommandContext& context, const Config& config, SharedFunctions& functions);
+void FunctionStats(CommandContext& context, BlockRunner& blocks);
 
 // commands/memory.cc
-void MemoryStats(CommandContext& context);
-void MemoryDoctor(CommandContext& context);
+void MemoryStats(CommandContext& context, const Config& config, cluster::Replica& replica,
+                 Clients& clients);
+void MemoryDoctor(CommandContext& context, const Config& config, cluster::Replica& replica,
+                  Clients& clients);
 void MemoryPurge(CommandContext& context);
 
 // commands/observe.cc
-void SlowLogGet(CommandContext& context);
-void SlowLogLen(CommandContext& context);
-void SlowLogReset(CommandContext& context);
-void LatencyHistogram(CommandContext& context);
-void LatencyLatest(CommandContext& context);
-void LatencyHistory(CommandContext& context);
-void LatencyReset(CommandContext& context);
-void LatencyDoctor(CommandContext& context);
+void SlowLogGet(CommandContext& context, Telemetry& telemetry);
+void SlowLogLen(CommandContext& context, Telemetry& telemetry);
+void SlowLogReset(CommandContext& context, Telemetry& telemetry);
+void LatencyHistogram(CommandContext& context, Telemetry& telemetry);
+void LatencyLatest(CommandContext& context, Telemetry& telemetry);
+void LatencyHistory(CommandContext& context, Telemetry& telemetry);
+void LatencyReset(CommandContext& context, Telemetry& telemetry);
+void LatencyDoctor(CommandContext& context, const Config& config, Telemetry& telemetry);
 
 // commands/keyspace.cc
-void WalkKeyspace(CommandContext& context);
+void WalkKeyspace(CommandContext& context, Calls& calls);
 
 // commands/transactions.cc
 void Multi(CommandContext& context);
-void Exec(CommandContext& context);
-void Discard(CommandContext& context);
-void Watch(CommandContext& context);
-void Unwatch(CommandContext& context);
+void Exec(CommandContext& context, Transactions& transactions);
+void Discard(CommandContext& context, Clients& clients);
+void Watch(CommandContext& context, Calls& calls);
+void Unwatch(CommandContext& context, Clients& clients);
 
 // commands/dyn_show.cc
-void DynKeyInfo(CommandContext& context);
-void DynConflictsGet(CommandContext& context);
-void DynConflictsLen(CommandContext& context);
-void DynConflictsReset(CommandContext& context);
-void DynQuorum(CommandContext& context);
+void DynKeyInfo(CommandContext& context, cluster::Replica& replica, const Member& member);
+void DynConflictsGet(CommandContext& context, Telemetry& telemetry);
+void DynConflictsLen(CommandContext& context, Telemetry& telemetry);
+void DynConflictsReset(CommandContext& context, Telemetry& telemetry);
+void DynQuorum(CommandContext& context, const Member& member);
 
 // commands/pubsub.cc
-void Subscribe(CommandContext& context);
-void Unsubscribe(CommandContext& context);
-void PSubscribe(CommandContext& context);
-void PUnsubscribe(CommandContext& context);
-void SSubscribe(CommandContext& context);
-void SUnsubscribe(CommandContext& context);
-void Publish(CommandContext& context);
-void SPublish(CommandContext& context);
-void PubSubChannels(CommandContext& context);
-void PubSubNumSub(CommandContext& context);
-void PubSubNumPat(CommandContext& context);
-void PubSubShardChannels(CommandContext& context);
-void PubSubShardNumSub(CommandContext& context);
+void Subscribe(CommandContext& context, Clients& clients);
+void Unsubscribe(CommandContext& context, Clients& clients);
+void PSubscribe(CommandContext& context, Clients& clients);
+void PUnsubscribe(CommandContext& context, Clients& clients);
+void SSubscribe(CommandContext& context, Clients& clients);
+void SUnsubscribe(CommandContext& context, Clients& clients);
+void Publish(CommandContext& context, Clients& clients, const Member& member);
+void SPublish(CommandContext& context, Clients& clients, const Member& member);
+void PubSubChannels(CommandContext& context, Clients& clients);
+void PubSubNumSub(CommandContext& context, Clients& clients);
+void PubSubNumPat(CommandContext& context, Clients& clients);
+void PubSubShardChannels(CommandContext& context, Clients& clients);
+void PubSubShardNumSub(CommandContext& context, Clients& clients);
 
 // acl.cc
 void AclCat(CommandContext& context);
-void AclDelUser(CommandContext& context);
-void AclDryRun(CommandContext& context);
+void AclDelUser(CommandContext& context, AccessControl& access);
+void AclDryRun(CommandContext& context, AccessControl& access);
 void AclGenPass(CommandContext& context);
-void AclGetUser(CommandContext& context);
-void AclList(CommandContext& context);
-void AclLoad(CommandContext& context);
-void AclShowLog(CommandContext& context);
-void AclSave(CommandContext& context);
-void AclSetUser(CommandContext& context);
-void AclUsers(CommandContext& context);
+void AclGetUser(CommandContext& context, AccessControl& access);
+void AclList(CommandContext& context, AccessControl& access);
+void AclLoad(CommandContext& context, const Config& config, AccessControl& access);
+void AclShowLog(CommandContext& context, AccessControl& access);
+void AclSave(CommandContext& context, const Config& config, AccessControl& access);
+void AclSetUser(CommandContext& context, const Config& config, AccessControl& access);
+void AclUsers(CommandContext& context, AccessControl& access);
 void AclWhoAmI(CommandContext& context);
 
 // transfer.cc
-void DynImportCutover(CommandContext& context);
-void DynImportFile(CommandContext& context);
-void DynImportFrom(CommandContext& context);
-void DynImportStop(CommandContext& context);
+void DynImportCutover(CommandContext& context, Transfers& transfers);
+void DynImportFile(CommandContext& context, const Member& member, Transfers& transfers);
+void DynImportFrom(CommandContext& context, const Member& member, Transfers& transfers);
+void DynImportStop(CommandContext& context, Transfers& transfers);
 void ReplConf(CommandContext& context);
-void Sync(CommandContext& context);
+void Sync(CommandContext& context, const Member& member, Transfers& transfers);
 
 }  // namespace cartwheel::server

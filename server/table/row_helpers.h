@@ -47,7 +47,7 @@ constexpr Command HelpRow(std::string_view name, std::string_view group, std::st
           .arity = 2,
           .flags = kLoading | kStale,
           .acl = acl,
-          .handler = ContainerHelp,
+          .handler = With<ContainerHelp>,
           .group = group,
           .since = since,
           .summary = "Prints this help."};

@@ -55,7 +55,7 @@ enum Trait : uint32_t {
   // In a cluster.
   kAsksForScripts = 1U << 13,  // its arguments are SHA-1s, which other nodes may know
   kLongReply = 1U << 14,       // its reply travels between nodes in parts
-  kListsNodes = 1U << 15,      // these two: session/survey.h
+  kListsNodes = 1U << 15,      // these two: client/survey.h
   kPartOfSurvey = 1U << 16,
   // For an import, which follows the expiries of keys.
   kMovesKey = 1U << 17,

@@ -47,7 +47,7 @@ class RdbExport {
 
   Options options_;
   std::string requests_;
-  ReplyQueue replies_;
+  IncomingReplies replies_;
   std::deque<Asked> asked_;
   std::vector<Asked> refused_;
   int64_t repeat_at_us_ = 0;

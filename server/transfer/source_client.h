@@ -32,7 +32,7 @@ class SourceClient {
 
   const SourceAddress& address_;
   SourceLink link_;
-  ReplyQueue replies_;
+  IncomingReplies replies_;
   std::vector<FlatReply> answers_;
   size_t asked_ = 0;
   bool logs_in_ = false;

@@ -16,12 +16,12 @@ void AppendRequest(Args args, std::string& out) {
   for (const std::string_view arg : args) writer.Bulk(arg);
 }
 
-void ReplyQueue::Feed(std::string_view bytes) {
+void IncomingReplies::Feed(std::string_view bytes) {
   bytes_.erase(0, std::exchange(taken_, 0));
   bytes_ += bytes;
 }
 
-std::optional<FlatReply> ReplyQueue::Next() {
+std::optional<FlatReply> IncomingReplies::Next() {
   std::string_view rest = std::string_view(bytes_).substr(taken_);
   const bool is_array = rest.starts_with('*');
   FlatReply reply{.is_error = rest.starts_with('-'), .text = {}, .items = {}};
@@ -49,7 +49,7 @@ std::optional<FlatReply> ReplyQueue::Next() {
   return reply;
 }
 
-FlatReply ReplyQueue::Refuse() {
+FlatReply IncomingReplies::Refuse() {
   taken_ = bytes_.size();
   return {.is_error = true, .text = "ERR the answer is not in Redis's protocol", .items = {}};
 }

@@ -25,7 +25,7 @@ struct FlatReply {
   std::string error_inside{};      // the first item that is an error
 };
 
-class ReplyQueue {
+class IncomingReplies {
  public:
   void Feed(std::string_view bytes);
   // Returns the next reply, or nullopt if it is not whole yet. Bytes that are no reply become an

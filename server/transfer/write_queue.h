@@ -20,7 +20,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/session/key_map.h"
+#include "server/client/key_map.h"
 #include "server/transfer/talk.h"
 
 namespace cartwheel::server {
@@ -100,7 +100,7 @@ class WriteQueue {
   std::vector<Sent> gathered_;
   boost::unordered_flat_map<StoredKey, size_t> open_groups_;  // their places in gathered_
   std::string requests_;
-  ReplyQueue replies_;
+  IncomingReplies replies_;
   size_t group_replies_ = 0;  // that the first of sent_ has had
   std::string group_error_;   // the first among them
   std::deque<Sent> sent_;

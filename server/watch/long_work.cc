@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/replica/replica.h"
 #include "cluster/ring/moves.h"
 #include "server/core/exporter.h"
 #include "server/core/importer.h"
-#include "server/core/server.h"
+#include "server/core/transfers.h"
 #include "server/peers/gateway.h"
+#include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
+#include "server/table/parts.h"
 
 namespace cartwheel::server {
 
@@ -23,19 +26,20 @@ void LongWork::Look(int64_t now_us) {
   constexpr int64_t kEveryUs = 250'000;
   if (now_us < next_us_) return;
   next_us_ = now_us + kEveryUs;
-  const storage::Persistence state = server_.store().engine().persistence();
+  const storage::Persistence state = parts_.replica.engine().persistence();
   if (std::exchange(flushes_, state.flushes) != state.flushes || !state.flush_running)
     flush_.reset();
   if (state.flush_running && !flush_)
     flush_.emplace(state.flush_packs ? "flushing and packing" : "flushing", now_us);
   if (flush_) flush_->Update(state.flush_entries_done, state.flush_entries, now_us);
-  if (server_.gateway() == nullptr) return;
-  const MembershipDriver* const members = server_.members();
+  if (parts_.member.gateway() == nullptr) return;
+  const MembershipDriver* const members = parts_.member.driver();
   const auto* const topology = members == nullptr ? nullptr : members->membership().topology();
   moves_.Update("moving partitions", topology == nullptr ? 0 : CopiesToMove(*topology), now_us);
-  const bool fills = !moves_.progress && !server_.links().empty();
+  const bool fills = !moves_.progress && !parts_.member.links().empty();
   filling_.Update("filling partitions",
-                  fills ? server_.gateway()->node().fetcher().progress().partitions : 0, now_us);
+                  fills ? parts_.member.gateway()->node().fetcher().progress().partitions : 0,
+                  now_us);
 }
 
 // Counts, not places: another member chooses which partitions move.
@@ -53,7 +57,7 @@ uint64_t LongWork::CopiesToMove(const cluster::Topology& topology) {
   uint64_t arrived = 0;
   for (const cluster::TopologyMember& member : topology.members) {
     left += static_cast<uint64_t>(std::max<int64_t>(missing[member.node], 0));
-    if (const auto* const news = server_.members()->membership().NewsOf(member.node))
+    if (const auto* const news = parts_.member.driver()->membership().NewsOf(member.node))
       arrived += news->arrived.size();
   }
   arrived += static_cast<uint64_t>(
@@ -62,7 +66,8 @@ uint64_t LongWork::CopiesToMove(const cluster::Topology& topology) {
 }
 
 std::vector<const Progress*> LongWork::UnderWay() const {
-  std::vector<const Progress*> all = {server_.importer().progress(), server_.exporter().progress()};
+  std::vector<const Progress*> all = {parts_.transfers.importer.progress(),
+                                      parts_.transfers.exporter.progress()};
   for (const auto* const each : {&moves_.progress, &filling_.progress, &flush_})
     all.push_back(*each ? &**each : nullptr);
   std::erase(all, nullptr);

@@ -12,11 +12,11 @@
 
 namespace cartwheel::server {
 
-class Server;
+struct Parts;
 
 class LongWork {
  public:
-  explicit LongWork(Server& server) : server_(server) {}
+  explicit LongWork(const Parts& parts) : parts_(parts) {}
 
   // Looks at the server, a few times a second at most.
   void Look(int64_t now_us);
@@ -34,7 +34,7 @@ class LongWork {
 
   uint64_t CopiesToMove(const cluster::Topology& topology);
 
-  Server& server_;
+  const Parts& parts_;
   int64_t next_us_ = 0;
   Countdown moves_;
   Countdown filling_;

@@ -3,16 +3,17 @@
 #include <map>
 
 #include "cluster/base/node_name.h"
-#include "server/core/server.h"
 #include "server/peers/gateway.h"
+#include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
+#include "server/table/parts.h"
 
 namespace cartwheel::server {
 
-std::vector<MemberFacts> FactsOfMembers(Server& server) {
-  if (server.gateway() == nullptr || !server.is_formed()) return {};
-  cluster::Node& node = server.gateway()->node();
-  const auto& listed = server.gateway()->options().listed;
+std::vector<MemberFacts> FactsOfMembers(const Parts& parts) {
+  if (parts.member.gateway() == nullptr || !parts.member.is_formed()) return {};
+  cluster::Node& node = parts.member.gateway()->node();
+  const auto& listed = parts.member.gateway()->options().listed;
   auto hints = node.hints().waiting();
   std::map<cluster::NodeId, uint64_t> partitions;
   for (cluster::Partition i = 0; i < cluster::kPartitions; ++i) {
@@ -33,7 +34,7 @@ std::vector<MemberFacts> FactsOfMembers(Server& server) {
                    .partitions = partitions[id],
                    .hints = hints[id].hints});
     const auto* const news =
-        server.members() == nullptr ? nullptr : server.members()->membership().NewsOf(id);
+        parts.member.driver() == nullptr ? nullptr : parts.member.driver()->membership().NewsOf(id);
     if (news == nullptr) continue;
     all.back().keys = news->keys;
     all.back().bytes = news->bytes;

@@ -8,7 +8,7 @@
 
 namespace cartwheel::server {
 
-class Server;
+struct Parts;
 
 struct MemberFacts {
   std::string id;
@@ -24,6 +24,6 @@ struct MemberFacts {
 };
 
 // Returns nothing for a node that is in no cluster.
-std::vector<MemberFacts> FactsOfMembers(Server& server);
+std::vector<MemberFacts> FactsOfMembers(const Parts& parts);
 
 }  // namespace cartwheel::server

@@ -6,10 +6,15 @@
 
 #include <fmt/format.h>
 
+#include "cluster/replica/replica.h"
+#include "server/client/telemetry.h"
 #include "server/commands/info_sections.h"
+#include "server/config/config.h"
 #include "server/core/importer.h"
-#include "server/core/server.h"
+#include "server/core/transfers.h"
 #include "server/peers/gateway.h"
+#include "server/peers/member.h"
+#include "server/table/parts.h"
 #include "server/text/info_text.h"
 #include "server/text/process_usage.h"
 #include "server/text/version.h"
@@ -141,15 +146,15 @@ void AddCommandMetrics(const Statistics& statistics, MetricsWriter& out) {
     out.Add(statistics.siblings_shown[i++], MetricLabel("siblings", versions));
 }
 
-void AddClusterMetrics(Server& server, MetricsWriter& out) {
-  Gateway& gateway = *server.gateway();
-  const bool serves = server.is_formed() && !server.keeps_out() &&
-                      gateway.node().CountCopies(server.default_levels()).can_serve;
+void AddClusterMetrics(const Parts& parts, MetricsWriter& out) {
+  Gateway& gateway = *parts.member.gateway();
+  const bool serves = parts.member.is_formed() && !parts.member.keeps_out() &&
+                      gateway.node().CountCopies(parts.member.default_levels()).can_serve;
   out.Begin("cluster_ok", "1 if this node can serve every key.").Add(serves ? 1 : 0);
   out.Begin("wanted_copies", "Owners of a partition.").Add(gateway.node().ring().copies());
   out.Begin("clock_ahead_seconds", "This clock, less the members' median.")
       .Add(InSeconds(gateway.clock_watch().ahead_ms() * 1000));
-  const std::vector<MemberFacts> members = FactsOfMembers(server);
+  const std::vector<MemberFacts> members = FactsOfMembers(parts);
   const auto add = [&](std::string_view name, std::string_view help, auto field) {
     out.Begin(name, help);
     for (const MemberFacts& member : members)
@@ -164,14 +169,14 @@ void AddClusterMetrics(Server& server, MetricsWriter& out) {
 
 }  // namespace
 
-std::string MetricsText(Server& server, const LongWork& work, Now now) {
+std::string MetricsText(const Parts& parts, const LongWork& work, Now now) {
   MetricsWriter out;
   out.Begin("build_info", "The version, as a label.").Add(1, MetricLabel("version", kVersion));
   const ProcessUsage process = ReadProcessUsage();
   out.Begin("process_cpu_seconds_total", "CPU time of all threads.")
       .Add(InSeconds(process.user_cpu_us + process.system_cpu_us));
   out.Begin("process_resident_memory_bytes", "Resident memory.").Add(process.resident_bytes);
-  const std::string info = BuildInfo(server, {}, now);
+  const std::string info = BuildInfo(parts, {}, now);
   const InfoFields fields = FieldsOfInfo(info);
   for (const auto& [name, field, help] : kMetricsOfInfo) {
     if (fields.contains(field)) out.Begin(name, help).Add(fields.at(field));
@@ -179,17 +184,17 @@ std::string MetricsText(Server& server, const LongWork& work, Now now) {
   out.Begin("last_save_failed", "1 if the last flush or BGSAVE failed.")
       .Add(fields.at("rdb_last_bgsave_status") == "ok" ? 0 : 1);
   out.Begin("import_failed", "1 if the last import failed.")
-      .Add(server.importer().status().state == ImportStatus::State::kFailed ? 1 : 0);
+      .Add(parts.transfers.importer.status().state == ImportStatus::State::kFailed ? 1 : 0);
   out.Begin("keys", "Keys of this node's replica.");
-  for (int i = 0; i < server.config().databases; ++i) {
-    const uint64_t keys = server.store().counts(static_cast<cluster::Database>(i)).keys;
+  for (int i = 0; i < parts.config.databases; ++i) {
+    const uint64_t keys = parts.replica.counts(static_cast<cluster::Database>(i)).keys;
     if (keys > 0 || i == 0) out.Add(keys, MetricLabel("db", std::to_string(i)));
   }
   out.Begin("work_done_ratio", "How far long work is.");
   for (const Progress* const each : work.UnderWay())
     out.Add(each->share(), MetricLabel("work", each->what()));
-  AddCommandMetrics(server.statistics(), out);
-  if (server.gateway() != nullptr) AddClusterMetrics(server, out);
+  AddCommandMetrics(parts.telemetry.statistics(), out);
+  if (parts.member.gateway() != nullptr) AddClusterMetrics(parts, out);
   return out.Take();
 }
 

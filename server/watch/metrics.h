@@ -9,6 +9,6 @@
 
 namespace cartwheel::server {
 
-std::string MetricsText(Server& server, const LongWork& work, Now now);
+std::string MetricsText(const Parts& parts, const LongWork& work, Now now);
 
 }  // namespace cartwheel::server

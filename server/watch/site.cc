@@ -1,6 +1,8 @@
 #include "server/watch/site.h"
 
-#include "server/core/server.h"
+#include "server/config/config.h"
+#include "server/core/access_control.h"
+#include "server/table/parts.h"
 #include "server/text/text.h"
 #include "server/watch/http.h"
 #include "server/watch/metrics.h"
@@ -15,12 +17,12 @@ bool CanBeForeignName(std::string_view host) {
          host.find_first_not_of("0123456789.") != std::string_view::npos;
 }
 
-std::optional<HttpResponse> RefuseReader(Server& server, const HttpRequest& request,
+std::optional<HttpResponse> RefuseReader(const Parts& parts, const HttpRequest& request,
                                          Session& session, Now now) {
-  AccessControl& access = server.access();
+  AccessControl& access = parts.access;
   access.LogOut(session);
-  if (session.authenticated && server.config().protected_mode &&
-      (!session.peer.loopback || CanBeForeignName(request.host)))
+  if (session.authenticated && parts.config.protected_mode &&
+      (!session.endpoint.loopback || CanBeForeignName(request.host)))
     return {{403,
              "No password is set, so protected-mode serves only this machine, as localhost or "
              "127.0.0.1.\n"}};
@@ -37,32 +39,32 @@ std::optional<HttpResponse> RefuseReader(Server& server, const HttpRequest& requ
   return {{request.password ? 403U : 401U, denial + '\n'}};
 }
 
-HttpResponse ResponseTo(const HttpRequest& request, Server& server, const LongWork& work,
-                        const Peer& peer, Now now) {
+HttpResponse ResponseTo(const HttpRequest& request, const Parts& parts, const LongWork& work,
+                        const Endpoint& peer, Now now) {
   if (request.method != "GET" && request.method != "HEAD") return {405, "This port only shows.\n"};
   Session session(INT64_MAX, peer, now);  // for the ACL and its log
-  session.name = "metrics-port";
-  if (auto refusal = RefuseReader(server, request, session, now)) return *std::move(refusal);
+  session.settings.name = "metrics-port";
+  if (auto refusal = RefuseReader(parts, request, session, now)) return *std::move(refusal);
   if (request.path == "/") return {200, std::string(kPageHtml), "text/html"};
   if (request.path == "/page.css") return {200, std::string(kPageCss), "text/css"};
   if (request.path == "/page.js") return {200, std::string(kPageJs), "text/javascript"};
   if (request.path == "/metrics")
-    return {200, MetricsText(server, work, now), "text/plain; version=0.0.4"};
+    return {200, MetricsText(parts, work, now), "text/plain; version=0.0.4"};
   if (request.path != "/status.json") return {404, "This port has / and /metrics.\n"};
   const std::string_view conflicts[] = {"dyn.conflicts", "get"};
   const bool with_keys = !session.user->Check(*FindByArgs(conflicts), conflicts);
-  return {200, StatusJson(server, work, with_keys, now), "application/json"};
+  return {200, StatusJson(parts, work, with_keys, now), "application/json"};
 }
 
 }  // namespace
 
-std::optional<std::string> AnswerHttp(Server& server, const LongWork& work, const Peer& peer,
-                                      std::string_view bytes, Now now) {
+std::optional<std::string> AnswerHttp(const Parts& parts, const LongWork& work,
+                                      const Endpoint& peer, std::string_view bytes, Now now) {
   if (bytes.starts_with('*')) return "-ERR this is metrics-port, which speaks HTTP\r\n";
   const auto request = ParseHttpRequest(bytes);
   if (!request) return EncodeHttpResponse({400, "The request is bad: " + request.error() + ".\n"});
   if (!*request) return std::nullopt;
-  return EncodeHttpResponse(ResponseTo(**request, server, work, peer, now),
+  return EncodeHttpResponse(ResponseTo(**request, parts, work, peer, now),
                             (*request)->method != "HEAD");
 }
 

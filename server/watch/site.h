@@ -5,13 +5,13 @@
 #include <string>
 #include <string_view>
 
-#include "server/session/session.h"
+#include "server/client/session.h"
 #include "server/watch/long_work.h"
 
 namespace cartwheel::server {
 
 // Returns the response to all bytes of a connection so far, or nullopt if more have to come.
-std::optional<std::string> AnswerHttp(Server& server, const LongWork& work, const Peer& peer,
-                                      std::string_view bytes, Now now);
+std::optional<std::string> AnswerHttp(const Parts& parts, const LongWork& work,
+                                      const Endpoint& peer, std::string_view bytes, Now now);
 
 }  // namespace cartwheel::server

@@ -5,10 +5,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "server/client/telemetry.h"
 #include "server/commands/info_sections.h"
-#include "server/core/server.h"
+#include "server/core/upkeep.h"
 #include "server/peers/gateway.h"
+#include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
+#include "server/table/parts.h"
 #include "server/text/info_text.h"
 #include "server/watch/member_facts.h"
 
@@ -69,13 +72,14 @@ std::vector<uint64_t> LatencyCounts(const Statistics& statistics) {
   return counts;
 }
 
-std::string WhyNotServing(Server& server) {
-  if (!server.is_formed()) return server.members()->WhyUnformed();
-  if (server.keeps_out()) return "Another process is this node already.";
-  if (!server.commit_error().empty())
-    return "The data directory has failed: " + server.commit_error();
-  const bool can_serve = server.gateway() == nullptr ||
-                         server.gateway()->node().CountCopies(server.default_levels()).can_serve;
+std::string WhyNotServing(const Parts& parts) {
+  if (!parts.member.is_formed()) return parts.member.driver()->WhyUnformed();
+  if (parts.member.keeps_out()) return "Another process is this node already.";
+  if (!parts.upkeep.commit_error().empty())
+    return "The data directory has failed: " + parts.upkeep.commit_error();
+  const bool can_serve =
+      parts.member.gateway() == nullptr ||
+      parts.member.gateway()->node().CountCopies(parts.member.default_levels()).can_serve;
   return can_serve ? "" : "Too few nodes answer to serve every key.";
 }
 
@@ -88,20 +92,20 @@ std::string WhyNotMoving(const MembershipDriver* members) {
 
 }  // namespace
 
-std::string StatusJson(Server& server, const LongWork& work, bool with_keys, Now now) {
-  const std::string info = BuildInfo(server, {}, now);
+std::string StatusJson(const Parts& parts, const LongWork& work, bool with_keys, Now now) {
+  const std::string info = BuildInfo(parts, {}, now);
   const auto json_of_field = [](const auto& field) {
     return '[' + JsonText(field.first) + ',' + JsonText(field.second) + ']';
   };
-  return fmt::format(R"({{"info":{},"members":{},"copies":{},"trouble":{},"plan":{},)"
-                     R"("work":{},"conflicts":{},"latency":[{}]}})",
-                     JsonList(FieldsOfInfo(info), json_of_field),
-                     JsonList(FactsOfMembers(server), JsonOfMember),
-                     server.gateway() == nullptr ? 1 : server.gateway()->node().ring().copies(),
-                     JsonText(WhyNotServing(server)), JsonText(WhyNotMoving(server.members())),
-                     JsonList(work.UnderWay(), JsonOfWork),
-                     with_keys ? JsonOfConflicts(server.conflicts().entries()) : "null",
-                     fmt::join(LatencyCounts(server.statistics()), ","));
+  return fmt::format(
+      R"({{"info":{},"members":{},"copies":{},"trouble":{},"plan":{},)"
+      R"("work":{},"conflicts":{},"latency":[{}]}})",
+      JsonList(FieldsOfInfo(info), json_of_field), JsonList(FactsOfMembers(parts), JsonOfMember),
+      parts.member.gateway() == nullptr ? 1 : parts.member.gateway()->node().ring().copies(),
+      JsonText(WhyNotServing(parts)), JsonText(WhyNotMoving(parts.member.driver())),
+      JsonList(work.UnderWay(), JsonOfWork),
+      with_keys ? JsonOfConflicts(parts.telemetry.conflicts().entries()) : "null",
+      fmt::join(LatencyCounts(parts.telemetry.statistics()), ","));
 }
 
 }  // namespace cartwheel::server

@@ -14,6 +14,6 @@ extern const std::string_view kPageCss;
 extern const std::string_view kPageJs;
 
 // `with_keys`: the reader may see the names of keys with siblings.
-std::string StatusJson(Server& server, const LongWork& work, bool with_keys, Now now);
+std::string StatusJson(const Parts& parts, const LongWork& work, bool with_keys, Now now);
 
 }  // namespace cartwheel::server

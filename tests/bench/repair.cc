@@ -29,6 +29,7 @@
 #include "storage/memory_engine.h"
 #include "tests/bench/thread_cpu.h"
 #include "tests/bench/tree_cost.h"
+#include "tests/doubles/kept_replica.h"
 #include "tests/random.h"
 
 namespace cartwheel::cluster {
@@ -167,8 +168,8 @@ class TwoOwners {
   struct Side {
     Side(const Ring& ring, NodeId self)
         : engine(storage::NewMemoryEngine()),
-          store(*LocalStore::Open(*engine, {.actor_seed = static_cast<uint64_t>(self),
-                                            .ownership = OwnershipOf(ring, self)})),
+          store(*KeptReplica::Open(*engine, {.actor_seed = static_cast<uint64_t>(self),
+                                             .ownership = OwnershipOf(ring, self)})),
           node(store, ring, OptionsOf(self)) {
       for (Partition i = 0; i < kPartitions; ++i) store.MarkComplete(i);
     }
@@ -188,7 +189,7 @@ class TwoOwners {
     }
 
     std::unique_ptr<storage::Engine> engine;
-    LocalStore store;
+    KeptReplica store;
     Node node;
   };
   struct OnItsWay {
@@ -226,7 +227,7 @@ class TwoOwners {
       touched_[number] = value;
       return;
     }
-    const DotList dots = writer.store.minted();
+    const DotList dots = writer.store.effect.dots;
     const Container& copy = **writer.store.ReadContainer({0, key});
     if (!other.store.MergeCopy({0, key}, copy, dots, now().unix_ms)) Die("a copy is refused");
     constexpr uint64_t kTurn = 1'000;

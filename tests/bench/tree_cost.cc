@@ -12,19 +12,19 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/replica/local_store.h"
 #include "storage/check.h"
 #include "storage/durable_engine.h"
 #include "storage/memory_engine.h"
 #include "tests/bench/thread_cpu.h"
+#include "tests/doubles/kept_replica.h"
 #include "tests/random.h"
 
 namespace cartwheel {
 namespace {
 
+using cluster::KeptReplica;
 using cluster::KeyRef;
 using cluster::kPartitions;
-using cluster::LocalStore;
 using cluster::Partition;
 using storage::Check;
 
@@ -52,7 +52,7 @@ class Writes {
     // One of several: who is alone compares with nobody, and needs no trees.
     cluster::Ownership all{.alone = false, .owned = {}, .arriving = {}};
     all.owned.set();
-    store_.emplace(*LocalStore::Open(engine, {.actor_seed = 1, .ownership = all}));
+    store_.emplace(*KeptReplica::Open(engine, {.actor_seed = 1, .ownership = all}));
     for (Partition partition = 0; partition < kPartitions; ++partition) {
       store_->MarkComplete(partition);
     }
@@ -102,7 +102,7 @@ class Writes {
 
   uint64_t keys_;
   std::string value_;
-  std::optional<LocalStore> store_;
+  std::optional<KeptReplica> store_;
   Random random_{7};
 };
 

@@ -39,7 +39,7 @@ void ShakeHands(std::string_view bytes) {
   replica.link().input = bytes;
   while (replica.Work({}, true)) {
   }
-  ReplyQueue replies;
+  IncomingReplies replies;
   replies.Feed(bytes);
   while (const auto reply = replies.Next()) ParseSourceInfo(reply->text);
 }

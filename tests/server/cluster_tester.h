@@ -76,7 +76,7 @@ class ClusterTester {
   // The key's owners first, the others behind them.
   std::vector<size_t> NodesFor(std::string_view key) {
     std::vector<size_t> nodes;
-    const cluster::Ring& ring = at(0).server().gateway()->node().ring();
+    const cluster::Ring& ring = at(0).server().parts().member.gateway()->node().ring();
     for (const cluster::NodeId node : ring.PreferenceList(cluster::PartitionOfKey(key))) {
       nodes.push_back(static_cast<size_t>(node) - 1);
     }

@@ -96,7 +96,7 @@ class MembershipTester {
   }
 
  private:
-  MembershipDriver& members(size_t node) { return *at(node).server().members(); }
+  MembershipDriver& members(size_t node) { return *at(node).server().parts().member.driver(); }
 
   void Settle() {
     for (bool busy = true; busy;) {
@@ -160,7 +160,7 @@ class MembershipTester {
     at(b).server().PeerDown(IdOf(a), at(b).now());
   }
   bool Lists(size_t node, size_t other) {
-    return at(node).server().gateway()->options().listed.contains(IdOf(other));
+    return at(node).server().parts().member.gateway()->options().listed.contains(IdOf(other));
   }
   bool Deliver(size_t from, size_t to, std::string_view bytes) {
     if (!links_.contains(std::minmax(from, to))) return false;

@@ -53,7 +53,7 @@ class ServerTester {
              .cluster = cluster,  // the store takes from it too
              .members = std::move(members),
              .stopwatch_us = ReadStopwatch},
-            std::move(*cluster::LocalStore::Open(
+            std::move(*cluster::Replica::Open(
                 engine_,
                 {.actor_seed =
                      cluster ? static_cast<uint64_t>(cluster->self) ^ cluster->boot_nonce << 32 : 0,
@@ -70,10 +70,10 @@ class ServerTester {
   static inline int64_t command_takes_us = 0;
 
   // A client from elsewhere than this machine's loopback, which is where the others are.
-  Session& Connect(std::string_view client, Peer peer) {
+  Session& Connect(std::string_view client, Endpoint peer) {
     Session& session = server_.Connect(std::move(peer), now_);
     clients_[std::string(client)] = {.session = &session, .received = {}, .reads = true};
-    server_.Touch(session);
+    server_.parts().clients.Touch(session);
     EndTurn();
     return session;
   }
@@ -105,7 +105,7 @@ class ServerTester {
   // It reads everything that it is owed by now, and what comes.
   void ReadAgain(std::string_view client) {
     clients_.find(client)->second.reads = true;
-    server_.Touch(session(client));
+    server_.parts().clients.Touch(session(client));
     EndTurn();
   }
   // The client shuts its side of the connection down, having sent everything.
@@ -213,9 +213,10 @@ class ServerTester {
 
   void Deliver(Session& session) {
     Client& client = ClientOf(session);
-    if (!session.close_now && !session.output.empty() && !client.reads) return;
-    if (!session.close_now && !session.output.empty()) {
-      const std::string output = std::exchange(session.output, {});
+    if (session.ending != Ending::kNow && !session.replies.output().empty() && !client.reads)
+      return;
+    if (session.ending != Ending::kNow && !session.replies.output().empty()) {
+      const std::string output = std::exchange(session.replies.output(), {});
       client.received += output;
       server_.Sent(session, output.size(), now_);
     }

@@ -198,7 +198,7 @@ class BirthWorld {
                               : std::expected<cluster::Topology, std::string>(std::unexpected(""));
     const bool is_member = topology && FindMember(*topology, place.id) != nullptr;
     TakeTopology(is_member ? &*topology : nullptr, members);
-    auto store = cluster::LocalStore::Open(
+    auto store = cluster::Replica::Open(
         *place.engine, {.actor_seed = random_.Next(),
                         .start = {.boot_id = place.machine->boot_id(), .nonce = members.boot_nonce},
                         .ownership = OwnershipOf(members)});
@@ -242,13 +242,13 @@ class BirthWorld {
   bool Turn(size_t at) {
     Place& place = places_[at];
     place.server->EndTurn(NowOf(at));
-    place.record = place.server->members()->membership().TakeState();
+    place.record = place.server->parts().member.driver()->membership().TakeState();
     for (const Helper helper : {Helper::kSyncer, Helper::kFlusher}) {
       if (!place.machine->HasNewJob(helper)) continue;
       place.machine->BeginJob(helper, now_us_);
       place.machine->FinishJob(helper);
     }
-    place.received += std::exchange(place.client->output, {});
+    place.received += std::exchange(place.client->replies.output(), {});
     place.server->ClearTouched();
     TakeReply(at);
     bool busy = Ask(at);
@@ -268,7 +268,7 @@ class BirthWorld {
       ++result_.acknowledged;
       // Who was waited for in vain is no fault of the node that serves alone.
       constexpr int64_t kWaitsUs = 60 * kSecondUs;
-      const auto members = place.server->gateway()->node().ring().members().size();
+      const auto members = place.server->parts().member.gateway()->node().ring().members().size();
       served_alone_ = served_alone_ || (members < 2 && now_us_ > kWaitsUs);
     } else {
       ++result_.failed;
@@ -278,7 +278,7 @@ class BirthWorld {
 
   bool Ask(size_t from) {
     bool asked = false;
-    server::MembershipDriver& members = *places_[from].server->members();
+    server::MembershipDriver& members = *places_[from].server->parts().member.driver();
     for (const auto& ask : members.TakeAsks()) {
       asked = true;
       size_t to = 0;
@@ -287,8 +287,8 @@ class BirthWorld {
         members.NotAnswered(ask.to, NowOf(from));
         continue;
       }
-      const auto reply =
-          places_[to].server->members()->OnRequest(ask.request, AddressOf(from).host, NowOf(to));
+      const auto reply = places_[to].server->parts().member.driver()->OnRequest(
+          ask.request, AddressOf(from).host, NowOf(to));
       members.Replied(ask.to, reply, NowOf(from));
     }
     return asked;
@@ -314,7 +314,8 @@ class BirthWorld {
     return changed;
   }
   bool Lists(size_t at, size_t other) {
-    return places_[at].server->gateway()->options().listed.contains(places_[other].id);
+    return places_[at].server->parts().member.gateway()->options().listed.contains(
+        places_[other].id);
   }
   void Break(size_t a, size_t b) {
     const auto link = links_.find(std::minmax(a, b));
@@ -346,7 +347,8 @@ class BirthWorld {
   // ---- what was promised
 
   const cluster::Topology* TopologyOf(size_t at) const {
-    return runs(at) ? places_[at].server->members()->membership().topology() : nullptr;
+    return runs(at) ? places_[at].server->parts().member.driver()->membership().topology()
+                    : nullptr;
   }
   bool All(auto&& are) const {
     for (size_t at = 0; at < kNodes; ++at) {
@@ -365,9 +367,10 @@ class BirthWorld {
   // As each of them tells, which is put to the test by the next disk that is lost.
   bool IsWhole() const {
     return AreAllMembers() && All([this](size_t at) {
-             const cluster::Node& node = places_[at].server->gateway()->node();
-             return node.CountCopies(places_[at].server->default_levels()).least == kNodes &&
-                    places_[at].server->store().hints().waiting().empty();
+             const cluster::Node& node = places_[at].server->parts().member.gateway()->node();
+             return node.CountCopies(places_[at].server->parts().member.default_levels()).least ==
+                        kNodes &&
+                    places_[at].server->parts().replica.hints().waiting().empty();
            });
   }
 

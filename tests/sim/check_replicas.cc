@@ -31,7 +31,7 @@ std::string ContentOf(const Version& version) {
          std::to_string(version.hlc.bits) + " value " + NameOf(version.value_dot);
 }
 
-Container Comparable(const Replica& replica) {
+Container Comparable(const OwnerRecord& replica) {
   Container container = replica.container;
   container.own_contiguous = false;
   return container;
@@ -147,9 +147,9 @@ std::vector<OwedRegister::Debt> OwedRegister::All() const {
 
 namespace {
 
-std::string DescribeOwners(const std::vector<Replica>& owners) {
+std::string DescribeOwners(const std::vector<OwnerRecord>& owners) {
   std::string text = "when all is healed the owners hold";
-  for (const Replica& owner : owners) {
+  for (const OwnerRecord& owner : owners) {
     text += "\n    " + owner.owner + ": ";
     text += owner.damaged      ? "a damaged record"
             : owner.has_record ? Describe(owner.container)
@@ -160,9 +160,9 @@ std::string DescribeOwners(const std::vector<Replica>& owners) {
 
 }  // namespace
 
-Violations CheckConvergence(const std::string& key, const std::vector<Replica>& owners) {
-  const bool differ = std::ranges::any_of(owners, [&](const Replica& owner) {
-    const Replica& first = owners.front();
+Violations CheckConvergence(const std::string& key, const std::vector<OwnerRecord>& owners) {
+  const bool differ = std::ranges::any_of(owners, [&](const OwnerRecord& owner) {
+    const OwnerRecord& first = owners.front();
     if (owner.damaged || first.damaged) return true;
     if (!owner.has_record || !first.has_record) {
       return !owner.container.IsDeleted() || !first.container.IsDeleted();
@@ -175,23 +175,23 @@ Violations CheckConvergence(const std::string& key, const std::vector<Replica>& 
   return {{"P7 owners converge", key, DescribeOwners(owners)}};
 }
 
-Violations CheckCompared(const std::string& key, const std::vector<Replica>& owners) {
+Violations CheckCompared(const std::string& key, const std::vector<OwnerRecord>& owners) {
   std::string store_key;
   cluster::EncodeStoreKey({0, key}, store_key);
-  const auto digest = [&store_key](const Replica& owner) {
+  const auto digest = [&store_key](const OwnerRecord& owner) {
     return cluster::DigestOfRecord(store_key, owner.container);
   };
-  const bool differ = std::ranges::any_of(owners, [&](const Replica& owner) {
+  const bool differ = std::ranges::any_of(owners, [&](const OwnerRecord& owner) {
     return owner.damaged || digest(owner) != digest(owners.front());
   });
   if (!differ) return {};
   return {{"P24 owners that have compared a key have the same live", key, DescribeOwners(owners)}};
 }
 
-Violations CheckAllArrived(const std::string& key, const std::vector<Replica>& owners,
+Violations CheckAllArrived(const std::string& key, const std::vector<OwnerRecord>& owners,
                            const std::set<Dot>& dots) {
   cluster::Context known;
-  for (const Replica& owner : owners) {
+  for (const OwnerRecord& owner : owners) {
     if (!owner.has_record) return {};
     known.Join(owner.container.context);
   }

@@ -66,7 +66,7 @@ class OwedRegister {
 };
 
 // One owner's record of a key when everything is healed.
-struct Replica {
+struct OwnerRecord {
   std::string owner;
   bool damaged = false;
   bool is_paged = false;  // reads make only its items equal, not the contexts of its pages
@@ -75,14 +75,14 @@ struct Replica {
 };
 
 // P7: the owners hold the same. A forgotten deletion is the same as one that is remembered.
-Violations CheckConvergence(const std::string& key, const std::vector<Replica>& owners);
+Violations CheckConvergence(const std::string& key, const std::vector<OwnerRecord>& owners);
 
 // P24: what owners that have compared a key have live is the same; their contexts need not be.
-Violations CheckCompared(const std::string& key, const std::vector<Replica>& owners);
+Violations CheckCompared(const std::string& key, const std::vector<OwnerRecord>& owners);
 
 // Every version that was stored somewhere went into what the owners know, live or superseded. For
 // keys that nothing ever deleted: others may be forgotten and begun anew.
-Violations CheckAllArrived(const std::string& key, const std::vector<Replica>& owners,
+Violations CheckAllArrived(const std::string& key, const std::vector<OwnerRecord>& owners,
                            const std::set<cluster::Dot>& dots);
 
 // The container in short, for people: versions, counter and context.

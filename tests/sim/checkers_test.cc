@@ -459,8 +459,8 @@ TEST(OwedRegister, KnowsWhatIsOwedByWhoKeptItToWhoKeptEverything) {
 }
 
 TEST(CheckConvergence, FindsOwnersThatDiffer) {
-  Replica a{.owner = "a", .has_record = true, .container = Holding("a", {kActor, 1})};
-  Replica b = a;
+  OwnerRecord a{.owner = "a", .has_record = true, .container = Holding("a", {kActor, 1})};
+  OwnerRecord b = a;
   b.container.own_contiguous = !a.container.own_contiguous;
   EXPECT_TRUE(CheckConvergence("k", {a, b}).empty());
   b.container = Holding("b", {kActor, 2});
@@ -472,15 +472,15 @@ TEST(CheckConvergence, FindsOwnersThatDiffer) {
 }
 
 TEST(CheckConvergence, AForgottenDeletionIsARememberedOne) {
-  Replica deleted{.owner = "a", .has_record = true, .container = {}};
+  OwnerRecord deleted{.owner = "a", .has_record = true, .container = {}};
   cluster::NoteDeletion(deleted.container, {kActor, 1});
-  const Replica forgotten{.owner = "b", .container = {}};
+  const OwnerRecord forgotten{.owner = "b", .container = {}};
   EXPECT_TRUE(CheckConvergence("k", {deleted, forgotten}).empty());
 }
 
 TEST(CheckCompared, FindsWhatOneOfThemHasLiveAlone) {
-  Replica a{.owner = "a", .has_record = true, .container = Holding("a", {kActor, 1})};
-  Replica b = a;
+  OwnerRecord a{.owner = "a", .has_record = true, .container = Holding("a", {kActor, 1})};
+  OwnerRecord b = a;
   b.container.context.Join(Holding("b", {kActor, 2}).context);
   EXPECT_TRUE(CheckCompared("k", {a, b}).empty()) << "contexts are not compared";
   b.container = Holding("b", {kActor, 2});
@@ -493,7 +493,7 @@ TEST(CheckCompared, FindsWhatOneOfThemHasLiveAlone) {
 }
 
 TEST(CheckAllArrived, FindsAWriteThatNoOwnerKnows) {
-  const Replica owner{.owner = "a", .has_record = true, .container = Holding("a", {kActor, 1})};
+  const OwnerRecord owner{.owner = "a", .has_record = true, .container = Holding("a", {kActor, 1})};
   EXPECT_TRUE(CheckAllArrived("k", {owner}, {{kActor, 1}}).empty());
   EXPECT_EQ(CheckAllArrived("k", {owner}, {{kActor, 1}, {kActor, 2}}).size(), 1u);
 }

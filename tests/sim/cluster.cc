@@ -51,7 +51,8 @@ Cluster::Cluster(const ClusterSetup& setup)
                                                         .levels = setup.levels,
                                                         .config = setup.config,
                                                         .seed = random_.Next(),
-                                                        .skew_us = setup.skews_us[host]}));
+                                                        .skew_us = setup.skews_us[host],
+                                                        .checks_feed = setup.checks_feed}));
   }
   started_us_.resize(setup.nodes);
   turn_scheduled_.resize(setup.nodes);
@@ -197,7 +198,11 @@ void Cluster::Handle(const HelperDone& event) {
 }
 
 void Cluster::RunTurn(Host node) {
-  Perform(node, nodes_[node]->RunTurn(now_us()));
+  Node::Output output = nodes_[node]->RunTurn(now_us());
+  if (output.missing_in_feed)
+    Fail("every visible change is in the feed",
+         "node " + std::to_string(node) + ", key " + *output.missing_in_feed);
+  Perform(node, std::move(output));
   if (nodes_[node]->may_stop()) return EndStop(node);
   PassQuestions(node);
   HangUpOnOthers(node);

@@ -34,6 +34,7 @@ struct ClusterSetup {
   bool contexts = false;        // the server has the commands for them
   bool replays = false;         // messages between nodes come twice, late and out of order
   bool tells_messages = false;  // for the story; slow
+  bool checks_feed = false;     // slow too
 };
 
 class Cluster {

@@ -4,11 +4,12 @@
 
 namespace cartwheel::sim {
 
-std::optional<cluster::Container> FlatRecord(cluster::LocalStore& store, std::string_view key) {
-  const auto root = store.ReadContainer({0, key});
+std::optional<cluster::Container> FlatRecord(cluster::Replica& store, std::string_view key) {
+  cluster::Loaded loaded;
+  const auto root = store.LoadContainer({0, key}, loaded);
   if (!root) return std::nullopt;
   cluster::Container flat = **root;
-  const cluster::LargeCollection* const large = store.large();
+  const cluster::LargeCollection* const large = store.LargeOf(loaded);
   if (large == nullptr) return flat;
   flat.paging.reset();
   cluster::StoredRecord page;

@@ -4,12 +4,12 @@
 #include <optional>
 #include <string_view>
 
-#include "cluster/replica/local_store.h"
+#include "cluster/replica/replica.h"
 
 namespace cartwheel::sim {
 
 // Returns nullopt if a record is damaged. What is cleared is left out, swept or not. The context is
 // that of all pages together, so the container must not be merged into a store.
-std::optional<cluster::Container> FlatRecord(cluster::LocalStore& store, std::string_view key);
+std::optional<cluster::Container> FlatRecord(cluster::Replica& store, std::string_view key);
 
 }  // namespace cartwheel::sim

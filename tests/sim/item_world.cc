@@ -9,9 +9,10 @@
 #include "cluster/record/bases.h"
 #include "cluster/record/owned_container.h"
 #include "cluster/record/shown_dots.h"
-#include "server/data/executor.h"
+#include "server/execute/executor.h"
 #include "server/ops/encodings.h"
 #include "storage/memory_engine.h"
+#include "tests/doubles/kept_replica.h"
 #include "tests/doubles/reply_reader.h"
 #include "tests/random.h"
 #include "tests/sim/bare_replica.h"
@@ -34,7 +35,7 @@ struct Knowledge {
   std::set<Dot> writes;
 };
 
-struct Replica : BareReplica {
+struct WorldNode : BareReplica {
   using BareReplica::BareReplica;
   std::array<Knowledge, 2> knows;  // by key
 };
@@ -98,7 +99,7 @@ class World {
   // ---- commands
 
   void Write(size_t node, size_t key) {
-    Replica& replica = replicas_[node];
+    WorldNode& replica = replicas_[node];
     ItemOracle& oracle = replica.knows[key].oracle;
     const ItemOracle::Shown shown = oracle.Show(now_ms_);
     const Type type = shown.type.value_or(random_.Percent(80) ? favourite_ : AnyCollection());
@@ -221,7 +222,7 @@ class World {
 
   // What a node that stands in has written is never lost: it keeps hints.
   void SendCopies(size_t node, size_t key) {
-    const cluster::DotList dots = replicas_[node].store.minted();
+    const cluster::DotList dots = replicas_[node].store.effect.dots;
     Knowledge& knows = replicas_[node].knows[key];
     knows.writes.insert(dots.begin(), dots.end());
     writes_[key].insert(dots.begin(), dots.end());
@@ -241,19 +242,20 @@ class World {
     Tell("node " + std::to_string(to) + " gets copy " + std::to_string(number));
     replicas_[to]
         .store
-        .MergeCopy({0, kKeys[copy.key]}, copy.container.get(), copy.dots, now_ms_, FloorAt(to))
+        .MergeCopy({0, kKeys[copy.key]}, copy.container.get(), copy.dots, now_ms_,
+                   cluster::Cause::kCopy, FloorAt(to))
         .value();
     Learn(to, copy.key, copy.knowledge);
   }
 
   void Compare(size_t to, size_t from) {
     Tell("node " + std::to_string(to) + " compares with node " + std::to_string(from));
-    cluster::LocalStore& store = replicas_[to].store;
+    cluster::KeptReplica& store = replicas_[to].store;
     for (size_t key = 0; key < kKeys.size(); ++key) {
       const cluster::Container& theirs = Stored(from, key);
       store
           .Reconcile({0, kKeys[key]}, theirs, cluster::DotsShownBy(theirs),
-                     cluster::LocalStore::Gone::kIsRestored, now_ms_)
+                     cluster::Replica::Gone::kIsRestored, now_ms_)
           .value();
       Learn(to, key, replicas_[from].knows[key]);
     }
@@ -261,7 +263,7 @@ class World {
   }
 
   void TellAndForget(size_t to, size_t from) {
-    Replica& replica = replicas_[to];
+    WorldNode& replica = replicas_[to];
     Tell("node " + std::to_string(to) + " hears node " + std::to_string(from) + ", and forgets");
     replica.bases.Heard(cluster::NodeId{from + 1},
                         cluster::WordOf(replicas_[from].store.VnodeOf(partition_)),
@@ -383,7 +385,7 @@ class World {
   const uint64_t whole_percent_ = 2 + random_.Below(25);
   const uint64_t loss_percent_ = random_.Below(20);
   const uint64_t name_count_ = 1 + random_.Below(4);
-  std::deque<Replica> replicas_;
+  std::deque<WorldNode> replicas_;
   std::deque<Copy> copies_;                              // of every command
   std::vector<std::pair<size_t, size_t>> on_their_way_;  // to a node, a copy
   std::array<std::set<Dot>, 2> writes_;                  // by key

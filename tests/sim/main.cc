@@ -2,6 +2,7 @@
 //   simulate [--seeds N] [--first S] [--nodes N] [--steps N] [--jobs N] [--memory] [--no-faults]
 //            [--moves]
 //                                    --moves: members and owners change meanwhile
+//   simulate --feed ...              also checks each node's feed of changes (feed_checker.h)
 //   simulate --small-moves ...       one partition that moves again and again (move_world.h)
 //   simulate --birth ...             nodes that start for the first time (birth_world.h)
 //   simulate --items ...             concurrent commands on collections (item_world.h)
@@ -149,6 +150,8 @@ bool Parse(const std::vector<std::string>& words, Plan& plan) {
       plan.world.in_memory = true;
     } else if (words[i] == "--no-faults") {
       plan.world.faults = false;
+    } else if (words[i] == "--feed") {
+      plan.world.checks_feed = true;
     } else if (words[i] == "--moves") {
       plan.world.moves = true;
     } else if (words[i] == "--small-moves") {
@@ -195,7 +198,8 @@ int Main(const std::vector<std::string>& words) {
   Plan plan;
   if (!Parse(words, plan)) {
     std::cerr << "usage: simulate [--seeds N] [--first S] [--nodes N] [--steps N] [--jobs N] "
-                 "[--memory] [--no-faults] [--moves | --small-moves | --birth | --items | --pages "
+                 "[--memory] [--no-faults] [--feed] [--moves | --small-moves | --birth | --items | "
+                 "--pages "
                  "| --locks | --model] [--md5] "
                  "[--until-broken] | --seed S [--messages] [--key KEY] ... | --list-mutations\n";
     return 2;

@@ -96,7 +96,7 @@ class World {
     while (result_.operations < options_.operations / 2 && result_.violations.empty())
       (this->*kEpisodes[random_.Below(kEpisodes.size())])();
     CheckAllKeys();
-    CheckOnlyOwnersHaveRecords();
+    if (result_.violations.empty() && cluster_.violations().empty()) CheckOnlyOwnersHaveRecords();
     for (const Violation& violation : cluster_.violations())
       result_.violations.push_back(violation);
     if (!result_.violations.empty()) {

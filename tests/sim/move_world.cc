@@ -19,6 +19,7 @@
 #include "cluster/wire/message_codec.h"
 #include "storage/check.h"
 #include "storage/memory_engine.h"
+#include "tests/doubles/kept_replica.h"
 #include "tests/random.h"
 #include "tests/sim/messages_story.h"
 #include "tests/sim/node.h"
@@ -79,7 +80,7 @@ class MoveWorld {
   };
   struct Machine {
     std::unique_ptr<storage::Engine> engine = storage::NewMemoryEngine();
-    std::optional<cluster::LocalStore> store;
+    std::optional<cluster::KeptReplica> store;
     std::unique_ptr<cluster::Node> node;
     uint64_t epoch = 1;  // that it has adopted
     bool complete = false;
@@ -145,7 +146,7 @@ class MoveWorld {
     if (!id) return;
     machine.store->Write({0, key}, cluster::Change::Put("v", cluster::kNoExpiry), now().unix_ms);
     machine.writes[*id] = number;
-    machine.node->Written(*id, machine.store->minted(), machine.store->copy(), now());
+    machine.node->Written(*id, machine.store->effect.dots, machine.store->effect.copy, now());
     if (key == key_) Tell(at, "writes it");
     ++result_.operations;
     Turn(at);
@@ -186,9 +187,9 @@ class MoveWorld {
     const auto id = machine.node->BeginWrite(ref, kLevels, now(), true);
     if (!id) return;
     machine.store->Write(ref, cluster::Change::Delete(), now().unix_ms);
-    if (machine.store->minted().empty()) return machine.node->Abandon(*id);
+    if (machine.store->effect.dots.empty()) return machine.node->Abandon(*id);
     machine.writes[*id] = number;
-    machine.node->Written(*id, machine.store->minted(), machine.store->copy(), now());
+    machine.node->Written(*id, machine.store->effect.dots, machine.store->effect.copy, now());
     if (key == key_) Tell(at, "deletes it");
   }
 
@@ -267,7 +268,7 @@ class MoveWorld {
   void Start(size_t at) {
     Machine& machine = machines_[at];
     const cluster::Ring ring = RingOf(records_[machine.epoch - 1]);
-    machine.store.emplace(*cluster::LocalStore::Open(
+    machine.store.emplace(*cluster::KeptReplica::Open(
         *machine.engine, {.actor_seed = random_.Next(), .ownership = OwnershipOf(ring, IdOf(at))}));
     cluster::Node::Options options;
     options.self = IdOf(at);

@@ -68,7 +68,7 @@ std::optional<std::string> Node::Boot(int64_t now_us) {
     membership.moves_at_once = options_.moves_at_once;
     membership.auto_commit = cluster::AutoCommit::kNo;
   }
-  auto store = cluster::LocalStore::Open(
+  auto store = cluster::Replica::Open(
       *engine_, {.actor_seed = random_.Next(),
                  .may_have_lost_writes = engine_->persistence().damaged_bytes > 0,
                  .start = BeginRun(),
@@ -86,6 +86,8 @@ std::optional<std::string> Node::Boot(int64_t now_us) {
                                 .identity = cluster::DeriveIdentity("the cluster's secret")};
   server_ = std::make_unique<server::Server>(std::move(options), *std::move(store),
                                              machine_.clock().At(now_us));
+  if (options_.checks_feed)
+    feed_checker_.emplace(server_->parts().replica, machine_.clock().At(now_us).unix_ms());
   return std::nullopt;
 }
 
@@ -109,11 +111,16 @@ Node::Output Node::RunTurn(int64_t now_us) {
     std::visit([&](const auto& it) { Handle(it, now); }, input);
   }
   server_->EndTurn(now);
-  if (server_->members() != nullptr) {
-    if (server_->commit_error().empty()) register_ = server_->members()->membership().TakeState();
-    asks_ = server_->members()->TakeAsks();
+  if (server_->parts().member.driver() != nullptr) {
+    if (server_->parts().upkeep.commit_error().empty())
+      register_ = server_->parts().member.driver()->membership().TakeState();
+    asks_ = server_->parts().member.driver()->TakeAsks();
   }
-  return TakeOutput(now);
+  Output output = TakeOutput(now);
+  if (feed_checker_)
+    output.missing_in_feed =
+        feed_checker_->AfterTurn(server_->parts().member.ClusterTime(now).unix_ms());
+  return output;
 }
 
 int64_t Node::NextDeadline() {
@@ -126,8 +133,8 @@ void Node::Handle(const Accepted& input, server::Now now) {
   server::Session& session =
       server_->Connect({.address = address, .local_address = "10.0.0.2:6379"}, now);
   at->second = {input.connection, &session};
-  session.transport = &at->second;
-  server_->Touch(session);
+  session.socket.handle = &at->second;
+  server_->parts().clients.Touch(session);
 }
 
 void Node::Handle(const Received& input, server::Now now) {
@@ -143,8 +150,8 @@ void Node::Handle(const Closed& input, server::Now /*now*/) {
 }
 
 void Node::Handle(const PeerIsUp& input, server::Now now) {
-  std::ignore = server_->HearOfSelf(NodeIdOf(input.peer), {.run = input.known}, now);
-  server_->store().runs().Learn(NodeIdOf(input.peer), input.run);
+  std::ignore = server_->parts().member.HearOfSelf(NodeIdOf(input.peer), {.run = input.known}, now);
+  server_->parts().replica.runs().Learn(NodeIdOf(input.peer), input.run);
   server_->PeerUp(NodeIdOf(input.peer), now);
 }
 
@@ -167,11 +174,11 @@ void Node::Handle(const Datagram& input, server::Now now) {
 
 void Node::Handle(const Operate& input, server::Now now) {
   if (input.what == Operate::What::kRepair) {
-    if (server_->gateway() == nullptr) return;
-    cluster::AntiEntropy& comparisons = server_->gateway()->node().anti_entropy();
+    if (server_->parts().member.gateway() == nullptr) return;
+    cluster::AntiEntropy& comparisons = server_->parts().member.gateway()->node().anti_entropy();
     return comparisons.CompareNow(input.partition, now.monotonic_us);
   }
-  server::MembershipDriver* const members = server_->members();
+  server::MembershipDriver* const members = server_->parts().member.driver();
   if (members == nullptr) return;
   switch (input.what) {
     case Operate::What::kReweight: members->Reweight(input.node, input.weight, now); return;
@@ -184,34 +191,36 @@ void Node::Handle(const Operate& input, server::Now now) {
 }
 
 const cluster::Topology* Node::topology() const {
-  const server::MembershipDriver* const members = server_->members();
+  const server::MembershipDriver* const members = server_->parts().member.driver();
   return members == nullptr ? nullptr : members->membership().topology();
 }
 
 cluster::JoinReply Node::Answer(const cluster::JoinRequest& request, int64_t now_us) {
   Give(Asked{});
-  return server_->members()->OnRequest(request, request.address.host, machine_.clock().At(now_us));
+  return server_->parts().member.driver()->OnRequest(request, request.address.host,
+                                                     machine_.clock().At(now_us));
 }
 
 void Node::Take(const cluster::NodeAddress& from, const cluster::JoinReply* reply, int64_t now_us) {
   Give(Asked{});
   const server::Now now = machine_.clock().At(now_us);
-  if (reply != nullptr) return server_->members()->Replied(from, *reply, now);
-  server_->members()->NotAnswered(from, now);
+  if (reply != nullptr) return server_->parts().member.driver()->Replied(from, *reply, now);
+  server_->parts().member.driver()->NotAnswered(from, now);
 }
 
 std::string Node::Report() const {
-  const cluster::Node& node = server_->gateway()->node();
+  const cluster::Node& node = server_->parts().member.gateway()->node();
   return std::to_string(node.fetcher().progress().partitions) + " come, " +
          std::to_string(node.fetcher().Arrived().size()) + " have arrived, " +
          std::to_string(node.cleanup().partitions_left()) + " go" +
          (node.cleanup().IsDrained() ? ", drained" : "") +
-         (server_->members()->membership().Proposer() == NodeIdOf(options_.host) ? ", proposes"
-                                                                                 : "");
+         (server_->parts().member.driver()->membership().Proposer() == NodeIdOf(options_.host)
+              ? ", proposes"
+              : "");
 }
 
 uint64_t Node::epoch() const {
-  const server::MembershipDriver* const members = server_->members();
+  const server::MembershipDriver* const members = server_->parts().member.driver();
   return members == nullptr ? 0 : members->membership().epoch();
 }
 
@@ -220,9 +229,10 @@ Node::Output Node::TakeOutput(server::Now now) {
   const std::vector<server::Session*> touched(server_->touched().begin(), server_->touched().end());
   server_->ClearTouched();
   for (server::Session* session : touched) {
-    const ConnectionId connection = static_cast<Client*>(session->transport)->connection;
+    const ConnectionId connection = static_cast<Client*>(session->socket.handle)->connection;
     ToClient to{connection, {}, session->closing()};
-    if (!session->close_now) to.bytes = std::exchange(session->output, {});
+    if (session->ending != server::Ending::kNow)
+      to.bytes = std::exchange(session->replies.output(), {});
     if (!to.bytes.empty()) server_->Sent(*session, to.bytes.size(), now);
     if (to.closes) {
       server_->Disconnect(*session);
@@ -243,7 +253,7 @@ Node::Output Node::TakeOutput(server::Now now) {
 Node::Output Node::Stop(int64_t now_us) {
   Output output = RunTurn(now_us);
   // Where it fails, the next start takes the writes since the last sync for lost.
-  std::ignore = server_->store().MarkEnd();
+  std::ignore = server_->parts().replica.MarkEnd();
   for (const auto& [connection, client] : clients_) {
     output.to_clients.push_back({connection, {}, true});
   }
@@ -263,6 +273,7 @@ void Node::LosePower(int64_t now_us) {
 }
 
 void Node::EndProcess() {
+  feed_checker_.reset();
   server_.reset();
   engine_.reset();
   clients_.clear();
@@ -271,13 +282,14 @@ void Node::EndProcess() {
 
 uint64_t Node::hints() {
   uint64_t count = 0;
-  for (const auto& [target, waiting] : server_->store().hints().waiting()) count += waiting.hints;
+  for (const auto& [target, waiting] : server_->parts().replica.hints().waiting())
+    count += waiting.hints;
   return count;
 }
 
 std::vector<OwedRegister::Debt> Node::Owed() {
   std::vector<OwedRegister::Debt> owed;
-  cluster::Hints& hints = server_->store().hints();
+  cluster::Hints& hints = server_->parts().replica.hints();
   for (const auto& [target, waiting] : hints.waiting()) {
     for (const cluster::Hint& hint : hints.Next(target, {}, waiting.hints)) {
       const auto parts = cluster::DecodeStoreKey(hint.store_key);
@@ -291,10 +303,11 @@ std::vector<OwedRegister::Debt> Node::Owed() {
 }
 
 bool Node::Has(const std::string& key, cluster::Dot dot, bool may_be_forgotten) {
-  cluster::LocalStore& store = server_->store();
+  cluster::Replica& store = server_->parts().replica;
   const auto container = FlatRecord(store, key);
   // A hint of a collection that was cut since brings no dots.
-  if (store.large() == nullptr && !store.HasReceived(cluster::PartitionOfKey(key), dot))
+  if (store.pages().Find({0, key}) == nullptr &&
+      !store.HasReceived(cluster::PartitionOfKey(key), dot))
     return false;
   return may_be_forgotten || (container && container->context.Covers(dot));
 }

@@ -14,6 +14,7 @@
 #include "server/core/server.h"
 #include "server/peers/gateway.h"
 #include "tests/sim/check_replicas.h"
+#include "tests/sim/feed_checker.h"
 #include "tests/sim/machine.h"
 
 namespace cartwheel::sim {
@@ -28,6 +29,7 @@ struct NodeOptions {
   server::Config config;
   uint64_t seed = 0;
   int64_t skew_us = 0;
+  bool checks_feed = false;
 };
 
 constexpr cluster::NodeId NodeIdOf(Host host) {
@@ -90,6 +92,7 @@ class Node {
     std::vector<ToClient> to_clients;
     std::vector<ToPeer> to_peers;
     std::vector<ToPeer> datagrams;
+    std::optional<std::string> missing_in_feed;  // a change of the turn
   };
 
   explicit Node(NodeOptions options);
@@ -111,16 +114,16 @@ class Node {
   int64_t NextDeadline();
 
   // SIGTERM. The node goes on until it may stop.
-  void RequestStop() { server_->RequestShutdown("SIGTERM"); }
-  bool may_stop() const { return server_->may_stop(); }
+  void RequestStop() { server_->parts().lifecycle.RequestShutdown("SIGTERM"); }
+  bool may_stop() const { return server_->parts().lifecycle.may_stop(); }
   // The process ends: with what it had answered, by kill -9, or because the machine's power went.
   Output Stop(int64_t now_us);
   void Kill();
   void LosePower(int64_t now_us);
 
   // While it runs.
-  cluster::LocalStore& store() { return server_->store(); }
-  const cluster::Ring& ring() const { return server_->gateway()->node().ring(); }
+  cluster::Replica& store() { return server_->parts().replica; }
+  const cluster::Ring& ring() const { return server_->parts().member.gateway()->node().ring(); }
   // nullptr: its members are fixed, or it is not one any more.
   const cluster::Topology* topology() const;
   uint64_t epoch() const;
@@ -131,7 +134,9 @@ class Node {
   // What is on its way to it, and from it.
   std::string Report() const;
   // Whether some of what an operator has repaired is still to be done.
-  bool compares() const { return server_->gateway()->node().anti_entropy().asked_for() > 0; }
+  bool compares() const {
+    return server_->parts().member.gateway()->node().anti_entropy().asked_for() > 0;
+  }
   // Hints that wait for somebody, and each of their writes.
   uint64_t hints();
   std::vector<OwedRegister::Debt> Owed();
@@ -162,6 +167,7 @@ class Node {
   Machine machine_;
   std::unique_ptr<storage::Engine> engine_;
   std::unique_ptr<server::Server> server_;
+  std::optional<FeedChecker> feed_checker_;
   uint64_t life_ = 0;
   // As if it were on a disk of its own that nothing happens to: who loses what it has promised as a
   // voter is another node, with another id.

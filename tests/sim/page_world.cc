@@ -12,7 +12,8 @@
 #include "cluster/record/small_collection.h"
 #include "cluster/replica/page_answers.h"
 #include "cluster/wire/message_fields.h"
-#include "server/data/stored_items.h"
+#include "server/execute/stored_items.h"
+#include "tests/doubles/kept_replica.h"
 #include "tests/random.h"
 #include "tests/sim/bare_replica.h"
 #include "tests/sim/flat_record.h"
@@ -36,7 +37,7 @@ cluster::NodeId IdOf(size_t node) {
   return cluster::NodeId{node + 1};
 }
 
-struct Replica : BareReplica {
+struct WorldNode : BareReplica {
   using BareReplica::BareReplica;
   Dots live;  // elements, versions and increments
   Dots gone;  // that were live here
@@ -70,7 +71,7 @@ class World {
   }
 
  private:
-  cluster::LocalStore& StoreOf(size_t node) { return replicas_[node].store; }
+  cluster::KeptReplica& StoreOf(size_t node) { return replicas_[node].store; }
 
   void Step() {
     const size_t owner = random_.Below(kOwners);
@@ -125,19 +126,20 @@ class World {
   // ---- commands
 
   void Command(size_t node) {
-    Replica& replica = replicas_[node];
+    WorldNode& replica = replicas_[node];
     Words words = Choose(replica.Call({"TYPE", std::string(kRef.key)}, kNow).text);
     // So that the numbers of the key's writes have gaps.
     if (random_.Percent(5)) words = {"SET", "{k} beside", "v"};
-    replica.store.Write(kRef, {}, kNow);
+    replica.store.effect = {};
     const resp::Reply reply = replica.Call(words, kNow);
     std::string line;
     for (const std::string& word : words) line += word + " ";
     Tell(node, line + "-> " + resp::ToString(reply));
     result_.acknowledged = ++result_.operations;
-    if (replica.store.minted().empty()) return Check(node);
-    Write& write = writes_.emplace_back(
-        Write{words[1], replica.store.copy(), replica.store.delta(), replica.store.minted()});
+    if (replica.store.effect.dots.empty()) return Check(node);
+    Write& write =
+        writes_.emplace_back(Write{words[1], replica.store.effect.copy, replica.store.effect.delta,
+                                   replica.store.effect.dots});
     if (words[0].ends_with("INCRBY")) NoteIncrement(node);
     const Dots live = LiveAt(node);
     Require(words[0] != "DEL" || live.empty(), "R11 a deletion removes all that it sees", node);
@@ -226,7 +228,7 @@ class World {
   void DeliverHints(size_t from, size_t to, size_t count) {
     for (const cluster::Hint& hint : StoreOf(from).hints().Next(IdOf(to), {}, count)) {
       Tell(to, "gets a hint of node " + std::to_string(from));
-      if (const Container* const owed = StoreOf(from).ReadOwed(hint)) {
+      if (const Container* const owed = StoreOf(from).LoadHinted(hint, StoreOf(from).loaded)) {
         const cluster::KeyRef ref{0, cluster::DecodeStoreKey(hint.store_key)->key};
         StoreOf(to)
             .MergeCopy(ref, *owed, owed->paging ? cluster::DotList() : hint.dots, kNow)
@@ -245,9 +247,10 @@ class World {
     for (bool is_all = false; !is_all;) {
       cluster::ReadReply reply{.container = **StoreOf(from).ReadContainer(kRef)};
       if (!reply.container->paging || random_.Percent(5)) return;
-      reply.pages = cluster::TellPages(StoreOf(from).pages(), *StoreOf(from).large(),
-                                       *catch_up.Question(IdOf(from), kRef, wanted))
-                        .value();
+      reply.pages =
+          cluster::TellPages(StoreOf(from).pages(), *StoreOf(from).LargeOf(StoreOf(from).loaded),
+                             *catch_up.Question(IdOf(from), kRef, wanted))
+              .value();
       is_all = catch_up.Take(IdOf(from), kRef, wanted, reply, kNow).next ==
                cluster::PageCatchUp::Next::kCounts;
       Check(to);
@@ -273,7 +276,7 @@ class World {
       const cluster::DotList dots = cluster::DotsShownBy(theirs);
       fetches ? void(StoreOf(to).MergeCopy(ref, theirs, dots, kNow).value())
               : void(StoreOf(to)
-                         .Reconcile(ref, theirs, dots, cluster::LocalStore::Gone::kIsRestored, kNow)
+                         .Reconcile(ref, theirs, dots, cluster::Replica::Gone::kIsRestored, kNow)
                          .value());
     }
     if (is_whole) StoreOf(to).JoinReceived(partition_, replicas_[from].vnode().received);
@@ -282,7 +285,7 @@ class World {
 
   void TellAndForget(size_t to, size_t from) {
     Tell(to, "hears node " + std::to_string(from) + ", and forgets");
-    Replica& replica = replicas_[to];
+    WorldNode& replica = replicas_[to];
     replica.bases.Heard(IdOf(from), cluster::WordOf(replicas_[from].vnode()),
                         replica.vnode().received);
     const std::array others = {IdOf((to + 1) % kOwners), IdOf((to + 2) % kOwners)};
@@ -311,7 +314,7 @@ class World {
   }
 
   void Check(size_t node) {
-    Replica& replica = replicas_[node];
+    WorldNode& replica = replicas_[node];
     replica.store.Commit().value();
     const Dots before = std::exchange(replica.live, LiveAt(node));
     if (node == kOwners) return;
@@ -342,14 +345,14 @@ class World {
 
   // Directory, order index and digest against the pages.
   void CheckItems(size_t node) {
-    cluster::LocalStore& store = StoreOf(node);
+    cluster::KeptReplica& store = StoreOf(node);
     const Container flat = FlatRecord(store, kRef.key).value();
     std::string text;
     const auto shown = cluster::ShownValue(flat, kNow, text);
     Require(store.Read(kRef, kNow).value() == shown, "R12 what a key is", node);
     if (!shown || shown->type == Type::kString || !result_.violations.empty()) return;
     cluster::SmallCollection plain(&flat, shown->type, {});
-    const auto items = server::OpenItems(store, shown->type);
+    const auto items = server::OpenItems(store, store.loaded, shown->type);
     std::array<std::vector<cluster::Item>, 3> seen;
     plain.ForEach([&](const cluster::Item& item) { seen[0].push_back(item); });
     items->Range(0, items->size(), [&](const cluster::Item& item) { seen[1].push_back(item); });
@@ -357,7 +360,7 @@ class World {
     Require(items->size() == plain.size() &&
                 (has_order ? seen[0] == seen[1] : std::ranges::is_permutation(seen[0], seen[1])),
             "P36, P37 size and order are those of the pages", node);
-    if (cluster::LargeCollection* const large = store.large()) {
+    if (cluster::LargeCollection* const large = store.pages().Find(kRef)) {
       store.page_work().Finish(*large, cluster::Needs::kDigest);
       Require(large->digest == cluster::DigestOfLive(flat), "WATCH sees each change", node);
     }
@@ -389,7 +392,7 @@ class World {
   const uint64_t whole_percent_ = random_.Below(12);
   const uint64_t loss_percent_ = random_.Below(30);
   const uint64_t name_count_ = 4 + random_.Below(25);
-  std::deque<Replica> replicas_;
+  std::deque<WorldNode> replicas_;
   std::deque<Write> writes_;
   std::vector<std::pair<size_t, size_t>> on_their_way_;  // to a node, a write
   Dots added_;

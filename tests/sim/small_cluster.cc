@@ -45,14 +45,15 @@ SmallCluster::SmallCluster(uint64_t seed) : random_state_(seed), records_{SmallT
 }
 
 bool SmallCluster::AreAllComplete() {
-  return std::ranges::all_of(
-      members_, [](const Member& each) { return each.server->store().IsComplete(partition()); });
+  return std::ranges::all_of(members_, [](const Member& each) {
+    return each.server->parts().replica.IsComplete(partition());
+  });
 }
 
 void SmallCluster::Restart(size_t at, bool loses_disk) {
   for (size_t other = 0; other < kNodes; ++other) SetLinked(at, other, false);
   Member& member = members_[at];
-  if (member.server != nullptr) std::ignore = member.server->store().Commit();
+  if (member.server != nullptr) std::ignore = member.server->parts().replica.Commit();
   member.server.reset();
   member.calls.clear();
   if (loses_disk) member.engine = storage::NewMemoryEngine();
@@ -65,7 +66,7 @@ void SmallCluster::Restart(size_t at, bool loses_disk) {
   members.boot_nonce = cluster::NextRandom(random_state_);
   members.incarnation = static_cast<uint64_t>(now_us_);
   TakeTopology(&records_[member.epoch - 1], members);
-  auto store = cluster::LocalStore::Open(
+  auto store = cluster::Replica::Open(
       *member.engine,
       {.actor_seed = cluster::NextRandom(random_state_), .ownership = OwnershipOf(members)});
   member.server =
@@ -89,9 +90,9 @@ void SmallCluster::EndTurn(size_t at) {
   const std::vector sessions(server.touched().begin(), server.touched().end());
   server.ClearTouched();
   for (server::Session* const session : sessions) {
-    if (session->output.empty()) continue;
-    answers_.push_back(
-        {members_[at].calls.extract(session->id).mapped(), at, TextOfReply(session->output)});
+    if (session->replies.output().empty()) continue;
+    answers_.push_back({members_[at].calls.extract(session->id).mapped(), at,
+                        TextOfReply(session->replies.output())});
     server.Disconnect(*session);
   }
   server.TakeDatagrams();

@@ -37,7 +37,7 @@ class SmallCluster {
   explicit SmallCluster(uint64_t seed);
 
   int64_t now_us() const { return now_us_; }
-  server::Gateway& gateway(size_t at) { return *members_[at].server->gateway(); }
+  server::Gateway& gateway(size_t at) { return *members_[at].server->parts().member.gateway(); }
   MachineClock& clock(size_t at) { return members_[at].clock; }
   bool AreAllComplete();
 

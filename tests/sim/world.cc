@@ -50,10 +50,10 @@ class World {
   bool RunUntil(int64_t until_us);
   // Looks into the nodes' stores.
   void Audit();
-  std::vector<Replica> OwnersOf(const std::string& key);
+  std::vector<OwnerRecord> OwnersOf(const std::string& key);
   void Judge(WorldResult& result);
   Evidence Gather();
-  void ReadEnd(const std::string& key, const std::vector<Replica>& owners, Evidence& evidence);
+  void ReadEnd(const std::string& key, const std::vector<OwnerRecord>& owners, Evidence& evidence);
   bool MayBeForgotten(const std::string& key);
   void CheckDelivered();
   uint64_t Hints();
@@ -82,6 +82,7 @@ World::World(const WorldOptions& options)
 
 ClusterSetup World::Setup() {
   ClusterSetup setup;
+  setup.checks_feed = options_.checks_feed;
   setup.seed = random_.Next();
   setup.nodes = options_.nodes;
   setup.takers = kTakers;
@@ -268,16 +269,16 @@ void World::Audit() {
   }
 }
 
-std::vector<Replica> World::OwnersOf(const std::string& key) {
-  std::vector<Replica> replicas;
+std::vector<OwnerRecord> World::OwnersOf(const std::string& key) {
+  std::vector<OwnerRecord> replicas;
   const auto partition = cluster::PartitionOf(cluster::SlotOf(key));
   for (const cluster::NodeId owner : cluster_.ring().OwnersOf(partition)) {
     Node& node = cluster_.node(HostOf(owner));
-    Replica replica{.owner = "node " + std::to_string(HostOf(owner)), .container = {}};
+    OwnerRecord replica{.owner = "node " + std::to_string(HostOf(owner)), .container = {}};
     if (node.running()) {
       const auto container = FlatRecord(node.store(), key);
       replica.damaged = !container;
-      replica.is_paged = node.store().large() != nullptr;
+      replica.is_paged = node.store().pages().Find({0, key}) != nullptr;
       if (container) replica.container = *container;
     }
     replica.has_record = !replica.container.context.empty();
@@ -286,10 +287,10 @@ std::vector<Replica> World::OwnersOf(const std::string& key) {
   return replicas;
 }
 
-void World::ReadEnd(const std::string& key, const std::vector<Replica>& owners,
+void World::ReadEnd(const std::string& key, const std::vector<OwnerRecord>& owners,
                     Evidence& evidence) {
   cluster::Container together;
-  for (const Replica& owner : owners) together = cluster::Sync(together, owner.container);
+  for (const OwnerRecord& owner : owners) together = cluster::Sync(together, owner.container);
   if (together.context.empty()) return;
   KeyEnd& end = evidence.end[key];
   for (const cluster::Version& version : together.versions) {
@@ -354,7 +355,7 @@ void World::Judge(WorldResult& result) {
     all.push_back({"moves come to an end", "", cluster_.WhyUnsettled()});
   }
   for (const std::string& key : keys_) {
-    const std::vector<Replica> owners = OwnersOf(key);
+    const std::vector<OwnerRecord> owners = OwnersOf(key);
     add(CheckConvergence(key, owners));
     if (faults_.excuses().empty() && !MayBeForgotten(key)) {
       add(CheckAllArrived(key, owners, cluster_.dots().StoredDotsOf(key)));

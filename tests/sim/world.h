@@ -18,6 +18,7 @@ struct WorldOptions {
   bool moves = false;           // members and owners change
   bool rebuilds = false;        // see Faults::Options
   bool tells_messages = false;  // in the story, those about the key; slow
+  bool checks_feed = false;     // after each turn of each node; slow
   std::string key = {};         // that the story is about; empty: of the first violation
 };
 

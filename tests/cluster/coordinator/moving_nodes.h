@@ -21,6 +21,7 @@
 #include "cluster/wire/message_codec.h"
 #include "storage/memory_engine.h"
 #include "tests/doubles/faulty_engine.h"
+#include "tests/doubles/kept_replica.h"
 
 namespace cartwheel::cluster {
 
@@ -33,7 +34,7 @@ class MovingNodes : public testing::Test {
   struct Machine {
     std::unique_ptr<storage::FaultyEngine> engine =
         std::make_unique<storage::FaultyEngine>(storage::NewMemoryEngine());
-    std::optional<LocalStore> store;
+    std::optional<KeptReplica> store;
     std::unique_ptr<Node> node;
   };
 
@@ -75,9 +76,9 @@ class MovingNodes : public testing::Test {
     Machine& machine = machines_[at];
     const Ring ring = RingAt(state);
     machine.store.emplace(
-        *LocalStore::Open(*machine.engine, {.actor_seed = ++seed_,
-                                            .may_have_lost_writes = may_have_lost_writes,
-                                            .ownership = OwnershipOf(ring, IdOf(at))}));
+        *KeptReplica::Open(*machine.engine, {.actor_seed = ++seed_,
+                                             .may_have_lost_writes = may_have_lost_writes,
+                                             .ownership = OwnershipOf(ring, IdOf(at))}));
     Node::Options options;
     options.self = IdOf(at);
     options.fetcher = fetcher;
@@ -131,7 +132,7 @@ class MovingNodes : public testing::Test {
     if (!id) return std::nullopt;
     const Change change = value.empty() ? Change::Delete() : Change::Put(value, kNoExpiry);
     machine.store->Write({0, key}, change, now().unix_ms);
-    machine.node->Written(*id, machine.store->minted(), machine.store->copy(), now());
+    machine.node->Written(*id, machine.store->effect.dots, machine.store->effect.copy, now());
     return *id;
   }
   std::optional<WriteOutcome> OutcomeOf(RequestId id) const {

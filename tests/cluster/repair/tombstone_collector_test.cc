@@ -11,6 +11,7 @@
 #include "cluster/wire/frame.h"
 #include "cluster/wire/message_codec.h"
 #include "storage/memory_engine.h"
+#include "tests/doubles/kept_replica.h"
 
 namespace cartwheel::cluster::tombstone_collector_test {
 namespace {
@@ -43,12 +44,12 @@ class TombstoneCollectorTest : public testing::Test {
  protected:
   struct Node {
     std::unique_ptr<storage::Engine> engine = storage::NewMemoryEngine();
-    LocalStore store;
+    KeptReplica store;
     Peers peers;
     TombstoneCollector collector;
 
     Node(size_t number, const Ring& ring)
-        : store(*LocalStore::Open(*engine, {.actor_seed = number + 1, .ownership = AllOwned()})),
+        : store(*KeptReplica::Open(*engine, {.actor_seed = number + 1, .ownership = AllOwned()})),
           peers(IdOf(number), ring.members(), {}),
           collector(store, ring, peers, IdOf(number),
                     {.tells_partitions = kPartitions,
@@ -67,9 +68,9 @@ class TombstoneCollectorTest : public testing::Test {
 
   // A change at one owner, copied to some of the others.
   void Make(size_t at, const Change& change, const std::vector<size_t>& to) {
-    LocalStore& store = nodes_[at]->store;
+    KeptReplica& store = nodes_[at]->store;
     store.Write(kRef, change, kNowMs);
-    const DotList dots = store.minted();
+    const DotList dots = store.effect.dots;
     ASSERT_TRUE(store.Commit());
     const OwnedContainer copy(**store.ReadContainer(kRef));
     for (const size_t other : to) {
@@ -200,7 +201,7 @@ TEST_F(TombstoneCollectorTest, WhoHearsOfMoreThanItMadeHasGoneBackInTime) {
   for (int i = 0; i < 3; ++i) Step();
   Make(0, Change::Put("v", kNoExpiry), {1, 2});
   const Partition partition = PartitionOf(SlotOf(kRef.key));
-  LocalStore& store = nodes_[0]->store;
+  KeptReplica& store = nodes_[0]->store;
   ASSERT_TRUE(store.IsComplete(partition));
   const ActorId actor = store.ActorOf(partition);
   const auto hear_of = [&](uint64_t number) {

@@ -16,9 +16,9 @@
 
 #include "cluster/record/owned_container.h"
 #include "cluster/record/small_collection.h"
-#include "cluster/replica/local_store.h"
 #include "storage/memory_engine.h"
 #include "tests/cluster/plain_collection.h"
+#include "tests/doubles/kept_replica.h"
 #include "tests/random.h"
 
 namespace cartwheel::cluster::collections_test {
@@ -37,8 +37,8 @@ class World {
       : random_(seed),
         type_(type),
         engine_(storage::NewMemoryEngine()),
-        store_(
-            *LocalStore::Open(*engine_, {.actor_seed = seed + 1, .ownership = OwnershipOf(alone)})),
+        store_(*KeptReplica::Open(*engine_,
+                                  {.actor_seed = seed + 1, .ownership = OwnershipOf(alone)})),
         plain_(type) {
     store_.pages().SetPageBytes(1 << 20);  // tests/server/core/slices_test.cc has pages
   }
@@ -68,9 +68,9 @@ class World {
   // One command that finds the items packed, as a command on one key does. Returns false if they
   // are not.
   bool RunPacked() {
-    const auto value = store_.Read(kKey, kNow, /*leaves_packed=*/true);
-    if (!value || !*value || store_.packed() == nullptr) return false;
-    SmallCollection collection(*store_.packed(), {.counts = !store_.is_alone()});
+    const auto value = store_.Load(kKey, kNow, store_.loaded, Items::kMayStayPacked);
+    if (!value || !*value || store_.loaded.packed() == nullptr) return false;
+    SmallCollection collection(*store_.loaded.packed(), {.counts = !store_.is_alone()});
     if (random_.Percent(30)) Compare(collection);
     ChangeBoth(collection);
     if (random_.Percent(30)) Compare(collection);
@@ -79,7 +79,8 @@ class World {
     if (!collection.has_changes()) return true;
     const Change change =
         collection.size() == 0 ? Change::Delete() : Change::Elements(collection.TakeChange());
-    store_.Write(kKey, change, kNow, nullptr, /*is_read=*/true);
+    store_.Replica::Write(kKey, {&change, 1}, {.now_ms = kNow, .is_loaded = true}, store_.loaded,
+                          store_.effect);
     if (random_.Percent(50)) store_.Commit().value();
     return true;
   }
@@ -95,7 +96,7 @@ class World {
   void Begin() {
     const auto value = store_.Read(kKey, kNow);
     live_ = value && value->has_value();
-    base_ = OwnedContainer(store_.container());
+    base_ = OwnedContainer(store_.loaded.container());
     view_ = base_.get();
     next_number_ = 1;
     change_.reset();
@@ -221,7 +222,7 @@ class World {
   Random random_;
   Type type_;
   std::unique_ptr<storage::Engine> engine_;
-  LocalStore store_;
+  KeptReplica store_;
   PlainCollection plain_;
   std::deque<std::string> kept_;
   OwnedContainer base_;

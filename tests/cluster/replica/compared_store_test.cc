@@ -9,9 +9,9 @@
 #include "cluster/base/slot.h"
 #include "cluster/record/owned_container.h"
 #include "cluster/record/shown_dots.h"
-#include "cluster/replica/local_store.h"
 #include "storage/memory_engine.h"
 #include "tests/doubles/faulty_engine.h"
+#include "tests/doubles/kept_replica.h"
 #include "tests/random.h"
 
 namespace cartwheel::cluster::compared_store_test {
@@ -40,7 +40,7 @@ class ComparedStore : public testing::Test {
 
   void SetUp() override { Open(); }
   void Open() {
-    store_.emplace(*LocalStore::Open(engine_, {.actor_seed = ++seed_, .ownership = AllOwned()}));
+    store_.emplace(*KeptReplica::Open(engine_, {.actor_seed = ++seed_, .ownership = AllOwned()}));
     for (Partition i = 0; i < kPartitions; ++i) store_->MarkComplete(i);
   }
   bool Commit() { return store_->Commit().has_value(); }
@@ -53,14 +53,14 @@ class ComparedStore : public testing::Test {
     const std::string key = Key(number);
     store_->Write({0, key}, Change::Delete(), now_ms_);
   }
-  static void BuildAll(LocalStore& store, size_t step = 1'000) {
+  static void BuildAll(KeptReplica& store, size_t step = 1'000) {
     for (size_t limit = step; !store.reader().BuildTree(At(), limit); limit = step) {
     }
   }
   void Build(size_t step = 1'000) { BuildAll(*store_, step); }
   // As it would be built now, in another store over the same records.
   uint64_t RootOfRecords() {
-    LocalStore fresh = *LocalStore::Open(engine_, {.actor_seed = 99, .ownership = AllOwned()});
+    KeptReplica fresh = *KeptReplica::Open(engine_, {.actor_seed = 99, .ownership = AllOwned()});
     BuildAll(fresh);
     return fresh.reader().TreeOf(At())->Root();
   }
@@ -71,7 +71,7 @@ class ComparedStore : public testing::Test {
   }
 
   storage::FaultyEngine engine_{storage::NewMemoryEngine()};
-  std::optional<LocalStore> store_;
+  std::optional<KeptReplica> store_;
   uint64_t seed_ = 0;
   int64_t now_ms_ = kNowMs;
   uint64_t eviction_state_ = 1;
@@ -116,7 +116,7 @@ TEST_F(ComparedStore, CopiesAndWhatIsForgottenAreFollowedToo) {
   const std::string key = Key(1);
   const OwnedContainer copy(**store_->ReadContainer({0, key}));
   storage::FaultyEngine other_engine(storage::NewMemoryEngine());
-  LocalStore other = *LocalStore::Open(other_engine, {.actor_seed = 50, .ownership = AllOwned()});
+  KeptReplica other = *KeptReplica::Open(other_engine, {.actor_seed = 50, .ownership = AllOwned()});
   BuildAll(other);
   ASSERT_TRUE(other.MergeCopy({0, key}, copy.get(), DotsShownBy(copy.get()), now_ms_));
   ASSERT_TRUE(other.Commit());
@@ -236,7 +236,7 @@ TEST_F(ComparedStore, WhatWasReceivedAndIsLostIsRestored) {
   EXPECT_FALSE(*store_->Read({0, key}, now_ms_));
   const DotList dots = DotsShownBy(copy.get());
   const auto joined =
-      store_->Reconcile({0, key}, copy.get(), dots, LocalStore::Gone::kIsRestored, now_ms_);
+      store_->Reconcile({0, key}, copy.get(), dots, Replica::Gone::kIsRestored, now_ms_);
   ASSERT_TRUE(joined);
   EXPECT_TRUE(joined->changed);
   EXPECT_TRUE(joined->restored);
@@ -251,7 +251,7 @@ TEST_F(ComparedStore, WhoRebuildsIsToldWhatWasRemovedAndForgotten) {
   engine_.Delete(storage::Keyspace::kData, StoreKey(1));
   ASSERT_TRUE(engine_.Commit().has_value());
   const auto told = store_->Reconcile({0, key}, copy.get(), DotsShownBy(copy.get()),
-                                      LocalStore::Gone::kWasRemoved, now_ms_);
+                                      Replica::Gone::kWasRemoved, now_ms_);
   ASSERT_TRUE(told);
   EXPECT_TRUE(told->changed);
   EXPECT_FALSE(told->restored);
@@ -270,7 +270,7 @@ TEST_F(ComparedStore, ADamagedRecordIsReplaced) {
   ASSERT_TRUE(engine_.Commit().has_value());
   ASSERT_FALSE(store_->Read({0, key}, now_ms_));
   ASSERT_TRUE(store_->Reconcile({0, key}, copy.get(), DotsShownBy(copy.get()),
-                                LocalStore::Gone::kIsRestored, now_ms_));
+                                Replica::Gone::kIsRestored, now_ms_));
   ASSERT_TRUE(store_->Read({0, key}, now_ms_));
   EXPECT_EQ((*store_->Read({0, key}, now_ms_))->bytes, "value");
 }
@@ -283,7 +283,7 @@ TEST_F(ComparedStore, WhatIsDeletedElsewhereIsDeletedHere) {
   deleted.versions.clear();
   const OwnedContainer copy(deleted);
   ASSERT_TRUE(
-      store_->Reconcile({0, key}, copy.get(), {}, LocalStore::Gone::kIsRestored, now_ms_)->changed);
+      store_->Reconcile({0, key}, copy.get(), {}, Replica::Gone::kIsRestored, now_ms_)->changed);
   EXPECT_FALSE(*store_->Read({0, key}, now_ms_));
 }
 

@@ -7,8 +7,8 @@
 #include <gtest/gtest.h>
 
 #include "cluster/record/store_key.h"
-#include "cluster/replica/local_store.h"
 #include "storage/memory_engine.h"
+#include "tests/doubles/kept_replica.h"
 
 namespace cartwheel::cluster::evictor_test {
 namespace {
@@ -61,7 +61,7 @@ class EvictorTest : public testing::Test {
   }
 
   std::unique_ptr<storage::Engine> engine_ = storage::NewMemoryEngine();
-  LocalStore store_ = *LocalStore::Open(*engine_, {});
+  KeptReplica store_ = *KeptReplica::Open(*engine_, {});
   uint64_t random_ = 1;
 };
 

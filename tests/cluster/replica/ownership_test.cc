@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "cluster/replica/local_store.h"
 #include "storage/memory_engine.h"
+#include "tests/doubles/kept_replica.h"
 
 namespace cartwheel::cluster::ownership_test {
 namespace {
@@ -38,8 +38,8 @@ TEST(Ownership, DamageIsFound) {
 // A process that opens the same store again and again.
 class OwnershipInStore : public testing::Test {
  protected:
-  LocalStore Open(const Ownership& ownership) {
-    auto store = LocalStore::Open(*engine_, {.actor_seed = ++seed_, .ownership = ownership});
+  KeptReplica Open(const Ownership& ownership) {
+    auto store = KeptReplica::Open(*engine_, {.actor_seed = ++seed_, .ownership = ownership});
     EXPECT_TRUE(store.has_value());
     return *std::move(store);
   }
@@ -50,10 +50,10 @@ class OwnershipInStore : public testing::Test {
 };
 
 TEST_F(OwnershipInStore, WhatComesToANodeRebuildsAndHasReceivedNothing) {
-  LocalStore store = Open(Of({own_}));
+  KeptReplica store = Open(Of({own_}));
   store.MarkComplete(own_);
   store.Write(kKey, Change::Put("1", kNoExpiry), kNow);
-  const Dot dot = store.minted().front();
+  const Dot dot = store.effect.dots.front();
   ASSERT_TRUE(store.Commit());
   EXPECT_TRUE(store.HasReceived(own_, dot));
   store.SetOwnership(Of({kOther}));
@@ -64,26 +64,26 @@ TEST_F(OwnershipInStore, WhatComesToANodeRebuildsAndHasReceivedNothing) {
 
 TEST_F(OwnershipInStore, WhatIsStoredOfItIsWhatTheNextStartFinds) {
   {
-    LocalStore store = Open(Of({own_}));
+    KeptReplica store = Open(Of({own_}));
     store.MarkComplete(own_);
     store.Write(kKey, Change::Put("1", kNoExpiry), kNow);
     ASSERT_TRUE(store.Commit());
   }
   {
-    const LocalStore store = Open(Of({own_}));
+    const KeptReplica store = Open(Of({own_}));
     EXPECT_TRUE(store.IsComplete(own_)) << "nothing has changed";
   }
   // The topology was stored, and the process ended before its vnodes were renewed.
-  LocalStore store = Open(Of({own_, kOther}));
+  KeptReplica store = Open(Of({own_, kOther}));
   EXPECT_TRUE(store.IsComplete(own_));
   EXPECT_FALSE(store.IsComplete(kOther));
   ASSERT_TRUE(store.Commit());
-  const LocalStore again = Open(Of({own_, kOther}));
+  const KeptReplica again = Open(Of({own_, kOther}));
   EXPECT_FALSE(again.IsComplete(kOther)) << "it still is not";
 }
 
 TEST_F(OwnershipInStore, WhatIsOnItsWayOnceMoreBeginsAnew) {
-  LocalStore store = Open(Of({own_}, {{own_, 5}}));
+  KeptReplica store = Open(Of({own_}, {{own_, 5}}));
   ASSERT_TRUE(store.Commit());
   store.MarkComplete(own_);
   store.SetOwnership(Of({own_}, {{own_, 5}}));
@@ -96,13 +96,13 @@ TEST_F(OwnershipInStore, WhatIsOnItsWayOnceMoreBeginsAnew) {
 
 TEST_F(OwnershipInStore, DamageOfItIsToldAndAllRebuild) {
   {
-    LocalStore store = Open(Of({own_}));
+    KeptReplica store = Open(Of({own_}));
     store.MarkComplete(own_);
     ASSERT_TRUE(store.Commit());
   }
   engine_->Put(storage::Keyspace::kMeta, kOwnershipKey, "nonsense");
   ASSERT_TRUE(engine_->Commit());
-  const LocalStore store = Open(Of({own_}));
+  const KeptReplica store = Open(Of({own_}));
   EXPECT_FALSE(store.IsComplete(own_));
   EXPECT_FALSE(store.damage().empty());
 }

@@ -6,8 +6,8 @@
 
 #include <gtest/gtest.h>
 
-#include "cluster/replica/local_store.h"
 #include "storage/memory_engine.h"
+#include "tests/doubles/kept_replica.h"
 
 namespace cartwheel::cluster::salvage_test {
 namespace {
@@ -24,9 +24,9 @@ class AfterHoles : public testing::Test {
   void Open(bool had_holes) {
     Ownership owner{.alone = false, .owned = {}};
     owner.owned.set();
-    store_ = LocalStore::Open(*engine_, {.actor_seed = had_holes ? 2U : 1U,
-                                         .may_have_lost_writes = had_holes,
-                                         .ownership = owner})
+    store_ = KeptReplica::Open(*engine_, {.actor_seed = had_holes ? 2U : 1U,
+                                          .may_have_lost_writes = had_holes,
+                                          .ownership = owner})
                  .value();
     store_->pages().SetPageBytes(64);
     ASSERT_TRUE(store_->Commit().has_value());
@@ -42,12 +42,12 @@ class AfterHoles : public testing::Test {
   }
 
   std::unique_ptr<storage::Engine> engine_ = storage::NewMemoryEngine();
-  std::optional<LocalStore> store_;
+  std::optional<KeptReplica> store_;
 };
 
 TEST_F(AfterHoles, ALostWriteIsNeitherReceivedNorCounted) {
   Write(Change::Put("value", kNoExpiry));
-  const Dot dot = store_->minted()[0];
+  const Dot dot = store_->effect.dots[0];
   LoseRecord();
   Open(true);
   Open(false);

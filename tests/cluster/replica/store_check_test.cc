@@ -5,8 +5,8 @@
 
 #include "cluster/record/identity.h"
 #include "cluster/record/store_key.h"
-#include "cluster/replica/local_store.h"
 #include "storage/memory_engine.h"
+#include "tests/doubles/kept_replica.h"
 
 namespace cartwheel::cluster::store_check_test {
 namespace {
@@ -21,7 +21,7 @@ constexpr int64_t kNow = 1'700'000'000'000;
 class StoreCheckTest : public testing::Test {
  protected:
   StoreCheckTest() {
-    auto store = *LocalStore::Open(*engine_, {});
+    auto store = *KeptReplica::Open(*engine_, {});
     for (int i = 0; i < 50; ++i) {
       const ExpireAt expire_at = i % 2 == 0 ? kNoExpiry : kNow + i;
       store.Write({static_cast<Database>(i % 3), "key" + std::to_string(i)},
@@ -122,7 +122,7 @@ TEST_F(StoreCheckTest, AStaleEntryAloneIsSoundButNamed) {
   std::string record = Get(Keyspace::kData, key);
   record.back() ^= 1;
   engine_->Put(Keyspace::kData, key, record);
-  auto store = *LocalStore::Open(*engine_, {});
+  auto store = *KeptReplica::Open(*engine_, {});
   store.Write({1, "key1"}, Change::Put("again", kNoExpiry), kNow);
   ASSERT_TRUE(store.Commit().has_value());
   const StoreCheck check = Check();

@@ -75,9 +75,9 @@ TEST(Admin, SaveTellsWhenTheFlushFails) {
             "(error) MISCONF the data directory failed and nothing was saved: data.mdb: no room");
   EXPECT_EQ(redis.Run("a", "LASTSAVE"), "(integer) 1700000000");
   EXPECT_EQ(redis.Run("a", "SHUTDOWN SAVE"), "(error) ERR Errors trying to SHUTDOWN. Check logs.");
-  EXPECT_FALSE(redis.server().may_stop());
+  EXPECT_FALSE(redis.server().parts().lifecycle.may_stop());
   redis.Exchange("a", "SHUTDOWN SAVE FORCE\r\n");
-  EXPECT_TRUE(redis.server().may_stop());
+  EXPECT_TRUE(redis.server().parts().lifecycle.may_stop());
 }
 
 TEST(Admin, OnlyShutdownSaveFlushes) {
@@ -85,7 +85,7 @@ TEST(Admin, OnlyShutdownSaveFlushes) {
        {std::pair{"SHUTDOWN", 0}, {"SHUTDOWN NOSAVE", 0}, {"SHUTDOWN SAVE", 1}}) {
     ServerTester redis{Config{}};
     redis.Exchange("a", std::string(line) + "\r\n");
-    EXPECT_TRUE(redis.server().may_stop()) << line;
+    EXPECT_TRUE(redis.server().parts().lifecycle.may_stop()) << line;
     EXPECT_EQ(redis.engine().flushes_waited_for, flushes) << line;
   }
 }
@@ -141,7 +141,7 @@ TEST(Admin, ShutdownAnswersNothing) {
   for (std::string_view line : {"SHUTDOWN", "SHUTDOWN NOSAVE", "shutdown save now force"}) {
     ServerTester redis;
     EXPECT_EQ(redis.Exchange("a", std::string(line) + "\r\n"), "");
-    EXPECT_TRUE(redis.server().may_stop());
+    EXPECT_TRUE(redis.server().parts().lifecycle.may_stop());
   }
 }
 
@@ -151,7 +151,7 @@ TEST(Admin, ShutdownRefusesWhatMakesNoSense) {
     EXPECT_EQ(redis.Run("a", line), "(error) ERR syntax error");
   }
   EXPECT_EQ(redis.Run("a", "SHUTDOWN ABORT"), "(error) ERR No shutdown in progress.");
-  EXPECT_FALSE(redis.server().may_stop());
+  EXPECT_FALSE(redis.server().parts().lifecycle.may_stop());
 }
 
 TEST(Admin, RoleIsAMasterWithoutReplicas) {
@@ -282,13 +282,13 @@ TEST(Config, GetAnswersPairs) {
 TEST(Config, SetTakesEffectOrNothingDoes) {
   ServerTester redis;
   EXPECT_EQ(redis.Run("a", "CONFIG SET timeout 7 slowlog-max-len 3"), "OK");
-  EXPECT_EQ(redis.server().config().timeout, 7);
-  EXPECT_EQ(redis.server().config().slowlog_max_len, 3U);
+  EXPECT_EQ(redis.server().parts().config.timeout, 7);
+  EXPECT_EQ(redis.server().parts().config.slowlog_max_len, 3U);
   EXPECT_EQ(redis.Run("a", "CONFIG SET timeout 8 nope 1"),
             "(error) ERR Unknown option or number of arguments for CONFIG SET - 'nope'");
   EXPECT_EQ(redis.Run("a", "CONFIG SET timeout 8 port"),
             "(error) ERR wrong number of arguments for 'config|set' command");
-  EXPECT_EQ(redis.server().config().timeout, 7);
+  EXPECT_EQ(redis.server().parts().config.timeout, 7);
 }
 
 TEST(Config, MoreClientsNeedMoreFilesThanTheSystemHas) {
@@ -297,8 +297,8 @@ TEST(Config, MoreClientsNeedMoreFilesThanTheSystemHas) {
               StartsWith("(error) ERR CONFIG SET failed (possibly related to argument "
                          "'maxclients') - The operating system is not able to handle the "
                          "specified number of clients, try with "));
-  EXPECT_EQ(redis.server().config().maxclients, 10000);
-  EXPECT_EQ(redis.server().config().timeout, 0);
+  EXPECT_EQ(redis.server().parts().config.maxclients, 10000);
+  EXPECT_EQ(redis.server().parts().config.timeout, 0);
 }
 
 TEST(Config, APasswordIsAskedOfNewClients) {
@@ -350,14 +350,14 @@ TEST(Config, ResetStatForgetsCounters) {
   redis.Run("a", "SET k v");
   redis.Run("a", "NOPE");
   EXPECT_EQ(redis.Run("a", "CONFIG RESETSTAT"), "OK");
-  const Statistics& statistics = redis.server().statistics();
+  const Statistics& statistics = redis.server().parts().telemetry.statistics();
   EXPECT_EQ(statistics.total_commands_processed, 1U);
   EXPECT_EQ(statistics.total_error_replies, 0U);
   EXPECT_TRUE(statistics.errors.empty());
   EXPECT_EQ(statistics.commands[IndexOf(*FindCommand("set"))].calls, 0U);
   redis.Advance(200'000);
-  EXPECT_GE(redis.server().ops_per_second(), 0);
-  EXPECT_LT(redis.server().ops_per_second(), 100);
+  EXPECT_GE(redis.server().parts().telemetry.ops_per_second(), 0);
+  EXPECT_LT(redis.server().parts().telemetry.ops_per_second(), 100);
 }
 
 }  // namespace

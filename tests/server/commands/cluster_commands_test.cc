@@ -30,7 +30,8 @@ class ClusterCommands : public testing::Test {
     for (size_t at = 0; at < 3; ++at) {
       for (size_t of = 0; of < 3; ++of) {
         if (at != of)
-          cluster_.at(at).server().LearnClientAddress(ClusterTester::IdOf(of), AddressOf(of));
+          cluster_.at(at).server().parts().member.LearnClientAddress(ClusterTester::IdOf(of),
+                                                                     AddressOf(of));
       }
     }
   }
@@ -68,7 +69,7 @@ class ClusterCommands : public testing::Test {
 
 TEST_F(ClusterCommands, EverySlotIsListedOnceWithItsFirstOwner) {
   const auto slots = SlotsAt(0);
-  const cluster::Ring& ring = cluster_.at(0).server().gateway()->node().ring();
+  const cluster::Ring& ring = cluster_.at(0).server().parts().member.gateway()->node().ring();
   for (size_t slot = 0; slot < kSlots; ++slot) {
     const auto partition = static_cast<cluster::Partition>(slot / cluster::kSlotsPerPartition);
     ASSERT_EQ(slots[slot], RedisNodeId(1, ring.OwnersOf(partition).front())) << slot;
@@ -151,7 +152,7 @@ on lost nodes: all copies of 0 partitions, some copies of 0 partitions
 }
 
 TEST_F(ClusterCommands, WhoHasNotToldItsAddressIsNotListed) {
-  cluster_.at(0).server().LearnClientAddress(ClusterTester::IdOf(1), {});
+  cluster_.at(0).server().parts().member.LearnClientAddress(ClusterTester::IdOf(1), {});
   EXPECT_EQ(Listed(0), (std::set<std::string>{IdOf(0), IdOf(2)}));
 }
 

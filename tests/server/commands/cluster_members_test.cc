@@ -22,7 +22,7 @@ constexpr int64_t kSecond = 1'000'000;
 
 // The id of a member as clients see it.
 std::string IdOf(MembershipTester& cluster, size_t node) {
-  const uint64_t id = cluster.at(0).server().gateway()->options().cluster_id;
+  const uint64_t id = cluster.at(0).server().parts().member.gateway()->options().cluster_id;
   return RedisNodeId(id, MembershipTester::IdOf(node));
 }
 
@@ -314,8 +314,8 @@ TEST(ClusterMoves, KeysAreReadAtEveryNodeWhileOneComesAndOneGoes) {
   Formed cluster(4, Formed::LastComesLate{});
   ASSERT_EQ(cluster.Run(1, "CLUSTER COMMIT"), "OK");
   ASSERT_TRUE(cluster.AllReadWhileItMoves({0, 1, 2, 3})) << cluster.Run(0, "CLUSTER PLAN");
-  EXPECT_GT(cluster.at(3).server().store().counts(0).keys, 0U);
-  EXPECT_LT(cluster.at(0).server().store().counts(0).keys, kKeys);
+  EXPECT_GT(cluster.at(3).server().parts().replica.counts(0).keys, 0U);
+  EXPECT_LT(cluster.at(0).server().parts().replica.counts(0).keys, kKeys);
 
   const std::string leaving = IdOf(cluster, 0);
   ASSERT_EQ(cluster.Run(2, "CLUSTER LEAVE " + leaving), "OK");
@@ -328,7 +328,7 @@ TEST(ClusterMoves, KeysAreReadAtEveryNodeWhileOneComesAndOneGoes) {
   EXPECT_THAT(cluster.Run(1, "CLUSTER NODES"), testing::Not(HasSubstr(leaving)));
   for (const size_t node : {1, 2, 3}) {
     EXPECT_TRUE(cluster.HasAllKeys(node));
-    EXPECT_EQ(cluster.at(node).server().store().counts(0).keys, kKeys) << "each has a copy";
+    EXPECT_EQ(cluster.at(node).server().parts().replica.counts(0).keys, kKeys) << "each has a copy";
   }
 }
 

@@ -133,10 +133,10 @@ TEST(Connection, ResetForgetsWhatTheClientSaid) {
   const Session& session = redis.session("a");
   EXPECT_EQ(session.protocol, resp::Protocol::kResp2);
   EXPECT_EQ(session.database, 0);
-  EXPECT_EQ(session.name, "");
+  EXPECT_EQ(session.settings.name, "");
   EXPECT_FALSE(session.authenticated);
-  EXPECT_FALSE(session.in_transaction);
-  EXPECT_TRUE(session.watched.empty());
+  EXPECT_FALSE(session.transaction.is_open);
+  EXPECT_TRUE(session.transaction.watched.empty());
   EXPECT_EQ(redis.Run("a", "GET k"), "(error) NOAUTH Authentication required.");
 }
 

@@ -231,7 +231,7 @@ TEST_F(DynShowTest, QuorumInATransactionQueuesTheCommandWithItsLevels) {
   EXPECT_EQ(Run("DYN.QUORUM W 3 SET k v"), "QUEUED");
   EXPECT_EQ(Run("GET k"), "QUEUED");
   EXPECT_EQ(Run("DYN.QUORUM DW 1"), "QUEUED");
-  const auto& queue = redis_.session("alice").queue;
+  const auto& queue = redis_.session("alice").transaction.queue;
   ASSERT_EQ(queue.size(), 3U);
   EXPECT_EQ(queue[0].command->name, "set");
   EXPECT_EQ(queue[0].levels, (cluster::Levels{.w = 3}));

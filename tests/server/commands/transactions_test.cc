@@ -90,7 +90,7 @@ TEST(Transactions, DiscardForgetsQueueErrorsAndWatches) {
   ServerTester redis;
   redis.Exchange("alice", "WATCH k\r\nMULTI\r\nSET k v\r\nNOSUCH\r\n");
   EXPECT_EQ(redis.Run("alice", "DISCARD"), "OK");
-  EXPECT_TRUE(redis.server().watches().empty());
+  EXPECT_TRUE(redis.server().parts().clients.watches().empty());
   EXPECT_EQ(redis.Exchange("alice", "MULTI\r\nPING\r\nEXEC\r\n"),
             "+OK\r\n+QUEUED\r\n*1\r\n+PONG\r\n");
   EXPECT_EQ(redis.Run("alice", "EXISTS k"), "(integer) 0");
@@ -109,7 +109,7 @@ TEST(Transactions, AClientThatLeavesTakesItsQueueAlong) {
   ServerTester redis;
   redis.Exchange("alice", "WATCH k\r\nMULTI\r\nSET k v\r\n");
   redis.Disconnect("alice");
-  EXPECT_TRUE(redis.server().watches().empty());
+  EXPECT_TRUE(redis.server().parts().clients.watches().empty());
   EXPECT_EQ(redis.Run("bob", "SET k w"), "OK");
 }
 
@@ -188,7 +188,7 @@ TEST(Watch, UnwatchForgets) {
   ServerTester redis;
   EXPECT_EQ(redis.Exchange("alice", "WATCH k l\r\nSET k v\r\nUNWATCH\r\nMULTI\r\nEXEC\r\n"),
             "+OK\r\n+OK\r\n+OK\r\n+OK\r\n*0\r\n");
-  EXPECT_TRUE(redis.server().watches().empty());
+  EXPECT_TRUE(redis.server().parts().clients.watches().empty());
 }
 
 TEST(Watch, IsOfTheDatabaseItWasGivenIn) {

@@ -24,7 +24,7 @@ class ClusterRepair : public testing::Test {
   void Lose(size_t node, const std::string& key) {
     std::string store_key;
     cluster::EncodeStoreKey({0, key}, store_key);
-    storage::Engine& engine = nodes_.at(node).server().store().engine();
+    storage::Engine& engine = nodes_.at(node).server().parts().replica.engine();
     engine.Delete(storage::Keyspace::kData, store_key);
   }
   // The reply comes late.
@@ -56,7 +56,8 @@ TEST_F(ClusterRepair, WhatOneLostIsFoundAndRestored) {
   EXPECT_THAT(Run(0, "CLUSTER VERIFY"), HasSubstr("hold the same"));
   EXPECT_THAT(nodes_.Run(2, "INFO antientropy"), HasSubstr("possible_silent_loss:3\\r"));
   EXPECT_THAT(nodes_.Run(0, "INFO antientropy"), HasSubstr("comparisons_asked_for:0\\r"));
-  const auto value = nodes_.at(2).server().store().Read({0, "key2"}, nodes_.at(2).now().unix_ms());
+  const auto value =
+      nodes_.at(2).server().parts().replica.Read({0, "key2"}, nodes_.at(2).now().unix_ms());
   EXPECT_TRUE(value && *value);
 }
 

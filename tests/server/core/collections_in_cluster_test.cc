@@ -1,5 +1,6 @@
 // What clients and operators see of collections in a cluster. tests/sim/item_world.h has the rules
 // of concurrent commands.
+#include <map>
 #include <string>
 
 #include <gmock/gmock.h>
@@ -34,8 +35,14 @@ class CollectionsInACluster : public testing::Test {
     return "no such field";
   }
   const cluster::Container& StoredAt(size_t owner) {
-    return *cluster_.at(nodes_[owner]).server().store().ReadContainer({0, "k"}).value();
+    return *cluster_.at(nodes_[owner])
+                .server()
+                .parts()
+                .replica.LoadContainer({0, "k"}, loaded_[owner])
+                .value();
   }
+
+  std::map<size_t, cluster::Loaded> loaded_;  // by owner
 
   ClusterTester cluster_{3};
   const std::vector<size_t> nodes_ = cluster_.NodesFor("k");

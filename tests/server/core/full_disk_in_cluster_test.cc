@@ -21,7 +21,7 @@ void MakeRoom(ClusterTester& cluster, size_t node) {
 
 std::string Stored(ClusterTester& cluster, size_t node, const std::string& key) {
   const auto value =
-      cluster.at(node).server().store().Read({0, key}, cluster.at(node).now().unix_ms());
+      cluster.at(node).server().parts().replica.Read({0, key}, cluster.at(node).now().unix_ms());
   return value && *value ? std::string((*value)->bytes) : "(none)";
 }
 
@@ -58,7 +58,8 @@ TEST(AFullDiskInCluster, ItIsHandedWhatItMissedOnceThereIsRoom) {
   ASSERT_EQ(cluster.Run(0, "SET k v"), "OK");
   cluster.Advance(3'000'000);
   EXPECT_EQ(Stored(cluster, 2, "k"), "(none)");
-  EXPECT_NE(cluster.at(2).server().commit_error(), "") << "INFO tells it as long as it is so";
+  EXPECT_NE(cluster.at(2).server().parts().upkeep.commit_error(), "")
+      << "INFO tells it as long as it is so";
   MakeRoom(cluster, 2);
   cluster.Advance(3'000'000);
   EXPECT_EQ(Stored(cluster, 2, "k"), "v");

@@ -50,7 +50,7 @@ TEST_F(Importing, FilesOfOtherVersionsLoadAndForeignTypesAreCounted) {
     EXPECT_EQ(Ask("DBSIZE"), "(integer) 5");
     EXPECT_EQ(Ask("ZSCORE zset a"), "\"1.5\"");
     EXPECT_EQ(Ask("EXPIRETIME string"), "(integer) 4102444800");
-    EXPECT_EQ(redis_.server().importer().status().counts.left_out.size(), foreign);
+    EXPECT_EQ(redis_.server().parts().transfers.importer.status().counts.left_out.size(), foreign);
   }
 }
 
@@ -89,7 +89,7 @@ TEST_F(Importing, AnUnfinishedTransactionAtTheEndIsLeftOut) {
 
 TEST_F(Importing, ASourceChangesNothingButKeys) {
   EXPECT_EQ(Import(Commands({"CONFIG SET requirepass x", "SHUTDOWN", "BLPOP k 0"})), "+OK\r\n");
-  EXPECT_EQ(redis_.server().config().requirepass, "");
+  EXPECT_EQ(redis_.server().parts().config.requirepass, "");
   EXPECT_THAT(Ask("INFO import"), HasSubstr("import_left_out_commands_shutdown:1"));
 }
 

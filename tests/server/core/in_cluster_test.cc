@@ -17,7 +17,7 @@ using testing::StartsWith;
 // What a node's own replica holds.
 std::string Stored(ClusterTester& cluster, size_t node, std::string_view key) {
   ServerTester& tester = cluster.at(node);
-  const auto value = tester.server().store().Read({0, key}, tester.now().unix_ms());
+  const auto value = tester.server().parts().replica.Read({0, key}, tester.now().unix_ms());
   return value && *value ? std::string((*value)->bytes) : "(none)";
 }
 
@@ -78,7 +78,9 @@ TEST(InCluster, SecondHopsAreCounted) {
   ClusterTester cluster(5);
   const std::vector<size_t> owner_first = cluster.NodesFor("k");
   EXPECT_EQ(cluster.Run(owner_first[0], "SET k v"), "OK");
-  const auto hops = [&](size_t node) { return cluster.at(node).server().gateway()->hops(); };
+  const auto hops = [&](size_t node) {
+    return cluster.at(node).server().parts().member.gateway()->hops();
+  };
   EXPECT_EQ(hops(owner_first[0]).coordinated_here, 1U);
   EXPECT_EQ(hops(owner_first[0]).passed_on, 0U);
   EXPECT_EQ(cluster.Run(owner_first[4], "GET k"), "\"v\"");
@@ -298,13 +300,14 @@ TEST(InCluster, WhatANodeMissedIsHandedToItWithoutARead) {
   EXPECT_EQ(Stored(cluster, 2, "k"), "v");
   EXPECT_EQ(Stored(cluster, 2, "other"), "w");
   for (size_t node = 0; node < 3; ++node) {
-    EXPECT_TRUE(cluster.at(node).server().gateway()->node().hints().waiting().empty());
+    EXPECT_TRUE(
+        cluster.at(node).server().parts().member.gateway()->node().hints().waiting().empty());
   }
 }
 
 TEST(InCluster, OthersStandInForOwnersThatAreAway) {
   ClusterTester cluster(5);
-  const auto& ring = cluster.at(0).server().gateway()->node().ring();
+  const auto& ring = cluster.at(0).server().parts().member.gateway()->node().ring();
   const auto owners = ring.OwnersOf(cluster::PartitionOf(cluster::SlotOf("k")));
   const size_t first = static_cast<size_t>(owners[0]) - 1;
   cluster.CutOff(static_cast<size_t>(owners[1]) - 1);
@@ -331,7 +334,9 @@ TEST(InCluster, BothSidesOfAPartitionTakeWritesWhenOneIsEnough) {
   cluster.HealAll();
   cluster.Advance(3'000'000);
   for (size_t node = 0; node < 3; ++node) {
-    const auto container = cluster.at(node).server().store().ReadContainer({0, "k"});
+    cluster::Loaded loaded;
+    const auto container =
+        cluster.at(node).server().parts().replica.LoadContainer({0, "k"}, loaded);
     ASSERT_TRUE(container.has_value());
     EXPECT_EQ((*container)->versions.size(), 2U) << "neither is lost";
     EXPECT_EQ(cluster.Run(node, "GET k"), "\"right\"") << "the later one is shown";
@@ -443,7 +448,7 @@ TEST(InCluster, ConflictsAreNotedWhereTheyAreRead) {
 
 TEST(InCluster, ANodeThatRebuildsReadsWhatItHasJustWritten) {
   ClusterTester cluster(3);
-  auto& store = cluster.at(0).server().store();
+  auto& store = cluster.at(0).server().parts().replica;
   const auto partition = cluster::PartitionOfKey("k");
   // A copy that knows more of its own writes than it does makes it another incarnation.
   cluster::Container ahead;
@@ -463,7 +468,7 @@ TEST(InCluster, AReadIsNotMixedWithAWriteThatBeganSince) {
   cluster.Run(0, "SET k old");
   const std::vector<size_t> nodes = cluster.NodesFor("k");
   for (const size_t node : {nodes[1], nodes[2]}) {
-    auto& store = cluster.at(node).server().store();
+    auto& store = cluster.at(node).server().parts().replica;
     const auto partition = cluster::PartitionOfKey("k");
     cluster::Container ahead;
     NoteDeletion(ahead, {store.ActorOf(partition), 1'000});

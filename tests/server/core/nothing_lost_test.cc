@@ -110,14 +110,15 @@ TEST_F(DamagedDisk, APageUnderAWrongHashDoesNotTakeTheRightOneWithIt) {
   storage::Engine& engine = At(0).engine();
   std::string store_key = StoreKeysOf(At(0), Keyspace::kData).back();
   const std::string page(*engine.Get(Keyspace::kData, store_key));
-  const size_t records = StoreKeysOf(At(0), Keyspace::kData).size();
+  const std::string items = Run(0, "LRANGE k 0 -1");
   engine.Delete(Keyspace::kData, store_key);
   store_key[4] ^= 1;
   engine.Put(Keyspace::kData, store_key, page);
   cluster_.Settle();
   Run(0, "LINDEX k -1");
   ExpectEverywhere("LLEN k", "(integer) 300");
-  EXPECT_EQ(StoreKeysOf(At(0), Keyspace::kData).size(), records);
+  ExpectEverywhere("LRANGE k 0 -1", items);
+  EXPECT_FALSE(engine.Get(Keyspace::kData, store_key));
 }
 
 TEST_F(DamagedDisk, ARecordUnderAWrongKeyIsNotTakenForADeletion) {
@@ -141,7 +142,7 @@ TEST_F(Borrowing, LeavesNothingAtTheNode) {
   EXPECT_EQ(Run(4, "COPY k " + own_), "(integer) 1");
   Run(4, "DEL " + own_);
   cluster_.Advance(kForgotten);
-  EXPECT_TRUE(At(4).server().store().IsEmpty());
+  EXPECT_TRUE(At(4).server().parts().replica.IsEmpty());
 }
 
 TEST_F(Borrowing, NoCommandFindsAKeyThatWasDeletedSince) {
@@ -162,16 +163,21 @@ TEST_F(Borrowing, NoCommandFindsAKeyThatWasDeletedSince) {
 // As release 0.2 left them. A start looks at the store as a change of the members does.
 TEST_F(Borrowing, RecordsThatStayedBehindGoAndBringNothingBack) {
   Run(0, "SET k secret");
-  cluster::LocalStore& store = At(4).server().store();
-  store.MergeCopy({0, "k"}, *At(0).server().store().ReadContainer({0, "k"}).value(), {}, 0).value();
+  cluster::Replica& store = At(4).server().parts().replica;
+  cluster::Loaded loaded;
+  store
+      .MergeCopy({0, "k"}, *At(0).server().parts().replica.LoadContainer({0, "k"}, loaded).value(),
+                 {}, 0)
+      .value();
   Run(0, "DEL k");
   cluster_.Advance(kForgotten);
-  cluster::Node& node = At(4).server().gateway()->node();
+  cluster::Node& node = At(4).server().parts().member.gateway()->node();
   node.SetRing(node.ring(), OwnershipOf(node.ring(), node.self()),
                {.unix_ms = At(4).now().unix_ms(), .monotonic_us = At(4).now().monotonic_us});
   EXPECT_EQ(Run(4, "COPY k " + own_), "(integer) 0");
   cluster_.Advance(kSecond);
-  for (size_t each = 0; each < 5; ++each) EXPECT_TRUE(At(each).server().store().IsEmpty()) << each;
+  for (size_t each = 0; each < 5; ++each)
+    EXPECT_TRUE(At(each).server().parts().replica.IsEmpty()) << each;
 }
 
 TEST_F(Borrowing, NoItemIsPoppedTwice) {
@@ -191,7 +197,7 @@ TEST_F(Borrowing, AWriteIsOwedToAnOwnerThatFailsAfterTheOthersHaveIt) {
   EXPECT_EQ(At(4).Take("client"), ":1\r\n");
   CutOff(1);
   cluster_.Advance(kSecond);
-  EXPECT_GT(At(4).server().store().RecordBytes({0, "k"}), 0U);
+  EXPECT_GT(At(4).server().parts().replica.RecordBytes({0, "k"}), 0U);
 }
 
 // ---- WATCH
@@ -256,9 +262,9 @@ class StandIns : public Nodes {
   StandIns() : Nodes(5) {}
 
   // Node 3 keeps a hint for node 2, of a value that all owners have deleted and forgotten.
-  void LeaveOldHint() {
+  void LeaveOldHint(const std::string& write = "SET k old") {
     CutOff(2);
-    Run(0, "SET k old", "writer");
+    Run(0, write, "writer");
     CutOff(3);
     for (const size_t node : {0, 1, 4}) Heal(2, node);
     cluster_.Advance(2 * kForgotten);
@@ -267,8 +273,8 @@ class StandIns : public Nodes {
     CutOff(2);
     for (const size_t node : {0, 1, 4}) Heal(3, node);
     cluster_.Advance(2 * kSecond);
-    ASSERT_GT(At(3).server().store().RecordBytes({0, "k"}), 0U);
-    ASSERT_EQ(At(0).server().store().RecordBytes({0, "k"}), 0U);
+    ASSERT_GT(At(3).server().parts().replica.RecordBytes({0, "k"}), 0U);
+    ASSERT_EQ(At(0).server().parts().replica.RecordBytes({0, "k"}), 0U);
   }
   // Node 0 misses the writes, and then reaches only node 4, which knows nothing of the key.
   void HealFirstLinkAfter(const std::vector<std::string>& writes) {
@@ -290,6 +296,18 @@ TEST_F(StandIns, AnOldHintIsNotCopiedByItsNodeNorByAnotherThatOwnsNothing) {
   const std::string destination = KeyNotAt("destination", 0, 1);
   cluster_.Stall(nodes_[1]);
   EXPECT_EQ(Run(4, "COPY k " + destination), "(integer) 0");
+  cluster_.Resume(nodes_[1]);
+  EXPECT_EQ(Run(3, "COPY k " + destination), "(integer) 0");
+}
+
+TEST_F(StandIns, AnOldHintOfALargeCollectionIsNotCopiedEither) {
+  std::string push = "RPUSH k";
+  for (int i = 0; i < 40; ++i) push += " " + std::string(100, 'x');
+  LeaveOldHint(push);
+  const std::string destination = KeyNotAt("destination", 0, 1);
+  cluster_.Stall(nodes_[1]);
+  EXPECT_EQ(Run(4, "COPY k " + destination), "(integer) 0");
+  EXPECT_EQ(Run(3, "COPY k " + destination), "(integer) 0");
   cluster_.Resume(nodes_[1]);
   EXPECT_EQ(Run(3, "COPY k " + destination), "(integer) 0");
 }
@@ -417,7 +435,8 @@ TEST_F(LargeRename, ThatIsRefusedHalfwayLeavesBothKeysAndInTheEndNoPages) {
   }
   Run(1, "DEL k {k}new");
   cluster_.Advance(90 * kSecond);
-  for (size_t node = 0; node < 3; ++node) EXPECT_TRUE(At(node).server().store().IsEmpty()) << node;
+  for (size_t node = 0; node < 3; ++node)
+    EXPECT_TRUE(At(node).server().parts().replica.IsEmpty()) << node;
 }
 
 TEST_F(LargeRename, WhoseNodeLosesItsDiskLeavesBothKeysAndCanBeRepeated) {
@@ -432,7 +451,8 @@ TEST_F(LargeRename, WhoseNodeLosesItsDiskLeavesBothKeysAndCanBeRepeated) {
   for (size_t node = 0; node < 3; ++node) EXPECT_EQ(Run(node, "SCARD k"), "(integer) 1000");
   Run(1, "DEL k");
   cluster_.Advance(240 * kSecond);
-  for (size_t node = 0; node < 3; ++node) EXPECT_TRUE(At(node).server().store().IsEmpty()) << node;
+  for (size_t node = 0; node < 3; ++node)
+    EXPECT_TRUE(At(node).server().parts().replica.IsEmpty()) << node;
 }
 
 TEST_F(LargeRename, IsNotCutShortByADeletionAtAnotherNode) {

@@ -19,7 +19,9 @@ class Redirect : public testing::Test {
   Redirect() {
     for (size_t at = 0; at < kNodes; ++at) {
       for (size_t of = 0; of < kNodes; ++of) {
-        if (at != of) cluster_.at(at).server().LearnClientAddress(ClusterTester::IdOf(of), At(of));
+        if (at != of)
+          cluster_.at(at).server().parts().member.LearnClientAddress(ClusterTester::IdOf(of),
+                                                                     At(of));
       }
     }
   }
@@ -71,9 +73,9 @@ TEST_F(Redirect, ALostOwnerIsNotNamed) {
 }
 
 TEST_F(Redirect, WhoHasNotToldItsAddressIsNotNamed) {
-  cluster_.at(0).server().LearnClientAddress(ClusterTester::IdOf(1), {});
+  cluster_.at(0).server().parts().member.LearnClientAddress(ClusterTester::IdOf(1), {});
   EXPECT_EQ(cluster_.Run(0, "GET " + elsewhere_), MovedTo(elsewhere_, 2));
-  cluster_.at(0).server().LearnClientAddress(ClusterTester::IdOf(2), {});
+  cluster_.at(0).server().parts().member.LearnClientAddress(ClusterTester::IdOf(2), {});
   EXPECT_EQ(cluster_.Run(0, "GET " + elsewhere_), "(nil)");
 }
 

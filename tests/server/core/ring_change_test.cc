@@ -30,7 +30,8 @@ class RingChange : public testing::Test {
  protected:
   void ChangeTo(const std::vector<size_t>& owners, size_t node) {
     const cluster::Topology topology = OwnedBy(owners);
-    nodes_.at(node).server().gateway()->SetTopology(&topology, nodes_.at(node).now());
+    nodes_.at(node).server().parts().member.gateway()->SetTopology(&topology,
+                                                                   nodes_.at(node).now());
   }
   void ChangeTo(const std::vector<size_t>& owners) {
     for (size_t i = 0; i < kNodes; ++i) ChangeTo(owners, i);
@@ -41,19 +42,19 @@ class RingChange : public testing::Test {
   // What the node itself has.
   std::string At(size_t node, std::string_view key) {
     const auto value =
-        nodes_.at(node).server().store().Read({0, key}, nodes_.at(node).now().unix_ms());
+        nodes_.at(node).server().parts().replica.Read({0, key}, nodes_.at(node).now().unix_ms());
     return value && *value ? std::string((*value)->bytes) : "(none)";
   }
   uint64_t Hints(size_t node) {
     uint64_t hints = 0;
     for (const auto& [target, waiting] :
-         nodes_.at(node).server().gateway()->node().hints().waiting()) {
+         nodes_.at(node).server().parts().member.gateway()->node().hints().waiting()) {
       hints += waiting.hints;
     }
     return hints;
   }
   size_t Rebuilding(size_t node) {
-    return nodes_.at(node).server().gateway()->node().RebuildingPartitions();
+    return nodes_.at(node).server().parts().member.gateway()->node().RebuildingPartitions();
   }
 
   ClusterTester nodes_{kNodes, {.n = 3, .r = 1, .w = 1}};

@@ -15,18 +15,21 @@ using testing::StartsWith;
 constexpr int64_t kSecondUs = 1'000'000;
 
 size_t VersionsAt(ClusterTester& cluster, size_t node, std::string_view key) {
-  const auto container = cluster.at(node).server().store().ReadContainer({0, key});
+  cluster::Loaded loaded;
+  const auto container = cluster.at(node).server().parts().replica.LoadContainer({0, key}, loaded);
   return container ? (*container)->versions.size() : 0;
 }
 
 bool HasRecord(ClusterTester& cluster, size_t node, std::string_view key) {
-  const auto container = cluster.at(node).server().store().ReadContainer({0, key});
+  cluster::Loaded loaded;
+  const auto container = cluster.at(node).server().parts().replica.LoadContainer({0, key}, loaded);
   return !container || !(*container)->context.empty();
 }
 
 uint64_t HintsAt(ClusterTester& cluster, size_t node) {
   uint64_t hints = 0;
-  for (const auto& [target, waiting] : cluster.at(node).server().store().hints().waiting()) {
+  for (const auto& [target, waiting] :
+       cluster.at(node).server().parts().replica.hints().waiting()) {
     hints += waiting.hints;
   }
   return hints;
@@ -306,10 +309,10 @@ TEST(Scenarios, ANodeWithAnEmptyDiskHidesNothing) {
   cluster.CutOff(2);
   ASSERT_EQ(cluster.Run(0, "SET k v"), "OK");
   cluster.LoseData(0);  // and with it the hint for the third
-  cluster.at(1).server().store().hints().Clear();
+  cluster.at(1).server().parts().replica.hints().Clear();
   cluster.HealAll();
   for (const size_t node : {0U, 2U, 1U}) EXPECT_EQ(cluster.Run(node, "GET k"), "\"v\"") << node;
-  EXPECT_GT(cluster.at(0).server().gateway()->node().RebuildingPartitions(), 0U);
+  EXPECT_GT(cluster.at(0).server().parts().member.gateway()->node().RebuildingPartitions(), 0U);
 }
 
 }  // namespace

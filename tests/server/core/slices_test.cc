@@ -80,7 +80,7 @@ TEST(Pages, AnswerLikeOneRecordAlsoInAScript) {
       };
       ASSERT_EQ(reply_of(paged), reply_of(whole)) << "seed " << seed << ": " << line;
     }
-    EXPECT_TRUE(paged.server().store().pages().has_any());
+    EXPECT_TRUE(paged.server().parts().replica.pages().has_any());
   }
 }
 
@@ -90,7 +90,7 @@ TEST(Pages, LeaveAHashItsOrderAsLongAsRedisKeepsIt) {
   const resp::Reply fields = redis.Send("client", "HKEYS k");
   for (size_t i = 0; i < 512; ++i) ASSERT_EQ(fields.elements.at(i).text, std::to_string(i));
   redis.Run("client", "HSET k one more");
-  EXPECT_TRUE(redis.server().store().pages().has_any());
+  EXPECT_TRUE(redis.server().parts().replica.pages().has_any());
 }
 
 // ---- work in slices
@@ -107,7 +107,7 @@ class Slices : public testing::Test {
     EXPECT_EQ(StoreKeysOf(redis_, Keyspace::kMeta, "sweep").size(), 0U);
     EXPECT_EQ(Run("DBSIZE"), "(integer) 0");
   }
-  void CloseCollections() { redis_.server().store().pages().OnCommit(false); }
+  void CloseCollections() { redis_.server().parts().replica.pages().OnCommit(false); }
 
   ServerTester redis_{WithPagesOf(64)};
 };
@@ -138,7 +138,7 @@ TEST_F(Slices, EachWayOfGoingLeavesNothing) {
 TEST_F(Slices, EvictionTakesAllPagesOfAKey) {
   const auto evicted = [&] {
     uint64_t random = 1;
-    return redis_.server().store().evictor().MakeRoom(
+    return redis_.server().parts().replica.evictor().MakeRoom(
         {.policy = cluster::EvictionPolicy::kAllKeysRandom}, 1, 1, random, 0);
   }();
   EXPECT_GT(evicted.at(0).bytes, 5000U);

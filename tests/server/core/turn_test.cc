@@ -41,7 +41,7 @@ TEST(Turn, NothingIsSentBeforeTheCommit) {
   redis.EndTurn();
   EXPECT_EQ(redis.Take("alice"), "+OK\r\n");
   EXPECT_EQ(redis.Take("bob"), "$1\r\nv\r\n");
-  EXPECT_EQ(redis.server().statistics().commits, 1U);
+  EXPECT_EQ(redis.server().parts().telemetry.statistics().commits, 1U);
 }
 
 TEST(Turn, AFullDiskTakesBackTheWriteAndWhatFollowsIt) {
@@ -154,7 +154,7 @@ TEST(Turn, NothingOfAFailedTurnIsKept) {
   EXPECT_EQ(redis.Exchange("alice", "DBSIZE\r\nMGET a b d e\r\nTTL b\r\n"),
             ":2\r\n*4\r\n$1\r\n1\r\n$1\r\n1\r\n$-1\r\n$-1\r\n:100\r\n");
   EXPECT_EQ(redis.Exchange("alice", "SELECT 1\r\nDBSIZE\r\n"), "+OK\r\n:1\r\n");
-  EXPECT_EQ(redis.server().store().counts(0).expires, 1U);
+  EXPECT_EQ(redis.server().parts().replica.counts(0).expires, 1U);
 }
 
 TEST(Turn, AFlushThatFailsIsNotAcknowledged) {
@@ -219,20 +219,20 @@ TEST(Turn, RemembersWhyTheLastCommitFailed) {
   ServerTester redis;
   Server& server = redis.server();
   redis.Run("alice", "SET k v");
-  const int64_t committed_at = server.last_commit_at().unix_us;
+  const int64_t committed_at = server.parts().upkeep.last_commit_at().unix_us;
   redis.Advance(1'000'000);
   redis.engine().FailCommits(Kind::kNoSpace, 2);
   redis.Exchange("alice", "SET k w\r\n");
   redis.Exchange("alice", "SET k w\r\nINCR n\r\n");
-  EXPECT_EQ(server.commit_error(), "injected fault: the commit failed");
-  EXPECT_EQ(server.last_commit_at().unix_us, committed_at);
-  EXPECT_EQ(server.statistics().commit_failures, 2U);
-  EXPECT_EQ(server.statistics().errors.at("MISCONF"), 3U);
+  EXPECT_EQ(server.parts().upkeep.commit_error(), "injected fault: the commit failed");
+  EXPECT_EQ(server.parts().upkeep.last_commit_at().unix_us, committed_at);
+  EXPECT_EQ(server.parts().telemetry.statistics().commit_failures, 2U);
+  EXPECT_EQ(server.parts().telemetry.statistics().errors.at("MISCONF"), 3U);
   redis.Run("alice", "GET k");
-  EXPECT_NE(server.commit_error(), "");
+  EXPECT_NE(server.parts().upkeep.commit_error(), "");
   redis.Run("alice", "SET k x");
-  EXPECT_EQ(server.commit_error(), "");
-  EXPECT_GT(server.last_commit_at().unix_us, committed_at);
+  EXPECT_EQ(server.parts().upkeep.commit_error(), "");
+  EXPECT_GT(server.parts().upkeep.last_commit_at().unix_us, committed_at);
 }
 
 }  // namespace

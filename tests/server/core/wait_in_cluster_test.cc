@@ -18,11 +18,12 @@ using testing::StartsWith;
 constexpr int64_t kSecondUs = 1'000'000;
 
 void ForgetHints(ClusterTester& cluster, size_t nodes) {
-  for (size_t node = 0; node < nodes; ++node) cluster.at(node).server().store().hints().Clear();
+  for (size_t node = 0; node < nodes; ++node)
+    cluster.at(node).server().parts().replica.hints().Clear();
 }
 
 size_t RequestsUnderWay(ClusterTester& cluster, size_t node) {
-  return cluster.at(node).server().gateway()->node().requests_under_way();
+  return cluster.at(node).server().parts().member.gateway()->node().requests_under_way();
 }
 
 std::string IdOf(ClusterTester& cluster, size_t node, std::string_view client) {
@@ -88,7 +89,7 @@ TEST(WaitInCluster, ACopyWithAStandInIsNone) {
   const auto nodes = cluster.NodesFor("k");
   cluster.CutOff(nodes[2]);
   EXPECT_EQ(cluster.Run(nodes[0], "SET k v"), "OK");
-  EXPECT_GT(cluster.at(nodes[3]).server().store().counts(0).keys, 0U) << "it stands in";
+  EXPECT_GT(cluster.at(nodes[3]).server().parts().replica.counts(0).keys, 0U) << "it stands in";
   EXPECT_EQ(cluster.Run(nodes[0], "WAIT 2 200"), "(integer) 1");
   EXPECT_EQ(cluster.Run(nodes[0], "WAIT 1 0"), "(integer) 1");
 }

@@ -112,8 +112,29 @@ TEST(WaitingInACluster, AClientFindsTheNextCoordinator) {
   cluster.Settle();
   cluster.CutOff(nodes[0]);
   EXPECT_EQ(cluster.Run(nodes[1], "RPUSH q a"), "(integer) 1");
-  cluster.Advance(KeyWaits::kLooksEveryUs + 10'000);
+  cluster.Advance(KeyWaits::kTellsEveryUs + 10'000);
   EXPECT_THAT(cluster.at(nodes[2]).Take("worker"), HasSubstr("a\r\n"));
+}
+
+TEST(WaitingInACluster, ABlockedClientCostsNoReadsWhileNothingChanges) {
+  ClusterTester cluster(3);
+  cluster.at(2).Receive("worker", "BLPOP q 0\r\n");
+  cluster.Advance(100'000);
+  const auto decisions = [&cluster] {
+    return cluster.at(cluster.NodesFor("q")[0])
+        .server()
+        .parts()
+        .member.gateway()
+        ->counts()
+        .decisions;
+  };
+  const uint64_t before = decisions();
+  EXPECT_GT(before, 0U);
+  cluster.Advance(2 * AwaitedKeys::kAsleepUs);
+  EXPECT_EQ(decisions(), before);
+  EXPECT_EQ(cluster.Run(0, "RPUSH q a"), "(integer) 1");
+  cluster.Advance(10'000);
+  EXPECT_THAT(cluster.at(2).Take("worker"), HasSubstr("a\r\n"));
 }
 
 TEST(WaitingInACluster, AClientLooksAtAllKeysHoweverShortItsTimeIs) {

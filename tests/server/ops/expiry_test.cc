@@ -24,7 +24,7 @@ void SetExpiring(ServerTester& redis, int count, std::string_view milliseconds) 
 // A server that has had its first Tick, so that the next one is 100 ms away.
 struct Expiry : testing::Test {
   Expiry() { redis.Advance(1); }
-  uint64_t stored() { return redis.server().store().counts(0).keys; }
+  uint64_t stored() { return redis.server().parts().replica.counts(0).keys; }
   ServerTester redis;
 };
 
@@ -60,7 +60,7 @@ TEST_F(Expiry, IsReclaimedSoonWithoutBeingAskedFor) {
   EXPECT_EQ(stored(), 10U);
   redis.Advance(250'000);
   EXPECT_EQ(stored(), 0U);
-  EXPECT_EQ(redis.server().statistics().expired_keys, 10U);
+  EXPECT_EQ(redis.server().parts().telemetry.statistics().expired_keys, 10U);
   EXPECT_EQ(redis.Run("alice", "DBSIZE"), "(integer) 0");
 }
 
@@ -72,7 +72,7 @@ TEST_F(Expiry, ReclaimsAThousandKeysATickUntilDone) {
   EXPECT_EQ(stored(), 500U);
   redis.Advance(10'000);
   EXPECT_EQ(stored(), 0U);
-  EXPECT_EQ(redis.server().statistics().expired_keys, 2'500U);
+  EXPECT_EQ(redis.server().parts().telemetry.statistics().expired_keys, 2'500U);
 }
 
 TEST_F(Expiry, AKeyWhoseExpiryMovedStays) {

@@ -21,7 +21,7 @@ class Starting : public testing::Test {
     cluster_.Settle();
   }
   cluster::NodeId Coordinator() {
-    return cluster_.at(gateway_).server().gateway()->node().CoordinatorOf({0, "k"});
+    return cluster_.at(gateway_).server().parts().member.gateway()->node().CoordinatorOf({0, "k"});
   }
 
   ClusterTester cluster_{5};
@@ -73,12 +73,12 @@ class Stopping : public testing::Test {
   }
   std::string Replies(size_t node) { return cluster_.at(node).Take("client"); }
   void Terminate() {
-    server().RequestShutdown("SIGTERM");
+    server().parts().lifecycle.RequestShutdown("SIGTERM");
     cluster_.Settle();
   }
   // The process ends in the first turn in which it may, as the shell has it.
   void EndProcess() {
-    ASSERT_TRUE(server().may_stop());
+    ASSERT_TRUE(server().parts().lifecycle.may_stop());
     cluster_.Freeze(stops_);
     cluster_.CutOff(stops_);
   }
@@ -91,7 +91,7 @@ class Stopping : public testing::Test {
 
 TEST_F(Stopping, AnIdleNodeStopsAfterOneRoundTrip) {
   Terminate();
-  EXPECT_TRUE(server().may_stop());
+  EXPECT_TRUE(server().parts().lifecycle.may_stop());
 }
 
 TEST_F(Stopping, AWriteOnItsWayToTheNodeIsAnsweredFirst) {
@@ -100,7 +100,7 @@ TEST_F(Stopping, AWriteOnItsWayToTheNodeIsAnsweredFirst) {
   const auto on_its_way = cluster_.at(gateway_).TakePeerOutput();
   Terminate();
   cluster_.Advance(20 * kMillisecond);
-  EXPECT_FALSE(server().may_stop());
+  EXPECT_FALSE(server().parts().lifecycle.may_stop());
   cluster_.Carry(gateway_, on_its_way);
   cluster_.Settle();
   EndProcess();
@@ -116,7 +116,7 @@ TEST_F(Stopping, PeersChooseOtherCoordinatorsBeforeTheLinkEnds) {
 
 TEST_F(Stopping, ANodeThatIsBackIsChosenAgain) {
   const auto decider = [&] {
-    return cluster_.at(gateway_).server().gateway()->node().DeciderOf({0, "k"});
+    return cluster_.at(gateway_).server().parts().member.gateway()->node().DeciderOf({0, "k"});
   };
   Terminate();
   EXPECT_EQ(decider(), ClusterTester::IdOf(nodes_[1]));
@@ -132,7 +132,7 @@ TEST_F(Stopping, OwnClientsGetTheRepliesOfWhatHasBegunAndNothingMoreBegins) {
   Send(stops_, "SET k begun");
   Terminate();
   Send(stops_, "SET k later");
-  EXPECT_FALSE(server().may_stop());
+  EXPECT_FALSE(server().parts().lifecycle.may_stop());
   cluster_.Resume(nodes_[1]);
   cluster_.Resume(nodes_[2]);
   EndProcess();
@@ -143,7 +143,8 @@ TEST_F(Stopping, OwnClientsGetTheRepliesOfWhatHasBegunAndNothingMoreBegins) {
 TEST_F(Stopping, ATransactionOverSeveralSlotsIsNotCutInTwo) {
   Send(stops_, "MULTI\r\nAPPEND a x\r\nAPPEND b x\r\nAPPEND a x\r\nEXEC");
   Terminate();
-  for (int i = 0; i < 100 && !server().may_stop(); ++i) cluster_.Advance(5 * kMillisecond);
+  for (int i = 0; i < 100 && !server().parts().lifecycle.may_stop(); ++i)
+    cluster_.Advance(5 * kMillisecond);
   EndProcess();
   EXPECT_THAT(Replies(stops_), HasSubstr("*3\r\n:1\r\n:1\r\n:2\r\n"));
 }
@@ -163,25 +164,25 @@ TEST_F(Stopping, OwnClientsThatWaitForEverDoNotHoldItUp) {
   Send(stops_, "BLPOP k 0");
   cluster_.Advance(100 * kMillisecond);
   Terminate();
-  EXPECT_TRUE(server().may_stop());
+  EXPECT_TRUE(server().parts().lifecycle.may_stop());
 }
 
 TEST_F(Stopping, APeerThatDoesNotAnswerHoldsItUpUntilItCountsAsSilent) {
   cluster_.Freeze(gateway_);
   Terminate();
-  EXPECT_FALSE(server().may_stop());
+  EXPECT_FALSE(server().parts().lifecycle.may_stop());
   cluster_.Advance(2'100 * kMillisecond);
-  EXPECT_TRUE(server().may_stop());
+  EXPECT_TRUE(server().parts().lifecycle.may_stop());
 }
 
 TEST_F(Stopping, APeerThatNeverReleasesItHoldsItUpForFiveSeconds) {
-  server().RequestShutdown("SIGTERM");
+  server().parts().lifecycle.RequestShutdown("SIGTERM");
   cluster_.at(stops_).EndTurn();
   cluster_.at(stops_).TakePeerOutput();
   cluster_.Advance(4'900 * kMillisecond);
-  EXPECT_FALSE(server().may_stop());
+  EXPECT_FALSE(server().parts().lifecycle.may_stop());
   cluster_.Advance(200 * kMillisecond);
-  EXPECT_TRUE(server().may_stop());
+  EXPECT_TRUE(server().parts().lifecycle.may_stop());
 }
 
 TEST_F(Stopping, APeerThatIsLinkedMeanwhileIsToldToo) {
@@ -189,7 +190,8 @@ TEST_F(Stopping, APeerThatIsLinkedMeanwhileIsToldToo) {
   cluster_.Stall(nodes_[3]);
   Terminate();
   cluster_.HealAll();
-  const cluster::Peers& peers = cluster_.at(gateway_).server().gateway()->node().peers();
+  const cluster::Peers& peers =
+      cluster_.at(gateway_).server().parts().member.gateway()->node().peers();
   EXPECT_EQ(peers.PhaseOf(ClusterTester::IdOf(stops_)), cluster::Peers::Phase::kStops);
 }
 
@@ -198,21 +200,23 @@ TEST_F(Stopping, APeerOfAnEarlierVersionIsNotWaitedFor) {
                   cluster::kCapabilities & ~cluster::kTakesPhases);
   cluster_.Freeze(gateway_);
   Terminate();
-  EXPECT_TRUE(server().may_stop());
+  EXPECT_TRUE(server().parts().lifecycle.may_stop());
 }
 
 TEST_F(Stopping, AllNodesCanStopAtOnce) {
   Send(gateway_, "SET k v");
-  for (const size_t node : nodes_) cluster_.at(node).server().RequestShutdown("SIGTERM");
+  for (const size_t node : nodes_)
+    cluster_.at(node).server().parts().lifecycle.RequestShutdown("SIGTERM");
   cluster_.Settle();
-  for (const size_t node : nodes_) EXPECT_TRUE(cluster_.at(node).server().may_stop()) << node;
+  for (const size_t node : nodes_)
+    EXPECT_TRUE(cluster_.at(node).server().parts().lifecycle.may_stop()) << node;
   EXPECT_EQ(Replies(gateway_), "+OK\r\n");
 }
 
 TEST_F(Stopping, ShutdownNowDoesNotWait) {
   cluster_.Freeze(gateway_);
   Send(stops_, "SHUTDOWN NOW");
-  EXPECT_TRUE(server().may_stop());
+  EXPECT_TRUE(server().parts().lifecycle.may_stop());
 }
 
 }  // namespace

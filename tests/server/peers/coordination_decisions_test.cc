@@ -24,7 +24,7 @@ class Decisions : public testing::Test {
     nodes_.Advance(2'000'000);
   }
   uint64_t CountAt(size_t node, uint64_t Coordination::Counts::* count) {
-    return nodes_.at(node).server().gateway()->counts().*count;
+    return nodes_.at(node).server().parts().member.gateway()->counts().*count;
   }
 
   ClusterTester nodes_{4};
@@ -89,7 +89,7 @@ TEST_P(DecisionRule, ADeciderResignsWhenARepairBringsALaterTerm) {
   EXPECT_EQ(nodes_.Run(third_, "SET k b XX"), "OK");
   HealAndWait();
   const cluster::Term held =
-      nodes_.at(first_).server().store().promises().held(cluster::PartitionOfKey("k"));
+      nodes_.at(first_).server().parts().replica.promises().held(cluster::PartitionOfKey("k"));
   EXPECT_EQ(held != cluster::kNoTerm, GetParam());
 }
 

@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/data/stored_items.h"
+#include "server/execute/stored_items.h"
 #include "tests/server/cluster_tester.h"
 #include "tests/server/large_collections.h"
 
@@ -26,17 +26,18 @@ class LargeInACluster : public testing::Test {
   }
   ServerTester& At(size_t owner) { return cluster_.at(nodes_[owner]); }
   uint64_t StoredAt(size_t owner, std::string_view key = "k") {
-    cluster::LocalStore& store = At(owner).server().store();
-    const auto value = store.Read({0, key}, 0).value();
-    return value ? CountItems(store, value->type) : 0;
+    cluster::Replica& store = At(owner).server().parts().replica;
+    cluster::Loaded loaded;
+    const auto value = store.Load({0, key}, 0, loaded).value();
+    return value ? CountItems(store, loaded, value->type) : 0;
   }
   void DropHints() {
-    for (size_t owner = 0; owner < 3; ++owner) At(owner).server().store().hints().Clear();
+    for (size_t owner = 0; owner < 3; ++owner) At(owner).server().parts().replica.hints().Clear();
   }
   void ExpectNothingLeft() {
     cluster_.Advance(25 * kSecond);
     for (size_t node = 0; node < nodes_.size(); ++node)
-      EXPECT_TRUE(At(node).server().store().IsEmpty()) << node;
+      EXPECT_TRUE(At(node).server().parts().replica.IsEmpty()) << node;
   }
 
   ClusterTester cluster_;
@@ -142,10 +143,13 @@ TEST_F(LargeInACluster, DynCommandsShowItemsAndTakeNoContext) {
 // As a script does that was paused meanwhile.
 TEST_F(LargeInACluster, ALateDeletionLeavesWhatHasComeSinceItsDecision) {
   Run("SADD k seen");
-  cluster::LocalStore& store = At(0).server().store();
-  const cluster::Seen seen = cluster::SeenOf(*store.ReadContainer({0, "k"}).value());
+  cluster::Replica& store = At(0).server().parts().replica;
+  cluster::Loaded loaded;
+  const cluster::Seen seen = cluster::SeenOf(*store.LoadContainer({0, "k"}, loaded).value());
   Run("SADD k" + NumberedItems(0, 500));
-  store.Write({0, "k"}, cluster::Change::Delete(), 0, &seen);
+  const cluster::Change deletion = cluster::Change::Delete();
+  cluster::Effect effect;
+  store.Write({0, "k"}, {&deletion, 1}, {.seen = &seen}, loaded, effect);
   EXPECT_EQ(Run("SCARD k"), "(integer) 500");
 }
 
@@ -195,7 +199,9 @@ class Deltas : public LargeInACluster {
     At(0).Take("client");
     return said.at(ClusterTester::IdOf(nodes_[1])).size();
   }
-  uint64_t Refused() { return At(1).server().gateway()->node().statistics().deltas_refused; }
+  uint64_t Refused() {
+    return At(1).server().parts().member.gateway()->node().statistics().deltas_refused;
+  }
 };
 
 TEST_F(Deltas, OfAnItemOrALongStringAreSmall) {  // P39

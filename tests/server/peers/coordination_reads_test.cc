@@ -25,7 +25,7 @@ class LoneRead : public testing::Test {
     return nodes_.at(first_).now().monotonic_us - began_us;
   }
   uint64_t CountAt(size_t node, uint64_t Coordination::Counts::* count) {
-    return nodes_.at(node).server().gateway()->counts().*count;
+    return nodes_.at(node).server().parts().member.gateway()->counts().*count;
   }
 
   ClusterTester nodes_{4};

@@ -111,15 +111,15 @@ TEST(KeyspaceInCluster, WhatWasFlushedWhileANodeWasAwayDoesNotComeBackWithIt) {
   for (size_t node = 0; node < 5; ++node) {
     EXPECT_EQ(Keys(cluster, node), std::vector<std::string>{"new"}) << node;
   }
-  EXPECT_EQ(cluster.at(4).server().store().counts(0).keys,
-            cluster.at(4).server().store().Read({0, "new"}, 0)->has_value() ? 1U : 0U);
+  EXPECT_EQ(cluster.at(4).server().parts().replica.counts(0).keys,
+            cluster.at(4).server().parts().replica.Read({0, "new"}, 0)->has_value() ? 1U : 0U);
 }
 
 TEST(KeyspaceInCluster, AFlushFindsWhatItsOwnNodeMissed) {
   ClusterTester cluster(3);
   cluster.CutOff(0);
   cluster.Run(1, "SET missed v");
-  cluster.at(1).server().store().hints().Clear();
+  cluster.at(1).server().parts().replica.hints().Clear();
   cluster.HealAll();
   EXPECT_EQ(cluster.Run(0, "FLUSHALL"), "OK");
   for (size_t node = 0; node < 3; ++node) EXPECT_EQ(cluster.Run(node, "GET missed"), "(nil)");
@@ -131,7 +131,7 @@ TEST(KeyspaceInCluster, KeysOnWhichReplicasDifferAreRead) {
   cluster.CutOff(2);
   cluster.Run(0, "DEL goes");
   cluster.Run(0, "SET comes v");
-  cluster.at(0).server().store().hints().Clear();
+  cluster.at(0).server().parts().replica.hints().Clear();
   cluster.HealAll();
   const std::vector<std::string> now = {"comes", "stays"};
   EXPECT_EQ(Keys(cluster, 2), now);

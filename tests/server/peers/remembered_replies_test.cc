@@ -14,17 +14,17 @@ TEST(RememberedReplies, WhatWasDoneIsNotDoneAgainAndItsReplyIsThere) {
   EXPECT_EQ(replies.Find(kFirst), nullptr);
   const std::vector<cluster::WriteRange> writes = {
       {.partition = 3, .actor = cluster::ActorId{4}, .first = 5, .last = 6}};
-  replies.Finish(kFirst, "+OK\r\n", writes);
+  replies.Finish(kFirst, OkReply(), writes);
   EXPECT_FALSE(replies.Begin(kFirst));
   ASSERT_NE(replies.Find(kFirst), nullptr);
-  EXPECT_EQ(replies.Find(kFirst)->reply, "+OK\r\n");
+  EXPECT_EQ(replies.Find(kFirst)->reply.bytes, "+OK\r\n");
   EXPECT_EQ(replies.Find(kFirst)->writes, writes);
 }
 
 TEST(RememberedReplies, ALongReplyIsNotKeptButWhatItAnsweredIsDone) {
   RememberedReplies replies;
   EXPECT_TRUE(replies.Begin(kFirst));
-  replies.Finish(kFirst, std::string(RememberedReplies::kLongestReply + 1, 'x'), {});
+  replies.Finish(kFirst, {.bytes = std::string(RememberedReplies::kLongestReply + 1, 'x')}, {});
   EXPECT_FALSE(replies.Begin(kFirst));
   EXPECT_EQ(replies.Find(kFirst), nullptr);
 }

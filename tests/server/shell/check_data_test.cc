@@ -9,8 +9,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cluster/replica/local_store.h"
 #include "storage/durable_engine.h"
+#include "tests/doubles/kept_replica.h"
 #include "tests/storage/storage_testing.h"
 
 namespace cartwheel::server::check_data_test {
@@ -28,27 +28,27 @@ std::string ReadAll(const std::filesystem::path& path) {
 
 class CheckDataTest : public testing::Test {
  protected:
-  using Writes = std::function<void(cluster::LocalStore&)>;
+  using Writes = std::function<void(cluster::KeptReplica&)>;
 
   // One commit of `writes` in a new or old store, flushed to the data file or left in the log.
   void Commit(bool flush, const Writes& writes) {
     auto engine = *storage::OpenDurableEngine(data_, {});
-    auto store = *cluster::LocalStore::Open(*engine, {});
+    auto store = *cluster::KeptReplica::Open(*engine, {});
     writes(store);
     ASSERT_TRUE(store.Commit().has_value());
     if (!flush) return;
     ASSERT_TRUE(engine->Flush().has_value());
   }
-  static void Put(cluster::LocalStore& store, const std::string& key, const std::string& value) {
+  static void Put(cluster::KeptReplica& store, const std::string& key, const std::string& value) {
     store.Write({0, key}, cluster::Change::Put(value, cluster::kNoExpiry), kNow);
   }
   // A store with 100 keys in the data file and 20 in the log, some of them the same.
   void MakeStore() {
-    Commit(true, [](cluster::LocalStore& store) {
+    Commit(true, [](cluster::KeptReplica& store) {
       for (int i = 0; i < 100; ++i) Put(store, "key" + std::to_string(i), "flushed value");
       store.Write({3, "expires"}, cluster::Change::Put("value", kNow + 1000), kNow);
     });
-    Commit(false, [](cluster::LocalStore& store) {
+    Commit(false, [](cluster::KeptReplica& store) {
       for (int i = 90; i < 110; ++i) Put(store, "key" + std::to_string(i), "logged value");
       store.Write({0, "key0"}, cluster::Change::Delete(), kNow);
     });
@@ -90,7 +90,7 @@ TEST_F(CheckDataTest, FindsASoundStoreSoundAndChangesNothing) {
 }
 
 TEST_F(CheckDataTest, AnEmptyStoreIsSound) {
-  Commit(false, [](cluster::LocalStore&) {});
+  Commit(false, [](cluster::KeptReplica&) {});
   EXPECT_EQ(CheckData(data_).exit_code, 0) << CheckData(data_).text;
 }
 
@@ -107,7 +107,7 @@ TEST_F(CheckDataTest, NamesADamagedRecordOfTheDataFile) {
 TEST_F(CheckDataTest, SaysWhereTheLogIsDamaged) {
   MakeStore();
   // Only what a later record calls durable is damage and no torn tail.
-  Commit(false, [](cluster::LocalStore& store) { Put(store, "later", "value"); });
+  Commit(false, [](cluster::KeptReplica& store) { Put(store, "later", "value"); });
   const std::string segment = FileWith("log-", "logged value");
   Overwrite(segment, "logged value", "logged xalue");
   const DataReport report = CheckData(data_);

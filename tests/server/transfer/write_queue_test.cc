@@ -63,7 +63,7 @@ class WriteGroups : public testing::Test {
   }
   // The requests that leave now, separated by commas.
   std::string Requests() {
-    ReplyQueue requests;
+    IncomingReplies requests;
     requests.Feed(queue_.TakeRequests(0));
     std::vector<std::string> lines;
     while (const auto request = requests.Next())

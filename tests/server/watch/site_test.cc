@@ -18,7 +18,7 @@ using ::testing::StartsWith;
 class Site : public ::testing::Test {
  protected:
   std::string Answer(const std::string& bytes) {
-    return AnswerHttp(redis_.server(), work_, peer_, bytes, redis_.now()).value_or("waits");
+    return AnswerHttp(redis_.server().parts(), work_, peer_, bytes, redis_.now()).value_or("waits");
   }
   std::string Get(const std::string& path, std::string_view login = "") {
     const std::string field =
@@ -28,8 +28,8 @@ class Site : public ::testing::Test {
   std::string Ask(std::string_view line) { return redis_.Run("client", line); }
 
   ServerTester redis_;
-  LongWork work_{redis_.server()};
-  Peer peer_{.address = "127.0.0.1:0", .local_address = "", .loopback = true};
+  LongWork work_{redis_.server().parts()};
+  Endpoint peer_{.address = "127.0.0.1:0", .local_address = "", .loopback = true};
   std::string host_ = "localhost:9121";
 };
 

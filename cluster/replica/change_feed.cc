@@ -1,0 +1,33 @@
+#include "cluster/replica/change_feed.h"
+
+#include <utility>
+
+namespace cartwheel::cluster {
+namespace {
+
+// A turn reuses the memory of so many events, with keys up to this size: 4 MiB at most.
+constexpr size_t kKeptEvents = 4096;
+constexpr size_t kKeptKeyBytes = 1024;
+
+}  // namespace
+
+void ChangeFeed::Note(const KeyRef& ref, Cause cause) {
+  if (open_.size == open_.events.size()) open_.events.emplace_back();
+  KeyEvent& event = open_.events[open_.size++];
+  event.cause = cause;
+  event.database = ref.database;
+  event.key.clear();
+  event.key.append(ref.key);
+  open_.has_long_key |= ref.key.size() > kKeptKeyBytes;
+}
+
+std::span<const KeyEvent> ChangeFeed::EndTurn() {
+  std::swap(open_, ended_);
+  open_.first = ended_.first + ended_.size;
+  open_.size = 0;
+  if (std::exchange(open_.has_long_key, false) || open_.events.size() > kKeptEvents)
+    std::vector<KeyEvent>().swap(open_.events);
+  return std::span(ended_.events).first(ended_.size);
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,347 @@
+#include "cluster/replica/key_writer.h"
+
+#include <utility>
+
+#include "cluster/record/container_codec.h"
+#include "cluster/record/pages.h"
+#include "cluster/record/shown_dots.h"
+#include "cluster/wire/message_codec.h"
+#include "storage/mutation.h"
+#include "storage/patch.h"
+
+namespace cartwheel::cluster {
+
+KeyWriter::KeyWriter(PageStore& pages, ItemWriter& items, HybridClock& clock, StoredRecord& record,
+                     const WriteOptions& options, Effect& effect)
+    : pages_(pages),
+      records_(pages.records()),
+      items_(items),
+      clock_(clock),
+      record_(record),
+      options_(options),
+      effect_(effect) {
+  effect.is_visible = false;
+  effect.dots.clear();
+  effect.replaced.clear();
+  effect.copy.clear();
+  effect.delta.clear();
+}
+
+void KeyWriter::Make(const Change& change, const Before& before) {
+  using Kind = Change::Kind;
+  const bool follows = !effect_.dots.empty();
+  items_.Begin(follows);
+  wrote_root_ &= follows;
+  is_as_read_ = before.is_as_read;
+  if (change.kind() == Kind::kExpire && !before.type) return;
+  effect_.delta.clear();
+  if (before.is_damaged) pages_.Adopt(record_);
+  if (change.kind() == Kind::kElements && change.elements().is_unseen()) {
+    WriteDraft(change.elements());
+  } else {
+    const Seen* const seen = options_.seen;
+    const bool is_paged =
+        record_.container.paging || (seen != nullptr && seen->in_pages && !is_alone());
+    is_paged ? WritePaged(change, before.type) : WriteRecord(change, before.type);
+    const bool leaves_nothing =
+        change.kind() == Kind::kDelete ||
+        (change.kind() == Kind::kPut && IsExpired(change.expire_at(), options_.now_ms));
+    effect_.is_visible |= before.type || before.is_damaged || !leaves_nothing;
+  }
+  if (follows) effect_.delta.clear();
+  for (const Dot dot : minted()) effect_.dots.push_back(dot);
+  if (is_alone()) return;
+  effect_.seen = SeenOf(record_.container);
+  if (effect_.seen.in_pages && !minted().empty()) effect_.seen.in_pages = minted().back();
+}
+
+// ---- the record of the key
+
+void KeyWriter::WriteRecord(const Change& change, std::optional<Type> shown) {
+  const Seen* const seen = options_.seen;
+  wrote_root_ = true;
+  std::optional<Version> replaced;
+  switch (change.kind()) {
+    case Change::Kind::kPut:
+      if (change.bytes().size() > 4 * pages_.page_bytes() && record_.container.versions.size() == 1)
+        replaced = record_.container.versions[0];
+      Supersede(seen);
+      PutValue(change);
+      break;
+    case Change::Kind::kExpire:
+      if (record_.bytes > 4 * pages_.page_bytes() && record_.container.versions.size() == 1)
+        replaced = record_.container.versions[0];
+      shown == Type::kString ? MoveExpiryOfWinner(change.expire_at())
+                             : MoveExpiryOfCollection(change.expire_at());
+      break;
+    case Change::Kind::kAdd:
+      if (!shown) Supersede(nullptr);
+      Increment(record_.container, Mint(), change.delta());
+      break;
+    case Change::Kind::kDelete: return Delete();
+    case Change::Kind::kElements: return ChangeElements(change.elements());
+    case Change::Kind::kNone: return;
+  }
+  if (options_.decision.number != 0) CarryOver();
+  Copy();
+  if (replaced && !is_alone()) MakeDelta(*replaced);
+  records_.Save(record_, options_.now_ms);
+}
+
+void KeyWriter::Delete() {
+  const Seen* const seen = options_.seen;
+  Container& container = record_.container;
+  const bool in_vain = record_.state != StoredRecord::State::kDamaged && container.IsDeleted() &&
+                       (seen == nullptr || container.context.Includes(seen->context));
+  if (in_vain && !is_alone()) return;
+  const bool is_of_string = !container.versions.empty();
+  Supersede(seen);
+  if (container.IsDeleted() && is_alone()) return pages_.EraseRecord(record_);
+  if (minted().empty() || container.paging) NoteDeletion(container, Mint());
+  if (is_of_string) NoteDecision(container, decision());
+  Copy();
+  records_.Save(record_, options_.now_ms);
+}
+
+// The dot of a write to the record.
+Dot KeyWriter::Mint() {
+  if (records_.vnodes().IsBehind(record_.partition(), record_.container.context))
+    records_.RotateAll();
+  return items_.Mint(record_.partition());
+}
+
+// The removal of items has a dot of its own: a cut may part them from what replaces them.
+void KeyWriter::Supersede(const Seen* seen) {
+  Container& container = record_.container;
+  const bool had_items = container.HoldsCollection() && !container.paging;
+  if (seen == nullptr || IsPlanted(Mutation::kSupersedesUnseen)) {
+    DiscardAll(container);
+  } else {
+    Discard(container, *seen);
+  }
+  if (had_items && !is_alone() && !IsPlanted(Mutation::kSharesRemovalDots))
+    NoteDeletion(container, Mint());
+}
+
+void KeyWriter::PutValue(const Change& change) {
+  const Dot dot = Mint();
+  const DecisionNumber number = decision();
+  if (number != 0) NoteDecision(record_.container, number);
+  Put(record_.container, {.dot = dot,
+                          .value_dot = number == 0 ? dot : Dot{kDeciders, number},
+                          .hlc = TimeOfWrite(),
+                          .type = change.type(),
+                          .expire_at = change.expire_at(),
+                          .bytes = change.bytes()});
+}
+
+// A write that supersedes the winner alone, and keeps its value under the value's own name: so it
+// cannot undo a concurrent write of a value.
+void KeyWriter::MoveExpiryOfWinner(ExpireAt expire_at) {
+  Container& container = record_.container;
+  const Dot dot = Mint();
+  Version moved;
+  if (const Version* winner = Winner(container, options_.now_ms); winner != nullptr) {
+    moved = *winner;
+    container.versions.erase(container.versions.begin() + (winner - container.versions.data()));
+  } else {  // it was only ever counted: the expiry needs a value to stand on
+    moved.value_dot = dot;
+    moved.hlc = TimeOfWrite();
+    moved.bytes = "0";
+  }
+  moved.dot = dot;
+  moved.expire_at = expire_at;
+  Put(container, moved);
+}
+
+// PERSIST leaves an expiry too, which wins over others that it has not seen.
+void KeyWriter::MoveExpiryOfCollection(ExpireAt expire_at) {
+  Container& container = record_.container;
+  EraseElements(container.elements, [](const Element& each) { return each.type == Type::kExpiry; });
+  const Dot dot = Mint();
+  if (expire_at == kNoExpiry && is_alone()) return NoteDeletion(container, dot);
+  const ItemOrder order =
+      expire_at == kNoExpiry ? kNeverExpires : static_cast<ItemOrder>(expire_at);
+  Put(container, {.dot = dot, .hlc = {}, .type = Type::kExpiry, .order = order});
+}
+
+void KeyWriter::ChangeElements(const ElementsChange& change) {
+  const Seen* const seen = options_.seen;
+  Container& container = record_.container;
+  if (change.replaces) {
+    const bool had_string = !container.versions.empty() || container.counter.IsLive();
+    Supersede(seen);
+    if (had_string && minted().empty()) NoteDeletion(container, Mint());
+  }
+  if (records_.vnodes().IsBehind(record_.partition(), container.context)) records_.RotateAll();
+  items_.Change(record_, change, TimeOfWrite(), is_as_read_);
+  if (change.expire_at != kNoExpiry) MoveExpiryOfCollection(change.expire_at);
+  if (seen != nullptr) NoteSiblings(container);  // of items that came since
+  if (pages_.NeedsPages(record_)) {
+    items_.Split(record_);
+    return CopyPaged(nullptr);
+  }
+  Copy();
+  if (!is_alone()) MakeDelta(container, change);
+  records_.Save(record_, options_.now_ms);
+}
+
+// ---- decisions
+
+// What an earlier term has decided becomes a decision of this term. Otherwise an unacknowledged
+// decision of a term between the two could still replace it. A plain value is never written again,
+// since that would undo a concurrent DEL.
+void KeyWriter::CarryOver() {
+  Container& container = record_.container;
+  const DecisionNumber number = CarriedOverBy(decision());
+  if (!container.IsDecided() || TermOf(container.decision) >= TermOf(number)) return;
+  if (IsPlanted(Mutation::kCarriesNothingOver)) return;
+  if (const Version* const winner = Winner(container, options_.now_ms); winner == nullptr) {
+    if (!container.versions.empty()) container.counter.ResetAll();  // it has expired with them
+    NoteDeletion(container, Mint());
+  } else if (winner->is_decided()) {
+    Version carried = *winner;
+    container.versions.erase(container.versions.begin() + (winner - container.versions.data()));
+    carried.dot = Mint();
+    carried.value_dot.number = number;
+    Put(container, carried);
+  } else {
+    return;
+  }
+  NoteDecision(container, number);
+}
+
+void KeyWriter::Confirm() {
+  items_.Begin(/*follows=*/false);
+  CarryOver();
+  EncodeToMessage(record_.container, effect_.copy);
+  effect_.dots = minted().empty() ? DotsOfVersions(record_.container) : minted();
+  if (!minted().empty()) records_.Save(record_, options_.now_ms);
+  effect_.seen = SeenOf(record_.container);
+  if (effect_.seen.in_pages && !minted().empty()) effect_.seen.in_pages = minted().back();
+}
+
+// ---- a root and its pages
+
+// A writer that has seen the root has seen all items that are here. One that saw the key before it
+// was cut, such as a script that was paused, has a context that names them.
+void KeyWriter::WritePaged(const Change& change, std::optional<Type> shown) {
+  const Seen* const seen = options_.seen;
+  using Kind = Change::Kind;
+  const ElementsChange* const items =
+      change.kind() == Kind::kElements ? &change.elements() : nullptr;
+  // The bytes may be those of a record that changes first.
+  const Change put = change.kind() == Kind::kPut
+                         ? Change::PutOwned(std::string(change.bytes()), change.expire_at())
+                         : Change();
+  if (!record_.container.paging || record_.state == StoredRecord::State::kDamaged) {
+    items_.Split(record_);
+    wrote_root_ = true;
+  }
+  const bool replaces =
+      items != nullptr ? items->replaces
+                       : change.kind() == Kind::kPut || change.kind() == Kind::kDelete || !shown;
+  if (replaces && record_.container.paging && record_.container.paging->type != Type::kString) {
+    LargeCollection& all = pages_.Open(record_);
+    if (seen == nullptr || seen->in_pages) {
+      items_.RemoveAll(all);
+    } else {
+      items_.RemoveIf(all, [seen](Dot dot) { return seen->context.Covers(dot); });
+      pages_.Settle(all);
+    }
+    records_.LoadToChange(record_);
+  }
+  if (items == nullptr || !record_.container.paging) {
+    WriteRecord(change.kind() == Kind::kPut ? put : change, shown);
+    return CopyPaged(nullptr);
+  }
+  const auto draft =
+      items->draft == ElementsChange::Draft::kEnds
+          ? pages_.Open(record_).DraftOf(records_.vnodes().Of(record_.partition()).actor)
+          : std::nullopt;
+  if (replaces && (draft || !minted().empty() || !record_.container.IsDeleted() ||
+                   items->expire_at != kNoExpiry)) {
+    Supersede(seen);
+    items->expire_at == kNoExpiry ? NoteDeletion(record_.container, Mint())
+                                  : MoveExpiryOfCollection(items->expire_at);
+    records_.Save(record_, options_.now_ms);
+    wrote_root_ = true;
+  }
+  if (draft) {
+    LargeCollection& all = pages_.Open(record_);
+    pages_.SetType(all, items->type);
+    pages_.EndDraft(all, *draft);
+    return CopyPaged(nullptr);
+  }
+  items_.ChangePages(pages_.Open(record_), *items,
+                     {.now = TimeOfWrite(),
+                      .is_read = is_as_read_,
+                      .is_late = seen != nullptr || (replaces && !is_alone())});
+  CopyPaged(items);
+}
+
+// The first dot of a draft is no item's: clearing it ends the draft.
+void KeyWriter::WriteDraft(const ElementsChange& items) {
+  if (!record_.container.paging || record_.state == StoredRecord::State::kDamaged)
+    items_.Split(record_);
+  if (!record_.container.paging) return;  // the disk has failed, and so will the commit
+  if (items.draft == ElementsChange::Draft::kBegins) {
+    NoteDeletion(record_.container, Mint());
+    records_.Save(record_, options_.now_ms);
+    wrote_root_ = true;
+  }
+  items_.AddToDraft(pages_.Open(record_), items, TimeOfWrite());
+  CopyPaged(nullptr);
+}
+
+// ---- the copy
+
+// Before the record is saved: the versions' bytes may be views into the engine.
+void KeyWriter::Copy() {
+  records_.DropExpired(record_.container, options_.now_ms);
+  for (ElementCounter& each : record_.container.element_counters)
+    each.counter.NoteResetsKnownTo(minted().back());
+  effect_.copy.clear();
+  if (!is_alone() && !record_.container.paging) EncodeToMessage(record_.container, effect_.copy);
+}
+
+// After all is saved.
+void KeyWriter::CopyPaged(const ElementsChange* change) {
+  if (is_alone()) return;
+  if (wrote_root_) records_.Load(record_);
+  if (!record_.container.paging) return;  // the disk has failed, and so will the commit
+  Container copy = wrote_root_ ? record_.container : Container();
+  if (!wrote_root_) copy.paging.emplace();
+  const LargeCollection& large = *pages_.Find(record_.store_key);
+  // No replica may get the items of a draft without knowing that they are.
+  if (!large.drafts.empty()) copy.paging->cleared = EncodeCleared(large.cleared, large.drafts);
+  copy.paging->pages = items_.Touched(large);
+  effect_.copy.clear();
+  EncodeToMessage(copy, effect_.copy);
+  if (change != nullptr && !wrote_root_ && copy.paging->pages.size() == 1 && large.drafts.empty())
+    MakeDelta(std::move(copy), *change);
+}
+
+void KeyWriter::MakeDelta(Container copy, const ElementsChange& change) {
+  if (change.replaces || effect_.copy.size() < pages_.page_bytes() / 8) return;
+  KeepChanged(copy.paging ? copy.paging->pages[0].container : copy, change, minted().front());
+  AppendDelta(copy,
+              {.digest = DigestOfCopy(effect_.copy),
+               .dropped = DotList(change.dropped.begin(), change.dropped.end())},
+              effect_.delta);
+  if (effect_.delta.size() >= effect_.copy.size()) effect_.delta.clear();
+}
+
+// Of a long string that has replaced this one.
+void KeyWriter::MakeDelta(const Version& before) {
+  Container copy = record_.container;
+  std::string patch;
+  if (copy.paging || copy.versions.size() != 1 ||
+      !storage::MakePatch(before.bytes, copy.versions[0].bytes, patch))
+    return;
+  copy.versions[0].bytes = {};
+  AppendDelta(copy, {.digest = DigestOfCopy(effect_.copy), .dropped = {before.dot}, .patch = patch},
+              effect_.delta);
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,66 @@
+// Makes a write in the record of one key, or in its root and pages, and builds the copy that other
+// nodes get. It lives for one Replica::Write.
+#pragma once
+
+#include <optional>
+
+#include "cluster/replica/effect.h"
+#include "cluster/replica/item_writer.h"
+#include "cluster/replica/page_store.h"
+
+namespace cartwheel::cluster {
+
+class KeyWriter {
+ public:
+  // Empties `effect`. All arguments outlive the writer.
+  KeyWriter(PageStore& pages, ItemWriter& items, HybridClock& clock, StoredRecord& record,
+            const WriteOptions& options, Effect& effect);
+
+  // What the key showed before a change.
+  struct Before {
+    std::optional<Type> type;  // nullopt if the key is absent, expired or damaged
+    bool is_damaged = false;
+    bool is_as_read = false;  // the command has decided on this very record
+  };
+  // The record is loaded to be changed. Several changes in a row have one copy.
+  void Make(const Change& change, const Before& before);
+  // Builds the copy of a key that a decision leaves as it is.
+  void Confirm();
+
+ private:
+  void WriteRecord(const Change& change, std::optional<Type> shown);
+  void Delete();
+  void Supersede(const Seen* seen);
+  void PutValue(const Change& change);
+  void MoveExpiryOfWinner(ExpireAt expire_at);
+  void MoveExpiryOfCollection(ExpireAt expire_at);
+  void ChangeElements(const ElementsChange& change);
+  void CarryOver();
+  void WritePaged(const Change& change, std::optional<Type> shown);
+  void WriteDraft(const ElementsChange& items);
+  void Copy();
+  void CopyPaged(const ElementsChange* change);
+  void MakeDelta(Container copy, const ElementsChange& change);
+  void MakeDelta(const Version& before);
+
+  Dot Mint();
+  Hlc TimeOfWrite() { return options_.time ? *options_.time : clock_.Next(options_.now_ms); }
+  DecisionNumber decision() const {
+    const Decision& decision = options_.decision;
+    return decision.number != 0 && record_.partition() == decision.partition ? decision.number : 0;
+  }
+  bool is_alone() const { return records_.ownership().alone; }
+  const DotList& minted() const { return items_.minted(); }  // of the present change
+
+  PageStore& pages_;
+  RecordStore& records_;
+  ItemWriter& items_;
+  HybridClock& clock_;
+  StoredRecord& record_;
+  const WriteOptions& options_;
+  Effect& effect_;
+  bool is_as_read_ = false;
+  bool wrote_root_ = false;  // so the copy has to bring it
+};
+
+}  // namespace cartwheel::cluster

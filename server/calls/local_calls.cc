@@ -1,0 +1,180 @@
+#include "server/calls/local_calls.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/base/rendezvous.h"
+#include "server/ops/encodings.h"
+#include "server/peers/keyspace_walk.h"
+
+namespace cartwheel::server {
+namespace {
+
+cluster::Time TimeOf(Now now) {
+  return {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us};
+}
+
+// A walk without peers asks only for the types of keys.
+std::vector<Reply> TypesOf(const KeyspaceWalk::Ask& ask, cluster::Replica& replica, Now now) {
+  std::vector<Reply> replies;
+  for (const std::string& key : ask.keys) {
+    const auto value = replica.Read({ask.database, key}, now.unix_ms());
+    resp::ReplyWriter(replies.emplace_back().bytes, resp::Protocol::kResp2)
+        .SimpleString(value && *value ? NameOf((*value)->type) : "none");
+  }
+  return replies;
+}
+
+}  // namespace
+
+bool LocalCalls::HoldIfNeeded(Session& session, const Command& command, Args args) {
+  if (!replica_.pages().has_any() || !MustAwaitPages(session, command, args)) return false;
+  clients_.Hold(session, Postponed{});
+  return true;
+}
+
+bool LocalCalls::MustAwaitPages(const Session& session, const Command& command, Args args) {
+  if (command.HasTrait(kRunsQueue)) {
+    return std::ranges::any_of(session.transaction.queue, [&](const QueuedCommand& queued) {
+      return MustAwaitPages(session, *queued.command, queued.views());
+    });
+  }
+  cluster::PageWork& work = replica_.page_work();
+  if (command.needs == cluster::Needs::kNothing && !work.is_busy()) return false;
+  KeyIndexesOf(command, args, key_indexes_);
+  return !std::ranges::all_of(key_indexes_, [&](size_t index) {
+    return work.Prepare({session.database, args[index]}, command.needs);
+  });
+}
+
+void LocalCalls::Run(Session& session, const Command& command, Args args, Now now) {
+  resp::ReplyWriter reply = session.writer();
+  const auto parsed = executor_.Parse(command, args, session.database, request_);
+  if (!parsed) return reply.Error(parsed.error());
+  const size_t begin = session.replies.Begin();
+  const bool may_wait = !session.exec.is_running && !session.is_script();
+  Outcome outcome = executor_.Run(
+      request_, {}, {.now = TimeOf(now), .may_block = may_wait, .may_slice = may_wait}, reply);
+  if (outcome.blocks) {
+    const int64_t timeout_ms = TimeoutOf(request_.operation);
+    const int64_t until_us = timeout_ms == 0 ? INT64_MAX : now.monotonic_us + timeout_ms * 1000;
+    clients_.Block(session, until_us, NullArrayReply(session.protocol).bytes);
+    clients_.waiting().Add(session.id, command, args, WaitedFor(request_));
+  } else if (outcome.copy != nullptr) {
+    copies_.push_back({std::move(outcome.copy), session.id, session.replies.Take(begin),
+                       session.AsksForDisk(command)});
+    clients_.Hold(session, AwaitsWork{session.ReserveReply().reply});
+  }
+}
+
+void LocalCalls::Watch(Session& session, const Command& /*command*/, Args keys, Now now) {
+  for (const std::string_view key : keys) {
+    const auto value = replica_.Read({session.database, key}, now.unix_ms());
+    clients_.watches().Watch(
+        session, {.database = session.database,
+                  .key = std::string(key),
+                  .was_absent = value && !*value,
+                  .expire_at = value && *value ? (*value)->expire_at : cluster::kNoExpiry});
+  }
+  session.writer().Ok();
+}
+
+// There is no other owner, so a client that wants one waits until its time is over.
+void LocalCalls::AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now /*now*/) {
+  if (replicas == 0 || session.exec.is_running) return session.writer().Integer(0);
+  clients_.Block(session, until_us, IntegerReply(0).bytes);
+}
+
+// ---- blocked clients
+
+// What one client takes may give another something, as BLMOVE does.
+void LocalCalls::ServeBlocked(Now now) {
+  while (const auto key = clients_.changed_keys().Take()) {
+    const cluster::KeyRef ref{key->first, key->second};
+    if (replica_.page_work().IsHeld(ref)) continue;  // its holder's last write is in the feed too
+    cluster::Loaded loaded;
+    for (const SessionId id : clients_.waiting().WaitingFor(*key)) {
+      const auto value = replica_.Load(ref, now.unix_ms(), loaded, cluster::Items::kMayStayPacked);
+      if (!value || !*value) break;  // the clients before this one have taken all
+      if (Session* const session = clients_.Find(id))
+        TryToServe(*session, ref, (*value)->type, now);
+    }
+  }
+}
+
+// A command that names several keys takes from the one that has changed.
+void LocalCalls::TryToServe(Session& session, const cluster::KeyRef& ref, cluster::Type type,
+                            Now now) {
+  const WaitingClients::Request* const waiting = clients_.waiting().Find(session.id);
+  if (waiting == nullptr) return;
+  const std::vector<std::string_view> args(waiting->args.begin(), waiting->args.end());
+  const auto parsed = executor_.Parse(*waiting->command, args, session.database, request_);
+  if (!parsed || type != AbsentIs(request_.operation)) return;
+  ChooseKey(request_, ref);
+  std::string bytes;
+  resp::ReplyWriter reply(bytes, session.protocol);
+  if (executor_.Run(request_, {}, {.now = TimeOf(now), .may_block = true}, reply).blocks) return;
+  clients_.Answer(session, std::move(bytes), Position::RestsOn::kChanges, now);
+}
+
+// ---- large copies
+
+void LocalCalls::WorkOnCopy(Now now) {
+  CopyUnderWay next = std::move(copies_.front());
+  copies_.pop_front();
+  if (!next.copy->MustWait()) {
+    for (const auto& [key, change] : next.copy->Next(now.unix_ms()))
+      executor_.WriteAlone(next.copy->ref(key), change, now.unix_ms());
+  }
+  next.copy->is_over() ? EndCopy(std::move(next), now) : copies_.push_back(std::move(next));
+}
+
+void LocalCalls::EndCopy(CopyUnderWay ended, Now now) {
+  if (ended.asks_for_disk) replica_.SyncNextCommit();
+  if (ended.copy->has_failed()) ended.reply = ErrorReply(kCopyFailed).bytes;
+  ended.copy.reset();  // it holds the keys
+  ServeBlocked(now);
+  Session* const session = clients_.Find(ended.session);
+  if (session != nullptr && session->Is<AwaitsWork>())
+    clients_.Answer(*session, std::move(ended.reply), Position::RestsOn::kChanges, now);
+}
+
+// ---- whole databases
+
+void LocalCalls::Walk(Session& session, const Command& /*command*/, KeyspaceRequest request,
+                      Now now) {
+  const KeyspaceWalk walk(request, session.database, session.protocol,
+                          cluster::NextRandom(random_state_));
+  session.writer().Raw(WalkToEnd(walk, now).bytes);
+}
+
+Reply LocalCalls::WalkToEnd(KeyspaceWalk walk, Now now) {
+  KeyspaceWalk::Step step = walk.Begin(false);
+  while (!std::holds_alternative<KeyspaceWalk::Done>(step)) {
+    if (const auto* flush = std::get_if<KeyspaceWalk::DeleteAll>(&step)) {
+      flush->database ? replica_.Flush(*flush->database) : replica_.FlushAll();
+      executor_.NoteChange();
+      step = walk.Deleted();
+      continue;
+    }
+    if (const auto* ask = std::get_if<KeyspaceWalk::Ask>(&step)) {
+      step = walk.Answered(TypesOf(*ask, replica_, now));
+      continue;
+    }
+    const auto& list = std::get<KeyspaceWalk::List>(step);
+    KeyspaceWalk::Page page{
+        .keys = {}, .next = list.until, .database_keys = replica_.counts(list.database).keys};
+    if (list.count > 0) {
+      cluster::KeyPage listed =
+          replica_.List(list.database, list.from, list.until, list.count, now.unix_ms());
+      page.next = listed.next;
+      for (std::string& key : listed.keys) {
+        page.keys.push_back({.key = std::move(key), .agreed = true});
+      }
+    }
+    step = walk.Listed(std::move(page));
+  }
+  return std::move(std::get<KeyspaceWalk::Done>(step).reply);
+}
+
+}  // namespace cartwheel::server

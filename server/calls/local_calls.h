@@ -1,0 +1,60 @@
+// The calls of a node without peers. Its replica is the whole quorum of every key, so a call runs
+// on the stack. Only a blocked client and a large copy outlast their turn.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "cluster/replica/replica.h"
+#include "server/calls/calls.h"
+#include "server/client/clients.h"
+#include "server/execute/executor.h"
+
+namespace cartwheel::server {
+
+class KeyspaceWalk;
+
+class LocalCalls final : public Calls {
+ public:
+  // All references outlive it. `seed` is for RANDOMKEY.
+  LocalCalls(cluster::Replica& replica, Executor& executor, Clients& clients, uint64_t seed)
+      : replica_(replica), executor_(executor), clients_(clients), random_state_(seed) {}
+
+  bool HoldIfNeeded(Session& session, const Command& command, Args args) override;
+  void Run(Session& session, const Command& command, Args args, Now now) override;
+  void Walk(Session& session, const Command& command, KeyspaceRequest request, Now now) override;
+  void Watch(Session& session, const Command& command, Args keys, Now now) override;
+  void AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now now) override;
+  void ServeBlocked(Now now) override;
+  bool Unblock(const Session& /*session*/, std::string_view /*error*/) override { return false; }
+  void Forget(const Session& /*session*/) override {}
+  bool has_copies() const override { return !copies_.empty(); }
+  void WorkOnCopy(Now now) override;
+  void OnPagesReady() override {}
+
+ private:
+  struct CopyUnderWay {
+    std::unique_ptr<SlicedCopy> copy;
+    SessionId session = 0;
+    std::string reply;
+    bool asks_for_disk = false;
+  };
+
+  bool MustAwaitPages(const Session& session, const Command& command, Args args);
+  void TryToServe(Session& session, const cluster::KeyRef& ref, cluster::Type type, Now now);
+  void EndCopy(CopyUnderWay ended, Now now);
+  Reply WalkToEnd(KeyspaceWalk walk, Now now);
+
+  cluster::Replica& replica_;
+  Executor& executor_;
+  Clients& clients_;
+  uint64_t random_state_;
+  std::deque<CopyUnderWay> copies_;
+  OperationRequest request_;         // scratch, reused
+  std::vector<size_t> key_indexes_;  // scratch, reused
+};
+
+}  // namespace cartwheel::server

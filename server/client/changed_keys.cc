@@ -1,0 +1,48 @@
+#include "server/client/changed_keys.h"
+
+#include <string>
+#include <utility>
+
+namespace cartwheel::server {
+
+void ChangedKeys::Follow(const cluster::KeyRef& ref) {
+  ReadFeed();
+  ++followed_[{ref.database, std::string(ref.key)}].times;
+}
+
+void ChangedKeys::Unfollow(const cluster::KeyRef& ref) {
+  const auto found = followed_.find(ref);
+  if (found != followed_.end() && --found->second.times == 0) followed_.erase(found);
+}
+
+void ChangedKeys::LookAgain(const cluster::KeyRef& ref) {
+  const auto found = followed_.find(ref);
+  if (found != followed_.end()) Queue(*found);
+}
+
+void ChangedKeys::Queue(KeyMap<Followed>::value_type& followed) {
+  if (!std::exchange(followed.second.is_queued, true)) changed_.push_back(followed.first);
+}
+
+// A flush brings nothing to take, but a failed commit may bring back items that were taken.
+void ChangedKeys::ReadFeed() {
+  if (followed_.empty()) position_ = feed_.end();
+  feed_.ReadFrom(position_, [this](const cluster::KeyEvent& event) {
+    if (event.names_key()) return LookAgain(event.ref());
+    if (event.cause != cluster::Cause::kCommitFailed) return;
+    for (auto& followed : followed_) Queue(followed);
+  });
+}
+
+std::optional<StoredKey> ChangedKeys::Take() {
+  ReadFeed();
+  while (!changed_.empty()) {
+    StoredKey key = std::move(changed_.front());
+    changed_.pop_front();
+    const auto found = followed_.find(key);
+    if (found != followed_.end() && std::exchange(found->second.is_queued, false)) return key;
+  }
+  return std::nullopt;
+}
+
+}  // namespace cartwheel::server

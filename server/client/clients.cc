@@ -1,0 +1,297 @@
+#include "server/client/clients.h"
+
+#include "server/text/log.h"
+#include "server/text/text.h"
+#include "storage/check.h"
+
+namespace cartwheel::server {
+namespace {
+
+// A client has to read once it has about this much of unsent replies. That is enough for any sane
+// pipeline, and little enough that clients which never read cannot fill the memory. Once all
+// clients together have a lot, each gets less.
+constexpr size_t kMostUnsent = 64UL << 20;
+constexpr size_t kMostUnsentInTotal = 512UL << 20;
+constexpr size_t kMostUnsentWhenTight = 1UL << 20;
+// The input that gathers behind a request which this node delays. The rest stays in the socket.
+constexpr size_t kMostInputHeldBack = 1UL << 20;
+
+// Returns the one reply that the wait is for, or kNoReply.
+ReplyId ReplyOf(const ClientWait& wait) {
+  return std::visit(
+      [](const auto& each) {
+        if constexpr (requires { each.reply; }) return each.reply;
+        return kNoReply;
+      },
+      wait);
+}
+
+void Fill(Session& session, std::string bytes, Position position) {
+  const ReplyId reply = ReplyOf(session.wait);
+  reply == kNoReply ? session.replies.Append(bytes)
+                    : session.replies.Fill(reply, std::move(bytes), position);
+}
+
+// Redis shows the path of a Unix socket without the port that CLIENT LIST gives it.
+std::string MonitorAddress(const Endpoint& endpoint) {
+  if (!endpoint.unix_socket) return endpoint.address;
+  return "unix:" + endpoint.address.substr(0, endpoint.address.rfind(':'));
+}
+
+}  // namespace
+
+// ---- connections
+
+Session& Clients::Add(Endpoint endpoint, Now now) {
+  const SessionId id = next_id_++;
+  return *(sessions_[id] = std::make_unique<Session>(id, std::move(endpoint), now));
+}
+
+void Clients::Remove(Session& session) {
+  if (!session.close_reason.empty())
+    LogVerbose("client " + session.endpoint.address + " closed: " + session.close_reason);
+  Release(session);
+  Detach(session);
+  std::erase(touched_, &session);
+  sessions_.erase(session.id);
+}
+
+Session* Clients::Find(SessionId id) const {
+  const auto found = sessions_.find(id);
+  return found == sessions_.end() ? nullptr : found->second.get();
+}
+
+void Clients::Close(Session& session, std::string_view reason, bool after_reply) {
+  if (session.close_reason.empty()) session.close_reason = reason;
+  const auto* const calls = std::get_if<AwaitsCalls>(&session.wait);
+  if (calls != nullptr && calls->blocking != kNoReply) abandoned_.push_back(session.id);
+  // An EXEC that has begun goes on to its end, since its reply is waited for.
+  const bool finishes_exec = after_reply && !session.exec.rest.empty();
+  const ReplyId unanswered = ReplyOf(session.wait);
+  if (!finishes_exec) Release(session);
+  Detach(session);
+  if (unanswered != kNoReply) {
+    session.replies.Fill(unanswered, "", {});
+    SendPending(session);
+  }
+  const Ending ending = !after_reply                    ? Ending::kNow
+                        : session.replies.has_pending() ? Ending::kAfterPendingReplies
+                                                        : Ending::kAfterOutput;
+  session.ending = std::max(session.ending, ending);
+  Touch(session);
+}
+
+void Clients::Detach(Session& session) {
+  SetMonitoring(session, false);
+  pub_sub_.UnsubscribeAll(session);
+  watches_.UnwatchAll(session);
+}
+
+void Clients::ResetTransaction(Session& session) {
+  watches_.UnwatchAll(session);
+  Transaction& transaction = session.transaction;
+  transaction.is_open = transaction.has_failed = false;
+  transaction.queue.clear();
+  transaction.queued_bytes = 0;
+}
+
+void Clients::Inspect(Now now) {
+  total_unsent_ = 0;
+  const int64_t timeout_us = config_.timeout * 1'000'000;
+  for (auto& [id, session] : sessions_) {
+    total_unsent_ += session->unsent_bytes();
+    CheckOutputLimit(*session, now);
+    const bool may_idle = session->subscribed() || session->monitoring || session->waiting() ||
+                          session->ending == Ending::kNow || session->is_own;
+    if (timeout_us > 0 && !may_idle && now.monotonic_us - session->last_active_us > timeout_us)
+      Close(*session, "idle for longer than 'timeout'", false);
+  }
+}
+
+void Clients::CheckOutputLimit(Session& session, Now now) {
+  if (session.ending == Ending::kNow || session.is_own) return;
+  const size_t unsent = session.unsent_bytes();
+  constexpr size_t kMostForStranger = 64UL << 10;
+  if (unsent > kMostForStranger && session.is_stranger && session.must_authenticate())
+    return Close(session, "it sends many requests without a password", false);
+  const OutputLimit& limit =
+      config_.client_output_buffer_limit[static_cast<size_t>(session.client_class())];
+  if (limit.soft == 0 || unsent <= limit.soft) {
+    session.over_soft_limit_since_us = 0;
+  } else if (session.over_soft_limit_since_us == 0) {
+    session.over_soft_limit_since_us = now.monotonic_us;
+  }
+  const bool over_hard = limit.hard != 0 && unsent > limit.hard;
+  const bool over_soft =
+      session.over_soft_limit_since_us != 0 &&
+      now.monotonic_us - session.over_soft_limit_since_us > limit.soft_seconds * 1'000'000;
+  if (!over_hard && !over_soft) return;
+  ++statistics_.client_output_buffer_limit_disconnections;
+  LogWarning("client " + session.endpoint.address + " closed: it does not read its replies (" +
+             std::to_string(unsent) + " bytes wait, see client-output-buffer-limit)");
+  Close(session, "", false);
+}
+
+// ---- waits
+
+void Clients::Hold(Session& session, ClientWait wait) {
+  storage::Check(ReplyOf(session.wait) == kNoReply, "a session waits for one reply at a time");
+  session.wait = std::move(wait);
+  if (session.hold_ticket == 0) {
+    session.hold_ticket = next_ticket_++;
+    held_.emplace(session.hold_ticket, &session);
+  }
+  if (const auto* const blocked = std::get_if<Blocked>(&session.wait)) WakeAt(blocked->until_us);
+}
+
+void Clients::Release(Session& session) {
+  waiting_.Remove(session.id);
+  held_.erase(std::exchange(session.hold_ticket, 0));
+  session.wait = Running{};
+}
+
+void Clients::Block(Session& session, int64_t until_us, std::string at_timeout) {
+  Hold(session, Blocked{session.ReserveReply().reply, until_us, std::move(at_timeout)});
+}
+
+void Clients::Answer(Session& session, std::string bytes, Position::RestsOn rests_on, Now now) {
+  Fill(session, std::move(bytes), PositionOf(rests_on));
+  session.last_active_us = now.monotonic_us;
+  if (session.input.empty()) {
+    Release(session);
+  } else {
+    waiting_.Remove(session.id);
+    session.wait = Resumes{};
+    WakeAt(now.monotonic_us);
+  }
+  Send(session);
+  if (session.input_ended && !session.held_back()) Close(session, "", true);
+}
+
+bool Clients::Wake(Session& session, Now now) {
+  if (auto* const blocked = std::get_if<Blocked>(&session.wait)) {
+    if (now.monotonic_us < blocked->until_us) {
+      WakeAt(blocked->until_us);
+      return false;
+    }
+    Fill(session, std::move(blocked->at_timeout), {});
+  } else if (!session.Is<Postponed, MustRead, Resumes>()) {
+    return false;
+  }
+  session.last_active_us = now.monotonic_us;  // the server was idle, not the client
+  Release(session);
+  return true;
+}
+
+std::vector<Session*> Clients::Held() const {
+  std::vector<Session*> held;
+  held.reserve(held_.size());
+  for (const auto& [ticket, session] : held_) held.push_back(session);
+  return held;
+}
+
+bool Clients::TakeWakeUp(Now now) {
+  if (now.monotonic_us < next_wake_us_) return false;
+  next_wake_us_ = INT64_MAX;
+  return true;
+}
+
+size_t Clients::MostUnsent() const {
+  return total_unsent_ > kMostUnsentInTotal ? kMostUnsentWhenTight : kMostUnsent;
+}
+
+// Reading stops only for a wait that ends without the client. Many clients write a whole pipeline
+// before they read a reply, so both sides would wait for each other. And the end of a blocked
+// client's connection shows only behind its last byte. The input of these clients gathers up to
+// client-query-buffer-limit; that of a closing session is dropped.
+bool Clients::WantsInput(const Session& session, bool is_paused, Now now) const {
+  if (session.closing() || !session.waiting()) return true;
+  if (session.IsBlocked(is_paused, now) && !session.must_authenticate()) return true;
+  return session.input.size() <
+         std::min<size_t>(kMostInputHeldBack, config_.client_query_buffer_limit / 2);
+}
+
+void Clients::NoteSent(Session& session, size_t bytes, Now now) {
+  statistics_.total_net_output_bytes += bytes;
+  ++statistics_.total_writes_processed;
+  session.last_active_us = now.monotonic_us;
+  // The session goes on when it has room for many replies, which then leave in one write.
+  if (session.Is<MustRead>() && session.unsent_bytes() <= MostUnsent() / 2)
+    WakeAt(now.monotonic_us);
+}
+
+// ---- output
+
+void Clients::SendPending(Session& session) {
+  if (!session.replies.Advance(output_turn_)) behind_commit_.push_back(session.id);
+  if (session.ending == Ending::kAfterPendingReplies && !session.replies.has_pending())
+    session.ending = Ending::kAfterOutput;
+}
+
+size_t Clients::Publish(PubSub::Kind kind, std::string_view channel, std::string_view message) {
+  const auto delivered = [this](Session& session) { Touch(session); };
+  return kind == PubSub::Kind::kShard ? pub_sub_.PublishShard(channel, message, delivered)
+                                      : pub_sub_.Publish(channel, message, delivered);
+}
+
+void Clients::SetMonitoring(Session& session, bool on) {
+  if (std::exchange(session.monitoring, on) != on) on ? ++monitors_ : --monitors_;
+}
+
+void Clients::WriteToMonitors(const Session& from, const Command& command, Args args, Now now) {
+  std::string micros = std::to_string(now.unix_us % 1'000'000);
+  std::string line = std::to_string(now.unix_s()) + '.' + std::string(6 - micros.size(), '0') +
+                     micros + " [" + std::to_string(from.database) + ' ' +
+                     MonitorAddress(from.endpoint) + ']';
+  for (std::string_view arg : WithoutSecrets(command, args)) {
+    line += ' ';
+    line += Quoted(arg);
+  }
+  for (auto& [id, session] : sessions_) {
+    if (!session->monitoring || session->silent()) continue;
+    session->push_writer().SimpleString(line);
+    Touch(*session);
+  }
+}
+
+// ---- the end of a turn
+
+void Clients::BeforeCommit() {
+  for (const SessionId id : std::exchange(behind_commit_, {})) {
+    if (Session* const session = Find(id)) Send(*session);
+  }
+}
+
+void Clients::FailReplies(std::string_view error, bool of_read) {
+  const Reply reply = ErrorReply(error);
+  for (const auto& [id, session] : sessions_) {
+    for (size_t left = session->replies.Fail(turn_, of_read, reply.bytes); left > 0; --left)
+      statistics_.CountError(error);
+  }
+}
+
+void Clients::AfterCommit() {
+  ++turn_;
+  watches_.ReadFeed();
+  changed_keys_.ReadFeed();
+}
+
+bool Clients::EndTurn(Now now) {
+  output_turn_ = turn_;
+  // No range loop: closing one session can touch another.
+  for (size_t i = 0; i < touched_.size(); ++i) {
+    touched_[i]->replies.Committed();
+    CheckOutputLimit(*touched_[i], now);
+  }
+  const auto take_own = [](Session* session) {
+    return session->is_own && std::exchange(session->touched, false);
+  };
+  return std::erase_if(touched_, take_own) > 0;
+}
+
+void Clients::ClearTouched() {
+  for (Session* session : touched_) session->touched = false;
+  touched_.clear();
+}
+
+}  // namespace cartwheel::server

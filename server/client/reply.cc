@@ -1,0 +1,27 @@
+#include "server/client/reply.h"
+
+namespace cartwheel::server {
+
+Reply ErrorReply(std::string_view text, Status status) {
+  Reply reply{.bytes = {}, .summary = {.status = status}};
+  resp::ReplyWriter(reply.bytes, resp::Protocol::kResp2).Error(text);
+  return reply;
+}
+
+Reply IntegerReply(int64_t integer) {
+  Reply reply{.bytes = {}, .summary = {.integer = integer}};
+  resp::ReplyWriter(reply.bytes, resp::Protocol::kResp2).Integer(integer);
+  return reply;
+}
+
+Reply NullArrayReply(resp::Protocol protocol) {
+  Reply reply{.bytes = {}, .summary = {.status = Status::kEmpty}};
+  resp::ReplyWriter(reply.bytes, protocol).NullArray();
+  return reply;
+}
+
+Reply OkReply() {
+  return {.bytes = "+OK\r\n"};
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,82 @@
+// What the server counts and remembers for INFO, SLOWLOG, LATENCY and DYN.CONFLICTS.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "server/client/session.h"
+#include "server/config/config.h"
+#include "server/stats/conflict_log.h"
+#include "server/stats/latency_monitor.h"
+#include "server/stats/slow_log.h"
+#include "server/stats/statistics.h"
+#include "server/table/command.h"
+#include "server/text/now.h"
+
+namespace cartwheel::server {
+
+// Returns the arguments as MONITOR and SLOWLOG show them.
+std::vector<std::string_view> WithoutSecrets(const Command& command, Args args);
+
+class Telemetry {
+ public:
+  // Returns microseconds of a monotonic clock that goes on within a turn.
+  using Stopwatch = int64_t (*)();
+
+  // `config` outlives it.
+  Telemetry(const Config& config, Stopwatch stopwatch, Now now);
+
+  Stopwatch stopwatch() const { return stopwatch_; }
+  // Reads the stopwatch between two commands. One command begins where the last one ended, so each
+  // costs one reading.
+  int64_t Lap() { return lap_us_ = stopwatch_(); }
+  int64_t lap_us() const { return lap_us_; }
+
+  void CountCall(const Command& command) {
+    ++statistics_.total_commands_processed;
+    ++statistics_.commands[IndexOf(command)].calls;
+  }
+  // `command` is nullptr if there is no such command.
+  void CountRefused(const Command* command, std::string_view error);
+  // The command has its reply. The caller counts the code of an error, in statistics().
+  void NoteReply(const Session& session, const Command& command, Args args, Now now,
+                 int64_t took_us, bool has_failed);
+  // The same for a command that has waited for other nodes until the last Lap.
+  void NoteReply(const Session& session, const PendingCall& call, Now now, bool has_failed);
+  // Tells LATENCY of work that is no command.
+  void NoteDuration(std::string_view event, int64_t took_us, Now now);
+
+  // Ten times a second.
+  void SampleRates(Now now);
+  // CONFIG RESETSTAT.
+  void ResetStatistics();
+
+  Statistics& statistics() { return statistics_; }
+  SlowLog& slow_log() { return slow_log_; }
+  LatencyMonitor& latency_monitor() { return latency_monitor_; }
+  ConflictLog& conflicts() { return conflicts_; }
+  Now started_at() const { return started_at_; }
+  double ops_per_second() const { return ops_rate_.per_second(); }
+  double input_bytes_per_second() const { return input_rate_.per_second(); }
+  double output_bytes_per_second() const { return output_rate_.per_second(); }
+
+ private:
+  bool IsSlow(int64_t took_us) const {
+    return config_.slowlog_log_slower_than >= 0 && took_us >= config_.slowlog_log_slower_than;
+  }
+
+  const Config& config_;
+  Stopwatch stopwatch_;
+  int64_t lap_us_ = 0;
+  Now started_at_;
+  Statistics statistics_;
+  SlowLog slow_log_;
+  LatencyMonitor latency_monitor_;
+  ConflictLog conflicts_;
+  Rate ops_rate_;
+  Rate input_rate_;
+  Rate output_rate_;
+};
+
+}  // namespace cartwheel::server

@@ -1,0 +1,108 @@
+// A client's transaction: from WATCH and MULTI until EXEC, and while EXEC runs.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/base/levels.h"
+#include "cluster/record/value.h"
+#include "server/client/reply_queue.h"
+#include "server/table/command.h"
+
+namespace cartwheel::server {
+
+struct QueuedCommand {
+  const Command* command;
+  std::vector<std::string> args;
+  std::optional<cluster::Levels> levels;  // its own, by DYN.QUORUM
+
+  std::vector<std::string_view> views() const { return {args.begin(), args.end()}; }
+};
+
+// A key that EXEC depends on, as it was when it was watched.
+struct WatchedKey {
+  cluster::Database database = 0;
+  std::string key;
+  bool was_absent = false;                           // known only on a node without peers, ...
+  cluster::ExpireAt expire_at = cluster::kNoExpiry;  // ... as this
+  std::string state{};                               // in a cluster: cluster::StateOf
+};
+
+struct Transaction {
+  bool is_open = false;     // between MULTI and EXEC
+  bool has_failed = false;  // a command could not be queued, so EXEC answers EXECABORT
+  std::vector<QueuedCommand> queue;
+  size_t queued_bytes = 0;  // of the arguments
+  std::vector<WatchedKey> watched;
+  bool watched_key_changed = false;
+
+  // Whether a queued command has one of the CommandFlags.
+  bool HasQueued(uint32_t flags) const {
+    return std::ranges::any_of(
+        queue, [flags](const QueuedCommand& queued) { return queued.command->HasFlag(flags); });
+  }
+};
+
+// Limits the size of the reply to EXEC. A transaction can name a large value any number of times,
+// and its client reads nothing before the end.
+//
+// Past the limit, commands that only read get an error and do not run. The others run, since half a
+// transaction would be worse, and an error stands for each long reply.
+class ExecReplySize {
+ public:
+  static constexpr size_t kMostBytes = 512UL << 20;  // as for the reply of a script
+  static constexpr std::string_view kNotRun =
+      "ERR the reply of the transaction is longer than the limit of 512 MiB; nothing was done";
+  static constexpr std::string_view kLeftOut =
+      "ERR the reply of the transaction is longer than the limit of 512 MiB; this command has "
+      "run, and its reply is left out";
+
+  bool is_full() const { return bytes_ > kMostBytes; }
+  // Counts an element. Returns false if kLeftOut has to take its place.
+  bool Admit(size_t bytes) {
+    constexpr size_t kShortBytes = 1024;
+    if (is_full() && bytes > kShortBytes) return false;
+    bytes_ += bytes;
+    return true;
+  }
+
+ private:
+  size_t bytes_ = 0;
+};
+
+// An EXEC in a cluster that waits for the owners of its watched keys.
+struct WatchedExec {
+  enum class Stage : uint8_t {
+    kAsOneBlock,  // the whole transaction is under way
+    kUnchecked,   // it cannot be one block
+    kChecking,    // the watched keys are being compared; the commands follow one by one
+  };
+  Stage stage = Stage::kUnchecked;
+  ReplyId first_reply = kNoReply;  // of those that it waits for
+  std::vector<QueuedCommand> queue;
+  std::vector<WatchedKey> watched;
+  std::string refusal{};  // the reply of a comparison that has failed
+};
+
+struct RunningExec {
+  bool is_running = false;  // one of its commands runs now, and must not block
+  size_t length = 0;        // of its queue
+  ExecReplySize reply_size;
+
+  // In a cluster EXEC may have to wait between two commands.
+  std::deque<QueuedCommand> rest;         // the commands that have not begun
+  bool is_silent = false;                 // CLIENT REPLY OFF or SKIP held when EXEC began
+  std::optional<cluster::Levels> levels;  // those of EXEC itself, for all commands
+  std::unique_ptr<WatchedExec> watched;
+
+  bool is_unfinished() const { return !rest.empty() || watched != nullptr; }
+};
+
+}  // namespace cartwheel::server

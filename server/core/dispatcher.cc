@@ -1,0 +1,356 @@
+#include "server/core/dispatcher.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "resp/lookahead.h"
+#include "server/calls/calls.h"
+#include "server/client/clients.h"
+#include "server/core/access_control.h"
+#include "server/core/block_runner.h"
+#include "server/core/lifecycle.h"
+#include "server/core/pauses.h"
+#include "server/core/redirect.h"
+#include "server/core/room.h"
+#include "server/core/scripts.h"
+#include "server/core/transactions.h"
+#include "server/peers/cluster_errors.h"
+#include "server/peers/member.h"
+#include "server/text/errors.h"
+#include "server/text/log.h"
+#include "server/text/text.h"
+
+namespace cartwheel::server {
+namespace {
+
+// Redis shows at most this much of an unknown command's arguments.
+constexpr size_t kShownArgumentBytes = 128;
+
+// Input that has gathered behind a wait runs in slices of this size. Each slice is a turn and a
+// commit of its own.
+constexpr size_t kMostInputInATurn = 16UL << 20;
+
+// A command's own name in errors and statistics: "get", "client|id".
+std::string WrongArity(const Command& command) {
+  return "ERR wrong number of arguments for '" + std::string(command.name) + "' command";
+}
+
+std::string UnknownCommand(Args args) {
+  std::string shown;
+  for (std::string_view arg : args.subspan(1)) {
+    if (shown.size() >= kShownArgumentBytes) break;
+    const size_t room = kShownArgumentBytes - shown.size();
+    shown += '\'';
+    shown += ShownInError(arg, room);
+    shown += "' ";
+  }
+  return "ERR unknown command '" + std::string(ShownInError(args[0], kShownArgumentBytes)) +
+         "', with args beginning with: " + shown;
+}
+
+std::string UnknownSubcommand(Args args) {
+  std::string container(args[0]);
+  for (char& c : container) c = static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
+  return "ERR unknown subcommand '" + std::string(ShownInError(args[1], kShownArgumentBytes)) +
+         "'. Try " + container + " HELP.";
+}
+
+bool RunsWhileBusy(const Command& command, Args args) {
+  return command.HasFlag(kAllowBusy) &&
+         (command.allows_busy == nullptr || command.allows_busy(args));
+}
+
+// A browser tricked into posting to this port would otherwise run the lines of its body.
+bool IsHttp(std::string_view word) {
+  return EqualsIgnoreCase(word, "post") || EqualsIgnoreCase(word, "host:");
+}
+
+// ASKING is about the command behind it; about a whole transaction if that is MULTI.
+void EndAsking(Session& session) {
+  const bool said_now =
+      session.last_command != nullptr && session.last_command->HasTrait(kAboutNextCommand);
+  if (!session.transaction.is_open && !said_now) session.settings.asking = false;
+}
+
+}  // namespace
+
+// ---- input
+
+void Dispatcher::Receive(Session& session, std::string_view bytes, Now now) {
+  if (session.input.empty() && !session.held_back()) {
+    session.input.Append(bytes.substr(RunRequests(session, bytes, now)));
+    return;
+  }
+  session.input.Append(bytes);
+  if (!session.held_back()) ResumeInput(session, now);
+}
+
+// The queue of a transaction counts too, or a client could pile it up without end.
+void Dispatcher::LimitInput(Session& session) {
+  const size_t gathered = session.input.size() + session.transaction.queued_bytes;
+  if (gathered <= parts_.config.client_query_buffer_limit || session.is_own) return;
+  ++parts_.telemetry.statistics().client_query_buffer_limit_disconnections;
+  const char* const why = session.Is<MustRead>() ? "it does not read its replies"
+                          : session.held_back()  ? "it sends on behind a request that waits"
+                                                 : "its request or transaction is too large";
+  LogWarning("client " + session.endpoint.address + " closed: " + why + " (" +
+             std::to_string(gathered) + " bytes wait, see client-query-buffer-limit)");
+  parts_.clients.Close(session, "", false);
+}
+
+void Dispatcher::EndOfInput(Session& session, Now now) {
+  session.input_ended = true;
+  if (session.IsBlocked(/*is_paused=*/false, now)) parts_.calls.Unblock(session, "");
+  session.held_back() ? EndIfBlocked(session, now) : ResumeInput(session, now);
+}
+
+// A session that something still holds is held again, and keeps its place before the others.
+void Dispatcher::Wake(Now now) {
+  Clients& clients = parts_.clients;
+  if (parts_.pauses.is_stalled() || !clients.TakeWakeUp(now)) return;
+  for (Session* const session : clients.Held()) {
+    if (!clients.Wake(*session, now)) continue;
+    if (session->exec.is_unfinished()) {
+      parts_.transactions.Resume(*session, now);
+      EndReply(*session);
+    }
+    clients.Send(*session);  // also without output, so that the driver reads on
+    if (!session->held_back()) ResumeInput(*session, now);
+  }
+}
+
+void Dispatcher::ResumeInput(Session& session, Now now) {
+  if (session.closing()) return;
+  parts_.clients.Touch(session);
+  session.input.Consume(RunRequests(session, session.input.bytes(), now));
+  if (!session.input_ended) return;
+  if (session.held_back()) return EndIfBlocked(session, now);
+  if (session.replies.awaited() == 0) parts_.clients.Close(session, "", true);
+}
+
+// The client's input has ended, so the client may be gone. Redis runs its requests up to the first
+// one that blocks, and drops the rest. A request that this node only delays still runs. Whether a
+// call at other nodes has blocked shows only with its reply, in ClusterCalls.
+void Dispatcher::EndIfBlocked(Session& session, Now now) {
+  if (!session.Is<AwaitsCalls>() && session.IsBlocked(parts_.pauses.is_paused(), now))
+    parts_.clients.Close(session, "disconnected while its request waited", true);
+}
+
+// Returns the bytes that it has used up.
+size_t Dispatcher::RunRequests(Session& session, std::string_view input, Now now) {
+  Clients& clients = parts_.clients;
+  size_t used = 0;
+  size_t prefetched_until = 0;
+  parts_.telemetry.Lap();
+  while (used < input.size() && !session.closing() && !session.held_back()) {
+    if (clients.HasTooManyUnsent(session)) {
+      clients.Hold(session, MustRead{});
+      break;
+    }
+    if (used >= kMostInputInATurn) {
+      clients.Hold(session, Postponed{});
+      clients.WakeAt(now.monotonic_us);
+      break;
+    }
+    if (used != 0 && used >= prefetched_until)
+      prefetched_until = used + PrefetchKeys(session, input.substr(used));
+    // An import's payload is longer than the longest string in it.
+    const resp::RequestLimits limits{
+        .max_bulk_bytes = session.is_own ? SIZE_MAX : parts_.config.proto_max_bulk_len,
+        .authenticated = !session.must_authenticate()};
+    const auto status = session.parser.Parse(input.substr(used), limits);
+    if (status == resp::RequestParser::Status::kIncomplete) break;
+    if (status == resp::RequestParser::Status::kError) {
+      Reject(session, nullptr, session.parser.error());
+      clients.Close(session, session.parser.error(), true);
+      return input.size();
+    }
+    const Args args = session.parser.args();
+    if (!args.empty() && Dispatch(session, args, now) == Fate::kStays) break;
+    used += session.parser.consumed();
+  }
+  return used;
+}
+
+// Lets the processor fetch the keys of the next requests of a pipeline all at once. Otherwise each
+// request would wait for memory by itself. Returns the bytes of these requests.
+size_t Dispatcher::PrefetchKeys(const Session& session, std::string_view input) {
+  constexpr size_t kRequestsAhead = 16;
+  const size_t bytes = resp::LookAhead(input, kRequestsAhead, arguments_ahead_);
+  keys_ahead_.clear();
+  for (const std::string_view key : arguments_ahead_)
+    keys_ahead_.push_back({session.database, key});
+  parts_.replica.Prefetch(keys_ahead_);
+  if (!parts_.replica.pages().has_any() || parts_.member.has_peers()) return bytes;
+  parts_.replica.PrefetchPages([&](size_t key, cluster::Type type) {
+    const std::string_view first = resp::ArgumentBehind(input, arguments_ahead_[key]);
+    const std::string_view second = resp::ArgumentBehind(input, first);
+    return type == cluster::Type::kSortedSet && !second.empty() ? second : first;  // as of ZADD
+  });
+  return bytes;
+}
+
+// ---- one request
+
+// CLIENT REPLY SKIP swallows the reply of the next request, whatever becomes of that request.
+Dispatcher::Fate Dispatcher::Dispatch(Session& session, Args args, Now now) {
+  if (session.reply_mode == ReplyMode::kSkipNext) session.reply_mode = ReplyMode::kSkip;
+  const Fate fate = Route(session, args, now);
+  if (session.reply_mode == ReplyMode::kSkip)
+    session.reply_mode = fate == Fate::kStays ? ReplyMode::kSkipNext : ReplyMode::kOn;
+  if (fate == Fate::kConsumed && session.settings.asking) EndAsking(session);
+  return fate;
+}
+
+Dispatcher::Fate Dispatcher::Route(Session& session, Args args, Now now) {
+  Clients& clients = parts_.clients;
+  const Command* command = FindCommand(args[0]);
+  if (command != nullptr && command->HasTrait(kWrapsCommand) && !session.command_levels &&
+      !session.user->Check(*command, args)) {
+    const auto request = ParseQuorumRequest(args, session.levels);
+    // The handler answers every other form, and says what is wrong with it.
+    if (request && !request->command.empty()) return RouteWithLevels(session, *request, now);
+  }
+  const bool subcommand = command != nullptr && IsContainer(*command) && args.size() > 1;
+  if (subcommand) command = FindSubcommand(*command, args[1]);
+  session.last_command = command;
+  if (command == nullptr) {
+    if (IsHttp(args[0])) {
+      clients.Close(session, "possible cross protocol attack: an HTTP request", false);
+    } else {
+      Reject(session, nullptr, subcommand ? UnknownSubcommand(args) : UnknownCommand(args));
+    }
+    return Fate::kConsumed;
+  }
+  if (session.survey != Survey::kIsNone) session.survey = AfterAsking(session.survey, *command);
+  if (const std::string error = WhyNot(session, *command, args, now); !error.empty()) {
+    Reject(session, command, error);
+    // Redis shows EXEC to monitors whatever becomes of it.
+    if (command->HasTrait(kRunsQueue)) clients.FeedMonitors(session, *command, args, now);
+    return Fate::kConsumed;
+  }
+  // The item that such a command takes would be lost with a client that is gone.
+  if (session.input_ended && command->HasFlag(kBlocking) && !session.transaction.is_open) {
+    clients.Close(session, "disconnected before its blocking request began", true);
+    return Fate::kConsumed;
+  }
+  if (parts_.pauses.Postpones(session, *command) ||
+      ((command->acl & kAclScripting) != 0 && parts_.scripts.MustAwait(*command, args, now))) {
+    clients.Hold(session, Postponed{});
+    return Fate::kStays;
+  }
+  if (session.transaction.is_open && !command->HasTrait(kNotQueued)) {
+    Enqueue(session, *command, args);
+  } else if (parts_.calls.HoldIfNeeded(session, *command, args)) {
+    return Fate::kStays;
+  } else {
+    RunCommand(session, *command, args, now);
+  }
+  return Fate::kConsumed;
+}
+
+// The command behind DYN.QUORUM runs in every respect as if it stood alone.
+Dispatcher::Fate Dispatcher::RouteWithLevels(Session& session, const QuorumRequest& request,
+                                             Now now) {
+  session.command_levels = request.levels;
+  const Fate fate = Route(session, request.command, now);
+  session.command_levels.reset();
+  return fate;
+}
+
+// Returns the error that keeps the command from running, or "". The order is Redis's.
+std::string Dispatcher::WhyNot(Session& session, const Command& command, Args args, Now now) {
+  const Member& member = parts_.member;
+  const bool runs = command.parse != nullptr || command.handler != nullptr;
+  const bool is_on_keys = command.HasFlag(kWrite | kReadOnly | kMayReplicate);
+  if (!runs || !ArityMatches(command, args.size())) return WrongArity(command);
+  if (session.must_authenticate() && !command.HasFlag(kNoAuthNeeded)) return std::string(kNoAuth);
+  if (!session.user->MayDoAll()) {
+    std::string error =
+        parts_.access.WhyDenied(session, command, args, AccessControl::Place::kRequest, now);
+    if (!error.empty()) return error;
+  }
+  if (parts_.lifecycle.is_loading() && !command.HasFlag(kLoading) && !session.is_own)
+    return "LOADING Redis is loading the dataset in memory";
+  if (is_on_keys && member.has_peers()) {
+    if (std::string error = member.WhyNotServing(); !error.empty()) return error;
+  }
+  if (parts_.blocks.paused() && !RunsWhileBusy(command, args))
+    return std::string(parts_.blocks.WhyBusy());
+  if (session.transaction.is_open && command.HasFlag(kNoMulti))
+    return "ERR Command not allowed inside a transaction";
+  if (parts_.config.cluster_redirect && member.has_peers() && !session.is_own) {
+    std::string where = WhyElsewhere(member, session, command, args, parts_.clients.turn());
+    if (!where.empty()) return where;
+  }
+  if (session.AsksForDisk(command) && parts_.config.memory_only() && !member.has_peers()) {
+    return "NOREPLICAS DW was asked for, and this node keeps its data in memory only (save \"\"); "
+           "nothing was done";
+  }
+  if (const std::string_view error = parts_.room.WhyNone(session, command, args, now);
+      !error.empty())
+    return std::string(error);
+  if (session.subscribed() && session.protocol == resp::Protocol::kResp2 &&
+      !command.HasTrait(kWhileSubscribed)) {
+    return "ERR Can't execute '" + std::string(command.name) +
+           "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this "
+           "context";
+  }
+  // Redis's word for a monitor, which it serves like a replica.
+  if (session.monitoring && is_on_keys) {
+    return "ERR Replica can't interact with the keyspace";
+  }
+  return {};
+}
+
+// ---- its reply
+
+void Dispatcher::Enqueue(Session& session, const Command& command, Args args) {
+  Transaction& transaction = session.transaction;
+  // A transaction that is known to fail keeps no commands.
+  if (!transaction.has_failed && !transaction.watched_key_changed) {
+    for (const std::string_view arg : args) transaction.queued_bytes += arg.size();
+    transaction.queue.push_back({&command, {args.begin(), args.end()}, session.command_levels});
+  }
+  if (!session.silent()) session.replies.Append("+QUEUED\r\n");
+  parts_.clients.Touch(session);
+}
+
+// `command` is nullptr if there is no such command. An EXEC that may not run ends its transaction.
+void Dispatcher::Reject(Session& session, const Command* command, std::string_view error) {
+  std::string text(error);
+  if (command != nullptr && command->HasTrait(kRunsQueue)) {
+    parts_.clients.ResetTransaction(session);
+    if (!IsRedirection(text)) {
+      if (text.starts_with("ERR ")) text.erase(0, 4);
+      text.insert(0, "EXECABORT Transaction discarded because of: ");
+    }
+  } else if (session.transaction.is_open) {
+    session.transaction.has_failed = true;
+  }
+  parts_.telemetry.CountRefused(command, text);
+  if (!session.silent()) session.replies.Append(ErrorReply(text).bytes);
+  parts_.clients.Touch(session);
+}
+
+void Dispatcher::RunCommand(Session& session, const Command& command, Args args, Now now) {
+  Clients& clients = parts_.clients;
+  ReplyQueue& replies = session.replies;
+  const size_t begin = replies.Begin();
+  const bool was_silent = session.silent();
+  replies.HoldPushes();
+  invoker_.Call(session, command, args, now);
+  // CLIENT REPLY inside a transaction is about the requests behind EXEC.
+  const bool is_silent = command.HasTrait(kRunsQueue) ? was_silent : session.silent();
+  is_silent ? replies.Drop(begin) : replies.End(begin, invoker_.PositionOf(command));
+  EndReply(session);
+  clients.Send(session);
+  if (!clients.watches().empty()) clients.watches().ReadFeed();
+  if (clients.changed_keys().follows_any()) parts_.calls.ServeBlocked(now);
+}
+
+void Dispatcher::EndReply(Session& session) {
+  if (session.exec.rest.empty()) session.replies.ReleasePushes();
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,105 @@
+#include "server/core/invoker.h"
+
+#include <algorithm>
+#include <string>
+
+#include "server/calls/calls.h"
+#include "server/client/clients.h"
+#include "server/core/access_control.h"
+#include "server/core/pauses.h"
+#include "server/peers/member.h"
+
+namespace cartwheel::server {
+
+void Invoker::Call(Session& session, const Command& command, Args args, Now now) {
+  Telemetry& telemetry = parts_.telemetry;
+  ReplyQueue& replies = session.replies;
+  const size_t begin = replies.Begin();
+  const ReplyId last_reply = replies.last_id();
+  // The time since a script's last command is the script's own.
+  const int64_t began_us = session.is_script() ? telemetry.stopwatch()() : telemetry.lap_us();
+  // In a cluster each write asks for the disks itself, wherever its copies are.
+  if (session.AsksForDisk(command) && !parts_.member.has_peers()) parts_.replica.SyncNextCommit();
+  if (command.HasFlag(kBlocking)) session.blocked_in.assign(args.begin(), args.end());
+  CommandContext context{session, command, args, now, session.writer()};
+  if (session.user == nullptr || session.user->MayDoAll() || !IsDenied(context)) Run(context);
+  if (session.exec.is_running && !session.exec.reply_size.Admit(replies.Begin() - begin)) {
+    replies.Drop(begin);
+    session.writer().Error(ExecReplySize::kLeftOut);
+  }
+  int64_t took_us = telemetry.Lap() - began_us;
+  telemetry.CountCall(command);
+  PendingCall* const pending =
+      replies.last_id() == last_reply ? nullptr : replies.CallOf(replies.last_id());
+  if (pending != nullptr && pending->command == &command) {
+    pending->args.Keep(args);
+    pending->began_us = began_us;
+  } else if (!context.is_paused) {
+    if (command.HasTrait(kMaySleep))
+      took_us += std::max<int64_t>(parts_.pauses.stalled_until_us() - now.monotonic_us, 0);
+    const std::string_view error = ErrorTextOf(replies.WrittenSince(begin));
+    telemetry.NoteReply(session, command, args, now, took_us, !error.empty());
+    // In a cluster the gateway of a script counts the error that the script returns.
+    if (!error.empty() && !context.is_error_counted &&
+        !(session.is_script() && parts_.member.has_peers()))
+      telemetry.statistics().CountError(error);
+  }
+  // Last, so that a monitor sees its own commands after their replies, and RESET not at all.
+  if (!command.HasFlag(kSkipMonitor | kAdmin))
+    parts_.clients.FeedMonitors(session, command, args, now);
+}
+
+void Invoker::CallUncounted(Session& session, const Command& command, Args args, Now now) {
+  CommandContext context{session, command, args, now, session.writer()};
+  Run(context);
+}
+
+// The check of a request cannot know the user's rights at the time of EXEC, nor the keys that a
+// pattern of SORT names. Returns true after the error reply.
+bool Invoker::IsDenied(CommandContext& context) {
+  const Session& session = context.session;
+  std::string error;
+  if (session.exec.is_running)
+    error = parts_.access.WhyDenied(session, context.command, context.args,
+                                    AccessControl::Place::kExec, context.now);
+  const std::string_view option = session.user->DeniedOptionOf(context.command, context.args);
+  if (error.empty() && !option.empty())
+    error = "ERR " + std::string(option) +
+            " option of SORT denied due to insufficient ACL permissions.";
+  if (!error.empty()) context.reply.Error(error);
+  return !error.empty();
+}
+
+void Invoker::Run(CommandContext& context) {
+  Session& session = context.session;
+  const Command& command = context.command;
+  if (session.exec.is_running && session.exec.reply_size.is_full() && command.HasFlag(kReadOnly)) {
+    context.reply.Error(ExecReplySize::kNotRun);
+  } else if (command.parse == nullptr) {
+    context.now = parts_.member.ClusterTime(context.now);
+    command.handler(context, parts_);
+  } else if (session.view != nullptr) {
+    RunInView(context);
+  } else {
+    parts_.calls.Run(session, command, context.args, context.now);
+  }
+}
+
+void Invoker::RunInView(CommandContext& context) {
+  const auto parsed =
+      executor_.Parse(context.command, context.args, context.session.database, request_);
+  if (!parsed) return context.reply.Error(parsed.error());
+  const cluster::Time now{.unix_ms = context.now.unix_ms(),
+                          .monotonic_us = context.now.monotonic_us};
+  executor_.Run(request_, {.view = context.session.view}, {.now = now}, context.reply);
+}
+
+Position Invoker::PositionOf(const Command& command) const {
+  using enum Position::RestsOn;
+  const bool is_on_data = command.HasFlag(kWrite | kReadOnly) || command.parse != nullptr ||
+                          command.program != Program::kNone || command.HasTrait(kAfterCommit);
+  if (!is_on_data) return {};
+  return parts_.clients.PositionOf(parts_.member.HasUncommitted() ? kChanges : kStoredData);
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,54 @@
+// Says which requests have to wait for the server as a whole: for the end of CLIENT PAUSE or DEBUG
+// SLEEP, for a disk that is behind, or for the peers of a node that has just started.
+#pragma once
+
+#include <cstdint>
+
+#include "server/client/clients.h"
+#include "server/core/access_control.h"
+#include "server/core/lifecycle.h"
+#include "server/peers/member.h"
+#include "storage/engine.h"
+
+namespace cartwheel::server {
+
+class Pauses {
+ public:
+  enum class Mode : uint8_t { kNone, kWrite, kAll };
+
+  // All arguments outlive it.
+  Pauses(const storage::Engine& engine, const Member& member, const AccessControl& access,
+         const Lifecycle& lifecycle, Clients& clients)
+      : engine_(engine),
+        member_(member),
+        access_(access),
+        lifecycle_(lifecycle),
+        clients_(clients) {}
+
+  bool Postpones(const Session& session, const Command& command) const;
+
+  // CLIENT PAUSE. A pause that is longer or stricter already stays so.
+  void Pause(Mode mode, int64_t until_us);
+  void Unpause(Now now);
+  bool is_paused() const { return mode_ != Mode::kNone; }
+
+  // DEBUG SLEEP: no request of any client runs until then.
+  void Stall(int64_t until_us);
+  bool is_stalled() const { return stalled_until_us_ != 0; }
+  int64_t stalled_until_us() const { return stalled_until_us_; }
+
+  void Tick(Now now);
+  int64_t NextDeadline() const;
+
+ private:
+  const storage::Engine& engine_;
+  const Member& member_;
+  const AccessControl& access_;
+  const Lifecycle& lifecycle_;
+  Clients& clients_;
+  Mode mode_ = Mode::kNone;
+  int64_t paused_until_us_ = 0;
+  int64_t stalled_until_us_ = 0;
+};
+
+}  // namespace cartwheel::server

@@ -1,0 +1,241 @@
+#include "server/core/room.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/peers/gateway.h"
+#include "server/text/info_text.h"
+#include "server/text/log.h"
+
+namespace cartwheel::server {
+namespace {
+
+// The whole of which volume_share_ is a part.
+constexpr uint64_t kWhole = 1024;
+constexpr uint64_t kSurplusShare = 16;
+// The log of a node with peers counts up to this part of maxstorage.
+constexpr uint64_t kLogShare = 10;
+// What a record takes beside key and value, about.
+constexpr int64_t kRecordOverhead = 32;
+// A few milliseconds' worth of keys.
+constexpr size_t kEvictionsPerTurn = 2000;
+constexpr size_t kEvictionsPerCommand = 500;
+constexpr int64_t kFullFlushPeriodUs = 1'000'000;
+constexpr int64_t kFullWarningPeriodUs = 60'000'000;
+
+int64_t BytesToWrite(const Session& session, const Command& command, Args args) {
+  if (command.HasTrait(kRunsQueue)) {
+    return static_cast<int64_t>(session.transaction.queued_bytes +
+                                kRecordOverhead * session.transaction.queue.size());
+  }
+  int64_t bytes = kRecordOverhead;
+  for (const std::string_view arg : args) bytes += static_cast<int64_t>(arg.size());
+  return bytes;
+}
+
+// Returns the bytes that keys and records may take.
+int64_t AllowedInMemory(const Config& config, const cluster::Replica& store, int64_t volume_share) {
+  const uint64_t indexes = std::min(store.pages().open().memory_bytes(), config.max_memory() / 2);
+  return static_cast<int64_t>((config.max_memory() - indexes) / kWhole *
+                              static_cast<uint64_t>(volume_share));
+}
+
+}  // namespace
+
+Room::Room(const Config& config, cluster::Replica& replica, Member& member, const Pauses& pauses,
+           Statistics& statistics, uint64_t seed)
+    : config_(config),
+      replica_(replica),
+      member_(member),
+      pauses_(pauses),
+      statistics_(statistics),
+      random_state_(seed) {
+  TakeOptions();
+}
+
+cluster::Evictor::Terms Room::victim_terms() const {
+  return {.policy = config_.eviction_policy,
+          .samples = std::min<size_t>(config_.maxmemory_samples, 64)};
+}
+
+std::string_view Room::WhyNone(const Session& session, const Command& command, Args args, Now now) {
+  if (OutOfMemoryFor(session, command, now)) {
+    return "OOM command not allowed when used memory > 'maxmemory'.";
+  }
+  if (OutOfStorageFor(session, command, args, now)) {
+    return "OOM command not allowed when used storage > 'maxstorage'.";
+  }
+  return {};
+}
+
+// Besides commands that need memory, a transaction must not go on growing, nor run with one of them
+// in it.
+bool Room::OutOfMemoryFor(const Session& session, const Command& command, Now now) {
+  if (!config_.memory_only() || config_.max_memory() == 0) return false;
+  const bool grows_queue = session.transaction.is_open && !command.HasTrait(kEndsTransaction);
+  const bool needs_memory = grows_queue || session.HasFlagOf(command, kDenyOom);
+  if (!needs_memory) return false;
+  if (!evicts()) return replica_.memory_bytes() > config_.max_memory();
+  if (makes_room_together()) return member_.gateway()->node().eviction().is_stuck();
+  const int64_t too_much = replica_.volume() - AllowedInMemory(config_, replica_, volume_share_);
+  if (too_much <= 0) return false;
+  if (grows_queue || pauses_.Postpones(session, command)) return false;
+  return !EvictBytes(static_cast<uint64_t>(too_much), kEvictionsPerCommand, now);
+}
+
+// Whether the command needs room in a full store in which nothing can be deleted for it.
+bool Room::OutOfStorageFor(const Session& session, const Command& command, Args args, Now now) {
+  if (config_.max_storage() == 0 || config_.memory_only()) return false;
+  const bool needs_room = session.HasFlagOf(command, kDenyOom);
+  // What is postponed is looked at again when it runs.
+  if (!needs_room || !replica_.engine().IsFull() || pauses_.Postpones(session, command))
+    return false;
+  if (!evicts()) return true;
+  if (makes_room_together()) return member_.gateway()->node().eviction().is_stuck();
+  const bool queued = session.transaction.is_open && !command.HasTrait(kRunsQueue);
+  if (queued) return false;
+  const int64_t written = BytesToWrite(session, command, args);
+  eviction_debt_ += written;
+  const auto surplus_limit = static_cast<int64_t>(config_.max_storage() / kSurplusShare);
+  const int64_t surplus = std::clamp(surplus_limit - eviction_surplus_, int64_t{0}, written);
+  eviction_surplus_ += surplus;
+  eviction_debt_ += surplus;
+  if (eviction_debt_ <= 0) return false;
+  // Other commands have made all the room that one turn may make; the rest follows.
+  if (evictions_left_ == 0) return false;
+  return !PayEvictionDebt(now);
+}
+
+// Pays as much as one command may. Returns false if no key may be deleted.
+bool Room::PayEvictionDebt(Now now) {
+  const size_t limit = std::min(evictions_left_, kEvictionsPerCommand);
+  const auto freed = EvictBytes(static_cast<uint64_t>(eviction_debt_), limit, now);
+  eviction_debt_ = freed ? eviction_debt_ - *freed : 0;  // what nobody can pay is not owed
+  return freed.has_value();
+}
+
+// Deletes at most `limit` keys. Returns the bytes that went, or nullopt if no key may be deleted.
+std::optional<int64_t> Room::EvictBytes(uint64_t bytes, size_t limit, Now now) {
+  // Room is on its way: no other key has to go for it.
+  if (replica_.pages().has_sweeps()) {
+    const int64_t before = replica_.volume();
+    replica_.pages().SweepAny();
+    return before - replica_.volume();
+  }
+  const auto evicted =
+      replica_.evictor().MakeRoom(victim_terms(), bytes, limit, random_state_, now.unix_ms());
+  evictions_left_ -= std::min(evictions_left_, evicted.size());
+  if (evicted.empty()) return std::nullopt;
+  member_.NoteChange();
+  return NoteEvicted(evicted);
+}
+
+int64_t Room::NoteEvicted(std::span<const cluster::Evictor::Evicted> evicted) {
+  int64_t freed = 0;
+  for (const cluster::Evictor::Evicted& gone : evicted) {
+    freed += static_cast<int64_t>(gone.bytes) + kRecordOverhead;
+    ++(gone.was_shown ? statistics_.evicted_keys : statistics_.expired_keys);
+  }
+  return freed;
+}
+
+void Room::TakeOptions() {
+  using Tracks = cluster::UsageSketch::Tracks;
+  const uint64_t limit = config_.memory_only() ? config_.max_memory() : config_.max_storage();
+  cluster::UsageSketch::Options usage;
+  if (limit != 0 && cluster::GoesByRecency(config_.eviction_policy))
+    usage.tracks = Tracks::kRecency;
+  if (limit != 0 && cluster::GoesByFrequency(config_.eviction_policy)) {
+    usage.tracks = Tracks::kFrequency;
+  }
+  usage.cells = cluster::UsageSketch::CellsFor(limit);
+  usage.lfu_log_factor = static_cast<uint64_t>(config_.lfu_log_factor);
+  usage.lfu_decay_minutes = static_cast<uint64_t>(config_.lfu_decay_time);
+  replica_.evictor().usage().Configure(usage);
+  if (member_.has_peers()) member_.gateway()->node().eviction().SetTerms(victim_terms());
+}
+
+// Tells the other owners how much this node needs to go.
+void Room::EndTurn(Now now) {
+  evictions_left_ = kEvictionsPerTurn;
+  if (!evicts()) return;  // asking the engine for its usage costs time
+  const storage::Usage usage = replica_.engine().usage();
+  if (usage.bytes_in_use > 0 && replica_.volume() > 0) {
+    volume_share_ = static_cast<int64_t>(static_cast<double>(replica_.volume()) /
+                                         static_cast<double>(usage.bytes_in_use) * kWhole);
+  }
+  if (!makes_room_together()) return;
+  cluster::SharedEviction& eviction = member_.gateway()->node().eviction();
+  NoteEvicted(eviction.TakeEvicted());
+  cluster::SharedEviction::Need need;
+  if (config_.memory_only() && config_.max_memory() != 0) {
+    need.bytes = static_cast<int64_t>(usage.bytes_in_use) -
+                 static_cast<int64_t>(RoomTarget::StartOf(config_.max_memory()));
+    need.is_full = usage.bytes_in_use >= config_.max_memory();
+  } else if (config_.max_storage() != 0) {
+    // A long log is no reason for keys to go: a flush ends it.
+    const storage::Persistence state = replica_.engine().persistence();
+    const uint64_t log_share = config_.max_storage() / kLogShare;
+    const uint64_t long_log = state.log_bytes - std::min(state.log_bytes, log_share);
+    log_takes_room_ =
+        long_log > 0 && usage.bytes_in_use >= RoomTarget::StartOf(config_.max_storage());
+    need.is_full = replica_.engine().IsFull();
+    need.bytes = room_target_.BytesToGo(usage.bytes_in_use - std::min(usage.bytes_in_use, long_log),
+                                        config_.max_storage(), replica_.volume(), state.flushes);
+  }
+  if (replica_.pages().has_sweeps()) need.bytes = std::min<int64_t>(need.bytes, 0);
+  room_needed_ = need.bytes;
+  eviction.SetNeed(need, now.monotonic_us);
+}
+
+bool Room::Tend(Now now) {
+  bool has_evicted = false;
+  if (config_.memory_only() && config_.max_memory() != 0 && evicts() && !makes_room_together() &&
+      !pauses_.is_paused()) {
+    // After maxmemory was lowered, while nobody writes.
+    const int64_t too_much = replica_.volume() - AllowedInMemory(config_, replica_, volume_share_);
+    has_evicted =
+        too_much > 0 && EvictBytes(static_cast<uint64_t>(too_much), kEvictionsPerCommand, now);
+  }
+  if (config_.max_storage() != 0) TendDisk(now);
+  return has_evicted;
+}
+
+// In a full store this pays off what commands have left, and has a flush show the room.
+void Room::TendDisk(Now now) {
+  if (!replica_.engine().IsFull()) {
+    eviction_debt_ = 0;
+    if (log_takes_room_) FlushForRoom(now);
+    return;
+  }
+  if (evicts() && !makes_room_together() && eviction_debt_ > 0 &&
+      !replica_.engine().WritesMustWait()) {
+    PayEvictionDebt(now);
+  }
+  WarnOfFullStorage(now);
+  const storage::Persistence state = replica_.engine().persistence();
+  if (std::exchange(flushes_seen_, state.flushes) != state.flushes) eviction_surplus_ = 0;
+  FlushForRoom(now);
+}
+
+void Room::WarnOfFullStorage(Now now) {
+  if (last_full_warning_us_ != INT64_MIN &&
+      now.monotonic_us - last_full_warning_us_ < kFullWarningPeriodUs) {
+    return;
+  }
+  last_full_warning_us_ = now.monotonic_us;
+  LogWarning("the store takes 'maxstorage' (" + FormatBytes(config_.max_storage()) + "): " +
+             (evicts() ? "keys are deleted to make room (maxmemory-policy " +
+                             std::string(NameOf(config_.eviction_policy)) + ")"
+                       : "commands that need room are refused"));
+}
+
+void Room::FlushForRoom(Now now) {
+  if (now.monotonic_us < next_full_flush_us_) return;
+  const storage::Persistence state = replica_.engine().persistence();
+  if (state.flush_running || state.changes_since_flush == 0) return;
+  next_full_flush_us_ = now.monotonic_us + kFullFlushPeriodUs;
+  replica_.engine().StartFlush();
+}
+
+}  // namespace cartwheel::server

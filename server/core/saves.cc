@@ -1,0 +1,65 @@
+#include "server/core/saves.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "server/text/log.h"
+
+namespace cartwheel::server {
+
+int64_t Saves::last_save_unix_ms() const {
+  if (!config_.rdb_file.empty()) return std::max(started_unix_ms_, exporter_.saved_unix_ms());
+  return std::max(saved_unix_ms_, engine_.persistence().last_flush_unix_ms);
+}
+
+// With nothing to flush the save is done at once, because scripts wait until LASTSAVE moves.
+void Saves::StartFlush(Now now) {
+  const storage::Persistence state = engine_.persistence();
+  const bool has_changes =
+      state.dirty_keys > 0 || state.changes_since_flush > 0 || member_.HasUncommitted();
+  if (config_.memory_only() || !has_changes) {
+    saved_unix_ms_ = now.unix_ms();
+  } else {
+    engine_.StartFlush();
+  }
+}
+
+void Saves::FlushAfterTurn(Session& session, AfterSave then) {
+  is_awaited_ = true;
+  clients_.Hold(session, AwaitsSave{session.ReserveReply().reply, then});
+}
+
+void Saves::EndTurn(const storage::Error* failure, Now now) {
+  if (!std::exchange(is_awaited_, false)) return;
+  const storage::Result<void> saved =
+      failure == nullptr ? engine_.Flush() : std::unexpected(*failure);
+  if (saved) {
+    saved_unix_ms_ = now.unix_ms();
+  } else {
+    LogWarning("SAVE failed: " + saved.error().message);
+  }
+  for (Session* const session : clients_.Held()) {
+    if (const auto* const wait = std::get_if<AwaitsSave>(&session->wait))
+      Finish(*session, wait->then, saved, now);
+  }
+}
+
+// SHUTDOWN has no reply: its client sees the connection close.
+void Saves::Finish(Session& session, AfterSave then, const storage::Result<void>& saved, Now now) {
+  Reply reply = OkReply();
+  if (then == AfterSave::kShutDownAnyway || (then == AfterSave::kShutDown && saved)) {
+    lifecycle_.RequestShutdown("SHUTDOWN from " + session.endpoint.address);
+    reply = {};
+  } else if (!saved) {
+    const std::string error =
+        then == AfterSave::kShutDown
+            ? "ERR Errors trying to SHUTDOWN. Check logs."
+            : "MISCONF the data directory failed and nothing was saved: " + saved.error().message;
+    statistics_.CountError(error);
+    reply = ErrorReply(error);
+  }
+  clients_.Answer(session, std::move(reply.bytes), Position::RestsOn::kNothing, now);
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,221 @@
+#include "server/core/scripts.h"
+
+#include <utility>
+
+#include "server/execute/block.h"
+#include "server/peers/cluster_errors.h"
+#include "server/peers/gateway.h"
+#include "server/text/text.h"
+
+namespace cartwheel::server {
+namespace {
+
+constexpr size_t kShaDigits = 40;
+// Nodes ask each other for a function by this and its name, and for a script by its SHA-1.
+constexpr std::string_view kFunctionPrefix = "fcall:";
+
+}  // namespace
+
+// ---- a client's script
+
+void Scripts::Run(CommandContext& context) {
+  const Program program = context.command.program;
+  // Monitors see a script before the commands that it calls.
+  clients_.FeedMonitors(context.session, context.command, context.args, context.now);
+  if (program == Program::kSha && context.args[1].size() != kShaDigits)
+    return context.reply.Error(kNoMatchingScript);
+  if (program == Program::kFunction &&
+      blocks_.MakeEngine().functions().Find(context.args[1]) == nullptr)
+    return context.reply.Error(kNoSuchFunction);
+  cluster_ == nullptr ? RunHere(context) : Forward(context);
+}
+
+void Scripts::RunHere(CommandContext& context) {
+  Session& session = context.session;
+  const int64_t began_us = telemetry_.lap_us();
+  const BlockRunner::Options options{
+      .database = session.database,
+      .protocol = session.protocol,
+      .keys = std::nullopt,
+      .may_pause = !session.exec.is_running,
+      .user = session.user->MayDoAll() ? std::nullopt : std::optional(session.user->name()),
+      .caller = session.id};
+  const auto ended = blocks_.Run(context.command, context.args, options, context.now);
+  if (!ended) {
+    paused_ = {.session = session.id,
+               .began_us = began_us,
+               .asks_for_disk = session.AsksForDisk(context.command)};
+    context.is_paused = true;
+    return clients_.Hold(session, AwaitsWork{session.ReserveReply().reply});
+  }
+  blocks_.WriteAlone(context.now);
+  context.is_error_counted = ended->is_error_counted;
+  context.reply.Raw(ended->reply.bytes);
+}
+
+// The text of a script travels with the command. Functions are known to all nodes.
+void Scripts::Forward(CommandContext& context) {
+  Session& session = context.session;
+  const auto parts = ParseBlockArgs(context.command, context.args);
+  if (!parts) return context.reply.Error(parts.error());
+  if (!AreOfOneSlot(parts->keys)) return context.reply.Error(kCrossSlot);
+  std::vector<std::string_view> args(context.args.begin(), context.args.end());
+  if (context.command.program == Program::kText) {
+    const auto loaded = blocks_.MakeEngine().Load(args[1]);
+    if (!loaded) return context.reply.Error("ERR " + loaded.error());
+  } else if (!NameAsText(context.command, args)) {
+    return context.reply.Error(kNoMatchingScript);
+  }
+  cluster_->RunBlock(session, *FindCommand(args[0]), args, &context.command, context.now);
+}
+
+// ---- blocks whose keys this node coordinates
+
+bool Scripts::RunCoordinated(Now now) {
+  Gateway& gateway = *member_.gateway();
+  bool has_run = false;
+  while (const auto block = gateway.NextBlock(now)) {
+    has_run = true;
+    if (blocks_.paused()) {
+      gateway.FailBlock(block->id, blocks_.WhyBusy());
+      continue;
+    }
+    const BlockRunner::Options options{.database = block->database,
+                                       .protocol = block->protocol,
+                                       .keys = block->keys,
+                                       .user = block->user};
+    auto ended = blocks_.Run(*block->command, block->args, options, gateway.ClusterTime(now));
+    if (ended) {
+      EndCoordinated(block->id, *std::move(ended), now);
+    } else {
+      paused_ = {.call = block->id};
+    }
+  }
+  return has_run;
+}
+
+void Scripts::EndCoordinated(uint64_t call, BlockRunner::Ended ended, Now now) {
+  Gateway& gateway = *member_.gateway();
+  if (!ended.missing.empty()) {
+    blocks_.ForgetView();  // it may hold keys
+    return gateway.AddKeys(call, ended.missing, now);
+  }
+  gateway.EndBlock(call, std::move(ended.reply), blocks_.view(), now);
+  blocks_.ForgetView();
+  blocks_.Publish(now);
+}
+
+// ---- a script that takes long
+
+void Scripts::Resume(Now now) {
+  auto ended = blocks_.Resume();
+  if (!ended) return;
+  functions_.OnBlockEnded();
+  const Paused paused = std::exchange(paused_, {});
+  paused.call != 0 ? EndCoordinated(paused.call, *std::move(ended), now)
+                   : EndHere(paused, *std::move(ended), now);
+}
+
+void Scripts::EndHere(const Paused& paused, BlockRunner::Ended ended, Now now) {
+  if (paused.asks_for_disk) replica_.SyncNextCommit();
+  blocks_.WriteAlone(now);
+  Session* const session = clients_.Find(paused.session);
+  if (session == nullptr) return;
+  const std::vector<std::string>& words = blocks_.paused_block().command;
+  const std::vector<std::string_view> args(words.begin(), words.end());
+  const bool has_failed = ended.reply.summary.is_error();
+  telemetry_.NoteReply(*session, *FindCommand(args[0]), args, now,
+                       telemetry_.Lap() - paused.began_us, has_failed);
+  if (has_failed && !ended.is_error_counted)
+    telemetry_.statistics().CountError(ErrorTextOf(ended.reply.bytes));
+  if (session->Is<AwaitsWork>())
+    clients_.Answer(*session, std::move(ended.reply.bytes), Position::RestsOn::kChanges, now);
+}
+
+// ---- which scripts are known
+
+bool Scripts::NameAsText(const Command& command, std::vector<std::string_view>& args) {
+  if (command.program != Program::kSha) return true;
+  const Script* const script = blocks_.MakeEngine().Find(args[1]);
+  if (script == nullptr) return false;
+  args[0] = (command.flags & kReadOnly) != 0 ? "eval_ro" : "eval";
+  args[1] = script->body();
+  return true;
+}
+
+bool Scripts::MustAwait(const Command& command, Args args, Now now) {
+  if (!member_.has_peers()) return false;
+  std::vector<std::string> unknown;
+  const ScriptEngine& engine = blocks_.MakeEngine();
+  if (command.program == Program::kFunction) {
+    if (engine.functions().Find(args[1]) == nullptr) {
+      unknown.push_back(std::string(kFunctionPrefix).append(args[1]));
+    }
+  } else if (command.program == Program::kSha || command.HasTrait(kAsksForScripts)) {
+    const bool evaluates = command.program == Program::kSha;
+    for (const std::string_view name : evaluates ? args.subspan(1, 1) : args.subspan(2)) {
+      if (name.size() == kShaDigits && engine.Find(name) == nullptr) {
+        unknown.push_back(ToLower(name));
+      }
+    }
+  }
+  bool awaits = false;
+  for (const std::string& name : unknown) {
+    const auto state = search_.Look(name, member_.gateway()->node().peers(), now.monotonic_us);
+    awaits = awaits || state == ScriptSearch::State::kAsked;
+  }
+  if (awaits) clients_.WakeAt(search_.NextDeadline(now.monotonic_us));
+  return awaits;
+}
+
+std::expected<std::string, std::string> Scripts::Load(std::string_view body) {
+  const auto script = blocks_.MakeEngine().Load(body);
+  if (!script) return std::unexpected(script.error());
+  std::string sha((*script)->sha());
+  if (member_.has_peers()) {
+    member_.gateway()->node().peers().SendToAll(
+        cluster::TellScript{.name = sha, .is_known = true, .body = body});
+  }
+  return sha;
+}
+
+void Scripts::Forget() {
+  if (blocks_.engine() != nullptr && !blocks_.paused()) blocks_.engine()->Flush();
+}
+
+void Scripts::ForgetEverywhere() {
+  Forget();
+  if (member_.has_peers()) {
+    member_.gateway()->node().peers().SendToAll(cluster::ForgetScripts{});
+  }
+}
+
+void Scripts::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {
+  if (const auto* const asked = std::get_if<cluster::AskScript>(&message)) {
+    Tell(from, asked->name);
+  } else if (const auto* const told = std::get_if<cluster::TellScript>(&message)) {
+    const bool is_script = !told->name.starts_with(kFunctionPrefix);
+    if (told->is_known && is_script && !blocks_.paused()) {
+      std::ignore = blocks_.MakeEngine().Load(told->body);
+    }
+    if (search_.On(from, *told)) clients_.WakeAt(now.monotonic_us);
+  } else if (const auto* const library = std::get_if<cluster::TellLibrary>(&message)) {
+    functions_.On(*library);
+  } else if (std::holds_alternative<cluster::ForgetScripts>(message)) {
+    Forget();
+  }
+}
+
+void Scripts::Tell(cluster::NodeId peer, std::string_view name) {
+  cluster::TellScript answer{.name = name};
+  if (name.starts_with(kFunctionPrefix)) {
+    answer.is_known = functions_.TellOf(name.substr(kFunctionPrefix.size()), peer);
+  } else if (const ScriptEngine* const engine = blocks_.engine(); engine != nullptr) {
+    const Script* const script = engine->Find(name);
+    answer.is_known = script != nullptr;
+    if (script != nullptr) answer.body = script->body();
+  }
+  member_.gateway()->node().peers().SendAnyway(peer, answer);
+}
+
+}  // namespace cartwheel::server

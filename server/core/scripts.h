@@ -1,0 +1,81 @@
+// EVAL, EVALSHA and FCALL of clients, and the scripts that the nodes of a cluster know.
+//
+// On a node without peers a script runs at once. In a cluster it goes to the coordinator of its
+// keys, and this class also runs the atomic blocks that other gateways send here.
+#pragma once
+
+#include <expected>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/calls/cluster_calls.h"
+#include "server/client/clients.h"
+#include "server/core/block_runner.h"
+#include "server/core/shared_functions.h"
+#include "server/peers/member.h"
+#include "server/peers/script_search.h"
+#include "server/table/handlers.h"
+
+namespace cartwheel::server {
+
+class Scripts {
+ public:
+  // All arguments outlive it. `cluster` is nullptr on a node without peers.
+  Scripts(BlockRunner& blocks, SharedFunctions& functions, cluster::Replica& replica,
+          Member& member, Clients& clients, Telemetry& telemetry, ClusterCalls* cluster)
+      : blocks_(blocks),
+        functions_(functions),
+        replica_(replica),
+        member_(member),
+        clients_(clients),
+        telemetry_(telemetry),
+        cluster_(cluster) {}
+
+  void Run(CommandContext& context);
+  // Gives the paused script another slice of time.
+  void Resume(Now now);
+  // Runs the blocks whose keys this node coordinates. Returns false if there was none.
+  bool RunCoordinated(Now now);
+
+  // ---- which scripts are known
+
+  // Makes the script known on all nodes. Returns its SHA-1, or the error behind "ERR ".
+  std::expected<std::string, std::string> Load(std::string_view body);
+  void ForgetEverywhere();
+  // Whether other nodes are still being asked for a script or function that the command needs.
+  bool MustAwait(const Command& command, Args args, Now now);
+  // Turns EVALSHA into EVAL, so that no other node has to know the script. Returns false if this
+  // node does not know it.
+  bool NameAsText(const Command& command, std::vector<std::string_view>& args);
+  void OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);
+
+ private:
+  // The paused block is that of a client on a node without peers, or that of a call in a cluster.
+  struct Paused {
+    SessionId session = 0;
+    int64_t began_us = 0;  // by the stopwatch
+    bool asks_for_disk = false;
+    uint64_t call = 0;
+  };
+
+  void RunHere(CommandContext& context);
+  void Forward(CommandContext& context);
+  void EndHere(const Paused& paused, BlockRunner::Ended ended, Now now);
+  void EndCoordinated(uint64_t call, BlockRunner::Ended ended, Now now);
+  void Forget();
+  void Tell(cluster::NodeId peer, std::string_view name);
+
+  BlockRunner& blocks_;
+  SharedFunctions& functions_;
+  cluster::Replica& replica_;
+  Member& member_;
+  Clients& clients_;
+  Telemetry& telemetry_;
+  ClusterCalls* cluster_;
+  Paused paused_;
+  ScriptSearch search_;
+};
+
+}  // namespace cartwheel::server

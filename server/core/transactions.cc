@@ -1,0 +1,192 @@
+#include "server/core/transactions.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "cluster/base/slot.h"
+#include "server/peers/cluster_errors.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::server {
+namespace {
+
+bool RunsOnAnyNode(const Command& command) {
+  return command.parse != nullptr ? !command.HasTrait(kNeedsReplica)
+                                  : command.HasTrait(kRunsOnAnyNode);
+}
+
+}  // namespace
+
+void Transactions::Exec(Session& session, Now now) {
+  Transaction& transaction = session.transaction;
+  const bool has_failed = transaction.has_failed;
+  const bool has_changed = clients_.watches().HasChanged(session, now.unix_ms());
+  auto queue = std::exchange(transaction.queue, {});
+  auto watched = transaction.watched;
+  clients_.ResetTransaction(session);
+  if (has_failed)
+    return session.writer().Error("EXECABORT Transaction discarded because of previous errors.");
+  if (has_changed) return session.writer().NullArray();
+  session.exec.reply_size = {};
+  session.exec.length = queue.size();
+  session.exec.levels = session.command_levels;
+  session.exec.is_silent = session.silent();
+  cluster_ == nullptr ? RunHere(session, queue, now)
+                      : RunInCluster(session, std::move(queue), std::move(watched), now);
+}
+
+void Transactions::RunHere(Session& session, std::span<const QueuedCommand> queue, Now now) {
+  session.exec.is_running = true;
+  session.writer().Array(queue.size());
+  std::vector<std::string_view> args;
+  for (const QueuedCommand& queued : queue) {
+    session.command_levels = queued.levels ? queued.levels : session.exec.levels;
+    args.assign(queued.args.begin(), queued.args.end());
+    invoker_.Call(session, *queued.command, args, now);
+  }
+  session.command_levels = session.exec.levels;
+  session.exec.is_running = false;
+}
+
+// ---- in a cluster, as one block
+
+void Transactions::RunInCluster(Session& session, std::vector<QueuedCommand> queue,
+                                std::vector<WatchedKey> watched, Now now) {
+  const ReplyId first_reply = session.replies.last_id() + 1;
+  const bool has_parts = queue.size() > 1 || !watched.empty();
+  const bool is_one_block =
+      has_parts && BeginBlock(session, queue, watched, FindCommand(kTransactionBlock.name), now);
+  if (is_one_block && watched.empty()) return;
+  if (watched.empty() || (!is_one_block && IsPlanted(Mutation::kIgnoresWatch)))
+    return BeginOneByOne(session, std::move(queue), now);
+  session.exec.watched =
+      std::make_unique<WatchedExec>(WatchedExec{.stage = WatchedExec::Stage::kAsOneBlock,
+                                                .first_reply = first_reply,
+                                                .queue = std::move(queue),
+                                                .watched = std::move(watched)});
+  is_one_block ? cluster_->AwaitAll(session) : CompareWatched(session, now);
+}
+
+// Returns false if its keys do not allow that, or one of its commands needs this node.
+bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> queue,
+                              std::span<const WatchedKey> watched, const Command* counted_as,
+                              Now now) {
+  ForwardedTransaction transaction;
+  std::vector<std::string_view> keys;
+  size_t bytes = 0;
+  for (const WatchedKey& key : watched) {
+    transaction.watched.push_back({.ref = {key.database, key.key}, .state = key.state});
+    if (key.database != session.database) return false;
+    keys.push_back(key.key);
+  }
+  // So that transactions which watch the same keys meet at one node.
+  std::ranges::sort(transaction.watched, {}, [](const auto& each) { return each.ref.key; });
+  for (const QueuedCommand& queued : queue) {
+    if (!RunsOnAnyNode(*queued.command) || queued.levels) return false;
+    auto& command = transaction.commands.emplace_back(queued.args.begin(), queued.args.end());
+    // Command by command, each one that is denied gets its error.
+    if (session.user->Check(*queued.command, command) ||
+        !session.user->DeniedOptionOf(*queued.command, command).empty())
+      return false;
+    if (ReadsByPattern(*queued.command, command)) return false;
+    if (!scripts_.NameAsText(*queued.command, command)) return false;
+    for (const std::string_view arg : command) bytes += arg.size();
+    KeyIndexesOf(*queued.command, command, key_indexes_);
+    for (const size_t index : key_indexes_) keys.push_back(command[index]);
+  }
+  if (keys.empty() || bytes > kMaxReplicatedBytes / 2) return false;
+  if (!AreOfOneSlot(keys) && !MayRunOnSeveralSlots(transaction)) return false;
+  std::ranges::sort(keys);
+  const auto [end, last] = std::ranges::unique(keys);
+  keys.erase(end, last);
+  if (!watched.empty())
+    std::iter_swap(keys.begin(), std::ranges::find(keys, transaction.watched[0].ref.key));
+  const std::string program = EncodeTransaction(transaction);
+  const std::string count = std::to_string(keys.size());
+  std::vector<std::string_view> args = {kTransactionBlock.name, program, count};
+  args.insert(args.end(), keys.begin(), keys.end());
+  for (size_t i = 0; i < queue.size(); ++i) {
+    telemetry_.CountCall(*queue[i].command);
+    clients_.FeedMonitors(session, *queue[i].command, transaction.commands[i], now);
+  }
+  cluster_->RunBlock(session, kTransactionBlock, args, counted_as, now);
+  return true;
+}
+
+// A transaction that watches keys is one block on several slots too, so that no command comes
+// between the comparison and its writes. A majority then decides only the slot of the first watched
+// key. So a command that needs a majority for another slot rules the block out.
+bool Transactions::MayRunOnSeveralSlots(const ForwardedTransaction& transaction) {
+  if (transaction.watched.empty() || IsPlanted(Mutation::kIgnoresWatch)) return false;
+  const cluster::Slot decided = cluster::SlotOf(transaction.watched[0].ref.key);
+  return std::ranges::none_of(transaction.commands, [&](const auto& args) {
+    const Command& command = *FindByArgs(args);
+    KeyIndexesOf(command, args, key_indexes_);
+    return OrderingOf(command, args) == Ordering::kLinearizable &&
+           (key_indexes_.empty() || cluster::SlotOf(args[key_indexes_[0]]) != decided);
+  });
+}
+
+// ---- in a cluster, command by command
+
+void Transactions::Resume(Session& session, Now now) {
+  RunningExec& exec = session.exec;
+  if (exec.watched == nullptr) return RunRest(session, now);
+  if (exec.watched->stage != WatchedExec::Stage::kChecking) return CompareWatched(session, now);
+  const std::unique_ptr<WatchedExec> compared = std::move(exec.watched);
+  session.replies.HoldPushes();  // the caller releases them
+  if (compared->refusal.empty()) return BeginOneByOne(session, std::move(compared->queue), now);
+  if (!exec.is_silent) session.replies.Append(compared->refusal);
+}
+
+// A block without commands compares the watched keys of each slot.
+void Transactions::CompareWatched(Session& session, Now now) {
+  session.exec.watched->stage = WatchedExec::Stage::kChecking;
+  std::map<std::pair<cluster::Database, cluster::Slot>, std::vector<WatchedKey>> by_slot;
+  for (const WatchedKey& key : session.exec.watched->watched)
+    by_slot[{key.database, cluster::SlotOf(key.key)}].push_back(key);
+  const cluster::Database database = session.database;
+  const auto levels = std::exchange(session.command_levels, session.exec.levels);
+  for (const auto& [place, keys] : by_slot) {
+    session.database = place.first;
+    BeginBlock(session, {}, keys, /*counted_as=*/nullptr, now);
+  }
+  session.database = database;
+  session.command_levels = levels;
+  cluster_->AwaitAll(session);
+}
+
+void Transactions::BeginOneByOne(Session& session, std::vector<QueuedCommand> queue, Now now) {
+  session.replies.OpenArray(queue.size(), session.protocol, session.exec.is_silent);
+  session.exec.rest.assign(std::make_move_iterator(queue.begin()),
+                           std::make_move_iterator(queue.end()));
+  RunRest(session, now);
+}
+
+// Runs commands until one has to wait for earlier ones. Resume goes on from there.
+void Transactions::RunRest(Session& session, Now now) {
+  RunningExec& exec = session.exec;
+  ReplyQueue& replies = session.replies;
+  exec.is_running = true;
+  while (!exec.rest.empty() && !session.held_back()) {
+    if (cluster_->HoldIfNeeded(session, *exec.rest.front().command, exec.rest.front().views()))
+      break;
+    const QueuedCommand queued = std::move(exec.rest.front());
+    exec.rest.pop_front();
+    session.command_levels = queued.levels ? queued.levels : exec.levels;
+    const size_t begin = replies.Begin();
+    const ReplyId last_reply = replies.last_id();
+    invoker_.Call(session, *queued.command, queued.views(), now);
+    if (replies.last_id() == last_reply)
+      replies.Fill(replies.ReserveElement(), replies.Take(begin),
+                   invoker_.PositionOf(*queued.command));
+  }
+  session.command_levels.reset();
+  exec.is_running = false;
+}
+
+}  // namespace cartwheel::server

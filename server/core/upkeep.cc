@@ -1,0 +1,125 @@
+#include "server/core/upkeep.h"
+
+#include <algorithm>
+
+#include "server/peers/gateway.h"
+#include "server/text/log.h"
+#include "server/text/process.h"
+
+namespace cartwheel::server {
+namespace {
+
+constexpr int64_t kTickUs = 100'000;
+// Clients that wait for the engine to take in a finished flush should not wait for long.
+constexpr int64_t kTickUsWhileWritesWait = 10'000;
+constexpr int64_t kTickUsWhileKeysGo = 1'000;
+// At most 1,000 expired keys go in a turn, and 100 such turns run in a second. That takes a few
+// percent of one core.
+constexpr size_t kReclaimBatch = 1000;
+constexpr int64_t kReclaimPauseUs = 10'000;
+constexpr int64_t kCommitWarningPeriodUs = 1'000'000;
+
+}  // namespace
+
+int64_t Upkeep::NextDeadline() const {
+  return std::min({next_engine_tick_us_, next_reclaim_us_, NextSlice()});
+}
+
+// ---- the engine
+
+void Upkeep::TickEngine(Now now) {
+  if (now.monotonic_us < next_engine_tick_us_) return;
+  storage::Engine& engine = replica_.engine();
+  if (replica_.pages().has_any()) ShareMemory(now);
+  engine.Tick(now.unix_ms(), now.monotonic_us / 1000);
+  WatchWritesWait(now);
+  next_engine_tick_us_ =
+      now.monotonic_us + (engine.WritesMustWait() ? kTickUsWhileWritesWait : kTickUs);
+  for (const auto& line :
+       persistence_watch_.Observe(engine.persistence(), engine.WritesMustWait(), now)) {
+    line.warning ? LogWarning(line.text) : LogNotice(line.text);
+  }
+  member_.WatchSilence(now);
+  if (freed_memory_.Observe(engine.usage().bytes_in_memory, now.monotonic_us)) ReturnFreedMemory();
+  if (room_.Tend(now)) next_engine_tick_us_ = now.monotonic_us + kTickUsWhileKeysGo;
+}
+
+void Upkeep::WatchWritesWait(Now now) {
+  const bool wait = replica_.engine().WritesMustWait();
+  if (writes_waited_ && !wait) clients_.WakeAt(now.monotonic_us);
+  if (wait && !writes_waited_) {
+    next_engine_tick_us_ =
+        std::min(next_engine_tick_us_, now.monotonic_us + kTickUsWhileWritesWait);
+  }
+  writes_waited_ = wait;
+}
+
+// Directories and order indexes take their memory from the engine's cache: half of it, or more
+// while they are in use.
+void Upkeep::ShareMemory(Now now) {
+  storage::Settings settings = StorageSettings(config_);
+  cluster::OpenCollections& open = replica_.pages().open();
+  const uint64_t all = settings.memory_bytes;
+  open.Trim(all == 0 ? SIZE_MAX : all / 2, now.monotonic_us / 1000);
+  settings.memory_bytes -= std::min(open.memory_bytes(), all - all / 4);
+  replica_.engine().Configure(settings);
+}
+
+// ---- large collections
+
+// Slices are writes too, so they wait for a disk that is slow or has failed.
+int64_t Upkeep::NextSlice() const {
+  if (!replica_.pages().has_any() || (!calls_.has_copies() && !replica_.page_work().has_work()))
+    return INT64_MAX;
+  return replica_.engine().WritesMustWait() ? INT64_MAX : slices_from_us_;
+}
+
+void Upkeep::WorkOnPages(bool has_paused_script, Now now) {
+  if (now.monotonic_us < NextSlice()) return;
+  replica_.page_work().Work();
+  if (calls_.has_copies() && !has_paused_script) calls_.WorkOnCopy(now);
+  if (!replica_.page_work().TakeProgress()) return;
+  clients_.WakeAt(now.monotonic_us);
+  calls_.OnPagesReady();
+}
+
+// ---- expired keys
+
+void Upkeep::ReclaimExpired(Now now) {
+  if (now.monotonic_us < next_reclaim_us_) return;
+  next_reclaim_us_ = now.monotonic_us + kTickUs;
+  // Removing a key is a write too. No client sees an expired key meanwhile.
+  if (replica_.engine().WritesMustWait() || pauses_.is_paused()) return;
+  const int64_t began_us = telemetry_.stopwatch()();
+  const auto reaped = replica_.reaper().Reap(member_.ClusterTime(now).unix_ms(), kReclaimBatch);
+  telemetry_.statistics().expired_keys += reaped.size();
+  const auto collections = replica_.reaper().TakeExpiredCollections();
+  for (const auto& [database, key, expire_at] : collections) {
+    if (member_.has_peers()) member_.gateway()->DeleteExpired({database, key}, expire_at, now);
+  }
+  if (reaped.size() + collections.size() == kReclaimBatch)
+    next_reclaim_us_ = now.monotonic_us + kReclaimPauseUs;
+  telemetry_.NoteDuration("expire-cycle", telemetry_.stopwatch()() - began_us, now);
+}
+
+// ---- commits
+
+void Upkeep::NoteCommit(int64_t took_us, Now now) {
+  // A node whose disk is full writes nothing that could fail, and is no better for that.
+  if (!member_.has_peers() || !member_.gateway()->node().is_full()) commit_error_.clear();
+  last_commit_at_ = now;
+  ++telemetry_.statistics().commits;
+  telemetry_.statistics().commit_microseconds += took_us;
+  telemetry_.NoteDuration("commit", took_us, now);
+}
+
+void Upkeep::NoteFailedCommit(const storage::Error& error, Now now) {
+  ++telemetry_.statistics().commit_failures;
+  slices_from_us_ = now.monotonic_us + kTickUs;
+  commit_error_ = error.message;
+  if (now.monotonic_us - kCommitWarningPeriodUs < last_commit_warning_us_) return;
+  last_commit_warning_us_ = now.monotonic_us;
+  LogWarning("the data directory failed, clients get MISCONF: " + commit_error_);
+}
+
+}  // namespace cartwheel::server

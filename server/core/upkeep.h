@@ -1,0 +1,74 @@
+// The store's work between the commands of clients: the engine's ticks, expired keys, slices of
+// large collections. It also remembers how the last commits went.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "cluster/replica/replica.h"
+#include "server/calls/calls.h"
+#include "server/client/clients.h"
+#include "server/core/pauses.h"
+#include "server/core/room.h"
+#include "server/peers/member.h"
+#include "server/stats/freed_memory.h"
+#include "server/stats/persistence_watch.h"
+
+namespace cartwheel::server {
+
+class Upkeep {
+ public:
+  // All references outlive it.
+  Upkeep(const Config& config, cluster::Replica& replica, Member& member, Clients& clients,
+         Calls& calls, Room& room, const Pauses& pauses, Telemetry& telemetry, Now now)
+      : config_(config),
+        replica_(replica),
+        member_(member),
+        clients_(clients),
+        calls_(calls),
+        room_(room),
+        pauses_(pauses),
+        telemetry_(telemetry),
+        last_commit_at_(now) {}
+
+  // Each does its work if that is due. The engine comes first in a turn, because it may give back
+  // memory that the turn's reads look at.
+  void TickEngine(Now now);
+  void WorkOnPages(bool has_paused_script, Now now);
+  void ReclaimExpired(Now now);
+  int64_t NextDeadline() const;
+  // Wakes the clients that wait for the disk once it has caught up.
+  void WatchWritesWait(Now now);
+
+  // A commit has stored changes, or any commit has failed.
+  void NoteCommit(int64_t took_us, Now now);
+  void NoteFailedCommit(const storage::Error& error, Now now);
+  Now last_commit_at() const { return last_commit_at_; }
+  // Returns why the last commit failed, or "".
+  const std::string& commit_error() const { return commit_error_; }
+  const PersistenceWatch& persistence_watch() const { return persistence_watch_; }
+
+ private:
+  int64_t NextSlice() const;
+  void ShareMemory(Now now);
+
+  const Config& config_;
+  cluster::Replica& replica_;
+  Member& member_;
+  Clients& clients_;
+  Calls& calls_;
+  Room& room_;
+  const Pauses& pauses_;
+  Telemetry& telemetry_;
+  PersistenceWatch persistence_watch_;
+  FreedMemory freed_memory_;
+  bool writes_waited_ = false;  // at the last look
+  int64_t next_engine_tick_us_ = 0;
+  int64_t next_reclaim_us_ = 0;
+  int64_t slices_from_us_ = 0;  // later than now after a commit that failed
+  Now last_commit_at_;
+  std::string commit_error_;
+  int64_t last_commit_warning_us_ = INT64_MIN;
+};
+
+}  // namespace cartwheel::server

@@ -1,0 +1,78 @@
+#include "server/execute/block.h"
+
+#include <algorithm>
+
+#include "cluster/base/byte_fields.h"
+#include "cluster/base/slot.h"
+#include "server/text/errors.h"
+#include "server/text/text.h"
+
+namespace cartwheel::server {
+
+const Command* FindForwarded(Args args) {
+  if (args.empty()) return nullptr;
+  const bool is_transaction = args[0] == kTransactionBlock.name;
+  const Command* const command = is_transaction ? &kTransactionBlock : FindCommand(args[0]);
+  if (command == nullptr || !ArityMatches(*command, args.size())) return nullptr;
+  return command->parse != nullptr || IsBlock(*command) ? command : nullptr;
+}
+
+std::string EncodeTransaction(const ForwardedTransaction& transaction) {
+  std::string program;
+  cluster::ByteWriter writer(program);
+  writer.Varint(transaction.watched.size());
+  for (const auto& [ref, state] : transaction.watched) {
+    writer.U8(ref.database).Bytes(ref.key).Bytes(state);
+  }
+  for (const auto& command : transaction.commands) {
+    writer.Varint(command.size());
+    for (const std::string_view arg : command) writer.Bytes(arg);
+  }
+  return program;
+}
+
+std::optional<ForwardedTransaction> DecodeTransaction(std::string_view program) {
+  ForwardedTransaction transaction;
+  cluster::ByteReader reader(program);
+  for (uint64_t left = reader.Varint(); left > 0 && reader.ok(); --left) {
+    const uint8_t database = reader.U8();
+    const std::string_view key = reader.Bytes();
+    reader.Require(database < cluster::kMaxDatabases);
+    transaction.watched.push_back({.ref = {database, key}, .state = reader.Bytes()});
+  }
+  while (reader.ok() && !reader.empty()) {
+    auto& command = transaction.commands.emplace_back();
+    for (uint64_t left = reader.Varint(); left > 0 && reader.ok(); --left) {
+      command.push_back(reader.Bytes());
+    }
+    reader.Require(!command.empty());
+  }
+  if (!reader.ok()) return std::nullopt;
+  return transaction;
+}
+
+bool AreOfOneSlot(Args keys) {
+  return std::ranges::all_of(
+      keys, [&](std::string_view key) { return cluster::SlotOf(key) == cluster::SlotOf(keys[0]); });
+}
+
+bool ReadsByPattern(const Command& command, Args args) {
+  const auto is_pattern = [](std::string_view arg) { return arg.contains('*'); };
+  return command.keys.by_patterns && std::ranges::any_of(args.subspan(2), is_pattern);
+}
+
+std::expected<BlockArgs, std::string> ParseBlockArgs(const Command& command, Args args) {
+  const auto count = ParseInteger(args[2]);
+  if (!count) {
+    return std::unexpected(std::string(
+        command.program == Program::kFunction ? "ERR Bad number of keys provided" : kNotInteger));
+  }
+  if (*count > static_cast<int64_t>(args.size()) - 3) {
+    return std::unexpected("ERR Number of keys can't be greater than number of args");
+  }
+  if (*count < 0) return std::unexpected("ERR Number of keys can't be negative");
+  const auto keys = static_cast<size_t>(*count);
+  return BlockArgs{.keys = args.subspan(3, keys), .rest = args.subspan(3 + keys)};
+}
+
+}  // namespace cartwheel::server

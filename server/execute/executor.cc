@@ -1,0 +1,461 @@
+#include "server/execute/executor.h"
+
+#include <algorithm>
+
+#include "cluster/base/rendezvous.h"
+#include "cluster/record/pages.h"
+#include "cluster/record/shown_value.h"
+#include "cluster/repair/shared_eviction.h"
+#include "server/text/damaged_record.h"
+#include "server/text/text.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::server {
+namespace {
+
+constexpr size_t kMostKeyShown = 100;
+
+ReplySummary SummaryOf(resp::ReplyWriter::Scalar scalar) {
+  switch (scalar.kind) {
+    using enum resp::ReplyWriter::Scalar::Kind;
+    case kError: return {.status = Status::kError};
+    case kNull: return {.status = Status::kEmpty};
+    case kInteger:
+    case kOther: break;
+  }
+  return {.integer = scalar.integer};
+}
+
+}  // namespace
+
+EncodingLimits EncodingsOf(const Config& config) {
+  return {.hash_entries = config.hash_max_listpack_entries,
+          .hash_value = config.hash_max_listpack_value,
+          .set_integers = config.set_max_intset_entries,
+          .zset_entries = config.zset_max_listpack_entries,
+          .zset_value = config.zset_max_listpack_value,
+          .list_size = config.list_max_listpack_size};
+}
+
+std::expected<void, std::string> Executor::Parse(const Command& command, Args args,
+                                                 cluster::Database database,
+                                                 OperationRequest& request) {
+  KeyIndexesOf(command, args, key_indexes_);
+  request.keys.clear();
+  if (!request.more_keys.empty()) request.more_keys.clear();
+  for (const size_t index : key_indexes_) request.keys.push_back({database, args[index]});
+  return command.parse(args,
+                       {.databases = config_.databases,
+                        .max_string_bytes = config_.proto_max_bulk_len,
+                        .identities = &identities_},
+                       request);
+}
+
+Outcome Executor::Run(OperationRequest& request, const Source& source, const RunOptions& options,
+                      resp::ReplyWriter& reply) {
+  Outcome outcome;
+  const Pass pass{request, options, AccessOf(request.operation), reply, outcome};
+  const size_t reply_began = reply.size();
+  for (;;) {
+    if (!Decide(pass, source)) {
+      outcome.is_unreadable = true;
+      outcome.summary.status = Status::kError;
+      return outcome;
+    }
+    if (more_keys_.empty()) break;
+    reply.TakeBack(reply_began, reply.size());
+    AddMoreKeys(request);
+    outcome.wants_more_keys = options.only_decides;
+    if (options.only_decides) return outcome;
+  }
+  if (outcome.summary.status != Status::kWrongType)
+    outcome.summary = SummaryOf(reply.ScalarAt(reply_began));
+  if (options.only_decides) {
+    outcome.changes = changes_;
+    outcome.last_read = &loaded_.container();
+    return outcome;
+  }
+  // The values die with the first write. So an operation owns what it stores, or borrows it from
+  // the request.
+  for (size_t key = 0; key < changes_.size(); ++key) {
+    if (changes_[key].kind() == cluster::Change::Kind::kNone) continue;
+    if (source.view != nullptr) {
+      source.view->Change(request.keys[key], std::move(changes_[key]), options.now.unix_ms);
+      continue;
+    }
+    const bool is_loaded = values_.size() == 1 && request.keys.size() == 1;
+    WriteDecided(request, key, {.now_ms = options.now.unix_ms, .is_loaded = is_loaded}, effect_,
+                 reply);
+  }
+  return outcome;
+}
+
+void Executor::AddMoreKeys(OperationRequest& request) {
+  const cluster::Database database = request.keys[0].database;
+  std::ranges::sort(more_keys_);
+  const auto [end, last] = std::ranges::unique(more_keys_);
+  more_keys_.erase(end, last);
+  for (std::string& key : std::exchange(more_keys_, {})) {
+    request.keys.push_back({database, request.more_keys.emplace_back(std::move(key))});
+  }
+}
+
+// ---- reading. A function that returns false has replied why a record cannot be read.
+
+bool Executor::Decide(const Pass& pass, const Source& source) {
+  if (source.view == nullptr && KnowsSiblings(pass.request.operation)) {
+    if (source.merged.empty() || cluster::ShowsPages(*source.merged[0], pass.options.now.unix_ms))
+      return DecideOnContainer(pass);
+    ForgetValues(0);
+    Apply(pass, source.merged[0]);
+    return true;
+  }
+  if (!(source.merged.empty() ? ReadValues(pass, source.view) : ReadMerged(pass, source.merged)))
+    return false;
+  Apply(pass);
+  return true;
+}
+
+bool Executor::DecideOnContainer(const Pass& pass) {
+  const OperationRequest& request = pass.request;
+  const int64_t now_ms = pass.options.now.unix_ms;
+  const auto fail = [&](cluster::ContainerFault fault) {
+    pass.reply.Error(DamagedRecord(request.keys[0], fault));
+    return false;
+  };
+  ForgetValues(0);
+  if (!MakeReady(pass, nullptr)) return false;
+  const auto container = replica_.LoadContainer(request.keys[0], loaded_);
+  if (!container) return fail(container.error());
+  std::string text;
+  if (!cluster::ShowsPages(**container, now_ms) ||
+      !cluster::ShownValue(**container, now_ms, text)) {
+    Apply(pass, *container);
+    return true;
+  }
+  cluster::LargeCollection& large = *replica_.LargeOf(loaded_);
+  if (std::holds_alternative<DynVersionOp>(request.operation) &&
+      !replica_.page_work().Finish(large, cluster::Needs::kDigest))
+    return fail(cluster::ContainerFault::kMalformed);
+  InPages pages{.digest = large.digest};
+  for (size_t i = 0; i < pages.items.size(); ++i)
+    pages.items[i] = large.directory.ItemsOf(cluster::kCollectionTypes[i]);
+  if (const auto* const get = std::get_if<DynGetOp>(&request.operation);
+      get != nullptr && get->item) {
+    cluster::StoredRecord page;
+    replica_.pages().LoadShown(
+        large, large.directory.At(cluster::ItemPlaceOf(large.type, *get->item)).range, page);
+    replica_.pages().records().Unpack(page);
+    if (page.state == cluster::StoredRecord::State::kDamaged) return fail(page.fault);
+    pages.page = std::move(page.container);
+    for (const cluster::Element& expiry : (*container)->elements)
+      pages.page.elements.push_back(expiry);
+  }
+  Apply(pass, *container, &pages);
+  return true;
+}
+
+// A command waits for the keys that it names (page_work.h). This is for the other keys, and for the
+// work that an atomic block has begun itself.
+bool Executor::MakeReady(const Pass& pass, const KeyView* view) {
+  cluster::PageWork& work = replica_.page_work();
+  if (!work.is_busy()) return true;
+  for (const cluster::KeyRef& ref : pass.request.keys) {
+    if (view != nullptr ? view->IsHeldByOther(ref) : work.IsHeld(ref)) {
+      pass.reply.Error("TRYAGAIN another command is still at work on the key '" +
+                       std::string(ShownInError(ref.key, kMostKeyShown)) + "'");
+      return false;
+    }
+    work.FinishSweep(ref);
+  }
+  return true;
+}
+
+// Makes room for the next operation, which has so many collections.
+void Executor::ForgetValues(size_t collections) {
+  values_.clear();
+  if (collections_.empty() && collections == 0) return;
+  collections_.clear();
+  small_.clear();
+  paged_.clear();
+  containers_.clear();
+  small_.reserve(collections);
+}
+
+bool Executor::ReadValues(const Pass& pass, KeyView* view) {
+  const OperationRequest& request = pass.request;
+  const bool is_blind = pass.access == Access::kBlindWrite;
+  const auto absent_is = is_blind ? std::nullopt : AbsentIs(request.operation);
+  ForgetValues(absent_is ? request.keys.size() : 0);
+  if (!MakeReady(pass, view)) return false;
+  if (is_blind) return true;
+  // The next key takes the place of packed items in the buffer.
+  const auto items = !absent_is || request.keys.size() == 1 ? cluster::Items::kMayStayPacked
+                                                            : cluster::Items::kUnpacked;
+  const int64_t now_ms = pass.options.now.unix_ms;
+  for (const cluster::KeyRef& ref : request.keys) {
+    KeyView::Found found{.stored = &loaded_};
+    const auto value = view != nullptr ? view->Load(ref, now_ms, loaded_, items, found)
+                                       : replica_.Load(ref, now_ms, loaded_, items);
+    if (!value) {
+      pass.reply.Error(DamagedRecord(ref, value.error()));
+      return false;
+    }
+    if (pass.access == Access::kRead) NoteRead(pass, ref, value->has_value(), found.siblings());
+    values_.push_back(*value);
+    if (absent_is) AddCollection(pass, ref, found, view, *absent_is);
+  }
+  return true;
+}
+
+bool Executor::ReadMerged(const Pass& pass, std::span<const cluster::Container* const> merged) {
+  const OperationRequest& request = pass.request;
+  const int64_t now_ms = pass.options.now.unix_ms;
+  const auto absent_is = AbsentIs(request.operation);
+  ForgetValues(absent_is ? merged.size() : 0);
+  const auto is_stored = [now_ms](const cluster::Container* each) {
+    return each->paging && cluster::ShowsPages(*each, now_ms);
+  };
+  if (std::ranges::any_of(merged, is_stored) && !MakeReady(pass, nullptr)) return false;
+  texts_.clear();
+  texts_.resize(merged.size());  // all at once: values are views into them
+  for (size_t i = 0; i < merged.size(); ++i) {
+    if (!is_stored(merged[i])) {
+      values_.push_back(cluster::ShownValue(*merged[i], now_ms, texts_[i]));
+      if (absent_is) AddSmall(*merged[i], *absent_is, 1);
+      continue;
+    }
+    const auto value = replica_.Load(request.keys[i], now_ms, loaded_);
+    if (!value) {
+      pass.reply.Error(DamagedRecord(request.keys[i], value.error()));
+      return false;
+    }
+    values_.push_back(*value);
+    if (absent_is) AddCollection(pass, request.keys[i], {.stored = &loaded_}, nullptr, *absent_is);
+  }
+  for (size_t i = 0; i < merged.size(); ++i) {
+    std::vector<cluster::SiblingHead>& siblings = loaded_.siblings;
+    siblings.clear();
+    if (merged[i]->versions.size() > 1) cluster::ListHeads(*merged[i], now_ms, siblings);
+    NoteRead(pass, request.keys[i], values_[i].has_value(), siblings);
+  }
+  return true;
+}
+
+// Opens the items of the key whose value was added last.
+void Executor::AddCollection(const Pass& pass, const cluster::KeyRef& ref,
+                             const KeyView::Found& found, KeyView* view, cluster::Type absent_is) {
+  const std::optional<cluster::Value>& value = values_.back();
+  const cluster::Loaded* const stored = found.stored;
+  const bool may_have_pages = value && value->type != cluster::Type::kString &&
+                              (stored == nullptr || stored->container().paging);
+  if (may_have_pages && view == nullptr) {
+    return collections_.push_back(
+        paged_
+            .emplace_back(std::make_unique<cluster::PagedCollection>(
+                replica_.pages(), replica_.page_work(), *replica_.LargeOf(*stored)))
+            .get());
+  }
+  if (may_have_pages) {
+    if (auto* const paged = view->Paged(ref, pass.options.now.unix_ms))
+      return collections_.push_back(paged);
+  }
+  if (value && stored != nullptr && stored->packed() != nullptr) {
+    return collections_.push_back(&small_.emplace_back(
+        *stored->packed(), cluster::SmallCollection::Options{.counts = !replica_.is_alone()}));
+  }
+  const cluster::Container* container = stored != nullptr ? &stored->container() : found.changed;
+  if (container == nullptr) {
+    container = &containers_.emplace_back();
+  } else if (pass.request.keys.size() > 1) {  // the next key takes its place in the buffer
+    container = &containers_.emplace_back(*container);
+  }
+  AddSmall(*container, absent_is, view != nullptr ? view->next_number(ref) : 1);
+}
+
+void Executor::AddSmall(const cluster::Container& container, cluster::Type absent_is,
+                        uint64_t next_number) {
+  const std::optional<cluster::Value>& value = values_.back();
+  const bool is_collection = value && value->type != cluster::Type::kString;
+  collections_.push_back(
+      &small_.emplace_back(is_collection ? &container : nullptr, value ? value->type : absent_is,
+                           cluster::SmallCollection::Options{.counts = !replica_.is_alone(),
+                                                             .next_number = next_number}));
+}
+
+// ---- deciding
+
+// `container` and `pages` are for an operation on siblings.
+void Executor::Apply(const Pass& pass, const cluster::Container* container, const InPages* pages) {
+  const OperationRequest& request = pass.request;
+  const cluster::Time now = pass.options.now;
+  changes_.clear();
+  if (pass.access != Access::kRead) changes_.resize(request.keys.size());
+  seen_collections_.clear();
+  for (cluster::Collection* const each : collections_) seen_collections_.push_back(each);
+  const size_t reply_began = pass.reply.size();
+  OpOutput out{.changes = changes_, .reply = pass.reply};
+  const bool asks_for_use = std::holds_alternative<ObjectOp>(request.operation);
+  const bool asks_for_token = std::holds_alternative<DynTokenOp>(request.operation);
+  uncommitted_ |= asks_for_token;  // it may take a new term
+  server::Apply(
+      request.operation,
+      OpInput{.keys = request.keys,
+              .values = values_,
+              .now_ms = now.unix_ms,
+              .max_string_bytes = config_.proto_max_bulk_len,
+              .collections = seen_collections_,
+              .encodings = collections_.empty() ? EncodingLimits{} : EncodingsOf(config_),
+              .random = collections_.empty() ? 0 : cluster::NextRandom(random_state_),
+              .may_wait = pass.options.may_block,
+              .copies_in_slices = CopiesInSlices(pass),
+              .use = asks_for_use ? UseOf(replica_.evictor().usage(), request.keys[0], now.unix_ms)
+                                  : KeyUse{},
+              .token = asks_for_token
+                           ? replica_.TokenFor(request.keys[0], pass.options.decision, now.unix_ms)
+                           : 0,
+              .container = container,
+              .pages = pages,
+              .identities = &identities_},
+      out);
+  pass.outcome.blocks = out.waits;
+  if (out.is_wrong_type) pass.outcome.summary.status = Status::kWrongType;
+  if (!out.more_keys.empty()) more_keys_ = std::move(out.more_keys);
+  if (!collections_.empty()) EndOnCollections(pass, reply_began);
+  if (out.copy_follows &&
+      std::ranges::none_of(collections_, &cluster::ChangingCollection::is_damaged)) {
+    const bool moves = std::exchange(changes_[0], {}).kind() == cluster::Change::Kind::kDelete;
+    pass.outcome.copy = std::make_unique<SlicedCopy>(replica_, request.keys, *values_[0],
+                                                     collections_[0]->size(), moves);
+  }
+  if (container == nullptr) return;
+  if (out.siblings_to_warn_of > 0) {
+    conflicts_.WarnOfSiblings(request.keys[0], out.siblings_to_warn_of, now.monotonic_us);
+  }
+  if (!std::holds_alternative<DynGetOp>(request.operation)) return;
+  ++(out.siblings_shown == 0 ? statistics_.keyspace_misses : statistics_.keyspace_hits);
+  if (out.siblings_shown == 0) return;
+  statistics_.CountSiblings(out.siblings_shown);
+  NoteUse(request.keys[0], now);
+}
+
+bool Executor::CopiesInSlices(const Pass& pass) const {
+  if (paged_.empty() || pass.request.keys.size() != 2 || !pass.options.may_slice) return false;
+  cluster::PageStore& pages = replica_.pages();
+  return collections_[0]->stored_bytes() > 4 * pages.slice() * pages.page_bytes() &&
+         std::ranges::all_of(pass.request.keys,
+                             [this](const cluster::KeyRef& ref) { return replica_.Owns(ref); });
+}
+
+// If a page is damaged, an error takes the place of the reply, and nothing changes.
+void Executor::EndOnCollections(const Pass& pass, size_t reply_began) {
+  const std::span<const cluster::KeyRef> keys = pass.request.keys;
+  resp::ReplyWriter& reply = pass.reply;
+  const auto damaged = std::ranges::find_if(collections_, &cluster::ChangingCollection::is_damaged);
+  if (damaged != collections_.end()) {
+    reply.TakeBack(reply_began, reply.size());
+    const auto key = static_cast<size_t>(damaged - collections_.begin());
+    reply.Error(DamagedRecord(keys[key], cluster::ContainerFault::kMalformed));
+    for (cluster::Change& change : changes_) change = {};
+    return;
+  }
+  if (!more_keys_.empty()) return;
+  if (pass.access != Access::kRead) TakeCollectionChanges();
+  for (size_t i = 0; i < collections_.size(); ++i) {
+    for (const cluster::ItemSiblings& item : collections_[i]->siblings()) {
+      statistics_.conflicts_noted += conflicts_.NoteItem(keys[i], item, pass.options.now.unix_ms,
+                                                         config_.dyn_conflicts_max_len);
+    }
+  }
+}
+
+// What the operation did to its collections becomes its changes.
+void Executor::TakeCollectionChanges() {
+  for (size_t i = 0; i < collections_.size(); ++i) {
+    cluster::ChangingCollection& collection = *collections_[i];
+    if (!collection.has_changes() || changes_[i].kind() != cluster::Change::Kind::kNone) continue;
+    const bool is_of_block = paged_.empty() && collection.stored_bytes();  // and keeps its changes
+    if (collection.size() == 0) {
+      // A collection without items is no key, and nothing else of it stays.
+      if (values_[i]) changes_[i] = cluster::Change::Delete();
+    } else if (!is_of_block) {
+      cluster::ElementsChange change = collection.TakeChange();
+      change.replaces = !values_[i] && !IsPlanted(Mutation::kKeepsHidden);
+      changes_[i] = cluster::Change::Elements(std::move(change));
+    }
+  }
+}
+
+// ---- writing
+
+void Executor::WriteDecided(const OperationRequest& request, size_t key,
+                            cluster::WriteOptions options, cluster::Effect& effect,
+                            resp::ReplyWriter& reply) {
+  const cluster::KeyRef& ref = request.keys[key];
+  const std::span<const cluster::Change> change(&changes_[key], 1);
+  const cluster::Seen* const in_context = SeenBy(request.operation);
+  if (in_context == nullptr) {
+    Write(ref, change, options, effect);
+    if (std::holds_alternative<DeleteExpiredOp>(request.operation) && !effect.dots.empty())
+      ++statistics_.expired_keys;
+    return;
+  }
+  // The client has named the siblings that it replaces, so no conflict is hidden from it.
+  options.seen = in_context;
+  replica_.Write(ref, change, options, loaded_, effect);
+  uncommitted_ = uncommitted_ || replica_.is_alone() || !effect.dots.empty();
+  if (!std::holds_alternative<DynSetOp>(request.operation)) return;
+  ReplyWritten(ref, cluster::SeenAfterWrite(loaded_.container(), *in_context, effect.dots.back()),
+               identities_, reply);
+}
+
+void Executor::Write(const cluster::KeyRef& ref, std::span<const cluster::Change> changes,
+                     const cluster::WriteOptions& options, cluster::Effect& effect) {
+  replica_.Write(ref, changes, options, loaded_, effect);
+  if (!effect.replaced.empty())
+    NoteConflicts(ConflictKind::kSuperseded, ref, effect.replaced, options.now_ms);
+  // A node without peers deletes without a dot.
+  uncommitted_ = uncommitted_ || replica_.is_alone() || !effect.dots.empty();
+}
+
+void Executor::WriteAlone(const cluster::KeyRef& ref, const cluster::Change& change,
+                          int64_t now_ms) {
+  Write(ref, {&change, 1}, {.now_ms = now_ms}, effect_);
+}
+
+void Executor::WriteAlone(const KeyView& view, int64_t now_ms) {
+  for (const KeyView::Changed& changed : view.changes())
+    Write(changed.ref, changed.changes, {.now_ms = now_ms}, effect_);
+}
+
+void Executor::OnCommit() {
+  uncommitted_ = false;
+  loaded_.Trim();
+  effect_.Trim();
+}
+
+// ---- statistics
+
+// The client is shown only the first of the `siblings`.
+void Executor::NoteRead(const Pass& pass, const cluster::KeyRef& ref, bool found,
+                        std::span<const cluster::SiblingHead> siblings) {
+  ++(found ? statistics_.keyspace_hits : statistics_.keyspace_misses);
+  if (!found) return;
+  statistics_.CountSiblings(siblings.size());
+  if (siblings.size() > 1)
+    NoteConflicts(ConflictKind::kHidden, ref, siblings, pass.options.now.unix_ms);
+  if (IsUse(pass.request.operation)) NoteUse(ref, pass.options.now);
+}
+
+void Executor::NoteConflicts(ConflictKind kind, const cluster::KeyRef& ref,
+                             std::span<const cluster::SiblingHead> siblings, int64_t now_ms) {
+  statistics_.conflicts_noted +=
+      conflicts_.Note(kind, ref, siblings, now_ms, config_.dyn_conflicts_max_len);
+}
+
+void Executor::NoteUse(const cluster::KeyRef& ref, cluster::Time now) {
+  if (eviction_ != nullptr) return eviction_->NoteUse(ref, now);
+  replica_.evictor().NoteUse(ref, now.unix_ms);
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,218 @@
+#include "server/execute/key_view.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "cluster/record/small_collection.h"
+
+namespace cartwheel::server {
+namespace {
+
+using cluster::Change;
+
+int64_t IntegerOrZero(std::string_view text) {
+  int64_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
+}
+
+}  // namespace
+
+cluster::Replica::Shown KeyView::Load(const cluster::KeyRef& ref, int64_t now_ms,
+                                      cluster::Loaded& buffer, cluster::Items items, Found& found) {
+  const auto at = entries_.empty() ? entries_.end() : entries_.find(ref);
+  if (at == entries_.end()) {
+    found = {.stored = &buffer};
+    return replica_.Load(ref, now_ms, buffer, items);
+  }
+  const Entry& entry = at->second;
+  found = {.changed = entry.collection == nullptr ? nullptr : &entry.collection->container};
+  if (entry.value && cluster::IsExpired(entry.value->expire_at, now_ms)) return std::nullopt;
+  if (entry.paged != nullptr && !entry.paged->Resume(replica_.pages().Find(ref)))
+    return std::unexpected(cluster::ContainerFault::kChanged);
+  return entry.value;
+}
+
+bool KeyView::IsHeldByOther(const cluster::KeyRef& ref) const {
+  if (!replica_.page_work().IsHeld(ref)) return false;
+  const auto found = entries_.find(ref);
+  return found == entries_.end() || found->second.hold == nullptr;
+}
+
+bool KeyView::has_changes() const {
+  return changed_ > 0 || std::ranges::any_of(entries_, [](const auto& each) {
+           return each.second.paged != nullptr && each.second.paged->has_changes();
+         });
+}
+
+uint64_t KeyView::next_number(const cluster::KeyRef& ref) const {
+  const auto found = entries_.find(ref);
+  const bool changes = found != entries_.end() && found->second.collection != nullptr;
+  return changes ? found->second.collection->next_number : 1;
+}
+
+// Of a damaged record the block sees nothing: an operation that reads has failed before it changes.
+KeyView::Entry& KeyView::EntryOf(const cluster::KeyRef& ref, int64_t now_ms) {
+  const auto found = entries_.find(ref);
+  if (found != entries_.end()) return found->second;
+  Entry& entry = entries_[{ref.database, std::string(ref.key)}];
+  const auto value = replica_.Load(ref, now_ms, loaded_);
+  if (!value || !*value) return entry;
+  entry.bytes = (*value)->bytes;
+  entry.value = **value;
+  entry.value->bytes = entry.bytes;
+  if (entry.value->type == cluster::Type::kString) return entry;
+  if (cluster::LargeCollection* const large = replica_.LargeOf(loaded_)) {
+    entry.paged = std::make_unique<cluster::PagedCollection>(replica_.pages(), replica_.page_work(),
+                                                             *large, /*lasts=*/true);
+    entry.hold = std::make_unique<cluster::PageWork::Hold>(replica_.page_work(), ref);
+    return entry;
+  }
+  entry.collection = std::make_unique<Changing>();
+  entry.collection->base = cluster::OwnedContainer(loaded_.container());
+  entry.collection->container = entry.collection->base.get();
+  return entry;
+}
+
+void KeyView::Keep(const cluster::KeyRef& ref, int64_t now_ms) {
+  replica_.page_work().FinishSweep(ref);
+  Entry& entry = EntryOf(ref, now_ms);
+  if (entry.seen) return;
+  const auto container = replica_.LoadContainer(ref, loaded_);
+  if (container) entry.seen = cluster::SeenOf(**container);
+  if (entry.hold == nullptr && container && (*container)->paging) {
+    entry.hold = std::make_unique<cluster::PageWork::Hold>(replica_.page_work(), ref);
+  }
+}
+
+void KeyView::Change(const cluster::KeyRef& ref, cluster::Change change, int64_t now_ms) {
+  using Kind = Change::Kind;
+  if (change.kind() == Kind::kNone) return;
+  std::string bytes;
+  // Before the store is read again:
+  if (change.kind() == Kind::kPut) bytes = change.bytes();
+  cluster::ElementsChange elements;
+  if (change.kind() == Kind::kElements) {
+    elements = change.TakeElements();
+    elements.OwnAll();
+  }
+  Entry& entry = EntryOf(ref, now_ms);
+  if (entry.changes.empty()) ++changed_;
+  switch (change.kind()) {
+    case Kind::kNone: return;
+    case Kind::kPut: return Put(entry, std::move(bytes), change.expire_at(), change.type(), now_ms);
+    case Kind::kDelete:
+      entry.value.reset();
+      entry.collection.reset();
+      entry.paged.reset();
+      entry.changes.clear();
+      entry.changes.push_back(Change::Delete());
+      return;
+    case Kind::kExpire: return Expire(entry, change.expire_at());
+    case Kind::kAdd: return Add(entry, change.delta(), now_ms);
+    case Kind::kElements: return ChangeElements(entry, std::move(elements), now_ms);
+  }
+}
+
+// It replaces all that was done before.
+void KeyView::Put(Entry& entry, std::string bytes, cluster::ExpireAt expire_at, cluster::Type type,
+                  int64_t now_ms) {
+  entry.collection.reset();
+  entry.paged.reset();
+  entry.bytes = std::move(bytes);
+  entry.value = cluster::Value{
+      .type = type, .bytes = entry.bytes, .expire_at = expire_at, .written_at_ms = now_ms};
+  entry.changes.clear();
+  entry.changes.push_back(Change::Put(entry.bytes, expire_at, type));
+}
+
+void KeyView::Expire(Entry& entry, cluster::ExpireAt expire_at) {
+  if (entry.value) entry.value->expire_at = expire_at;
+  if (entry.changes.size() == 1 && entry.changes[0].kind() == Change::Kind::kPut) {
+    entry.changes[0] = Change::Put(entry.bytes, expire_at, entry.changes[0].type());
+    return;
+  }
+  const auto before = std::ranges::find(entry.changes, Change::Kind::kExpire, &Change::kind);
+  if (before == entry.changes.end()) {
+    entry.changes.push_back(Change::Expire(expire_at));
+  } else {
+    *before = Change::Expire(expire_at);
+  }
+}
+
+// All that the block does to the collection becomes one change. What it has put itself, and removes
+// again, never comes.
+void KeyView::ChangeElements(Entry& entry, cluster::ElementsChange change, int64_t now_ms) {
+  if (change.replaces) {
+    // So that later commands can name the items of one that is stored whole, as by SUNIONSTORE.
+    for (size_t i = 0; i < change.puts.size(); ++i) change.puts[i].number = i + 1;
+    entry.paged.reset();
+    entry.changes.clear();
+    entry.collection = std::make_unique<Changing>();
+    entry.value = cluster::Value{
+        .type = change.type, .bytes = {}, .expire_at = change.expire_at, .written_at_ms = now_ms};
+  }
+  Changing& collection = *entry.collection;
+  cluster::MakeInView(change, collection.container);
+  for (const auto& put : change.puts) {
+    collection.next_number = std::max(collection.next_number, put.number + 1);
+  }
+  const auto before = std::ranges::find(entry.changes, Change::Kind::kElements, &Change::kind);
+  if (before == entry.changes.end()) {
+    entry.changes.push_back(Change::Elements(std::move(change)));
+  } else {
+    cluster::ElementsChange both = before->TakeElements();
+    both.Follow(std::move(change));
+    *before = Change::Elements(std::move(both));
+  }
+}
+
+// What is counted stays apart from the value, so that increments elsewhere are not lost; but for a
+// value that the block has put itself.
+void KeyView::Add(Entry& entry, int64_t delta, int64_t now_ms) {
+  const int64_t sum = (entry.value ? IntegerOrZero(entry.value->bytes) : 0) + delta;
+  const cluster::ExpireAt expire_at = entry.value ? entry.value->expire_at : cluster::kNoExpiry;
+  if (entry.changes.size() == 1 && entry.changes[0].kind() == Change::Kind::kPut) {
+    return Put(entry, std::to_string(sum), expire_at, entry.changes[0].type(), now_ms);
+  }
+  entry.bytes = std::to_string(sum);
+  entry.value =
+      cluster::Value{.bytes = entry.bytes, .expire_at = expire_at, .written_at_ms = now_ms};
+  // Two that are each within the bounds of an integer may not be so together: then both stay.
+  const auto last = std::ranges::find(entry.changes.rbegin(), entry.changes.rend(),
+                                      Change::Kind::kAdd, &Change::kind);
+  int64_t together = 0;
+  if (last == entry.changes.rend() || __builtin_add_overflow(last->delta(), delta, &together)) {
+    entry.changes.push_back(Change::Add(delta));
+  } else {
+    *last = Change::Add(together);
+  }
+}
+
+std::vector<KeyView::Changed> KeyView::changes() const {
+  std::vector<Changed> changed;
+  changed.reserve(changed_);
+  for (const auto& [key, entry] : entries_) {
+    const bool has_paged = entry.paged != nullptr && entry.paged->has_changes();
+    if (entry.changes.empty() && !has_paged) continue;
+    if (has_paged && entry.with_paged.empty()) {
+      entry.with_paged.push_back(Change::Elements(entry.paged->TakeChange()));
+      // Any other change would have replaced the collection.
+      if (!entry.changes.empty())
+        entry.with_paged.push_back(Change::Expire(entry.value->expire_at));
+    }
+    changed.push_back({.ref = {key.first, key.second},
+                       .changes = has_paged ? entry.with_paged : entry.changes,
+                       .seen = entry.seen ? &*entry.seen : nullptr});
+  }
+  return changed;
+}
+
+void KeyView::Clear() {
+  entries_.clear();
+  changed_ = 0;
+  loaded_.Trim();
+}
+
+}  // namespace cartwheel::server

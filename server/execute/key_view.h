@@ -1,0 +1,101 @@
+// The keys of an atomic block (a script or a transaction) as it sees them: what this node's replica
+// holds, with the block's own changes on top.
+//
+// Nothing of an atomic block reaches the replica before it has ended. So it can be paused, stopped,
+// or begin again, and nobody sees a part of it.
+#pragma once
+
+#include <expected>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/record/container.h"
+#include "cluster/record/owned_container.h"
+#include "cluster/record/siblings.h"
+#include "cluster/record/value.h"
+#include "cluster/replica/paged_collection.h"
+#include "cluster/replica/replica.h"
+#include "server/client/key_map.h"
+
+namespace cartwheel::server {
+
+class KeyView {
+ public:
+  // What the block makes of a key: to be done in this order, which is the shortest that comes to
+  // the same.
+  struct Changed {
+    cluster::KeyRef ref;
+    std::span<const cluster::Change> changes;
+    const cluster::Seen* seen = nullptr;  // nullptr: all that is there
+  };
+
+  // `replica` outlives it.
+  explicit KeyView(cluster::Replica& replica) : replica_(replica) {}
+
+  // Where Load has found a key.
+  struct Found {
+    const cluster::Loaded* stored = nullptr;      // the buffer, unless the view has the key itself
+    const cluster::Container* changed = nullptr;  // a small collection that the view has
+
+    std::span<const cluster::SiblingHead> siblings() const {
+      return stored == nullptr ? std::span<const cluster::SiblingHead>() : stored->siblings;
+    }
+  };
+  // As Replica::Load. The value is valid until the key changes here, or any key in the replica.
+  cluster::Replica::Shown Load(const cluster::KeyRef& ref, int64_t now_ms, cluster::Loaded& buffer,
+                               cluster::Items items, Found& found);
+  // Returns the key's large collection, which keeps the block's changes of its items itself, or
+  // nullptr if the key has none.
+  cluster::PagedCollection* Paged(const cluster::KeyRef& ref, int64_t now_ms) {
+    return EntryOf(ref, now_ms).paged.get();
+  }
+  // Whether the key is held, and not by this block.
+  bool IsHeldByOther(const cluster::KeyRef& ref) const;
+  // Of the next element that the block gives the key.
+  uint64_t next_number(const cluster::KeyRef& ref) const;
+  // The change may borrow a value that Load has returned.
+  void Change(const cluster::KeyRef& ref, cluster::Change change, int64_t now_ms);
+  // The key stays as it is now, whatever becomes of it in the store: the block is paused. What
+  // others write meanwhile stands beside what it writes. A large collection is held instead.
+  void Keep(const cluster::KeyRef& ref, int64_t now_ms);
+
+  bool has_changes() const;
+  // By key. Valid until the next call of anything else.
+  std::vector<Changed> changes() const;
+  void Clear();
+
+ private:
+  // A collection with the changes of the block.
+  struct Changing {
+    cluster::OwnedContainer base;  // the bytes of what was there
+    cluster::Container container;
+    uint64_t next_number = 1;
+  };
+  struct Entry {
+    std::optional<cluster::Value> value;  // its bytes are those below
+    std::string bytes;
+    std::vector<cluster::Change> changes;
+    std::optional<cluster::Seen> seen;
+    std::unique_ptr<Changing> collection;             // while it is a small one
+    std::unique_ptr<cluster::PagedCollection> paged;  // while it is the large one that is stored
+    mutable std::vector<cluster::Change> with_paged;  // as changes() has made them
+    std::unique_ptr<cluster::PageWork::Hold> hold;
+  };
+  Entry& EntryOf(const cluster::KeyRef& ref, int64_t now_ms);
+  static void Put(Entry& entry, std::string bytes, cluster::ExpireAt expire_at, cluster::Type type,
+                  int64_t now_ms);
+  static void Expire(Entry& entry, cluster::ExpireAt expire_at);
+  static void ChangeElements(Entry& entry, cluster::ElementsChange change, int64_t now_ms);
+  static void Add(Entry& entry, int64_t delta, int64_t now_ms);
+
+  cluster::Replica& replica_;
+  KeyMap<Entry> entries_;
+  size_t changed_ = 0;
+  cluster::Loaded loaded_;  // scratch, reused
+};
+
+}  // namespace cartwheel::server

@@ -1,0 +1,46 @@
+#include "server/execute/stored_items.h"
+
+#include "cluster/record/container_digest.h"
+#include "cluster/record/pages.h"
+#include "cluster/record/small_collection.h"
+#include "cluster/replica/paged_collection.h"
+
+namespace cartwheel::server {
+
+void ConfigurePages(const Config& config, cluster::Replica& store) {
+  store.pages().SetPageBytes(config.collection_page_bytes);
+  store.pages().SetOrderedHash(config.hash_max_listpack_entries, config.hash_max_listpack_value);
+}
+
+uint64_t CountItems(cluster::Replica& store, const cluster::Loaded& loaded, cluster::Type type) {
+  if (type == cluster::Type::kString) return 0;
+  const cluster::LargeCollection* const large = store.LargeOf(loaded);
+  return large != nullptr ? large->directory.ItemsOf(type) : OpenItems(store, loaded, type)->size();
+}
+
+std::unique_ptr<cluster::ChangingCollection> OpenItems(cluster::Replica& store,
+                                                       const cluster::Loaded& loaded,
+                                                       cluster::Type type) {
+  if (type != cluster::Type::kString && loaded.container().paging) {
+    return std::make_unique<cluster::PagedCollection>(store.pages(), store.page_work(),
+                                                      *store.LargeOf(loaded));
+  }
+  const cluster::SmallCollection::Options options;
+  if (loaded.packed() != nullptr)
+    return std::make_unique<cluster::SmallCollection>(*loaded.packed(), options);
+  return std::make_unique<cluster::SmallCollection>(&loaded.container(), type, options);
+}
+
+std::optional<std::string> StateOfKey(cluster::Replica& store, const cluster::KeyRef& ref,
+                                      int64_t now_ms) {
+  store.page_work().FinishSweep(ref);
+  cluster::Loaded loaded;
+  const auto container = store.LoadContainer(ref, loaded);
+  if (!container) return std::nullopt;
+  if (!cluster::ShowsPages(**container, now_ms)) return cluster::StateOf(**container, now_ms);
+  if (!store.page_work().Finish(*store.LargeOf(loaded), cluster::Needs::kDigest))
+    return std::nullopt;
+  return cluster::StateOf(**container, now_ms, store.LargeOf(loaded)->digest);
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,241 @@
+#include "server/peers/member.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/base/rendezvous.h"
+#include "server/peers/cluster_errors.h"
+#include "server/peers/gateway.h"
+#include "server/peers/membership_driver.h"
+#include "server/text/log.h"
+
+namespace cartwheel::server {
+namespace {
+
+// Port 0 is one that the node does not listen on.
+bool CameInAt(int port, const Session& session) {
+  if (port == 0 || session.endpoint.unix_socket) return false;
+  return session.endpoint.local_address.ends_with(':' + std::to_string(port));
+}
+
+}  // namespace
+
+Member::Member(const Options& options, const Config& config, ClusterKeys& keys,
+               cluster::Replica& replica, Executor& executor, Clients& clients, Now now)
+    : config_(config),
+      keys_(keys),
+      replica_(replica),
+      executor_(executor),
+      clients_(clients),
+      identity_(options.identity) {
+  if (options.cluster) {
+    levels_ = options.cluster->levels;
+    gateway_ = std::make_unique<Gateway>(replica, clients.changed_keys(), executor, config,
+                                         *options.cluster);
+    AwaitPeers(now);
+  }
+  TakeSecret();
+  if (!has_peers() || !options.membership) return;
+  uint64_t random_state = options.seed;
+  driver_ = std::make_unique<MembershipDriver>(
+      *options.membership, cluster::NextRandom(random_state), replica, *gateway_);
+}
+
+Member::~Member() = default;
+
+Now Member::ClusterTime(Now now) const {
+  return has_peers() ? gateway_->ClusterTime(now) : now;
+}
+
+void Member::TakeSecret() {
+  keys_ = ClusterKeysOf(config_);
+  if (has_peers()) {
+    gateway_->node().gossip().SetKeys(keys_.gossip);
+  } else if (config_.cluster_secret.empty()) {
+    keys_.identities.own = identity_;
+  }
+}
+
+// ---- whether the node serves keys
+
+bool Member::is_formed() const {
+  return driver_ == nullptr || driver_->formed();
+}
+
+std::string Member::WhyNotServing() const {
+  if (!is_formed()) return driver_->WhyUnformed();
+  return keeps_out() ? "CLUSTERDOWN nothing was done: " + DescribeTwin(twin_at_) : "";
+}
+
+// A node reaches no other one in its first milliseconds. So its own clients wait, and its peers
+// forward no commands to it. Members that are away hold it up for a second at most.
+void Member::AwaitPeers(Now now) {
+  constexpr int64_t kAwaitedUs = 1'000'000;
+  if (AllAreLinked()) return;
+  awaits_peers_until_us_ = now.monotonic_us + kAwaitedUs;
+  gateway_->availability().SetStarting(true);
+}
+
+void Member::EndAwaitingPeers(Now now) {
+  awaits_peers_until_us_ = INT64_MAX;
+  gateway_->availability().SetStarting(false);
+  clients_.WakeAt(now.monotonic_us);
+}
+
+bool Member::AllAreLinked() const {
+  return std::ranges::all_of(gateway_->node().ring().members(), [this](const auto& member) {
+    return member.node == gateway_->options().self || links_.contains(member.node);
+  });
+}
+
+// ---- the cluster as clients see it
+
+ClusterMap Member::MapFor(const Session& session) const {
+  ClusterMap map;
+  for (const cluster::Member& member : gateway_->node().ring().members()) {
+    map.nodes.push_back(NodeFor(member.node, session));
+  }
+  if (is_formed()) AssignSlots(gateway_->node().ring(), map);
+  return map;
+}
+
+bool Member::AddsUp(const Session& session) const {
+  return CameInAt(config_.cluster_client_port, session);
+}
+
+ClusterMap::Node Member::NodeFor(cluster::NodeId id, const Session& session) const {
+  const ClusterOptions& options = gateway_->options();
+  const bool is_self = id == options.self;
+  ClusterMap::Node node{.id = id,
+                        .address = {},
+                        .is_self = is_self,
+                        .healthy = is_self || gateway_->node().peers().IsHealthy(id),
+                        .slots = {}};
+  const auto told = client_addresses_.find(id);
+  if (is_self) node.address = options.client_address;
+  if (!is_self && told != client_addresses_.end()) node.address = told->second;
+  if (const auto listed = options.listed.find(id); listed != options.listed.end()) {
+    node.cluster_port = listed->second.port;
+    if (node.address.host.empty()) node.address.host = listed->second.host;
+  }
+  if (session.endpoint.tls && node.address.tls_port != 0) node.address.port = node.address.tls_port;
+  // Clients that know the nodes under another host have a port of their own. Nothing else tells
+  // them apart, because the forwarding into a container changes both addresses of a connection.
+  if (CameInAt(config_.cluster_outside_port, session))
+    node.address.host = config_.cluster_outside_ip;
+  return node;
+}
+
+// ---- links
+
+void Member::LearnClientAddress(cluster::NodeId peer, ClientAddress address) {
+  client_addresses_[peer] = std::move(address);
+}
+
+cluster::Acquaintance Member::WhatIsKnownOf(cluster::NodeId peer) const {
+  cluster::Acquaintance known{.run = replica_.runs().Of(peer)};
+  const auto address = client_addresses_.find(peer);
+  if (address == client_addresses_.end() || address->second.port == 0) return known;
+  std::string host = address->second.host;
+  const auto listed = gateway_->options().listed.find(peer);
+  if (host.empty() && listed != gateway_->options().listed.end()) host = listed->second.host;
+  known.at = host + ":" + std::to_string(address->second.port);
+  return known;
+}
+
+std::optional<std::string> Member::HearOfSelf(cluster::NodeId peer,
+                                              const cluster::Acquaintance& told, Now now) {
+  const bool is_another = told.goes_on && told.run.nonce != replica_.runs().own().nonce;
+  const bool kept_out = keeps_out();
+  const auto linked_us = static_cast<int64_t>(told.linked_ms) * 1000;
+  twin_.Hear(peer, is_another ? std::optional(linked_us) : std::nullopt, now.monotonic_us);
+  if (is_another) twin_at_ = told.at;
+  if (keeps_out()) {
+    if (!kept_out) LogWarning("keeps out of the cluster: " + DescribeTwin(twin_at_));
+    return DescribeTwin(twin_at_);
+  }
+  if (kept_out) LogNotice("no other process is this node any more: it comes back to the cluster");
+  if (is_another) return "it is still linked with another process that is this node";
+  if (replica_.RotateIfPast(told.run)) {
+    LogWarning(
+        "the data of this node are of an earlier time than the cluster has seen it in: a backup "
+        "was restored, or a copy of the data has been the node meanwhile. It takes from the others "
+        "what it lacks, and what was deleted since goes here too");
+  }
+  return std::nullopt;
+}
+
+void Member::PeerUp(cluster::NodeId peer, uint64_t capabilities, Now now) {
+  links_[peer] = now.unix_ms();
+  twin_.SetLinked(true, now.monotonic_us);
+  gateway_->PeerUp(peer, now, capabilities);
+  if (driver_ != nullptr) driver_->PeerUp(peer);
+}
+
+void Member::AfterPeerUp(Now now) {
+  if (awaits_peers() && AllAreLinked()) EndAwaitingPeers(now);
+}
+
+void Member::PeerDown(cluster::NodeId peer, Now now) {
+  links_.erase(peer);
+  twin_.SetLinked(!links_.empty(), now.monotonic_us);
+  gateway_->PeerDown(peer, now);
+  if (driver_ != nullptr) driver_->PeerDown(peer);
+}
+
+bool Member::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {
+  gateway_->OnMessage(from, message, now);
+  const cluster::Peers& peers = gateway_->node().peers();
+  if (driver_ != nullptr && peers.IsMember(from)) driver_->OnMessage(from, message, now);
+  return peers.IsMember(from);
+}
+
+// ---- the turn
+
+void Member::Tick(Now now) {
+  if (!has_peers()) return;
+  if (now.monotonic_us >= awaits_peers_until_us_) EndAwaitingPeers(now);
+  if (now.monotonic_us >= gateway_->NextDeadline()) gateway_->OnTime(now);
+  if (driver_ != nullptr && now.monotonic_us >= driver_->NextDeadline()) driver_->OnTime(now);
+}
+
+int64_t Member::NextDeadline() const {
+  if (!has_peers()) return INT64_MAX;
+  return std::min({awaits_peers_until_us_, gateway_->NextDeadline(),
+                   driver_ == nullptr ? INT64_MAX : driver_->NextDeadline()});
+}
+
+void Member::WatchSilence(Now now) {
+  if (!has_peers()) return;
+  std::map<cluster::NodeId, bool> answers;
+  for (const auto& [peer, since] : links_) {
+    answers[peer] = gateway_->node().peers().IsHealthy(peer);
+  }
+  for (const auto& line : silence_watch_.Observe(answers, now.monotonic_us)) {
+    line.warning ? LogWarning(line.text) : LogNotice(line.text);
+  }
+}
+
+void Member::NoteChange() {
+  executor_.NoteChange();
+  if (has_peers()) gateway_->node().Stage();
+}
+
+bool Member::HasStaged() const {
+  return gateway_->node().has_staged();
+}
+
+void Member::Stage(Now now) {
+  if (driver_ != nullptr) driver_->Stage(now);
+}
+
+void Member::Committed(bool committed, bool was_synced, Now now) {
+  if (!has_peers()) return;
+  const bool waited = config_.appendfsync == storage::Durability::kAlways || was_synced;
+  gateway_->Committed(committed, /*durable=*/waited && !config_.memory_only(), now);
+  const bool was_formed = is_formed();
+  const bool adopted = driver_ != nullptr && driver_->Committed(committed, now);
+  if (adopted && !was_formed) AwaitPeers(now);
+}
+
+}  // namespace cartwheel::server

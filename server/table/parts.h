@@ -1,0 +1,83 @@
+// The parts of a server, which it hands to the handlers of commands.
+//
+// A handler names the parts that it needs as parameters behind its CommandContext, and its row has
+// With<Handler>. Only those that report on the whole server, as INFO, take all Parts.
+#pragma once
+
+#include <tuple>
+#include <type_traits>
+
+namespace cartwheel::cluster {
+class Replica;
+}
+
+namespace cartwheel::server {
+
+struct CommandContext;
+struct Config;
+struct ServerOptions;
+struct Transfers;
+class AccessControl;
+class BlockRunner;
+class Calls;
+class Clients;
+class ClusterCalls;
+class Lifecycle;
+class Member;
+class Pauses;
+class Room;
+class Saves;
+class Scripts;
+class SharedFunctions;
+class Telemetry;
+class TlsContext;
+class Transactions;
+class Upkeep;
+
+struct Parts {
+  const ServerOptions& options;
+  Config& config;
+  cluster::Replica& replica;
+  Telemetry& telemetry;
+  Clients& clients;
+  Member& member;
+  AccessControl& access;
+  TlsContext& tls;
+  Lifecycle& lifecycle;
+  Pauses& pauses;
+  Room& room;
+  Calls& calls;
+  ClusterCalls* cluster_calls;  // the same on a node with peers, and nullptr on any other
+  BlockRunner& blocks;
+  SharedFunctions& functions;
+  Scripts& scripts;
+  Transactions& transactions;
+  Upkeep& upkeep;
+  Saves& saves;
+  Transfers& transfers;
+
+  // Returns the part that a parameter of this type asks for.
+  template <typename Parameter>
+  Parameter Get() const {
+    using Part = std::remove_cvref_t<Parameter>;
+    if constexpr (std::is_same_v<Part, Parts>) {
+      return *this;
+    } else if constexpr (std::is_pointer_v<Part>) {
+      return cluster_calls;
+    } else {
+      return *std::get<Part*>(std::tuple(&config, &replica, &telemetry, &clients, &member, &access,
+                                         &tls, &lifecycle, &pauses, &room, &calls, &blocks,
+                                         &functions, &scripts, &transactions, &upkeep, &saves,
+                                         &transfers));
+    }
+  }
+};
+
+template <auto kHandler>
+void With(CommandContext& context, const Parts& parts) {
+  [&]<typename... Needed>(void (*)(CommandContext&, Needed...)) {
+    kHandler(context, parts.Get<Needed>()...);
+  }(kHandler);
+}
+
+}  // namespace cartwheel::server
