@@ -28,11 +28,12 @@ void ReplyBytes(const OptionalValue& value, OpOutput& out) {
   }
 }
 
-bool Holds(SetOp::Condition condition, const OptionalValue& value) {
-  switch (condition) {
+bool ConditionHolds(const SetOp& op, const OptionalValue& value) {
+  switch (op.condition) {
     case SetOp::Condition::kNone: break;
     case SetOp::Condition::kIfAbsent: return !value;
     case SetOp::Condition::kIfPresent: return value.has_value();
+    case SetOp::Condition::kIfEqual: return value && value->bytes == op.compared;
   }
   return true;
 }
@@ -54,8 +55,9 @@ void Apply(const SetOp& op, const OpInput& in, OpOutput& out) {
   const OptionalValue& old = in.values.empty() ? kUnseen : in.values[0];
   const std::optional<ExpireAt> expire_at = ResolveExpiry(op.expiry, ExpiryOf(old), in.now_ms);
   if (!expire_at) return out.reply.Error(InvalidExpireTime(op.command_name));
-  if (op.return_old && !CheckString(old, out)) return;
-  const bool sets = Holds(op.condition, old);
+  const bool reads_value = op.return_old || op.condition == SetOp::Condition::kIfEqual;
+  if (reads_value && !CheckString(old, out)) return;
+  const bool sets = ConditionHolds(op, old);
   if (sets) {
     // An expiry that is kept may be this very millisecond's, through which the key still lives.
     const bool gone =

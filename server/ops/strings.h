@@ -14,10 +14,11 @@ struct GetOp {
 
 // SET, SETEX, PSETEX, GETSET.
 struct SetOp {
-  enum class Condition : uint8_t { kNone, kIfAbsent, kIfPresent };
+  enum class Condition : uint8_t { kNone, kIfAbsent, kIfPresent, kIfEqual };
   std::string_view value;
   ExpiryOption expiry;
   Condition condition = Condition::kNone;
+  std::string_view compared{};            // the value that kIfEqual asks for
   bool return_old = false;                // GET
   std::string_view command_name = "set";  // for "invalid expire time in '...' command"
 };

@@ -31,6 +31,7 @@ struct StringOptions {
   const ExpiryWord* expiry_word = nullptr;
   std::string_view time;
   SetOp::Condition condition = SetOp::Condition::kNone;
+  std::string_view compared;
   bool get = false;
 };
 
@@ -49,13 +50,19 @@ bool TakeExpiry(Args args, ExpiryOption::Kind foreign, size_t& at, StringOptions
   return false;
 }
 
-bool TakeCondition(std::string_view option, StringOptions& options) {
+// Takes the option at args[at] like TakeExpiry.
+bool TakeCondition(Args args, size_t& at, StringOptions& options) {
+  const std::string_view option = args[at];
   SetOp::Condition condition = SetOp::Condition::kNone;
   if (EqualsIgnoreCase(option, "NX")) condition = SetOp::Condition::kIfAbsent;
   if (EqualsIgnoreCase(option, "XX")) condition = SetOp::Condition::kIfPresent;
+  if (EqualsIgnoreCase(option, "IFEQ") && at + 1 < args.size())
+    condition = SetOp::Condition::kIfEqual;
   if (condition == SetOp::Condition::kNone) return false;
-  const SetOp::Condition before = std::exchange(options.condition, condition);
-  return before == SetOp::Condition::kNone || before == condition;
+  if (options.condition != SetOp::Condition::kNone && options.condition != condition) return false;
+  options.condition = condition;
+  if (condition == SetOp::Condition::kIfEqual) options.compared = args[++at];
+  return true;
 }
 
 bool TakeGet(std::string_view option, StringOptions& options) {
@@ -116,7 +123,7 @@ ParseResult ParseGet(Args, const ParseContext&, OperationRequest& request) {
 ParseResult ParseSet(Args args, const ParseContext&, OperationRequest& request) {
   StringOptions options;
   for (size_t i = 3; i < args.size(); ++i) {
-    if (!TakeCondition(args[i], options) && !TakeGet(args[i], options) &&
+    if (!TakeCondition(args, i, options) && !TakeGet(args[i], options) &&
         !TakeExpiry(args, ExpiryOption::Kind::kPersist, i, options)) {
       return Refuse(kSyntaxError);
     }
@@ -126,6 +133,7 @@ ParseResult ParseSet(Args args, const ParseContext&, OperationRequest& request) 
   request.operation = SetOp{.value = args[2],
                             .expiry = *expiry,
                             .condition = options.condition,
+                            .compared = options.compared,
                             .return_old = options.get};
   return {};
 }

@@ -12,7 +12,9 @@ namespace cartwheel::server {
 // SET overwrites blindly unless it has GET: setGetKeys of Redis.
 inline uint32_t KeyFlagsOfSet(Args args) {
   for (size_t i = 3; i < args.size(); ++i) {
-    if (EqualsIgnoreCase(args[i], "get")) return kKeyRw | kKeyAccess | kKeyUpdate;
+    // Whether IFEQ sets the key tells its value.
+    if (EqualsIgnoreCase(args[i], "get") || EqualsIgnoreCase(args[i], "ifeq"))
+      return kKeyRw | kKeyAccess | kKeyUpdate;
   }
   return kKeyOw | kKeyUpdate;
 }
@@ -20,7 +22,7 @@ inline uint32_t KeyFlagsOfSet(Args args) {
 inline Ordering OrderingOfSet(Args args) {
   const auto is_condition = [](std::string_view option) {
     return EqualsIgnoreCase(option, "nx") || EqualsIgnoreCase(option, "xx") ||
-           EqualsIgnoreCase(option, "get");
+           EqualsIgnoreCase(option, "ifeq") || EqualsIgnoreCase(option, "get");
   };
   return std::ranges::any_of(args.subspan(3), is_condition) ? Ordering::kLinearizable
                                                             : Ordering::kLikeKey;
@@ -223,8 +225,8 @@ inline constexpr Command kStringRows[] = {
      .ordering_of = OrderingOfSet,
      .group = "string",
      .since = "1.0.0",
-     .syntax = "key value [NX | XX] [GET] [EX seconds | PX milliseconds | EXAT unix-time-seconds | "
-               "PXAT unix-time-milliseconds | KEEPTTL]",
+     .syntax = "key value [NX | XX | IFEQ comparison-value] [GET] [EX seconds | PX milliseconds | "
+               "EXAT unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]",
      .summary = "Sets a key to a string, under a condition and with an expiry if wished."},
     {.name = "setex",
      .arity = 4,

@@ -36,6 +36,25 @@ TEST(Get, RefusesOtherTypes) {
   EXPECT_EQ(redis.Run(ParseGet, "GET a"), kOtherType);
 }
 
+TEST(Set, WithIfEqSetsOnlyAStringThatIsEqual) {
+  OpTester redis;
+  EXPECT_EQ(redis.Run(ParseSet, "SET a new IFEQ old"), kNil);
+  redis.Put("a", "old");
+  EXPECT_EQ(redis.Run(ParseSet, "SET a new IFEQ OLD"), kNil);
+  EXPECT_EQ(redis.Run(ParseSet, "SET a new ifeq nx GET"), "$3\r\nold\r\n");
+  EXPECT_EQ(redis.changes()[0].kind(), Kind::kNone);
+  EXPECT_EQ(redis.Run(ParseSet, "SET a new EX 5 IFEQ old"), kOk);
+  EXPECT_EQ(redis.changes()[0].kind(), Kind::kPut);
+  redis.PutOtherType("b");
+  EXPECT_EQ(redis.Run(ParseSet, "SET b new IFEQ old"), kOtherType);
+}
+
+TEST(Set, TakesIfEqOnlyWithAValueAndWithoutAnotherCondition) {
+  OpTester redis;
+  for (const char* line : {"SET a v IFEQ", "SET a v NX IFEQ x", "SET a v IFEQ x XX"})
+    EXPECT_EQ(redis.Run(ParseSet, line), kSyntax) << line;
+}
+
 TEST(Set, OverwritesAnythingAndRemovesTheExpiry) {
   OpTester redis;
   redis.Put("a", "old", kNow + 1000);
