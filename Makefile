@@ -138,9 +138,10 @@ FIRST ?= 1
 NODES ?= 5
 STEPS ?= 300
 # --moves: owners change meanwhile; --small-moves: those of one partition alone, in a small world; --birth: new
-# clusters; --items: concurrent commands on collections; --pages: on large ones; --locks: deciders and lone reads;
+# clusters; --items: concurrent commands on collections; --pages: on large ones; --locks: terms and leases;
 # --feed: every visible change of a key must be in its node's feed;
 # --model: keys of several slots, damaged disks and cuts that heal link by link, beside a lone node as the model.
+# --feed: after every turn, each key that shows something new must be in the feed of its replica.
 SIM ?=
 SIM_OPTIONS = --nodes $(NODES) --steps $(STEPS) $(SIM)
 sim: test-packages ## whole clusters in virtual time, from SEEDS seeds (1000) or one SEED
@@ -204,7 +205,7 @@ bench-cluster: build ## three nodes beside Redis with replicas and WAIT, and bes
 	$(call compile,release,bench_load)
 	@python3 tests/bench/cluster.py $(BENCH)
 
-bench-failover: build ## how long reads, writes and decisions stop when a node dies; lone reads after overload
+bench-failover: build ## how long reads, writes and decisions stop when a node dies; local reads after overload
 	@.ci/install-packages $(BENCH_PACKAGES)
 	$(call compile,release,bench_load)
 	@python3 tests/bench/failover.py $(BENCH)

@@ -349,8 +349,8 @@ constexpr Option kOptions[] = {
     {"dyn-w", kCluster, kAtStart, Int{&Config::dyn_w, 1, cluster::kMaxCopies},
      "W: of those N, how many have stored a write before it is acknowledged."},
     {"dyn-lone-reads", kCluster, kAnyTime, BoolField{&Config::dyn_lone_reads},
-     "An owner answers reads from its own copy while the other owners confirm that it lacks "
-     "nothing. With no, every read asks R replicas, and writes wait for W copies only."},
+     "Local reads: an owner answers reads from its own copy while it has a lease from the other "
+     "owners. With no, every read asks R replicas, and writes wait for W copies only."},
     {"dyn-undecided", kCluster, kAnyTime, BoolField{&Config::dyn_undecided},
      "SET NX, pops, transactions and scripts go on without a majority of the key's owners. Two "
      "clients can then get the same lock or item. With no, the reply is NOREPLICAS."},
