@@ -12,7 +12,7 @@ namespace cartwheel::server {
 const Command* FindForwarded(Args args) {
   if (args.empty()) return nullptr;
   const bool is_transaction = args[0] == kTransactionBlock.name;
-  const Command* const command = is_transaction ? &kTransactionBlock : FindCommand(args[0]);
+  const Command* const command = is_transaction ? &kTransactionBlock : FindByArgs(args);
   if (command == nullptr || !ArityMatches(*command, args.size())) return nullptr;
   return command->parse != nullptr || IsBlock(*command) ? command : nullptr;
 }
