@@ -5,7 +5,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// A turn reuses the memory of so many events, with keys up to this size: 4 MiB at most.
+// Limits on the event memory that is kept for reuse by later turns: 4 MiB of keys at most.
 constexpr size_t kKeptEvents = 4096;
 constexpr size_t kKeptKeyBytes = 1024;
 

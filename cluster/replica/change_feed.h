@@ -1,8 +1,8 @@
 // The feed: every change of a key in this replica that a client could see, with its cause.
 //
-// Invariant: a key that shows something else than before is in the feed. A key in the feed may
-// show the same as before, for example after a copy that brought only a sibling. A key that expires
-// is hidden at once, and is in the feed when its record is removed.
+// Invariant: if a client would read another value of a key than before, the key is in the feed. The
+// reverse does not hold: a copy that brings only a hidden sibling is in the feed too. An expired
+// key is hidden at once, but enters the feed only when its record is removed.
 //
 // Each reader has its own position. It may read a change before the commit, and has to read at
 // least once between two commits.
@@ -20,13 +20,13 @@
 namespace cartwheel::cluster {
 
 enum class Cause : uint8_t {
-  kWrite,   // this node made it
-  kCopy,    // another node made it, and sent a copy or delivered a hint
+  kWrite,   // this node made the change
+  kCopy,    // another node made the change, and sent a copy or delivered a hint
   kRepair,  // read repair or a comparison brought a change that this replica had missed
-  kMove,    // the record came or went because other nodes hold the key, before or from now on
+  kMove,    // the record arrived or was removed because the key's owners are changing
   kExpired,
   kEvicted,
-  // These three name no key.
+  // Events with the last three causes are not about a single key.
   kDatabaseFlushed,
   kAllFlushed,
   kCommitFailed,  // every change since the last good commit is undone
@@ -48,7 +48,7 @@ struct KeyEvent {
 
 class ChangeFeed {
  public:
-  // The number of events before it, since the start.
+  // A place in the feed: the number of events that came before it since the process started.
   using Position = uint64_t;
 
   void Note(const KeyRef& ref, Cause cause);
@@ -70,7 +70,7 @@ class ChangeFeed {
   struct Turn {
     Position first = 0;
     size_t size = 0;
-    std::vector<KeyEvent> events;  // those behind `size` keep their memory for later ones
+    std::vector<KeyEvent> events;  // entries from index `size` on are unused, and kept for reuse
     bool has_long_key = false;
   };
 

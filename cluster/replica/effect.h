@@ -15,8 +15,8 @@
 
 namespace cartwheel::cluster {
 
-// Makes the writes to the strings of one partition one decision (term.h). The number comes from
-// Promises::Draw; 0 means no decision.
+// Marks the writes to string keys of one partition as parts of one decision, that is, of a command
+// that runs under a term (term.h). `number` comes from Promises::Draw; 0 means no decision.
 struct Decision {
   Partition partition = 0;
   DecisionNumber number = 0;
@@ -24,30 +24,31 @@ struct Decision {
 
 struct WriteOptions {
   int64_t now_ms = 0;
-  // The write replaces the versions that its writer has seen. With nullptr it replaces all.
+  // What the writer has seen of the key. The write replaces these versions, or all if nullptr.
   const Seen* seen = nullptr;
-  // Keys that change together share one time, from Replica::NextTime. So of two transactions that
-  // raced, one wins every key that both wrote. If their times are equal their actors decide, which
-  // are the same for all keys of a slot.
+  // The timestamp for keys that change together, from Replica::NextTime. Since they share it, one
+  // of two racing transactions wins every key that both wrote. A tie is broken by the actor, which
+  // is the same for all keys of a slot.
   std::optional<Hlc> time{};
   Decision decision{};
-  // The buffer holds this key as Replica::Load left it, and the replica has not changed since.
+  // True if the caller's `Loaded` buffer already holds this key and the replica has not changed
+  // since, so that the write need not load the key again.
   bool is_loaded = false;
 };
 
-// The caller owns it, and reuses it for the next write.
+// What a write has done. The caller owns this struct, and reuses it for the next write.
 struct Effect {
-  bool is_visible = false;  // the key shows something else than before
-  DotList dots;             // empty if there was nothing to do
-  // The siblings that a new value or a deletion found. Empty if there were fewer than two.
+  bool is_visible = false;  // the write changed what a client reads of the key
+  DotList dots;             // the dots of the write; empty if there was nothing to do
+  // The siblings that the key had when it was overwritten or deleted. Empty if fewer than two.
   std::vector<SiblingHead> replaced;
 
-  // A replica without peers leaves the rest empty.
-  std::string copy;   // the record for other nodes, as a message has it
+  // The remaining fields stay empty on a node without peers.
+  std::string copy;   // the record, encoded for a message to other nodes
   std::string delta;  // a shorter form of the copy (delta.h), if there is one
   Seen seen;          // what the writer has seen of the key now
 
-  // Frees the memory that a huge write has left.
+  // Frees the buffers if a huge write has made them large.
   void Trim() {
     constexpr size_t kKeptDots = 16'384;
     GiveBackLarge(copy);

@@ -103,14 +103,15 @@ void KeyWriter::Delete() {
   records_.Save(record_, options_.now_ms);
 }
 
-// The dot of a write to the record.
+// Returns a new dot for a write to the record.
 Dot KeyWriter::Mint() {
   if (records_.vnodes().IsBehind(record_.partition(), record_.container.context))
     records_.RotateAll();
   return items_.Mint(record_.partition());
 }
 
-// The removal of items has a dot of its own: a cut may part them from what replaces them.
+// Discards the versions and items that `seen` covers, or all if it is nullptr. The removal of items
+// gets a dot of its own, because a page split may separate them from the items that replace them.
 void KeyWriter::Supersede(const Seen* seen) {
   Container& container = record_.container;
   const bool had_items = container.HoldsCollection() && !container.paging;
@@ -135,8 +136,8 @@ void KeyWriter::PutValue(const Change& change) {
                           .bytes = change.bytes()});
 }
 
-// A write that supersedes the winner alone, and keeps its value under the value's own name: so it
-// cannot undo a concurrent write of a value.
+// Changes the expiry of a string by replacing only the winning version with one of the same value
+// and the same value dot. Keeping the value dot ensures that a concurrent SET is not undone.
 void KeyWriter::MoveExpiryOfWinner(ExpireAt expire_at) {
   Container& container = record_.container;
   const Dot dot = Mint();
@@ -144,7 +145,7 @@ void KeyWriter::MoveExpiryOfWinner(ExpireAt expire_at) {
   if (const Version* winner = Winner(container, options_.now_ms); winner != nullptr) {
     moved = *winner;
     container.versions.erase(container.versions.begin() + (winner - container.versions.data()));
-  } else {  // it was only ever counted: the expiry needs a value to stand on
+  } else {  // only increments made this key, so store a "0" to carry the expiry
     moved.value_dot = dot;
     moved.hlc = TimeOfWrite();
     moved.bytes = "0";
@@ -154,7 +155,8 @@ void KeyWriter::MoveExpiryOfWinner(ExpireAt expire_at) {
   Put(container, moved);
 }
 
-// PERSIST leaves an expiry too, which wins over others that it has not seen.
+// Sets the expiry of a collection, which is stored as an element. In a cluster PERSIST stores such
+// an element too ("never expires"), so that it wins over a concurrent EXPIRE.
 void KeyWriter::MoveExpiryOfCollection(ExpireAt expire_at) {
   Container& container = record_.container;
   EraseElements(container.elements, [](const Element& each) { return each.type == Type::kExpiry; });
@@ -176,7 +178,8 @@ void KeyWriter::ChangeElements(const ElementsChange& change) {
   if (records_.vnodes().IsBehind(record_.partition(), container.context)) records_.RotateAll();
   items_.Change(record_, change, TimeOfWrite(), is_as_read_);
   if (change.expire_at != kNoExpiry) MoveExpiryOfCollection(change.expire_at);
-  if (seen != nullptr) NoteSiblings(container);  // of items that came since
+  // Items that arrived after the writer's read may now have siblings.
+  if (seen != nullptr) NoteSiblings(container);
   if (pages_.NeedsPages(record_)) {
     items_.Split(record_);
     return CopyPaged(nullptr);
@@ -188,16 +191,16 @@ void KeyWriter::ChangeElements(const ElementsChange& change) {
 
 // ---- decisions
 
-// What an earlier term has decided becomes a decision of this term. Otherwise an unacknowledged
-// decision of a term between the two could still replace it. A plain value is never written again,
-// since that would undo a concurrent DEL.
+// If a decision of an earlier term set or deleted the key, writes that result again under the
+// current term. Otherwise an unacknowledged decision of a term between the two could still replace
+// it. The value of a plain write is never written again, since that would undo a concurrent DEL.
 void KeyWriter::CarryOver() {
   Container& container = record_.container;
   const DecisionNumber number = CarriedOverBy(decision());
   if (!container.IsDecided() || TermOf(container.decision) >= TermOf(number)) return;
   if (IsPlanted(Mutation::kCarriesNothingOver)) return;
   if (const Version* const winner = Winner(container, options_.now_ms); winner == nullptr) {
-    if (!container.versions.empty()) container.counter.ResetAll();  // it has expired with them
+    if (!container.versions.empty()) container.counter.ResetAll();  // the counter expired with them
     NoteDeletion(container, Mint());
   } else if (winner->is_decided()) {
     Version carried = *winner;
@@ -223,14 +226,15 @@ void KeyWriter::Confirm() {
 
 // ---- a root and its pages
 
-// A writer that has seen the root has seen all items that are here. One that saw the key before it
-// was cut, such as a script that was paused, has a context that names them.
+// Applies the change to a large collection. A writer that has seen the root counts as having seen
+// all items in this replica. A writer that saw the key before it was split into pages, such as a
+// paused script, replaces only the items that its context names.
 void KeyWriter::WritePaged(const Change& change, std::optional<Type> shown) {
   const Seen* const seen = options_.seen;
   using Kind = Change::Kind;
   const ElementsChange* const items =
       change.kind() == Kind::kElements ? &change.elements() : nullptr;
-  // The bytes may be those of a record that changes first.
+  // Copy the new value, because its bytes may point into a record that is changed below.
   const Change put = change.kind() == Kind::kPut
                          ? Change::PutOwned(std::string(change.bytes()), change.expire_at())
                          : Change();
@@ -280,7 +284,8 @@ void KeyWriter::WritePaged(const Change& change, std::optional<Type> shown) {
   CopyPaged(items);
 }
 
-// The first dot of a draft is no item's: clearing it ends the draft.
+// Adds items to a draft: the hidden items of an unfinished COPY, RENAME or MOVE. A new draft begins
+// with a dot that belongs to no item. Clearing that dot later ends the draft and reveals the items.
 void KeyWriter::WriteDraft(const ElementsChange& items) {
   if (!record_.container.paging || record_.state == StoredRecord::State::kDamaged)
     items_.Split(record_);
@@ -294,9 +299,10 @@ void KeyWriter::WriteDraft(const ElementsChange& items) {
   CopyPaged(nullptr);
 }
 
-// ---- the copy
+// ---- the copy for other nodes
 
-// Before the record is saved: the versions' bytes may be views into the engine.
+// Drops expired versions, and encodes the record for other nodes. Call this before saving the
+// record, because the versions' bytes may point into the engine's memory, which a save changes.
 void KeyWriter::Copy() {
   records_.DropExpired(record_.container, options_.now_ms);
   for (ElementCounter& each : record_.container.element_counters)
@@ -305,7 +311,8 @@ void KeyWriter::Copy() {
   if (!is_alone() && !record_.container.paging) EncodeToMessage(record_.container, effect_.copy);
 }
 
-// After all is saved.
+// Encodes the copy of a large collection for other nodes: the changed pages, and the root if it was
+// written. Call this after the root and the pages are saved.
 void KeyWriter::CopyPaged(const ElementsChange* change) {
   if (is_alone()) return;
   if (wrote_root_) records_.Load(record_);
@@ -313,7 +320,7 @@ void KeyWriter::CopyPaged(const ElementsChange* change) {
   Container copy = wrote_root_ ? record_.container : Container();
   if (!wrote_root_) copy.paging.emplace();
   const LargeCollection& large = *pages_.Find(record_.store_key);
-  // No replica may get the items of a draft without knowing that they are.
+  // Send the list of drafts along, or the receiver would show their items to clients.
   if (!large.drafts.empty()) copy.paging->cleared = EncodeCleared(large.cleared, large.drafts);
   copy.paging->pages = items_.Touched(large);
   effect_.copy.clear();
@@ -332,7 +339,7 @@ void KeyWriter::MakeDelta(Container copy, const ElementsChange& change) {
   if (effect_.delta.size() >= effect_.copy.size()) effect_.delta.clear();
 }
 
-// Of a long string that has replaced this one.
+// Builds the delta for a long string, as a patch against the version `before` that it replaced.
 void KeyWriter::MakeDelta(const Version& before) {
   Container copy = record_.container;
   std::string patch;

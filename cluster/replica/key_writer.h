@@ -1,5 +1,5 @@
-// Makes a write in the record of one key, or in its root and pages, and builds the copy that other
-// nodes get. It lives for one Replica::Write.
+// Applies a write to the record of one key, or to its root and pages, and builds the copy that is
+// sent to other nodes. A KeyWriter lives for one call of Replica::Write.
 #pragma once
 
 #include <optional>
@@ -12,7 +12,7 @@ namespace cartwheel::cluster {
 
 class KeyWriter {
  public:
-  // Empties `effect`. All arguments outlive the writer.
+  // Empties `effect`. All arguments must outlive the writer.
   KeyWriter(PageStore& pages, ItemWriter& items, HybridClock& clock, StoredRecord& record,
             const WriteOptions& options, Effect& effect);
 
@@ -20,11 +20,12 @@ class KeyWriter {
   struct Before {
     std::optional<Type> type;  // nullopt if the key is absent, expired or damaged
     bool is_damaged = false;
-    bool is_as_read = false;  // the command has decided on this very record
+    bool is_as_read = false;  // the record is unchanged since the command read it
   };
-  // The record is loaded to be changed. Several changes in a row have one copy.
+  // Applies one change to the record, which the caller has loaded for changing. Several calls in a
+  // row produce a single copy for other nodes.
   void Make(const Change& change, const Before& before);
-  // Builds the copy of a key that a decision leaves as it is.
+  // For a decision that does not change its key: builds the copy for other nodes all the same.
   void Confirm();
 
  private:
@@ -50,7 +51,7 @@ class KeyWriter {
     return decision.number != 0 && record_.partition() == decision.partition ? decision.number : 0;
   }
   bool is_alone() const { return records_.ownership().alone; }
-  const DotList& minted() const { return items_.minted(); }  // of the present change
+  const DotList& minted() const { return items_.minted(); }  // the current change's new dots
 
   PageStore& pages_;
   RecordStore& records_;
@@ -60,7 +61,7 @@ class KeyWriter {
   const WriteOptions& options_;
   Effect& effect_;
   bool is_as_read_ = false;
-  bool wrote_root_ = false;  // so the copy has to bring it
+  bool wrote_root_ = false;  // if so, the copy for other nodes must include the root
 };
 
 }  // namespace cartwheel::cluster

@@ -1,4 +1,4 @@
-// What a replica has loaded of one key. The caller owns it, and reuses it for the next key.
+// A buffer for one key that was loaded from the replica. The caller reuses it for the next key.
 //
 // The bytes of values and items are views into the engine. They are valid until the replica's next
 // change or commit.
@@ -12,7 +12,8 @@
 
 namespace cartwheel::cluster {
 
-// Whether the items of a small collection may stay as its record has them, which is cheaper.
+// Whether a load may leave the items of a small collection in their stored encoding ("packed"),
+// which is cheaper than decoding them.
 enum class Items : uint8_t { kUnpacked, kMayStayPacked };
 
 struct Loaded {
@@ -22,9 +23,9 @@ struct Loaded {
 
   // All that is known of the key, expired versions included. Empty if the key has no record.
   const Container& container() const { return record.container; }
-  // Returns the items if they stayed packed, or nullptr if the container has them.
+  // Returns the items if they are still encoded, or nullptr if they were decoded into container().
   const PackedElements* packed() const { return record.packed.empty() ? nullptr : &record.packed; }
-  // Frees the memory that a huge key has left.
+  // Frees the buffer for the key's name if a huge name has made it large.
   void Trim() { GiveBackLarge(record.store_key); }
 };
 

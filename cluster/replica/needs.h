@@ -1,4 +1,4 @@
-// What a command needs of a large collection besides its pages.
+// What must be computed from all pages of a large collection before a command can run on it.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@ namespace cartwheel::cluster {
 enum class Needs : uint8_t {
   kNothing,
   kOrder,   // the order index of a sorted set, for ranks and ranges
-  kDigest,  // of all items
+  kDigest,  // a hash over all items, for WATCH and DYN.VERSION
 };
 
 }  // namespace cartwheel::cluster

@@ -36,9 +36,10 @@ class PageWork {
 
   // Whether a command can run now. If not, the work that it waits for is under way.
   bool Prepare(const KeyRef& ref, Needs needs);
-  // For a command that cannot wait: ends the key's sweep, or a survey. Returns false if a page is
-  // damaged.
+  // For a command that cannot wait: finishes the key's sweep at once.
   void FinishSweep(const KeyRef& ref);
+  // For a command that cannot wait: computes the order index or the digest at once. Returns false
+  // if a page is damaged.
   bool Finish(LargeCollection& large, Needs needs);
 
   bool has_work() const;

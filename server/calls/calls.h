@@ -1,5 +1,5 @@
-// The way from a client's command to the data. LocalCalls is that of a node without peers, and
-// ClusterCalls that of a member.
+// The interface that takes a client's command to the data. LocalCalls implements it for a node
+// without peers, and ClusterCalls for a member of a cluster.
 //
 // A function that takes a command gives it exactly one reply: it writes the reply at once, or
 // reserves it in the session's ReplyQueue.
@@ -20,30 +20,31 @@ class Calls {
  public:
   virtual ~Calls() = default;
 
-  // Returns whether the command has to wait before it may begin. The session is then held.
+  // If the command cannot begin yet, makes the session wait and returns true.
   virtual bool HoldIfNeeded(Session& session, const Command& command, Args args) = 0;
 
-  // A command on keys.
+  // Runs a command on keys.
   virtual void Run(Session& session, const Command& command, Args args, Now now) = 0;
-  // A command on a whole database.
+  // Runs a command on a whole database, such as SCAN, DBSIZE or FLUSHDB.
   virtual void Walk(Session& session, const Command& command, KeyspaceRequest request, Now now) = 0;
   virtual void Watch(Session& session, const Command& command, Args keys, Now now) = 0;
-  // WAIT: replies how many other owners have the session's writes, once there are `replicas` or at
-  // `until_us`.
+  // WAIT: replies with the number of other owners that have the session's writes, as soon as that
+  // number reaches `replicas` or the time reaches `until_us`.
   virtual void AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now now) = 0;
 
   // Serves the blocked clients whose keys have changed.
   virtual void ServeBlocked(Now now) = 0;
-  // Ends a command that is blocked at other nodes, as if its time were over or with the error.
-  // Returns false if the session has none.
+  // Ends the session's command that is blocked at other nodes: with `error`, or as if it had timed
+  // out if `error` is empty. Returns false if the session has no such command.
   virtual bool Unblock(const Session& session, std::string_view error) = 0;
-  // The session is about to be destroyed. What it has begun goes on, for no client.
+  // Call before the session is destroyed. Its unfinished commands go on, but get no reply.
   virtual void Forget(const Session& session) = 0;
 
-  // Large copies that only WorkOnCopy moves on, by one slice a call.
+  // Whether a COPY, RENAME or MOVE of a large collection is unfinished. Each call of WorkOnCopy
+  // does one slice of that work.
   virtual bool has_copies() const = 0;
   virtual void WorkOnCopy(Now now) = 0;
-  // Work on large collections has ended that commands may wait for.
+  // Call when work on large collections (page_work.h) has ended, so that waiting commands go on.
   virtual void OnPagesReady() = 0;
 };
 

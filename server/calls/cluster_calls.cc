@@ -13,10 +13,11 @@
 namespace cartwheel::server {
 namespace {
 
-// A client's next request waits while so many of its calls are under way.
+// With this many calls of one client under way, the client's next request waits.
 constexpr size_t kMostCallsOfClient = 1024;
 
-// The database is left out, since MOVE and COPY change a key in another one than the session's.
+// Hashes a key for Session::updating. The hash ignores the database, because MOVE and COPY can
+// change a key outside the session's database.
 uint64_t HashOfUpdated(std::string_view key) {
   return std::hash<std::string_view>()(key);
 }
@@ -34,10 +35,12 @@ ReplyPlace Reserve(Session& session, const Command* counted_as) {
   return place;
 }
 
-// The reply to WATCH's DYN.VERSION has a state for each newly watched key. The client gets OK.
+// WATCH is sent as DYN.VERSION, whose reply has a state (a hash) for each newly watched key. Stores
+// these states in the transaction, and replaces the reply with OK.
 void TakeStates(Transaction& transaction, Reply& reply) {
   if (reply.summary.is_error()) {
-    transaction.watched_key_changed = true;  // no node can tell, and the client gets the error
+    // Without the states EXEC could not detect a change, so it must fail. WATCH returns the error.
+    transaction.watched_key_changed = true;
     return;
   }
   constexpr std::string_view kHead = "$32\r\n";
@@ -53,7 +56,8 @@ void TakeStates(Transaction& transaction, Reply& reply) {
   reply = OkReply();
 }
 
-// Empties a reply that the client is not to get.
+// Handles a reply that an EXEC with watched keys waits for. If the reply is only an intermediate
+// result, notes it in `exec` and empties it, so that the client does not get it.
 void TakeReplyOfWatchedExec(RunningExec& exec, Reply& reply) {
   WatchedExec& watched = *exec.watched;
   if (watched.stage == WatchedExec::Stage::kChecking) {
@@ -76,13 +80,14 @@ bool ClusterCalls::HoldIfNeeded(Session& session, const Command& command, Args a
   return true;
 }
 
-// While keys are being updated, commands and transactions on other keys do not wait.
+// Returns whether the command must wait for the client's earlier calls. An update under way delays
+// commands and transactions on its own keys, but not those on other keys.
 bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& command, Args args) {
   if (command.HasTrait(kAfterEarlierCalls)) return true;
   const bool updates_any = !session.updating.empty();
   if (command.HasTrait(kRunsQueue)) {
     const auto must_follow = [&](const QueuedCommand& queued) {
-      // A script may use keys that it has not declared.
+      // A script may use keys that it has not declared, so it waits for every update.
       return (IsBlock(*queued.command) && updates_any) ||
              MustFollowEarlier(session, *queued.command, queued.views());
     };
@@ -94,7 +99,7 @@ bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& comm
     return std::ranges::any_of(key_indexes_,
                                [&](size_t index) { return is_in_the_way(args[index]); });
   };
-  // A read that waits for other nodes must not find what a later request writes.
+  // A write waits for earlier reads that still ask other nodes, or they might see its result.
   const auto is_being_read = [&](std::string_view key) {
     return session.seen.IsAsking(cluster::PartitionOfKey(key));
   };
@@ -144,18 +149,21 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
   const bool is_update = gateway_.Begin(place, command, args, terms, now);
   if (only_reads || is_update) KeyIndexesOf(command, args, key_indexes_);
   if (only_reads) NoteReadsElsewhere(session, args);
-  // An update waits for other nodes between reading and writing. Later commands on the same keys
-  // have to see what it does.
+  // An update waits for other nodes between reading and writing. Note its keys, so that the
+  // client's later commands on them wait and see its result.
   for (size_t i = 0; is_update && i < key_indexes_.size(); ++i)
     session.updating.insert(call.updates.emplace_back(HashOfUpdated(args[key_indexes_[i]])));
   const bool is_ordered =
       command.keys.by_patterns || (is_update && (session.exec.is_running || call.updates.empty()));
-  // A pipeline that never runs empty would go on asking other owners for ever.
+  // While a client's reads ask other owners, its later reads of these partitions must ask too. In a
+  // busy pipeline that would never end, so let the calls finish and local reads resume.
   const bool drains = asking && asking->keeps_from_reading_alone;
   if (is_ordered || drains || session.replies.awaited() >= kMostCallsOfClient) AwaitAll(session);
 }
 
-// The keys are in key_indexes_. A read that this node coordinates notes its partitions itself.
+// Notes which of the read's partitions this node cannot serve itself, so that the client's later
+// writes to them wait. The keys are in key_indexes_. For a read that this node coordinates, the
+// partitions are noted during coordination.
 void ClusterCalls::NoteReadsElsewhere(Session& session, Args args) {
   for (const size_t index : key_indexes_) {
     const cluster::Partition partition = cluster::PartitionOfKey(args[index]);
@@ -179,7 +187,7 @@ void ClusterCalls::Walk(Session& session, const Command& command, KeyspaceReques
   AwaitAll(session);
 }
 
-// The states that EXEC compares come from the owners of the keys.
+// Asks the owners for each key's current state, which EXEC will compare to detect a change.
 void ClusterCalls::Watch(Session& session, const Command& command, Args keys, Now now) {
   std::vector<std::string_view> args = {"dyn.version"};
   for (const std::string_view key : keys) {
@@ -192,7 +200,8 @@ void ClusterCalls::Watch(Session& session, const Command& command, Args keys, No
   AwaitAll(session);
 }
 
-// In a transaction, or after the client's last byte, nothing could end the wait. So it asks once.
+// In a transaction, or after the client's input has ended, WAIT must not block. It then asks the
+// owners once and replies.
 void ClusterCalls::AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now now) {
   const bool is_in_exec = session.exec.is_running;
   const ReplyPlace place = session.ReserveReply();
@@ -222,7 +231,7 @@ void ClusterCalls::OnPagesReady() {
 // ---- replies
 
 void ClusterCalls::TakeReplies(Now now) {
-  // The client of such a command would not get the item that it takes.
+  // End the blocking commands of closed clients, or they would pop items that no client gets.
   for (const SessionId abandoned : clients_.TakeAbandoned()) gateway_.EndWait(abandoned, "");
   auto answers = gateway_.TakeReplies(now);
   if (!answers.empty()) telemetry_.Lap();
@@ -249,7 +258,7 @@ void ClusterCalls::Give(Session& session, ReplyId id, Reply reply, Now now) {
     TakeStates(session.transaction, reply);
   if (session.exec.watched != nullptr && id >= session.exec.watched->first_reply)
     TakeReplyOfWatchedExec(session.exec, reply);
-  // WAIT has no `command`.
+  // `call->command` is nullptr for WAIT, which never finds an item.
   const bool found_item = call->command != nullptr && reply.summary.status == Status::kDone;
   replies.Fill(id, std::move(reply.bytes), clients_.PositionOf(rests_on));
   clients_.Send(session);
@@ -264,8 +273,8 @@ void ClusterCalls::Give(Session& session, ReplyId id, Reply reply, Now now) {
   }
 }
 
-// Only the reply shows whether the command had to block. If it had, and the client's input has
-// ended, the requests behind it are dropped, as Redis drops them.
+// Called when a blocking command has its reply. If the command found no item and the client's input
+// has ended, closes the session and drops the requests after the command, as Redis does.
 void ClusterCalls::EndBlocking(Session& session, bool found_item) {
   AwaitAll(session);
   if (session.input_ended && !found_item)

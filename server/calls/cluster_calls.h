@@ -1,5 +1,6 @@
-// The calls of a node that has peers. A call waits for other nodes, so it reserves its reply and
-// goes to the Gateway. The calls of one client overlap, unless one has to see what another does.
+// Runs clients' commands on a node that has peers. Each such command (a "call") may wait for other
+// nodes, so it reserves its reply and goes to the Gateway. The calls of one client overlap, unless
+// one has to see the result of another.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +16,7 @@ namespace cartwheel::server {
 
 class ClusterCalls final : public Calls {
  public:
-  // All references outlive it. `seed` is for RANDOMKEY.
+  // All references must outlive this object. `seed` is for RANDOMKEY.
   ClusterCalls(Member& member, cluster::Replica& replica, Clients& clients, Telemetry& telemetry,
                uint64_t seed)
       : member_(member),
@@ -30,7 +31,7 @@ class ClusterCalls final : public Calls {
   void Walk(Session& session, const Command& command, KeyspaceRequest request, Now now) override;
   void Watch(Session& session, const Command& command, Args keys, Now now) override;
   void AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now now) override;
-  // The Gateway reads the changed keys itself, and does the work of large copies.
+  // ServeBlocked and WorkOnCopy do nothing here: in a cluster the Gateway does both jobs.
   void ServeBlocked(Now /*now*/) override {}
   bool Unblock(const Session& session, std::string_view error) override;
   void Forget(const Session& session) override;
@@ -42,12 +43,13 @@ class ClusterCalls final : public Calls {
   // unless that is nullptr.
   void RunBlock(Session& session, const Command& block, Args args, const Command* counted_as,
                 Now now);
-  // CLUSTER VERIFY.
+  // Runs CLUSTER VERIFY.
   void Verify(Session& session, bool with_keys, Now now);
-  // The session's next request runs when all its calls are answered.
+  // Delays the session's next request until all its calls are answered. `blocking` is the reply of
+  // a call that may block, such as BLPOP or WAIT.
   void AwaitAll(Session& session, ReplyId blocking = kNoReply);
 
-  // Gives the clients the replies that have become known.
+  // Takes the finished replies from the Gateway, and hands them to their clients.
   void TakeReplies(Now now);
 
  private:

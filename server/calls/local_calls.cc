@@ -14,7 +14,7 @@ cluster::Time TimeOf(Now now) {
   return {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us};
 }
 
-// A walk without peers asks only for the types of keys.
+// Returns TYPE's reply for each key. Without peers, a KeyspaceWalk asks nothing else about keys.
 std::vector<Reply> TypesOf(const KeyspaceWalk::Ask& ask, cluster::Replica& replica, Now now) {
   std::vector<Reply> replies;
   for (const std::string& key : ask.keys) {
@@ -79,7 +79,8 @@ void LocalCalls::Watch(Session& session, const Command& /*command*/, Args keys, 
   session.writer().Ok();
 }
 
-// There is no other owner, so a client that wants one waits until its time is over.
+// WAIT without peers always replies 0: at once if no replica is asked for or inside EXEC, and
+// otherwise at the timeout.
 void LocalCalls::AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now /*now*/) {
   if (replicas == 0 || session.exec.is_running) return session.writer().Integer(0);
   clients_.Block(session, until_us, IntegerReply(0).bytes);
@@ -87,22 +88,24 @@ void LocalCalls::AwaitCopies(Session& session, size_t replicas, int64_t until_us
 
 // ---- blocked clients
 
-// What one client takes may give another something, as BLMOVE does.
+// Serving one client can change another awaited key, as BLMOVE does. The loop takes that key too.
 void LocalCalls::ServeBlocked(Now now) {
   while (const auto key = clients_.changed_keys().Take()) {
     const cluster::KeyRef ref{key->first, key->second};
-    if (replica_.page_work().IsHeld(ref)) continue;  // its holder's last write is in the feed too
+    // Skip a key that a large copy holds. The copy's last write will report the key again.
+    if (replica_.page_work().IsHeld(ref)) continue;
     cluster::Loaded loaded;
     for (const SessionId id : clients_.waiting().WaitingFor(*key)) {
       const auto value = replica_.Load(ref, now.unix_ms(), loaded, cluster::Items::kMayStayPacked);
-      if (!value || !*value) break;  // the clients before this one have taken all
+      if (!value || !*value) break;  // earlier clients have taken all items
       if (Session* const session = clients_.Find(id))
         TryToServe(*session, ref, (*value)->type, now);
     }
   }
 }
 
-// A command that names several keys takes from the one that has changed.
+// Runs the session's blocked command again, on the changed key `ref` only, and replies if the
+// command finds an item.
 void LocalCalls::TryToServe(Session& session, const cluster::KeyRef& ref, cluster::Type type,
                             Now now) {
   const WaitingClients::Request* const waiting = clients_.waiting().Find(session.id);
@@ -132,7 +135,7 @@ void LocalCalls::WorkOnCopy(Now now) {
 void LocalCalls::EndCopy(CopyUnderWay ended, Now now) {
   if (ended.asks_for_disk) replica_.SyncNextCommit();
   if (ended.copy->has_failed()) ended.reply = ErrorReply(kCopyFailed).bytes;
-  ended.copy.reset();  // it holds the keys
+  ended.copy.reset();  // releases the keys that the copy holds
   ServeBlocked(now);
   Session* const session = clients_.Find(ended.session);
   if (session != nullptr && session->Is<AwaitsWork>())

@@ -1,5 +1,6 @@
-// The calls of a node without peers. Its replica is the whole quorum of every key, so a call runs
-// on the stack. Only a blocked client and a large copy outlast their turn.
+// Runs clients' commands on a node without peers. Its replica is the whole quorum of every key, so
+// a command finishes synchronously. Only a blocked command and the copy of a large collection take
+// more than one turn.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +20,7 @@ class KeyspaceWalk;
 
 class LocalCalls final : public Calls {
  public:
-  // All references outlive it. `seed` is for RANDOMKEY.
+  // All references must outlive this object. `seed` is for RANDOMKEY.
   LocalCalls(cluster::Replica& replica, Executor& executor, Clients& clients, uint64_t seed)
       : replica_(replica), executor_(executor), clients_(clients), random_state_(seed) {}
 

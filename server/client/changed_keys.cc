@@ -24,7 +24,8 @@ void ChangedKeys::Queue(KeyMap<Followed>::value_type& followed) {
   if (!std::exchange(followed.second.is_queued, true)) changed_.push_back(followed.first);
 }
 
-// A flush brings nothing to take, but a failed commit may bring back items that were taken.
+// Queues the followed keys that have changed. FLUSHDB and FLUSHALL cannot unblock a client, so they
+// are ignored. A failed commit may restore popped items, so it queues every followed key.
 void ChangedKeys::ReadFeed() {
   if (followed_.empty()) position_ = feed_.end();
   feed_.ReadFrom(position_, [this](const cluster::KeyEvent& event) {

@@ -1,5 +1,5 @@
-// The keys for which clients are blocked, and which of these the feed has named since. A change of
-// any other key costs one lookup, or nothing while no client is blocked.
+// Tracks the keys on which clients are blocked, and reads the change feed to find which of them
+// have changed. A change of any other key costs one lookup, or nothing while no client is blocked.
 #pragma once
 
 #include <cstddef>
@@ -13,19 +13,19 @@ namespace cartwheel::server {
 
 class ChangedKeys {
  public:
-  // `feed` outlives it.
+  // `feed` must outlive this object.
   explicit ChangedKeys(const cluster::ChangeFeed& feed) : feed_(feed), position_(feed.end()) {}
 
-  // A key is followed until it was unfollowed as often. Only later changes count.
+  // Tracks changes of the key from now on. Calls are counted: each Follow needs its own Unfollow.
   void Follow(const cluster::KeyRef& ref);
   void Unfollow(const cluster::KeyRef& ref);
-  // Has Take return a followed key, though it has not changed: its clients have.
+  // Makes Take return a followed key although it is unchanged, because its waiting clients changed.
   void LookAgain(const cluster::KeyRef& ref);
 
-  // Returns the keys in the order of their changes, and nullopt behind the last.
+  // Returns the next changed key, oldest change first, or nullopt if there is none.
   std::optional<StoredKey> Take();
   bool follows_any() const { return !followed_.empty(); }
-  // The server calls it at least once a turn.
+  // Reads the new events of the change feed. Must be called at least once a turn.
   void ReadFeed();
 
  private:

@@ -7,16 +7,16 @@
 namespace cartwheel::server {
 namespace {
 
-// A client has to read once it has about this much of unsent replies. That is enough for any sane
-// pipeline, and little enough that clients which never read cannot fill the memory. Once all
-// clients together have a lot, each gets less.
+// With more unsent reply bytes than kMostUnsent, a client's requests wait until it reads. That is
+// enough for any sane pipeline, yet clients that never read cannot fill the memory. Once all
+// clients together exceed kMostUnsentInTotal, the limit drops to kMostUnsentWhenTight.
 constexpr size_t kMostUnsent = 64UL << 20;
 constexpr size_t kMostUnsentInTotal = 512UL << 20;
 constexpr size_t kMostUnsentWhenTight = 1UL << 20;
-// The input that gathers behind a request which this node delays. The rest stays in the socket.
+// How much input is buffered after a request that this node delays. The rest stays in the socket.
 constexpr size_t kMostInputHeldBack = 1UL << 20;
 
-// Returns the one reply that the wait is for, or kNoReply.
+// Returns the id of the reply that the session waits for, or kNoReply for other kinds of wait.
 ReplyId ReplyOf(const ClientWait& wait) {
   return std::visit(
       [](const auto& each) {
@@ -32,7 +32,7 @@ void Fill(Session& session, std::string bytes, Position position) {
                     : session.replies.Fill(reply, std::move(bytes), position);
 }
 
-// Redis shows the path of a Unix socket without the port that CLIENT LIST gives it.
+// Returns the client's address as MONITOR shows it: for a Unix socket, without the ":0" at its end.
 std::string MonitorAddress(const Endpoint& endpoint) {
   if (!endpoint.unix_socket) return endpoint.address;
   return "unix:" + endpoint.address.substr(0, endpoint.address.rfind(':'));
@@ -65,7 +65,7 @@ void Clients::Close(Session& session, std::string_view reason, bool after_reply)
   if (session.close_reason.empty()) session.close_reason = reason;
   const auto* const calls = std::get_if<AwaitsCalls>(&session.wait);
   if (calls != nullptr && calls->blocking != kNoReply) abandoned_.push_back(session.id);
-  // An EXEC that has begun goes on to its end, since its reply is waited for.
+  // If the client is still to get its replies, an EXEC that has begun runs to its end.
   const bool finishes_exec = after_reply && !session.exec.rest.empty();
   const ReplyId unanswered = ReplyOf(session.wait);
   if (!finishes_exec) Release(session);
@@ -178,7 +178,7 @@ bool Clients::Wake(Session& session, Now now) {
   } else if (!session.Is<Postponed, MustRead, Resumes>()) {
     return false;
   }
-  session.last_active_us = now.monotonic_us;  // the server was idle, not the client
+  session.last_active_us = now.monotonic_us;  // the wait does not count towards the idle timeout
   Release(session);
   return true;
 }
@@ -200,10 +200,11 @@ size_t Clients::MostUnsent() const {
   return total_unsent_ > kMostUnsentInTotal ? kMostUnsentWhenTight : kMostUnsent;
 }
 
-// Reading stops only for a wait that ends without the client. Many clients write a whole pipeline
-// before they read a reply, so both sides would wait for each other. And the end of a blocked
-// client's connection shows only behind its last byte. The input of these clients gathers up to
-// client-query-buffer-limit; that of a closing session is dropped.
+// Returns whether to keep reading from the client's socket. Reading stops only during a delay that
+// ends without the client's help. A client with too many unsent replies is still read: many write a
+// whole pipeline before they read, so both sides would deadlock. A blocked client is still read,
+// because a disconnect shows only after its last byte. The input of both kinds is buffered up to
+// client-query-buffer-limit. The input of a closing session is dropped.
 bool Clients::WantsInput(const Session& session, bool is_paused, Now now) const {
   if (session.closing() || !session.waiting()) return true;
   if (session.IsBlocked(is_paused, now) && !session.must_authenticate()) return true;
@@ -215,7 +216,7 @@ void Clients::NoteSent(Session& session, size_t bytes, Now now) {
   statistics_.total_net_output_bytes += bytes;
   ++statistics_.total_writes_processed;
   session.last_active_us = now.monotonic_us;
-  // The session goes on when it has room for many replies, which then leave in one write.
+  // Resume only when half of the limit is free, so that many replies then leave in one write.
   if (session.Is<MustRead>() && session.unsent_bytes() <= MostUnsent() / 2)
     WakeAt(now.monotonic_us);
 }
@@ -278,7 +279,7 @@ void Clients::AfterCommit() {
 
 bool Clients::EndTurn(Now now) {
   output_turn_ = turn_;
-  // No range loop: closing one session can touch another.
+  // Loop by index, because closing one session can append another to touched_.
   for (size_t i = 0; i < touched_.size(); ++i) {
     touched_[i]->replies.Committed();
     CheckOutputLimit(*touched_[i], now);

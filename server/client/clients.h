@@ -1,4 +1,4 @@
-// The sessions of this node: which of them wait, which have output, and how they end.
+// Owns the client sessions of this node. Tracks which wait and which have output, and closes them.
 //
 // Sessions that wait go on in the order in which they began to wait. This class runs no request:
 // the Dispatcher asks it which sessions may go on.
@@ -31,7 +31,7 @@ class Clients {
  public:
   using Sessions = std::map<SessionId, std::unique_ptr<Session>>;
 
-  // All arguments outlive it.
+  // All arguments must outlive this object.
   Clients(const Config& config, Statistics& statistics, const cluster::ChangeFeed& feed)
       : config_(config), statistics_(statistics), watches_(feed), changed_keys_(feed) {}
 
@@ -42,34 +42,35 @@ class Clients {
   const Sessions& all() const { return sessions_; }
   // Returns nullptr if the session is gone.
   Session* Find(SessionId id) const;
-  // The session runs no further request, and watches and waits for nothing. Without `after_reply`
-  // its unsent replies are dropped.
+  // Begins to close the session: it runs no further request, and its watches and waits end. Its
+  // unsent replies are still sent if `after_reply` is true, and dropped otherwise.
   void Close(Session& session, std::string_view reason, bool after_reply);
   // Returns the sessions that were closed while a command of theirs was blocked at other nodes.
   std::vector<SessionId> TakeAbandoned() { return std::exchange(abandoned_, {}); }
-  // Closes the sessions that are idle, or have had too many unsent replies, for too long.
+  // Closes the sessions that have exceeded the idle `timeout` or client-output-buffer-limit.
   void Inspect(Now now);
 
   // ---- waits
 
   void Hold(Session& session, ClientWait wait);
-  // Reserves the reply of the running command. It is `at_timeout` unless Answer comes first.
+  // Blocks the session and reserves the reply of its running command. The client gets `at_timeout`
+  // at `until_us`, unless Answer is called first.
   void Block(Session& session, int64_t until_us, std::string at_timeout);
-  // Gives the reply that a Blocked, AwaitsWork or AwaitsSave session waits for. The requests behind
-  // it run in the next turn.
+  // Supplies the reply that a session waits for in the state Blocked, AwaitsWork or AwaitsSave. The
+  // session's following requests run in the next turn.
   void Answer(Session& session, std::string bytes, Position::RestsOn rests_on, Now now);
-  // Ends the session's wait if it is over or has to be looked at again. Returns whether the caller
-  // is to go on with the session's requests.
+  // Releases the session if its wait is over, or if its delayed request should be tried again.
+  // Returns true if so; the caller then runs the session's requests.
   bool Wake(Session& session, Now now);
-  // Returns the sessions that wait, the longest first.
+  // Returns the waiting sessions, beginning with the one that has waited longest.
   std::vector<Session*> Held() const;
   // Asks for a wake-up at this monotonic time, or before.
   void WakeAt(int64_t at_us) { next_wake_us_ = std::min(next_wake_us_, at_us); }
-  // Returns whether a wake-up is due. The caller then calls Wake for all that are held.
+  // Returns whether a wake-up is due, and resets it. If so, call Wake for each session of Held().
   bool TakeWakeUp(Now now);
   int64_t NextDeadline() const { return behind_commit_.empty() ? next_wake_us_ : 0; }
 
-  // Whether the client has to read before its next request runs.
+  // Whether the client has so many unsent replies that its next request must wait until it reads.
   bool HasTooManyUnsent(const Session& session) const {
     return session.unsent_bytes() > MostUnsent();
   }
@@ -78,11 +79,12 @@ class Clients {
 
   // ---- output
 
-  // Marks that the session has output or a new state for the driver.
+  // Marks the session for the event loop, which sends its output and checks its state at the end of
+  // the turn.
   void Touch(Session& session) {
     if (!std::exchange(session.touched, true)) touched_.push_back(&session);
   }
-  // Moves the session's filled replies to its output.
+  // Moves the pending replies that are ready to the session's output, and calls Touch.
   void Send(Session& session) {
     if (session.replies.has_pending()) SendPending(session);
     Touch(session);
@@ -97,25 +99,26 @@ class Clients {
     if (monitors_ > 0) WriteToMonitors(from, command, args, now);
   }
 
-  // ---- the end of a turn, in this order
+  // ---- the end of a turn: the server calls these in this order
 
   uint64_t turn() const { return turn_; }
   void BeforeCommit();
-  // Each reply that rests on the failed commit becomes this error.
+  // Replaces each reply that depends on the failed commit with `error`. `of_read` means that a disk
+  // read failed, which also fails replies that only read stored data.
   void FailReplies(std::string_view error, bool of_read);
   void AfterCommit();
-  // Returns whether a session of the server itself has output.
+  // Returns whether one of the server's internal clients (import, export) has output.
   bool EndTurn(Now now);
   std::span<Session* const> touched() const { return touched_; }
   void ClearTouched();
 
-  // ---- what sessions follow
+  // ---- subscriptions, watched keys and keys that blocked clients wait for
 
   PubSub& pub_sub() { return pub_sub_; }
   WatchTable& watches() { return watches_; }
   ChangedKeys& changed_keys() { return changed_keys_; }
   WaitingClients& waiting() { return waiting_; }
-  // Drops the queue and the watched keys.
+  // Ends the session's MULTI: drops its queued commands and unwatches its keys.
   void ResetTransaction(Session& session);
 
  private:
@@ -134,15 +137,15 @@ class Clients {
   WaitingClients waiting_{changed_keys_};
   Sessions sessions_;
   SessionId next_id_ = 1;
-  std::map<uint64_t, Session*> held_;  // by ticket
+  std::map<uint64_t, Session*> held_;  // waiting sessions, by Session::hold_ticket
   uint64_t next_ticket_ = 1;
   int64_t next_wake_us_ = INT64_MAX;
   std::vector<SessionId> abandoned_;
   std::vector<Session*> touched_;
-  std::vector<SessionId> behind_commit_;  // their next reply waits for the next turn's commit
-  uint64_t turn_ = 1;                     // the one whose commit comes next
-  uint64_t output_turn_ = 1;              // the one after whose commit the output leaves
-  size_t total_unsent_ = 0;               // as of the last inspection
+  std::vector<SessionId> behind_commit_;  // sessions whose next reply awaits the next turn's commit
+  uint64_t turn_ = 1;                     // the turn that commits next
+  uint64_t output_turn_ = 1;              // output written now is sent after this turn's commit
+  size_t total_unsent_ = 0;               // bytes of all clients, as of the last Inspect
   size_t monitors_ = 0;
 };
 

@@ -50,7 +50,8 @@ void ReplyQueue::Fill(ReplyId id, std::string bytes, Position position) {
   if (reply.array == kNoReply) return;
   Pending& head = At(reply.array);
   head.is_filled = --head.missing == 0;
-  // The head waits for the latest commit that an element needs, but is no error if that fails.
+  // The array's header must wait for the latest commit that an element depends on. It takes only
+  // the turn, not `rests_on`, so that a failed commit does not turn the header into an error.
   if (position.rests_on == Position::RestsOn::kChanges) head.position.turn = position.turn;
 }
 

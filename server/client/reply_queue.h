@@ -1,11 +1,11 @@
-// All that a client is going to be sent, in the order of its requests.
+// The replies and pushes that one client has yet to be sent, in the order of its requests.
 //
 // Most replies are made at once, and are written straight into the output. A reply that has to
 // wait, for other nodes or for a key, reserves its place, and all replies behind it are pending
 // too.
 //
-// Each reply stands behind a Position: the commit that it depends on. The driver takes the output
-// only after that commit. If the commit fails, the reply becomes an error first.
+// Each reply has a Position: the commit that it depends on. The event loop sends the output only
+// after that commit. If the commit fails, the reply is replaced with an error before it is sent.
 #pragma once
 
 #include <cstddef>
@@ -26,9 +26,9 @@ inline constexpr ReplyId kNoReply = 0;
 
 struct Position {
   enum class RestsOn : uint8_t {
-    kNothing,     // as PING: no commit can make the reply wrong
-    kStoredData,  // it is wrong only if the turn could not read the disk
-    kChanges,     // it shows or acknowledges changes of the turn
+    kNothing,     // the reply uses no data, like that of PING
+    kStoredData,  // the reply shows committed data, and fails only if a disk read failed
+    kChanges,     // the reply shows or acknowledges uncommitted changes of the turn
   };
   RestsOn rests_on = RestsOn::kNothing;
   uint64_t turn = 0;
@@ -36,11 +36,12 @@ struct Position {
 
 // What the server keeps about a command until other nodes have answered it.
 struct PendingCall {
-  const Command* command = nullptr;  // nullptr if it is in the statistics already
+  const Command* command = nullptr;  // nullptr if the reply is not to be counted in the statistics
   KeptArgs args{};
-  int64_t began_us = 0;             // by the stopwatch
-  std::vector<uint64_t> updates{};  // hashes of the keys that it changes after reading them
-  std::vector<size_t> places{};     // of an MGET that repeats keys: calls/repeated_keys.h
+  int64_t began_us = 0;             // by Telemetry's stopwatch
+  std::vector<uint64_t> updates{};  // hashes of the keys that the command reads and then changes
+  // For an MGET that repeats keys: which fetched value each argument gets (calls/repeated_keys.h).
+  std::vector<size_t> places{};
 };
 
 class ReplyQueue {
@@ -59,29 +60,31 @@ class ReplyQueue {
       on_data_.push_back({begin, output_.size(), position.rests_on});
   }
   void Drop(size_t begin) { output_.resize(begin); }
-  // Drops the reply and returns its bytes.
+  // Removes the reply that was written from offset `begin` on, and returns its bytes.
   std::string Take(size_t begin);
 
   // ---- a reply that comes later
 
-  // A silent reply is waited for, but not sent.
+  // Reserves a place for a reply that Fill supplies later. A silent reply (CLIENT REPLY OFF or
+  // SKIP) is waited for, but not sent.
   ReplyId Reserve(bool is_silent);
-  // Begins an array whose elements are reserved one by one. No byte of it leaves before all are
-  // filled, so nothing gets between them.
+  // Begins an array reply, as for EXEC, whose elements are reserved one by one. No part of it is
+  // sent until all elements are filled, so no push can get between them.
   void OpenArray(size_t elements, resp::Protocol protocol, bool is_silent);
   ReplyId ReserveElement();
   void Fill(ReplyId id, std::string bytes, Position position);
 
-  // Returns nullptr unless the reply is reserved and not filled yet.
+  // Returns the call that waits for this reply, or nullptr if the reply is filled or unknown.
   PendingCall* CallOf(ReplyId id);
   bool IsElement(ReplyId id) const { return At(id).array != kNoReply; }
   ReplyId last_id() const { return next_id_ - 1; }
   size_t awaited() const { return awaited_; }  // replies that are reserved and not filled
   bool has_pending() const { return !pending_.empty(); }
 
-  // ---- bytes that answer no request
+  // ---- pushes, such as published messages, and other bytes that answer no request
 
-  // Between these two calls a reply is being made, so pushes gather and follow behind it.
+  // Call these two around the writing of a reply. Pushes that arrive in between are buffered, and
+  // appended after the reply.
   void HoldPushes() { holds_pushes_ = true; }
   void ReleasePushes() {
     holds_pushes_ = false;
@@ -91,7 +94,7 @@ class ReplyQueue {
   // Returns where a push is written. A push that looks like a reply, as in RESP2, must not overtake
   // the pending replies.
   std::string& PushOutput(bool looks_like_reply);
-  // Adds bytes behind all replies. A failed commit leaves them as they are.
+  // Appends bytes after all replies so far. A failed commit never replaces them with an error.
   void Append(std::string_view bytes);
 
   // ---- the commit
@@ -99,19 +102,20 @@ class ReplyQueue {
   // Moves the filled replies at the front to the output, which leaves after the commit of `turn`.
   // Returns false if one has to stay because it rests on the changes of a later turn.
   bool Advance(uint64_t turn);
-  // The commit of `turn` has failed. `error`, a whole reply, replaces each reply that rests on its
-  // changes, and with `of_read` each that rests on any data. Returns how many these were.
+  // Call when the commit of `turn` has failed. Replaces each reply that depends on the turn's
+  // changes with `error`, an encoded reply. With `of_read` (a disk read failed) it also replaces
+  // the turn's replies that show stored data. Returns the number of replaced replies.
   size_t Fail(uint64_t turn, bool of_read, std::string_view error);
-  // The output cannot become an error any more.
+  // Call after the turn's commit. From then on Fail cannot replace replies in the output.
   void Committed() { on_data_.clear(); }
 
-  // The driver takes bytes from here, after the commit.
+  // The bytes to send. The event loop takes them after the commit.
   std::string& output() { return output_; }
   const std::string& output() const { return output_; }
   size_t unsent_bytes() const { return output_.size() + pushes_.size(); }
 
  private:
-  // A whole reply in the output, or a whole element of an array.
+  // The range in output_ of a reply, or of an element of EXEC's reply, that Fail may replace.
   struct OnData {
     size_t begin;
     size_t end;
@@ -120,8 +124,8 @@ class ReplyQueue {
   struct Pending {
     bool is_filled = false;
     bool is_silent = false;
-    ReplyId array = kNoReply;  // whose element it is
-    size_t missing = 0;        // of the head of an array: the elements that are not filled
+    ReplyId array = kNoReply;  // for an element: the id of its array's header
+    size_t missing = 0;        // for an array's header: the number of unfilled elements
     Position position{};
     std::string bytes{};
     PendingCall call{};
@@ -134,7 +138,7 @@ class ReplyQueue {
   void AppendPushes();
 
   std::string output_;
-  std::vector<OnData> on_data_;  // of this turn
+  std::vector<OnData> on_data_;  // this turn's replies in output_ that depend on data
   std::deque<Pending> pending_;
   ReplyId next_id_ = 1;
   ReplyId open_array_ = kNoReply;

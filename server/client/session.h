@@ -1,5 +1,5 @@
-// One client's connection, without the socket: its input that has not run yet, its replies, and
-// what it has said about itself. The server changes it, and the driver moves bytes in and out.
+// The state of one client's connection, without the socket: unprocessed input, replies and
+// settings. The server changes it, and the event loop (shell/) moves bytes in and out.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +32,7 @@ class KeyView;
 
 using SessionId = uint64_t;
 
-// The place of a pending reply.
+// Identifies a pending reply: its session, and its id in that session's ReplyQueue.
 struct ReplyPlace {
   SessionId session = 0;
   ReplyId reply = kNoReply;
@@ -41,53 +41,55 @@ struct ReplyPlace {
 // The two ends of a client's connection.
 struct Endpoint {
   std::string address;        // "127.0.0.1:50000", "[::1]:50000" or "/path:0"
-  std::string local_address;  // of the server's end
+  std::string local_address;  // the address of the server's end
   bool loopback = false;
   bool unix_socket = false;
-  int fd = -1;  // only CLIENT LIST shows it
+  int fd = -1;  // used only for display in CLIENT LIST
   bool tls = false;
 };
 
-// What a client has said about itself, and what few commands look at.
+// The client's name and its rarely used options, as set by CLIENT, READONLY, ASKING and REPLCONF.
 struct ClientSettings {
   std::string name;
   std::string library_name;
   std::string library_version;
   bool no_evict = false;
   bool no_touch = false;
-  bool reads_anywhere = false;  // READONLY: its reads are not redirected
-  bool asking = false;          // ASKING: nor is its next command or transaction
-  bool takes_end_mark = false;  // these two by REPLCONF, for SYNC
+  bool reads_anywhere = false;  // READONLY: the client's reads are not redirected
+  bool asking = false;          // ASKING: its next command or transaction is not redirected
+  bool takes_end_mark = false;  // REPLCONF capa eof: SYNC may send an RDB with an end mark
+  // REPLCONF rdb-filter-only functions: SYNC sends the functions, but no keys.
   bool syncs_only_functions = false;
 };
 
-// The names are sorted, so that replies do not depend on hashing.
+// The channels and patterns that a client subscribes to. They are sorted, so that the order in
+// replies does not depend on a hash function.
 struct Subscriptions {
   using Names = std::set<std::string, std::less<>>;
   Names channels;
   Names patterns;
   Names shard_channels;
 
-  size_t count() const { return channels.size() + patterns.size(); }  // as Redis counts
+  size_t count() const { return channels.size() + patterns.size(); }  // without shard channels
   bool empty() const { return count() + shard_channels.size() == 0; }
 };
 
 // How often in a row a client has sent the same request and got MOVED (core/redirect.h).
 struct SentAway {
-  size_t request = 0;  // its hash
+  size_t request = 0;  // a hash of the request's arguments
   int times = 0;
-  uint64_t turn = 0;  // of the last time
+  uint64_t turn = 0;  // the turn in which the request was last redirected
 };
 
-// How far a connection is from its end. Past kOpen no further request runs.
+// Whether and when the connection closes. Requests run only in the state kOpen.
 enum class Ending : uint8_t {
   kOpen,
   kAfterPendingReplies,
-  kAfterOutput,  // the driver closes it once the output is sent
-  kNow,          // the driver closes it at the end of this turn, and drops the output
+  kAfterOutput,  // the event loop closes the connection once the output is sent
+  kNow,          // the event loop closes it at the end of this turn, and drops the output
 };
 
-// CLIENT REPLY SKIP sets kSkipNext, which becomes kSkip for the one command behind it.
+// CLIENT REPLY SKIP sets kSkipNext, which becomes kSkip while the following command runs.
 enum class ReplyMode : uint8_t { kOn, kOff, kSkipNext, kSkip };
 
 class Session {
@@ -100,30 +102,30 @@ class Session {
   const SessionId id;
   const Endpoint endpoint;
   const Now connected_at;
-  int64_t last_active_us;  // monotonic; of the last bytes or reply
+  int64_t last_active_us;  // monotonic time of the last input or reply, for the idle timeout
 
   // Who the client is.
   const User* user = nullptr;  // nullptr only in an atomic block whose client may do everything
   bool authenticated = false;
-  bool is_stranger = true;  // it has never been authenticated
-  bool is_own = false;      // the server itself is the client, without a socket
+  bool is_stranger = true;  // the client has never been authenticated
+  bool is_own = false;      // an internal client without a socket, such as an import
 
-  // How its commands run.
+  // How the client's commands run.
   resp::Protocol protocol = resp::Protocol::kResp2;
   cluster::Database database = 0;
   ReplyMode reply_mode = ReplyMode::kOn;
-  cluster::Levels levels;                         // by DYN.QUORUM, for all its requests, ...
-  std::optional<cluster::Levels> command_levels;  // ... and for the present one
+  cluster::Levels levels;  // the connection's quorums (R, W, ...), set by DYN.QUORUM
+  std::optional<cluster::Levels> command_levels;  // overrides `levels` for the current command
   ClientSettings settings;
 
-  // Its requests.
+  // The client's requests and replies.
   resp::RequestParser parser;
   PendingInput input;
   bool input_ended = false;
-  const Command* last_command = nullptr;  // also nullptr after an unknown one
+  const Command* last_command = nullptr;  // nullptr at first, and after an unknown command
   std::vector<std::string> blocked_in;    // the arguments of its last blocking command
   ClientWait wait;
-  uint64_t hold_ticket = 0;  // its place among the sessions that wait; 0 while it runs
+  uint64_t hold_ticket = 0;  // position in the order of waiting sessions; 0 if not waiting
 
   ReplyQueue replies;
   Transaction transaction;
@@ -132,25 +134,25 @@ class Session {
   bool monitoring = false;
 
   // In a cluster.
-  cluster::SessionContext seen;                // of the keys that it used last
-  std::unordered_multiset<uint64_t> updating;  // PendingCall::updates of all its calls
+  cluster::SessionContext seen;  // the versions that the client has seen of its recent keys
+  std::unordered_multiset<uint64_t> updating;  // hashes of the keys that its calls are updating
   Survey survey = Survey::kBegins;
   SentAway sent_away;
 
-  // Only in the session that runs the commands of an atomic block.
+  // These two are set only in BlockRunner's session, which runs the commands of atomic blocks.
   KeyView* view = nullptr;
-  SessionId caller = 0;  // the block's client, if that is on this node
+  SessionId caller = 0;  // the client that sent the block, if it is connected to this node
 
   Ending ending = Ending::kOpen;
   std::string close_reason;              // for the log
-  int64_t over_soft_limit_since_us = 0;  // 0 while its output is below that limit
-  bool touched = false;                  // it has something for the driver in this turn
+  int64_t over_soft_limit_since_us = 0;  // 0 while the output is below the soft output buffer limit
+  bool touched = false;                  // the event loop must look at this session in this turn
 
-  // The driver sets these.
+  // The state of the socket, which the event loop maintains.
   struct Socket {
-    void* handle = nullptr;     // the server never looks at it
-    bool shakes_hands = false;  // of TLS
-    size_t in_flight = 0;       // bytes that the driver has taken and the socket has not
+    void* handle = nullptr;     // the event loop's connection object, opaque to the server
+    bool shakes_hands = false;  // the TLS handshake is not finished
+    size_t in_flight = 0;       // bytes taken from the output, but not yet written to the socket
   };
   Socket socket;
 
@@ -159,25 +161,25 @@ class Session {
     return (std::holds_alternative<Waits>(wait) || ...);
   }
   bool held_back() const { return !Is<Running>(); }
-  // Whether it is neither running nor idle: CLIENT LIST and INFO show it as blocked.
+  // Whether CLIENT LIST and INFO show the session as blocked: in every wait except MustRead.
   bool waiting() const { return !Is<Running, MustRead>(); }
-  // Whether it waits where a client of Redis would wait too: for a key, for WAIT, for the end of a
-  // pause. Any other wait is a delay by this node, and ends by itself.
+  // Whether the session waits where a client of Redis would wait too: for a key, in WAIT, or for
+  // the end of CLIENT PAUSE. Any other wait is a delay by this node, and ends by itself.
   bool IsBlocked(bool is_paused, Now now) const;
 
   bool closing() const { return ending != Ending::kOpen; }
-  bool is_script() const { return id == 0; }  // its commands are those of an atomic block
+  bool is_script() const { return id == 0; }  // the session that runs atomic blocks
   bool subscribed() const { return !subscriptions.empty(); }
   bool silent() const { return reply_mode == ReplyMode::kOff || reply_mode == ReplyMode::kSkip; }
   bool must_authenticate() const { return !authenticated && user != nullptr && !user->IsOpen(); }
   const cluster::Levels& present_levels() const {
     return command_levels ? *command_levels : levels;
   }
-  // Whether the command has one of the CommandFlags, or is EXEC and a queued command has.
+  // Whether the command has one of `flags` (CommandFlags). For EXEC, the queued commands count too.
   bool HasFlagOf(const Command& command, uint32_t flags) const {
     return command.HasFlag(flags) || (command.HasTrait(kRunsQueue) && transaction.HasQueued(flags));
   }
-  // Whether the command may write, and the client has asked for DW.
+  // Whether the command may write, and the client wants writes on disk before the reply (DW > 0).
   bool AsksForDisk(const Command& command) const {
     return present_levels().dw > 0 &&
            (command.HasFlag(kWrite) || command.program != Program::kNone);
@@ -188,11 +190,11 @@ class Session {
     return subscribed() || monitoring ? ClientClass::kPubSub : ClientClass::kNormal;
   }
   resp::ReplyWriter writer() { return replies.writer(protocol); }
-  // For bytes that answer no request.
+  // Returns a writer for pushes, such as published messages and MONITOR lines.
   resp::ReplyWriter push_writer() {
     return {replies.PushOutput(protocol == resp::Protocol::kResp2 || monitoring), protocol};
   }
-  // Reserves the reply of the command that runs.
+  // Reserves a place for the running command's reply; inside EXEC, as an element of its array.
   ReplyPlace ReserveReply() {
     return {id, exec.is_running ? replies.ReserveElement() : replies.Reserve(silent())};
   }

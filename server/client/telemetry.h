@@ -16,20 +16,20 @@
 
 namespace cartwheel::server {
 
-// Returns the arguments as MONITOR and SLOWLOG show them.
+// Returns the arguments with secrets, such as passwords, redacted for MONITOR and SLOWLOG.
 std::vector<std::string_view> WithoutSecrets(const Command& command, Args args);
 
 class Telemetry {
  public:
-  // Returns microseconds of a monotonic clock that goes on within a turn.
+  // Returns a monotonic time in microseconds. Unlike `Now`, it advances during a turn.
   using Stopwatch = int64_t (*)();
 
-  // `config` outlives it.
+  // `config` must outlive this object.
   Telemetry(const Config& config, Stopwatch stopwatch, Now now);
 
   Stopwatch stopwatch() const { return stopwatch_; }
-  // Reads the stopwatch between two commands. One command begins where the last one ended, so each
-  // costs one reading.
+  // Reads the stopwatch and remembers the time. The end of one command counts as the start of the
+  // next, so timing a command costs only one reading.
   int64_t Lap() { return lap_us_ = stopwatch_(); }
   int64_t lap_us() const { return lap_us_; }
 
@@ -37,19 +37,20 @@ class Telemetry {
     ++statistics_.total_commands_processed;
     ++statistics_.commands[IndexOf(command)].calls;
   }
-  // `command` is nullptr if there is no such command.
+  // Counts a request that was rejected before it ran. `command` is nullptr for an unknown command.
   void CountRefused(const Command* command, std::string_view error);
-  // The command has its reply. The caller counts the code of an error, in statistics().
+  // Records a finished command in the command statistics, SLOWLOG and LATENCY. If the reply is an
+  // error, the caller counts its code with statistics().CountError.
   void NoteReply(const Session& session, const Command& command, Args args, Now now,
                  int64_t took_us, bool has_failed);
-  // The same for a command that has waited for other nodes until the last Lap.
+  // NoteReply for a command that has waited for other nodes. Its duration ends at the last Lap.
   void NoteReply(const Session& session, const PendingCall& call, Now now, bool has_failed);
-  // Tells LATENCY of work that is no command.
+  // Reports the duration of an event, such as a commit, to the LATENCY monitor.
   void NoteDuration(std::string_view event, int64_t took_us, Now now);
 
-  // Ten times a second.
+  // Samples the commands and bytes per second for INFO. Called ten times a second.
   void SampleRates(Now now);
-  // CONFIG RESETSTAT.
+  // Implements CONFIG RESETSTAT.
   void ResetStatistics();
 
   Statistics& statistics() { return statistics_; }

@@ -21,7 +21,7 @@ namespace cartwheel::server {
 struct QueuedCommand {
   const Command* command;
   std::vector<std::string> args;
-  std::optional<cluster::Levels> levels;  // its own, by DYN.QUORUM
+  std::optional<cluster::Levels> levels;  // quorums that DYN.QUORUM set for this command alone
 
   std::vector<std::string_view> views() const { return {args.begin(), args.end()}; }
 };
@@ -30,16 +30,16 @@ struct QueuedCommand {
 struct WatchedKey {
   cluster::Database database = 0;
   std::string key;
-  bool was_absent = false;                           // known only on a node without peers, ...
-  cluster::ExpireAt expire_at = cluster::kNoExpiry;  // ... as this
-  std::string state{};                               // in a cluster: cluster::StateOf
+  bool was_absent = false;                           // set only on a node without peers
+  cluster::ExpireAt expire_at = cluster::kNoExpiry;  // set only on a node without peers
+  std::string state{};  // set only in a cluster: the key's hash (cluster::StateOf)
 };
 
 struct Transaction {
   bool is_open = false;     // between MULTI and EXEC
   bool has_failed = false;  // a command could not be queued, so EXEC answers EXECABORT
   std::vector<QueuedCommand> queue;
-  size_t queued_bytes = 0;  // of the arguments
+  size_t queued_bytes = 0;  // the total size of the queued arguments
   std::vector<WatchedKey> watched;
   bool watched_key_changed = false;
 
@@ -53,11 +53,11 @@ struct Transaction {
 // Limits the size of the reply to EXEC. A transaction can name a large value any number of times,
 // and its client reads nothing before the end.
 //
-// Past the limit, commands that only read get an error and do not run. The others run, since half a
-// transaction would be worse, and an error stands for each long reply.
+// Past the limit, read-only commands get an error and do not run. Other commands still run, since
+// half a transaction would be worse, but each long reply is replaced with an error.
 class ExecReplySize {
  public:
-  static constexpr size_t kMostBytes = 512UL << 20;  // as for the reply of a script
+  static constexpr size_t kMostBytes = 512UL << 20;  // the same limit as for a script's reply
   static constexpr std::string_view kNotRun =
       "ERR the reply of the transaction is longer than the limit of 512 MiB; nothing was done";
   static constexpr std::string_view kLeftOut =
@@ -65,7 +65,7 @@ class ExecReplySize {
       "run, and its reply is left out";
 
   bool is_full() const { return bytes_ > kMostBytes; }
-  // Counts an element. Returns false if kLeftOut has to take its place.
+  // Adds one command's reply to the size. Returns false if the error kLeftOut must be sent instead.
   bool Admit(size_t bytes) {
     constexpr size_t kShortBytes = 1024;
     if (is_full() && bytes > kShortBytes) return false;
@@ -80,26 +80,26 @@ class ExecReplySize {
 // An EXEC in a cluster that waits for the owners of its watched keys.
 struct WatchedExec {
   enum class Stage : uint8_t {
-    kAsOneBlock,  // the whole transaction is under way
-    kUnchecked,   // it cannot be one block
-    kChecking,    // the watched keys are being compared; the commands follow one by one
+    kAsOneBlock,  // the whole transaction was sent as one atomic block
+    kUnchecked,   // it cannot run as one block, and the watched keys are not yet checked
+    kChecking,    // the watched keys are being checked; then the commands run one by one
   };
   Stage stage = Stage::kUnchecked;
-  ReplyId first_reply = kNoReply;  // of those that it waits for
+  ReplyId first_reply = kNoReply;  // the first of the replies that this EXEC waits for
   std::vector<QueuedCommand> queue;
   std::vector<WatchedKey> watched;
-  std::string refusal{};  // the reply of a comparison that has failed
+  std::string refusal{};  // if the check of the watched keys failed: the reply for EXEC
 };
 
 struct RunningExec {
-  bool is_running = false;  // one of its commands runs now, and must not block
-  size_t length = 0;        // of its queue
+  bool is_running = false;  // a queued command is running now, and must not block
+  size_t length = 0;        // the number of queued commands
   ExecReplySize reply_size;
 
   // In a cluster EXEC may have to wait between two commands.
   std::deque<QueuedCommand> rest;         // the commands that have not begun
-  bool is_silent = false;                 // CLIENT REPLY OFF or SKIP held when EXEC began
-  std::optional<cluster::Levels> levels;  // those of EXEC itself, for all commands
+  bool is_silent = false;                 // CLIENT REPLY OFF or SKIP was in force when EXEC began
+  std::optional<cluster::Levels> levels;  // EXEC's own quorums, the default for its commands
   std::unique_ptr<WatchedExec> watched;
 
   bool is_unfinished() const { return !rest.empty() || watched != nullptr; }

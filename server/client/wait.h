@@ -1,4 +1,4 @@
-// Why the next request of a client does not run yet. Only Clients changes it.
+// The reasons why a client's next request does not run yet. Only Clients changes a session's wait.
 #pragma once
 
 #include <cstdint>
@@ -9,19 +9,19 @@
 
 namespace cartwheel::server {
 
-// What follows the SAVE that a client waits for.
+// What to do once the SAVE that a client waits for has ended.
 enum class AfterSave : uint8_t { kReply, kShutDown, kShutDownAnyway };
 
 struct Running {};
 
-// ---- waits that every wake-up looks at again
+// ---- waits that are checked again at every wake-up (Dispatcher::Wake)
 
-// The request is still in the input, and this node delays it: CLIENT PAUSE, a slow disk, work on
-// its keys.
+// This node delays the request, which stays in the input: for example for CLIENT PAUSE, for a slow
+// disk, or for unfinished work on a large collection that the request names.
 struct Postponed {};
 // The client has too many unsent replies.
 struct MustRead {};
-// The wait is over, and the input goes on in the next turn.
+// The wait is over, and the client's buffered requests run in the next turn.
 struct Resumes {};
 
 // ---- waits for a reply
@@ -29,11 +29,11 @@ struct Resumes {};
 // BLPOP, WAIT, DEBUG SLEEP, an import or export. A client of Redis would wait here too, so CLIENT
 // UNBLOCK and the end of the input end the wait.
 struct Blocked {
-  ReplyId reply = kNoReply;      // none if other code writes to the output meanwhile, as for SYNC
-  int64_t until_us = INT64_MAX;  // monotonic
-  std::string at_timeout;        // the reply then
+  ReplyId reply = kNoReply;      // kNoReply if the command streams its output, as SYNC does
+  int64_t until_us = INT64_MAX;  // the timeout, in monotonic time
+  std::string at_timeout;        // the reply to send at the timeout
 };
-// A large copy or a paused script of the client is under way on this node.
+// The client waits for its copy of a large collection, or its paused script, to finish here.
 struct AwaitsWork {
   ReplyId reply = kNoReply;
 };
@@ -41,9 +41,9 @@ struct AwaitsSave {
   ReplyId reply = kNoReply;
   AfterSave then = AfterSave::kReply;
 };
-// The next request has to see what the earlier ones do, and these wait for other nodes.
+// The client's next request must see the results of earlier ones, which still wait for other nodes.
 struct AwaitsCalls {
-  ReplyId blocking = kNoReply;  // the BLPOP or WAIT among them, which may wait for ever
+  ReplyId blocking = kNoReply;  // the reply of a BLPOP or WAIT among them, which may never come
 };
 
 using ClientWait = std::variant<Running, Postponed, MustRead, Resumes, Blocked, AwaitsWork,

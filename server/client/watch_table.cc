@@ -14,10 +14,11 @@ bool Changes(cluster::Cause cause, const WatchedKey& key) {
     case kCopy:
     case kEvicted:
     case kCommitFailed: return true;
-    // These may bring a write from before WATCH. EXEC compares the key at its owners.
+    // A repair or a move may bring a write from before WATCH, so neither counts. EXEC still detects
+    // a real change when it compares the key at its owners.
     case kRepair:
     case kMove: return false;
-    // The key may have been hidden already when it was watched.
+    // Removing a key that had already expired when it was watched is no change.
     case kExpired: return key.expire_at != cluster::kNoExpiry;
     case kDatabaseFlushed:
     case kAllFlushed: break;

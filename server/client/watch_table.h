@@ -1,5 +1,5 @@
-// Which sessions watch which keys (WATCH). It reads the feed: a change costs one lookup, and
-// nothing while no client watches.
+// Tracks which sessions WATCH which keys, and learns of changes from the change feed. A change
+// costs one lookup, or nothing while no client watches.
 #pragma once
 
 #include <cstdint>
@@ -13,23 +13,23 @@ namespace cartwheel::server {
 
 class WatchTable {
  public:
-  // `feed` outlives it.
+  // `feed` must outlive this object.
   explicit WatchTable(const cluster::ChangeFeed& feed) : feed_(feed), position_(feed.end()) {}
 
-  // Only later changes count. Returns false if the session watches the key already.
+  // Watches the key for changes from now on. Returns false if the session watches it already.
   bool Watch(Session& session, WatchedKey key);
   void UnwatchAll(Session& session);
   // Whether a key that the session watches has changed in this replica, or has expired.
   bool HasChanged(const Session& session, int64_t now_ms);
 
   bool empty() const { return watchers_.empty(); }
-  // The server calls it at least once a turn.
+  // Marks the transactions whose watched keys have changed. Must be called at least once a turn.
   void ReadFeed();
 
  private:
   struct Watcher {
     Session* session;
-    size_t key;  // among its watched ones
+    size_t key;  // index into the session's Transaction::watched
   };
 
   const cluster::ChangeFeed& feed_;

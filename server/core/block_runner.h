@@ -1,9 +1,9 @@
-// Runs atomic blocks, scripts and transactions, on this node's replica. One runs at a time, and no
-// other command comes between its commands.
+// Runs atomic blocks (scripts and transactions) on this node's replica. One block runs at a time,
+// and no other command comes between its commands.
 //
-// The changes of a block gather in its KeyView. The caller makes them afterwards, all in one
-// commit. A script that has run for lua-time-limit is paused: the server goes on with everything
-// else, and Resume gives the script another slice of time.
+// The changes of a block gather in its KeyView. The caller writes them afterwards, all in one
+// commit. A script that has run for lua-time-limit is paused, so that the server can run a turn.
+// Resume then gives the script another slice of time.
 #pragma once
 
 #include <memory>
@@ -42,27 +42,29 @@ class BlockRunner final : ScriptHost {
   };
   struct Ended {
     Reply reply;
-    bool is_error_counted = false;  // the reply is the error of one of the block's commands
-    // Keys that the block used, and that may be out of date in this replica. If there are any, the
-    // block must run again with them, and its reply and changes count for nothing.
+    bool is_error_counted = false;  // the reply is a command's error that was already counted
+    // Keys that the block used, but that may be out of date in this replica. If there are any, the
+    // caller drops the reply and the changes, brings these keys up to date, and runs the block
+    // again.
     std::vector<std::string> missing;
   };
 
-  // All arguments outlive it.
+  // All arguments must outlive this object.
   BlockRunner(const Config& config, cluster::Replica& replica, Executor& executor, Invoker& invoker,
               Clients& clients, Telemetry& telemetry, AccessControl& access, Room& room);
   ~BlockRunner() override;
 
-  // The arguments are as block.h says. Both return nullopt if the block is paused.
+  // Run begins a block, with `args` in the form of EVAL (block.h). Resume continues a paused one.
+  // Both return nullopt if the block is paused instead of finished.
   std::optional<Ended> Run(const Command& command, Args args, const Options& options, Now now);
   std::optional<Ended> Resume();
 
   // ---- after the end of a block
 
   const KeyView& view() const { return view_; }
-  // Frees the view, and the keys that it holds.
+  // Discards the block's gathered changes, and releases the keys that it holds.
   void ForgetView() { view_.Clear(); }
-  // On a node without peers: makes the changes of the view, and frees it.
+  // On a node without peers: writes the block's changes to the replica, and frees the view.
   void WriteAlone(Now now);
   // In a cluster: sends the messages that the block has published.
   void Publish(Now now);
@@ -77,18 +79,18 @@ class BlockRunner final : ScriptHost {
   };
   bool paused() const { return paused_; }
   const Paused& paused_block() const { return what_; }
-  // Returns the error with which other commands are refused meanwhile.
+  // Returns the BUSY error that other commands get while a script is paused.
   std::string_view WhyBusy() const;
-  // Ends the script so that nothing of it happens, or returns why it cannot. FUNCTION KILL ends
-  // only a `function`, and SCRIPT KILL only a script.
+  // Kills the paused script and discards its changes, or returns the error why it cannot.
+  // `function` is true for FUNCTION KILL and false for SCRIPT KILL; each kills only its own kind.
   std::optional<std::string> Kill(bool function);
 
   // ---- Lua
 
-  // Returns nullptr until the first script.
+  // Returns the Lua engine, or nullptr if MakeEngine has not created it yet.
   ScriptEngine* engine() const { return engine_.get(); }
   ScriptEngine& MakeEngine();
-  // For loading libraries of functions.
+  // Returns the ScriptHost that is needed to load a library of functions.
   ScriptHost& host() { return *this; }
 
  private:
@@ -126,19 +128,19 @@ class BlockRunner final : ScriptHost {
   std::unique_ptr<ScriptEngine> engine_;
   Session session_;  // runs the commands of every block
 
-  // The block that runs.
+  // The state of the running block.
   KeyView view_;
   Options options_;
   Now now_;
-  int64_t began_us_ = 0;  // by the stopwatch
+  int64_t began_us_ = 0;  // by Telemetry's stopwatch
   bool read_only_ = false;
   bool allows_oom_ = false;
   bool overdue_ = false;              // a script in the transaction ran too long, and was ended
-  bool has_written_through_ = false;  // some of its changes are in the replica already
+  bool has_written_through_ = false;  // some of the block's changes are in the replica already
   bool paused_ = false;
   Paused what_;
   Ended ended_;
-  std::vector<std::vector<std::string>> published_;  // its PUBLISH commands
+  std::vector<std::vector<std::string>> published_;  // its PUBLISH commands, deferred until it ends
   std::vector<size_t> key_indexes_;                  // scratch, reused
 };
 

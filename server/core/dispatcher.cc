@@ -26,11 +26,10 @@ namespace {
 // Redis shows at most this much of an unknown command's arguments.
 constexpr size_t kShownArgumentBytes = 128;
 
-// Input that has gathered behind a wait runs in slices of this size. Each slice is a turn and a
-// commit of its own.
+// A client's buffered input runs in slices of at most this size, each in its own turn and commit.
 constexpr size_t kMostInputInATurn = 16UL << 20;
 
-// A command's own name in errors and statistics: "get", "client|id".
+// Returns Redis's arity error. It uses the name from the command table, such as "client|id".
 std::string WrongArity(const Command& command) {
   return "ERR wrong number of arguments for '" + std::string(command.name) + "' command";
 }
@@ -60,12 +59,14 @@ bool RunsWhileBusy(const Command& command, Args args) {
          (command.allows_busy == nullptr || command.allows_busy(args));
 }
 
-// A browser tricked into posting to this port would otherwise run the lines of its body.
+// Whether the word comes from an HTTP request. Such a connection is closed: a browser that was
+// tricked into posting to this port would otherwise run the lines of its body as commands.
 bool IsHttp(std::string_view word) {
   return EqualsIgnoreCase(word, "post") || EqualsIgnoreCase(word, "host:");
 }
 
-// ASKING is about the command behind it; about a whole transaction if that is MULTI.
+// Clears the ASKING flag after the one command that it applies to. If that command is MULTI, the
+// flag lasts for the whole transaction.
 void EndAsking(Session& session) {
   const bool said_now =
       session.last_command != nullptr && session.last_command->HasTrait(kAboutNextCommand);
@@ -85,7 +86,7 @@ void Dispatcher::Receive(Session& session, std::string_view bytes, Now now) {
   if (!session.held_back()) ResumeInput(session, now);
 }
 
-// The queue of a transaction counts too, or a client could pile it up without end.
+// Commands queued by MULTI count as input too, or a client could queue them without limit.
 void Dispatcher::LimitInput(Session& session) {
   const size_t gathered = session.input.size() + session.transaction.queued_bytes;
   if (gathered <= parts_.config.client_query_buffer_limit || session.is_own) return;
@@ -104,7 +105,8 @@ void Dispatcher::EndOfInput(Session& session, Now now) {
   session.held_back() ? EndIfBlocked(session, now) : ResumeInput(session, now);
 }
 
-// A session that something still holds is held again, and keeps its place before the others.
+// Sessions resume in the order in which they began to wait. One whose request still cannot run
+// begins to wait again.
 void Dispatcher::Wake(Now now) {
   Clients& clients = parts_.clients;
   if (parts_.pauses.is_stalled() || !clients.TakeWakeUp(now)) return;
@@ -114,7 +116,7 @@ void Dispatcher::Wake(Now now) {
       parts_.transactions.Resume(*session, now);
       EndReply(*session);
     }
-    clients.Send(*session);  // also without output, so that the driver reads on
+    clients.Send(*session);  // even without output: the event loop must resume reading
     if (!session->held_back()) ResumeInput(*session, now);
   }
 }
@@ -128,15 +130,15 @@ void Dispatcher::ResumeInput(Session& session, Now now) {
   if (session.replies.awaited() == 0) parts_.clients.Close(session, "", true);
 }
 
-// The client's input has ended, so the client may be gone. Redis runs its requests up to the first
-// one that blocks, and drops the rest. A request that this node only delays still runs. Whether a
-// call at other nodes has blocked shows only with its reply, in ClusterCalls.
+// Closes a blocked session whose input has ended, since the client may be gone. Redis likewise runs
+// the requests up to the first one that blocks, and drops the rest. A request that this node only
+// delays still runs. ClusterCalls::EndBlocking handles calls that block at other nodes.
 void Dispatcher::EndIfBlocked(Session& session, Now now) {
   if (!session.Is<AwaitsCalls>() && session.IsBlocked(parts_.pauses.is_paused(), now))
     parts_.clients.Close(session, "disconnected while its request waited", true);
 }
 
-// Returns the bytes that it has used up.
+// Runs requests from `input` until the session must wait. Returns the number of bytes consumed.
 size_t Dispatcher::RunRequests(Session& session, std::string_view input, Now now) {
   Clients& clients = parts_.clients;
   size_t used = 0;
@@ -154,7 +156,7 @@ size_t Dispatcher::RunRequests(Session& session, std::string_view input, Now now
     }
     if (used != 0 && used >= prefetched_until)
       prefetched_until = used + PrefetchKeys(session, input.substr(used));
-    // An import's payload is longer than the longest string in it.
+    // Internal clients have no size limit: an import's payload may exceed proto-max-bulk-len.
     const resp::RequestLimits limits{
         .max_bulk_bytes = session.is_own ? SIZE_MAX : parts_.config.proto_max_bulk_len,
         .authenticated = !session.must_authenticate()};
@@ -172,8 +174,8 @@ size_t Dispatcher::RunRequests(Session& session, std::string_view input, Now now
   return used;
 }
 
-// Lets the processor fetch the keys of the next requests of a pipeline all at once. Otherwise each
-// request would wait for memory by itself. Returns the bytes of these requests.
+// Prefetches the keys of a pipeline's next requests into the CPU cache, so that their cache misses
+// overlap. Returns how many bytes of `input` these requests take.
 size_t Dispatcher::PrefetchKeys(const Session& session, std::string_view input) {
   constexpr size_t kRequestsAhead = 16;
   const size_t bytes = resp::LookAhead(input, kRequestsAhead, arguments_ahead_);
@@ -185,14 +187,15 @@ size_t Dispatcher::PrefetchKeys(const Session& session, std::string_view input) 
   parts_.replica.PrefetchPages([&](size_t key, cluster::Type type) {
     const std::string_view first = resp::ArgumentBehind(input, arguments_ahead_[key]);
     const std::string_view second = resp::ArgumentBehind(input, first);
-    return type == cluster::Type::kSortedSet && !second.empty() ? second : first;  // as of ZADD
+    // The item's name follows the key, but in ZADD a score comes first.
+    return type == cluster::Type::kSortedSet && !second.empty() ? second : first;
   });
   return bytes;
 }
 
 // ---- one request
 
-// CLIENT REPLY SKIP swallows the reply of the next request, whatever becomes of that request.
+// Routes one request, and applies CLIENT REPLY SKIP to it even if the request is rejected.
 Dispatcher::Fate Dispatcher::Dispatch(Session& session, Args args, Now now) {
   if (session.reply_mode == ReplyMode::kSkipNext) session.reply_mode = ReplyMode::kSkip;
   const Fate fate = Route(session, args, now);
@@ -208,7 +211,8 @@ Dispatcher::Fate Dispatcher::Route(Session& session, Args args, Now now) {
   if (command != nullptr && command->HasTrait(kWrapsCommand) && !session.command_levels &&
       !session.user->Check(*command, args)) {
     const auto request = ParseQuorumRequest(args, session.levels);
-    // The handler answers every other form, and says what is wrong with it.
+    // Run a command that DYN.QUORUM wraps. Other forms of DYN.QUORUM, and errors, go to its
+    // handler.
     if (request && !request->command.empty()) return RouteWithLevels(session, *request, now);
   }
   const bool subcommand = command != nullptr && IsContainer(*command) && args.size() > 1;
@@ -225,11 +229,11 @@ Dispatcher::Fate Dispatcher::Route(Session& session, Args args, Now now) {
   if (session.survey != Survey::kIsNone) session.survey = AfterAsking(session.survey, *command);
   if (const std::string error = WhyNot(session, *command, args, now); !error.empty()) {
     Reject(session, command, error);
-    // Redis shows EXEC to monitors whatever becomes of it.
+    // Redis shows even a rejected EXEC to monitors.
     if (command->HasTrait(kRunsQueue)) clients.FeedMonitors(session, *command, args, now);
     return Fate::kConsumed;
   }
-  // The item that such a command takes would be lost with a client that is gone.
+  // Do not begin a blocking command if the client may be gone: the popped item would be lost.
   if (session.input_ended && command->HasFlag(kBlocking) && !session.transaction.is_open) {
     clients.Close(session, "disconnected before its blocking request began", true);
     return Fate::kConsumed;
@@ -249,7 +253,7 @@ Dispatcher::Fate Dispatcher::Route(Session& session, Args args, Now now) {
   return Fate::kConsumed;
 }
 
-// The command behind DYN.QUORUM runs in every respect as if it stood alone.
+// Runs the command that DYN.QUORUM wraps like any other request, but with the given quorums.
 Dispatcher::Fate Dispatcher::RouteWithLevels(Session& session, const QuorumRequest& request,
                                              Now now) {
   session.command_levels = request.levels;
@@ -258,7 +262,7 @@ Dispatcher::Fate Dispatcher::RouteWithLevels(Session& session, const QuorumReque
   return fate;
 }
 
-// Returns the error that keeps the command from running, or "". The order is Redis's.
+// Returns the error that keeps the command from running, or "". The checks are in Redis's order.
 std::string Dispatcher::WhyNot(Session& session, const Command& command, Args args, Now now) {
   const Member& member = parts_.member;
   const bool runs = command.parse != nullptr || command.handler != nullptr;
@@ -296,18 +300,18 @@ std::string Dispatcher::WhyNot(Session& session, const Command& command, Args ar
            "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this "
            "context";
   }
-  // Redis's word for a monitor, which it serves like a replica.
+  // Redis treats a MONITOR client as a replica, hence the wording of this error.
   if (session.monitoring && is_on_keys) {
     return "ERR Replica can't interact with the keyspace";
   }
   return {};
 }
 
-// ---- its reply
+// ---- queueing, rejecting or running a request
 
 void Dispatcher::Enqueue(Session& session, const Command& command, Args args) {
   Transaction& transaction = session.transaction;
-  // A transaction that is known to fail keeps no commands.
+  // If EXEC is already certain to fail, do not store the command.
   if (!transaction.has_failed && !transaction.watched_key_changed) {
     for (const std::string_view arg : args) transaction.queued_bytes += arg.size();
     transaction.queue.push_back({&command, {args.begin(), args.end()}, session.command_levels});
@@ -316,7 +320,8 @@ void Dispatcher::Enqueue(Session& session, const Command& command, Args args) {
   parts_.clients.Touch(session);
 }
 
-// `command` is nullptr if there is no such command. An EXEC that may not run ends its transaction.
+// Replies with the error. A rejected EXEC discards its transaction, and any other rejection inside
+// MULTI makes EXEC fail. `command` is nullptr for an unknown command.
 void Dispatcher::Reject(Session& session, const Command* command, std::string_view error) {
   std::string text(error);
   if (command != nullptr && command->HasTrait(kRunsQueue)) {
@@ -340,7 +345,7 @@ void Dispatcher::RunCommand(Session& session, const Command& command, Args args,
   const bool was_silent = session.silent();
   replies.HoldPushes();
   invoker_.Call(session, command, args, now);
-  // CLIENT REPLY inside a transaction is about the requests behind EXEC.
+  // A CLIENT REPLY inside a transaction affects only the requests after EXEC, not EXEC's own reply.
   const bool is_silent = command.HasTrait(kRunsQueue) ? was_silent : session.silent();
   is_silent ? replies.Drop(begin) : replies.End(begin, invoker_.PositionOf(command));
   EndReply(session);

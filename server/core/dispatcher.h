@@ -17,19 +17,20 @@ namespace cartwheel::server {
 
 class Dispatcher {
  public:
-  // Both outlive it.
+  // Both arguments must outlive this object.
   Dispatcher(const Parts& parts, Invoker& invoker) : parts_(parts), invoker_(invoker) {}
 
   void Receive(Session& session, std::string_view bytes, Now now);
-  // The session's requests run up to one that would block. Then it closes.
+  // Call when the client has sent its last byte. Runs the remaining requests up to the first one
+  // that would block, and then closes the session.
   void EndOfInput(Session& session, Now now);
   // Closes a session whose input has grown beyond client-query-buffer-limit.
   void LimitInput(Session& session);
-  // If a wake-up is due, the sessions whose waits are over go on.
+  // If a wake-up is due, resumes the sessions whose waits are over.
   void Wake(Now now);
 
  private:
-  // Whether the request is done with, or stays in the input while its session is held.
+  // Whether a request was consumed, or stays in the input to be tried again after a wait.
   enum class Fate : uint8_t { kConsumed, kStays };
 
   void ResumeInput(Session& session, Now now);

@@ -16,9 +16,10 @@ void Invoker::Call(Session& session, const Command& command, Args args, Now now)
   ReplyQueue& replies = session.replies;
   const size_t begin = replies.Begin();
   const ReplyId last_reply = replies.last_id();
-  // The time since a script's last command is the script's own.
+  // A command is timed from the end of the previous one. In a script Lua has run in between, which
+  // must not count for this command, so read the stopwatch afresh.
   const int64_t began_us = session.is_script() ? telemetry.stopwatch()() : telemetry.lap_us();
-  // In a cluster each write asks for the disks itself, wherever its copies are.
+  // Without peers, DW means syncing this commit. In a cluster the write's quorum takes care of DW.
   if (session.AsksForDisk(command) && !parts_.member.has_peers()) parts_.replica.SyncNextCommit();
   if (command.HasFlag(kBlocking)) session.blocked_in.assign(args.begin(), args.end());
   CommandContext context{session, command, args, now, session.writer()};
@@ -39,12 +40,14 @@ void Invoker::Call(Session& session, const Command& command, Args args, Now now)
       took_us += std::max<int64_t>(parts_.pauses.stalled_until_us() - now.monotonic_us, 0);
     const std::string_view error = ErrorTextOf(replies.WrittenSince(begin));
     telemetry.NoteReply(session, command, args, now, took_us, !error.empty());
-    // In a cluster the gateway of a script counts the error that the script returns.
+    // In a cluster, do not count errors inside a script: its gateway counts the one that it
+    // returns.
     if (!error.empty() && !context.is_error_counted &&
         !(session.is_script() && parts_.member.has_peers()))
       telemetry.statistics().CountError(error);
   }
-  // Last, so that a monitor sees its own commands after their replies, and RESET not at all.
+  // Feed monitors last, so that a monitor sees its own commands after their replies, and never its
+  // own RESET.
   if (!command.HasFlag(kSkipMonitor | kAdmin))
     parts_.clients.FeedMonitors(session, command, args, now);
 }
@@ -54,8 +57,8 @@ void Invoker::CallUncounted(Session& session, const Command& command, Args args,
   Run(context);
 }
 
-// The check of a request cannot know the user's rights at the time of EXEC, nor the keys that a
-// pattern of SORT names. Returns true after the error reply.
+// Makes the ACL checks that the Dispatcher could not: the user's rights at the time of EXEC, and
+// the keys that a SORT pattern names. If the command is denied, writes the error and returns true.
 bool Invoker::IsDenied(CommandContext& context) {
   const Session& session = context.session;
   std::string error;

@@ -11,15 +11,15 @@ namespace cartwheel::server {
 
 class Invoker {
  public:
-  // Both outlive it. The parts need not exist yet.
+  // Both arguments must outlive this object. The objects in `parts` need not be constructed yet.
   Invoker(const Parts& parts, Executor& executor) : parts_(parts), executor_(executor) {}
 
-  // The command writes its reply to the session's output, or reserves it there.
+  // Runs the command, which writes its reply to the session's output or reserves a pending reply.
   void Call(Session& session, const Command& command, Args args, Now now);
-  // The same without statistics and monitors, for a command that its gateway has counted.
+  // Like Call, but without statistics and monitors, for a command that was already counted.
   void CallUncounted(Session& session, const Command& command, Args args, Now now);
 
-  // Returns what a reply to the command rests on, if it is made now.
+  // Returns the commit that the command's reply depends on, if the reply is written now.
   Position PositionOf(const Command& command) const;
 
  private:

@@ -1,4 +1,4 @@
-// Whether the process is still loading, serves, or is on its way to stop.
+// Tracks whether the process is loading data, serving, or shutting down.
 #pragma once
 
 #include <cstdint>
@@ -12,20 +12,21 @@ namespace cartwheel::server {
 
 class Lifecycle {
  public:
-  // Both outlive it.
+  // Both arguments must outlive this object.
   Lifecycle(Member& member, const Clients& clients) : member_(member), clients_(clients) {}
 
   // While --import runs, clients get LOADING.
   bool is_loading() const { return is_loading_; }
   void set_loading(bool is_loading) { is_loading_ = is_loading; }
 
-  // SIGTERM, SIGINT and SHUTDOWN: no further request of a client runs. A node with peers first ends
-  // the commands under way (availability.h), unless it is to stop `at_once`.
+  // Begins the shutdown, for SIGTERM, SIGINT or SHUTDOWN: no further client request runs. A node
+  // with peers first finishes the commands under way (availability.h), unless `at_once` is set.
   void RequestShutdown(std::string_view why, bool at_once = false);
   bool is_stopping() const { return phase_ != Phase::kServes; }
-  // At the end of each turn. A paused script is not waited for.
+  // Called at the end of each turn: during a shutdown, checks whether the commands under way have
+  // finished. It does not wait for a paused script.
   void Drain(bool has_paused_script, Now now);
-  // The driver sends what is left, and ends the process.
+  // Once this is true, the event loop sends the remaining output and ends the process.
   bool may_stop() const { return phase_ == Phase::kMayStop; }
 
  private:

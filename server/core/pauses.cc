@@ -12,7 +12,7 @@ bool Pauses::Postpones(const Session& session, const Command& command) const {
   if (access_.AwaitsUsers() && !session.must_authenticate() &&
       (has(kWrite | kReadOnly | kMayReplicate) || (command.acl & kAclScripting) != 0))
     return true;
-  // Redis takes a monitor for a replica, and does not pause it.
+  // Redis treats a MONITOR client as a replica, so CLIENT PAUSE does not apply to it.
   if (mode_ == Mode::kNone || session.monitoring) return false;
   return mode_ == Mode::kAll || has(kWrite | kMayReplicate);
 }

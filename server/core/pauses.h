@@ -16,7 +16,7 @@ class Pauses {
  public:
   enum class Mode : uint8_t { kNone, kWrite, kAll };
 
-  // All arguments outlive it.
+  // All arguments must outlive this object.
   Pauses(const storage::Engine& engine, const Member& member, const AccessControl& access,
          const Lifecycle& lifecycle, Clients& clients)
       : engine_(engine),
@@ -27,12 +27,12 @@ class Pauses {
 
   bool Postpones(const Session& session, const Command& command) const;
 
-  // CLIENT PAUSE. A pause that is longer or stricter already stays so.
+  // CLIENT PAUSE. It never shortens or weakens a pause that is already in force.
   void Pause(Mode mode, int64_t until_us);
   void Unpause(Now now);
   bool is_paused() const { return mode_ != Mode::kNone; }
 
-  // DEBUG SLEEP: no request of any client runs until then.
+  // DEBUG SLEEP: no request of any client runs before `until_us`.
   void Stall(int64_t until_us);
   bool is_stalled() const { return stalled_until_us_ != 0; }
   int64_t stalled_until_us() const { return stalled_until_us_; }

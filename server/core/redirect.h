@@ -1,5 +1,5 @@
-// cluster-redirect: keys that this node does not hold are another's to serve, as in a Redis
-// Cluster. The checks and their order are those of getNodeByQuery in Redis's cluster.c.
+// The option cluster-redirect: a client that names keys which this node does not hold is sent to
+// another node, as in Redis Cluster. The checks follow getNodeByQuery in Redis's cluster.c.
 #pragma once
 
 #include <cstdint>
@@ -11,8 +11,8 @@
 
 namespace cartwheel::server {
 
-// Returns the error that sends the client to another node, or "". It is "" too for a request that
-// has been sent away in vain before. The node has peers.
+// Returns the error that redirects the client, or "" if this node should serve the request. A
+// request that keeps coming back after redirections is served too. Only for a node with peers.
 std::string WhyElsewhere(const Member& member, Session& session, const Command& command, Args args,
                          uint64_t turn);
 

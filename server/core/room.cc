@@ -10,14 +10,14 @@
 namespace cartwheel::server {
 namespace {
 
-// The whole of which volume_share_ is a part.
+// The denominator of the fraction volume_share_.
 constexpr uint64_t kWhole = 1024;
 constexpr uint64_t kSurplusShare = 16;
-// The log of a node with peers counts up to this part of maxstorage.
+// On a node with peers, the log counts as used storage only up to maxstorage / kLogShare.
 constexpr uint64_t kLogShare = 10;
-// What a record takes beside key and value, about.
+// The approximate bytes that a record takes in addition to its key and value.
 constexpr int64_t kRecordOverhead = 32;
-// A few milliseconds' worth of keys.
+// Limits on the number of evicted keys, so that eviction takes a few milliseconds at most.
 constexpr size_t kEvictionsPerTurn = 2000;
 constexpr size_t kEvictionsPerCommand = 500;
 constexpr int64_t kFullFlushPeriodUs = 1'000'000;
@@ -33,7 +33,7 @@ int64_t BytesToWrite(const Session& session, const Command& command, Args args) 
   return bytes;
 }
 
-// Returns the bytes that keys and records may take.
+// Returns how many bytes of keys and records fit within maxmemory.
 int64_t AllowedInMemory(const Config& config, const cluster::Replica& store, int64_t volume_share) {
   const uint64_t indexes = std::min(store.pages().open().memory_bytes(), config.max_memory() / 2);
   return static_cast<int64_t>((config.max_memory() - indexes) / kWhole *
@@ -68,8 +68,8 @@ std::string_view Room::WhyNone(const Session& session, const Command& command, A
   return {};
 }
 
-// Besides commands that need memory, a transaction must not go on growing, nor run with one of them
-// in it.
+// Returns whether to refuse the command because of maxmemory, after evicting if the policy allows.
+// This concerns commands that need memory, an EXEC with such a command, and any queueing in MULTI.
 bool Room::OutOfMemoryFor(const Session& session, const Command& command, Now now) {
   if (!config_.memory_only() || config_.max_memory() == 0) return false;
   const bool grows_queue = session.transaction.is_open && !command.HasTrait(kEndsTransaction);
@@ -83,11 +83,11 @@ bool Room::OutOfMemoryFor(const Session& session, const Command& command, Now no
   return !EvictBytes(static_cast<uint64_t>(too_much), kEvictionsPerCommand, now);
 }
 
-// Whether the command needs room in a full store in which nothing can be deleted for it.
+// Returns whether to refuse the command because the store is full and no key can be evicted.
 bool Room::OutOfStorageFor(const Session& session, const Command& command, Args args, Now now) {
   if (config_.max_storage() == 0 || config_.memory_only()) return false;
   const bool needs_room = session.HasFlagOf(command, kDenyOom);
-  // What is postponed is looked at again when it runs.
+  // Evict nothing for a postponed command: it is checked again when it runs.
   if (!needs_room || !replica_.engine().IsFull() || pauses_.Postpones(session, command))
     return false;
   if (!evicts()) return true;
@@ -101,22 +101,24 @@ bool Room::OutOfStorageFor(const Session& session, const Command& command, Args 
   eviction_surplus_ += surplus;
   eviction_debt_ += surplus;
   if (eviction_debt_ <= 0) return false;
-  // Other commands have made all the room that one turn may make; the rest follows.
+  // This turn's evictions are used up. Let the command run; later turns evict the rest.
   if (evictions_left_ == 0) return false;
   return !PayEvictionDebt(now);
 }
 
-// Pays as much as one command may. Returns false if no key may be deleted.
+// Evicts keys to reduce eviction_debt_, up to the limit for one command. Returns false if no key
+// can be evicted.
 bool Room::PayEvictionDebt(Now now) {
   const size_t limit = std::min(evictions_left_, kEvictionsPerCommand);
   const auto freed = EvictBytes(static_cast<uint64_t>(eviction_debt_), limit, now);
-  eviction_debt_ = freed ? eviction_debt_ - *freed : 0;  // what nobody can pay is not owed
+  eviction_debt_ = freed ? eviction_debt_ - *freed : 0;  // drop the debt if no key can be evicted
   return freed.has_value();
 }
 
-// Deletes at most `limit` keys. Returns the bytes that went, or nullopt if no key may be deleted.
+// Evicts up to `limit` keys to free `bytes`. Returns the bytes freed, or nullopt if no key can be
+// evicted.
 std::optional<int64_t> Room::EvictBytes(uint64_t bytes, size_t limit, Now now) {
-  // Room is on its way: no other key has to go for it.
+  // Deleted items of large collections are still waiting to be swept. Free those instead of keys.
   if (replica_.pages().has_sweeps()) {
     const int64_t before = replica_.volume();
     replica_.pages().SweepAny();
@@ -155,10 +157,11 @@ void Room::TakeOptions() {
   if (member_.has_peers()) member_.gateway()->node().eviction().SetTerms(victim_terms());
 }
 
-// Tells the other owners how much this node needs to go.
+// Updates the eviction budget and volume_share_ after the turn's commit. With peers, also tells
+// SharedEviction how many bytes this node needs to have evicted.
 void Room::EndTurn(Now now) {
   evictions_left_ = kEvictionsPerTurn;
-  if (!evicts()) return;  // asking the engine for its usage costs time
+  if (!evicts()) return;  // engine().usage() is costly, so skip it if nothing is evicted
   const storage::Usage usage = replica_.engine().usage();
   if (usage.bytes_in_use > 0 && replica_.volume() > 0) {
     volume_share_ = static_cast<int64_t>(static_cast<double>(replica_.volume()) /
@@ -173,7 +176,7 @@ void Room::EndTurn(Now now) {
                  static_cast<int64_t>(RoomTarget::StartOf(config_.max_memory()));
     need.is_full = usage.bytes_in_use >= config_.max_memory();
   } else if (config_.max_storage() != 0) {
-    // A long log is no reason for keys to go: a flush ends it.
+    // Do not evict keys because of a long log: the next flush shortens it.
     const storage::Persistence state = replica_.engine().persistence();
     const uint64_t log_share = config_.max_storage() / kLogShare;
     const uint64_t long_log = state.log_bytes - std::min(state.log_bytes, log_share);
@@ -192,7 +195,7 @@ bool Room::Tend(Now now) {
   bool has_evicted = false;
   if (config_.memory_only() && config_.max_memory() != 0 && evicts() && !makes_room_together() &&
       !pauses_.is_paused()) {
-    // After maxmemory was lowered, while nobody writes.
+    // Evict even while no client writes, for example after maxmemory was lowered.
     const int64_t too_much = replica_.volume() - AllowedInMemory(config_, replica_, volume_share_);
     has_evicted =
         too_much > 0 && EvictBytes(static_cast<uint64_t>(too_much), kEvictionsPerCommand, now);
@@ -201,7 +204,8 @@ bool Room::Tend(Now now) {
   return has_evicted;
 }
 
-// In a full store this pays off what commands have left, and has a flush show the room.
+// If the store is full, evicts what commands have left of eviction_debt_, and starts a flush so
+// that the freed space becomes usable.
 void Room::TendDisk(Now now) {
   if (!replica_.engine().IsFull()) {
     eviction_debt_ = 0;

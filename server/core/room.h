@@ -1,13 +1,13 @@
-// What happens at maxstorage, and at the maxmemory of data in memory only: commands that need room
-// are refused, or make it by deleting keys.
+// Enforces maxstorage, and maxmemory on a node that keeps its data in memory only. At the limit, a
+// command that needs room is refused, or keys are evicted for it.
 //
-// In memory room shows with the turn's commit; within a turn what keys and records take stands for
-// it, by the share of the memory that they took at the last one. On disk it is another matter:
-// a deleted record leaves a hole in its page, which the next flush opens for new records; pages
-// without records become free. So room shows late, and deleting until it shows would empty the
-// store: as long as the store is full, twice as many bytes go as are written, so that it shrinks
-// however badly the holes fit; but between two flushes only a sixteenth of maxstorage goes beyond
-// what is written.
+// In memory, freed space shows only after the turn's commit. During a turn, memory use is therefore
+// estimated from the size of keys and records, scaled by their share of memory at the last commit.
+//
+// On disk, a deleted record leaves a hole in its page that becomes usable only with the next flush.
+// Evicting until free space shows would empty the store. So while the store is full, twice as many
+// bytes are evicted as are written, which shrinks it however badly the holes fit. Between two
+// flushes, evictions exceed writes by at most a sixteenth of maxstorage.
 #pragma once
 
 #include <cstdint>
@@ -28,26 +28,26 @@ namespace cartwheel::server {
 
 class Room {
  public:
-  // All references outlive it. `seed` is for the choice of keys.
+  // All references must outlive this object. `seed` is for choosing the keys to evict.
   Room(const Config& config, cluster::Replica& replica, Member& member, const Pauses& pauses,
        Statistics& statistics, uint64_t seed);
 
-  // Makes room for the command if it needs some. Returns the error if there is none, or "".
+  // Evicts keys if the command needs room. Returns the OOM error if there is no room, or "".
   std::string_view WhyNone(const Session& session, const Command& command, Args args, Now now);
-  // After CONFIG SET.
+  // Applies the current eviction options. Call after CONFIG SET.
   void TakeOptions();
 
-  // Ten times a second. Returns whether more keys have to go soon.
+  // Evicts in the background, ten times a second. Returns true if it should run again sooner.
   bool Tend(Now now);
   void EndTurn(Now now);
-  // On a node with peers: the bytes that are to go from here, or at most 0 if none are.
+  // On a node with peers: how many bytes this node needs to have evicted; 0 or less if none.
   int64_t needed() const { return room_needed_; }
 
  private:
   bool OutOfStorageFor(const Session& session, const Command& command, Args args, Now now);
   bool OutOfMemoryFor(const Session& session, const Command& command, Now now);
   bool evicts() const { return config_.eviction_policy != EvictionPolicy::kNoEviction; }
-  // Whether the owners of its keys choose together which keys go.
+  // Whether this node chooses the keys to evict together with the other owners (SharedEviction).
   bool makes_room_together() const {
     return evicts() && member_.has_peers() && !replica_.is_alone();
   }
@@ -65,12 +65,12 @@ class Room {
   const Pauses& pauses_;
   Statistics& statistics_;
   uint64_t random_state_;
-  size_t evictions_left_ = 0;   // in this turn
-  int64_t volume_share_ = 256;  // how many of 1024 bytes of memory keys and records take
+  size_t evictions_left_ = 0;   // how many more keys this turn may evict
+  int64_t volume_share_ = 256;  // the share of used memory that is keys and records, in 1024ths
 
   // For a store on disk.
-  int64_t eviction_debt_ = 0;  // bytes that are to go while it is full; below 0 if they have gone
-  int64_t eviction_surplus_ = 0;  // the debt since the last flush beyond the bytes written
+  int64_t eviction_debt_ = 0;     // bytes still to evict while the store is full; negative if ahead
+  int64_t eviction_surplus_ = 0;  // the debt added since the last flush on top of the bytes written
   uint64_t flushes_seen_ = 0;
   int64_t next_full_flush_us_ = 0;
   int64_t last_full_warning_us_ = INT64_MIN;

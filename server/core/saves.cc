@@ -13,7 +13,7 @@ int64_t Saves::last_save_unix_ms() const {
   return std::max(saved_unix_ms_, engine_.persistence().last_flush_unix_ms);
 }
 
-// With nothing to flush the save is done at once, because scripts wait until LASTSAVE moves.
+// With nothing to flush, LASTSAVE still advances at once, because backup scripts wait for that.
 void Saves::StartFlush(Now now) {
   const storage::Persistence state = engine_.persistence();
   const bool has_changes =
@@ -45,7 +45,8 @@ void Saves::EndTurn(const storage::Error* failure, Now now) {
   }
 }
 
-// SHUTDOWN has no reply: its client sees the connection close.
+// Answers a client's SAVE or SHUTDOWN SAVE. If the server does shut down, there is no reply: the
+// client sees the connection close.
 void Saves::Finish(Session& session, AfterSave then, const storage::Result<void>& saved, Now now) {
   Reply reply = OkReply();
   if (then == AfterSave::kShutDownAnyway || (then == AfterSave::kShutDown && saved)) {

@@ -1,5 +1,5 @@
-// SAVE, BGSAVE and SHUTDOWN SAVE. They bring the changes in the log to the data file, or write
-// `rdb-file` if that is set.
+// SAVE, BGSAVE and SHUTDOWN SAVE. They flush the logged changes to the data file, or write an RDB
+// file if the option `rdb-file` is set.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ namespace cartwheel::server {
 
 class Saves {
  public:
-  // All references outlive it.
+  // All references must outlive this object.
   Saves(const Config& config, storage::Engine& engine, const Member& member, Clients& clients,
         Statistics& statistics, Lifecycle& lifecycle, Exporter& exporter, Now now)
       : config_(config),
@@ -27,14 +27,15 @@ class Saves {
         started_unix_ms_(now.unix_ms()),
         saved_unix_ms_(now.unix_ms()) {}
 
-  // Returns when all that was committed by then was last saved.
+  // Returns the time of the last completed save or flush, for LASTSAVE.
   int64_t last_save_unix_ms() const;
-  // Has the engine flush this turn's commit in the background.
+  // BGSAVE: starts a background flush that includes this turn's commit.
   void StartFlush(Now now);
-  // Has the engine flush at the end of the turn, since only what is committed can be flushed. All
-  // clients wait meanwhile.
+  // SAVE: makes the session wait for a flush at the end of the turn, since only committed changes
+  // can be flushed. That flush blocks all clients.
   void FlushAfterTurn(Session& session, AfterSave then);
-  // `failure` is that of the turn's commit, or nullptr.
+  // Runs the flush that sessions wait for, and answers them. `failure` is the error of the turn's
+  // commit, or nullptr if it succeeded.
   void EndTurn(const storage::Error* failure, Now now);
 
  private:
@@ -48,7 +49,7 @@ class Saves {
   Lifecycle& lifecycle_;
   Exporter& exporter_;
   int64_t started_unix_ms_;
-  int64_t saved_unix_ms_;  // by a save that found nothing to flush, too
+  int64_t saved_unix_ms_;  // the time of the last save, even one with nothing to flush
   bool is_awaited_ = false;
 };
 

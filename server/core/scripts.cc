@@ -11,7 +11,7 @@ namespace cartwheel::server {
 namespace {
 
 constexpr size_t kShaDigits = 40;
-// Nodes ask each other for a function by this and its name, and for a script by its SHA-1.
+// A node asks its peers for a function as "fcall:<name>", and for a script by its SHA-1.
 constexpr std::string_view kFunctionPrefix = "fcall:";
 
 }  // namespace
@@ -53,7 +53,8 @@ void Scripts::RunHere(CommandContext& context) {
   context.reply.Raw(ended->reply.bytes);
 }
 
-// The text of a script travels with the command. Functions are known to all nodes.
+// Sends the command to the coordinator of its keys. A script's text is sent along (EVALSHA becomes
+// EVAL). A function's text is not, because all nodes know the functions.
 void Scripts::Forward(CommandContext& context) {
   Session& session = context.session;
   const auto parts = ParseBlockArgs(context.command, context.args);
@@ -97,7 +98,7 @@ bool Scripts::RunCoordinated(Now now) {
 void Scripts::EndCoordinated(uint64_t call, BlockRunner::Ended ended, Now now) {
   Gateway& gateway = *member_.gateway();
   if (!ended.missing.empty()) {
-    blocks_.ForgetView();  // it may hold keys
+    blocks_.ForgetView();  // releases any keys that the block holds
     return gateway.AddKeys(call, ended.missing, now);
   }
   gateway.EndBlock(call, std::move(ended.reply), blocks_.view(), now);

@@ -1,4 +1,4 @@
-// EVAL, EVALSHA and FCALL of clients, and the scripts that the nodes of a cluster know.
+// Runs EVAL, EVALSHA and FCALL, and shares loaded scripts among the nodes of a cluster.
 //
 // On a node without peers a script runs at once. In a cluster it goes to the coordinator of its
 // keys, and this class also runs the atomic blocks that other gateways send here.
@@ -22,7 +22,7 @@ namespace cartwheel::server {
 
 class Scripts {
  public:
-  // All arguments outlive it. `cluster` is nullptr on a node without peers.
+  // All arguments must outlive this object. `cluster` is nullptr on a node without peers.
   Scripts(BlockRunner& blocks, SharedFunctions& functions, cluster::Replica& replica,
           Member& member, Clients& clients, Telemetry& telemetry, ClusterCalls* cluster)
       : blocks_(blocks),
@@ -41,7 +41,7 @@ class Scripts {
 
   // ---- which scripts are known
 
-  // Makes the script known on all nodes. Returns its SHA-1, or the error behind "ERR ".
+  // Loads the script and sends it to all peers. Returns its SHA-1, or an error text without "ERR ".
   std::expected<std::string, std::string> Load(std::string_view body);
   void ForgetEverywhere();
   // Whether other nodes are still being asked for a script or function that the command needs.
@@ -52,10 +52,10 @@ class Scripts {
   void OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);
 
  private:
-  // The paused block is that of a client on a node without peers, or that of a call in a cluster.
+  // Who waits for the paused block: `session` on a node without peers, or `call` in a cluster.
   struct Paused {
     SessionId session = 0;
-    int64_t began_us = 0;  // by the stopwatch
+    int64_t began_us = 0;  // by Telemetry's stopwatch
     bool asks_for_disk = false;
     uint64_t call = 0;
   };

@@ -71,7 +71,8 @@ void Transactions::RunInCluster(Session& session, std::vector<QueuedCommand> que
   is_one_block ? cluster_->AwaitAll(session) : CompareWatched(session, now);
 }
 
-// Returns false if its keys do not allow that, or one of its commands needs this node.
+// Sends the transaction to the coordinator of its keys as one atomic block. Returns false, and
+// sends nothing, if its keys do not allow that or one of its commands must run on this node.
 bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> queue,
                               std::span<const WatchedKey> watched, const Command* counted_as,
                               Now now) {
@@ -83,12 +84,13 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
     if (key.database != session.database) return false;
     keys.push_back(key.key);
   }
-  // So that transactions which watch the same keys meet at one node.
+  // The first watched key picks the coordinator. Sort, so that transactions which watch the same
+  // keys get the same one.
   std::ranges::sort(transaction.watched, {}, [](const auto& each) { return each.ref.key; });
   for (const QueuedCommand& queued : queue) {
     if (!RunsOnAnyNode(*queued.command) || queued.levels) return false;
     auto& command = transaction.commands.emplace_back(queued.args.begin(), queued.args.end());
-    // Command by command, each one that is denied gets its error.
+    // If the ACL denies a command, run the commands one by one, so that each gets its own error.
     if (session.user->Check(*queued.command, command) ||
         !session.user->DeniedOptionOf(*queued.command, command).empty())
       return false;
@@ -117,9 +119,9 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   return true;
 }
 
-// A transaction that watches keys is one block on several slots too, so that no command comes
-// between the comparison and its writes. A majority then decides only the slot of the first watched
-// key. So a command that needs a majority for another slot rules the block out.
+// Returns whether a transaction on several slots may still run as one block. It may if it watches
+// keys, so that no command comes between their check and its writes. Only the slot of the first
+// watched key then gets a majority, so no command may need a majority for another slot.
 bool Transactions::MayRunOnSeveralSlots(const ForwardedTransaction& transaction) {
   if (transaction.watched.empty() || IsPlanted(Mutation::kIgnoresWatch)) return false;
   const cluster::Slot decided = cluster::SlotOf(transaction.watched[0].ref.key);
@@ -138,12 +140,13 @@ void Transactions::Resume(Session& session, Now now) {
   if (exec.watched == nullptr) return RunRest(session, now);
   if (exec.watched->stage != WatchedExec::Stage::kChecking) return CompareWatched(session, now);
   const std::unique_ptr<WatchedExec> compared = std::move(exec.watched);
-  session.replies.HoldPushes();  // the caller releases them
+  session.replies.HoldPushes();  // Dispatcher::EndReply releases them
   if (compared->refusal.empty()) return BeginOneByOne(session, std::move(compared->queue), now);
   if (!exec.is_silent) session.replies.Append(compared->refusal);
 }
 
-// A block without commands compares the watched keys of each slot.
+// Checks the watched keys by beginning one empty atomic block for each database and slot, and has
+// the session wait for all of them.
 void Transactions::CompareWatched(Session& session, Now now) {
   session.exec.watched->stage = WatchedExec::Stage::kChecking;
   std::map<std::pair<cluster::Database, cluster::Slot>, std::vector<WatchedKey>> by_slot;
@@ -167,7 +170,7 @@ void Transactions::BeginOneByOne(Session& session, std::vector<QueuedCommand> qu
   RunRest(session, now);
 }
 
-// Runs commands until one has to wait for earlier ones. Resume goes on from there.
+// Runs the remaining queued commands until one must wait for earlier ones. Resume continues there.
 void Transactions::RunRest(Session& session, Now now) {
   RunningExec& exec = session.exec;
   ReplyQueue& replies = session.replies;

@@ -18,7 +18,7 @@ namespace cartwheel::server {
 
 class Transactions {
  public:
-  // All arguments outlive it. `cluster` is nullptr on a node without peers.
+  // All arguments must outlive this object. `cluster` is nullptr on a node without peers.
   Transactions(Clients& clients, Telemetry& telemetry, Invoker& invoker, Scripts& scripts,
                ClusterCalls* cluster)
       : clients_(clients),
@@ -27,9 +27,9 @@ class Transactions {
         scripts_(scripts),
         cluster_(cluster) {}
 
-  // The session is between MULTI and EXEC.
+  // Runs EXEC. The session must be inside MULTI.
   void Exec(Session& session, Now now);
-  // Goes on with an EXEC that has waited for other nodes.
+  // Continues an EXEC that has waited for other nodes.
   void Resume(Session& session, Now now);
 
  private:

@@ -1,4 +1,4 @@
-// The import and the exports of this node, which work between the commands of its clients.
+// This node's import and exports, which run in slices between the commands of clients.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +13,7 @@ struct Transfers {
   Importer importer;
   Exporter exporter;
 
-  // Their own client has replies, or the source of the import has sent something.
+  // Call when an internal client of theirs has replies, or the import's source has sent something.
   void Wake() {
     importer.Wake();
     exporter.Wake();

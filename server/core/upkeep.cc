@@ -10,11 +10,11 @@ namespace cartwheel::server {
 namespace {
 
 constexpr int64_t kTickUs = 100'000;
-// Clients that wait for the engine to take in a finished flush should not wait for long.
+// Tick faster while writes wait for a flush, so that the engine soon notices the flush's end.
 constexpr int64_t kTickUsWhileWritesWait = 10'000;
 constexpr int64_t kTickUsWhileKeysGo = 1'000;
-// At most 1,000 expired keys go in a turn, and 100 such turns run in a second. That takes a few
-// percent of one core.
+// At most 1,000 expired keys are removed in a turn, and at most 100 such turns run in a second.
+// That takes a few percent of one core.
 constexpr size_t kReclaimBatch = 1000;
 constexpr int64_t kReclaimPauseUs = 10'000;
 constexpr int64_t kCommitWarningPeriodUs = 1'000'000;
@@ -54,8 +54,8 @@ void Upkeep::WatchWritesWait(Now now) {
   writes_waited_ = wait;
 }
 
-// Directories and order indexes take their memory from the engine's cache: half of it, or more
-// while they are in use.
+// Shrinks the engine's cache by the memory that large collections use for directories of pages and
+// order indexes. These may take half of the cache, or more while they are in use.
 void Upkeep::ShareMemory(Now now) {
   storage::Settings settings = StorageSettings(config_);
   cluster::OpenCollections& open = replica_.pages().open();
@@ -67,7 +67,8 @@ void Upkeep::ShareMemory(Now now) {
 
 // ---- large collections
 
-// Slices are writes too, so they wait for a disk that is slow or has failed.
+// Returns when the next slice of work on large collections is due, or INT64_MAX. A slice writes, so
+// it waits while the disk is behind, and for a moment after a failed commit.
 int64_t Upkeep::NextSlice() const {
   if (!replica_.pages().has_any() || (!calls_.has_copies() && !replica_.page_work().has_work()))
     return INT64_MAX;
@@ -88,7 +89,7 @@ void Upkeep::WorkOnPages(bool has_paused_script, Now now) {
 void Upkeep::ReclaimExpired(Now now) {
   if (now.monotonic_us < next_reclaim_us_) return;
   next_reclaim_us_ = now.monotonic_us + kTickUs;
-  // Removing a key is a write too. No client sees an expired key meanwhile.
+  // Removing a key is a write, so skip it while writes must wait. Expired keys stay hidden anyway.
   if (replica_.engine().WritesMustWait() || pauses_.is_paused()) return;
   const int64_t began_us = telemetry_.stopwatch()();
   const auto reaped = replica_.reaper().Reap(member_.ClusterTime(now).unix_ms(), kReclaimBatch);
@@ -105,7 +106,8 @@ void Upkeep::ReclaimExpired(Now now) {
 // ---- commits
 
 void Upkeep::NoteCommit(int64_t took_us, Now now) {
-  // A node whose disk is full writes nothing that could fail, and is no better for that.
+  // Keep the last error while the disk is full: commits then succeed only because the node refuses
+  // writes.
   if (!member_.has_peers() || !member_.gateway()->node().is_full()) commit_error_.clear();
   last_commit_at_ = now;
   ++telemetry_.statistics().commits;

@@ -1,5 +1,5 @@
-// The store's work between the commands of clients: the engine's ticks, expired keys, slices of
-// large collections. It also remembers how the last commits went.
+// Background work between the commands of clients: ticking the storage engine, removing expired
+// keys, and slices of work on large collections. Also remembers how the last commits went.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace cartwheel::server {
 
 class Upkeep {
  public:
-  // All references outlive it.
+  // All references must outlive this object.
   Upkeep(const Config& config, cluster::Replica& replica, Member& member, Clients& clients,
          Calls& calls, Room& room, const Pauses& pauses, Telemetry& telemetry, Now now)
       : config_(config),
@@ -31,16 +31,16 @@ class Upkeep {
         telemetry_(telemetry),
         last_commit_at_(now) {}
 
-  // Each does its work if that is due. The engine comes first in a turn, because it may give back
-  // memory that the turn's reads look at.
+  // Each of these three does its work only if it is due. Call TickEngine first in a turn, because
+  // it may free memory that the turn's reads would otherwise still point into.
   void TickEngine(Now now);
   void WorkOnPages(bool has_paused_script, Now now);
   void ReclaimExpired(Now now);
   int64_t NextDeadline() const;
-  // Wakes the clients that wait for the disk once it has caught up.
+  // Wakes the clients whose writes wait for the disk, once the disk has caught up.
   void WatchWritesWait(Now now);
 
-  // A commit has stored changes, or any commit has failed.
+  // Call NoteCommit after a commit that stored changes, and NoteFailedCommit after any failed one.
   void NoteCommit(int64_t took_us, Now now);
   void NoteFailedCommit(const storage::Error& error, Now now);
   Now last_commit_at() const { return last_commit_at_; }
@@ -62,10 +62,10 @@ class Upkeep {
   Telemetry& telemetry_;
   PersistenceWatch persistence_watch_;
   FreedMemory freed_memory_;
-  bool writes_waited_ = false;  // at the last look
+  bool writes_waited_ = false;  // WritesMustWait() at the last check
   int64_t next_engine_tick_us_ = 0;
   int64_t next_reclaim_us_ = 0;
-  int64_t slices_from_us_ = 0;  // later than now after a commit that failed
+  int64_t slices_from_us_ = 0;  // after a failed commit, no slice runs before this time
   Now last_commit_at_;
   std::string commit_error_;
   int64_t last_commit_warning_us_ = INT64_MIN;

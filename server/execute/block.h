@@ -1,7 +1,7 @@
-// Atomic blocks: transactions and scripts, which one node runs in one go.
+// Atomic blocks: transactions and scripts, which one node runs without other commands in between.
 //
-// As a request, from a client or from a node, a block has the form of EVAL: its name, its program,
-// the number of its keys, the keys, and further arguments. The program of a script is its text.
+// A request for a block, from a client or from a node, has the form of EVAL: command name, program,
+// number of keys, the keys, and further arguments. For EVAL the program is the script's text.
 #pragma once
 
 #include <expected>
@@ -16,8 +16,8 @@
 
 namespace cartwheel::server {
 
-// A transaction in a cluster, from EXEC's gateway to the coordinator of its keys. Clients never
-// send it.
+// The internal command that carries a transaction from the client's node to the coordinator of its
+// keys. Clients never send it.
 inline constexpr Command kTransactionBlock = {.name = "exec",
                                               .arity = -3,
                                               .keys = {.flags = kKeyRw, .count_at = 2},
@@ -30,11 +30,11 @@ inline constexpr Command kTransactionBlock = {.name = "exec",
 inline bool IsBlock(const Command& command) {
   return command.keys.count_at != 0 && command.parse == nullptr;
 }
-// Returns the command that another node has forwarded, or nullptr if it may not be forwarded.
+// Looks up a command that another node has forwarded. Returns nullptr if it may not be forwarded.
 const Command* FindForwarded(Args args);
 
 struct ForwardedTransaction {
-  // A key that must be as it was: cluster::StateOf.
+  // A watched key, with the hash (cluster::StateOf) that it had at WATCH and must still have.
   struct Watched {
     cluster::KeyRef ref;
     std::string_view state;
@@ -43,7 +43,7 @@ struct ForwardedTransaction {
   std::vector<std::vector<std::string_view>> commands;
 };
 std::string EncodeTransaction(const ForwardedTransaction& transaction);
-// The commands are views into `program`. Returns nullopt if it is none.
+// Returns nullopt if `program` is no encoded transaction. The result has views into `program`.
 std::optional<ForwardedTransaction> DecodeTransaction(std::string_view program);
 
 bool AreOfOneSlot(Args keys);
@@ -51,12 +51,12 @@ bool AreOfOneSlot(Args keys);
 // node of a cluster, so a block cannot read them there.
 bool ReadsByPattern(const Command& command, Args args);
 
-// The arguments of EVAL and its kind behind the program.
+// The keys and the other arguments of EVAL, EVALSHA or FCALL.
 struct BlockArgs {
   Args keys;
   Args rest;
 };
-// The error is Redis's text.
+// Splits the arguments at `numkeys`. On failure, returns the error text that Redis gives.
 std::expected<BlockArgs, std::string> ParseBlockArgs(const Command& command, Args args);
 
 }  // namespace cartwheel::server

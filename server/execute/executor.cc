@@ -75,8 +75,8 @@ Outcome Executor::Run(OperationRequest& request, const Source& source, const Run
     outcome.last_read = &loaded_.container();
     return outcome;
   }
-  // The values die with the first write. So an operation owns what it stores, or borrows it from
-  // the request.
+  // The first write invalidates the values that were read. So a change must own its bytes or point
+  // into the request, never into these values.
   for (size_t key = 0; key < changes_.size(); ++key) {
     if (changes_[key].kind() == cluster::Change::Kind::kNone) continue;
     if (source.view != nullptr) {
@@ -100,7 +100,7 @@ void Executor::AddMoreKeys(OperationRequest& request) {
   }
 }
 
-// ---- reading. A function that returns false has replied why a record cannot be read.
+// ---- reading. If a key cannot be read, these functions write an error reply and return false.
 
 bool Executor::Decide(const Pass& pass, const Source& source) {
   if (source.view == nullptr && KnowsSiblings(pass.request.operation)) {
@@ -155,8 +155,9 @@ bool Executor::DecideOnContainer(const Pass& pass) {
   return true;
 }
 
-// A command waits for the keys that it names (page_work.h). This is for the other keys, and for the
-// work that an atomic block has begun itself.
+// Finishes any sweep (removal of deleted items) of the operation's keys, or replies TRYAGAIN and
+// returns false if another command holds one of them. A command has already waited for the keys
+// that it names (page_work.h), but not for keys found later or work that its atomic block began.
 bool Executor::MakeReady(const Pass& pass, const KeyView* view) {
   cluster::PageWork& work = replica_.page_work();
   if (!work.is_busy()) return true;
@@ -171,7 +172,7 @@ bool Executor::MakeReady(const Pass& pass, const KeyView* view) {
   return true;
 }
 
-// Makes room for the next operation, which has so many collections.
+// Clears the previous operation's values, and reserves space for the next one's `collections`.
 void Executor::ForgetValues(size_t collections) {
   values_.clear();
   if (collections_.empty() && collections == 0) return;
@@ -189,7 +190,8 @@ bool Executor::ReadValues(const Pass& pass, KeyView* view) {
   ForgetValues(absent_is ? request.keys.size() : 0);
   if (!MakeReady(pass, view)) return false;
   if (is_blind) return true;
-  // The next key takes the place of packed items in the buffer.
+  // Packed items live in `loaded_`, which the next key overwrites. So an operation on several
+  // collections unpacks them.
   const auto items = !absent_is || request.keys.size() == 1 ? cluster::Items::kMayStayPacked
                                                             : cluster::Items::kUnpacked;
   const int64_t now_ms = pass.options.now.unix_ms;
@@ -218,7 +220,7 @@ bool Executor::ReadMerged(const Pass& pass, std::span<const cluster::Container* 
   };
   if (std::ranges::any_of(merged, is_stored) && !MakeReady(pass, nullptr)) return false;
   texts_.clear();
-  texts_.resize(merged.size());  // all at once: values are views into them
+  texts_.resize(merged.size());  // resize only once, because values_ will point into these strings
   for (size_t i = 0; i < merged.size(); ++i) {
     if (!is_stored(merged[i])) {
       values_.push_back(cluster::ShownValue(*merged[i], now_ms, texts_[i]));
@@ -242,7 +244,7 @@ bool Executor::ReadMerged(const Pass& pass, std::span<const cluster::Container* 
   return true;
 }
 
-// Opens the items of the key whose value was added last.
+// Appends to collections_ the items of the key whose value was just appended to values_.
 void Executor::AddCollection(const Pass& pass, const cluster::KeyRef& ref,
                              const KeyView::Found& found, KeyView* view, cluster::Type absent_is) {
   const std::optional<cluster::Value>& value = values_.back();
@@ -267,7 +269,7 @@ void Executor::AddCollection(const Pass& pass, const cluster::KeyRef& ref,
   const cluster::Container* container = stored != nullptr ? &stored->container() : found.changed;
   if (container == nullptr) {
     container = &containers_.emplace_back();
-  } else if (pass.request.keys.size() > 1) {  // the next key takes its place in the buffer
+  } else if (pass.request.keys.size() > 1) {  // copy, since the next key overwrites `loaded_`
     container = &containers_.emplace_back(*container);
   }
   AddSmall(*container, absent_is, view != nullptr ? view->next_number(ref) : 1);
@@ -285,7 +287,8 @@ void Executor::AddSmall(const cluster::Container& container, cluster::Type absen
 
 // ---- deciding
 
-// `container` and `pages` are for an operation on siblings.
+// Runs the operation on the loaded values, which yields its reply and changes_. `container` and
+// `pages` are given only for an operation that sees siblings, such as DYN.GET.
 void Executor::Apply(const Pass& pass, const cluster::Container* container, const InPages* pages) {
   const OperationRequest& request = pass.request;
   const cluster::Time now = pass.options.now;
@@ -297,7 +300,7 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
   OpOutput out{.changes = changes_, .reply = pass.reply};
   const bool asks_for_use = std::holds_alternative<ObjectOp>(request.operation);
   const bool asks_for_token = std::holds_alternative<DynTokenOp>(request.operation);
-  uncommitted_ |= asks_for_token;  // it may take a new term
+  uncommitted_ |= asks_for_token;  // issuing a fencing token may store a new term
   server::Apply(
       request.operation,
       OpInput{.keys = request.keys,
@@ -347,7 +350,8 @@ bool Executor::CopiesInSlices(const Pass& pass) const {
                              [this](const cluster::KeyRef& ref) { return replica_.Owns(ref); });
 }
 
-// If a page is damaged, an error takes the place of the reply, and nothing changes.
+// Ends an operation on collections: collects its changes, and logs the items that have siblings. If
+// a page was damaged, it instead replaces the reply with an error and drops all changes.
 void Executor::EndOnCollections(const Pass& pass, size_t reply_began) {
   const std::span<const cluster::KeyRef> keys = pass.request.keys;
   resp::ReplyWriter& reply = pass.reply;
@@ -369,14 +373,15 @@ void Executor::EndOnCollections(const Pass& pass, size_t reply_began) {
   }
 }
 
-// What the operation did to its collections becomes its changes.
+// Turns the edits that the operation made to its collections into entries of changes_.
 void Executor::TakeCollectionChanges() {
   for (size_t i = 0; i < collections_.size(); ++i) {
     cluster::ChangingCollection& collection = *collections_[i];
     if (!collection.has_changes() || changes_[i].kind() != cluster::Change::Kind::kNone) continue;
-    const bool is_of_block = paged_.empty() && collection.stored_bytes();  // and keeps its changes
+    // A large collection in an atomic block belongs to the KeyView, and keeps its edits itself.
+    const bool is_of_block = paged_.empty() && collection.stored_bytes();
     if (collection.size() == 0) {
-      // A collection without items is no key, and nothing else of it stays.
+      // As in Redis, removing the last item deletes the key.
       if (values_[i]) changes_[i] = cluster::Change::Delete();
     } else if (!is_of_block) {
       cluster::ElementsChange change = collection.TakeChange();
@@ -400,7 +405,7 @@ void Executor::WriteDecided(const OperationRequest& request, size_t key,
       ++statistics_.expired_keys;
     return;
   }
-  // The client has named the siblings that it replaces, so no conflict is hidden from it.
+  // The client's context names the siblings that this write replaces, so no conflict is logged.
   options.seen = in_context;
   replica_.Write(ref, change, options, loaded_, effect);
   uncommitted_ = uncommitted_ || replica_.is_alone() || !effect.dots.empty();
@@ -414,7 +419,7 @@ void Executor::Write(const cluster::KeyRef& ref, std::span<const cluster::Change
   replica_.Write(ref, changes, options, loaded_, effect);
   if (!effect.replaced.empty())
     NoteConflicts(ConflictKind::kSuperseded, ref, effect.replaced, options.now_ms);
-  // A node without peers deletes without a dot.
+  // Without peers a deletion gets no dot, so empty `dots` do not prove that nothing changed.
   uncommitted_ = uncommitted_ || replica_.is_alone() || !effect.dots.empty();
 }
 
@@ -436,7 +441,8 @@ void Executor::OnCommit() {
 
 // ---- statistics
 
-// The client is shown only the first of the `siblings`.
+// Counts a read as a hit or a miss. Logs a conflict if the key has several `siblings`, since the
+// client sees only the first.
 void Executor::NoteRead(const Pass& pass, const cluster::KeyRef& ref, bool found,
                         std::span<const cluster::SiblingHead> siblings) {
   ++(found ? statistics_.keyspace_hits : statistics_.keyspace_misses);

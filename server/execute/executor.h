@@ -36,41 +36,43 @@ namespace cartwheel::server {
 
 EncodingLimits EncodingsOf(const Config& config);
 
-// Where an operation finds the values of its keys. With neither field, in this node's replica.
+// Where an operation finds the values of its keys. If neither field is set, in this node's replica.
 struct Source {
-  // The view of an atomic block, which also gets the changes. Not for operations on siblings.
+  // The view of an atomic block, which also receives the changes. Not for operations that see
+  // siblings, such as DYN.GET.
   KeyView* view = nullptr;
-  // For a read: what a quorum has merged of each key. If a root shows pages, the caller has brought
-  // this node's replica up to date, and the items come from there.
+  // For a read: each key's record, as merged from a quorum. A large collection's items are read
+  // from this node's replica instead, so the caller must bring that up to date first.
   std::span<const cluster::Container* const> merged{};
 };
 
 struct RunOptions {
   cluster::Time now;
-  // The caller has to ask other nodes between reading and writing. So Run makes no change and
-  // fetches no further key, but returns both.
+  // Set if the caller must ask other nodes between reading and writing. Run then writes nothing and
+  // loads no keys beyond the request's. The Outcome names the changes, or asks for more keys.
   bool only_decides = false;
-  bool may_block = false;  // the client can wait until there is something to take
-  bool may_slice = false;  // the client can wait for a SlicedCopy
+  bool may_block = false;  // the command may block until there is an item, as BLPOP does
+  bool may_slice = false;  // a large collection may be copied over several turns (SlicedCopy)
   cluster::Decision decision{};
 };
 
 struct Outcome {
   ReplySummary summary;
-  bool is_unreadable = false;  // a record is damaged or held, so the operation did not run
-  bool blocks = false;         // there was nothing to take, and there is no reply
-  // The operation leaves this work instead of changes. The reply must wait for its end.
+  bool is_unreadable = false;  // a key is damaged or busy, so the operation did not run
+  bool blocks = false;         // the command found no item and must block; no reply was written
+  // A copy of a large collection that the caller must run in slices before it sends the reply.
   std::unique_ptr<SlicedCopy> copy{};
 
-  // With only_decides. The views are valid until the next Run.
-  bool wants_more_keys = false;  // the request has them now, and must run again; there is no reply
-  std::span<const cluster::Change> changes{};     // one a key, kNone if it stays; empty for a read
-  const cluster::Container* last_read = nullptr;  // in the replica
+  // The remaining fields are set only with `only_decides`, and are valid until the next Run.
+  bool wants_more_keys = false;  // keys were added to the request, so run it again; no reply yet
+  // One change for each key, kNone for an unchanged key. Empty for a read.
+  std::span<const cluster::Change> changes{};
+  const cluster::Container* last_read = nullptr;  // the last record loaded from the replica
 };
 
 class Executor {
  public:
-  // All arguments outlive it.
+  // All references must outlive this object.
   Executor(cluster::Replica& replica, Statistics& statistics, ConflictLog& conflicts,
            const Config& config, const cluster::Identities& identities, uint64_t seed)
       : replica_(replica),
@@ -80,34 +82,35 @@ class Executor {
         identities_(identities),
         random_state_(seed) {}
 
-  // Other nodes help to choose which keys are evicted, and hear through `eviction` which are used.
+  // In a cluster: reports each use of a key to `eviction`, so that other owners learn of it too.
   void TellUses(cluster::SharedEviction& eviction) { eviction_ = &eviction; }
 
-  // Parses a command on keys whose arity fits. The error is the text of the reply.
+  // Parses a command on keys into `request`, or returns the error text for the client. The caller
+  // has checked the number of arguments.
   std::expected<void, std::string> Parse(const Command& command, Args args,
                                          cluster::Database database, OperationRequest& request);
 
   Outcome Run(OperationRequest& request, const Source& source, const RunOptions& options,
               resp::ReplyWriter& reply);
 
-  // Makes the change that Run has decided for one key of the request. DYN.SET gets its reply only
-  // here, because the reply names the write.
+  // Writes the change that Run has decided on for one key of the request. The reply of DYN.SET is
+  // written only here, because its context includes the new write.
   void WriteDecided(const OperationRequest& request, size_t key, cluster::WriteOptions options,
                     cluster::Effect& effect, resp::ReplyWriter& reply);
-  // Makes the changes of one key that an atomic block or a SlicedCopy has gathered.
+  // Writes the changes of one key that an atomic block or a SlicedCopy has gathered.
   void Write(const cluster::KeyRef& ref, std::span<const cluster::Change> changes,
              const cluster::WriteOptions& options, cluster::Effect& effect);
-  // The same on a node without peers, which needs no effects.
+  // Like Write, for a node without peers, where the caller needs no Effect.
   void WriteAlone(const cluster::KeyRef& ref, const cluster::Change& change, int64_t now_ms);
   void WriteAlone(const KeyView& view, int64_t now_ms);
 
-  // Whether changes were made since the last commit. Replies from here on depend on the next one.
+  // Whether changes were made since the last commit. If so, new replies depend on the next commit.
   bool uncommitted() const { return uncommitted_; }
   void NoteChange() { uncommitted_ = true; }
   void OnCommit();
 
  private:
-  // One pass of an operation over its keys.
+  // The arguments of one attempt to run an operation. Run tries again if it asks for more keys.
   struct Pass {
     const OperationRequest& request;
     const RunOptions& options;
@@ -146,19 +149,19 @@ class Executor {
   uint64_t random_state_;
   bool uncommitted_ = false;
 
-  // The rest is scratch of one operation, and keeps its memory for the next.
+  // The remaining members are scratch space for one operation, reused by the next.
   cluster::Loaded loaded_;
   cluster::Effect effect_;
   std::vector<size_t> key_indexes_;
   std::vector<std::optional<cluster::Value>> values_;
-  std::vector<std::string> texts_;  // of the counters among merged values
+  std::vector<std::string> texts_;  // the values of counters as text, for ReadMerged
   std::vector<cluster::Change> changes_;
   std::vector<std::string> more_keys_;
-  std::deque<cluster::Container> containers_;  // of an operation on several collections
+  std::deque<cluster::Container> containers_;  // copies, for an operation on several collections
   std::vector<cluster::SmallCollection> small_;
-  std::vector<std::unique_ptr<cluster::PagedCollection>> paged_;  // outside of atomic blocks
-  std::vector<cluster::ChangingCollection*> collections_;         // one a key, small or paged
-  std::vector<cluster::Collection*> seen_collections_;  // the same, as operations see them
+  std::vector<std::unique_ptr<cluster::PagedCollection>> paged_;  // used only outside atomic blocks
+  std::vector<cluster::ChangingCollection*> collections_;  // one for each key, small or paged
+  std::vector<cluster::Collection*> seen_collections_;     // collections_, as OpInput takes them
 };
 
 }  // namespace cartwheel::server

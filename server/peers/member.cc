@@ -12,7 +12,7 @@
 namespace cartwheel::server {
 namespace {
 
-// Port 0 is one that the node does not listen on.
+// Whether the client connected to this TCP port. Port 0 means that the listener is turned off.
 bool CameInAt(int port, const Session& session) {
   if (port == 0 || session.endpoint.unix_socket) return false;
   return session.endpoint.local_address.ends_with(':' + std::to_string(port));
@@ -67,8 +67,8 @@ std::string Member::WhyNotServing() const {
   return keeps_out() ? "CLUSTERDOWN nothing was done: " + DescribeTwin(twin_at_) : "";
 }
 
-// A node reaches no other one in its first milliseconds. So its own clients wait, and its peers
-// forward no commands to it. Members that are away hold it up for a second at most.
+// Makes clients wait, and peers forward no commands here, until this node has links to all members:
+// in its first milliseconds it reaches none. If members are down, the wait ends after a second.
 void Member::AwaitPeers(Now now) {
   constexpr int64_t kAwaitedUs = 1'000'000;
   if (AllAreLinked()) return;
@@ -119,8 +119,9 @@ ClusterMap::Node Member::NodeFor(cluster::NodeId id, const Session& session) con
     if (node.address.host.empty()) node.address.host = listed->second.host;
   }
   if (session.endpoint.tls && node.address.tls_port != 0) node.address.port = node.address.tls_port;
-  // Clients that know the nodes under another host have a port of their own. Nothing else tells
-  // them apart, because the forwarding into a container changes both addresses of a connection.
+  // Clients outside a container network need another host name, and connect to
+  // cluster-outside-port. Only the port identifies them, because port forwarding rewrites both
+  // addresses of a connection.
   if (CameInAt(config_.cluster_outside_port, session))
     node.address.host = config_.cluster_outside_ip;
   return node;

@@ -1,7 +1,7 @@
 // This node as a member of a cluster: its links, its place among the other members, and the Gateway
 // through which its clients' commands reach them.
 //
-// A node without peers has no Gateway. It has no links either, so their functions are not called.
+// A node without peers has no Gateway and no links. The functions on links are never called there.
 #pragma once
 
 #include <cstdint>
@@ -34,10 +34,10 @@ class Member {
   struct Options {
     const std::optional<ClusterOptions>& cluster;        // nullopt on a node without peers
     const std::optional<MembershipOptions>& membership;  // nullopt if the members are fixed
-    cluster::Identity identity;                          // of a node without peers or secret
+    cluster::Identity identity;  // used only on a node without peers and without cluster-secret
     uint64_t seed;
   };
-  // The member keeps `keys` up to date. All other references outlive it.
+  // Keeps `keys` in step with cluster-secret. All references must outlive this object.
   Member(const Options& options, const Config& config, ClusterKeys& keys, cluster::Replica& replica,
          Executor& executor, Clients& clients, Now now);
   ~Member();
@@ -45,59 +45,64 @@ class Member {
   bool has_peers() const { return gateway_ != nullptr; }
   // Returns nullptr on a node without peers.
   Gateway* gateway() const { return gateway_.get(); }
-  // Returns nullptr unless members come and go.
+  // Returns the object that changes the membership, or nullptr if the members are fixed.
   MembershipDriver* driver() const { return driver_.get(); }
-  // The levels of a client that has asked for no others.
+  // Returns the quorums (R, W, ...) for a client that has not set its own with DYN.QUORUM.
   cluster::Levels default_levels() const { return levels_; }
-  // Returns the time by which keys expire.
+  // Returns the cluster's agreed time, by which keys expire. Without peers, that is `now`.
   Now ClusterTime(Now now) const;
   const ClusterKeys& keys() const { return keys_; }
-  // After CONFIG SET: what the node says from now on is signed with the present secret.
+  // Derives the cluster's signing keys from the current cluster-secret. Call after CONFIG SET.
   void TakeSecret();
 
   // ---- whether the node serves keys
 
-  // False while it waits to be let into a cluster.
+  // False while this node waits to be admitted to a cluster.
   bool is_formed() const;
-  // Another process is this node, so this one is linked with nobody.
+  // True if another process runs with this node's id, for example from a copied data directory, and
+  // this process therefore stays out of the cluster.
   bool keeps_out() const { return twin_.keeps_out(); }
-  // Returns the error for one of these two reasons, or "" if the node serves keys.
+  // Returns the error for clients if !is_formed() or keeps_out(), or "" if the node serves keys.
   std::string WhyNotServing() const;
-  // It has just started or been let in, and its links are not all up. Its clients wait meanwhile.
+  // True while a node that has just started or joined waits for its links. Its clients wait too.
   bool awaits_peers() const { return awaits_peers_until_us_ != INT64_MAX; }
 
   // ---- the cluster as clients see it; only on a node with peers
 
   ClusterMap MapFor(const Session& session) const;
-  // Returns one node of that map, without its slots.
+  // Returns one node's entry of the ClusterMap, without its slots.
   ClusterMap::Node NodeFor(cluster::NodeId id, const Session& session) const;
-  // Whether the client asks every node and adds up the answers (own_share.h).
+  // Whether the client sends commands such as DBSIZE and SCAN to every node and combines the
+  // answers, so that this node must answer only for its own slots (own_share.h).
   bool AddsUp(const Session& session) const;
 
   // ---- links
 
-  // The links that are up, each with the Unix time in ms since when.
+  // Returns the peers whose links are up, each with the Unix time in ms at which its link came up.
   const std::map<cluster::NodeId, int64_t>& links() const { return links_; }
   void LearnClientAddress(cluster::NodeId peer, ClientAddress address);
-  // Returns what this node tells the peer about the peer in a handshake.
+  // Returns what this node knows of the peer's process, to be sent in the handshake. From that the
+  // peer can tell if it is a duplicate or was restored from a backup.
   cluster::Acquaintance WhatIsKnownOf(cluster::NodeId peer) const;
-  // Takes in what the peer tells about this node. Returns why the two cannot be linked, or nullopt.
+  // Processes what the peer's handshake says about this node (see WhatIsKnownOf). Returns the
+  // reason to refuse the link, or nullopt to accept it.
   std::optional<std::string> HearOfSelf(cluster::NodeId peer, const cluster::Acquaintance& told,
                                         Now now);
   void PeerUp(cluster::NodeId peer, uint64_t capabilities, Now now);
-  // After the other parts have told the peer what it needs before it forwards commands.
+  // Call after PeerUp, once the peer has been sent the functions and users that it needs. Ends the
+  // wait for peers if all links are now up.
   void AfterPeerUp(Now now);
   void PeerDown(cluster::NodeId peer, Now now);
-  // Returns false if the sender is no member, so that no other part may act on the message.
+  // Handles a message. Returns false if the sender is no member; the caller must then ignore it.
   bool OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);
 
   // ---- the turn
 
   void Tick(Now now);
   int64_t NextDeadline() const;
-  // Logs the members that fall silent or answer again. Ten times a second.
+  // Logs the members that fall silent or answer again. Called ten times a second.
   void WatchSilence(Now now);
-  // The turn's batch has a change that a client's reply has to wait for.
+  // Notes that this turn has changed the store, so that replies wait for the commit.
   void NoteChange();
   // Whether the turn has changed something, for clients or for other nodes.
   bool HasUncommitted() const { return executor_.uncommitted() || (has_peers() && HasStaged()); }
@@ -123,7 +128,7 @@ class Member {
   std::map<cluster::NodeId, ClientAddress> client_addresses_;  // as the peers have told them
   SilenceWatch silence_watch_;
   cluster::Twin twin_;
-  std::string twin_at_;  // where clients reach the twin; empty if no peer has told
+  std::string twin_at_;  // the client address of a duplicate process with this id, if known
   int64_t awaits_peers_until_us_ = INT64_MAX;
 };
 

@@ -1,7 +1,8 @@
-// The parts of a server, which it hands to the handlers of commands.
+// References to the parts of the server, for the handlers of commands.
 //
-// A handler names the parts that it needs as parameters behind its CommandContext, and its row has
-// With<Handler>. Only those that report on the whole server, as INFO, take all Parts.
+// A handler declares the parts that it needs as parameters after its CommandContext. Its row in the
+// command table wraps it in With<Handler>, which passes them. Only handlers that report on the
+// whole server, such as INFO, take all Parts.
 #pragma once
 
 #include <tuple>
@@ -47,7 +48,7 @@ struct Parts {
   Pauses& pauses;
   Room& room;
   Calls& calls;
-  ClusterCalls* cluster_calls;  // the same on a node with peers, and nullptr on any other
+  ClusterCalls* cluster_calls;  // `calls` on a node with peers, and nullptr otherwise
   BlockRunner& blocks;
   SharedFunctions& functions;
   Scripts& scripts;

@@ -1,5 +1,5 @@
-// What the server needs to know of a command besides the facts that Redis publishes. The values
-// stand in the command's row, so no other code tests which command it has.
+// The properties of a command that the server needs beyond those that Redis's COMMAND shows. They
+// are set in the command's row of the table, so that other code never has to test for a name.
 #pragma once
 
 #include <cstdint>
@@ -10,60 +10,59 @@ namespace cartwheel::server {
 // promises more than the one before it.
 enum class Ordering : uint8_t {
   kNone,           // the command writes no key
-  kMerges,         // any owner runs it: increments, and writes with a context
+  kMerges,         // any owner runs it: increments, and writes with a client's context
   kAtCoordinator,  // the key's coordinator runs it, but needs no term: changes of collections
-  kLikeKey,        // linearizable if the key's string was written under a term: plain writes
+  kLikeKey,        // plain writes: linearizable only if the key was last written under a term
   kLinearizable,   // under a term, with a majority: conditional writes, pops, atomic blocks
 };
 
-// How the replies for single keys make up the reply to the whole command. A cluster may split such
-// a command by key.
+// How the replies for single keys are combined when a cluster splits a command by key.
 enum class Gather : uint8_t {
-  kNever,     // the keys depend on each other
-  kOk,        // every part says OK
-  kSum,       // of integers
-  kElements,  // every part is an array of one element
-  kReplies,   // an array of the parts
+  kNever,     // the command cannot be split, because its keys depend on each other
+  kOk,        // the reply is OK if every part's reply is OK
+  kSum,       // the parts' integers are added up
+  kElements,  // the parts' one-element arrays are joined into one array
+  kReplies,   // the parts' replies become the elements of an array
 };
 
 // The commands on a whole database.
 enum class WalkKind : uint8_t { kNone, kScan, kKeys, kRandomKey, kDbSize, kFlushDb, kFlushAll };
 
-// How the second argument names the Lua code that the command runs.
+// How a command gives the Lua code to run: as text (EVAL), SHA-1 (EVALSHA) or function (FCALL).
 enum class Program : uint8_t { kNone, kText, kSha, kFunction };
 
-// What the arguments behind the name mean to publish/subscribe.
+// How a publish/subscribe command uses its arguments: to publish, or as channels or patterns.
 enum class Channels : uint8_t { kNone, kPublishes, kPublishesToShard, kNames, kPatterns };
 
 enum Trait : uint32_t {
-  // Between MULTI and EXEC.
-  kNotQueued = 1U << 0,        // it runs at once
-  kEndsTransaction = 1U << 1,  // it frees the queue, so it may run without memory
-  kRunsQueue = 1U << 2,        // every check also looks at the queued commands
-  kRunsOnAnyNode = 1U << 3,    // it needs nothing of its client's node; operations never do
-  // Among the requests of its client.
+  // Traits that matter between MULTI and EXEC.
+  kNotQueued = 1U << 0,        // the command runs at once instead of being queued
+  kEndsTransaction = 1U << 1,  // it frees the queue, so it is allowed even above maxmemory
+  kRunsQueue = 1U << 2,        // EXEC: each check of it also covers the queued commands
+  kRunsOnAnyNode = 1U << 3,    // a handler that may run on any node, as most commands on keys can
+  // Traits that relate the command to its client's state and other requests.
   kWhileSubscribed = 1U << 4,    // a subscriber may send it in RESP2
-  kAfterEarlierCalls = 1U << 5,  // it waits until other nodes have answered all of them
-  kAfterCommit = 1U << 6,        // its reply depends on the commit, though it names no data
-  kWatchesKeys = 1U << 7,        // it notes versions, so it waits for updates of its client
-  kWrapsCommand = 1U << 8,       // another command may follow in its arguments
+  kAfterEarlierCalls = 1U << 5,  // it waits until the client's earlier commands have their replies
+  kAfterCommit = 1U << 6,        // its reply depends on the turn's commit, though it names no key
+  kWatchesKeys = 1U << 7,        // WATCH: it reads versions, so it waits for the client's updates
+  kWrapsCommand = 1U << 8,       // DYN.QUORUM: its arguments may contain another command
   kAboutNextCommand = 1U << 9,
-  // In an atomic block.
-  kNeedsReplica = 1U << 10,  // it looks at more than the values of its keys
-  kReadsClock = 1U << 11,    // it sees the time go on
+  // Traits that matter inside an atomic block.
+  kNeedsReplica = 1U << 10,  // it needs the replica itself, not just the values of its keys
+  kReadsClock = 1U << 11,    // TIME: it sees the clock advance while the block runs
   kSelectsDatabase = 1U << 12,
-  // In a cluster.
-  kAsksForScripts = 1U << 13,  // its arguments are SHA-1s, which other nodes may know
+  // Traits that matter in a cluster.
+  kAsksForScripts = 1U << 13,  // its arguments are SHA-1s of scripts that peers may know
   kLongReply = 1U << 14,       // its reply travels between nodes in parts
-  kListsNodes = 1U << 15,      // these two: client/survey.h
+  kListsNodes = 1U << 15,      // this and the next detect `redis-cli --cluster` (client/survey.h)
   kPartOfSurvey = 1U << 16,
-  // For an import, which follows the expiries of keys.
+  // Traits by which an import from Redis tracks the expiries of keys.
   kMovesKey = 1U << 17,
   kCopiesKey = 1U << 18,
   kSetsExpiry = 1U << 19,
   kDropsExpiry = 1U << 20,
   // For SLOWLOG.
-  kMaySleep = 1U << 21,  // the time for which it stalls the server counts as its own
+  kMaySleep = 1U << 21,  // DEBUG SLEEP: the time asleep counts as the command's duration
 };
 
 }  // namespace cartwheel::server
