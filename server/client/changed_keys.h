@@ -19,7 +19,7 @@ class ChangedKeys {
   // Tracks changes of the key from now on. Calls are counted: each Follow needs its own Unfollow.
   void Follow(const cluster::KeyRef& ref);
   void Unfollow(const cluster::KeyRef& ref);
-  // Makes Take return a followed key although it is unchanged, because its waiting clients changed.
+  // Queues a followed key for Take, whether or not its value has changed.
   void LookAgain(const cluster::KeyRef& ref);
 
   // Returns the next changed key, oldest change first, or nullopt if there is none.

@@ -43,7 +43,8 @@ class Telemetry {
   // error, the caller counts its code with statistics().CountError.
   void NoteReply(const Session& session, const Command& command, Args args, Now now,
                  int64_t took_us, bool has_failed);
-  // NoteReply for a command that has waited for other nodes. Its duration ends at the last Lap.
+  // The same, for a command that has waited for other nodes. Call Lap first: the duration runs from
+  // `call.began_us` to that reading.
   void NoteReply(const Session& session, const PendingCall& call, Now now, bool has_failed);
   // Reports the duration of an event, such as a commit, to the LATENCY monitor.
   void NoteDuration(std::string_view event, int64_t took_us, Now now);

@@ -44,7 +44,8 @@ class Scripts {
   // Loads the script and sends it to all peers. Returns its SHA-1, or an error text without "ERR ".
   std::expected<std::string, std::string> Load(std::string_view body);
   void ForgetEverywhere();
-  // Whether other nodes are still being asked for a script or function that the command needs.
+  // If the command needs a script or function that this node lacks, asks the peers for it. Returns
+  // true while the command must wait for their answers.
   bool MustAwait(const Command& command, Args args, Now now);
   // Turns EVALSHA into EVAL, so that no other node has to know the script. Returns false if this
   // node does not know it.
