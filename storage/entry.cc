@@ -1,7 +1,5 @@
 #include "storage/entry.h"
 
-#include <algorithm>
-#include <bit>
 #include <cstdlib>
 #include <cstring>
 #include <limits>
@@ -12,12 +10,6 @@
 namespace cartwheel::storage {
 
 // Allocators keep about four sizes between a power of two and the next.
-size_t Entry::MemoryOf(size_t key_bytes, size_t value_bytes) {
-  const size_t bytes = sizeof(Entry) + key_bytes + value_bytes;
-  const size_t step = std::max(kSmallestStep, std::bit_floor(bytes - 1) / 4);
-  return (bytes + step - 1) & ~(step - 1);
-}
-
 Entry* Entry::New(std::string_view key, std::optional<std::string_view> value, uint64_t sequence) {
   const size_t value_bytes = value ? value->size() : 0;
   constexpr size_t kMost = std::numeric_limits<uint32_t>::max();

@@ -4,6 +4,7 @@
 // thread puts a newer one in its place. The ordinal and the flags are the owner's thread's alone.
 #pragma once
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -29,7 +30,11 @@ class Entry {
   uint64_t sequence() const { return uint64_t{sequence_high_} << 32 | sequence_low_; }
   // Memory it takes, rounded up as allocators do.
   size_t memory() const { return MemoryOf(key_bytes_, value_bytes_); }
-  static size_t MemoryOf(size_t key_bytes, size_t value_bytes);
+  static size_t MemoryOf(size_t key_bytes, size_t value_bytes) {
+    const size_t bytes = sizeof(Entry) + key_bytes + value_bytes;
+    const size_t step = bytes <= 8 * kSmallestStep ? kSmallestStep : std::bit_floor(bytes - 1) / 4;
+    return (bytes + step - 1) & ~(step - 1);
+  }
   static constexpr size_t kSmallestStep = 16;  // between two such sizes
   static constexpr size_t kLargestReused = 1024;
 

@@ -10,13 +10,9 @@
 namespace cartwheel::storage {
 namespace {
 
-constexpr uint64_t kFirstBuckets = 8;
 // Address space for this many: half a billion entries; more only make the lines behind the buckets
 // longer.
 constexpr uint64_t kMostBuckets = 1ULL << 27;
-// Buckets are merged where they hold fewer: so much less that an index that shrank does not grow
-// with the next entries.
-constexpr uint64_t kFewEntriesPerBucket = 1;
 
 // A bucket is chosen by the lowest bits, up to 28 of them; the tag is bits 16 to 31. So the bit
 // that splits a bucket is at hand in all but small indexes, whose entries are near anyway, and
@@ -173,9 +169,7 @@ void HashIndex::Split() {
 
 bool HashIndex::Shrink(size_t effort) {
   bool merged = false;
-  for (;
-       effort > 0 && bucket_count_ > kFirstBuckets && size_ < bucket_count_ * kFewEntriesPerBucket;
-       --effort) {
+  for (; effort > 0 && is_sparse(); --effort) {
     Merge();
     merged = true;
   }

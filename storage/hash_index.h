@@ -64,9 +64,18 @@ class HashIndex {
 
   uint64_t size() const { return size_; }  // entries
   // Memory taken, without the entries.
+  // Whether Shrink has buckets to give back.
+  bool is_sparse() const {
+    return bucket_count_ > kFirstBuckets && size_ < bucket_count_ * kFewEntriesPerBucket;
+  }
   uint64_t bytes() const { return bucket_count_ * sizeof(Bucket) + chunks_.size() * kChunkBytes; }
 
  private:
+  static constexpr uint64_t kFirstBuckets = 8;
+  // Buckets are merged where they hold fewer: so much less that an index that shrank does not grow
+  // with the next entries.
+  static constexpr uint64_t kFewEntriesPerBucket = 1;
+
   // The pointer in the lower 48 bits, the tag above; 0: empty.
   using Slot = uint64_t;
   // A cache line. Full ones may go on in another; empty slots stand at the end of the last.

@@ -311,7 +311,7 @@ bool MemoryTable::Reclaim(size_t effort) {
 
 bool MemoryTable::Shrink(size_t effort) {
   bool shrunk = false;
-  for (HashIndex& index : indexes_) shrunk = index.Shrink(effort) || shrunk;
+  for (HashIndex& index : indexes_) shrunk = (index.is_sparse() && index.Shrink(effort)) || shrunk;
   return shrunk;
 }
 

@@ -41,11 +41,7 @@ bool HasElements(const Container& container) {
   return !container.elements.empty() || !container.element_counters.empty() || container.paging;
 }
 
-// Whether plain commands may find nothing, now or later, or a part of it is to be forgotten.
-bool MayBeHidden(const Container& container) {
-  if (container.versions.size() == 1 && !HasElements(container)) [[likely]] {
-    return container.versions[0].expire_at != kNoExpiry;
-  }
+[[gnu::noinline]] bool MayAnyPartBeHidden(const Container& container) {
   return container.paging || container.IsDeleted() || ExpiryOfCollection(container) != kNoExpiry ||
          std::ranges::any_of(container.element_counters,
                              [](const ElementCounter& each) {
@@ -54,6 +50,13 @@ bool MayBeHidden(const Container& container) {
                              }) ||
          std::ranges::any_of(container.versions,
                              [](const Version& version) { return version.expire_at != kNoExpiry; });
+}
+
+// Whether plain commands may find nothing, now or later, or a part of it is to be forgotten.
+bool MayBeHidden(const Container& container) {
+  const bool is_one_string = container.versions.size() == 1 && !HasElements(container);
+  return is_one_string ? container.versions[0].expire_at != kNoExpiry
+                       : MayAnyPartBeHidden(container);
 }
 
 uint8_t StoredFlags(const Container& container) {

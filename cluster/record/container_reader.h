@@ -40,7 +40,7 @@ class ContainerReader {
     Fail(ContainerFault::kTooShort);
     return 0;
   }
-  uint64_t Varint() {
+  [[gnu::always_inline]] uint64_t Varint() {
     // Nearly all take one byte.
     if (at_ != end_ && static_cast<uint8_t>(*at_) < 0x80) return static_cast<uint8_t>(*at_++);
     return LongVarint();
@@ -70,7 +70,7 @@ class ContainerReader {
   }
 
  private:
-  uint64_t LongVarint() {
+  [[gnu::noinline]] uint64_t LongVarint() {
     uint64_t number = 0;
     const char* const end = TakeVarint(at_, end_, number);
     if (end == nullptr) [[unlikely]] {

@@ -44,11 +44,15 @@ Change Change::Add(int64_t delta) {
 }
 
 Change Change::Elements(ElementsChange&& elements) {
+  return Elements(std::make_unique<ElementsChange>(std::move(elements)));
+}
+
+Change Change::Elements(std::unique_ptr<ElementsChange> elements) {
   Change change;
-  if (elements.empty()) return change;
+  if (elements->empty()) return change;
   change.kind_ = Kind::kElements;
-  change.type_ = elements.type;
-  change.elements_ = std::make_unique<ElementsChange>(std::move(elements));
+  change.type_ = elements->type;
+  change.elements_ = std::move(elements);
   return change;
 }
 

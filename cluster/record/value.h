@@ -54,6 +54,7 @@ class Change {
   static Change Add(int64_t delta);
   // Nothing if it changes nothing.
   static Change Elements(ElementsChange&& elements);
+  static Change Elements(std::unique_ptr<ElementsChange> elements);
 
   Kind kind() const { return kind_; }
   Type type() const { return type_; }

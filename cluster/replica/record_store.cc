@@ -123,7 +123,7 @@ bool RecordStore::LoadExpiring(std::string_view entry, StoredRecord& record) {
   if (record.state == StoredRecord::State::kSound && record.gone_at == decoded.expire_at)
     return true;
   expiries_.RemoveEntry(entry);
-  Decrement(counts_[record.database()].expires);
+  Decrement(CountsToChange(record.database()).expires);
   return false;
 }
 
@@ -131,7 +131,6 @@ bool RecordStore::LoadExpiring(std::string_view entry, StoredRecord& record) {
 size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   DropExpired(record.container, now_ms);
   const Partition partition = record.partition();
-  Counts& counts = counts_[record.database()];
   if (trees_.Follows(partition)) {
     NoteChange(record, DigestOfRecord(record.store_key, record.container));
   }
@@ -150,8 +149,8 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
 
   volume_ += static_cast<int64_t>(bytes) - static_cast<int64_t>(record.bytes);
   counts_due_ |= !is_live;
-  if (counted && !record.counted) ++counts.keys;
-  if (!counted && record.counted) Decrement(counts.keys);
+  if (counted && !record.counted) ++CountsToChange(record.database()).keys;
+  if (!counted && record.counted) Decrement(CountsToChange(record.database()).keys);
   return bytes;
 }
 
@@ -178,7 +177,7 @@ void RecordStore::Erase(const StoredRecord& record) {
   engine_->Delete(Keyspace::kData, record.store_key);
   losses_.OnReplaced(record.partition(), record.store_key);
   volume_ -= static_cast<int64_t>(record.bytes);
-  if (record.counted) Decrement(counts_[record.database()].keys);
+  if (record.counted) Decrement(CountsToChange(record.database()).keys);
 }
 
 void RecordStore::EraseContext(std::string_view store_key, size_t bytes) {
@@ -197,7 +196,7 @@ void RecordStore::NoteChange(const StoredRecord& record, RecordDigest after) {
 // very one that is to be added.
 void RecordStore::MoveExpiry(const StoredRecord& record, ExpireAt to) {
   if (record.gone_at == to) return;
-  Counts& counts = counts_[record.database()];
+  Counts& counts = CountsToChange(record.database());
   if (record.gone_at != kNoExpiry) {
     expiries_.Remove(record.gone_at, record.store_key);
     Decrement(counts.expires);
@@ -253,7 +252,7 @@ bool RecordStore::EraseDatabase(Database database, bool has_pages) {
                          StoreKeyPrefix(slot, PagesOf(database) + 1, 0));
   }
   if (counts_[database].expires > 0) expiries_.RemoveDatabase(database);
-  counts_[database] = {};
+  CountsToChange(database) = {};
   return false;
 }
 
@@ -263,13 +262,14 @@ void RecordStore::EraseAll() {
   trees_.DropAll();
   expiries_.LookAgainFrom(0);
   counts_ = {};
+  counts_touched_ = true;
   volume_ = 0;
 }
 
 // ---- the commit
 
 void RecordStore::StageCounts() {
-  if (counts_ == committed_counts_ && !counts_due_) return;
+  if (!counts_due_ && (!counts_touched_ || counts_ == committed_counts_)) return;
   EncodeCounts(counts_, bytes_);
   engine_->Put(Keyspace::kMeta, kCountsKey, bytes_);
 }
@@ -277,8 +277,9 @@ void RecordStore::StageCounts() {
 void RecordStore::Settle(bool committed) {
   vnodes_.Settle(committed);
   trees_.Settle(committed);
+  const bool touched = std::exchange(counts_touched_, false);
   if (committed) {
-    committed_counts_ = counts_;
+    if (touched) committed_counts_ = counts_;
     committed_volume_ = volume_;
     counts_due_ = false;
   } else {

@@ -156,6 +156,10 @@ class RecordStore {
   void Settle(bool committed);
 
  private:
+  Counts& CountsToChange(Database database) {
+    counts_touched_ = true;
+    return counts_[database];
+  }
   void LoadAs(StoredRecord& record, PackedElements* packed);
   void UnpackItems(StoredRecord& record);
   void Put(const StoredRecord& record, bool is_live);
@@ -174,6 +178,7 @@ class RecordStore {
   DatabaseCounts counts_;
   DatabaseCounts committed_counts_;
   // Records without counts are damage at the next start, also where all counts are 0.
+  bool counts_touched_ = false;  // if false, the two are equal
   bool counts_due_ = false;
   int64_t clock_lag_ms_ = 0;
 

@@ -27,7 +27,10 @@ void ChangedKeys::Queue(KeyMap<Followed>::value_type& followed) {
 // Queues the followed keys that have changed. FLUSHDB and FLUSHALL cannot unblock a client, so they
 // are ignored. A failed commit may restore popped items, so it queues every followed key.
 void ChangedKeys::ReadFeed() {
-  if (followed_.empty()) position_ = feed_.end();
+  if (followed_.empty()) {
+    position_ = feed_.end();
+    return;
+  }
   feed_.ReadFrom(position_, [this](const cluster::KeyEvent& event) {
     if (event.names_key()) return LookAgain(event.ref());
     if (event.cause != cluster::Cause::kCommitFailed) return;

@@ -56,7 +56,10 @@ bool WatchTable::HasChanged(const Session& session, int64_t now_ms) {
 }
 
 void WatchTable::ReadFeed() {
-  if (watchers_.empty()) position_ = feed_.end();
+  if (watchers_.empty()) {
+    position_ = feed_.end();
+    return;
+  }
   feed_.ReadFrom(position_, [this](const cluster::KeyEvent& event) {
     const auto tell = [&event](const std::vector<Watcher>& watchers) {
       for (const auto& [session, key] : watchers) {

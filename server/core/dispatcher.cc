@@ -291,9 +291,10 @@ std::string Dispatcher::WhyNot(Session& session, const Command& command, Args ar
     return "NOREPLICAS DW was asked for, and this node keeps its data in memory only (save \"\"); "
            "nothing was done";
   }
-  if (const std::string_view error = parts_.room.WhyNone(session, command, args, now);
-      !error.empty())
-    return std::string(error);
+  if (parts_.room.may_have_limit()) {
+    const std::string_view error = parts_.room.WhyNone(session, command, args, now);
+    if (!error.empty()) return std::string(error);
+  }
   if (session.subscribed() && session.protocol == resp::Protocol::kResp2 &&
       !command.HasTrait(kWhileSubscribed)) {
     return "ERR Can't execute '" + std::string(command.name) +

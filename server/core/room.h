@@ -34,6 +34,8 @@ class Room {
 
   // Evicts keys if the command needs room. Returns the OOM error if there is no room, or "".
   std::string_view WhyNone(const Session& session, const Command& command, Args args, Now now);
+  // If this is false, WhyNone refuses nothing.
+  bool may_have_limit() const { return config_.maxmemory.has_value() || config_.maxstorage != 0; }
   // Applies the current eviction options. Call after CONFIG SET.
   void TakeOptions();
 

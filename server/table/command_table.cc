@@ -78,10 +78,10 @@ constexpr bool EqualsLower(std::string_view lower, std::string_view text) {
 constexpr size_t kLongestName =
     std::ranges::max(kRows, {}, [](const Command& row) { return row.name.size(); }).name.size();
 
-// FNV-1a over the lower-case name.
+// FNV-1a. The bit that tells upper from lower case does not count.
 constexpr uint32_t Hash(std::string_view name) {
   uint32_t hash = 2166136261U;
-  for (char c : name) hash = (hash ^ static_cast<uint8_t>(Lower(c))) * 16777619U;
+  for (char c : name) hash = (hash ^ (static_cast<uint8_t>(c) | 0x20U)) * 16777619U;
   return hash ^ (hash >> 15);
 }
 
