@@ -15,6 +15,14 @@ uint32_t ChecksumOfCounts(const char* bytes) {
   return static_cast<uint32_t>(XXH3_64bits(bytes, kCountsChecksumAt));
 }
 
+// Then the first byte is damaged: a later version would have made the checksum with its own format.
+bool DiffersOnlyInFormat(std::string_view bytes) {
+  if (bytes.size() != kCountsBytes) return false;
+  std::string mended(bytes);
+  mended[0] = static_cast<char>(kCountsFormat);
+  return LoadLittle<4>(mended.data() + kCountsChecksumAt) == ChecksumOfCounts(mended.data());
+}
+
 }  // namespace
 
 void EncodeCounts(const DatabaseCounts& counts, std::string& out) {
@@ -33,8 +41,9 @@ std::expected<DatabaseCounts, CountsFault> DecodeCounts(std::string_view bytes) 
   if (bytes.empty()) return std::unexpected(CountsFault::kDamaged);
   // Before all else, as a later format may have another length. Format 0 never existed.
   const auto format = static_cast<uint8_t>(bytes[0]);
-  if (format > kCountsFormat) return std::unexpected(CountsFault::kNewerFormat);
-  if (format == 0 || bytes.size() != kCountsBytes ||
+  if (format > kCountsFormat && !DiffersOnlyInFormat(bytes))
+    return std::unexpected(CountsFault::kNewerFormat);
+  if (format != kCountsFormat || bytes.size() != kCountsBytes ||
       LoadLittle<4>(bytes.data() + kCountsChecksumAt) != ChecksumOfCounts(bytes.data())) {
     return std::unexpected(CountsFault::kDamaged);
   }

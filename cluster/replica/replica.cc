@@ -27,6 +27,12 @@ constexpr size_t kScanStepsPerKey = 10;
 // A page is one message between nodes.
 constexpr size_t kMaxPageBytes = 1UL << 20;
 
+bool HasRecords(storage::Engine& engine) {
+  const auto cursor = engine.NewCursor(Keyspace::kData);
+  cursor->Seek({});
+  return cursor->Valid();
+}
+
 storage::Error CountsError(storage::Engine& engine, CountsFault fault) {
   const std::string what = std::string(engine.name()) + " store: the counts of its keys ";
   if (fault == CountsFault::kNewerFormat) {
@@ -38,10 +44,10 @@ storage::Error CountsError(storage::Engine& engine, CountsFault fault) {
 
 }  // namespace
 
-Replica::Replica(storage::Engine& engine, const DatabaseCounts& counts, const Options& options,
-                 bool is_new)
-    : records_(std::make_unique<RecordStore>(engine, counts, options.actor_seed, options.ownership,
-                                             damage_)),
+Replica::Replica(storage::Engine& engine, const std::optional<DatabaseCounts>& counts,
+                 const Options& options, bool is_new)
+    : records_(std::make_unique<RecordStore>(engine, counts.value_or(DatabaseCounts{}),
+                                             options.actor_seed, options.ownership, damage_)),
       hints_(std::make_unique<Hints>(engine)),
       promises_(std::make_unique<Promises>(engine)),
       pages_(std::make_unique<PageStore>(*records_, *hints_, options.actor_seed << 1 | 1)),
@@ -51,6 +57,7 @@ Replica::Replica(storage::Engine& engine, const DatabaseCounts& counts, const Op
       reader_(*pages_),
       items_(*pages_),
       runs_(engine, options.start, options.always_durable) {
+  if (!counts) damage_.emplace_back("the counts of keys: the records were counted anew");
   if (options.may_have_lost_writes || !damage_.empty()) Salvage(*pages_);
   const bool lost = options.may_have_lost_writes || (is_new && !ownership().alone);
   if (options.may_have_lost_writes && !ownership().alone) {
@@ -94,20 +101,19 @@ std::expected<Replica, storage::Error> Replica::Open(storage::Engine& engine,
                                                      const Options& options) {
   const auto stored = engine.Get(Keyspace::kMeta, kCountsKey);
   if (!stored) {
-    const auto cursor = engine.NewCursor(Keyspace::kData);
-    cursor->Seek({});
-    if (cursor->Valid()) return std::unexpected(CountsError(engine, CountsFault::kDamaged));
-    return Replica(engine, {}, options, true);
+    if (!HasRecords(engine)) return Replica(engine, DatabaseCounts{}, options, true);
+    // Without the mark of a member either, these may be the records of another program.
+    if (!engine.Get(Keyspace::kMeta, kOwnershipKey))
+      return std::unexpected(CountsError(engine, CountsFault::kDamaged));
   }
-  const auto counts = DecodeCounts(*stored);
-  if (!counts) return std::unexpected(CountsError(engine, counts.error()));
-  return Replica(engine, *counts, options, false);
+  const auto counts = DecodeCounts(stored.value_or(""));
+  if (counts) return Replica(engine, *counts, options, false);
+  if (counts.error() == CountsFault::kDamaged) return Replica(engine, std::nullopt, options, false);
+  return std::unexpected(CountsError(engine, counts.error()));
 }
 
 bool Replica::IsEmpty() const {
-  const auto cursor = engine().NewCursor(Keyspace::kData);
-  cursor->Seek({});
-  return !cursor->Valid();
+  return !HasRecords(engine());
 }
 
 // ---- reading

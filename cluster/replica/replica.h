@@ -84,8 +84,8 @@ class Replica {
     // have ended between the change of the topology and that.
     Ownership ownership{};
   };
-  // Reads the counts and vnodes that the last commit stored. Fails on a store of a newer format or
-  // damaged counts.
+  // Reads the counts and vnodes that the last commit stored. Fails on a store of a newer format.
+  // If the counts are damaged, it counts the records.
   static std::expected<Replica, storage::Error> Open(storage::Engine& engine,
                                                      const Options& options);
   Replica(Replica&& other) noexcept;
@@ -342,8 +342,8 @@ class Replica {
   storage::Engine& engine() const { return records_->engine(); }
 
  private:
-  Replica(storage::Engine& engine, const DatabaseCounts& counts, const Options& options,
-          bool is_new);
+  Replica(storage::Engine& engine, const std::optional<DatabaseCounts>& counts,
+          const Options& options, bool is_new);
 
   Vnodes& vnodes() { return records_->vnodes(); }
   const Ownership& ownership() const { return records_->ownership(); }

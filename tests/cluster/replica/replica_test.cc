@@ -307,16 +307,25 @@ TEST_F(LoneReplicaTest, AFailedCommitUndoesTheCountsWithTheRecords) {
   EXPECT_EQ(KeptReplica::Open(engine_, {})->counts(0), (Counts{.keys = 2, .expires = 1}));
 }
 
-TEST_F(LoneReplicaTest, DamagedCountsAreNotOpened) {
+TEST_F(LoneReplicaTest, DamagedCountsAreCountedAnew) {
+  Put(0, "key", "bytes");
+  Put(7, "expires", "", kNow + 9);
+  Commit();
+  const std::string sound(engine_.Get(Keyspace::kMeta, "counts").value());
+  for (const size_t at : {0, 5}) {
+    std::string counts = sound;
+    counts[at] ^= 2;
+    engine_.Put(Keyspace::kMeta, "counts", counts);
+    const KeptReplica opened = KeptReplica::Open(engine_, {}).value();
+    EXPECT_EQ(opened.counts(0), (Counts{.keys = 1, .expires = 0}));
+    EXPECT_EQ(opened.counts(7), (Counts{.keys = 1, .expires = 1}));
+    EXPECT_THAT(opened.damage(), testing::ElementsAre(HasSubstr("counted anew")));
+  }
+}
+
+TEST_F(LoneReplicaTest, RecordsWithoutCountsAreNotOpened) {
   Put(0, "key", "bytes");
   Commit();
-  std::string counts(engine_.Get(Keyspace::kMeta, "counts").value());
-  counts[5] ^= 1;
-  engine_.Put(Keyspace::kMeta, "counts", counts);
-  const auto damaged = KeptReplica::Open(engine_, {});
-  ASSERT_FALSE(damaged.has_value());
-  EXPECT_EQ(damaged.error().kind, storage::Error::Kind::kCorrupt);
-  EXPECT_THAT(damaged.error().message, HasSubstr("damaged"));
   engine_.Delete(Keyspace::kMeta, "counts");
   EXPECT_EQ(KeptReplica::Open(engine_, {}).error().kind, storage::Error::Kind::kCorrupt);
 }
