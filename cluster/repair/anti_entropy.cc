@@ -119,6 +119,8 @@ void AntiEntropy::On(NodeId from, const TreeReply& message, Time now) {
 
 void AntiEntropy::OnBranches(Comparison& comparison, const TreeReply& message, int64_t now_us) {
   if (message.digests.empty()) return Finish(comparison, End::kEqual, now_us);
+  // The other owner has found the roots different, and keeps its deletions until it hears the end.
+  comparison.step = Step::kLeaves;
   comparison.leaves = message.leaves;
   const auto own = store_.reader().TreeOf(comparison.pair.first)->Folded(message.leaves).Branches();
   if (own.size() != message.digests.size()) return Finish(comparison, End::kFailed, now_us);
