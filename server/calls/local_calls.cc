@@ -95,10 +95,11 @@ void LocalCalls::ServeBlocked(Now now) {
     // Skip a key that a large copy holds. The copy's last write will report the key again.
     if (replica_.page_work().IsHeld(ref)) continue;
     cluster::Loaded loaded;
-    for (const SessionId id : clients_.waiting().WaitingFor(*key)) {
+    uint64_t ticket = 0;
+    while (const auto id = clients_.waiting().NextFor(*key, ticket)) {
       const auto value = replica_.Load(ref, now.unix_ms(), loaded, cluster::Items::kMayStayPacked);
       if (!value || !*value) break;  // earlier clients have taken all items
-      if (Session* const session = clients_.Find(id))
+      if (Session* const session = clients_.Find(*id))
         TryToServe(*session, ref, (*value)->type, now);
     }
   }

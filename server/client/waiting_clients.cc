@@ -33,12 +33,13 @@ const WaitingClients::Request* WaitingClients::Find(SessionId session) const {
   return found == waiting_.end() ? nullptr : &found->second.request;
 }
 
-std::vector<SessionId> WaitingClients::WaitingFor(const StoredKey& key) const {
-  std::vector<SessionId> sessions;
+std::optional<SessionId> WaitingClients::NextFor(const StoredKey& key, uint64_t& ticket) const {
   const auto found = by_key_.find(key);
-  if (found == by_key_.end()) return sessions;
-  for (const auto& [ticket, session] : found->second) sessions.push_back(session);
-  return sessions;
+  if (found == by_key_.end()) return std::nullopt;
+  const auto next = found->second.upper_bound(ticket);
+  if (next == found->second.end()) return std::nullopt;
+  ticket = next->first;
+  return next->second;
 }
 
 }  // namespace cartwheel::server

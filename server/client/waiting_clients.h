@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -37,8 +38,9 @@ class WaitingClients {
   void Remove(SessionId session);
   const Request* Find(SessionId session) const;
 
-  // The clients that wait for the key, the longest first.
-  std::vector<SessionId> WaitingFor(const StoredKey& key) const;
+  // Returns the client that has waited longest for the key, of those with a ticket above `ticket`,
+  // and sets `ticket` to that client's. Begin with 0.
+  std::optional<SessionId> NextFor(const StoredKey& key, uint64_t& ticket) const;
 
  private:
   struct Waiting {
