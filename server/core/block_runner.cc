@@ -240,7 +240,11 @@ void BlockRunner::Call(Args args, resp::Protocol protocol, std::string& reply) {
   }
   // Keys expire by the time at which the script began; TIME goes on.
   Now now = now_;
-  if (command->HasTrait(kReadsClock)) now.unix_us += telemetry_.stopwatch()() - began_us_;
+  if (command->HasTrait(kReadsClock)) {
+    const int64_t passed_us = telemetry_.stopwatch()() - began_us_;
+    now.unix_us += passed_us;
+    now.monotonic_us += passed_us;  // the cluster's time follows this clock
+  }
   invoker_.Call(session_, *command, args, now);
   session_.view = &view_;
   TakeOutput(reply);

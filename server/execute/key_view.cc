@@ -56,7 +56,9 @@ uint64_t KeyView::next_number(const cluster::KeyRef& ref) const {
 KeyView::Entry& KeyView::EntryOf(const cluster::KeyRef& ref, int64_t now_ms) {
   const auto found = entries_.find(ref);
   if (found != entries_.end()) return found->second;
-  Entry& entry = entries_[{ref.database, std::string(ref.key)}];
+  const auto added = entries_.try_emplace({ref.database, std::string(ref.key)}).first;
+  in_order_.push_back(&*added);
+  Entry& entry = added->second;
   const auto value = replica_.Load(ref, now_ms, loaded_);
   if (!value || !*value) return entry;
   entry.bytes = (*value)->bytes;
@@ -193,7 +195,8 @@ void KeyView::Add(Entry& entry, int64_t delta, int64_t now_ms) {
 std::vector<KeyView::Changed> KeyView::changes() const {
   std::vector<Changed> changed;
   changed.reserve(changed_);
-  for (const auto& [key, entry] : entries_) {
+  for (const auto* const each : in_order_) {
+    const auto& [key, entry] = *each;
     const bool has_paged = entry.paged != nullptr && entry.paged->has_changes();
     if (entry.changes.empty() && !has_paged) continue;
     if (has_paged && entry.with_paged.empty()) {
@@ -211,6 +214,7 @@ std::vector<KeyView::Changed> KeyView::changes() const {
 
 void KeyView::Clear() {
   entries_.clear();
+  in_order_.clear();
   changed_ = 0;
   loaded_.Trim();
 }

@@ -64,7 +64,8 @@ class KeyView {
   void Keep(const cluster::KeyRef& ref, int64_t now_ms);
 
   bool has_changes() const;
-  // By key. Valid until the next call of anything else.
+  // In the order in which the block came to the keys, which is the order in which blocked clients
+  // are served. Valid until the next call of anything else.
   std::vector<Changed> changes() const;
   void Clear();
 
@@ -94,6 +95,7 @@ class KeyView {
 
   cluster::Replica& replica_;
   KeyMap<Entry> entries_;
+  std::vector<const KeyMap<Entry>::value_type*> in_order_;  // the same, the oldest first
   size_t changed_ = 0;
   cluster::Loaded loaded_;  // scratch, reused
 };
