@@ -62,6 +62,35 @@ Term Deciders::Enter(Partition partition, uint64_t ticket, int64_t until_us, Tim
   return kNoTerm;
 }
 
+Term Deciders::Join(Partition partition) {
+  const Term term = store_.promises().held(partition);
+  if (!Holds(partition, term)) return kNoTerm;
+  ++offices_[partition].deciding;
+  return term;
+}
+
+void Deciders::TakeOver(Partition partition, int64_t until_us, Time now) {
+  Office& office = offices_[partition];
+  const bool holds = Holds(partition, store_.promises().held(partition));
+  if ((holds && office.knows_all_promises) || !office.waiting.empty()) return;
+  office.waiting.push_back({std::nullopt, until_us});
+  Advance(partition, office, now);
+}
+
+Term Deciders::CaughtUpTerm(Partition partition, Time now) {
+  const Term term = store_.promises().held(partition);
+  if (!Holds(partition, term) || !store_.promises().HasNumbersLeft(partition)) return kNoTerm;
+  Office& office = offices_[partition];
+  if (!office.knows_all_promises && !peers_.AnyLacks(kTakesAnyKeys)) {
+    TakeOver(partition, now.monotonic_us + 2 * options_.timeout_us, now);
+    return kNoTerm;
+  }
+  std::erase_if(office.to_receive, [&](const ReceivedDots& theirs) {
+    return store_.VnodeOf(partition).received.Includes(theirs);
+  });
+  return office.to_receive.empty() && office.knows_all_promises ? term : kNoTerm;
+}
+
 void Deciders::Leave(Partition partition) {
   Office& office = offices_.at(partition);
   if (--office.deciding == 0 && !(office.successors.empty() && office.waiting.empty()))
@@ -89,7 +118,7 @@ void Deciders::OnTime(Time now) {
 void Deciders::Advance(Partition partition, Office& office, Time now) {
   std::erase_if(office.waiting, [&](const Waiting& each) {
     if (now.monotonic_us < each.until_us && store_.Owns(partition)) return false;
-    admitted_.push_back({each.ticket, kNoTerm});
+    if (each.ticket) admitted_.push_back({*each.ticket, partition, kNoTerm});
     return true;
   });
   if (office.waiting.empty() || office.epoch != ring_.EpochOf(partition))
@@ -110,6 +139,8 @@ void Deciders::Begin(Phase phase, Partition partition, Office& office, Time now)
   office.epoch = ring_.EpochOf(partition);
   office.actor = store_.ActorOf(partition);
   office.answers.clear();
+  office.to_receive.clear();
+  office.knows_all_promises = true;
   Promises& promises = store_.promises();
   promises.Resign(partition);
   AskPromise question{.partition = partition, .epoch = office.epoch};
@@ -141,9 +172,11 @@ void Deciders::CountAnswers(Partition partition, Office& office, Time now) {
     ++take_overs_;
     store_.promises().Hold(partition);
     office.phase = Phase::kIdle;
-    office.deciding += office.waiting.size();
-    for (const Waiting& each : std::exchange(office.waiting, {}))
-      admitted_.push_back({each.ticket, office.term});
+    for (const Waiting& each : std::exchange(office.waiting, {})) {
+      if (!each.ticket) continue;
+      ++office.deciding;
+      admitted_.push_back({*each.ticket, partition, office.term});
+    }
   } else if (passed_us >= options_.patience_us ||
              std::ranges::none_of(ring_.HoldersOf(partition), is_awaited)) {
     Begin(Phase::kAsks, partition, office, now);
@@ -151,12 +184,22 @@ void Deciders::CountAnswers(Partition partition, Office& office, Time now) {
 }
 
 void Deciders::On(NodeId from, const TellPromise& message, Time now) {
+  if (message.promised > store_.promises().held(message.partition))
+    store_.promises().Resign(message.partition);
   Office& office = offices_[message.partition];
   const bool asks = office.phase == Phase::kAsks;
   if (office.phase == Phase::kIdle || message.asked != (asks ? office.term : kNoTerm)) return;
   if (!asks) office.term = std::max(office.term, message.promised);
+  if (asks && message.refusal == Refusal::kNone) {
+    if (message.received) office.to_receive.push_back(*message.received);
+    office.knows_all_promises &= message.received.has_value();
+  }
   office.answers[from] |= message.refusal == Refusal::kNone;
   Advance(message.partition, office, now);
+}
+
+void Deciders::PeerUp() {
+  for (auto& [partition, office] : offices_) office.knows_all_promises = false;
 }
 
 // The peer may come back without what it has promised.
@@ -189,7 +232,15 @@ void Deciders::Answer(NodeId to, Partition partition, Term asked) {
   const Refusal refusal = !votes     ? Refusal::kRebuilding
                           : is_taken ? Refusal::kLaterTerm
                                      : Fence(partition, asked);
-  peers_.Send(to, TellPromise{partition, asked, promises.promised(partition), refusal});
+  TellPromise answer{partition, asked, promises.promised(partition), refusal};
+  const bool has_promised = asked != kNoTerm && refusal == Refusal::kNone;
+  if (has_promised && peers_.Takes(to, kTakesAnyKeys))
+    answer.received = store_.VnodeOf(partition).received;
+  peers_.Send(to, answer);
+  if (!has_promised) return;
+  for (const NodeId owner : ring_.HoldersOf(partition)) {
+    if (owner != to) peers_.Send(owner, TellPromise{partition, asked, asked, Refusal::kLaterTerm});
+  }
 }
 
 Refusal Deciders::Fence(Partition partition, Term term) {

@@ -5,10 +5,14 @@
 // then asks a majority to promise a term above all that they named. Only the promises are needed
 // for safety. The sounding is for clients: a decider answers it when its decisions are over, so
 // none of them becomes uncertain. Owners that sound at once take turns (Ricart and Agrawala, 1981).
+//
+// An owner that promises a term tells the other owners too. So when an earlier decider has a
+// majority's answers about one partition, it also knows which other partitions it has lost.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -31,6 +35,7 @@ class Deciders {
   };
   struct Admitted {
     uint64_t ticket;
+    Partition partition;
     Term term;  // kNoTerm: this node has not become the decider in time
   };
 
@@ -53,7 +58,15 @@ class Deciders {
   // `until_us` at the latest. A decision with a term ends with Leave.
   Term Enter(Partition partition, uint64_t ticket, int64_t until_us, Time now);
   std::vector<Admitted> TakeAdmitted() { return std::exchange(admitted_, {}); }
+  // Begins a decision under the term that this node holds. Returns kNoTerm if it holds none.
+  Term Join(Partition partition);
   void Leave(Partition partition);
+  // Takes the partition over ahead of any decision, unless this node holds its term already.
+  void TakeOver(Partition partition, int64_t until_us, Time now);
+  // Returns the term that this node holds, if its replica has all that the owners had when they
+  // promised that term, and so every acknowledged decision. Otherwise it returns kNoTerm.
+  // If only a new term can tell, it takes the partition over again.
+  Term CaughtUpTerm(Partition partition, Time now);
   // Whether this node still decides under the term, as far as it knows.
   bool Holds(Partition partition, Term term);
 
@@ -65,6 +78,7 @@ class Deciders {
   // The question is of this node's epoch.
   void On(NodeId from, const AskPromise& message, Time now);
   void On(NodeId from, const TellPromise& message, Time now);
+  void PeerUp();
   void PeerDown(NodeId peer);
   void OnTime(Time now);
   int64_t NextDeadline() const { return next_us_; }
@@ -74,7 +88,7 @@ class Deciders {
  private:
   enum class Phase : uint8_t { kIdle, kSounds, kAsks };
   struct Waiting {
-    uint64_t ticket;
+    std::optional<uint64_t> ticket;  // none for TakeOver
     int64_t until_us;
   };
   // This node's part in deciding one partition.
@@ -85,6 +99,11 @@ class Deciders {
     ActorId actor{};                 // a replica that has lost data since holds no term
     Term term = kNoTerm;             // the largest that was heard of, or asked for
     std::map<NodeId, bool> answers;  // true: it counts
+    // What the owners had when they promised the term, unless this replica has it too.
+    std::vector<ReceivedDots> to_receive;
+    // False if an owner of an earlier version has not told that, or if a link has been down since:
+    // this node may then have missed the news of a later term.
+    bool knows_all_promises = false;
     size_t deciding = 0;
     std::vector<Waiting> waiting;
     std::set<NodeId> successors;  // their sounding waits for this node

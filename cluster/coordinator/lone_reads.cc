@@ -27,6 +27,13 @@ bool LoneReads::Allows(Partition partition, const Levels& levels, int64_t now_us
   return now_us < state.alone_until_us && now_us >= not_before_us_ && store_.IsComplete(partition);
 }
 
+bool LoneReads::AllowsSoon(Partition partition, const Levels& levels, int64_t now_us) {
+  const size_t wanted = wanted_.size();
+  const bool allows = Allows(partition, levels, now_us);
+  if (wanted_.size() > wanted) next_round_us_ = std::min(next_round_us_, now_us);
+  return allows;
+}
+
 bool LoneReads::IsEverywhere(Partition partition, const Context& context) const {
   const Bases& bases = everywhere_[partition];
   return context.IsWithin([&bases](ActorId actor) {

@@ -40,6 +40,9 @@ class LoneReads {
   // Whether this replica answers a read with these levels. The caller has read the clock after the
   // request. The other owners are asked about the partition from now on.
   bool Allows(Partition partition, const Levels& levels, int64_t now_us);
+  // The same for a caller that is going to ask again soon. If nobody has wanted this lease lately,
+  // the other owners are asked at once.
+  bool AllowsSoon(Partition partition, const Levels& levels, int64_t now_us);
   // Whether all owners are known to have these writes, so that no later read can show less.
   bool IsEverywhere(Partition partition, const Context& context) const;
 

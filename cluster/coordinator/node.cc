@@ -292,6 +292,7 @@ void Node::RemoveIfOver(Request& request) {
 void Node::PeerUp(NodeId peer, Time now, uint64_t capabilities) {
   if (!peers_.LinkUp(peer, now.monotonic_us, capabilities)) return;
   copies_.PeerUp(peer);
+  deciders_.PeerUp();
   lone_reads_.Forget(PartitionSet().set());
   TellRebuilding(now);
   if (const auto news = copies_.ForNewLink()) peers_.Send(peer, *news);
@@ -556,7 +557,43 @@ Node::Candidates Node::CandidatesForRead(Partition partition) const {
   return candidates;
 }
 
+// Nodes of earlier versions choose a coordinator for each partition, and would take its term away.
+bool Node::HasOneCoordinator() const {
+  return allows_one_coordinator_ && !ring_.owners_of_all().empty() &&
+         !peers_.AnyLacks(kTakesAnyKeys);
+}
+
+NodeId Node::OneCoordinator() const {
+  if (!HasOneCoordinator()) return kNoNode;
+  const auto owners = ring_.owners_of_all();
+  const auto first = std::ranges::find_if(owners, [this](NodeId node) {
+    return Serves(node) && !IsFull(node) && copies_.IsCompleteInAll(node);
+  });
+  return first == owners.end() ? kNoNode : *first;
+}
+
+std::vector<NodeId> Node::OwnersInOrder(const KeyRef& ref) const {
+  const auto owners = ring_.OwnersOf(PartitionOfKey(ref.key));
+  std::vector<NodeId> in_order(owners.begin(), owners.end());
+  if (HasOneCoordinator()) std::ranges::sort(in_order);
+  const NodeId decider = DeciderOf(ref);
+  std::ranges::stable_partition(in_order, [decider](NodeId node) { return node == decider; });
+  return in_order;
+}
+
+void Node::PrepareAllPartitions(Time now) {
+  constexpr int64_t kAtMostEveryUs = 500'000;
+  if (now.monotonic_us < next_preparation_us_ || OneCoordinator() != options_.self) return;
+  next_preparation_us_ = now.monotonic_us + kAtMostEveryUs;
+  for (Partition partition = 0; partition < kPartitions; ++partition) {
+    if (!deciders_.AreInUse(partition) || !deciders_.ReachesMajority(partition, false)) continue;
+    deciders_.TakeOver(partition, next_preparation_us_, now);
+    lone_reads_.AllowsSoon(partition, options_.lone_reads.levels, now.monotonic_us);
+  }
+}
+
 NodeId Node::DeciderOf(const KeyRef& ref) const {
+  if (const NodeId one = OneCoordinator(); one != kNoNode) return one;
   const Partition partition = PartitionOfKey(ref.key);
   const auto owners = ring_.OwnersOf(partition);
   const auto decides = std::ranges::find_if(owners, [&](NodeId node) {

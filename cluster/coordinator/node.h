@@ -144,6 +144,14 @@ class Node {
   // one. All nodes that see the same choose the same, so that two clients that want one lock are
   // answered one after the other, whichever nodes they ask.
   NodeId DeciderOf(const KeyRef& ref) const;
+  // Whether all partitions rank their owners alike, so that one node coordinates all of them.
+  bool HasOneCoordinator() const;
+  void AllowOneCoordinator(bool allows) { allows_one_coordinator_ = allows; }
+  // Returns the owners of the key, DeciderOf first if that is one of them.
+  std::vector<NodeId> OwnersInOrder(const KeyRef& ref) const;
+  // If this node is the one coordinator, it gets the terms and leases of all partitions. Then a
+  // script can use any key without asking other nodes about it.
+  void PrepareAllPartitions(Time now);
 
   // Other members, or other owners of some partitions, from now on; self is one of them. What it
   // comes to own it rebuilds from those who own it, and what it owns no more it lets go once they
@@ -296,6 +304,8 @@ class Node {
   bool Serves(NodeId node) const {
     return IsHealthy(node) && peers_.PhaseOf(node) == Peers::Phase::kServes;
   }
+  // Returns the first owner of all partitions that can coordinate them all, or kNoNode.
+  NodeId OneCoordinator() const;
   bool IsFull(NodeId node) const { return node == options_.self ? is_full() : peers_.IsFull(node); }
   void LookAtDisk(Time now);
 
@@ -439,6 +449,8 @@ class Node {
   AntiEntropy anti_entropy_;
   SharedEviction eviction_;
   CopiesKnown copies_;
+  bool allows_one_coordinator_ = true;
+  int64_t next_preparation_us_ = 0;
   LoneReads lone_reads_{store_, ring_, peers_, options_.self, options_.lone_reads};
   Deciders deciders_{store_, ring_, collector_, peers_, options_.self, options_.deciders};
   PageCatchUp catch_up_{store_};

@@ -25,6 +25,12 @@ bool CopiesKnown::IsComplete(NodeId node, Partition partition) const {
   return theirs == theirs_.end() || !std::ranges::binary_search(theirs->second, partition);
 }
 
+bool CopiesKnown::IsCompleteInAll(NodeId node) const {
+  if (node == self_) return own_.empty();
+  const auto theirs = theirs_.find(node);
+  return theirs == theirs_.end() || theirs->second.empty();
+}
+
 CopiesCount CopiesKnown::Count(const Ring& ring, const std::function<bool(NodeId)>& answers,
                                const Levels& levels) const {
   std::map<NodeId, bool> answering;

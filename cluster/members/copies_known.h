@@ -44,6 +44,7 @@ class CopiesKnown {
                     const Levels& levels) const;
   // As the node last told.
   bool IsComplete(NodeId node, Partition partition) const;
+  bool IsCompleteInAll(NodeId node) const;
 
  private:
   const NodeId self_;

@@ -51,6 +51,7 @@ class SessionContext {
     bool keeps_from_reading_alone = false;
   };
   std::optional<Asking>& asking() { return asking_; }
+  bool is_asking() const { return asking_.has_value(); }
   bool IsAsking(Partition partition) const { return asking_ && asking_->partitions[partition]; }
 
  private:

@@ -101,6 +101,12 @@ Ring::Ring(std::vector<Member> members, const OwnerTable& owners, std::span<cons
     }
     if (move_of[i] != nullptr) copies_ = std::max(copies_, move_of[i]->to.size());
   }
+  if (members_.size() > copies_ + 1) return;
+  for (const Member& member : members_) owners_of_all_.push_back(member.node);
+  for (Partition partition = 0; partition < kPartitions; ++partition) {
+    std::erase_if(owners_of_all_,
+                  [&](NodeId node) { return std::ranges::count(OwnersOf(partition), node) == 0; });
+  }
 }
 
 // Returns the holders: whom reads ask, then the others.

@@ -109,6 +109,10 @@ class Ring {
   // first fallbacks are one of each zone that has neither a holder nor an earlier fallback; the
   // last are those with no weight, which are on their way in or out.
   std::span<const NodeId> PreferenceList(Partition partition) const;
+  // The members that are among OwnersOf every partition, by id. It is empty if there are two or
+  // more members beyond the copies: one more is how a cluster looks while a node is being replaced.
+  std::span<const NodeId> owners_of_all() const { return owners_of_all_; }
+
   bool IsGone(NodeId node) const;
 
  private:
@@ -128,7 +132,8 @@ class Ring {
 
   std::vector<Member> members_;
   size_t copies_;
-  std::vector<Row> rows_;      // by partition
+  std::vector<Row> rows_;  // by partition
+  std::vector<NodeId> owners_of_all_;
   std::vector<NodeId> lists_;  // partition by partition, members_.size() of each
 };
 

@@ -26,6 +26,7 @@ inline constexpr uint16_t kNewestProtocol = 3;
 // kTakesPhases: Started, Stopping and Released.
 // kTakesDrafts: roots that name drafts (docs/versions.md: R15).
 // kTakesStatus: the ReplySummary at the end of a ForwardReply.
+// kTakesAnyKeys: blocks on keys of several slots or none, and the received dots in a TellPromise.
 inline constexpr uint64_t kTakesSteps = 1;
 inline constexpr uint64_t kTakesElements = 2;
 inline constexpr uint64_t kTakesPages = 4;
@@ -34,9 +35,11 @@ inline constexpr uint64_t kTakesUsers = 16;
 inline constexpr uint64_t kTakesPhases = 64;
 inline constexpr uint64_t kTakesDrafts = 256;
 inline constexpr uint64_t kTakesStatus = 512;
+inline constexpr uint64_t kTakesAnyKeys = 1024;
 // Of this program.
 inline constexpr uint64_t kCapabilities = kTakesSteps | kTakesElements | kTakesPages | kTakesTerms |
-                                          kTakesUsers | kTakesPhases | kTakesDrafts | kTakesStatus;
+                                          kTakesUsers | kTakesPhases | kTakesDrafts | kTakesStatus |
+                                          kTakesAnyKeys;
 // The node places keys by MD5. Both ends of a link have this bit, or neither.
 inline constexpr uint64_t kRingOfMd5 = 32;
 

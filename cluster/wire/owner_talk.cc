@@ -58,16 +58,17 @@ AskPromise TakeAskPromise(MessageReader& in) {
 }
 
 bool AppendFrame(const TellPromise& message, std::string& out) {
-  return MessageWriter(out)
-      .Little<2>(message.partition)
-      .Varint(message.asked)
-      .Varint(message.promised)
-      .U8(static_cast<uint8_t>(message.refusal))
-      .End(MessageType::kTellPromise);
+  MessageWriter writer(out);
+  writer.Little<2>(message.partition).Varint(message.asked).Varint(message.promised);
+  writer.U8(static_cast<uint8_t>(message.refusal));
+  if (message.received) writer.Value(*message.received);
+  return writer.End(MessageType::kTellPromise);
 }
 
 TellPromise TakeTellPromise(MessageReader& in) {
-  return {in.TakePartition(), in.TakeTerm(), in.TakeTerm(), in.TakeRefusal()};
+  TellPromise message{in.TakePartition(), in.TakeTerm(), in.TakeTerm(), in.TakeRefusal()};
+  if (!in.empty()) message.received = in.Received();
+  return message;
 }
 
 bool AppendFrame(const Stored& message, std::string& out) {

@@ -6,7 +6,8 @@
 //   TellNews     60  u64 round, u8 passes over, varint number, of each: u16 partition, u8 differs,
 //                    [received]
 //   AskPromise   61  u16 partition, varint epoch, varint term
-//   TellPromise  62  u16 partition, varint term asked for, varint term promised, u8 refusal
+//   TellPromise  62  u16 partition, varint term asked for, varint term promised, u8 refusal;
+//                    with kTakesAnyKeys: [received]
 //   Stored       63  u8 durable, varint number, of each: u64 id
 #pragma once
 
@@ -68,6 +69,7 @@ struct TellPromise {
   Term asked = kNoTerm;
   Term promised = kNoTerm;
   Refusal refusal = Refusal::kNone;
+  std::optional<ReceivedDots> received{};  // what the sender had when it made the promise
 
   bool operator==(const TellPromise&) const = default;
 };

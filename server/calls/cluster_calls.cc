@@ -22,6 +22,9 @@ uint64_t HashOfUpdated(std::string_view key) {
   return std::hash<std::string_view>()(key);
 }
 
+// Stands among the hashes of updated keys while a script is under way, which may use any key.
+constexpr uint64_t kKeysOfScript = 0;
+
 Coordination::Terms TermsOf(Session& session) {
   return {.database = session.database,
           .protocol = session.protocol,
@@ -104,7 +107,13 @@ bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& comm
     return session.seen.IsAsking(cluster::PartitionOfKey(key));
   };
   if ((command.HasFlag(kWrite) || IsBlock(command)) && names_any(is_being_read)) return true;
+  const bool is_script = command.program != Program::kNone;
+  if (is_script && session.seen.is_asking()) return true;
   if (!updates_any) return false;
+  // Scripts overlap with each other, but not with other commands on keys.
+  if ((is_script || command.parse != nullptr) &&
+      is_script != session.updating.contains(kKeysOfScript))
+    return true;
   if (command.parse == nullptr && !IsBlock(command))
     return command.HasFlag(kWrite | kReadOnly) || command.HasTrait(kWatchesKeys);
   return names_any(
@@ -155,6 +164,8 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
     session.updating.insert(call.updates.emplace_back(HashOfUpdated(args[key_indexes_[i]])));
   const bool is_ordered =
       command.keys.by_patterns || (is_update && (session.exec.is_running || call.updates.empty()));
+  if (is_update && command.program != Program::kNone)
+    session.updating.insert(call.updates.emplace_back(kKeysOfScript));
   // While a client's reads ask other owners, its later reads of these partitions must ask too. In a
   // busy pipeline that would never end, so let the calls finish and local reads resume.
   const bool drains = asking && asking->keeps_from_reading_alone;

@@ -52,6 +52,9 @@ class ClusterCalls final : public Calls {
   // Takes the finished replies from the Gateway, and hands them to their clients.
   void TakeReplies(Now now);
 
+  // Whether an atomic block may have keys of several slots.
+  bool has_one_coordinator() const { return gateway_.node().HasOneCoordinator(); }
+
  private:
   void Begin(Session& session, const Command& command, Args args, const Command* counted_as,
              Now now);

@@ -69,7 +69,7 @@ std::string InForce(const cluster::Levels& levels) {
 
 // In the order in which they coordinate. Their ids are decimal here, as programs have read them
 // from the beginning; "owner_ids" has them as they are shown elsewhere.
-void ReplyOwners(CommandContext& context, const Member& member, cluster::Slot slot) {
+void ReplyOwners(CommandContext& context, const Member& member, const cluster::KeyRef& ref) {
   context.reply.Bulk("owners");
   Gateway* const gateway = member.gateway();
   if (gateway == nullptr) {
@@ -77,7 +77,7 @@ void ReplyOwners(CommandContext& context, const Member& member, cluster::Slot sl
     return context.reply.Bulk("this node");
   }
   const cluster::Node& node = gateway->node();
-  const auto owners = node.ring().OwnersOf(cluster::PartitionOf(slot));
+  const auto owners = node.OwnersInOrder(ref);
   context.reply.Array(owners.size());
   for (const cluster::NodeId owner : owners) {
     const bool self = owner == node.self();
@@ -86,11 +86,11 @@ void ReplyOwners(CommandContext& context, const Member& member, cluster::Slot sl
   }
 }
 
-void ReplyOwnerIds(CommandContext& context, const Member& member, cluster::Slot slot) {
+void ReplyOwnerIds(CommandContext& context, const Member& member, const cluster::KeyRef& ref) {
   context.reply.Bulk("owner_ids");
   const Gateway* const gateway = member.gateway();
   if (gateway == nullptr) return context.reply.Array(0);
-  const auto owners = gateway->node().ring().OwnersOf(cluster::PartitionOf(slot));
+  const auto owners = gateway->node().OwnersInOrder(ref);
   context.reply.Array(owners.size());
   for (const cluster::NodeId owner : owners) context.reply.Bulk(cluster::Text(owner));
 }
@@ -129,7 +129,7 @@ void DynKeyInfo(CommandContext& context, cluster::Replica& replica, const Member
   AddText(reply, "state", StateOf(container, shown.has_value()));
   AddInteger(reply, "slot", slot);
   AddInteger(reply, "partition", cluster::PartitionOf(slot));
-  ReplyOwners(context, member, slot);
+  ReplyOwners(context, member, ref);
   AddInteger(reply, "siblings", siblings);
   reply.Bulk("versions");
   reply.Array(container.versions.size());
@@ -141,7 +141,7 @@ void DynKeyInfo(CommandContext& context, cluster::Replica& replica, const Member
   AddText(reply, "hlc", winner == nullptr ? "none" : TextOf(winner->hlc));
   AddText(reply, "expires", ExpiryText(cluster::GoneAt(container), now_ms));
   AddInteger(reply, "record_bytes", record_bytes);
-  ReplyOwnerIds(context, member, slot);
+  ReplyOwnerIds(context, member, ref);
   AddText(reply, "type", shown ? NameOf(shown->type) : "none");
   AddInteger(reply, "items", CountItems(replica, loaded, type));
   AddInteger(reply, "items_with_siblings",

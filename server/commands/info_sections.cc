@@ -339,6 +339,7 @@ void AddNode(InfoText& text, Gateway& gateway, const cluster::Levels& levels) {
   text.Add("lone_reads", counts.lone_reads);
   text.Add("asked_reads", counts.asked_reads);
   text.Add("passed_over", node.lone_reads().passed_over());
+  text.Add("one_coordinator", node.HasOneCoordinator() ? 1 : 0);
   text.Add("decisions", counts.decisions);
   text.Add("undecided_writes", counts.undecided_writes);
   text.Add("take_overs", node.deciders().take_overs());

@@ -139,6 +139,7 @@ struct Config {
   int dyn_r = 2;
   int dyn_w = 2;
   bool dyn_lone_reads = true;
+  bool dyn_one_coordinator = true;
   bool dyn_undecided = false;
   int64_t dyn_rpc_timeout = 250;    // milliseconds
   int64_t dyn_deadline = 1000;      // milliseconds

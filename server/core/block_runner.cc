@@ -49,6 +49,7 @@ std::optional<BlockRunner::Ended> BlockRunner::Run(const Command& command, Args 
   now_ = now;
   view_.Clear();
   published_.clear();
+  known_keys_.clear();
   read_only_ = allows_oom_ = has_written_through_ = overdue_ = false;
   began_us_ = telemetry_.lap_us();
   session_.database = options.database;
@@ -108,6 +109,8 @@ BlockRunner::State BlockRunner::RunScript(const Command& command, Args args) {
     for (const std::string_view key : parts->keys) {
       view_.Keep({options_.database, key}, now_.unix_ms());
     }
+    for (const auto& [database, key] : ended_.undeclared)
+      view_.Keep({database, key}, now_.unix_ms());
     what_ = {.name = std::string(args[1]),
              .command = {args.begin(), args.end()},
              .began_us = now_.monotonic_us,
@@ -293,9 +296,7 @@ std::string BlockRunner::WhyNotCall(const Command* command, Args args) {
     }
   }
   if (!options_.keys) return {};
-  const bool selects_other =
-      command->HasTrait(kSelectsDatabase) && args[1] != std::to_string(options_.database);
-  if (command->HasTrait(kNeedsReplica) || selects_other) {
+  if (command->HasTrait(kNeedsReplica)) {
     return "ERR '" + std::string(command->name) + "' is not allowed from a script in a cluster";
   }
   if (ReadsByPattern(*command, args))
@@ -303,23 +304,28 @@ std::string BlockRunner::WhyNotCall(const Command* command, Args args) {
   return WhyNotKeys(*command, args);
 }
 
-// In a cluster. A key that the script has not declared is noted as missing, and the script runs
-// again.
+// In a cluster: notes the command's keys that the block has not declared. Returns the error if the
+// block may not use one of them, or "".
 std::string BlockRunner::WhyNotKeys(const Command& command, Args args) {
+  const std::span<const cluster::KeyRef> declared = *options_.keys;
   KeyIndexesOf(command, args, key_indexes_);
   for (const size_t index : key_indexes_) {
-    const std::string_view key = args[index];
-    const auto& declared = *options_.keys;
-    if (std::ranges::find(declared, key, &cluster::KeyRef::key) != declared.end()) continue;
-    if (std::ranges::find(ended_.missing, key) != ended_.missing.end()) continue;
-    const std::string_view first = !declared.empty()        ? declared[0].key
-                                   : ended_.missing.empty() ? key
-                                                            : std::string_view(ended_.missing[0]);
-    if (cluster::SlotOf(key) != cluster::SlotOf(first)) {
-      return "ERR Script attempted to access keys that do not hash to the same slot: '" +
-             std::string(key) + "'";
+    const cluster::KeyRef ref{session_.database, args[index]};
+    if (!declared.empty() && ref == declared[0]) continue;
+    if (known_keys_.empty()) {
+      for (const cluster::KeyRef& each : declared) known_keys_.emplace(each.database, each.key);
     }
-    ended_.missing.emplace_back(key);
+    if (known_keys_.contains(ref)) continue;
+    const std::string_view first = !declared.empty() ? declared[0].key
+                                   : ended_.undeclared.empty()
+                                       ? ref.key
+                                       : std::string_view(ended_.undeclared[0].second);
+    if (!options_.takes_any_slot && cluster::SlotOf(ref.key) != cluster::SlotOf(first)) {
+      return "ERR Script attempted to access keys that do not hash to the same slot: '" +
+             std::string(ref.key) + "'";
+    }
+    known_keys_.insert(ended_.undeclared.emplace_back(ref.database, ref.key));
+    ended_.must_run_again |= !options_.is_up_to_date(ref);
   }
   return {};
 }
@@ -369,7 +375,8 @@ BlockRunner::State BlockRunner::RunTransaction(Args args) {
 // Nothing of the transaction happens: what came before the error would be half of it.
 BlockRunner::State BlockRunner::Abandon(std::string_view error) {
   view_.Clear();
-  ended_.missing.clear();
+  ended_.undeclared.clear();
+  ended_.must_run_again = false;
   published_.clear();
   ended_.reply.bytes.clear();
   Fail(error);
@@ -384,6 +391,7 @@ bool BlockRunner::IsUnchanged(const ForwardedTransaction::Watched& watched) {
 void BlockRunner::CallQueued(Args args, std::string& reply) {
   const Command* const command = FindByArgs(args);
   session_.protocol = options_.protocol;
+  session_.database = options_.database;  // an earlier script may have selected another one
   const bool runs =
       command != nullptr && (command->parse != nullptr || command->handler != nullptr);
   if (!runs || !ArityMatches(*command, args.size())) {

@@ -6,8 +6,10 @@
 // Resume then gives the script another slice of time.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -36,17 +38,20 @@ class BlockRunner final : ScriptHost {
     resp::Protocol protocol = resp::Protocol::kResp2;
     // In a cluster: the keys that are up to date in this replica. nullopt if all are.
     std::optional<std::span<const cluster::KeyRef>> keys;
+    // In a cluster: whether a further key is up to date too, and whether it may be of any slot.
+    std::function<bool(const cluster::KeyRef&)> is_up_to_date{};
+    bool takes_any_slot = false;
     bool may_pause = true;              // otherwise a script that runs too long ends with an error
     std::optional<std::string> user{};  // nullopt for a user that may do everything
     SessionId caller = 0;
   };
   struct Ended {
     Reply reply;
-    bool is_error_counted = false;  // the reply is a command's error that was already counted
-    // Keys that the block used, but that may be out of date in this replica. If there are any, the
-    // caller drops the reply and the changes, brings these keys up to date, and runs the block
-    // again.
-    std::vector<std::string> missing;
+    bool is_error_counted = false;      // the reply is a command's error that was already counted
+    std::vector<StoredKey> undeclared;  // the keys that the block used besides Options::keys
+    // One of these keys may be out of date in this replica. So the caller drops the reply and the
+    // changes, brings the keys up to date, and runs the block again.
+    bool must_run_again = false;
   };
 
   // All arguments must outlive this object.
@@ -140,6 +145,7 @@ class BlockRunner final : ScriptHost {
   bool paused_ = false;
   Paused what_;
   Ended ended_;
+  std::set<StoredKey, KeyBefore> known_keys_;  // declared or not; filled when a script needs it
   std::vector<std::vector<std::string>> published_;  // its PUBLISH commands, deferred until it ends
   std::vector<size_t> key_indexes_;                  // scratch, reused
 };

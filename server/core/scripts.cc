@@ -59,7 +59,8 @@ void Scripts::Forward(CommandContext& context) {
   Session& session = context.session;
   const auto parts = ParseBlockArgs(context.command, context.args);
   if (!parts) return context.reply.Error(parts.error());
-  if (!AreOfOneSlot(parts->keys)) return context.reply.Error(kCrossSlot);
+  if (!cluster_->has_one_coordinator() && !AreOfOneSlot(parts->keys))
+    return context.reply.Error(kCrossSlot);
   std::vector<std::string_view> args(context.args.begin(), context.args.end());
   if (context.command.program == Program::kText) {
     const auto loaded = blocks_.MakeEngine().Load(args[1]);
@@ -81,10 +82,14 @@ bool Scripts::RunCoordinated(Now now) {
       gateway.FailBlock(block->id, blocks_.WhyBusy());
       continue;
     }
-    const BlockRunner::Options options{.database = block->database,
-                                       .protocol = block->protocol,
-                                       .keys = block->keys,
-                                       .user = block->user};
+    const BlockRunner::Options options{
+        .database = block->database,
+        .protocol = block->protocol,
+        .keys = block->keys,
+        .is_up_to_date = [&gateway, id = block->id,
+                          now](const cluster::KeyRef& ref) { return gateway.MayUse(id, ref, now); },
+        .takes_any_slot = gateway.node().HasOneCoordinator(),
+        .user = block->user};
     auto ended = blocks_.Run(*block->command, block->args, options, gateway.ClusterTime(now));
     if (ended) {
       EndCoordinated(block->id, *std::move(ended), now);
@@ -97,11 +102,11 @@ bool Scripts::RunCoordinated(Now now) {
 
 void Scripts::EndCoordinated(uint64_t call, BlockRunner::Ended ended, Now now) {
   Gateway& gateway = *member_.gateway();
-  if (!ended.missing.empty()) {
+  if (ended.must_run_again) {
     blocks_.ForgetView();  // releases any keys that the block holds
-    return gateway.AddKeys(call, ended.missing, now);
+    return gateway.AddKeys(call, ended.undeclared, now);
   }
-  gateway.EndBlock(call, std::move(ended.reply), blocks_.view(), now);
+  gateway.EndBlock(call, std::move(ended.reply), blocks_.view(), ended.undeclared, now);
   blocks_.ForgetView();
   blocks_.Publish(now);
 }

@@ -14,6 +14,10 @@
 namespace cartwheel::server {
 namespace {
 
+// A transaction on more keys of several slots runs command by command. As one block it would need a
+// request for each key at once, and could leave none for other clients (Node::Options).
+constexpr size_t kMostKeysOfBlock = 16'384;
+
 bool RunsOnAnyNode(const Command& command) {
   return command.parse != nullptr ? !command.HasTrait(kNeedsReplica)
                                   : command.HasTrait(kRunsOnAnyNode);
@@ -101,7 +105,8 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
     for (const size_t index : key_indexes_) keys.push_back(command[index]);
   }
   if (keys.empty() || bytes > kMaxReplicatedBytes / 2) return false;
-  if (!AreOfOneSlot(keys) && !MayRunOnSeveralSlots(transaction)) return false;
+  const bool takes_any_slot = cluster_->has_one_coordinator() && keys.size() <= kMostKeysOfBlock;
+  if (!takes_any_slot && !AreOfOneSlot(keys) && !MayRunOnSeveralSlots(transaction)) return false;
   std::ranges::sort(keys);
   const auto [end, last] = std::ranges::unique(keys);
   keys.erase(end, last);

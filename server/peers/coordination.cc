@@ -23,6 +23,7 @@ namespace cartwheel::server {
 namespace {
 
 using cluster::Change;
+using cluster::kNoTerm;
 using cluster::WriteOutcome;
 
 // Of a counter each complete replica may count by itself: increments are added up, so none has to
@@ -61,6 +62,11 @@ bool IsAheadOfQuorum(const cluster::LargeCollection* own, const cluster::Contain
   return own != nullptr && std::ranges::any_of(own->told, is_partial) &&
          !cluster::DecodeCleared(merged.paging ? merged.paging->cleared : "")
               .Includes(own->cleared);
+}
+
+void AddTo(OperationRequest& request, std::span<const StoredKey> keys) {
+  for (const auto& [database, key] : keys)
+    request.keys.push_back({database, request.more_keys.emplace_back(key)});
 }
 
 // A script names nearly all of its keys at the first attempt, whether it has declared them or not.
@@ -154,7 +160,7 @@ void Coordination::BeginWrites(Call& call, cluster::Time now) {
                            .only_decides = true,
                            .may_slice = store_.pages().has_any() && !store_.is_alone() &&
                                         !node_.peers().AnyLacks(cluster::kTakesDrafts),
-                           .decision = DrawDecision(call)};
+                           .decision = DrawDecision(call, 0)};
   resp::ReplyWriter reply(call.reply.bytes, call.terms.protocol);
   Outcome outcome = executor_.Run(call.request, {}, options, reply);
   call.reply.summary = outcome.summary;
@@ -221,9 +227,14 @@ void Coordination::WriteChanges(Call& call, const Plan& plan, cluster::Decision 
                                 cluster::Time now) {
   RequestIds ids;
   if (!BeginQuorums(call, plan, now, ids)) return;
-  const cluster::WriteOptions options{
+  cluster::WriteOptions options{
       .now_ms = now.unix_ms, .time = store_.NextTime(now.unix_ms), .decision = decision};
   for (size_t i = 0; i < ids.size(); ++i) {
+    // Each partition numbers its own decisions.
+    const bool is_of_first =
+        decision.number == 0 ||
+        cluster::PartitionOfKey(call.request.keys[plan[i].key].key) == decision.partition;
+    options.decision = is_of_first ? decision : DrawDecision(call, plan[i].key);
     Make(call, plan[i], options);
     if (effect_.dots.empty() && !plan[i].changes.empty()) {  // there was nothing to delete
       node_.Abandon(ids[i]);
@@ -340,7 +351,7 @@ void Coordination::Finish(Call& call, bool uncommitted) {
                        .seen = std::move(call.seen),
                        .writes = std::move(call.writes)});
   NoteDecided(call);
-  if (call.decision != nullptr) LeaveTerm(call);
+  if (call.decision != nullptr) LeaveTerms(call);
   if (running_ == call.id) running_ = 0;
   spare_arguments_.Keep(std::move(call.owned));
   spare_keys_.Keep(std::move(call.request.keys));
@@ -370,12 +381,8 @@ bool Coordination::ReadAlone(const Command& command, Args args, const Terms& ter
   if (store_.pages().has_any() &&
       (store_.page_work().IsHeld(ref) || store_.pages().Find(ref) != nullptr))
     return false;
-  if (const cluster::Seen* const seen = session.Find(ref)) {
-    const auto is_here = [&](const cluster::Context::Interval& each) {
-      return store_.HasReceived(partition, {each.actor, each.last});
-    };
-    if (seen->in_pages || !std::ranges::all_of(seen->context.intervals(), is_here)) return false;
-  }
+  const cluster::Seen* const seen = session.Find(ref);
+  if (seen != nullptr && (seen->in_pages || !HasReceived(seen, partition))) return false;
   if (!executor_.Parse(command, args, terms.database, lone_request_)) return false;
   const size_t reply_began = reply.size();
   const Outcome outcome =
@@ -388,6 +395,33 @@ bool Coordination::ReadAlone(const Command& command, Args args, const Terms& ter
   if (!node_.lone_reads().IsEverywhere(partition, outcome.last_read->context))
     session.Learn(ref, cluster::SeenOf(*outcome.last_read));
   return true;
+}
+
+// Whether this replica has the writes that a client has seen. With nullptr it has seen none.
+bool Coordination::HasReceived(const cluster::Seen* seen, cluster::Partition partition) {
+  if (seen == nullptr) return true;
+  const cluster::Dot in_pages = seen->in_pages.value_or(cluster::Dot{});
+  return (in_pages == cluster::Dot{} || store_.HasReceived(partition, in_pages)) &&
+         std::ranges::all_of(seen->context.intervals(),
+                             [&](const cluster::Context::Interval& each) {
+                               return store_.HasReceived(partition, {each.actor, each.last});
+                             });
+}
+
+// A decision always reads its first key, which shows that a majority still follows this node. It
+// may take its other keys from this replica, like the undeclared keys of a script. Large
+// collections and decided strings need the answers of the other owners all the same.
+bool Coordination::NeedsNoRead(const Call& call, size_t key, cluster::Time now) {
+  const cluster::Term term = key == 0 ? kNoTerm : TermOf(call, key);
+  if (term == kNoTerm) return false;
+  const cluster::KeyRef& ref = call.request.keys[key];
+  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+  if (!node_.lone_reads().AllowsSoon(partition, call.terms.levels, now.monotonic_us) ||
+      node_.deciders().CaughtUpTerm(partition, now) != term ||
+      !HasReceived(SeenBy(call, key), partition))
+    return false;
+  const auto own = store_.LoadContainer(ref, loaded_);
+  return own && !(*own)->paging && !(*own)->IsDecided();
 }
 
 // A quorum of one begins with this replica, and asks on only if the session has seen more.
@@ -432,6 +466,7 @@ void Coordination::BeginReads(Call& call, cluster::Time now) {
   // Each replica answers for all keys from one state of its own.
   const cluster::Peers::Whole whole(node_.peers());
   for (size_t i = 0; i < keys; ++i) {
+    if (NeedsNoRead(call, i, now)) continue;
     const cluster::KeyRef& ref = call.request.keys[i];
     const cluster::Seen* const seen = SeenBy(call, i);
     const cluster::Context* session = seen == nullptr ? nullptr : &seen->context;
@@ -597,51 +632,112 @@ bool Coordination::ReadOwnValues(Call& call, cluster::Time now) {
 
 // ---- calls under a term
 
-using cluster::kNoTerm;
-
 // Returns false if the call is no decision, or is one already.
 bool Coordination::BeginDecision(Call& call, cluster::Time now) {
   if (call.decision != nullptr || call.ordering < Ordering::kLikeKey || call.request.keys.empty())
     return false;
-  const cluster::KeyRef& ref = call.request.keys[0];
-  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  if (call.ordering != Ordering::kLinearizable && !store_.IsDecided(ref, partition)) return false;
-  if (!node_.deciders().AreInUse(partition) || !node_.in_cluster()) return false;
-  // With the half that its read may take, that leaves time to go on without a decider.
-  const int64_t until_us = now.monotonic_us + config_.dyn_deadline * 1000 * 2 / 5;
-  call.decision = std::make_unique<Decision>(Decision{partition, until_us});
-  AskForTerm(call, now);
+  const auto is_decided = [this](const cluster::KeyRef& ref) {
+    return store_.IsDecided(ref, cluster::PartitionOfKey(ref.key));
+  };
+  const std::span<const cluster::KeyRef> keys = call.request.keys;
+  const bool looks_at_all = keys.size() > 1 && node_.HasOneCoordinator();
+  if (call.ordering != Ordering::kLinearizable &&
+      std::ranges::none_of(looks_at_all ? keys : keys.first(1), is_decided))
+    return false;
+  if (!node_.deciders().AreInUse(cluster::PartitionOfKey(keys[0].key)) || !node_.in_cluster())
+    return false;
+  call.decision = std::make_unique<Decision>(Decision{.until_us = EndOfWaitForTerms(now)});
+  AskForTerms(call, now);
   return true;
 }
 
-void Coordination::AskForTerm(Call& call, cluster::Time now) {
-  LeaveTerm(call);
+// The read may take half of the deadline. This leaves time to go on without a term after both.
+int64_t Coordination::EndOfWaitForTerms(cluster::Time now) const {
+  return now.monotonic_us + config_.dyn_deadline * 1000 * 2 / 5;
+}
+
+void Coordination::AskForTerms(Call& call, cluster::Time now) {
+  LeaveTerms(call);
   call.failed_read.reset();
   Decision& decision = *call.decision;
   decision.agreed.clear();
-  cluster::Deciders& deciders = node_.deciders();
+  const cluster::Partition first = cluster::PartitionOfKey(call.request.keys[0].key);
+  decision.terms.emplace(first, kNoTerm);
+  if (call.request.keys.size() > 1 && node_.HasOneCoordinator()) {
+    for (const cluster::KeyRef& ref : call.request.keys) {
+      const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+      if (store_.Owns(partition)) decision.terms.emplace(partition, kNoTerm);
+    }
+  }
   const bool is_plain = call.ordering != Ordering::kLinearizable;
-  if (!deciders.ReachesMajority(decision.partition, is_plain) || (is_plain && node_.is_full()))
+  if (!ReachesMajorities(call) || (is_plain && node_.is_full()))
     return GoOnUndecided(call, kNoMajority, now);
   // The gateway knows other owners than this node does.
-  if (!is_plain && !store_.Owns(decision.partition)) return Fail(call, ErrorReply(kNoDecider));
-  decision.term = deciders.Enter(decision.partition, call.id, decision.until_us, now);
-  if (decision.term != kNoTerm) ReadAgain(call, now);
+  if (!is_plain && !store_.Owns(first)) return Fail(call, ErrorReply(kNoDecider));
+  for (auto& [partition, term] : decision.terms) {
+    term = node_.deciders().Enter(partition, call.id, decision.until_us, now);
+    if (term == kNoTerm) ++decision.awaited_terms;
+  }
+  if (decision.awaited_terms == 0) ReadAgain(call, now);
 }
 
 bool Coordination::TakeAdmitted(cluster::Time now) {
   const auto admitted = node_.deciders().TakeAdmitted();
-  for (const auto& [id, term] : admitted) {
+  for (const auto& [id, partition, term] : admitted) {
     Call& call = *calls_.at(id);
-    call.decision->term = term;
-    term == kNoTerm ? GoOnUndecided(call, kNoDecider, now) : ReadAgain(call, now);
+    Decision& decision = *call.decision;
+    decision.terms.at(partition) = term;
+    if (--decision.awaited_terms > 0) continue;
+    const bool has_all = std::ranges::all_of(
+        decision.terms, [](const auto& each) { return each.second != kNoTerm; });
+    has_all ? ReadAgain(call, now) : GoOnUndecided(call, kNoDecider, now);
   }
   return !admitted.empty();
 }
 
-void Coordination::LeaveTerm(const Call& call) {
-  if (std::exchange(call.decision->term, kNoTerm) != kNoTerm)
-    node_.deciders().Leave(call.decision->partition);
+void Coordination::LeaveTerms(const Call& call) {
+  for (const auto& [partition, term] : call.decision->terms) {
+    if (term != kNoTerm) node_.deciders().Leave(partition);
+  }
+  call.decision->terms.clear();
+}
+
+// Extends a block's decision to the keys that MayUse has allowed. Returns false if this node has
+// lost one of their terms since.
+bool Coordination::JoinTerms(Call& call, std::span<const StoredKey> keys) {
+  if (call.ordering != Ordering::kLinearizable) return true;
+  return std::ranges::all_of(keys, [&](const StoredKey& key) {
+    const cluster::Partition partition = cluster::PartitionOfKey(key.second);
+    if (!node_.deciders().AreInUse(partition)) return true;
+    if (call.decision == nullptr) call.decision = std::make_unique<Decision>();
+    cluster::Term& term = call.decision->terms[partition];
+    if (term == kNoTerm) term = node_.deciders().Join(partition);
+    return term != kNoTerm;
+  });
+}
+
+bool Coordination::HoldsTerms(const Decision& decision) {
+  return std::ranges::all_of(decision.terms, [this](const auto& each) {
+    return node_.deciders().Holds(each.first, each.second);
+  });
+}
+
+bool Coordination::ReachesMajorities(const Call& call) const {
+  return std::ranges::all_of(call.decision->terms, [&](const auto& each) {
+    return node_.deciders().ReachesMajority(each.first, call.ordering != Ordering::kLinearizable);
+  });
+}
+
+// A paused script has read its keys, and is going to write them. With one coordinator these may be
+// in any partition.
+bool Coordination::IsPausedBlockInTheWay(const Call& call) const {
+  if (running_ == 0 || IsBlock(*call.command)) return false;
+  const Call& paused = *calls_.at(running_);
+  if (paused.ordering == Ordering::kLinearizable && node_.HasOneCoordinator()) return true;
+  return paused.decision != nullptr &&
+         std::ranges::any_of(call.decision->terms, [&](const auto& each) {
+           return paused.decision->terms.contains(each.first);
+         });
 }
 
 // Plain writes never depend on a majority.
@@ -649,7 +745,7 @@ void Coordination::GoOnUndecided(Call& call, const Failure& failure, cluster::Ti
   if (call.ordering == Ordering::kLinearizable && !config_.dyn_undecided)
     return Fail(call, ErrorReply(failure));
   ++counts_.undecided_writes;
-  LeaveTerm(call);
+  LeaveTerms(call);
   call.decision.reset();
   call.ordering = Ordering::kMerges;
   call.failed_read.reset();
@@ -659,9 +755,8 @@ void Coordination::GoOnUndecided(Call& call, const Failure& failure, cluster::Ti
 // Looks at a decision whose reads are over. If this or MayDecide returns false, the call has begun
 // again or is gone.
 bool Coordination::HasMajority(Call& call, cluster::Time now) {
-  const Decision& decision = *call.decision;
-  if (!node_.deciders().Holds(decision.partition, decision.term)) {
-    AskForTerm(call, now);
+  if (!HoldsTerms(*call.decision)) {
+    AskForTerms(call, now);
     return false;
   }
   const bool is_clients_level =
@@ -676,15 +771,12 @@ bool Coordination::MayDecide(Call& call, cluster::Time now) {
   if (call.decision == nullptr) return true;
   if (!HasMajority(call, now)) return false;
   const bool is_plain = call.ordering != Ordering::kLinearizable;
-  // A script that is paused has read its keys, and is going to write them.
-  const Decision* const paused =
-      running_ == 0 || IsBlock(*call.command) ? nullptr : calls_.at(running_)->decision.get();
-  const bool is_busy = paused != nullptr && paused->partition == call.decision->partition;
+  const bool is_busy = IsPausedBlockInTheWay(call);
   if (!is_plain && (is_busy || MayBeHeldStill(call, now))) {
     Fail(call, ErrorReply(kNoDecider));
     return false;
   }
-  if (is_busy || !node_.deciders().ReachesMajority(call.decision->partition, is_plain)) {
+  if (is_busy || !ReachesMajorities(call)) {
     GoOnUndecided(call, kNoMajority, now);
     return false;
   }
@@ -692,18 +784,24 @@ bool Coordination::MayDecide(Call& call, cluster::Time now) {
   return true;
 }
 
-// Whether a lock has expired by this clock, but perhaps not by that of the decider that gave it.
 bool Coordination::MayBeHeldStill(const Call& call, cluster::Time now) {
+  for (size_t key = 0; key < call.request.keys.size(); ++key) {
+    const cluster::Term term = TermOf(call, key);
+    if (term != kNoTerm && MayBeHeldStill(call.request.keys[key], term, now)) return true;
+  }
+  return false;
+}
+
+// Whether a lock has expired by this clock, but perhaps not by that of the decider that gave it.
+bool Coordination::MayBeHeldStill(const cluster::KeyRef& ref, cluster::Term term,
+                                  cluster::Time now) {
   const auto is_in_doubt = [&](const cluster::Version& version) {
-    return version.is_decided() &&
-           !cluster::IsMadeIn(call.decision->term, version.value_dot.number) &&
+    return version.is_decided() && !cluster::IsMadeIn(term, version.value_dot.number) &&
            cluster::IsExpired(version.expire_at, now.unix_ms) &&
            !cluster::IsExpired(version.expire_at, now.unix_ms - cluster::HybridClock::kMaxOffsetMs);
   };
-  return std::ranges::any_of(call.request.keys, [&](const cluster::KeyRef& ref) {
-    const auto* const record = store_.LoadIfDecided(ref, call.decision->partition, loaded_);
-    return record != nullptr && std::ranges::any_of(record->versions, is_in_doubt);
-  });
+  const auto* const record = store_.LoadIfDecided(ref, cluster::PartitionOfKey(ref.key), loaded_);
+  return record != nullptr && std::ranges::any_of(record->versions, is_in_doubt);
 }
 
 // A reply also rests on the keys that stay as they are. Their last decision may be under way still,
@@ -717,25 +815,26 @@ void Coordination::AddConfirmations(Call& call, Plan& plan) {
   for (const Planned& each : plan) planned.insert(call.request.keys[each.key]);
   for (size_t key = 0; key < call.request.keys.size(); ++key) {
     const cluster::KeyRef& ref = call.request.keys[key];
-    if (TermOf(call, key) == kNoTerm || !planned.insert(ref).second) continue;
-    const auto* const record = store_.LoadIfDecided(ref, decision.partition, loaded_);
+    const cluster::Term term = TermOf(call, key);
+    if (term == kNoTerm || !planned.insert(ref).second) continue;
+    const auto* const record = store_.LoadIfDecided(ref, cluster::PartitionOfKey(ref.key), loaded_);
     if (record == nullptr) continue;
-    const bool is_settled = cluster::TermOf(record->decision) == decision.term &&
-                            decision.agreed[key] == record->context;
+    const bool is_settled =
+        cluster::TermOf(record->decision) == term && decision.agreed[key] == record->context;
     if (!is_settled) plan.push_back({key, {}});
   }
 }
 
 cluster::Term Coordination::TermOf(const Call& call, size_t key) {
-  const bool is_decided =
-      call.decision != nullptr &&
-      cluster::PartitionOfKey(call.request.keys[key].key) == call.decision->partition;
-  return is_decided ? call.decision->term : kNoTerm;
+  if (call.decision == nullptr) return kNoTerm;
+  const auto found = call.decision->terms.find(cluster::PartitionOfKey(call.request.keys[key].key));
+  return found == call.decision->terms.end() ? kNoTerm : found->second;
 }
 
-cluster::Decision Coordination::DrawDecision(const Call& call) {
-  if (call.decision == nullptr || call.decision->term == kNoTerm) return {};
-  return {call.decision->partition, store_.promises().Draw(call.decision->partition)};
+cluster::Decision Coordination::DrawDecision(const Call& call, size_t key) {
+  if (TermOf(call, key) == kNoTerm) return {};
+  const cluster::Partition partition = cluster::PartitionOfKey(call.request.keys[key].key);
+  return {partition, store_.promises().Draw(partition)};
 }
 
 // ---- atomic blocks
@@ -769,15 +868,35 @@ std::optional<Coordination::Block> Coordination::NextBlock(cluster::Time now) {
   return std::nullopt;
 }
 
-void Coordination::EndBlock(CallId id, Reply reply, const KeyView& view, cluster::Time now) {
+// With the lease this replica has every acknowledged plain write, and once it has caught up in its
+// term every acknowledged decision. So a read would bring nothing.
+bool Coordination::MayUse(CallId id, const cluster::KeyRef& ref, cluster::Time now) {
+  const Call& call = *calls_.at(id);
+  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+  const bool needs_term =
+      call.ordering == Ordering::kLinearizable && node_.deciders().AreInUse(partition);
+  const bool is_of_first =
+      !call.request.keys.empty() && cluster::PartitionOfKey(call.request.keys[0].key) == partition;
+  if (needs_term && !is_of_first) node_.PrepareAllPartitions(now);
+  if (!node_.lone_reads().AllowsSoon(partition, call.terms.levels, now.monotonic_us) ||
+      store_.page_work().IsHeld(ref) || !store_.LoadContainer(ref, loaded_))
+    return false;
+  if (!needs_term) return true;
+  const cluster::Term term = node_.deciders().CaughtUpTerm(partition, now);
+  return term != kNoTerm && node_.deciders().ReachesMajority(partition, false) &&
+         !MayBeHeldStill(ref, term, now);
+}
+
+void Coordination::EndBlock(CallId id, Reply reply, const KeyView& view,
+                            std::span<const StoredKey> undeclared, cluster::Time now) {
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
   Call& call = *found->second;
   running_ = 0;
-  if (call.decision != nullptr &&
-      !node_.deciders().Holds(call.decision->partition, call.decision->term))
+  AddTo(call.request, undeclared);
+  if (!JoinTerms(call, undeclared) || (call.decision != nullptr && !HoldsTerms(*call.decision)))
     return Fail(call, kDeposed);
-  const cluster::Decision decision = DrawDecision(call);
+  const cluster::Decision decision = DrawDecision(call, 0);
   call.reply = std::move(reply);
   Plan plan;
   if (view.has_changes()) {
@@ -801,22 +920,25 @@ void Coordination::FailBlock(CallId id, std::string_view error) {
   if (found != calls_.end()) Fail(*found->second, error);
 }
 
-void Coordination::AddKeys(CallId id, std::span<const std::string> keys, cluster::Time now) {
+void Coordination::AddKeys(CallId id, std::span<const StoredKey> keys, cluster::Time now) {
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
   Call& call = *found->second;
   running_ = 0;
   if (++call.rounds > kMostRounds) return Fail(call, kAsksForEver);
   const bool has_no_key = call.request.keys.empty();
-  for (const std::string& key : keys) {
-    call.request.keys.push_back({call.terms.database, call.request.more_keys.emplace_back(key)});
-  }
+  AddTo(call.request, keys);
   // A script that has declared no key runs where its client is, and only an owner can decide.
   if (has_no_key && !store_.Owns(cluster::PartitionOfKey(call.request.keys[0].key))) {
     ++counts_.undecided_writes;
     call.ordering = Ordering::kMerges;
   }
-  if (!BeginDecision(call, now)) ReadAgain(call, now);
+  if (call.decision != nullptr) {
+    call.decision->until_us = EndOfWaitForTerms(now);
+    AskForTerms(call, now);
+  } else if (!BeginDecision(call, now)) {
+    ReadAgain(call, now);
+  }
 }
 
 // ---- work on large collections

@@ -19,6 +19,7 @@
 // became known.
 #pragma once
 
+#include <boost/container/flat_map.hpp>
 #include <boost/container/small_vector.hpp>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
@@ -35,6 +36,7 @@
 #include "cluster/record/owned_container.h"
 #include "cluster/record/session_context.h"
 #include "resp/reply_writer.h"
+#include "server/client/key_map.h"
 #include "server/config/config.h"
 #include "server/execute/block.h"
 #include "server/execute/executor.h"
@@ -104,12 +106,17 @@ class Coordination {
     std::optional<std::string> user;
   };
   std::optional<Block> NextBlock(cluster::Time now);
-  // It has run: its changes are made, and its reply is given when W nodes have them.
-  void EndBlock(CallId id, Reply reply, const KeyView& view, cluster::Time now);
+  // Returns whether the block that runs may use a key that it has not declared, as this replica has
+  // it. If not, the block has to run again after AddKeys.
+  bool MayUse(CallId id, const cluster::KeyRef& ref, cluster::Time now);
+  // The block has run, and MayUse has allowed the `undeclared` keys. Its changes are made, and its
+  // reply is given when W nodes have them.
+  void EndBlock(CallId id, Reply reply, const KeyView& view, std::span<const StoredKey> undeclared,
+                cluster::Time now);
   // Nothing of it happens.
   void FailBlock(CallId id, std::string_view error);
   // It runs again, once these keys are here too.
-  void AddKeys(CallId id, std::span<const std::string> keys, cluster::Time now);
+  void AddKeys(CallId id, std::span<const StoredKey> keys, cluster::Time now);
 
   // Work on pages has ended, so parked calls may go on. Resume returns whether it looked at any.
   void OnPagesReady() { resumes_ = true; }
@@ -132,9 +139,11 @@ class Coordination {
 
  private:
   struct Decision {
-    cluster::Partition partition = 0;  // keys of other partitions are read and written without term
-    int64_t until_us = 0;              // it waits for a term no longer
-    cluster::Term term = cluster::kNoTerm;
+    int64_t until_us = 0;  // it waits for terms no longer
+    // With one coordinator it has the term of each key's partition, and otherwise of the first
+    // key's. Keys of other partitions are read and written without a term.
+    boost::container::flat_map<cluster::Partition, cluster::Term> terms{};
+    size_t awaited_terms = 0;
     std::map<size_t, cluster::Context> agreed{};  // by key: what a majority had when it was read
     bool changes = false;
   };
@@ -196,17 +205,25 @@ class Coordination {
   void OnWritesDone(Call& call, bool uncommitted, cluster::Time now);
   // ---- decisions
   bool BeginDecision(Call& call, cluster::Time now);
-  void AskForTerm(Call& call, cluster::Time now);
-  void LeaveTerm(const Call& call);
+  int64_t EndOfWaitForTerms(cluster::Time now) const;
+  void AskForTerms(Call& call, cluster::Time now);
+  void LeaveTerms(const Call& call);
+  bool JoinTerms(Call& call, std::span<const StoredKey> keys);
+  bool HoldsTerms(const Decision& decision);
+  bool ReachesMajorities(const Call& call) const;
+  bool IsPausedBlockInTheWay(const Call& call) const;
   void GoOnUndecided(Call& call, const Failure& failure, cluster::Time now);
   bool HasMajority(Call& call, cluster::Time now);
   bool MayDecide(Call& call, cluster::Time now);
   bool MayBeHeldStill(const Call& call, cluster::Time now);
+  bool MayBeHeldStill(const cluster::KeyRef& ref, cluster::Term term, cluster::Time now);
   void AddConfirmations(Call& call, Plan& plan);
   static cluster::Term TermOf(const Call& call, size_t key);
-  cluster::Decision DrawDecision(const Call& call);
+  cluster::Decision DrawDecision(const Call& call, size_t key);
   // ---- reads
   cluster::Levels LevelsOfRead(const Call& call, size_t key, cluster::Time now);
+  bool HasReceived(const cluster::Seen* seen, cluster::Partition partition);
+  bool NeedsNoRead(const Call& call, size_t key, cluster::Time now);
   void BeginReads(Call& call, cluster::Time now);
   void BeginWrites(Call& call, cluster::Time now);
   bool NeedsKnowledge(const Call& call) const;

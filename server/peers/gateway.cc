@@ -37,6 +37,10 @@ ReplySummary SummaryIn(const cluster::ForwardReply& message) {
   return message.summary ? *message.summary : SummaryOfOldNode(message.reply);
 }
 
+std::string_view FirstKey(Args args, std::span<const size_t> key_indexes) {
+  return key_indexes.empty() ? std::string_view() : args[key_indexes[0]];
+}
+
 bool HasLongReply(const Command* command) {
   return command != nullptr && command->HasTrait(kLongReply);
 }
@@ -65,6 +69,7 @@ Gateway::Gateway(cluster::Replica& store, ChangedKeys& changed_keys, Executor& e
       next_sequence_(RememberedReplies::FirstSequence(options.boot_nonce)) {
   executor.TellUses(node_.eviction());
   node_.lone_reads().SetEnabled(config.dyn_lone_reads);
+  node_.AllowOneCoordinator(config.dyn_one_coordinator);
   node_.gossip().SetCluster(options_.cluster_id);
   clock_.SetMembers(node_.ring().members());
   store_.SetClockLag(cluster::ClusterClock::kNever);  // until it has heard the others' clocks
@@ -89,7 +94,9 @@ bool Gateway::Begin(Place place, const Command& command, Args args,
   KeyIndexesOf(command, args, key_indexes_);
   const bool writes = (command.flags & kReadOnly) == 0;
   const Ordering ordering = OrderingOf(command, args);
-  if (ordering == Ordering::kLinearizable && !key_indexes_.empty()) {
+  // A script may use keys that it has not declared.
+  const bool has_keys = !key_indexes_.empty() || (IsBlock(command) && node_.HasOneCoordinator());
+  if (ordering == Ordering::kLinearizable && has_keys) {
     BeginDecision(place, command, args, terms, now);
     return true;
   }
@@ -101,7 +108,8 @@ bool Gateway::Begin(Place place, const Command& command, Args args,
     const cluster::KeyRef ref{terms.database, args[index]};
     const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
     if (partition == cluster::PartitionOfKey(args[key_indexes_[0]])) return true;
-    const bool needs_own_term = ordering == Ordering::kLikeKey && store_.IsDecided(ref, partition);
+    const bool needs_own_term = ordering == Ordering::kLikeKey && !node_.HasOneCoordinator() &&
+                                store_.IsDecided(ref, partition);
     return !needs_own_term && CoordinatorOf(command, ordering, ref) == first;
   };
   const bool one = key_indexes_.size() <= 1 || std::ranges::all_of(key_indexes_, goes_with_first);
@@ -170,7 +178,7 @@ void Gateway::Attempt(uint64_t decision, Now now) {
   const DecisionAttempts::Decision& kept = attempts_.at(decision);
   const std::vector<std::string_view> args(kept.args.begin(), kept.args.end());
   KeyIndexesOf(*kept.command, args, key_indexes_);
-  const cluster::KeyRef ref{kept.terms.database, args[key_indexes_[0]]};
+  const cluster::KeyRef ref{kept.terms.database, FirstKey(args, key_indexes_)};
   BeginAt(CoordinatorOf(*kept.command, Ordering::kLinearizable, ref), ForDecision{decision},
           *kept.command, args, kept.terms, now);
 }
@@ -445,7 +453,7 @@ void Gateway::ForwardTo(cluster::NodeId coordinator, const Origin& origin, const
                         Args args, const Coordination::Terms& terms, Now now) {
   std::vector<size_t> keys;
   KeyIndexesOf(command, args, keys);
-  const cluster::KeyRef ref{terms.database, args[keys[0]]};
+  const cluster::KeyRef ref{terms.database, FirstKey(args, keys)};
   cluster::Forward message{.sequence = next_sequence_++,
                            .database = terms.database,
                            .resp = static_cast<uint8_t>(terms.protocol),
@@ -580,7 +588,7 @@ void Gateway::OnForward(cluster::NodeId from, const cluster::Forward& message, N
 
 void Gateway::BeginKeyWait(Place place, const Command& command, Args args,
                            const Coordination::Terms& terms, Now now) {
-  key_waits_.Begin(place, command, args, terms, TimeOf(now));
+  key_waits_.Begin(place, command, args, terms, node_.HasOneCoordinator(), TimeOf(now));
 }
 
 // Returns false if there was nothing to do.

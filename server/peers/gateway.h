@@ -67,11 +67,15 @@ class Gateway {
     return coordination_.NextBlock(TimeOf(now));
   }
   void OnPagesReady() { coordination_.OnPagesReady(); }
-  void EndBlock(CallId id, Reply reply, const KeyView& view, Now now) {
-    coordination_.EndBlock(id, std::move(reply), view, TimeOf(now));
+  bool MayUse(CallId id, const cluster::KeyRef& ref, Now now) {
+    return coordination_.MayUse(id, ref, TimeOf(now));
+  }
+  void EndBlock(CallId id, Reply reply, const KeyView& view, std::span<const StoredKey> undeclared,
+                Now now) {
+    coordination_.EndBlock(id, std::move(reply), view, undeclared, TimeOf(now));
   }
   void FailBlock(CallId id, std::string_view error) { coordination_.FailBlock(id, error); }
-  void AddKeys(CallId id, std::span<const std::string> keys, Now now) {
+  void AddKeys(CallId id, std::span<const StoredKey> keys, Now now) {
     coordination_.AddKeys(id, keys, TimeOf(now));
   }
   // Begins a walk over the keyspace, whose session's next request must wait for its reply. `random`

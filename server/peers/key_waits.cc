@@ -32,7 +32,8 @@ std::vector<std::string> ForOneKey(const Command& command, const std::vector<std
 }  // namespace
 
 void KeyWaits::Begin(ReplyPlace place, const Command& command, Args args,
-                     const Coordination::Terms& terms, cluster::Time now) {
+                     const Coordination::Terms& terms, bool has_one_coordinator,
+                     cluster::Time now) {
   const WaitId id = next_id_++;
   Wait& wait = waits_[id];
   wait.place = place;
@@ -50,7 +51,10 @@ void KeyWaits::Begin(ReplyPlace place, const Command& command, Args args,
   const int64_t timeout_ms = TimeoutOf(request.operation);
   if (timeout_ms != 0) wait.until_us = now.monotonic_us + timeout_ms * 1000;
   wait.type = *AbsentIs(request.operation);
-  LookAtAll(id, wait, now.monotonic_us);
+  if (!has_one_coordinator) return LookAtAll(id, wait, now.monotonic_us);
+  Schedule(id, wait, now.monotonic_us);
+  wait.to_try.push_back({.key = kAllKeys, .was_woken = false});
+  TryNext(id, wait);
 }
 
 void KeyWaits::Schedule(WaitId id, Wait& wait, int64_t now_us) {
@@ -72,11 +76,12 @@ void KeyWaits::LookAtAll(WaitId id, Wait& wait, int64_t now_us) {
 
 void KeyWaits::TryNext(WaitId id, Wait& wait) {
   if (!wait.to_try.empty()) {
-    outputs_.emplace_back(
-        Try{.wait = id,
-            .command = wait.command,
-            .args = ForOneKey(*wait.command, wait.args, wait.keys[wait.to_try.front().key]),
-            .terms = wait.terms});
+    const size_t key = wait.to_try.front().key;
+    outputs_.emplace_back(Try{
+        .wait = id,
+        .command = wait.command,
+        .args = key == kAllKeys ? wait.args : ForOneKey(*wait.command, wait.args, wait.keys[key]),
+        .terms = wait.terms});
   } else if (!std::exchange(wait.is_told, true)) {
     TellAll(id, wait, false);
   }

@@ -1,11 +1,11 @@
 // Clients of this node that wait for something to take from keys (BLPOP and its kind), wherever
 // those keys are.
 //
-// The command is tried on one key after the other. If all are empty, the client waits, and the
-// keys' coordinators are told. A coordinator says when there is something (awaited_keys.h), and the
-// command is tried on that key. What it finds gone it leaves to others, and keeps its place. A
-// coordinator may be lost with all that it was told, so the gateway tells the present one again
-// now and then.
+// The command is tried on all its keys, one after the other unless they have one coordinator. If
+// all are empty, the client waits, and the keys' coordinators are told. A coordinator says when
+// there is something (awaited_keys.h), and the command is tried on that key. What it finds gone it
+// leaves to others, and keeps its place. A coordinator may be lost with all that it was told, so
+// the gateway tells the present one again now and then.
 #pragma once
 
 #include <cstdint>
@@ -55,7 +55,7 @@ class KeyWaits {
   using Output = std::variant<Try, Tell, Ended>;
 
   void Begin(ReplyPlace place, const Command& command, Args args, const Coordination::Terms& terms,
-             cluster::Time now);
+             bool has_one_coordinator, cluster::Time now);
   // `reply`: of the last Try of the wait.
   void Tried(WaitId wait, Reply reply);
   // The key has something.
@@ -74,8 +74,9 @@ class KeyWaits {
   size_t size() const { return waits_.size(); }
 
  private:
+  static constexpr size_t kAllKeys = SIZE_MAX;
   struct Attempt {
-    size_t key;
+    size_t key;  // or kAllKeys
     bool was_woken;
   };
   struct Wait {

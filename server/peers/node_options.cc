@@ -45,6 +45,7 @@ cluster::Node::Options NodeOptions(const ClusterOptions& options, const Config& 
 
 void Reconfigure(cluster::Node& node, const Config& config, int64_t now_us) {
   node.lone_reads().SetEnabled(config.dyn_lone_reads);
+  node.AllowOneCoordinator(config.dyn_one_coordinator);
   node.fetcher().SetMaxBytesPerSecond(config.cluster_move_bandwidth);
   node.anti_entropy().SetEvery(config.cluster_repair_interval * cluster::kSecondUs, now_us);
   node.retirement().SetEvery(ClosesEvery(config));

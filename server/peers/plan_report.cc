@@ -132,6 +132,13 @@ std::string Members(const cluster::Topology& topology, const OwnerTable& after,
   return text;
 }
 
+bool HasOwnerOfAll(const OwnerTable& table) {
+  const auto partitions = PartitionsByNode(table);
+  return partitions.size() <= table.copies + 1 &&
+         std::ranges::any_of(partitions,
+                             [](const auto& node) { return node.second == cluster::kPartitions; });
+}
+
 std::string WhatNext(const cluster::Topology& topology, const PlanFacts& facts) {
   if (HasPlan(topology) || !topology.halt.empty()) {
     return facts.why_not.empty() ? "CLUSTER COMMIT carries it out\n"
@@ -169,6 +176,12 @@ std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,
                       FromTo(topology.owners.copies, after.owners.copies));
   text += fmt::format("partitions with more copies in one zone than need be: {}\n",
                       FromTo(ZoneViolations(topology), ZoneViolations(after)));
+  if (topology.owners.copies > 1 && HasOwnerOfAll(topology.owners) &&
+      !HasOwnerOfAll(after.owners)) {
+    text +=
+        "no node will own all keys any more: a script on keys of several slots will get "
+        "CROSSSLOT\n";
+  }
   return text + WhatNext(topology, facts);
 }
 

@@ -11,9 +11,8 @@ constexpr KeyPositions KeysByCount(uint32_t flags) {
 }
 
 inline constexpr std::string_view kScriptInCluster =
-    "In a cluster its keys are of one slot, else -CROSSSLOT; it runs at a node that owns them. "
-    "What "
-    "it asks of all nodes (KEYS, SCAN, DBSIZE, FLUSHALL ...) is refused there.";
+    "In a cluster with more nodes than copies its keys are of one slot, else -CROSSSLOT. In any "
+    "cluster, what it asks of all nodes (KEYS, SCAN, DBSIZE, FLUSHALL ...) is refused.";
 
 inline constexpr Command kScriptingRows[] = {
     {.name = "eval",

@@ -50,19 +50,18 @@ enum Trait : uint32_t {
   // Traits that matter inside an atomic block.
   kNeedsReplica = 1U << 10,  // it needs the replica itself, not just the values of its keys
   kReadsClock = 1U << 11,    // TIME: it sees the clock advance while the block runs
-  kSelectsDatabase = 1U << 12,
   // Traits that matter in a cluster.
-  kAsksForScripts = 1U << 13,  // its arguments are SHA-1s of scripts that peers may know
-  kLongReply = 1U << 14,       // its reply travels between nodes in parts
-  kListsNodes = 1U << 15,      // this and the next detect `redis-cli --cluster` (client/survey.h)
-  kPartOfSurvey = 1U << 16,
+  kAsksForScripts = 1U << 12,  // its arguments are SHA-1s of scripts that peers may know
+  kLongReply = 1U << 13,       // its reply travels between nodes in parts
+  kListsNodes = 1U << 14,      // this and the next detect `redis-cli --cluster` (client/survey.h)
+  kPartOfSurvey = 1U << 15,
   // Traits by which an import from Redis tracks the expiries of keys.
-  kMovesKey = 1U << 17,
-  kCopiesKey = 1U << 18,
-  kSetsExpiry = 1U << 19,
-  kDropsExpiry = 1U << 20,
+  kMovesKey = 1U << 16,
+  kCopiesKey = 1U << 17,
+  kSetsExpiry = 1U << 18,
+  kDropsExpiry = 1U << 19,
   // For SLOWLOG.
-  kMaySleep = 1U << 21,  // DEBUG SLEEP: the time asleep counts as the command's duration
+  kMaySleep = 1U << 20,  // DEBUG SLEEP: the time asleep counts as the command's duration
 };
 
 }  // namespace cartwheel::server

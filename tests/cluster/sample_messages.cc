@@ -203,6 +203,7 @@ std::vector<Message> SampleMessages() {
       TellNews{.passes_over = true},
       AskPromise{.partition = 5, .epoch = 9, .term = kMaxTerm},
       TellPromise{.partition = 5, .asked = 4, .promised = 6, .refusal = Refusal::kLaterTerm},
+      TellPromise{.partition = 5, .asked = 6, .promised = 6, .received = ReceivedDots()},
       Stored{.durable = true, .ids = {7, 8}},
       Read{.id = RequestId{4}, .ref = {0, "lock"}, .term = 300},
       Replicate{.id = RequestId{5}, .ref = {0, "lock"}, .wants_durable = true, .term = 300},

@@ -74,6 +74,7 @@ Message WithoutItsEnd(Message message) {
   if (auto* const copy = std::get_if<Replicate>(&message)) copy->delta.reset();
   if (auto* const read = std::get_if<Read>(&message)) read->pages.reset();
   if (auto* const reply = std::get_if<ReadReply>(&message)) reply->pages.reset();
+  if (auto* const promise = std::get_if<TellPromise>(&message)) promise->received.reset();
   return message;
 }
 

@@ -119,6 +119,7 @@ const std::map<std::string_view, std::vector<std::string>> kOtherValues = {
     {"cluster-redirect", {"yes"}},
     {"cluster-allow-reads-when-down", {"yes"}},
     {"dyn-lone-reads", {"no"}},
+    {"dyn-one-coordinator", {"no"}},
     {"dyn-undecided", {"yes"}},
     {"aclfile", {"/u.acl"}},
     {"acl-pubsub-default", {"allchannels"}},
