@@ -576,8 +576,8 @@ std::vector<NodeId> Node::OwnersInOrder(const KeyRef& ref) const {
   const auto owners = ring_.OwnersOf(PartitionOfKey(ref.key));
   std::vector<NodeId> in_order(owners.begin(), owners.end());
   if (HasOneCoordinator()) std::ranges::sort(in_order);
-  const NodeId decider = DeciderOf(ref);
-  std::ranges::stable_partition(in_order, [decider](NodeId node) { return node == decider; });
+  const auto decider = std::ranges::find(in_order, DeciderOf(ref));
+  if (decider != in_order.end()) std::rotate(in_order.begin(), decider, decider + 1);
   return in_order;
 }
 

@@ -235,6 +235,8 @@ class Node {
   void Committed(bool committed, bool durable, Time now);
   // The store's batch has something of it: at the end of a turn, it waits for another one.
   bool has_staged() const { return staged_; }
+  // Writes of this turn have copies that Committed is going to send.
+  bool has_unsent_copies() const { return !written_.empty(); }
   // The caller has changed the store for a request.
   void Stage() { staged_ = true; }
   // This node's disk takes nothing: it keeps to reads and deletions, and has told the others so.

@@ -33,6 +33,9 @@ struct Forward {
   int64_t within_us = 0;  // 0: the sender has not heard of that clock yet
   // The user whose rights a script has, unless that user may do everything.
   std::optional<std::string_view> user{};
+  // Its client has an earlier write of the key under way, which has to run first. Never with a
+  // user.
+  bool follows = false;
 
   bool operator==(const Forward&) const = default;
 };

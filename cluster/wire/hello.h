@@ -27,6 +27,7 @@ inline constexpr uint16_t kNewestProtocol = 3;
 // kTakesDrafts: roots that name drafts (docs/versions.md: R15).
 // kTakesStatus: the ReplySummary at the end of a ForwardReply.
 // kTakesAnyKeys: blocks on keys of several slots or none, and the received dots in a TellPromise.
+// kTakesPipelines: Forward::follows.
 inline constexpr uint64_t kTakesSteps = 1;
 inline constexpr uint64_t kTakesElements = 2;
 inline constexpr uint64_t kTakesPages = 4;
@@ -36,10 +37,11 @@ inline constexpr uint64_t kTakesPhases = 64;
 inline constexpr uint64_t kTakesDrafts = 256;
 inline constexpr uint64_t kTakesStatus = 512;
 inline constexpr uint64_t kTakesAnyKeys = 1024;
+inline constexpr uint64_t kTakesPipelines = 2048;
 // Of this program.
 inline constexpr uint64_t kCapabilities = kTakesSteps | kTakesElements | kTakesPages | kTakesTerms |
                                           kTakesUsers | kTakesPhases | kTakesDrafts | kTakesStatus |
-                                          kTakesAnyKeys;
+                                          kTakesAnyKeys | kTakesPipelines;
 // The node places keys by MD5. Both ends of a link have this bit, or neither.
 inline constexpr uint64_t kRingOfMd5 = 32;
 

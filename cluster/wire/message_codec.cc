@@ -106,6 +106,7 @@ bool AppendFrame(const Forward& message, std::string& out) {
   writer.Value(message.session).Varint(message.arguments.size());
   for (const std::string_view argument : message.arguments) writer.Bytes(argument);
   if (message.user) writer.U8(1).Bytes(*message.user);
+  if (!message.user && message.follows) writer.U8(2);
   return writer.End(is_timed ? MessageType::kTimedForward : MessageType::kForward);
 }
 

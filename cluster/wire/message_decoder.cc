@@ -82,8 +82,10 @@ Forward TakeForward(FieldsIn& in) {
   in.Require(left > 0);
   for (; left > 0 && in.ok(); --left) forward.arguments.push_back(in.Bytes());
   if (!in.empty()) {
-    in.Require(in.Flag());
-    forward.user = in.Bytes();
+    const uint8_t ending = in.U8();
+    in.Require(ending == 1 || ending == 2);
+    forward.follows = ending == 2;
+    if (!forward.follows) forward.user = in.Bytes();
   }
   return forward;
 }

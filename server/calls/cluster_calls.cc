@@ -15,6 +15,9 @@ namespace {
 
 // With this many calls of one client under way, the client's next request waits.
 constexpr size_t kMostCallsOfClient = 1024;
+// The same for its forwarded writes of one key. Without a lease each takes a round trip of its own,
+// and the last one still has to meet its deadline.
+constexpr ptrdiff_t kMostWritesOfKey = 16;
 
 // Hashes a key for Session::updating. The hash ignores the database, because MOVE and COPY can
 // change a key outside the session's database.
@@ -78,7 +81,9 @@ void TakeReplyOfWatchedExec(RunningExec& exec, Reply& reply) {
 // ---- the order of one client's calls
 
 bool ClusterCalls::HoldIfNeeded(Session& session, const Command& command, Args args) {
-  if (session.replies.awaited() == 0 || !MustFollowEarlier(session, command, args)) return false;
+  if (session.replies.awaited() == 0 || !MustFollowEarlier(session, command, args) ||
+      MayFollowAtCoordinator(session, command, args))
+    return false;
   AwaitAll(session);
   return true;
 }
@@ -120,6 +125,20 @@ bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& comm
       [&](std::string_view key) { return session.updating.contains(HashOfUpdated(key)); });
 }
 
+// Whether a write may be forwarded though earlier writes of its key are under way, because they are
+// all at one coordinator, which keeps their order.
+bool ClusterCalls::MayFollowAtCoordinator(const Session& session, const Command& command,
+                                          Args args) {
+  if (command.parse == nullptr || session.transaction.is_open) return false;
+  const cluster::NodeId node = gateway_.KeepsOrderOf(command, args, session.database);
+  if (node == cluster::kNoNode) return false;
+  KeyIndexesOf(command, args, key_indexes_);
+  const std::string_view key = args[key_indexes_[0]];
+  const auto [first, end] = session.updating.equal_range(HashOfUpdated(key));
+  return first != end && first->second == node && std::distance(first, end) < kMostWritesOfKey &&
+         !session.seen.IsAsking(cluster::PartitionOfKey(key));
+}
+
 void ClusterCalls::AwaitAll(Session& session, ReplyId blocking) {
   clients_.Hold(session, AwaitsCalls{blocking});
 }
@@ -155,17 +174,24 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
     call.places = WithoutRepeatedKeys(args, each_key_once);
     if (!each_key_once.empty()) args = each_key_once;
   }
+  const cluster::NodeId keeps_order =
+      only_reads ? cluster::kNoNode : gateway_.KeepsOrderOf(command, args, session.database);
+  if (keeps_order != cluster::kNoNode) {
+    KeyIndexesOf(command, args, key_indexes_);
+    terms.follows = session.updating.contains(HashOfUpdated(args[key_indexes_[0]]));
+  }
   const bool is_update = gateway_.Begin(place, command, args, terms, now);
   if (only_reads || is_update) KeyIndexesOf(command, args, key_indexes_);
   if (only_reads) NoteReadsElsewhere(session, args);
   // An update waits for other nodes between reading and writing. Note its keys, so that the
   // client's later commands on them wait and see its result.
   for (size_t i = 0; is_update && i < key_indexes_.size(); ++i)
-    session.updating.insert(call.updates.emplace_back(HashOfUpdated(args[key_indexes_[i]])));
+    session.updating.emplace(call.updates.emplace_back(HashOfUpdated(args[key_indexes_[i]])),
+                             keeps_order);
   const bool is_ordered =
       command.keys.by_patterns || (is_update && (session.exec.is_running || call.updates.empty()));
   if (is_update && command.program != Program::kNone)
-    session.updating.insert(call.updates.emplace_back(kKeysOfScript));
+    session.updating.emplace(call.updates.emplace_back(kKeysOfScript), cluster::kNoNode);
   // While a client's reads ask other owners, its later reads of these partitions must ask too. In a
   // busy pipeline that would never end, so let the calls finish and local reads resume.
   const bool drains = asking && asking->keeps_from_reading_alone;
@@ -233,6 +259,10 @@ bool ClusterCalls::Unblock(const Session& session, std::string_view error) {
 
 void ClusterCalls::Forget(const Session& session) {
   gateway_.Forget(session.seen);
+}
+
+bool ClusterCalls::has_one_coordinator() const {
+  return gateway_.node().HasOneCoordinator();
 }
 
 void ClusterCalls::OnPagesReady() {

@@ -53,12 +53,13 @@ class ClusterCalls final : public Calls {
   void TakeReplies(Now now);
 
   // Whether an atomic block may have keys of several slots.
-  bool has_one_coordinator() const { return gateway_.node().HasOneCoordinator(); }
+  bool has_one_coordinator() const;
 
  private:
   void Begin(Session& session, const Command& command, Args args, const Command* counted_as,
              Now now);
   bool MustFollowEarlier(const Session& session, const Command& command, Args args);
+  bool MayFollowAtCoordinator(const Session& session, const Command& command, Args args);
   void NoteReadsElsewhere(Session& session, Args args);
   void Give(Session& session, ReplyId id, Reply reply, Now now);
   void EndBlocking(Session& session, bool found_item);

@@ -7,11 +7,12 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_set>
+#include <unordered_map>
 #include <variant>
 #include <vector>
 
 #include "cluster/base/levels.h"
+#include "cluster/base/node_id.h"
 #include "cluster/record/session_context.h"
 #include "cluster/record/value.h"
 #include "resp/reply_writer.h"
@@ -135,7 +136,9 @@ class Session {
 
   // In a cluster.
   cluster::SessionContext seen;  // the versions that the client has seen of its recent keys
-  std::unordered_multiset<uint64_t> updating;  // hashes of the keys that its calls are updating
+  // The hashes of the keys that its calls are updating. Each has the node that keeps the order of
+  // further writes of the key, or kNoNode if these have to wait here.
+  std::unordered_multimap<uint64_t, cluster::NodeId> updating;
   Survey survey = Survey::kBegins;
   SentAway sent_away;
 

@@ -338,6 +338,7 @@ void AddNode(InfoText& text, Gateway& gateway, const cluster::Levels& levels) {
   const Coordination::Counts& counts = gateway.counts();
   text.Add("lone_reads", counts.lone_reads);
   text.Add("asked_reads", counts.asked_reads);
+  text.Add("updates_without_read", counts.updates_without_read);
   text.Add("passed_over", node.lone_reads().passed_over());
   text.Add("one_coordinator", node.HasOneCoordinator() ? 1 : 0);
   text.Add("decisions", counts.decisions);

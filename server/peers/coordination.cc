@@ -26,15 +26,6 @@ using cluster::Change;
 using cluster::kNoTerm;
 using cluster::WriteOutcome;
 
-// Of a counter each complete replica may count by itself: increments are added up, so none has to
-// be read before.
-bool CountsLocally(const OperationRequest& request, const cluster::Replica& store) {
-  return std::holds_alternative<IncrByOp>(request.operation) &&
-         std::ranges::all_of(request.keys, [&store](const cluster::KeyRef& ref) {
-           return store.IsComplete(cluster::PartitionOfKey(ref.key));
-         });
-}
-
 Reply RefusedReply(const std::variant<WriteOutcome, cluster::Node::Busy>& refusal) {
   const auto* const outcome = std::get_if<WriteOutcome>(&refusal);
   return outcome == nullptr ? ErrorReply(kTooManyRequests) : FailedWriteReply(*outcome);
@@ -89,19 +80,62 @@ CallId Coordination::Begin(const Command& command, Args args, const Terms& terms
   } else if (IsBlock(command)) {
     BeginBlock(call, now);
   } else if (Parse(call)) {
-    Start(call, now);
+    const bool is_forwarded = seen != nullptr;
+    is_forwarded&& IsPlainWrite(call.ordering) ? StartInLine(call, now) : Start(call, now);
   }
   return id;
 }
 
+// A gateway does not wait for the reply to a write before it forwards the client's next write of
+// that key (Gateway::KeepsOrderOf). Nearly all writes run at once, and never get into a line.
+void Coordination::StartInLine(Call& call, cluster::Time now) {
+  if (call.request.keys.empty()) return Start(call, now);
+  const CallId id = call.id;
+  const std::string_view key = call.request.keys[0].key;
+  const bool follows = call.terms.follows && lines_.Has(key);
+  if (!follows) Start(call, now);
+  if (!calls_.contains(id) || call.has_run) return;
+  call.line = follows ? Call::Line::kFollows : Call::Line::kStarted;
+  lines_.Add(key, id);
+}
+
+// The call has run or has failed, so those that wait behind it may go on.
+void Coordination::NoteDecided(Call& call) {
+  call.has_run = true;
+  resumes_ |= !in_order_.empty() && in_order_.erase(call.id) > 0;
+  if (std::exchange(call.line, Call::Line::kNone) == Call::Line::kNone) return;
+  const auto first = lines_.Remove(call.request.keys[0].key, call.id);
+  if (!first) return;
+  if (std::exchange(calls_.at(*first)->line, Call::Line::kStarted) != Call::Line::kFollows) return;
+  parked_.insert(*first);
+  resumes_ = true;
+}
+
+// Increments are added up, so a complete replica need not read those that it may lack.
+bool Coordination::CountsLocally(const Call& call) {
+  if (!std::holds_alternative<IncrByOp>(call.request.operation)) return false;
+  const cluster::Partition partition = cluster::PartitionOfKey(call.request.keys[0].key);
+  return store_.IsComplete(partition) && HasReceived(SeenBy(call, 0), partition);
+}
+
+// With the lease this replica has all that a read quorum would bring.
+bool Coordination::MaySkipRead(const Call& call, cluster::Time now) {
+  if (!IsPlainWrite(call.ordering) || call.request.keys.size() != 1) return false;
+  const cluster::Partition partition = cluster::PartitionOfKey(call.request.keys[0].key);
+  return node_.lone_reads().Allows(partition, call.terms.levels, now.monotonic_us) &&
+         HasReceived(SeenBy(call, 0), partition);
+}
+
 void Coordination::Start(Call& call, cluster::Time now) {
   if (store_.pages().has_any() && (ParkBehindOthers(call) || ParkForWork(call))) {
-    if (call.access != Access::kUpdate || CountsLocally(call.request, store_))
-      in_order_.insert(call.id);
+    if (call.access != Access::kUpdate || CountsLocally(call)) in_order_.insert(call.id);
   } else if (BeginDecision(call, now)) {
     return;
   } else if (call.decision == nullptr &&
-             (call.access == Access::kBlindWrite || CountsLocally(call.request, store_))) {
+             (call.access == Access::kBlindWrite || CountsLocally(call))) {
+    BeginWrites(call, now);
+  } else if (call.decision == nullptr && MaySkipRead(call, now)) {
+    call.skips_read = true;
     BeginWrites(call, now);
   } else {
     ReadAgain(call, now);
@@ -140,8 +174,9 @@ bool Coordination::LastWasUpdate() const {
   const auto found = calls_.find(next_id_ - 1);
   if (found == calls_.end()) return false;
   const Call& call = *found->second;
+  if (call.has_run) return false;
   return call.decision != nullptr ||
-         (call.access == Access::kUpdate && !CountsLocally(call.request, store_));
+         (call.access == Access::kUpdate && !in_order_.contains(call.id));
 }
 
 void Coordination::Forget(const cluster::SessionContext& session) {
@@ -164,11 +199,23 @@ void Coordination::BeginWrites(Call& call, cluster::Time now) {
   resp::ReplyWriter reply(call.reply.bytes, call.terms.protocol);
   Outcome outcome = executor_.Run(call.request, {}, options, reply);
   call.reply.summary = outcome.summary;
+  if (std::exchange(call.skips_read, false)) {
+    // A reply without a write would not wait for other nodes, though it may rest on a write that
+    // only this node has so far. And other owners may have a sound copy of a damaged record.
+    const auto writes = [](const Change& change) { return change.kind() != Change::Kind::kNone; };
+    if (std::ranges::none_of(outcome.changes, writes)) {
+      call.reply = {};
+      return ReadAgain(call, now);
+    }
+    ++counts_.updates_without_read;
+  }
   if (outcome.is_unreadable) return Finish(call, false);
   if (outcome.wants_more_keys) return ReadAgain(call, now);
-  NoteDecided(call);
   call.copy = std::move(outcome.copy);
-  if (call.copy != nullptr) return WriteSlice(call, now);
+  if (call.copy != nullptr) {
+    NoteDecided(call);
+    return WriteSlice(call, now);
+  }
   Plan plan;
   const auto changes = outcome.changes;
   for (size_t i = 0; i < changes.size(); ++i) {
@@ -180,6 +227,7 @@ void Coordination::BeginWrites(Call& call, cluster::Time now) {
     call.reply = {};
     return ReadAgain(call, now);
   }
+  NoteDecided(call);
   AddConfirmations(call, plan);
   WriteChanges(call, plan, options.decision, now);
 }

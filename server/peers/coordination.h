@@ -3,7 +3,8 @@
 // A read asks R replicas of each key, and the Executor answers it from what they know together. A
 // blind write changes this node's replica at once and waits for W copies. An update reads first and
 // takes what it learnt into this node's replica; there the Executor reads, decides and writes in
-// one go. So updates of a key that go through the same node never overwrite each other.
+// one go. So updates of a key that go through the same node never overwrite each other. An update
+// of one key skips the read while this node has the lease of the key's partition.
 //
 // An atomic block (block.h) is an update of all its keys at once. Once what others know of them is
 // here, it is given out by NextBlock, and the server that runs it says what it changes. All of that
@@ -40,6 +41,7 @@
 #include "server/config/config.h"
 #include "server/execute/block.h"
 #include "server/execute/executor.h"
+#include "server/peers/key_lines.h"
 #include "server/table/command.h"
 
 namespace cartwheel::server {
@@ -60,7 +62,8 @@ class Coordination {
     cluster::OwnWrites* writes = nullptr;
     // Monotonic time from which on the call changes nothing any more: nobody waits for it.
     int64_t until_us = INT64_MAX;
-    std::optional<std::string> user{};  // as in cluster::Forward
+    std::optional<std::string> user{};  // as in cluster::Forward, like the next
+    bool follows = false;
   };
   struct Finished {
     CallId id = 0;
@@ -70,6 +73,11 @@ class Coordination {
     // ... and the writes that were made for it.
     cluster::OwnWrites writes;
   };
+
+  // Whether such a write goes to its key's coordinator, and goes on without a majority.
+  static bool IsPlainWrite(Ordering ordering) {
+    return ordering == Ordering::kAtCoordinator || ordering == Ordering::kLikeKey;
+  }
 
   // All outlive it.
   Coordination(cluster::Node& node, cluster::Replica& store, Executor& executor,
@@ -129,6 +137,7 @@ class Coordination {
   struct Counts {
     uint64_t lone_reads = 0;  // of keys, as the next
     uint64_t asked_reads = 0;
+    uint64_t updates_without_read = 0;
     uint64_t decisions = 0;
     uint64_t undecided_writes = 0;  // they went on without the decider that they wanted
   };
@@ -157,6 +166,11 @@ class Coordination {
     Access access = Access::kRead;
     Ordering ordering = Ordering::kMerges;
     std::unique_ptr<Decision> decision;
+    bool has_run = false;     // its operation has met the data
+    bool skips_read = false;  // an update that runs under the lease
+    // Its place in `lines_`. A call that follows another one has not been started yet.
+    enum class Line : uint8_t { kNone, kStarted, kFollows };
+    Line line = Line::kNone;
     int rounds = 0;                               // of a block: how often it has asked for keys
     size_t waiting = 0;                           // requests of the node
     bool read_uncommitted = false;                // one of its keys, in this turn
@@ -198,9 +212,10 @@ class Coordination {
   void Start(Call& call, cluster::Time now);
   bool ParkForWork(Call& call);
   bool ParkBehindOthers(Call& call);
-  void NoteDecided(const Call& call) {
-    resumes_ |= !in_order_.empty() && in_order_.erase(call.id) > 0;
-  }
+  void StartInLine(Call& call, cluster::Time now);
+  bool CountsLocally(const Call& call);
+  bool MaySkipRead(const Call& call, cluster::Time now);
+  void NoteDecided(Call& call);
   void WriteSlice(Call& call, cluster::Time now);
   void OnWritesDone(Call& call, bool uncommitted, cluster::Time now);
   // ---- decisions
@@ -261,6 +276,7 @@ class Coordination {
   std::set<CallId> parked_;
   // Reads and blind writes that have not met their data yet, though their clients go on.
   std::set<CallId> in_order_;
+  KeyLines lines_;
   bool resumes_ = false;
   std::vector<Finished> finished_;
   size_t taken_ = 0;  // of them

@@ -153,7 +153,7 @@ bool Gateway::ReadAlone(const Command& command, Args args, const Coordination::T
 
 cluster::NodeId Gateway::CoordinatorOf(const Command& command, Ordering ordering,
                                        const cluster::KeyRef& ref) {
-  const bool at_decider = ordering == Ordering::kLikeKey
+  const bool at_decider = ordering == Ordering::kLikeKey && command.HasTrait(kOverwrites)
                               ? store_.IsDecided(ref, cluster::PartitionOfKey(ref.key))
                               : ordering > Ordering::kMerges;
   const cluster::NodeId node = at_decider
@@ -162,6 +162,17 @@ cluster::NodeId Gateway::CoordinatorOf(const Command& command, Ordering ordering
   // A node of an earlier version runs no blocks, or knows no users: this one does it instead.
   return IsBlock(command) && !node_.peers().Takes(node, cluster::kTakesUsers) ? options_.self
                                                                               : node;
+}
+
+cluster::NodeId Gateway::KeepsOrderOf(const Command& command, Args args,
+                                      cluster::Database database) {
+  const Ordering ordering = OrderingOf(command, args);
+  if (!Coordination::IsPlainWrite(ordering)) return cluster::kNoNode;
+  KeyIndexesOf(command, args, key_indexes_);
+  if (key_indexes_.size() != 1) return cluster::kNoNode;
+  const cluster::NodeId node = CoordinatorOf(command, ordering, {database, args[key_indexes_[0]]});
+  const bool keeps = node != options_.self && node_.peers().Takes(node, cluster::kTakesPipelines);
+  return keeps ? node : cluster::kNoNode;
 }
 
 void Gateway::BeginDecision(DecisionAttempts::Client client, const Command& command, Args args,
@@ -297,7 +308,7 @@ void Gateway::OnTime(Now now) {
 }
 
 int64_t Gateway::NextDeadline() const {
-  if (node_.has_staged()) return 0;
+  if (node_.has_staged() || !behind_copies_.empty()) return 0;
   return std::min({node_.NextDeadline(), UntilNudge(), UntilSilence(), UntilLost(),
                    key_waits_.NextDeadline(), awaited_keys_.NextDeadline(),
                    attempts_.NextDeadline(), long_sender_.NextDeadline(),
@@ -327,6 +338,10 @@ void Gateway::Committed(bool committed, bool durable, Now now) {
   coordination_.OnCommit(committed);
   long_sender_.Committed(committed);
   node_.Committed(committed, durable, TimeOf(now));
+  for (const uint64_t sequence : behind_copies_.Send(node_.peers())) {
+    if (const auto unsent = forwarded_.extract(sequence))
+      Deliver(unsent.mapped().origin, ErrorReply(kCoordinatorLost), now);
+  }
   availability_.Release([this](cluster::NodeId peer) { return OwesReplies(peer); });
 }
 
@@ -468,7 +483,11 @@ void Gateway::ForwardTo(cluster::NodeId coordinator, const Origin& origin, const
   if (seen != nullptr) message.session = *seen;
   message.arguments.assign(args.begin(), args.end());
   message.user = terms.user;
-  if (!node_.peers().SendAnyway(coordinator, message)) {
+  message.follows = terms.follows;
+  // The client's SET of this turn was made here, and its copy must reach the coordinator first.
+  if (!HasLongReply(&command) && (node_.has_unsent_copies() || !behind_copies_.empty())) {
+    behind_copies_.Add(coordinator, message);
+  } else if (!node_.peers().SendAnyway(coordinator, message)) {
     return Deliver(origin, ErrorReply(kCoordinatorLost), now);
   }
   ++hops_.passed_on;
@@ -580,6 +599,7 @@ void Gateway::OnForward(cluster::NodeId from, const cluster::Forward& message, N
   Coordination::Terms terms{
       .database = message.database, .protocol = protocol, .levels = message.levels};
   terms.user = message.user;
+  terms.follows = message.follows;
   if (message.within_us != 0) terms.until_us = UntilOf(message, now);
   BeginAt(options_.self, origin, *command, args, terms, now, &message.session);
 }

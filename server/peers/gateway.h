@@ -29,6 +29,7 @@
 #include "server/peers/cluster_options.h"
 #include "server/peers/coordination.h"
 #include "server/peers/decision_attempts.h"
+#include "server/peers/delayed_forwards.h"
 #include "server/peers/key_waits.h"
 #include "server/peers/keyspace_walk.h"
 #include "server/peers/long_replies.h"
@@ -54,6 +55,9 @@ class Gateway {
   // for its reply.
   bool Begin(Place place, const Command& command, Args args, const Coordination::Terms& terms,
              Now now);
+  // Returns the other node to which Begin would forward this write, if that node runs it after the
+  // earlier such writes of its key when Terms::follows says so. Otherwise it returns kNoNode.
+  cluster::NodeId KeepsOrderOf(const Command& command, Args args, cluster::Database database);
   // As Coordination's.
   bool ReadAlone(const Command& command, Args args, const Coordination::Terms& terms, Now now,
                  resp::ReplyWriter reply);
@@ -264,6 +268,7 @@ class Gateway {
   // Of those, in order: sent less than half an rpc timeout ago, and since then less than a whole.
   std::deque<uint64_t> unanswered_;
   std::deque<uint64_t> nudged_;
+  DelayedForwards behind_copies_;  // until the commit
   LongReplySender long_sender_;
   LongReplyReceiver long_receiver_;
   std::map<cluster::NodeId, RememberedReplies> remembered_;

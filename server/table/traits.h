@@ -10,9 +10,9 @@ namespace cartwheel::server {
 // promises more than the one before it.
 enum class Ordering : uint8_t {
   kNone,           // the command writes no key
-  kMerges,         // any owner runs it: increments, and writes with a client's context
-  kAtCoordinator,  // the key's coordinator runs it, but needs no term: changes of collections
-  kLikeKey,        // plain writes: linearizable only if the key was last written under a term
+  kMerges,         // any owner runs it: writes with a client's context
+  kAtCoordinator,  // the key's coordinator runs it, but needs no term: collections, increments
+  kLikeKey,        // the same, but under a term if the key was last written under one
   kLinearizable,   // under a term, with a majority: conditional writes, pops, atomic blocks
 };
 
@@ -62,6 +62,8 @@ enum Trait : uint32_t {
   kDropsExpiry = 1U << 19,
   // For SLOWLOG.
   kMaySleep = 1U << 20,  // DEBUG SLEEP: the time asleep counts as the command's duration
+  // Without a term any owner runs it, since it replaces its keys without reading them.
+  kOverwrites = 1U << 21,
 };
 
 }  // namespace cartwheel::server

@@ -2,6 +2,7 @@
 // virtual time. Links deliver in order and at once, unless they are cut.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <set>
@@ -76,10 +77,12 @@ class ClusterTester {
   // The key's owners first, the others behind them.
   std::vector<size_t> NodesFor(std::string_view key) {
     std::vector<size_t> nodes;
-    const cluster::Ring& ring = at(0).server().parts().member.gateway()->node().ring();
-    for (const cluster::NodeId node : ring.PreferenceList(cluster::PartitionOfKey(key))) {
+    const cluster::Node& first = at(0).server().parts().member.gateway()->node();
+    for (const cluster::NodeId node : first.ring().PreferenceList(cluster::PartitionOfKey(key))) {
       nodes.push_back(static_cast<size_t>(node) - 1);
     }
+    if (first.HasOneCoordinator() && first.ring().owners_of_all().size() == nodes.size())
+      std::ranges::sort(nodes);
     return nodes;
   }
   void HealAll() {

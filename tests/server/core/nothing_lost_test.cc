@@ -457,11 +457,17 @@ TEST_F(LargeRename, WhoseNodeLosesItsDiskLeavesBothKeysAndCanBeRepeated) {
 
 TEST_F(LargeRename, IsNotCutShortByADeletionAtAnotherNode) {
   BeginAndStep(10);
+  // Without its link to the coordinator, node 1 deletes the key itself.
+  cluster_.Freeze(nodes_[0]);
+  cluster_.Cut(nodes_[0], nodes_[1]);
   At(1).Receive("client", "DEL k\r\n");
   for (int i = 0; i < 3; ++i) {
     At(1).EndTurn();
     cluster_.Carry(nodes_[1], At(1).TakePeerOutput());
   }
+  EXPECT_EQ(At(1).Take("client"), ":1\r\n");
+  Heal(0, 1);
+  cluster_.Thaw(nodes_[0]);
   cluster_.Advance(5 * kSecond);
   EXPECT_EQ(At(0).Take("renamer"), "+OK\r\n");
   for (size_t node = 0; node < 3; ++node)
