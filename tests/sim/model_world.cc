@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
+#include <map>
 #include <optional>
 #include <sstream>
 #include <string>
@@ -57,6 +59,22 @@ const Patterns kOnSeveralKeys = {
 const Patterns kRewrites = {"APPEND S V",       "EXPIRE S 100000", "SETRANGE S 1 V",
                             "COPY S S REPLACE", "RENAME S S",      "GETEX S EX 100000"};
 
+// For a cluster with one coordinator. Scripts get the keys that they do not declare as arguments.
+const Patterns kScripts = {
+    "EVAL return(redis.call('append',ARGV[1],redis.call('incr',KEYS[1]))) 1 C S",
+    "EVAL return(redis.call('lmove',KEYS[1],ARGV[1],'left','right')) 1 L L",
+    "EVAL return{redis.call('get',ARGV[1]),redis.call('zincrby',ARGV[2],1,ARGV[3])} 0 S Z M",
+    "EVAL return(redis.call('set',KEYS[2],redis.call('scard',KEYS[1]),'get')) 2 E S",
+    "EVAL return(redis.call('del',ARGV[1],ARGV[2])) 0 S E"};
+// Writes that race for the key K, by its kind. A plain SET is missing, since any owner runs it.
+const std::map<char, Patterns> kRaces = {
+    {'S',
+     {"APPEND K V", "DEL K", "EXPIRE K 100000", "PERSIST K", "SETNX K V", "GETSET K V",
+      "SETRANGE K 1 V"}},
+    {'C', {"INCR K", "INCRBY K 10", "DEL K", "GETDEL K"}},
+    {'L', {"RPUSH K V", "LPUSH K V V", "LPOP K", "LTRIM K 1 -1", "DEL K"}},
+    {'Z', {"ZADD K 1 M", "ZINCRBY K 3 M", "ZPOPMIN K", "ZREM K M", "DEL K"}}};
+
 bool IsError(const Reply& reply, std::string_view word) {
   return reply.type == Reply::Type::kError && reply.text.starts_with(word);
 }
@@ -90,11 +108,15 @@ class World {
 
   WorldResult Run() {
     AwaitHealth();
-    constexpr std::array kEpisodes = {&World::Calm,       &World::Watch,   &World::DamageDisk,
-                                      &World::LinkByLink, &World::OldHint, &World::LoseOwners,
-                                      &World::RenameLarge};
+    std::vector episodes = {&World::Calm, &World::Watch, &World::DamageDisk, &World::Race,
+                            &World::RenameLarge};
+    if (nodes_ == 3) {
+      episodes.insert(episodes.end(), {&World::Scripts, &World::ChangeCoordinator});
+    } else {
+      episodes.insert(episodes.end(), {&World::LinkByLink, &World::OldHint, &World::LoseOwners});
+    }
     while (result_.operations < options_.operations / 2 && result_.violations.empty())
-      (this->*kEpisodes[random_.Below(kEpisodes.size())])();
+      (this->*episodes[random_.Below(episodes.size())])();
     CheckAllKeys();
     if (result_.violations.empty() && cluster_.violations().empty()) CheckOnlyOwnersHaveRecords();
     for (const Violation& violation : cluster_.violations())
@@ -132,6 +154,77 @@ class World {
     if (reply.type == Reply::Type::kNullArray) return;
     Require(reply == in_model.Call({"EXEC"}), "EXEC never runs after a watched key has changed",
             {"EXEC"});
+  }
+
+  // Three clients write one key at the same time, each at any node.
+  void Race() {
+    for (int round = 0; round < 6; ++round) {
+      const char kind = "SCLZ"[random_.Below(4)];
+      const std::string key = Key(kind);
+      std::vector<Words> commands;
+      std::deque<Caller> callers;
+      for (int i = 0; i < 3; ++i) {
+        commands.push_back(Choose(kRaces.at(kind)));
+        commands.back()[1] = key;
+        callers.emplace_back(cluster_, AnyNode()).Send(commands.back());
+      }
+      std::vector<Reply> replies;
+      for (size_t i = 0; i < commands.size(); ++i)
+        replies.push_back(Note(callers[i], commands[i], callers[i].AwaitReply()));
+      Wait(kLoneReadsEndUs);
+      for (const Words& look : LooksAt(key)) replies.push_back(Call(callers[0], look));
+      Require(RunInSomeOrder(commands, replies), "S1 writes that race take effect in some order",
+              {"of", key});
+    }
+  }
+
+  // Their replies show whether the key has an expiry, and its value.
+  static std::array<Words, 2> LooksAt(const std::string& key) {
+    return {Words{"PERSIST", key}, ReadOf(key)};
+  }
+
+  // Runs three commands on one key in the model, in an order that gives the `replies`. Behind
+  // theirs come the replies to LooksAt. Returns false if there is no such order.
+  bool RunInSomeOrder(std::vector<Words> commands, const std::vector<Reply>& replies) {
+    const std::string key = commands[0][1];
+    for (const Words& look : LooksAt(key)) commands.push_back(look);
+    Caller in_model(model_, 0);
+    in_model.Call({"DEL", "before"});
+    in_model.Call({"COPY", key, "before"});
+    std::array<size_t, 3> order = {0, 1, 2};
+    do {
+      in_model.Call({"DEL", key});
+      in_model.Call({"COPY", "before", key});
+      const auto fits = [&](size_t i) { return in_model.Call(commands[i]) == replies[i]; };
+      if (std::ranges::all_of(order, fits) && fits(3) && fits(4)) return true;
+    } while (std::ranges::next_permutation(order).found);
+    return false;
+  }
+
+  void Scripts() {
+    for (int i = 0; i < 16; ++i) Compare(AnyNode(), Choose(i % 2 == 0 ? kScripts : kOnOneKey));
+  }
+
+  // A node goes away, in most cases the coordinator. It comes back with old data and old terms.
+  void ChangeCoordinator() {
+    const Host away = random_.Percent(70) ? 0 : AnyNode();
+    const auto run_elsewhere = [&](const Patterns& patterns) {
+      Compare((away + 1 + random_.Below(2)) % nodes_, Choose(patterns));
+    };
+    run_elsewhere(kScripts);
+    const bool is_killed = random_.Percent(50);
+    Fault("node " + std::to_string(away) + " goes away");
+    if (is_killed) cluster_.Kill(away);
+    for (Host other = 0; other < nodes_ && !is_killed; ++other) Cut(away, other);
+    Wait(4 * kSecond);
+    for (int i = 0; i < 10; ++i) run_elsewhere(i % 2 == 0 ? kScripts : kOnOneKey);
+    is_killed ? cluster_.Start(away) : cluster_.network().Heal();
+    for (int i = 0; i < 12; ++i) {
+      Wait(static_cast<int64_t>(random_.Below(150'000)));
+      run_elsewhere(kScripts);
+    }
+    AwaitHealth();
+    CheckAllKeys();
   }
 
   void DamageDisk() {
@@ -444,7 +537,8 @@ class World {
 
   const WorldOptions options_;
   Random random_;
-  const size_t nodes_ = std::array<size_t, 4>{4, 5, 5, 7}[random_.Below(4)];
+  const size_t nodes_ =
+      options_.nodes == 3 ? 3 : std::array<size_t, 4>{4, 5, 5, 7}[random_.Below(4)];
   Cluster cluster_{SetupOf(random_.Next(), nodes_, random_.Percent(50) ? 24 : 64)};
   Cluster model_{SetupOf(1, 1, 1024)};
   bool is_healthy_ = false;

@@ -1,0 +1,210 @@
+// A healthy cluster in which every node owns every key answers as one Redis does.
+#include <set>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/server/cluster_tester.h"
+
+namespace cartwheel::server::one_coordinator_test {
+namespace {
+
+using testing::HasSubstr;
+using testing::StartsWith;
+
+constexpr int64_t kSecond = 1'000'000;
+constexpr std::string_view kAddJob =
+    "EVAL \"local id = redis.call('incr', KEYS[1]) redis.call('hset', 'job:' .. id, 'n', id) "
+    "return redis.call('rpush', KEYS[2], id)\" 2 last waiting";
+
+// On three nodes, node 0 coordinates.
+class Nodes : public testing::Test {
+ protected:
+  explicit Nodes(size_t count = 3, const Config& config = ServerTester::InMemory())
+      : cluster_(count, {}, config) {}
+
+  std::string Run(size_t node, std::string_view line) { return cluster_.Run(node, line); }
+  // The node gets the requests, but no other node hears of them yet.
+  void Send(size_t node, const std::vector<std::string>& lines) {
+    std::string bytes;
+    for (const std::string& line : lines) bytes += line + "\r\n";
+    cluster_.at(node).Receive("sender", bytes);
+  }
+  std::string Replies(size_t node) {
+    cluster_.Advance(100'000);
+    return cluster_.at(node).Take("sender");
+  }
+  uint64_t Count(size_t node, const std::string& field) {
+    const std::string info = cluster_.Ask(node, "client", "INFO everything").text;
+    const size_t at = info.find("\n" + field);
+    return at == std::string::npos ? 0 : std::stoull(info.substr(at + 1 + field.size()));
+  }
+
+  ClusterTester cluster_;
+};
+
+// ---- atomic blocks
+
+using OneCoordinator = Nodes;
+
+TEST_F(OneCoordinator, IsTheFirstOwnerOfEveryKey) {
+  for (const std::string key : {"a", "b", "c", "d"})
+    EXPECT_THAT(Run(2, "DYN.KEYINFO " + key), HasSubstr("1) \"node 1 (up)\""));
+}
+
+TEST_F(OneCoordinator, RunsAScriptOnKeysOfAnySlotDeclaredOrNot) {
+  for (size_t node = 0; node < 3; ++node)
+    EXPECT_EQ(Run(node, kAddJob), "(integer) " + std::to_string(node + 1));
+  EXPECT_EQ(Run(1, "EXISTS job:1 job:2 job:3"), "(integer) 3");
+  EXPECT_EQ(Count(1, "take_overs:") + Count(2, "take_overs:"), 0U);
+}
+
+TEST_F(OneCoordinator, RunsAScriptOnceThoughItComputesItsKeys) {
+  Run(1, kAddJob);
+  cluster_.Advance(100'000);
+  const uint64_t before = Count(0, "cmdstat_incr:calls=");
+  for (size_t i = 0; i < 30; ++i) Run(i % 3, kAddJob);
+  EXPECT_EQ(Count(0, "cmdstat_incr:calls="), before + 30);
+}
+
+TEST_F(OneCoordinator, RunsAScriptWithoutDeclaredKeysInAnyDatabase) {
+  Run(2, "SET a 5");
+  EXPECT_EQ(Run(1,
+                "EVAL \"local a = redis.call('get', 'a') redis.call('select', 3) "
+                "return redis.call('incrby', 'b', a)\" 0"),
+            "(integer) 5");
+  EXPECT_EQ(Run(1, "GET b"), "(nil)");
+  Run(2, "SELECT 3");
+  EXPECT_EQ(Run(2, "GET b"), "\"5\"");
+}
+
+TEST_F(OneCoordinator, ThatComesBackDoesNotRunAScriptOnWhatItHadBefore) {
+  const std::string append = "EVAL \"return redis.call('append', 'log', 'x')\" 0";
+  Run(0, append);
+  cluster_.CutOff(0);
+  EXPECT_EQ(Run(2, append), "(integer) 2");
+  EXPECT_EQ(Run(2, append), "(integer) 3");
+  cluster_.Heal(0, 2);  // the hints are at node 1
+  EXPECT_EQ(Run(0, append), "(integer) 4");
+}
+
+TEST_F(OneCoordinator, WithoutAMajorityRunsNoScriptOnUndeclaredKeys) {
+  Run(0, kAddJob);
+  cluster_.Advance(100'000);
+  cluster_.CutOff(0);
+  EXPECT_THAT(Run(0, "EVAL \"return redis.call('incr', 'n')\" 0"),
+              StartsWith("(error) NOREPLICAS"));
+  cluster_.HealAll();
+  cluster_.Advance(2 * kSecond);
+  EXPECT_EQ(Run(1, "GET n"), "(nil)");
+}
+
+TEST_F(OneCoordinator, LetsOnlyOneOfTwoTransactionsWithCrossedWatchesCommit) {
+  EXPECT_EQ(cluster_.Run(1, "sender", "WATCH a"), "OK");
+  EXPECT_EQ(cluster_.Run(2, "sender", "WATCH b"), "OK");
+  Send(1, {"MULTI", "SET b 1", "EXEC"});
+  Send(2, {"MULTI", "SET a 1", "EXEC"});
+  Replies(1);
+  EXPECT_EQ(Run(0, "EXISTS a b"), "(integer) 1");
+}
+
+TEST_F(OneCoordinator, KeepsTheOrderOfAPipelineAroundAScript) {
+  Run(1, kAddJob);
+  Send(1, {"SET a 1", "EVAL \"return redis.call('incr', 'a')\" 1 other", "GET a"});
+  EXPECT_EQ(Replies(1), "+OK\r\n:2\r\n$1\r\n2\r\n");
+}
+
+TEST_F(OneCoordinator, PopsFromManyListsWithOneRead) {
+  std::string pop = "BRPOP";
+  for (int i = 0; i < 100; ++i) pop += " q" + std::to_string(i);
+  Run(1, "RPUSH q99 a b");
+  Run(1, pop + " 0");
+  cluster_.Advance(100'000);
+  const uint64_t before = Count(0, "quorum_reads:");
+  EXPECT_EQ(Run(1, pop + " 0"), "1) \"q99\"\n2) \"a\"");
+  EXPECT_EQ(Count(0, "quorum_reads:"), before + 1);
+}
+
+TEST_F(OneCoordinator, ServesABlockedClientFromTheKeyThatWasFilledFirst) {
+  Send(2, {"BLPOP bulk urgent 0"});
+  EXPECT_EQ(Replies(2), "");
+  for (const char* line : {"MULTI", "RPUSH urgent u", "RPUSH bulk b", "EXEC"}) Run(1, line);
+  EXPECT_THAT(Replies(2), HasSubstr("urgent"));
+}
+
+TEST_F(OneCoordinator, CanBeTurnedOff) {
+  Run(1, "CONFIG SET dyn-one-coordinator no");
+  EXPECT_THAT(Run(1, kAddJob), StartsWith("(error) CROSSSLOT"));
+  EXPECT_EQ(Count(1, "one_coordinator:"), 0U);
+  EXPECT_EQ(Count(2, "one_coordinator:"), 1U);
+}
+
+TEST_F(OneCoordinator, WaitsUntilAllNodesAreOfAVersionThatHasIt) {
+  cluster_.Cut(1, 2);
+  ServerTester& node = cluster_.at(1);
+  node.server().PeerUp(ClusterTester::IdOf(2), node.now(),
+                       cluster::kCapabilities & ~cluster::kTakesAnyKeys);
+  EXPECT_THAT(Run(1, kAddJob), StartsWith("(error) CROSSSLOT"));
+}
+
+// ---- updates of one key
+
+class Updates : public Nodes, public testing::WithParamInterface<size_t> {
+ protected:
+  Updates() : Nodes(GetParam()) {}
+
+  const std::vector<size_t> nodes_ = cluster_.NodesFor("k");
+};
+
+TEST_P(Updates, AtDifferentNodesCountDifferentNumbers) {
+  for (const size_t node : nodes_) Send(node, {"INCR k"});
+  std::set<std::string> numbers;
+  for (const size_t node : nodes_) numbers.insert(Replies(node));
+  EXPECT_EQ(numbers.size(), nodes_.size());
+}
+
+TEST_P(Updates, AtDifferentNodesAllAppend) {
+  for (const size_t node : nodes_) Send(node, {"APPEND k x"});
+  Replies(0);
+  EXPECT_EQ(Run(0, "STRLEN k"), "(integer) " + std::to_string(nodes_.size()));
+}
+
+TEST_P(Updates, OfTheExpiryDoNotUndoADeletion) {
+  Run(0, "SET k session");
+  Send(nodes_[1], {"DEL k"});
+  Send(nodes_[2], {"EXPIRE k 100"});
+  Replies(0);
+  EXPECT_EQ(Run(0, "EXISTS k"), "(integer) 0");
+}
+
+TEST_P(Updates, OfAPipelineKeepTheirOrderAtEveryNode) {
+  for (const size_t node : nodes_) {
+    cluster_.Advance(6 * kSecond);  // the lease ends, so APPEND reads first and INCR does not
+    Send(node, {"SET k 1", "APPEND k 0", "INCR k", "APPEND k 0", "GET k", "SET k 5", "INCR k"});
+    EXPECT_EQ(Replies(node), "+OK\r\n:2\r\n:11\r\n:3\r\n$3\r\n110\r\n+OK\r\n:6\r\n") << node;
+  }
+}
+
+TEST_P(Updates, OfAPipelineAreForwardedTogether) {
+  const uint64_t before = Count(nodes_[1], "passed_on:");
+  Send(nodes_[1], {"INCR k", "EXPIRE k 100", "INCR k"});
+  cluster_.Stall(nodes_[0]);
+  EXPECT_EQ(Count(nodes_[1], "passed_on:"), before + 3);
+}
+
+TEST_P(Updates, NeedNoReadUnderTheLease) {
+  Run(nodes_[1], "HSET k a 1");
+  cluster_.Advance(100'000);
+  const uint64_t before = Count(nodes_[0], "quorum_reads:");
+  for (const size_t node : nodes_) EXPECT_EQ(Run(node, "HSET k a 2"), "(integer) 0");
+  EXPECT_EQ(Count(nodes_[0], "quorum_reads:"), before);
+  EXPECT_EQ(Count(nodes_[0], "updates_without_read:"), nodes_.size());
+}
+
+INSTANTIATE_TEST_SUITE_P(Clusters, Updates, testing::Values(3, 5),
+                         testing::PrintToStringParamName());
+
+}  // namespace
+}  // namespace cartwheel::server::one_coordinator_test
