@@ -171,6 +171,7 @@ void SmallCollection::CopyItems() {
   if (is_copy_) return;
   if (!packed_.empty()) UnpackItems();
   is_copy_ = true;
+  index_.reset();  // it does not know the first change
   copy_.assign(items_.begin(), items_.end());
   std::vector<Dot> dropped(change_.dropped.begin(), change_.dropped.end());
   std::ranges::sort(dropped);
@@ -296,6 +297,8 @@ uint64_t SmallCollection::CountBefore(std::string_view member, bool with_equal) 
 
 Element SmallCollection::New(std::string_view name, std::string_view value, ItemOrder order) {
   const uint64_t number = options_.next_number++;
+  name = Lasting(name);
+  value = Lasting(value);
   change_.puts.push_back({.order = order, .name = name, .value = value, .number = number});
   return {.dot = {ActorId{}, number},
           .hlc = {},
@@ -375,6 +378,7 @@ bool SmallCollection::Remove(std::string_view name) {
 }
 
 void SmallCollection::AddInteger(std::string_view name, int64_t delta) {
+  name = Lasting(name);
   const auto item = Find(name);
   const auto base = item ? IntegerIn(item->value) : 0;
   const int64_t sum = base.value_or(0) + delta;
@@ -382,6 +386,7 @@ void SmallCollection::AddInteger(std::string_view name, int64_t delta) {
 }
 
 void SmallCollection::AddScore(std::string_view name, double delta) {
+  name = Lasting(name);
   const auto item = Find(name);
   Count({.name = name, .score = delta}, {.name = name, .score = (item ? item->score : 0) + delta});
 }

@@ -29,6 +29,8 @@ class SmallCollection final : public ChangingCollection {
     // Increments are kept apart from values, since other nodes may count too.
     bool counts = false;
     uint64_t next_number = 1;  // of a new element
+    bool lasts =
+        false;  // it serves several commands, so it keeps a copy of the bytes that it is given
   };
   // `container` outlives it; nullptr: the key does not exist.
   SmallCollection(const Container* container, Type type, const Options& options);
@@ -94,6 +96,9 @@ class SmallCollection final : public ChangingCollection {
   void MergeSiblings();
   void AddCounts();
 
+  std::string_view Lasting(std::string_view bytes) {
+    return options_.lasts ? Keep(std::string(bytes)) : bytes;
+  }
   Element New(std::string_view name, std::string_view value, ItemOrder order);
   void Append(const Element& element);
   void ReplaceAt(size_t place, const Element& element);

@@ -261,6 +261,7 @@ void Executor::AddCollection(const Pass& pass, const cluster::KeyRef& ref,
   if (may_have_pages) {
     if (auto* const paged = view->Paged(ref, pass.options.now.unix_ms))
       return collections_.push_back(paged);
+    if (auto* const grown = view->Grown(ref)) return collections_.push_back(grown);
   }
   if (value && stored != nullptr && stored->packed() != nullptr) {
     return collections_.push_back(&small_.emplace_back(
@@ -378,8 +379,12 @@ void Executor::TakeCollectionChanges() {
   for (size_t i = 0; i < collections_.size(); ++i) {
     cluster::ChangingCollection& collection = *collections_[i];
     if (!collection.has_changes() || changes_[i].kind() != cluster::Change::Kind::kNone) continue;
-    // A large collection in an atomic block belongs to the KeyView, and keeps its edits itself.
-    const bool is_of_block = paged_.empty() && collection.stored_bytes();
+    // A collection that belongs to the KeyView of an atomic block keeps its edits itself.
+    const auto is_it = [&collection](const cluster::SmallCollection& each) {
+      return &each == &collection;
+    };
+    const bool is_of_block = paged_.empty() && small_.size() < collections_.size() &&
+                             std::ranges::none_of(small_, is_it);
     if (collection.size() == 0) {
       // As in Redis, removing the last item deletes the key.
       if (values_[i]) changes_[i] = cluster::Change::Delete();

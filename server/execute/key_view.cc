@@ -17,6 +17,14 @@ int64_t IntegerOrZero(std::string_view text) {
   return number;
 }
 
+void AddElements(cluster::ElementsChange change, std::vector<Change>& changes) {
+  const auto before = std::ranges::find(changes, Change::Kind::kElements, &Change::kind);
+  if (before == changes.end()) return changes.push_back(Change::Elements(std::move(change)));
+  cluster::ElementsChange both = before->TakeElements();
+  both.Follow(std::move(change));
+  *before = Change::Elements(std::move(both));
+}
+
 }  // namespace
 
 cluster::Replica::Shown KeyView::Load(const cluster::KeyRef& ref, int64_t now_ms,
@@ -32,6 +40,22 @@ cluster::Replica::Shown KeyView::Load(const cluster::KeyRef& ref, int64_t now_ms
   if (entry.paged != nullptr && !entry.paged->Resume(replica_.pages().Find(ref)))
     return std::unexpected(cluster::ContainerFault::kChanged);
   return entry.value;
+}
+
+cluster::SmallCollection* KeyView::Grown(const cluster::KeyRef& ref) {
+  constexpr size_t kManyItems = 128;
+  const auto found = entries_.find(ref);
+  if (found == entries_.end() || found->second.collection == nullptr) return nullptr;
+  const Entry& entry = found->second;
+  Changing& collection = *entry.collection;
+  if (collection.grown == nullptr && collection.container.elements.size() > kManyItems &&
+      std::ranges::count(entry.changes, Change::Kind::kElements, &Change::kind) > 0) {
+    collection.grown = std::make_unique<cluster::SmallCollection>(
+        &collection.container, entry.value->type,
+        cluster::SmallCollection::Options{
+            .counts = !replica_.is_alone(), .next_number = collection.next_number, .lasts = true});
+  }
+  return collection.grown.get();
 }
 
 bool KeyView::IsHeldByOther(const cluster::KeyRef& ref) const {
@@ -160,14 +184,7 @@ void KeyView::ChangeElements(Entry& entry, cluster::ElementsChange change, int64
   for (const auto& put : change.puts) {
     collection.next_number = std::max(collection.next_number, put.number + 1);
   }
-  const auto before = std::ranges::find(entry.changes, Change::Kind::kElements, &Change::kind);
-  if (before == entry.changes.end()) {
-    entry.changes.push_back(Change::Elements(std::move(change)));
-  } else {
-    cluster::ElementsChange both = before->TakeElements();
-    both.Follow(std::move(change));
-    *before = Change::Elements(std::move(both));
-  }
+  AddElements(std::move(change), entry.changes);
 }
 
 // What is counted stays apart from the value, so that increments elsewhere are not lost; but for a
@@ -197,6 +214,10 @@ std::vector<KeyView::Changed> KeyView::changes() const {
   changed.reserve(changed_);
   for (const auto* const each : in_order_) {
     const auto& [key, entry] = *each;
+    if (entry.collection != nullptr) {
+      if (const auto grown = std::move(entry.collection->grown))
+        AddElements(grown->TakeChange(), entry.changes);
+    }
     const bool has_paged = entry.paged != nullptr && entry.paged->has_changes();
     if (entry.changes.empty() && !has_paged) continue;
     if (has_paged && entry.with_paged.empty()) {

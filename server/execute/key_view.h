@@ -16,6 +16,7 @@
 #include "cluster/record/container.h"
 #include "cluster/record/owned_container.h"
 #include "cluster/record/siblings.h"
+#include "cluster/record/small_collection.h"
 #include "cluster/record/value.h"
 #include "cluster/replica/paged_collection.h"
 #include "cluster/replica/replica.h"
@@ -53,6 +54,10 @@ class KeyView {
   cluster::PagedCollection* Paged(const cluster::KeyRef& ref, int64_t now_ms) {
     return EntryOf(ref, now_ms).paged.get();
   }
+  // Returns the key's collection if the block has changed it and it has many items, or nullptr.
+  // Like a large collection it keeps further changes of its items itself, so that a command does
+  // not cost as much as all items.
+  cluster::SmallCollection* Grown(const cluster::KeyRef& ref);
   // Whether the key is held, and not by this block.
   bool IsHeldByOther(const cluster::KeyRef& ref) const;
   // Of the next element that the block gives the key.
@@ -65,7 +70,7 @@ class KeyView {
 
   bool has_changes() const;
   // In the order in which the block came to the keys, which is the order in which blocked clients
-  // are served. Valid until the next call of anything else.
+  // are served. Only Clear may follow.
   std::vector<Changed> changes() const;
   void Clear();
 
@@ -75,11 +80,13 @@ class KeyView {
     cluster::OwnedContainer base;  // the bytes of what was there
     cluster::Container container;
     uint64_t next_number = 1;
+    std::unique_ptr<cluster::SmallCollection>
+        grown;  // of `container`, which no longer changes then
   };
   struct Entry {
     std::optional<cluster::Value> value;  // its bytes are those below
     std::string bytes;
-    std::vector<cluster::Change> changes;
+    mutable std::vector<cluster::Change> changes;  // changes() adds those of a grown collection
     std::optional<cluster::Seen> seen;
     std::unique_ptr<Changing> collection;             // while it is a small one
     std::unique_ptr<cluster::PagedCollection> paged;  // while it is the large one that is stored

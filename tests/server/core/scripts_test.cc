@@ -223,6 +223,54 @@ std::string RunScript(ClusterTester& cluster, size_t node, const std::string& sc
   return cluster.Run(node, "EVAL \"" + script + "\" " + rest);
 }
 
+TEST(Blocks, AGrownCollectionShowsAChangeThatFollowsManyReads) {
+  ServerTester redis;
+  const std::string script =
+      "for i = 1, 129 do redis.call('sadd', 's', i) end "
+      "for i = 1, 9 do redis.call('sismember', 's', i) end "
+      "return redis.call('sadd', 's', 'm') + redis.call('sadd', 's', 'm')";
+  EXPECT_EQ(redis.SendArgs("client", {"EVAL", script, "0"}).integer, 1);
+  EXPECT_EQ(redis.Run("client", "SCARD s"), "(integer) 130");
+}
+
+// From some 128 items on, a block keeps a collection open between its commands.
+TEST(BlocksProperty, ManyChangesOfACollectionDoWhatTheyDoOneByOne) {
+  const std::vector<std::vector<std::string>> kinds = {
+      {"HGETALL k", "HSET k f# #", "HSET k f# x#", "HINCRBY k n# 2", "HINCRBY k f# 1",
+       "HDEL k f# n#", "HGET k f#"},
+      {"ZRANGE k 0 -1 WITHSCORES", "ZADD k # m#", "ZADD k # m#", "ZINCRBY k 3 m#", "ZREM k m#",
+       "ZRANK k m#", "ZREMRANGEBYSCORE k # 2"},
+      {"LRANGE k 0 -1", "RPUSH k # #", "LPUSH k #", "LSET k # x", "LREM k 1 #",
+       "LMOVE k k LEFT RIGHT", "LINSERT k BEFORE # y"},
+      {"SORT k", "SADD k # #", "SADD k #", "SREM k #", "SMOVE k k #", "SCARD k"}};
+  Random random(1);
+  const auto fill_in = [&](const std::string& pattern) {
+    std::string line;
+    for (const char c : pattern)
+      line += c == '#' ? std::to_string(random.Below(400)) : std::string(1, c);
+    return line;
+  };
+  const auto sorted_if_hash = [](resp::Reply reply, const std::string& read) {
+    if (read.starts_with("HGETALL")) std::ranges::sort(reply.elements, {}, &resp::Reply::text);
+    return reply;
+  };
+  for (const auto& patterns : kinds) {
+    ServerTester model;
+    ClusterTester cluster(3);
+    resp::Reply expected{.type = resp::Reply::Type::kArray};
+    cluster.Run(1, "MULTI");
+    for (int i = 0; i < 900; ++i) {
+      const std::string line = fill_in(patterns[1 + random.Below(patterns.size() - 1)]);
+      expected.elements.push_back(model.Send("client", line));
+      cluster.Run(1, line);
+    }
+    EXPECT_TRUE(cluster.Ask(1, "client", "EXEC") == expected) << patterns[0];
+    EXPECT_TRUE(sorted_if_hash(cluster.Ask(2, "client", patterns[0]), patterns[0]) ==
+                sorted_if_hash(model.Send("client", patterns[0]), patterns[0]))
+        << patterns[0];
+  }
+}
+
 TEST(BlocksInCluster, AScriptRunsAtAnyNodeOnWhatAllKnow) {
   ClusterTester cluster(5);
   cluster.Run(0, "SET lock mine");
