@@ -118,12 +118,13 @@ bool Coordination::CountsLocally(const Call& call) {
   return store_.IsComplete(partition) && HasReceived(SeenBy(call, 0), partition);
 }
 
-// With the lease this replica has all that a read quorum would bring.
+// With the lease this replica has all that a read quorum would bring. But a record that seems to be
+// missing may stand under a damaged store key, which only the other owners' answers show.
 bool Coordination::MaySkipRead(const Call& call, cluster::Time now) {
   if (!IsPlainWrite(call.ordering) || call.request.keys.size() != 1) return false;
   const cluster::Partition partition = cluster::PartitionOfKey(call.request.keys[0].key);
   return node_.lone_reads().Allows(partition, call.terms.levels, now.monotonic_us) &&
-         HasReceived(SeenBy(call, 0), partition);
+         HasReceived(SeenBy(call, 0), partition) && store_.RecordBytes(call.request.keys[0]) > 0;
 }
 
 void Coordination::Start(Call& call, cluster::Time now) {
@@ -469,7 +470,9 @@ bool Coordination::NeedsNoRead(const Call& call, size_t key, cluster::Time now) 
       !HasReceived(SeenBy(call, key), partition))
     return false;
   const auto own = store_.LoadContainer(ref, loaded_);
-  return own && !(*own)->paging && !(*own)->IsDecided();
+  // A pop changes no key that seems to be missing. For other commands see MaySkipRead.
+  const bool is_trusted = call.command->HasFlag(kBlocking) || loaded_.record.bytes > 0;
+  return own && is_trusted && !(*own)->paging && !(*own)->IsDecided();
 }
 
 // A quorum of one begins with this replica, and asks on only if the session has seen more.
@@ -929,6 +932,11 @@ bool Coordination::MayUse(CallId id, const cluster::KeyRef& ref, cluster::Time n
   if (!node_.lone_reads().AllowsSoon(partition, call.terms.levels, now.monotonic_us) ||
       store_.page_work().IsHeld(ref) || !store_.LoadContainer(ref, loaded_))
     return false;
+  // A record under a damaged store key seems to be missing, until building the partition's Merkle
+  // tree has met it. Only the first run asks, or a script that makes new keys might never end.
+  const bool may_be_misplaced =
+      loaded_.record.bytes == 0 && store_.reader().TreeOf(partition) == nullptr;
+  if (may_be_misplaced && call.rounds == 0) return false;
   if (!needs_term) return true;
   const cluster::Term term = node_.deciders().CaughtUpTerm(partition, now);
   return term != kNoTerm && node_.deciders().ReachesMajority(partition, false) &&

@@ -465,6 +465,7 @@ TEST(InCluster, ANodeThatRebuildsReadsWhatItHasJustWritten) {
 // not since.
 TEST(InCluster, AReadIsNotMixedWithAWriteThatBeganSince) {
   ClusterTester cluster(3);
+  cluster.Run(0, "CONFIG SET dyn-one-coordinator no");  // so the nodes are in the order of a read
   cluster.Run(0, "SET k old");
   const std::vector<size_t> nodes = cluster.NodesFor("k");
   for (const size_t node : {nodes[1], nodes[2]}) {

@@ -121,6 +121,25 @@ TEST_F(DamagedDisk, APageUnderAWrongHashDoesNotTakeTheRightOneWithIt) {
   EXPECT_FALSE(engine.Get(Keyspace::kData, store_key));
 }
 
+class UpdateOnDamagedDisk : public DamagedDisk, public testing::WithParamInterface<const char*> {};
+
+TEST_P(UpdateOnDamagedDisk, DoesNotTakeARecordUnderAWrongKeyForNone) {
+  Run(0, "SET k a");
+  Run(0, "EVAL \"return redis.call('get', 'k')\" 0");  // for the term and the lease
+  cluster_.Advance(kSecond / 10);
+  Damage(0, true);
+  // A decision is refused while the coordinator mends its replica.
+  if (Run(0, GetParam()).starts_with("(error) NOREPLICAS")) {
+    cluster_.Advance(5 * kSecond);
+    Run(0, GetParam());
+  }
+  ExpectEverywhere("GET k", "\"ab\"");
+}
+
+INSTANTIATE_TEST_SUITE_P(Commands, UpdateOnDamagedDisk,
+                         testing::Values("APPEND k b",
+                                         "EVAL \"redis.call('append', 'k', 'b')\" 0"));
+
 TEST_F(DamagedDisk, ARecordUnderAWrongKeyIsNotTakenForADeletion) {
   Run(0, "RPUSH k a b c");
   Damage(1, true);
@@ -458,16 +477,11 @@ TEST_F(LargeRename, WhoseNodeLosesItsDiskLeavesBothKeysAndCanBeRepeated) {
 TEST_F(LargeRename, IsNotCutShortByADeletionAtAnotherNode) {
   BeginAndStep(10);
   // Without its link to the coordinator, node 1 deletes the key itself.
-  cluster_.Freeze(nodes_[0]);
+  cluster_.Stall(nodes_[0]);
   cluster_.Cut(nodes_[0], nodes_[1]);
-  At(1).Receive("client", "DEL k\r\n");
-  for (int i = 0; i < 3; ++i) {
-    At(1).EndTurn();
-    cluster_.Carry(nodes_[1], At(1).TakePeerOutput());
-  }
-  EXPECT_EQ(At(1).Take("client"), ":1\r\n");
+  EXPECT_EQ(Run(1, "DEL k"), "(integer) 1");
   Heal(0, 1);
-  cluster_.Thaw(nodes_[0]);
+  cluster_.Resume(nodes_[0]);
   cluster_.Advance(5 * kSecond);
   EXPECT_EQ(At(0).Take("renamer"), "+OK\r\n");
   for (size_t node = 0; node < 3; ++node)

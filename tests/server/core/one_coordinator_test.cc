@@ -62,6 +62,7 @@ TEST_F(OneCoordinator, RunsAScriptOnKeysOfAnySlotDeclaredOrNot) {
 }
 
 TEST_F(OneCoordinator, RunsAScriptOnceThoughItComputesItsKeys) {
+  Run(0, "CLUSTER VERIFY");  // the coordinator has checked all its records
   Run(1, kAddJob);
   cluster_.Advance(100'000);
   const uint64_t before = Count(0, "cmdstat_incr:calls=");
