@@ -179,7 +179,7 @@ fuzz-seeds: clang-packages ## every fuzzer once over its seeds
 compat: server ## real Redis clients, then random requests compared with redis-server
 	@redis-compat/setup
 	@redis-compat/run
-	@redis-compat/run-cluster --death
+	@redis-compat/run-cluster --death --coordinator-death
 	@redis-compat/run-cluster --option ring-hash md5
 	@redis-compat/compare --commands 5000
 	@redis-compat/compare --commands 150 --canary | grep 'SETRANGE canary' > /dev/null

@@ -7,10 +7,9 @@ import { RateLimiterRedis, RateLimiterRes } from 'rate-limiter-flexible';
 import { createCluster } from 'redis';
 import Redlock from 'redlock';
 import { nodes } from '../lib/cluster_steps.mjs';
-import { done, equal, rejects, sleep, step } from '../lib/steps.mjs';
+import { done, equal, rejects, sleep, step, upTo } from '../lib/steps.mjs';
 
 const users = Array.from({ length: 20 }, (_, i) => `user ${i}`);
-const upTo = (count) => Array.from({ length: count }, (_, i) => i + 1);
 
 // How many of 30 requests at once pass a limit of 5, if the limiters take turns.
 async function countPassed(limiters, user) {

@@ -17,9 +17,10 @@ use Illuminate\Redis\RedisManager;
 
 function steps(string $driver): void
 {
-    $redis = new RedisManager(null, $driver, [
-        'default' => ['host' => HOST, 'port' => PORT, 'database' => 6, 'timeout' => 5],
-    ]);
+    $managers = array_map(fn (array $node) => new RedisManager(null, $driver, [
+        'default' => $node + ['database' => 6, 'timeout' => 5],
+    ]), three_nodes());
+    $redis = $managers[0];
     $cache = new Repository(new RedisStore($redis, 'laravel'));
 
     step("cache/$driver-put-get", function () use ($cache) {
@@ -97,14 +98,13 @@ function steps(string $driver): void
         equal($logIn(), 'tried');
     });
 
-    step("limit/$driver-at-once", function () use ($redis) {
-        // Its script names several keys, so a cluster needs the hash tag.
-        $funnel = fn () => $redis->connection()->funnel('{printers}')->limit(2)->block(0);
-        $print = fn (callable $meanwhile) => $funnel()->then($meanwhile);
-        equal($print(fn () => $print(fn () => 'two at once')), 'two at once');
+    step("limit/$driver-at-once", function () use ($managers) {
+        $print = fn (int $node, callable $meanwhile) =>
+            $managers[$node]->connection()->funnel('printers')->limit(2)->block(0)->then($meanwhile);
+        equal($print(0, fn () => $print(1, fn () => 'two at once')), 'two at once');
         throws(LimiterTimeoutException::class, '',
-            fn () => $print(fn () => $print(fn () => $print(fn () => 'three at once'))));
-        equal($print(fn () => 'free again'), 'free again');
+            fn () => $print(0, fn () => $print(1, fn () => $print(2, fn () => 'three at once'))));
+        equal($print(2, fn () => $print(0, fn () => 'both free again')), 'both free again');
     });
 
     step("cache/$driver-flush", function () use ($cache) {

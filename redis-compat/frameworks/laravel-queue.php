@@ -11,38 +11,79 @@ use Illuminate\Container\Container;
 use Illuminate\Queue\RedisQueue;
 use Illuminate\Redis\RedisManager;
 
+function connect(string $driver, array $node): RedisManager
+{
+    return new RedisManager(null, $driver, ['default' => $node + ['database' => 12, 'timeout' => 5]]);
+}
+
+function queue_at(string $driver, array $node, ...$options): RedisQueue
+{
+    $queue = new RedisQueue(connect($driver, $node), ...$options);
+    $queue->setContainer(new Container());
+    return $queue;
+}
+
+/** A worker process: waits for the word to start, then prints the data of each job until the queue is empty. */
+function work(string $driver, array $node): void
+{
+    $queue = queue_at($driver, $node);
+    $queue->size();
+    echo "ready\n";
+    fgets(STDIN);
+    while ($job = $queue->pop()) {
+        echo $job->payload()['data'], "\n";
+        $job->delete();
+    }
+}
+
+/** Runs a worker process at each node, all at once. Returns for each worker the numbers of its jobs. */
+function run_workers(string $driver): array
+{
+    $workers = $pipes = [];
+    foreach (array_keys(three_nodes()) as $i) {
+        $command = [PHP_BINARY, __FILE__, 'work', $driver, (string) $i];
+        $workers[$i] = proc_open($command, [['pipe', 'r'], ['pipe', 'w']], $pipes[$i]);
+        equal(fgets($pipes[$i][1]), "ready\n");
+    }
+    foreach ($pipes as [$input]) {
+        fclose($input);
+    }
+    return array_map(function ($worker, array $pipe) {
+        $lines = preg_split('/\n/', stream_get_contents($pipe[1]), -1, PREG_SPLIT_NO_EMPTY);
+        equal(proc_close($worker), 0);
+        return array_map('intval', $lines);
+    }, $workers, $pipes);
+}
+
 function steps(string $driver): void
 {
-    $redis = new RedisManager(null, $driver, [
-        'default' => ['host' => HOST, 'port' => PORT, 'database' => 12, 'timeout' => 5],
-    ]);
-    $redis->connection()->flushdb();
-    // Laravel wants the hash tag for clusters. Jobs that are not deleted within a second are given out again.
-    $queue = new RedisQueue($redis, '{jobs}', null, 1, 2);
-    $queue->setContainer(new Container());
+    connect($driver, three_nodes()[0])->connection()->flushdb();
+    // Jobs that are not deleted within a second are given out again.
+    [$queue, $second, $third] = $queues = array_map(
+        fn (array $node) => queue_at($driver, $node, retryAfter: 1, blockFor: 2), three_nodes());
 
-    step("queue/$driver-push-pop", function () use ($queue) {
+    step("queue/$driver-push-pop", function () use ($queue, $second, $third) {
         $id = $queue->push('Send', ['to' => 'Ada', 'text' => "caf\u{e9}"]);
-        equal($queue->size(), 1);
-        $job = $queue->pop();
+        equal($third->size(), 1);
+        $job = $second->pop();
         equal([$job->getJobId(), $job->getName(), $job->attempts()], [$id, 'Send', 1]);
         equal($job->payload()['data'], ['to' => 'Ada', 'text' => "caf\u{e9}"]);
-        equal($queue->size(), 1);
+        equal($third->size(), 1);
         $job->delete();
-        equal($queue->size(), 0);
+        equal($third->size(), 0);
     });
 
-    step("queue/$driver-order", function () use ($queue) {
+    step("queue/$driver-order", function () use ($queue, $second, $third) {
         $queue->bulk(['A', 'B', 'C'], 'many');
         equal($queue->size(), 3);
-        equal([$queue->pop()->getName(), $queue->pop()->getName(), $queue->pop()->getName()], ['A', 'B', 'C']);
-        equal($queue->clear('{jobs}'), 3);
+        equal([$second->pop()->getName(), $third->pop()->getName(), $queue->pop()->getName()], ['A', 'B', 'C']);
+        equal($queue->clear('default'), 3);
     });
 
-    step("queue/$driver-release", function () use ($queue) {
+    step("queue/$driver-release", function () use ($queue, $second, $third) {
         $queue->push('Send', 1);
-        $queue->pop()->release();
-        $job = $queue->pop();
+        $second->pop()->release();
+        $job = $third->pop();
         equal([$job->payload()['data'], $job->attempts()], [1, 2]);
         $job->release(1);
         eventually(function () use ($queue, &$job) {
@@ -52,25 +93,41 @@ function steps(string $driver): void
         $job->delete();
     });
 
-    step("queue/$driver-later", function () use ($queue) {
-        $queue->later(1, 'Send', 'later');
+    step("queue/$driver-later", function () use ($queue, $second, $third) {
+        $queue->later(2, 'Send', 'later');
         $queue->later(1000, 'Send', 'much later');
         $queue->push('Send', 'now');
-        equal([$queue->size(), $queue->pop()->payload()['data']], [3, 'now']);
-        $queue->clear('{jobs}');
+        $job = $second->pop();
+        equal([$queue->size(), $job->payload()['data']], [3, 'now']);
+        $job->delete();
+        eventually(function () use ($third, &$job) {
+            return ($job = $third->pop()) !== null;
+        });
+        equal($job->payload()['data'], 'later');
+        $job->delete();
+        equal($queue->clear('default'), 1);
         equal($queue->size(), 0);
     });
 
-    step("queue/$driver-lost-worker", function () use ($queue) {
+    step("queue/$driver-lost-worker", function () use ($queue, $second, $third) {
         $queue->push('Send', 'again');
-        $queue->pop();
+        $second->pop();
         $job = null;
-        eventually(function () use ($queue, &$job) {
-            return ($job = $queue->pop()) !== null;
+        eventually(function () use ($third, &$job) {
+            return ($job = $third->pop()) !== null;
         });
         equal($job->attempts(), 2);
         $job->delete();
         equal($queue->size(), 0);
+    });
+
+    step("queue/$driver-each-once", function () use ($driver, $queues) {
+        foreach (range(1, 300) as $number) {
+            $queues[$number % 3]->push('Count', $number);
+        }
+        $ran = array_merge(...run_workers($driver));
+        sort($ran);
+        equal([$ran, $queues[0]->size()], [range(1, 300), 0]);
     });
 
     step("queue/$driver-wait", function () use ($queue) {
@@ -80,6 +137,10 @@ function steps(string $driver): void
     });
 }
 
+if (($argv[1] ?? '') === 'work') {
+    work($argv[2], three_nodes()[$argv[3]]);
+    exit;
+}
 steps('phpredis');
 steps('predis');
 done();

@@ -2,13 +2,15 @@
 
 import { Redis } from 'ioredis';
 import Redlock from 'redlock';
-import { done, equal, eventually, host, port, rejects, sleep, step } from '../lib/steps.mjs';
+import {
+  done, equal, eventually, rejects, sleep, step, threeNodes, upTo,
+} from '../lib/steps.mjs';
 
-const redis = new Redis({ host, port });
+const clients = threeNodes.map((node) => new Redis(node));
+const [redis] = clients;
 // Two holders, as in two processes: one gives up at once, the other waits for its turn.
-const hasty = new Redlock([redis], { retryCount: 0 });
-const patient = new Redlock([new Redis({ host, port })],
-  { retryCount: 400, retryDelay: 5, retryJitter: 2 });
+const hasty = new Redlock([clients[1]], { retryCount: 0 });
+const patient = new Redlock([clients[2]], { retryCount: 400, retryDelay: 5, retryJitter: 2 });
 
 const refuses = (promise) => rejects(promise, Redlock.LockError, 'Exceeded 0 attempts');
 
@@ -55,24 +57,42 @@ await step('lock/expire', async () => {
 });
 
 await step('lock/several', async () => {
-  const lock = await patient.lock(['{house}:door', '{house}:gate'], 10_000);
-  await refuses(hasty.lock('{house}:gate', 10_000));
-  await refuses(hasty.lock(['{house}:window', '{house}:door'], 10_000));
-  equal(await redis.exists('{house}:window'), 0);
+  const lock = await patient.lock(['door', 'gate'], 10_000);
+  await refuses(hasty.lock('gate', 10_000));
+  await refuses(hasty.lock(['window', 'door'], 10_000));
+  equal(await redis.exists('window'), 0);
+  await lock.extend(20_000);
+  for (const key of ['door', 'gate']) equal((await redis.pttl(key)) > 10_000, true);
   await lock.unlock();
-  equal(await redis.exists('{house}:door', '{house}:gate'), 0);
+  equal(await redis.exists('door', 'gate'), 0);
 });
 
 // Without the lock most of these would read a number that another one is about to replace.
 await step('lock/count', async () => {
   await Promise.all(Array.from({ length: 20 }, async () => {
     const lock = await patient.lock('counter lock', 10_000);
-    const count = Number(await redis.get('counter'));
+    const count = Number(await redis.get('locked counter'));
     await sleep(1);
-    await redis.set('counter', count + 1);
+    await redis.set('locked counter', count + 1);
     await lock.unlock();
   }));
-  equal(await redis.get('counter'), '20');
+  equal(await redis.get('locked counter'), '20');
+});
+
+// Each transfer locks two of three accounts, so any two transfers compete for an account.
+await step('lock/transfer', async () => {
+  const accounts = ['account:ada', 'account:bob', 'account:eve'];
+  await Promise.all(upTo(18).map(async (amount) => {
+    const client = clients[amount % 3];
+    const pair = [accounts[amount % 3], accounts[(amount + 1) % 3]];
+    const holder = new Redlock([client], { retryCount: 400, retryDelay: 20, retryJitter: 15 });
+    const lock = await holder.lock(pair.map((account) => `${account} lock`), 10_000);
+    const [from, to] = (await client.mget(pair)).map(Number);
+    await sleep(1);
+    await client.mset(pair[0], from - amount, pair[1], to + amount);
+    await lock.unlock();
+  }));
+  equal(await redis.mget(accounts), ['-6', '12', '-6']);
 });
 
 done();

@@ -10,9 +10,19 @@ export const authPort = Number(process.env.COMPAT_AUTH_PORT);
 export const password = process.env.COMPAT_PASSWORD;
 export const allBytes = Buffer.from(Array.from({ length: 256 }, (_, i) => i));
 
+// Three addresses for plain clients: the first three nodes of a cluster, or three times the only one.
+export const threeNodes = [0, 1, 2].map((i) => {
+  const addresses = (process.env.COMPAT_NODES ?? `${host}:${port}`).split(' ');
+  const [nodeHost, nodePort] = addresses[i % addresses.length].split(':');
+  return { host: nodeHost, port: Number(nodePort) };
+});
+
 const stepTimeoutMs = 10_000;
 
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+
+export const upTo = (count) => Array.from({ length: count }, (_, i) => i + 1);
+export const sorted = (numbers) => [...numbers].sort((a, b) => a - b);
 
 // Runs one step; an exception or 10 s without an end is its failure.
 export async function step(name, body) {

@@ -20,6 +20,16 @@ define('AUTH_PORT', (int) getenv('COMPAT_AUTH_PORT'));
 define('PASSWORD', getenv('COMPAT_PASSWORD'));
 define('ALL_BYTES', implode('', array_map('chr', range(0, 255))));
 
+/** Three addresses for plain clients: the first three nodes of a cluster, or three times the only one. */
+function three_nodes(): array
+{
+    $addresses = explode(' ', getenv('COMPAT_NODES') ?: HOST . ':' . PORT);
+    return array_map(function (int $i) use ($addresses) {
+        [$host, $port] = explode(':', $addresses[$i % count($addresses)]);
+        return ['host' => $host, 'port' => (int) $port];
+    }, [0, 1, 2]);
+}
+
 function report(string $verdict, string $name, string $why = ''): void
 {
     fwrite(STDOUT, "$verdict " . CLIENT . " $name" . ($why === '' ? '' : ": $why") . "\n");
