@@ -129,7 +129,9 @@ bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& comm
 // all at one coordinator, which keeps their order.
 bool ClusterCalls::MayFollowAtCoordinator(const Session& session, const Command& command,
                                           Args args) {
-  if (command.parse == nullptr || session.transaction.is_open) return false;
+  if (command.parse == nullptr || command.HasTrait(kAfterEarlierCalls) ||
+      session.transaction.is_open)
+    return false;
   const cluster::NodeId node = gateway_.KeepsOrderOf(command, args, session.database);
   if (node == cluster::kNoNode) return false;
   KeyIndexesOf(command, args, key_indexes_);

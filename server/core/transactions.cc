@@ -121,6 +121,9 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
     clients_.FeedMonitors(session, *queue[i].command, transaction.commands[i], now);
   }
   cluster_->RunBlock(session, kTransactionBlock, args, counted_as, now);
+  // A script may use keys that it has not declared, so no later command may overtake it.
+  const auto is_script = [](const QueuedCommand& queued) { return IsBlock(*queued.command); };
+  if (std::ranges::any_of(queue, is_script)) cluster_->AwaitAll(session);
   return true;
 }
 

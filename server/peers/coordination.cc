@@ -175,9 +175,7 @@ bool Coordination::LastWasUpdate() const {
   const auto found = calls_.find(next_id_ - 1);
   if (found == calls_.end()) return false;
   const Call& call = *found->second;
-  if (call.has_run) return false;
-  return call.decision != nullptr ||
-         (call.access == Access::kUpdate && !in_order_.contains(call.id));
+  return !call.has_run && (call.decision != nullptr || call.access != Access::kRead);
 }
 
 void Coordination::Forget(const cluster::SessionContext& session) {
@@ -462,7 +460,7 @@ bool Coordination::HasReceived(const cluster::Seen* seen, cluster::Partition par
 // collections and decided strings need the answers of the other owners all the same.
 bool Coordination::NeedsNoRead(const Call& call, size_t key, cluster::Time now) {
   const cluster::Term term = key == 0 ? kNoTerm : TermOf(call, key);
-  if (term == kNoTerm) return false;
+  if (term == kNoTerm || call.terms.levels.r == 1) return false;
   const cluster::KeyRef& ref = call.request.keys[key];
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
   if (!node_.lone_reads().AllowsSoon(partition, call.terms.levels, now.monotonic_us) ||
@@ -471,7 +469,8 @@ bool Coordination::NeedsNoRead(const Call& call, size_t key, cluster::Time now) 
     return false;
   const auto own = store_.LoadContainer(ref, loaded_);
   // A pop changes no key that seems to be missing. For other commands see MaySkipRead.
-  const bool is_trusted = call.command->HasFlag(kBlocking) || loaded_.record.bytes > 0;
+  const bool only_pops = call.command->HasFlag(kBlocking) && call.command->keys.flags_of_rest == 0;
+  const bool is_trusted = only_pops || loaded_.record.bytes > 0;
   return own && is_trusted && !(*own)->paging && !(*own)->IsDecided();
 }
 
@@ -714,7 +713,10 @@ void Coordination::AskForTerms(Call& call, cluster::Time now) {
   decision.agreed.clear();
   const cluster::Partition first = cluster::PartitionOfKey(call.request.keys[0].key);
   decision.terms.emplace(first, kNoTerm);
-  if (call.request.keys.size() > 1 && node_.HasOneCoordinator()) {
+  // A gateway may count on one coordinator though this node does not.
+  const bool may_be_of_one = !node_.ring().owners_of_all().empty() &&
+                             (IsBlock(*call.command) || call.command->HasFlag(kBlocking));
+  if (call.request.keys.size() > 1 && (may_be_of_one || node_.HasOneCoordinator())) {
     for (const cluster::KeyRef& ref : call.request.keys) {
       const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
       if (store_.Owns(partition)) decision.terms.emplace(partition, kNoTerm);
@@ -929,6 +931,8 @@ bool Coordination::MayUse(CallId id, const cluster::KeyRef& ref, cluster::Time n
   const bool is_of_first =
       !call.request.keys.empty() && cluster::PartitionOfKey(call.request.keys[0].key) == partition;
   if (needs_term && !is_of_first) node_.PrepareAllPartitions(now);
+  // A decision has to read one key from a majority. With R=1 no lease stands for the other reads.
+  if (needs_term && (call.request.keys.empty() || call.terms.levels.r == 1)) return false;
   if (!node_.lone_reads().AllowsSoon(partition, call.terms.levels, now.monotonic_us) ||
       store_.page_work().IsHeld(ref) || !store_.LoadContainer(ref, loaded_))
     return false;

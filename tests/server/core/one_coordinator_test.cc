@@ -117,6 +117,21 @@ TEST_F(OneCoordinator, KeepsTheOrderOfAPipelineAroundAScript) {
   EXPECT_EQ(Replies(1), "+OK\r\n:2\r\n$1\r\n2\r\n");
 }
 
+TEST_F(OneCoordinator, KeepsTheOrderOfAPipelineBehindATransactionWithAScript) {
+  Send(1, {"MULTI", "SET a 1", "EVAL \"redis.call('set', 'x', 1)\" 0", "EXEC", "GET x"});
+  EXPECT_THAT(Replies(1), testing::EndsWith("$1\r\n1\r\n"));
+}
+
+TEST_F(OneCoordinator, ThatIsDeposedUnawaresAnswersNoScriptFromItsLease) {
+  const std::string look = "EVAL \"return redis.call('exists', 'lock')\" 0";
+  Run(0, "CLUSTER VERIFY");
+  Run(0, look);
+  cluster_.Advance(100'000);
+  cluster_.Freeze(1);
+  cluster_.Freeze(2);
+  EXPECT_THAT(Run(0, look), StartsWith("(error)"));
+}
+
 TEST_F(OneCoordinator, PopsFromManyListsWithOneRead) {
   std::string pop = "BRPOP";
   for (int i = 0; i < 100; ++i) pop += " q" + std::to_string(i);
