@@ -535,8 +535,8 @@ Node::Candidates Node::CandidatesForWrite(Partition partition, const Levels& lev
   return candidates;
 }
 
-// This node first, whose answer costs nothing, then by how fast they usually are: among owners, and
-// among those that stand in.
+// Healthy nodes come first. Among owners this node leads, since its answer costs nothing, and the
+// others follow by how fast they usually answer.
 Node::Candidates Node::CandidatesForRead(Partition partition) const {
   Candidates candidates;
   const size_t owners = ring_.OwnersOf(partition).size();
