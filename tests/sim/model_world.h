@@ -1,5 +1,5 @@
-// A cluster of three to seven nodes beside a lone node as its model. Commands come one at a time, at
-// any node and on keys of several slots. So each has one right reply, and the model gives it.
+// A cluster of three to seven nodes beside a lone node as its model. Commands come one at a time,
+// at any node and on keys of several slots. So each has one right reply, and the model gives it.
 //
 // Between calm stretches come episodes: a bit changes on a disk, a cut heals link by link, a hint
 // outlasts a deletion, a node dies while it renames a large collection. An error that promises that
