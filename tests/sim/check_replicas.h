@@ -56,6 +56,7 @@ class OwedRegister {
   };
   void Note(Host holder, const Debt& debt) { holders_[debt].insert(holder); }
   void LoseStore(Host node);
+  bool HasLostStore(Host node) const { return losers_.contains(node); }
   // What is owed at least by one that has kept all it stored, to targets that never lost any: of
   // others an acknowledgement from before the loss may come long after it.
   std::vector<Debt> All() const;

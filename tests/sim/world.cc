@@ -265,7 +265,11 @@ void World::Audit() {
       const auto container = FlatRecord(node.store(), key);
       if (container) cluster_.dots().NoteStore(key, *container, host);
     }
-    for (const OwedRegister::Debt& debt : node.Owed()) cluster_.owed().Note(host, debt);
+    for (const OwedRegister::Debt& debt : node.Owed()) {
+      // A hint may outlast the damage that has destroyed its write.
+      if (cluster_.owed().HasLostStore(host) && !node.Has(debt.key, debt.dot, false)) continue;
+      cluster_.owed().Note(host, debt);
+    }
   }
 }
 
