@@ -783,8 +783,9 @@ void Node::PumpWrite(Request& request, WriteQuorum& quorum, Time now) {
 void Node::Owe(NodeId owner, const Request& request, Time now) {
   staged_ = true;
   delivery_.Wake(now.monotonic_us);
-  // A node that stands in drops the record with its last hint, which may have been delivered.
-  if (!ring_.Owns(options_.self, request.partition) && store_.RecordBytes(request.ref()) == 0) {
+  // A node that stands in drops the record with its last hint, which may have been delivered. A
+  // record that is here all the same may be that of an earlier write, which has put it back.
+  if (!ring_.Owns(options_.self, request.partition)) {
     Container copy;
     std::string_view encoded = request.copy;
     if (TakeFromMessage(encoded, copy))
