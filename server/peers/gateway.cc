@@ -85,6 +85,8 @@ void Gateway::SetTopology(const cluster::Topology* topology, Now now) {
   store_.SetClockLag(clock_.LagMs(OwnTime(now)));
   const cluster::Ownership ownership = OwnershipOf(options_, ring);
   node_.SetRing(std::move(ring), ownership, TimeOf(now));
+  // No coordinator is going to wake the blocked clients of a node that was taken out.
+  if (options_.cluster_id == 0) key_waits_.LookAgain(TimeOf(now));
 }
 
 // ---- a client's operation

@@ -131,6 +131,20 @@ TEST(ClusterForget, WhoIsBackServesNothingAndSaysWhy) {
   EXPECT_EQ(cluster.Run(2, "DYN.QUORUM W 3 SET k v"), "OK");
 }
 
+TEST(ClusterForget, EndsTheWaitOfBlockedClientsAtTheNodeThatIsOut) {
+  Formed cluster(3);
+  cluster.at(2).Receive("worker", "BLPOP jobs 0\r\n");
+  cluster.Advance(kSecond);
+  const std::string gone = IdOf(cluster, 2);
+  cluster.Lose(2);
+  ASSERT_EQ(cluster.Run(0, "CLUSTER FORGET " + gone), "OK");
+  cluster.Advance(kSecond);
+  EXPECT_EQ(cluster.at(2).Take("worker"), "");
+  cluster.Mend();
+  cluster.Advance(5 * kSecond);
+  EXPECT_THAT(cluster.at(2).Take("worker"), StartsWith("-CLUSTERDOWN this node was taken out"));
+}
+
 TEST(ClusterForget, IsRefusedWithTheReason) {
   Formed cluster(3, cluster::AutoCommit::kWhenEmpty, WithCopies(1));
   EXPECT_EQ(cluster.Run(0, "CLUSTER FORGET " + IdOf(cluster, 0)),
