@@ -71,6 +71,11 @@ void ListQuorum::Lost(NodeId node, int64_t) {
 
 // As a read does: the silent are passed over in time if enough others have answered, and waited for
 // to the end if not.
+void ListQuorum::Postpone(int64_t by_us) {
+  deadline_us_ += by_us;
+  if (patient_until_us_ != INT64_MAX) patient_until_us_ += by_us;
+}
+
 void ListQuorum::OnTime(int64_t now_us) {
   if (IsOver() || now_us < patient_until_us_) return;
   hurries_ = true;

@@ -57,6 +57,7 @@ class ListQuorum {
   // No answer can come any more.
   void Lost(NodeId node, int64_t now_us);
   void OnTime(int64_t now_us);
+  void Postpone(int64_t by_us);  // its timeouts
   // nullopt: it is over.
   std::optional<int64_t> NextDeadline() const;
 

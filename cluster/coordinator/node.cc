@@ -371,6 +371,12 @@ void Node::OnTime(Time now) {
   }
 }
 
+void Node::Postpone(int64_t by_us) {
+  for (const auto& [id, request] : by_id_) {
+    std::visit([by_us](auto& quorum) { quorum.Postpone(by_us); }, request->quorum);
+  }
+}
+
 size_t Node::RebuildingPartitions() const {
   return Rebuilding().size();
 }

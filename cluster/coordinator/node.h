@@ -227,6 +227,8 @@ class Node {
   // caller's.
   void OnMessage(NodeId from, const Message& message, Time now);
   void OnTime(Time now);
+  // A node has been at work for so long, and could not answer. Every request gets that much longer.
+  void Postpone(int64_t by_us);
   // Monotonic time of the next OnTime that has work.
   int64_t NextDeadline() const;
 
@@ -428,10 +430,8 @@ class Node {
   void On(NodeId from, const AskPromise& message, Time now);
   void On(NodeId from, const TellPromise& message, Time now);
   template <typename M>
-    requires kIsAmong<M, Hello, Proof, Forward, ForwardReply, Published, Clocks, AskScript,
-                      TellScript, ForgetScripts, TellLibrary, TellUsers, AwaitKey, KeyReady,
-                      MemberNews, RegisterTalk, JoinTalk, Started, Stopping, Released>
-  void On(NodeId, const M&, Time) {}  // they are the caller's
+    requires kIsForCaller<M>
+  void On(NodeId, const M&, Time) {}
   void On(NodeId from, const SwimTalk& message, Time now);
   Refusal ApplyCopy(const Replicate& message, Partition partition, Time now);
   void AnswerCopy(NodeId from, RequestId id, Partition partition, Refusal refusal);

@@ -207,6 +207,11 @@ void ReadQuorum::Prolong(NodeId node, int64_t now_us) {
   deadline_us_ = now_us + options_.deadline_us;
 }
 
+void ReadQuorum::Postpone(int64_t by_us) {
+  deadline_us_ += by_us;
+  for (Asked& asked : asked_) asked.silent_at_us += by_us;
+}
+
 void ReadQuorum::OnTime(int64_t now_us) {
   const bool deadline = now_us >= deadline_us_;
   for (Asked& asked : asked_) {

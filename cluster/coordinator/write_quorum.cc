@@ -214,6 +214,12 @@ void WriteQuorum::Lost(NodeId node, int64_t now_us) {
   Advance(now_us);
 }
 
+void WriteQuorum::Postpone(int64_t by_us) {
+  deadline_us_ += by_us;
+  if (patient_until_us_ != INT64_MAX) patient_until_us_ += by_us;
+  for (Asked& asked : asked_) asked.silent_at_us += by_us;
+}
+
 void WriteQuorum::OnTime(int64_t now_us) {
   if (!stored_here_) return;
   const bool all_over = now_us >= deadline_us_;

@@ -28,6 +28,8 @@ inline constexpr uint16_t kNewestProtocol = 3;
 // kTakesStatus: the ReplySummary at the end of a ForwardReply.
 // kTakesAnyKeys: blocks on keys of several slots or none, and the received dots in a TellPromise.
 // kTakesPipelines: Forward::follows.
+// kTakesEffects: Replicate::after and is_in_place. It takes the decisions of a Together all or
+// none.
 inline constexpr uint64_t kTakesSteps = 1;
 inline constexpr uint64_t kTakesElements = 2;
 inline constexpr uint64_t kTakesPages = 4;
@@ -38,10 +40,11 @@ inline constexpr uint64_t kTakesDrafts = 256;
 inline constexpr uint64_t kTakesStatus = 512;
 inline constexpr uint64_t kTakesAnyKeys = 1024;
 inline constexpr uint64_t kTakesPipelines = 2048;
+inline constexpr uint64_t kTakesEffects = 4096;
 // Of this program.
 inline constexpr uint64_t kCapabilities = kTakesSteps | kTakesElements | kTakesPages | kTakesTerms |
                                           kTakesUsers | kTakesPhases | kTakesDrafts | kTakesStatus |
-                                          kTakesAnyKeys | kTakesPipelines;
+                                          kTakesAnyKeys | kTakesPipelines | kTakesEffects;
 // The node places keys by MD5. Both ends of a link have this bit, or neither.
 inline constexpr uint64_t kRingOfMd5 = 32;
 

@@ -55,6 +55,10 @@ struct Replicate {
   Container container{};
   std::optional<Delta> delta{};  // the container has only what has changed
   Term term = kNoTerm;           // of the decision that it brings
+  // The last two only go to nodes with kTakesEffects.
+  // An earlier decision on the key that is still in doubt, and that the receiver has to have.
+  std::optional<Dot> after{};
+  bool is_in_place = false;  // the delta is one to be made in the stored bytes (delta.h)
 
   bool operator==(const Replicate&) const = default;
 };
@@ -458,5 +462,12 @@ using Message =
 
 template <typename M, typename... Some>
 inline constexpr bool kIsAmong = (std::is_same_v<M, Some> || ...);
+
+// The messages that a Node leaves to its caller.
+template <typename M>
+inline constexpr bool kIsForCaller =
+    kIsAmong<M, Hello, Proof, Forward, ForwardReply, Published, Clocks, AskScript, TellScript,
+             ForgetScripts, TellLibrary, TellUsers, AwaitKey, KeyReady, MemberNews, RegisterTalk,
+             JoinTalk, Started, Stopping, Released>;
 
 }  // namespace cartwheel::cluster

@@ -20,16 +20,13 @@ Told ToldBy(const ReadReply& message) {
 // `container`: one, or its form in a message.
 template <typename Container>
 bool AppendReplicate(const Replicate& head, const Container& container, std::string& out) {
-  return Writer(out)
-      .Name(head.id)
-      .Key(head.ref)
-      .Varint(head.epoch)
-      .Name(head.target)
-      .Name(head.hint_for)
-      .FlagAndTerm(head.wants_durable, head.term)
-      .Dots(head.dots)
-      .Value(container)
-      .End(MessageType::kReplicate);
+  Writer writer(out);
+  writer.Name(head.id).Key(head.ref).Varint(head.epoch).Name(head.target).Name(head.hint_for);
+  writer.U8((head.wants_durable ? 1 : 0) | (head.term == kNoTerm ? 0 : kTermFollows) |
+            (head.after ? kAfterFollows : 0) | (head.is_in_place ? kInPlace : 0));
+  if (head.term != kNoTerm) writer.Varint(head.term);
+  if (head.after) writer.Name(head.after->actor).Varint(head.after->number);
+  return writer.Dots(head.dots).Value(container).End(MessageType::kReplicate);
 }
 
 std::string EncodeRecords(const std::vector<Fetched::Item>& items) {

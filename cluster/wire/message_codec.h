@@ -70,6 +70,7 @@
 //   Released       67  nothing
 //
 // The bytes wants_durable, known and rebuilding may have the bit 2 set. Then a varint term follows.
+// In wants_durable the bit 4 says that the dot `after` follows too, and the bit 8 is is_in_place.
 // owner_talk.h has the types 59 to 63.
 //
 //   bytes           varint length, the bytes

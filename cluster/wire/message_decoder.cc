@@ -23,10 +23,19 @@ void TakeReplicate(FieldsIn& in, Replicate& copy) {
   copy.epoch = in.Varint();
   copy.target = in.Name<ActorId>();
   copy.hint_for = in.Name<NodeId>();
-  copy.wants_durable = in.FlagAndTerm(copy.term);
+  const uint8_t bits = in.U8();
+  in.Require(bits < 2 * kInPlace);
+  copy.wants_durable = (bits & 1) != 0;
+  copy.is_in_place = (bits & kInPlace) != 0;
+  if ((bits & kTermFollows) != 0) {
+    copy.term = in.TakeTerm();
+    in.Require(copy.term != kNoTerm);
+  }
+  if ((bits & kAfterFollows) != 0) copy.after = Dot{in.Name<ActorId>(), in.Varint()};
   copy.dots = in.Dots();
   in.Value(copy.container);
   if (!in.empty()) copy.delta = in.TakeDelta();
+  in.Require(copy.delta || !copy.is_in_place);
 }
 
 ReplicateReply TakeReplicateReply(FieldsIn& in) {

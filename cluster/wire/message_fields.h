@@ -87,6 +87,9 @@ enum class Told : uint8_t { kNothing = 0, kAsKnown = 1, kContainer = 2 };
 
 // A bit in the byte of a flag.
 inline constexpr uint8_t kTermFollows = 2;
+// Further bits of that byte in a Replicate.
+inline constexpr uint8_t kAfterFollows = 4;
+inline constexpr uint8_t kInPlace = 8;
 
 // Appends a payload, field by field.
 class MessageWriter : public FieldWriter<MessageWriter> {
