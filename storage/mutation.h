@@ -98,6 +98,12 @@ enum class Mutation : uint8_t {
   kAnswersWithoutSession,  // P10: a read may lack what its connection has seen
   kShowsDrafts,            // R15: the items of a copy are shown before it has ended
   kKeepsRepairsSecret,     // what read repair and comparisons change is not in the feed
+  kShowsDoubts,            // hints, reads and comparisons hand on a decision that is in doubt
+  kResolvesKeyByKey,       // decisions in doubt are sent again one key at a time
+  kForgetsDoubts,          // after a restart a decision in doubt counts as ordinary data
+  kKeepsDroppedReceived,   // the dots of a record that was dropped still count as received
+  kAppliesAnyEffect,       // a change is made in place whatever items the record has
+  kRunsBeforeCaughtUp,     // a coordinator skips its read before it has caught up in its term
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -186,6 +192,12 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "answers-without-session",
     "shows-drafts",
     "keeps-repairs-secret",
+    "shows-doubts",
+    "resolves-key-by-key",
+    "forgets-doubts",
+    "keeps-dropped-received",
+    "applies-any-effect",
+    "runs-before-caught-up",
 });
 
 #ifdef CARTWHEEL_MUTATIONS

@@ -34,6 +34,10 @@ bool Deciders::ReachesMajority(Partition partition, bool has_room) const {
   });
 }
 
+bool Deciders::AreMajority(Partition partition, std::span<const NodeId> others) const {
+  return IsMajority(partition, [&](NodeId owner) { return std::ranges::count(others, owner) > 0; });
+}
+
 // The members of a new cluster begin by rebuilding, and clients should not wait for that.
 bool Deciders::IsFit(Partition partition) {
   return store_.Owns(partition) &&
@@ -53,7 +57,7 @@ Term Deciders::Enter(Partition partition, uint64_t ticket, int64_t until_us, Tim
   Office& office = offices_[partition];
   const Term term = store_.promises().held(partition);
   if (office.successors.empty() && office.waiting.empty() && Holds(partition, term) &&
-      store_.promises().HasNumbersLeft(partition)) {
+      !store_.doubts().IsOverdue(partition) && store_.promises().HasNumbersLeft(partition)) {
     ++office.deciding;
     return term;
   }
@@ -64,7 +68,7 @@ Term Deciders::Enter(Partition partition, uint64_t ticket, int64_t until_us, Tim
 
 Term Deciders::Join(Partition partition) {
   const Term term = store_.promises().held(partition);
-  if (!Holds(partition, term)) return kNoTerm;
+  if (!Holds(partition, term) || store_.doubts().IsOverdue(partition)) return kNoTerm;
   ++offices_[partition].deciding;
   return term;
 }
@@ -127,7 +131,8 @@ void Deciders::Advance(Partition partition, Office& office, Time now) {
   const bool is_busy = office.deciding > 0 && store_.promises().held(partition) != kNoTerm;
   if (office.phase == Phase::kIdle && !is_busy) {
     for (const NodeId node : std::exchange(office.successors, {})) Answer(node, partition, kNoTerm);
-    if (!office.waiting.empty() && now.monotonic_us >= office.since_us && IsFit(partition))
+    if (!office.waiting.empty() && now.monotonic_us >= office.since_us && IsFit(partition) &&
+        !HasDoubts(partition))
       Begin(Phase::kSounds, partition, office, now);
   }
   if (!office.waiting.empty()) next_us_ = std::min(next_us_, now.monotonic_us + options_.retry_us);
@@ -229,13 +234,14 @@ void Deciders::Answer(NodeId to, Partition partition, Term asked) {
   if (asked == kNoTerm) promises.Resign(partition);
   const bool votes = Votes(partition);  // first, as it may take over the promises of other owners
   const bool is_taken = asked != kNoTerm && asked <= promises.promised(partition);
-  const Refusal refusal = !votes     ? Refusal::kRebuilding
-                          : is_taken ? Refusal::kLaterTerm
-                                     : Fence(partition, asked);
+  const Refusal refusal = !votes                 ? Refusal::kRebuilding
+                          : is_taken             ? Refusal::kLaterTerm
+                          : HasDoubts(partition) ? Refusal::kBusy
+                                                 : Fence(partition, asked);
   TellPromise answer{partition, asked, promises.promised(partition), refusal};
   const bool has_promised = asked != kNoTerm && refusal == Refusal::kNone;
   if (has_promised && peers_.Takes(to, kTakesAnyKeys))
-    answer.received = store_.VnodeOf(partition).received;
+    answer.received = store_.ReceivedWithTurn(partition);
   peers_.Send(to, answer);
   if (!has_promised) return;
   for (const NodeId owner : ring_.HoldersOf(partition)) {
@@ -243,10 +249,22 @@ void Deciders::Answer(NodeId to, Partition partition, Term asked) {
   }
 }
 
-Refusal Deciders::Fence(Partition partition, Term term) {
+// Until its own decisions are stored by a majority or dropped, a node has no part in a later term.
+bool Deciders::HasDoubts(Partition partition) const {
+  return store_.doubts().LastOf(partition) != nullptr;
+}
+
+Refusal Deciders::WhyNotServe(Partition partition, Term term) {
   if (term == kNoTerm || !store_.Owns(partition)) return Refusal::kNone;
-  if (!Votes(partition)) return Refusal::kRebuilding;
+  const bool votes = Votes(partition);  // first, as it may take over the promises of other owners
   if (term < store_.promises().promised(partition)) return Refusal::kLaterTerm;
+  if (!votes) return Refusal::kRebuilding;
+  return HasDoubts(partition) ? Refusal::kBusy : Refusal::kNone;
+}
+
+Refusal Deciders::Fence(Partition partition, Term term) {
+  const Refusal refusal = WhyNotServe(partition, term);
+  if (refusal != Refusal::kNone || term == kNoTerm || !store_.Owns(partition)) return refusal;
   if (!IsPlanted(Mutation::kForgetsPromises)) store_.promises().Promise(partition, term);
   return Refusal::kNone;
 }

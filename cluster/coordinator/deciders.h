@@ -14,6 +14,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -54,6 +55,8 @@ class Deciders {
   // Whether a majority of the owners is healthy. With `has_room` it has to take values too.
   bool ReachesMajority(Partition partition, bool has_room) const;
 
+  // Whether these nodes and this one are a majority of the owners.
+  bool AreMajority(Partition partition, std::span<const NodeId> others) const;
   // Begins a decision. Returns its term, or kNoTerm if TakeAdmitted is going to tell it, at
   // `until_us` at the latest. A decision with a term ends with Leave.
   Term Enter(Partition partition, uint64_t ticket, int64_t until_us, Time now);
@@ -70,7 +73,9 @@ class Deciders {
   // Whether this node still decides under the term, as far as it knows.
   bool Holds(Partition partition, Term term);
 
-  // Returns why this replica does not serve a read or copy of a decision. Otherwise it promises.
+  // Returns why this replica does not serve a read or copy of a decision. Fence also promises the
+  // term if it does serve.
+  Refusal WhyNotServe(Partition partition, Term term);
   Refusal Fence(Partition partition, Term term);
   // Another owner has refused the term.
   void Deposed(Partition partition, Term term);
@@ -112,6 +117,7 @@ class Deciders {
   bool IsMajority(Partition partition, const auto& counts) const;
   bool IsFit(Partition partition);
   bool Votes(Partition partition);
+  bool HasDoubts(Partition partition) const;
   void Advance(Partition partition, Office& office, Time now);
   void CountAnswers(Partition partition, Office& office, Time now);
   void Begin(Phase phase, Partition partition, Office& office, Time now);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -51,14 +52,23 @@ Node::Node(Replica& store, Ring ring, const Options& options)
       options_(options),
       peers_(options.self, ring_.members(), options.peers),
       gossip_(options.self, options.gossip, peers_),
-      delivery_(store_, ring_, peers_, options.hints),
+      delivery_(store_, ring_, peers_, gate_, options.hints),
       collector_(store_, ring_, peers_, options.self, options.collector),
       fetcher_(store_, ring_, peers_, options.self, options.fetcher),
       cleanup_(store_, ring_, peers_, options.self, options.cleanup),
       retirement_(store_, ring_, collector_, cleanup_, peers_, options.self, options.retirement),
-      anti_entropy_(store_, ring_, collector_, peers_, options.self, options.anti_entropy),
+      anti_entropy_(store_, ring_, collector_, peers_, gate_, options.self, options.anti_entropy),
       eviction_(store_, ring_, collector_, peers_, options.self, options.eviction),
-      copies_(options.self) {
+      copies_(options.self),
+      resolver_(store_, ring_, peers_, gate_, deciders_, options.self,
+                [this](uint64_t doubt, Replicate& head) {
+                  const Request* const request = Find(RequestId{doubt});
+                  const auto* const write =
+                      request == nullptr ? nullptr : std::get_if<WriteQuorum>(&request->quorum);
+                  if (write == nullptr) return;
+                  head.id = request->wire_id();
+                  head.wants_durable |= write->wants_durable();
+                }) {
   gossip_.SetMembers(ring_.members());
   const Ownership ownership = OwnershipOf(ring_, options_.self);
   owns_nothing_ = !ownership.alone && ownership.owned.none();
@@ -89,6 +99,7 @@ Node::Request* Node::Find(RequestId id) {
 
 // An id and, above it, which of its attempts.
 constexpr int kAttemptShift = 48;
+constexpr uint64_t kIdMask = (uint64_t{1} << kAttemptShift) - 1;
 constexpr uint64_t kMostAttempts = 1U << 13;
 
 RequestId Node::Request::wire_id() const {
@@ -96,7 +107,6 @@ RequestId Node::Request::wire_id() const {
 }
 
 Node::Request* Node::FindByWire(RequestId id) {
-  constexpr uint64_t kIdMask = (uint64_t{1} << kAttemptShift) - 1;
   Request* const request = Find(RequestId{static_cast<uint64_t>(id) & kIdMask});
   return request != nullptr && request->wire_id() == id ? request : nullptr;
 }
@@ -165,12 +175,30 @@ std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrit
                                         .needed = levels.w});
   }
   const Partition partition = PartitionOfKey(ref.key);
+  // A write on top of a decision in doubt lasts only if that decision does.
+  const Doubt* const doubt = store_.doubts().LastOf(partition, ref);
+  if (doubt != nullptr && store_.doubts().IsOverdue(partition)) {
+    ++statistics_.refused_writes;
+    return std::unexpected(
+        WriteOutcome{.kind = WriteOutcome::Kind::kNoReplicas,
+                     .level = Level::kPW,
+                     .reached = 1,
+                     .needed = static_cast<int>(MajorityOf(ring_.OwnersOf(partition).size()))});
+  }
+  const bool is_decision = term != kNoTerm;
+  if (levels.w == 1 && !is_decision) {
+    lone_writes_until_us_ = now.monotonic_us + options_.write.deadline_us;
+    store_.doubts().StoreSoon();  // a crash must not bring back a doubt on this key
+  }
+  if (doubt != nullptr && !is_decision) term = doubt->term;
   const Candidates candidates = CandidatesForWrite(partition, levels, deletes);
   WriteQuorum::Options options = options_.write;
   options.needs_majority = term != kNoTerm;
   auto request = std::make_unique<Request>(std::in_place_type<WriteQuorum>, options_.self,
                                            candidates, levels, options, now.monotonic_us);
   request->term = term;
+  request->is_doubt = is_decision && keeps_doubts_;
+  if (doubt != nullptr && !peers_.AnyLacks(kTakesEffects)) request->after = doubt->dots.back();
   if (const auto& outcome = std::get<WriteQuorum>(request->quorum).outcome()) {
     ++statistics_.refused_writes;
     return std::unexpected(*outcome);
@@ -180,17 +208,20 @@ std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrit
   return Add(std::move(request), ref, partition, now).id;
 }
 
-void Node::Written(RequestId id, const DotList& dots, std::string_view copy, Time now,
-                   uint64_t step, std::string_view delta) {
+void Node::Written(RequestId id, const Effect& effect, Block block, Time now) {
   Request* const request = Find(id);
   if (request == nullptr) return;
   staged_ = true;
-  request->dots = dots;
+  request->dots = effect.dots;
   request->copy = spare_copies_.Take();
-  request->copy = copy;
-  request->step = step;
-  // A delta that is refused would leave a part of a step behind.
-  if (!delta.empty() && step == 0 && peers_.AllTakeElements()) request->delta = delta;
+  request->copy = effect.copy;
+  request->written_pages = effect.pages;
+  request->step = block.id;
+  request->is_in_place = effect.is_in_place;
+  // A delta that is refused would leave a part of a block behind.
+  if (effect.is_in_place || (!block.writes_several && peers_.AllTakeElements()))
+    request->delta = effect.delta;
+  NoteDoubt(*request, effect, block);
   written_.push_back(id);
   const auto& quorum = std::get<WriteQuorum>(request->quorum);
   if (quorum.wants_durable()) store_.SyncNextCommit();
@@ -200,6 +231,39 @@ void Node::Written(RequestId id, const DotList& dots, std::string_view copy, Tim
   request->sloppy = true;
   AddHint(owner, *request, now);
   delivery_.Wake(now.monotonic_us);
+}
+
+void Node::NoteDoubt(Request& request, const Effect& effect, Block block) {
+  request.is_doubt &= !effect.is_confirmation;
+  if (!request.is_doubt) return;
+  store_.doubts().Add(request.partition, {.id = static_cast<uint64_t>(request.id),
+                                          .database = request.database,
+                                          .key = request.key,
+                                          .term = request.term,
+                                          .is_of_block = block.writes_several,
+                                          .dots = effect.dots,
+                                          .pages = effect.pages});
+}
+
+// Writes that are under way may rest on what is gone now, and reads may have shown it.
+void Node::DropRefusedDoubts(Time now) {
+  const std::vector<Partition> dropped = resolver_.DropRefused();
+  if (dropped.empty()) return;
+  staged_ = true;
+  std::vector<RequestId> ids;
+  for (const auto& [id, request] : by_id_) {
+    if (std::ranges::binary_search(dropped, request->partition)) ids.push_back(id);
+  }
+  std::ranges::sort(ids);
+  for (const RequestId id : ids) {
+    Request* const request = Find(id);
+    if (request == nullptr) continue;
+    const auto* const write = std::get_if<WriteQuorum>(&request->quorum);
+    if (write != nullptr && request->term != kNoTerm && !write->outcome()) GiveUp(*request);
+    if (request->shows_doubt) ReadAgain({&id, 1}, now);
+  }
+  fetcher_.Wake(now.monotonic_us);
+  TellRebuilding(now);
 }
 
 void Node::Abandon(RequestId id) {
@@ -293,6 +357,7 @@ void Node::PeerUp(NodeId peer, Time now, uint64_t capabilities) {
   if (!peers_.LinkUp(peer, now.monotonic_us, capabilities)) return;
   copies_.PeerUp(peer);
   deciders_.PeerUp();
+  resolver_.Wake();
   lone_reads_.Forget(PartitionSet().set());
   TellRebuilding(now);
   if (const auto news = copies_.ForNewLink()) peers_.Send(peer, *news);
@@ -305,6 +370,7 @@ void Node::PeerUp(NodeId peer, Time now, uint64_t capabilities) {
 void Node::PeerDown(NodeId peer, Time now) {
   if (!peers_.LinkDown(peer)) return;
   DropParkedOf(peer);
+  gate_.PeerDown(peer);
   lone_reads_.Forget(PartitionSet().set());
   deciders_.PeerDown(peer);
   delivery_.PeerDown(peer);
@@ -334,6 +400,7 @@ void Node::OnTime(Time now) {
   for (const NodeId silent : peers_.TakeSilenced()) gossip_.Doubt(silent, now.monotonic_us);
   gossip_.OnTime(now.monotonic_us);
   lone_reads_.OnTime(now.monotonic_us);
+  if (resolver_.OnTime(now.monotonic_us)) staged_ = true;
   if (now.monotonic_us >= deciders_.NextDeadline()) deciders_.OnTime(now);
   if (now.monotonic_us >= delivery_.NextDeadline()) {
     staged_ = true;
@@ -403,7 +470,8 @@ int64_t Node::NextDeadline() const {
                    collector_.NextDeadline(), fetcher_.NextDeadline(), cleanup_.NextDeadline(),
                    anti_entropy_.NextDeadline(), NextVerification(), eviction_.NextDeadline(),
                    retirement_.NextDeadline(), deadlines_.Next().value_or(INT64_MAX),
-                   look_at_disk_us_, lone_reads_.NextDeadline(), deciders_.NextDeadline()});
+                   look_at_disk_us_, lone_reads_.NextDeadline(), deciders_.NextDeadline(),
+                   resolver_.NextDeadline()});
 }
 
 // What was answered here with what has not been kept. Reads that are reported already are the
@@ -449,6 +517,7 @@ void Node::Committed(bool committed, bool durable, Time now) {
     if (!is_full()) LookAtDisk(now);
     ReadAgain(read_of_turn, now);
   }
+  gate_.Committed(committed);
   fetcher_.Committed(committed, now.monotonic_us);
   anti_entropy_.Committed(committed, now.monotonic_us);
   SendAnswers(committed, durable);
@@ -466,8 +535,10 @@ void Node::Committed(bool committed, bool durable, Time now) {
     at = end;
   }
   written_.clear();
+  SendGroups();
   deadlines_.DropWhile([this](RequestId id) { return !by_id_.contains(id); });
   peers_.Mark();
+  DropRefusedDoubts(now);
 }
 
 // The writes of one step, or one alone.
@@ -719,6 +790,7 @@ void Node::AnswerOwnRead(Request& request, ReadQuorum& quorum, Time now) {
   const auto container = store_.LoadContainer(request.ref(), loaded_);
   if (!container) return quorum.Lost(options_.self, now.monotonic_us);
   if ((*container)->paging) request.pages.is_paged = true;
+  request.shows_doubt |= store_.doubts().LastOf(request.partition, request.ref()) != nullptr;
   const DotList received = ReceivedOf(quorum.session_dots(), request.partition);
   if (staged_) {
     read_of_turn_.push_back(request.id);
@@ -745,6 +817,7 @@ void Node::Repair(Request& request, const ReadQuorum& quorum, NodeId node, Actor
   // Hints and comparisons bring pages. A node that borrows them has just come to know all.
   const OptionalPaging& paging = quorum.merged().paging;
   if (paging && paging->pages.size() > 1) return;
+  if (request.shows_doubt && !IsPlanted(Mutation::kShowsDoubts)) return;
   if (!std::exchange(request.sloppy, true)) ++statistics_.divergent_reads;
   ++statistics_.repairs;
   const DotList dots = DotsOfVersions(quorum.merged());
@@ -766,7 +839,7 @@ void Node::PumpWrite(Request& request, WriteQuorum& quorum, Time now) {
     for (const WriteQuorum::Output& output : quorum.TakeOutputs()) {
       if (const auto* send = std::get_if<WriteQuorum::Send>(&output)) {
         request.sloppy = request.sloppy || send->hint_for != kNoNode;
-        if (!SendCopy(request, quorum, *send)) {
+        if (!SendCopy(request, *send)) {
           quorum.Lost(send->node, now.monotonic_us);
         } else if (IsPlanted(Mutation::kCountsWhatItSent)) {
           quorum.Acknowledged(send->node, false, now.monotonic_us);
@@ -779,6 +852,12 @@ void Node::PumpWrite(Request& request, WriteQuorum& quorum, Time now) {
       } else {
         const auto& outcome = std::get<WriteOutcome>(output);
         if (outcome.kind == WriteOutcome::Kind::kUncertain) ++statistics_.uncertain_writes;
+        if (request.is_doubt) {
+          const auto id = static_cast<uint64_t>(request.id);
+          outcome.kind == WriteOutcome::Kind::kUncertain
+              ? resolver_.MakeOverdue(request.partition, id)
+              : resolver_.End(request.partition, id);
+        }
         done_.push_back(request.id);
       }
     }
@@ -787,11 +866,12 @@ void Node::PumpWrite(Request& request, WriteQuorum& quorum, Time now) {
 
 // Who is no owner any more needs nothing: those who are, do.
 void Node::Owe(NodeId owner, const Request& request, Time now) {
+  if (request.dots.empty()) return;
   staged_ = true;
   delivery_.Wake(now.monotonic_us);
   // A node that stands in drops the record with its last hint, which may have been delivered. A
   // record that is here all the same may be that of an earlier write, which has put it back.
-  if (!ring_.Owns(options_.self, request.partition)) {
+  if (!ring_.Owns(options_.self, request.partition) && request.term == kNoTerm) {
     Container copy;
     std::string_view encoded = request.copy;
     if (TakeFromMessage(encoded, copy))
@@ -811,6 +891,10 @@ void Node::AddHint(NodeId owner, const Request& request, Time now) {
   Container copy;
   std::string_view encoded = request.copy;
   if (PeekIsRoot(encoded)) std::ignore = TakeFromMessage(encoded, copy);
+  if (request.is_in_place) {
+    copy.paging.emplace();
+    for (const PageRange range : request.written_pages) copy.paging->pages.push_back({range, {}});
+  }
   store_.AddHint(owner, request.ref(), request.dots, now.unix_ms, &copy);
 }
 
@@ -819,38 +903,72 @@ void Node::PumpList(Request& request, const ListQuorum& quorum) {
   done_.push_back(request.id);
 }
 
-// At first as the write made it; what is sent to others in the end is the record as it is by then:
-// what came after the write may go with it. A node that stands in may have handed the write on to
-// all it was for, and forgotten it; then there is nothing to send, least of all a claim that the
-// write is in what is left.
-bool Node::SendCopy(const Request& request, const WriteQuorum& quorum,
-                    const WriteQuorum::Send& send) {
+Replicate Node::HeadOf(const Request& request, const WriteQuorum::Send& send) const {
   const auto [node, hint_for] = send;
-  Replicate message{
-      .id = request.wire_id(),
-      .ref = request.ref(),
-      .epoch = request.epoch,
-      .target = hint_for == kNoNode ? peers_.ActorAt(node, request.partition) : ActorId{},
-      .hint_for = hint_for,
-      .wants_durable = quorum.wants_durable(),
-      .dots = request.dots,
-      .container = {},
-      .term = hint_for == kNoNode ? request.term : kNoTerm};
-  if (message.term != kNoTerm && !peers_.Takes(node, kTakesTerms)) return false;
-  const auto send_as = [&](std::string_view encoded) {
-    return !encoded.empty() && peers_.Send(send.node, ReplicateEncoded{message, encoded});
+  return {.id = request.wire_id(),
+          .ref = request.ref(),
+          .epoch = request.epoch,
+          .target = hint_for == kNoNode ? peers_.ActorAt(node, request.partition) : ActorId{},
+          .hint_for = hint_for,
+          .wants_durable = std::get<WriteQuorum>(request.quorum).wants_durable(),
+          .dots = request.dots,
+          .container = {},
+          .term = hint_for == kNoNode ? request.term : kNoTerm};
+}
+
+// An owner is first sent what the write has made. A copy that goes out later is the record as it is
+// by then, so it may show decisions in doubt, and needs those that it builds on.
+bool Node::SendCopy(const Request& request, const WriteQuorum::Send& send) {
+  Replicate message = HeadOf(request, send);
+  if (message.term != kNoTerm && !peers_.Takes(send.node, kTakesTerms)) return false;
+  if (!request.is_sent && send.hint_for == kNoNode) {
+    message.after = request.after;
+    message.is_in_place = request.is_in_place;
+    const std::string& encoded = request.delta.empty() ? request.copy : request.delta;
+    return encoded.empty() ? peers_.Send(send.node, message)
+                           : peers_.Send(send.node, ReplicateEncoded{message, encoded});
+  }
+  if (message.term == kNoTerm || (!request.after && !resolver_.HasBlock(request.partition)))
+    return SendRecord(request, std::move(message), send.node);
+  with_group_[send.node].push_back(request.id);
+  return peers_.IsLinked(send.node);
+}
+
+void Node::SendGroups() {
+  for (const auto& [node, ids] : std::exchange(with_group_, {})) {
+    const Peers::Whole whole(peers_);
+    std::set<Partition> groups;
+    for (const RequestId id : ids) {
+      const Request* const request = Find(id);
+      if (request == nullptr) continue;
+      if (groups.insert(ring_.owners_of_all().empty() ? request->partition : 0).second)
+        resolver_.SendGroup(request->partition, node);
+      if (store_.doubts().Find(request->partition, static_cast<uint64_t>(id)) == nullptr)
+        SendRecord(*request, HeadOf(*request, {node, kNoNode}), node);
+    }
+  }
+}
+
+// A node that stands in may have handed the write on to all it was for, and forgotten it. Then
+// there is nothing to send, least of all a claim that the write is in what is left.
+bool Node::SendRecord(const Request& request, Replicate message, NodeId node) {
+  const bool is_fenced = message.term != kNoTerm;
+  const auto send = [&](const auto& copy) {
+    return is_fenced ? peers_.Send(node, copy) : gate_.Send(node, request.ref(), copy);
   };
-  if (!request.delta.empty() && hint_for == kNoNode) return send_as(request.delta);
   if ((!request.is_sent && !request.copy.empty()) || PeekIsRoot(request.copy))
-    return send_as(request.copy);
+    return send(ReplicateEncoded{message, request.copy});
   const auto container = store_.LoadContainer(request.ref(), loaded_);
   if (!container) return false;
-  if ((*container)->paging) return send_as(request.copy);  // it was cut since
-  const bool is_there =
-      std::ranges::all_of(request.dots, [&](Dot dot) { return (*container)->context.Covers(dot); });
-  if (!is_there) return false;
-  message.container = **container;
-  return peers_.Send(node, message);
+  if (!(*container)->paging) {
+    const auto is_there = [&](Dot dot) { return (*container)->context.Covers(dot); };
+    message.container = **container;
+    return std::ranges::all_of(request.dots, is_there) && send(message);
+  }
+  if (!request.copy.empty()) return send(ReplicateEncoded{message, request.copy});  // split since
+  std::string copy;
+  return store_.EncodeCopy(request.ref(), request.written_pages, copy) &&
+         send(ReplicateEncoded{message, copy});
 }
 
 // ---- messages from other nodes
@@ -910,10 +1028,16 @@ void Node::SendAnswers(bool committed, bool durable) {
   answers_.clear();
 }
 
+bool Node::LacksEarlier(const Replicate& message, Partition partition) {
+  return message.after && !store_.HasReceivedInTurn(partition, *message.after);
+}
+
 Refusal Node::ApplyCopy(const Replicate& message, Partition partition, Time now) {
   const bool owner = ring_.Owns(options_.self, partition);
   if (message.hint_for == kNoNode) {
-    if (!owner || message.target != store_.ActorOf(partition)) return Refusal::kWrongActor;
+    // The fence keeps a decision from an incarnation that must not have it.
+    const bool is_meant = message.target == store_.ActorOf(partition) || message.term != kNoTerm;
+    if (!owner || !is_meant) return Refusal::kWrongActor;
   } else if (owner && !store_.IsComplete(partition)) {
     return Refusal::kRebuilding;
   } else if (owns_nothing_ && IsLeaving(ring_, options_.self)) {
@@ -923,8 +1047,19 @@ Refusal Node::ApplyCopy(const Replicate& message, Partition partition, Time now)
     const Refusal refusal = deciders_.Fence(partition, message.term);
     if (refusal != Refusal::kNone) return refusal;
   }
+  if (LacksEarlier(message, partition)) return Refusal::kNeedsWhole;
   staged_ = true;
   if (message.wants_durable) store_.SyncNextCommit();
+  if (message.dots.empty() && message.container == Container()) return Refusal::kNone;
+  if (message.is_in_place) {
+    if (message.hint_for != kNoNode ||
+        !store_.MakeInPlace(message.ref, message.container, *message.delta, message.dots,
+                            now.unix_ms))
+      return Refusal::kNeedsWhole;
+    ++statistics_.changes_in_place;
+    store_.evictor().NoteCopy(message.ref, now.unix_ms);
+    return Refusal::kNone;
+  }
   std::optional<OwnedContainer> whole;
   if (message.delta) whole = store_.WholeCopyOf(message.ref, message.container, *message.delta);
   if (message.delta && !whole) return Refusal::kNeedsWhole;
@@ -951,9 +1086,19 @@ void Node::On(NodeId from, const ReplicateReply& message, Time now) {
     }
     return;
   }
+  const uint64_t id = static_cast<uint64_t>(message.id) & kIdMask;
   Request* const request = FindByWire(message.id);
   auto* const quorum = request == nullptr ? nullptr : std::get_if<WriteQuorum>(&request->quorum);
-  if (quorum == nullptr) return;
+  if (quorum == nullptr) {
+    if (message.refusal == Refusal::kStale) KnowsMore(from);
+    return resolver_.Answered(from, id, message);
+  }
+  if (request->is_doubt) {
+    const Doubt* const doubt = store_.doubts().Find(request->partition, id);
+    const bool is_on_its_way = doubt != nullptr && std::ranges::count(doubt->sent_again, from) > 0;
+    if (message.refusal == Refusal::kNeedsWhole && is_on_its_way) return;
+    resolver_.Answered(from, request->partition, id, message);
+  }
   if (message.refusal == Refusal::kStale) {
     KnowsMore(from);
     // It begins again when this node knows of them too.
@@ -967,8 +1112,7 @@ void Node::On(NodeId from, const ReplicateReply& message, Time now) {
     if (quorum->IsInTime(now.monotonic_us)) peers_.WaitForAgain(from);
     peers_.NoteAnswer(from, now.monotonic_us - request->began_us);
     quorum->Acknowledged(from, message.durable, now.monotonic_us);
-  } else if (message.refusal != Refusal::kNeedsWhole ||
-             !SendCopy(*request, *quorum, {from, kNoNode})) {
+  } else if (message.refusal != Refusal::kNeedsWhole || !SendCopy(*request, {from, kNoNode})) {
     quorum->Refused(from, message.refusal, now.monotonic_us);
   }
   Pump(*request, now);
@@ -1003,7 +1147,10 @@ void Node::On(NodeId from, const Read& message, Time now) {
       told ? void(reply.pages = *std::move(told)) : void(reply.refusal = told.error());
     }
   }
-  if (!staged_) {
+  if (store_.doubts().LastOf(partition, message.ref) != nullptr) {
+    if (!gate_.Send(from, message.ref, reply))
+      peers_.SendAnyway(from, ReadReply{.id = message.id, .refusal = Refusal::kBusy});
+  } else if (!staged_) {
     peers_.SendAnyway(from, reply);
   } else if (peers_.Send(from, reply)) {
     shown_.emplace_back(from, message.id);
@@ -1099,25 +1246,57 @@ bool Node::CatchUp(Request& request, NodeId from, const ReadReply& message, Time
   return false;
 }
 
-// A replica whose disk is full would take the deletions of a step without its values: it takes
-// neither. What the messages set off goes back as a whole, too: requests that begin again, say.
+// Returns why this replica takes none of the copies of a block. With a full disk it would take the
+// deletions without the values. And it takes decisions only if it takes all of them.
+Refusal Node::WhyNotBlock(std::span<const Message> messages) {
+  Refusal worst = Refusal::kNone;
+  std::set<Dot> brought;
+  for (const Message& each : messages) {
+    const auto* const copy = std::get_if<Replicate>(&each);
+    if (copy == nullptr) continue;
+    if (is_full() && (copy->is_in_place || !copy->container.IsDeleted())) return Refusal::kFull;
+    const Partition partition = PartitionOfKey(copy->ref.key);
+    if (copy->term == kNoTerm || IsPlanted(Mutation::kTakesEarlierTerms)) continue;
+    const Refusal refusal = deciders_.WhyNotServe(partition, copy->term);
+    if (refusal == Refusal::kLaterTerm) return refusal;
+    if (refusal != Refusal::kNone || store_.page_work().IsHeld(copy->ref)) worst = Refusal::kBusy;
+    const bool lacks_earlier = LacksEarlier(*copy, partition) && !brought.contains(*copy->after);
+    if (worst == Refusal::kNone && (lacks_earlier || copy->epoch < ring_.EpochOf(partition)))
+      worst = Refusal::kNeedsWhole;
+    brought.insert(copy->dots.begin(), copy->dots.end());
+  }
+  return worst;
+}
+
+// What the messages set off goes back as a whole, too: requests that begin again, say.
 void Node::On(NodeId from, const Together& message, Time now) {
   const Peers::Whole whole(peers_);
   std::vector<Message> messages;
   for (const Frame& frame : FramesOf(message)) messages.push_back(*DecodeMessage(frame));
-  const auto brings_value = [](const Message& each) {
+  const auto is_ahead = [this](const Message& each) {
     const auto* const copy = std::get_if<Replicate>(&each);
-    return copy != nullptr && !copy->container.IsDeleted();
+    return copy != nullptr && copy->term != kNoTerm &&
+           copy->epoch > ring_.EpochOf(PartitionOfKey(copy->ref.key));
   };
-  const bool refuses = is_full() && std::ranges::any_of(messages, brings_value);
+  if (std::ranges::any_of(messages, is_ahead)) {
+    std::string frame;
+    AppendFrame(message, frame);
+    return Park(from, std::move(frame), now);
+  }
+  const Refusal refusal = WhyNotBlock(messages);
   const size_t answers = answers_.size();
   for (const Message& each : messages) {
     const auto* const copy = std::get_if<Replicate>(&each);
-    if (refuses && copy != nullptr) {
-      AnswerCopy(from, copy->id, PartitionOfKey(copy->ref.key), Refusal::kFull);
-    } else {
+    const Partition partition = copy == nullptr ? 0 : PartitionOfKey(copy->ref.key);
+    if (copy == nullptr || refusal == Refusal::kNone ||
+        (refusal != Refusal::kFull &&
+         (copy->term == kNoTerm || copy->epoch < ring_.EpochOf(partition)))) {
       OnMessage(from, each, now);
+      continue;
     }
+    const Refusal own = deciders_.WhyNotServe(partition, copy->term);
+    AnswerCopy(from, copy->id, partition,
+               refusal == Refusal::kBusy && own != Refusal::kNone ? own : refusal);
   }
   for (size_t i = answers + 1; i < answers_.size(); ++i) answers_[i].follows = true;
 }
@@ -1272,6 +1451,7 @@ void Node::SetRing(Ring ring, const Ownership& ownership, Time now) {
   eviction_.RingChanged(changed);
   retirement_.RingChanged(changed);
   delivery_.Wake(now.monotonic_us);
+  resolver_.Wake();
   TellRebuilding(now);
   RestartMoved(now);
   TakeParked(now);
@@ -1339,6 +1519,7 @@ void Node::Restart(Request& request, Time now) {
 void Node::GiveUp(Request& request) {
   if (auto* const write = std::get_if<WriteQuorum>(&request.quorum)) {
     write->GiveUp();
+    resolver_.MakeOverdue(request.partition, static_cast<uint64_t>(request.id));
     done_.push_back(request.id);
     return;
   }
@@ -1360,17 +1541,21 @@ template <typename M>
 Node::Fence Node::Admit(NodeId from, const M& message, uint64_t own, Time now) {
   const Fence fence = FenceOf(message.epoch, own);
   if (fence != Fence::kNotYet) return fence;
+  std::string frame;
+  AppendFrame(message, frame);
+  Park(from, std::move(frame), now);
+  return fence;
+}
+
+void Node::Park(NodeId from, std::string frame, Time now) {
   KnowsMore(from);
-  Parked parked{.from = from, .since_us = now.monotonic_us, .frame = {}};
-  AppendFrame(message, parked.frame);
-  parked_bytes_ += parked.frame.size();
-  parked_.push_back(std::move(parked));
+  parked_bytes_ += frame.size();
+  parked_.push_back({.from = from, .since_us = now.monotonic_us, .frame = std::move(frame)});
   while (parked_bytes_ > kMostParkedBytes ||
          (!parked_.empty() && now.monotonic_us - parked_.front().since_us > kParkedForUs)) {
     parked_bytes_ -= parked_.front().frame.size();
     parked_.pop_front();
   }
-  return fence;
 }
 
 template Node::Fence Node::Admit(NodeId, const Replicate&, uint64_t, Time);
@@ -1436,7 +1621,7 @@ void Node::On(NodeId from, const Fetch& message, Time now) {
   reply.next = part.next;
   reply.last = part.last;
   staged_ = true;  // its commit makes sure of what is sent
-  if (!peers_.Send(from, FetchedEncoded{reply, part.count, part.records})) {
+  if (!gate_.Send(from, message.partition, FetchedEncoded{reply, part.count, part.records})) {
     peers_.Send(from, Fetched{.id = message.id, .refusal = Refusal::kFailed});
   }
 }
@@ -1522,7 +1707,7 @@ void Node::On(NodeId from, const AskReceived& message, Time) {
 void Node::On(NodeId from, const ReceivedReply& message, Time now) {
   Request* const request = Find(message.id);
   auto* const wait = request == nullptr ? nullptr : std::get_if<CopiesWait>(&request->quorum);
-  if (wait == nullptr) return;
+  if (wait == nullptr) return resolver_.On(from, message);
   wait->Answered(from, message.held, now.monotonic_us);
   Pump(*request, now);
 }

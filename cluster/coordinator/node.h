@@ -35,6 +35,7 @@
 #include "cluster/coordinator/copies_wait.h"
 #include "cluster/coordinator/deciders.h"
 #include "cluster/coordinator/differing_keys.h"
+#include "cluster/coordinator/doubt_resolver.h"
 #include "cluster/coordinator/list_quorum.h"
 #include "cluster/coordinator/lone_reads.h"
 #include "cluster/coordinator/node_statistics.h"
@@ -174,6 +175,7 @@ class Node {
   const LoneReads& lone_reads() const { return lone_reads_; }
   Deciders& deciders() { return deciders_; }
   const Deciders& deciders() const { return deciders_; }
+  const DoubtResolver& doubt_resolver() const { return resolver_; }
   SharedEviction& eviction() { return eviction_; }
   const SharedEviction& eviction() const { return eviction_; }
   // Whether all owners of each partition hold the same; VerifyDone comes within a minute.
@@ -197,11 +199,22 @@ class Node {
   struct Busy {};
   std::expected<RequestId, std::variant<WriteOutcome, Busy>> BeginWrite(
       const KeyRef& ref, const Levels& levels, Time now, bool deletes = false, Term term = kNoTerm);
-  // `dots`: of the writes that the store made for it; `copy`: the record with them, in its form in
-  // a message (Replica::minted and copy). The copies go out once they are committed.
-  // The copies of writes with the same `step`, unless it is 0, reach each node as a whole.
-  void Written(RequestId id, const DotList& dots, std::string_view copy, Time now,
-               uint64_t step = 0, std::string_view delta = {});
+  struct Block {
+    uint64_t id = 0;  // the copies of writes with the same id, unless it is 0, travel as a whole
+    bool writes_several = false;
+  };
+  // The copies go out once they are committed. The effect has neither a copy nor dots if the write
+  // only asks whether its term still holds.
+  void Written(RequestId id, const Effect& effect, Block block, Time now);
+  // If not, a decision that misses its majority stays like a plain write.
+  void KeepDoubts(bool keeps) { keeps_doubts_ = keeps; }
+  bool keeps_doubts() const { return keeps_doubts_; }
+  // Whether a decision may run on this replica without a read first. If it is dropped later, that
+  // takes the whole record, so no acknowledged write may be here alone.
+  bool MayDecideUnread(Time now) const {
+    return keeps_doubts_ && now.monotonic_us >= lone_writes_until_us_ &&
+           !peers_.AnyLacks(kTakesEffects);
+  }
   // It turned out that there is nothing to write.
   void Abandon(RequestId id);
   // Lists about `count` keys of a database from one place to before another, and the keys that the
@@ -266,6 +279,11 @@ class Node {
     DotList dots;       // of a write
     std::string copy;   // of the write, in its form in a message
     std::string delta;  // its short form, until it has been sent
+    PageRanges written_pages;
+    std::optional<Dot> after;  // as in Replicate
+    bool is_in_place = false;  // so `copy` is empty
+    bool is_doubt = false;     // the write was a decision in doubt, and may still be one
+    bool shows_doubt = false;  // a read: this replica's answer was in doubt
     bool is_sent = false;
     PageCatchUp::Wanted pages;  // of a read
     uint64_t step = 0;          // of the write: as Written says
@@ -375,7 +393,15 @@ class Node {
   DotList ReceivedOf(const DotList& dots, Partition partition);
   void ReadAgain(std::span<const RequestId> ids, Time now);
   void Repair(Request& request, const ReadQuorum& quorum, NodeId node, ActorId actor, Time now);
-  bool SendCopy(const Request& request, const WriteQuorum& quorum, const WriteQuorum::Send& send);
+  bool SendCopy(const Request& request, const WriteQuorum::Send& send);
+  bool SendRecord(const Request& request, Replicate message, NodeId node);
+  Replicate HeadOf(const Request& request, const WriteQuorum::Send& send) const;
+  void SendGroups();
+  void Park(NodeId from, std::string frame, Time now);
+  void NoteDoubt(Request& request, const Effect& effect, Block block);
+  void DropRefusedDoubts(Time now);
+  Refusal WhyNotBlock(std::span<const Message> messages);
+  bool LacksEarlier(const Replicate& message, Partition partition);
   ListQuorum::Answer AnswerList(const ListKeys& asked, Time now);
   void Schedule(Request& request);
   void RemoveIfOver(Request& request);
@@ -443,6 +469,7 @@ class Node {
   Options options_;
   Peers peers_;
   Gossip gossip_;
+  DoubtGate gate_{store_.doubts(), peers_};
   HintDelivery delivery_;
   TombstoneCollector collector_;
   PartitionFetcher fetcher_;
@@ -455,6 +482,11 @@ class Node {
   int64_t next_preparation_us_ = 0;
   LoneReads lone_reads_{store_, ring_, peers_, options_.self, options_.lone_reads};
   Deciders deciders_{store_, ring_, collector_, peers_, options_.self, options_.deciders};
+  DoubtResolver resolver_;
+  bool keeps_doubts_ = true;
+  int64_t lone_writes_until_us_ = 0;  // a write with W=1 may be on its way to the other owners
+  // Copies of the turn that have to travel with the doubts of their group.
+  std::map<NodeId, std::vector<RequestId>> with_group_;
   PageCatchUp catch_up_{store_};
   std::map<RequestId, Verifying> verifications_;
   uint64_t next_verification_ = 1;
@@ -472,7 +504,7 @@ class Node {
   DeadlineQueue<RequestId> deadlines_;
   Spares<std::string> spare_keys_;
   Spares<std::string> spare_copies_;
-  uint64_t next_id_ = 1;
+  uint64_t next_id_ = store_.doubts().first_free_id();
   std::vector<RequestId> written_;       // of the turn
   std::vector<RequestId> read_of_turn_;  // answered here with what the turn has staged
   std::vector<Answer> answers_;          // of the turn

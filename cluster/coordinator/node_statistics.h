@@ -25,6 +25,7 @@ struct NodeStatistics {
   uint64_t restarted = 0;  // requests, as owners changed under them
   uint64_t refused_stale = 0;
   uint64_t deltas_refused = 0;
+  uint64_t changes_in_place = 0;  // of other nodes, made in the stored bytes here
 };
 
 }  // namespace cartwheel::cluster

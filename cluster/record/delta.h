@@ -2,6 +2,10 @@
 //
 // The receiver makes the whole copy from the delta and its own record, and compares a digest. So a
 // delta gives exactly the whole copy, or is refused (P33).
+//
+// A delta that is made *in place* is for a change of a few items in one packed record or page. Its
+// digest is that of the items before the change (DigestOfLive). A receiver with the same items
+// changes its stored bytes as the coordinator did, and neither of them builds the whole copy.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +22,7 @@ namespace cartwheel::cluster {
 // It travels with a container that has the copy's context, its new elements, its changed counters
 // and its version without the bytes.
 struct Delta {
-  uint64_t digest = 0;       // of the whole copy
+  uint64_t digest = 0;       // of the whole copy, unless it is made in place
   DotList dropped{};         // elements; with a patch, the version that it is made of
   std::string_view patch{};  // of a string (storage/patch.h)
 

@@ -8,6 +8,7 @@
 #include <xxhash.h>
 
 #include "cluster/base/slot.h"
+#include "cluster/record/packed_elements.h"
 #include "cluster/record/pages.h"
 #include "cluster/record/store_key.h"
 #include "storage/check.h"
@@ -48,18 +49,28 @@ std::string FirstStoreKeyOf(Partition partition, KeyId id, bool of_page) {
                         id >> kDatabaseBits << kHashBitsLeftOut);
 }
 
-uint64_t DigestOfLive(const Container& container) {
+uint64_t DigestOfLive(Dot element) {
   constexpr uint64_t kOfVersion = 1;
+  return HashOfFields(kOfVersion, {static_cast<uint64_t>(element.actor), element.number});
+}
+
+std::optional<uint64_t> DigestOfLive(const PackedElements& packed) {
+  uint64_t live = 0;
+  PackedWalk walk(packed);
+  while (walk.Next()) live ^= DigestOfLive(walk.ReadDot());
+  if (walk.is_damaged()) return std::nullopt;
+  if (packed.expiry_bytes.empty()) return live;
+  Elements expiries;
+  if (!UnpackExpiries(packed, expiries)) return std::nullopt;
+  for (const Element& expiry : expiries) live ^= DigestOfLive(expiry.dot);
+  return live;
+}
+
+uint64_t DigestOfLive(const Container& container) {
   constexpr uint64_t kOfCount = 2;
   uint64_t live = 0;
-  for (const Version& version : container.versions) {
-    live ^=
-        HashOfFields(kOfVersion, {static_cast<uint64_t>(version.dot.actor), version.dot.number});
-  }
-  for (const Element& element : container.elements) {
-    live ^=
-        HashOfFields(kOfVersion, {static_cast<uint64_t>(element.dot.actor), element.dot.number});
-  }
+  for (const Version& version : container.versions) live ^= DigestOfLive(version.dot);
+  for (const Element& element : container.elements) live ^= DigestOfLive(element.dot);
   const auto add_counts = [&live](const Counter& counter) {
     for (const Counter::Entry& entry : counter.entries()) {
       if (!entry.IsLive()) continue;
@@ -77,6 +88,10 @@ RecordDigest DigestOfRecord(std::string_view store_key, const Container& contain
   uint64_t live = DigestOfLive(container);
   if (const OptionalPaging& paging = container.paging)
     live ^= XXH3_64bits(paging->cleared.data(), paging->cleared.size());
+  return DigestOfRecord(store_key, live);
+}
+
+RecordDigest DigestOfRecord(std::string_view store_key, uint64_t live) {
   return HashOfFields(KeyIdOf(store_key), {live});
 }
 

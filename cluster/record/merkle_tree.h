@@ -14,6 +14,7 @@
 #include <bit>
 #include <compare>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -24,6 +25,8 @@
 
 namespace cartwheel::cluster {
 
+struct PackedElements;
+
 // What a record adds to its leaf: a digest of its key's place and of what is live of it, that is of
 // the dots of its versions and of its counts. Not of its context, which may differ where nothing
 // else does; not of values, nor of all of the key, as a dot names one write for ever. 0: nothing is
@@ -32,6 +35,11 @@ using RecordDigest = uint64_t;
 RecordDigest DigestOfRecord(std::string_view store_key, const Container& container);
 // Of what is live alone. That of a page is the XOR of those of its parts.
 uint64_t DigestOfLive(const Container& container);
+// The same for packed items, and for one element. The former is nullopt if the bytes are damaged.
+std::optional<uint64_t> DigestOfLive(const PackedElements& packed);
+uint64_t DigestOfLive(Dot element);
+// DigestOfRecord of a record that is no root, and whose items have the digest `live`.
+RecordDigest DigestOfRecord(std::string_view store_key, uint64_t live);
 
 // As other nodes are told of a key: its place in the partition, that is 4 bits of its slot, the
 // first 56 of its hash, 4 of its database. Ids stand in the order of leaves, and of the store but

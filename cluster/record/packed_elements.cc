@@ -40,8 +40,10 @@ bool FindDropped(const PackedElements& packed, std::span<const Dot> dropped,
   }
   PackedWalk walk(packed);
   while (splices.size() < dropped.size() && walk.Next()) {
-    if (std::ranges::find(dropped, walk.Read().dot) == dropped.end()) continue;
-    splices.push_back({.begin = walk.begin(), .end = walk.end()});
+    if (std::ranges::find(dropped, walk.ReadDot()) == dropped.end()) continue;
+    const Element element = walk.Read();
+    splices.push_back(
+        {.begin = walk.begin(), .end = walk.end(), .order = element.order, .name = element.name});
   }
   return splices.size() == dropped.size() && !walk.is_damaged();
 }
@@ -153,13 +155,39 @@ Element PackedWalk::Read() {
   return element;
 }
 
+// Most items have the actor of the base, and an order that is one varint.
+Dot PackedWalk::ReadDot() {
+  const ElementBase& base = packed_.base;
+  const char* at = body_ + 1;
+  uint64_t code = 0;
+  if (base.type == Type::kHash) at = TakeVarint(at, end_, code);  // the name's length
+  if (at != nullptr) at = TakeVarint(at, end_, code);
+  const bool has_step = base.type == Type::kList || base.type == Type::kSortedSet;
+  if (at != nullptr && base.type == Type::kSortedSet && code == 1 && end_ - at > 8) {
+    at += 8;
+  } else if (at == nullptr || (has_step && (code & 1) != 0)) {
+    return Read().dot;
+  }
+  if ((static_cast<uint8_t>(*body_) & kDotFollows) == 0) {
+    const uint64_t distance =
+        base.type == Type::kList ? FromZigZag(code >> 1) * kPlaceStep : FromZigZag(code);
+    return {base.dot.actor, base.NumberAt(base.order + distance)};
+  }
+  if (TakeVarint(at, end_, code) == nullptr || (code & 1) != 0) return Read().dot;
+  return {base.dot.actor, base.dot.number + FromZigZag(code >> 1)};
+}
+
 bool Unpack(const PackedElements& packed, Elements& elements) {
   PackedWalk walk(packed);
   while (walk.Next()) elements.push_back(walk.Read());
-  if (packed.expiry_bytes.empty()) return !walk.is_damaged();
+  return UnpackExpiries(packed, elements) && !walk.is_damaged();
+}
+
+bool UnpackExpiries(const PackedElements& packed, Elements& elements) {
+  if (packed.expiry_bytes.empty()) return true;
   ContainerReader in(packed.expiry_bytes.substr(1), packed.actors);
   TakeElementsOfType(in, Type::kExpiry, elements);
-  return !walk.is_damaged() && in.ok();
+  return in.ok();
 }
 
 std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const Dot> dropped,

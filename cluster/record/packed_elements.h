@@ -101,6 +101,8 @@ class PackedWalk {
   size_t begin() const { return static_cast<size_t>(item_ - packed_.bytes.data()); }
   size_t end() const { return static_cast<size_t>(end_ - packed_.bytes.data()); }
   Element Read();
+  // Read().dot at less cost.
+  Dot ReadDot();
 
  private:
   void SkipUnlessEnding(std::string_view name);
@@ -122,6 +124,7 @@ class PackedWalk {
 
 // Appends all of it to `elements`. Returns false if the bytes are damaged.
 bool Unpack(const PackedElements& packed, Elements& elements);
+bool UnpackExpiries(const PackedElements& packed, Elements& elements);
 
 // Makes a change of a few items: those with the dots `dropped` go, and `puts` come. `near`: where
 // the one that goes begins, if that is known. Overwrites `out` with the new bytes, and returns what

@@ -93,7 +93,8 @@ template <typename M>
 void AntiEntropy::Ask(Comparison& comparison, Step step, const M& message, int64_t now_us) {
   comparison.step = step;
   comparison.deadline_us = now_us + options_.timeout_us;
-  peers_.Send(comparison.pair.second, message);
+  const auto [partition, peer] = comparison.pair;
+  step == Step::kSwap ? gate_.Send(peer, partition, message) : peers_.Send(peer, message);
   Wake(comparison.deadline_us);
 }
 
@@ -908,7 +909,7 @@ void AntiEntropy::On(NodeId from, const Swap& message, Time now) {
     part = store_.reader().ReadKeys(message.partition, message.wanted, kMostSwappedBytes);
   }
   Spend(part.records.size(), now.monotonic_us);
-  peers_.Send(from, SwappedEncoded{reply, part.count, part.records});
+  gate_.Send(from, message.partition, SwappedEncoded{reply, part.count, part.records});
 }
 
 // ---- both

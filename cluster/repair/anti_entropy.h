@@ -38,6 +38,7 @@
 #include "cluster/base/node_id.h"
 #include "cluster/base/time.h"
 #include "cluster/members/peers.h"
+#include "cluster/repair/doubt_gate.h"
 #include "cluster/repair/partition_fetcher.h"
 #include "cluster/repair/tombstone_collector.h"
 #include "cluster/replica/replica.h"
@@ -90,11 +91,12 @@ class AntiEntropy {
 
   // All outlive it.
   AntiEntropy(Replica& store, const Ring& ring, const TombstoneCollector& collector, Peers& peers,
-              NodeId self, const Options& options)
+              DoubtGate& gate, NodeId self, const Options& options)
       : store_(store),
         ring_(ring),
         collector_(collector),
         peers_(peers),
+        gate_(gate),
         self_(self),
         options_(options) {}
 
@@ -259,6 +261,7 @@ class AntiEntropy {
   const Ring& ring_;
   const TombstoneCollector& collector_;
   Peers& peers_;
+  DoubtGate& gate_;
   NodeId self_;
   Options options_;
   std::map<Pair, int64_t> due_us_;     // of the other owners of this node's partitions

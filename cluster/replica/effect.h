@@ -1,6 +1,7 @@
 // The options of a write to one key, and its effect.
 #pragma once
 
+#include <boost/container/small_vector.hpp>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -9,6 +10,7 @@
 #include "cluster/record/container.h"
 #include "cluster/record/dot_list.h"
 #include "cluster/record/hlc.h"
+#include "cluster/record/page_range.h"
 #include "cluster/record/siblings.h"
 #include "cluster/record/term.h"
 #include "cluster/replica/record_store.h"
@@ -34,7 +36,11 @@ struct WriteOptions {
   // True if the caller's `Loaded` buffer already holds this key and the replica has not changed
   // since, so that the write need not load the key again.
   bool is_loaded = false;
+  // Whether the other owners take a delta that is made in place, so that no whole copy is needed.
+  bool may_be_in_place = false;
 };
+
+using PageRanges = boost::container::small_vector<PageRange, 1>;
 
 // What a write has done. The caller owns this struct, and reuses it for the next write.
 struct Effect {
@@ -46,7 +52,11 @@ struct Effect {
   // The remaining fields stay empty on a node without peers.
   std::string copy;   // the record, encoded for a message to other nodes
   std::string delta;  // a shorter form of the copy (delta.h), if there is one
-  Seen seen;          // what the writer has seen of the key now
+  // The delta is one to be made in place, and `copy` is empty: Replica::EncodeCopy can make one.
+  bool is_in_place = false;
+  bool is_confirmation = false;  // nothing was written, and the dots are those of earlier writes
+  PageRanges pages;              // where the items that have changed stand
+  Seen seen;                     // what the writer has seen of the key now
 
   // Frees the buffers if a huge write has made them large.
   void Trim() {

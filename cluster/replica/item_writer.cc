@@ -7,6 +7,7 @@
 #include "cluster/record/apply.h"
 #include "cluster/record/pages.h"
 #include "cluster/replica/page_merger.h"
+#include "cluster/wire/message_codec.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -68,6 +69,7 @@ bool ItemWriter::IsOfFew(const ElementsChange& change) {
 void ItemWriter::Change(StoredRecord& record, const ElementsChange& change, Hlc now, bool is_read) {
   const size_t minted_before = minted_.size();
   MakeElements(record.partition(), change, now);
+  in_place_.reset();
   if (record.packed.empty() || !ChangePacked(record, change, is_read))
     ChangeUnpacked(record, change);
   const bool removes_others = !records_->ownership().alone &&
@@ -94,12 +96,66 @@ void ItemWriter::MakeElements(Partition partition, const ElementsChange& change,
 
 // Returns false if it has to be made otherwise.
 bool ItemWriter::ChangePacked(StoredRecord& record, const ElementsChange& change, bool is_read) {
-  const auto packed = Edit(record.packed, change.dropped, is_read ? change.found_at : std::nullopt,
-                           new_elements_, records_->vnodes().ActorsOf(record.partition()), edited_);
-  if (!packed || packed->empty()) return false;
-  record.packed = *packed;
+  const uint64_t live = record.live;
+  if (!EditPacked(record, {change.dropped.data(), change.dropped.size()},
+                  is_read ? change.found_at : std::nullopt, new_elements_))
+    return false;
+  in_place_ = live;
   // The container has the context alone.
   for (const Element& element : new_elements_) NoteDeletion(record.container, element.dot);
+  return true;
+}
+
+bool ItemWriter::EditPacked(StoredRecord& record, std::span<const Dot> dropped,
+                            std::optional<size_t> near, std::span<const Element> puts) {
+  const Partition partition = record.partition();
+  const auto packed =
+      Edit(record.packed, dropped, near, puts, records_->vnodes().ActorsOf(partition), edited_);
+  if (!packed || packed->empty()) return false;
+  record.packed = *packed;
+  if (records_->ownership().alone && !records_->trees().Follows(partition)) return true;
+  for (const Dot dot : dropped) record.live ^= DigestOfLive(dot);
+  for (const Element& element : puts) record.live ^= DigestOfLive(element.dot);
+  return true;
+}
+
+bool ItemWriter::EncodeInPlace(const StoredRecord& record, const ElementsChange& change,
+                               std::string& out) {
+  const bool is_paged = static_cast<bool>(record.container.paging);
+  const StoredRecord& changed = is_paged ? page_ : record;
+  if (!in_place_ || changed.packed.empty() || touched_.size() != (is_paged ? 1 : 0)) return false;
+  if (is_paged && !sent_.paging) sent_.paging.emplace().pages.emplace_back();
+  if (!is_paged) sent_.paging.reset();
+  sent_.elements.clear();
+  sent_.context.clear();
+  sent_.decision = 0;
+  if (is_paged) sent_.paging->pages[0].range = touched_[0];
+  Container& items = is_paged ? sent_.paging->pages[0].container : sent_;
+  items.context = changed.container.context;
+  items.decision = changed.container.decision;
+  items.elements.assign(new_elements_.begin(), new_elements_.end());
+  PutInOrder(items.elements);
+  AppendDelta(
+      sent_,
+      {.digest = *in_place_, .dropped = DotList(change.dropped.begin(), change.dropped.end())},
+      out);
+  return true;
+}
+
+// With the same items on both sides, a merge with the whole copy would only drop and add these.
+bool ItemWriter::MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta) {
+  const auto is_new_item = [&](const Element& each) {
+    return each.type == record.packed.type() && !record.container.context.Covers(each.dot) &&
+           !records_->vnodes().Of(record.partition()).received.Has(each.dot);
+  };
+  if (record.packed.empty() || !std::ranges::all_of(changed.elements, is_new_item)) return false;
+  if (record.live != delta.digest && !IsPlanted(Mutation::kAppliesAnyEffect)) return false;
+  new_elements_.assign(changed.elements.begin(), changed.elements.end());
+  if (!EditPacked(record, {delta.dropped.data(), delta.dropped.size()}, std::nullopt,
+                  new_elements_))
+    return false;
+  record.container.context.Join(changed.context);
+  NoteDecision(record.container, changed.decision);
   return true;
 }
 
@@ -230,8 +286,13 @@ void ItemWriter::OnCommit() {
 
 std::vector<Page> ItemWriter::Touched(const LargeCollection& large) {
   std::ranges::sort(touched_);
+  return PagesIn(large, touched_);
+}
+
+std::vector<Page> ItemWriter::PagesIn(const LargeCollection& large,
+                                      std::span<const PageRange> ranges) {
   std::vector<Page> pages;
-  for (const PageRange range : touched_) {
+  for (const PageRange range : ranges) {
     const PageDirectory::Entry* entry = large.directory.From(range.first);
     for (; entry != nullptr && entry->range.first <= range.last;
          entry = large.directory.Behind(entry->range)) {

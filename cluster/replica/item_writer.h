@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/record/delta.h"
 #include "cluster/record/dot_list.h"
 #include "cluster/record/elements_change.h"
 #include "cluster/replica/page_store.h"
@@ -21,6 +22,7 @@ class ItemWriter {
   // Before each write. `follows`: it has one copy with the last one.
   void Begin(bool follows) {
     minted_.clear();
+    in_place_.reset();
     if (!follows) touched_.clear();
   }
   Dot Mint(Partition partition) { return minted_.emplace_back(records_->vnodes().Mint(partition)); }
@@ -30,6 +32,12 @@ class ItemWriter {
   static bool IsOfFew(const ElementsChange& change);
   // Changes a record, which the caller saves. `is_read`: it is as the command saw it.
   void Change(StoredRecord& record, const ElementsChange& change, Hlc now, bool is_read);
+  // Appends the delta of the write and returns true, if all that it did was one change of packed
+  // items: in `record`, or in one of its pages.
+  bool EncodeInPlace(const StoredRecord& record, const ElementsChange& change, std::string& out);
+  // Makes that delta, from another node, in a record or a page. Returns false, and has changed
+  // nothing, if the items here are others than the coordinator's were.
+  bool MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta);
   // Makes a root and pages of a record, and saves them.
   void Split(StoredRecord& record);
 
@@ -48,11 +56,16 @@ class ItemWriter {
 
   // Returns the pages that the write has changed. They borrow from the engine.
   std::vector<Page> Touched(const LargeCollection& large);
+  const std::vector<PageRange>& touched() const { return touched_; }
+  // Returns the pages that overlap these ranges, which ascend.
+  std::vector<Page> PagesIn(const LargeCollection& large, std::span<const PageRange> ranges);
   void OnCommit();
 
  private:
   void MakeElements(Partition partition, const ElementsChange& change, Hlc now);
   bool ChangePacked(StoredRecord& record, const ElementsChange& change, bool is_read);
+  bool EditPacked(StoredRecord& record, std::span<const Dot> dropped, std::optional<size_t> near,
+                  std::span<const Element> puts);
   void ChangeUnpacked(StoredRecord& record, const ElementsChange& change);
   void ChangePage(LargeCollection& large, PageRange range, const ElementsChange& change,
                   const Terms& terms);
@@ -62,10 +75,13 @@ class ItemWriter {
   PageStore* pages_;
   RecordStore* records_;
   DotList minted_;
+  // DigestOfLive of the items before the last change, if that was made in their bytes.
+  std::optional<uint64_t> in_place_;
   std::vector<PageRange> touched_;
-  StoredRecord page_;  // scratch, reused, as the next two
+  StoredRecord page_;  // scratch, reused, as the next three
   std::vector<Element> new_elements_;
   std::string edited_;
+  Container sent_;
 };
 
 }  // namespace cartwheel::cluster

@@ -25,6 +25,8 @@ KeyWriter::KeyWriter(PageStore& pages, ItemWriter& items, HybridClock& clock, St
   effect.replaced.clear();
   effect.copy.clear();
   effect.delta.clear();
+  effect.is_in_place = effect.is_confirmation = false;
+  effect.pages.clear();
 }
 
 void KeyWriter::Make(const Change& change, const Before& before) {
@@ -51,6 +53,11 @@ void KeyWriter::Make(const Change& change, const Before& before) {
   if (follows) effect_.delta.clear();
   for (const Dot dot : minted()) effect_.dots.push_back(dot);
   if (is_alone()) return;
+  if (record_.container.paging) {
+    effect_.pages.assign(items_.touched().begin(), items_.touched().end());
+  } else {
+    effect_.pages.assign(1, PageRange{});
+  }
   effect_.seen = SeenOf(record_.container);
   if (effect_.seen.in_pages && !minted().empty()) effect_.seen.in_pages = minted().back();
 }
@@ -184,8 +191,10 @@ void KeyWriter::ChangeElements(const ElementsChange& change) {
     items_.Split(record_);
     return CopyPaged(nullptr);
   }
-  Copy();
-  if (!is_alone()) MakeDelta(container, change);
+  if (!SendsInPlace(change)) {
+    Copy();
+    if (!is_alone()) MakeDelta(container, change);
+  }
   records_.Save(record_, options_.now_ms);
 }
 
@@ -218,6 +227,7 @@ void KeyWriter::Confirm() {
   items_.Begin(/*follows=*/false);
   CarryOver();
   EncodeToMessage(record_.container, effect_.copy);
+  effect_.is_confirmation = minted().empty();
   effect_.dots = minted().empty() ? DotsOfVersions(record_.container) : minted();
   if (!minted().empty()) records_.Save(record_, options_.now_ms);
   effect_.seen = SeenOf(record_.container);
@@ -281,7 +291,14 @@ void KeyWriter::WritePaged(const Change& change, std::optional<Type> shown) {
                      {.now = TimeOfWrite(),
                       .is_read = is_as_read_,
                       .is_late = seen != nullptr || (replaces && !is_alone())});
-  CopyPaged(items);
+  if (wrote_root_ || !SendsInPlace(*items)) CopyPaged(items);
+}
+
+// Makes the delta of a change that other nodes can make in place. Returns false if they cannot.
+bool KeyWriter::SendsInPlace(const ElementsChange& change) {
+  effect_.is_in_place =
+      options_.may_be_in_place && items_.EncodeInPlace(record_, change, effect_.delta);
+  return effect_.is_in_place;
 }
 
 // Adds items to a draft: the hidden items of an unfinished COPY, RENAME or MOVE. A new draft begins

@@ -39,6 +39,7 @@ class KeyWriter {
   void CarryOver();
   void WritePaged(const Change& change, std::optional<Type> shown);
   void WriteDraft(const ElementsChange& items);
+  bool SendsInPlace(const ElementsChange& change);
   void Copy();
   void CopyPaged(const ElementsChange* change);
   void MakeDelta(Container copy, const ElementsChange& change);

@@ -200,9 +200,8 @@ void PageStore::LoadToChange(const LargeCollection& large, PageRange range, Stor
                              bool leaves_packed) {
   Load(large, range, page);
   const bool is_swept = IsSwept(large.store_key);
-  const bool has_digests = records_.trees().Follows(large.partition()) ||
-                           large.digest_survey.state != Survey::State::kUnwanted;
-  if (!leaves_packed || is_swept || has_digests || !large.drafts.empty()) records_.Unpack(page);
+  const bool has_digest = large.digest_survey.state != Survey::State::kUnwanted;
+  if (!leaves_packed || is_swept || has_digest || !large.drafts.empty()) records_.Unpack(page);
   records_.PrepareToChange(page);
   if (is_swept) DropCleared(page.container, large.cleared);
 }

@@ -106,10 +106,17 @@ void RecordStore::LoadToChange(StoredRecord& record) {
 }
 
 void RecordStore::PrepareToChange(StoredRecord& record) {
-  const Partition partition = record.partition();
-  if (record.state == StoredRecord::State::kSound && trees_.Follows(partition)) {
-    record.digest = DigestOfRecord(record.store_key, record.container);
+  const bool has_tree = trees_.Follows(record.partition());
+  if (!record.packed.empty() && (has_tree || !ownership_.alone)) {
+    const auto live = DigestOfLive(record.packed);
+    live ? void(record.live = *live) : UnpackItems(record);  // which notes the damage
   }
+  if (record.state == StoredRecord::State::kSound && has_tree) record.digest = DigestNow(record);
+}
+
+RecordDigest RecordStore::DigestNow(const StoredRecord& record) {
+  return record.packed.empty() ? DigestOfRecord(record.store_key, record.container)
+                               : DigestOfRecord(record.store_key, record.live);
 }
 
 bool RecordStore::LoadExpiring(std::string_view entry, StoredRecord& record) {
@@ -131,9 +138,7 @@ bool RecordStore::LoadExpiring(std::string_view entry, StoredRecord& record) {
 size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   DropExpired(record.container, now_ms);
   const Partition partition = record.partition();
-  if (trees_.Follows(partition)) {
-    NoteChange(record, DigestOfRecord(record.store_key, record.container));
-  }
+  if (trees_.Follows(partition)) NoteChange(record, DigestNow(record));
   const bool is_packed = !record.packed.empty();
   ActorTable& actors = vnodes_.ActorsOf(partition);
   is_packed ? EncodeStored(record.store_key, record.container, record.packed, actors, bytes_)

@@ -55,6 +55,8 @@ struct StoredRecord {
   ExpireAt gone_at = kNoExpiry;  // the time in its entry of the expiry index
   RecordDigest digest = 0;       // if it was loaded to be changed, and its partition has a tree
 
+  // DigestOfLive of `packed`, once a node with peers has loaded it to be changed.
+  uint64_t live = 0;
   std::optional<ElementBase> base;  // of a page whose items were unpacked
 
   // Of the store key, which is one.
@@ -162,6 +164,7 @@ class RecordStore {
   }
   void LoadAs(StoredRecord& record, PackedElements* packed);
   void UnpackItems(StoredRecord& record);
+  static RecordDigest DigestNow(const StoredRecord& record);
   void Put(const StoredRecord& record, bool is_live);
   void NoteChange(const StoredRecord& record, RecordDigest after);
   void MoveExpiry(const StoredRecord& record, ExpireAt to);

@@ -15,6 +15,7 @@
 #include "cluster/replica/key_writer.h"
 #include "cluster/replica/page_merger.h"
 #include "cluster/replica/salvage.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -50,6 +51,7 @@ Replica::Replica(storage::Engine& engine, const std::optional<DatabaseCounts>& c
                                              options.actor_seed, options.ownership, damage_)),
       hints_(std::make_unique<Hints>(engine)),
       promises_(std::make_unique<Promises>(engine)),
+      doubts_(std::make_unique<Doubts>(engine)),
       pages_(std::make_unique<PageStore>(*records_, *hints_, options.actor_seed << 1 | 1)),
       page_work_(std::make_unique<PageWork>(*pages_)),
       evictor_(*pages_),
@@ -72,6 +74,7 @@ Replica::Replica(storage::Engine& engine, const std::optional<DatabaseCounts>& c
     damage_.push_back("partition " + std::to_string(partition) + ": the term that it promised");
     vnodes().Rotate(partition);
   }
+  if (!doubts_->Load()) damage_.emplace_back("the list of decisions in doubt: they count as made");
   for (Partition partition = 0; partition < kPartitions; ++partition)
     records_->NoteEarlierRecords(partition);
   TakeOwnership(options.ownership, is_new);
@@ -198,6 +201,7 @@ void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const Wr
                     Loaded& buffer, Effect& out) {
   using Kind = Change::Kind;
   StoredRecord& record = buffer.record;
+  storage::Check(!options.may_be_in_place || changes.size() == 1, "a delta is of one change");
   KeyWriter writer(*pages_, items_, clock_, record, options, out);
   bool is_loaded = options.is_loaded;
   for (const Change& change : changes) {
@@ -205,9 +209,9 @@ void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const Wr
     if (kind == Kind::kNone) continue;
     const bool is_as_read = std::exchange(is_loaded, false);
     if (!is_as_read) LoadPacked(ref, record);
-    // Copies and trees are made of all that is there.
-    const bool needs_all = !is_alone() || records_->trees().Follows(record.partition());
     const bool is_of_few = kind == Kind::kElements && ItemWriter::IsOfFew(change.elements());
+    // A whole copy is made of all that is there.
+    const bool needs_all = !is_alone() && !options.may_be_in_place;
     if (needs_all || options.seen != nullptr || !is_of_few) records_->Unpack(record);
     records_->PrepareToChange(record);
     const Shown shown = Look(buffer, options.now_ms);
@@ -304,6 +308,7 @@ storage::Result<Replica::Committed> Replica::Commit() {
   }
   pages_->Stage();
   promises_->Stage();
+  doubts_->Stage();
   records_->StageCounts();
   const bool mark_run = runs_.Stage();
   if (ownership_due_) engine().Put(Keyspace::kMeta, kOwnershipKey, EncodeOwnership(ownership()));
@@ -319,6 +324,8 @@ storage::Result<Replica::Committed> Replica::Commit() {
     ownership_due_ = false;
     runs_.Committed();
     promises_->Committed();
+    doubts_->Committed();
+    dropped_.clear();
   }
   if (committed && mark_run) {
     committed = engine().Sync();
@@ -329,11 +336,13 @@ storage::Result<Replica::Committed> Replica::Commit() {
   reaper_.OnCommit();
   if (!committed) records_->feed().Note({}, Cause::kCommitFailed);
   const std::span<const KeyEvent> feed = records_->feed().EndTurn();
+  for (const std::string& store_key : dropped_) EraseKey(store_key, /*keeps_owed=*/false);
   if (!committed) return std::unexpected(std::move(committed).error());
   return Committed{.feed = feed, .was_synced = was_synced};
 }
 
 storage::Result<void> Replica::MarkEnd() {
+  doubts_->StoreSoon();
   if (const auto committed = Commit(); !committed) return std::unexpected(committed.error());
   if (!runs_.StageEnd()) return {};
   if (auto committed = engine().Commit(); !committed) return committed;
@@ -561,6 +570,67 @@ std::optional<OwnedContainer> Replica::WholeCopyOf(const KeyRef& ref, const Cont
   return OwnedContainer(*std::move(whole));
 }
 
+bool Replica::MakeInPlace(const KeyRef& ref, const Container& changed, const Delta& delta,
+                          std::span<const Dot> dots, int64_t now_ms) {
+  if (refuses_values_ || is_alone() || page_work_->IsHeld(ref) || dots.empty()) return false;
+  StoredRecord& record = loaded_.record;
+  EncodeStoreKey(ref, record.store_key);
+  const Partition partition = record.partition();
+  const bool is_paged = changed.paging && changed.paging->pages.size() == 1;
+  const Container& items = is_paged ? changed.paging->pages[0].container : changed;
+  if (!Owns(partition) || items.paging || vnodes().IsBehind(partition, items.context)) return false;
+  LargeCollection* const large = is_paged ? pages_->Find(record.store_key) : nullptr;
+  const PageRange range = is_paged ? changed.paging->pages[0].range : PageRange{};
+  if (is_paged) {
+    const auto is_cleared = [large](Dot dot) { return large->cleared.Has(dot); };
+    if (large == nullptr || large->directory.At(range.first).range != range ||
+        std::ranges::any_of(dots, is_cleared))
+      return false;
+    pages_->LoadToChange(*large, range, record, /*leaves_packed=*/true);
+  } else {
+    records_->LoadPacked(record);
+    records_->PrepareToChange(record);
+  }
+  // A whole copy that was sent for an earlier write may have brought this one too.
+  const auto is_here = [&record](Dot dot) { return record.container.context.Covers(dot); };
+  if (record.container.paging || !std::ranges::all_of(dots, is_here)) {
+    if (!items_.MakeInPlace(record, items, delta)) return false;
+    ObserveClocks(items, now_ms);
+    ObserveTerm(partition, items);
+    is_paged ? pages_->Save(*large, range, record) : void(records_->Save(record, now_ms));
+    records_->feed().Note(ref, Cause::kCopy);
+  }
+  ReceiveAll(partition, items.context, dots);
+  return true;
+}
+
+bool Replica::EncodeCopy(const KeyRef& ref, const PageRanges& pages, std::string& out) {
+  if (!LoadContainer(ref, loaded_)) return false;
+  if (const LargeCollection* const large = LargeOf(loaded_)) {
+    PageRanges in_order = pages;
+    std::ranges::sort(in_order);
+    Container copy = loaded_.container();
+    copy.paging->pages = items_.PagesIn(*large, {in_order.data(), in_order.size()});
+    EncodeToMessage(copy, out);
+  } else {
+    EncodeToMessage(loaded_.container(), out);
+  }
+  return true;
+}
+
+// ---- decisions in doubt
+
+void Replica::DropDoubts(Partition partition) {
+  while (const Doubt* const doubt = doubts_->LastOf(partition)) {
+    EncodeStoreKey(doubt->ref(), dropped_.emplace_back());
+    EraseKey(dropped_.back(), /*keeps_owed=*/false);
+    doubts_->Remove(partition, doubt->id);
+  }
+  doubts_->StoreSoon();
+  if (!Owns(partition)) return vnodes().Renew(partition);
+  if (!IsPlanted(Mutation::kKeepsDroppedReceived)) records_->losses().NoteAll(partition);
+}
+
 // ---- large collections
 
 // Of the record at hand. `gone`: nullopt of a copy.
@@ -610,12 +680,16 @@ void Replica::Borrow(const KeyRef& ref) {
 }
 
 void Replica::DropBorrowed(const std::string& store_key) {
+  if (!Owns(PartitionOf(SlotIn(store_key)))) EraseKey(store_key, /*keeps_owed=*/true);
+}
+
+// Erases the key's record and its pages without a trace.
+void Replica::EraseKey(const std::string& store_key, bool keeps_owed) {
   const LargeCollection* const large = pages_->Find(store_key);
-  if (ownership().Owns(PartitionOf(SlotIn(store_key)))) return;
   StoredRecord record;
   const auto drop = [&] {
     records_->LoadToChange(record);
-    if (!hints_->IsOwed(record.store_key)) EraseMoved(record);
+    if (!keeps_owed || !hints_->IsOwed(record.store_key)) EraseMoved(record);
   };
   for (const PageDirectory::Entry* page = large == nullptr ? nullptr : large->directory.From(0);
        page != nullptr;) {

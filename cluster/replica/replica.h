@@ -35,6 +35,7 @@
 #include "cluster/record/siblings.h"
 #include "cluster/record/value.h"
 #include "cluster/replica/counts.h"
+#include "cluster/replica/doubts.h"
 #include "cluster/replica/effect.h"
 #include "cluster/replica/evictor.h"
 #include "cluster/replica/hints.h"
@@ -153,6 +154,10 @@ class Replica {
     return LoadIfDecided(ref, partition, loaded_) != nullptr;
   }
   Promises& promises() const { return *promises_; }
+  Doubts& doubts() const { return *doubts_; }
+  // Erases the keys of the partition that are in doubt, as if the disk had lost them. The partition
+  // rebuilds.
+  void DropDoubts(Partition partition);
 
   // Deletes every key of one database. At once when no other database holds any; else two seeks and
   // one range per slot that it has keys in (16384 at most), and, when keys of it expire, a reading
@@ -201,6 +206,13 @@ class Replica {
   // Returns the copy that a delta stands for, or nullopt if this replica cannot tell.
   std::optional<OwnedContainer> WholeCopyOf(const KeyRef& ref, const Container& changed,
                                             const Delta& delta);
+  // Makes a delta in place (delta.h). Returns false, and has changed nothing, if that cannot be
+  // done here. Otherwise the record is what MergeCopy makes of the whole copy.
+  bool MakeInPlace(const KeyRef& ref, const Container& changed, const Delta& delta,
+                   std::span<const Dot> dots, int64_t now_ms);
+  // Appends a copy of the key as it is now, in its form in a message. Of a large collection that is
+  // the root with these `pages`. Returns false if the record is damaged.
+  bool EncodeCopy(const KeyRef& ref, const PageRanges& pages, std::string& out);
   // Returns what another replica has of a key, without what was deleted here and forgotten since.
   // Only a complete owner can tell.
   Container WithoutForgotten(const KeyRef& ref, Container theirs, int64_t now_ms);
@@ -215,6 +227,13 @@ class Replica {
   ActorId ActorOf(Partition partition) { return records_->vnodes().ActorOf(partition); }
   // Whether a write has arrived here, wherever it was made. Not owners know their own alone.
   bool HasReceived(Partition partition, Dot dot) { return VnodeOf(partition).received.Has(dot); }
+  // The same with the writes of this turn, which are not committed yet.
+  bool HasReceivedInTurn(Partition partition, Dot dot) {
+    return HasReceived(partition, dot) || vnodes().IsOfTurn(partition, dot);
+  }
+  ReceivedDots ReceivedWithTurn(Partition partition) {
+    return vnodes().ReceivedWithTurn(partition);
+  }
   // As RecordStore's. While it is false the replica takes no hints and forgets nothing.
   bool IsComplete(Partition partition) const { return records_->IsComplete(partition); }
   // Whether it held records when it began to rebuild: others may have removed, and forgotten, what
@@ -358,6 +377,7 @@ class Replica {
                                                 NodeId from, Cause cause);
   void OwePages(NodeId target, const LargeCollection& large, PageRange range, int64_t now_ms);
   void DropBorrowed(const std::string& store_key);
+  void EraseKey(const std::string& store_key, bool keeps_owed);
   bool ForgetPaged(const std::string& store_key, const Floor& floor);
 
   void DropDamaged();
@@ -372,6 +392,7 @@ class Replica {
   std::unique_ptr<RecordStore> records_;  // where the others find them when this moves
   std::unique_ptr<Hints> hints_;
   std::unique_ptr<Promises> promises_;
+  std::unique_ptr<Doubts> doubts_;
   std::unique_ptr<PageStore> pages_;
   std::unique_ptr<PageWork> page_work_;
   Evictor evictor_;
@@ -382,6 +403,7 @@ class Replica {
   HybridClock clock_;
   std::vector<Partition> doubted_;
   std::vector<std::string> borrowed_;  // store keys, of the turn
+  std::vector<std::string> dropped_;   // store keys of doubts, until their erasure is committed
   bool ownership_due_ = false;         // to be stored
   bool syncs_next_commit_ = false;
   bool refuses_values_ = false;

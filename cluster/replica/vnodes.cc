@@ -197,6 +197,12 @@ void Vnodes::Receive(Partition partition, Dot dot) {
   Note(partition, dot, 0);
 }
 
+bool Vnodes::IsOfTurn(Partition partition, Dot dot) const {
+  return std::any_of(received_.rbegin(), received_.rend(), [&](const Received& each) {
+    return each.partition == partition && each.dot == dot;
+  });
+}
+
 ReceivedDots Vnodes::ReceivedWithTurn(Partition partition) {
   ReceivedDots received = Of(partition).received;
   for (const Received& each : received_) {

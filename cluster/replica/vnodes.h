@@ -74,6 +74,7 @@ class Vnodes {
   Dot Mint(Partition partition);
   // A write of another actor is in the batch. It counts as received once that is committed.
   void Receive(Partition partition, Dot dot);
+  bool IsOfTurn(Partition partition, Dot dot) const;
   // What will count as received once the batch is committed.
   ReceivedDots ReceivedWithTurn(Partition partition);
 

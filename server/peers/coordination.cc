@@ -71,6 +71,7 @@ constexpr std::string_view kAsksForEver =
 
 CallId Coordination::Begin(const Command& command, Args args, const Terms& terms,
                            const cluster::Seen* seen, cluster::Time now) {
+  node_.KeepDoubts(!config_.dyn_undecided);
   Call& call = Add(command, args, terms);
   const CallId id = call.id;
   if (seen != nullptr) call.seen = std::make_unique<cluster::Seen>(*seen);
@@ -118,13 +119,18 @@ bool Coordination::CountsLocally(const Call& call) {
   return store_.IsComplete(partition) && HasReceived(SeenBy(call, 0), partition);
 }
 
-// With the lease this replica has all that a read quorum would bring. But a record that seems to be
-// missing may stand under a damaged store key, which only the other owners' answers show.
+// A record that seems to be missing may stand under a damaged store key, until building the
+// partition's Merkle tree has met it. Only the other owners' answers show that.
+bool Coordination::IsTrusted(const cluster::KeyRef& ref, cluster::Partition partition) {
+  return store_.reader().TreeOf(partition) != nullptr || store_.RecordBytes(ref) > 0;
+}
+
+// With the lease this replica has all that a read quorum would bring.
 bool Coordination::MaySkipRead(const Call& call, cluster::Time now) {
   if (!IsPlainWrite(call.ordering) || call.request.keys.size() != 1) return false;
   const cluster::Partition partition = cluster::PartitionOfKey(call.request.keys[0].key);
   return node_.lone_reads().Allows(partition, call.terms.levels, now.monotonic_us) &&
-         HasReceived(SeenBy(call, 0), partition) && store_.RecordBytes(call.request.keys[0]) > 0;
+         HasReceived(SeenBy(call, 0), partition) && IsTrusted(call.request.keys[0], partition);
 }
 
 void Coordination::Start(Call& call, cluster::Time now) {
@@ -245,7 +251,8 @@ bool Coordination::IsTooLate(Call& call, cluster::Time now) {
 bool Coordination::BeginQuorums(Call& call, const Plan& plan, cluster::Time now, RequestIds& ids) {
   // A full disk takes deletions, but no block of which they are only a part.
   const bool deletes = std::ranges::all_of(plan, [](const Planned& planned) {
-    return planned.changes.size() == 1 && planned.changes[0].kind() == Change::Kind::kDelete;
+    return planned.is_probe ||
+           (planned.changes.size() == 1 && planned.changes[0].kind() == Change::Kind::kDelete);
   });
   const bool has_elements = std::ranges::any_of(plan, [](const Planned& planned) {
     return std::ranges::any_of(planned.changes, [](const Change& change) {
@@ -276,7 +283,14 @@ void Coordination::WriteChanges(Call& call, const Plan& plan, cluster::Decision 
   if (!BeginQuorums(call, plan, now, ids)) return;
   cluster::WriteOptions options{
       .now_ms = now.unix_ms, .time = store_.NextTime(now.unix_ms), .decision = decision};
+  const auto writes = [](const Planned& planned) { return !planned.is_probe; };
+  const cluster::Node::Block block{.id = plan.size() > 1 ? call.id : 0,
+                                   .writes_several = std::ranges::count_if(plan, writes) > 1};
+  const bool takes_effects = !node_.peers().AnyLacks(cluster::kTakesEffects);
   for (size_t i = 0; i < ids.size(); ++i) {
+    options.may_be_in_place = takes_effects && !block.writes_several &&
+                              plan[i].changes.size() == 1 &&
+                              store_.Owns(call.request.keys[plan[i].key]);
     // Each partition numbers its own decisions.
     const bool is_of_first =
         decision.number == 0 ||
@@ -284,13 +298,15 @@ void Coordination::WriteChanges(Call& call, const Plan& plan, cluster::Decision 
     options.decision = is_of_first ? decision : DrawDecision(call, plan[i].key);
     Make(call, plan[i], options);
     if (effect_.dots.empty() && !plan[i].changes.empty()) {  // there was nothing to delete
-      node_.Abandon(ids[i]);
-      continue;
+      if (TermOf(call, plan[i].key) == kNoTerm || call.decision->has_read) {
+        node_.Abandon(ids[i]);
+        continue;
+      }
+      Make(call, {.key = plan[i].key, .changes = {}, .is_probe = true}, options);
     }
     call.written.resize(call.request.keys.size());
     call.written[plan[i].key] = std::move(effect_.seen);  // the client's, once it is acknowledged
-    node_.Written(ids[i], effect_.dots, effect_.copy, now, plan.size() > 1 ? call.id : 0,
-                  effect_.delta);
+    node_.Written(ids[i], effect_, block, now);
     parts_.emplace(ids[i], Part{call.id, plan[i].key});
     ++call.waiting;
   }
@@ -300,6 +316,11 @@ void Coordination::WriteChanges(Call& call, const Plan& plan, cluster::Decision 
 // Fills effect_.
 void Coordination::Make(Call& call, const Planned& planned, cluster::WriteOptions options) {
   const cluster::KeyRef& ref = call.request.keys[planned.key];
+  if (planned.is_probe) {
+    effect_ = {};
+    effect_.is_confirmation = true;
+    return;
+  }
   if (planned.changes.empty()) return store_.Confirm(ref, options, effect_);
   if (IsBlock(*call.command) || call.copy != nullptr) {
     options.seen = planned.seen;
@@ -344,8 +365,9 @@ void Coordination::OnWrite(Call& call, size_t key, const cluster::Node::WriteDon
     Learn(call, key, call.written[key]);
   }
   if (--call.waiting > 0) return;
+  // A script may have published, and must not run twice.
   if (call.failed_write && call.decision != nullptr && !call.decision->changes)
-    return Fail(call, kDeposed);
+    return Fail(call, IsBlock(*call.command) ? ErrorReply(kDeposed) : ErrorReply(kNoDecider));
   if (call.failed_write) return Fail(call, FailedWriteReply(*call.failed_write));
   OnWritesDone(call, false, now);  // it was committed before any other node was asked
 }
@@ -455,23 +477,23 @@ bool Coordination::HasReceived(const cluster::Seen* seen, cluster::Partition par
                              });
 }
 
-// A decision always reads its first key, which shows that a majority still follows this node. It
-// may take its other keys from this replica, like the undeclared keys of a script. Large
-// collections and decided strings need the answers of the other owners all the same.
+// With the lease this replica has every acknowledged plain write, and once it has caught up in its
+// term every acknowledged decision. So a read would bring nothing.
 bool Coordination::NeedsNoRead(const Call& call, size_t key, cluster::Time now) {
-  const cluster::Term term = key == 0 ? kNoTerm : TermOf(call, key);
+  const cluster::Term term = TermOf(call, key);
   if (term == kNoTerm || call.terms.levels.r == 1) return false;
   const cluster::KeyRef& ref = call.request.keys[key];
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  if (!node_.lone_reads().AllowsSoon(partition, call.terms.levels, now.monotonic_us) ||
-      node_.deciders().CaughtUpTerm(partition, now) != term ||
-      !HasReceived(SeenBy(call, key), partition))
+  const bool is_current =
+      node_.lone_reads().AllowsSoon(partition, call.terms.levels, now.monotonic_us) &&
+      node_.deciders().CaughtUpTerm(partition, now) == term;
+  if (!(is_current || IsPlanted(Mutation::kRunsBeforeCaughtUp)) ||
+      !HasReceived(SeenBy(call, key), partition) ||
+      !store_.Load(ref, now.unix_ms, loaded_, cluster::Items::kMayStayPacked))
     return false;
-  const auto own = store_.LoadContainer(ref, loaded_);
-  // A pop changes no key that seems to be missing. For other commands see MaySkipRead.
+  // A pop changes no key that seems to be missing.
   const bool only_pops = call.command->HasFlag(kBlocking) && call.command->keys.flags_of_rest == 0;
-  const bool is_trusted = only_pops || loaded_.record.bytes > 0;
-  return own && is_trusted && !(*own)->paging && !(*own)->IsDecided();
+  return only_pops || IsTrusted(ref, partition);
 }
 
 // A quorum of one begins with this replica, and asks on only if the session has seen more.
@@ -508,6 +530,8 @@ bool Coordination::NeedsKnowledge(const Call& call) const {
 }
 
 void Coordination::BeginReads(Call& call, cluster::Time now) {
+  if (call.decision != nullptr) call.decision->has_read = true;
+  call.dropped_before = node_.doubt_resolver().dropped();
   call.needs_knowledge = NeedsKnowledge(call);
   call.missed = Call::Missed::kNothing;
   const CallId id = call.id;
@@ -516,7 +540,8 @@ void Coordination::BeginReads(Call& call, cluster::Time now) {
   // Each replica answers for all keys from one state of its own.
   const cluster::Peers::Whole whole(node_.peers());
   for (size_t i = 0; i < keys; ++i) {
-    if (NeedsNoRead(call, i, now)) continue;
+    // The read of the first key shows that a majority still follows this node.
+    if (i > 0 && NeedsNoRead(call, i, now)) continue;
     const cluster::KeyRef& ref = call.request.keys[i];
     const cluster::Seen* const seen = SeenBy(call, i);
     const cluster::Context* session = seen == nullptr ? nullptr : &seen->context;
@@ -552,7 +577,8 @@ void Coordination::OnRead(Call& call, size_t key, const cluster::Node::ReadDone&
   }
   call.was_read_sloppily |= done.is_sloppy;
   call.is_too_large |= done.is_too_large;
-  if (done.is_agreed) call.decision->agreed[key] = done.merged->context;
+  if (call.decision != nullptr)
+    call.decision->agreed[key] = done.is_agreed ? done.merged->context : cluster::Context();
   if (done.uncommitted && !std::exchange(call.read_uncommitted, true)) {
     read_uncommitted_.push_back(call.id);
   }
@@ -569,6 +595,8 @@ void Coordination::OnRead(Call& call, size_t key, const cluster::Node::ReadDone&
 void Coordination::OnReadsDone(Call& call, cluster::Time now) {
   if (call.is_too_large) return Fail(call, ErrorReply(kTooLargeToBorrow));
   if (call.decision != nullptr && !HasMajority(call, now)) return;
+  // What this replica answered for one of the keys may have been dropped since.
+  if (call.dropped_before != node_.doubt_resolver().dropped()) return ReadAgain(call, now);
   if (call.failed_read) {
     return Fail(call, DescribeFailedRead(*call.failed_read, node_.in_cluster()));
   }
@@ -731,7 +759,21 @@ void Coordination::AskForTerms(Call& call, cluster::Time now) {
     term = node_.deciders().Enter(partition, call.id, decision.until_us, now);
     if (term == kNoTerm) ++decision.awaited_terms;
   }
-  if (decision.awaited_terms == 0) ReadAgain(call, now);
+  if (decision.awaited_terms == 0) ReadOrRun(call, now);
+}
+
+// Of a decision that has its terms. If it does not read, it learns afterwards whether they still
+// hold, by one copy for each partition. Of many partitions a read is cheaper.
+void Coordination::ReadOrRun(Call& call, cluster::Time now) {
+  constexpr size_t kMostProbes = 8;
+  bool runs = call.access != Access::kRead && call.decision->terms.size() <= kMostProbes &&
+              node_.MayDecideUnread(now);
+  for (size_t key = 0; runs && key < call.request.keys.size(); ++key)
+    runs = NeedsNoRead(call, key, now);
+  if (!runs) return ReadAgain(call, now);
+  if (ParkForWork(call)) return;
+  call.decision->has_read = false;
+  IsBlock(*call.command) ? ready_.push_back(call.id) : BeginWrites(call, now);
 }
 
 bool Coordination::TakeAdmitted(cluster::Time now) {
@@ -743,7 +785,7 @@ bool Coordination::TakeAdmitted(cluster::Time now) {
     if (--decision.awaited_terms > 0) continue;
     const bool has_all = std::ranges::all_of(
         decision.terms, [](const auto& each) { return each.second != kNoTerm; });
-    has_all ? ReadAgain(call, now) : GoOnUndecided(call, kNoDecider, now);
+    has_all ? ReadOrRun(call, now) : GoOnUndecided(call, kNoDecider, now);
   }
   return !admitted.empty();
 }
@@ -822,6 +864,13 @@ bool Coordination::HasMajority(Call& call, cluster::Time now) {
 
 bool Coordination::MayDecide(Call& call, cluster::Time now) {
   if (call.decision == nullptr) return true;
+  const auto is_overdue = [this](const auto& each) {
+    return store_.doubts().IsOverdue(each.first);
+  };
+  if (std::ranges::any_of(call.decision->terms, is_overdue)) {
+    AskForTerms(call, now);
+    return false;
+  }
   if (!HasMajority(call, now)) return false;
   const bool is_plain = call.ordering != Ordering::kLinearizable;
   const bool is_busy = IsPausedBlockInTheWay(call);
@@ -857,25 +906,46 @@ bool Coordination::MayBeHeldStill(const cluster::KeyRef& ref, cluster::Term term
   return record != nullptr && std::ranges::any_of(record->versions, is_in_doubt);
 }
 
-// A reply also rests on the keys that stay as they are. Their last decision may be under way still,
-// or of an earlier term.
+// A reply also rests on the keys that stay as they are. Their last decision may be in doubt still,
+// or of an earlier term. And without a read, nothing has shown yet that their terms still hold.
 void Coordination::AddConfirmations(Call& call, Plan& plan) {
   if (call.decision == nullptr) return;
   Decision& decision = *call.decision;
   decision.changes = !plan.empty();
+  if (!decision.has_read) ++counts_.updates_without_read;
   if (plan.size() == call.request.keys.size() || IsPlanted(Mutation::kSaysNoAtOnce)) return;
   std::set<cluster::KeyRef, KeyBefore> planned;
-  for (const Planned& each : plan) planned.insert(call.request.keys[each.key]);
+  cluster::PartitionSet fenced;
+  for (const Planned& each : plan) {
+    planned.insert(call.request.keys[each.key]);
+    fenced.set(cluster::PartitionOfKey(call.request.keys[each.key].key));
+  }
   for (size_t key = 0; key < call.request.keys.size(); ++key) {
     const cluster::KeyRef& ref = call.request.keys[key];
     const cluster::Term term = TermOf(call, key);
     if (term == kNoTerm || !planned.insert(ref).second) continue;
-    const auto* const record = store_.LoadIfDecided(ref, cluster::PartitionOfKey(ref.key), loaded_);
-    if (record == nullptr) continue;
-    const bool is_settled =
-        cluster::TermOf(record->decision) == term && decision.agreed[key] == record->context;
-    if (!is_settled) plan.push_back({key, {}});
+    const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+    if (!IsSettled(call, key, term)) {
+      plan.push_back({key, {}});
+    } else if ((!decision.has_read && !fenced[partition]) ||
+               store_.doubts().LastOf(partition, ref) != nullptr) {
+      plan.push_back({.key = key, .changes = {}, .is_probe = true});
+    } else {
+      continue;
+    }
+    fenced.set(partition);
   }
+}
+
+// Whether the last decision on a string need not be stored by a majority once more.
+bool Coordination::IsSettled(const Call& call, size_t key, cluster::Term term) {
+  const cluster::KeyRef& ref = call.request.keys[key];
+  const auto* const record = store_.LoadIfDecided(ref, cluster::PartitionOfKey(ref.key), loaded_);
+  if (record == nullptr) return true;
+  if (cluster::TermOf(record->decision) != term) return false;
+  const auto agreed = call.decision->agreed.find(key);
+  if (agreed != call.decision->agreed.end()) return agreed->second == record->context;
+  return node_.keeps_doubts() && !node_.peers().AnyLacks(cluster::kTakesEffects);
 }
 
 cluster::Term Coordination::TermOf(const Call& call, size_t key) {
@@ -921,8 +991,7 @@ std::optional<Coordination::Block> Coordination::NextBlock(cluster::Time now) {
   return std::nullopt;
 }
 
-// With the lease this replica has every acknowledged plain write, and once it has caught up in its
-// term every acknowledged decision. So a read would bring nothing.
+// As NeedsNoRead, for a key whose term the block has not entered.
 bool Coordination::MayUse(CallId id, const cluster::KeyRef& ref, cluster::Time now) {
   const Call& call = *calls_.at(id);
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
@@ -944,7 +1013,7 @@ bool Coordination::MayUse(CallId id, const cluster::KeyRef& ref, cluster::Time n
   if (!needs_term) return true;
   const cluster::Term term = node_.deciders().CaughtUpTerm(partition, now);
   return term != kNoTerm && node_.deciders().ReachesMajority(partition, false) &&
-         !MayBeHeldStill(ref, term, now);
+         !store_.doubts().IsOverdue(partition) && !MayBeHeldStill(ref, term, now);
 }
 
 void Coordination::EndBlock(CallId id, Reply reply, const KeyView& view,

@@ -10,8 +10,9 @@
 // here, it is given out by NextBlock, and the server that runs it says what it changes. All of that
 // is one commit here, and one message to each other node.
 //
-// A decision (table/traits.h) is an update under a term: it reads a majority of the owners, and a
-// majority stores what it wrote or what its reply rests on.
+// A decision (table/traits.h) is an update under a term: it reads a majority of the owners,
+// unless this replica is known to be current, and a majority stores what it wrote or what its reply
+// rests on.
 //
 // A large collection is read from this node's replica too, once that is up to date. A call is
 // parked while there is work on one of its keys (page_work.h).
@@ -153,7 +154,8 @@ class Coordination {
     // key's. Keys of other partitions are read and written without a term.
     boost::container::flat_map<cluster::Partition, cluster::Term> terms{};
     size_t awaited_terms = 0;
-    std::map<size_t, cluster::Context> agreed{};  // by key: what a majority had when it was read
+    std::map<size_t, cluster::Context> agreed{};  // by key that was read: what a majority had
+    bool has_read = true;
     bool changes = false;
   };
   struct Call {
@@ -182,6 +184,7 @@ class Coordination {
     // What its connection has seen of a key is known to no node that answered.
     enum class Missed : uint8_t { kNothing, kByAllNodes, kBySomeNodes };
     Missed missed = Missed::kNothing;
+    uint64_t dropped_before = 0;     // DoubtResolver::dropped when its reads began
     bool has_asked_twice = false;    // for that reason
     bool was_read_sloppily = false;  // fewer than R owners answered
     bool needs_knowledge = false;    // its changes rest on what it reads (docs/versions.md: R14)
@@ -197,6 +200,7 @@ class Coordination {
     size_t key;
     std::span<const cluster::Change> changes;  // none: a decision confirms the key
     const cluster::Seen* seen = nullptr;       // of a block
+    bool is_probe = false;  // no record is sent: the owners only say whether the term holds
   };
   using Plan = boost::container::small_vector<Planned, 2>;
   using RequestIds = boost::container::small_vector<cluster::RequestId, 2>;
@@ -214,6 +218,7 @@ class Coordination {
   bool ParkBehindOthers(Call& call);
   void StartInLine(Call& call, cluster::Time now);
   bool CountsLocally(const Call& call);
+  bool IsTrusted(const cluster::KeyRef& ref, cluster::Partition partition);
   bool MaySkipRead(const Call& call, cluster::Time now);
   void NoteDecided(Call& call);
   void WriteSlice(Call& call, cluster::Time now);
@@ -222,6 +227,7 @@ class Coordination {
   bool BeginDecision(Call& call, cluster::Time now);
   int64_t EndOfWaitForTerms(cluster::Time now) const;
   void AskForTerms(Call& call, cluster::Time now);
+  void ReadOrRun(Call& call, cluster::Time now);
   void LeaveTerms(const Call& call);
   bool JoinTerms(Call& call, std::span<const StoredKey> keys);
   bool HoldsTerms(const Decision& decision);
@@ -233,6 +239,7 @@ class Coordination {
   bool MayBeHeldStill(const Call& call, cluster::Time now);
   bool MayBeHeldStill(const cluster::KeyRef& ref, cluster::Term term, cluster::Time now);
   void AddConfirmations(Call& call, Plan& plan);
+  bool IsSettled(const Call& call, size_t key, cluster::Term term);
   static cluster::Term TermOf(const Call& call, size_t key);
   cluster::Decision DrawDecision(const Call& call, size_t key);
   // ---- reads

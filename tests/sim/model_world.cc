@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/text/text.h"
 #include "tests/sim/caller.h"
 
 namespace cartwheel::sim {
@@ -66,6 +67,13 @@ const Patterns kScripts = {
     "EVAL return{redis.call('get',ARGV[1]),redis.call('zincrby',ARGV[2],1,ARGV[3])} 0 S Z M",
     "EVAL return(redis.call('set',KEYS[2],redis.call('scard',KEYS[1]),'get')) 2 E S",
     "EVAL return(redis.call('del',ARGV[1],ARGV[2])) 0 S E"};
+constexpr std::string_view kTransfer =
+    "local a, b = redis.call('get', KEYS[1]), redis.call('get', KEYS[2]) "
+    "redis.call('set', KEYS[1], a - ARGV[1]) return redis.call('set', KEYS[2], b + ARGV[1])";
+// Returns four accounts and two lists.
+constexpr std::string_view kAudit =
+    "local all = redis.call('mget', unpack(KEYS, 1, 4)) "
+    "for i = 5, 6 do all[i] = redis.call('lrange', KEYS[i], 0, -1) end return all";
 // Writes that race for the key K, by its kind. A plain SET is missing, since any owner runs it.
 const std::map<char, Patterns> kRaces = {
     {'S',
@@ -108,8 +116,8 @@ class World {
 
   WorldResult Run() {
     AwaitHealth();
-    std::vector episodes = {&World::Calm, &World::Watch, &World::DamageDisk, &World::Race,
-                            &World::RenameLarge};
+    std::vector episodes = {&World::Calm, &World::Watch,       &World::DamageDisk,
+                            &World::Race, &World::RenameLarge, &World::Bank};
     if (nodes_ == 3) {
       episodes.insert(episodes.end(), {&World::Scripts, &World::ChangeCoordinator});
     } else {
@@ -225,6 +233,93 @@ class World {
     }
     AwaitHealth();
     CheckAllKeys();
+  }
+
+  // Transfers and moves of items are under way when their coordinator is cut off or dies.
+  void Bank() {
+    const std::string tag = nodes_ == 3 ? "bank" : "{bank" + std::to_string(options_.seed) + "}";
+    const Words accounts = {tag + "a", tag + "b", tag + "c", tag + "d"};
+    const std::array<std::string, 2> lists = {tag + "todo", tag + "work"};
+    const Host first = nodes_ == 3 ? 0 : OwnersAndOthers(accounts[0])[0];
+    Caller teller(cluster_, (first + 1) % nodes_);
+    for (const std::string& account : accounts) Call(teller, {"GETSET", account, "100"});
+    Words push = {"RPUSH", lists[0]};
+    for (uint64_t i = 0, items = 4 + random_.Below(40); i < items; ++i) push.push_back(NewValue());
+    Call(teller, push);
+    const auto any_command = [&]() -> Words {
+      const size_t from = random_.Below(4);
+      if (random_.Percent(40))
+        return {"LMOVE", lists[from % 2], lists[1 - from % 2], "LEFT", "RIGHT"};
+      return {"EVAL",
+              std::string(kTransfer),
+              "2",
+              accounts[from],
+              accounts[(from + 1 + random_.Below(3)) % 4],
+              std::to_string(1 + random_.Below(50))};
+    };
+    Words audit = {"EVAL", std::string(kAudit), "6"};
+    audit.insert(audit.end(), accounts.begin(), accounts.end());
+    audit.insert(audit.end(), lists.begin(), lists.end());
+    std::optional<Reply> last;  // that no write has followed
+    const auto check = [&](Host node) {
+      Caller caller(cluster_, node);
+      const Reply reply = Call(caller, audit);
+      if (reply.type == Reply::Type::kError)
+        return Require(!is_healthy_, "a healthy cluster answers", {reply.text});
+      Require(IsBalanced(reply, {push.begin() + 2, push.end()}),
+              "S3 a block lasts whole or not at all", {"at node", std::to_string(node)});
+      Require(last.value_or(reply) == reply,
+              "S4 an uncertain write takes effect before the next decision, or never", {});
+      last = reply;
+    };
+    for (int round = 0; round < 3; ++round) {
+      for (int i = 0; i < 3; ++i) {
+        Call(teller, any_command());
+        Wait(100'000);
+      }
+      std::deque<Caller> callers;
+      for (int i = 0; i < 4; ++i) callers.emplace_back(cluster_, i == 0 ? first : AnyNode());
+      const uint64_t before = random_.Below(5);
+      for (size_t i = 0; i < before; ++i) callers[i].Send(any_command());
+      Wait(static_cast<int64_t>(random_.Below(1'500)));
+      Fault("the coordinator loses links");
+      for (Host other = 0; other < nodes_; ++other) {
+        if (other != first && random_.Percent(85)) cluster_.network().Block(first, other);
+        if (other != first && random_.Percent(70)) cluster_.network().Block(other, first);
+      }
+      for (size_t i = before; i < callers.size(); ++i) callers[i].Send(any_command());
+      Wait(static_cast<int64_t>(random_.Below(20'000)));
+      const bool is_killed = random_.Percent(40);
+      if (is_killed) cluster_.Kill(first);
+      Wait(4 * kSecond);
+      for (uint64_t left = random_.Below(4); left > 0; --left) Call(teller, any_command());
+      Wait(2 * kSecond);
+      last.reset();
+      if (random_.Percent(70)) check(teller.node());
+      if (is_killed) cluster_.Start(first);
+      cluster_.network().Heal();
+      for (int i = 0; i < 2; ++i) {
+        Wait(static_cast<int64_t>(random_.Below(kSecond)));
+        check(AnyNode());
+      }
+      AwaitHealth();
+      check(AnyNode());
+    }
+    for (size_t i = 3; i < audit.size(); ++i) Call(teller, {"DEL", audit[i]});
+  }
+
+  // Of the reply to kAudit: the accounts have all the money, and the lists each item once.
+  static bool IsBalanced(const Reply& reply, Words items) {
+    int64_t sum = 0;
+    for (size_t i = 0; i < 4; ++i)
+      sum += server::ParseInteger(reply.elements[i].text).value_or(INT32_MAX);
+    Words listed;
+    for (size_t i = 4; i < reply.elements.size(); ++i) {
+      for (const Reply& item : reply.elements[i].elements) listed.push_back(item.text);
+    }
+    std::ranges::sort(listed);
+    std::ranges::sort(items);
+    return sum == 400 && listed == items;
   }
 
   void DamageDisk() {

@@ -146,7 +146,7 @@ class MoveWorld {
     if (!id) return;
     machine.store->Write({0, key}, cluster::Change::Put("v", cluster::kNoExpiry), now().unix_ms);
     machine.writes[*id] = number;
-    machine.node->Written(*id, machine.store->effect.dots, machine.store->effect.copy, now());
+    machine.node->Written(*id, machine.store->effect, {}, now());
     if (key == key_) Tell(at, "writes it");
     ++result_.operations;
     Turn(at);
@@ -189,7 +189,7 @@ class MoveWorld {
     machine.store->Write(ref, cluster::Change::Delete(), now().unix_ms);
     if (machine.store->effect.dots.empty()) return machine.node->Abandon(*id);
     machine.writes[*id] = number;
-    machine.node->Written(*id, machine.store->effect.dots, machine.store->effect.copy, now());
+    machine.node->Written(*id, machine.store->effect, {}, now());
     if (key == key_) Tell(at, "deletes it");
   }
 

@@ -132,7 +132,7 @@ class MovingNodes : public testing::Test {
     if (!id) return std::nullopt;
     const Change change = value.empty() ? Change::Delete() : Change::Put(value, kNoExpiry);
     machine.store->Write({0, key}, change, now().unix_ms);
-    machine.node->Written(*id, machine.store->effect.dots, machine.store->effect.copy, now());
+    machine.node->Written(*id, machine.store->effect, {}, now());
     return *id;
   }
   std::optional<WriteOutcome> OutcomeOf(RequestId id) const {

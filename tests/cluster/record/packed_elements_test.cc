@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/record/container_codec.h"
+#include "cluster/record/merkle_tree.h"
 #include "cluster/record/small_collection.h"
 
 namespace cartwheel::cluster::packed_elements_test {
@@ -65,6 +66,28 @@ TEST_F(PackedElementsTest, TheExpiryIsKnownWithoutALookAtTheItems) {
   Elements all;
   ASSERT_TRUE(Unpack(packed, all));
   EXPECT_EQ(all, container_.elements);
+}
+
+// Other nodes compare it with the digest of their unpacked items.
+TEST_F(PackedElementsTest, TheDigestIsThatOfTheUnpackedItems) {
+  for (const Type type : kCollectionTypes) {
+    container_.clear();
+    for (uint64_t i = 1; i <= 40; ++i) {
+      const uint64_t place = i % 4 == 0 ? 100 - i : i;
+      const ItemOrder order = type == Type::kSortedSet ? OrderOf(static_cast<double>(place) / 2)
+                              : type == Type::kList ? kMiddlePlace + place * kPlaceStep + i % 5 / 4
+                                                    : place;
+      const bool has_clock = type == Type::kHash || type == Type::kSortedSet;
+      const std::string_view letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+      Put(container_, {.dot = {i % 7 == 0 ? ActorId{9} : kActor, i},
+                       .hlc = has_clock ? Hlc::At(static_cast<int64_t>(1000 + i % 3)) : Hlc{},
+                       .type = type,
+                       .order = order,
+                       .name = type == Type::kList ? "" : letters.substr(i, 2)});
+    }
+    Put(container_, {.dot = {kActor, 99}, .hlc = {}, .type = Type::kExpiry, .order = 5000});
+    EXPECT_EQ(DigestOfLive(Stored()), DigestOfLive(container_));
+  }
 }
 
 TEST_F(PackedElementsTest, WhatHasSiblingsOrCountsIsDecoded) {

@@ -38,7 +38,7 @@ class SharedEvictionTest : public MovingNodes {
     const auto id = machine.node->BeginWrite({0, key}, {}, now());
     ASSERT_TRUE(id.has_value());
     machine.store->Write({0, key}, change, now().unix_ms);
-    machine.node->Written(*id, machine.store->effect.dots, machine.store->effect.copy, now());
+    machine.node->Written(*id, machine.store->effect, {}, now());
     Settle();
   }
   void Put(size_t at, const std::string& key, ExpireAt expire_at = kNoExpiry) {

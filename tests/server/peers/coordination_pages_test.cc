@@ -199,6 +199,9 @@ class Deltas : public LargeInACluster {
     At(0).Take("client");
     return said.at(ClusterTester::IdOf(nodes_[1])).size();
   }
+  uint64_t RootAt(size_t owner) {
+    return At(owner).server().parts().replica.reader().TreeOf(cluster::PartitionOfKey("k"))->Root();
+  }
   uint64_t Refused() {
     return At(1).server().parts().member.gateway()->node().statistics().deltas_refused;
   }
@@ -214,6 +217,21 @@ TEST_F(Deltas, OfAnItemOrALongStringAreSmall) {  // P39
     Run("ZADD k" + NumberedItems(0, items, true));
     for (const std::string line : {"ZADD k 5 m77", "ZINCRBY k 1 m8", "ZREM k m9"})
       EXPECT_LE(BytesOf(line), 200U) << line;
+  }
+  EXPECT_EQ(Refused(), 0U);
+}
+
+TEST_F(Deltas, OfAFewItemsAreMadeInPlaceAndLeaveTheOwnersEqual) {
+  const cluster::Node& follower = At(1).server().parts().member.gateway()->node();
+  for (const int items : {20, 3000}) {
+    Run("DEL k");
+    Run("SADD k" + NumberedItems(0, items));
+    Run("CLUSTER VERIFY");  // builds the Merkle trees, which follow each change from now on
+    const uint64_t before = follower.statistics().changes_in_place;
+    for (const std::string line : {"SREM k m7", "SADD k m7", "SPOP k"}) Run(line);
+    EXPECT_EQ(follower.statistics().changes_in_place, before + 3);
+    EXPECT_EQ(StoredAt(1), static_cast<size_t>(items) - 1);
+    EXPECT_EQ(RootAt(1), RootAt(0));
   }
   EXPECT_EQ(Refused(), 0U);
 }
