@@ -56,7 +56,7 @@ std::string Line(const cluster::DifferingKey& key) {
   return text;
 }
 
-std::string KeyLines(const cluster::DifferingKeys::Result& result) {
+std::string LinesOfKeys(const cluster::DifferingKeys::Result& result) {
   std::string text = "keys that differ:";
   text += result.keys.empty() ? " none were found any more\n" : "\n";
   for (const cluster::DifferingKey& key : result.keys) text += Line(key);
@@ -77,7 +77,7 @@ std::string VerifyReport(const cluster::Verified& verified,
          " are the same at all their owners\n";
   text += Line("different", verified.different,
                "CLUSTER REPAIR makes them equal, unless they are only being written to now");
-  if (keys) text += KeyLines(*keys);
+  if (keys) text += LinesOfKeys(*keys);
   text += Line("not known", verified.unknown,
                "an owner was not reached, rebuilds, or still reads its records: ask again");
   text += Line("moving", verified.moving, "to other owners: ask again when they have");
