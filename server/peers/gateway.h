@@ -70,6 +70,13 @@ class Gateway {
   std::optional<Coordination::Block> NextBlock(Now now) {
     return coordination_.NextBlock(TimeOf(now));
   }
+  // Returns the node whose client has sent the block.
+  cluster::NodeId GatewayOf(CallId id) const {
+    const auto origin = origins_.find(id);
+    const auto* const peer =
+        origin == origins_.end() ? nullptr : std::get_if<ForPeer>(&origin->second);
+    return peer == nullptr ? options_.self : peer->gateway;
+  }
   void OnPagesReady() { coordination_.OnPagesReady(); }
   bool MayUse(CallId id, const cluster::KeyRef& ref, Now now) {
     return coordination_.MayUse(id, ref, TimeOf(now));
