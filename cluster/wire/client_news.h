@@ -1,9 +1,11 @@
 // What clients of one node have done that other nodes are to know: messages published, scripts and
-// libraries of functions loaded, keys that they wait for.
+// libraries of functions loaded, keys that they wait for, what they listen to.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 #include "cluster/base/node_id.h"
 #include "cluster/record/value.h"
@@ -80,6 +82,62 @@ struct TellUsers {
   std::string_view records{};
 
   bool operator==(const TellUsers&) const = default;
+};
+
+// ---- the remaining messages go only to nodes with kTakesAudience
+
+// What a name of publish/subscribe stands for. The numbers are part of the protocol.
+enum class ChannelKind : uint8_t { kChannel = 0, kPattern = 1, kShard = 2 };
+inline constexpr size_t kChannelKinds = 3;
+
+// What the sender's clients listen to. A new link begins with all names that have subscribers.
+// Later messages have only the names whose count has changed.
+struct TellAudience {
+  struct Count {
+    ChannelKind kind = ChannelKind::kChannel;
+    std::string_view name{};
+    uint32_t subscribers = 0;
+    bool operator==(const Count&) const = default;
+  };
+  uint64_t round = 0;     // unless it is 0, the receiver answers with AudienceKnown
+  bool monitors = false;  // a client wants the receiver's commands as Monitored
+  // The sender's slowlog-log-slower-than, for SlowCall. Negative if the sender logs nothing.
+  int64_t slow_us = 0;
+  std::vector<Count> counts{};
+
+  bool operator==(const TellAudience&) const = default;
+};
+
+// The sender has taken in every TellAudience up to the one of this round.
+struct AudienceKnown {
+  uint64_t round = 0;
+
+  bool operator==(const AudienceKnown&) const = default;
+};
+
+// A command that has run at the sender, as MONITOR shows it.
+struct Monitored {
+  std::string_view line{};  // has no line break
+
+  bool operator==(const Monitored&) const = default;
+};
+
+// A call for the receiver's SLOWLOG, by a script that the receiver has forwarded to the sender.
+struct SlowCall {
+  static constexpr size_t kMostArguments = 32;
+  static constexpr size_t kMostArgumentBytes = 256;
+
+  int64_t took_us = 0;
+  std::vector<std::string_view> arguments{};  // shortened, as SLOWLOG shows them
+
+  bool operator==(const SlowCall&) const = default;
+};
+
+// A script has used keys of several slots, at the sender or at another node.
+struct SpanningScript {
+  uint32_t seconds_ago = 0;
+
+  bool operator==(const SpanningScript&) const = default;
 };
 
 }  // namespace cartwheel::cluster

@@ -30,6 +30,7 @@ inline constexpr uint16_t kNewestProtocol = 3;
 // kTakesPipelines: Forward::follows.
 // kTakesEffects: Replicate::after and is_in_place. It takes the decisions of a Together all or
 // none.
+// kTakesAudience: TellAudience and the messages behind it in client_news.h.
 inline constexpr uint64_t kTakesSteps = 1;
 inline constexpr uint64_t kTakesElements = 2;
 inline constexpr uint64_t kTakesPages = 4;
@@ -41,10 +42,11 @@ inline constexpr uint64_t kTakesStatus = 512;
 inline constexpr uint64_t kTakesAnyKeys = 1024;
 inline constexpr uint64_t kTakesPipelines = 2048;
 inline constexpr uint64_t kTakesEffects = 4096;
+inline constexpr uint64_t kTakesAudience = 8192;
 // Of this program.
-inline constexpr uint64_t kCapabilities = kTakesSteps | kTakesElements | kTakesPages | kTakesTerms |
-                                          kTakesUsers | kTakesPhases | kTakesDrafts | kTakesStatus |
-                                          kTakesAnyKeys | kTakesPipelines | kTakesEffects;
+inline constexpr uint64_t kCapabilities =
+    kTakesSteps | kTakesElements | kTakesPages | kTakesTerms | kTakesUsers | kTakesPhases |
+    kTakesDrafts | kTakesStatus | kTakesAnyKeys | kTakesPipelines | kTakesEffects | kTakesAudience;
 // The node places keys by MD5. Both ends of a link have this bit, or neither.
 inline constexpr uint64_t kRingOfMd5 = 32;
 

@@ -458,7 +458,8 @@ using Message =
                  EvictRequest, Evict, Used, SameRoots, OtherRoots, AskDigests, Digests, AskFormer,
                  FormerReply, RebuildingReplicas, Clocks, Together, AskScript, TellScript,
                  ForgetScripts, TellLibrary, AwaitKey, KeyReady, AskNews, TellNews, AskPromise,
-                 TellPromise, Stored, TellUsers, Started, Stopping, Released, UnknownMessage>;
+                 TellPromise, Stored, TellUsers, Started, Stopping, Released, TellAudience,
+                 AudienceKnown, Monitored, SlowCall, SpanningScript, UnknownMessage>;
 
 template <typename M, typename... Some>
 inline constexpr bool kIsAmong = (std::is_same_v<M, Some> || ...);
@@ -468,6 +469,7 @@ template <typename M>
 inline constexpr bool kIsForCaller =
     kIsAmong<M, Hello, Proof, Forward, ForwardReply, Published, Clocks, AskScript, TellScript,
              ForgetScripts, TellLibrary, TellUsers, AwaitKey, KeyReady, MemberNews, RegisterTalk,
-             JoinTalk, Started, Stopping, Released>;
+             JoinTalk, Started, Stopping, Released, TellAudience, AudienceKnown, Monitored,
+             SlowCall, SpanningScript>;
 
 }  // namespace cartwheel::cluster

@@ -487,4 +487,34 @@ bool AppendFrame(const Released& /*message*/, std::string& out) {
   return Writer(out).End(MessageType::kReleased);
 }
 
+// ---- what clients listen to
+
+bool AppendFrame(const TellAudience& message, std::string& out) {
+  Writer writer(out);
+  writer.Varint(message.round).U8(message.monitors ? 1 : 0);
+  writer.U64(static_cast<uint64_t>(message.slow_us)).Varint(message.counts.size());
+  for (const auto& [kind, name, subscribers] : message.counts)
+    writer.U8(static_cast<uint8_t>(kind)).Bytes(name).Varint(subscribers);
+  return writer.End(MessageType::kTellAudience);
+}
+
+bool AppendFrame(const AudienceKnown& message, std::string& out) {
+  return Writer(out).Varint(message.round).End(MessageType::kAudienceKnown);
+}
+
+bool AppendFrame(const Monitored& message, std::string& out) {
+  return Writer(out).Bytes(message.line).End(MessageType::kMonitored);
+}
+
+bool AppendFrame(const SlowCall& message, std::string& out) {
+  Writer writer(out);
+  writer.U64(static_cast<uint64_t>(message.took_us)).Varint(message.arguments.size());
+  for (const std::string_view argument : message.arguments) writer.Bytes(argument);
+  return writer.End(MessageType::kSlowCall);
+}
+
+bool AppendFrame(const SpanningScript& message, std::string& out) {
+  return Writer(out).Varint(message.seconds_ago).End(MessageType::kSpanningScript);
+}
+
 }  // namespace cartwheel::cluster

@@ -68,6 +68,12 @@
 //   Started        65  nothing
 //   Stopping       66  nothing
 //   Released       67  nothing
+//   TellAudience   70  varint round, u8 monitors, u64 slow, varint number, of each: u8 kind,
+//                      bytes name, varint subscribers
+//   AudienceKnown  71  varint round
+//   Monitored      72  bytes line
+//   SlowCall       73  u64 microseconds, varint number of arguments, of each: bytes
+//   SpanningScript 74  varint seconds
 //
 // The bytes wants_durable, known and rebuilding may have the bit 2 set. Then a varint term follows.
 // In wants_durable the bit 4 says that the dot `after` follows too, and the bit 8 is is_in_place.
@@ -181,6 +187,11 @@ bool AppendFrame(const TellUsers& message, std::string& out);
 bool AppendFrame(const Started& message, std::string& out);
 bool AppendFrame(const Stopping& message, std::string& out);
 bool AppendFrame(const Released& message, std::string& out);
+bool AppendFrame(const TellAudience& message, std::string& out);
+bool AppendFrame(const AudienceKnown& message, std::string& out);
+bool AppendFrame(const Monitored& message, std::string& out);
+bool AppendFrame(const SlowCall& message, std::string& out);
+bool AppendFrame(const SpanningScript& message, std::string& out);
 
 // The keys that the next `count` frames of `input` ask for or bring, without decoding them: a hint,
 // for whoever wants to have the keys' memory in the processor's cache by then. Replaces `keys` with

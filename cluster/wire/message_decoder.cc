@@ -296,6 +296,40 @@ Evict TakeEvict(FieldsIn& in) {
   return message;
 }
 
+uint32_t TakeVarint32(FieldsIn& in) {
+  const uint64_t number = in.Varint();
+  in.Require(number <= UINT32_MAX);
+  return static_cast<uint32_t>(number);
+}
+
+TellAudience TakeTellAudience(FieldsIn& in) {
+  TellAudience message{
+      .round = in.Varint(), .monitors = in.Flag(), .slow_us = static_cast<int64_t>(in.U64())};
+  for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
+    const uint8_t kind = in.U8();
+    const std::string_view name = in.Bytes();
+    const uint32_t subscribers = TakeVarint32(in);
+    in.Require(kind < kChannelKinds);
+    if (in.ok()) message.counts.push_back({ChannelKind{kind}, name, subscribers});
+  }
+  return message;
+}
+
+Monitored TakeMonitored(FieldsIn& in) {
+  const Monitored message{.line = in.Bytes()};
+  in.Require(!message.line.contains('\r') && !message.line.contains('\n'));
+  return message;
+}
+
+SlowCall TakeSlowCall(FieldsIn& in) {
+  SlowCall message{.took_us = static_cast<int64_t>(in.U64())};
+  uint64_t left = in.Varint();
+  in.Require(left <= SlowCall::kMostArguments);
+  for (; left > 0 && in.ok(); --left)
+    in.Require(message.arguments.emplace_back(in.Bytes()).size() <= SlowCall::kMostArgumentBytes);
+  return message;
+}
+
 Used TakeUsed(FieldsIn& in) {
   Used message;
   for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
@@ -441,6 +475,11 @@ void Take(MessageType type, uint8_t raw_type, FieldsIn& in, Message& out) {
     case MessageType::kStarted: out.emplace<Started>(); return;
     case MessageType::kStopping: out.emplace<Stopping>(); return;
     case MessageType::kReleased: out.emplace<Released>(); return;
+    case MessageType::kTellAudience: out.emplace<TellAudience>(TakeTellAudience(in)); return;
+    case MessageType::kAudienceKnown: out.emplace<AudienceKnown>(in.Varint()); return;
+    case MessageType::kMonitored: out.emplace<Monitored>(TakeMonitored(in)); return;
+    case MessageType::kSlowCall: out.emplace<SlowCall>(TakeSlowCall(in)); return;
+    case MessageType::kSpanningScript: out.emplace<SpanningScript>(TakeVarint32(in)); return;
     case MessageType::kAskScript: out.emplace<AskScript>(in.Bytes()); return;
     case MessageType::kTellScript:
       out.emplace<TellScript>(

@@ -78,6 +78,11 @@ enum class MessageType : uint8_t {
   kStarted = 65,
   kStopping = 66,
   kReleased = 67,
+  kTellAudience = 70,
+  kAudienceKnown = 71,
+  kMonitored = 72,
+  kSlowCall = 73,
+  kSpanningScript = 74,
 };
 // For people.
 std::string_view NameOf(MessageType type);

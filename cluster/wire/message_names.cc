@@ -63,6 +63,11 @@ std::string_view NameOf(MessageType type) {
     case MessageType::kStarted: return "Started";
     case MessageType::kStopping: return "Stopping";
     case MessageType::kReleased: return "Released";
+    case MessageType::kTellAudience: return "TellAudience";
+    case MessageType::kAudienceKnown: return "AudienceKnown";
+    case MessageType::kMonitored: return "Monitored";
+    case MessageType::kSlowCall: return "SlowCall";
+    case MessageType::kSpanningScript: return "SpanningScript";
   }
   return "unknown message";
 }

@@ -6,11 +6,10 @@ import { createAdapter, createShardedAdapter } from '@socket.io/redis-adapter';
 import { createClient } from 'redis';
 import { Server } from 'socket.io';
 import { io } from 'socket.io-client';
-import { allBytes, done, equal, eventually, host, port, step } from '../lib/steps.mjs';
+import { allBytes, done, equal, eventually, step, threeNodes } from '../lib/steps.mjs';
 
-const connect = () => createClient({ socket: { host, port } }).on('error', () => {}).connect();
-
-async function serve(makeAdapter) {
+async function serve(makeAdapter, node) {
+  const connect = () => createClient({ socket: node }).on('error', () => {}).connect();
   const http = createServer();
   const server = new Server(http, { adapter: makeAdapter(await connect(), await connect()) });
   server.on('connection', (socket) => {
@@ -38,8 +37,8 @@ async function visit(url) {
 }
 
 async function steps(adapter, makeAdapter) {
-  const first = await serve(makeAdapter);
-  const second = await serve(makeAdapter);
+  const first = await serve(makeAdapter, threeNodes[0]);
+  const second = await serve(makeAdapter, threeNodes[1]);
   // A server does not wait until its subscriptions are there.
   await eventually(async () => (await first.server.of('/').adapter.serverCount()) === 2);
   const ada = await visit(first.url);

@@ -81,8 +81,11 @@ void TakeReplyOfWatchedExec(RunningExec& exec, Reply& reply) {
 // ---- the order of one client's calls
 
 bool ClusterCalls::HoldIfNeeded(Session& session, const Command& command, Args args) {
-  if (session.replies.awaited() == 0 || !MustFollowEarlier(session, command, args) ||
-      MayFollowAtCoordinator(session, command, args))
+  if (session.replies.awaited() == 0) return false;
+  // Pushes queue up behind a barrier, so no reply that may take long must get between them.
+  const bool is_barred = session.replies.has_barrier() && !command.HasTrait(kWhileSubscribed);
+  if (!is_barred && (!MustFollowEarlier(session, command, args) ||
+                     MayFollowAtCoordinator(session, command, args)))
     return false;
   AwaitAll(session);
   return true;
@@ -282,6 +285,11 @@ void ClusterCalls::TakeReplies(Now now) {
     if (Session* const session = clients_.Find(place.session))
       Give(*session, place.reply, std::move(reply), now);
   }
+}
+
+void ClusterCalls::LiftBarrier(ReplyPlace barrier, Now now) {
+  if (Session* const session = clients_.Find(barrier.session))
+    Give(*session, barrier.reply, {}, now);
 }
 
 void ClusterCalls::Give(Session& session, ReplyId id, Reply reply, Now now) {

@@ -49,6 +49,9 @@ class ClusterCalls final : public Calls {
   // a call that may block, such as BLPOP or WAIT.
   void AwaitAll(Session& session, ReplyId blocking = kNoReply);
 
+  // Lets a client go on that has waited behind ReplyQueue::ReserveBarrier, if it is still there.
+  void LiftBarrier(ReplyPlace barrier, Now now);
+
   // Takes the finished replies from the Gateway, and hands them to their clients.
   void TakeReplies(Now now);
 

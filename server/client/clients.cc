@@ -1,7 +1,6 @@
 #include "server/client/clients.h"
 
 #include "server/text/log.h"
-#include "server/text/text.h"
 #include "storage/check.h"
 
 namespace cartwheel::server {
@@ -30,12 +29,6 @@ void Fill(Session& session, std::string bytes, Position position) {
   const ReplyId reply = ReplyOf(session.wait);
   reply == kNoReply ? session.replies.Append(bytes)
                     : session.replies.Fill(reply, std::move(bytes), position);
-}
-
-// Returns the client's address as MONITOR shows it: for a Unix socket, without the ":0" at its end.
-std::string MonitorAddress(const Endpoint& endpoint) {
-  if (!endpoint.unix_socket) return endpoint.address;
-  return "unix:" + endpoint.address.substr(0, endpoint.address.rfind(':'));
 }
 
 }  // namespace
@@ -82,7 +75,7 @@ void Clients::Close(Session& session, std::string_view reason, bool after_reply)
 }
 
 void Clients::Detach(Session& session) {
-  SetMonitoring(session, false);
+  monitors_.Remove(session);
   pub_sub_.UnsubscribeAll(session);
   watches_.UnwatchAll(session);
 }
@@ -233,26 +226,6 @@ size_t Clients::Publish(PubSub::Kind kind, std::string_view channel, std::string
   const auto delivered = [this](Session& session) { Touch(session); };
   return kind == PubSub::Kind::kShard ? pub_sub_.PublishShard(channel, message, delivered)
                                       : pub_sub_.Publish(channel, message, delivered);
-}
-
-void Clients::SetMonitoring(Session& session, bool on) {
-  if (std::exchange(session.monitoring, on) != on) on ? ++monitors_ : --monitors_;
-}
-
-void Clients::WriteToMonitors(const Session& from, const Command& command, Args args, Now now) {
-  std::string micros = std::to_string(now.unix_us % 1'000'000);
-  std::string line = std::to_string(now.unix_s()) + '.' + std::string(6 - micros.size(), '0') +
-                     micros + " [" + std::to_string(from.database) + ' ' +
-                     MonitorAddress(from.endpoint) + ']';
-  for (std::string_view arg : WithoutSecrets(command, args)) {
-    line += ' ';
-    line += Quoted(arg);
-  }
-  for (auto& [id, session] : sessions_) {
-    if (!session->monitoring || session->silent()) continue;
-    session->push_writer().SimpleString(line);
-    Touch(*session);
-  }
 }
 
 // ---- the end of a turn

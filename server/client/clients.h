@@ -16,6 +16,7 @@
 
 #include "cluster/replica/change_feed.h"
 #include "server/client/changed_keys.h"
+#include "server/client/monitors.h"
 #include "server/client/pub_sub.h"
 #include "server/client/reply.h"
 #include "server/client/session.h"
@@ -94,10 +95,6 @@ class Clients {
   }
   // Returns how many subscribers on this node got the message.
   size_t Publish(PubSub::Kind kind, std::string_view channel, std::string_view message);
-  void SetMonitoring(Session& session, bool on);
-  void FeedMonitors(const Session& from, const Command& command, Args args, Now now) {
-    if (monitors_ > 0) WriteToMonitors(from, command, args, now);
-  }
 
   // ---- the end of a turn: the server calls these in this order
 
@@ -112,9 +109,10 @@ class Clients {
   std::span<Session* const> touched() const { return touched_; }
   void ClearTouched();
 
-  // ---- subscriptions, watched keys and keys that blocked clients wait for
+  // ---- subscriptions, monitors, watched keys and keys that blocked clients wait for
 
   PubSub& pub_sub() { return pub_sub_; }
+  Monitors& monitors() { return monitors_; }
   WatchTable& watches() { return watches_; }
   ChangedKeys& changed_keys() { return changed_keys_; }
   WaitingClients& waiting() { return waiting_; }
@@ -127,11 +125,11 @@ class Clients {
   void SendPending(Session& session);
   void CheckOutputLimit(Session& session, Now now);
   size_t MostUnsent() const;
-  void WriteToMonitors(const Session& from, const Command& command, Args args, Now now);
 
   const Config& config_;
   Statistics& statistics_;
   PubSub pub_sub_;
+  Monitors monitors_{[this](Session& session) { Touch(session); }};
   WatchTable watches_;
   ChangedKeys changed_keys_;
   WaitingClients waiting_{changed_keys_};
@@ -146,7 +144,6 @@ class Clients {
   uint64_t turn_ = 1;                     // the turn that commits next
   uint64_t output_turn_ = 1;              // output written now is sent after this turn's commit
   size_t total_unsent_ = 0;               // bytes of all clients, as of the last Inspect
-  size_t monitors_ = 0;
 };
 
 }  // namespace cartwheel::server

@@ -53,6 +53,7 @@ std::set<std::string, std::less<>>& PubSub::NamesOf(Session& session, Kind kind)
 bool PubSub::Subscribe(Session& session, Kind kind, std::string_view name) {
   if (!NamesOf(session, kind).emplace(name).second) return false;
   DirectoryOf(kind)[std::string(name)].emplace(session.id, &session);
+  if (tracks_changes_) changes_.emplace(kind, name);
   return true;
 }
 
@@ -60,6 +61,7 @@ bool PubSub::Unsubscribe(Session& session, Kind kind, std::string_view name) {
   auto& names = NamesOf(session, kind);
   auto own = names.find(name);
   if (own == names.end()) return false;
+  if (tracks_changes_) changes_.emplace(kind, name);
   Directory& directory = DirectoryOf(kind);
   auto entry = directory.find(name);
   entry->second.erase(session.id);

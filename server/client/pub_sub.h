@@ -7,17 +7,21 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "cluster/wire/client_news.h"
 #include "server/client/session.h"
 
 namespace cartwheel::server {
 
 class PubSub {
  public:
-  enum class Kind : uint8_t { kChannel, kPattern, kShard };
+  using Kind = cluster::ChannelKind;
+  using Changes = std::set<std::pair<Kind, std::string>>;
 
   // False when nothing changed: subscribed already, or not subscribed.
   bool Subscribe(Session& session, Kind kind, std::string_view name);
@@ -43,6 +47,12 @@ class PubSub {
   size_t channel_count() const { return channels_.size(); }
   size_t shard_channel_count() const { return shard_channels_.size(); }
 
+  // After TrackChanges, TakeChanges returns the names that have gained or lost a subscriber since
+  // its last call.
+  void TrackChanges() { tracks_changes_ = true; }
+  bool has_changes() const { return !changes_.empty(); }
+  Changes TakeChanges() { return std::exchange(changes_, {}); }
+
  private:
   using Subscribers = std::map<SessionId, Session*>;
   using Directory = std::map<std::string, Subscribers, std::less<>>;
@@ -54,6 +64,8 @@ class PubSub {
   Directory channels_;
   Directory patterns_;
   Directory shard_channels_;
+  bool tracks_changes_ = false;
+  Changes changes_;
 };
 
 }  // namespace cartwheel::server

@@ -65,7 +65,7 @@ PendingCall* ReplyQueue::CallOf(ReplyId id) {
 
 std::string& ReplyQueue::PushOutput(bool looks_like_reply) {
   if (holds_pushes_) return pushes_;
-  if (pending_.empty() || !looks_like_reply) return output_;
+  if (pending_.empty() || (!looks_like_reply && !has_barrier())) return output_;
   return At(Add({.is_filled = true})).bytes;
 }
 

@@ -68,6 +68,9 @@ class ReplyQueue {
   // Reserves a place for a reply that Fill supplies later. A silent reply (CLIENT REPLY OFF or
   // SKIP) is waited for, but not sent.
   ReplyId Reserve(bool is_silent);
+  // Reserves a place that sends nothing. Until it is filled, the replies and pushes after it wait.
+  ReplyId ReserveBarrier() { return barrier_ = Reserve(true); }
+  bool has_barrier() const { return barrier_ >= first_id(); }
   // Begins an array reply, as for EXEC, whose elements are reserved one by one. No part of it is
   // sent until all elements are filled, so no push can get between them.
   void OpenArray(size_t elements, resp::Protocol protocol, bool is_silent);
@@ -142,6 +145,7 @@ class ReplyQueue {
   std::deque<Pending> pending_;
   ReplyId next_id_ = 1;
   ReplyId open_array_ = kNoReply;
+  ReplyId barrier_ = kNoReply;  // the latest one
   size_t awaited_ = 0;
   std::string pushes_;
   bool holds_pushes_ = false;

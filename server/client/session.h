@@ -33,6 +33,9 @@ class KeyView;
 
 using SessionId = uint64_t;
 
+// MONITOR and SLOWLOG show this as the client's address for the calls of a script.
+inline constexpr std::string_view kScriptAddress = "lua";
+
 // Identifies a pending reply: its session, and its id in that session's ReplyQueue.
 struct ReplyPlace {
   SessionId session = 0;

@@ -2,8 +2,20 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 
 namespace cartwheel::server {
+namespace {
+
+// Of one run of a script. A slow log of the default length has no room for more.
+constexpr size_t kMostSlowCalls = 128;
+
+// A negative `slow_us` turns the slow log off.
+bool IsSlow(int64_t took_us, int64_t slow_us) {
+  return slow_us >= 0 && took_us >= slow_us;
+}
+
+}  // namespace
 
 std::vector<std::string_view> WithoutSecrets(const Command& command, Args args) {
   std::vector<std::string_view> shown(args.begin(), args.end());
@@ -11,6 +23,11 @@ std::vector<std::string_view> WithoutSecrets(const Command& command, Args args) 
     if (command.is_secret != nullptr && command.is_secret(args, i)) shown[i] = "(redacted)";
   }
   return shown;
+}
+
+void KeepForSlowLog(const Command& command, Args args, PendingCall& call) {
+  if (command.HasFlag(kSkipSlowLog)) return;
+  command.is_secret == nullptr ? call.args.Add(args) : call.args.Add(WithoutSecrets(command, args));
 }
 
 Telemetry::Telemetry(const Config& config, Stopwatch stopwatch, Now now)
@@ -30,6 +47,28 @@ void Telemetry::CountRefused(const Command* command, std::string_view error) {
 
 void Telemetry::NoteReply(const Session& session, const Command& command, Args args, Now now,
                           int64_t took_us, bool has_failed) {
+  CountReply(command, now, took_us, has_failed);
+  const std::optional<int64_t> gathers_us = session.is_script() ? script_slow_us_ : std::nullopt;
+  if (!IsSlow(took_us, gathers_us.value_or(config_.slowlog_log_slower_than)) ||
+      command.HasFlag(kSkipSlowLog))
+    return;
+  SlowLog::ShownArgs shown = SlowLog::Shorten(WithoutSecrets(command, args));
+  if (!gathers_us) return LogSlow(session, std::move(shown), took_us, now);
+  if (slow_calls_.size() == kMostSlowCalls) slow_calls_.erase(slow_calls_.begin());
+  slow_calls_.push_back({took_us, std::move(shown)});
+}
+
+void Telemetry::NoteReply(const Session& session, const PendingCall& call, Now now,
+                          bool has_failed) {
+  if (call.command == nullptr) return;
+  const int64_t took_us = lap_us_ - call.began_us;
+  CountReply(*call.command, now, took_us, has_failed);
+  if (!IsSlow(took_us, config_.slowlog_log_slower_than)) return;
+  for (SlowLog::ShownArgs& args : call.args.Shown())
+    LogSlow(session, std::move(args), took_us, now);
+}
+
+void Telemetry::CountReply(const Command& command, Now now, int64_t took_us, bool has_failed) {
   CommandStatistics& counters = statistics_.commands[IndexOf(command)];
   counters.microseconds += took_us;
   if (has_failed) ++counters.failed_calls;
@@ -37,22 +76,23 @@ void Telemetry::NoteReply(const Session& session, const Command& command, Args a
     if (counters.latency == nullptr) counters.latency = std::make_unique<DurationHistogram>();
     counters.latency->Record(took_us);
   }
-  if (IsSlow(took_us) && !command.HasFlag(kSkipSlowLog)) {
-    slow_log_.Add(now.unix_s(), took_us, WithoutSecrets(command, args), session.endpoint.address,
-                  session.settings.name, config_.slowlog_max_len);
-  }
   if (config_.latency_monitor_threshold > 0)
     NoteDuration(command.HasFlag(kFast) ? "fast-command" : "command", took_us, now);
 }
 
-void Telemetry::NoteReply(const Session& session, const PendingCall& call, Now now,
-                          bool has_failed) {
-  if (call.command == nullptr) return;
-  const int64_t took_us = lap_us_ - call.began_us;
-  const std::vector<std::string> shown =
-      IsSlow(took_us) ? call.args.Shown() : std::vector<std::string>();
-  const std::vector<std::string_view> args(shown.begin(), shown.end());
-  NoteReply(session, *call.command, args, now, took_us, has_failed);
+void Telemetry::LogSlow(const Session& session, SlowLog::ShownArgs args, int64_t took_us, Now now) {
+  slow_log_.Add(now.unix_s(), took_us, std::move(args), session.endpoint.address,
+                session.settings.name, config_.slowlog_max_len);
+}
+
+std::vector<Telemetry::ScriptCall> Telemetry::TakeSlowCalls() {
+  script_slow_us_.reset();
+  return std::exchange(slow_calls_, {});
+}
+
+void Telemetry::LogSlowCall(ScriptCall call, Now now) {
+  slow_log_.Add(now.unix_s(), call.took_us, std::move(call.args), kScriptAddress, "",
+                config_.slowlog_max_len);
 }
 
 void Telemetry::NoteDuration(std::string_view event, int64_t took_us, Now now) {

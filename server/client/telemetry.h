@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -18,6 +19,8 @@ namespace cartwheel::server {
 
 // Returns the arguments with secrets, such as passwords, redacted for MONITOR and SLOWLOG.
 std::vector<std::string_view> WithoutSecrets(const Command& command, Args args);
+// Keeps the arguments of a command that waits for other nodes, if SLOWLOG may show them.
+void KeepForSlowLog(const Command& command, Args args, PendingCall& call);
 
 class Telemetry {
  public:
@@ -49,6 +52,17 @@ class Telemetry {
   // Reports the duration of an event, such as a commit, to the LATENCY monitor.
   void NoteDuration(std::string_view event, int64_t took_us, Now now);
 
+  // In a cluster, the calls of a script belong in the SLOWLOG of its client's node. Between these
+  // two functions the calls that take `slow_us` or more are gathered, and not logged. TakeSlowCalls
+  // returns the latest ones.
+  struct ScriptCall {
+    int64_t took_us = 0;
+    SlowLog::ShownArgs args;
+  };
+  void GatherSlowCalls(int64_t slow_us) { script_slow_us_ = slow_us; }
+  std::vector<ScriptCall> TakeSlowCalls();
+  void LogSlowCall(ScriptCall call, Now now);
+
   // Samples the commands and bytes per second for INFO. Called ten times a second.
   void SampleRates(Now now);
   // Implements CONFIG RESETSTAT.
@@ -64,9 +78,8 @@ class Telemetry {
   double output_bytes_per_second() const { return output_rate_.per_second(); }
 
  private:
-  bool IsSlow(int64_t took_us) const {
-    return config_.slowlog_log_slower_than >= 0 && took_us >= config_.slowlog_log_slower_than;
-  }
+  void CountReply(const Command& command, Now now, int64_t took_us, bool has_failed);
+  void LogSlow(const Session& session, SlowLog::ShownArgs args, int64_t took_us, Now now);
 
   const Config& config_;
   Stopwatch stopwatch_;
@@ -74,6 +87,8 @@ class Telemetry {
   Now started_at_;
   Statistics statistics_;
   SlowLog slow_log_;
+  std::optional<int64_t> script_slow_us_;
+  std::vector<ScriptCall> slow_calls_;
   LatencyMonitor latency_monitor_;
   ConflictLog conflicts_;
   Rate ops_rate_;

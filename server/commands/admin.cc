@@ -8,6 +8,7 @@
 #include "server/calls/calls.h"
 #include "server/client/clients.h"
 #include "server/config/config.h"
+#include "server/core/audience.h"
 #include "server/core/exporter.h"
 #include "server/core/lifecycle.h"
 #include "server/core/saves.h"
@@ -143,13 +144,17 @@ void Wait(CommandContext& context, Calls& calls) {
 }
 
 // Answers nothing when the client monitors already, as Redis.
-void Monitor(CommandContext& context, Clients& clients) {
+void Monitor(CommandContext& context, Clients& clients, const Member& member, Audience& audience) {
   if (context.session.exec.is_running) {
     context.reply.Error("ERR MONITOR isn't allowed for DENY BLOCKING client");
     return;
   }
   if (context.session.monitoring) return;
-  clients.SetMonitoring(context.session, true);
+  // A client that adds up monitors every node, and should see each command once.
+  const auto scope =
+      member.AddsUp(context.session) ? Monitors::Scope::kThisNode : Monitors::Scope::kAllNodes;
+  clients.monitors().Add(context.session, scope);
+  audience.AwaitPeers(context.session, context.now);
   context.reply.Ok();
 }
 

@@ -9,6 +9,7 @@
 #include "server/commands/cluster_reply.h"
 #include "server/config/cluster_config.h"
 #include "server/config/config.h"
+#include "server/core/scripts.h"
 #include "server/peers/gateway.h"
 #include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
@@ -59,6 +60,11 @@ void ReplyUnless(CommandContext& context, const std::string& reason) {
   }
 }
 
+bool HasSpanningScripts(const Member& member, const Scripts& scripts, Now now) {
+  return member.gateway()->node().HasOneCoordinator() &&
+         scripts.spanning().AreInUse(now.monotonic_us);
+}
+
 }  // namespace
 
 void ClusterMeet(CommandContext& context, const Member& member) {
@@ -80,14 +86,16 @@ void ClusterJoin(CommandContext& context, const Member& member) {
   ReplyUnless(context, members->Meet(*address));
 }
 
-void ClusterPlan(CommandContext& context, const Config& config, const Member& member) {
+void ClusterPlan(CommandContext& context, const Config& config, const Member& member,
+                 const Scripts& scripts) {
   const MembershipDriver* const members = TakeMembers(context, member);
   if (members == nullptr) return;
   const cluster::Topology* const topology = members->membership().topology();
   if (topology == nullptr) return context.reply.Error(members->WhyUnformed());
   PlanFacts facts{.why_not = members->membership().WhyNotCommit(),
                   .bandwidth = config.cluster_move_bandwidth,
-                  .told = {}};
+                  .told = {},
+                  .has_spanning_scripts = HasSpanningScripts(member, scripts, context.now)};
   for (const cluster::TopologyMember& member : topology->members) {
     const auto* const news = members->membership().NewsOf(member.node);
     if (news != nullptr) facts.told[member.node] = {.keys = news->keys, .bytes = news->bytes};
@@ -95,9 +103,22 @@ void ClusterPlan(CommandContext& context, const Config& config, const Member& me
   context.reply.Verbatim(PlanReport(*topology, member.MapFor(context.session), facts), "txt");
 }
 
-void ClusterCommit(CommandContext& context, const Member& member) {
+void ClusterCommit(CommandContext& context, const Member& member, const Scripts& scripts) {
   MembershipDriver* const members = TakeMembers(context, member);
-  if (members != nullptr) ReplyUnless(context, members->Commit(context.now));
+  if (members == nullptr) return;
+  const bool is_confirmed = context.args.size() > 2;
+  if (context.args.size() > 3 || (is_confirmed && !EqualsIgnoreCase(context.args[2], "yes"))) {
+    return context.reply.Error("ERR CLUSTER COMMIT takes YES, or nothing");
+  }
+  const cluster::Membership& membership = members->membership();
+  if (!is_confirmed && HasSpanningScripts(member, scripts, context.now) &&
+      membership.WhyNotCommit().empty() && EndsOneCoordinator(*membership.topology())) {
+    return context.reply.Error(
+        "ERR clients have sent scripts on keys of several slots within the last day. After this "
+        "change no node owns all keys, and such scripts get CROSSSLOT. CLUSTER COMMIT YES carries "
+        "it out anyway");
+  }
+  ReplyUnless(context, members->Commit(context.now));
 }
 
 // Of this node, or of the one that is named.

@@ -144,7 +144,7 @@ void Reset(CommandContext& context, Clients& clients, const Member& member, Acce
   Session& session = context.session;
   clients.ResetTransaction(session);
   clients.pub_sub().UnsubscribeAll(session);
-  clients.SetMonitoring(session, false);
+  clients.monitors().Remove(session);
   session.settings.name.clear();
   session.protocol = resp::Protocol::kResp2;
   session.database = 0;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "server/client/clients.h"
+#include "server/core/audience.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/gateway.h"
 #include "server/peers/member.h"
@@ -38,8 +39,9 @@ void Confirm(CommandContext& context, ChannelKind kind, std::string_view what,
   reply.Integer(CountAfter(session, kind));
 }
 
-void SubscribeEach(CommandContext& context, Clients& clients, ChannelKind kind,
+void SubscribeEach(CommandContext& context, Clients& clients, Audience& audience, ChannelKind kind,
                    std::string_view what) {
+  audience.AwaitPeers(context.session, context.now);
   bool is_first = true;
   for (std::string_view name : context.args.subspan(1)) {
     clients.pub_sub().Subscribe(context.session, kind, name);
@@ -47,8 +49,10 @@ void SubscribeEach(CommandContext& context, Clients& clients, ChannelKind kind,
   }
 }
 
-void UnsubscribeEach(CommandContext& context, Clients& clients, ChannelKind kind,
-                     std::string_view what, const std::set<std::string, std::less<>>& current) {
+void UnsubscribeEach(CommandContext& context, Clients& clients, Audience& audience,
+                     ChannelKind kind, std::string_view what,
+                     const std::set<std::string, std::less<>>& current) {
+  audience.AwaitPeers(context.session, context.now);
   std::vector<std::string> names(context.args.begin() + 1, context.args.end());
   if (names.empty()) names.assign(current.begin(), current.end());
   bool is_first = true;
@@ -59,7 +63,8 @@ void UnsubscribeEach(CommandContext& context, Clients& clients, ChannelKind kind
   if (names.empty()) Confirm(context, kind, what, std::nullopt, true);
 }
 
-void PublishAs(CommandContext& context, Clients& clients, const Member& member, ChannelKind kind) {
+void PublishAs(CommandContext& context, Clients& clients, const Member& member,
+               const Audience& audience, ChannelKind kind) {
   const std::string_view channel = context.args[1];
   const std::string_view message = context.args[2];
   if (member.has_peers()) {
@@ -68,80 +73,84 @@ void PublishAs(CommandContext& context, Clients& clients, const Member& member, 
     member.gateway()->node().peers().SendToAll(cluster::Published{
         .shard = kind == ChannelKind::kShard, .channel = channel, .message = message});
   }
-  // The reply counts the subscribers of this node alone, as Redis Cluster does.
-  const size_t receivers = clients.Publish(kind, channel, message);
+  const size_t receivers =
+      clients.Publish(kind, channel, message) + audience.ReceiversElsewhere(kind, channel);
   context.reply.Integer(static_cast<int64_t>(receivers));
 }
 
-void ReplyNames(CommandContext& context, Clients& clients, ChannelKind kind) {
+void ReplyNames(CommandContext& context, const Audience& audience, ChannelKind kind) {
   if (context.args.size() > 3) return ReplyTooManyArguments(context);
   std::optional<std::string_view> pattern;
   if (context.args.size() > 2) pattern = context.args[2];
-  const auto names = clients.pub_sub().ActiveChannels(kind, pattern);
+  const auto names = audience.ActiveNames(context.session, kind, pattern);
   context.reply.Array(names.size());
   for (std::string_view name : names) context.reply.Bulk(name);
 }
 
-void ReplyCounts(CommandContext& context, Clients& clients, ChannelKind kind) {
+void ReplyCounts(CommandContext& context, const Audience& audience, ChannelKind kind) {
   const Args names = context.args.subspan(2);
   context.reply.Array(2 * names.size());
   for (std::string_view name : names) {
     context.reply.Bulk(name);
-    context.reply.Integer(static_cast<int64_t>(clients.pub_sub().SubscriberCount(kind, name)));
+    context.reply.Integer(
+        static_cast<int64_t>(audience.SubscriberCount(context.session, kind, name)));
   }
 }
 
 }  // namespace
 
-void Subscribe(CommandContext& context, Clients& clients) {
-  SubscribeEach(context, clients, ChannelKind::kChannel, "subscribe");
+void Subscribe(CommandContext& context, Clients& clients, Audience& audience) {
+  SubscribeEach(context, clients, audience, ChannelKind::kChannel, "subscribe");
 }
-void PSubscribe(CommandContext& context, Clients& clients) {
-  SubscribeEach(context, clients, ChannelKind::kPattern, "psubscribe");
+void PSubscribe(CommandContext& context, Clients& clients, Audience& audience) {
+  SubscribeEach(context, clients, audience, ChannelKind::kPattern, "psubscribe");
 }
-void SSubscribe(CommandContext& context, Clients& clients) {
+void SSubscribe(CommandContext& context, Clients& clients, Audience& audience) {
   if (context.session.exec.is_running) {
     context.reply.Error("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client");
     return;
   }
-  SubscribeEach(context, clients, ChannelKind::kShard, "ssubscribe");
+  SubscribeEach(context, clients, audience, ChannelKind::kShard, "ssubscribe");
 }
 
-void Unsubscribe(CommandContext& context, Clients& clients) {
-  UnsubscribeEach(context, clients, ChannelKind::kChannel, "unsubscribe",
+void Unsubscribe(CommandContext& context, Clients& clients, Audience& audience) {
+  UnsubscribeEach(context, clients, audience, ChannelKind::kChannel, "unsubscribe",
                   context.session.subscriptions.channels);
 }
-void PUnsubscribe(CommandContext& context, Clients& clients) {
-  UnsubscribeEach(context, clients, ChannelKind::kPattern, "punsubscribe",
+void PUnsubscribe(CommandContext& context, Clients& clients, Audience& audience) {
+  UnsubscribeEach(context, clients, audience, ChannelKind::kPattern, "punsubscribe",
                   context.session.subscriptions.patterns);
 }
-void SUnsubscribe(CommandContext& context, Clients& clients) {
-  UnsubscribeEach(context, clients, ChannelKind::kShard, "sunsubscribe",
+void SUnsubscribe(CommandContext& context, Clients& clients, Audience& audience) {
+  UnsubscribeEach(context, clients, audience, ChannelKind::kShard, "sunsubscribe",
                   context.session.subscriptions.shard_channels);
 }
 
-void Publish(CommandContext& context, Clients& clients, const Member& member) {
-  PublishAs(context, clients, member, ChannelKind::kChannel);
+void Publish(CommandContext& context, Clients& clients, const Member& member,
+             const Audience& audience) {
+  PublishAs(context, clients, member, audience, ChannelKind::kChannel);
 }
 
-void SPublish(CommandContext& context, Clients& clients, const Member& member) {
-  PublishAs(context, clients, member, ChannelKind::kShard);
+void SPublish(CommandContext& context, Clients& clients, const Member& member,
+              const Audience& audience) {
+  PublishAs(context, clients, member, audience, ChannelKind::kShard);
 }
 
-void PubSubChannels(CommandContext& context, Clients& clients) {
-  ReplyNames(context, clients, ChannelKind::kChannel);
+void PubSubChannels(CommandContext& context, const Audience& audience) {
+  ReplyNames(context, audience, ChannelKind::kChannel);
 }
-void PubSubShardChannels(CommandContext& context, Clients& clients) {
-  ReplyNames(context, clients, ChannelKind::kShard);
+void PubSubShardChannels(CommandContext& context, const Audience& audience) {
+  ReplyNames(context, audience, ChannelKind::kShard);
 }
-void PubSubNumSub(CommandContext& context, Clients& clients) {
-  ReplyCounts(context, clients, ChannelKind::kChannel);
+void PubSubNumSub(CommandContext& context, const Audience& audience) {
+  ReplyCounts(context, audience, ChannelKind::kChannel);
 }
-void PubSubShardNumSub(CommandContext& context, Clients& clients) {
-  ReplyCounts(context, clients, ChannelKind::kShard);
+void PubSubShardNumSub(CommandContext& context, const Audience& audience) {
+  ReplyCounts(context, audience, ChannelKind::kShard);
 }
-void PubSubNumPat(CommandContext& context, Clients& clients) {
-  context.reply.Integer(static_cast<int64_t>(clients.pub_sub().pattern_count()));
+void PubSubNumPat(CommandContext& context, const Audience& audience) {
+  const auto patterns = audience.ActiveNames(context.session, ChannelKind::kPattern, std::nullopt);
+  context.reply.Integer(static_cast<int64_t>(patterns.size()));
 }
 
 }  // namespace cartwheel::server

@@ -20,17 +20,18 @@ constexpr std::string_view kTooLongInTransaction =
 }  // namespace
 
 BlockRunner::BlockRunner(const Config& config, cluster::Replica& replica, Executor& executor,
-                         Invoker& invoker, Clients& clients, Telemetry& telemetry,
-                         AccessControl& access, Room& room)
+                         Invoker& invoker, Clients& clients, const Audience& audience,
+                         Telemetry& telemetry, AccessControl& access, Room& room)
     : config_(config),
       replica_(replica),
       executor_(executor),
       invoker_(invoker),
       clients_(clients),
+      audience_(audience),
       telemetry_(telemetry),
       access_(access),
       room_(room),
-      session_(0, Endpoint{.address = "lua", .local_address = {}}, Now{}),
+      session_(0, Endpoint{.address = std::string(kScriptAddress), .local_address = {}}, Now{}),
       view_(replica) {}
 
 BlockRunner::~BlockRunner() = default;
@@ -97,6 +98,8 @@ BlockRunner::State BlockRunner::RunScript(const Command& command, Args args) {
   auto state = ScriptEngine::State::kEnded;
   const auto parts = ParseBlockArgs(command, args);
   if (parts) {
+    script_slot_.reset();
+    for (const std::string_view key : parts->keys) NoteSlotOf(key);
     state = BeginScript(command, args, *parts, slice_us, error);
   } else {
     error = parts.error();
@@ -232,7 +235,10 @@ void BlockRunner::Call(Args args, resp::Protocol protocol, std::string& reply) {
     telemetry_.CountRefused(command, error);
     return resp::ReplyWriter(reply, protocol).Error(error);
   }
-  if (options_.keys && command->publishes()) return Defer(args, protocol, reply);
+  if (options_.keys && command->publishes()) {
+    clients_.monitors().Feed(session_, *command, args, now_);
+    return Defer(args, protocol, reply);
+  }
   session_.protocol = protocol;
   const bool needs_store = command->HasTrait(kNeedsReplica);
   if (needs_store) {
@@ -311,6 +317,7 @@ std::string BlockRunner::WhyNotKeys(const Command& command, Args args) {
   KeyIndexesOf(command, args, key_indexes_);
   for (const size_t index : key_indexes_) {
     const cluster::KeyRef ref{session_.database, args[index]};
+    NoteSlotOf(ref.key);
     if (!declared.empty() && ref == declared[0]) continue;
     if (known_keys_.empty()) {
       for (const cluster::KeyRef& each : declared) known_keys_.emplace(each.database, each.key);
@@ -330,13 +337,21 @@ std::string BlockRunner::WhyNotKeys(const Command& command, Args args) {
   return {};
 }
 
+void BlockRunner::NoteSlotOf(std::string_view key) {
+  if (!options_.takes_any_slot || ended_.spans_slots) return;
+  const cluster::Slot slot = cluster::SlotOf(key);
+  ended_.spans_slots = script_slot_.value_or(slot) != slot;
+  script_slot_ = slot;
+}
+
 // A script that may run again must not publish twice: what it says goes out at its end.
 void BlockRunner::Defer(Args args, resp::Protocol protocol, std::string& reply) {
   published_.emplace_back(args.begin(), args.end());
   const auto kind = FindCommand(args[0])->channels == Channels::kPublishesToShard
                         ? PubSub::Kind::kShard
                         : PubSub::Kind::kChannel;
-  const size_t receivers = clients_.pub_sub().ReceiverCount(kind, args[1]);
+  const size_t receivers =
+      clients_.pub_sub().ReceiverCount(kind, args[1]) + audience_.ReceiversElsewhere(kind, args[1]);
   resp::ReplyWriter(reply, protocol).Integer(static_cast<int64_t>(receivers));
 }
 

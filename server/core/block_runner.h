@@ -15,8 +15,10 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/base/slot.h"
 #include "server/client/clients.h"
 #include "server/core/access_control.h"
+#include "server/core/audience.h"
 #include "server/core/invoker.h"
 #include "server/core/room.h"
 #include "server/execute/block.h"
@@ -52,11 +54,14 @@ class BlockRunner final : ScriptHost {
     // One of these keys may be out of date in this replica. So the caller drops the reply and the
     // changes, brings the keys up to date, and runs the block again.
     bool must_run_again = false;
+    // With Options::takes_any_slot: a script has declared or used keys of several slots.
+    bool spans_slots = false;
   };
 
   // All arguments must outlive this object.
   BlockRunner(const Config& config, cluster::Replica& replica, Executor& executor, Invoker& invoker,
-              Clients& clients, Telemetry& telemetry, AccessControl& access, Room& room);
+              Clients& clients, const Audience& audience, Telemetry& telemetry,
+              AccessControl& access, Room& room);
   ~BlockRunner() override;
 
   // Run begins a block, with `args` in the form of EVAL (block.h). Resume continues a paused one.
@@ -119,6 +124,7 @@ class BlockRunner final : ScriptHost {
                                   int64_t slice_us, std::string& error);
   std::string WhyNotCall(const Command* command, Args args);
   std::string WhyNotKeys(const Command& command, Args args);
+  void NoteSlotOf(std::string_view key);
   bool IsUnchanged(const ForwardedTransaction::Watched& watched);
   void Defer(Args args, resp::Protocol protocol, std::string& reply);
 
@@ -127,6 +133,7 @@ class BlockRunner final : ScriptHost {
   Executor& executor_;
   Invoker& invoker_;
   Clients& clients_;
+  const Audience& audience_;
   Telemetry& telemetry_;
   AccessControl& access_;
   Room& room_;
@@ -143,6 +150,7 @@ class BlockRunner final : ScriptHost {
   bool overdue_ = false;              // a script in the transaction ran too long, and was ended
   bool has_written_through_ = false;  // some of the block's changes are in the replica already
   bool paused_ = false;
+  std::optional<cluster::Slot> script_slot_;  // of the running script's keys so far
   Paused what_;
   Ended ended_;
   std::set<StoredKey, KeyBefore> known_keys_;  // declared or not; filled when a script needs it

@@ -230,7 +230,7 @@ Dispatcher::Fate Dispatcher::Route(Session& session, Args args, Now now) {
   if (const std::string error = WhyNot(session, *command, args, now); !error.empty()) {
     Reject(session, command, error);
     // Redis shows even a rejected EXEC to monitors.
-    if (command->HasTrait(kRunsQueue)) clients.FeedMonitors(session, *command, args, now);
+    if (command->HasTrait(kRunsQueue)) clients.monitors().Feed(session, *command, args, now);
     return Fate::kConsumed;
   }
   // Do not begin a blocking command if the client may be gone: the popped item would be lost.

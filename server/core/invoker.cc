@@ -33,7 +33,7 @@ void Invoker::Call(Session& session, const Command& command, Args args, Now now)
   PendingCall* const pending =
       replies.last_id() == last_reply ? nullptr : replies.CallOf(replies.last_id());
   if (pending != nullptr && pending->command == &command) {
-    pending->args.Keep(args);
+    KeepForSlowLog(command, args, *pending);
     pending->began_us = began_us;
   } else if (!context.is_paused) {
     if (command.HasTrait(kMaySleep))
@@ -49,7 +49,7 @@ void Invoker::Call(Session& session, const Command& command, Args args, Now now)
   // Feed monitors last, so that a monitor sees its own commands after their replies, and never its
   // own RESET.
   if (!command.HasFlag(kSkipMonitor | kAdmin))
-    parts_.clients.FeedMonitors(session, command, args, now);
+    parts_.clients.monitors().Feed(session, command, args, now);
 }
 
 void Invoker::CallUncounted(Session& session, const Command& command, Args args, Now now) {

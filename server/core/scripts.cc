@@ -21,7 +21,7 @@ constexpr std::string_view kFunctionPrefix = "fcall:";
 void Scripts::Run(CommandContext& context) {
   const Program program = context.command.program;
   // Monitors see a script before the commands that it calls.
-  clients_.FeedMonitors(context.session, context.command, context.args, context.now);
+  clients_.monitors().Feed(context.session, context.command, context.args, context.now);
   if (program == Program::kSha && context.args[1].size() != kShaDigits)
     return context.reply.Error(kNoMatchingScript);
   if (program == Program::kFunction &&
@@ -90,6 +90,7 @@ bool Scripts::RunCoordinated(Now now) {
                           now](const cluster::KeyRef& ref) { return gateway.MayUse(id, ref, now); },
         .takes_any_slot = gateway.node().HasOneCoordinator(),
         .user = block->user};
+    traces_.BeginBlock(gateway.GatewayOf(block->id));
     auto ended = blocks_.Run(*block->command, block->args, options, gateway.ClusterTime(now));
     if (ended) {
       EndCoordinated(block->id, *std::move(ended), now);
@@ -102,6 +103,8 @@ bool Scripts::RunCoordinated(Now now) {
 
 void Scripts::EndCoordinated(uint64_t call, BlockRunner::Ended ended, Now now) {
   Gateway& gateway = *member_.gateway();
+  traces_.EndBlock(ended.must_run_again, now);
+  if (ended.spans_slots) spanning_.Note(gateway.node().peers(), now.monotonic_us);
   if (ended.must_run_again) {
     blocks_.ForgetView();  // releases any keys that the block holds
     return gateway.AddKeys(call, ended.undeclared, now);
@@ -196,6 +199,10 @@ void Scripts::ForgetEverywhere() {
   }
 }
 
+void Scripts::PeerUp(cluster::NodeId peer, Now now) {
+  spanning_.PeerUp(peer, member_.gateway()->node().peers(), now.monotonic_us);
+}
+
 void Scripts::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {
   if (const auto* const asked = std::get_if<cluster::AskScript>(&message)) {
     Tell(from, asked->name);
@@ -209,6 +216,8 @@ void Scripts::OnMessage(cluster::NodeId from, const cluster::Message& message, N
     functions_.On(*library);
   } else if (std::holds_alternative<cluster::ForgetScripts>(message)) {
     Forget();
+  } else if (const auto* const spanning = std::get_if<cluster::SpanningScript>(&message)) {
+    spanning_.On(*spanning, now.monotonic_us);
   }
 }
 

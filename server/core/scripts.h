@@ -14,6 +14,8 @@
 #include "server/client/clients.h"
 #include "server/core/block_runner.h"
 #include "server/core/shared_functions.h"
+#include "server/core/spanning_scripts.h"
+#include "server/core/traces.h"
 #include "server/peers/member.h"
 #include "server/peers/script_search.h"
 #include "server/table/handlers.h"
@@ -24,13 +26,15 @@ class Scripts {
  public:
   // All arguments must outlive this object. `cluster` is nullptr on a node without peers.
   Scripts(BlockRunner& blocks, SharedFunctions& functions, cluster::Replica& replica,
-          Member& member, Clients& clients, Telemetry& telemetry, ClusterCalls* cluster)
+          Member& member, Clients& clients, Telemetry& telemetry, Traces& traces,
+          ClusterCalls* cluster)
       : blocks_(blocks),
         functions_(functions),
         replica_(replica),
         member_(member),
         clients_(clients),
         telemetry_(telemetry),
+        traces_(traces),
         cluster_(cluster) {}
 
   void Run(CommandContext& context);
@@ -38,6 +42,7 @@ class Scripts {
   void Resume(Now now);
   // Runs the blocks whose keys this node coordinates. Returns false if there was none.
   bool RunCoordinated(Now now);
+  const SpanningScripts& spanning() const { return spanning_; }
 
   // ---- which scripts are known
 
@@ -50,6 +55,7 @@ class Scripts {
   // Turns EVALSHA into EVAL, so that no other node has to know the script. Returns false if this
   // node does not know it.
   bool NameAsText(const Command& command, std::vector<std::string_view>& args);
+  void PeerUp(cluster::NodeId peer, Now now);
   void OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);
 
  private:
@@ -74,9 +80,11 @@ class Scripts {
   Member& member_;
   Clients& clients_;
   Telemetry& telemetry_;
+  Traces& traces_;
   ClusterCalls* cluster_;
   Paused paused_;
   ScriptSearch search_;
+  SpanningScripts spanning_;
 };
 
 }  // namespace cartwheel::server

@@ -31,10 +31,14 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       room_(options_.config, replica_, member_, pauses_, telemetry_.statistics(), options_.seed),
       calls_(NewCalls()),
       cluster_calls_(dynamic_cast<ClusterCalls*>(calls_.get())),
+      audience_(options_.config, member_, clients_, cluster_calls_),
+      traces_(options_.config, member_, audience_, clients_.monitors(), telemetry_),
       invoker_(parts_, executor_),
-      blocks_(options_.config, replica_, executor_, invoker_, clients_, telemetry_, access_, room_),
+      blocks_(options_.config, replica_, executor_, invoker_, clients_, audience_, telemetry_,
+              access_, room_),
       functions_(replica_.engine(), member_, blocks_),
-      scripts_(blocks_, functions_, replica_, member_, clients_, telemetry_, cluster_calls_),
+      scripts_(blocks_, functions_, replica_, member_, clients_, telemetry_, traces_,
+               cluster_calls_),
       transactions_(clients_, telemetry_, invoker_, scripts_, cluster_calls_),
       dispatcher_(parts_, invoker_),
       upkeep_(options_.config, replica_, member_, clients_, *calls_, room_, pauses_, telemetry_,
@@ -46,7 +50,8 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       parts_{options_, options_.config, replica_,       telemetry_, clients_,
              member_,  access_,         tls_,           lifecycle_, pauses_,
              room_,    *calls_,         cluster_calls_, blocks_,    functions_,
-             scripts_, transactions_,   upkeep_,        saves_,     transfers_} {
+             scripts_, transactions_,   upkeep_,        saves_,     transfers_,
+             audience_} {
   ConfigurePages(options_.config, replica_);
 }
 
@@ -103,6 +108,8 @@ void Server::PeerUp(cluster::NodeId peer, Now now, uint64_t capabilities) {
   member_.PeerUp(peer, capabilities, now);
   functions_.PeerUp(peer);
   access_.PeerUp(peer);
+  scripts_.PeerUp(peer, now);
+  audience_.PeerUp(peer);
   member_.AfterPeerUp(now);
 }
 
@@ -110,6 +117,8 @@ void Server::PeerDown(cluster::NodeId peer, Now now) {
   if (!member_.has_peers()) return;
   access_.PeerDown(peer, now);
   member_.PeerDown(peer, now);
+  audience_.PeerDown(peer, now);
+  traces_.FollowAudience();
 }
 
 // The replies that follow from it are taken at the end of the turn, for all messages at once.
@@ -121,6 +130,15 @@ void Server::ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& messa
   } else if (const auto* const published = std::get_if<cluster::Published>(&message)) {
     clients_.Publish(published->shard ? PubSub::Kind::kShard : PubSub::Kind::kChannel,
                      published->channel, published->message);
+  } else if (const auto* const audience = std::get_if<cluster::TellAudience>(&message)) {
+    audience_.On(peer, *audience);
+    traces_.FollowAudience();
+  } else if (const auto* const known = std::get_if<cluster::AudienceKnown>(&message)) {
+    audience_.On(peer, *known, now);
+  } else if (const auto* const monitored = std::get_if<cluster::Monitored>(&message)) {
+    traces_.On(*monitored);
+  } else if (const auto* const slow_call = std::get_if<cluster::SlowCall>(&message)) {
+    traces_.On(*slow_call, now);
   }
 }
 
@@ -160,6 +178,7 @@ void Server::Tick(Now now) {
   transfers_.Tick(now);
   pauses_.Tick(now);
   member_.Tick(now);
+  audience_.Tick(now);
   upkeep_.WorkOnPages(blocks_.paused(), now);
   TakeReplies(now);
   if (blocks_.paused()) {
@@ -179,7 +198,7 @@ void Server::Tick(Now now) {
 int64_t Server::NextDeadline() const {
   if (blocks_.paused()) return 0;
   return std::min({next_inspection_us_, upkeep_.NextDeadline(), transfers_.NextDeadline(),
-                   member_.NextDeadline(), pauses_.NextDeadline(),
+                   member_.NextDeadline(), audience_.NextDeadline(), pauses_.NextDeadline(),
                    pauses_.is_stalled() ? INT64_MAX : clients_.NextDeadline()});
 }
 
@@ -195,6 +214,8 @@ void Server::EndTurn(Now now) {
   room_.EndTurn(now);
   upkeep_.WatchWritesWait(now);
   if (clients_.EndTurn(now)) transfers_.Wake();
+  audience_.EndTurn();
+  traces_.EndTurn();
 }
 
 // A failed write loses the changes of this turn, so the replies before them stand. After a failed

@@ -22,6 +22,7 @@
 #include "server/client/clients.h"
 #include "server/client/telemetry.h"
 #include "server/core/access_control.h"
+#include "server/core/audience.h"
 #include "server/core/block_runner.h"
 #include "server/core/dispatcher.h"
 #include "server/core/invoker.h"
@@ -32,6 +33,7 @@
 #include "server/core/scripts.h"
 #include "server/core/server_options.h"
 #include "server/core/shared_functions.h"
+#include "server/core/traces.h"
 #include "server/core/transactions.h"
 #include "server/core/transfers.h"
 #include "server/core/upkeep.h"
@@ -116,6 +118,8 @@ class Server {
   Room room_;
   std::unique_ptr<Calls> calls_;
   ClusterCalls* cluster_calls_;  // the same on a node with peers
+  Audience audience_;
+  Traces traces_;
   Invoker invoker_;
   BlockRunner blocks_;
   SharedFunctions functions_;

@@ -117,10 +117,15 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   std::vector<std::string_view> args = {kTransactionBlock.name, program, count};
   args.insert(args.end(), keys.begin(), keys.end());
   for (size_t i = 0; i < queue.size(); ++i) {
+    // MONITOR and SLOWLOG show EVALSHA as the client has sent it.
+    transaction.commands[i].assign(queue[i].args.begin(), queue[i].args.end());
     telemetry_.CountCall(*queue[i].command);
-    clients_.FeedMonitors(session, *queue[i].command, transaction.commands[i], now);
+    clients_.monitors().Feed(session, *queue[i].command, transaction.commands[i], now);
   }
   cluster_->RunBlock(session, kTransactionBlock, args, counted_as, now);
+  PendingCall& call = *session.replies.CallOf(session.replies.last_id());
+  for (size_t i = 0; i < queue.size(); ++i)
+    KeepForSlowLog(*queue[i].command, transaction.commands[i], call);
   // A script may use keys that it has not declared, so no later command may overtake it.
   const auto is_script = [](const QueuedCommand& queued) { return IsBlock(*queued.command); };
   if (std::ranges::any_of(queue, is_script)) cluster_->AwaitAll(session);

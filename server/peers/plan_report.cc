@@ -139,23 +139,36 @@ bool HasOwnerOfAll(const OwnerTable& table) {
                              [](const auto& node) { return node.second == cluster::kPartitions; });
 }
 
-std::string WhatNext(const cluster::Topology& topology, const PlanFacts& facts) {
-  if (HasPlan(topology) || !topology.halt.empty()) {
-    return facts.why_not.empty() ? "CLUSTER COMMIT carries it out\n"
-                                 : "CLUSTER COMMIT cannot be done now: " + facts.why_not + '\n';
-  }
-  return "CLUSTER CANCEL stops it\n";
+cluster::Topology AfterPlan(const cluster::Topology& topology) {
+  if (std::ranges::none_of(topology.members, &TopologyMember::weight_to_be)) return topology;
+  cluster::Topology after = Planned(topology, cluster::Placing::kByMoves);
+  after.owners = TargetOf(after);
+  return after;
+}
+
+bool LosesOwnerOfAll(const OwnerTable& before, const OwnerTable& after) {
+  return before.copies > 1 && HasOwnerOfAll(before) && !HasOwnerOfAll(after);
+}
+
+std::string WhatNext(const cluster::Topology& topology, const PlanFacts& facts, bool needs_yes) {
+  if (!HasPlan(topology) && topology.halt.empty()) return "CLUSTER CANCEL stops it\n";
+  if (!facts.why_not.empty()) return "CLUSTER COMMIT cannot be done now: " + facts.why_not + '\n';
+  return needs_yes ? "clients have sent such scripts within the last day: CLUSTER COMMIT YES "
+                     "carries it out\n"
+                   : "CLUSTER COMMIT carries it out\n";
 }
 
 }  // namespace
+
+bool EndsOneCoordinator(const cluster::Topology& topology) {
+  return LosesOwnerOfAll(topology.owners, AfterPlan(topology).owners);
+}
 
 std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,
                        const PlanFacts& facts) {
   storage::Check(map.nodes.size() == topology.members.size(), "a map is of the members");
   if (!HasPlan(topology) && IsSettled(topology)) return "nothing is planned\n";
-  const bool empty = std::ranges::none_of(topology.members, &TopologyMember::weight_to_be);
-  cluster::Topology after = empty ? topology : Planned(topology, cluster::Placing::kByMoves);
-  if (!empty) after.owners = TargetOf(after);
+  const cluster::Topology after = AfterPlan(topology);
   const auto arrivals = Arrivals(topology.owners, after.owners);
   size_t moves = 0;
   for (const auto& [node, count] : arrivals) moves += count;
@@ -176,13 +189,13 @@ std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,
                       FromTo(topology.owners.copies, after.owners.copies));
   text += fmt::format("partitions with more copies in one zone than need be: {}\n",
                       FromTo(ZoneViolations(topology), ZoneViolations(after)));
-  if (topology.owners.copies > 1 && HasOwnerOfAll(topology.owners) &&
-      !HasOwnerOfAll(after.owners)) {
+  const bool ends_one_coordinator = LosesOwnerOfAll(topology.owners, after.owners);
+  if (ends_one_coordinator) {
     text +=
         "no node will own all keys any more: a script on keys of several slots will get "
         "CROSSSLOT\n";
   }
-  return text + WhatNext(topology, facts);
+  return text + WhatNext(topology, facts, ends_one_coordinator && facts.has_spanning_scripts);
 }
 
 }  // namespace cartwheel::server

@@ -20,7 +20,11 @@ struct PlanFacts {
   std::string why_not;     // it cannot be done now; empty: it can
   uint64_t bandwidth = 0;  // bytes a second that come to a member; 0: no limit
   std::map<cluster::NodeId, Told> told;
+  bool has_spanning_scripts = false;  // clients send scripts on keys of several slots
 };
+
+// Whether one node owns all keys now, and none will once the plan is carried out.
+bool EndsOneCoordinator(const cluster::Topology& topology);
 
 // `map.nodes` are the topology's members.
 std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,

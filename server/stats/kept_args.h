@@ -1,55 +1,31 @@
-// The arguments of a command that waits for other nodes, as SLOWLOG shows them should it turn out
-// to be slow: the first few, cut short, in a place of a fixed size, as every command keeps them.
+// The arguments of commands that wait for other nodes, kept for SLOWLOG in case they are slow.
+//
+// Every such command pays for this copy. So it has only the bytes that SLOWLOG shows, and a short
+// command needs no allocation.
 #pragma once
 
-#include <algorithm>
-#include <array>
+#include <boost/container/small_vector.hpp>
 #include <cstddef>
-#include <cstdint>
-#include <string>
-#include <string_view>
 #include <vector>
 
+#include "server/stats/slow_log.h"
 #include "server/text/args.h"
 
 namespace cartwheel::server {
 
 class KeptArgs {
  public:
-  void Keep(Args args) {
-    count_ = args.size();
-    size_t end = 0;
-    for (size_t i = 0; i < std::min(count_, kArgs); ++i) {
-      const size_t size = std::min({args[i].size(), kArgBytes, bytes_.size() - end});
-      std::copy_n(args[i].begin(), size, bytes_.begin() + static_cast<ptrdiff_t>(end));
-      end += size;
-      ends_[i] = static_cast<uint8_t>(end);
-      is_cut_[i] = size < args[i].size();
-    }
-  }
-
-  std::vector<std::string> Shown() const {
-    std::vector<std::string> shown;
-    size_t begin = 0;
-    for (size_t i = 0; i < std::min(count_, kArgs); ++i) {
-      shown.emplace_back(bytes_.data() + begin, ends_[i] - begin);
-      if (is_cut_[i]) shown.back() += "...";
-      begin = ends_[i];
-    }
-    if (count_ > kArgs) {
-      shown.push_back("... (" + std::to_string(count_ - kArgs) + " more arguments)");
-    }
-    return shown;
-  }
+  // Keeps one more command. A transaction has several.
+  void Add(Args args);
+  // Returns the commands in the order in which they were added.
+  std::vector<SlowLog::ShownArgs> Shown() const;
 
  private:
-  static constexpr size_t kArgs = 4;
-  static constexpr size_t kArgBytes = 48;
+  void AddNumber(size_t number);
+  size_t TakeNumber(size_t& at) const;
 
-  size_t count_ = 0;
-  std::array<uint8_t, kArgs> ends_{};
-  std::array<bool, kArgs> is_cut_{};
-  std::array<char, 96> bytes_{};
+  // Each command is its number of arguments, and then the size and first bytes of each shown one.
+  boost::container::small_vector<char, 96> bytes_;
 };
 
 }  // namespace cartwheel::server

@@ -2,6 +2,7 @@
 // Arguments are cut as Redis cuts them: 32 at most, 128 bytes each.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <string>
@@ -14,16 +15,27 @@ namespace cartwheel::server {
 
 class SlowLog {
  public:
+  using ShownArgs = std::vector<std::string>;
+  static constexpr size_t kMaxArgs = 32;
+  static constexpr size_t kMaxArgBytes = 128;
+
   struct Entry {
     uint64_t id;
     int64_t unix_s;
     int64_t microseconds;
-    std::vector<std::string> args;
+    ShownArgs args;
     std::string client_address;
     std::string client_name;
   };
 
-  void Add(int64_t unix_s, int64_t microseconds, Args args, std::string_view client_address,
+  // Returns the arguments as an entry shows them.
+  static ShownArgs Shorten(Args args);
+  // The steps of Shorten, for a caller that has only the first bytes of the first arguments.
+  static size_t ShownCount(size_t count) { return count > kMaxArgs ? kMaxArgs - 1 : count; }
+  static std::string Shorten(std::string_view first_bytes, size_t size);
+  static void NoteLeftOut(size_t count, ShownArgs& shown);
+
+  void Add(int64_t unix_s, int64_t microseconds, ShownArgs args, std::string_view client_address,
            std::string_view client_name, size_t max_entries);
   void Clear() { entries_.clear(); }
   const std::deque<Entry>& entries() const { return entries_; }

@@ -39,17 +39,19 @@ inline constexpr Command kClusterRows[] = {
          "CLUSTER COMMIT, except that missing copies are made. Where nothing is on its way the "
          "plans are dropped."},
     {.name = "cluster|commit",
-     .arity = 2,
+     .arity = -2,
      .flags = kAdmin | kStale | kNoAsyncLoading,
      .handler = With<ClusterCommit>,
      .group = "cluster",
+     .syntax = "[YES]",
      .summary = "Carries out what CLUSTER PLAN shows.",
      .note =
          "On any node, for the whole cluster. OK says that it has been proposed to the members, "
          "who agree on it within a round trip. Keys are then moved while clients go on; CLUSTER "
          "PLAN and INFO show how far they are. Refused while a member that has to take part "
          "cannot be reached, with the reason. A node that waits for the others of cluster-join to "
-         "create a cluster begins without them."},
+         "create a cluster begins without them. YES is needed if no node would own all keys any "
+         "more, and clients have sent a script on keys of several slots within the last day."},
     {.name = "cluster|count-failure-reports",
      .arity = 3,
      .flags = kAdmin | kStale,
@@ -311,7 +313,9 @@ inline constexpr Command kClusterRows[] = {
      .summary = "The slot ranges, and the node to ask each for.",
      .tips = "nondeterministic_output",
      .support = Command::Support::kDifferent,
-     .note = "As CLUSTER NODES."},
+     .note = "As CLUSTER NODES. While one node coordinates all keys and there is no "
+             "cluster-client-port, ioredis and node-redis are told that node as the one primary, "
+             "and the other owners as its replicas."},
     {.name = "cluster|verify",
      .arity = -2,
      .flags = kAdmin | kStale,

@@ -44,14 +44,15 @@ void ClusterKeySlot(CommandContext& context, const Member& member);
 void ClusterLinks(CommandContext& context, const Member& member);
 void ClusterMeet(CommandContext& context, const Member& member);
 void ClusterJoin(CommandContext& context, const Member& member);
-void ClusterPlan(CommandContext& context, const Config& config, const Member& member);
+void ClusterPlan(CommandContext& context, const Config& config, const Member& member,
+                 const Scripts& scripts);
 void ClusterLeave(CommandContext& context, const Member& member);
 void ClusterReweight(CommandContext& context, const Member& member);
 void ClusterReplace(CommandContext& context, const Member& member);
 void ClusterCancel(CommandContext& context, const Member& member);
 void ClusterVerify(CommandContext& context, const Member& member, ClusterCalls* cluster_calls);
 void ClusterRepair(CommandContext& context, const Member& member);
-void ClusterCommit(CommandContext& context, const Member& member);
+void ClusterCommit(CommandContext& context, const Member& member, const Scripts& scripts);
 void ClusterForget(CommandContext& context, const Member& member);
 void ClusterRecover(CommandContext& context, const Member& member);
 void ClusterCountKeysInSlot(CommandContext& context, cluster::Replica& replica,
@@ -115,7 +116,7 @@ void BgRewriteAof(CommandContext& context, cluster::Replica& replica, Saves& sav
 void Shutdown(CommandContext& context, Lifecycle& lifecycle, Saves& saves);
 void Role(CommandContext& context);
 void Wait(CommandContext& context, Calls& calls);
-void Monitor(CommandContext& context, Clients& clients);
+void Monitor(CommandContext& context, Clients& clients, const Member& member, Audience& audience);
 void Debug(CommandContext& context, const Parts& parts);
 
 // commands/scripting.cc
@@ -170,19 +171,21 @@ void DynConflictsReset(CommandContext& context, Telemetry& telemetry);
 void DynQuorum(CommandContext& context, const Member& member);
 
 // commands/pubsub.cc
-void Subscribe(CommandContext& context, Clients& clients);
-void Unsubscribe(CommandContext& context, Clients& clients);
-void PSubscribe(CommandContext& context, Clients& clients);
-void PUnsubscribe(CommandContext& context, Clients& clients);
-void SSubscribe(CommandContext& context, Clients& clients);
-void SUnsubscribe(CommandContext& context, Clients& clients);
-void Publish(CommandContext& context, Clients& clients, const Member& member);
-void SPublish(CommandContext& context, Clients& clients, const Member& member);
-void PubSubChannels(CommandContext& context, Clients& clients);
-void PubSubNumSub(CommandContext& context, Clients& clients);
-void PubSubNumPat(CommandContext& context, Clients& clients);
-void PubSubShardChannels(CommandContext& context, Clients& clients);
-void PubSubShardNumSub(CommandContext& context, Clients& clients);
+void Subscribe(CommandContext& context, Clients& clients, Audience& audience);
+void Unsubscribe(CommandContext& context, Clients& clients, Audience& audience);
+void PSubscribe(CommandContext& context, Clients& clients, Audience& audience);
+void PUnsubscribe(CommandContext& context, Clients& clients, Audience& audience);
+void SSubscribe(CommandContext& context, Clients& clients, Audience& audience);
+void SUnsubscribe(CommandContext& context, Clients& clients, Audience& audience);
+void Publish(CommandContext& context, Clients& clients, const Member& member,
+             const Audience& audience);
+void SPublish(CommandContext& context, Clients& clients, const Member& member,
+              const Audience& audience);
+void PubSubChannels(CommandContext& context, const Audience& audience);
+void PubSubNumSub(CommandContext& context, const Audience& audience);
+void PubSubNumPat(CommandContext& context, const Audience& audience);
+void PubSubShardChannels(CommandContext& context, const Audience& audience);
+void PubSubShardNumSub(CommandContext& context, const Audience& audience);
 
 // acl.cc
 void AclCat(CommandContext& context);

@@ -19,6 +19,7 @@ struct Config;
 struct ServerOptions;
 struct Transfers;
 class AccessControl;
+class Audience;
 class BlockRunner;
 class Calls;
 class Clients;
@@ -56,6 +57,7 @@ struct Parts {
   Upkeep& upkeep;
   Saves& saves;
   Transfers& transfers;
+  Audience& audience;
 
   // Returns the part that a parameter of this type asks for.
   template <typename Parameter>
@@ -69,7 +71,7 @@ struct Parts {
       return *std::get<Part*>(std::tuple(&config, &replica, &telemetry, &clients, &member, &access,
                                          &tls, &lifecycle, &pauses, &room, &calls, &blocks,
                                          &functions, &scripts, &transactions, &upkeep, &saves,
-                                         &transfers));
+                                         &transfers, &audience));
     }
   }
 };

@@ -31,7 +31,7 @@ inline constexpr Command kPubSubRows[] = {
      .syntax = "channel message",
      .summary = "Sends a message to a channel.",
      .note = "In a cluster to the subscribers of all nodes that are linked, after the connection's "
-             "writes before it are acknowledged; the reply counts those of this node."},
+             "writes before it are acknowledged. The reply counts them all."},
     ContainerRow("pubsub", "pubsub", "2.8.0", "Who is subscribed to what."),
     {.name = "pubsub|channels",
      .arity = -2,
@@ -58,7 +58,9 @@ inline constexpr Command kPubSubRows[] = {
      .since = "2.8.0",
      .complexity = "O(N), N being the number of channels named",
      .syntax = "[channel [channel ...]]",
-     .summary = "Counts the subscribers of channels."},
+     .summary = "Counts the subscribers of channels.",
+     .note = "In a cluster every form of PUBSUB counts the subscribers of all nodes. At "
+             "cluster-client-port it counts those of this node."},
     {.name = "pubsub|shardchannels",
      .arity = -2,
      .flags = kPubSub | kLoading | kStale,

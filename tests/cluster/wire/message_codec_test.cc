@@ -199,6 +199,11 @@ TEST(MessageCodec, FieldsOutOfRangeAreRefused) {
   EXPECT_TRUE(refused(FormerReply{.id = {}, .kept = {4, 4}}));
   EXPECT_TRUE(refused(AskFormer{.id = {}, .actors = {{4, 1, ActorId{}}}}));
   EXPECT_TRUE(refused(AskFormer{.id = {}, .actors = {{kPartitions, 1, ActorId{1}}}}));
+  EXPECT_TRUE(refused(TellAudience{.counts = {{ChannelKind{kChannelKinds}, "news", 1}}}));
+  EXPECT_TRUE(refused(Monitored{.line = "two\r\n+lines"}));
+  EXPECT_TRUE(
+      refused(SlowCall{.arguments = std::vector<std::string_view>(SlowCall::kMostArguments + 1)}));
+  EXPECT_TRUE(refused(SlowCall{.arguments = {std::string(SlowCall::kMostArgumentBytes + 1, 'a')}}));
   EXPECT_FALSE(refused(Forward{.session = {}, .arguments = {"GET"}}));
   EXPECT_TRUE(refused(Forward{.session = {}, .arguments = {}}));
   EXPECT_TRUE(refused(Forward{.resp = 1, .session = {}, .arguments = {"GET"}}));

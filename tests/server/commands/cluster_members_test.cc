@@ -100,6 +100,29 @@ TEST(ClusterMembers, AreNamedByTheirIdsInEveryFormInWhichThoseAreShown) {
   }
 }
 
+TEST(ClusterCommit, WantsAYesToEndTheOneCoordinatorOfScriptsOnSeveralSlots) {
+  Formed cluster(4, Formed::LastComesLate{});
+  ASSERT_EQ(cluster.Run(1, "EVAL \"return 1\" 2 a b"), "(integer) 1");
+  for (size_t node = 0; node < 4; ++node) {
+    EXPECT_THAT(cluster.Run(node, "CLUSTER COMMIT"),
+                AllOf(StartsWith("(error) ERR clients have sent"), HasSubstr("COMMIT YES")));
+  }
+  EXPECT_THAT(cluster.Run(2, "CLUSTER PLAN"), HasSubstr("CLUSTER COMMIT YES carries it out"));
+  EXPECT_EQ(cluster.Run(2, "CLUSTER COMMIT now"),
+            "(error) ERR CLUSTER COMMIT takes YES, or nothing");
+  EXPECT_EQ(cluster.Run(2, "CLUSTER COMMIT yes"), "OK");
+}
+
+TEST(ClusterCommit, NeedsNoYesIfOneNodeStillOwnsAllKeys) {
+  Formed cluster(3);
+  ASSERT_EQ(cluster.Run(1, "EVAL \"return 1\" 2 a b"), "(integer) 1");
+  EXPECT_EQ(cluster.Run(0, "CLUSTER COMMIT"), "(error) ERR nothing is planned");
+  ASSERT_EQ(cluster.Run(0, "CLUSTER REWEIGHT " + IdOf(cluster, 1) + " 50"), "OK");
+  cluster.Advance(kSecond);
+  EXPECT_THAT(cluster.Run(0, "CLUSTER PLAN"), HasSubstr("CLUSTER COMMIT carries it out"));
+  EXPECT_EQ(cluster.Run(0, "CLUSTER COMMIT"), "OK");
+}
+
 TEST(ClusterForget, OnceOnAnyNodeIsForAll) {
   Formed cluster(4);
   const std::string gone = IdOf(cluster, 3);

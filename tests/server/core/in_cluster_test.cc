@@ -520,7 +520,7 @@ TEST(InCluster, TheTimeOfACommandIsWhatItsClientWaits) {
   EXPECT_EQ(cluster.Run(0, "SET key " + std::string(100, 'v')), "OK");
   ServerTester::command_takes_us = 0;
   EXPECT_THAT(cluster.Run(0, "SLOWLOG GET"),
-              AllOf(HasSubstr("\"SET\""), HasSubstr("\"key\""), HasSubstr("vvv...\"")));
+              AllOf(HasSubstr("\"SET\""), HasSubstr("\"key\""), HasSubstr(std::string(100, 'v'))));
   EXPECT_THAT(cluster.Run(0, "LATENCY LATEST"), HasSubstr("command"));
   EXPECT_THAT(cluster.Run(0, "INFO commandstats"), HasSubstr("cmdstat_set:calls=1,"));
 }

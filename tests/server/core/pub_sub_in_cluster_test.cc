@@ -31,8 +31,7 @@ TEST(PubSubInCluster, AMessageReachesSubscribersOnEveryNode) {
   ClusterTester cluster(3);
   for (size_t node = 0; node < 3; ++node) cluster.Run(node, "listener", "SUBSCRIBE news");
   cluster.Run(1, "globber", "PSUBSCRIBE n*");
-  EXPECT_EQ(cluster.Run(0, "speaker", "PUBLISH news hello"), "(integer) 1")
-      << "those on its own node";
+  EXPECT_EQ(cluster.Run(0, "speaker", "PUBLISH news hello"), "(integer) 4");
   for (size_t node = 0; node < 3; ++node) {
     EXPECT_EQ(Received(cluster, node, "listener"), MessageOf("news", "hello")) << node;
   }

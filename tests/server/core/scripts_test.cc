@@ -347,7 +347,7 @@ TEST(BlocksInCluster, KeysThatAScriptDoesNotDeclareAreServedIfTheyAreOfItsSlot) 
 
 TEST(BlocksInCluster, WhatAScriptPublishesIsHeardOnce) {
   ClusterTester cluster(3);
-  cluster.at(1).Exchange("listener", "SUBSCRIBE news\r\n");
+  cluster.Run(1, "listener", "SUBSCRIBE news");
   RunScript(cluster, 0, "redis.call('publish', 'news', 'now') return redis.call('get', '{t}k')");
   const std::string heard = cluster.at(1).Take("listener");
   EXPECT_EQ(heard, "*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$3\r\nnow\r\n");

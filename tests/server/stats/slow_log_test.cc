@@ -8,7 +8,7 @@ namespace {
 using ::testing::ElementsAre;
 
 void Add(SlowLog& log, std::vector<std::string_view> args, size_t max_entries = 10) {
-  log.Add(1'700'000'000, 123, args, "127.0.0.1:1", "joe", max_entries);
+  log.Add(1'700'000'000, 123, SlowLog::Shorten(args), "127.0.0.1:1", "joe", max_entries);
 }
 
 TEST(SlowLog, KeepsTheNewestFirst) {
