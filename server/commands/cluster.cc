@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "cluster/replica/replica.h"
 #include "server/client/session.h"
 #include "server/commands/cluster_reply.h"
+#include "server/config/config.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/cluster_map.h"
 #include "server/peers/gateway.h"
@@ -77,6 +79,32 @@ void ReplyShardNode(CommandContext& context, const Member& member, const Node& n
   ReplyText(context, "health", "online");
 }
 
+// Writes one element of CLUSTER SLOTS. The first of `nodes` is the primary.
+void ReplySlotRange(CommandContext& context, const Member& member, Node::Range range,
+                    std::span<const Node* const> nodes) {
+  context.reply.Array(2 + nodes.size());
+  context.reply.Integer(range.first);
+  context.reply.Integer(range.last);
+  for (const Node* const node : nodes) {
+    context.reply.Array(4);
+    context.reply.Bulk(node->address.host);
+    context.reply.Integer(node->address.port);
+    context.reply.Bulk(IdOf(member, node->id));
+    context.reply.Array(0);
+  }
+}
+
+// Whether CLUSTER SLOTS names the coordinator as the one primary. That is for the libraries on
+// which tools add up what the primaries say. It cannot be for all: when a node dies, phpredis tries
+// only the other primaries. At cluster-client-port the sums are right with a primary on every node.
+bool SeesOnePrimary(const Session& session, const Config& config, const Member& member) {
+  // ioredis gives a name to the connection on which it asks for the slots.
+  const bool adds_up = session.settings.name.starts_with("ioredis") ||
+                       session.settings.library_name.starts_with("node-redis");
+  return adds_up && config.cluster_client_port == 0 && member.is_formed() &&
+         member.gateway()->node().HasOneCoordinator();
+}
+
 // Keys of this node's replica, `count` at most. On a ring of MD5 they can lie anywhere.
 std::vector<std::string> KeysIn(CommandContext& context, cluster::Replica& replica, Slot slot,
                                 size_t count) {
@@ -134,25 +162,24 @@ void ClusterInfo(CommandContext& context, const Member& member) {
   context.reply.Verbatim(text, "txt");
 }
 
-void ClusterSlots(CommandContext& context, const Member& member) {
+void ClusterSlots(CommandContext& context, const Config& config, const Member& member) {
   if (!InCluster(context, member)) return;
   const ClusterMap map = member.MapFor(context.session);
+  if (SeesOnePrimary(context.session, config, member)) {
+    const cluster::Node& self = member.gateway()->node();
+    const auto nodes = PrimaryAndReplicas(self.ring(), map, self.DeciderOf({}));
+    if (!nodes.empty()) {
+      context.reply.Array(1);
+      return ReplySlotRange(context, member, {.first = 0, .last = cluster::kSlotCount - 1}, nodes);
+    }
+  }
   std::vector<std::pair<Node::Range, const Node*>> ranges;
   for (const Node& node : map.nodes) {
     for (const Node::Range& range : node.slots) ranges.emplace_back(range, &node);
   }
   std::ranges::sort(ranges, {}, [](const auto& each) { return each.first.first; });
   context.reply.Array(ranges.size());
-  for (const auto& [range, node] : ranges) {
-    context.reply.Array(3);
-    context.reply.Integer(range.first);
-    context.reply.Integer(range.last);
-    context.reply.Array(4);
-    context.reply.Bulk(node->address.host);
-    context.reply.Integer(node->address.port);
-    context.reply.Bulk(IdOf(member, node->id));
-    context.reply.Array(0);
-  }
+  for (const auto& [range, node] : ranges) ReplySlotRange(context, member, range, {&node, 1});
 }
 
 void ClusterShards(CommandContext& context, const Member& member) {

@@ -45,6 +45,17 @@ void AssignSlots(const cluster::Ring& ring, ClusterMap& map) {
   }
 }
 
+std::vector<const ClusterMap::Node*> PrimaryAndReplicas(const cluster::Ring& ring,
+                                                        const ClusterMap& map,
+                                                        cluster::NodeId coordinator) {
+  std::vector<const ClusterMap::Node*> nodes;
+  for (const ClusterMap::Node& node : map.nodes) {
+    if (node.listed() && std::ranges::binary_search(ring.owners_of_all(), node.id))
+      nodes.insert(node.id == coordinator ? nodes.begin() : nodes.end(), &node);
+  }
+  return nodes;
+}
+
 std::string RedisNodeId(uint64_t cluster_id, cluster::NodeId node) {
   return RedisId(cluster_id, 0, node);
 }

@@ -5,6 +5,10 @@
 // known, and without replicas: client libraries take a node for either a primary or a replica, and
 // every node here is the first owner of something. A node that is lost leaves the map, and its
 // slots go to the next owner, until it is back.
+//
+// While one node coordinates all keys, some clients are told another map: one primary for all
+// slots, and the other owners as its replicas (PrimaryAndReplicas). A client that asks every
+// primary for its keys then sees each key once.
 #pragma once
 
 #include <cstdint>
@@ -49,6 +53,11 @@ struct ClusterMap {
 // Gives each slot to a node of the map that is listed: an owner if there is one, else who stands in
 // first. `map.nodes` are the ring's members; the slots are what is filled in.
 void AssignSlots(const cluster::Ring& ring, ClusterMap& map);
+
+// Returns the listed nodes that own all keys, `coordinator` first.
+std::vector<const ClusterMap::Node*> PrimaryAndReplicas(const cluster::Ring& ring,
+                                                        const ClusterMap& map,
+                                                        cluster::NodeId coordinator);
 
 // 40 hex digits, as Redis's node ids, the same wherever it is asked.
 std::string RedisNodeId(uint64_t cluster_id, cluster::NodeId node);

@@ -34,7 +34,7 @@ void Select(CommandContext& context, const Config& config);
 // commands/cluster.cc
 void ClusterHelp(CommandContext& context, const Member& member);
 void ClusterInfo(CommandContext& context, const Member& member);
-void ClusterSlots(CommandContext& context, const Member& member);
+void ClusterSlots(CommandContext& context, const Config& config, const Member& member);
 void ClusterShards(CommandContext& context, const Member& member);
 void ClusterNodes(CommandContext& context, const Member& member);
 void ClusterRing(CommandContext& context, const Member& member);

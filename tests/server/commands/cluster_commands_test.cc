@@ -92,6 +92,28 @@ TEST_F(ClusterCommands, ALostNodeLeavesTheListAndComesBack) {
   EXPECT_EQ(Listed(0), (std::set<std::string>{IdOf(0), IdOf(1), IdOf(2)}));
 }
 
+TEST_F(ClusterCommands, IoredisAndNodeRedisSeeTheCoordinatorAsTheOnePrimary) {
+  const auto primary_and_replicas = [this] {
+    const resp::Reply slots = cluster_.Ask(2, "client", "CLUSTER SLOTS");
+    EXPECT_EQ(slots.elements.size(), 1U);
+    const auto& range = slots.elements.at(0).elements;
+    EXPECT_EQ(range[1].integer - range[0].integer + 1, static_cast<int64_t>(kSlots));
+    std::vector<std::string> ids;
+    for (size_t i = 2; i < range.size(); ++i) ids.push_back(range[i].elements[2].text);
+    return ids;
+  };
+  cluster_.Run(2, "CLIENT SETNAME ioredis-cluster(refresher)");
+  EXPECT_THAT(primary_and_replicas(), ElementsAre(IdOf(0), IdOf(1), IdOf(2)));
+  cluster_.CutOff(0);
+  EXPECT_THAT(primary_and_replicas(), ElementsAre(IdOf(1), IdOf(2)));
+  cluster_.Run(2, "RESET");
+  cluster_.Run(2, "CLIENT SETINFO LIB-NAME node-redis");
+  EXPECT_THAT(primary_and_replicas(), ElementsAre(IdOf(1), IdOf(2)));
+  cluster_.HealAll();
+  cluster_.Run(2, "CONFIG SET dyn-one-coordinator no");
+  EXPECT_EQ(Listed(2).size(), 3U);
+}
+
 TEST_F(ClusterCommands, NodesAreLinesOfEightFieldsAndSlots) {
   const std::string text = cluster_.Ask(0, "client", "CLUSTER NODES").text;
   EXPECT_EQ(std::ranges::count(text, '\n'), 3);
@@ -239,6 +261,11 @@ TEST_F(ClusterAddedUp, AtTheirPortEachKeyIsOneNodes) {
     EXPECT_EQ(std::set(keys.begin(), keys.end()).size(), kKeys) << line;
   }
   EXPECT_THAT(cluster_.Run(0, "91", "COMMAND INFO DBSIZE"), HasSubstr("response_policy:agg_sum"));
+}
+
+TEST_F(ClusterAddedUp, WithTheirPortEveryNodeIsAPrimaryForEveryLibrary) {
+  cluster_.Run(0, "CLIENT SETNAME ioredis-cluster(refresher)");
+  EXPECT_EQ(Listed(0).size(), 3U);
 }
 
 TEST_F(ClusterAddedUp, AnyOtherClientSeesTheWholeAtEachNode) {
