@@ -598,6 +598,8 @@ void Coordination::OnReadsDone(Call& call, cluster::Time now) {
   // What this replica answered for one of the keys may have been dropped since.
   if (call.dropped_before != node_.doubt_resolver().dropped()) return ReadAgain(call, now);
   if (call.failed_read) {
+    // A key that a copy has begun to hold takes no pages from the other owners.
+    if (ParkForWork(call)) return;
     return Fail(call, DescribeFailedRead(*call.failed_read, node_.in_cluster()));
   }
   if (call.found_none_without_owner && !config_.cluster_allow_reads_when_down) {

@@ -447,7 +447,7 @@ class World {
       const Reply shown = read(reader, destination);
       Require(shown == before || shown == after, "R15 a destination is the old or the new one",
               {"SMEMBERS at node", std::to_string(reader.node()), "has",
-               std::to_string(shown.elements.size())});
+               std::to_string(shown.elements.size()), shown.text});
       reply = renamer.TakeReply();
     }
     cluster_.Tell("RENAME at node " + std::to_string(at) + " -> " +
