@@ -343,6 +343,7 @@ void AddNode(InfoText& text, Gateway& gateway, const cluster::Levels& levels) {
   text.Add("one_coordinator", node.HasOneCoordinator() ? 1 : 0);
   text.Add("decisions", counts.decisions);
   text.Add("undecided_writes", counts.undecided_writes);
+  text.Add("dropped_doubts", node.doubt_resolver().dropped());
   text.Add("take_overs", node.deciders().take_overs());
   text.Add("sloppy_writes", of_node.sloppy_writes);
   text.Add("refused_writes", of_node.refused_writes);
@@ -357,6 +358,7 @@ void AddNode(InfoText& text, Gateway& gateway, const cluster::Levels& levels) {
   text.Add("copies_applied", of_node.copies_applied);
   text.Add("copies_refused", of_node.copies_refused);
   text.Add("deltas_refused", of_node.deltas_refused);
+  text.Add("changes_in_place", of_node.changes_in_place);
   text.Add("hints_delivered", of_node.hints_delivered);
   text.Add("deletions_forgotten", of_node.deletions_forgotten);
   text.Add("unknown_messages", of_node.unknown_messages);
