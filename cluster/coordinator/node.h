@@ -147,6 +147,7 @@ class Node {
   NodeId DeciderOf(const KeyRef& ref) const;
   // Whether all partitions rank their owners alike, so that one node coordinates all of them.
   bool HasOneCoordinator() const;
+  bool IsOneCoordinator() const { return OneCoordinator() == options_.self; }
   void AllowOneCoordinator(bool allows) { allows_one_coordinator_ = allows; }
   // Returns the owners of the key, DeciderOf first if that is one of them.
   std::vector<NodeId> OwnersInOrder(const KeyRef& ref) const;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/base/rendezvous.h"
+#include "server/calls/local_walk.h"
 #include "server/calls/repeated_keys.h"
 #include "server/execute/block.h"
 #include "server/peers/gateway.h"
@@ -218,6 +219,11 @@ void ClusterCalls::NoteReadsElsewhere(Session& session, Args args) {
 
 void ClusterCalls::Walk(Session& session, const Command& command, KeyspaceRequest request,
                         Now now) {
+  if (session.view != nullptr) {
+    const KeyspaceWalk walk(request, session.database, session.protocol,
+                            cluster::NextRandom(random_state_));
+    return session.writer().Raw(WalkHere(walk, replica_, session.view, now).bytes);
+  }
   const bool is_summed = request.kind == WalkKind::kDbSize || request.kind == WalkKind::kScan ||
                          request.kind == WalkKind::kKeys;
   const bool is_surveyed =

@@ -4,25 +4,13 @@
 #include <utility>
 
 #include "cluster/base/rendezvous.h"
-#include "server/ops/encodings.h"
-#include "server/peers/keyspace_walk.h"
+#include "server/calls/local_walk.h"
 
 namespace cartwheel::server {
 namespace {
 
 cluster::Time TimeOf(Now now) {
   return {.unix_ms = now.unix_ms(), .monotonic_us = now.monotonic_us};
-}
-
-// Returns TYPE's reply for each key. Without peers, a KeyspaceWalk asks nothing else about keys.
-std::vector<Reply> TypesOf(const KeyspaceWalk::Ask& ask, cluster::Replica& replica, Now now) {
-  std::vector<Reply> replies;
-  for (const std::string& key : ask.keys) {
-    const auto value = replica.Read({ask.database, key}, now.unix_ms());
-    resp::ReplyWriter(replies.emplace_back().bytes, resp::Protocol::kResp2)
-        .SimpleString(value && *value ? NameOf((*value)->type) : "none");
-  }
-  return replies;
 }
 
 }  // namespace
@@ -145,40 +133,11 @@ void LocalCalls::EndCopy(CopyUnderWay ended, Now now) {
 
 // ---- whole databases
 
-void LocalCalls::Walk(Session& session, const Command& /*command*/, KeyspaceRequest request,
-                      Now now) {
+void LocalCalls::Walk(Session& session, const Command& command, KeyspaceRequest request, Now now) {
   const KeyspaceWalk walk(request, session.database, session.protocol,
                           cluster::NextRandom(random_state_));
-  session.writer().Raw(WalkToEnd(walk, now).bytes);
-}
-
-Reply LocalCalls::WalkToEnd(KeyspaceWalk walk, Now now) {
-  KeyspaceWalk::Step step = walk.Begin(false);
-  while (!std::holds_alternative<KeyspaceWalk::Done>(step)) {
-    if (const auto* flush = std::get_if<KeyspaceWalk::DeleteAll>(&step)) {
-      flush->database ? replica_.Flush(*flush->database) : replica_.FlushAll();
-      executor_.NoteChange();
-      step = walk.Deleted();
-      continue;
-    }
-    if (const auto* ask = std::get_if<KeyspaceWalk::Ask>(&step)) {
-      step = walk.Answered(TypesOf(*ask, replica_, now));
-      continue;
-    }
-    const auto& list = std::get<KeyspaceWalk::List>(step);
-    KeyspaceWalk::Page page{
-        .keys = {}, .next = list.until, .database_keys = replica_.counts(list.database).keys};
-    if (list.count > 0) {
-      cluster::KeyPage listed =
-          replica_.List(list.database, list.from, list.until, list.count, now.unix_ms());
-      page.next = listed.next;
-      for (std::string& key : listed.keys) {
-        page.keys.push_back({.key = std::move(key), .agreed = true});
-      }
-    }
-    step = walk.Listed(std::move(page));
-  }
-  return std::move(std::get<KeyspaceWalk::Done>(step).reply);
+  if (command.HasFlag(kWrite)) executor_.NoteChange();
+  session.writer().Raw(WalkHere(walk, replica_, session.view, now).bytes);
 }
 
 }  // namespace cartwheel::server

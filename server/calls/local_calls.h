@@ -16,8 +16,6 @@
 
 namespace cartwheel::server {
 
-class KeyspaceWalk;
-
 class LocalCalls final : public Calls {
  public:
   // All references must outlive this object. `seed` is for RANDOMKEY.
@@ -47,7 +45,6 @@ class LocalCalls final : public Calls {
   bool MustAwaitPages(const Session& session, const Command& command, Args args);
   void TryToServe(Session& session, const cluster::KeyRef& ref, cluster::Type type, Now now);
   void EndCopy(CopyUnderWay ended, Now now);
-  Reply WalkToEnd(KeyspaceWalk walk, Now now);
 
   cluster::Replica& replica_;
   Executor& executor_;

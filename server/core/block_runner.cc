@@ -254,7 +254,10 @@ void BlockRunner::Call(Args args, resp::Protocol protocol, std::string& reply) {
     now.unix_us += passed_us;
     now.monotonic_us += passed_us;  // the cluster's time follows this clock
   }
+  const bool finds_keys = options_.keys && ReadsByPattern(*command, args);
+  if (finds_keys) view_.TellLoads([this](const cluster::KeyRef& ref) { TakeKey(ref); });
   invoker_.Call(session_, *command, args, now);
+  if (finds_keys) view_.TellLoads(nullptr);
   session_.view = &view_;
   TakeOutput(reply);
 }
@@ -302,39 +305,48 @@ std::string BlockRunner::WhyNotCall(const Command* command, Args args) {
     }
   }
   if (!options_.keys) return {};
-  if (command->HasTrait(kNeedsReplica)) {
-    return "ERR '" + std::string(command->name) + "' is not allowed from a script in a cluster";
+  const bool needs_all_keys = command->HasTrait(kListsKeys);
+  if (command->HasTrait(kNeedsReplica) || (needs_all_keys && !options_.has_all_keys)) {
+    return "ERR '" + std::string(command->name) + "' is not allowed from a script in a cluster" +
+           (needs_all_keys ? " unless one node has all keys" : "");
   }
-  if (ReadsByPattern(*command, args))
-    return "ERR a pattern in BY or GET of SORT is not allowed from a script in a cluster";
+  if (ReadsByPattern(*command, args) && !options_.takes_any_slot) {
+    return "ERR a pattern in BY or GET of SORT is not allowed from a script in a cluster unless "
+           "one "
+           "node has all keys";
+  }
   return WhyNotKeys(*command, args);
 }
 
-// In a cluster: notes the command's keys that the block has not declared. Returns the error if the
-// block may not use one of them, or "".
+// In a cluster: returns the error if the block may not use one of the command's keys, or "".
 std::string BlockRunner::WhyNotKeys(const Command& command, Args args) {
-  const std::span<const cluster::KeyRef> declared = *options_.keys;
   KeyIndexesOf(command, args, key_indexes_);
   for (const size_t index : key_indexes_) {
-    const cluster::KeyRef ref{session_.database, args[index]};
-    NoteSlotOf(ref.key);
-    if (!declared.empty() && ref == declared[0]) continue;
-    if (known_keys_.empty()) {
-      for (const cluster::KeyRef& each : declared) known_keys_.emplace(each.database, each.key);
-    }
-    if (known_keys_.contains(ref)) continue;
-    const std::string_view first = !declared.empty() ? declared[0].key
-                                   : ended_.undeclared.empty()
-                                       ? ref.key
-                                       : std::string_view(ended_.undeclared[0].second);
-    if (!options_.takes_any_slot && cluster::SlotOf(ref.key) != cluster::SlotOf(first)) {
+    if (!TakeKey({session_.database, args[index]})) {
       return "ERR Script attempted to access keys that do not hash to the same slot: '" +
-             std::string(ref.key) + "'";
+             std::string(args[index]) + "'";
     }
-    known_keys_.insert(ended_.undeclared.emplace_back(ref.database, ref.key));
-    ended_.must_run_again |= !options_.is_up_to_date(ref);
   }
   return {};
+}
+
+// Notes the key if the block has not declared it. Returns false if the block may not use it.
+bool BlockRunner::TakeKey(const cluster::KeyRef& ref) {
+  const std::span<const cluster::KeyRef> declared = *options_.keys;
+  NoteSlotOf(ref.key);
+  if (!declared.empty() && ref == declared[0]) return true;
+  if (known_keys_.empty()) {
+    for (const cluster::KeyRef& each : declared) known_keys_.emplace(each.database, each.key);
+  }
+  if (known_keys_.contains(ref)) return true;
+  const std::string_view first = !declared.empty() ? declared[0].key
+                                 : ended_.undeclared.empty()
+                                     ? ref.key
+                                     : std::string_view(ended_.undeclared[0].second);
+  if (!options_.takes_any_slot && cluster::SlotOf(ref.key) != cluster::SlotOf(first)) return false;
+  known_keys_.insert(ended_.undeclared.emplace_back(ref.database, ref.key));
+  ended_.must_run_again |= !options_.is_up_to_date(ref);
+  return true;
 }
 
 void BlockRunner::NoteSlotOf(std::string_view key) {

@@ -89,6 +89,7 @@ bool Scripts::RunCoordinated(Now now) {
         .is_up_to_date = [&gateway, id = block->id,
                           now](const cluster::KeyRef& ref) { return gateway.MayUse(id, ref, now); },
         .takes_any_slot = gateway.node().HasOneCoordinator(),
+        .has_all_keys = gateway.node().IsOneCoordinator(),
         .user = block->user};
     traces_.BeginBlock(gateway.GatewayOf(block->id));
     auto ended = blocks_.Run(*block->command, block->args, options, gateway.ClusterTime(now));

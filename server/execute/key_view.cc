@@ -29,6 +29,7 @@ void AddElements(cluster::ElementsChange change, std::vector<Change>& changes) {
 
 cluster::Replica::Shown KeyView::Load(const cluster::KeyRef& ref, int64_t now_ms,
                                       cluster::Loaded& buffer, cluster::Items items, Found& found) {
+  if (on_load_) on_load_(ref);
   const auto at = entries_.empty() ? entries_.end() : entries_.find(ref);
   if (at == entries_.end()) {
     found = {.stored = &buffer};
@@ -207,6 +208,13 @@ void KeyView::Add(Entry& entry, int64_t delta, int64_t now_ms) {
   } else {
     *last = Change::Add(together);
   }
+}
+
+std::vector<cluster::KeyRef> KeyView::keys() const {
+  std::vector<cluster::KeyRef> keys;
+  keys.reserve(in_order_.size());
+  for (const auto* const each : in_order_) keys.push_back({each->first.first, each->first.second});
+  return keys;
 }
 
 std::vector<KeyView::Changed> KeyView::changes() const {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <expected>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -68,6 +69,13 @@ class KeyView {
   // others write meanwhile stands beside what it writes. A large collection is held instead.
   void Keep(const cluster::KeyRef& ref, int64_t now_ms);
 
+  // Until it is called with nullptr, `on_load` hears of each key that is loaded.
+  void TellLoads(std::function<void(const cluster::KeyRef&)> on_load) {
+    on_load_ = std::move(on_load);
+  }
+
+  // Returns the keys that may differ from those of the replica.
+  std::vector<cluster::KeyRef> keys() const;
   bool has_changes() const;
   // In the order in which the block came to the keys, which is the order in which blocked clients
   // are served. Only Clear may follow.
@@ -104,6 +112,7 @@ class KeyView {
   KeyMap<Entry> entries_;
   std::vector<const KeyMap<Entry>::value_type*> in_order_;  // the same, the oldest first
   size_t changed_ = 0;
+  std::function<void(const cluster::KeyRef&)> on_load_;
   cluster::Loaded loaded_;  // scratch, reused
 };
 

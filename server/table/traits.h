@@ -64,6 +64,7 @@ enum Trait : uint32_t {
   kMaySleep = 1U << 20,  // DEBUG SLEEP: the time asleep counts as the command's duration
   // Without a term any owner runs it, since it replaces its keys without reading them.
   kOverwrites = 1U << 21,
+  kListsKeys = 1U << 22,  // it reads which keys a database has
 };
 
 }  // namespace cartwheel::server

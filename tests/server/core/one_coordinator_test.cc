@@ -81,6 +81,26 @@ TEST_F(OneCoordinator, RunsAScriptWithoutDeclaredKeysInAnyDatabase) {
   EXPECT_EQ(Run(2, "GET b"), "\"5\"");
 }
 
+TEST_F(OneCoordinator, LetsAScriptListKeysWithItsOwnChanges) {
+  Run(0, "MSET job:1 a job:2 b other c");
+  EXPECT_EQ(Run(1,
+                "EVAL \"redis.call('del', 'job:1') redis.call('hset', 'job:3', 'f', 1) "
+                "local keys = redis.call('keys', 'job:*') table.sort(keys) "
+                "local hashes = redis.call('scan', 0, 'count', 1000, 'type', 'hash')[2] "
+                "return table.concat(keys, ' ') .. ', ' .. hashes[1] .. ', ' .. "
+                "redis.call('dbsize')\" 0"),
+            "\"job:2 job:3, job:3, 3\"");
+}
+
+TEST_F(OneCoordinator, LetsAScriptSortByAPattern) {
+  Run(0, "RPUSH ids 1 2");
+  Run(1, "MSET weight:1 20 name:1 anna name:2 bert");
+  EXPECT_EQ(Run(2,
+                "EVAL \"redis.call('set', 'weight:2', 10) "
+                "return redis.call('sort', KEYS[1], 'by', 'weight:*', 'get', 'name:*')\" 1 ids"),
+            "1) \"bert\"\n2) \"anna\"");
+}
+
 TEST_F(OneCoordinator, ThatComesBackDoesNotRunAScriptOnWhatItHadBefore) {
   const std::string append = "EVAL \"return redis.call('append', 'log', 'x')\" 0";
   Run(0, append);

@@ -1,0 +1,16 @@
+// Runs a walk over the keyspace, such as KEYS or FLUSHDB, on this node's replica alone: for a node
+// without peers, and for a script at the one coordinator of a cluster.
+#pragma once
+
+#include "cluster/replica/replica.h"
+#include "server/client/reply.h"
+#include "server/execute/key_view.h"
+#include "server/peers/keyspace_walk.h"
+#include "server/text/now.h"
+
+namespace cartwheel::server {
+
+// `view` has the changes of the script that asks, or is nullptr. A walk with a view only reads.
+Reply WalkHere(KeyspaceWalk walk, cluster::Replica& replica, KeyView* view, Now now);
+
+}  // namespace cartwheel::server
