@@ -59,7 +59,7 @@ class CopiesWait {
   // It cannot be reached any more.
   void Lost(NodeId node, int64_t now_us);
   void OnTime(int64_t now_us);
-  void Postpone(int64_t /*by_us*/) {}  // the client has set its time
+  void Postpone(int64_t /*by_us*/, NodeId /*node*/) {}  // the client has set its time
   // nullopt: it is over.
   std::optional<int64_t> NextDeadline() const;
 

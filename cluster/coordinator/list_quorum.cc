@@ -69,13 +69,17 @@ void ListQuorum::Lost(NodeId node, int64_t) {
   Advance();
 }
 
-// As a read does: the silent are passed over in time if enough others have answered, and waited for
-// to the end if not.
-void ListQuorum::Postpone(int64_t by_us) {
-  deadline_us_ += by_us;
-  if (patient_until_us_ != INT64_MAX) patient_until_us_ += by_us;
+// A listing that has enough answers does not wait for a busy node any longer than for a silent one.
+void ListQuorum::Postpone(int64_t by_us, NodeId node) {
+  const auto is_awaited = [node](const Asked& asked) {
+    return asked.waiting && asked.node == node;
+  };
+  if (node == kNoNode || std::ranges::any_of(asked_, is_awaited)) deadline_us_ += by_us;
+  if (node == kNoNode && patient_until_us_ != INT64_MAX) patient_until_us_ += by_us;
 }
 
+// As a read does: the silent are passed over in time if enough others have answered, and waited for
+// to the end if not.
 void ListQuorum::OnTime(int64_t now_us) {
   if (IsOver() || now_us < patient_until_us_) return;
   hurries_ = true;

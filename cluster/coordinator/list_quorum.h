@@ -57,7 +57,8 @@ class ListQuorum {
   // No answer can come any more.
   void Lost(NodeId node, int64_t now_us);
   void OnTime(int64_t now_us);
-  void Postpone(int64_t by_us);  // its timeouts
+  // Gives the node more time to answer, if it is awaited. kNoNode stands for all nodes.
+  void Postpone(int64_t by_us, NodeId node);
   // nullopt: it is over.
   std::optional<int64_t> NextDeadline() const;
 

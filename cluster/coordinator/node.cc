@@ -438,9 +438,9 @@ void Node::OnTime(Time now) {
   }
 }
 
-void Node::Postpone(int64_t by_us) {
+void Node::Postpone(int64_t by_us, NodeId node) {
   for (const auto& [id, request] : by_id_) {
-    std::visit([by_us](auto& quorum) { quorum.Postpone(by_us); }, request->quorum);
+    std::visit([=](auto& quorum) { quorum.Postpone(by_us, node); }, request->quorum);
   }
 }
 

@@ -241,8 +241,9 @@ class Node {
   // caller's.
   void OnMessage(NodeId from, const Message& message, Time now);
   void OnTime(Time now);
-  // A node has been at work for so long, and could not answer. Every request gets that much longer.
-  void Postpone(int64_t by_us);
+  // A node has been at work for so long, and could not answer. Every request that waits for it gets
+  // that much longer. With kNoNode it was this node, and all requests do.
+  void Postpone(int64_t by_us, NodeId node);
   // Monotonic time of the next OnTime that has work.
   int64_t NextDeadline() const;
 

@@ -207,9 +207,14 @@ void ReadQuorum::Prolong(NodeId node, int64_t now_us) {
   deadline_us_ = now_us + options_.deadline_us;
 }
 
-void ReadQuorum::Postpone(int64_t by_us) {
-  deadline_us_ += by_us;
-  for (Asked& asked : asked_) asked.silent_at_us += by_us;
+void ReadQuorum::Postpone(int64_t by_us, NodeId node) {
+  bool is_awaited = node == kNoNode;
+  for (Asked& asked : asked_) {
+    if (node != kNoNode && asked.node != node) continue;
+    asked.silent_at_us += by_us;
+    is_awaited |= asked.state == Asked::State::kWaiting || asked.state == Asked::State::kSilent;
+  }
+  if (is_awaited) deadline_us_ += by_us;
 }
 
 void ReadQuorum::OnTime(int64_t now_us) {

@@ -104,7 +104,8 @@ class ReadQuorum {
   // A part of its answer has come: the time that it is given begins again.
   void Prolong(NodeId node, int64_t now_us);
   void OnTime(int64_t now_us);
-  void Postpone(int64_t by_us);  // its timeouts
+  // Gives the node more time to answer, if it is awaited. kNoNode stands for all nodes.
+  void Postpone(int64_t by_us, NodeId node);
   // When OnTime has something to do; nullopt: nothing any more.
   std::optional<int64_t> NextDeadline() const;
 

@@ -214,10 +214,17 @@ void WriteQuorum::Lost(NodeId node, int64_t now_us) {
   Advance(now_us);
 }
 
-void WriteQuorum::Postpone(int64_t by_us) {
-  deadline_us_ += by_us;
-  if (patient_until_us_ != INT64_MAX) patient_until_us_ += by_us;
-  for (Asked& asked : asked_) asked.silent_at_us += by_us;
+// Once the levels are reached, a busy owner is passed over like any slow one: no command fails by
+// it.
+void WriteQuorum::Postpone(int64_t by_us, NodeId node) {
+  bool is_awaited = node == kNoNode;
+  for (Asked& asked : asked_) {
+    if (node != kNoNode && asked.node != node) continue;
+    asked.silent_at_us += by_us;
+    is_awaited |= asked.state == Asked::State::kWaiting || asked.state == Asked::State::kSilent;
+  }
+  if (is_awaited) deadline_us_ += by_us;
+  if (node == kNoNode && patient_until_us_ != INT64_MAX) patient_until_us_ += by_us;
 }
 
 void WriteQuorum::OnTime(int64_t now_us) {

@@ -341,5 +341,16 @@ TEST(WriteQuorum, NoMoreFallbacksThanTheLimitAreAsked) {
   EXPECT_EQ(quorum.outcome()->kind, Kind::kUncertain);
 }
 
+TEST(WriteQuorum, OnlyTheNodeThatIsAtWorkGetsMoreTime) {
+  WriteQuorum quorum = Stored(kA, Nodes(3));
+  Outputs(quorum);
+  quorum.Postpone(kDeadline, kB);
+  quorum.Postpone(kDeadline, kD);
+  quorum.OnTime(kStart + kDeadline);
+  EXPECT_EQ(Outputs(quorum), "hint C");
+  quorum.OnTime(kStart + 2 * kDeadline);
+  EXPECT_EQ(Outputs(quorum), "hint B, UNCERTAIN W 1/2");
+}
+
 }  // namespace
 }  // namespace cartwheel::cluster::write_quorum_test
