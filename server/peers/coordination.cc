@@ -243,7 +243,7 @@ bool Coordination::IsTooLate(Call& call, cluster::Time now) {
     return false;
   }
   ++late_commands_;
-  Fail(call, kTooLate);
+  Fail(call, ErrorReply(kTooLate));
   return true;
 }
 
