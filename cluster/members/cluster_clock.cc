@@ -26,10 +26,13 @@ void ClusterClock::SetMembers(std::span<const Member> members) {
   FindMedian();
 }
 
-void ClusterClock::Heard(NodeId peer, Time theirs, Time now) {
+void ClusterClock::Heard(NodeId peer, Time theirs, Time now, bool has_waited) {
   if (peer == self_) return;
-  PeerClock& clock = clocks_[peer];
-  clock.wall_ms.Note(theirs.unix_ms - now.monotonic_us / 1000, now.monotonic_us);
+  const auto [found, is_new] = clocks_.try_emplace(peer);
+  PeerClock& clock = found->second;
+  const int64_t wall_ms = theirs.unix_ms - now.monotonic_us / 1000;
+  if (is_new || !has_waited || wall_ms > clock.wall_ms.value())
+    clock.wall_ms.Note(wall_ms, now.monotonic_us);
   clock.ahead_us = theirs.monotonic_us - now.monotonic_us;
   FindMedian();
 }

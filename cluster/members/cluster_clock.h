@@ -36,7 +36,9 @@ class ClusterClock {
   // Of those that are no members any more nothing is kept.
   void SetMembers(std::span<const Member> members);
   // A peer has said what its clocks show; `now`: what this node's own show.
-  void Heard(NodeId peer, Time theirs, Time now);
+  // `has_waited`: the message may have been long on its way, so it cannot show that a clock is
+  // behind.
+  void Heard(NodeId peer, Time theirs, Time now, bool has_waited = false);
   // Its monotonic clock may begin anew before it is heard again.
   void LinkDown(NodeId peer);
 

@@ -22,6 +22,7 @@ void Gossip::SetMembers(std::span<const Member> members) {
 }
 
 void Gossip::PeerUp(NodeId peer, int64_t now_us) {
+  last_notices_.erase(peer);
   swim_.Remind(peer);
   Carry(now_us);
 }
@@ -34,7 +35,31 @@ void Gossip::Doubt(NodeId peer, int64_t now_us) {
 void Gossip::OnDatagram(std::string_view bytes, int64_t now_us) {
   ++statistics_.datagrams_received;
   statistics_.bytes_received += bytes.size();
-  Take(std::nullopt, bytes, now_us);
+  auto notice = DecodeWorkNotice(bytes, keys_.own);
+  if (!notice && keys_.also) notice = DecodeWorkNotice(bytes, *keys_.also);
+  notice ? TakeNotice(*notice) : Take(std::nullopt, bytes, now_us);
+}
+
+void Gossip::TakeNotice(const WorkNotice& notice) {
+  if (notice.cluster_id != cluster_id_ || !peers_.IsMember(notice.from)) {
+    ++statistics_.refused;
+    return;
+  }
+  const std::pair stamp(notice.incarnation, notice.at_us);
+  auto& last = last_notices_[notice.from];
+  if (!peers_.IsLinked(notice.from) || stamp <= last) return;
+  last = stamp;
+  notices_.push_back(notice);
+}
+
+void Gossip::TellOfWork(NodeId peer, int64_t worked_us, int64_t now_us) {
+  if (!peers_.Takes(peer, kTakesLongWork)) return;
+  WorkNotice notice = OwnNotice();
+  notice.at_us = now_us;
+  notice.worked_us = worked_us;
+  datagrams_.push_back({peer, EncodeWorkNotice(notice, keys_.own)});
+  ++statistics_.datagrams_sent;
+  statistics_.bytes_sent += datagrams_.back().bytes.size();
 }
 
 void Gossip::OnTalk(NodeId from, std::string_view bytes, int64_t now_us) {

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -19,6 +20,7 @@
 #include "cluster/members/peers.h"
 #include "cluster/members/swim.h"
 #include "cluster/members/swim_codec.h"
+#include "cluster/members/work_notice.h"
 #include "cluster/ring/ring.h"
 
 namespace cartwheel::cluster {
@@ -61,6 +63,8 @@ class Gossip {
   void OnDatagram(std::string_view bytes, int64_t now_us);
   // The same over the link to a member.
   void OnTalk(NodeId from, std::string_view bytes, int64_t now_us);
+  // Sends the peer a WorkNotice, if it takes them.
+  void TellOfWork(NodeId peer, int64_t worked_us, int64_t now_us);
   void OnTime(int64_t now_us);
   int64_t NextDeadline() const;
 
@@ -68,6 +72,12 @@ class Gossip {
 
   // Those since the last call, in order; what goes over links is with `peers` already.
   std::vector<Datagram> TakeDatagrams() { return std::exchange(datagrams_, {}); }
+  // The notices that linked members have sent since the last call.
+  std::vector<WorkNotice> TakeNotices() { return std::exchange(notices_, {}); }
+  // Returns a notice of this node, without its times.
+  WorkNotice OwnNotice() const {
+    return {.cluster_id = cluster_id_, .from = self_, .incarnation = options_.incarnation};
+  }
 
   const Swim& swim() const { return swim_; }
   struct Statistics {
@@ -84,6 +94,7 @@ class Gossip {
   void Carry(int64_t now_us);
   // After whatever Swim was told, as its answer looks at every member.
   void NoteDeadline() { next_us_ = swim_.NextDeadline(); }
+  void TakeNotice(const WorkNotice& notice);
   void Take(std::optional<NodeId> over_link_of, std::string_view bytes, int64_t now_us);
 
   const NodeId self_;
@@ -96,6 +107,8 @@ class Gossip {
   int64_t next_us_ = INT64_MAX;
   std::optional<std::vector<NodeId>> new_others_;  // until time is known
   std::vector<Datagram> datagrams_;
+  std::vector<WorkNotice> notices_;
+  std::map<NodeId, std::pair<uint64_t, int64_t>> last_notices_;  // incarnation and time
   Statistics statistics_;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/members/work_notice.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -46,7 +47,10 @@ bool Peers::LinkUp(NodeId node, int64_t now_us, uint64_t capabilities) {
   peer->silent = false;
   peer->accused_us = 0;
   peer->heard_us = now_us;
+  peer->unheard_us = 0;
+  peer->worked_at_us.reset();
   peer->backlog = 0;
+  peer->large_backlog = 0;
   peer->full = false;
   peer->phase = Phase::kServes;
   peer->capabilities = capabilities;
@@ -74,7 +78,7 @@ bool Peers::IsLinked(NodeId node) const {
 bool Peers::HasRoom(NodeId node) const {
   const Peer* const peer = Find(node);
   return peer != nullptr && peer->linked &&
-         peer->backlog + peer->output.size() <= options_.max_backlog_bytes;
+         peer->backlog + peer->output.size() <= options_.max_backlog_bytes + peer->large_backlog;
 }
 
 bool Peers::IsHealthy(NodeId node) const {
@@ -174,7 +178,8 @@ void Peers::OnTime(int64_t now_us) {
   next_ping_us_ = now_us + every_us;
   for (auto& [node, peer] : peers_) {
     if (!peer.linked) continue;
-    if (now_us - peer.heard_us >= options_.silent_intervals * every_us) Silence(node, peer);
+    if (now_us - peer.heard_us - peer.unheard_us >= options_.silent_intervals * every_us)
+      Silence(node, peer);
     SendAnyway(node, Ping{.nonce = static_cast<uint64_t>(now_us)});
   }
 }
@@ -183,6 +188,7 @@ void Peers::Heard(NodeId node, int64_t now_us) {
   Peer* const peer = Find(node);
   if (peer == nullptr) return;
   peer->heard_us = now_us;
+  peer->unheard_us = 0;
   peer->silent = false;
   peer->accused_us = 0;
 }
@@ -190,6 +196,32 @@ void Peers::Heard(NodeId node, int64_t now_us) {
 int64_t Peers::HeardAt(NodeId node) const {
   const Peer* const peer = Find(node);
   return peer == nullptr ? 0 : peer->heard_us;
+}
+
+int64_t Peers::NoteWork(NodeId node, int64_t worked_us, int64_t now_us) {
+  Peer* const peer = Find(node);
+  if (peer == nullptr) return 0;
+  Heard(node, now_us);
+  const auto before_us = std::exchange(peer->worked_at_us, now_us);
+  return before_us ? std::min(worked_us, now_us - *before_us) : worked_us;
+}
+
+std::optional<int64_t> Peers::WorkedAt(NodeId node) const {
+  const Peer* const peer = Find(node);
+  return peer == nullptr ? std::nullopt : peer->worked_at_us;
+}
+
+int64_t Peers::OwesAnswerSince(NodeId node, int64_t asked_us) const {
+  const Peer* const peer = Find(node);
+  if (peer == nullptr || !peer->worked_at_us) return asked_us;
+  return std::clamp(*peer->worked_at_us + peer->unheard_us, asked_us, asked_us + kLongestWorkUs);
+}
+
+void Peers::Postpone(int64_t by_us) {
+  for (auto& [node, peer] : peers_) {
+    peer.unheard_us += by_us;
+    if (peer.accused_us != 0) peer.accused_us += by_us;
+  }
 }
 
 void Peers::Missed(NodeId node) {
@@ -262,7 +294,7 @@ void Peers::PutTogether(Peer& peer) {
   const std::string frames = peer.output.substr(peer.whole_from);
   const auto first = PeekFrame(frames);
   const bool is_one = first && kFrameHead + first->payload.size() == frames.size();
-  if (is_one || frames.size() + kFrameHead > kMaxFrameBytes) return;
+  if (is_one || frames.size() + 2 * kFrameHead > MostFrameBytes(peer)) return;
   const auto stands = std::ranges::lower_bound(peer.standing, peer.whole_from, {},
                                                &std::pair<size_t, size_t>::first);
   size_t standing = 0;
@@ -287,7 +319,30 @@ std::string Peers::TakeOutput(NodeId node) {
 
 void Peers::SetBacklog(NodeId node, size_t bytes) {
   Peer* const peer = Find(node);
-  if (peer != nullptr) peer->backlog = bytes;
+  if (peer == nullptr) return;
+  peer->backlog = bytes;
+  peer->large_backlog = std::min(peer->large_backlog, bytes + peer->output.size());
+}
+
+size_t Peers::LargeBacklog(NodeId node) const {
+  const Peer* const peer = Find(node);
+  return peer == nullptr ? 0 : peer->large_backlog;
+}
+
+size_t Peers::MostFrameBytes(const Peer& peer) {
+  const bool takes_long = (peer.capabilities.value_or(0) & kTakesLongWork) != 0;
+  return takes_long ? kMaxLongFrameBytes : kMaxFrameBytes;
+}
+
+// The frame at the end of the output begins at `begin`. It is taken back if it is too long.
+bool Peers::AdmitLarge(Peer& peer, size_t begin) {
+  const size_t bytes = peer.output.size() - begin;
+  if (bytes > MostFrameBytes(peer)) {
+    peer.output.resize(begin);
+    return false;
+  }
+  peer.large_backlog = std::min(peer.large_backlog + bytes, kMostLargeBacklog);
+  return true;
 }
 
 size_t Peers::Backlog(NodeId node) const {

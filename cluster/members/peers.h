@@ -83,6 +83,16 @@ class Peers {
   void Heard(NodeId node, int64_t now_us);
   // When that was last.
   int64_t HeardAt(NodeId node) const;
+  // The peer is alive, and has been unable to answer for `worked_us`. Returns the part of that time
+  // which no earlier call has covered.
+  int64_t NoteWork(NodeId node, int64_t worked_us, int64_t now_us);
+  // Returns the time of the last NoteWork, or nullopt if there was none since the link came up.
+  std::optional<int64_t> WorkedAt(NodeId node) const;
+  // Returns the time from which a timeout counts for a question to the peer: `asked_us`, or the end
+  // of the peer's long work since then.
+  int64_t OwesAnswerSince(NodeId node, int64_t asked_us) const;
+  // This node could not listen for so long, so that time is no silence of its peers.
+  void Postpone(int64_t by_us);
   // It has let a request go unanswered and said nothing else meanwhile: it is silent until it is
   // heard again.
   void Missed(NodeId node);
@@ -103,13 +113,15 @@ class Peers {
   void LearnActor(NodeId node, Partition partition, ActorId actor);
 
   // Appends the message to what the peer is sent after the turn. False: there is no link, or the
-  // message is too long for a frame.
+  // message is too long for a frame that the peer takes.
   template <typename M>
   bool Send(NodeId node, const M& message) {
     Peer* const peer = Find(node);
     if (peer == nullptr || !peer->linked) return false;
     if (peer->output.empty()) peer->output.reserve(peer->last_output);
+    const size_t begin = peer->output.size();
     if (!AppendFrame(message, peer->output)) return false;
+    if (peer->output.size() - begin >= kLargeFrameBytes && !AdmitLarge(*peer, begin)) return false;
     Touch(node, *peer);
     return true;
   }
@@ -156,17 +168,26 @@ class Peers {
   std::string TakeOutput(NodeId node);
   void SetBacklog(NodeId node, size_t bytes);
   size_t Backlog(NodeId node) const;
+  // The bytes of large frames that wait for the peer. Limits on its backlog leave them out, since
+  // one large value is no sign that the peer is behind.
+  size_t LargeBacklog(NodeId node) const;
 
  private:
+  static constexpr size_t kLargeFrameBytes = 4UL << 20;
+  static constexpr size_t kMostLargeBacklog = 2 * kMaxLongFrameBytes;
+
   struct Peer {
     bool linked = false;
     bool touched = false;
     bool silent = false;
     int64_t accused_us = 0;  // and not heard since; 0: it is not
     int64_t heard_us = 0;
+    int64_t unheard_us = 0;  // since then, while this node could not listen
+    std::optional<int64_t> worked_at_us;
     int64_t nudged_us = 0;
     int64_t answer_us = 0;
     size_t backlog = 0;
+    size_t large_backlog = 0;  // in `backlog` and `output`
     bool full = false;
     Phase phase = Phase::kServes;
     std::optional<uint64_t> capabilities;  // as it told last
@@ -180,6 +201,8 @@ class Peers {
 
   Peer* Find(NodeId node);
   const Peer* Find(NodeId node) const;
+  static bool AdmitLarge(Peer& peer, size_t begin);
+  static size_t MostFrameBytes(const Peer& peer);
   void Touch(NodeId node, Peer& peer);
   void Silence(NodeId node, Peer& peer);
   void JudgeAccused(int64_t now_us);

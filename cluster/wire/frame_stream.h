@@ -27,6 +27,8 @@ class FrameStream {
   std::string_view unread() const { return begun_.empty() ? input_.substr(last_) : input_; }
   // The same, given up: only to be fed again, later. After kComplete, whose frame ends with it.
   std::string_view TakeUnread();
+  // After kIncomplete: the length of the frame that has begun to arrive, as far as that is known.
+  size_t begun_frame_bytes() const { return reader_.bytes_needed(); }
   // One line for the log.
   const std::string& error() const { return reader_.error(); }
 

@@ -43,10 +43,12 @@ inline constexpr uint64_t kTakesAnyKeys = 1024;
 inline constexpr uint64_t kTakesPipelines = 2048;
 inline constexpr uint64_t kTakesEffects = 4096;
 inline constexpr uint64_t kTakesAudience = 8192;
+inline constexpr uint64_t kTakesLongWork = 16384;  // work_notice.h, and kMaxLongFrameBytes
 // Of this program.
-inline constexpr uint64_t kCapabilities =
-    kTakesSteps | kTakesElements | kTakesPages | kTakesTerms | kTakesUsers | kTakesPhases |
-    kTakesDrafts | kTakesStatus | kTakesAnyKeys | kTakesPipelines | kTakesEffects | kTakesAudience;
+inline constexpr uint64_t kCapabilities = kTakesSteps | kTakesElements | kTakesPages | kTakesTerms |
+                                          kTakesUsers | kTakesPhases | kTakesDrafts | kTakesStatus |
+                                          kTakesAnyKeys | kTakesPipelines | kTakesEffects |
+                                          kTakesAudience | kTakesLongWork;
 // The node places keys by MD5. Both ends of a link have this bit, or neither.
 inline constexpr uint64_t kRingOfMd5 = 32;
 

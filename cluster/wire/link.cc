@@ -74,7 +74,7 @@ void Link::Feed(std::string_view bytes) {
 
 std::optional<LinkEvent> Link::Next() {
   while (state_ != State::kFailed) {
-    const size_t limit = established() ? kMaxFrameBytes : kMaxFirstBytes;
+    const size_t limit = established() ? kMaxLongFrameBytes : kMaxFirstBytes;
     switch (frames_.Next(limit)) {
       case FrameReader::Status::kIncomplete: return std::nullopt;
       case FrameReader::Status::kError: return Fail("it sent " + frames_.error());

@@ -64,6 +64,8 @@ class Link {
   std::string_view unread() const { return frames_.unread(); }
   // The same, given up: only to be fed again, later. After an event.
   std::string_view TakeUnread() { return frames_.TakeUnread(); }
+  // After Next has given nullopt: the length of the frame that has begun to arrive, if any.
+  size_t begun_frame_bytes() const { return frames_.begun_frame_bytes(); }
 
   // A peer that says nothing must not hold a connection for ever: Failed at the deadline of the
   // handshake.

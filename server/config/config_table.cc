@@ -337,7 +337,7 @@ constexpr Option kOptions[] = {
     {"cluster-link-sendbuf-limit", kCluster, kAtStart,
      MemoryField{&Config::cluster_link_sendbuf_limit, cluster::kMaxFrameBytes, kMaxSize},
      "Bytes that wait to be sent to one member. Over it they are dropped with the connection, "
-     "which is then made anew."},
+     "which is then made anew. Up to 2 GiB in messages of 4 MiB or more do not count."},
     {"ring-hash", kCluster, kAtStart,
      ChoiceField<cluster::RingHash>{&Config::ring_hash, kRingHashes},
      "What places a key on the ring: Redis's slot, or MD5 as in the Dynamo paper. It is the same "
@@ -360,7 +360,9 @@ constexpr Option kOptions[] = {
     {"dyn-rpc-timeout", kCluster, kAtStart, Int64{&Config::dyn_rpc_timeout, 1, kMaxMs},
      "Milliseconds that one member is waited for before another one stands in."},
     {"dyn-deadline", kCluster, kAtStart, Int64{&Config::dyn_deadline, 1, kMaxMs},
-     "Milliseconds after which a request is answered, be it with an error."},
+     "Milliseconds after which a request is answered, be it with an error. The time in which a "
+     "node "
+     "is at long work does not count."},
     {"cluster-secret", kCluster, kAnyTime, TextField{&Config::cluster_secret, kAny},
      "Text that all members of a cluster share, long and random: nodes that do not know it are "
      "neither let in nor linked with, and the context tokens of each member are honoured by the "

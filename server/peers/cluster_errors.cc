@@ -52,7 +52,7 @@ ReplySummary SummaryOfOldNode(std::string_view reply) {
   const std::string_view text = ErrorTextOf(reply);
   if (text.starts_with("WRONGTYPE ")) return {.status = Status::kWrongType};
   if (text.starts_with("UNCERTAIN ")) return {.status = Status::kUncertain};
-  for (const Failure& failure : {kNoDecider, kTooLargeToBorrow}) {
+  for (const Failure& failure : {kNoDecider, kTooLate, kTooLargeToBorrow}) {
     if (text == failure.text) return {.status = failure.status};
   }
   return {.status = Status::kError};

@@ -19,10 +19,18 @@ namespace cartwheel::server {
 
 inline constexpr std::string_view kTooManyRequests =
     "BUSY this node has too many requests under way that wait for other nodes; nothing was done";
-// A copy is one frame; beside the arguments it carries what the key's record says already.
+// A copy is one frame; beside the arguments it carries what the key's record says already. The
+// first limit suits nodes of any release. The second holds for commands on keys if all members take
+// long frames.
 inline constexpr size_t kMaxReplicatedBytes = 60UL << 20;
 inline constexpr std::string_view kTooLongToReplicate =
     "ERR the arguments are longer than the 60 MiB that one message between nodes can hold";
+inline constexpr size_t kMaxLongReplicatedBytes = 1UL << 30;
+inline constexpr std::string_view kTooLongForLongFrames =
+    "ERR the arguments are longer than the 1 GiB that one message between nodes can hold";
+inline constexpr std::string_view kTooLongForOldMembers =
+    "ERR the arguments are longer than the 60 MiB that a member of an earlier version takes; "
+    "upgrade all members first";
 
 inline constexpr std::string_view kUnformed =
     "CLUSTERDOWN this node is not yet a member of a cluster; nothing was done. Try again soon";
@@ -36,8 +44,10 @@ inline constexpr std::string_view kCoordinatorLost =
 inline constexpr Failure kWriteOfLostCoordinator = {
     "UNCERTAIN acked=0 need=1 the node that serves this key was lost before it answered",
     Status::kUncertain};
-inline constexpr std::string_view kTooLate =
-    "NOREPLICAS the command reached the node that serves this key too late; nothing was done";
+// The gateway sends the command again after this error, as long as it has patience.
+inline constexpr Failure kTooLate = {
+    "NOREPLICAS the command reached the node that serves this key too late; nothing was done",
+    Status::kRetry};
 inline constexpr Failure kNoMajority = {
     "NOREPLICAS this command needs a majority of the key's owners, and fewer can be reached; "
     "nothing was done. With dyn-undecided yes it runs without",

@@ -27,6 +27,10 @@ std::optional<uint64_t> DecisionAttempts::TakeDue(int64_t now_us) {
   return std::nullopt;
 }
 
+void DecisionAttempts::Postpone(int64_t by_us) {
+  for (auto& [id, decision] : decisions_) decision.until_us += by_us;
+}
+
 void DecisionAttempts::Forget(const cluster::SessionContext& session) {
   std::erase_if(decisions_,
                 [&](const auto& each) { return each.second.terms.session == &session; });

@@ -34,6 +34,8 @@ class DecisionAttempts {
   const Decision& at(uint64_t id) const { return decisions_.at(id); }
   // Returns the client that gets the reply, or nullopt if there is going to be another attempt.
   std::optional<Client> Answered(uint64_t id, Status status, int64_t now_us);
+  // A node was too busy to answer for so long.
+  void Postpone(int64_t by_us);
   bool empty() const { return decisions_.empty(); }
   std::optional<uint64_t> TakeDue(int64_t now_us);
   int64_t NextDeadline() const { return due_.empty() ? INT64_MAX : due_.front().first; }

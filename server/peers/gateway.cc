@@ -65,8 +65,7 @@ Gateway::Gateway(cluster::Replica& store, ChangedKeys& changed_keys, Executor& e
       clock_(options.self),
       node_(store, RingOf(options), NodeOptions(options, config)),
       executor_(executor),
-      coordination_(node_, store, executor, config),
-      next_sequence_(RememberedReplies::FirstSequence(options.boot_nonce)) {
+      coordination_(node_, store, executor, config) {
   executor.TellUses(node_.eviction());
   node_.lone_reads().SetEnabled(config.dyn_lone_reads);
   node_.AllowOneCoordinator(config.dyn_one_coordinator);
@@ -200,10 +199,7 @@ void Gateway::Forget(const cluster::SessionContext& session) {
   attempts_.Forget(session);
   coordination_.Forget(session);
   key_waits_.Forget(session);
-  for (auto& [sequence, call] : forwarded_) {
-    if (call.terms.session == &session) call.terms.session = nullptr;
-    if (call.terms.writes == &session.writes()) call.terms.writes = nullptr;
-  }
+  forwarder_.Forget(session);
   for (auto& [id, walk] : walks_) {
     if (walk.terms.writes == &session.writes()) walk.terms.writes = nullptr;
   }
@@ -238,12 +234,23 @@ void Gateway::BeginAt(cluster::NodeId coordinator, const Origin& origin, const C
   if (options_.cluster_id == 0) {
     return Deliver(origin, ErrorReply(kTakenOut), now);
   }
+  if (const std::string_view error = WhyTooLong(args); !error.empty())
+    return Deliver(origin, ErrorReply(error), now);
   if (coordinator != options_.self) {
     return ForwardTo(coordinator, origin, command, args, terms, now);
   }
   if (!std::holds_alternative<ForPeer>(origin)) ++hops_.coordinated_here;
   const CallId id = coordination_.Begin(command, args, terms, seen, TimeOf(now));
   origins_.emplace(id, origin);
+}
+
+// Returns the error for a command that does not fit into a frame, or "" if it does.
+std::string_view Gateway::WhyTooLong(Args args) const {
+  size_t bytes = 0;
+  for (const std::string_view arg : args) bytes += arg.size();
+  if (bytes <= kMaxReplicatedBytes) return "";
+  if (node_.peers().AnyLacks(cluster::kTakesLongWork)) return kTooLongForOldMembers;
+  return bytes > kMaxLongReplicatedBytes ? kTooLongForLongFrames : "";
 }
 
 // ---- what comes from elsewhere
@@ -254,18 +261,19 @@ void Gateway::PeerUp(cluster::NodeId peer, Now now, uint64_t capabilities) {
   availability_.PeerUp(peer);
 }
 
-// A write waits for its deadline all the same: the peer may live, and yet read what it was sent.
 void Gateway::PeerDown(cluster::NodeId peer, Now now) {
   clock_.LinkDown(peer);
   awaited_keys_.Remove(peer);
   long_sender_.PeerDown(peer);
   LoseLongReplies(now, peer);
   node_.PeerDown(peer, TimeOf(now));
-  std::vector<uint64_t> lost;
-  for (const auto& [sequence, call] : forwarded_) {
-    if (call.to == peer && call.reads()) lost.push_back(sequence);
-  }
-  for (const uint64_t sequence : lost) LoseForwarded(sequence, now);
+  forwarder_.PeerDown(peer, now.monotonic_us);
+  DeliverLost(now);
+}
+
+void Gateway::PeerGone(cluster::NodeId peer, Now now) {
+  forwarder_.PeerGone(peer, now.monotonic_us);
+  DeliverLost(now);
 }
 
 void Gateway::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {
@@ -279,6 +287,7 @@ void Gateway::OnMessage(cluster::NodeId from, const cluster::Message& message, N
     OnForwardReply(from, *reply, now);
   } else if (std::holds_alternative<cluster::Ping>(message)) {
     TellClocks(from, now);
+    TellOfSlowCalls(from, now);
   } else if (const auto* clocks = std::get_if<cluster::Clocks>(&message)) {
     OnClocks(from, *clocks, now);
   } else if (std::holds_alternative<cluster::Stopping>(message)) {
@@ -291,17 +300,8 @@ void Gateway::OnTime(Now now) {
       clock_watch_.Look(clock_.AheadMs(OwnTime(now)), clock_.clocks_known(), now.monotonic_us);
   if (line) line->warning ? LogWarning(line->text) : LogNotice(line->text);
   node_.OnTime(TimeOf(now));
-  while (UntilNudge() <= now.monotonic_us) {
-    const uint64_t sequence = unanswered_.front();
-    unanswered_.pop_front();
-    Nudge(sequence, now);
-  }
-  while (UntilSilence() <= now.monotonic_us) {
-    const uint64_t sequence = nudged_.front();
-    nudged_.pop_front();
-    OnSilence(sequence, now);
-  }
-  while (UntilLost() <= now.monotonic_us) LoseForwarded(forwarded_.begin()->first, now);
+  forwarder_.OnTime(now.monotonic_us);
+  DeliverLost(now);
   while (const auto decision = attempts_.TakeDue(now.monotonic_us)) Attempt(*decision, now);
   key_waits_.OnTime(TimeOf(now));
   awaited_keys_.OnTime(now.monotonic_us);
@@ -310,45 +310,60 @@ void Gateway::OnTime(Now now) {
 }
 
 int64_t Gateway::NextDeadline() const {
-  if (node_.has_staged() || !behind_copies_.empty()) return 0;
-  return std::min({node_.NextDeadline(), UntilNudge(), UntilSilence(), UntilLost(),
-                   key_waits_.NextDeadline(), awaited_keys_.NextDeadline(),
-                   attempts_.NextDeadline(), long_sender_.NextDeadline(),
-                   long_receiver_.NextDeadline()});
-}
-
-int64_t Gateway::UntilNudge() const {
-  if (unanswered_.empty()) return INT64_MAX;
-  const auto call = forwarded_.find(unanswered_.front());
-  return call == forwarded_.end() ? 0 : call->second.sent_us + options_.rpc_timeout_us / 2;
-}
-
-// From when it was nudged, which is late where this node itself stood still.
-int64_t Gateway::UntilSilence() const {
-  if (nudged_.empty()) return INT64_MAX;
-  const auto call = forwarded_.find(nudged_.front());
-  return call == forwarded_.end() ? 0 : call->second.nudged_us + options_.rpc_timeout_us / 2;
-}
-
-// The coordinator has an answer by its deadline; its way back.
-int64_t Gateway::UntilLost() const {
-  if (forwarded_.empty()) return INT64_MAX;
-  return forwarded_.begin()->second.sent_us + options_.deadline_us + options_.rpc_timeout_us;
+  if (node_.has_staged()) return 0;
+  return std::min({node_.NextDeadline(), forwarder_.NextDeadline(), key_waits_.NextDeadline(),
+                   awaited_keys_.NextDeadline(), attempts_.NextDeadline(),
+                   long_sender_.NextDeadline(), long_receiver_.NextDeadline()});
 }
 
 void Gateway::Committed(bool committed, bool durable, Now now) {
   coordination_.OnCommit(committed);
   long_sender_.Committed(committed);
   node_.Committed(committed, durable, TimeOf(now));
-  for (const uint64_t sequence : behind_copies_.Send(node_.peers())) {
-    if (const auto unsent = forwarded_.extract(sequence))
-      Deliver(unsent.mapped().origin, ErrorReply(kCoordinatorLost), now);
-  }
-  availability_.Release([this](cluster::NodeId peer) { return OwesReplies(peer); });
+  forwarder_.Committed(now.monotonic_us);
+  DeliverLost(now);
+  availability_.Release([this](cluster::NodeId peer) { return forwarder_.Awaits(peer); });
 }
 
 bool Gateway::HasDrained() const {
   return calls_under_way() == 0 && attempts_.empty() && availability_.Awaited().empty();
+}
+
+// ---- nodes that are at work
+
+// A part of each turn counts, so that a node whose turns are all long still finds a silent peer.
+void Gateway::OnLongTurn(int64_t length_us, int64_t now_us) {
+  long_turn_ended_us_ = now_us;
+  constexpr int64_t kCountedUs = 10'000;
+  const int64_t by_us = std::max<int64_t>(length_us - kCountedUs, 0);
+  node_.peers().Postpone(by_us);
+  node_.Postpone(by_us, cluster::kNoNode);
+  forwarder_.Postpone(by_us);
+  attempts_.Postpone(by_us);
+}
+
+void Gateway::OnLongFrame(cluster::NodeId peer, int64_t length_us, Now now) {
+  NoteWork(peer, length_us, now);
+  node_.gossip().TellOfWork(peer, length_us, now.monotonic_us);
+}
+
+void Gateway::NoteWork(cluster::NodeId peer, int64_t worked_us, Now now) {
+  const int64_t by_us = node_.peers().NoteWork(peer, worked_us, now.monotonic_us);
+  if (by_us <= 0) return;
+  node_.Postpone(by_us, peer);
+  attempts_.Postpone(by_us);
+}
+
+// A call may take long though all turns are short: it works in slices, or waits for a busy node.
+// Its gateway pings while it waits.
+void Gateway::TellOfSlowCalls(cluster::NodeId gateway, Now now) {
+  const auto is_slow = [&](const auto& each) {
+    const auto* const call = std::get_if<ForPeer>(&each.second);
+    return call != nullptr && call->gateway == gateway &&
+           now.monotonic_us - call->arrived_us >= options_.rpc_timeout_us;
+  };
+  if (std::ranges::any_of(origins_, is_slow))
+    node_.gossip().TellOfWork(gateway, 0, now.monotonic_us);
 }
 
 // ---- what time it is
@@ -371,13 +386,18 @@ void Gateway::TellClocks(cluster::NodeId peer, Now now) {
 
 void Gateway::OnClocks(cluster::NodeId from, const cluster::Clocks& message, Now now) {
   const cluster::Time theirs{.unix_ms = message.unix_ms, .monotonic_us = message.monotonic_us};
-  clock_.Heard(from, theirs, OwnTime(now));
+  constexpr int64_t kBacklogLastsUs = 1'000'000;
+  const int64_t worked_at_us =
+      std::max(long_turn_ended_us_, node_.peers().WorkedAt(from).value_or(INT64_MIN));
+  clock_.Heard(from, theirs, OwnTime(now), now.monotonic_us - kBacklogLastsUs < worked_at_us);
   store_.SetClockLag(clock_.LagMs(OwnTime(now)));
 }
 
 // ---- replies
 
 std::vector<Gateway::Answer> Gateway::TakeReplies(Now now) {
+  for (const cluster::WorkNotice& notice : node_.gossip().TakeNotices())
+    NoteWork(notice.from, notice.worked_us, now);
   // What becomes known may begin something else, which may be over at once.
   while (TakeEvents(now) || DoForKeyWaits(now)) {
   }
@@ -468,45 +488,14 @@ void Gateway::DeliverPart(const ForGatherer& part, Reply reply, Now now) {
 
 void Gateway::ForwardTo(cluster::NodeId coordinator, const Origin& origin, const Command& command,
                         Args args, const Coordination::Terms& terms, Now now) {
-  std::vector<size_t> keys;
-  KeyIndexesOf(command, args, keys);
-  const cluster::KeyRef ref{terms.database, FirstKey(args, keys)};
-  cluster::Forward message{.sequence = next_sequence_++,
-                           .database = terms.database,
-                           .resp = static_cast<uint8_t>(terms.protocol),
-                           .levels = terms.levels};
-  // The client hears of an error after that, and never before: LoseForwarded.
-  if (const auto their_us = clock_.MonotonicOf(coordinator, now.monotonic_us)) {
-    message.sent_us = std::max<int64_t>(*their_us, 0);
-    message.within_us = options_.deadline_us;
-  }
-  const cluster::Seen* const seen =
-      terms.session == nullptr || keys.size() != 1 ? nullptr : terms.session->Find(ref);
-  if (seen != nullptr) message.session = *seen;
-  message.arguments.assign(args.begin(), args.end());
-  message.user = terms.user;
-  message.follows = terms.follows;
-  // The client's SET of this turn was made here, and its copy must reach the coordinator first.
-  if (!HasLongReply(&command) && (node_.has_unsent_copies() || !behind_copies_.empty())) {
-    behind_copies_.Add(coordinator, message);
-  } else if (!node_.peers().SendAnyway(coordinator, message)) {
-    return Deliver(origin, ErrorReply(kCoordinatorLost), now);
-  }
   ++hops_.passed_on;
-  if (const auto* const place = std::get_if<Place>(&origin);
-      place != nullptr && HasLongReply(&command))
-    return long_receiver_.Await(message.sequence, coordinator, *place, now.monotonic_us);
-  Forwarded call{.origin = origin,
-                 .to = coordinator,
-                 .command = &command,
-                 .terms = terms,
-                 .sent_us = now.monotonic_us,
-                 .key = std::string(ref.key),
-                 .arguments = {}};
-  if (keys.size() != 1) call.terms.session = nullptr;
-  if ((command.flags & kReadOnly) != 0) call.arguments.assign(args.begin(), args.end());
-  forwarded_.emplace(message.sequence, std::move(call));
-  unanswered_.push_back(message.sequence);
+  const auto* const place = std::get_if<Place>(&origin);
+  if (place == nullptr || !HasLongReply(&command))
+    return forwarder_.Forward(coordinator, origin, command, args, terms, now.monotonic_us);
+  const auto sequence =
+      forwarder_.SendUntracked(coordinator, command, args, terms, now.monotonic_us);
+  if (!sequence) return Deliver(origin, ErrorReply(kCoordinatorLost), now);
+  long_receiver_.Await(*sequence, coordinator, *place, now.monotonic_us);
 }
 
 void Gateway::OnForwardReply(cluster::NodeId from, const cluster::ForwardReply& message, Now now) {
@@ -516,26 +505,15 @@ void Gateway::OnForwardReply(cluster::NodeId from, const cluster::ForwardReply& 
     const ReplySummary summary = is_short ? SummaryIn(message) : ReplySummary{};
     return Deliver(whole->place, {std::move(whole->bytes), summary}, now);
   }
-  const auto found = forwarded_.find(message.sequence);
-  if (found == forwarded_.end() || found->second.to != from) return;
-  const Forwarded call = std::move(found->second);
-  forwarded_.erase(found);
-  ForgetAnswered();
-  if (call.terms.session != nullptr) {
-    call.terms.session->Learn({call.terms.database, call.key}, message.seen);
-  }
-  if (call.terms.writes != nullptr) {
-    for (const cluster::WriteRange& range : message.writes) call.terms.writes->Note(range);
-  }
-  Deliver(call.origin, {std::string(message.reply), SummaryIn(message)}, now);
+  const ReplySummary summary = SummaryIn(message);
+  if (const auto origin = forwarder_.OnReply(from, message, summary, now.monotonic_us))
+    Deliver(*origin, {std::string(message.reply), summary}, now);
+  DeliverLost(now);
 }
 
-void Gateway::LoseForwarded(uint64_t sequence, Now now) {
-  const auto found = forwarded_.find(sequence);
-  Forwarded call = std::move(found->second);
-  forwarded_.erase(found);
-  if (call.reads()) return SendElsewhere(std::move(call), now);
-  Deliver(call.origin, ErrorReply(kWriteOfLostCoordinator), now);
+void Gateway::DeliverLost(Now now) {
+  for (auto& [call, reply] : forwarder_.TakeLost())
+    reply ? Deliver(call.origin, *std::move(reply), now) : SendElsewhere(call, now);
 }
 
 void Gateway::LoseLongReplies(Now now, cluster::NodeId down) {
@@ -543,38 +521,11 @@ void Gateway::LoseLongReplies(Now now, cluster::NodeId down) {
     Deliver(place, ErrorReply(kCoordinatorLost), now);
 }
 
-void Gateway::ForgetAnswered() {
-  for (std::deque<uint64_t>* each : {&unanswered_, &nudged_}) {
-    while (!each->empty() && !forwarded_.contains(each->front())) each->pop_front();
-  }
-}
-
-bool Gateway::OwesReplies(cluster::NodeId coordinator) const {
-  return std::ranges::any_of(forwarded_,
-                             [&](const auto& each) { return each.second.to == coordinator; });
-}
-
-void Gateway::Nudge(uint64_t sequence, Now now) {
-  const auto found = forwarded_.find(sequence);
-  if (found == forwarded_.end()) return;
-  found->second.nudged_us = now.monotonic_us;
-  node_.peers().Nudge(found->second.to, now.monotonic_us);
-  nudged_.push_back(sequence);
-}
-
-void Gateway::OnSilence(uint64_t sequence, Now now) {
-  const auto found = forwarded_.find(sequence);
-  if (found == forwarded_.end()) return;
-  // One that is alive, and waits for others itself, has said at least that.
-  if (node_.peers().HeardAt(found->second.to) > found->second.nudged_us) return;
-  node_.peers().Missed(found->second.to);
-  if (found->second.reads()) LoseForwarded(sequence, now);
-}
-
 // A node that was lost or silent is not chosen again, so in the end this node is left.
-void Gateway::SendElsewhere(Forwarded call, Now now) {
-  const std::vector<std::string_view> args(call.arguments.begin(), call.arguments.end());
-  const cluster::NodeId next = node_.CoordinatorOf({call.terms.database, call.key});
+void Gateway::SendElsewhere(const Forwarder::Call& call, Now now) {
+  std::vector<std::string_view> args;
+  call.ListArguments(args);
+  const cluster::NodeId next = node_.CoordinatorOf(call.ref());
   BeginAt(next == call.to ? options_.self : next, call.origin, *call.command, args, call.terms,
           now);
 }
@@ -593,7 +544,7 @@ void Gateway::OnForward(cluster::NodeId from, const cluster::Forward& message, N
   }
   const Args args(message.arguments.data(), message.arguments.size());
   const Command* const command = FindForwarded(args);
-  const Origin origin = ForPeer{from, message.sequence, HasLongReply(command)};
+  const Origin origin = ForPeer{from, message.sequence, now.monotonic_us, HasLongReply(command)};
   if (command == nullptr || !Validate(message.levels) ||
       message.database >= cluster::kMaxDatabases) {
     return Deliver(origin, ErrorReply(kNotForwardable), now);

@@ -3,7 +3,7 @@
 // takes any request). And it runs what other gateways pass on to it. A read goes on to the next
 // node should the one that it was passed on to be lost or silent; a write does not, as that one may
 // have done it. It does nothing any more once the client has been told that this is uncertain: the
-// client may have written something else since (cluster::Forward).
+// client may have written something else since (Forwarder).
 //
 // An operation whose keys have several coordinators is taken apart where its parts are independent
 // (MGET, MSET, DEL ...) and put together again; any other (RENAME, BITOP ...) is run here.
@@ -12,7 +12,6 @@
 #include <array>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -29,10 +28,11 @@
 #include "server/peers/cluster_options.h"
 #include "server/peers/coordination.h"
 #include "server/peers/decision_attempts.h"
-#include "server/peers/delayed_forwards.h"
+#include "server/peers/forwarder.h"
 #include "server/peers/key_waits.h"
 #include "server/peers/keyspace_walk.h"
 #include "server/peers/long_replies.h"
+#include "server/peers/origin.h"
 #include "server/peers/remembered_replies.h"
 #include "server/text/now.h"
 
@@ -118,6 +118,12 @@ class Gateway {
   void SetTopology(const cluster::Topology* topology, Now now);
   void PeerUp(cluster::NodeId peer, Now now, uint64_t capabilities);
   void PeerDown(cluster::NodeId peer, Now now);
+  // The process of a peer that is down has ended, so it runs no forwarded command any more.
+  void PeerGone(cluster::NodeId peer, Now now);
+  // A turn of this node has lasted so long, and the answers of its peers had to wait.
+  void OnLongTurn(int64_t length_us, int64_t now_us);
+  // A large frame of the peer has been arriving for so long, and all else on its link had to wait.
+  void OnLongFrame(cluster::NodeId peer, int64_t length_us, Now now);
   void OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);
   void OnTime(Now now);
   int64_t NextDeadline() const;
@@ -143,35 +149,16 @@ class Gateway {
   };
   const Coordination::Counts& counts() const { return coordination_.counts(); }
   const Hops& hops() const { return hops_; }
-  size_t calls_under_way() const { return coordination_.calls_under_way() + forwarded_.size(); }
+  size_t calls_under_way() const { return coordination_.calls_under_way() + forwarder_.size(); }
 
   // The time by which keys expire: the cluster's, should this node's clock be wrong. What it is
   // given may be such a time already.
   Now ClusterTime(Now now) const;
   const ClockWatch& clock_watch() const { return clock_watch_; }
-  // Commands that came from other nodes when these had given them up.
+  // Commands that came from other nodes after their window of time, and did nothing.
   uint64_t late_commands() const { return coordination_.late_commands(); }
 
  private:
-  // Who gets the reply of a call.
-  struct ForPeer {
-    cluster::NodeId gateway;
-    uint64_t sequence;
-    bool takes_long_reply = false;
-  };
-  struct ForGatherer {
-    uint64_t gatherer;
-    size_t part;
-  };
-  struct ForWalk {
-    uint64_t walk;
-    size_t key;
-  };
-
-  struct ForDecision {
-    uint64_t decision;
-  };
-  using Origin = std::variant<Place, ForPeer, ForGatherer, ForWalk, ForDecision>;
   // An operation in parts, one a key.
   struct Gatherer {
     Origin origin;
@@ -196,17 +183,6 @@ class Gateway {
   struct Verifying {
     Place place;
     resp::Protocol protocol;
-  };
-  struct Forwarded {
-    Origin origin;
-    cluster::NodeId to;
-    const Command* command;
-    Coordination::Terms terms;  // its session: of an operation on one key
-    int64_t sent_us;
-    int64_t nudged_us = 0;  // 0: it has not been yet
-    std::string key;
-    std::vector<std::string> arguments;  // of a read
-    bool reads() const { return !arguments.empty(); }
   };
 
   cluster::NodeId CoordinatorOf(const Command& command, Ordering ordering,
@@ -236,12 +212,9 @@ class Gateway {
   void EndWalk(uint64_t walk, Reply reply);
   void OnWaited(cluster::RequestId id, size_t replicas);
   void OnVerified(const cluster::Node::VerifyDone& done);
-  void ForgetAnswered();
-  bool OwesReplies(cluster::NodeId coordinator) const;
-  // Half an rpc timeout has passed: the coordinator is asked for a sign of life. If it gives none
-  // in the other half, it is passed over from here on.
-  void Nudge(uint64_t sequence, Now now);
-  void OnSilence(uint64_t sequence, Now now);
+  std::string_view WhyTooLong(Args args) const;
+  void NoteWork(cluster::NodeId peer, int64_t worked_us, Now now);
+  void TellOfSlowCalls(cluster::NodeId gateway, Now now);
   // ---- key waits
   bool DoForKeyWaits(Now now);
   void Do(KeyWaits::Try& output, Now now);
@@ -249,18 +222,13 @@ class Gateway {
   void Do(KeyWaits::Ended& output, Now now);
   void HearOfKeyWaits(cluster::NodeId from, const cluster::Message& message, Now now);
   void WakeFor(const cluster::KeyRef& ref, Now now);
-  void SendElsewhere(Forwarded call, Now now);
-  // The coordinator is lost, or has not answered in time.
-  void LoseForwarded(uint64_t sequence, Now now);
+  void DeliverLost(Now now);
+  void SendElsewhere(const Forwarder::Call& call, Now now);
   void LoseLongReplies(Now now, cluster::NodeId down);
   bool TakeEvents(Now now);
   cluster::Time TimeOf(Now now) const;
   void TellClocks(cluster::NodeId peer, Now now);
   void OnClocks(cluster::NodeId from, const cluster::Clocks& message, Now now);
-  // Monotonic times of what is due next about those that were passed on.
-  int64_t UntilNudge() const;
-  int64_t UntilSilence() const;
-  int64_t UntilLost() const;
 
   ClusterOptions options_;
   cluster::Replica& store_;
@@ -271,11 +239,7 @@ class Gateway {
   Executor& executor_;
   Coordination coordination_;
   boost::unordered_flat_map<CallId, Origin> origins_;
-  std::map<uint64_t, Forwarded> forwarded_;
-  // Of those, in order: sent less than half an rpc timeout ago, and since then less than a whole.
-  std::deque<uint64_t> unanswered_;
-  std::deque<uint64_t> nudged_;
-  DelayedForwards behind_copies_;  // until the commit
+  Forwarder forwarder_{node_, clock_, options_};
   LongReplySender long_sender_;
   LongReplyReceiver long_receiver_;
   std::map<cluster::NodeId, RememberedReplies> remembered_;
@@ -289,7 +253,7 @@ class Gateway {
   DecisionAttempts attempts_;
   AwaitedKeys awaited_keys_{changed_keys_};
   uint64_t next_gatherer_ = 1;  // or walk
-  uint64_t next_sequence_;
+  int64_t long_turn_ended_us_ = INT64_MIN;
   Hops hops_;
   std::vector<Answer> replies_;
   std::vector<size_t> key_indexes_;  // scratch, reused

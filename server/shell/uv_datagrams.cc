@@ -39,6 +39,12 @@ void UvDatagrams::Send(const sockaddr& to, std::string_view bytes) {
   uv_udp_try_send(&udp_, &buffer, 1, &to);
 }
 
+int UvDatagrams::file() {
+  uv_os_fd_t file = -1;
+  uv_fileno(reinterpret_cast<uv_handle_t*>(&udp_), &file);
+  return file;
+}
+
 void UvDatagrams::Stop() {
   auto* const handle = reinterpret_cast<uv_handle_t*>(&udp_);
   if (uv_is_closing(handle) == 0) uv_close(handle, nullptr);

@@ -24,6 +24,7 @@ class UvDatagrams {
   // The error is libuv's.
   std::expected<void, std::string> Listen(const sockaddr& address);
   void Send(const sockaddr& to, std::string_view bytes);
+  int file();  // after Listen
   void Stop();
 
  private:

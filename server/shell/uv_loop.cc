@@ -3,6 +3,7 @@
 #include <csignal>
 #include <ctime>
 
+#include "server/shell/uv_clock.h"
 #include "server/shell/uv_connection.h"
 #include "server/shell/uv_peers.h"
 #include "server/text/log.h"
@@ -13,12 +14,6 @@ namespace {
 
 // After SHUTDOWN, clients that do not read their last replies are waited for this long.
 constexpr uint64_t kShutdownGraceMs = 2000;
-
-int64_t ReadClock(clockid_t clock) {
-  timespec time{};
-  clock_gettime(clock, &time);
-  return time.tv_sec * 1'000'000 + time.tv_nsec / 1000;
-}
 
 // An address that this machine does not have.
 bool IsMissing(int code) {
@@ -51,6 +46,7 @@ Now UvLoop::now() {
   if (!turn_running_) {
     turn_running_ = true;
     now_ = {.unix_us = ReadClock(CLOCK_REALTIME), .monotonic_us = ReadClock(CLOCK_BOOTTIME)};
+    if (peers_) peers_->BeginTurn(now_.monotonic_us);
   }
   return now_;
 }
@@ -176,6 +172,7 @@ void UvLoop::EndTurn() {
   for (UvConnection* connection : flushed) connection->Flush();
   if (server_.parts().lifecycle.may_stop()) BeginShutdown();
   ScheduleTimer();
+  if (peers_) peers_->EndTurn(ReadClock(CLOCK_BOOTTIME));
   turn_running_ = false;
 }
 

@@ -16,6 +16,11 @@ constexpr int64_t kAttemptUs = 3'000'000;
 constexpr size_t kMaxAddresses = 16;
 // Then the member is dialled where it was reached last. A resolver that is gone takes far longer.
 constexpr uint64_t kLookUpMs = 500;
+// A process that is killed closes its sockets one by one, so the first dial may still be accepted.
+constexpr int kQuickDials = 4;
+constexpr uint64_t kQuickDialMs = 3;
+// A link that breaks again and again is left to the backoff.
+constexpr int64_t kQuickDialsEveryUs = 1'000'000;
 
 }  // namespace
 
@@ -42,7 +47,13 @@ void UvPeerLink::DialNow() {
   Resolve();
 }
 
+void UvPeerLink::OnPeerUp() {
+  backoff_.Reset();
+  was_up_ = true;
+}
+
 void UvPeerLink::Resolve() {
+  if (quick_dials_ > 0 && reached_) return Connect(*reached_);
   state_ = State::kResolving;
   const cluster::NodeAddress& place = places_[attempts_ % places_.size()];
   if (const auto address = NumericAddress(place)) {
@@ -113,6 +124,10 @@ void UvPeerLink::OnConnected() {
   socket_->SetReading(true);
 }
 
+void UvPeerLink::OnRefused() {
+  if (std::exchange(quick_dials_, 0) > 0) peers_.OnProcessGone(id_);
+}
+
 void UvPeerLink::OnBytes(std::string_view bytes) {
   link_->Feed(bytes);
   while (auto event = link_->Next()) {
@@ -123,6 +138,7 @@ void UvPeerLink::OnBytes(std::string_view bytes) {
     const auto* established = std::get_if<cluster::Established>(&*event);
     if (established == nullptr) continue;
     state_ = State::kEstablished;
+    quick_dials_ = 0;
     uv_timer_stop(&timer_);
     if (auto refused = peers_.OnOutgoing(*this, established->peer)) {
       Fail(*refused);
@@ -142,12 +158,21 @@ size_t UvPeerLink::unsent_bytes() {
   return socket_ == nullptr ? 0 : socket_->unsent_bytes();
 }
 
+void UvPeerLink::SetPeerAtWork(bool is_at_work) {
+  if (state_ == State::kEstablished) socket_->SetPeerAtWork(is_at_work);
+}
+
 void UvPeerLink::OnSent() {
   peers_.OnOutgoingSent(*this);
 }
 
 void UvPeerLink::OnEnd(const std::string& reason) {
   socket_ = nullptr;
+  const int64_t now_us = loop_.now().monotonic_us;
+  if (state_ == State::kEstablished && was_up_ && now_us >= next_quick_dials_us_) {
+    next_quick_dials_us_ = now_us + kQuickDialsEveryUs;
+    quick_dials_ = kQuickDials + 1;  // Fail counts this end too
+  }
   const bool refused = link_ && !was_up_;
   Fail(refused ? reason + " before it was linked; its log may say why" : reason);
 }
@@ -173,6 +198,7 @@ void UvPeerLink::OnAttemptTime(int64_t now_us) {
     WaitUntil(attempt_until_us_);
     return;
   }
+  quick_dials_ = 0;  // the member may be at another place
   const auto late = link_ ? link_->OnTime(now_us) : std::nullopt;
   Fail(late ? std::get<cluster::Failed>(*late).reason : "it did not accept in time");
 }
@@ -197,7 +223,8 @@ void UvPeerLink::Fail(const std::string& reason) {
   link_.reset();
   broken_.clear();
   state_ = State::kIdle;
-  Wait(static_cast<uint64_t>(backoff_.NextDelayMs()));
+  if (quick_dials_ > 0) --quick_dials_;
+  Wait(quick_dials_ > 0 ? kQuickDialMs : static_cast<uint64_t>(backoff_.NextDelayMs()));
   peers_.OnOutgoingLost(*this, was_established, reason);
 }
 

@@ -5,6 +5,9 @@
 // that is missing yet is waited for; while names cannot be looked up the member is dialled where it
 // was reached last. Nothing but a Hello is sent before the other end has said a good one and proven
 // it.
+//
+// When the other end closes a link, that address is dialled again at once. A refusal shows that the
+// member's process has ended, so no command that was forwarded to it can run any more.
 #pragma once
 
 #include <cstdint>
@@ -42,17 +45,13 @@ class UvPeerLink final : UvStream::Owner {
   // there. Otherwise nothing.
   void DialNow();
   // It is of use: should it break, the first wait is short again.
-  void OnPeerUp() {
-    backoff_.Reset();
-    was_up_ = true;
-  }
+  void OnPeerUp();
   // Only while established.
   void Send(std::string bytes);
   size_t unsent_bytes();
-  // Where the member was reached last; nullptr: it has not been yet.
-  const sockaddr* reached() const {
-    return reached_ ? reinterpret_cast<const sockaddr*>(&*reached_) : nullptr;
-  }
+  void SetPeerAtWork(bool is_at_work);
+  // Returns where the member was reached last, or nullopt if it has not been yet.
+  const std::optional<sockaddr_storage>& reached() const { return reached_; }
   // Breaks it, in a later turn: UvPeers hears of it as of any other end.
   void BreakSoon(std::string reason);
   void Stop();
@@ -61,6 +60,7 @@ class UvPeerLink final : UvStream::Owner {
   enum class State : uint8_t { kIdle, kResolving, kConnecting, kEstablished, kStopped };
 
   void OnConnected() override;
+  void OnRefused() override;
   void OnBytes(std::string_view bytes) override;
   void OnSent() override;
   void OnEnd(const std::string& reason) override;
@@ -93,7 +93,9 @@ class UvPeerLink final : UvStream::Owner {
   UvStream* socket_ = nullptr;
   std::optional<cluster::OutgoingLink> link_;  // once connected
   bool was_up_ = false;                        // the peer, while connected
-  std::string broken_;                         // why it is to break; "": it is not
+  int quick_dials_ = 0;                        // left, to find out whether the process has ended
+  int64_t next_quick_dials_us_ = 0;
+  std::string broken_;  // why it is to break; "": it is not
 };
 
 }  // namespace cartwheel::server

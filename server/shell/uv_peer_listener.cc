@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/members/work_notice.h"
+#include "server/peers/gateway.h"
 #include "server/shell/uv_loop.h"
 #include "server/shell/uv_numeric_address.h"
 #include "server/shell/uv_peers.h"
@@ -60,6 +62,23 @@ void UvPeerIncoming::Read(std::string_view bytes) {
     if (!std::visit([&](const auto& each) { return On(each, now); }, *event)) return;
   }
   if (std::string answer = link_.TakeOutput(); !answer.empty()) socket_->Send(std::move(answer));
+  if (peer_up_) WatchLongFrame(now);
+}
+
+// The peer's other messages wait behind a large frame, so its bytes are the only sign of life.
+void UvPeerIncoming::WatchLongFrame(Now now) {
+  constexpr size_t kLargeBytes = 256UL << 10;
+  if (link_.begun_frame_bytes() < kLargeBytes) {
+    long_frames_since_us_ = 0;
+    return;
+  }
+  if (long_frames_since_us_ == 0) long_frames_since_us_ = now.monotonic_us;
+  const int64_t length_us = now.monotonic_us - long_frames_since_us_;
+  if (length_us < cluster::kLongWorkUs || length_us >= cluster::kLongestWorkUs ||
+      now.monotonic_us < next_notice_us_)
+    return;
+  next_notice_us_ = now.monotonic_us + cluster::kNoticeEveryUs;
+  listener_.loop().server().parts().member.gateway()->OnLongFrame(peer_, length_us, now);
 }
 
 bool UvPeerIncoming::On(const cluster::Established& event, Now /*now*/) {

@@ -46,6 +46,7 @@ class UvPeerIncoming final : UvStream::Owner {
   void OnTimer();
 
   void Read(std::string_view bytes);
+  void WatchLongFrame(Now now);
   void Hold(std::string_view bytes);
   // False: it is closed.
   bool On(const cluster::Established& event, Now now);
@@ -61,6 +62,8 @@ class UvPeerIncoming final : UvStream::Owner {
   uv_timer_t timer_{};  // of the handshake
   cluster::NodeId peer_ = cluster::kNoNode;
   bool peer_up_ = false;
+  int64_t long_frames_since_us_ = 0;  // 0: no large frame is arriving
+  int64_t next_notice_us_ = 0;
   std::string held_;  // not yet read, while the peer is not up
 };
 

@@ -16,6 +16,7 @@
 #include "server/shell/uv_peer_link.h"
 #include "server/shell/uv_peer_listener.h"
 #include "server/shell/uv_question.h"
+#include "server/shell/uv_watchdog.h"
 #include "server/text/log.h"
 #include "server/text/process.h"
 #include "storage/check.h"
@@ -105,6 +106,7 @@ std::expected<void, std::string> UvPeers::Start() {
         fmt::format("cannot listen for the cluster's datagrams (UDP) on {}:{}: {}", config_.bind,
                     config_.port, done.error()));
   }
+  watchdog_ = std::make_unique<UvWatchdog>(datagrams_->file());
   if (config_.forms) {
     TakeTopology();
     LogNotice(fmt::format("listens for other nodes on {}:{}", config_.bind, config_.port));
@@ -119,6 +121,7 @@ std::expected<void, std::string> UvPeers::Start() {
 }
 
 void UvPeers::Stop() {
+  watchdog_.reset();
   listener_->Stop();
   datagrams_->Stop();
   for (Peer& peer : peers_) peer.link->Stop();
@@ -242,10 +245,44 @@ void UvPeers::SendDatagrams() {
   for (const cluster::Gossip::Datagram& datagram : loop_.server().TakeDatagrams()) {
     const auto peer =
         std::ranges::find(peers_, datagram.to, [](const Peer& each) { return each.member.id; });
-    const sockaddr* const to = peer == peers_.end() ? nullptr : peer->link->reached();
-    if (to != nullptr) datagrams_->Send(*to, datagram.bytes);
+    if (peer == peers_.end()) continue;
+    if (const auto& to = peer->link->reached())
+      datagrams_->Send(reinterpret_cast<const sockaddr&>(*to), datagram.bytes);
   }
 }
+
+// ---- long turns, of this node and of its peers
+
+void UvPeers::BeginTurn(int64_t now_us) {
+  if (watchdog_) watchdog_->BeginTurn(now_us);
+}
+
+void UvPeers::EndTurn(int64_t now_us) {
+  if (!watchdog_) return;
+  const int64_t began_us = watchdog_->EndTurn();
+  if (began_us != 0 && now_us - began_us >= cluster::kLongWorkUs)
+    loop_.server().parts().member.gateway()->OnLongTurn(now_us - began_us, now_us);
+  if (now_us >= next_preparation_us_) PrepareForLongWork();
+}
+
+void UvPeers::PrepareForLongWork() {
+  constexpr int64_t kEveryUs = 250'000;
+  constexpr int64_t kStillAtWorkUs = 1'000'000;
+  const int64_t now_us = loop_.now().monotonic_us;
+  next_preparation_us_ = now_us + kEveryUs;
+  cluster::Node& node = loop_.server().parts().member.gateway()->node();
+  UvWatchdog::Audience audience{.notice = node.gossip().OwnNotice(), .key = keys().gossip.own};
+  for (const Peer& peer : peers_) {
+    const auto worked_at_us = node.peers().WorkedAt(peer.member.id);
+    peer.link->SetPeerAtWork(worked_at_us && now_us < *worked_at_us + kStillAtWorkUs);
+    const auto& address = peer.link->reached();
+    if (peer.told_up && address && (peer.capabilities & cluster::kTakesLongWork) != 0)
+      audience.addresses.push_back(*address);
+  }
+  watchdog_->SetAudience(std::move(audience));
+}
+
+// ---- links
 
 void UvPeers::ReadNow(const UvStream* but) {
   std::vector<UvStream*> sockets;
@@ -271,7 +308,8 @@ void UvPeers::Flush() {
     Peer& peer = Find(id);
     // Said before the server heard that it is down: the connection that it was meant for is gone.
     if (!peer.told_up) continue;
-    if (peer.link->unsent_bytes() + bytes.size() > config_.link_sendbuf_limit) {
+    const size_t large = server.parts().member.gateway()->node().peers().LargeBacklog(id);
+    if (peer.link->unsent_bytes() + bytes.size() > config_.link_sendbuf_limit + large) {
       peer.link->BreakSoon("it does not take what is sent to it, cluster-link-sendbuf-limit");
     } else {
       peer.link->Send(std::move(bytes));
@@ -360,6 +398,10 @@ void UvPeers::OnIncomingLost(UvPeerIncoming& connection, cluster::NodeId id,
   Update(peer, reason);
 }
 
+void UvPeers::OnProcessGone(cluster::NodeId peer) {
+  loop_.server().parts().member.gateway()->PeerGone(peer, loop_.now());
+}
+
 void UvPeers::OnOutgoingSent(UvPeerLink& link) {
   loop_.server().PeerBacklog(link.id(), link.unsent_bytes());
 }
@@ -372,6 +414,7 @@ void UvPeers::Update(Peer& peer, std::string_view reason) {
   const bool up = peer.links.up();
   if (up == peer.told_up) return;
   peer.told_up = up;
+  next_preparation_us_ = 0;
   Server& server = loop_.server();
   if (up) {
     LogNotice(NameOf(peer.member) + " is linked");

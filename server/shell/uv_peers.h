@@ -29,6 +29,7 @@ class UvPeerIncoming;
 class UvPeerLink;
 class UvPeerListener;
 class UvQuestion;
+class UvWatchdog;
 
 class UvPeers {
  public:
@@ -51,6 +52,9 @@ class UvPeers {
   // After the turn's commit: sends what the server has for the peers, one write each, asks whom it
   // wants to be asked, and takes over who its peers are, where they come and go.
   void Flush();
+  // Between these two the loop does not listen. The peers are told if that takes long.
+  void BeginTurn(int64_t now_us);
+  void EndTurn(int64_t now_us);
   // Reads the links on which something has arrived.
   void ReadNow(const UvStream* but);
   void Stop();
@@ -65,6 +69,8 @@ class UvPeers {
   void OnIncomingReady(cluster::NodeId peer);
   void OnOutgoingLost(UvPeerLink& link, bool was_established, const std::string& reason);
   void OnIncomingLost(UvPeerIncoming& connection, cluster::NodeId peer, const std::string& reason);
+  // Nothing listens any more where the peer was linked a moment ago.
+  void OnProcessGone(cluster::NodeId peer);
   void OnOutgoingSent(UvPeerLink& link);
   void OnHeard(cluster::NodeId peer);
   // Somebody who is no member asks; the answer to send, or why there is none.
@@ -93,6 +99,7 @@ class UvPeers {
   void DialFound();
   void AskAround();
   void SendDatagrams();
+  void PrepareForLongWork();
   Peer& Find(cluster::NodeId id);
   // Tells the server when the peer has come up or gone down.
   void Update(Peer& peer, std::string_view reason);
@@ -104,6 +111,8 @@ class UvPeers {
   uint64_t seed_;
   std::unique_ptr<UvPeerListener> listener_;
   std::unique_ptr<UvDatagrams> datagrams_;
+  std::unique_ptr<UvWatchdog> watchdog_;  // from Start to Stop
+  int64_t next_preparation_us_ = 0;
   std::vector<Peer> peers_;  // in the order of their ids
   // Of those that are no members any more, or are elsewhere: stopped.
   std::vector<std::unique_ptr<UvPeerLink>> retired_;

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <utility>
 
+#include "cluster/members/work_notice.h"
 #include "server/shell/keep_alive.h"
 #include "server/shell/uv_loop.h"
 
@@ -56,6 +57,7 @@ UvStream* UvStream::Dial(UvLoop& loop, Owner& owner, const sockaddr& address, Po
                                     auto* dialled = static_cast<UvStream*>(request->data);
                                     if (dialled->owner_ == nullptr) return;
                                     if (status < 0) {
+                                      if (status == UV_ECONNREFUSED) dialled->owner_->OnRefused();
                                       dialled->End(uv_strerror(status));
                                       return;
                                     }
@@ -88,6 +90,13 @@ void UvStream::Configure() {
   } else if (const int64_t seconds = loop_.server().parts().config.tcp_keepalive; seconds > 0) {
     KeepAlive(file(), seconds);
   }
+}
+
+void UvStream::SetPeerAtWork(bool is_at_work) {
+  if (std::exchange(is_peer_at_work_, is_at_work) == is_at_work) return;
+  const unsigned ms =
+      kUnacknowledgedMs + (is_at_work ? unsigned{cluster::kLongestWorkUs / 1000} : 0);
+  setsockopt(file(), IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof ms);
 }
 
 std::string UvStream::RemoteAddress() {
@@ -243,6 +252,8 @@ void UvStream::Write(std::string& bytes) {
 void UvStream::OnWritten(uv_write_t* request, int status) {
   auto* socket = static_cast<UvStream*>(request->data);
   socket->writing_ = false;
+  // To free a large buffer takes long, so the watchdog has to see it as a turn.
+  if (socket->written_.capacity() > kKeptOutputBytes) socket->loop_.now();
   EmptyBuffer(socket->written_);
   if (uv_is_closing(socket->handle()) != 0) return;
   if (status < 0) return socket->Break(status);

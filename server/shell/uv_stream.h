@@ -27,6 +27,7 @@ class UvStream {
   class Owner {
    public:
     virtual void OnConnected() {}
+    virtual void OnRefused() {}  // nothing listens at the dialled address; OnEnd follows
     virtual void OnSecured() {}  // the TLS handshake is over
     virtual void OnBytes(std::string_view bytes) = 0;
     // Some of what waited has been taken.
@@ -63,6 +64,10 @@ class UvStream {
   size_t unsent_bytes();
   bool is_sending() const { return writing_ || (tls_ != nullptr && tls_->waiting_bytes() > 0); }
 
+  // A link between nodes ends when its bytes are not taken for some seconds. A peer that is at work
+  // reads nothing, so its link gets more time.
+  void SetPeerAtWork(bool is_at_work);
+
   int file();
   // The other end's address, without its port.
   std::string RemoteAddress();
@@ -98,6 +103,7 @@ class UvStream {
   bool writing_ = false;
   bool reading_ = false;
   bool close_once_sent_ = false;
+  bool is_peer_at_work_ = false;
   uv_any_handle handle_{};
   uv_connect_t connect_request_{};
   uv_write_t write_request_{};

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""How long reads, plain writes and decisions stop when their key's first owner fails; and lone reads after overload.
+"""How long reads, plain writes, forwarded writes and decisions stop when their key's first owner fails; and lone reads after overload.
 
 A request of each kind begins every millisecond, on a connection that is free. A gap is the longest time between two
-good replies. The slowest request may be one that was at the failed node.
+good replies. The slowest request is mostly one that was at the failed node: so long a single client pauses.
 """
 import argparse
 import selectors
@@ -15,7 +15,8 @@ from servers import CARTWHEEL
 
 from cluster import cartwheel_cluster
 
-REQUESTS = {"read": b"GET {k}plain\r\n", "write": b"SET {k}plain v\r\n", "decision": b"GETSET {k}lock v\r\n"}
+REQUESTS = {"read": b"GET {k}plain\r\n", "write": b"SET {k}plain v\r\n", "forwarded": b"INCR {k}count\r\n",
+            "decision": b"GETSET {k}lock v\r\n"}
 MOST_CONNECTIONS = 900
 
 
@@ -37,7 +38,7 @@ def probe(port, fail):
         for key, _ in waiting.select(max(due - now, 0)):
             kind, sent = key.data
             slowest[kind] = max(slowest[kind], time.monotonic() - sent)
-            if key.fileobj.recv(4096)[:1] in (b"+", b"$"):
+            if key.fileobj.recv(4096)[:1] in (b"+", b"$", b":"):
                 good[kind].append(time.monotonic())
             free.append(waiting.unregister(key.fileobj).fileobj)
     return {kind: (1000 * max(b - a for a, b in zip(times, [*times[1:], now])), 1000 * slowest[kind])
@@ -47,9 +48,11 @@ def probe(port, fail):
 def fail_over(command, number):
     system = cartwheel_cluster(command)
     try:
+        while any(int(server.info("min_copies")) < 3 for server in system.servers):
+            time.sleep(0.1)
         time.sleep(2)
         system.servers[0].call("GETSET", "{k}lock", "v")
-        *others, decider = sorted(system.servers, key=lambda server: server.info("decisions"))
+        *others, decider = sorted(system.servers, key=lambda server: int(server.info("decisions")))
         figures = probe(others[0].port, lambda: decider.process.send_signal(number))
         decider.kill()
         return figures
@@ -88,7 +91,7 @@ def main():
         runs = [fail_over(options.server, number) for _ in range(options.n)]
         for kind in REQUESTS:
             gap, slowest = (max(run[kind][i] for run in runs) for i in (0, 1))
-            print(f"{number.name} {kind:<8} longest gap {gap:4.0f} ms, slowest request {slowest:4.0f} ms")
+            print(f"{number.name} {kind:<9} longest gap {gap:4.0f} ms, slowest request {slowest:4.0f} ms")
     overload(options.server)
 
 

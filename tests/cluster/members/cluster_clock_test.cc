@@ -117,5 +117,14 @@ TEST_F(ClusterClockTest, AMonotonicClockIsKnownUntilTheLinkIsLost) {
   EXPECT_EQ(clock_.MonotonicOf(NodeId{2}, Own().monotonic_us), std::nullopt);
 }
 
+TEST_F(ClusterClockTest, AMessageThatHasWaitedDoesNotShowThatAClockIsBehind) {
+  SetMembers(2);
+  Hear(2, 0);
+  const Time said = Own();
+  passed_us_ += 10 * kSecond;
+  clock_.Heard(NodeId{2}, said, Own(), /*has_waited=*/true);
+  EXPECT_EQ(clock_.AheadMs(Own()), 0);
+}
+
 }  // namespace
 }  // namespace cartwheel::cluster::cluster_clock_test

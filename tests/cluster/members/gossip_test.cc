@@ -336,5 +336,33 @@ TEST(Gossip, ANodeAloneHasNothingToSay) {
   EXPECT_THAT(gossip.TakeDatagrams(), testing::IsEmpty());
 }
 
+TEST(Gossip, AWorkNoticeCountsOnceAndOnlyWithTheKey) {
+  GossipWorld world(2);
+  Gossip& receiver = world.at(0).gossip;
+  Gossip& sender = world.at(1).gossip;
+  sender.TellOfWork(GossipWorld::IdOf(0), 70'000, world.now_us());
+  const std::string bytes = sender.TakeDatagrams().back().bytes;
+  for (size_t i = 0; i < bytes.size(); ++i) {
+    std::string damaged = bytes;
+    damaged[i] ^= 1;
+    receiver.OnDatagram(damaged, world.now_us());
+  }
+  EXPECT_EQ(receiver.statistics().refused, bytes.size());
+  receiver.OnDatagram(bytes, world.now_us());
+  receiver.OnDatagram(bytes, world.now_us());
+  WorkNotice sent = sender.OwnNotice();
+  sent.at_us = world.now_us();
+  sent.worked_us = 70'000;
+  EXPECT_THAT(receiver.TakeNotices(), testing::ElementsAre(sent));
+}
+
+TEST(Gossip, AMemberOfAnEarlierReleaseGetsNoWorkNotice) {
+  GossipWorld world(2);
+  world.at(1).peers.LinkUp(GossipWorld::IdOf(0), world.now_us(), kCapabilities & ~kTakesLongWork);
+  world.at(1).gossip.TakeDatagrams();
+  world.at(1).gossip.TellOfWork(GossipWorld::IdOf(0), 70'000, world.now_us());
+  EXPECT_THAT(world.at(1).gossip.TakeDatagrams(), testing::IsEmpty());
+}
+
 }  // namespace
 }  // namespace cartwheel::cluster::gossip_test

@@ -194,5 +194,31 @@ TEST(Peers, AWholeStandsOrIsTakenBackAsOne) {
   }
 }
 
+TEST(Peers, WorkIsCountedOnce) {
+  Peers peers(kSelf, Members(2), {});
+  peers.LinkUp(kPeer, 0);
+  EXPECT_EQ(peers.NoteWork(kPeer, 60'000, 1'000'000), 60'000);
+  EXPECT_EQ(peers.NoteWork(kPeer, 100'000, 1'040'000), 40'000);
+  EXPECT_EQ(peers.NoteWork(kPeer, 50'000, 2'000'000), 50'000);
+  EXPECT_EQ(peers.OwesAnswerSince(kPeer, 1'500'000), 2'000'000);
+  EXPECT_EQ(peers.OwesAnswerSince(kPeer, 2'500'000), 2'500'000);
+}
+
+TEST(Peers, ALongFrameGoesOnlyToAPeerThatTakesItAndIsNoBacklog) {
+  constexpr NodeId kOlder{3};
+  Peers peers(kSelf, Members(3), {});
+  peers.LinkUp(kPeer, 0);
+  peers.LinkUp(kOlder, 0, kCapabilities & ~kTakesLongWork);
+  const std::string value(kMaxFrameBytes, 'x');
+  EXPECT_FALSE(peers.Send(kOlder, ForwardReply{.reply = value}));
+  EXPECT_EQ(peers.TakeOutput(kOlder), "");
+  ASSERT_TRUE(peers.Send(kPeer, ForwardReply{.reply = value}));
+  peers.SetBacklog(kPeer, peers.TakeOutput(kPeer).size());
+  EXPECT_TRUE(peers.IsHealthy(kPeer));
+  peers.SetBacklog(kPeer, 0);
+  peers.SetBacklog(kPeer, kMaxFrameBytes + 1);
+  EXPECT_FALSE(peers.IsHealthy(kPeer));
+}
+
 }  // namespace
 }  // namespace cartwheel::cluster::peers_test

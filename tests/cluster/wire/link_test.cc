@@ -422,7 +422,7 @@ TEST(Link, WhoHasProvenNothingGetsLittleRoom) {
   EXPECT_THAT(OnIncoming(FrameOf(HelloOf(kPeer)) + large), ElementsAre(over));
   EXPECT_THAT(OnIncoming(Dialled() + large), ElementsAre("established with 2"));
   EXPECT_THAT(OnIncoming(Dialled() + "\xff\xff\xff\x7f"),
-              ElementsAre("established with 2", HasSubstr("over the limit of 67108864")));
+              ElementsAre("established with 2", HasSubstr("over the limit of 1140850688")));
 }
 
 TEST(Link, AfterAFailureNothingFollows) {

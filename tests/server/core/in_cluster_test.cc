@@ -140,8 +140,6 @@ TEST(InCluster, AWriteIsNotDoneAgainElsewhereButTheNextOneGoesThereAtOnce) {
   const Waited next = RunTimed(cluster, nodes[4], "SET k soon");
   EXPECT_EQ(next.reply, "OK");
   EXPECT_LE(next.ms, 20) << "the frozen owner is passed over";
-  EXPECT_EQ(cluster.at(nodes[4]).Take("patient"), "");
-  cluster.Advance(1'000'000);
   EXPECT_THAT(cluster.at(nodes[4]).Take("patient"), StartsWith("-UNCERTAIN"));
 }
 
