@@ -512,7 +512,11 @@ bool AntiEntropy::OnTime(Time now) {
 // Those that have waited, and the end of those that are not answered.
 void AntiEntropy::GoOn(int64_t now_us) {
   std::vector<std::pair<NodeId, RequestId>> due;  // gathered first: going on may end one
-  for (const Comparison& comparison : under_way_) {
+  for (Comparison& comparison : under_way_) {
+    if (!comparison.waits()) {
+      const int64_t asked_us = comparison.deadline_us - options_.timeout_us;
+      comparison.deadline_us += peers_.OwesAnswerSince(comparison.pair.second, asked_us) - asked_us;
+    }
     if (now_us >= comparison.deadline_us) due.emplace_back(comparison.pair.second, comparison.id);
   }
   for (const auto& [peer, id] : due) {

@@ -30,7 +30,10 @@ void HintDelivery::OnTime(int64_t now_us) {
 }
 
 void HintDelivery::SendTo(NodeId node, Target& target, int64_t now_us) {
-  if (target.under_way > 0 && now_us - target.last_answer_us >= options_.timeout_us) {
+  const auto overdue_us = [&] {
+    return peers_.OwesAnswerSince(node, target.last_answer_us) + options_.timeout_us;
+  };
+  if (target.under_way > 0 && now_us >= overdue_us()) {
     PeerDown(node);  // it does not answer: as if the link had broken
     target.not_before_us = now_us + options_.retry_us;
   }
@@ -55,7 +58,7 @@ void HintDelivery::SendTo(NodeId node, Target& target, int64_t now_us) {
       target.bytes += *bytes;
     }
   }
-  if (target.under_way > 0) return Wake(target.last_answer_us + options_.timeout_us);
+  if (target.under_way > 0) return Wake(overdue_us());
   // All that there was has been gone through; what was refused, or came since, is next.
   target.after.clear();
   if (store_.hints().waiting().contains(node)) Wake(now_us + options_.retry_us);

@@ -194,9 +194,10 @@ void PartitionFetcher::AskNext(int64_t now_us) {
   for (const Partition partition : begun) {
     Job& job = jobs_.at(partition);
     if (job.pass->id == RequestId{}) continue;
-    if (now_us - job.pass->asked_us < options_.timeout_us) {
+    const int64_t since_us = peers_.OwesAnswerSince(job.pass->source, job.pass->asked_us);
+    if (now_us - since_us < options_.timeout_us) {
       ++streams;
-      Wake(job.pass->asked_us + options_.timeout_us);
+      Wake(since_us + options_.timeout_us);
     } else {
       Fail(partition, "the member " + Text(job.pass->source) + " does not answer", job, now_us);
     }
