@@ -104,7 +104,7 @@ endif()
 
 # Debian's own Python, which has its python3-redis.
 foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipeline.Order dynamo.Page dynamo.RingOfMd5
-    nothing_lost.Damage nothing_lost.Rename
+    nothing_lost.Damage nothing_lost.Rename slow.Work slow.Kill
     recovery.Cache recovery.LostDisks stored.Release02
     connections.Gone connections.Pipelines results.Commands results.Scripts round_trip.Data round_trip.Files sources.Single sources.Cluster)
   string(REPLACE . "_test.py;" arguments ${suite})

@@ -76,9 +76,7 @@ CallId Coordination::Begin(const Command& command, Args args, const Terms& terms
   const CallId id = call.id;
   if (seen != nullptr) call.seen = std::make_unique<cluster::Seen>(*seen);
   call.ordering = OrderingOf(command, args);
-  if (BytesOf(args) > kMaxReplicatedBytes) {
-    Fail(call, kTooLongToReplicate);
-  } else if (IsBlock(command)) {
+  if (IsBlock(command)) {
     BeginBlock(call, now);
   } else if (Parse(call)) {
     const bool is_forwarded = seen != nullptr;
