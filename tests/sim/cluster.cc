@@ -417,7 +417,8 @@ size_t Cluster::HoldersOf(const std::string& key, cluster::Dot dot, int64_t sinc
   for (Host host = 0; host < nodes_.size(); ++host) {
     // Who was an owner then need not be one now.
     if (!moves_ && !ring_.Owns(NodeIdOf(host), partition)) continue;
-    const bool may_have_lost = !nodes_[host]->running() || started_us_[host] >= since_us;
+    const bool may_have_lost = !nodes_[host]->running() || started_us_[host] >= since_us ||
+                               !nodes_[host]->store().IsComplete(partition);
     if (may_have_lost || nodes_[host]->store().HasReceived(partition, dot)) ++holders;
   }
   return holders;
