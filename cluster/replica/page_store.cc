@@ -249,6 +249,9 @@ void PageStore::NoteChange(LargeCollection& large) {
 void PageStore::Follow(LargeCollection& large, PageRange range, const StoredRecord& page) {
   if (page.state != StoredRecord::State::kSound && large.directory.At(range.first).stamp != 0)
     return DropSurveys(large);  // it is damaged or lost
+  // An order index that begins with the first page grows with the set, and no command waits for it.
+  if (large.directory.pages() == 0 && large.order_survey.state == Survey::State::kUnwanted)
+    large.order_survey.state = Survey::State::kDone;
   const bool has_order =
       large.order_survey.Follows(range) && TypeAt(range.first) == Type::kSortedSet;
   const bool has_digest = large.digest_survey.Follows(range);

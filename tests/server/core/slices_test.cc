@@ -155,7 +155,12 @@ TEST_F(Slices, AFlushLeavesThePagesOfOtherDatabases) {
   ExpectNothingLeft();
 }
 
-TEST_F(Slices, OnlyCommandsOnRanksWaitForTheIndex) {
+TEST_F(Slices, TheIndexGrowsWithTheSet) {
+  EXPECT_EQ(redis_.Exchange("ranks", "ZRANK k m499\r\n"), ":499\r\n");
+}
+
+TEST_F(Slices, OnlyCommandsOnRanksWaitForAnIndexThatIsBuiltAgain) {
+  CloseCollections();
   EXPECT_EQ(redis_.Exchange("ranks", "ZRANK k m499\r\n"), "");
   for (int i = 0; i < 30; ++i) {
     redis_.Advance(1);
