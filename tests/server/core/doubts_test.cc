@@ -23,6 +23,7 @@ class Doubts : public testing::TestWithParam<size_t> {
   Doubts() : cluster_(GetParam()), nodes_(cluster_.NodesFor("{t}")) {
     Run(0, "MSET {t}a 100 {t}b 100 {t}c 100");
     Run(0, "RPUSH {t}todo job");
+    Run(0, "RPUSH {t}work earlier");
     for (int i = 0; i < 2; ++i) {  // the coordinator gets its term and its lease
       Run(0, std::string(kPay) + "{t}a {t}b 0");
       cluster_.Advance(100'000);
@@ -88,7 +89,8 @@ TEST_P(Doubts, DoNotBringBackAnItemThatWasMovedAgainAndRemoved) {
   EXPECT_EQ(Run(1, "LMOVE {t}todo {t}work LEFT RIGHT"), "\"job\"");
   EXPECT_EQ(Run(1, "LREM {t}work 0 job"), "(integer) 1");
   Heal();
-  ExpectEverywhere("EXISTS {t}todo {t}work", "(integer) 0");
+  ExpectEverywhere("LLEN {t}todo", "(integer) 0");
+  ExpectEverywhere("LRANGE {t}work 0 -1", "1) \"earlier\"");
 }
 
 TEST_P(Doubts, KeepOnlyTheirOwnKeysFromWrites) {
