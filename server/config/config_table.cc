@@ -361,8 +361,7 @@ constexpr Option kOptions[] = {
      "Milliseconds that one member is waited for before another one stands in."},
     {"dyn-deadline", kCluster, kAtStart, Int64{&Config::dyn_deadline, 1, kMaxMs},
      "Milliseconds after which a request is answered, be it with an error. The time in which a "
-     "node "
-     "is at long work does not count."},
+     "node is at long work does not count."},
     {"cluster-secret", kCluster, kAnyTime, TextField{&Config::cluster_secret, kAny},
      "Text that all members of a cluster share, long and random: nodes that do not know it are "
      "neither let in nor linked with, and the context tokens of each member are honoured by the "
