@@ -31,8 +31,10 @@ for mutation in $("$simulate" --list-mutations); do
       oneside | unconfirmed | forks | amnesia | clocks) runs=('--locks --seeds 3000') ;;
     serves-previous-epoch | skips-* | answers-the-dead) runs=('--small-moves --jobs 2 --seeds 4000') ;;
     keeps-received-of-lost | keeps-borrowed | ignores-watch | believes-old-hints | counts-blank-stand-ins | \
-      answers-without-session | shows-drafts | shows-doubts | resolves-key-by-key | forgets-doubts | \
-      keeps-dropped-received | applies-any-effect | runs-before-caught-up) runs=('--model --seeds 500') ;;
+      answers-without-session | shows-drafts) runs=('--model --seeds 500') ;;
+    shows-doubts | resolves-key-by-key | forgets-doubts | keeps-dropped-received | runs-before-caught-up)
+      runs=('--model --nodes 3 --seeds 500') ;;
+    applies-any-effect) runs=('--nodes 3 --seeds 250') ;;
     keeps-repairs-secret) runs=('--feed --nodes 5 --seeds 100') ;;
     creates-alone | serves-alone | leaves-copies-missing | stays-halted) runs=('--birth --seeds 400') ;;
     merges-all-items | shares-dots | continues-reset-counts | forgets-counts-early | trusts-early-words | keeps-hidden | \
