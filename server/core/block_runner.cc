@@ -16,6 +16,16 @@ constexpr int64_t kSliceUs = 10'000;
 
 constexpr std::string_view kTooLongInTransaction =
     "ERR the script ran for longer than lua-time-limit, which none may in a transaction";
+constexpr std::string_view kLacksKeys =
+    "TRYAGAIN this transaction needs a node with all keys, and its coordinator has just changed; "
+    "nothing was done";
+
+// Whether a command of a transaction looks at keys that it does not name.
+bool FindsKeys(const std::vector<std::string_view>& args) {
+  const Command* const command = FindByArgs(args);
+  return command != nullptr && ArityMatches(*command, args.size()) &&
+         (command->HasTrait(kListsKeys) || ReadsByPattern(*command, args));
+}
 
 }  // namespace
 
@@ -312,8 +322,7 @@ std::string BlockRunner::WhyNotCall(const Command* command, Args args) {
   }
   if (ReadsByPattern(*command, args) && !options_.takes_any_slot) {
     return "ERR a pattern in BY or GET of SORT is not allowed from a script in a cluster unless "
-           "one "
-           "node has all keys";
+           "one node has all keys";
   }
   return WhyNotKeys(*command, args);
 }
@@ -388,6 +397,8 @@ BlockRunner::State BlockRunner::RunTransaction(Args args) {
     reply.NullArray();
     ended_.reply.summary.status = Status::kEmpty;
   } else {
+    if (!options_.has_all_keys && std::ranges::any_of(transaction->commands, FindsKeys))
+      return Abandon(kLacksKeys);
     reply.Array(transaction->commands.size());
     for (const auto& command : transaction->commands) {
       CallQueued(command, ended_.reply.bytes);
@@ -429,7 +440,10 @@ void BlockRunner::CallQueued(Args args, std::string& reply) {
     std::ignore = RunScript(*command, args);  // replies where the others do
     return;
   }
+  const bool reads_by_pattern = ReadsByPattern(*command, args);
+  if (reads_by_pattern) view_.TellLoads([this](const cluster::KeyRef& ref) { TakeKey(ref); });
   invoker_.CallUncounted(session_, *command, args, now_);
+  if (reads_by_pattern) view_.TellLoads(nullptr);
   TakeOutput(reply);
 }
 

@@ -83,6 +83,7 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   ForwardedTransaction transaction;
   std::vector<std::string_view> keys;
   size_t bytes = 0;
+  bool uses_other_keys = false;  // than those that its commands name
   for (const WatchedKey& key : watched) {
     transaction.watched.push_back({.ref = {key.database, key.key}, .state = key.state});
     if (key.database != session.database) return false;
@@ -92,13 +93,17 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   // keys get the same one.
   std::ranges::sort(transaction.watched, {}, [](const auto& each) { return each.ref.key; });
   for (const QueuedCommand& queued : queue) {
-    if (!RunsOnAnyNode(*queued.command) || queued.levels) return false;
     auto& command = transaction.commands.emplace_back(queued.args.begin(), queued.args.end());
+    const bool finds_keys =
+        queued.command->HasTrait(kListsKeys) || ReadsByPattern(*queued.command, command);
+    const bool can_travel =
+        finds_keys ? cluster_->has_one_coordinator() : RunsOnAnyNode(*queued.command);
+    if (!can_travel || queued.levels) return false;
+    uses_other_keys |= finds_keys || IsBlock(*queued.command);
     // If the ACL denies a command, run the commands one by one, so that each gets its own error.
     if (session.user->Check(*queued.command, command) ||
         !session.user->DeniedOptionOf(*queued.command, command).empty())
       return false;
-    if (ReadsByPattern(*queued.command, command)) return false;
     if (!scripts_.NameAsText(*queued.command, command)) return false;
     for (const std::string_view arg : command) bytes += arg.size();
     KeyIndexesOf(*queued.command, command, key_indexes_);
@@ -126,9 +131,7 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   PendingCall& call = *session.replies.CallOf(session.replies.last_id());
   for (size_t i = 0; i < queue.size(); ++i)
     KeepForSlowLog(*queue[i].command, transaction.commands[i], call);
-  // A script may use keys that it has not declared, so no later command may overtake it.
-  const auto is_script = [](const QueuedCommand& queued) { return IsBlock(*queued.command); };
-  if (std::ranges::any_of(queue, is_script)) cluster_->AwaitAll(session);
+  if (uses_other_keys) cluster_->AwaitAll(session);  // so that no later command overtakes it
   return true;
 }
 

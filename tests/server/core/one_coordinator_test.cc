@@ -101,6 +101,24 @@ TEST_F(OneCoordinator, LetsAScriptSortByAPattern) {
             "1) \"bert\"\n2) \"anna\"");
 }
 
+TEST_F(OneCoordinator, RunsATransactionThatListsKeysAsOneBlock) {
+  Run(0, "MSET job:1 a other c");
+  const uint64_t before = Count(0, "decisions:");
+  Send(1, {"MULTI", "DEL job:1", "SET job:2 b", "KEYS job:*", "DBSIZE", "EXEC", "DEL other"});
+  EXPECT_THAT(Replies(1),
+              testing::EndsWith("*4\r\n:1\r\n+OK\r\n*1\r\n$5\r\njob:2\r\n:2\r\n:1\r\n"));
+  EXPECT_EQ(Count(0, "decisions:"), before + 1);
+}
+
+TEST_F(OneCoordinator, RunsATransactionThatSortsByAPatternAsOneBlock) {
+  Run(0, "RPUSH ids 1 2");
+  Run(1, "MSET weight:1 20 name:1 a name:2 b");
+  const uint64_t before = Count(0, "decisions:");
+  Send(2, {"MULTI", "SET weight:2 10", "SORT ids BY weight:* GET name:*", "EXEC"});
+  EXPECT_THAT(Replies(2), testing::EndsWith("*2\r\n+OK\r\n*2\r\n$1\r\nb\r\n$1\r\na\r\n"));
+  EXPECT_GT(Count(0, "decisions:"), before);
+}
+
 TEST_F(OneCoordinator, ThatComesBackDoesNotRunAScriptOnWhatItHadBefore) {
   const std::string append = "EVAL \"return redis.call('append', 'log', 'x')\" 0";
   Run(0, append);
