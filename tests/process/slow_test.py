@@ -1,4 +1,5 @@
-"""Nodes with the default timeouts: a coordinator that is slow makes no command fail, and one that is gone holds none up."""
+"""Nodes with the default timeouts: a coordinator that is slow makes no command fail, and one that is gone
+holds none up."""
 import signal
 import threading
 import time
