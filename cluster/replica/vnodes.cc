@@ -1,5 +1,6 @@
 #include "cluster/replica/vnodes.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
