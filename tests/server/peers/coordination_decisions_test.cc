@@ -75,6 +75,7 @@ INSTANTIATE_TEST_SUITE_P(IsMutated, DecisionRule, testing::ValuesIn(WithoutAndWi
 // As scylladb#6299.
 TEST_P(DecisionRule, ANoKeepsTheValueThatItRestsOn) {
   const Planted planted(GetParam() ? Mutation::kCarriesNothingOver : Mutation::kNone);
+  nodes_.Run(first_, "CONFIG SET dyn-undecided yes");  // so it does not drop the uncertain write
   nodes_.Run(first_, "SET k a NX");
   DecideUnheard("GETDEL k");
   EXPECT_EQ(nodes_.Run(third_, "SET k b NX"), "(nil)");
