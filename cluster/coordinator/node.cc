@@ -1185,12 +1185,15 @@ void Node::On(NodeId from, const ReadReply& message, Time now) {
     const bool may_be_old =
         container != nullptr &&
         (is_owner ? !message.complete : !IsPlanted(Mutation::kBelievesOldHints));
+    // An owner is told only the pages that it lacks. A root alone shows no item as deleted.
+    const bool has_all_items = container == nullptr || !container->paging || with_pages;
     std::optional<Container> kept;
     if (may_be_old && JudgesForgotten(request->partition)) {
       kept = store_.WithoutForgotten(request->ref(), *container, now.unix_ms);
     } else if (may_be_old && !is_owner && !quorum->outcome() && NoteOldHint(*request, *container)) {
       return Restart(*request, now);
-    } else if (is_owner && message.complete && !message.as_known && request->old_hints) {
+    } else if (is_owner && message.complete && !message.as_known && request->old_hints &&
+               has_all_items) {
       kept = request->old_hints->WithDeletions(container == nullptr ? Container() : *container,
                                                message.received);
     }

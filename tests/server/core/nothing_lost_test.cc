@@ -331,6 +331,24 @@ TEST_F(StandIns, AnOldHintOfALargeCollectionIsNotCopiedEither) {
   EXPECT_EQ(Run(3, "COPY k " + destination), "(integer) 0");
 }
 
+// An owner hears only the root of a large collection, and a root has no items.
+TEST_F(StandIns, AHintOfACollectionThatHasGrownLargeCostsNoItem) {
+  CutOff(2);
+  CutOff(4);
+  Run(0, "SADD k" + NumberedItems(0, 10));
+  CutOff(3);
+  Run(0, "SADD k" + NumberedItems(10, 1000));
+  cluster_.LoseData(nodes_[1]);
+  Heal(1, 0);
+  Heal(1, 3);
+  cluster_.Advance(kSecond);
+  EXPECT_EQ(Run(3, "SCARD k"), "(integer) 1000");  // node 1 coordinates it, and asks 0 and 3
+  Run(3, "SADD k last");
+  cluster_.HealAll();
+  cluster_.Advance(10 * kSecond);
+  for (const size_t owner : {0, 1, 2}) EXPECT_EQ(Run(owner, "SCARD k"), "(integer) 1001");
+}
+
 TEST_F(StandIns, ThatKnowNothingLetNoUpdateMakeAnOldValueNew) {
   Run(0, "SET k old");
   Run(0, "SET {k}session anna");
