@@ -336,10 +336,22 @@ Evidence World::Gather() {
 
 // Before anything is read, as reads repair: what nodes owed has reached its target.
 void World::CheckDelivered() {
-  for (const auto& [key, target, dot] : cluster_.owed().All()) {
+  // The coordinator of an uncertain decision may drop it (S4), with its hints. Then no node has it.
+  const auto is_dropped = [this](const OwedRegister::Debt& debt) {
+    for (Host host = 0; host < cluster_.node_count(); ++host) {
+      Node& node = cluster_.node(host);
+      if (node.running() && node.Has(debt.key, debt.dot, false)) return false;
+    }
+    return std::ranges::any_of(cluster_.history(), [&](const Operation& operation) {
+      return operation.outcome == Outcome::kUncertain &&
+             cluster::SlotOf(operation.key) == cluster::SlotOf(debt.key);
+    });
+  };
+  for (const OwedRegister::Debt& debt : cluster_.owed().All()) {
+    const auto& [key, target, dot] = debt;
     Node& node = cluster_.node(target);
     if (!cluster_.ring().Owns(NodeIdOf(target), cluster::PartitionOfKey(key))) continue;
-    if (!node.running() || node.Has(key, dot, MayBeForgotten(key))) continue;
+    if (!node.running() || node.Has(key, dot, MayBeForgotten(key)) || is_dropped(debt)) continue;
     undelivered_.push_back({"P11 no hint is dropped unseen", key,
                             "node " + std::to_string(target) + " was owed a write that it lacks"});
   }
