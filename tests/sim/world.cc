@@ -23,6 +23,24 @@
 namespace cartwheel::sim {
 namespace {
 
+// Whether an operation on the key's slot was uncertain. A decision of that kind may be dropped
+// (S4).
+bool HasUncertain(const History& history, const std::string& key) {
+  return std::ranges::any_of(history, [&](const Operation& operation) {
+    return operation.outcome == Outcome::kUncertain &&
+           cluster::SlotOf(operation.key) == cluster::SlotOf(key);
+  });
+}
+
+// Whether a write of the key may have been such a decision.
+bool MayHaveDropped(const History& history, const std::string& key,
+                    const std::vector<OwnerRecord>& owners) {
+  const auto is_decided = [](const OwnerRecord& owner) {
+    return owner.container.decision != 0 || owner.container.versions.empty();
+  };
+  return std::ranges::any_of(owners, is_decided) && HasUncertain(history, key);
+}
+
 // A run that does not come to its operations (all nodes stand still) heals after so long.
 constexpr int64_t kLongestUs = 120'000'000;
 constexpr int64_t kAuditUs = 1'000'000;
@@ -336,16 +354,13 @@ Evidence World::Gather() {
 
 // Before anything is read, as reads repair: what nodes owed has reached its target.
 void World::CheckDelivered() {
-  // The coordinator of an uncertain decision may drop it (S4), with its hints. Then no node has it.
+  // A decision that is dropped takes its hints along. Then no node has it.
   const auto is_dropped = [this](const OwedRegister::Debt& debt) {
     for (Host host = 0; host < cluster_.node_count(); ++host) {
       Node& node = cluster_.node(host);
       if (node.running() && node.Has(debt.key, debt.dot, false)) return false;
     }
-    return std::ranges::any_of(cluster_.history(), [&](const Operation& operation) {
-      return operation.outcome == Outcome::kUncertain &&
-             cluster::SlotOf(operation.key) == cluster::SlotOf(debt.key);
-    });
+    return HasUncertain(cluster_.history(), debt.key);
   };
   for (const OwedRegister::Debt& debt : cluster_.owed().All()) {
     const auto& [key, target, dot] = debt;
@@ -374,7 +389,9 @@ void World::Judge(WorldResult& result) {
     const std::vector<OwnerRecord> owners = OwnersOf(key);
     add(CheckConvergence(key, owners));
     if (faults_.excuses().empty() && !MayBeForgotten(key)) {
-      add(CheckAllArrived(key, owners, cluster_.dots().StoredDotsOf(key)));
+      add(MayHaveDropped(cluster_.history(), key, owners)
+              ? Violations()
+              : CheckAllArrived(key, owners, cluster_.dots().StoredDotsOf(key)));
     }
     ReadEnd(key, owners, evidence);
   }
