@@ -92,6 +92,7 @@ target_link_libraries(storage PRIVATE ${LMDB_LIBRARY} PkgConfig::XXHASH)
 
 add_library(cluster STATIC ${CLUSTER_SOURCES})
 target_link_libraries(cluster PUBLIC storage PRIVATE PkgConfig::XXHASH PkgConfig::CRYPTO ${ROARING_LIBRARY})
+target_compile_definitions(cluster PRIVATE XXH_INLINE_ALL)  # most of its inputs are a few words
 target_include_directories(cluster SYSTEM PUBLIC ${BOOST_INCLUDE})
 
 add_library(server STATIC ${SERVER_SOURCES})

@@ -104,6 +104,7 @@ enum class Mutation : uint8_t {
   kKeepsDroppedReceived,   // the dots of a record that was dropped still count as received
   kAppliesAnyEffect,       // a change is made in place whatever items the record has
   kRunsBeforeCaughtUp,     // a coordinator skips its read before it has caught up in its term
+  kWritesAtAnyOwner,       // a write runs at the owner that is nearest, not at the coordinator
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -198,6 +199,7 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "keeps-dropped-received",
     "applies-any-effect",
     "runs-before-caught-up",
+    "writes-at-any-owner",
 });
 
 #ifdef CARTWHEEL_MUTATIONS

@@ -41,9 +41,6 @@ bool DiffersInCleared(const Container* answer, const Container& others) {
 // A record of the topology that does not come for so long does not come.
 constexpr int64_t kParkedForUs = 1'000'000;
 
-// Ids of the questions for keys, so that each verification has its own.
-constexpr uint64_t kQuestionsOfOne = uint64_t{1} << 20;
-
 }  // namespace
 
 Node::Node(Replica& store, Ring ring, const Options& options)
@@ -78,15 +75,15 @@ Node::~Node() = default;
 
 // ---- requests
 
-Node::Request& Node::Add(std::unique_ptr<Request> request, const KeyRef& ref, Partition partition,
-                         Time now) {
-  request->id = RequestId{next_id_++};
+Node::Request& Node::Add(RequestId id, std::unique_ptr<Request> request, const KeyRef& ref,
+                         Partition partition, int64_t began_us) {
+  request->id = id;
   request->epoch = ring_.EpochOf(partition);
   request->database = ref.database;
   request->key = spare_keys_.Take();
   request->key = ref.key;
   request->partition = partition;
-  request->began_us = now.monotonic_us;
+  request->began_us = began_us;
   Request& added = *request;
   by_id_.emplace(added.id, std::move(request));
   return added;
@@ -115,7 +112,7 @@ std::optional<RequestId> Node::BeginRead(const KeyRef& ref, const Levels& levels
                                          const Context* session, Time now,
                                          std::vector<ItemPlace> places, Term term,
                                          bool needs_knowledge) {
-  if (by_id_.size() >= options_.max_requests) return std::nullopt;
+  if (requests_under_way() >= options_.max_requests) return std::nullopt;
   ++statistics_.reads;
   if (!in_cluster_) return FailedRead(ref, levels, now);
   const Partition partition = PartitionOfKey(ref.key);
@@ -163,7 +160,7 @@ void Node::SeeOwnWrites(const KeyRef& ref, Partition partition, Context& seen) {
 
 std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrite(
     const KeyRef& ref, const Levels& levels, Time now, bool deletes, Term term) {
-  if (by_id_.size() >= options_.max_requests) return std::unexpected(Busy{});
+  if (requests_under_way() >= options_.max_requests) return std::unexpected(Busy{});
   // Nobody else could coordinate it either, or it would not be here.
   if (is_full() && !deletes) {
     return std::unexpected(WriteOutcome{.kind = WriteOutcome::Kind::kNotStored});
@@ -191,38 +188,73 @@ std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrit
     store_.doubts().StoreSoon();  // a crash must not bring back a doubt on this key
   }
   if (doubt != nullptr && !is_decision) term = doubt->term;
+  const bool is_doubt = is_decision && keeps_doubts_;
+  std::optional<Dot> after;
+  if (doubt != nullptr && !peers_.AnyLacks(kTakesEffects)) after = doubt->dots.back();
+  if (const auto goal = stream_.GoalOf(partition, levels, term)) {
+    ++statistics_.writes;
+    Stream::Write& write = stream_.Add(RequestId{next_id_++}, ref);
+    write.goal = *goal;
+    write.partition = partition;
+    write.levels = levels;
+    write.term = term;
+    write.after = after;
+    write.is_doubt = is_doubt;
+    write.deletes = deletes;
+    write.sent_us = now.monotonic_us;
+    return write.id;
+  }
   const Candidates candidates = CandidatesForWrite(partition, levels, deletes);
   WriteQuorum::Options options = options_.write;
   options.needs_majority = term != kNoTerm;
   auto request = std::make_unique<Request>(std::in_place_type<WriteQuorum>, options_.self,
                                            candidates, levels, options, now.monotonic_us);
   request->term = term;
-  request->is_doubt = is_decision && keeps_doubts_;
-  if (doubt != nullptr && !peers_.AnyLacks(kTakesEffects)) request->after = doubt->dots.back();
+  request->is_doubt = is_doubt;
+  request->after = after;
   if (const auto& outcome = std::get<WriteQuorum>(request->quorum).outcome()) {
     ++statistics_.refused_writes;
     return std::unexpected(*outcome);
   }
   ++statistics_.writes;
+  ++statistics_.writes_beside_stream;
   request->deletes = deletes;
   return Add(std::move(request), ref, partition, now).id;
 }
 
 void Node::Written(RequestId id, const Effect& effect, Block block, Time now) {
+  staged_ = true;
+  written_.push_back(id);
+  // A delta that is refused would leave a part of a block behind.
+  const bool sends_delta = effect.is_in_place || (!effect.delta.empty() && !block.writes_several &&
+                                                  peers_.AllTakeElements());
+  const std::string_view delta = sends_delta ? std::string_view(effect.delta) : std::string_view();
+  if (Stream::Write* const write = stream_.Find(id)) {
+    write->is_doubt &= !effect.is_confirmation;
+    if (effect.copy.size() + delta.size() <= Stream::kMostCopyBytes) {
+      stream_.SetCopy(*write, effect.copy, delta);
+      write->dots = effect.dots;
+      write->pages = effect.pages;
+      write->block = block.id;
+      write->is_in_place = effect.is_in_place;
+      if (!write->is_doubt) return;
+      const KeyRef ref{write->database, stream_.BytesOf(write->key)};
+      return NoteDoubt(id, ref, write->partition, write->term, effect, block);
+    }
+    TakeFromStream(*write);
+  }
   Request* const request = Find(id);
   if (request == nullptr) return;
-  staged_ = true;
   request->dots = effect.dots;
   request->copy = spare_copies_.Take();
   request->copy = effect.copy;
+  request->delta = delta;
   request->written_pages = effect.pages;
   request->step = block.id;
   request->is_in_place = effect.is_in_place;
-  // A delta that is refused would leave a part of a block behind.
-  if (effect.is_in_place || (!block.writes_several && peers_.AllTakeElements()))
-    request->delta = effect.delta;
-  NoteDoubt(*request, effect, block);
-  written_.push_back(id);
+  request->is_doubt &= !effect.is_confirmation;
+  if (request->is_doubt)
+    NoteDoubt(id, request->ref(), request->partition, request->term, effect, block);
   const auto& quorum = std::get<WriteQuorum>(request->quorum);
   if (quorum.wants_durable()) store_.SyncNextCommit();
   const NodeId owner = quorum.local_hint_for();
@@ -233,16 +265,15 @@ void Node::Written(RequestId id, const Effect& effect, Block block, Time now) {
   delivery_.Wake(now.monotonic_us);
 }
 
-void Node::NoteDoubt(Request& request, const Effect& effect, Block block) {
-  request.is_doubt &= !effect.is_confirmation;
-  if (!request.is_doubt) return;
-  store_.doubts().Add(request.partition, {.id = static_cast<uint64_t>(request.id),
-                                          .database = request.database,
-                                          .key = request.key,
-                                          .term = request.term,
-                                          .is_of_block = block.writes_several,
-                                          .dots = effect.dots,
-                                          .pages = effect.pages});
+void Node::NoteDoubt(RequestId id, const KeyRef& ref, Partition partition, Term term,
+                     const Effect& effect, Block block) {
+  store_.doubts().Add(partition, {.id = static_cast<uint64_t>(id),
+                                  .database = ref.database,
+                                  .key = std::string(ref.key),
+                                  .term = term,
+                                  .is_of_block = block.writes_several,
+                                  .dots = effect.dots,
+                                  .pages = effect.pages});
 }
 
 // Writes that are under way may rest on what is gone now, and reads may have shown it.
@@ -250,6 +281,7 @@ void Node::DropRefusedDoubts(Time now) {
   const std::vector<Partition> dropped = resolver_.DropRefused();
   if (dropped.empty()) return;
   staged_ = true;
+  TakeAllFromStream();
   std::vector<RequestId> ids;
   for (const auto& [id, request] : by_id_) {
     if (std::ranges::binary_search(dropped, request->partition)) ids.push_back(id);
@@ -267,12 +299,13 @@ void Node::DropRefusedDoubts(Time now) {
 }
 
 void Node::Abandon(RequestId id) {
+  if (Stream::Write* const write = stream_.Find(id)) return stream_.Remove(*write);
   by_id_.erase(id);
 }
 
 std::optional<RequestId> Node::BeginList(Database database, ScanPlace from, ScanPlace until,
                                          size_t count, const Levels& levels, Time now) {
-  if (by_id_.size() >= options_.max_requests) return std::nullopt;
+  if (requests_under_way() >= options_.max_requests) return std::nullopt;
   Request& request = Add(std::make_unique<Request>(ListQuorum(ring_, Healthy(), levels, from, until,
                                                               options_.read, now.monotonic_us)),
                          {database, {}}, 0, now);
@@ -308,6 +341,8 @@ void Node::AskForList(Request& request, Time now) {
 }
 
 std::optional<Node::Event> Node::NextEvent() {
+  if (const auto write = stream_.TakeAcknowledged())
+    return WriteDone{write->id, {}, write->is_everywhere};
   if (Request* const last = Find(std::exchange(last_reported_, RequestId{}))) RemoveIfOver(*last);
   while (!done_.empty()) {
     Request* const request = Find(done_.front());
@@ -334,10 +369,9 @@ std::optional<Node::Event> Node::NextEvent() {
     if (const auto* wait = std::get_if<CopiesWait>(&request->quorum)) {
       return WaitDone{request->id, *wait->outcome()};
     }
-    return WriteDone{request->id, *std::get<WriteQuorum>(request->quorum).outcome(),
-                     request->partition, &request->dots};
+    return WriteDone{request->id, *std::get<WriteQuorum>(request->quorum).outcome()};
   }
-  return TakeVerified();
+  return verifier_.TakeDone();
 }
 
 void Node::RemoveIfOver(Request& request) {
@@ -349,6 +383,78 @@ void Node::RemoveIfOver(Request& request) {
   spare_keys_.Keep(std::move(request.key));
   if (writes) spare_copies_.Keep(std::move(request.copy));
   by_id_.erase(request.id);
+}
+
+// ---- the stream
+
+void Node::SendStreamed(Stream::Write& write, Time now) {
+  const Stream::Owners unsent = stream_.Send(write, now.monotonic_us);
+  if (write.is_doubt && write.is_acknowledged)
+    resolver_.End(write.partition, static_cast<uint64_t>(write.id));
+  if (unsent == 0 || write.has_ended) return;
+  Request& request = TakeFromStream(write);
+  const auto owners = ring_.OwnersOf(request.partition);
+  for (size_t i = 0; i < owners.size(); ++i) {
+    if (((unsent >> i) & 1) != 0)
+      std::get<WriteQuorum>(request.quorum).Lost(owners[i], now.monotonic_us);
+  }
+  Pump(request, now);
+}
+
+void Node::StoredStreamed(Stream::Write& write, NodeId node, Time now) {
+  if (write.is_doubt)
+    resolver_.Answered(node, write.partition, static_cast<uint64_t>(write.id), {});
+  if (stream_.IsInTime(write, now.monotonic_us)) peers_.WaitForAgain(node);
+  stream_.Stored(write, node, now.monotonic_us);
+}
+
+// Gives the write the quorum that it would have had from its beginning, when all owners were well.
+Node::Request& Node::TakeFromStream(Stream::Write& write) {
+  ++statistics_.writes_beside_stream;
+  const auto is_in = [](Stream::Owners owners, size_t i) { return ((owners >> i) & 1) != 0; };
+  const auto owners = ring_.OwnersOf(write.partition);
+  Candidates candidates = CandidatesForWrite(write.partition, write.levels, write.deletes);
+  for (size_t i = 0; i < owners.size(); ++i) {
+    candidates[i].healthy = true;
+    candidates[i].awaited = is_in(write.goal.awaited, i);
+  }
+  WriteQuorum::Options options = options_.write;
+  options.needs_majority = write.term != kNoTerm;
+  Request& request =
+      Add(write.id,
+          std::make_unique<Request>(std::in_place_type<WriteQuorum>, options_.self, candidates,
+                                    write.levels, options, write.sent_us),
+          {write.database, stream_.BytesOf(write.key)}, write.partition, write.sent_us);
+  request.term = write.term;
+  request.dots = write.dots;
+  request.copy = stream_.BytesOf(write.copy);
+  request.written_pages = write.pages;
+  request.after = write.after;
+  request.is_in_place = write.is_in_place;
+  request.is_doubt = write.is_doubt;
+  request.is_sent = write.is_sent;
+  request.step = write.block;
+  request.deletes = write.deletes;
+  request.reported = write.is_acknowledged;
+  stream_.Remove(write);
+  if (!write.is_sent) {
+    request.delta = stream_.BytesOf(write.delta);
+    return request;
+  }
+  auto& quorum = std::get<WriteQuorum>(request.quorum);
+  quorum.LocalStored(/*durable=*/false, write.sent_us);
+  for (size_t i = 0; i < owners.size(); ++i) {
+    if (!is_in(write.goal.missing, i)) quorum.Acknowledged(owners[i], false, write.reached_us);
+  }
+  quorum.TakeOutputs();  // the stream has done all that
+  storage::Check(quorum.outcome().has_value() == write.is_acknowledged,
+                 "the stream and a quorum agree on when a write is acknowledged");
+  Schedule(request);
+  return request;
+}
+
+void Node::TakeAllFromStream() {
+  for (const RequestId id : stream_.All()) TakeFromStream(*stream_.Find(id));
 }
 
 // ---- links, time and the end of a turn
@@ -369,6 +475,7 @@ void Node::PeerUp(NodeId peer, Time now, uint64_t capabilities) {
 
 void Node::PeerDown(NodeId peer, Time now) {
   if (!peers_.LinkDown(peer)) return;
+  TakeAllFromStream();
   DropParkedOf(peer);
   gate_.PeerDown(peer);
   lone_reads_.Forget(PartitionSet().set());
@@ -377,10 +484,7 @@ void Node::PeerDown(NodeId peer, Time now) {
   fetcher_.PeerDown(peer, now.monotonic_us);
   anti_entropy_.PeerDown(peer, now.monotonic_us);
   retirement_.PeerDown(peer);
-  for (auto& [id, verifying] : verifications_) {
-    verifying.roots.Lost(peer, now.monotonic_us);
-    if (verifying.keys) verifying.keys->Lost(peer, now.monotonic_us);
-  }
+  verifier_.PeerDown(peer, now);
   gossip_.Doubt(peer, now.monotonic_us);
   std::vector<RequestId> ids;  // gathered first: what becomes of one may remove it
   ids.reserve(by_id_.size());
@@ -418,12 +522,13 @@ void Node::OnTime(Time now) {
   if (eviction_.OnTime(now)) staged_ = true;
   if (retirement_.OnTime(now.monotonic_us)) staged_ = true;
   if (now.monotonic_us >= look_at_disk_us_) LookAtDisk(now);
-  PumpVerifications(now);
+  verifier_.OnTime(now);
   if (copies_.IsDue(now.monotonic_us)) TellRebuilding(now);
   if (cleanup_.OnTime(now)) {
     staged_ = true;
     delivery_.Wake(now.monotonic_us);
   }
+  for (const RequestId id : stream_.TakeLate(now.monotonic_us)) TakeFromStream(*stream_.Find(id));
   const Peers::Whole whole(peers_);
   while (const auto due = deadlines_.TakeDue(now.monotonic_us)) {
     Request* const request = Find(*due);
@@ -439,6 +544,7 @@ void Node::OnTime(Time now) {
 }
 
 void Node::Postpone(int64_t by_us, NodeId node) {
+  TakeAllFromStream();
   for (const auto& [id, request] : by_id_) {
     std::visit([=](auto& quorum) { quorum.Postpone(by_us, node); }, request->quorum);
   }
@@ -468,10 +574,10 @@ CopiesCount Node::CountCopies(const Levels& levels) const {
 int64_t Node::NextDeadline() const {
   return std::min({peers_.NextDeadline(), gossip_.NextDeadline(), delivery_.NextDeadline(),
                    collector_.NextDeadline(), fetcher_.NextDeadline(), cleanup_.NextDeadline(),
-                   anti_entropy_.NextDeadline(), NextVerification(), eviction_.NextDeadline(),
-                   retirement_.NextDeadline(), deadlines_.Next().value_or(INT64_MAX),
-                   look_at_disk_us_, lone_reads_.NextDeadline(), deciders_.NextDeadline(),
-                   resolver_.NextDeadline()});
+                   anti_entropy_.NextDeadline(), verifier_.NextDeadline(), stream_.NextDeadline(),
+                   eviction_.NextDeadline(), retirement_.NextDeadline(),
+                   deadlines_.Next().value_or(INT64_MAX), look_at_disk_us_,
+                   lone_reads_.NextDeadline(), deciders_.NextDeadline(), resolver_.NextDeadline()});
 }
 
 // What was answered here with what has not been kept. Reads that are reported already are the
@@ -522,7 +628,8 @@ void Node::Committed(bool committed, bool durable, Time now) {
   anti_entropy_.Committed(committed, now.monotonic_us);
   SendAnswers(committed, durable);
   const std::span<const RequestId> written = written_;
-  const auto step_of = [this](RequestId id) {
+  const auto step_of = [this](RequestId id) -> uint64_t {
+    if (const Stream::Write* const write = stream_.Find(id)) return write->block;
     const Request* const request = Find(id);
     return request == nullptr ? 0 : request->step;
   };
@@ -535,6 +642,7 @@ void Node::Committed(bool committed, bool durable, Time now) {
     at = end;
   }
   written_.clear();
+  stream_.Trim();
   SendGroups();
   deadlines_.DropWhile([this](RequestId id) { return !by_id_.contains(id); });
   peers_.Mark();
@@ -546,7 +654,12 @@ void Node::SendCopies(std::span<const RequestId> written, bool committed, bool d
   std::optional<Peers::Whole> whole;
   if (written.size() > 1) whole.emplace(peers_);
   for (const RequestId id : written) {
-    Request* const request = Find(id);
+    Stream::Write* const write = stream_.Find(id);
+    if (write != nullptr && committed) {
+      SendStreamed(*write, now);
+      continue;
+    }
+    Request* const request = write != nullptr ? &TakeFromStream(*write) : Find(id);
     if (request == nullptr) continue;
     auto& quorum = std::get<WriteQuorum>(request->quorum);
     committed ? quorum.LocalStored(durable, now.monotonic_us) : quorum.LocalFailed();
@@ -1086,6 +1199,15 @@ void Node::On(NodeId from, const ReplicateReply& message, Time now) {
     }
     return;
   }
+  if (Stream::Write* const write = stream_.Find(message.id)) {
+    if (message.refusal == Refusal::kNone) {
+      if (ring_.Owns(from, write->partition))
+        peers_.LearnActor(from, write->partition, message.actor);
+      peers_.NoteAnswer(from, now.monotonic_us - write->sent_us);
+      return StoredStreamed(*write, from, now);
+    }
+    TakeFromStream(*write);
+  }
   const uint64_t id = static_cast<uint64_t>(message.id) & kIdMask;
   Request* const request = FindByWire(message.id);
   auto* const quorum = request == nullptr ? nullptr : std::get_if<WriteQuorum>(&request->quorum);
@@ -1314,16 +1436,18 @@ void Node::On(NodeId from, const Pong& message, Time now) {
 }
 
 void Node::On(NodeId from, const Stored& message, Time now) {
-  // Other work has pushed the requests out of the cache.
-  for (const uint64_t id : message.ids) {
-    const auto* const request = reinterpret_cast<const char*>(Find(RequestId{id}));
-    constexpr size_t kUsedBytes = sizeof(Request) - sizeof(Request::quorum) + sizeof(WriteQuorum);
-    for (size_t at = 0; request != nullptr && at < kUsedBytes; at += 64)
-      __builtin_prefetch(request + at);
-  }
   const Peers::Whole whole(peers_);
-  for (const uint64_t id : message.ids)
-    On(from, ReplicateReply{.id = RequestId{id}, .durable = message.durable}, now);
+  std::optional<int64_t> sent_us;
+  for (const uint64_t id : message.ids) {
+    Stream::Write* const write = stream_.Find(RequestId{id});
+    if (write == nullptr) {
+      On(from, ReplicateReply{.id = RequestId{id}, .durable = message.durable}, now);
+      continue;
+    }
+    sent_us = write->sent_us;
+    StoredStreamed(*write, from, now);
+  }
+  if (sent_us) peers_.NoteAnswer(from, now.monotonic_us - *sent_us);
 }
 
 void Node::On(NodeId from, const AskNews& message, Time now) {
@@ -1429,6 +1553,7 @@ Ownership OwnershipOf(const Ring& ring, NodeId self) {
 }
 
 void Node::SetRing(Ring ring, const Ownership& ownership, Time now) {
+  TakeAllFromStream();
   for (const Member& member : ring_.members()) {
     const bool stays =
         std::ranges::find(ring.members(), member.node, &Member::node) != ring.members().end();
@@ -1656,7 +1781,7 @@ void Node::On(NodeId from, const Fetched& message, Time now) {
 
 std::optional<RequestId> Node::BeginWait(const OwnWrites& writes, const CopiesWait::Terms& terms,
                                          Time now) {
-  if (by_id_.size() >= options_.max_requests) return std::nullopt;
+  if (requests_under_way() >= options_.max_requests) return std::nullopt;
   Request& request = Add(std::make_unique<Request>(CopiesWait(ring_, writes.Ranges(), terms,
                                                               options_.wait, now.monotonic_us)),
                          {}, 0, now);
@@ -1713,117 +1838,6 @@ void Node::On(NodeId from, const ReceivedReply& message, Time now) {
   if (wait == nullptr) return resolver_.On(from, message);
   wait->Answered(from, message.held, now.monotonic_us);
   Pump(*request, now);
-}
-
-// ---- CLUSTER VERIFY
-
-RequestId Node::BeginVerify(bool with_keys, Time now) {
-  const RequestId id{next_verification_++};
-  verifications_.emplace(
-      id, Verifying{.roots = Verification(ring_, options_.verification, now.monotonic_us),
-                    .wants_keys = with_keys});
-  PumpVerifications(now);
-  return id;
-}
-
-void Node::PumpVerifications(Time now) {
-  for (auto& [id, verifying] : verifications_) {
-    verifying.roots.OnTime(now.monotonic_us);
-    if (verifying.roots.IsRoundDue(now.monotonic_us)) AskForRoots(id, verifying.roots, now);
-    if (verifying.WaitsForKeys()) AskForKeys(id, verifying, now);
-  }
-}
-
-void Node::AskForRoots(RequestId id, Verification& verification, Time now) {
-  const int64_t now_us = now.monotonic_us;
-  const auto members = Healthy();
-  verification.BeginRound(members, now_us);
-  for (const NodeId node : members) {
-    if (node == options_.self) {
-      verification.Answered(node, anti_entropy_.Roots(now_us), now_us);
-    } else if (!peers_.Send(node, AskRoots{.id = id})) {
-      verification.Lost(node, now_us);
-    }
-  }
-}
-
-// What is not sent, or answered here at once, leads to the next questions.
-void Node::AskForKeys(RequestId id, Verifying& verifying, Time now) {
-  const int64_t now_us = now.monotonic_us;
-  if (!verifying.keys) {
-    verifying.keys.emplace(ring_, verifying.roots.result().different,
-                           static_cast<uint64_t>(id) * kQuestionsOfOne, options_.differing_keys,
-                           now_us);
-  }
-  DifferingKeys& keys = *verifying.keys;
-  keys.OnTime(now_us);
-  for (auto questions = keys.TakeQuestions(); !questions.empty();
-       questions = keys.TakeQuestions()) {
-    for (const auto& [node, question] : questions) {
-      if (node == options_.self) {
-        std::vector<PartitionReader::NamedDigest> names;
-        keys.Answered(node, DigestsFor(question, names, now), now_us);
-      } else if (!peers_.Send(node, question)) {
-        keys.Lost(node, now_us);
-      }
-    }
-  }
-}
-
-int64_t Node::NextVerification() const {
-  int64_t next_us = INT64_MAX;
-  for (const auto& [id, verifying] : verifications_) {
-    next_us = std::min(next_us, verifying.roots.NextDeadline());
-    if (!verifying.WaitsForKeys()) continue;
-    next_us = std::min(next_us, verifying.keys ? verifying.keys->NextDeadline() : 0);
-  }
-  return next_us;
-}
-
-std::optional<Node::VerifyDone> Node::TakeVerified() {
-  const auto over =
-      std::ranges::find_if(verifications_, [](const auto& each) { return each.second.IsOver(); });
-  if (over == verifications_.end()) return std::nullopt;
-  const Verifying& verifying = over->second;
-  VerifyDone done{.id = over->first, .verified = verifying.roots.result(), .keys = {}};
-  if (verifying.keys) done.keys = verifying.keys->result();
-  verifications_.erase(over);
-  return done;
-}
-
-// `keys` owns the names.
-Digests Node::DigestsFor(const AskDigests& message, std::vector<PartitionReader::NamedDigest>& keys,
-                         Time now) {
-  AntiEntropy::Told told = anti_entropy_.Tell(message, now.monotonic_us);
-  keys = std::move(told.keys);
-  Digests digests{.id = message.id, .refusal = told.refusal, .leaves = std::move(told.leaves)};
-  for (const auto& [database, key, digest] : keys)
-    digests.keys.push_back({{database, key}, digest});
-  return digests;
-}
-
-void Node::On(NodeId from, const AskDigests& message, Time now) {
-  std::vector<PartitionReader::NamedDigest> names;
-  peers_.Send(from, DigestsFor(message, names, now));
-}
-
-void Node::On(NodeId from, const Digests& message, Time now) {
-  const RequestId id{static_cast<uint64_t>(message.id) / kQuestionsOfOne};
-  const auto found = verifications_.find(id);
-  if (found == verifications_.end() || !found->second.keys) return;
-  found->second.keys->Answered(from, message, now.monotonic_us);
-  PumpVerifications(now);
-}
-
-void Node::On(NodeId from, const AskRoots& message, Time now) {
-  peers_.Send(from, RootsReply{.id = message.id, .roots = anti_entropy_.Roots(now.monotonic_us)});
-}
-
-void Node::On(NodeId from, const RootsReply& message, Time now) {
-  const auto found = verifications_.find(message.id);
-  if (found == verifications_.end()) return;
-  found->second.roots.Answered(from, message.roots, now.monotonic_us);
-  PumpVerifications(now);
 }
 
 }  // namespace cartwheel::cluster

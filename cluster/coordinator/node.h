@@ -34,7 +34,6 @@
 #include "cluster/base/time.h"
 #include "cluster/coordinator/copies_wait.h"
 #include "cluster/coordinator/deciders.h"
-#include "cluster/coordinator/differing_keys.h"
 #include "cluster/coordinator/doubt_resolver.h"
 #include "cluster/coordinator/list_quorum.h"
 #include "cluster/coordinator/lone_reads.h"
@@ -42,7 +41,8 @@
 #include "cluster/coordinator/old_hints.h"
 #include "cluster/coordinator/page_catch_up.h"
 #include "cluster/coordinator/read_quorum.h"
-#include "cluster/coordinator/verification.h"
+#include "cluster/coordinator/stream.h"
+#include "cluster/coordinator/verifier.h"
 #include "cluster/coordinator/write_quorum.h"
 #include "cluster/members/copies_known.h"
 #include "cluster/members/gossip.h"
@@ -80,8 +80,7 @@ class Node {
     HandoffCleanup::Options cleanup;
     ActorRetirement::Options retirement;
     AntiEntropy::Options anti_entropy;
-    Verification::Options verification;
-    DifferingKeys::Options differing_keys;
+    Verifier::Options verifier;
     SharedEviction::Options eviction;
     LoneReads::Options lone_reads;
     Deciders::Options deciders;
@@ -104,8 +103,7 @@ class Node {
   struct WriteDone {
     RequestId id{};
     WriteOutcome outcome;
-    Partition partition = 0;
-    const DotList* dots = nullptr;  // that were Written; valid until the next call
+    bool is_everywhere = false;  // all owners are known to have the write
   };
   struct ListDone {
     RequestId id{};
@@ -116,11 +114,7 @@ class Node {
     RequestId id{};
     size_t replicas = 0;
   };
-  struct VerifyDone {
-    RequestId id{};
-    Verified verified;
-    std::optional<DifferingKeys::Result> keys;  // if they were asked for, and some differ
-  };
+  using VerifyDone = Verifier::Done;
   using Event = std::variant<ReadDone, WriteDone, ListDone, WaitDone, VerifyDone>;
 
   // `store` outlives it; self is a member of the ring.
@@ -145,6 +139,10 @@ class Node {
   // one. All nodes that see the same choose the same, so that two clients that want one lock are
   // answered one after the other, whichever nodes they ask.
   NodeId DeciderOf(const KeyRef& ref) const;
+  // Whether the node is a good choice as a coordinator.
+  bool Serves(NodeId node) const {
+    return IsHealthy(node) && peers_.PhaseOf(node) == Peers::Phase::kServes;
+  }
   // Whether all partitions rank their owners alike, so that one node coordinates all of them.
   bool HasOneCoordinator() const;
   bool IsOneCoordinator() const { return OneCoordinator() == options_.self; }
@@ -179,9 +177,7 @@ class Node {
   const DoubtResolver& doubt_resolver() const { return resolver_; }
   SharedEviction& eviction() { return eviction_; }
   const SharedEviction& eviction() const { return eviction_; }
-  // Whether all owners of each partition hold the same; VerifyDone comes within a minute.
-  // `with_keys`: which ones differ, too, which may take longer.
-  RequestId BeginVerify(bool with_keys, Time now);
+  Verifier& verifier() { return verifier_; }
 
   // --- What a client wants of a key
 
@@ -200,6 +196,10 @@ class Node {
   struct Busy {};
   std::expected<RequestId, std::variant<WriteOutcome, Busy>> BeginWrite(
       const KeyRef& ref, const Levels& levels, Time now, bool deletes = false, Term term = kNoTerm);
+  // Whether all owners are well, so that a write would go by the stream (stream.h).
+  bool Streams(Partition partition, const Levels& levels) const {
+    return in_cluster_ && stream_.GoalOf(partition, levels, kNoTerm).has_value();
+  }
   struct Block {
     uint64_t id = 0;  // the copies of writes with the same id, unless it is 0, travel as a whole
     bool writes_several = false;
@@ -265,7 +265,7 @@ class Node {
   size_t RebuildingPartitions() const;
   // How many copies there are, and whether clients can be served with those levels.
   CopiesCount CountCopies(const Levels& levels) const;
-  size_t requests_under_way() const { return by_id_.size(); }
+  size_t requests_under_way() const { return by_id_.size() + stream_.size(); }
 
  private:
   struct Request {
@@ -321,12 +321,9 @@ class Node {
   Candidates CandidatesForWrite(Partition partition, const Levels& levels, bool deletes) const;
   Candidates CandidatesForRead(Partition partition) const;
   bool IsHealthy(NodeId node) const { return node == options_.self || peers_.IsHealthy(node); }
-  // Whether the node can coordinate, and whether it is a good choice.
+  // Whether the node can coordinate.
   bool TakesCommands(NodeId node) const {
     return IsHealthy(node) && peers_.PhaseOf(node) != Peers::Phase::kStops;
-  }
-  bool Serves(NodeId node) const {
-    return IsHealthy(node) && peers_.PhaseOf(node) == Peers::Phase::kServes;
   }
   // Returns the first owner of all partitions that can coordinate them all, or kNoNode.
   NodeId OneCoordinator() const;
@@ -350,31 +347,16 @@ class Node {
   void KnowsMore(NodeId node);
   void Owe(NodeId owner, const Request& request, Time now);
 
-  Request& Add(std::unique_ptr<Request> request, const KeyRef& ref, Partition partition, Time now);
+  Request& Add(std::unique_ptr<Request> request, const KeyRef& ref, Partition partition, Time now) {
+    return Add(RequestId{next_id_++}, std::move(request), ref, partition, now.monotonic_us);
+  }
+  Request& Add(RequestId id, std::unique_ptr<Request> request, const KeyRef& ref,
+               Partition partition, int64_t began_us);
   Request* Find(RequestId id);
   // Of an answer; nullptr: to an attempt that is over.
   Request* FindByWire(RequestId id);
   RequestId FailedRead(const KeyRef& ref, const Levels& levels, Time now);
   void SeeOwnWrites(const KeyRef& ref, Partition partition, Context& seen);
-  struct Verifying {
-    Verification roots;
-    bool wants_keys = false;
-    std::optional<DifferingKeys> keys{};
-
-    bool WaitsForKeys() const {
-      return wants_keys && roots.IsOver() && !roots.result().different.empty();
-    }
-    bool IsOver() const {
-      return roots.IsOver() && (!WaitsForKeys() || (keys.has_value() && keys->IsOver()));
-    }
-  };
-  void PumpVerifications(Time now);
-  void AskForRoots(RequestId id, Verification& verification, Time now);
-  void AskForKeys(RequestId id, Verifying& verifying, Time now);
-  Digests DigestsFor(const AskDigests& message, std::vector<PartitionReader::NamedDigest>& keys,
-                     Time now);
-  int64_t NextVerification() const;
-  std::optional<VerifyDone> TakeVerified();
   void Pump(Request& request, Time now);
   void PumpRead(Request& request, ReadQuorum& quorum, Time now);
   void PumpWrite(Request& request, WriteQuorum& quorum, Time now);
@@ -400,7 +382,12 @@ class Node {
   Replicate HeadOf(const Request& request, const WriteQuorum::Send& send) const;
   void SendGroups();
   void Park(NodeId from, std::string frame, Time now);
-  void NoteDoubt(Request& request, const Effect& effect, Block block);
+  void NoteDoubt(RequestId id, const KeyRef& ref, Partition partition, Term term,
+                 const Effect& effect, Block block);
+  void SendStreamed(Stream::Write& write, Time now);
+  void StoredStreamed(Stream::Write& write, NodeId node, Time now);
+  Request& TakeFromStream(Stream::Write& write);
+  void TakeAllFromStream();
   void DropRefusedDoubts(Time now);
   Refusal WhyNotBlock(std::span<const Message> messages);
   bool LacksEarlier(const Replicate& message, Partition partition);
@@ -434,13 +421,14 @@ class Node {
   void On(NodeId from, const KeysReply& message, Time now) { Compare(from, message, now); }
   void On(NodeId from, const Swap& message, Time now) { Compare(from, message, now); }
   void On(NodeId from, const Swapped& message, Time now) { Compare(from, message, now); }
-  void On(NodeId from, const AskRoots& message, Time now);
-  void On(NodeId from, const RootsReply& message, Time now);
+  template <typename M>
+    requires kIsAmong<M, AskRoots, RootsReply, AskDigests, Digests>
+  void On(NodeId from, const M& message, Time now) {
+    verifier_.On(from, message, now);
+  }
   void On(NodeId from, const EvictRequest& message, Time now);
   void On(NodeId from, const Evict& message, Time now);
   void On(NodeId from, const Used& message, Time now);
-  void On(NodeId from, const AskDigests& message, Time now);
-  void On(NodeId from, const Digests& message, Time now);
   void On(NodeId from, const AskFormer& message, Time) {
     if (retirement_.On(from, message)) staged_ = true;
   }
@@ -485,13 +473,13 @@ class Node {
   LoneReads lone_reads_{store_, ring_, peers_, options_.self, options_.lone_reads};
   Deciders deciders_{store_, ring_, collector_, peers_, options_.self, options_.deciders};
   DoubtResolver resolver_;
+  Stream stream_{ring_, peers_, lone_reads_, options_.self, options_.write};
   bool keeps_doubts_ = true;
   int64_t lone_writes_until_us_ = 0;  // a write with W=1 may be on its way to the other owners
   // Copies of the turn that have to travel with the doubts of their group.
   std::map<NodeId, std::vector<RequestId>> with_group_;
   PageCatchUp catch_up_{store_};
-  std::map<RequestId, Verifying> verifications_;
-  uint64_t next_verification_ = 1;
+  Verifier verifier_{ring_, peers_, anti_entropy_, options_.self, options_.verifier};
   // Messages under an epoch that this node does not know yet.
   struct Parked {
     NodeId from;

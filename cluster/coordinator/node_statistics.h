@@ -8,9 +8,10 @@ namespace cartwheel::cluster {
 struct NodeStatistics {
   uint64_t reads = 0;
   uint64_t writes = 0;
-  uint64_t sloppy_writes = 0;   // acknowledged with a stand-in's copy, or hinted in the end
-  uint64_t degraded_reads = 0;  // replicas that rebuild had to be counted
-  uint64_t ryw_misses = 0;      // nobody knew what the session had seen
+  uint64_t writes_beside_stream = 0;  // they have needed a WriteQuorum
+  uint64_t sloppy_writes = 0;         // acknowledged with a stand-in's copy, or hinted in the end
+  uint64_t degraded_reads = 0;        // replicas that rebuild had to be counted
+  uint64_t ryw_misses = 0;            // nobody knew what the session had seen
   uint64_t failed_reads = 0;
   uint64_t reads_without_owner = 0;  // answered by nodes that stand in, and no others
   uint64_t uncertain_writes = 0;

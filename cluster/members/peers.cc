@@ -28,6 +28,12 @@ void Peers::SetMembers(std::span<const Member> members) {
     if (gone) std::erase(touched_, peer.first);
     return gone;
   });
+  NoteCapabilities();
+}
+
+void Peers::NoteCapabilities() {
+  lacked_ = 0;
+  for (const auto& [node, peer] : peers_) lacked_ |= ~peer.capabilities.value_or(UINT64_MAX);
 }
 
 Peers::Peer* Peers::Find(NodeId node) {
@@ -54,6 +60,8 @@ bool Peers::LinkUp(NodeId node, int64_t now_us, uint64_t capabilities) {
   peer->full = false;
   peer->phase = Phase::kServes;
   peer->capabilities = capabilities;
+  peer->questions = peer->open_questions = 0;
+  NoteCapabilities();
   WaitForAgain(node);
   return true;
 }
@@ -75,15 +83,24 @@ bool Peers::IsLinked(NodeId node) const {
   return peer != nullptr && peer->linked;
 }
 
+bool Peers::HasRoom(const Peer& peer) const {
+  return peer.linked &&
+         peer.backlog + peer.output.size() <= options_.max_backlog_bytes + peer.large_backlog;
+}
+
 bool Peers::HasRoom(NodeId node) const {
   const Peer* const peer = Find(node);
-  return peer != nullptr && peer->linked &&
-         peer->backlog + peer->output.size() <= options_.max_backlog_bytes + peer->large_backlog;
+  return peer != nullptr && HasRoom(*peer);
 }
 
 bool Peers::IsHealthy(NodeId node) const {
   const Peer* const peer = Find(node);
-  return peer != nullptr && !peer->silent && HasRoom(node);
+  return peer != nullptr && !peer->silent && HasRoom(*peer);
+}
+
+bool Peers::IsWell(NodeId node) const {
+  const Peer* const peer = Find(node);
+  return peer != nullptr && !peer->silent && !peer->full && HasRoom(*peer);
 }
 
 std::vector<NodeId> Peers::Linked() const {
@@ -124,11 +141,6 @@ bool Peers::Takes(NodeId node, uint64_t capability) const {
 bool Peers::Lacks(NodeId node, uint64_t capability) const {
   const Peer* const peer = Find(node);
   return peer != nullptr && (peer->capabilities.value_or(capability) & capability) == 0;
-}
-
-bool Peers::AnyLacks(uint64_t capability) const {
-  return std::ranges::any_of(peers_,
-                             [&](const auto& each) { return Lacks(each.first, capability); });
 }
 
 bool Peers::AllTakeElements() const {
@@ -188,6 +200,7 @@ void Peers::Heard(NodeId node, int64_t now_us) {
   Peer* const peer = Find(node);
   if (peer == nullptr) return;
   peer->heard_us = now_us;
+  peer->open_questions = 0;
   peer->unheard_us = 0;
   peer->silent = false;
   peer->accused_us = 0;
@@ -314,7 +327,28 @@ std::string Peers::TakeOutput(NodeId node) {
   peer->standing.clear();
   constexpr size_t kMostReserved = 64UL << 10;
   peer->last_output = std::min(peer->output.size(), kMostReserved);
+  peer->open_questions += std::exchange(peer->questions, 0);
   return std::exchange(peer->output, {});
+}
+
+void Peers::NoteQuestion(NodeId node) {
+  if (Peer* const peer = Find(node)) ++peer->questions;
+}
+
+void Peers::HoldOutput(NodeId node) {
+  Peer* const peer = Find(node);
+  if (peer == nullptr) return;
+  peer->mark = peer->output.size();
+  peer->standing.clear();
+}
+
+// A few clients never wait for each other, and a large write gains nothing by growing.
+bool Peers::MayHoldOutput(NodeId node) const {
+  constexpr size_t kFewQuestions = 3;
+  constexpr size_t kLargeBytes = 32UL << 10;
+  const Peer* const peer = Find(node);
+  return peer != nullptr && peer->open_questions > kFewQuestions &&
+         peer->output.size() < kLargeBytes;
 }
 
 void Peers::SetBacklog(NodeId node, size_t bytes) {

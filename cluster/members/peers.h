@@ -52,6 +52,8 @@ class Peers {
   bool LinkDown(NodeId node);
   bool IsLinked(NodeId node) const;
   bool IsHealthy(NodeId node) const;
+  // Healthy, and its disk is not full.
+  bool IsWell(NodeId node) const;
   std::vector<NodeId> Linked() const;
   std::vector<NodeId> Healthy() const;
   // What the peer is as a coordinator; it is a replica in each phase. kServes after LinkUp, and of
@@ -72,7 +74,7 @@ class Peers {
   // Whether its version has a capability (hello.h), and whether it is known not to have it.
   bool Takes(NodeId node, uint64_t capability) const;
   bool Lacks(NodeId node, uint64_t capability) const;
-  bool AnyLacks(uint64_t capability) const;
+  bool AnyLacks(uint64_t capability) const { return (lacked_ & capability) != 0; }
   // Whether no linked node lacks kTakesPages.
   bool AllTakeElements() const;
 
@@ -166,6 +168,13 @@ class Peers {
   // Those with output, each once.
   std::span<const NodeId> touched() const { return touched_; }
   std::string TakeOutput(NodeId node);
+  // The last message to the peer is one that it answers at once, such as a copy.
+  void NoteQuestion(NodeId node);
+  // Whether the output should wait for the peer's next message. That is so while the peer has
+  // several questions to answer: more gather meanwhile, and both nodes save system calls.
+  bool MayHoldOutput(NodeId node) const;
+  // The output stays for a later turn, whose commit does not bear on it.
+  void HoldOutput(NodeId node);
   void SetBacklog(NodeId node, size_t bytes);
   size_t Backlog(NodeId node) const;
   // The bytes of large frames that wait for the peer. Limits on its backlog leave them out, since
@@ -196,15 +205,19 @@ class Peers {
     size_t last_output = 0;                           // its bytes
     std::vector<std::pair<size_t, size_t>> standing;  // since the mark: from and to in `output`
     std::string output;
+    size_t questions = 0;       // in `output`
+    size_t open_questions = 0;  // that have left since the peer was last heard
     std::array<ActorId, kPartitions> actors{};
   };
 
   Peer* Find(NodeId node);
   const Peer* Find(NodeId node) const;
+  bool HasRoom(const Peer& peer) const;
   static bool AdmitLarge(Peer& peer, size_t begin);
   static size_t MostFrameBytes(const Peer& peer);
   void Touch(NodeId node, Peer& peer);
   void Silence(NodeId node, Peer& peer);
+  void NoteCapabilities();
   void JudgeAccused(int64_t now_us);
   bool BeginWhole();
   void EndWhole();
@@ -213,6 +226,7 @@ class Peers {
   NodeId self_;
   Options options_;
   bool in_whole_ = false;
+  uint64_t lacked_ = 0;  // the capabilities that some peer is known not to have
   std::map<NodeId, Peer> peers_;
   std::vector<NodeId> touched_;
   std::vector<NodeId> silenced_;

@@ -70,4 +70,17 @@ bool ReplacesAll(const Container& copy, const Container& local, const ReceivedDo
   return !local.context.Covers(dot) && copy.context.Includes(local.context) && !received.Has(dot);
 }
 
+bool OnlyCountsOn(const Container& copy, const Container& local) {
+  const auto is_a_string = [](const Container& each) {
+    return each.elements.empty() && each.element_counters.empty() && !each.paging;
+  };
+  const auto goes_on = [](const Counter::Entry& theirs, const Counter::Entry& ours) {
+    return theirs.first == ours.first && theirs.reset == ours.reset && theirs.total >= ours.total;
+  };
+  return local.counter.IsLive() && is_a_string(copy) && is_a_string(local) &&
+         copy.decision == local.decision && copy.versions == local.versions &&
+         std::ranges::equal(copy.counter.entries(), local.counter.entries(), goes_on) &&
+         copy.counter != local.counter && copy.context.Includes(local.context);
+}
+
 }  // namespace cartwheel::cluster

@@ -41,4 +41,8 @@ bool MayForget(const Container& container, const Floor& floor);
 // whose writer has seen all that is here.
 bool ReplacesAll(const Container& copy, const Container& local, const ReceivedDots& received);
 
+// Whether the copy differs from `local` only in that its counts have gone on, as after nearly every
+// INCR. The result of ApplyCopy is then `local` with the copy's context and its counter joined.
+bool OnlyCountsOn(const Container& copy, const Container& local);
+
 }  // namespace cartwheel::cluster

@@ -153,6 +153,8 @@ struct Seen {
   // Has no effect. Nodes without deciders take the number for a part of the context, and send it.
   DecisionNumber decision = 0;
 
+  // Counts and their sums come with dots in the context.
+  bool empty() const { return context.empty() && !in_pages && decision == 0; }
   void Join(const Seen& other);
   bool operator==(const Seen&) const = default;
 };

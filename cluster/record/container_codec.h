@@ -83,6 +83,10 @@ inline bool PeekIsRoot(std::string_view record) {
   return !record.empty() && static_cast<uint8_t>(record[0]) >> 4 == kRootFormat;
 }
 
+// An empty container in a message: its format, no actors, no versions.
+inline constexpr std::string_view kEmptyContainer{"\x20\0\0", 3};
+static_assert(kEmptyContainer[0] == kContainerFormat << 4);
+
 // Appends to `out`.
 void EncodeToMessage(const Container& container, std::string& out);
 // Never trusts the bytes, and takes what it reads off `in`, or nothing when there is a fault.

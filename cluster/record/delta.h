@@ -3,9 +3,9 @@
 // The receiver makes the whole copy from the delta and its own record, and compares a digest. So a
 // delta gives exactly the whole copy, or is refused (P33).
 //
-// A delta that is made *in place* is for a change of a few items in one packed record or page. Its
-// digest is that of the items before the change (DigestOfLive). A receiver with the same items
-// changes its stored bytes as the coordinator did, and neither of them builds the whole copy.
+// A delta that is made *in place* is for a change of a few items in one record or page. Its
+// digest is that of the items before the change (DigestOfItems). A receiver with the same items
+// changes them as the coordinator did, and neither of them builds the whole copy.
 #pragma once
 
 #include <cstdint>

@@ -83,6 +83,21 @@ uint64_t DigestOfLive(const Container& container) {
   return live;
 }
 
+uint64_t DigestOfItems(const Container& container) {
+  constexpr uint64_t kOfReset = 3;
+  uint64_t digest = DigestOfLive(container);
+  for (const ElementCounter& each : container.element_counters) {
+    for (const Counter::Entry& entry : each.counter.entries()) {
+      if (entry.reset.number == 0) continue;
+      digest ^=
+          HashOfFields(kOfReset, {static_cast<uint64_t>(entry.first.actor), entry.first.number,
+                                  entry.reset.number, static_cast<uint64_t>(entry.reset_by.actor),
+                                  entry.reset_by.number});
+    }
+  }
+  return digest;
+}
+
 RecordDigest DigestOfRecord(std::string_view store_key, const Container& container) {
   if (container.IsDeleted() && !HasDrafts(container)) return 0;
   uint64_t live = DigestOfLive(container);

@@ -35,7 +35,11 @@ using RecordDigest = uint64_t;
 RecordDigest DigestOfRecord(std::string_view store_key, const Container& container);
 // Of what is live alone. That of a page is the XOR of those of its parts.
 uint64_t DigestOfLive(const Container& container);
-// The same for packed items, and for one element. The former is nullopt if the bytes are damaged.
+// The same with the counts that are reset, which DigestOfLive leaves out. Two containers with the
+// same digest have the same items and counters.
+uint64_t DigestOfItems(const Container& container);
+// DigestOfLive for packed items, and for one element. The former is nullopt if the bytes are
+// damaged.
 std::optional<uint64_t> DigestOfLive(const PackedElements& packed);
 uint64_t DigestOfLive(Dot element);
 // DigestOfRecord of a record that is no root, and whose items have the digest `live`.

@@ -12,8 +12,8 @@ TombstoneCollector::Step TombstoneCollector::OnTime(int64_t now_us) {
     TellNext();
   }
   if (now_us >= next_walk_us_) {
-    step.forgotten = WalkNext();
-    next_walk_us_ = now_us + (step.forgotten > 0 ? options_.walk_again_us : options_.step_every_us);
+    const bool has_more = WalkNext(step);
+    next_walk_us_ = now_us + (has_more ? options_.walk_again_us : options_.step_every_us);
   }
   return step;
 }
@@ -127,22 +127,32 @@ Floor TombstoneCollector::FloorOf(Partition partition) {
   return heard->second.FloorOf(OtherOwnersOf(partition), store_.VnodeOf(partition));
 }
 
-size_t TombstoneCollector::WalkNext() {
-  size_t forgotten = 0;
-  size_t left = options_.walks_records;
-  for (Partition i = 0; i < options_.walks_partitions && left > 0; ++i) {
+// Returns whether it is worth going on soon.
+bool TombstoneCollector::WalkNext(Step& step) {
+  Tombstones& tombstones = store_.tombstones();
+  Replica::Walked noted;
+  Replica::Walked walked;
+  for (Partition i = 0; i < options_.walks_partitions; ++i) {
+    const size_t looked_at = noted.looked_at + walked.looked_at;
+    if (looked_at >= options_.walks_records) break;
     const Partition partition = next_walked_;
-    const auto heard = bases_.find(partition);
-    if (heard != bases_.end() && store_.IsComplete(partition)) {
-      const auto walked = store_.Forget(partition, FloorOf(partition), left, walked_after_);
-      forgotten += walked.forgotten;
-      left -= walked.looked_at;
+    const bool is_walking = !walked_after_.empty();
+    if (!bases_.contains(partition) || !store_.IsComplete(partition)) {
+      if (is_walking) tombstones.Distrust(partition);
+    } else if (is_walking || tombstones.NeedsWalk(partition)) {
+      if (!is_walking) tombstones.Take(partition);
+      walked += store_.Forget(partition, FloorOf(partition), options_.walks_records - looked_at,
+                              walked_after_);
       if (!walked_after_.empty()) break;
+    } else if (tombstones.HasNoted(partition)) {
+      noted += store_.ForgetNoted(partition, FloorOf(partition));
     }
     walked_after_.clear();
     next_walked_ = static_cast<Partition>((next_walked_ + 1) % kPartitions);
   }
-  return forgotten;
+  step.forgotten = noted.forgotten + walked.forgotten;
+  const bool is_behind = noted.looked_at >= options_.walks_records && noted.forgotten > 0;
+  return walked.forgotten > 0 || is_behind;
 }
 
 size_t TombstoneCollector::CompleteNext() {

@@ -1,10 +1,8 @@
 // Owners tell each other what they have received, a few partitions at a time and only where it has
 // changed since they last told; all of it when a link comes up, and sooner of partitions where
 // somebody waits for it. From that (bases.h) follow
-//   which deletions can be forgotten: those that every owner has seen (docs/versions.md calls it
-//   R3).
-//     The walk over the records is slow as long as it finds none, as one that is forgotten late
-//     costs some bytes;
+//   which deletions can be forgotten: those that every owner has seen (docs/versions.md: R3).
+//     Tombstones says where they are. A walk over all records is slow as long as it finds none;
 //   whether this node's data went back in time unnoticed: when others have more of it than it made;
 //   whether a replica that rebuilds is complete: when no other owner has what is not here. So the
 //     members of a new cluster, and whoever lost no more than it has been handed since.
@@ -80,7 +78,7 @@ class TombstoneCollector {
   void Tell(Partition partition, NodeId node, Messages& messages);
   void ForgetAhead(Partition partition, NodeId node);
   void TakeAhead(Partition partition);
-  size_t WalkNext();
+  bool WalkNext(Step& step);
   size_t CompleteNext();
   std::vector<NodeId> OtherOwnersOf(Partition partition) const;
 

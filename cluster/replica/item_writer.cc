@@ -34,6 +34,23 @@ std::optional<ItemPlace> OnlyPlaceOf(const ElementsChange& change) {
   return is_one ? only : std::nullopt;
 }
 
+constexpr size_t kFewChanges = 8;
+
+// Whether the container has items and nothing else, so that their digest says all about it.
+bool HasOnlyItems(const Container& container) {
+  return container.HoldsCollection() && !container.paging && !container.has_siblings &&
+         container.versions.empty() && container.counter.empty();
+}
+
+bool CountsOneItem(const ElementsChange& change) {
+  return change.added.size() == 1 && change.puts.empty() && change.dropped.empty() &&
+         change.reset.empty();
+}
+
+void NoteResetsKnownTo(Dot write, Container& container) {
+  for (ElementCounter& each : container.element_counters) each.counter.NoteResetsKnownTo(write);
+}
+
 std::map<PageRange, ElementsChange> ByPage(const ElementsChange& change,
                                            const PageDirectory& directory) {
   std::map<PageRange, ElementsChange> parts;
@@ -59,9 +76,13 @@ std::map<PageRange, ElementsChange> ByPage(const ElementsChange& change,
 // ---- one record
 
 bool ItemWriter::IsOfFew(const ElementsChange& change) {
-  constexpr size_t kFew = 8;
-  return !change.replaces && change.dropped.size() <= kFew && change.puts.size() <= kFew &&
-         change.added.empty() && change.reset.empty() && change.expire_at == kNoExpiry;
+  return IsShort(change) && change.added.empty() && change.reset.empty();
+}
+
+bool ItemWriter::IsShort(const ElementsChange& change) {
+  return !change.replaces && change.expire_at == kNoExpiry &&
+         std::max({change.dropped.size(), change.puts.size(), change.added.size(),
+                   change.reset.size()}) <= kFewChanges;
 }
 
 // Each element that comes has a dot of its own. Those that go share another one, unless they are
@@ -77,6 +98,7 @@ void ItemWriter::Change(StoredRecord& record, const ElementsChange& change, Hlc 
                               !OnlyPlaceOf(change) && !IsPlanted(Mutation::kSharesRemovalDots);
   if (minted_.size() == minted_before || removes_others)
     NoteDeletion(record.container, Mint(record.partition()));
+  NoteResetsKnownTo(minted_.back(), record.container);
 }
 
 void ItemWriter::MakeElements(Partition partition, const ElementsChange& change, Hlc now) {
@@ -123,10 +145,11 @@ bool ItemWriter::EncodeInPlace(const StoredRecord& record, const ElementsChange&
                                std::string& out) {
   const bool is_paged = static_cast<bool>(record.container.paging);
   const StoredRecord& changed = is_paged ? page_ : record;
-  if (!in_place_ || changed.packed.empty() || touched_.size() != (is_paged ? 1 : 0)) return false;
+  if (!in_place_ || touched_.size() != (is_paged ? 1 : 0)) return false;
   if (is_paged && !sent_.paging) sent_.paging.emplace().pages.emplace_back();
   if (!is_paged) sent_.paging.reset();
   sent_.elements.clear();
+  sent_.element_counters.clear();
   sent_.context.clear();
   sent_.decision = 0;
   if (is_paged) sent_.paging->pages[0].range = touched_[0];
@@ -135,6 +158,13 @@ bool ItemWriter::EncodeInPlace(const StoredRecord& record, const ElementsChange&
   items.decision = changed.container.decision;
   items.elements.assign(new_elements_.begin(), new_elements_.end());
   PutInOrder(items.elements);
+  items.element_counters.clear();
+  const auto send_counter = [&](std::string_view name) {
+    if (const auto* const own = FindCounter(changed.container.element_counters, change.type, name))
+      MakeCounter(items.element_counters, change.type, name).counter = own->counter;
+  };
+  for (const std::string_view name : change.reset) send_counter(name);
+  for (const ElementsChange::Added& added : change.added) send_counter(added.name);
   AppendDelta(
       sent_,
       {.digest = *in_place_, .dropped = DotList(change.dropped.begin(), change.dropped.end())},
@@ -143,25 +173,49 @@ bool ItemWriter::EncodeInPlace(const StoredRecord& record, const ElementsChange&
 }
 
 // With the same items on both sides, a merge with the whole copy would only drop and add these.
-bool ItemWriter::MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta) {
+bool ItemWriter::MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta,
+                             Dot last) {
   const auto is_new_item = [&](const Element& each) {
-    return each.type == record.packed.type() && !record.container.context.Covers(each.dot) &&
+    return each.type != Type::kExpiry && !record.container.context.Covers(each.dot) &&
            !records_->vnodes().Of(record.partition()).received.Has(each.dot);
   };
-  if (record.packed.empty() || !std::ranges::all_of(changed.elements, is_new_item)) return false;
-  if (record.live != delta.digest && !IsPlanted(Mutation::kAppliesAnyEffect)) return false;
-  new_elements_.assign(changed.elements.begin(), changed.elements.end());
-  if (!EditPacked(record, {delta.dropped.data(), delta.dropped.size()}, std::nullopt,
-                  new_elements_))
-    return false;
+  if (!std::ranges::all_of(changed.elements, is_new_item)) return false;
+  if (!changed.element_counters.empty()) records_->Unpack(record);
+  const bool is_made = record.packed.empty() ? MakeUnpacked(record.container, changed, delta, last)
+                                             : MakePacked(record, changed, delta);
+  if (!is_made) return false;
   record.container.context.Join(changed.context);
   NoteDecision(record.container, changed.decision);
+  return true;
+}
+
+bool ItemWriter::MakePacked(StoredRecord& record, const Container& changed, const Delta& delta) {
+  const auto is_of_type = [&](const Element& each) { return each.type == record.packed.type(); };
+  if (!std::ranges::all_of(changed.elements, is_of_type)) return false;
+  if (record.live != delta.digest && !IsPlanted(Mutation::kAppliesAnyEffect)) return false;
+  new_elements_.assign(changed.elements.begin(), changed.elements.end());
+  return EditPacked(record, {delta.dropped.data(), delta.dropped.size()}, std::nullopt,
+                    new_elements_);
+}
+
+bool ItemWriter::MakeUnpacked(Container& own, const Container& changed, const Delta& delta,
+                              Dot last) {
+  if (!HasOnlyItems(own)) return false;
+  if (DigestOfItems(own) != delta.digest && !IsPlanted(Mutation::kAppliesAnyEffect)) return false;
+  Drop(own, {delta.dropped.data(), delta.dropped.size()});
+  for (const Element& element : changed.elements) own.elements.push_back(element);
+  if (!changed.elements.empty()) PutInOrder(own.elements);
+  for (const ElementCounter& each : changed.element_counters)
+    MakeCounter(own.element_counters, each.type, each.name).counter.Join(each.counter);
+  NoteResetsKnownTo(last, own);
   return true;
 }
 
 void ItemWriter::ChangeUnpacked(StoredRecord& record, const ElementsChange& change) {
   records_->Unpack(record);
   Container& container = record.container;
+  const bool counts = !change.added.empty() || !container.element_counters.empty();
+  if (counts && IsShort(change) && HasOnlyItems(container)) in_place_ = DigestOfItems(container);
   Drop(container, change.dropped);
   for (const std::string_view name : change.reset) ResetCount(container, change.type, name);
   PutAll(container, new_elements_);
@@ -176,6 +230,7 @@ void ItemWriter::ChangeUnpacked(StoredRecord& record, const ElementsChange& chan
                                : IncrementScore(container, added.name, dot, added.score);
   }
   if (container.has_siblings) NoteSiblings(container);
+  if (!container.HoldsCollection()) in_place_.reset();
 }
 
 void ItemWriter::Split(StoredRecord& record) {
@@ -212,21 +267,27 @@ void ItemWriter::AddToDraft(LargeCollection& large, const ElementsChange& change
 void ItemWriter::ChangePage(LargeCollection& large, PageRange range, const ElementsChange& change,
                             const Terms& terms) {
   pages_->LoadToChange(large, range, page_, /*leaves_packed=*/IsOfFew(change) && !terms.is_late);
+  const auto counted = CountsOneItem(change)
+                           ? pages_->BeforeCounting(large, page_, change.type, change.added[0].name)
+                           : std::nullopt;
   Change(page_, change, terms.now, terms.is_read);
   if (terms.is_late) NoteSiblings(page_.container);
+  if (terms.is_late || !large.drafts.empty() || pages_->IsSwept(large.store_key)) in_place_.reset();
   if (page_.packed.bytes.size() > pages_->page_bytes()) records_->Unpack(page_);
-  SavePage(large, range);
+  SavePage(large, range, counted);
 }
 
-void ItemWriter::SavePage(LargeCollection& large, PageRange range) {
-  for (ElementCounter& each : page_.container.element_counters)
-    each.counter.NoteResetsKnownTo(minted_.back());
+void ItemWriter::SavePage(LargeCollection& large, PageRange range,
+                          const std::optional<PageStore::Counted>& counted) {
+  NoteResetsKnownTo(minted_.back(), page_.container);
   // A page is cut by an estimate of its bytes, which must not leave one whole that is known to be
   // full.
   const bool is_full = page_.bytes > page_.store_key.size() + pages_->page_bytes();
-  pages_->Save(
-      large, range, page_,
-      CutsOf(page_.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0)));
+  const std::vector<ItemPlace> cuts =
+      CutsOf(page_.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0));
+  if (!cuts.empty()) in_place_.reset();
+  counted&& cuts.empty() ? pages_->SaveCounted(large, range, page_, *counted)
+                         : pages_->Save(large, range, page_, cuts);
   touched_.push_back(range);
 }
 

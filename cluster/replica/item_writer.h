@@ -32,12 +32,13 @@ class ItemWriter {
   static bool IsOfFew(const ElementsChange& change);
   // Changes a record, which the caller saves. `is_read`: it is as the command saw it.
   void Change(StoredRecord& record, const ElementsChange& change, Hlc now, bool is_read);
-  // Appends the delta of the write and returns true, if all that it did was one change of packed
+  // Appends the delta of the write and returns true, if all that it did was one change of a few
   // items: in `record`, or in one of its pages.
   bool EncodeInPlace(const StoredRecord& record, const ElementsChange& change, std::string& out);
   // Makes that delta, from another node, in a record or a page. Returns false, and has changed
-  // nothing, if the items here are others than the coordinator's were.
-  bool MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta);
+  // nothing, if the items here are others than the coordinator's were. `last` is the write's last
+  // dot.
+  bool MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta, Dot last);
   // Makes a root and pages of a record, and saves them.
   void Split(StoredRecord& record);
 
@@ -62,6 +63,9 @@ class ItemWriter {
   void OnCommit();
 
  private:
+  static bool IsShort(const ElementsChange& change);
+  bool MakePacked(StoredRecord& record, const Container& changed, const Delta& delta);
+  static bool MakeUnpacked(Container& own, const Container& changed, const Delta& delta, Dot last);
   void MakeElements(Partition partition, const ElementsChange& change, Hlc now);
   bool ChangePacked(StoredRecord& record, const ElementsChange& change, bool is_read);
   bool EditPacked(StoredRecord& record, std::span<const Dot> dropped, std::optional<size_t> near,
@@ -70,12 +74,13 @@ class ItemWriter {
   void ChangePage(LargeCollection& large, PageRange range, const ElementsChange& change,
                   const Terms& terms);
 
-  void SavePage(LargeCollection& large, PageRange range);
+  void SavePage(LargeCollection& large, PageRange range,
+                const std::optional<PageStore::Counted>& counted = std::nullopt);
 
   PageStore* pages_;
   RecordStore* records_;
   DotList minted_;
-  // DigestOfLive of the items before the last change, if that was made in their bytes.
+  // DigestOfItems before the last change, if other nodes can make that change in place.
   std::optional<uint64_t> in_place_;
   std::vector<PageRange> touched_;
   StoredRecord page_;  // scratch, reused, as the next three

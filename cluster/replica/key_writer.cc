@@ -296,8 +296,8 @@ void KeyWriter::WritePaged(const Change& change, std::optional<Type> shown) {
 
 // Makes the delta of a change that other nodes can make in place. Returns false if they cannot.
 bool KeyWriter::SendsInPlace(const ElementsChange& change) {
-  effect_.is_in_place =
-      options_.may_be_in_place && items_.EncodeInPlace(record_, change, effect_.delta);
+  effect_.is_in_place = options_.may_be_in_place && options_.seen == nullptr &&
+                        items_.EncodeInPlace(record_, change, effect_.delta);
   return effect_.is_in_place;
 }
 

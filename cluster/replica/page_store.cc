@@ -25,6 +25,18 @@ std::string BehindPrefix(std::string prefix) {
   return prefix;
 }
 
+// Returns the order in which an item is shown with its counts, or nullopt if it is not shown. The
+// page has no siblings.
+std::optional<ItemOrder> ShownOrderOf(const Container& page, Type type, std::string_view name) {
+  const auto is_it = [&](const Element& each) { return each.name == name && each.type == type; };
+  const auto found = std::ranges::find_if(page.elements, is_it);
+  const auto order = found == page.elements.end() ? std::nullopt : std::optional(found->order);
+  const ElementCounter* const counted = FindCounter(page.element_counters, type, name);
+  if (counted == nullptr || !counted->counter.IsLive()) return order;
+  if (type != Type::kSortedSet) return order.value_or(0);
+  return OrderOf(counted->counter.SumOfScores(order ? ScoreOf(*order) : 0));
+}
+
 }  // namespace
 
 // The mark stays when the directories go, so that the next start knows that there may be pages.
@@ -211,7 +223,7 @@ void PageStore::Save(LargeCollection& large, PageRange range, StoredRecord& page
   const bool is_empty = page.packed.empty() && page.container.IsDeleted();
   if (is_empty && records_.ownership().alone) return Erase(large, range, page);
   Follow(large, range, page);
-  if (cuts.empty()) return Store(large, range, page);
+  if (cuts.empty()) return Store(large, range, page, CountShown(large, range, page));
   const OwnedContainer whole(std::move(page.container));
   records_.Erase(page);
   large.directory.Remove(range);
@@ -219,13 +231,34 @@ void PageStore::Save(LargeCollection& large, PageRange range, StoredRecord& page
     other_ = {};
     EncodePageKey(large.store_key, part.range, other_.store_key);
     other_.container = std::move(part.container);
-    Store(large, part.range, other_);
+    Store(large, part.range, other_, CountShown(large, part.range, other_));
     hints_.PassOn(page.store_key, other_.store_key);
   }
 }
 
-void PageStore::Store(LargeCollection& large, PageRange range, StoredRecord& page) {
-  const uint32_t items = CountShown(large, range, page);
+std::optional<PageStore::Counted> PageStore::BeforeCounting(const LargeCollection& large,
+                                                            StoredRecord& page, Type type,
+                                                            std::string_view name) {
+  records_.Unpack(page);
+  if (page.state != StoredRecord::State::kSound || page.container.has_siblings ||
+      !large.drafts.empty() || IsSwept(large.store_key) ||
+      large.digest_survey.state != Survey::State::kUnwanted)
+    return std::nullopt;
+  return Counted{type, name, ShownOrderOf(page.container, type, name)};
+}
+
+void PageStore::SaveCounted(LargeCollection& large, PageRange range, StoredRecord& page,
+                            const Counted& counted) {
+  const auto after = ShownOrderOf(page.container, counted.type, counted.name);
+  if (large.order_survey.Follows(range) && counted.type == Type::kSortedSet) {
+    if (counted.before) large.order.Erase({*counted.before, counted.name});
+    if (after) large.order.Insert({*after, counted.name});
+  }
+  const uint32_t items = large.directory.At(range.first).items;
+  Store(large, range, page, items + (after ? 1 : 0) - (counted.before ? 1 : 0));
+}
+
+void PageStore::Store(LargeCollection& large, PageRange range, StoredRecord& page, uint32_t items) {
   const auto bytes = static_cast<uint32_t>(records_.Save(page, 0));
   NoteChange(large);
   large.directory.Set({.range = range, .items = items, .bytes = bytes, .stamp = large.stamp});

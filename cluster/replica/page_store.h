@@ -84,6 +84,17 @@ class PageStore {
   // Stores it as one page more than there are `cuts`.
   void Save(LargeCollection& large, PageRange range, StoredRecord& page,
             std::span<const ItemPlace> cuts = {});
+  // An increment changes one item, so the order index and the directory need no look at the others.
+  // BeforeCounting returns nullopt if they do. Otherwise SaveCounted can stand for Save.
+  struct Counted {
+    Type type;
+    std::string_view name;
+    std::optional<ItemOrder> before;  // nullopt if the item was not shown
+  };
+  std::optional<Counted> BeforeCounting(const LargeCollection& large, StoredRecord& page, Type type,
+                                        std::string_view name);
+  void SaveCounted(LargeCollection& large, PageRange range, StoredRecord& page,
+                   const Counted& counted);
   void Erase(LargeCollection& large, PageRange range, StoredRecord& page);
   // The directory does not match the pages, and is made again with the turn's commit.
   void Distrust(const LargeCollection& large) { distrusted_.insert(large.store_key); }
@@ -130,7 +141,7 @@ class PageStore {
   void LoadRoot(const LargeCollection& large);
   void Drop(LargeCollection& large);
   void Follow(LargeCollection& large, PageRange range, const StoredRecord& page);
-  void Store(LargeCollection& large, PageRange range, StoredRecord& page);
+  void Store(LargeCollection& large, PageRange range, StoredRecord& page, uint32_t items);
   void NoteChange(LargeCollection& large);
   void DropSurveys(LargeCollection& large);
   std::vector<PageRange> Rebuild(LargeCollection& large);

@@ -149,6 +149,8 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   const bool is_live = is_packed || !record.container.IsDeleted();
   const bool counted = is_live && !record.is_page();
   Put(record, is_live);
+  if (!is_packed && Tombstones::HasAny(record.container))
+    tombstones_.Note(partition, record.store_key);
   losses_.OnReplaced(partition, record.store_key);
   const size_t bytes = record.store_key.size() + bytes_.size();
 
@@ -291,6 +293,7 @@ void RecordStore::Settle(bool committed) {
     counts_ = committed_counts_;
     volume_ = committed_volume_;
     expiries_.LookAgainFrom(0);  // what was removed is back
+    tombstones_.DistrustAll();
   }
   GiveBackLarge(bytes_);
 }

@@ -22,6 +22,7 @@
 #include "cluster/replica/expiry_index.h"
 #include "cluster/replica/losses.h"
 #include "cluster/replica/ownership.h"
+#include "cluster/replica/tombstones.h"
 #include "cluster/replica/trees.h"
 #include "cluster/replica/vnodes.h"
 #include "storage/engine.h"
@@ -148,6 +149,7 @@ class RecordStore {
   const ActorTable& ActorsOf(Partition partition) { return vnodes_.ActorsOf(partition); }
   Trees& trees() { return trees_; }
   const Trees& trees() const { return trees_; }
+  Tombstones& tombstones() { return tombstones_; }
   ChangeFeed& feed() { return feed_; }
   ExpiryIndex& expiries() { return expiries_; }
   storage::Engine& engine() const { return *engine_; }
@@ -174,6 +176,7 @@ class RecordStore {
   Vnodes vnodes_;
   Losses losses_{*engine_, vnodes_};
   Trees trees_;
+  Tombstones tombstones_;
   Ownership ownership_;
   ChangeFeed feed_;
   PartitionSet keeps_deletions_;

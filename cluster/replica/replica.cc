@@ -429,6 +429,15 @@ std::expected<bool, Refusal> Replica::MergeCopy(const KeyRef& ref, const Contain
     records_->Save(loaded_.record, now_ms);
     return changed;
   }
+  if (OnlyCountsOn(copy, loaded_.record.container)) {
+    ReceiveAll(partition, copy.context, dots);
+    const bool changed = ShownValue(copy, now_ms, text_) != *shown_before;
+    NoteMerged(copy, cause);
+    loaded_.record.container.counter.Join(copy.counter);
+    loaded_.record.container.context = copy.context;
+    records_->Save(loaded_.record, now_ms);
+    return changed;
+  }
   if (copy.paging || loaded_.record.container.paging) {
     const auto paged = MergePaged(copy, dots, std::nullopt, now_ms, kNoNode, cause);
     if (!paged) return std::unexpected(paged.error());
@@ -584,6 +593,7 @@ bool Replica::MakeInPlace(const KeyRef& ref, const Container& changed, const Del
   if (is_paged) {
     const auto is_cleared = [large](Dot dot) { return large->cleared.Has(dot); };
     if (large == nullptr || large->directory.At(range.first).range != range ||
+        !large->drafts.empty() || pages_->IsSwept(large->store_key) ||
         std::ranges::any_of(dots, is_cleared))
       return false;
     pages_->LoadToChange(*large, range, record, /*leaves_packed=*/true);
@@ -594,10 +604,20 @@ bool Replica::MakeInPlace(const KeyRef& ref, const Container& changed, const Del
   // A whole copy that was sent for an earlier write may have brought this one too.
   const auto is_here = [&record](Dot dot) { return record.container.context.Covers(dot); };
   if (record.container.paging || !std::ranges::all_of(dots, is_here)) {
-    if (!items_.MakeInPlace(record, items, delta)) return false;
+    std::optional<PageStore::Counted> counted;
+    if (is_paged && items.element_counters.size() == 1 && items.elements.empty() &&
+        delta.dropped.empty()) {
+      const ElementCounter& item = items.element_counters[0];
+      counted = pages_->BeforeCounting(*large, record, item.type, item.name);
+    }
+    if (!items_.MakeInPlace(record, items, delta, dots.back())) return false;
     ObserveClocks(items, now_ms);
     ObserveTerm(partition, items);
-    is_paged ? pages_->Save(*large, range, record) : void(records_->Save(record, now_ms));
+    if (counted) {
+      pages_->SaveCounted(*large, range, record, *counted);
+    } else {
+      is_paged ? pages_->Save(*large, range, record) : void(records_->Save(record, now_ms));
+    }
     records_->feed().Note(ref, Cause::kCopy);
   }
   ReceiveAll(partition, items.context, dots);
@@ -800,52 +820,61 @@ void Replica::HintDelivered(const Hint& hint) {
 
 Replica::Walked Replica::Forget(Partition partition, const Floor& floor, size_t limit,
                                 std::string& after) {
-  struct Context {
-    std::string store_key;
-    size_t bytes;
-  };
-
   Walked walked;
-  std::vector<Context> forgotten;  // gathered first: a write would end the walk
-  std::vector<std::string> with_reset_counts;
-  std::vector<std::string> paged;
-  bool at_end = true;
-  if (records_->MayForgetIn(partition)) {
-    KeyWalk walk(*records_, partition);
-    for (walk.SeekBehind(after); walk.AtKey(); walk.Next()) {
-      at_end = walked.looked_at < limit;
-      if (!at_end) break;
-      ++walked.looked_at;
-      after = walk.store_key();
-      if (!walk.MayBeHidden() && !walk.IsRoot()) continue;
-      if (!walk.Read(loaded_.record.container)) continue;
-      if (walk.parts().page || loaded_.record.container.paging) {
-        if (HasDrafts(loaded_.record.container) || MayForget(loaded_.record.container, floor) ||
-            ForgetResetCounts(loaded_.record.container, floor))
-          paged.emplace_back(after);
-        continue;
-      }
-      if (!MayForget(loaded_.record.container, floor)) {
-        if (ForgetResetCounts(loaded_.record.container, floor))
-          with_reset_counts.emplace_back(after);
-        continue;
-      }
-      forgotten.push_back({std::string(walk.store_key()), walk.bytes()});
-    }
+  Tombstones& tombstones = records_->tombstones();
+  if (!records_->MayForgetIn(partition)) {
+    tombstones.Distrust(partition);
+    after.clear();
+    return walked;
   }
-  if (at_end) after.clear();
-  for (const Context& context : forgotten) {
-    records_->EraseContext(context.store_key, context.bytes);
+  if (after.empty()) tombstones.BeginWalk(partition);
+  std::vector<std::string> found;  // gathered first: a write would end the walk
+  std::optional<KeyWalk> open(std::in_place, *records_, partition);
+  KeyWalk& walk = *open;
+  for (walk.SeekBehind(after); walk.AtKey() && walked.looked_at < limit; walk.Next()) {
+    ++walked.looked_at;
+    after = walk.store_key();
+    if ((walk.MayBeHidden() || walk.IsRoot()) && walk.Read(loaded_.record.container) &&
+        Tombstones::HasAny(loaded_.record.container))
+      found.push_back(after);
   }
-  for (const std::string& store_key : with_reset_counts) {
-    loaded_.record.store_key = store_key;
-    records_->LoadToChange(loaded_.record);
-    if (ForgetResetCounts(loaded_.record.container, floor)) records_->Save(loaded_.record, 0);
-  }
-  walked.forgotten = forgotten.size();
-  for (const std::string& store_key : paged)
-    walked.forgotten += ForgetPaged(store_key, floor) ? 1 : 0;
+  if (!walk.AtKey()) after.clear();
+  open.reset();
+  for (const std::string& store_key : found) walked.forgotten += ForgetIn(store_key, floor) ? 1 : 0;
   return walked;
+}
+
+Replica::Walked Replica::ForgetNoted(Partition partition, const Floor& floor) {
+  Walked walked;
+  if (!records_->MayForgetIn(partition)) return walked;
+  for (const std::string& store_key : records_->tombstones().Take(partition)) {
+    ++walked.looked_at;
+    walked.forgotten += ForgetIn(store_key, floor) ? 1 : 0;
+  }
+  return walked;
+}
+
+// Forgets what it can of one record, and notes the record again if more is left. Returns whether
+// the record is gone.
+bool Replica::ForgetIn(const std::string& store_key, const Floor& floor) {
+  StoredRecord& record = loaded_.record;
+  record.store_key = store_key;
+  records_->LoadToChange(record);
+  if (record.state != StoredRecord::State::kSound || !Tombstones::HasAny(record.container))
+    return false;
+  const Partition partition = record.partition();
+  if (record.is_page() || record.container.paging) {
+    const bool has_work = HasDrafts(record.container) || MayForget(record.container, floor) ||
+                          ForgetResetCounts(record.container, floor);
+    if (has_work && ForgetPaged(store_key, floor)) return true;
+  } else if (MayForget(record.container, floor)) {
+    records_->EraseContext(store_key, record.bytes);
+    return true;
+  } else if (ForgetResetCounts(record.container, floor)) {
+    records_->Save(record, 0);
+  }
+  records_->tombstones().Note(partition, store_key);
+  return false;
 }
 
 // A root or a page. Nothing goes before all owners have what is cleared, and a root goes last.

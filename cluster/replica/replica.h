@@ -280,10 +280,18 @@ class Replica {
   struct Walked {
     size_t looked_at = 0;
     size_t forgotten = 0;
+
+    void operator+=(const Walked& more) {
+      looked_at += more.looked_at;
+      forgotten += more.forgotten;
+    }
   };
   // Forgets deletions that every owner has seen, and looks at `limit` records at most: from behind
   // the store key `after` on, which moves along and is empty at the end.
   Walked Forget(Partition partition, const Floor& floor, size_t limit, std::string& after);
+  // The same for the records that Tombstones has noted, which is all unless it needs a walk.
+  Walked ForgetNoted(Partition partition, const Floor& floor);
+  Tombstones& tombstones() { return records_->tombstones(); }
 
   // ---- partitions that move
 
@@ -378,6 +386,7 @@ class Replica {
   void OwePages(NodeId target, const LargeCollection& large, PageRange range, int64_t now_ms);
   void DropBorrowed(const std::string& store_key);
   void EraseKey(const std::string& store_key, bool keeps_owed);
+  bool ForgetIn(const std::string& store_key, const Floor& floor);
   bool ForgetPaged(const std::string& store_key, const Floor& floor);
 
   void DropDamaged();

@@ -167,14 +167,6 @@ void Ring::ListPartition(Partition partition, std::span<const NodeId> owners) {
   lists_.insert(lists_.end(), others.begin(), others.end());
 }
 
-std::span<const NodeId> Ring::PreferenceList(Partition partition) const {
-  return std::span(lists_).subspan(partition * members_.size(), members_.size());
-}
-
-std::span<const NodeId> Ring::OwnersOf(Partition partition) const {
-  return PreferenceList(partition).first(rows_[partition].owners);
-}
-
 std::span<const NodeId> Ring::HoldersOf(Partition partition) const {
   return PreferenceList(partition).first(rows_[partition].holders);
 }

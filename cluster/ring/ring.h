@@ -88,7 +88,9 @@ class Ring {
   size_t copies() const { return copies_; }
 
   // Whom reads ask, in table order: the owners or, from MoveStep::kSwitch on, those after the move.
-  std::span<const NodeId> OwnersOf(Partition partition) const;
+  std::span<const NodeId> OwnersOf(Partition partition) const {
+    return PreferenceList(partition).first(rows_[partition].owners);
+  }
   // Whom writes go to: OwnersOf, then those before or after a move that are not among them.
   std::span<const NodeId> HoldersOf(Partition partition) const;
   // To which quorums a holder counts, by its place in HoldersOf.
@@ -108,7 +110,9 @@ class Ring {
   // 1998) of partition and node, so that what a lost node held is spread over all others. The
   // first fallbacks are one of each zone that has neither a holder nor an earlier fallback; the
   // last are those with no weight, which are on their way in or out.
-  std::span<const NodeId> PreferenceList(Partition partition) const;
+  std::span<const NodeId> PreferenceList(Partition partition) const {
+    return std::span(lists_).subspan(partition * members_.size(), members_.size());
+  }
   // The members that are among OwnersOf every partition, by id. It is empty if there are two or
   // more members beyond the copies: one more is how a cluster looks while a node is being replaced.
   std::span<const NodeId> owners_of_all() const { return owners_of_all_; }

@@ -27,7 +27,7 @@ inline constexpr uint16_t kNewestProtocol = 3;
 // kTakesDrafts: roots that name drafts (docs/versions.md: R15).
 // kTakesStatus: the ReplySummary at the end of a ForwardReply.
 // kTakesAnyKeys: blocks on keys of several slots or none, and the received dots in a TellPromise.
-// kTakesPipelines: Forward::follows.
+// kTakesPipelines: Forward::follows, of plain writes and of decisions.
 // kTakesEffects: Replicate::after and is_in_place. It takes the decisions of a Together all or
 // none.
 // kTakesAudience: TellAudience and the messages behind it in client_news.h.

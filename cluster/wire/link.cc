@@ -80,9 +80,8 @@ std::optional<LinkEvent> Link::Next() {
       case FrameReader::Status::kError: return Fail("it sent " + frames_.error());
       case FrameReader::Status::kComplete: break;
     }
-    auto message = DecodeMessage(frames_.frame());
-    if (!message) return Fail("it sent " + message.error());
-    message_ = std::move(*message);
+    if (const auto decoded = DecodeMessage(frames_.frame(), message_); !decoded)
+      return Fail("it sent " + decoded.error());
     if (auto event = OnMessage()) return event;
   }
   return std::nullopt;

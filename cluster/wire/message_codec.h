@@ -203,5 +203,7 @@ std::vector<Frame> FramesOf(const Together& message);
 
 // Never trusts the bytes. An error is one line for the log: the peer does not speak the protocol.
 std::expected<Message, std::string> DecodeMessage(const Frame& frame);
+// The same into a message whose memory is reused. After an error `out` means nothing.
+std::expected<void, std::string> DecodeMessage(const Frame& frame, Message& out);
 
 }  // namespace cartwheel::cluster

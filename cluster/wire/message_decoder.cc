@@ -16,8 +16,17 @@ constexpr uint8_t kNewestResp = 3;
 
 // Members of a braced list are read in their order, so the structs' members stand as the fields do.
 
-// In place, since a container is large and copies are many.
+// Copies and forwards come in runs, so each takes over the memory of the one before it.
+template <typename M>
+M& Reused(Message& message) {
+  M* const earlier = std::get_if<M>(&message);
+  return earlier != nullptr ? *earlier : message.emplace<M>();
+}
+
 void TakeReplicate(FieldsIn& in, Replicate& copy) {
+  copy.term = kNoTerm;
+  copy.after.reset();
+  copy.delta.reset();
   copy.id = in.Name<RequestId>();
   copy.ref = in.Key();
   copy.epoch = in.Varint();
@@ -79,13 +88,16 @@ Levels TakeLevels(FieldsIn& in) {
   return levels;
 }
 
-Forward TakeForward(FieldsIn& in) {
-  Forward forward{.sequence = in.U64(),
-                  .database = in.TakeDatabase(),
-                  .resp = in.U8(),
-                  .levels = TakeLevels(in),
-                  .session = in.TakeSeen(),
-                  .arguments = {}};
+void TakeForward(FieldsIn& in, Forward& forward) {
+  forward.sequence = in.U64();
+  forward.database = in.TakeDatabase();
+  forward.resp = in.U8();
+  forward.levels = TakeLevels(in);
+  forward.session = in.TakeSeen();
+  forward.arguments.clear();
+  forward.sent_us = forward.within_us = 0;
+  forward.user.reset();
+  forward.follows = false;
   in.Require(forward.resp >= kOldestResp && forward.resp <= kNewestResp);
   uint64_t left = in.Varint();
   in.Require(left > 0);
@@ -96,7 +108,6 @@ Forward TakeForward(FieldsIn& in) {
     forward.follows = ending == 2;
     if (!forward.follows) forward.user = in.Bytes();
   }
-  return forward;
 }
 
 // What no clock shows is ill-formed, as sums of such times would overflow.
@@ -107,14 +118,13 @@ int64_t TakeMicroseconds(FieldsIn& in) {
   return static_cast<int64_t>(microseconds);
 }
 
-Forward TakeTimedForward(FieldsIn& in) {
+void TakeTimedForward(FieldsIn& in, Forward& forward) {
   const int64_t sent_us = TakeMicroseconds(in);
   const int64_t within_us = TakeMicroseconds(in);
   in.Require(within_us > 0);
-  Forward forward = TakeForward(in);
+  TakeForward(in, forward);
   forward.sent_us = sent_us;
   forward.within_us = within_us;
-  return forward;
 }
 
 Clocks TakeClocks(FieldsIn& in) {
@@ -416,11 +426,11 @@ FormerReply TakeFormerReply(FieldsIn& in) {
 void Take(MessageType type, uint8_t raw_type, FieldsIn& in, Message& out) {
   switch (type) {
     case MessageType::kHello: out.emplace<Hello>(TakeHello(in)); return;
-    case MessageType::kReplicate: TakeReplicate(in, out.emplace<Replicate>()); return;
+    case MessageType::kReplicate: TakeReplicate(in, Reused<Replicate>(out)); return;
     case MessageType::kReplicateReply: out.emplace<ReplicateReply>(TakeReplicateReply(in)); return;
     case MessageType::kRead: out.emplace<Read>(TakeRead(in)); return;
     case MessageType::kReadReply: out.emplace<ReadReply>(TakeReadReply(in)); return;
-    case MessageType::kForward: out.emplace<Forward>(TakeForward(in)); return;
+    case MessageType::kForward: TakeForward(in, Reused<Forward>(out)); return;
     case MessageType::kForwardReply: out.emplace<ForwardReply>(TakeForwardReply(in)); return;
     case MessageType::kPing: out.emplace<Ping>(in.U64()); return;
     case MessageType::kPong: out.emplace<Pong>(in.U64()); return;
@@ -461,7 +471,7 @@ void Take(MessageType type, uint8_t raw_type, FieldsIn& in, Message& out) {
     case MessageType::kAskFormer: out.emplace<AskFormer>(TakeAskFormer(in)); return;
     case MessageType::kFormerReply: out.emplace<FormerReply>(TakeFormerReply(in)); return;
     case MessageType::kClocks: out.emplace<Clocks>(TakeClocks(in)); return;
-    case MessageType::kTimedForward: out.emplace<Forward>(TakeTimedForward(in)); return;
+    case MessageType::kTimedForward: TakeTimedForward(in, Reused<Forward>(out)); return;
     case MessageType::kRebuildingReplicas:
       out.emplace<RebuildingReplicas>(RebuildingReplicas{in.Partitions()});
       return;
@@ -509,17 +519,21 @@ void Take(MessageType type, uint8_t raw_type, FieldsIn& in, Message& out) {
 
 }  // namespace
 
+std::expected<void, std::string> DecodeMessage(const Frame& frame, Message& out) {
+  FieldsIn in(frame.payload);
+  Take(MessageType{frame.type}, frame.type, in, out);
+  const bool may_have_more =
+      std::holds_alternative<Hello>(out) || std::holds_alternative<UnknownMessage>(out);
+  if (!may_have_more) in.Require(in.empty());
+  if (in.ok()) return {};
+  return std::unexpected("an ill-formed " + std::string(NameOf(MessageType{frame.type})) + " of " +
+                         std::to_string(frame.payload.size()) + " bytes");
+}
+
 std::expected<Message, std::string> DecodeMessage(const Frame& frame) {
   std::expected<Message, std::string> message;
-  FieldsIn in(frame.payload);
-  Take(MessageType{frame.type}, frame.type, in, *message);
-  const bool may_have_more =
-      std::holds_alternative<Hello>(*message) || std::holds_alternative<UnknownMessage>(*message);
-  if (!may_have_more) in.Require(in.empty());
-  if (!in.ok()) {
-    message = std::unexpected("an ill-formed " + std::string(NameOf(MessageType{frame.type})) +
-                              " of " + std::to_string(frame.payload.size()) + " bytes");
-  }
+  if (auto decoded = DecodeMessage(frame, *message); !decoded)
+    message = std::unexpected(std::move(decoded).error());
   return message;  // one object, so that nothing is moved
 }
 

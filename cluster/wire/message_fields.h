@@ -176,7 +176,11 @@ class MessageWriter : public FieldWriter<MessageWriter> {
   MessageWriter& Value(const std::optional<PagesTold>& told) {
     return told ? Value(told->cursor).U8(told->is_all ? 1 : 0).Value(told->pages) : *this;
   }
-  MessageWriter& Value(const Seen& seen) { return Value(ContainerOf(seen)); }
+  MessageWriter& Value(const Seen& seen) {
+    if (!seen.empty()) return Value(ContainerOf(seen));
+    out_ += kEmptyContainer;
+    return *this;
+  }
   bool End(MessageType type) { return EndFrame(static_cast<uint8_t>(type), begin_, out_); }
 
  private:
@@ -324,6 +328,10 @@ class MessageReader : public ByteReader {
     return told;
   }
   Seen TakeSeen() {
+    if (rest_.starts_with(kEmptyContainer)) {
+      rest_.remove_prefix(kEmptyContainer.size());
+      return {};
+    }
     auto seen = SeenIn(Value());
     Require(seen.has_value());
     return ok() ? *std::move(seen) : Seen{};

@@ -15,6 +15,21 @@ bool MayBeTogether(const Frame& frame) {
   return DecodeMessage(frame).has_value();
 }
 
+// The argument behind the name of a forwarded command is its key, as a rule.
+std::optional<KeyRef> FirstArgumentOf(const Frame& timed_forward) {
+  constexpr size_t kTimesAndSequence = 3 * sizeof(uint64_t);
+  constexpr size_t kProtocolAndLevels = 7;
+  MessageReader in(timed_forward.payload);
+  in.Take(kTimesAndSequence);
+  const Database database = in.TakeDatabase();
+  in.Take(kProtocolAndLevels);
+  in.TakeSeen();
+  in.Require(in.Varint() >= 2);
+  in.Bytes();
+  const KeyRef key{database, in.Bytes()};
+  return in.ok() ? std::optional(key) : std::nullopt;
+}
+
 }  // namespace
 
 Together TakeTogether(MessageReader& in) {
@@ -42,6 +57,8 @@ size_t LookAhead(std::string_view input, size_t count, std::vector<KeyRef>& keys
       const KeyRef key = in.Key();
       if (!in.ok()) break;
       keys.push_back(key);
+    } else if (type == MessageType::kTimedForward) {
+      if (const auto key = FirstArgumentOf(*frame)) keys.push_back(*key);
     }
     input.remove_prefix(kFrameHead + frame->payload.size());
   }

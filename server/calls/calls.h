@@ -46,6 +46,15 @@ class Calls {
   virtual void WorkOnCopy(Now now) = 0;
   // Call when work on large collections (page_work.h) has ended, so that waiting commands go on.
   virtual void OnPagesReady() = 0;
+  // The Reaper has found a collection that has expired here. If this node coordinates the key, it
+  // deletes the collection at all owners, unless one of them knows of a later expiry.
+  virtual void DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt expire_at, Now now) = 0;
+
+  // ---- the turn. Without peers no call has a timer, or outlives the commit.
+
+  virtual void Tick(Now /*now*/) {}
+  virtual int64_t NextDeadline() const { return INT64_MAX; }
+  virtual void Committed(bool /*committed*/, Now /*now*/) {}
 };
 
 }  // namespace cartwheel::server

@@ -1,7 +1,7 @@
 #include "server/calls/cluster_calls.h"
 
 #include <algorithm>
-#include <functional>
+#include <array>
 #include <string>
 #include <utility>
 
@@ -9,7 +9,7 @@
 #include "server/calls/local_walk.h"
 #include "server/calls/repeated_keys.h"
 #include "server/execute/block.h"
-#include "server/peers/gateway.h"
+#include "server/ops/parsers.h"
 
 namespace cartwheel::server {
 namespace {
@@ -18,18 +18,19 @@ namespace {
 constexpr size_t kMostCallsOfClient = 1024;
 // The same for its forwarded writes of one key. Without a lease each takes a round trip of its own,
 // and the last one still has to meet its deadline.
-constexpr ptrdiff_t kMostWritesOfKey = 16;
+constexpr uint32_t kMostWritesOfKey = 16;
 
-// Hashes a key for Session::updating. The hash ignores the database, because MOVE and COPY can
-// change a key outside the session's database.
-uint64_t HashOfUpdated(std::string_view key) {
-  return std::hash<std::string_view>()(key);
-}
+// Clients never send it.
+constexpr Command kDeleteExpired = {.name = "expired",
+                                    .arity = 2,
+                                    .flags = kWrite,
+                                    .keys = {.first = 1, .last = 1, .step = 1, .flags = kKeyRw},
+                                    .parse = ParseDeleteExpired,
+                                    .ordering = Ordering::kLikeKey,
+                                    .group = "generic",
+                                    .summary = "Deletes a key that has expired."};
 
-// Stands among the hashes of updated keys while a script is under way, which may use any key.
-constexpr uint64_t kKeysOfScript = 0;
-
-Coordination::Terms TermsOf(Session& session) {
+CallOptions OptionsOf(Session& session) {
   return {.database = session.database,
           .protocol = session.protocol,
           .levels = session.present_levels(),
@@ -79,6 +80,18 @@ void TakeReplyOfWatchedExec(RunningExec& exec, Reply& reply) {
 
 }  // namespace
 
+ClusterCalls::ClusterCalls(const Config& config, Member& member, cluster::Replica& replica,
+                           Executor& executor, Clients& clients, Telemetry& telemetry,
+                           uint64_t seed)
+    : member_(member),
+      driver_(member.node_driver()),
+      replica_(replica),
+      clients_(clients),
+      telemetry_(telemetry),
+      random_state_(seed),
+      coordinator_(driver_.node(), replica, executor, config, results_),
+      fan_out_(driver_.node(), executor, router_, results_) {}
+
 // ---- the order of one client's calls
 
 bool ClusterCalls::HoldIfNeeded(Session& session, const Command& command, Args args) {
@@ -121,28 +134,33 @@ bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& comm
   if (!updates_any) return false;
   // Scripts overlap with each other, but not with other commands on keys.
   if ((is_script || command.parse != nullptr) &&
-      is_script != session.updating.contains(kKeysOfScript))
+      is_script != session.updating.Has(UpdatingKeys::kKeysOfScript))
     return true;
   if (command.parse == nullptr && !IsBlock(command))
     return command.HasFlag(kWrite | kReadOnly) || command.HasTrait(kWatchesKeys);
   return names_any(
-      [&](std::string_view key) { return session.updating.contains(HashOfUpdated(key)); });
+      [&](std::string_view key) { return session.updating.Has(UpdatingKeys::HashOf(key)); });
 }
 
-// Whether a write may be forwarded though earlier writes of its key are under way, because they are
-// all at one coordinator, which keeps their order.
-bool ClusterCalls::MayFollowAtCoordinator(const Session& session, const Command& command,
-                                          Args args) {
+// Whether a write may be forwarded though earlier writes of its keys are under way, because they
+// are all at one coordinator, which keeps their order. A decision in such a line is not tried again
+// (MayRetry), so decisions form one only while none is refused.
+bool ClusterCalls::MayFollowAtCoordinator(Session& session, const Command& command, Args args) {
   if (command.parse == nullptr || command.HasTrait(kAfterEarlierCalls) ||
-      session.transaction.is_open)
+      session.transaction.is_open || session.updating.Has(UpdatingKeys::kKeysOfScript))
     return false;
-  const cluster::NodeId node = gateway_.KeepsOrderOf(command, args, session.database);
-  if (node == cluster::kNoNode) return false;
   KeyIndexesOf(command, args, key_indexes_);
-  const std::string_view key = args[key_indexes_[0]];
-  const auto [first, end] = session.updating.equal_range(HashOfUpdated(key));
-  return first != end && first->second == node && std::distance(first, end) < kMostWritesOfKey &&
-         !session.seen.IsAsking(cluster::PartitionOfKey(key));
+  const Router::Route route = router_.RouteOf(command, args, key_indexes_, OptionsOf(session));
+  if (!route.keeps_order) return false;
+  const bool is_calm = router_.attempts().are_calm();
+  if (route.kind == Router::Route::Kind::kDecision && !is_calm) return false;
+  return std::ranges::all_of(key_indexes_, [&](size_t index) {
+    if (session.seen.IsAsking(cluster::PartitionOfKey(args[index]))) return false;
+    const auto* const updates = session.updating.Find(UpdatingKeys::HashOf(args[index]));
+    return updates == nullptr ||
+           (updates->ordered_at == route.node && updates->calls < kMostWritesOfKey &&
+            (is_calm || !updates->has_decision));
+  });
 }
 
 void ClusterCalls::AwaitAll(Session& session, ReplyId blocking) {
@@ -162,16 +180,17 @@ void ClusterCalls::RunBlock(Session& session, const Command& block, Args args,
 
 void ClusterCalls::Begin(Session& session, const Command& command, Args args,
                          const Command* counted_as, Now now) {
-  Coordination::Terms terms = TermsOf(session);
-  terms.session = &session.seen;
-  if (IsBlock(command) && !session.user->MayDoAll()) terms.user = session.user->name();
+  const cluster::Time time = driver_.TimeOf(now);
+  CallOptions options = OptionsOf(session);
+  options.session = &session.seen;
+  if (IsBlock(command) && !session.user->MayDoAll()) options.user = session.user->name();
   auto& asking = session.seen.asking();
   if (session.replies.awaited() == 0) asking.reset();
   const bool only_reads = command.HasFlag(kReadOnly);
-  if (only_reads && gateway_.ReadAlone(command, args, terms, now, session.writer())) return;
+  if (only_reads && router_.ReadLocally(command, args, options, time, session.writer())) return;
   const ReplyPlace place = Reserve(session, counted_as);
   if (command.HasFlag(kBlocking) && !session.exec.is_running) {
-    gateway_.BeginKeyWait(place, command, args, terms, now);
+    blocking_.waits().Begin(place, command, args, options, has_one_coordinator(), time);
     return AwaitAll(session, place.reply);
   }
   PendingCall& call = *session.replies.CallOf(place.reply);
@@ -180,28 +199,53 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
     call.places = WithoutRepeatedKeys(args, each_key_once);
     if (!each_key_once.empty()) args = each_key_once;
   }
-  const cluster::NodeId keeps_order =
-      only_reads ? cluster::kNoNode : gateway_.KeepsOrderOf(command, args, session.database);
-  if (keeps_order != cluster::kNoNode) {
-    KeyIndexesOf(command, args, key_indexes_);
-    terms.follows = session.updating.contains(HashOfUpdated(args[key_indexes_[0]]));
+  KeyIndexesOf(command, args, key_indexes_);
+  Router::Route route = router_.RouteOf(command, args, key_indexes_, options);
+  // Another owner might not have the client's earlier writes yet, or get its later ones first.
+  const cluster::NodeId detour =
+      only_reads && route.node == driver_.options().self && key_indexes_.size() == 1 &&
+              session.replies.awaited() == 1
+          ? router_.OwnerWithIndex(command, {session.database, args[key_indexes_[0]]})
+          : cluster::kNoNode;
+  if (detour != cluster::kNoNode) route.node = detour;
+  options.follows = route.keeps_order && !session.updating.empty() &&
+                    std::ranges::any_of(key_indexes_, [&](size_t index) {
+                      return session.updating.Has(UpdatingKeys::HashOf(args[index]));
+                    });
+  bool is_update = !only_reads;
+  switch (route.kind) {
+    using enum Router::Route::Kind;
+    case kAtNode:
+      is_update = router_.BeginAt(route.node, place, command, args, options, time);
+      break;
+    case kDecision: is_update = router_.BeginDecision(place, command, args, options, time); break;
+    case kByKey: fan_out_.Scatter(place, command, args, options, time); break;
   }
-  const bool is_update = gateway_.Begin(place, command, args, terms, now);
-  if (only_reads || is_update) KeyIndexesOf(command, args, key_indexes_);
   if (only_reads) NoteReadsElsewhere(session, args);
-  // An update waits for other nodes between reading and writing. Note its keys, so that the
-  // client's later commands on them wait and see its result.
-  for (size_t i = 0; is_update && i < key_indexes_.size(); ++i)
-    session.updating.emplace(call.updates.emplace_back(HashOfUpdated(args[key_indexes_[i]])),
-                             keeps_order);
-  const bool is_ordered =
-      command.keys.by_patterns || (is_update && (session.exec.is_running || call.updates.empty()));
+  if (is_update) NoteUpdate(session, call, args, route, options.follows);
+  const bool is_ordered = detour != cluster::kNoNode || command.keys.by_patterns ||
+                          (is_update && (session.exec.is_running || call.updates.empty()));
   if (is_update && command.program != Program::kNone)
-    session.updating.emplace(call.updates.emplace_back(kKeysOfScript), cluster::kNoNode);
+    session.updating.Add(call.updates.emplace_back(UpdatingKeys::kKeysOfScript));
   // While a client's reads ask other owners, its later reads of these partitions must ask too. In a
   // busy pipeline that would never end, so let the calls finish and local reads resume.
   const bool drains = asking && asking->keeps_from_reading_alone;
   if (is_ordered || drains || session.replies.awaited() >= kMostCallsOfClient) AwaitAll(session);
+}
+
+// An update waits for other nodes before it writes. Notes its keys, which are in key_indexes_, so
+// that the client's later commands on them see its result.
+void ClusterCalls::NoteUpdate(Session& session, PendingCall& call, Args args,
+                              const Router::Route& route, bool follows) {
+  for (const size_t index : key_indexes_) {
+    UpdatingKeys::Updates& updates =
+        session.updating.Add(call.updates.emplace_back(UpdatingKeys::HashOf(args[index])));
+    const bool is_ordered =
+        route.keeps_order && (updates.calls == 1 || updates.ordered_at == route.node);
+    updates.ordered_at = is_ordered ? route.node : cluster::kNoNode;
+    updates.has_decision |= route.kind == Router::Route::Kind::kDecision;
+    updates.has_follower |= follows;
+  }
 }
 
 // Notes which of the read's partitions this node cannot serve itself, so that the client's later
@@ -230,8 +274,8 @@ void ClusterCalls::Walk(Session& session, const Command& command, KeyspaceReques
       request.kind == WalkKind::kDbSize && session.survey == Survey::kKnowsNodes;
   if (is_surveyed || (is_summed && member_.AddsUp(session)))
     request.share.emplace(member_.MapFor(session));
-  gateway_.BeginWalk(Reserve(session, &command), request, TermsOf(session),
-                     cluster::NextRandom(random_state_), now);
+  fan_out_.BeginWalk(Reserve(session, &command), request, OptionsOf(session),
+                     cluster::NextRandom(random_state_), driver_.TimeOf(now));
   AwaitAll(session);
 }
 
@@ -243,8 +287,9 @@ void ClusterCalls::Watch(Session& session, const Command& command, Args keys, No
       args.push_back(key);
   }
   if (args.size() == 1) return session.writer().Ok();
-  const Coordination::Terms terms{.database = session.database, .levels = session.present_levels()};
-  gateway_.BeginForEach(Reserve(session, &command), *FindCommand(args[0]), args, terms, now);
+  const CallOptions options{.database = session.database, .levels = session.present_levels()};
+  fan_out_.Scatter(Reserve(session, &command), *FindCommand(args[0]), args, options,
+                   driver_.TimeOf(now));
   AwaitAll(session);
 }
 
@@ -253,44 +298,190 @@ void ClusterCalls::Watch(Session& session, const Command& command, Args keys, No
 void ClusterCalls::AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now now) {
   const bool is_in_exec = session.exec.is_running;
   const ReplyPlace place = session.ReserveReply();
-  gateway_.BeginWait(
+  checks_.BeginWait(
       place, session.seen,
-      {.replicas = replicas, .until_us = until_us, .once = is_in_exec || session.input_ended}, now);
+      {.replicas = replicas, .until_us = until_us, .once = is_in_exec || session.input_ended},
+      driver_.TimeOf(now));
   AwaitAll(session, !is_in_exec && replicas > 0 ? place.reply : kNoReply);
 }
 
 void ClusterCalls::Verify(Session& session, bool with_keys, Now now) {
-  gateway_.BeginVerify(session.ReserveReply(), session.protocol, with_keys, now);
+  checks_.BeginVerify(session.ReserveReply(), session.protocol, with_keys, driver_.TimeOf(now));
   AwaitAll(session);
 }
 
+// Any owner may be the only one that knows of a later expiry. After an hour R owners decide, so
+// that a node that stays away does not fill the disks of the others.
+void ClusterCalls::DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt expire_at, Now now) {
+  constexpr int64_t kWaitsForAllMs = 3'600'000;
+  const cluster::Node& node = driver_.node();
+  if (node.DeciderOf(ref) != node.self()) return;
+  const cluster::Time time = driver_.TimeOf(now);
+  CallOptions options{.database = ref.database, .levels = driver_.options().levels};
+  if (time.unix_ms - expire_at < kWaitsForAllMs) {
+    for (const cluster::NodeId owner : node.ring().OwnersOf(cluster::PartitionOfKey(ref.key))) {
+      if (owner != node.self() && !node.peers().IsHealthy(owner)) return;
+    }
+    options.levels.r = options.levels.pr = options.levels.n;
+  }
+  const std::array<std::string_view, 2> args = {kDeleteExpired.name, ref.key};
+  router_.BeginAt(node.self(), ReplyPlace{}, kDeleteExpired, args, options, time);
+}
+
 bool ClusterCalls::Unblock(const Session& session, std::string_view error) {
-  return session.Is<AwaitsCalls>() && gateway_.EndWait(session.id, error);
+  return session.Is<AwaitsCalls>() && EndWait(session.id, error);
+}
+
+bool ClusterCalls::EndWait(SessionId session, std::string_view error) {
+  return blocking_.waits().End(session, error) || checks_.EndWait(session, error);
 }
 
 void ClusterCalls::Forget(const Session& session) {
-  gateway_.Forget(session.seen);
+  coordinator_.Forget(session.seen);
+  router_.Forget(session.seen);
+  fan_out_.Forget(session.seen);
+  blocking_.waits().Forget(session.seen);
+  checks_.Forget(session.seen);
 }
 
-bool ClusterCalls::has_one_coordinator() const {
-  return gateway_.node().HasOneCoordinator();
+// ---- inputs of the turn
+
+void ClusterCalls::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {
+  if (std::holds_alternative<cluster::Replicate>(message))
+    return;  // most are, and none is for this
+  const cluster::Time time = driver_.TimeOf(now);
+  if (const auto* const forward = std::get_if<cluster::Forward>(&message)) {
+    forwarded_.On(from, *forward, time);
+  } else if (const auto* const reply = std::get_if<cluster::ForwardReply>(&message)) {
+    router_.On(from, *reply, time);
+  } else if (std::holds_alternative<cluster::Ping>(message)) {
+    forwarded_.OnPing(from, time);
+  } else {
+    if (std::holds_alternative<cluster::Stopping>(message)) router_.attempts().Unsettle();
+    blocking_.OnMessage(from, message, time);
+  }
 }
 
-void ClusterCalls::OnPagesReady() {
-  gateway_.OnPagesReady();
+void ClusterCalls::PeerDown(cluster::NodeId peer, Now now) {
+  blocking_.PeerDown(peer);
+  forwarded_.PeerDown(peer);
+  router_.PeerDown(peer, driver_.TimeOf(now));
+}
+
+void ClusterCalls::OnLongTurn(int64_t length_us, int64_t now_us) {
+  router_.Postpone(driver_.OnLongTurn(length_us, now_us));
+}
+
+void ClusterCalls::OnLongFrame(cluster::NodeId peer, int64_t length_us, Now now) {
+  router_.attempts().Postpone(driver_.OnLongFrame(peer, length_us, now));
+}
+
+void ClusterCalls::Tick(Now now) {
+  if (now.monotonic_us < NextDeadline()) return;
+  const cluster::Time time = driver_.TimeOf(now);
+  router_.OnTime(time);
+  blocking_.OnTime(time);
+  forwarded_.OnTime(time);
+}
+
+int64_t ClusterCalls::NextDeadline() const {
+  if (!results_.empty()) return 0;
+  return std::min({router_.NextDeadline(), blocking_.NextDeadline(), forwarded_.NextDeadline()});
+}
+
+void ClusterCalls::Committed(bool committed, Now now) {
+  coordinator_.OnCommit(committed);
+  forwarded_.Committed(committed);
+  router_.Committed(driver_.TimeOf(now));
+  driver_.availability().Release(
+      [this](cluster::NodeId peer) { return router_.forwarder().Awaits(peer); });
+}
+
+bool ClusterCalls::HasDrained() const {
+  return under_way() == 0 && router_.attempts().empty() && driver_.availability().Awaited().empty();
 }
 
 // ---- replies
 
 void ClusterCalls::TakeReplies(Now now) {
   // End the blocking commands of closed clients, or they would pop items that no client gets.
-  for (const SessionId abandoned : clients_.TakeAbandoned()) gateway_.EndWait(abandoned, "");
-  auto answers = gateway_.TakeReplies(now);
-  if (!answers.empty()) telemetry_.Lap();
-  for (auto& [place, reply] : answers) {
-    if (Session* const session = clients_.Find(place.session))
-      Give(*session, place.reply, std::move(reply), now);
+  for (const SessionId abandoned : clients_.TakeAbandoned()) EndWait(abandoned, "");
+  if (const int64_t by_us = driver_.TakeWorkNotices(now); by_us > 0)
+    router_.attempts().Postpone(by_us);
+  const cluster::Time time = driver_.TimeOf(now);
+  // What becomes known may begin something else, which may be over at once.
+  for (bool goes_on = true; goes_on;) {
+    goes_on = TakeEvents(time);
+    goes_on = TakeResults(now, time) || goes_on || blocking_.Work(time);
   }
+}
+
+// This function and the next return false if there was nothing to take.
+bool ClusterCalls::TakeEvents(cluster::Time now) {
+  bool any = coordinator_.Resume(now);
+  any |= coordinator_.TakeAdmitted(now);
+  while (const auto event = driver_.node().NextEvent()) {
+    any = true;
+    std::visit(
+        [&](const auto& done) {
+          if constexpr (requires { coordinator_.On(done, now); }) {
+            coordinator_.On(done, now);
+          } else if constexpr (requires { fan_out_.On(done, now); }) {
+            fan_out_.On(done, now);
+          } else {
+            checks_.On(done);
+          }
+        },
+        *event);
+  }
+  return any;
+}
+
+bool ClusterCalls::TakeResults(Now now, cluster::Time time) {
+  constexpr size_t kKept = 4096;
+  if (results_.empty()) return false;
+  telemetry_.Lap();
+  delivered_.swap(results_);
+  for (CallResult& result : delivered_) Deliver(result, now, time);
+  delivered_.clear();
+  if (delivered_.capacity() > kKept) delivered_.shrink_to_fit();
+  return true;
+}
+
+void ClusterCalls::Deliver(CallResult& result, Now now, cluster::Time time) {
+  if (const auto* const attempt = std::get_if<ForDecision>(&result.origin)) {
+    const Status status = result.reply.summary.status;
+    const auto client = router_.attempts().Answered(attempt->decision, status,
+                                                    status == Status::kRetry && MayRetry(*attempt),
+                                                    now.monotonic_us);
+    if (!client) return;
+    result.origin = *client;
+  }
+  if (const auto* const place = std::get_if<ReplyPlace>(&result.origin)) {
+    if (Session* const session = clients_.Find(place->session))
+      Give(*session, place->reply, std::move(result.reply), now);
+  } else if (const auto* const part = std::get_if<ForGatherer>(&result.origin)) {
+    fan_out_.On(*part, std::move(result.reply));
+  } else if (const auto* const key = std::get_if<ForWalk>(&result.origin)) {
+    fan_out_.On(*key, std::move(result.reply), time);
+  } else if (const auto* const wait = std::get_if<ForWait>(&result.origin)) {
+    blocking_.waits().Tried(wait->wait, std::move(result.reply));
+  } else {
+    forwarded_.Answer(result);
+  }
+}
+
+// Another attempt would change the order of a pipeline whose writes of the key overlap.
+bool ClusterCalls::MayRetry(const ForDecision& attempt) {
+  const DecisionAttempts::Decision* const decision = router_.attempts().Find(attempt.decision);
+  const auto* const place =
+      decision == nullptr ? nullptr : std::get_if<ReplyPlace>(&decision->client);
+  Session* const session = place == nullptr ? nullptr : clients_.Find(place->session);
+  const PendingCall* const call =
+      session == nullptr ? nullptr : session->replies.CallOf(place->reply);
+  return call == nullptr || std::ranges::none_of(call->updates, [session](uint64_t hash) {
+           return session->updating.Find(hash)->has_follower;
+         });
 }
 
 void ClusterCalls::LiftBarrier(ReplyPlace barrier, Now now) {
@@ -298,7 +489,7 @@ void ClusterCalls::LiftBarrier(ReplyPlace barrier, Now now) {
     Give(*session, barrier.reply, {}, now);
 }
 
-void ClusterCalls::Give(Session& session, ReplyId id, Reply reply, Now now) {
+void ClusterCalls::Give(Session& session, ReplyId id, Reply&& reply, Now now) {
   ReplyQueue& replies = session.replies;
   const PendingCall* const call = replies.CallOf(id);
   if (call == nullptr) return;
@@ -310,7 +501,8 @@ void ClusterCalls::Give(Session& session, ReplyId id, Reply reply, Now now) {
     reply = ErrorReply(ExecReplySize::kLeftOut);
   if (reply.summary.is_error()) telemetry_.statistics().CountError(ErrorTextOf(reply.bytes));
   telemetry_.NoteReply(session, *call, now, reply.summary.is_error());
-  for (const uint64_t hash : call->updates) session.updating.extract(hash);
+  for (const uint64_t hash : call->updates) session.updating.Remove(hash);
+  if (call->selects && reply.summary.status == Status::kDone) session.database = *call->selects;
   if (call->command != nullptr && call->command->HasTrait(kWatchesKeys))
     TakeStates(session.transaction, reply);
   if (session.exec.watched != nullptr && id >= session.exec.watched->first_reply)

@@ -1,13 +1,21 @@
 // Runs clients' commands on a node that has peers. Each such command (a "call") may wait for other
-// nodes, so it reserves its reply and goes to the Gateway. The calls of one client overlap, unless
-// one has to see the result of another.
+// nodes, so it reserves its reply. The calls of one client overlap, unless one has to see the
+// result of another.
+//
+// The parts do the work: the Router takes a call to its Coordinator, and FanOut, Blocking,
+// CopyChecks and ForwardedCalls stand on these two. This class hands them the inputs of the turn,
+// and takes each of their results to its origin.
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
 #include "cluster/replica/replica.h"
+#include "server/calls/blocking.h"
 #include "server/calls/calls.h"
+#include "server/calls/copy_checks.h"
+#include "server/calls/fan_out.h"
+#include "server/calls/forwarded_calls.h"
 #include "server/client/clients.h"
 #include "server/client/telemetry.h"
 #include "server/peers/member.h"
@@ -17,27 +25,22 @@ namespace cartwheel::server {
 class ClusterCalls final : public Calls {
  public:
   // All references must outlive this object. `seed` is for RANDOMKEY.
-  ClusterCalls(Member& member, cluster::Replica& replica, Clients& clients, Telemetry& telemetry,
-               uint64_t seed)
-      : member_(member),
-        gateway_(*member.gateway()),
-        replica_(replica),
-        clients_(clients),
-        telemetry_(telemetry),
-        random_state_(seed) {}
+  ClusterCalls(const Config& config, Member& member, cluster::Replica& replica, Executor& executor,
+               Clients& clients, Telemetry& telemetry, uint64_t seed);
 
   bool HoldIfNeeded(Session& session, const Command& command, Args args) override;
   void Run(Session& session, const Command& command, Args args, Now now) override;
   void Walk(Session& session, const Command& command, KeyspaceRequest request, Now now) override;
   void Watch(Session& session, const Command& command, Args keys, Now now) override;
   void AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now now) override;
-  // ServeBlocked and WorkOnCopy do nothing here: in a cluster the Gateway does both jobs.
+  // ServeBlocked and WorkOnCopy do nothing here: TakeReplies does both jobs.
   void ServeBlocked(Now /*now*/) override {}
   bool Unblock(const Session& session, std::string_view error) override;
   void Forget(const Session& session) override;
   bool has_copies() const override { return false; }
   void WorkOnCopy(Now /*now*/) override {}
-  void OnPagesReady() override;
+  void OnPagesReady() override { coordinator_.OnPagesReady(); }
+  void DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt expire_at, Now now) override;
 
   // Sends an atomic block to the coordinator of its keys. Statistics count it as `counted_as`,
   // unless that is nullptr.
@@ -52,27 +55,60 @@ class ClusterCalls final : public Calls {
   // Lets a client go on that has waited behind ReplyQueue::ReserveBarrier, if it is still there.
   void LiftBarrier(ReplyPlace barrier, Now now);
 
-  // Takes the finished replies from the Gateway, and hands them to their clients.
+  // Lets all calls go on as far as they can, and hands the replies to their clients.
   void TakeReplies(Now now);
 
+  // ---- inputs of the turn, each after the Member has had it
+
+  void OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);
+  void PeerUp() { router_.attempts().Unsettle(); }
+  void PeerDown(cluster::NodeId peer, Now now);
+  void PeerGone(cluster::NodeId peer, Now now) { router_.PeerGone(peer, driver_.TimeOf(now)); }
+  // These two are as NodeDriver's, which they call.
+  void OnLongTurn(int64_t length_us, int64_t now_us);
+  void OnLongFrame(cluster::NodeId peer, int64_t length_us, Now now);
+  void Tick(Now now) override;
+  int64_t NextDeadline() const override;
+  void Committed(bool committed, Now now) override;
+
   // Whether an atomic block may have keys of several slots.
-  bool has_one_coordinator() const;
+  bool has_one_coordinator() const { return driver_.node().HasOneCoordinator(); }
+  Coordinator& coordinator() { return coordinator_; }
+  const Router::Hops& hops() const { return router_.hops(); }
+  size_t under_way() const { return coordinator_.calls_under_way() + router_.forwarder().size(); }
+  // Whether no peer and no client waits for a command that this node has begun.
+  bool HasDrained() const;
 
  private:
   void Begin(Session& session, const Command& command, Args args, const Command* counted_as,
              Now now);
   bool MustFollowEarlier(const Session& session, const Command& command, Args args);
-  bool MayFollowAtCoordinator(const Session& session, const Command& command, Args args);
+  bool MayFollowAtCoordinator(Session& session, const Command& command, Args args);
+  void NoteUpdate(Session& session, PendingCall& call, Args args, const Router::Route& route,
+                  bool follows);
   void NoteReadsElsewhere(Session& session, Args args);
-  void Give(Session& session, ReplyId id, Reply reply, Now now);
+  bool EndWait(SessionId session, std::string_view error);
+  bool TakeEvents(cluster::Time now);
+  bool TakeResults(Now now, cluster::Time time);
+  void Deliver(CallResult& result, Now now, cluster::Time time);
+  bool MayRetry(const ForDecision& attempt);
+  void Give(Session& session, ReplyId id, Reply&& reply, Now now);
   void EndBlocking(Session& session, bool found_item);
 
   Member& member_;
-  Gateway& gateway_;
+  NodeDriver& driver_;
   cluster::Replica& replica_;
   Clients& clients_;
   Telemetry& telemetry_;
   uint64_t random_state_;
+  CallResults results_;
+  Coordinator coordinator_;
+  Router router_{driver_, replica_, coordinator_, results_};
+  ForwardedCalls forwarded_{driver_, router_, coordinator_, results_};
+  FanOut fan_out_;
+  Blocking blocking_{driver_, replica_, clients_, router_, results_};
+  CopyChecks checks_{driver_.node(), results_};
+  CallResults delivered_;            // scratch, reused
   std::vector<size_t> key_indexes_;  // scratch, reused
 };
 

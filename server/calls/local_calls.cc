@@ -47,7 +47,7 @@ void LocalCalls::Run(Session& session, const Command& command, Args args, Now no
     const int64_t timeout_ms = TimeoutOf(request_.operation);
     const int64_t until_us = timeout_ms == 0 ? INT64_MAX : now.monotonic_us + timeout_ms * 1000;
     clients_.Block(session, until_us, NullArrayReply(session.protocol).bytes);
-    clients_.waiting().Add(session.id, command, args, WaitedFor(request_));
+    clients_.AwaitKeys(session, WaitedFor(request_), *AbsentIs(request_.operation));
   } else if (outcome.copy != nullptr) {
     copies_.push_back({std::move(outcome.copy), session.id, session.replies.Take(begin),
                        session.AsksForDisk(command)});
@@ -83,25 +83,22 @@ void LocalCalls::ServeBlocked(Now now) {
     // Skip a key that a large copy holds. The copy's last write will report the key again.
     if (replica_.page_work().IsHeld(ref)) continue;
     cluster::Loaded loaded;
-    uint64_t ticket = 0;
-    while (const auto id = clients_.waiting().NextFor(*key, ticket)) {
+    for (AwaitedKeys::Client client;;) {
       const auto value = replica_.Load(ref, now.unix_ms(), loaded, cluster::Items::kMayStayPacked);
       if (!value || !*value) break;  // earlier clients have taken all items
-      if (Session* const session = clients_.Find(*id))
-        TryToServe(*session, ref, (*value)->type, now);
+      const auto next = clients_.awaited_keys().Next(*key, (*value)->type, client);
+      if (!next) break;
+      client = *next;
+      TryToServe(*clients_.Find(client.wait), ref, now);
     }
   }
 }
 
 // Runs the session's blocked command again, on the changed key `ref` only, and replies if the
 // command finds an item.
-void LocalCalls::TryToServe(Session& session, const cluster::KeyRef& ref, cluster::Type type,
-                            Now now) {
-  const WaitingClients::Request* const waiting = clients_.waiting().Find(session.id);
-  if (waiting == nullptr) return;
-  const std::vector<std::string_view> args(waiting->args.begin(), waiting->args.end());
-  const auto parsed = executor_.Parse(*waiting->command, args, session.database, request_);
-  if (!parsed || type != AbsentIs(request_.operation)) return;
+void LocalCalls::TryToServe(Session& session, const cluster::KeyRef& ref, Now now) {
+  const std::vector<std::string_view> args(session.blocked_in.begin(), session.blocked_in.end());
+  if (!executor_.Parse(*FindByArgs(args), args, session.database, request_)) return;
   ChooseKey(request_, ref);
   std::string bytes;
   resp::ReplyWriter reply(bytes, session.protocol);

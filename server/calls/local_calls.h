@@ -33,6 +33,9 @@ class LocalCalls final : public Calls {
   bool has_copies() const override { return !copies_.empty(); }
   void WorkOnCopy(Now now) override;
   void OnPagesReady() override {}
+  // Without peers the Reaper removes a collection itself.
+  void DeleteExpired(const cluster::KeyRef& /*ref*/, cluster::ExpireAt /*expire_at*/,
+                     Now /*now*/) override {}
 
  private:
   struct CopyUnderWay {
@@ -43,7 +46,7 @@ class LocalCalls final : public Calls {
   };
 
   bool MustAwaitPages(const Session& session, const Command& command, Args args);
-  void TryToServe(Session& session, const cluster::KeyRef& ref, cluster::Type type, Now now);
+  void TryToServe(Session& session, const cluster::KeyRef& ref, Now now);
   void EndCopy(CopyUnderWay ended, Now now);
 
   cluster::Replica& replica_;

@@ -3,9 +3,9 @@
 #pragma once
 
 #include "cluster/replica/replica.h"
+#include "server/calls/keyspace_walk.h"
 #include "server/client/reply.h"
 #include "server/execute/key_view.h"
-#include "server/peers/keyspace_walk.h"
 #include "server/text/now.h"
 
 namespace cartwheel::server {

@@ -25,6 +25,10 @@ ReplyId ReplyOf(const ClientWait& wait) {
       wait);
 }
 
+AwaitedKeys::Client PlaceInQueues(const Session& session) {
+  return {.since = session.hold_ticket, .wait = session.id};
+}
+
 void Fill(Session& session, std::string bytes, Position position) {
   const ReplyId reply = ReplyOf(session.wait);
   reply == kNoReply ? session.replies.Append(bytes)
@@ -138,7 +142,7 @@ void Clients::Hold(Session& session, ClientWait wait) {
 }
 
 void Clients::Release(Session& session) {
-  waiting_.Remove(session.id);
+  LeaveQueues(session);
   held_.erase(std::exchange(session.hold_ticket, 0));
   session.wait = Running{};
 }
@@ -147,13 +151,27 @@ void Clients::Block(Session& session, int64_t until_us, std::string at_timeout) 
   Hold(session, Blocked{session.ReserveReply().reply, until_us, std::move(at_timeout)});
 }
 
+void Clients::AwaitKeys(Session& session, std::span<const cluster::KeyRef> keys,
+                        cluster::Type type) {
+  for (const cluster::KeyRef& ref : keys) {
+    awaited_keys_.Add(std::get<Blocked>(session.wait).keys.emplace_back(ref.database, ref.key),
+                      PlaceInQueues(session), type);
+  }
+}
+
+void Clients::LeaveQueues(Session& session) {
+  const auto* const blocked = std::get_if<Blocked>(&session.wait);
+  if (blocked == nullptr) return;
+  for (const StoredKey& key : blocked->keys) awaited_keys_.Forget(key, PlaceInQueues(session));
+}
+
 void Clients::Answer(Session& session, std::string bytes, Position::RestsOn rests_on, Now now) {
   Fill(session, std::move(bytes), PositionOf(rests_on));
   session.last_active_us = now.monotonic_us;
   if (session.input.empty()) {
     Release(session);
   } else {
-    waiting_.Remove(session.id);
+    LeaveQueues(session);
     session.wait = Resumes{};
     WakeAt(now.monotonic_us);
   }

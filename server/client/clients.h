@@ -15,13 +15,13 @@
 #include <vector>
 
 #include "cluster/replica/change_feed.h"
+#include "server/client/awaited_keys.h"
 #include "server/client/changed_keys.h"
 #include "server/client/monitors.h"
 #include "server/client/pub_sub.h"
 #include "server/client/reply.h"
 #include "server/client/session.h"
 #include "server/client/telemetry.h"
-#include "server/client/waiting_clients.h"
 #include "server/client/watch_table.h"
 #include "server/config/config.h"
 #include "server/text/now.h"
@@ -57,6 +57,9 @@ class Clients {
   // Blocks the session and reserves the reply of its running command. The client gets `at_timeout`
   // at `until_us`, unless Answer is called first.
   void Block(Session& session, int64_t until_us, std::string at_timeout);
+  // Puts the session that Block has just blocked into the queues of these keys, until its wait
+  // ends.
+  void AwaitKeys(Session& session, std::span<const cluster::KeyRef> keys, cluster::Type type);
   // Supplies the reply that a session waits for in the state Blocked, AwaitsWork or AwaitsSave. The
   // session's following requests run in the next turn.
   void Answer(Session& session, std::string bytes, Position::RestsOn rests_on, Now now);
@@ -115,12 +118,13 @@ class Clients {
   Monitors& monitors() { return monitors_; }
   WatchTable& watches() { return watches_; }
   ChangedKeys& changed_keys() { return changed_keys_; }
-  WaitingClients& waiting() { return waiting_; }
+  AwaitedKeys& awaited_keys() { return awaited_keys_; }
   // Ends the session's MULTI: drops its queued commands and unwatches its keys.
   void ResetTransaction(Session& session);
 
  private:
   void Release(Session& session);
+  void LeaveQueues(Session& session);
   void Detach(Session& session);
   void SendPending(Session& session);
   void CheckOutputLimit(Session& session, Now now);
@@ -132,7 +136,7 @@ class Clients {
   Monitors monitors_{[this](Session& session) { Touch(session); }};
   WatchTable watches_;
   ChangedKeys changed_keys_;
-  WaitingClients waiting_{changed_keys_};
+  AwaitedKeys awaited_keys_{changed_keys_};
   Sessions sessions_;
   SessionId next_id_ = 1;
   std::map<uint64_t, Session*> held_;  // waiting sessions, by Session::hold_ticket

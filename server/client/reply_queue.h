@@ -8,13 +8,16 @@
 // after that commit. If the commit fails, the reply is replaced with an error before it is sent.
 #pragma once
 
+#include <boost/container/small_vector.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "cluster/record/value.h"
 #include "resp/reply_writer.h"
 #include "server/stats/kept_args.h"
 #include "server/table/command.h"
@@ -38,10 +41,12 @@ struct Position {
 struct PendingCall {
   const Command* command = nullptr;  // nullptr if the reply is not to be counted in the statistics
   KeptArgs args{};
-  int64_t began_us = 0;             // by Telemetry's stopwatch
-  std::vector<uint64_t> updates{};  // hashes of the keys that the command reads and then changes
+  int64_t began_us = 0;                                   // by Telemetry's stopwatch
+  boost::container::small_vector<uint64_t, 2> updates{};  // its entries in Session::updating
   // For an MGET that repeats keys: which fetched value each argument gets (calls/repeated_keys.h).
   std::vector<size_t> places{};
+  // For an EXEC with SELECT: the client's database afterwards, if the transaction has run.
+  std::optional<cluster::Database> selects{};
 };
 
 class ReplyQueue {

@@ -7,7 +7,6 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <variant>
 #include <vector>
 
@@ -22,6 +21,7 @@
 #include "server/client/reply_queue.h"
 #include "server/client/survey.h"
 #include "server/client/transaction.h"
+#include "server/client/updating_keys.h"
 #include "server/client/wait.h"
 #include "server/config/config.h"
 #include "server/table/command.h"
@@ -139,9 +139,7 @@ class Session {
 
   // In a cluster.
   cluster::SessionContext seen;  // the versions that the client has seen of its recent keys
-  // The hashes of the keys that its calls are updating. Each has the node that keeps the order of
-  // further writes of the key, or kNoNode if these have to wait here.
-  std::unordered_multimap<uint64_t, cluster::NodeId> updating;
+  UpdatingKeys updating;
   Survey survey = Survey::kBegins;
   SentAway sent_away;
 

@@ -4,7 +4,9 @@
 #include <cstdint>
 #include <string>
 #include <variant>
+#include <vector>
 
+#include "server/client/key_map.h"
 #include "server/client/reply_queue.h"
 
 namespace cartwheel::server {
@@ -29,9 +31,10 @@ struct Resumes {};
 // BLPOP, WAIT, DEBUG SLEEP, an import or export. A client of Redis would wait here too, so CLIENT
 // UNBLOCK and the end of the input end the wait.
 struct Blocked {
-  ReplyId reply = kNoReply;      // kNoReply if the command streams its output, as SYNC does
-  int64_t until_us = INT64_MAX;  // the timeout, in monotonic time
-  std::string at_timeout;        // the reply to send at the timeout
+  ReplyId reply = kNoReply;       // kNoReply if the command streams its output, as SYNC does
+  int64_t until_us = INT64_MAX;   // the timeout, in monotonic time
+  std::string at_timeout;         // the reply to send at the timeout
+  std::vector<StoredKey> keys{};  // in whose queues the client stands (awaited_keys.h)
 };
 // The client waits for its copy of a large collection, or its paused script, to finish here.
 struct AwaitsWork {

@@ -18,9 +18,9 @@
 #include "server/config/config.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/cluster_map.h"
-#include "server/peers/gateway.h"
 #include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
+#include "server/peers/node_driver.h"
 #include "server/peers/ring_report.h"
 #include "server/table/handlers.h"
 #include "server/text/text.h"
@@ -44,7 +44,7 @@ std::optional<Slot> TakeSlot(CommandContext& context, std::string_view text) {
 // As in Redis: out of this node's reach, or lost as members agree.
 std::string_view FailureOf(const Member& member, const Node& node) {
   if (node.healthy) return "";
-  const cluster::Swim& swim = member.gateway()->node().gossip().swim();
+  const cluster::Swim& swim = member.node().gossip().swim();
   return swim.HealthOf(node.id) == cluster::Health::kDead ? ",fail" : ",fail?";
 }
 
@@ -102,7 +102,7 @@ bool SeesOnePrimary(const Session& session, const Config& config, const Member& 
   const bool adds_up = session.settings.name.starts_with("ioredis") ||
                        session.settings.library_name.starts_with("node-redis");
   return adds_up && config.cluster_client_port == 0 && member.is_formed() &&
-         member.gateway()->node().HasOneCoordinator();
+         member.node().HasOneCoordinator();
 }
 
 // Keys of this node's replica, `count` at most. On a ring of MD5 they can lie anywhere.
@@ -139,7 +139,7 @@ void ClusterInfo(CommandContext& context, const Member& member) {
   const MembershipDriver* const members = member.driver();
   const uint64_t epoch = members == nullptr ? 1 : members->membership().epoch();
   const bool formed = member.is_formed() && !member.keeps_out();
-  const cluster::CopiesCount copies = member.gateway()->node().CountCopies(member.default_levels());
+  const cluster::CopiesCount copies = member.node().CountCopies(member.default_levels());
   const size_t assigned = formed ? cluster::kSlotCount : 0;
   const size_t failed =
       formed ? copies.without_owner * (cluster::kSlotCount / cluster::kPartitions) : 0;
@@ -153,7 +153,7 @@ void ClusterInfo(CommandContext& context, const Member& member) {
       map.nodes.size(), epoch, lost);
   text += fmt::format(
       "cluster_id:{:016x}\r\ncluster_min_copies:{}\r\ncluster_partitions_without_owner:{}\r\n",
-      member.gateway()->options().cluster_id, copies.least, copies.without_owner);
+      member.options().cluster_id, copies.least, copies.without_owner);
   const auto other = members == nullptr ? std::nullopt : members->membership().FindOtherCluster();
   if (other) {
     text +=
@@ -166,7 +166,7 @@ void ClusterSlots(CommandContext& context, const Config& config, const Member& m
   if (!InCluster(context, member)) return;
   const ClusterMap map = member.MapFor(context.session);
   if (SeesOnePrimary(context.session, config, member)) {
-    const cluster::Node& self = member.gateway()->node();
+    const cluster::Node& self = member.node();
     const auto nodes = PrimaryAndReplicas(self.ring(), map, self.DeciderOf({}));
     if (!nodes.empty()) {
       context.reply.Array(1);
@@ -214,7 +214,7 @@ void ClusterRing(CommandContext& context, const Member& member) {
   if (!member.is_formed()) {
     return context.reply.Error(member.driver()->WhyUnformed());
   }
-  const cluster::Ring& ring = member.gateway()->node().ring();
+  const cluster::Ring& ring = member.node().ring();
   context.reply.Verbatim(RingReport(ring, member.MapFor(context.session)), "txt");
 }
 
@@ -224,7 +224,7 @@ void ClusterLinks(CommandContext& context, const Member& member) {
   const auto& links = member.links();
   context.reply.Array(2 * links.size());
   for (const auto& [node, since_ms] : links) {
-    const size_t waiting = member.gateway()->node().peers().Backlog(node);
+    const size_t waiting = member.node().peers().Backlog(node);
     for (const std::string_view direction : {"to", "from"}) {
       constexpr size_t kFields = 6;
       const auto buffered = static_cast<int64_t>(direction == "to" ? waiting : 0);
@@ -244,12 +244,12 @@ void ClusterLinks(CommandContext& context, const Member& member) {
 
 void ClusterMyId(CommandContext& context, const Member& member) {
   if (!InCluster(context, member)) return;
-  context.reply.Bulk(IdOf(member, member.gateway()->options().self));
+  context.reply.Bulk(IdOf(member, member.options().self));
 }
 
 void ClusterMyShardId(CommandContext& context, const Member& member) {
   if (!InCluster(context, member)) return;
-  const ClusterOptions& options = member.gateway()->options();
+  const ClusterOptions& options = member.options();
   context.reply.Bulk(RedisShardId(options.cluster_id, options.self));
 }
 
@@ -288,7 +288,7 @@ void ClusterReplicas(CommandContext& context, const Member& member) {
 void ClusterCountFailureReports(CommandContext& context, const Member& member) {
   if (!InCluster(context, member)) return;
   if (const auto node = TakeNode(context, member, context.args[2])) {
-    const size_t others = member.gateway()->node().gossip().swim().SuspectedBy(node->id);
+    const size_t others = member.node().gossip().swim().SuspectedBy(node->id);
     context.reply.Integer(node->healthy ? 0 : std::max<int64_t>(1, static_cast<int64_t>(others)));
   }
 }

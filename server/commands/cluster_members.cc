@@ -10,9 +10,9 @@
 #include "server/config/cluster_config.h"
 #include "server/config/config.h"
 #include "server/core/scripts.h"
-#include "server/peers/gateway.h"
 #include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
+#include "server/peers/node_driver.h"
 #include "server/peers/plan_report.h"
 #include "server/table/handlers.h"
 #include "server/text/text.h"
@@ -61,8 +61,7 @@ void ReplyUnless(CommandContext& context, const std::string& reason) {
 }
 
 bool HasSpanningScripts(const Member& member, const Scripts& scripts, Now now) {
-  return member.gateway()->node().HasOneCoordinator() &&
-         scripts.spanning().AreInUse(now.monotonic_us);
+  return member.node().HasOneCoordinator() && scripts.spanning().AreInUse(now.monotonic_us);
 }
 
 }  // namespace
@@ -126,7 +125,7 @@ void ClusterLeave(CommandContext& context, const Member& member) {
   MembershipDriver* const members = TakeMembers(context, member);
   if (members == nullptr) return;
   if (context.args.size() > 3) return context.reply.Error("ERR syntax error");
-  cluster::NodeId node = member.gateway()->node().self();
+  cluster::NodeId node = member.node().self();
   if (context.args.size() > 2) {
     const auto named = TakeNode(context, member, context.args[2]);
     if (!named) return;
@@ -182,7 +181,7 @@ void ClusterRepair(CommandContext& context, const Member& member) {
     }
     partition = static_cast<cluster::Partition>(*number);
   }
-  member.gateway()->node().anti_entropy().CompareNow(partition, context.now.monotonic_us);
+  member.node().anti_entropy().CompareNow(partition, context.now.monotonic_us);
   context.reply.Ok();
 }
 

@@ -2,20 +2,20 @@
 
 #include "cluster/base/node_name.h"
 #include "server/client/session.h"
-#include "server/peers/gateway.h"
 #include "server/peers/member.h"
+#include "server/peers/node_driver.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
 
 bool InCluster(CommandContext& context, const Member& member) {
-  if (member.gateway() != nullptr) return true;
+  if (member.has_peers()) return true;
   context.reply.Error("ERR This instance has cluster support disabled");
   return false;
 }
 
 std::string IdOf(const Member& member, cluster::NodeId node) {
-  return RedisNodeId(member.gateway()->options().cluster_id, node);
+  return RedisNodeId(member.options().cluster_id, node);
 }
 
 std::optional<ClusterMap::Node> TakeNode(CommandContext& context, const Member& member,

@@ -15,7 +15,7 @@ namespace {
 
 // Each node for the whole cluster.
 bool AnswersForAll(const CommandContext& context, const Member& member) {
-  return member.gateway() != nullptr && !member.AddsUp(context.session);
+  return member.has_peers() && !member.AddsUp(context.session);
 }
 
 void WriteAll(CommandContext& context, const Member& member) {

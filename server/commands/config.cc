@@ -12,8 +12,8 @@
 #include "server/core/cache_mark.h"
 #include "server/core/room.h"
 #include "server/execute/stored_items.h"
-#include "server/peers/gateway.h"
 #include "server/peers/member.h"
+#include "server/peers/node_driver.h"
 #include "server/peers/node_options.h"
 #include "server/table/handlers.h"
 #include "server/text/file.h"
@@ -36,8 +36,8 @@ void ApplyChanges(CommandContext& context, Config& config, cluster::Replica& rep
   ConfigurePages(config, replica);
   room.TakeOptions();
   member.TakeSecret();
-  if (Gateway* const gateway = member.gateway()) {
-    Reconfigure(gateway->node(), config, context.now.monotonic_us);
+  if (member.has_peers()) {
+    Reconfigure(member.node(), config, context.now.monotonic_us);
   }
 }
 

@@ -51,7 +51,7 @@ void DescribeServer(CommandContext& context, const Member& member) {
   reply.Bulk("id");
   reply.Integer(static_cast<int64_t>(context.session.id));
   reply.Bulk("mode");
-  reply.Bulk(member.gateway() == nullptr ? "standalone" : "cluster");
+  reply.Bulk(!member.has_peers() ? "standalone" : "cluster");
   reply.Bulk("role");
   reply.Bulk("master");
   reply.Bulk("modules");

@@ -17,8 +17,8 @@
 #include "server/execute/stored_items.h"
 #include "server/ops/encodings.h"
 #include "server/ops/version_text.h"
-#include "server/peers/gateway.h"
 #include "server/peers/member.h"
+#include "server/peers/node_driver.h"
 #include "server/table/handlers.h"
 #include "server/table/quorum_request.h"
 #include "server/text/damaged_record.h"
@@ -71,12 +71,11 @@ std::string InForce(const cluster::Levels& levels) {
 // from the beginning; "owner_ids" has them as they are shown elsewhere.
 void ReplyOwners(CommandContext& context, const Member& member, const cluster::KeyRef& ref) {
   context.reply.Bulk("owners");
-  Gateway* const gateway = member.gateway();
-  if (gateway == nullptr) {
+  if (!member.has_peers()) {
     context.reply.Array(1);
     return context.reply.Bulk("this node");
   }
-  const cluster::Node& node = gateway->node();
+  const cluster::Node& node = member.node();
   const auto owners = node.OwnersInOrder(ref);
   context.reply.Array(owners.size());
   for (const cluster::NodeId owner : owners) {
@@ -88,9 +87,8 @@ void ReplyOwners(CommandContext& context, const Member& member, const cluster::K
 
 void ReplyOwnerIds(CommandContext& context, const Member& member, const cluster::KeyRef& ref) {
   context.reply.Bulk("owner_ids");
-  const Gateway* const gateway = member.gateway();
-  if (gateway == nullptr) return context.reply.Array(0);
-  const auto owners = gateway->node().OwnersInOrder(ref);
+  if (!member.has_peers()) return context.reply.Array(0);
+  const auto owners = member.node().OwnersInOrder(ref);
   context.reply.Array(owners.size());
   for (const cluster::NodeId owner : owners) context.reply.Bulk(cluster::Text(owner));
 }
@@ -189,8 +187,7 @@ void DynQuorum(CommandContext& context, const Member& member) {
   const auto request = ParseQuorumRequest(context.args, session.levels);
   if (!request) return context.reply.Error(request.error());
   if (!request->reset && !request->given) {
-    Gateway* const gateway = member.gateway();
-    const size_t owners = gateway == nullptr ? 1 : gateway->node().ring().copies();
+    const size_t owners = !member.has_peers() ? 1 : member.node().ring().copies();
     return ReplyLevels(context.reply, session.levels, owners);
   }
   session.levels = request->reset ? member.default_levels() : request->levels;

@@ -7,6 +7,7 @@
 
 #include "cluster/base/node_name.h"
 #include "cluster/replica/replica.h"
+#include "server/calls/cluster_calls.h"
 #include "server/client/clients.h"
 #include "server/client/telemetry.h"
 #include "server/commands/info_persistence.h"
@@ -15,8 +16,8 @@
 #include "server/core/room.h"
 #include "server/core/server_options.h"
 #include "server/core/upkeep.h"
-#include "server/peers/gateway.h"
 #include "server/peers/member.h"
+#include "server/peers/node_driver.h"
 #include "server/table/parts.h"
 #include "server/text/info_text.h"
 #include "server/text/process_usage.h"
@@ -49,7 +50,7 @@ void AddServer(InfoContext& info) {
   text.Section("Server");
   text.Add("redis_version", kRedisVersion);
   text.Add("cartwheel_version", kVersion);
-  text.Add("redis_mode", info.parts.member.gateway() == nullptr ? "standalone" : "cluster");
+  text.Add("redis_mode", !info.parts.member.has_peers() ? "standalone" : "cluster");
   text.Add("os", OperatingSystem());
   text.Add("arch_bits", 8 * sizeof(void*));
   text.Add("monotonic_clock", "POSIX clock_gettime");
@@ -279,7 +280,7 @@ void AddLatencyStats(InfoContext& info) {
 
 void AddCluster(InfoContext& info) {
   info.text.Section("Cluster");
-  info.text.Add("cluster_enabled", info.parts.member.gateway() == nullptr ? 0 : 1);
+  info.text.Add("cluster_enabled", !info.parts.member.has_peers() ? 0 : 1);
 }
 
 void AddKeyspace(InfoContext& info) {
@@ -327,15 +328,16 @@ void AddMoves(InfoText& text, const cluster::Node& node) {
   text.Add("stale_requests_refused", node.statistics().refused_stale);
 }
 
-void AddNode(InfoText& text, Gateway& gateway, const cluster::Levels& levels) {
-  cluster::Node& node = gateway.node();
-  const cluster::CopiesCount copies = node.CountCopies(levels);
+void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
+  cluster::Node& node = self.node();
+  const cluster::CopiesCount copies = node.CountCopies(self.default_levels());
   text.Add("min_copies", copies.least);
   text.Add("partitions_without_owner", copies.without_owner);
   const cluster::Node::Statistics& of_node = node.statistics();
   text.Add("quorum_reads", of_node.reads);
   text.Add("quorum_writes", of_node.writes);
-  const Coordination::Counts& counts = gateway.counts();
+  text.Add("writes_beside_stream", of_node.writes_beside_stream);
+  const Coordinator::Counts& counts = calls.coordinator().counts();
   text.Add("lone_reads", counts.lone_reads);
   text.Add("asked_reads", counts.asked_reads);
   text.Add("updates_without_read", counts.updates_without_read);
@@ -370,11 +372,11 @@ void AddNode(InfoText& text, Gateway& gateway, const cluster::Levels& levels) {
   text.Add("gossip_bytes_received", gossip.bytes_received);
   text.Add("gossip_refused", gossip.refused);
   text.Add("gossip_awareness", node.gossip().swim().awareness());
-  text.Add("coordinated_here", gateway.hops().coordinated_here);
-  text.Add("passed_on", gateway.hops().passed_on);
-  text.Add("requests_under_way", gateway.calls_under_way());
-  text.Add("late_commands_refused", gateway.late_commands());
-  text.Add("clock_ahead_ms", gateway.clock_watch().ahead_ms());
+  text.Add("coordinated_here", calls.hops().coordinated_here);
+  text.Add("passed_on", calls.hops().passed_on);
+  text.Add("requests_under_way", calls.under_way());
+  text.Add("late_commands_refused", calls.coordinator().late_commands());
+  text.Add("clock_ahead_ms", self.node_driver().clock_watch().ahead_ms());
   for (const cluster::Member& member : node.ring().members()) {
     if (member.node == node.self()) continue;
     text.Add("peer_" + cluster::Text(member.node),
@@ -386,9 +388,9 @@ void AddNode(InfoText& text, Gateway& gateway, const cluster::Levels& levels) {
 }
 
 void AddAntiEntropy(InfoContext& info) {
-  if (info.parts.member.gateway() == nullptr) return;
+  if (!info.parts.member.has_peers()) return;
   InfoText& text = info.text;
-  const cluster::Node& node = info.parts.member.gateway()->node();
+  const cluster::Node& node = info.parts.member.node();
   const cluster::AntiEntropy& comparisons = node.anti_entropy();
   const cluster::AntiEntropy::Totals& totals = comparisons.totals();
   constexpr int64_t kSecondUs = 1'000'000;
@@ -410,9 +412,8 @@ void AddAntiEntropy(InfoContext& info) {
 
 // How owners make room together: nothing of a node alone, whose evicted_keys say it all.
 void AddEviction(InfoContext& info) {
-  if (info.parts.member.gateway() == nullptr) return;
-  const cluster::SharedEviction::Totals& totals =
-      info.parts.member.gateway()->node().eviction().totals();
+  if (!info.parts.member.has_peers()) return;
+  const cluster::SharedEviction::Totals& totals = info.parts.member.node().eviction().totals();
   InfoText& text = info.text;
   text.Section("Eviction");
   text.Add("eviction_bytes_needed", std::max<int64_t>(info.parts.room.needed(), 0));
@@ -438,8 +439,7 @@ void AddDynamo(InfoContext& info) {
   text.Add("conflicts_noted", statistics.conflicts_noted);
   text.Add("siblings_limit_refused", statistics.siblings_limit_refused);
   text.Add("dyn_contexts_refused", statistics.dyn_contexts_refused);
-  if (info.parts.member.gateway() != nullptr)
-    AddNode(text, *info.parts.member.gateway(), info.parts.member.default_levels());
+  if (info.parts.member.has_peers()) AddNode(text, info.parts.member, *info.parts.cluster_calls);
 }
 
 struct Section {

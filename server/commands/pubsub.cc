@@ -8,8 +8,8 @@
 #include "server/client/clients.h"
 #include "server/core/audience.h"
 #include "server/peers/cluster_errors.h"
-#include "server/peers/gateway.h"
 #include "server/peers/member.h"
+#include "server/peers/node_driver.h"
 #include "server/table/handlers.h"
 
 namespace cartwheel::server {
@@ -70,7 +70,7 @@ void PublishAs(CommandContext& context, Clients& clients, const Member& member,
   if (member.has_peers()) {
     if (channel.size() + message.size() > kMaxReplicatedBytes)
       return context.reply.Error(kTooLongToReplicate);
-    member.gateway()->node().peers().SendToAll(cluster::Published{
+    member.node().peers().SendToAll(cluster::Published{
         .shard = kind == ChannelKind::kShard, .channel = channel, .message = message});
   }
   const size_t receivers =

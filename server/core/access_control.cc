@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "server/client/client_info.h"
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 
 namespace cartwheel::server {
 namespace {
@@ -78,7 +78,7 @@ AccessControl::AccessControl(const Config& config, cluster::Replica& replica, Me
   users_ = std::move(in_files);
   default_ = &UserNamed(kDefaultUser);
   if (!member.has_peers()) return;
-  register_.emplace(replica.engine(), member.gateway()->options().self);
+  register_.emplace(replica.engine(), member.options().self);
   const bool default_has_changed = register_->TakeFiles(users_, now.unix_ms());
   for (const std::string& name : register_->Names()) Adopt(name, register_->Find(name));
   if (!default_has_changed || !register_->Find(kDefaultUser)) return;
@@ -232,14 +232,14 @@ void AccessControl::NoteFiles(Users in_files) {
 void AccessControl::Announce(std::string_view records, cluster::NodeId but) {
   replica_.SyncNextCommit();
   for (const auto& [peer, since] : member_.links()) {
-    cluster::Peers& peers = member_.gateway()->node().peers();
+    cluster::Peers& peers = member_.node().peers();
     if (peer != but && peers.Takes(peer, cluster::kTakesUsers))
       peers.SendAnyway(peer, cluster::TellUsers{records});
   }
 }
 
 void AccessControl::PeerUp(cluster::NodeId peer) {
-  cluster::Peers& peers = member_.gateway()->node().peers();
+  cluster::Peers& peers = member_.node().peers();
   if (!peers.Takes(peer, cluster::kTakesUsers)) return;
   peers.SendAnyway(peer, cluster::TellUsers{register_->Encode(register_->Names())});
   if (!was_told_) awaited_.insert(peer);

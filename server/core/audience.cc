@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
@@ -25,7 +25,7 @@ Audience::Audience(const Config& config, const Member& member, Clients& clients,
 }
 
 cluster::Peers& Audience::links() const {
-  return member_.gateway()->node().peers();
+  return member_.node().peers();
 }
 
 // ---- for commands
@@ -54,7 +54,7 @@ Audience::Share Audience::ShareOf(const Session& session) const {
   // A node of an earlier release counts only its own subscribers. Sums stay right if all do that.
   if (links().AnyLacks(cluster::kTakesAudience)) return Share::kThisNode;
   if (!session.settings.reads_anywhere) return Share::kAllNodes;
-  const cluster::Node& node = member_.gateway()->node();
+  const cluster::Node& node = member_.node();
   if (!node.HasOneCoordinator()) return Share::kThisNode;
   return node.DeciderOf({}) == node.self() ? Share::kAllNodes : Share::kNone;
 }

@@ -10,7 +10,7 @@
 namespace cartwheel::server {
 namespace {
 
-constexpr int64_t kMicrosPerMilli = 1000;
+constexpr int64_t kUsInMs = 1000;
 // A paused script runs for so long in each turn.
 constexpr int64_t kSliceUs = 10'000;
 
@@ -20,11 +20,9 @@ constexpr std::string_view kLacksKeys =
     "TRYAGAIN this transaction needs a node with all keys, and its coordinator has just changed; "
     "nothing was done";
 
-// Whether a command of a transaction looks at keys that it does not name.
-bool FindsKeys(const std::vector<std::string_view>& args) {
+bool NeedsAllKeys(const std::vector<std::string_view>& args) {
   const Command* const command = FindByArgs(args);
-  return command != nullptr && ArityMatches(*command, args.size()) &&
-         (command->HasTrait(kListsKeys) || ReadsByPattern(*command, args));
+  return command != nullptr && ArityMatches(*command, args.size()) && FindsKeys(*command, args);
 }
 
 }  // namespace
@@ -103,7 +101,7 @@ void BlockRunner::TakeOutput(std::string& reply) {
 
 BlockRunner::State BlockRunner::RunScript(const Command& command, Args args) {
   const int64_t limit_ms = config_.lua_time_limit;
-  const int64_t slice_us = limit_ms == 0 ? INT64_MAX : limit_ms * kMicrosPerMilli;
+  const int64_t slice_us = limit_ms == 0 ? INT64_MAX : limit_ms * kUsInMs;
   std::string error;
   auto state = ScriptEngine::State::kEnded;
   const auto parts = ParseBlockArgs(command, args);
@@ -392,22 +390,33 @@ BlockRunner::State BlockRunner::RunTransaction(Args args) {
   resp::ReplyWriter reply(ended_.reply.bytes, options_.protocol);
   if (!transaction) {
     reply.Error("ERR another node passed on a transaction that this one cannot read");
+  } else if (!TakeOtherKeys(*transaction)) {
+    return Abandon(kLacksKeys);
   } else if (!std::ranges::all_of(transaction->watched,
                                   [this](const auto& each) { return IsUnchanged(each); })) {
     reply.NullArray();
     ended_.reply.summary.status = Status::kEmpty;
   } else {
-    if (!options_.has_all_keys && std::ranges::any_of(transaction->commands, FindsKeys))
-      return Abandon(kLacksKeys);
     reply.Array(transaction->commands.size());
+    cluster::Database database = options_.database;
     for (const auto& command : transaction->commands) {
-      CallQueued(command, ended_.reply.bytes);
+      CallQueued(command, database, ended_.reply.bytes);
       if (overdue_) return Abandon(kTooLongInTransaction);
       if (ended_.reply.bytes.size() > ExecReplySize::kMostBytes)
         return Abandon(ExecReplySize::kNotRun);
     }
   }
   return State::kEnded;
+}
+
+// Notes the watched keys of other databases. Returns false if the transaction needs keys that it
+// has not declared, and this node does not have all.
+bool BlockRunner::TakeOtherKeys(const ForwardedTransaction& transaction) {
+  for (const ForwardedTransaction::Watched& watched : transaction.watched) {
+    if (watched.ref.database == options_.database) continue;
+    if (!options_.has_all_keys || !TakeKey(watched.ref)) return false;
+  }
+  return options_.has_all_keys || std::ranges::none_of(transaction.commands, NeedsAllKeys);
 }
 
 // Nothing of the transaction happens: what came before the error would be half of it.
@@ -425,17 +434,21 @@ bool BlockRunner::IsUnchanged(const ForwardedTransaction::Watched& watched) {
   return StateOfKey(replica_, watched.ref, now_.unix_ms()) == watched.state;
 }
 
-// The gateway of the transaction has checked and counted the command.
-void BlockRunner::CallQueued(Args args, std::string& reply) {
+// The gateway of the transaction has checked and counted the command. SELECT changes `database`.
+void BlockRunner::CallQueued(Args args, cluster::Database& database, std::string& reply) {
   const Command* const command = FindByArgs(args);
   session_.protocol = options_.protocol;
-  session_.database = options_.database;  // an earlier script may have selected another one
+  session_.database = database;  // an earlier script may have selected another one
   const bool runs =
       command != nullptr && (command->parse != nullptr || command->handler != nullptr);
   if (!runs || !ArityMatches(*command, args.size())) {
     return resp::ReplyWriter(reply, options_.protocol).Error("ERR this node has no such command");
   }
   if (command->publishes()) return Defer(args, options_.protocol, reply);
+  if (database != options_.database) {
+    KeyIndexesOf(*command, args, key_indexes_);
+    for (const size_t index : key_indexes_) TakeKey({database, args[index]});
+  }
   if (IsBlock(*command)) {
     std::ignore = RunScript(*command, args);  // replies where the others do
     return;
@@ -444,6 +457,7 @@ void BlockRunner::CallQueued(Args args, std::string& reply) {
   if (reads_by_pattern) view_.TellLoads([this](const cluster::KeyRef& ref) { TakeKey(ref); });
   invoker_.CallUncounted(session_, *command, args, now_);
   if (reads_by_pattern) view_.TellLoads(nullptr);
+  database = session_.database;
   TakeOutput(reply);
 }
 

@@ -118,7 +118,8 @@ class BlockRunner final : ScriptHost {
   State RunTransaction(Args args);
   State Abandon(std::string_view error);
   void TakeOutput(std::string& reply);
-  void CallQueued(Args args, std::string& reply);
+  bool TakeOtherKeys(const ForwardedTransaction& transaction);
+  void CallQueued(Args args, cluster::Database& database, std::string& reply);
   State End(ScriptEngine::State state);
   std::string WhyNotRun(const ScriptFlags& flags, bool read_only);
   ScriptEngine::State BeginScript(const Command& command, Args args, const BlockArgs& parts,

@@ -183,7 +183,7 @@ size_t Dispatcher::PrefetchKeys(const Session& session, std::string_view input) 
   for (const std::string_view key : arguments_ahead_)
     keys_ahead_.push_back({session.database, key});
   parts_.replica.Prefetch(keys_ahead_);
-  if (!parts_.replica.pages().has_any() || parts_.member.has_peers()) return bytes;
+  if (!parts_.replica.pages().has_any()) return bytes;
   parts_.replica.PrefetchPages([&](size_t key, cluster::Type type) {
     const std::string_view first = resp::ArgumentBehind(input, arguments_ahead_[key]);
     const std::string_view second = resp::ArgumentBehind(input, first);

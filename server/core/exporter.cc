@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "cluster/base/rendezvous.h"
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "server/text/log.h"
 
 namespace cartwheel::server {
@@ -62,9 +62,8 @@ std::optional<std::string> Exporter::Continue(Job& job, Now now) {
   if (!job.file && client == nullptr) return "its client is gone";
   if (std::string why = job.client.WhyClosed(); !why.empty()) return why;
   // Owners that are being filled would list too few keys.
-  Gateway* const gateway = member_.gateway();
   const bool is_complete =
-      gateway == nullptr || gateway->node().CountCopies(member_.default_levels()).least > 0;
+      !member_.has_peers() || member_.node().CountCopies(member_.default_levels()).least > 0;
   if (is_complete) job.complete_us = now.monotonic_us;
   if (now.monotonic_us - job.complete_us > kPatienceUs)
     return "some partitions have no complete copy that this node can reach";

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "server/text/log.h"
 #include "server/transfer/file_import.h"
 #include "server/transfer/redis_import.h"

@@ -10,10 +10,13 @@
 
 namespace cartwheel::server {
 
+class ClusterCalls;
+
 class Lifecycle {
  public:
-  // Both arguments must outlive this object.
-  Lifecycle(Member& member, const Clients& clients) : member_(member), clients_(clients) {}
+  // All arguments must outlive this object. `calls` is nullptr on a node without peers.
+  Lifecycle(Member& member, const ClusterCalls* calls, const Clients& clients)
+      : member_(member), calls_(calls), clients_(clients) {}
 
   // While --import runs, clients get LOADING.
   bool is_loading() const { return is_loading_; }
@@ -33,6 +36,7 @@ class Lifecycle {
   enum class Phase : uint8_t { kServes, kDrains, kMayStop };
 
   Member& member_;
+  const ClusterCalls* calls_;
   const Clients& clients_;
   Phase phase_ = Phase::kServes;
   bool is_loading_ = false;

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "server/peers/cluster_errors.h"
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 
 namespace cartwheel::server {
 namespace {
@@ -61,8 +61,8 @@ bool OnlyReads(const Session& session, const Command& command) {
 // To the owner with which CLUSTER SLOTS lists it. Whoever stands in for lost owners may as well be
 // this node.
 std::string RedirectionOf(const Member& member, cluster::Slot slot, const Session& session) {
-  const auto owners = member.gateway()->node().ring().OwnersOf(cluster::PartitionOf(slot));
-  const cluster::NodeId self = member.gateway()->options().self;
+  const auto owners = member.node().ring().OwnersOf(cluster::PartitionOf(slot));
+  const cluster::NodeId self = member.options().self;
   if (std::ranges::find(owners, self) != owners.end()) return {};
   for (const cluster::NodeId owner : owners) {
     const ClusterMap::Node node = member.NodeFor(owner, session);

@@ -4,7 +4,7 @@
 
 #include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
@@ -74,25 +74,28 @@ void Scripts::Forward(CommandContext& context) {
 // ---- blocks whose keys this node coordinates
 
 bool Scripts::RunCoordinated(Now now) {
-  Gateway& gateway = *member_.gateway();
+  Coordinator& coordinator = cluster_->coordinator();
+  const cluster::Time time = member_.node_driver().TimeOf(now);
   bool has_run = false;
-  while (const auto block = gateway.NextBlock(now)) {
+  while (const auto block = coordinator.NextBlock(time)) {
     has_run = true;
     if (blocks_.paused()) {
-      gateway.FailBlock(block->id, blocks_.WhyBusy());
+      coordinator.FailBlock(block->id, blocks_.WhyBusy());
       continue;
     }
     const BlockRunner::Options options{
         .database = block->database,
         .protocol = block->protocol,
         .keys = block->keys,
-        .is_up_to_date = [&gateway, id = block->id,
-                          now](const cluster::KeyRef& ref) { return gateway.MayUse(id, ref, now); },
-        .takes_any_slot = gateway.node().HasOneCoordinator(),
-        .has_all_keys = gateway.node().IsOneCoordinator(),
+        .is_up_to_date =
+            [&coordinator, id = block->id, time](const cluster::KeyRef& ref) {
+              return coordinator.MayUse(id, ref, time);
+            },
+        .takes_any_slot = member_.node().HasOneCoordinator(),
+        .has_all_keys = member_.node().IsOneCoordinator(),
         .user = block->user};
-    traces_.BeginBlock(gateway.GatewayOf(block->id));
-    auto ended = blocks_.Run(*block->command, block->args, options, gateway.ClusterTime(now));
+    traces_.BeginBlock(block->gateway);
+    auto ended = blocks_.Run(*block->command, block->args, options, member_.ClusterTime(now));
     if (ended) {
       EndCoordinated(block->id, *std::move(ended), now);
     } else {
@@ -103,14 +106,15 @@ bool Scripts::RunCoordinated(Now now) {
 }
 
 void Scripts::EndCoordinated(uint64_t call, BlockRunner::Ended ended, Now now) {
-  Gateway& gateway = *member_.gateway();
+  Coordinator& coordinator = cluster_->coordinator();
+  const cluster::Time time = member_.node_driver().TimeOf(now);
   traces_.EndBlock(ended.must_run_again, now);
-  if (ended.spans_slots) spanning_.Note(gateway.node().peers(), now.monotonic_us);
+  if (ended.spans_slots) spanning_.Note(member_.node().peers(), now.monotonic_us);
   if (ended.must_run_again) {
     blocks_.ForgetView();  // releases any keys that the block holds
-    return gateway.AddKeys(call, ended.undeclared, now);
+    return coordinator.AddKeys(call, ended.undeclared, time);
   }
-  gateway.EndBlock(call, std::move(ended.reply), blocks_.view(), ended.undeclared, now);
+  coordinator.EndBlock(call, std::move(ended.reply), blocks_.view(), ended.undeclared, time);
   blocks_.ForgetView();
   blocks_.Publish(now);
 }
@@ -171,7 +175,7 @@ bool Scripts::MustAwait(const Command& command, Args args, Now now) {
   }
   bool awaits = false;
   for (const std::string& name : unknown) {
-    const auto state = search_.Look(name, member_.gateway()->node().peers(), now.monotonic_us);
+    const auto state = search_.Look(name, member_.node().peers(), now.monotonic_us);
     awaits = awaits || state == ScriptSearch::State::kAsked;
   }
   if (awaits) clients_.WakeAt(search_.NextDeadline(now.monotonic_us));
@@ -183,7 +187,7 @@ std::expected<std::string, std::string> Scripts::Load(std::string_view body) {
   if (!script) return std::unexpected(script.error());
   std::string sha((*script)->sha());
   if (member_.has_peers()) {
-    member_.gateway()->node().peers().SendToAll(
+    member_.node().peers().SendToAll(
         cluster::TellScript{.name = sha, .is_known = true, .body = body});
   }
   return sha;
@@ -196,12 +200,12 @@ void Scripts::Forget() {
 void Scripts::ForgetEverywhere() {
   Forget();
   if (member_.has_peers()) {
-    member_.gateway()->node().peers().SendToAll(cluster::ForgetScripts{});
+    member_.node().peers().SendToAll(cluster::ForgetScripts{});
   }
 }
 
 void Scripts::PeerUp(cluster::NodeId peer, Now now) {
-  spanning_.PeerUp(peer, member_.gateway()->node().peers(), now.monotonic_us);
+  spanning_.PeerUp(peer, member_.node().peers(), now.monotonic_us);
 }
 
 void Scripts::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {
@@ -231,7 +235,7 @@ void Scripts::Tell(cluster::NodeId peer, std::string_view name) {
     answer.is_known = script != nullptr;
     if (script != nullptr) answer.body = script->body();
   }
-  member_.gateway()->node().peers().SendAnyway(peer, answer);
+  member_.node().peers().SendAnyway(peer, answer);
 }
 
 }  // namespace cartwheel::server

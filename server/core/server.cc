@@ -6,7 +6,7 @@
 #include "cluster/wire/message_codec.h"
 #include "server/calls/local_calls.h"
 #include "server/execute/stored_items.h"
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -25,12 +25,12 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
                 cluster_keys_.identities, options_.seed),
       member_({options_.cluster, options_.members, options_.identity, options_.seed},
               options_.config, cluster_keys_, replica_, executor_, clients_, now),
-      access_(options_.config, replica_, member_, clients_, std::move(options_.users), now),
-      lifecycle_(member_, clients_),
-      pauses_(replica_.engine(), member_, access_, lifecycle_, clients_),
-      room_(options_.config, replica_, member_, pauses_, telemetry_.statistics(), options_.seed),
       calls_(NewCalls()),
       cluster_calls_(dynamic_cast<ClusterCalls*>(calls_.get())),
+      access_(options_.config, replica_, member_, clients_, std::move(options_.users), now),
+      lifecycle_(member_, cluster_calls_, clients_),
+      pauses_(replica_.engine(), member_, access_, lifecycle_, clients_),
+      room_(options_.config, replica_, member_, pauses_, telemetry_.statistics(), options_.seed),
       audience_(options_.config, member_, clients_, cluster_calls_),
       traces_(options_.config, member_, audience_, clients_.monitors(), telemetry_),
       invoker_(parts_, executor_),
@@ -39,7 +39,7 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       functions_(replica_.engine(), member_, blocks_),
       scripts_(blocks_, functions_, replica_, member_, clients_, telemetry_, traces_,
                cluster_calls_),
-      transactions_(clients_, telemetry_, invoker_, scripts_, cluster_calls_),
+      transactions_(options_.config, clients_, telemetry_, invoker_, scripts_, cluster_calls_),
       dispatcher_(parts_, invoker_),
       upkeep_(options_.config, replica_, member_, clients_, *calls_, room_, pauses_, telemetry_,
               now),
@@ -59,7 +59,8 @@ Server::~Server() = default;
 
 std::unique_ptr<Calls> Server::NewCalls() {
   if (member_.has_peers())
-    return std::make_unique<ClusterCalls>(member_, replica_, clients_, telemetry_, options_.seed);
+    return std::make_unique<ClusterCalls>(options_.config, member_, replica_, executor_, clients_,
+                                          telemetry_, options_.seed);
   return std::make_unique<LocalCalls>(replica_, executor_, clients_, options_.seed);
 }
 
@@ -106,6 +107,7 @@ void Server::TakeReplies(Now now) {
 void Server::PeerUp(cluster::NodeId peer, Now now, uint64_t capabilities) {
   if (!member_.has_peers()) return;
   member_.PeerUp(peer, capabilities, now);
+  cluster_calls_->PeerUp();
   functions_.PeerUp(peer);
   access_.PeerUp(peer);
   scripts_.PeerUp(peer, now);
@@ -117,6 +119,7 @@ void Server::PeerDown(cluster::NodeId peer, Now now) {
   if (!member_.has_peers()) return;
   access_.PeerDown(peer, now);
   member_.PeerDown(peer, now);
+  cluster_calls_->PeerDown(peer, now);
   audience_.PeerDown(peer, now);
   traces_.FollowAudience();
 }
@@ -124,6 +127,7 @@ void Server::PeerDown(cluster::NodeId peer, Now now) {
 // The replies that follow from it are taken at the end of the turn, for all messages at once.
 void Server::ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& message, Now now) {
   if (!member_.has_peers() || !member_.OnMessage(peer, message, now)) return;
+  cluster_calls_->OnMessage(peer, message, now);
   scripts_.OnMessage(peer, message, now);
   if (const auto* const users = std::get_if<cluster::TellUsers>(&message)) {
     access_.On(peer, *users, now);
@@ -150,25 +154,25 @@ size_t Server::PrefetchForPeers(std::string_view frames) {
 }
 
 void Server::PeerBacklog(cluster::NodeId peer, size_t unsent_bytes) {
-  if (member_.has_peers()) member_.gateway()->node().peers().SetBacklog(peer, unsent_bytes);
+  if (member_.has_peers()) member_.node().peers().SetBacklog(peer, unsent_bytes);
 }
 
 std::span<const cluster::NodeId> Server::touched_peers() const {
   return !member_.has_peers() ? std::span<const cluster::NodeId>()
-                              : member_.gateway()->node().peers().touched();
+                              : member_.node().peers().touched();
 }
 
 void Server::ReceiveDatagram(std::string_view bytes, Now now) {
-  if (member_.has_peers()) member_.gateway()->node().gossip().OnDatagram(bytes, now.monotonic_us);
+  if (member_.has_peers()) member_.node().gossip().OnDatagram(bytes, now.monotonic_us);
 }
 
 std::vector<cluster::Gossip::Datagram> Server::TakeDatagrams() {
   if (!member_.has_peers()) return {};
-  return member_.gateway()->node().gossip().TakeDatagrams();
+  return member_.node().gossip().TakeDatagrams();
 }
 
 std::string Server::TakePeerOutput(cluster::NodeId peer) {
-  return !member_.has_peers() ? std::string() : member_.gateway()->node().peers().TakeOutput(peer);
+  return !member_.has_peers() ? std::string() : member_.node().peers().TakeOutput(peer);
 }
 
 // ---- time
@@ -178,6 +182,7 @@ void Server::Tick(Now now) {
   transfers_.Tick(now);
   pauses_.Tick(now);
   member_.Tick(now);
+  calls_->Tick(now);
   audience_.Tick(now);
   upkeep_.WorkOnPages(blocks_.paused(), now);
   TakeReplies(now);
@@ -198,7 +203,8 @@ void Server::Tick(Now now) {
 int64_t Server::NextDeadline() const {
   if (blocks_.paused()) return 0;
   return std::min({next_inspection_us_, upkeep_.NextDeadline(), transfers_.NextDeadline(),
-                   member_.NextDeadline(), audience_.NextDeadline(), pauses_.NextDeadline(),
+                   member_.NextDeadline(), calls_->NextDeadline(), audience_.NextDeadline(),
+                   pauses_.NextDeadline(),
                    pauses_.is_stalled() ? INT64_MAX : clients_.NextDeadline()});
 }
 
@@ -208,6 +214,7 @@ void Server::EndTurn(Now now) {
   TakeReplies(now);
   const auto committed = Commit(now);
   member_.Committed(committed.has_value(), committed && committed->was_synced, now);
+  calls_->Committed(committed.has_value(), now);
   TakeReplies(now);
   saves_.EndTurn(committed ? nullptr : &committed.error(), now);
   lifecycle_.Drain(blocks_.paused(), now);

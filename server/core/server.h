@@ -112,12 +112,12 @@ class Server {
   Clients clients_;
   Executor executor_;
   Member member_;
+  std::unique_ptr<Calls> calls_;
+  ClusterCalls* cluster_calls_;  // the same on a node with peers
   AccessControl access_;
   Lifecycle lifecycle_;
   Pauses pauses_;
   Room room_;
-  std::unique_ptr<Calls> calls_;
-  ClusterCalls* cluster_calls_;  // the same on a node with peers
   Audience audience_;
   Traces traces_;
   Invoker invoker_;

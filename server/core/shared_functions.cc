@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "server/text/log.h"
 
 namespace cartwheel::server {
@@ -14,7 +14,7 @@ SharedFunctions::SharedFunctions(storage::Engine& engine, Member& member, BlockR
 }
 
 cluster::NodeId SharedFunctions::self() const {
-  return member_.gateway() == nullptr ? cluster::kNoNode : member_.gateway()->options().self;
+  return !member_.has_peers() ? cluster::kNoNode : member_.options().self;
 }
 
 // The earliest first, so that all nodes come to the same.
@@ -37,8 +37,8 @@ void SharedFunctions::Build() {
 
 void SharedFunctions::Announce(std::string_view library) {
   member_.NoteChange();
-  if (member_.gateway() == nullptr) return;
-  member_.gateway()->node().peers().SendToAll(register_.Tell(library));
+  if (!member_.has_peers()) return;
+  member_.node().peers().SendToAll(register_.Tell(library));
 }
 
 std::expected<std::string, std::string> SharedFunctions::Load(std::string_view code, bool replaces,
@@ -92,7 +92,7 @@ void SharedFunctions::On(const cluster::TellLibrary& told) {
 
 void SharedFunctions::PeerUp(cluster::NodeId peer) {
   for (const cluster::TellLibrary& each : register_.TellAll()) {
-    member_.gateway()->node().peers().Send(peer, each);
+    member_.node().peers().Send(peer, each);
   }
 }
 
@@ -101,7 +101,7 @@ bool SharedFunctions::TellOf(std::string_view function, cluster::NodeId peer) {
   if (engine == nullptr) return false;
   for (const auto& [name, library] : engine->functions().all()) {
     if (library.Find(function) == nullptr) continue;
-    member_.gateway()->node().peers().Send(peer, register_.Tell(name));
+    member_.node().peers().Send(peer, register_.Tell(name));
     return true;
   }
   return false;

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 
 namespace cartwheel::server {
 
@@ -21,7 +21,7 @@ void Traces::EndBlock(bool runs_again, Now now) {
   monitors_.ReleaseScriptLines(/*shows=*/!runs_again);
   std::vector<Telemetry::ScriptCall> calls = telemetry_.TakeSlowCalls();
   if (runs_again) return;
-  cluster::Peers& peers = member_.gateway()->node().peers();
+  cluster::Peers& peers = member_.node().peers();
   for (Telemetry::ScriptCall& call : calls) {
     if (logs_block_ == cluster::kNoNode) {
       telemetry_.LogSlowCall(std::move(call), now);
@@ -49,7 +49,7 @@ void Traces::Relay(std::string_view line) {
   const size_t bytes = relayed_in_turn_ + line.size();
   if (bytes > kMostUnsentBytes) return;
   relayed_in_turn_ = bytes;
-  cluster::Peers& peers = member_.gateway()->node().peers();
+  cluster::Peers& peers = member_.node().peers();
   for (const cluster::NodeId peer : monitoring_peers_) {
     if (peers.Backlog(peer) + bytes <= kMostUnsentBytes)
       peers.SendAnyway(peer, cluster::Monitored{.line = line});

@@ -9,6 +9,7 @@
 
 #include "cluster/base/slot.h"
 #include "server/peers/cluster_errors.h"
+#include "server/text/text.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -86,7 +87,8 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   bool uses_other_keys = false;  // than those that its commands name
   for (const WatchedKey& key : watched) {
     transaction.watched.push_back({.ref = {key.database, key.key}, .state = key.state});
-    if (key.database != session.database) return false;
+    if (key.database != session.database && !cluster_->has_one_coordinator()) return false;
+    uses_other_keys |= key.database != session.database;
     keys.push_back(key.key);
   }
   // The first watched key picks the coordinator. Sort, so that transactions which watch the same
@@ -94,8 +96,7 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   std::ranges::sort(transaction.watched, {}, [](const auto& each) { return each.ref.key; });
   for (const QueuedCommand& queued : queue) {
     auto& command = transaction.commands.emplace_back(queued.args.begin(), queued.args.end());
-    const bool finds_keys =
-        queued.command->HasTrait(kListsKeys) || ReadsByPattern(*queued.command, command);
+    const bool finds_keys = FindsKeys(*queued.command, command);
     const bool can_travel =
         finds_keys ? cluster_->has_one_coordinator() : RunsOnAnyNode(*queued.command);
     if (!can_travel || queued.levels) return false;
@@ -121,18 +122,30 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   const std::string count = std::to_string(keys.size());
   std::vector<std::string_view> args = {kTransactionBlock.name, program, count};
   args.insert(args.end(), keys.begin(), keys.end());
+  const cluster::Database database = session.database;
   for (size_t i = 0; i < queue.size(); ++i) {
     // MONITOR and SLOWLOG show EVALSHA as the client has sent it.
     transaction.commands[i].assign(queue[i].args.begin(), queue[i].args.end());
     telemetry_.CountCall(*queue[i].command);
     clients_.monitors().Feed(session, *queue[i].command, transaction.commands[i], now);
+    if (queue[i].command->HasTrait(kSelects))
+      session.database = SelectedBy(transaction.commands[i]).value_or(session.database);
   }
+  const cluster::Database selected = std::exchange(session.database, database);
   cluster_->RunBlock(session, kTransactionBlock, args, counted_as, now);
   PendingCall& call = *session.replies.CallOf(session.replies.last_id());
+  if (selected != database) call.selects = selected;
   for (size_t i = 0; i < queue.size(); ++i)
     KeepForSlowLog(*queue[i].command, transaction.commands[i], call);
   if (uses_other_keys) cluster_->AwaitAll(session);  // so that no later command overtakes it
   return true;
+}
+
+// Returns nullopt if the SELECT fails.
+std::optional<cluster::Database> Transactions::SelectedBy(Args select) const {
+  const auto index = ParseInteger(select[1]);
+  if (!index || *index < 0 || *index >= config_.databases) return std::nullopt;
+  return static_cast<cluster::Database>(*index);
 }
 
 // Returns whether a transaction on several slots may still run as one block. It may if it watches

@@ -5,6 +5,7 @@
 // If its keys or commands do not allow that, the commands run one by one from this node.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -19,9 +20,10 @@ namespace cartwheel::server {
 class Transactions {
  public:
   // All arguments must outlive this object. `cluster` is nullptr on a node without peers.
-  Transactions(Clients& clients, Telemetry& telemetry, Invoker& invoker, Scripts& scripts,
-               ClusterCalls* cluster)
-      : clients_(clients),
+  Transactions(const Config& config, Clients& clients, Telemetry& telemetry, Invoker& invoker,
+               Scripts& scripts, ClusterCalls* cluster)
+      : config_(config),
+        clients_(clients),
         telemetry_(telemetry),
         invoker_(invoker),
         scripts_(scripts),
@@ -38,11 +40,13 @@ class Transactions {
                     std::vector<WatchedKey> watched, Now now);
   bool BeginBlock(Session& session, std::span<const QueuedCommand> queue,
                   std::span<const WatchedKey> watched, const Command* counted_as, Now now);
+  std::optional<cluster::Database> SelectedBy(Args select) const;
   bool MayRunOnSeveralSlots(const ForwardedTransaction& transaction);
   void CompareWatched(Session& session, Now now);
   void BeginOneByOne(Session& session, std::vector<QueuedCommand> queue, Now now);
   void RunRest(Session& session, Now now);
 
+  const Config& config_;
   Clients& clients_;
   Telemetry& telemetry_;
   Invoker& invoker_;

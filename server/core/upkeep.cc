@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "server/text/log.h"
 #include "server/text/process.h"
 
@@ -95,9 +95,8 @@ void Upkeep::ReclaimExpired(Now now) {
   const auto reaped = replica_.reaper().Reap(member_.ClusterTime(now).unix_ms(), kReclaimBatch);
   telemetry_.statistics().expired_keys += reaped.size();
   const auto collections = replica_.reaper().TakeExpiredCollections();
-  for (const auto& [database, key, expire_at] : collections) {
-    if (member_.has_peers()) member_.gateway()->DeleteExpired({database, key}, expire_at, now);
-  }
+  for (const auto& [database, key, expire_at] : collections)
+    calls_.DeleteExpired({database, key}, expire_at, now);
   if (reaped.size() + collections.size() == kReclaimBatch)
     next_reclaim_us_ = now.monotonic_us + kReclaimPauseUs;
   telemetry_.NoteDuration("expire-cycle", telemetry_.stopwatch()() - began_us, now);
@@ -108,7 +107,7 @@ void Upkeep::ReclaimExpired(Now now) {
 void Upkeep::NoteCommit(int64_t took_us, Now now) {
   // Keep the last error while the disk is full: commits then succeed only because the node refuses
   // writes.
-  if (!member_.has_peers() || !member_.gateway()->node().is_full()) commit_error_.clear();
+  if (!member_.has_peers() || !member_.node().is_full()) commit_error_.clear();
   last_commit_at_ = now;
   ++telemetry_.statistics().commits;
   telemetry_.statistics().commit_microseconds += took_us;

@@ -5,8 +5,8 @@
 
 #include "cluster/base/rendezvous.h"
 #include "server/peers/cluster_errors.h"
-#include "server/peers/gateway.h"
 #include "server/peers/membership_driver.h"
+#include "server/peers/node_driver.h"
 #include "server/text/log.h"
 
 namespace cartwheel::server {
@@ -30,27 +30,35 @@ Member::Member(const Options& options, const Config& config, ClusterKeys& keys,
       identity_(options.identity) {
   if (options.cluster) {
     levels_ = options.cluster->levels;
-    gateway_ = std::make_unique<Gateway>(replica, clients.changed_keys(), executor, config,
-                                         *options.cluster);
+    node_ = std::make_unique<NodeDriver>(replica, config, *options.cluster);
+    executor.TellUses(node().eviction());
     AwaitPeers(now);
   }
   TakeSecret();
   if (!has_peers() || !options.membership) return;
   uint64_t random_state = options.seed;
-  driver_ = std::make_unique<MembershipDriver>(
-      *options.membership, cluster::NextRandom(random_state), replica, *gateway_);
+  driver_ = std::make_unique<MembershipDriver>(*options.membership,
+                                               cluster::NextRandom(random_state), replica, *node_);
 }
 
 Member::~Member() = default;
 
+cluster::Node& Member::node() const {
+  return node_->node();
+}
+
+const ClusterOptions& Member::options() const {
+  return node_->options();
+}
+
 Now Member::ClusterTime(Now now) const {
-  return has_peers() ? gateway_->ClusterTime(now) : now;
+  return has_peers() ? node_->ClusterTime(now) : now;
 }
 
 void Member::TakeSecret() {
   keys_ = ClusterKeysOf(config_);
   if (has_peers()) {
-    gateway_->node().gossip().SetKeys(keys_.gossip);
+    node_->node().gossip().SetKeys(keys_.gossip);
   } else if (config_.cluster_secret.empty()) {
     keys_.identities.own = identity_;
   }
@@ -73,18 +81,18 @@ void Member::AwaitPeers(Now now) {
   constexpr int64_t kAwaitedUs = 1'000'000;
   if (AllAreLinked()) return;
   awaits_peers_until_us_ = now.monotonic_us + kAwaitedUs;
-  gateway_->availability().SetStarting(true);
+  node_->availability().SetStarting(true);
 }
 
 void Member::EndAwaitingPeers(Now now) {
   awaits_peers_until_us_ = INT64_MAX;
-  gateway_->availability().SetStarting(false);
+  node_->availability().SetStarting(false);
   clients_.WakeAt(now.monotonic_us);
 }
 
 bool Member::AllAreLinked() const {
-  return std::ranges::all_of(gateway_->node().ring().members(), [this](const auto& member) {
-    return member.node == gateway_->options().self || links_.contains(member.node);
+  return std::ranges::all_of(node_->node().ring().members(), [this](const auto& member) {
+    return member.node == node_->options().self || links_.contains(member.node);
   });
 }
 
@@ -92,10 +100,10 @@ bool Member::AllAreLinked() const {
 
 ClusterMap Member::MapFor(const Session& session) const {
   ClusterMap map;
-  for (const cluster::Member& member : gateway_->node().ring().members()) {
+  for (const cluster::Member& member : node_->node().ring().members()) {
     map.nodes.push_back(NodeFor(member.node, session));
   }
-  if (is_formed()) AssignSlots(gateway_->node().ring(), map);
+  if (is_formed()) AssignSlots(node_->node().ring(), map);
   return map;
 }
 
@@ -104,12 +112,12 @@ bool Member::AddsUp(const Session& session) const {
 }
 
 ClusterMap::Node Member::NodeFor(cluster::NodeId id, const Session& session) const {
-  const ClusterOptions& options = gateway_->options();
+  const ClusterOptions& options = node_->options();
   const bool is_self = id == options.self;
   ClusterMap::Node node{.id = id,
                         .address = {},
                         .is_self = is_self,
-                        .healthy = is_self || gateway_->node().peers().IsHealthy(id),
+                        .healthy = is_self || node_->node().peers().IsHealthy(id),
                         .slots = {}};
   const auto told = client_addresses_.find(id);
   if (is_self) node.address = options.client_address;
@@ -138,8 +146,8 @@ cluster::Acquaintance Member::WhatIsKnownOf(cluster::NodeId peer) const {
   const auto address = client_addresses_.find(peer);
   if (address == client_addresses_.end() || address->second.port == 0) return known;
   std::string host = address->second.host;
-  const auto listed = gateway_->options().listed.find(peer);
-  if (host.empty() && listed != gateway_->options().listed.end()) host = listed->second.host;
+  const auto listed = node_->options().listed.find(peer);
+  if (host.empty() && listed != node_->options().listed.end()) host = listed->second.host;
   known.at = host + ":" + std::to_string(address->second.port);
   return known;
 }
@@ -169,7 +177,7 @@ std::optional<std::string> Member::HearOfSelf(cluster::NodeId peer,
 void Member::PeerUp(cluster::NodeId peer, uint64_t capabilities, Now now) {
   links_[peer] = now.unix_ms();
   twin_.SetLinked(true, now.monotonic_us);
-  gateway_->PeerUp(peer, now, capabilities);
+  node_->PeerUp(peer, now, capabilities);
   if (driver_ != nullptr) driver_->PeerUp(peer);
 }
 
@@ -180,14 +188,15 @@ void Member::AfterPeerUp(Now now) {
 void Member::PeerDown(cluster::NodeId peer, Now now) {
   links_.erase(peer);
   twin_.SetLinked(!links_.empty(), now.monotonic_us);
-  gateway_->PeerDown(peer, now);
+  node_->PeerDown(peer, now);
   if (driver_ != nullptr) driver_->PeerDown(peer);
 }
 
 bool Member::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {
-  gateway_->OnMessage(from, message, now);
-  const cluster::Peers& peers = gateway_->node().peers();
-  if (driver_ != nullptr && peers.IsMember(from)) driver_->OnMessage(from, message, now);
+  const cluster::Peers& peers = node().peers();
+  if (!peers.IsMember(from)) return false;
+  node_->OnMessage(from, message, now);
+  if (driver_ != nullptr) driver_->OnMessage(from, message, now);
   return peers.IsMember(from);
 }
 
@@ -196,13 +205,13 @@ bool Member::OnMessage(cluster::NodeId from, const cluster::Message& message, No
 void Member::Tick(Now now) {
   if (!has_peers()) return;
   if (now.monotonic_us >= awaits_peers_until_us_) EndAwaitingPeers(now);
-  if (now.monotonic_us >= gateway_->NextDeadline()) gateway_->OnTime(now);
+  if (now.monotonic_us >= node_->NextDeadline()) node_->OnTime(now);
   if (driver_ != nullptr && now.monotonic_us >= driver_->NextDeadline()) driver_->OnTime(now);
 }
 
 int64_t Member::NextDeadline() const {
   if (!has_peers()) return INT64_MAX;
-  return std::min({awaits_peers_until_us_, gateway_->NextDeadline(),
+  return std::min({awaits_peers_until_us_, node_->NextDeadline(),
                    driver_ == nullptr ? INT64_MAX : driver_->NextDeadline()});
 }
 
@@ -210,7 +219,7 @@ void Member::WatchSilence(Now now) {
   if (!has_peers()) return;
   std::map<cluster::NodeId, bool> answers;
   for (const auto& [peer, since] : links_) {
-    answers[peer] = gateway_->node().peers().IsHealthy(peer);
+    answers[peer] = node_->node().peers().IsHealthy(peer);
   }
   for (const auto& line : silence_watch_.Observe(answers, now.monotonic_us)) {
     line.warning ? LogWarning(line.text) : LogNotice(line.text);
@@ -219,11 +228,11 @@ void Member::WatchSilence(Now now) {
 
 void Member::NoteChange() {
   executor_.NoteChange();
-  if (has_peers()) gateway_->node().Stage();
+  if (has_peers()) node_->node().Stage();
 }
 
 bool Member::HasStaged() const {
-  return gateway_->node().has_staged();
+  return node_->node().has_staged();
 }
 
 void Member::Stage(Now now) {
@@ -233,7 +242,7 @@ void Member::Stage(Now now) {
 void Member::Committed(bool committed, bool was_synced, Now now) {
   if (!has_peers()) return;
   const bool waited = config_.appendfsync == storage::Durability::kAlways || was_synced;
-  gateway_->Committed(committed, /*durable=*/waited && !config_.memory_only(), now);
+  node().Committed(committed, /*durable=*/waited && !config_.memory_only(), node_->TimeOf(now));
   const bool was_formed = is_formed();
   const bool adopted = driver_ != nullptr && driver_->Committed(committed, now);
   if (adopted && !was_formed) AwaitPeers(now);

@@ -1,7 +1,7 @@
-// This node as a member of a cluster: its links, its place among the other members, and the Gateway
-// through which its clients' commands reach them.
+// This node as a member of a cluster: its links, and its place among the other members.
 //
-// A node without peers has no Gateway and no links. The functions on links are never called there.
+// A node without peers has no cluster::Node and no links. The functions on them are never called
+// there.
 #pragma once
 
 #include <cstdint>
@@ -24,10 +24,14 @@
 #include "server/peers/silence_watch.h"
 #include "server/text/now.h"
 
+namespace cartwheel::cluster {
+class Node;
+}
+
 namespace cartwheel::server {
 
-class Gateway;
 class MembershipDriver;
+class NodeDriver;
 
 class Member {
  public:
@@ -42,9 +46,11 @@ class Member {
          Executor& executor, Clients& clients, Now now);
   ~Member();
 
-  bool has_peers() const { return gateway_ != nullptr; }
-  // Returns nullptr on a node without peers.
-  Gateway* gateway() const { return gateway_.get(); }
+  bool has_peers() const { return node_ != nullptr; }
+  // These three are only for a node with peers.
+  NodeDriver& node_driver() const { return *node_; }
+  cluster::Node& node() const;
+  const ClusterOptions& options() const;
   // Returns the object that changes the membership, or nullptr if the members are fixed.
   MembershipDriver* driver() const { return driver_.get(); }
   // Returns the quorums (R, W, ...) for a client that has not set its own with DYN.QUORUM.
@@ -122,7 +128,7 @@ class Member {
   Clients& clients_;
   cluster::Identity identity_;
   cluster::Levels levels_;
-  std::unique_ptr<Gateway> gateway_;
+  std::unique_ptr<NodeDriver> node_;
   std::unique_ptr<MembershipDriver> driver_;
   std::map<cluster::NodeId, int64_t> links_;
   std::map<cluster::NodeId, ClientAddress> client_addresses_;  // as the peers have told them

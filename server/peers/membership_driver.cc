@@ -47,11 +47,11 @@ Membership::Options MembershipOptionsOf(const ClusterConfig& config, cluster::No
 }
 
 MembershipDriver::MembershipDriver(const MembershipOptions& options, uint64_t seed,
-                                   cluster::Replica& store, Gateway& gateway)
+                                   cluster::Replica& store, NodeDriver& node)
     : membership_(options.membership, options.stored, seed,
                   cluster::LoadFormerMembers(store.engine())),
       store_(store),
-      gateway_(gateway) {}
+      node_(node) {}
 
 std::string MembershipDriver::WhyUnformed() const {
   if (membership_.is_taken_out()) return std::string(kTakenOut);
@@ -70,7 +70,7 @@ bool MembershipDriver::HoldsKeys() const {
 }
 
 void MembershipDriver::TellWhoIsSilent() {
-  const cluster::Peers& peers = gateway_.node().peers();
+  const cluster::Peers& peers = node_.node().peers();
   std::set<cluster::NodeId> silent;
   for (const cluster::NodeId peer : peers.Linked()) {
     if (!peers.IsHealthy(peer)) silent.insert(peer);
@@ -139,8 +139,8 @@ cluster::JoinReply MembershipDriver::OnRequest(const cluster::JoinRequest& reque
   if (const cluster::Topology* const topology = membership_.topology();
       topology != nullptr && IsOfTwin(request, now)) {
     return {.nonce = request.nonce,
-            .node = gateway_.options().self,
-            .boot_nonce = gateway_.options().boot_nonce,
+            .node = node_.options().self,
+            .boot_nonce = node_.options().boot_nonce,
             .cluster_id = topology->cluster_id,
             .members = topology->members.size(),
             .verdict = cluster::JoinReply::Verdict::kRefused,
@@ -154,7 +154,7 @@ cluster::JoinReply MembershipDriver::OnRequest(const cluster::JoinRequest& reque
 
 // Another process of that node is linked. Where this one is, and what it knows, is of no interest.
 bool MembershipDriver::IsOfTwin(const cluster::JoinRequest& request, Now now) const {
-  const cluster::Peers& peers = gateway_.node().peers();
+  const cluster::Peers& peers = node_.node().peers();
   const cluster::Run known = store_.runs().Of(request.node);
   return peers.IsLinked(request.node) && known.number != 0 && known.nonce != request.boot_nonce &&
          now.monotonic_us - peers.HeardAt(request.node) < cluster::LinkPair::kAliveUs;
@@ -211,7 +211,7 @@ void MembershipDriver::Stage(Now now) {
 }
 
 cluster::Membership::Report MembershipDriver::ReportOf(Now now) {
-  const cluster::Node& node = gateway_.node();
+  const cluster::Node& node = node_.node();
   Membership::Report report{.drained = node.cleanup().IsDrained(),
                             .keys = 0,
                             .bytes = 0,
@@ -236,11 +236,11 @@ bool MembershipDriver::Committed(bool committed, Now now) {
   if (!committed) report.arrived = arrived_;
   arrived_ = report.arrived;
   membership_.SetReport(report);
-  for (const cluster::NodeId node : gateway_.node().TakeAhead()) membership_.KnowsMore(node);
+  for (const cluster::NodeId node : node_.node().TakeAhead()) membership_.KnowsMore(node);
   constexpr int64_t kStageAgainUs = 1'000'000;
   if (!committed) stage_not_before_us_ = now.monotonic_us + kStageAgainUs;
   membership_.Committed(committed && !held_back_);
-  gateway_.node().gossip().SetEpoch(membership_.epoch());
+  node_.node().gossip().SetEpoch(membership_.epoch());
   bool adopted = false;
   for (Membership::Output& output : membership_.TakeOutputs()) {
     adopted = adopted || std::holds_alternative<Membership::Adopt>(output);
@@ -250,7 +250,7 @@ bool MembershipDriver::Committed(bool committed, Now now) {
 }
 
 void MembershipDriver::Carry(Membership::Output&& output, Now now) {
-  cluster::Peers& peers = gateway_.node().peers();
+  cluster::Peers& peers = node_.node().peers();
   if (auto* const ask = std::get_if<Membership::Ask>(&output)) {
     asks_.push_back(std::move(*ask));
   } else if (const auto* const talk = std::get_if<Membership::Talk>(&output)) {
@@ -262,7 +262,7 @@ void MembershipDriver::Carry(Membership::Output&& output, Now now) {
     const std::string bytes = cluster::EncodeJoin(passed->request, kBetweenMembers);
     peers.Send(passed->to, cluster::JoinTalk{bytes});
   } else if (const auto* const adopt = std::get_if<Membership::Adopt>(&output)) {
-    gateway_.SetTopology(adopt->topology ? &*adopt->topology : nullptr, now);
+    node_.SetTopology(adopt->topology ? &*adopt->topology : nullptr, now);
     if (adopt->drops_keys) store_.FlushAll();
     adopted_ = wants_turn_ = true;
   } else if (const auto* const notice = std::get_if<Membership::Notice>(&output)) {

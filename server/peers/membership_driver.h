@@ -13,8 +13,8 @@
 #include "cluster/members/membership.h"
 #include "cluster/replica/replica.h"
 #include "cluster/wire/message.h"
-#include "server/peers/gateway.h"
 #include "server/peers/membership_options.h"
+#include "server/peers/node_driver.h"
 #include "server/text/now.h"
 
 namespace cartwheel::server {
@@ -23,7 +23,7 @@ class MembershipDriver {
  public:
   // All outlive it.
   MembershipDriver(const MembershipOptions& options, uint64_t seed, cluster::Replica& store,
-                   Gateway& gateway);
+                   NodeDriver& node);
   ~MembershipDriver();
 
   // False: it is in no cluster yet, or in one that does not serve yet, and no client's operation
@@ -62,7 +62,7 @@ class MembershipDriver {
   // What has changed goes into the turn's batch. Where it could not be stored it waits a while:
   // otherwise no turn of a node whose disk is full could be committed, and it would fall silent.
   void Stage(Now now);
-  // Another topology goes to the gateway; what follows from it is in the next turn's batch. True:
+  // Another topology goes to the node; what follows from it is in the next turn's batch. True:
   // there was one.
   bool Committed(bool committed, Now now);
   // For the shell: whom to ask, ...
@@ -81,7 +81,7 @@ class MembershipDriver {
 
   cluster::Membership membership_;
   cluster::Replica& store_;
-  Gateway& gateway_;
+  NodeDriver& node_;
   std::vector<cluster::Membership::Ask> asks_;
   bool adopted_ = false;
   bool wants_turn_ = false;

@@ -105,7 +105,19 @@ void UvConnection::OnSent() {
   loop_.server().parts().clients.Touch(*session_);
 }
 
+bool UvConnection::HoldsOutput() {
+  constexpr size_t kLargeBytes = 16UL << 10;
+  if (session_ == nullptr || session_->replies.awaited() == 0) return false;
+  const size_t bytes = session_->replies.output().size();
+  const auto* const calls = std::get_if<AwaitsCalls>(&session_->wait);
+  const bool is_about_to_come =
+      calls != nullptr ? calls->blocking == kNoReply : !session_->held_back();
+  return is_about_to_come && bytes > 0 && bytes < kLargeBytes && !session_->closing() &&
+         loop_.MayHold(held_since_us_);
+}
+
 void UvConnection::Flush() {
+  held_since_us_ = 0;
   if (session_ == nullptr) return;
   if (session_->ending != Ending::kNow && !session_->replies.output().empty() &&
       !stream_.is_sending()) {

@@ -22,6 +22,10 @@ class UvConnection final : UvStream::Owner {
 
   // Sends what the session is owed, obeys its wish to close, starts or stops reading.
   void Flush();
+  // Returns whether Flush should wait, because other nodes are about to supply the next replies of
+  // a pipeline. All then leave in one write, as on a node without peers.
+  bool HoldsOutput();
+  bool is_touched() const { return session_ != nullptr && session_->touched; }
   // Tells the server how far the write under way has come, for the session's limits and its idle
   // time.
   void ReportProgress();
@@ -45,7 +49,8 @@ class UvConnection final : UvStream::Owner {
   UvLoop& loop_;
   UvStream& stream_;            // outlives it
   Session* session_ = nullptr;  // null once closed
-  bool is_broken_ = false;      // the session finishes its requests, and its replies are dropped
+  int64_t held_since_us_ = 0;
+  bool is_broken_ = false;  // the session finishes its requests, and its replies are dropped
 };
 
 }  // namespace cartwheel::server

@@ -1,5 +1,6 @@
 #include "server/shell/uv_loop.h"
 
+#include <algorithm>
 #include <csignal>
 #include <ctime>
 
@@ -161,23 +162,40 @@ void UvLoop::OnTimer() {
 void UvLoop::EndTurn() {
   const Now turn_time = now();
   server_.EndTurn(turn_time);
+  held_until_us_ = INT64_MAX;
   // First, as clients wait for what the peers answer.
   if (peers_) peers_->Flush();
   for (UvSource& source : sources_) shutting_down_ ? source.Close() : source.Flush();
-  std::vector<UvConnection*> flushed;
-  for (Session* session : server_.touched()) {
-    flushed.push_back(static_cast<UvConnection*>(session->socket.handle));
-  }
-  server_.ClearTouched();
-  for (UvConnection* connection : flushed) connection->Flush();
+  FlushClients();
   if (server_.parts().lifecycle.may_stop()) BeginShutdown();
   ScheduleTimer();
   if (peers_) peers_->EndTurn(ReadClock(CLOCK_BOOTTIME));
   turn_running_ = false;
 }
 
+void UvLoop::FlushClients() {
+  flushed_.clear();
+  for (Session* session : server_.touched())
+    flushed_.push_back(static_cast<UvConnection*>(session->socket.handle));
+  for (UvConnection* connection : held_) {
+    if (!connection->is_touched()) flushed_.push_back(connection);
+  }
+  held_.clear();
+  server_.ClearTouched();
+  for (UvConnection* connection : flushed_)
+    connection->HoldsOutput() ? held_.push_back(connection) : connection->Flush();
+}
+
+bool UvLoop::MayHold(int64_t& since_us) {
+  constexpr int64_t kMostHeldUs = 1000;
+  if (since_us == 0) since_us = now_.monotonic_us;
+  if (now_.monotonic_us >= since_us + kMostHeldUs || shutting_down_) return false;
+  held_until_us_ = std::min(held_until_us_, since_us + kMostHeldUs);
+  return true;
+}
+
 void UvLoop::ScheduleTimer() {
-  const int64_t deadline = server_.NextDeadline();
+  const int64_t deadline = std::min(server_.NextDeadline(), held_until_us_);
   if (deadline == scheduled_us_ && uv_is_active(reinterpret_cast<uv_handle_t*>(&timer_)) != 0)
     return;
   if (uv_is_closing(reinterpret_cast<uv_handle_t*>(&timer_)) != 0) return;
@@ -193,7 +211,10 @@ void UvLoop::BeginShutdown() {
   if (shutting_down_) return;
   shutting_down_ = true;
   listeners_.clear();
-  if (peers_) peers_->Stop();
+  if (peers_) {
+    peers_->Flush();
+    peers_->Stop();
+  }
   for (UvConnection* connection : std::set<UvConnection*>(connections_)) connection->Finish();
   uv_timer_start(
       &shutdown_timer_,
@@ -204,6 +225,7 @@ void UvLoop::BeginShutdown() {
 
 void UvLoop::Remove(UvConnection& connection) {
   connections_.erase(&connection);
+  std::erase(held_, &connection);
   if (shutting_down_ && connections_.empty()) CloseHandles();
 }
 

@@ -58,6 +58,10 @@ class UvLoop {
   void HearPeersFirst(const UvStream* but = nullptr);
   std::span<char> read_buffer() { return read_buffer_; }
 
+  // Returns whether output may wait for more that is about to come, which is so for a millisecond.
+  // `since_us` belongs to the caller: 0 at first, and again after each send.
+  bool MayHold(int64_t& since_us);
+
   // Logs the same reason once in ten minutes, from whichever address.
   void WarnOfClient(const std::string& address, const std::string& reason);
   void Add(UvConnection& connection) { connections_.insert(&connection); }
@@ -66,6 +70,7 @@ class UvLoop {
  private:
   std::expected<void, std::string> ListenAt(int port, std::string_view option);
   void EndTurn();
+  void FlushClients();
   void OnTimer();
   void OnSignal(int number);
   void ScheduleTimer();
@@ -93,6 +98,9 @@ class UvLoop {
   bool shutting_down_ = false;
   int64_t scheduled_us_ = 0;
   int64_t heard_peers_us_ = 0;
+  int64_t held_until_us_ = INT64_MAX;  // of the output that was held first
+  std::vector<UvConnection*> held_;
+  std::vector<UvConnection*> flushed_;  // scratch, reused
 };
 
 }  // namespace cartwheel::server

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "cluster/members/work_notice.h"
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "server/shell/uv_loop.h"
 #include "server/shell/uv_numeric_address.h"
 #include "server/shell/uv_peers.h"
@@ -78,7 +78,7 @@ void UvPeerIncoming::WatchLongFrame(Now now) {
       now.monotonic_us < next_notice_us_)
     return;
   next_notice_us_ = now.monotonic_us + cluster::kNoticeEveryUs;
-  listener_.loop().server().parts().member.gateway()->OnLongFrame(peer_, length_us, now);
+  listener_.loop().server().parts().cluster_calls->OnLongFrame(peer_, length_us, now);
 }
 
 bool UvPeerIncoming::On(const cluster::Established& event, Now /*now*/) {

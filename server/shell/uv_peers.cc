@@ -9,8 +9,8 @@
 #include "cluster/base/node_name.h"
 #include "cluster/members/join.h"
 #include "cluster/wire/message_codec.h"
-#include "server/peers/gateway.h"
 #include "server/peers/membership_driver.h"
+#include "server/peers/node_driver.h"
 #include "server/shell/uv_datagrams.h"
 #include "server/shell/uv_loop.h"
 #include "server/shell/uv_peer_link.h"
@@ -54,7 +54,7 @@ UvPeers::UvPeers(UvLoop& loop, ClusterConfig config, uint64_t boot_nonce, uint64
           .client_host = config_.client_host,
           .client_tls_port = static_cast<uint16_t>(config_.client_tls_port)};
   if (config_.forms) {
-    own_.node = loop_.server().parts().member.gateway()->options().self;
+    own_.node = loop_.server().parts().member.options().self;
     config_.self = own_.node;
   }
   listener_ = std::make_unique<UvPeerListener>(loop, *this);
@@ -164,7 +164,7 @@ void UvPeers::Retire(Peer& peer) {
 }
 
 void UvPeers::TakeTopology() {
-  const ClusterOptions& options = loop_.server().parts().member.gateway()->options();
+  const ClusterOptions& options = loop_.server().parts().member.options();
   const bool other_cluster =
       std::exchange(own_.cluster_id, options.cluster_id) != options.cluster_id;
   config_.members.clear();
@@ -261,7 +261,7 @@ void UvPeers::EndTurn(int64_t now_us) {
   if (!watchdog_) return;
   const int64_t began_us = watchdog_->EndTurn();
   if (began_us != 0 && now_us - began_us >= cluster::kLongWorkUs)
-    loop_.server().parts().member.gateway()->OnLongTurn(now_us - began_us, now_us);
+    loop_.server().parts().cluster_calls->OnLongTurn(now_us - began_us, now_us);
   if (now_us >= next_preparation_us_) PrepareForLongWork();
 }
 
@@ -270,7 +270,7 @@ void UvPeers::PrepareForLongWork() {
   constexpr int64_t kStillAtWorkUs = 1'000'000;
   const int64_t now_us = loop_.now().monotonic_us;
   next_preparation_us_ = now_us + kEveryUs;
-  cluster::Node& node = loop_.server().parts().member.gateway()->node();
+  cluster::Node& node = loop_.server().parts().member.node();
   UvWatchdog::Audience audience{.notice = node.gossip().OwnNotice(), .key = keys().gossip.own};
   for (const Peer& peer : peers_) {
     const auto worked_at_us = node.peers().WorkedAt(peer.member.id);
@@ -304,11 +304,17 @@ void UvPeers::Flush() {
   SendDatagrams();
   const std::span<const cluster::NodeId> touched = server.touched_peers();
   for (const cluster::NodeId id : std::vector<cluster::NodeId>(touched.begin(), touched.end())) {
-    std::string bytes = server.TakePeerOutput(id);
     Peer& peer = Find(id);
+    cluster::Peers& outputs = server.parts().member.node().peers();
+    if (peer.told_up && outputs.MayHoldOutput(id) && loop_.MayHold(peer.held_since_us)) {
+      outputs.HoldOutput(id);
+      continue;
+    }
+    peer.held_since_us = 0;
+    std::string bytes = server.TakePeerOutput(id);
     // Said before the server heard that it is down: the connection that it was meant for is gone.
     if (!peer.told_up) continue;
-    const size_t large = server.parts().member.gateway()->node().peers().LargeBacklog(id);
+    const size_t large = outputs.LargeBacklog(id);
     if (peer.link->unsent_bytes() + bytes.size() > config_.link_sendbuf_limit + large) {
       peer.link->BreakSoon("it does not take what is sent to it, cluster-link-sendbuf-limit");
     } else {
@@ -399,7 +405,7 @@ void UvPeers::OnIncomingLost(UvPeerIncoming& connection, cluster::NodeId id,
 }
 
 void UvPeers::OnProcessGone(cluster::NodeId peer) {
-  loop_.server().parts().member.gateway()->PeerGone(peer, loop_.now());
+  loop_.server().parts().cluster_calls->PeerGone(peer, loop_.now());
 }
 
 void UvPeers::OnOutgoingSent(UvPeerLink& link) {

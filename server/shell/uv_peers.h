@@ -87,6 +87,7 @@ class UvPeers {
     UvPeerIncoming* incoming = nullptr;
     cluster::LinkPair links{};
     uint64_t capabilities = 0;  // as it last said
+    int64_t held_since_us = 0;  // as UvLoop::MayHold keeps it
     bool told_up = false;       // to the server
   };
 

@@ -65,6 +65,7 @@ enum Trait : uint32_t {
   // Without a term any owner runs it, since it replaces its keys without reading them.
   kOverwrites = 1U << 21,
   kListsKeys = 1U << 22,  // it reads which keys a database has
+  kSelects = 1U << 23,    // SELECT: the commands behind it use another database
 };
 
 }  // namespace cartwheel::server

@@ -8,9 +8,9 @@
 #include "server/core/exporter.h"
 #include "server/core/importer.h"
 #include "server/core/transfers.h"
-#include "server/peers/gateway.h"
 #include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
+#include "server/peers/node_driver.h"
 #include "server/table/parts.h"
 
 namespace cartwheel::server {
@@ -32,14 +32,13 @@ void LongWork::Look(int64_t now_us) {
   if (state.flush_running && !flush_)
     flush_.emplace(state.flush_packs ? "flushing and packing" : "flushing", now_us);
   if (flush_) flush_->Update(state.flush_entries_done, state.flush_entries, now_us);
-  if (parts_.member.gateway() == nullptr) return;
+  if (!parts_.member.has_peers()) return;
   const MembershipDriver* const members = parts_.member.driver();
   const auto* const topology = members == nullptr ? nullptr : members->membership().topology();
   moves_.Update("moving partitions", topology == nullptr ? 0 : CopiesToMove(*topology), now_us);
   const bool fills = !moves_.progress && !parts_.member.links().empty();
   filling_.Update("filling partitions",
-                  fills ? parts_.member.gateway()->node().fetcher().progress().partitions : 0,
-                  now_us);
+                  fills ? parts_.member.node().fetcher().progress().partitions : 0, now_us);
 }
 
 // Counts, not places: another member chooses which partitions move.

@@ -3,17 +3,17 @@
 #include <map>
 
 #include "cluster/base/node_name.h"
-#include "server/peers/gateway.h"
 #include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
+#include "server/peers/node_driver.h"
 #include "server/table/parts.h"
 
 namespace cartwheel::server {
 
 std::vector<MemberFacts> FactsOfMembers(const Parts& parts) {
-  if (parts.member.gateway() == nullptr || !parts.member.is_formed()) return {};
-  cluster::Node& node = parts.member.gateway()->node();
-  const auto& listed = parts.member.gateway()->options().listed;
+  if (!parts.member.has_peers() || !parts.member.is_formed()) return {};
+  cluster::Node& node = parts.member.node();
+  const auto& listed = parts.member.options().listed;
   auto hints = node.hints().waiting();
   std::map<cluster::NodeId, uint64_t> partitions;
   for (cluster::Partition i = 0; i < cluster::kPartitions; ++i) {

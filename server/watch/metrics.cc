@@ -12,8 +12,8 @@
 #include "server/config/config.h"
 #include "server/core/importer.h"
 #include "server/core/transfers.h"
-#include "server/peers/gateway.h"
 #include "server/peers/member.h"
+#include "server/peers/node_driver.h"
 #include "server/table/parts.h"
 #include "server/text/info_text.h"
 #include "server/text/process_usage.h"
@@ -147,13 +147,12 @@ void AddCommandMetrics(const Statistics& statistics, MetricsWriter& out) {
 }
 
 void AddClusterMetrics(const Parts& parts, MetricsWriter& out) {
-  Gateway& gateway = *parts.member.gateway();
   const bool serves = parts.member.is_formed() && !parts.member.keeps_out() &&
-                      gateway.node().CountCopies(parts.member.default_levels()).can_serve;
+                      parts.member.node().CountCopies(parts.member.default_levels()).can_serve;
   out.Begin("cluster_ok", "1 if this node can serve every key.").Add(serves ? 1 : 0);
-  out.Begin("wanted_copies", "Owners of a partition.").Add(gateway.node().ring().copies());
+  out.Begin("wanted_copies", "Owners of a partition.").Add(parts.member.node().ring().copies());
   out.Begin("clock_ahead_seconds", "This clock, less the members' median.")
-      .Add(InSeconds(gateway.clock_watch().ahead_ms() * 1000));
+      .Add(InSeconds(parts.member.node_driver().clock_watch().ahead_ms() * 1000));
   const std::vector<MemberFacts> members = FactsOfMembers(parts);
   const auto add = [&](std::string_view name, std::string_view help, auto field) {
     out.Begin(name, help);
@@ -194,7 +193,7 @@ std::string MetricsText(const Parts& parts, const LongWork& work, Now now) {
   for (const Progress* const each : work.UnderWay())
     out.Add(each->share(), MetricLabel("work", each->what()));
   AddCommandMetrics(parts.telemetry.statistics(), out);
-  if (parts.member.gateway() != nullptr) AddClusterMetrics(parts, out);
+  if (parts.member.has_peers()) AddClusterMetrics(parts, out);
   return out.Take();
 }
 

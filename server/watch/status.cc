@@ -8,9 +8,9 @@
 #include "server/client/telemetry.h"
 #include "server/commands/info_sections.h"
 #include "server/core/upkeep.h"
-#include "server/peers/gateway.h"
 #include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
+#include "server/peers/node_driver.h"
 #include "server/table/parts.h"
 #include "server/text/info_text.h"
 #include "server/watch/member_facts.h"
@@ -77,9 +77,8 @@ std::string WhyNotServing(const Parts& parts) {
   if (parts.member.keeps_out()) return "Another process is this node already.";
   if (!parts.upkeep.commit_error().empty())
     return "The data directory has failed: " + parts.upkeep.commit_error();
-  const bool can_serve =
-      parts.member.gateway() == nullptr ||
-      parts.member.gateway()->node().CountCopies(parts.member.default_levels()).can_serve;
+  const bool can_serve = !parts.member.has_peers() ||
+                         parts.member.node().CountCopies(parts.member.default_levels()).can_serve;
   return can_serve ? "" : "Too few nodes answer to serve every key.";
 }
 
@@ -97,15 +96,15 @@ std::string StatusJson(const Parts& parts, const LongWork& work, bool with_keys,
   const auto json_of_field = [](const auto& field) {
     return '[' + JsonText(field.first) + ',' + JsonText(field.second) + ']';
   };
-  return fmt::format(
-      R"({{"info":{},"members":{},"copies":{},"trouble":{},"plan":{},)"
-      R"("work":{},"conflicts":{},"latency":[{}]}})",
-      JsonList(FieldsOfInfo(info), json_of_field), JsonList(FactsOfMembers(parts), JsonOfMember),
-      parts.member.gateway() == nullptr ? 1 : parts.member.gateway()->node().ring().copies(),
-      JsonText(WhyNotServing(parts)), JsonText(WhyNotMoving(parts.member.driver())),
-      JsonList(work.UnderWay(), JsonOfWork),
-      with_keys ? JsonOfConflicts(parts.telemetry.conflicts().entries()) : "null",
-      fmt::join(LatencyCounts(parts.telemetry.statistics()), ","));
+  return fmt::format(R"({{"info":{},"members":{},"copies":{},"trouble":{},"plan":{},)"
+                     R"("work":{},"conflicts":{},"latency":[{}]}})",
+                     JsonList(FieldsOfInfo(info), json_of_field),
+                     JsonList(FactsOfMembers(parts), JsonOfMember),
+                     !parts.member.has_peers() ? 1 : parts.member.node().ring().copies(),
+                     JsonText(WhyNotServing(parts)), JsonText(WhyNotMoving(parts.member.driver())),
+                     JsonList(work.UnderWay(), JsonOfWork),
+                     with_keys ? JsonOfConflicts(parts.telemetry.conflicts().entries()) : "null",
+                     fmt::join(LatencyCounts(parts.telemetry.statistics()), ","));
 }
 
 }  // namespace cartwheel::server

@@ -15,7 +15,7 @@
 
 #include "cluster/wire/frame.h"
 #include "cluster/wire/message_codec.h"
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "tests/server/server_tester.h"
 
 namespace cartwheel::server {
@@ -77,7 +77,7 @@ class ClusterTester {
   // The key's owners first, the others behind them.
   std::vector<size_t> NodesFor(std::string_view key) {
     std::vector<size_t> nodes;
-    const cluster::Node& first = at(0).server().parts().member.gateway()->node();
+    const cluster::Node& first = at(0).server().parts().member.node();
     for (const cluster::NodeId node : first.ring().PreferenceList(cluster::PartitionOfKey(key))) {
       nodes.push_back(static_cast<size_t>(node) - 1);
     }

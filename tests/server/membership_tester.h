@@ -16,8 +16,8 @@
 #include "cluster/base/auto_commit.h"
 #include "cluster/wire/frame.h"
 #include "cluster/wire/message_codec.h"
-#include "server/peers/gateway.h"
 #include "server/peers/membership_driver.h"
+#include "server/peers/node_driver.h"
 #include "tests/server/server_tester.h"
 
 namespace cartwheel::server {
@@ -160,7 +160,7 @@ class MembershipTester {
     at(b).server().PeerDown(IdOf(a), at(b).now());
   }
   bool Lists(size_t node, size_t other) {
-    return at(node).server().parts().member.gateway()->options().listed.contains(IdOf(other));
+    return at(node).server().parts().member.options().listed.contains(IdOf(other));
   }
   bool Deliver(size_t from, size_t to, std::string_view bytes) {
     if (!links_.contains(std::minmax(from, to))) return false;

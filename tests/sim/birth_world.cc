@@ -13,8 +13,8 @@
 #include "cluster/wire/message_codec.h"
 #include "server/core/server.h"
 #include "server/peers/cluster_options.h"
-#include "server/peers/gateway.h"
 #include "server/peers/membership_driver.h"
+#include "server/peers/node_driver.h"
 #include "storage/check.h"
 #include "tests/random.h"
 #include "tests/sim/machine.h"
@@ -268,7 +268,7 @@ class BirthWorld {
       ++result_.acknowledged;
       // Who was waited for in vain is no fault of the node that serves alone.
       constexpr int64_t kWaitsUs = 60 * kSecondUs;
-      const auto members = place.server->parts().member.gateway()->node().ring().members().size();
+      const auto members = place.server->parts().member.node().ring().members().size();
       served_alone_ = served_alone_ || (members < 2 && now_us_ > kWaitsUs);
     } else {
       ++result_.failed;
@@ -314,8 +314,7 @@ class BirthWorld {
     return changed;
   }
   bool Lists(size_t at, size_t other) {
-    return places_[at].server->parts().member.gateway()->options().listed.contains(
-        places_[other].id);
+    return places_[at].server->parts().member.options().listed.contains(places_[other].id);
   }
   void Break(size_t a, size_t b) {
     const auto link = links_.find(std::minmax(a, b));
@@ -367,7 +366,7 @@ class BirthWorld {
   // As each of them tells, which is put to the test by the next disk that is lost.
   bool IsWhole() const {
     return AreAllMembers() && All([this](size_t at) {
-             const cluster::Node& node = places_[at].server->parts().member.gateway()->node();
+             const cluster::Node& node = places_[at].server->parts().member.node();
              return node.CountCopies(places_[at].server->parts().member.default_levels()).least ==
                         kNodes &&
                     places_[at].server->parts().replica.hints().waiting().empty();

@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "server/text/now.h"
 
 namespace cartwheel::sim {

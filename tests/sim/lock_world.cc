@@ -93,7 +93,7 @@ class LockWorld {
     const size_t at = AnyNode();
     if (cluster_.IsPaused(at) && random_.Percent(97)) return;
     // Calls at a node that is cut off would fill the history without a reply.
-    if (cluster_.gateway(at).calls_under_way() > 0 && random_.Percent(97)) return;
+    if (cluster_.calls(at).under_way() > 0 && random_.Percent(97)) return;
     if (random_.Percent(15)) return PushOrPop(at);
     if (locks_.empty() || IsFull(locks_.back())) locks_.emplace_back();
     LockCall& call = locks_.back().emplace_back();
@@ -142,7 +142,7 @@ class LockWorld {
     if (writing_.empty()) return;
     std::bitset<kAll> passed;
     for (size_t i = 0; i < kAll * kAll; ++i) {
-      const cluster::Peers& peers = cluster_.gateway(i / kAll).node().peers();
+      const cluster::Peers& peers = cluster_.driver(i / kAll).node().peers();
       const cluster::NodeId owner = SmallCluster::IdOf(i % kAll);
       if (i / kAll != i % kAll && (peers.IsPassedOver(owner) || !peers.IsHealthy(owner)))
         passed.set(i % kAll);
@@ -161,12 +161,13 @@ class LockWorld {
                       Fail("L4 a strict read misses nothing", write.key, "");
                   });
     }
-    const uint64_t before = cluster_.gateway(at).counts().lone_reads;
+    const uint64_t before = cluster_.calls(at).coordinator().counts().lone_reads;
     missed_.clear();
     Call(at, {"GET", write.key}, [this, write](const std::string& text) {
       if (text.empty()) missed_ = write.key;
     });
-    if (missed_ != write.key || cluster_.gateway(at).counts().lone_reads == before) return;
+    if (missed_ != write.key || cluster_.calls(at).coordinator().counts().lone_reads == before)
+      return;
     const int64_t age_us = cluster_.now_us() - write.acknowledged_us;
     const std::string text =
         "node " + std::to_string(at) + " after " + std::to_string(age_us) + " us";
@@ -244,7 +245,7 @@ class LockWorld {
         cluster_.clock(at).SetDrift(cluster_.now_us(), Upto(200'000) - 100'000);
         break;
       case 5:
-        cluster_.gateway(at).node().anti_entropy().CompareNow(SmallCluster::partition(), 0);
+        cluster_.driver(at).node().anti_entropy().CompareNow(SmallCluster::partition(), 0);
         break;
       default: Stall(at, other, Upto(900'000));
     }

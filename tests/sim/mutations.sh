@@ -25,14 +25,15 @@ for mutation in $("$simulate" --list-mutations); do
     waits-for-silent) continue ;;
     splits-without-* | merges-into-coarser | shares-removal-dots | tests-last-number | takes-any-delta | \
       clears-only-received | forgets-sweeps | tells-only-live-pages | skips-changes) runs=('--pages --seeds 3000') ;;
-    # 400 seeds met none of these. LoneReadRule and DecisionRule in tests/server/peers/ plant them.
+    # 400 seeds met none of these. LoneReadRule and DecisionRule in tests/server/calls/ plant them.
     replytime | rebuilding | unwritten | later) continue ;;
     nowait | forever | turnclock | unread* | anyepoch | leaver | nopromise | nofence | \
       oneside | unconfirmed | forks | amnesia | clocks) runs=('--locks --seeds 3000') ;;
     serves-previous-epoch | skips-* | answers-the-dead) runs=('--small-moves --jobs 2 --seeds 4000') ;;
     keeps-received-of-lost | keeps-borrowed | ignores-watch | believes-old-hints | counts-blank-stand-ins | \
       answers-without-session | shows-drafts) runs=('--model --seeds 500') ;;
-    shows-doubts | resolves-key-by-key | forgets-doubts | keeps-dropped-received | runs-before-caught-up)
+    shows-doubts | resolves-key-by-key | forgets-doubts | keeps-dropped-received | runs-before-caught-up | \
+      writes-at-any-owner)
       runs=('--model --nodes 3 --seeds 500') ;;
     applies-any-effect) runs=('--nodes 3 --seeds 250') ;;
     keeps-repairs-secret) runs=('--feed --nodes 5 --seeds 100') ;;

@@ -4,8 +4,8 @@
 #include "cluster/record/store_key.h"
 #include "cluster/wire/frame.h"
 #include "cluster/wire/message_codec.h"
-#include "server/peers/gateway.h"
 #include "server/peers/membership_driver.h"
+#include "server/peers/node_driver.h"
 #include "storage/check.h"
 #include "tests/sim/flat_record.h"
 
@@ -174,8 +174,8 @@ void Node::Handle(const Datagram& input, server::Now now) {
 
 void Node::Handle(const Operate& input, server::Now now) {
   if (input.what == Operate::What::kRepair) {
-    if (server_->parts().member.gateway() == nullptr) return;
-    cluster::AntiEntropy& comparisons = server_->parts().member.gateway()->node().anti_entropy();
+    if (!server_->parts().member.has_peers()) return;
+    cluster::AntiEntropy& comparisons = server_->parts().member.node().anti_entropy();
     return comparisons.CompareNow(input.partition, now.monotonic_us);
   }
   server::MembershipDriver* const members = server_->parts().member.driver();
@@ -209,7 +209,7 @@ void Node::Take(const cluster::NodeAddress& from, const cluster::JoinReply* repl
 }
 
 std::string Node::Report() const {
-  const cluster::Node& node = server_->parts().member.gateway()->node();
+  const cluster::Node& node = server_->parts().member.node();
   return std::to_string(node.fetcher().progress().partitions) + " come, " +
          std::to_string(node.fetcher().Arrived().size()) + " have arrived, " +
          std::to_string(node.cleanup().partitions_left()) + " go" +

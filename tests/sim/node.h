@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "server/core/server.h"
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "tests/sim/check_replicas.h"
 #include "tests/sim/feed_checker.h"
 #include "tests/sim/machine.h"
@@ -123,7 +123,7 @@ class Node {
 
   // While it runs.
   cluster::Replica& store() { return server_->parts().replica; }
-  const cluster::Ring& ring() const { return server_->parts().member.gateway()->node().ring(); }
+  const cluster::Ring& ring() const { return server_->parts().member.node().ring(); }
   // nullptr: its members are fixed, or it is not one any more.
   const cluster::Topology* topology() const;
   uint64_t epoch() const;
@@ -134,9 +134,7 @@ class Node {
   // What is on its way to it, and from it.
   std::string Report() const;
   // Whether some of what an operator has repaired is still to be done.
-  bool compares() const {
-    return server_->parts().member.gateway()->node().anti_entropy().asked_for() > 0;
-  }
+  bool compares() const { return server_->parts().member.node().anti_entropy().asked_for() > 0; }
   // Hints that wait for somebody, and each of their writes.
   uint64_t hints();
   std::vector<OwedRegister::Debt> Owed();

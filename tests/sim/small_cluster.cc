@@ -149,7 +149,7 @@ void SmallCluster::Move(size_t place) {
     cluster::MemberState& state = states[IdOf(at)];
     state.epoch = members_[at].epoch;
     state.linked = state.drained = true;
-    state.arrived = gateway(at).node().fetcher().Arrived();
+    state.arrived = driver(at).node().fetcher().Arrived();
   }
   if (!IsMoving()) SetRow(target_ = chosen.owners, partition(), owners);
   auto next = NextMoves(chosen, target_, states, {.at_once = 1, .levels = {}});
@@ -161,7 +161,7 @@ void SmallCluster::Move(size_t place) {
 void SmallCluster::Adopt(size_t at) {
   if (IsPaused(at) || members_[at].epoch == records_.size()) return;
   members_[at].epoch = records_.size();
-  gateway(at).SetTopology(&records_.back(), NowAt(at));
+  driver(at).SetTopology(&records_.back(), NowAt(at));
   EndTurn(at);
 }
 

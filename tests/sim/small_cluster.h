@@ -14,7 +14,7 @@
 #include "cluster/ring/topology.h"
 #include "cluster/wire/message.h"
 #include "server/core/server.h"
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "storage/engine.h"
 #include "tests/sim/clock.h"
 
@@ -37,7 +37,10 @@ class SmallCluster {
   explicit SmallCluster(uint64_t seed);
 
   int64_t now_us() const { return now_us_; }
-  server::Gateway& gateway(size_t at) { return *members_[at].server->parts().member.gateway(); }
+  server::NodeDriver& driver(size_t at) {
+    return members_[at].server->parts().member.node_driver();
+  }
+  server::ClusterCalls& calls(size_t at) { return *members_[at].server->parts().cluster_calls; }
   MachineClock& clock(size_t at) { return members_[at].clock; }
   bool AreAllComplete();
 

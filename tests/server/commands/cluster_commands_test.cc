@@ -10,7 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "server/peers/cluster_map.h"
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "tests/server/cluster_tester.h"
 
 namespace cartwheel::server::cluster_commands_test {
@@ -69,7 +69,7 @@ class ClusterCommands : public testing::Test {
 
 TEST_F(ClusterCommands, EverySlotIsListedOnceWithItsFirstOwner) {
   const auto slots = SlotsAt(0);
-  const cluster::Ring& ring = cluster_.at(0).server().parts().member.gateway()->node().ring();
+  const cluster::Ring& ring = cluster_.at(0).server().parts().member.node().ring();
   for (size_t slot = 0; slot < kSlots; ++slot) {
     const auto partition = static_cast<cluster::Partition>(slot / cluster::kSlotsPerPartition);
     ASSERT_EQ(slots[slot], RedisNodeId(1, ring.OwnersOf(partition).front())) << slot;

@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/base/node_name.h"
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "tests/server/cluster_tester.h"
 #include "tests/server/membership_tester.h"
 
@@ -22,7 +22,7 @@ constexpr int64_t kSecond = 1'000'000;
 
 // The id of a member as clients see it.
 std::string IdOf(MembershipTester& cluster, size_t node) {
-  const uint64_t id = cluster.at(0).server().parts().member.gateway()->options().cluster_id;
+  const uint64_t id = cluster.at(0).server().parts().member.options().cluster_id;
   return RedisNodeId(id, MembershipTester::IdOf(node));
 }
 

@@ -33,7 +33,7 @@ class Doubts : public testing::TestWithParam<size_t> {
   // Owner 0 coordinates.
   std::string Run(size_t owner, std::string_view line) { return cluster_.Run(nodes_[owner], line); }
   const cluster::Node& NodeOf(size_t owner) {
-    return cluster_.at(nodes_[owner]).server().parts().member.gateway()->node();
+    return cluster_.at(nodes_[owner]).server().parts().member.node();
   }
   // The coordinator runs the command, and its links break before the copies leave.
   void RunAndLoseLinks(const std::string& line) {

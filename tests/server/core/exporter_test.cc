@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/peers/long_replies.h"
+#include "server/calls/long_replies.h"
 #include "server/transfer/rdb_parser.h"
 #include "tests/random.h"
 #include "tests/server/cluster_tester.h"

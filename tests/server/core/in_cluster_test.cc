@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "tests/server/cluster_tester.h"
 
 namespace cartwheel::server::in_cluster_test {
@@ -79,7 +79,7 @@ TEST(InCluster, SecondHopsAreCounted) {
   const std::vector<size_t> owner_first = cluster.NodesFor("k");
   EXPECT_EQ(cluster.Run(owner_first[0], "SET k v"), "OK");
   const auto hops = [&](size_t node) {
-    return cluster.at(node).server().parts().member.gateway()->hops();
+    return cluster.at(node).server().parts().cluster_calls->hops();
   };
   EXPECT_EQ(hops(owner_first[0]).coordinated_here, 1U);
   EXPECT_EQ(hops(owner_first[0]).passed_on, 0U);
@@ -298,14 +298,13 @@ TEST(InCluster, WhatANodeMissedIsHandedToItWithoutARead) {
   EXPECT_EQ(Stored(cluster, 2, "k"), "v");
   EXPECT_EQ(Stored(cluster, 2, "other"), "w");
   for (size_t node = 0; node < 3; ++node) {
-    EXPECT_TRUE(
-        cluster.at(node).server().parts().member.gateway()->node().hints().waiting().empty());
+    EXPECT_TRUE(cluster.at(node).server().parts().member.node().hints().waiting().empty());
   }
 }
 
 TEST(InCluster, OthersStandInForOwnersThatAreAway) {
   ClusterTester cluster(5);
-  const auto& ring = cluster.at(0).server().parts().member.gateway()->node().ring();
+  const auto& ring = cluster.at(0).server().parts().member.node().ring();
   const auto owners = ring.OwnersOf(cluster::PartitionOf(cluster::SlotOf("k")));
   const size_t first = static_cast<size_t>(owners[0]) - 1;
   cluster.CutOff(static_cast<size_t>(owners[1]) - 1);

@@ -190,7 +190,7 @@ TEST_F(Borrowing, RecordsThatStayedBehindGoAndBringNothingBack) {
       .value();
   Run(0, "DEL k");
   cluster_.Advance(kForgotten);
-  cluster::Node& node = At(4).server().parts().member.gateway()->node();
+  cluster::Node& node = At(4).server().parts().member.node();
   node.SetRing(node.ring(), OwnershipOf(node.ring(), node.self()),
                {.unix_ms = At(4).now().unix_ms(), .monotonic_us = At(4).now().monotonic_us});
   EXPECT_EQ(Run(4, "COPY k " + own_), "(integer) 0");

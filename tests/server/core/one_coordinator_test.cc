@@ -54,6 +54,31 @@ TEST_F(OneCoordinator, IsTheFirstOwnerOfEveryKey) {
     EXPECT_THAT(Run(2, "DYN.KEYINFO " + key), HasSubstr("1) \"node 1 (up)\""));
 }
 
+TEST_F(OneCoordinator, RunsATransactionWithSelectAsOneBlock) {
+  Run(1, "SET a zero");
+  const uint64_t before = Count(0, "decisions:");
+  Send(2, {"MULTI", "DEL a", "SELECT 3", "SELECT 99", "SET a three", "RPUSH b x", "EXEC", "GET a"});
+  EXPECT_THAT(Replies(2), testing::EndsWith("*5\r\n:1\r\n+OK\r\n"
+                                            "-ERR DB index is out of range\r\n+OK\r\n:1\r\n"
+                                            "$5\r\nthree\r\n"));
+  EXPECT_GT(Count(0, "decisions:"), before) << "none of the commands is a decision by itself";
+  EXPECT_EQ(Run(1, "EXISTS a b"), "(integer) 0");
+  Run(1, "SELECT 3");
+  EXPECT_EQ(Run(1, "EXISTS a b"), "(integer) 2");
+}
+
+TEST_F(OneCoordinator, ATransactionThatWatchStopsSelectsNothing) {
+  Run(2, "SELECT 1");
+  Run(2, "WATCH a");
+  Run(2, "SELECT 0");
+  Run(2, "SET b zero");
+  Run(1, "SELECT 1");
+  Run(1, "SET a changed");
+  for (const char* line : {"MULTI", "SELECT 3", "SET b three"}) Run(2, line);
+  EXPECT_EQ(Run(2, "EXEC"), "(nil array)");
+  EXPECT_EQ(Run(2, "GET b"), "\"zero\"");
+}
+
 TEST_F(OneCoordinator, RunsAScriptOnKeysOfAnySlotDeclaredOrNot) {
   for (size_t node = 0; node < 3; ++node)
     EXPECT_EQ(Run(node, kAddJob), "(integer) " + std::to_string(node + 1));

@@ -2,7 +2,7 @@
 // while the change is on its way: the new owners get what they lack.
 #include <gtest/gtest.h>
 
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "tests/server/cluster_tester.h"
 
 namespace cartwheel::server::ring_change_test {
@@ -30,8 +30,8 @@ class RingChange : public testing::Test {
  protected:
   void ChangeTo(const std::vector<size_t>& owners, size_t node) {
     const cluster::Topology topology = OwnedBy(owners);
-    nodes_.at(node).server().parts().member.gateway()->SetTopology(&topology,
-                                                                   nodes_.at(node).now());
+    nodes_.at(node).server().parts().member.node_driver().SetTopology(&topology,
+                                                                      nodes_.at(node).now());
   }
   void ChangeTo(const std::vector<size_t>& owners) {
     for (size_t i = 0; i < kNodes; ++i) ChangeTo(owners, i);
@@ -48,13 +48,13 @@ class RingChange : public testing::Test {
   uint64_t Hints(size_t node) {
     uint64_t hints = 0;
     for (const auto& [target, waiting] :
-         nodes_.at(node).server().parts().member.gateway()->node().hints().waiting()) {
+         nodes_.at(node).server().parts().member.node().hints().waiting()) {
       hints += waiting.hints;
     }
     return hints;
   }
   size_t Rebuilding(size_t node) {
-    return nodes_.at(node).server().parts().member.gateway()->node().RebuildingPartitions();
+    return nodes_.at(node).server().parts().member.node().RebuildingPartitions();
   }
 
   ClusterTester nodes_{kNodes, {.n = 3, .r = 1, .w = 1}};

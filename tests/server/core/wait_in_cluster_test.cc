@@ -7,7 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/peers/gateway.h"
+#include "server/peers/node_driver.h"
 #include "tests/server/cluster_tester.h"
 
 namespace cartwheel::server::wait_in_cluster_test {
@@ -23,7 +23,7 @@ void ForgetHints(ClusterTester& cluster, size_t nodes) {
 }
 
 size_t RequestsUnderWay(ClusterTester& cluster, size_t node) {
-  return cluster.at(node).server().parts().member.gateway()->node().requests_under_way();
+  return cluster.at(node).server().parts().member.node().requests_under_way();
 }
 
 std::string IdOf(ClusterTester& cluster, size_t node, std::string_view client) {

@@ -124,8 +124,8 @@ TEST(WaitingInACluster, ABlockedClientCostsNoReadsWhileNothingChanges) {
     return cluster.at(cluster.NodesFor("q")[0])
         .server()
         .parts()
-        .member.gateway()
-        ->counts()
+        .cluster_calls->coordinator()
+        .counts()
         .decisions;
   };
   const uint64_t before = decisions();

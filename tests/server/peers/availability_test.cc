@@ -21,7 +21,7 @@ class Starting : public testing::Test {
     cluster_.Settle();
   }
   cluster::NodeId Coordinator() {
-    return cluster_.at(gateway_).server().parts().member.gateway()->node().CoordinatorOf({0, "k"});
+    return cluster_.at(gateway_).server().parts().member.node().CoordinatorOf({0, "k"});
   }
 
   ClusterTester cluster_{5};
@@ -116,7 +116,7 @@ TEST_F(Stopping, PeersChooseOtherCoordinatorsBeforeTheLinkEnds) {
 
 TEST_F(Stopping, ANodeThatIsBackIsChosenAgain) {
   const auto decider = [&] {
-    return cluster_.at(gateway_).server().parts().member.gateway()->node().DeciderOf({0, "k"});
+    return cluster_.at(gateway_).server().parts().member.node().DeciderOf({0, "k"});
   };
   Terminate();
   EXPECT_EQ(decider(), ClusterTester::IdOf(nodes_[1]));
@@ -190,8 +190,7 @@ TEST_F(Stopping, APeerThatIsLinkedMeanwhileIsToldToo) {
   cluster_.Stall(nodes_[3]);
   Terminate();
   cluster_.HealAll();
-  const cluster::Peers& peers =
-      cluster_.at(gateway_).server().parts().member.gateway()->node().peers();
+  const cluster::Peers& peers = cluster_.at(gateway_).server().parts().member.node().peers();
   EXPECT_EQ(peers.PhaseOf(ClusterTester::IdOf(stops_)), cluster::Peers::Phase::kStops);
 }
 

@@ -1,0 +1,65 @@
+// Entries that are added in the order of their ids, and that end in about that order.
+//
+// They stand in one vector, so adding one allocates nothing and finding one hashes nothing. An
+// entry that has ended keeps its place until Compact.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+namespace cartwheel::cluster {
+
+// `Entry` has the fields `id` and `has_ended`.
+template <typename Entry>
+class OpenEntries {
+ public:
+  using Id = decltype(Entry::id);
+
+  // The caller gives the entry an id above all earlier ones. Pointers to other entries end here.
+  Entry& Add() {
+    ++open_;
+    return entries_.emplace_back();
+  }
+  // Returns the first entry whose id is not below `id`, or nullptr if that entry has ended or there
+  // is none.
+  Entry* From(Id id) {
+    if (entries_.empty() || id > entries_.back().id) return nullptr;
+    // The ids of the newest entries mostly have no gaps.
+    const uint64_t behind = static_cast<uint64_t>(entries_.back().id) - static_cast<uint64_t>(id);
+    Entry* entry = behind < entries_.size() ? &entries_.back() - behind : entries_.data();
+    if (entry->id != id) entry = &*std::ranges::lower_bound(entries_, id, {}, &Entry::id);
+    return entry->has_ended ? nullptr : entry;
+  }
+  Entry* Find(Id id) {
+    Entry* const entry = From(id);
+    return entry != nullptr && entry->id == id ? entry : nullptr;
+  }
+  void End(Entry& entry) {
+    entry.has_ended = true;
+    --open_;
+  }
+  // Removes the ended entries if they are most of all, and returns whether it did.
+  bool Compact() {
+    constexpr size_t kFew = 64;
+    constexpr size_t kKept = 4096;
+    if (entries_.empty() || (open_ > 0 && entries_.size() < kFew + 4 * open_)) return false;
+    std::erase_if(entries_, [](const Entry& entry) { return entry.has_ended; });
+    if (entries_.empty() && entries_.capacity() > kKept) entries_.shrink_to_fit();
+    return true;
+  }
+
+  size_t size() const { return open_; }
+  bool empty() const { return open_ == 0; }
+  // Includes entries that have ended.
+  std::vector<Entry>& all() { return entries_; }
+  const std::vector<Entry>& all() const { return entries_; }
+
+ private:
+  std::vector<Entry> entries_;
+  size_t open_ = 0;
+};
+
+}  // namespace cartwheel::cluster

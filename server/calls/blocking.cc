@@ -1,0 +1,71 @@
+#include "server/calls/blocking.h"
+
+#include <utility>
+#include <vector>
+
+#include "server/execute/stored_items.h"
+
+namespace cartwheel::server {
+
+bool Blocking::Work(cluster::Time now) {
+  // No coordinator is going to wake the blocked clients of a node that was taken out.
+  const bool is_in_cluster = cluster_.cluster_id != 0;
+  if (std::exchange(was_in_cluster_, is_in_cluster) && !is_in_cluster) waits_.LookAgain(now);
+  while (const auto key = changed_keys_.Take()) WakeFor({key->first, key->second}, now);
+  auto outputs = waits_.TakeOutputs();
+  for (KeyWaits::Output& output : outputs) std::visit([&](auto& each) { Do(each, now); }, output);
+  return !outputs.empty();
+}
+
+void Blocking::Do(KeyWaits::Try& output, cluster::Time now) {
+  const std::vector<std::string_view> args(output.args.begin(), output.args.end());
+  router_.BeginDecision(ForWait{output.wait}, *output.command, args, output.options, now);
+}
+
+void Blocking::Do(KeyWaits::Tell& output, cluster::Time now) {
+  const cluster::AwaitKey message{.wait = output.wait,
+                                  .ref = {output.database, output.key},
+                                  .since_ms = static_cast<uint64_t>(output.since_ms),
+                                  .is_over = output.is_over,
+                                  .type = output.type};
+  const cluster::NodeId coordinator = node_.DeciderOf(message.ref);
+  if (coordinator == cluster_.self)
+    return awaited_keys_.Hear(coordinator, message, now.monotonic_us);
+  node_.peers().SendAnyway(coordinator, message);
+}
+
+void Blocking::Do(KeyWaits::Ended& output, cluster::Time /*now*/) {
+  results_.push_back({output.place, std::move(output.reply)});
+}
+
+void Blocking::WakeFor(const cluster::KeyRef& ref, cluster::Time now) {
+  cluster::Loaded loaded;
+  const auto value = store_.Load(ref, now.unix_ms, loaded, cluster::Items::kMayStayPacked);
+  if (!value || !*value || (*value)->type == cluster::Type::kString) return;
+  const uint64_t items = CountItems(store_, loaded, (*value)->type);
+  for (const AwaitedKeys::Client& client :
+       awaited_keys_.Wake(ref, (*value)->type, items, now.monotonic_us)) {
+    if (client.gateway == cluster_.self) {
+      waits_.Ready(client.wait, ref.key);
+    } else {
+      node_.peers().Send(client.gateway, cluster::KeyReady{.wait = client.wait, .ref = ref});
+    }
+  }
+}
+
+void Blocking::OnMessage(cluster::NodeId from, const cluster::Message& message, cluster::Time now) {
+  if (const auto* const await = std::get_if<cluster::AwaitKey>(&message)) {
+    awaited_keys_.Hear(from, *await, now.monotonic_us);
+  } else if (const auto* const ready = std::get_if<cluster::KeyReady>(&message)) {
+    waits_.Ready(ready->wait, ready->ref.key);
+  } else if (std::holds_alternative<cluster::Stopping>(message)) {
+    waits_.LookAgain(now);
+  }
+}
+
+void Blocking::OnTime(cluster::Time now) {
+  waits_.OnTime(now);
+  awaited_keys_.OnTime(now.monotonic_us);
+}
+
+}  // namespace cartwheel::server

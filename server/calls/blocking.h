@@ -1,0 +1,55 @@
+// Blocking commands in a cluster. It connects the clients that wait at this node (key_waits.h) with
+// the queues of waiting clients at their keys' coordinators (awaited_keys.h), this node's included.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "server/calls/key_waits.h"
+#include "server/calls/router.h"
+#include "server/client/clients.h"
+
+namespace cartwheel::server {
+
+class Blocking {
+ public:
+  // All outlive it.
+  Blocking(NodeDriver& driver, cluster::Replica& store, Clients& clients, Router& router,
+           CallResults& results)
+      : cluster_(driver.options()),
+        node_(driver.node()),
+        store_(store),
+        changed_keys_(clients.changed_keys()),
+        awaited_keys_(clients.awaited_keys()),
+        router_(router),
+        results_(results) {}
+
+  KeyWaits& waits() { return waits_; }
+  // Does what changed keys and waiting clients call for. Returns false if there was nothing to do.
+  bool Work(cluster::Time now);
+
+  void OnMessage(cluster::NodeId from, const cluster::Message& message, cluster::Time now);
+  void PeerDown(cluster::NodeId peer) { awaited_keys_.Remove(peer); }
+  void OnTime(cluster::Time now);
+  int64_t NextDeadline() const {
+    return std::min(waits_.NextDeadline(), awaited_keys_.NextDeadline());
+  }
+
+ private:
+  void Do(KeyWaits::Try& output, cluster::Time now);
+  void Do(KeyWaits::Tell& output, cluster::Time now);
+  void Do(KeyWaits::Ended& output, cluster::Time now);
+  void WakeFor(const cluster::KeyRef& ref, cluster::Time now);
+
+  const ClusterOptions& cluster_;
+  cluster::Node& node_;
+  cluster::Replica& store_;
+  ChangedKeys& changed_keys_;
+  AwaitedKeys& awaited_keys_;
+  Router& router_;
+  CallResults& results_;
+  KeyWaits waits_;
+  bool was_in_cluster_ = false;
+};
+
+}  // namespace cartwheel::server

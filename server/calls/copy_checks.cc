@@ -1,0 +1,62 @@
+#include "server/calls/copy_checks.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/peers/cluster_errors.h"
+#include "server/peers/verify_report.h"
+
+namespace cartwheel::server {
+
+// ---- WAIT
+
+void CopyChecks::BeginWait(ReplyPlace place, const cluster::SessionContext& session,
+                           const cluster::CopiesWait::Terms& terms, cluster::Time now) {
+  if (!session.writes().complete()) return results_.push_back({place, IntegerReply(0)});
+  const auto request = node_.BeginWait(session.writes(), terms, now);
+  if (!request) return results_.push_back({place, ErrorReply(kTooManyRequests)});
+  waits_.emplace(*request, Wait{place, &session});
+}
+
+bool CopyChecks::EndWait(SessionId session, std::string_view error) {
+  const auto wait = std::ranges::find_if(
+      waits_, [session](const auto& each) { return each.second.place.session == session; });
+  if (wait == waits_.end()) return false;
+  const auto replicas = static_cast<int64_t>(node_.EndWait(wait->first));
+  results_.push_back(
+      {wait->second.place, error.empty() ? IntegerReply(replicas) : ErrorReply(error)});
+  waits_.erase(wait);
+  return true;
+}
+
+void CopyChecks::On(const cluster::Node::WaitDone& done) {
+  const auto wait = waits_.extract(done.id);
+  if (wait.empty()) return;
+  results_.push_back({wait.mapped().place, IntegerReply(static_cast<int64_t>(done.replicas))});
+}
+
+void CopyChecks::Forget(const cluster::SessionContext& session) {
+  std::erase_if(waits_, [&](const auto& wait) {
+    if (wait.second.session != &session) return false;
+    node_.EndWait(wait.first);
+    return true;
+  });
+}
+
+// ---- CLUSTER VERIFY
+
+void CopyChecks::BeginVerify(ReplyPlace place, resp::Protocol protocol, bool with_keys,
+                             cluster::Time now) {
+  verifying_.emplace(node_.verifier().Begin(with_keys, now), Verifying{place, protocol});
+}
+
+void CopyChecks::On(const cluster::Node::VerifyDone& done) {
+  const auto verifying = verifying_.extract(done.id);
+  if (verifying.empty()) return;
+  Reply reply;
+  resp::ReplyWriter(reply.bytes, verifying.mapped().protocol)
+      .Verbatim(VerifyReport(done.verified, done.keys), "txt");
+  results_.push_back({verifying.mapped().place, std::move(reply)});
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,47 @@
+// The commands that ask the owners about their copies: WAIT and CLUSTER VERIFY.
+#pragma once
+
+#include <map>
+#include <string_view>
+
+#include "cluster/coordinator/node.h"
+#include "server/calls/origin.h"
+
+namespace cartwheel::server {
+
+class CopyChecks {
+ public:
+  // Both outlive it.
+  CopyChecks(cluster::Node& node, CallResults& results) : node_(node), results_(results) {}
+
+  // Waits until owners hold what the session has written, which must have been answered. The reply
+  // is the number of those that do, less one.
+  void BeginWait(ReplyPlace place, const cluster::SessionContext& session,
+                 const cluster::CopiesWait::Terms& terms, cluster::Time now);
+  // The session gets the `error`, or what is known by now if that is empty. Returns false if the
+  // session does not wait.
+  bool EndWait(SessionId session, std::string_view error);
+  // Finds out whether all owners of each partition hold the same. The reply is a text for people.
+  void BeginVerify(ReplyPlace place, resp::Protocol protocol, bool with_keys, cluster::Time now);
+  void Forget(const cluster::SessionContext& session);
+
+  void On(const cluster::Node::WaitDone& done);
+  void On(const cluster::Node::VerifyDone& done);
+
+ private:
+  struct Wait {
+    ReplyPlace place;
+    const cluster::SessionContext* session;
+  };
+  struct Verifying {
+    ReplyPlace place;
+    resp::Protocol protocol;
+  };
+
+  cluster::Node& node_;
+  CallResults& results_;
+  std::map<cluster::RequestId, Wait> waits_;
+  std::map<cluster::RequestId, Verifying> verifying_;
+};
+
+}  // namespace cartwheel::server

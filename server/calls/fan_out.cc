@@ -1,0 +1,119 @@
+#include "server/calls/fan_out.h"
+
+#include <array>
+#include <string>
+#include <utility>
+
+#include "server/calls/gather.h"
+#include "server/peers/cluster_errors.h"
+
+namespace cartwheel::server {
+
+bool FanOut::Parts::Take(size_t part, Reply reply) {
+  uncommitted |= reply.uncommitted;
+  replies[part] = std::move(reply);
+  return --missing == 0;
+}
+
+void FanOut::Forget(const cluster::SessionContext& session) {
+  for (auto& [id, walk] : walks_) walk.options.Forget(session);
+}
+
+// ---- a command on keys with several coordinators
+
+void FanOut::Scatter(ReplyPlace place, const Command& command, Args args,
+                     const CallOptions& options, cluster::Time now) {
+  const auto parts = SplitByKey(command, args);
+  const uint64_t id = next_id_++;
+  gatherers_.emplace(
+      id, Gatherer{place,
+                   options.protocol,
+                   &command,
+                   {.replies = std::vector<Reply>(parts.size()), .missing = parts.size()}});
+  const Ordering ordering = OrderingOf(command, args);
+  for (size_t i = 0; i < parts.size(); ++i) {
+    const cluster::KeyRef ref{options.database, parts[i][1]};
+    router_.BeginAt(router_.CoordinatorOf(command, ordering, ref), ForGatherer{id, i}, command,
+                    parts[i], options, now);
+  }
+}
+
+void FanOut::On(const ForGatherer& part, Reply reply) {
+  const auto found = gatherers_.find(part.gatherer);
+  if (found == gatherers_.end() || !found->second.parts.Take(part.part, std::move(reply))) return;
+  const Gatherer& whole = found->second;
+  Reply gathered = GatherReplies(*whole.command, whole.parts.replies, whole.protocol);
+  gathered.uncommitted = whole.parts.uncommitted;
+  results_.push_back({whole.place, std::move(gathered)});
+  gatherers_.erase(found);
+}
+
+// ---- walks over the keyspace
+
+void FanOut::BeginWalk(ReplyPlace place, const KeyspaceRequest& request, const CallOptions& options,
+                       uint64_t random, cluster::Time now) {
+  const uint64_t id = next_id_++;
+  Walk& walk =
+      walks_
+          .emplace(id, Walk{place, options,
+                            KeyspaceWalk(request, options.database, options.protocol, random)})
+          .first->second;
+  walk.options.session = nullptr;  // what it has seen of the keys does not matter
+  Go(id, walk.walk.Begin(true), now);
+}
+
+void FanOut::Go(uint64_t id, KeyspaceWalk::Step step, cluster::Time now) {
+  Walk& walk = walks_.at(id);
+  if (auto* const done = std::get_if<KeyspaceWalk::Done>(&step)) {
+    done->reply.uncommitted = walk.parts.uncommitted;
+    results_.push_back({walk.place, std::move(done->reply)});
+    walks_.erase(id);
+    return;
+  }
+  if (const auto* const ask = std::get_if<KeyspaceWalk::Ask>(&step)) return Ask(id, *ask, now);
+  const auto& list = std::get<KeyspaceWalk::List>(step);
+  const auto request =
+      node_.BeginList(list.database, list.from, list.until, list.count, walk.options.levels, now);
+  if (!request) return Go(id, walk.walk.Failed(ErrorReply(kTooManyRequests)), now);
+  listings_.emplace(*request, id);
+}
+
+void FanOut::On(const cluster::Node::ListDone& done, cluster::Time now) {
+  const auto listing = listings_.extract(done.id);
+  if (listing.empty()) return;
+  const uint64_t id = listing.mapped();
+  Walk& walk = walks_.at(id);
+  if (done.outcome.kind == cluster::ReadOutcome::Kind::kTooFew) {
+    const std::string error = DescribeFailedRead(done.outcome, node_.in_cluster());
+    return Go(id, walk.walk.Failed(ErrorReply(error)), now);
+  }
+  walk.parts.uncommitted = node_.has_staged() || executor_.uncommitted();
+  Go(id,
+     walk.walk.Listed({.keys = done.list->keys(),
+                       .next = done.list->next(),
+                       .database_keys = done.list->database_keys()}),
+     now);
+}
+
+void FanOut::Ask(uint64_t id, const KeyspaceWalk::Ask& ask, cluster::Time now) {
+  Walk& walk = walks_.at(id);
+  walk.options.database = ask.database;
+  walk.parts = {.replies = std::vector<Reply>(ask.keys.size()), .missing = ask.keys.size()};
+  const Command& command = *FindCommand(ask.command);
+  for (size_t i = 0; i < ask.keys.size(); ++i) {
+    const std::array<std::string_view, 2> args = {command.name, ask.keys[i]};
+    const cluster::KeyRef ref{ask.database, ask.keys[i]};
+    router_.BeginAt(node_.CoordinatorOf(ref, command.HasFlag(kWrite)), ForWalk{id, i}, command,
+                    args, walk.options, now);
+  }
+}
+
+void FanOut::On(const ForWalk& key, Reply reply, cluster::Time now) {
+  const auto found = walks_.find(key.walk);
+  if (found == walks_.end()) return;
+  Walk& walk = found->second;
+  if (walk.parts.Take(key.key, std::move(reply)))
+    Go(key.walk, walk.walk.Answered(walk.parts.replies), now);
+}
+
+}  // namespace cartwheel::server

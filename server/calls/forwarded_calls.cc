@@ -1,0 +1,83 @@
+#include "server/calls/forwarded_calls.h"
+
+#include <utility>
+
+#include "server/execute/block.h"
+#include "server/peers/cluster_errors.h"
+
+namespace cartwheel::server {
+namespace {
+
+// Returns the time from which the command changes nothing. A message of the future shows that the
+// clock here stood still, with the whole machine, so the message may have waited for any time.
+int64_t UntilOf(const cluster::Forward& message, cluster::Time now) {
+  constexpr int64_t kDriftUs = 100'000;
+  const bool stood_still = message.sent_us > now.monotonic_us + kDriftUs;
+  return stood_still ? 0 : message.sent_us + message.within_us;
+}
+
+}  // namespace
+
+void ForwardedCalls::On(cluster::NodeId from, const cluster::Forward& message, cluster::Time now) {
+  RememberedReplies& remembered = remembered_[from];
+  if (!remembered.Begin(message.sequence)) {
+    if (const auto* const answer = remembered.Find(message.sequence)) {
+      node_.peers().Send(
+          from, MessageOf(from, message.sequence, answer->reply, answer->writes, /*seen=*/nullptr));
+    }
+    return;
+  }
+  const Args args(message.arguments.data(), message.arguments.size());
+  const Command* const command = FindForwarded(args);
+  const Origin origin = ForPeer{from, message.sequence, now.monotonic_us,
+                                command != nullptr && command->HasTrait(kLongReply)};
+  if (command == nullptr || !Validate(message.levels) || message.database >= cluster::kMaxDatabases)
+    return results_.push_back({origin, ErrorReply(kNotForwardable)});
+  CallOptions options{
+      .database = message.database,
+      .protocol = message.resp == 3 ? resp::Protocol::kResp3 : resp::Protocol::kResp2,
+      .levels = message.levels};
+  options.user = message.user;
+  options.follows = message.follows;
+  if (message.within_us != 0) options.until_us = UntilOf(message, now);
+  router_.BeginAt(cluster_.self, origin, *command, args, options, now, &message.session);
+}
+
+void ForwardedCalls::OnPing(cluster::NodeId gateway, cluster::Time now) {
+  if (coordinator_.HasCallOf(gateway, now.monotonic_us - cluster_.rpc_timeout_us))
+    node_.gossip().TellOfWork(gateway, 0, now.monotonic_us);
+}
+
+void ForwardedCalls::Answer(CallResult& result) {
+  const auto& peer = std::get<ForPeer>(result.origin);
+  Reply& reply = result.reply;
+  if (peer.takes_long_reply && reply.bytes.size() >= kLongReplyPart)
+    return long_sender_.Add(peer.gateway, peer.sequence, std::move(reply.bytes), reply.uncommitted);
+  if (result.writes.size() > 1) {  // a message names each actor once, in order
+    cluster::OwnWrites writes;
+    for (const cluster::WriteRange& range : result.writes) writes.Note(range);
+    const auto ranges = writes.Ranges();
+    result.writes.assign(ranges.begin(), ranges.end());
+  }
+  const cluster::ForwardReply& message =
+      MessageOf(peer.gateway, peer.sequence, reply, result.writes, result.seen.get());
+  reply.uncommitted ? node_.peers().Send(peer.gateway, message)
+                    : node_.peers().SendAnyway(peer.gateway, message);
+  remembered_[peer.gateway].Finish(peer.sequence, std::move(reply), std::move(result.writes));
+}
+
+const cluster::ForwardReply& ForwardedCalls::MessageOf(cluster::NodeId to, uint64_t sequence,
+                                                       const Reply& reply,
+                                                       const WriteRanges& writes,
+                                                       const cluster::Seen* seen) {
+  message_.sequence = sequence;
+  message_.reply = reply.bytes;
+  message_.writes.assign(writes.begin(), writes.end());
+  if (seen != nullptr || !message_.seen.empty())
+    message_.seen = seen != nullptr ? *seen : cluster::Seen();
+  message_.summary.reset();
+  if (node_.peers().Takes(to, cluster::kTakesStatus)) message_.summary = reply.summary;
+  return message_;
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,53 @@
+// The commands that other nodes have forwarded to this one: each runs once, and its reply goes back
+// to the node of its client. The Forwarder is the other end.
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "server/calls/coordinator.h"
+#include "server/calls/long_replies.h"
+#include "server/calls/remembered_replies.h"
+#include "server/calls/router.h"
+#include "server/peers/node_driver.h"
+
+namespace cartwheel::server {
+
+class ForwardedCalls {
+ public:
+  // All outlive it.
+  ForwardedCalls(NodeDriver& driver, Router& router, const Coordinator& coordinator,
+                 CallResults& results)
+      : cluster_(driver.options()),
+        node_(driver.node()),
+        router_(router),
+        coordinator_(coordinator),
+        results_(results) {}
+
+  void On(cluster::NodeId from, const cluster::Forward& message, cluster::Time now);
+  // A call may take long though all turns are short: it works in slices, or waits for a busy node.
+  // Its gateway pings while it waits, and is told that this node is at work.
+  void OnPing(cluster::NodeId gateway, cluster::Time now);
+  // The result's origin is a ForPeer.
+  void Answer(CallResult& result);
+
+  void PeerDown(cluster::NodeId peer) { long_sender_.PeerDown(peer); }
+  void OnTime(cluster::Time now) { long_sender_.OnTime(node_.peers(), now.monotonic_us); }
+  int64_t NextDeadline() const { return long_sender_.NextDeadline(); }
+  void Committed(bool committed) { long_sender_.Committed(committed); }
+
+ private:
+  const cluster::ForwardReply& MessageOf(cluster::NodeId to, uint64_t sequence, const Reply& reply,
+                                         const WriteRanges& writes, const cluster::Seen* seen);
+
+  const ClusterOptions& cluster_;
+  cluster::Node& node_;
+  Router& router_;
+  const Coordinator& coordinator_;
+  CallResults& results_;
+  LongReplySender long_sender_;
+  std::map<cluster::NodeId, RememberedReplies> remembered_;
+  cluster::ForwardReply message_;  // scratch, reused
+};
+
+}  // namespace cartwheel::server

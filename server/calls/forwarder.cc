@@ -1,0 +1,338 @@
+#include "server/calls/forwarder.h"
+
+#include <algorithm>
+
+#include "cluster/members/work_notice.h"
+#include "server/calls/remembered_replies.h"
+#include "server/peers/cluster_errors.h"
+#include "server/table/command.h"
+
+namespace cartwheel::server {
+namespace {
+
+// A large command gets time for its way to the coordinator, at 50 MB/s.
+constexpr size_t kForwardedBytesPerUs = 50;
+
+bool CameTooLate(const cluster::ForwardReply& message, const ReplySummary& summary) {
+  return summary.status == kTooLate.status && ErrorTextOf(message.reply) == kTooLate.text;
+}
+
+// A decision is tried again, at the node that decides by then.
+Reply UnsentReply() {
+  return ErrorReply(kCoordinatorLost, Status::kRetry);
+}
+
+}  // namespace
+
+Forwarder::Forwarder(cluster::Node& node, const cluster::ClusterClock& clock,
+                     const ClusterOptions& cluster)
+    : node_(node),
+      clock_(clock),
+      cluster_(cluster),
+      next_sequence_(RememberedReplies::FirstSequence(cluster.boot_nonce)) {}
+
+// ---- sending
+
+void Forwarder::Forward(cluster::NodeId to, const Origin& origin, const Command& command, Args args,
+                        const CallOptions& options, int64_t now_us) {
+  Tracked tracked{.call = MakeCall(to, origin, command, args, options),
+                  .number = next_number_++,
+                  .began_us = now_us};
+  const auto way_us = static_cast<int64_t>(tracked.call.args.bytes() / kForwardedBytesPerUs);
+  tracked.patient_until_us = now_us + patience_us() + way_us;
+  if (command.HasFlag(kReadOnly)) {
+    tracked.needs_us = cluster_.deadline_us + way_us;
+    const Window window = OpenWindow(to, tracked.needs_us, now_us);
+    return Send(std::move(tracked), window, now_us);
+  }
+  // An operator who raises either option makes the node wait longer for a silent coordinator.
+  tracked.needs_us = std::max(cluster_.rpc_timeout_us, cluster_.deadline_us / 4) + way_us;
+  JoinLine(std::move(tracked), now_us);
+}
+
+std::optional<uint64_t> Forwarder::SendUntracked(cluster::NodeId to, const Command& command,
+                                                 Args args, const CallOptions& options,
+                                                 int64_t now_us) {
+  const uint64_t sequence = next_sequence_++;
+  const bool is_sent = Transmit(sequence, MakeCall(to, ReplyPlace{}, command, args, options),
+                                OpenWindow(to, cluster_.deadline_us, now_us));
+  return is_sent ? std::optional(sequence) : std::nullopt;
+}
+
+Forwarder::Call Forwarder::MakeCall(cluster::NodeId to, const Origin& origin,
+                                    const Command& command, Args args, const CallOptions& options) {
+  Call call{.origin = origin,
+            .to = to,
+            .command = &command,
+            .options = options,
+            .args = KeptCommand(args)};
+  KeyIndexesOf(command, args, key_indexes_);
+  if (!key_indexes_.empty()) call.key_index = key_indexes_[0];
+  if (key_indexes_.size() != 1) call.options.session = nullptr;
+  return call;
+}
+
+Forwarder::Window Forwarder::OpenWindow(cluster::NodeId to, int64_t length_us,
+                                        int64_t now_us) const {
+  const auto their_us = clock_.MonotonicOf(to, now_us);
+  if (!their_us) return {.safe_us = now_us + std::max(length_us, patience_us())};
+  // For clocks that drift, and for the copies of a write that was made in the last moment.
+  const int64_t margin_us = cluster_.rpc_timeout_us / 5;
+  return {.their_start_us = std::max<int64_t>(*their_us, 0),
+          .length_us = length_us,
+          .safe_us = now_us + length_us + margin_us};
+}
+
+void Forwarder::JoinLine(Tracked write, int64_t now_us) {
+  const LineKey key(write.call.options.writes, write.call.to);
+  write.line = line_of_.try_emplace(key, write.number).first->second;
+  Line& line = lines_[write.line];
+  if (line.under_way == 0) {
+    line.key = key;
+    line.window = OpenWindow(write.call.to, write.needs_us, now_us);
+    line.closes_us = now_us + write.needs_us;
+  }
+  if (!line.waiting.empty() || line.closes_us - now_us < write.needs_us / 2) {
+    line.waiting.push_back(std::move(write));
+    return;
+  }
+  ++line.under_way;
+  Send(std::move(write), line.window, now_us);
+}
+
+void Forwarder::Send(Tracked tracked, const Window& window, int64_t now_us) {
+  const uint64_t sequence = next_sequence_++;
+  tracked.window = window;
+  tracked.sent_us = now_us;
+  tracked.is_cut_off = false;
+  // The client's SET of this turn was made here, and its copy must reach the coordinator first.
+  // Committed also ends a call that cannot be sent.
+  if (node_.has_unsent_copies() || !behind_copies_.empty() ||
+      !Transmit(sequence, tracked.call, window))
+    behind_copies_.push_back(sequence);
+  sent_.emplace(sequence, std::move(tracked));
+  in_order_.push_back(sequence);
+}
+
+bool Forwarder::Transmit(uint64_t sequence, const Call& call, const Window& window) {
+  const CallOptions& options = call.options;
+  message_.sequence = sequence;
+  message_.database = options.database;
+  message_.resp = static_cast<uint8_t>(options.protocol);
+  message_.levels = options.levels;
+  call.args.List(message_.arguments);
+  message_.sent_us = window.their_start_us;
+  message_.within_us = window.length_us;
+  message_.user = options.user;
+  message_.follows = options.follows;
+  const cluster::Seen* const seen =
+      options.session == nullptr ? nullptr : options.session->Find(call.ref());
+  if (seen != nullptr || !message_.session.empty())
+    message_.session = seen != nullptr ? *seen : cluster::Seen();
+  if (!node_.peers().SendAnyway(call.to, message_)) return false;
+  node_.peers().NoteQuestion(call.to);
+  return true;
+}
+
+void Forwarder::Committed(int64_t now_us) {
+  std::vector<uint64_t> unsent;
+  for (const uint64_t sequence : behind_copies_) {
+    const auto found = sent_.find(sequence);
+    if (found == sent_.end()) continue;
+    // The window of a call that is cut off may be one of an earlier process's clock.
+    const Tracked& tracked = found->second;
+    if (tracked.is_cut_off || !Transmit(sequence, tracked.call, tracked.window))
+      unsent.push_back(sequence);
+  }
+  behind_copies_.clear();
+  for (const uint64_t sequence : unsent) End(sequence, UnsentReply(), now_us);
+}
+
+// ---- replies
+
+std::optional<Origin> Forwarder::OnReply(cluster::NodeId from, const cluster::ForwardReply& message,
+                                         const ReplySummary& summary, int64_t now_us) {
+  const auto found = sent_.find(message.sequence);
+  if (found == sent_.end() || found->second.call.to != from) return std::nullopt;
+  const uint64_t line = found->second.line;
+  std::optional<Origin> origin;
+  if (CameTooLate(message, summary) && now_us < PatientUntil(found->second)) {
+    Tracked late = std::move(found->second);
+    sent_.erase(found);
+    SendAgain(std::move(late), now_us);
+  } else {
+    Call& call = found->second.call;
+    if (call.options.session != nullptr && !message.seen.empty())
+      call.options.session->Learn(call.ref(), message.seen);
+    if (call.options.writes != nullptr) {
+      for (const cluster::WriteRange& range : message.writes) call.options.writes->Note(range);
+    }
+    origin = call.origin;
+    sent_.erase(found);
+  }
+  DropAnswered();
+  if (line != 0) LeaveLine(line, now_us);
+  return origin;
+}
+
+void Forwarder::SendAgain(Tracked tracked, int64_t now_us) {
+  // What this node knows of the coordinator's clock may be stale. The answer to a Ping renews it.
+  node_.peers().Nudge(tracked.call.to, now_us);
+  const int64_t took_us = std::max(tracked.needs_us, now_us - tracked.sent_us);
+  tracked.needs_us = std::max(tracked.needs_us, std::min(2 * took_us, cluster::kLongestWorkUs));
+  if (tracked.line != 0) {
+    Line& line = lines_.at(tracked.line);
+    line.waiting.push_back(std::move(tracked));
+    return;
+  }
+  const Window window = OpenWindow(tracked.call.to, tracked.needs_us, now_us);
+  Send(std::move(tracked), window, now_us);
+}
+
+void Forwarder::LeaveLine(uint64_t id, int64_t now_us) {
+  const auto found = lines_.find(id);
+  Line& line = found->second;
+  if (--line.under_way > 0) return;
+  std::vector<Tracked> waiting = std::exchange(line.waiting, {});
+  if (!waiting.empty()) {
+    std::ranges::sort(waiting, {}, &Tracked::number);
+    const int64_t length_us = std::ranges::max_element(waiting, {}, &Tracked::needs_us)->needs_us;
+    line.window = OpenWindow(waiting[0].call.to, length_us, now_us);
+    line.closes_us = now_us + length_us;
+  }
+  for (Tracked& write : waiting) {
+    const cluster::NodeId to = write.call.to;
+    // A pop for a client that is gone would take an item that nobody gets.
+    const bool is_in_vain = !line.key && write.call.command->HasFlag(kBlocking);
+    if (is_in_vain || !node_.peers().IsLinked(to) || IsSilent(to, now_us)) {
+      lost_.push_back({std::move(write.call), UnsentReply()});
+      continue;
+    }
+    if (write.sent_us == 0) write.patient_until_us += now_us - write.began_us;
+    ++line.under_way;
+    Send(std::move(write), line.window, now_us);
+  }
+  if (line.under_way > 0) return;
+  if (line.key) line_of_.erase(*line.key);
+  lines_.erase(found);
+}
+
+void Forwarder::DropAnswered() {
+  while (!in_order_.empty() && !sent_.contains(in_order_.front())) in_order_.pop_front();
+}
+
+void Forwarder::Forget(const cluster::SessionContext& session) {
+  for (auto& [sequence, tracked] : sent_) tracked.call.options.Forget(session);
+  for (auto& [id, line] : lines_) {
+    for (Tracked& write : line.waiting) write.call.options.Forget(session);
+    if (!line.key || line.key->first != &session.writes()) continue;
+    line_of_.erase(*line.key);
+    line.key.reset();
+  }
+}
+
+bool Forwarder::Awaits(cluster::NodeId coordinator) const {
+  return std::ranges::any_of(
+      sent_, [coordinator](const auto& each) { return each.second.call.to == coordinator; });
+}
+
+// ---- coordinators that do not answer
+
+std::vector<uint64_t> Forwarder::SentTo(cluster::NodeId peer) const {
+  std::vector<uint64_t> sequences;
+  for (const uint64_t sequence : in_order_) {
+    const auto found = sent_.find(sequence);
+    if (found != sent_.end() && found->second.call.to == peer) sequences.push_back(sequence);
+  }
+  return sequences;
+}
+
+void Forwarder::PeerDown(cluster::NodeId peer, int64_t now_us) {
+  probes_.erase(peer);
+  for (const uint64_t sequence : SentTo(peer)) {
+    Tracked& tracked = sent_.at(sequence);
+    tracked.is_cut_off = true;
+    if (tracked.line == 0) {
+      Lose(sequence, now_us);
+    } else {
+      lines_.at(tracked.line).closes_us = 0;
+    }
+  }
+}
+
+void Forwarder::PeerGone(cluster::NodeId peer, int64_t now_us) {
+  for (const uint64_t sequence : SentTo(peer)) {
+    if (sent_.at(sequence).is_cut_off) Lose(sequence, now_us);
+  }
+}
+
+void Forwarder::Lose(uint64_t sequence, int64_t now_us) {
+  const bool reads = sent_.at(sequence).line == 0;
+  End(sequence, reads ? std::nullopt : std::optional(ErrorReply(kWriteOfLostCoordinator)), now_us);
+}
+
+void Forwarder::End(uint64_t sequence, std::optional<Reply> reply, int64_t now_us) {
+  const auto found = sent_.find(sequence);
+  const uint64_t line = found->second.line;
+  lost_.push_back({std::move(found->second.call), std::move(reply)});
+  sent_.erase(found);
+  DropAnswered();
+  if (line != 0) LeaveLine(line, now_us);
+}
+
+void Forwarder::Postpone(int64_t by_us) {
+  for (auto& [sequence, tracked] : sent_) tracked.patient_until_us = PatientUntil(tracked) + by_us;
+  for (auto& [id, line] : lines_) {
+    for (Tracked& write : line.waiting) write.patient_until_us = PatientUntil(write) + by_us;
+  }
+  for (auto& [peer, probe] : probes_) probe.answer_by_us += by_us;
+}
+
+int64_t Forwarder::NextDeadline() const {
+  if (!behind_copies_.empty()) return 0;
+  if (in_order_.empty()) return INT64_MAX;
+  return std::max(sent_.at(in_order_.front()).sent_us + cluster_.rpc_timeout_us / 2, next_look_us_);
+}
+
+// Looks at the calls that have waited for half an rpc timeout, fifty times in such a timeout.
+void Forwarder::OnTime(int64_t now_us) {
+  if (in_order_.empty() || now_us < next_look_us_) return;
+  std::erase_if(in_order_, [this](uint64_t sequence) { return !sent_.contains(sequence); });
+  next_look_us_ = now_us + std::max<int64_t>(cluster_.rpc_timeout_us / 50, 1000);
+  std::vector<uint64_t> lost;
+  for (const uint64_t sequence : in_order_) {
+    const Tracked& tracked = sent_.at(sequence);
+    if (now_us < tracked.sent_us + cluster_.rpc_timeout_us / 2) break;
+    if (!tracked.is_cut_off) AskForSignOfLife(tracked.call.to, now_us);
+    const bool is_in_vain =
+        tracked.is_cut_off || IsSilent(tracked.call.to, now_us) || now_us >= PatientUntil(tracked);
+    if (is_in_vain && (tracked.line == 0 || now_us >= tracked.window.safe_us))
+      lost.push_back(sequence);
+  }
+  for (const uint64_t sequence : lost) Lose(sequence, now_us);
+}
+
+// A coordinator that says nothing for another half of an rpc timeout is passed over from then on.
+void Forwarder::AskForSignOfLife(cluster::NodeId peer, int64_t now_us) {
+  if (IsSilent(peer, now_us)) return node_.peers().Missed(peer);
+  Probe& probe = probes_[peer];
+  if (now_us < probe.answer_by_us) return;
+  probe = {.asked_us = now_us, .answer_by_us = now_us + cluster_.rpc_timeout_us / 2};
+  node_.peers().Nudge(peer, now_us);
+}
+
+bool Forwarder::IsSilent(cluster::NodeId peer, int64_t now_us) const {
+  const auto probe = probes_.find(peer);
+  return probe != probes_.end() && now_us >= probe->second.answer_by_us &&
+         node_.peers().HeardAt(peer) < probe->second.asked_us;
+}
+
+// A coordinator has a reply by its deadline, and the reply needs time for its way back.
+int64_t Forwarder::PatientUntil(const Tracked& tracked) const {
+  const auto worked_at_us = node_.peers().WorkedAt(tracked.call.to);
+  if (!worked_at_us) return tracked.patient_until_us;
+  return std::max(tracked.patient_until_us, std::min(*worked_at_us + patience_us(),
+                                                     tracked.began_us + cluster::kLongestWorkUs));
+}
+
+}  // namespace cartwheel::server

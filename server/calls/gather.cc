@@ -1,0 +1,47 @@
+#include "server/calls/gather.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "server/peers/cluster_errors.h"
+
+namespace cartwheel::server {
+
+std::vector<std::vector<std::string_view>> SplitByKey(const Command& command, Args args) {
+  const auto step = static_cast<size_t>(command.keys.step);
+  std::vector<std::vector<std::string_view>> parts;
+  for (size_t at = 1; at + step <= args.size(); at += step) {
+    auto& part = parts.emplace_back();
+    part.push_back(args[0]);
+    for (size_t i = 0; i < step; ++i) part.push_back(args[at + i]);
+  }
+  return parts;
+}
+
+Reply GatherReplies(const Command& command, std::span<const Reply> replies,
+                    resp::Protocol protocol) {
+  const auto failed = std::ranges::find_if(replies, &ReplySummary::is_error, &Reply::summary);
+  if (failed != replies.end()) {
+    if (!command.HasFlag(kWrite) ||
+        std::ranges::none_of(replies, &ReplySummary::may_have_written, &Reply::summary))
+      return *failed;
+    const auto errors = std::ranges::count_if(replies, &ReplySummary::is_error, &Reply::summary);
+    return PartlyDoneReply(replies.size() - static_cast<size_t>(errors), replies.size(), *failed);
+  }
+  if (command.gather == Gather::kOk) return OkReply();
+  if (command.gather == Gather::kSum) {
+    int64_t sum = 0;
+    for (const Reply& reply : replies) sum += reply.summary.integer;
+    return IntegerReply(sum);
+  }
+  constexpr std::string_view kArrayOfOne = "*1\r\n";
+  const size_t left_out = command.gather == Gather::kElements ? kArrayOfOne.size() : 0;
+  Reply whole;
+  resp::ReplyWriter writer(whole.bytes, protocol);
+  writer.Array(replies.size());
+  for (const Reply& reply : replies)
+    writer.Raw(std::string_view(reply.bytes).substr(std::min(left_out, reply.bytes.size())));
+  return whole;
+}
+
+}  // namespace cartwheel::server

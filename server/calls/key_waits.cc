@@ -1,0 +1,197 @@
+#include "server/calls/key_waits.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/peers/cluster_errors.h"
+#include "server/table/command.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::server {
+namespace {
+
+// Where an element goes is no key that is waited for.
+bool MovesElement(const Command& command) {
+  return command.keys.flags_of_rest != 0;
+}
+
+// The command as if it named this key alone.
+std::vector<std::string> ForOneKey(const Command& command, const std::vector<std::string>& args,
+                                   const std::string& key) {
+  if (MovesElement(command)) return args;
+  std::vector<size_t> keys;
+  const std::vector<std::string_view> views(args.begin(), args.end());
+  KeyIndexesOf(command, views, keys);
+  std::vector<std::string> one(args.begin(), args.begin() + static_cast<ptrdiff_t>(keys.front()));
+  if (command.keys.count_at != 0) one[static_cast<size_t>(command.keys.count_at)] = "1";
+  one.push_back(key);
+  one.insert(one.end(), args.begin() + static_cast<ptrdiff_t>(keys.back()) + 1, args.end());
+  return one;
+}
+
+}  // namespace
+
+void KeyWaits::Begin(ReplyPlace place, const Command& command, Args args,
+                     const CallOptions& options, bool has_one_coordinator, cluster::Time now) {
+  const WaitId id = next_id_++;
+  Wait& wait = waits_[id];
+  wait.place = place;
+  wait.command = &command;
+  wait.args.assign(args.begin(), args.end());
+  wait.options = options;
+  wait.since_ms = now.unix_ms;
+  OperationRequest request;
+  std::vector<size_t> indexes;
+  KeyIndexesOf(command, args, indexes);
+  if (MovesElement(command)) indexes.resize(std::min<size_t>(indexes.size(), 1));
+  for (const size_t index : indexes) wait.keys.emplace_back(args[index]);
+  const auto parsed = command.parse(args, {}, request);
+  if (!parsed) return Finish(waits_.find(id), ErrorReply(parsed.error()));
+  const int64_t timeout_ms = TimeoutOf(request.operation);
+  if (timeout_ms != 0) wait.until_us = now.monotonic_us + timeout_ms * 1000;
+  wait.type = *AbsentIs(request.operation);
+  if (!has_one_coordinator) return LookAtAll(id, wait, now.monotonic_us);
+  Schedule(id, wait, now.monotonic_us);
+  wait.to_try.push_back({.key = kAllKeys, .was_woken = false});
+  TryNext(id, wait);
+}
+
+void KeyWaits::Schedule(WaitId id, Wait& wait, int64_t now_us) {
+  wait.due_us = IsPlanted(Mutation::kSubscribesOnce)
+                    ? wait.until_us
+                    : std::min(wait.until_us, now_us + kTellsEveryUs);
+  due_.emplace(wait.due_us, id);
+}
+
+void KeyWaits::LookAtAll(WaitId id, Wait& wait, int64_t now_us) {
+  Schedule(id, wait, now_us);
+  const bool is_trying = !wait.to_try.empty();
+  for (size_t key = 0; key < wait.keys.size(); ++key) {
+    if (is_trying && std::ranges::count(wait.to_try, key, &Attempt::key) > 0) continue;
+    wait.to_try.push_back({.key = key, .was_woken = false});
+  }
+  if (!is_trying) TryNext(id, wait);
+}
+
+void KeyWaits::TryNext(WaitId id, Wait& wait) {
+  if (!wait.to_try.empty()) {
+    const size_t key = wait.to_try.front().key;
+    outputs_.emplace_back(Try{
+        .wait = id,
+        .command = wait.command,
+        .args = key == kAllKeys ? wait.args : ForOneKey(*wait.command, wait.args, wait.keys[key]),
+        .options = wait.options});
+  } else if (!std::exchange(wait.is_told, true)) {
+    TellAll(id, wait, false);
+  }
+}
+
+// A client that waits already goes on when its key has become something else. If it was woken to
+// move an item, the wrong type is that of the destination.
+void KeyWaits::Tried(WaitId id, Reply reply) {
+  const auto found = waits_.find(id);
+  if (found == waits_.end()) return;
+  Wait& wait = found->second;
+  const Attempt attempt = wait.to_try.front();
+  wait.to_try.pop_front();
+  const bool ignores_type = wait.is_told && (!attempt.was_woken || !MovesElement(*wait.command));
+  const Status status = reply.summary.status;
+  const bool is_nothing =
+      status == Status::kEmpty || (ignores_type && status == Status::kWrongType);
+  if (!is_nothing) return Finish(found, std::move(reply));
+  // However short its time is, a client looks at each of its keys once.
+  const bool has_seen_all = wait.is_told || wait.to_try.empty();
+  if (wait.last_reply && has_seen_all) return Finish(found, *std::move(wait.last_reply));
+  // The coordinator, which may be another one by now, hears that the client still waits.
+  if (wait.is_told) outputs_.emplace_back(TellOf(id, wait, attempt.key, false));
+  TryNext(id, wait);
+}
+
+void KeyWaits::Ready(WaitId id, std::string_view key) {
+  const auto found = waits_.find(id);
+  if (found == waits_.end()) return;
+  Wait& wait = found->second;
+  const auto at = std::ranges::find(wait.keys, key);
+  if (at == wait.keys.end()) return;
+  const auto index = static_cast<size_t>(at - wait.keys.begin());
+  // If that attempt finds nothing, the coordinator is told, and wakes the client again.
+  if (std::ranges::count(wait.to_try, index, &Attempt::key) > 0) return;
+  wait.to_try.push_back({.key = index, .was_woken = true});
+  if (wait.to_try.size() == 1) TryNext(id, wait);
+}
+
+void KeyWaits::LookAgain(cluster::Time now) {
+  for (auto& [id, wait] : waits_) {
+    if (due_.erase({wait.due_us, id}) != 0) LookAtAll(id, wait, now.monotonic_us);
+  }
+}
+
+void KeyWaits::OnTime(cluster::Time now) {
+  while (NextDeadline() <= now.monotonic_us) {
+    const auto found = waits_.find(due_.extract(due_.begin()).value().second);
+    auto& [id, wait] = *found;
+    if (now.monotonic_us >= wait.until_us) {
+      GiveUp(found, NullArrayReply(wait.options.protocol));
+      continue;
+    }
+    Schedule(id, wait, now.monotonic_us);
+    if (wait.is_told) TellAll(id, wait, false);
+  }
+}
+
+int64_t KeyWaits::NextDeadline() const {
+  return due_.empty() ? INT64_MAX : due_.begin()->first;
+}
+
+bool KeyWaits::End(SessionId session, std::string_view error) {
+  const auto found = std::ranges::find_if(
+      waits_, [session](const auto& each) { return each.second.place.session == session; });
+  if (found == waits_.end()) return false;
+  const resp::Protocol protocol = found->second.options.protocol;
+  GiveUp(found, error.empty() ? NullArrayReply(protocol) : ErrorReply(error));
+  return true;
+}
+
+// What the client is about to take is not lost.
+void KeyWaits::GiveUp(Waits::iterator wait, Reply reply) {
+  if (wait->second.to_try.empty()) return Finish(wait, std::move(reply));
+  wait->second.last_reply = std::move(reply);
+}
+
+void KeyWaits::Forget(const cluster::SessionContext& session) {
+  std::erase_if(outputs_, [&session](const Output& output) {
+    const Try* const attempt = std::get_if<Try>(&output);
+    return attempt != nullptr && attempt->options.session == &session;
+  });
+  const auto found = std::ranges::find_if(
+      waits_, [&session](const auto& each) { return each.second.options.session == &session; });
+  if (found != waits_.end()) Erase(found);
+}
+
+KeyWaits::Tell KeyWaits::TellOf(WaitId id, const Wait& wait, size_t key, bool is_over) {
+  return {.wait = id,
+          .database = wait.options.database,
+          .key = wait.keys[key],
+          .since_ms = wait.since_ms,
+          .is_over = is_over,
+          .type = wait.type};
+}
+
+void KeyWaits::TellAll(WaitId id, const Wait& wait, bool is_over) {
+  for (size_t i = 0; i < wait.keys.size(); ++i) {
+    outputs_.emplace_back(TellOf(id, wait, i, is_over));
+  }
+}
+
+void KeyWaits::Finish(Waits::iterator wait, Reply reply) {
+  outputs_.emplace_back(KeyWaits::Ended{.place = wait->second.place, .reply = std::move(reply)});
+  Erase(wait);
+}
+
+void KeyWaits::Erase(Waits::iterator wait) {
+  if (wait->second.is_told) TellAll(wait->first, wait->second, true);
+  due_.erase({wait->second.due_us, wait->first});
+  waits_.erase(wait);
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,152 @@
+#include "server/calls/keyspace_walk.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/record/store_key.h"
+#include "server/peers/cluster_errors.h"
+
+namespace cartwheel::server {
+namespace {
+
+// A flush has so many deletions under way.
+constexpr size_t kFlushPage = 512;
+// A SCAN goes on until it has looked at COUNT keys, but not for ever where there are few.
+constexpr size_t kMostScanPages = 16;
+
+// Of a key's hash, and of all places of a database.
+constexpr int kPlaceBits = 48;
+
+size_t PageOf(const KeyspaceRequest& request) {
+  if (request.kind == WalkKind::kScan) return request.count;
+  if (request.kind == WalkKind::kKeys) return kKeysPage;
+  if (request.kind == WalkKind::kDbSize) return 0;
+  return request.Flushes() ? kFlushPage : 1;
+}
+
+}  // namespace
+
+KeyspaceWalk::KeyspaceWalk(const KeyspaceRequest& request, cluster::Database database,
+                           resp::Protocol protocol, uint64_t random)
+    : request_(request),
+      protocol_(protocol),
+      list_{.database = database, .count = PageOf(request)},
+      random_place_(random >> (64 - kPlaceBits)) {}
+
+template <typename Write>
+KeyspaceWalk::Done KeyspaceWalk::Answer(Write write) const {
+  Done done;
+  resp::ReplyWriter writer(done.reply.bytes, protocol_);
+  write(writer);
+  return done;
+}
+
+KeyspaceWalk::Step KeyspaceWalk::Begin(bool has_peers) {
+  if (!has_peers && request_.kind == WalkKind::kFlushAll) return DeleteAll{};
+  if (!has_peers && request_.kind == WalkKind::kFlushDb) return DeleteAll{list_.database};
+  if (request_.kind == WalkKind::kFlushAll) list_.database = 0;
+  if (request_.kind == WalkKind::kRandomKey) list_.from = random_place_;
+  if (request_.kind == WalkKind::kScan) list_.from = request_.cursor;
+  if (list_.from >= cluster::kEndPlace) return End();
+  return list_;
+}
+
+KeyspaceWalk::Step KeyspaceWalk::Listed(Page page) {
+  if (request_.kind == WalkKind::kDbSize) {
+    const uint64_t keys = page.database_keys;
+    const uint64_t told = request_.share ? request_.share->Of(keys) : keys;
+    return Answer([told](resp::ReplyWriter& reply) { reply.Integer(static_cast<int64_t>(told)); });
+  }
+  ++pages_;
+  looked_at_ += page.keys.size();
+  list_.from = page.next;
+  page_ = std::move(page.keys);
+  std::erase_if(page_, [this](const auto& key) { return !request_.Matches(key.key); });
+  const bool asks_type = !request_.type.empty();
+  const std::string_view command = request_.Flushes() ? "del" : asks_type ? "type" : "exists";
+  Ask ask{.command = command, .database = list_.database, .keys = {}};
+  for (auto& [key, agreed] : page_) {
+    agreed = agreed && !asks_type;
+    if (request_.Flushes() || !agreed) ask.keys.push_back(key);
+  }
+  if (!ask.keys.empty()) return ask;
+  return TakePage();
+}
+
+KeyspaceWalk::Step KeyspaceWalk::Answered(std::span<const Reply> replies) {
+  if (request_.Flushes()) {
+    deleted_ += static_cast<size_t>(
+        std::ranges::count_if(replies, &ReplySummary::may_have_written, &Reply::summary));
+  }
+  const auto failed = std::ranges::find_if(replies, &ReplySummary::is_error, &Reply::summary);
+  if (failed != replies.end()) return Failed(*failed);
+  if (request_.Flushes()) return NextPage();
+  const std::string wanted_type = "+" + request_.type + "\r\n";
+  auto reply = replies.begin();
+  for (auto& [key, agreed] : page_) {
+    if (agreed) continue;
+    agreed = request_.type.empty() ? reply->summary.integer == 1 : reply->bytes == wanted_type;
+    ++reply;
+  }
+  std::erase_if(page_, [](const auto& key) { return !key.agreed; });
+  return TakePage();
+}
+
+KeyspaceWalk::Done KeyspaceWalk::Failed(Reply reply) const {
+  if (deleted_ == 0) return {std::move(reply)};
+  return {PartlyDoneReply(0, 1, reply)};
+}
+
+KeyspaceWalk::Step KeyspaceWalk::TakePage() {
+  for (auto& [key, agreed] : page_) found_.push_back(std::move(key));
+  page_.clear();
+  if (request_.kind == WalkKind::kRandomKey) return TakeRandomKey();
+  const bool enough = request_.kind == WalkKind::kScan &&
+                      (looked_at_ >= request_.count || pages_ >= kMostScanPages);
+  return enough ? End() : NextPage();
+}
+
+KeyspaceWalk::Step KeyspaceWalk::NextPage() {
+  if (list_.from < list_.until) return list_;
+  if (request_.kind == WalkKind::kFlushAll && list_.database + 1 < cluster::kMaxDatabases) {
+    ++list_.database;
+    list_.from = 0;
+    return list_;
+  }
+  return End();
+}
+
+KeyspaceWalk::Step KeyspaceWalk::TakeRandomKey() {
+  if (sought_ == Sought::kKey || found_.empty()) {
+    const bool more = list_.from < list_.until && found_.size() < 2;
+    if (more) return list_;
+    if (sought_ != Sought::kSlot || random_place_ == 0) return End();
+    sought_ = Sought::kSlotFromTheStart;
+    list_.from = 0;
+    list_.until = random_place_;
+    return list_;
+  }
+  const cluster::Slot slot = cluster::SlotOf(found_.front());
+  found_.resize(1);
+  sought_ = Sought::kKey;
+  list_.from = cluster::PlaceOf(slot, cluster::HashAt(random_place_));
+  list_.until = cluster::PlaceOf(slot, 0) + (cluster::ScanPlace{1} << cluster::kPlaceHashBits);
+  return list_;
+}
+
+KeyspaceWalk::Step KeyspaceWalk::End() {
+  return Answer([this](resp::ReplyWriter& reply) {
+    switch (request_.kind) {
+      case WalkKind::kScan:
+        return ReplyPage(std::min(list_.from, cluster::kEndPlace), found_, reply);
+      case WalkKind::kKeys: return ReplyKeys(found_, reply);
+      case WalkKind::kRandomKey: return found_.empty() ? reply.Null() : reply.Bulk(found_.back());
+      case WalkKind::kDbSize: return reply.Integer(0);
+      case WalkKind::kNone:
+      case WalkKind::kFlushDb:
+      case WalkKind::kFlushAll: return reply.Ok();
+    }
+  });
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,76 @@
+#include "server/calls/pending_writes.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+namespace cartwheel::server {
+
+PendingWrites::Call& PendingWrites::Add(const CallOptions& options) {
+  Call& call = calls_.Add();
+  call.session = options.session;
+  call.own_writes = options.writes;
+  return call;
+}
+
+void PendingWrites::AddWrite(Call& call, cluster::RequestId id, const cluster::KeyRef& ref,
+                             cluster::Effect& effect) {
+  call.id = id;
+  ++call.waiting;
+  Write& write = call.writes.emplace_back();
+  write.id = id;
+  write.database = ref.database;
+  write.key.assign(ref.key.begin(), ref.key.end());
+  write.seen = std::exchange(effect.seen, {});
+  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+  for (const cluster::Dot dot : effect.dots) {
+    if (write.dots.empty() || write.dots.back().actor != dot.actor)
+      write.dots.push_back({partition, dot.actor, dot.number, dot.number});
+    cluster::WriteRange& range = write.dots.back();
+    range.first = std::min(range.first, dot.number);
+    range.last = std::max(range.last, dot.number);
+  }
+}
+
+PendingWrites::Call* PendingWrites::On(const cluster::Node::WriteDone& done) {
+  using Kind = cluster::WriteOutcome::Kind;
+  Call* const call = calls_.From(done.id);
+  if (call == nullptr) return nullptr;
+  const auto write = std::ranges::lower_bound(call->writes, done.id, {}, &Write::id);
+  if (write->id != done.id) return nullptr;
+  // WAIT asks for an uncertain write too: it is made, and on its way.
+  for (const cluster::WriteRange& range : write->dots) {
+    if (done.outcome.kind == Kind::kNotStored) break;
+    if (call->own_writes != nullptr) call->own_writes->Note(range);
+    if (std::holds_alternative<ForPeer>(call->result.origin)) call->result.writes.push_back(range);
+  }
+  // If every node has the write, no later read or write of the client can miss it.
+  const bool is_at_all_nodes = done.is_everywhere && ring_.members().size() == ring_.copies();
+  if (done.outcome.kind != Kind::kAcknowledged) {
+    if (!call->failure) call->failure = done.outcome;
+  } else if (!is_at_all_nodes) {
+    NoteSeen({write->database, {write->key.data(), write->key.size()}}, write->seen, call->session,
+             call->has_one_key, call->result);
+  }
+  if (--call->waiting > 0) return nullptr;
+  calls_.End(*call);
+  return call;
+}
+
+void PendingWrites::Forget(const cluster::SessionContext& session) {
+  for (Call& call : calls_.all()) {
+    if (call.session == &session) call.session = nullptr;
+    if (call.own_writes == &session.writes()) call.own_writes = nullptr;
+  }
+}
+
+void NoteSeen(const cluster::KeyRef& ref, const cluster::Seen& seen,
+              cluster::SessionContext* session, bool has_one_key, CallResult& result) {
+  if (seen.empty()) return;
+  if (session != nullptr) return session->Learn(ref, seen);
+  if (!has_one_key || !std::holds_alternative<ForPeer>(result.origin)) return;
+  if (result.seen == nullptr) result.seen = std::make_unique<cluster::Seen>();
+  result.seen->Join(seen);
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,78 @@
+// The calls that have run at this node, and whose replies wait until other nodes have their writes.
+//
+// All that is left of such a call is its reply and the positions of its writes (cluster::Stream).
+// When a write is acknowledged, the client's connection learns of it.
+#pragma once
+
+#include <boost/container/small_vector.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "cluster/base/open_entries.h"
+#include "cluster/coordinator/node.h"
+#include "server/calls/call_options.h"
+#include "server/calls/origin.h"
+
+namespace cartwheel::server {
+
+using CallId = uint64_t;
+
+class PendingWrites {
+ public:
+  struct Write {
+    cluster::RequestId id{};
+    cluster::Database database = 0;
+    boost::container::small_vector<char, 40> key{};
+    WriteRanges dots{};
+    cluster::Seen seen{};
+  };
+  struct Call {
+    cluster::RequestId id{};  // of the last write
+    bool has_ended = false;
+    bool has_one_key = false;
+    bool is_block = false;
+    bool changes = true;  // false if the writes only confirm what the reply rests on
+    uint32_t waiting = 0;
+    CallId goes_on = 0;  // a call that has more to write afterwards, or 0
+    cluster::SessionContext* session = nullptr;
+    cluster::OwnWrites* own_writes = nullptr;
+    std::optional<cluster::WriteOutcome> failure{};
+    boost::container::small_vector<cluster::Partition, 4> terms{};  // that the call has entered
+    CallResult result{};
+    boost::container::small_vector<Write, 1> writes{};
+  };
+
+  // `ring` outlives it.
+  explicit PendingWrites(const cluster::Ring& ring) : ring_(ring) {}
+
+  // The caller adds the writes of the call before anything else is done, and then the other fields.
+  Call& Add(const CallOptions& options);
+  // Takes `effect.seen`.
+  static void AddWrite(Call& call, cluster::RequestId id, const cluster::KeyRef& ref,
+                       cluster::Effect& effect);
+  // Returns the call if that was its last open write, or nullptr. The call is valid until the next
+  // Add or Trim.
+  Call* On(const cluster::Node::WriteDone& done);
+  void Forget(const cluster::SessionContext& session);
+  void Trim() { calls_.Compact(); }
+
+  size_t size() const { return calls_.size(); }
+  bool HasAny(const auto& is_meant) const {
+    return std::ranges::any_of(calls_.all(), [&](const Call& call) {
+      return !call.has_ended && is_meant(call.result.origin);
+    });
+  }
+
+ private:
+  const cluster::Ring& ring_;
+  cluster::OpenEntries<Call> calls_;
+};
+
+// The client of a call has seen this of a key. A client of another node learns it with the reply,
+// unless the call has several keys.
+void NoteSeen(const cluster::KeyRef& ref, const cluster::Seen& seen,
+              cluster::SessionContext* session, bool has_one_key, CallResult& result);
+
+}  // namespace cartwheel::server

@@ -1,0 +1,91 @@
+// What a coordinator has done for a gateway: an operation that is asked for again is not done
+// again.
+//
+// Sequences of one start of the gateway only grow; the top bits tell its starts apart. The last
+// ones are remembered, with their replies where those are short; what is older than that is taken
+// for done.
+#pragma once
+
+#include <algorithm>
+#include <boost/circular_buffer.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "server/calls/origin.h"
+#include "server/client/reply.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::server {
+
+class RememberedReplies {
+ public:
+  static constexpr size_t kMost = 4096;
+  static constexpr size_t kLongestReply = 1024;
+  struct Answer {
+    Reply reply;
+    WriteRanges writes;  // that were made for it
+  };
+  // Of a sequence: what counts; the rest names the start.
+  static constexpr int kCountBits = 40;
+  static uint64_t FirstSequence(uint64_t boot_nonce) { return boot_nonce << kCountBits | 1; }
+
+  // True: it is new, and the caller does it. False: it was done, or is under way.
+  bool Begin(uint64_t sequence) {
+    if (sequence >> kCountBits != boot_) {
+      boot_ = sequence >> kCountBits;
+      forgotten_ = 0;
+      replies_.clear();
+    }
+    if (IsPlanted(Mutation::kForwardsTwice)) return true;
+    if (sequence <= forgotten_ || IndexOf(sequence)) return false;
+    if (replies_.full()) {
+      forgotten_ = replies_.front().sequence;
+      replies_.pop_front();
+    }
+    if (replies_.empty() || replies_.back().sequence < sequence) {
+      replies_.push_back({sequence});
+    } else {
+      replies_.insert(std::ranges::lower_bound(replies_, sequence, {}, &Entry::sequence),
+                      {sequence});
+    }
+    return true;
+  }
+  void Finish(uint64_t sequence, Reply reply, WriteRanges writes) {
+    const auto index = IndexOf(sequence);
+    if (!index || reply.bytes.size() > kLongestReply) return;
+    replies_[*index].answer = {.reply = std::move(reply), .writes = std::move(writes)};
+  }
+  // Returns nullptr if the command is under way, or its reply was long, or it is too old.
+  const Answer* Find(uint64_t sequence) const {
+    const auto index = IndexOf(sequence);
+    return index && replies_[*index].answer ? &*replies_[*index].answer : nullptr;
+  }
+
+ private:
+  struct Entry {
+    uint64_t sequence = 0;
+    std::optional<Answer> answer{};
+  };
+
+  std::optional<size_t> IndexOf(uint64_t sequence) const {
+    if (replies_.empty() || sequence > replies_.back().sequence) return std::nullopt;
+    // A gateway that has one coordinator leaves no gaps.
+    const uint64_t behind = replies_.back().sequence - sequence;
+    auto entry = replies_.end() - 1 - static_cast<ptrdiff_t>(std::min(behind, replies_.size() - 1));
+    if (entry->sequence != sequence)
+      entry = std::ranges::lower_bound(replies_, sequence, {}, &Entry::sequence);
+    if (entry->sequence != sequence) return std::nullopt;
+    return entry - replies_.begin();
+  }
+
+  uint64_t boot_ = 0;
+  uint64_t forgotten_ = 0;                        // this one and those before it
+  boost::circular_buffer<Entry> replies_{kMost};  // by sequence
+};
+
+}  // namespace cartwheel::server

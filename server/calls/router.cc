@@ -1,0 +1,254 @@
+#include "server/calls/router.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "server/execute/block.h"
+#include "server/peers/cluster_errors.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::server {
+namespace {
+
+ReplySummary SummaryIn(const cluster::ForwardReply& message) {
+  return message.summary ? *message.summary : SummaryOfOldNode(message.reply);
+}
+
+}  // namespace
+
+Router::Router(NodeDriver& driver, cluster::Replica& store, Coordinator& coordinator,
+               CallResults& results)
+    : cluster_(driver.options()),
+      node_(driver.node()),
+      store_(store),
+      coordinator_(coordinator),
+      results_(results),
+      forwarder_(node_, driver.clock(), cluster_) {}
+
+// ---- where a command runs
+
+Router::Route Router::RouteOf(const Command& command, Args args, std::span<const size_t> keys,
+                              const CallOptions& options) {
+  const bool writes = !command.HasFlag(kReadOnly);
+  const Ordering ordering = OrderingOf(command, args);
+  if (keys.empty()) {
+    // A script may use keys that it has not declared.
+    const bool decides =
+        ordering == Ordering::kLinearizable && IsBlock(command) && node_.HasOneCoordinator();
+    return {decides ? Route::Kind::kDecision : Route::Kind::kAtNode, cluster_.self};
+  }
+  const cluster::NodeId first = CoordinatorOf(command, ordering, {options.database, args[keys[0]]});
+  const bool keeps_order = writes && first != cluster_.self &&
+                           Coordinator::StandsInLine(command, ordering, keys.size()) &&
+                           node_.peers().Takes(first, cluster::kTakesPipelines);
+  if (ordering == Ordering::kLinearizable) return {Route::Kind::kDecision, first, keeps_order};
+  const auto goes_with_first = [&](size_t index) {
+    const cluster::KeyRef ref{options.database, args[index]};
+    const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+    if (partition == cluster::PartitionOfKey(args[keys[0]])) return true;
+    const bool needs_own_term = ordering == Ordering::kLikeKey && !node_.HasOneCoordinator() &&
+                                store_.IsDecided(ref, partition);
+    return !needs_own_term && CoordinatorOf(command, ordering, ref) == first;
+  };
+  if (std::ranges::all_of(keys.subspan(1), goes_with_first)) {
+    const bool stays = !writes && NeedsSessionHere(args, keys, options);
+    return {Route::Kind::kAtNode, stays ? cluster_.self : first, keeps_order};
+  }
+  if (command.gather != Gather::kNever) return {Route::Kind::kByKey};
+  // What is taken from the first key is taken at one node.
+  const bool at_first = ordering == Ordering::kAtCoordinator || (writes && node_.is_full());
+  return {Route::Kind::kAtNode, at_first ? first : cluster_.self};
+}
+
+// A forward tells what the connection has seen of one key only. That matters to a read of several
+// keys while an owner is away, as the other owners may lack it.
+bool Router::NeedsSessionHere(Args args, std::span<const size_t> keys, const CallOptions& options) {
+  if (keys.size() < 2 || options.session == nullptr) return false;
+  const auto is_away = [this](cluster::NodeId owner) {
+    return owner != cluster_.self && !node_.peers().IsHealthy(owner);
+  };
+  return std::ranges::any_of(keys, [&](size_t index) {
+    const cluster::Seen* const seen = options.session->Find({options.database, args[index]});
+    return seen != nullptr && !seen->in_pages &&
+           std::ranges::any_of(node_.ring().OwnersOf(cluster::PartitionOfKey(args[index])),
+                               is_away);
+  });
+}
+
+cluster::NodeId Router::OwnerWithIndex(const Command& command, const cluster::KeyRef& ref) {
+  if (command.needs != cluster::Needs::kOrder || !store_.pages().has_any() || !store_.Owns(ref) ||
+      store_.page_work().Prepare(ref, command.needs))
+    return cluster::kNoNode;
+  for (const cluster::NodeId owner : node_.OwnersInOrder(ref)) {
+    if (owner != cluster_.self && node_.Serves(owner)) return owner;
+  }
+  return cluster::kNoNode;
+}
+
+cluster::NodeId Router::CoordinatorOf(const Command& command, Ordering ordering,
+                                      const cluster::KeyRef& ref) {
+  const bool at_decider =
+      ordering == Ordering::kLikeKey && command.HasTrait(kOverwrites)
+          ? store_.IsDecided(ref, cluster::PartitionOfKey(ref.key))
+          : ordering > Ordering::kMerges &&
+                (ordering == Ordering::kLinearizable || !IsPlanted(Mutation::kWritesAtAnyOwner));
+  const cluster::NodeId node =
+      at_decider ? node_.DeciderOf(ref) : node_.CoordinatorOf(ref, !command.HasFlag(kReadOnly));
+  // A node of an earlier version runs no blocks, or knows no users: this one does it instead.
+  return IsBlock(command) && !node_.peers().Takes(node, cluster::kTakesUsers) ? cluster_.self
+                                                                              : node;
+}
+
+// ---- beginning a call
+
+bool Router::ReadLocally(const Command& command, Args args, const CallOptions& options,
+                         cluster::Time now, resp::ReplyWriter reply) {
+  if (!coordinator_.ReadLocally(command, args, options, now, reply)) return false;
+  ++hops_.coordinated_here;
+  return true;
+}
+
+bool Router::BeginAt(cluster::NodeId coordinator, const Origin& origin, const Command& command,
+                     Args args, const CallOptions& options, cluster::Time now,
+                     const cluster::Seen* seen) {
+  return Send(coordinator, origin, command, args, options, now, seen) ==
+         Coordinator::Begun::kUpdatesLater;
+}
+
+// A decision that has written nothing may be refused still, and then runs again.
+bool Router::BeginDecision(const Origin& client, const Command& command, Args args,
+                           const CallOptions& options, cluster::Time now) {
+  const uint64_t decision =
+      attempts_.Add(client, command, args, options, now.monotonic_us + cluster_.deadline_us);
+  return Attempt(decision, command, args, options, now) != Coordinator::Begun::kHasWritten;
+}
+
+Coordinator::Begun Router::Attempt(uint64_t decision, const Command& command, Args args,
+                                   const CallOptions& options, cluster::Time now) {
+  KeyIndexesOf(command, args, key_indexes_);
+  const cluster::KeyRef ref{options.database, key_indexes_.empty() ? "" : args[key_indexes_[0]]};
+  return Send(CoordinatorOf(command, Ordering::kLinearizable, ref), ForDecision{decision}, command,
+              args, options, now);
+}
+
+Coordinator::Begun Router::Send(cluster::NodeId coordinator, const Origin& origin,
+                                const Command& command, Args args, const CallOptions& options,
+                                cluster::Time now, const cluster::Seen* seen) {
+  using Begun = Coordinator::Begun;
+  if (const std::string_view error = WhyNotSend(args); !error.empty()) {
+    results_.push_back({origin, ErrorReply(error)});
+    return Begun::kOther;
+  }
+  if (coordinator != cluster_.self) {
+    Forward(coordinator, origin, command, args, options, now);
+    return command.HasFlag(kReadOnly) ? Begun::kOther : Begun::kUpdatesLater;
+  }
+  if (!std::holds_alternative<ForPeer>(origin)) ++hops_.coordinated_here;
+  return coordinator_.Begin(origin, command, args, options, seen, now);
+}
+
+// Returns the error for a command that no node can run, or "".
+std::string_view Router::WhyNotSend(Args args) const {
+  if (cluster_.cluster_id == 0) return kTakenOut;  // while the command waited for another node
+  size_t bytes = 0;
+  for (const std::string_view arg : args) bytes += arg.size();
+  if (bytes <= kMaxReplicatedBytes) return "";
+  if (node_.peers().AnyLacks(cluster::kTakesLongWork)) return kTooLongForOldMembers;
+  return bytes > kMaxLongReplicatedBytes ? kTooLongForLongFrames : "";
+}
+
+void Router::Forget(const cluster::SessionContext& session) {
+  attempts_.Forget(session);
+  forwarder_.Forget(session);
+}
+
+// ---- calls at other nodes
+
+void Router::Forward(cluster::NodeId coordinator, const Origin& origin, const Command& command,
+                     Args args, const CallOptions& options, cluster::Time now) {
+  ++hops_.passed_on;
+  const auto* const place = std::get_if<ReplyPlace>(&origin);
+  if (place == nullptr || !command.HasTrait(kLongReply))
+    return forwarder_.Forward(coordinator, origin, command, args, options, now.monotonic_us);
+  const auto sequence =
+      forwarder_.SendUntracked(coordinator, command, args, options, now.monotonic_us);
+  if (!sequence) return results_.push_back({origin, ErrorReply(kCoordinatorLost)});
+  long_receiver_.Await(*sequence, coordinator, *place, now.monotonic_us);
+}
+
+void Router::On(cluster::NodeId from, const cluster::ForwardReply& message, cluster::Time now) {
+  if (auto whole = long_receiver_.Take(message.sequence, from, message.reply, now.monotonic_us)) {
+    // A reply that came in parts is a value, and has no summary.
+    const bool is_short = whole->bytes.size() < kLongReplyPart;
+    const ReplySummary summary = is_short ? SummaryIn(message) : ReplySummary{};
+    return results_.push_back({whole->place, {std::move(whole->bytes), summary}});
+  }
+  const ReplySummary summary = SummaryIn(message);
+  if (const auto origin = forwarder_.OnReply(from, message, summary, now.monotonic_us))
+    results_.push_back({*origin, {std::string(message.reply), summary}});
+  TakeLost(now);
+}
+
+// A node that was lost or silent is not chosen again, so in the end this node is left.
+void Router::TakeLost(cluster::Time now) {
+  for (auto& [call, reply] : forwarder_.TakeLost()) {
+    if (reply) {
+      results_.push_back({call.origin, *std::move(reply)});
+      continue;
+    }
+    std::vector<std::string_view> args;
+    call.args.List(args);
+    const cluster::NodeId next = node_.CoordinatorOf(call.ref());
+    Send(next == call.to ? cluster_.self : next, call.origin, *call.command, args, call.options,
+         now);
+  }
+}
+
+void Router::LoseLongReplies(cluster::Time now, cluster::NodeId down) {
+  for (const ReplyPlace place : long_receiver_.TakeLost(now.monotonic_us, down))
+    results_.push_back({place, ErrorReply(kCoordinatorLost)});
+}
+
+// ---- links and time
+
+void Router::PeerDown(cluster::NodeId peer, cluster::Time now) {
+  attempts_.Unsettle();
+  LoseLongReplies(now, peer);
+  forwarder_.PeerDown(peer, now.monotonic_us);
+  TakeLost(now);
+}
+
+void Router::PeerGone(cluster::NodeId peer, cluster::Time now) {
+  forwarder_.PeerGone(peer, now.monotonic_us);
+  TakeLost(now);
+}
+
+void Router::Postpone(int64_t by_us) {
+  forwarder_.Postpone(by_us);
+  attempts_.Postpone(by_us);
+}
+
+void Router::OnTime(cluster::Time now) {
+  forwarder_.OnTime(now.monotonic_us);
+  TakeLost(now);
+  while (const auto id = attempts_.TakeDue(now.monotonic_us)) {
+    const DecisionAttempts::Decision& decision = *attempts_.Find(*id);
+    std::vector<std::string_view> args;
+    decision.args.List(args);
+    Attempt(*id, *decision.command, args, decision.options, now);
+  }
+  LoseLongReplies(now, cluster::kNoNode);
+}
+
+int64_t Router::NextDeadline() const {
+  return std::min(
+      {forwarder_.NextDeadline(), attempts_.NextDeadline(), long_receiver_.NextDeadline()});
+}
+
+void Router::Committed(cluster::Time now) {
+  forwarder_.Committed(now.monotonic_us);
+  TakeLost(now);
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,76 @@
+// The keys that this node coordinates and that clients wait for, each with its queue of clients.
+// A node without peers serves them at once, in that order. In a cluster they may be at any node,
+// and are told when there is something to take.
+//
+// As many clients are awake as a key has items, those that have waited longest first. A client that
+// is awake takes something, or its gateway says that it waits on or has gone. A client that is
+// silent is forgotten, so that it stands in no other client's way. If it still waits, its gateway
+// says so again (key_waits.h), and it has its old place.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <tuple>
+#include <vector>
+
+#include "cluster/base/node_id.h"
+#include "cluster/record/value.h"
+#include "cluster/wire/client_news.h"
+#include "server/client/changed_keys.h"
+#include "server/client/key_map.h"
+
+namespace cartwheel::server {
+
+class AwaitedKeys {
+ public:
+  // How long a client may be silent. A gateway speaks for one that sleeps every five seconds.
+  static constexpr int64_t kAwakeUs = 1'000'000;
+  static constexpr int64_t kAsleepUs = 15'000'000;
+
+  struct Client {
+    uint64_t since = 0;  // orders the clients: in a cluster the time at which the wait began
+    cluster::NodeId gateway = cluster::kNoNode;
+    uint64_t wait = 0;
+    auto operator<=>(const Client&) const = default;
+  };
+
+  // `changed` outlives it, and names the keys for which Wake is due.
+  explicit AwaitedKeys(ChangedKeys& changed) : changed_(changed) {}
+
+  // The client waits for the key to be of this type, until Forget.
+  void Add(const StoredKey& key, const Client& client, cluster::Type type);
+  void Forget(const StoredKey& key, const Client& client);
+  // Returns the first client behind `after` that waits for this type, or nullopt if there is none.
+  std::optional<Client> Next(const StoredKey& key, cluster::Type type, const Client& after) const;
+
+  // ---- in a cluster
+
+  void Hear(cluster::NodeId gateway, const cluster::AwaitKey& message, int64_t now_us);
+  // The node is gone, and with it its clients.
+  void Remove(cluster::NodeId gateway);
+  // The key has this type and so many items. Returns the clients that are to be told.
+  std::vector<Client> Wake(const cluster::KeyRef& ref, cluster::Type type, uint64_t items,
+                           int64_t now_us);
+
+  // Forgets the silent clients.
+  void OnTime(int64_t now_us);
+  int64_t NextDeadline() const { return due_.empty() ? INT64_MAX : std::get<0>(*due_.begin()); }
+
+ private:
+  struct Waiting {
+    cluster::Type type = cluster::Type::kList;
+    bool is_awake = false;
+    int64_t until_us = 0;
+  };
+
+  void KeepUntil(const StoredKey& key, const Client& client, Waiting& waiting, int64_t until_us);
+
+  ChangedKeys& changed_;
+  KeyMap<std::map<Client, Waiting>> keys_;
+  std::set<std::tuple<int64_t, Client, StoredKey>> due_;  // of those that were heard of
+};
+
+}  // namespace cartwheel::server

@@ -1,0 +1,124 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/planted.h"
+#include "tests/server/cluster_tester.h"
+
+namespace cartwheel::server {
+namespace {
+
+class LoneRead : public testing::Test {
+ protected:
+  LoneRead() {
+    nodes_.Run(first_, "SET k old");
+    nodes_.Run(third_, "GET k");
+    nodes_.Advance(100'000);
+  }
+  bool ReadsAlone(std::string_view command = "GET k") {
+    const size_t before = nodes_.bytes_between_nodes;
+    nodes_.Run(third_, command);
+    return nodes_.bytes_between_nodes == before;
+  }
+  int64_t TimeOfWrite(std::string_view command) {
+    const int64_t began_us = nodes_.at(first_).now().monotonic_us;
+    EXPECT_EQ(nodes_.Run(first_, command), "OK");
+    return nodes_.at(first_).now().monotonic_us - began_us;
+  }
+  uint64_t CountAt(size_t node, uint64_t Coordinator::Counts::* count) {
+    return nodes_.at(node).server().parts().cluster_calls->coordinator().counts().*count;
+  }
+
+  ClusterTester nodes_{4};
+  const size_t first_ = nodes_.NodesFor("k")[0];
+  const size_t second_ = nodes_.NodesFor("k")[1];
+  const size_t third_ = nodes_.NodesFor("k")[2];
+  const size_t other_ = nodes_.NodesFor("k")[3];
+};
+
+TEST_F(LoneRead, NeedsNoMessageAndShowsWhatWasAcknowledged) {
+  for (const size_t node : {first_, second_, other_}) {
+    nodes_.Run(node, "SET k " + std::to_string(node));
+    EXPECT_TRUE(ReadsAlone());
+    EXPECT_EQ(nodes_.Ask(third_, "client", "GET k").text, std::to_string(node));
+  }
+  EXPECT_TRUE(ReadsAlone("MGET k {k}2"));
+  EXPECT_TRUE(ReadsAlone("HGETALL {k}3"));
+}
+
+TEST_F(LoneRead, IsNotForStricterLevels) {
+  EXPECT_FALSE(ReadsAlone("DYN.QUORUM PR 2 GET k"));
+  EXPECT_FALSE(ReadsAlone("DYN.QUORUM R 3 GET k"));
+}
+
+TEST_F(LoneRead, EndsWhenAnyOwnerTurnsItOff) {
+  nodes_.Run(first_, "CONFIG SET dyn-lone-reads no");
+  EXPECT_FALSE(ReadsAlone());
+  nodes_.Advance(1'000'000);
+  EXPECT_FALSE(ReadsAlone());
+  nodes_.Run(first_, "CONFIG SET dyn-lone-reads yes");
+  nodes_.Advance(400'000);
+  EXPECT_TRUE(ReadsAlone());
+}
+
+TEST_F(LoneRead, EndsWhileAMemberRunsAnEarlierVersion) {
+  nodes_.at(third_).server().PeerUp(ClusterTester::IdOf(other_), nodes_.at(third_).now(), 0);
+  nodes_.Advance(400'000);
+  EXPECT_FALSE(ReadsAlone());
+}
+
+TEST_F(LoneRead, ASilentOwnerDelaysWritesOnceAndIsTold) {
+  nodes_.Stall(third_);
+  EXPECT_EQ(TimeOfWrite("DYN.QUORUM W 1 SET k a"), 0);
+  EXPECT_EQ(TimeOfWrite("SET k b"), 20'000);
+  EXPECT_EQ(TimeOfWrite("SET k c"), 0);
+  nodes_.Advance(30'000);
+  nodes_.Resume(third_);
+  EXPECT_FALSE(ReadsAlone());
+  nodes_.Advance(500'000);
+  EXPECT_TRUE(ReadsAlone());
+}
+
+TEST_F(LoneRead, IsOverAfterAPauseThoughNoTimerHasRun) {
+  nodes_.at(third_).StandStill(250'000);
+  EXPECT_EQ(nodes_.at(third_).Exchange("client", "GET k\r\n"), "");
+}
+
+TEST_F(LoneRead, DoesNotOvertakeAReadOfItsPipelineThatAsks) {
+  const uint64_t before = CountAt(third_, &Coordinator::Counts::lone_reads);
+  nodes_.at(third_).Receive("client", "DYN.QUORUM PR 2 GET k\r\nGET k\r\nGET k\r\n");
+  EXPECT_EQ(CountAt(third_, &Coordinator::Counts::lone_reads), before);
+  nodes_.Advance(10'000);
+  EXPECT_EQ(CountAt(third_, &Coordinator::Counts::lone_reads), before + 1);
+  EXPECT_EQ(nodes_.at(third_).TakeReplies("client").size(), 3U);
+}
+
+// Each runs without and with its mutation, which random faults seldom find.
+class LoneReadRule : public LoneRead, public testing::WithParamInterface<bool> {};
+INSTANTIATE_TEST_SUITE_P(IsMutated, LoneReadRule, testing::ValuesIn(WithoutAndWithFault()));
+
+TEST_P(LoneReadRule, AnAnswerAgesFromItsQuestion) {
+  const Planted planted(GetParam() ? Mutation::kAgesFromAnswer : Mutation::kNone);
+  nodes_.at(third_).Advance(100'000);
+  nodes_.at(third_).EndTurn();
+  nodes_.Stall(third_);
+  nodes_.Carry(third_, nodes_.at(third_).TakePeerOutput());
+  for (const size_t node : {first_, second_, other_}) nodes_.Freeze(node);
+  nodes_.Advance(200'000);
+  nodes_.Resume(third_);
+  nodes_.at(third_).StandStill(60'000);
+  EXPECT_EQ(nodes_.at(third_).Exchange("client", "GET k\r\n").contains("old"), GetParam());
+}
+
+TEST_P(LoneReadRule, AnOwnerThatLostItsDiskConfirmsNothing) {
+  const Planted planted(GetParam() ? Mutation::kConfirmsRebuilding : Mutation::kNone);
+  nodes_.CutOff(third_);
+  EXPECT_EQ(nodes_.Run(first_, "SET k new"), "OK");
+  nodes_.LoseData(second_);
+  nodes_.Heal(second_, third_);
+  nodes_.Advance(800'000);
+  EXPECT_EQ(ReadsAlone(), GetParam());
+}
+
+}  // namespace
+
+}  // namespace cartwheel::server
