@@ -90,6 +90,12 @@ bool PromisesNothing(const Reply& reply) {
   return IsError(reply, "CLUSTERDOWN") || IsError(reply, "NOREPLICAS");
 }
 
+Reply InOrder(const Words& command, Reply reply) {
+  if (command[0] == "SMEMBERS" || command[0] == "SUNION")
+    std::ranges::sort(reply.elements, {}, &Reply::text);
+  return reply;
+}
+
 std::string LineOf(const Words& words) {
   std::string line;
   for (const std::string& word : words) line += (line.empty() ? "" : " ") + word;
@@ -229,7 +235,8 @@ class World {
     is_killed ? cluster_.Start(away) : cluster_.network().Heal();
     for (int i = 0; i < 12; ++i) {
       Wait(static_cast<int64_t>(random_.Below(150'000)));
-      run_elsewhere(kScripts);
+      is_killed ? run_elsewhere(kScripts)
+                : CompareAfterCut((away + 1 + random_.Below(2)) % nodes_, Choose(kScripts));
     }
     AwaitHealth();
     CheckAllKeys();
@@ -543,16 +550,31 @@ class World {
     return Judge(Call(caller, command), in_model, command, true);
   }
 
+  // A connection that one end has closed during a cut can end a link after it. An atomic block that
+  // is uncertain then has run whole or not at all.
+  void CompareAfterCut(Host node, const Words& block) {
+    Caller caller(cluster_, node);
+    Caller in_model(model_, 0);
+    const Reply reply = Call(caller, block);
+    if (is_healthy_ || !IsError(reply, "UNCERTAIN"))
+      return void(Judge(reply, in_model, block, true));
+    AwaitHealth();
+    for (size_t i = 0; i < kKinds.size() * kKeysOfKind; ++i) {
+      const Words read = ReadOf(KeyOf(kKinds[i / kKeysOfKind], i % kKeysOfKind));
+      if (InOrder(read, Call(caller, read)) == InOrder(read, in_model.Call(read))) continue;
+      in_model.Call(block);
+      break;
+    }
+    CheckAllKeys();
+  }
+
   // Returns whether the command has run, and so runs in the model too. No fault begins while a
   // write is under way, so none is uncertain.
   bool Judge(Reply reply, Caller& in_model, const Words& command, bool judges_reply) {
     const bool names_damage = IsError(reply, "ERR the stored record") && !judges_reply;
     if ((!is_healthy_ && PromisesNothing(reply)) || names_damage) return false;
-    Reply expected = in_model.Call(command);
-    if (command[0] == "SMEMBERS" || command[0] == "SUNION") {
-      for (Reply* const each : {&reply, &expected})
-        std::ranges::sort(each->elements, {}, &Reply::text);
-    }
+    const Reply expected = InOrder(command, in_model.Call(command));
+    reply = InOrder(command, std::move(reply));
     Words text = command;
     text.push_back("is in the model " + resp::ToString(expected));
     Require(reply == expected || (!judges_reply && reply.type != Reply::Type::kError),
