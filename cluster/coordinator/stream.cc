@@ -84,7 +84,8 @@ void Stream::Stored(Write& write, NodeId node, int64_t now_us) {
   if (!write.is_sent || (write.goal.missing & owner) == 0) return;
   write.goal.missing &= ~owner;
   write.goal.awaited &= ~owner;
-  if (write.goal.needed > 0 && --write.goal.needed == 0) write.reached_us = now_us;
+  if (write.goal.needed == 1) write.reached_us = now_us;
+  if (write.goal.needed > 0) --write.goal.needed;
   Advance(write);
 }
 
