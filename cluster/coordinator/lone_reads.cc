@@ -66,12 +66,16 @@ void LoneReads::PassOver(NodeId owner) {
 
 void LoneReads::OnTime(int64_t now_us) {
   if (now_us < NextDeadline()) return;
-  next_round_us_ = now_us + options_.ask_every_us;
+  int64_t last_read_us = INT64_MIN;
   std::erase_if(wanted_, [&](Partition partition) {
     int64_t& until_us = states_[partition].wanted_until_us;
+    last_read_us = std::max(last_read_us, until_us - options_.wanted_for_us);
     if (until_us <= now_us) until_us = 0;
     return until_us == 0;
   });
+  // While no client reads, the leases need no reserve for answers that are late.
+  const bool is_idle = last_read_us + options_.holds_for_us < now_us;
+  next_round_us_ = now_us + options_.ask_every_us * (is_idle ? 5 : 2) / 2;
   std::erase_if(rounds_, [&](const Round& round) {
     return round.asked_us + options_.holds_for_us <= now_us;
   });

@@ -34,11 +34,13 @@ void UvWatchdog::SetAudience(Audience audience) {
 }
 
 void UvWatchdog::Run() {
-  constexpr std::chrono::microseconds kEvery(cluster::kNoticeEveryUs);
+  constexpr std::chrono::microseconds kInTurn(cluster::kNoticeEveryUs);
+  constexpr std::chrono::microseconds kIdle(cluster::kLongWorkUs);  // no turn is long any sooner
   TurnWatch watch;
+  int64_t began_us = 0;
   std::unique_lock lock(mutex_);
-  while (!wake_.wait_for(lock, kEvery, [this] { return stops_; })) {
-    const int64_t began_us = turn_began_us_.load(std::memory_order_relaxed);
+  while (!wake_.wait_for(lock, began_us == 0 ? kIdle : kInTurn, [this] { return stops_; })) {
+    began_us = turn_began_us_.load(std::memory_order_relaxed);
     if (began_us == 0) continue;
     const int64_t now_us = ReadClock(CLOCK_BOOTTIME);
     if (watch.IsAtLongWork(began_us, now_us, ReadClock(cpu_clock_)))
