@@ -26,6 +26,9 @@ constexpr int64_t kSecond = 1'000'000;
 constexpr int64_t kForgottenUs = 15 * kSecond;
 constexpr int64_t kPatienceUs = 20'000;
 constexpr int64_t kLoneReadsEndUs = 250'000;
+// A coordinator that leaves a ping unanswered for 125 ms counts as lost. That is a fault, so a
+// healthy network must be quicker, also if it loses a packet in each direction.
+constexpr uint64_t kLongestResendUs = 60'000;
 constexpr int64_t kLongestRepairUs = 180 * kSecond;
 
 // In a pattern S, C, L, E and Z are keys of strings, counters, lists, sets and sorted sets, a new
@@ -121,6 +124,7 @@ class World {
   explicit World(const WorldOptions& options) : options_(options), random_(options.seed) {}
 
   WorldResult Run() {
+    cluster_.network().SetResentAfter(kLongestResendUs);
     AwaitHealth();
     std::vector episodes = {&World::Calm, &World::Watch,       &World::DamageDisk,
                             &World::Race, &World::RenameLarge, &World::Bank};

@@ -9,7 +9,6 @@ namespace {
 constexpr int64_t kDelayUs = 100;
 constexpr uint64_t kJitterUs = 400;
 constexpr uint64_t kResentPercent = 2;
-constexpr uint64_t kResentUs = 200'000;
 // However slow hosts are: what was sent must have come some time after they have healed.
 constexpr int64_t kLongestDelayUs = 5'000'000;
 // How long a stalled stream is held on to.
@@ -24,7 +23,7 @@ constexpr uint64_t kRepeatedPercent = 1;
 
 int64_t Network::Delay(Host from, Host to) {
   int64_t delay_us = kDelayUs + static_cast<int64_t>(random_.Below(kJitterUs));
-  if (random_.Percent(kResentPercent)) delay_us += static_cast<int64_t>(random_.Below(kResentUs));
+  if (random_.Percent(kResentPercent)) delay_us += static_cast<int64_t>(random_.Below(resent_us_));
   for (const Host host : {from, to}) {
     if (const auto slow = slowness_.find(host); slow != slowness_.end()) delay_us *= slow->second;
   }

@@ -71,6 +71,8 @@ class Network {
   bool Reaches(Host from, Host to) const { return !blocked_.contains({from, to}); }
   // Everything that this host sends and receives takes so many times as long.
   void SetSlowness(Host host, uint32_t times) { slowness_[host] = times; }
+  // The longest time after which a lost packet is sent again.
+  void SetResentAfter(uint64_t microseconds) { resent_us_ = microseconds; }
   void Heal();
   // Both directions between two hosts.
   void Heal(Host a, Host b);
@@ -85,6 +87,7 @@ class Network {
   Random random_;
   std::map<ConnectionId, Connection> connections_;
   ConnectionId next_id_ = 1;
+  uint64_t resent_us_ = 200'000;
   std::set<std::pair<Host, Host>> blocked_;
   std::map<Host, uint32_t> slowness_;
 };
