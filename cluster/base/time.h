@@ -13,4 +13,10 @@ struct Time {
   int64_t monotonic_us = 0;  // deadlines; never goes back
 };
 
+// Returns the next multiple of the period. Periodic work that is due at such times shares its
+// wake-ups, which are most of what an idle node costs.
+constexpr int64_t NextBeat(int64_t now_us, int64_t period_us) {
+  return (now_us / period_us + 1) * period_us;
+}
+
 }  // namespace cartwheel::cluster

@@ -362,6 +362,11 @@ void ClusterCalls::OnMessage(cluster::NodeId from, const cluster::Message& messa
   }
 }
 
+void ClusterCalls::PeerUp(Now now) {
+  router_.attempts().Unsettle();
+  blocking_.waits().LookAgain(driver_.TimeOf(now));
+}
+
 void ClusterCalls::PeerDown(cluster::NodeId peer, Now now) {
   blocking_.PeerDown(peer);
   forwarded_.PeerDown(peer);

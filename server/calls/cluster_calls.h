@@ -61,7 +61,7 @@ class ClusterCalls final : public Calls {
   // ---- inputs of the turn, each after the Member has had it
 
   void OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);
-  void PeerUp() { router_.attempts().Unsettle(); }
+  void PeerUp(Now now);
   void PeerDown(cluster::NodeId peer, Now now);
   void PeerGone(cluster::NodeId peer, Now now) { router_.PeerGone(peer, driver_.TimeOf(now)); }
   // These two are as NodeDriver's, which they call.

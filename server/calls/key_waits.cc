@@ -29,6 +29,12 @@ std::vector<std::string> ForOneKey(const Command& command, const std::vector<std
   return one;
 }
 
+// No coordinator had a majority, so nothing was done.
+bool IsRefusal(const Reply& reply) {
+  return reply.summary.status == Status::kRetry || (reply.summary.status == kNoMajority.status &&
+                                                    ErrorTextOf(reply.bytes) == kNoMajority.text);
+}
+
 }  // namespace
 
 void KeyWaits::Begin(ReplyPlace place, const Command& command, Args args,
@@ -98,7 +104,10 @@ void KeyWaits::Tried(WaitId id, Reply reply) {
   const Status status = reply.summary.status;
   const bool is_nothing =
       status == Status::kEmpty || (ignores_type && status == Status::kWrongType);
-  if (!is_nothing) return Finish(found, std::move(reply));
+  // The client has not asked for this look, and does not hear that it failed.
+  const bool is_put_off = wait.is_told && !attempt.was_woken && IsRefusal(reply);
+  wait.must_look |= is_put_off;
+  if (!is_nothing && !is_put_off) return Finish(found, std::move(reply));
   // However short its time is, a client looks at each of its keys once.
   const bool has_seen_all = wait.is_told || wait.to_try.empty();
   if (wait.last_reply && has_seen_all) return Finish(found, *std::move(wait.last_reply));
@@ -132,6 +141,10 @@ void KeyWaits::OnTime(cluster::Time now) {
     auto& [id, wait] = *found;
     if (now.monotonic_us >= wait.until_us) {
       GiveUp(found, NullArrayReply(wait.options.protocol));
+      continue;
+    }
+    if (std::exchange(wait.must_look, false)) {
+      LookAtAll(id, wait, now.monotonic_us);
       continue;
     }
     Schedule(id, wait, now.monotonic_us);

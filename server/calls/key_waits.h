@@ -62,7 +62,8 @@ class KeyWaits {
   void Tried(WaitId wait, Reply reply);
   // The key has something.
   void Ready(WaitId wait, std::string_view key);
-  // A coordinator is going away: all clients look at their keys again.
+  // A coordinator is going away, or has come and may lack items that other owners have. So all
+  // clients look at their keys again.
   void LookAgain(cluster::Time now);
   void OnTime(cluster::Time now);
   int64_t NextDeadline() const;
@@ -93,6 +94,7 @@ class KeyWaits {
     int64_t due_us = 0;            // it ends then, or the coordinators are told again
     std::deque<Attempt> to_try{};  // the first one is under way
     bool is_told = false;          // coordinators know of it
+    bool must_look = false;        // a look was refused, and is repeated when the wait is due
     // It was ended while it tried: the reply, unless it takes something.
     std::optional<Reply> last_reply{};
   };

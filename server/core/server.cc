@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/base/time.h"
 #include "cluster/wire/message_codec.h"
 #include "server/calls/local_calls.h"
 #include "server/execute/stored_items.h"
@@ -107,7 +108,7 @@ void Server::TakeReplies(Now now) {
 void Server::PeerUp(cluster::NodeId peer, Now now, uint64_t capabilities) {
   if (!member_.has_peers()) return;
   member_.PeerUp(peer, capabilities, now);
-  cluster_calls_->PeerUp();
+  cluster_calls_->PeerUp(now);
   functions_.PeerUp(peer);
   access_.PeerUp(peer);
   scripts_.PeerUp(peer, now);
@@ -194,7 +195,7 @@ void Server::Tick(Now now) {
   dispatcher_.Wake(now);
   upkeep_.ReclaimExpired(now);
   if (now.monotonic_us < next_inspection_us_) return;
-  next_inspection_us_ = now.monotonic_us + kInspectionPeriodUs;
+  next_inspection_us_ = cluster::NextBeat(now.monotonic_us, kInspectionPeriodUs);
   telemetry_.SampleRates(now);
   access_.LimitStrangers(now);
   clients_.Inspect(now);

@@ -116,6 +116,36 @@ TEST(WaitingInACluster, AClientFindsTheNextCoordinator) {
   EXPECT_THAT(cluster.at(nodes[2]).Take("worker"), HasSubstr("a\r\n"));
 }
 
+TEST(WaitingInACluster, AClientLooksAgainWhenANodeComesBack) {
+  ClusterTester cluster(3);
+  cluster.at(2).Receive("worker", "BLPOP q 0\r\n");
+  cluster.Advance(100'000);
+  const auto decisions = [&cluster] {
+    return cluster.at(0).server().parts().cluster_calls->coordinator().counts().decisions;
+  };
+  cluster.Cut(0, 2);
+  const uint64_t before = decisions();
+  cluster.Heal(0, 2);
+  cluster.Advance(100'000);
+  EXPECT_GT(decisions(), before);
+  EXPECT_EQ(cluster.at(2).Take("worker"), "");
+}
+
+TEST(WaitingInACluster, ALookWithoutAMajorityKeepsTheClientWaiting) {
+  ClusterTester cluster(3);
+  cluster.at(2).Receive("worker", "BLPOP q 0\r\n");
+  cluster.Advance(100'000);
+  cluster.CutOff(1);
+  cluster.LoseData(0);  // it has no vote until node 1 is back
+  cluster.Heal(0, 2);
+  cluster.Advance(2 * KeyWaits::kTellsEveryUs);
+  EXPECT_EQ(cluster.at(2).Take("worker"), "");
+  cluster.HealAll();
+  EXPECT_EQ(cluster.Run(1, "RPUSH q a"), "(integer) 1");
+  cluster.Advance(2 * KeyWaits::kTellsEveryUs);
+  EXPECT_THAT(cluster.at(2).Take("worker"), HasSubstr("a\r\n"));
+}
+
 TEST(WaitingInACluster, ABlockedClientCostsNoReadsWhileNothingChanges) {
   ClusterTester cluster(3);
   cluster.at(2).Receive("worker", "BLPOP q 0\r\n");
