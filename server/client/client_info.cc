@@ -65,7 +65,7 @@ void AddState(ClientLine& line, const Session& session) {
   line.AddSize("psub", session.subscriptions.patterns.size());
   line.AddSize("ssub", session.subscriptions.shard_channels.size());
   const size_t queued =
-      session.exec.is_running ? session.exec.length : session.transaction.queue.size();
+      session.exec.is_running ? session.exec.queue.size() : session.transaction.queue.size();
   const bool transaction = session.transaction.is_open || session.exec.is_running;
   line.Add("multi", transaction ? static_cast<int64_t>(queued) : -1);
 }

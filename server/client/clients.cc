@@ -63,7 +63,7 @@ void Clients::Close(Session& session, std::string_view reason, bool after_reply)
   const auto* const calls = std::get_if<AwaitsCalls>(&session.wait);
   if (calls != nullptr && calls->blocking != kNoReply) abandoned_.push_back(session.id);
   // If the client is still to get its replies, an EXEC that has begun runs to its end.
-  const bool finishes_exec = after_reply && !session.exec.rest.empty();
+  const bool finishes_exec = after_reply && session.exec.has_rest();
   const ReplyId unanswered = ReplyOf(session.wait);
   if (!finishes_exec) Release(session);
   Detach(session);

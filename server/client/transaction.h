@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -93,16 +92,17 @@ struct WatchedExec {
 
 struct RunningExec {
   bool is_running = false;  // a queued command is running now, and must not block
-  size_t length = 0;        // the number of queued commands
   ExecReplySize reply_size;
 
   // In a cluster EXEC may have to wait between two commands.
-  std::deque<QueuedCommand> rest;         // the commands that have not begun
+  std::vector<QueuedCommand> queue;
+  size_t begun = 0;                       // of these commands
   bool is_silent = false;                 // CLIENT REPLY OFF or SKIP was in force when EXEC began
   std::optional<cluster::Levels> levels;  // EXEC's own quorums, the default for its commands
   std::unique_ptr<WatchedExec> watched;
 
-  bool is_unfinished() const { return !rest.empty() || watched != nullptr; }
+  bool has_rest() const { return begun < queue.size(); }
+  bool is_unfinished() const { return has_rest() || watched != nullptr; }
 };
 
 }  // namespace cartwheel::server

@@ -6,6 +6,7 @@
 #include "server/client/clients.h"
 #include "server/config/config.h"
 #include "server/core/access_control.h"
+#include "server/core/select.h"
 #include "server/peers/member.h"
 #include "server/table/handlers.h"
 #include "server/text/errors.h"
@@ -161,17 +162,10 @@ void Reset(CommandContext& context, Clients& clients, const Member& member, Acce
 }
 
 void Select(CommandContext& context, const Config& config) {
-  const auto index = ParseInteger(context.args[1]);
-  if (!index) {
-    context.reply.Error(kNotInteger);
-  } else if (*index < INT32_MIN || *index > INT32_MAX) {
-    context.reply.Error("ERR value is out of range, value must between -2147483648 and 2147483647");
-  } else if (*index < 0 || *index >= config.databases) {
-    context.reply.Error(kDbIndexOutOfRange);
-  } else {
-    context.session.database = static_cast<cluster::Database>(*index);
-    context.reply.Ok();
-  }
+  const auto database = ParseSelect(context.args, config);
+  if (!database) return context.reply.Error(database.error());
+  context.session.database = *database;
+  context.reply.Ok();
 }
 
 }  // namespace cartwheel::server

@@ -356,7 +356,7 @@ void Dispatcher::RunCommand(Session& session, const Command& command, Args args,
 }
 
 void Dispatcher::EndReply(Session& session) {
-  if (session.exec.rest.empty()) session.replies.ReleasePushes();
+  if (!session.exec.has_rest()) session.replies.ReleasePushes();
 }
 
 }  // namespace cartwheel::server

@@ -22,7 +22,7 @@ void Lifecycle::Drain(bool has_paused_script, Now now) {
   availability.BeginDrain(now.monotonic_us);
   // A transaction over several slots has no command under way between two of its commands.
   const bool in_transaction = std::ranges::any_of(
-      clients_.Held(), [](const Session* each) { return !each->exec.rest.empty(); });
+      clients_.Held(), [](const Session* each) { return each->exec.has_rest(); });
   if (!calls_->HasDrained() || in_transaction) {
     if (!availability.IsOverdue(now.monotonic_us) && !has_paused_script) return;
     std::string line = "stops now; commands under way: ";

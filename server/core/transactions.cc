@@ -1,15 +1,14 @@
 #include "server/core/transactions.h"
 
 #include <algorithm>
-#include <iterator>
 #include <map>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "cluster/base/slot.h"
+#include "server/core/select.h"
 #include "server/peers/cluster_errors.h"
-#include "server/text/text.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -37,43 +36,30 @@ void Transactions::Exec(Session& session, Now now) {
     return session.writer().Error("EXECABORT Transaction discarded because of previous errors.");
   if (has_changed) return session.writer().NullArray();
   session.exec.reply_size = {};
-  session.exec.length = queue.size();
   session.exec.levels = session.command_levels;
   session.exec.is_silent = session.silent();
-  cluster_ == nullptr ? RunHere(session, queue, now)
-                      : RunInCluster(session, std::move(queue), std::move(watched), now);
-}
-
-void Transactions::RunHere(Session& session, std::span<const QueuedCommand> queue, Now now) {
-  session.exec.is_running = true;
-  session.writer().Array(queue.size());
-  std::vector<std::string_view> args;
-  for (const QueuedCommand& queued : queue) {
-    session.command_levels = queued.levels ? queued.levels : session.exec.levels;
-    args.assign(queued.args.begin(), queued.args.end());
-    invoker_.Call(session, *queued.command, args, now);
-  }
-  session.command_levels = session.exec.levels;
-  session.exec.is_running = false;
+  if (cluster_ == nullptr || !AskCoordinators(session, queue, std::move(watched), now))
+    BeginOneByOne(session, std::move(queue), now);
 }
 
 // ---- in a cluster, as one block
 
-void Transactions::RunInCluster(Session& session, std::vector<QueuedCommand> queue,
-                                std::vector<WatchedKey> watched, Now now) {
+// Sends the transaction as one block, or has its watched keys checked. Returns false, and leaves
+// `queue` alone, if the commands can run one by one at once.
+bool Transactions::AskCoordinators(Session& session, std::vector<QueuedCommand>& queue,
+                                   std::vector<WatchedKey> watched, Now now) {
   const ReplyId first_reply = session.replies.last_id() + 1;
   const bool has_parts = queue.size() > 1 || !watched.empty();
   const bool is_one_block =
       has_parts && BeginBlock(session, queue, watched, FindCommand(kTransactionBlock.name), now);
-  if (is_one_block && watched.empty()) return;
-  if (watched.empty() || (!is_one_block && IsPlanted(Mutation::kIgnoresWatch)))
-    return BeginOneByOne(session, std::move(queue), now);
+  if (watched.empty() || (!is_one_block && IsPlanted(Mutation::kIgnoresWatch))) return is_one_block;
   session.exec.watched =
       std::make_unique<WatchedExec>(WatchedExec{.stage = WatchedExec::Stage::kAsOneBlock,
                                                 .first_reply = first_reply,
                                                 .queue = std::move(queue),
                                                 .watched = std::move(watched)});
   is_one_block ? cluster_->AwaitAll(session) : CompareWatched(session, now);
+  return true;
 }
 
 // Sends the transaction to the coordinator of its keys as one atomic block. Returns false, and
@@ -83,6 +69,8 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
                               Now now) {
   ForwardedTransaction transaction;
   std::vector<std::string_view> keys;
+  transaction.commands.reserve(queue.size());
+  keys.reserve(watched.size() + queue.size());
   size_t bytes = 0;
   bool uses_other_keys = false;  // than those that its commands name
   for (const WatchedKey& key : watched) {
@@ -120,8 +108,8 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
     std::iter_swap(keys.begin(), std::ranges::find(keys, transaction.watched[0].ref.key));
   const std::string program = EncodeTransaction(transaction);
   const std::string count = std::to_string(keys.size());
-  std::vector<std::string_view> args = {kTransactionBlock.name, program, count};
-  args.insert(args.end(), keys.begin(), keys.end());
+  args_ = {kTransactionBlock.name, program, count};
+  args_.insert(args_.end(), keys.begin(), keys.end());
   const cluster::Database database = session.database;
   for (size_t i = 0; i < queue.size(); ++i) {
     // MONITOR and SLOWLOG show EVALSHA as the client has sent it.
@@ -129,23 +117,16 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
     telemetry_.CountCall(*queue[i].command);
     clients_.monitors().Feed(session, *queue[i].command, transaction.commands[i], now);
     if (queue[i].command->HasTrait(kSelects))
-      session.database = SelectedBy(transaction.commands[i]).value_or(session.database);
+      session.database = ParseSelect(transaction.commands[i], config_).value_or(session.database);
   }
   const cluster::Database selected = std::exchange(session.database, database);
-  cluster_->RunBlock(session, kTransactionBlock, args, counted_as, now);
+  cluster_->RunBlock(session, kTransactionBlock, args_, counted_as, now);
   PendingCall& call = *session.replies.CallOf(session.replies.last_id());
   if (selected != database) call.selects = selected;
   for (size_t i = 0; i < queue.size(); ++i)
     KeepForSlowLog(*queue[i].command, transaction.commands[i], call);
   if (uses_other_keys) cluster_->AwaitAll(session);  // so that no later command overtakes it
   return true;
-}
-
-// Returns nullopt if the SELECT fails.
-std::optional<cluster::Database> Transactions::SelectedBy(Args select) const {
-  const auto index = ParseInteger(select[1]);
-  if (!index || *index < 0 || *index >= config_.databases) return std::nullopt;
-  return static_cast<cluster::Database>(*index);
 }
 
 // Returns whether a transaction on several slots may still run as one block. It may if it watches
@@ -162,7 +143,7 @@ bool Transactions::MayRunOnSeveralSlots(const ForwardedTransaction& transaction)
   });
 }
 
-// ---- in a cluster, command by command
+// ---- command by command
 
 void Transactions::Resume(Session& session, Now now) {
   RunningExec& exec = session.exec;
@@ -192,10 +173,13 @@ void Transactions::CompareWatched(Session& session, Now now) {
   cluster_->AwaitAll(session);
 }
 
+// Only in a cluster can an element of the reply come later.
 void Transactions::BeginOneByOne(Session& session, std::vector<QueuedCommand> queue, Now now) {
-  session.replies.OpenArray(queue.size(), session.protocol, session.exec.is_silent);
-  session.exec.rest.assign(std::make_move_iterator(queue.begin()),
-                           std::make_move_iterator(queue.end()));
+  cluster_ == nullptr
+      ? session.writer().Array(queue.size())
+      : session.replies.OpenArray(queue.size(), session.protocol, session.exec.is_silent);
+  session.exec.queue = std::move(queue);
+  session.exec.begun = 0;
   RunRest(session, now);
 }
 
@@ -203,22 +187,29 @@ void Transactions::BeginOneByOne(Session& session, std::vector<QueuedCommand> qu
 void Transactions::RunRest(Session& session, Now now) {
   RunningExec& exec = session.exec;
   ReplyQueue& replies = session.replies;
+  const auto levels = session.command_levels;
   exec.is_running = true;
-  while (!exec.rest.empty() && !session.held_back()) {
-    if (cluster_->HoldIfNeeded(session, *exec.rest.front().command, exec.rest.front().views()))
-      break;
-    const QueuedCommand queued = std::move(exec.rest.front());
-    exec.rest.pop_front();
+  while (exec.has_rest()) {
+    const QueuedCommand& queued = exec.queue[exec.begun];
+    args_.assign(queued.args.begin(), queued.args.end());
+    if (MustWait(session, *queued.command, args_)) break;
+    ++exec.begun;
     session.command_levels = queued.levels ? queued.levels : exec.levels;
     const size_t begin = replies.Begin();
     const ReplyId last_reply = replies.last_id();
-    invoker_.Call(session, *queued.command, queued.views(), now);
-    if (replies.last_id() == last_reply)
+    invoker_.Call(session, *queued.command, args_, now);
+    if (cluster_ != nullptr && replies.last_id() == last_reply)
       replies.Fill(replies.ReserveElement(), replies.Take(begin),
                    invoker_.PositionOf(*queued.command));
   }
-  session.command_levels.reset();
+  session.command_levels = levels;
   exec.is_running = false;
+  if (!exec.has_rest()) exec.queue = std::vector<QueuedCommand>();
+}
+
+bool Transactions::MustWait(Session& session, const Command& command, Args args) {
+  return cluster_ != nullptr &&
+         (session.held_back() || cluster_->HoldIfNeeded(session, command, args));
 }
 
 }  // namespace cartwheel::server

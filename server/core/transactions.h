@@ -1,12 +1,12 @@
 // Runs EXEC.
 //
-// On a node without peers the commands run one behind the other in one turn, so one commit stores
-// them all. In a cluster the transaction goes to the coordinator of its keys as one atomic block.
-// If its keys or commands do not allow that, the commands run one by one from this node.
+// The commands run one by one at the client's node. Without peers none of them waits, so one turn
+// and one commit make them atomic. A cluster has to run them where their keys are: it sends them to
+// that coordinator as one atomic block, if the keys and commands allow it.
 #pragma once
 
-#include <optional>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "server/calls/cluster_calls.h"
@@ -35,16 +35,15 @@ class Transactions {
   void Resume(Session& session, Now now);
 
  private:
-  void RunHere(Session& session, std::span<const QueuedCommand> queue, Now now);
-  void RunInCluster(Session& session, std::vector<QueuedCommand> queue,
-                    std::vector<WatchedKey> watched, Now now);
+  bool AskCoordinators(Session& session, std::vector<QueuedCommand>& queue,
+                       std::vector<WatchedKey> watched, Now now);
   bool BeginBlock(Session& session, std::span<const QueuedCommand> queue,
                   std::span<const WatchedKey> watched, const Command* counted_as, Now now);
-  std::optional<cluster::Database> SelectedBy(Args select) const;
   bool MayRunOnSeveralSlots(const ForwardedTransaction& transaction);
   void CompareWatched(Session& session, Now now);
   void BeginOneByOne(Session& session, std::vector<QueuedCommand> queue, Now now);
   void RunRest(Session& session, Now now);
+  bool MustWait(Session& session, const Command& command, Args args);
 
   const Config& config_;
   Clients& clients_;
@@ -52,7 +51,8 @@ class Transactions {
   Invoker& invoker_;
   Scripts& scripts_;
   ClusterCalls* cluster_;
-  std::vector<size_t> key_indexes_;  // scratch, reused
+  std::vector<size_t> key_indexes_;     // scratch, reused
+  std::vector<std::string_view> args_;  // scratch, reused
 };
 
 }  // namespace cartwheel::server

@@ -67,6 +67,21 @@ TEST_F(OneCoordinator, RunsATransactionWithSelectAsOneBlock) {
   EXPECT_EQ(Run(1, "EXISTS a b"), "(integer) 2");
 }
 
+TEST(SeveralCoordinators, ATransactionWithSelectChangesTheDatabaseAtEveryNode) {
+  ClusterTester cluster(5);
+  for (size_t node = 0; node < 5; ++node) {
+    const std::string value = std::to_string(node);
+    cluster.Run(node, "MULTI");
+    for (const std::string& line : {"SET a zero" + value, std::string("SELECT 3"),
+                                    std::string("SELECT 99"), "SET a three" + value})
+      cluster.Run(node, line);
+    EXPECT_THAT(cluster.Run(node, "EXEC"), HasSubstr("out of range"));
+    EXPECT_EQ(cluster.Run(node, "GET a"), "\"three" + value + "\"");
+    cluster.Run(node, "SELECT 0");
+    EXPECT_EQ(cluster.Run(node, "GET a"), "\"zero" + value + "\"");
+  }
+}
+
 TEST_F(OneCoordinator, ATransactionThatWatchStopsSelectsNothing) {
   Run(2, "SELECT 1");
   Run(2, "WATCH a");
