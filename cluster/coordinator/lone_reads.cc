@@ -30,7 +30,7 @@ bool LoneReads::Allows(Partition partition, const Levels& levels, int64_t now_us
 bool LoneReads::AllowsSoon(Partition partition, const Levels& levels, int64_t now_us) {
   const size_t wanted = wanted_.size();
   const bool allows = Allows(partition, levels, now_us);
-  if (wanted_.size() > wanted) next_round_us_ = std::min(next_round_us_, now_us);
+  if (wanted_.size() > wanted) wanted_soon_.push_back(partition);
   return allows;
 }
 
@@ -66,11 +66,20 @@ void LoneReads::PassOver(NodeId owner) {
 
 void LoneReads::OnTime(int64_t now_us) {
   if (now_us < NextDeadline()) return;
+  now_us >= next_round_us_ ? BeginRound(now_us) : Ask(wanted_soon_, now_us);
+  wanted_soon_.clear();
+}
+
+void LoneReads::BeginRound(int64_t now_us) {
   int64_t last_read_us = INT64_MIN;
+  for (const Partition partition : wanted_)
+    last_read_us =
+        std::max(last_read_us, states_[partition].wanted_until_us - options_.wanted_for_us);
+  const bool gives_all_up =
+      last_read_us + 4 * options_.holds_for_us < now_us && wanted_.size() > options_.most_kept_idle;
   std::erase_if(wanted_, [&](Partition partition) {
     int64_t& until_us = states_[partition].wanted_until_us;
-    last_read_us = std::max(last_read_us, until_us - options_.wanted_for_us);
-    if (until_us <= now_us) until_us = 0;
+    if (until_us <= now_us || gives_all_up) until_us = 0;
     return until_us == 0;
   });
   // While no client reads, the leases need no reserve for answers that are late.
@@ -80,8 +89,7 @@ void LoneReads::OnTime(int64_t now_us) {
     return round.asked_us + options_.holds_for_us <= now_us;
   });
   for (Round& round : rounds_) ConfirmArrived(round);
-  // The writes of an earlier version wait for no owner.
-  if (!peers_.AnyLacks(kTakesTerms)) Ask(now_us);
+  Ask(wanted_, now_us);
 }
 
 uint64_t LoneReads::DigestOfReceived(Partition partition) {
@@ -90,20 +98,19 @@ uint64_t LoneReads::DigestOfReceived(Partition partition) {
   return storage::ChecksumOf(encoded_, 0);
 }
 
-void LoneReads::Ask(int64_t now_us) {
+void LoneReads::Ask(std::vector<Partition>& partitions, int64_t now_us) {
+  if (peers_.AnyLacks(kTakesTerms)) return;  // the writes of an earlier version wait for no owner
   Round& round = rounds_.emplace_back(Round{++last_round_, now_us, {}, {}});
   std::map<NodeId, AskNews> messages;
-  std::ranges::sort(wanted_);
-  round.questions.reserve(wanted_.size());
-  for (const Partition partition : wanted_) {
+  if (!std::ranges::is_sorted(partitions)) std::ranges::sort(partitions);
+  round.questions.reserve(partitions.size());
+  for (const Partition partition : partitions) {
     if (!IsRead(partition)) continue;
     const auto owners = ring_.OwnersOf(partition);
     const int others = static_cast<int>(ring_.HoldersOf(partition).size()) - 1;
     Question& question = round.questions.emplace_back(
         Question{partition, options_.levels.Over(owners.size()).r, others, {}, {}});
-    const ReceivedDots& received = store_.VnodeOf(partition).received;
-    for (const ActorId actor : received.actors())
-      question.common.push_back({actor, received.BaseOf(actor)});
+    store_.VnodeOf(partition).received.AppendBases(question.common);
     Confirm(question, now_us);  // this owner is one of R
     const AskNews::OfPartition asked{partition, ring_.EpochOf(partition),
                                      DigestOfReceived(partition)};

@@ -28,6 +28,8 @@ class LoneReads {
     int64_t holds_for_us = 250'000;
     int64_t ask_every_us = 80'000;      // so two answers in a row may be of no use
     int64_t wanted_for_us = 5'000'000;  // after the last read of a partition
+    // While no client reads, more leases than this cost more than the quorum reads that they save.
+    size_t most_kept_idle = 64;
   };
 
   // All outlive it.
@@ -55,7 +57,10 @@ class LoneReads {
   void On(NodeId from, const AskNews& message, int64_t now_us);
   void On(NodeId from, const TellNews& message, int64_t now_us);
   void OnTime(int64_t now_us);
-  int64_t NextDeadline() const { return wanted_.empty() ? INT64_MAX : next_round_us_; }
+  int64_t NextDeadline() const {
+    if (!wanted_soon_.empty()) return 0;
+    return wanted_.empty() ? INT64_MAX : next_round_us_;
+  }
   // The answers about these partitions count no more: they have other owners, or a link has
   // changed.
   void Forget(const PartitionSet& partitions);
@@ -84,7 +89,8 @@ class LoneReads {
 
   bool IsRead(Partition partition) const;
   uint64_t DigestOfReceived(Partition partition);
-  void Ask(int64_t now_us);
+  void BeginRound(int64_t now_us);
+  void Ask(std::vector<Partition>& partitions, int64_t now_us);
   void Confirm(Question& question, int64_t asked_us);
   void ConfirmArrived(Round& round);
 
@@ -97,7 +103,8 @@ class LoneReads {
   std::vector<State> states_{kPartitions};
   std::vector<Bases> everywhere_{kPartitions};  // what all owners have
   std::vector<Partition> wanted_;
-  std::deque<Round> rounds_;  // whose answers would still count
+  std::vector<Partition> wanted_soon_;  // of these, asked about ahead of the next round
+  std::deque<Round> rounds_;            // whose answers would still count
   uint64_t last_round_ = 0;
   int64_t next_round_us_ = 0;
   int64_t not_before_us_ = 0;  // this owner was passed over

@@ -56,6 +56,10 @@ class ReceivedDots {
   // Numbers missing below the highest, over all actors: what anti-entropy looks for.
   uint64_t missing() const;
   std::vector<ActorId> actors() const;  // ascending
+  // Appends each actor with its base.
+  void AppendBases(auto& dots) const {
+    for (const auto& [actor, of_actor] : of_actor_) dots.push_back({actor, of_actor.base});
+  }
 
   // The most numbers above the bases that a decoder accepts: bytes from elsewhere cannot make it
   // fill more than a few MiB, and a gap behind which so much was written does not stay.

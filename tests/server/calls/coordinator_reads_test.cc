@@ -45,6 +45,19 @@ TEST_F(LoneRead, NeedsNoMessageAndShowsWhatWasAcknowledged) {
   EXPECT_TRUE(ReadsAlone("HGETALL {k}3"));
 }
 
+TEST_F(LoneRead, AnIdleOwnerKeepsFewLeases) {
+  nodes_.Advance(3'000'000);
+  EXPECT_TRUE(ReadsAlone());
+}
+
+TEST_F(LoneRead, AnIdleOwnerGivesManyLeasesUp) {
+  for (int i = 0; i < 200; ++i) nodes_.Run(third_, "GET other" + std::to_string(i));
+  nodes_.Advance(500'000);
+  EXPECT_TRUE(ReadsAlone());
+  nodes_.Advance(2'000'000);
+  EXPECT_FALSE(ReadsAlone());
+}
+
 TEST_F(LoneRead, IsNotForStricterLevels) {
   EXPECT_FALSE(ReadsAlone("DYN.QUORUM PR 2 GET k"));
   EXPECT_FALSE(ReadsAlone("DYN.QUORUM R 3 GET k"));
