@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/base/time.h"
 #include "cluster/members/work_notice.h"
 #include "storage/mutation.h"
 
@@ -60,7 +61,7 @@ bool Peers::LinkUp(NodeId node, int64_t now_us, uint64_t capabilities) {
   peer->full = false;
   peer->phase = Phase::kServes;
   peer->capabilities = capabilities;
-  peer->questions = peer->open_questions = 0;
+  peer->questions = {};
   NoteCapabilities();
   WaitForAgain(node);
   return true;
@@ -187,7 +188,7 @@ void Peers::OnTime(int64_t now_us) {
   const int64_t every_us =
       std::max(options_.ping_every_us,
                static_cast<int64_t>(peers_.size()) * kSecondUs / options_.max_pings_a_second);
-  next_ping_us_ = now_us + every_us;
+  next_ping_us_ = NextBeat(now_us, every_us);
   for (auto& [node, peer] : peers_) {
     if (!peer.linked) continue;
     if (now_us - peer.heard_us - peer.unheard_us >= options_.silent_intervals * every_us)
@@ -200,7 +201,7 @@ void Peers::Heard(NodeId node, int64_t now_us) {
   Peer* const peer = Find(node);
   if (peer == nullptr) return;
   peer->heard_us = now_us;
-  peer->open_questions = 0;
+  peer->questions.Heard();
   peer->unheard_us = 0;
   peer->silent = false;
   peer->accused_us = 0;
@@ -327,12 +328,12 @@ std::string Peers::TakeOutput(NodeId node) {
   peer->standing.clear();
   constexpr size_t kMostReserved = 64UL << 10;
   peer->last_output = std::min(peer->output.size(), kMostReserved);
-  peer->open_questions += std::exchange(peer->questions, 0);
+  peer->questions.Sent();
   return std::exchange(peer->output, {});
 }
 
 void Peers::NoteQuestion(NodeId node) {
-  if (Peer* const peer = Find(node)) ++peer->questions;
+  if (Peer* const peer = Find(node)) peer->questions.Add();
 }
 
 void Peers::HoldOutput(NodeId node) {
@@ -342,13 +343,9 @@ void Peers::HoldOutput(NodeId node) {
   peer->standing.clear();
 }
 
-// A few clients never wait for each other, and a large write gains nothing by growing.
 bool Peers::MayHoldOutput(NodeId node) const {
-  constexpr size_t kFewQuestions = 3;
-  constexpr size_t kLargeBytes = 32UL << 10;
   const Peer* const peer = Find(node);
-  return peer != nullptr && peer->open_questions > kFewQuestions &&
-         peer->output.size() < kLargeBytes;
+  return peer != nullptr && peer->questions.MayHold(peer->output.size());
 }
 
 void Peers::SetBacklog(NodeId node, size_t bytes) {

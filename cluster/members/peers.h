@@ -21,6 +21,7 @@
 
 #include "cluster/base/node_id.h"
 #include "cluster/base/slot.h"
+#include "cluster/members/open_questions.h"
 #include "cluster/record/dot.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
@@ -170,8 +171,7 @@ class Peers {
   std::string TakeOutput(NodeId node);
   // The last message to the peer is one that it answers at once, such as a copy.
   void NoteQuestion(NodeId node);
-  // Whether the output should wait for the peer's next message. That is so while the peer has
-  // several questions to answer: more gather meanwhile, and both nodes save system calls.
+  // Whether the output should wait for the peer's next message (open_questions.h).
   bool MayHoldOutput(NodeId node) const;
   // The output stays for a later turn, whose commit does not bear on it.
   void HoldOutput(NodeId node);
@@ -205,8 +205,7 @@ class Peers {
     size_t last_output = 0;                           // its bytes
     std::vector<std::pair<size_t, size_t>> standing;  // since the mark: from and to in `output`
     std::string output;
-    size_t questions = 0;       // in `output`
-    size_t open_questions = 0;  // that have left since the peer was last heard
+    OpenQuestions questions;
     std::array<ActorId, kPartitions> actors{};
   };
 

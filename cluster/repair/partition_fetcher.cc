@@ -71,7 +71,7 @@ bool PartitionFetcher::FindJobs(int64_t now_us) {
       asked_.erase(std::exchange(job->second.pass->id, {}));  // under the owners before
     }
   }
-  look_us_ = now_us + options_.look_every_us;
+  look_us_ = NextBeat(now_us, options_.look_every_us);
   return changed;
 }
 
@@ -127,7 +127,7 @@ bool PartitionFetcher::HasEnough(Partition partition, const Job& job) const {
 
 bool PartitionFetcher::OnTime(int64_t now_us) {
   if (now_us < next_us_) return false;
-  next_us_ = now_us + options_.look_every_us;
+  next_us_ = NextBeat(now_us, options_.look_every_us);
   const bool found = now_us >= look_us_ && FindJobs(now_us);
   const bool finished = FinishPasses();
   AskNext(now_us);

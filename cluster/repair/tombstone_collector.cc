@@ -2,18 +2,20 @@
 
 #include <utility>
 
+#include "cluster/base/time.h"
+
 namespace cartwheel::cluster {
 
 TombstoneCollector::Step TombstoneCollector::OnTime(int64_t now_us) {
   Step step;
   if (now_us >= next_us_) {
-    next_us_ = now_us + options_.step_every_us;
+    next_us_ = NextBeat(now_us, options_.step_every_us);
     step.completed = CompleteNext();
     TellNext();
   }
   if (now_us >= next_walk_us_) {
     const bool has_more = WalkNext(step);
-    next_walk_us_ = now_us + (has_more ? options_.walk_again_us : options_.step_every_us);
+    next_walk_us_ = has_more ? now_us + options_.walk_again_us : next_us_;
   }
   return step;
 }

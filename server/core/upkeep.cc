@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/base/time.h"
 #include "server/peers/node_driver.h"
 #include "server/text/log.h"
 #include "server/text/process.h"
@@ -33,8 +34,8 @@ void Upkeep::TickEngine(Now now) {
   if (replica_.pages().has_any()) ShareMemory(now);
   engine.Tick(now.unix_ms(), now.monotonic_us / 1000);
   WatchWritesWait(now);
-  next_engine_tick_us_ =
-      now.monotonic_us + (engine.WritesMustWait() ? kTickUsWhileWritesWait : kTickUs);
+  next_engine_tick_us_ = engine.WritesMustWait() ? now.monotonic_us + kTickUsWhileWritesWait
+                                                 : cluster::NextBeat(now.monotonic_us, kTickUs);
   for (const auto& line :
        persistence_watch_.Observe(engine.persistence(), engine.WritesMustWait(), now)) {
     line.warning ? LogWarning(line.text) : LogNotice(line.text);
@@ -88,7 +89,7 @@ void Upkeep::WorkOnPages(bool has_paused_script, Now now) {
 
 void Upkeep::ReclaimExpired(Now now) {
   if (now.monotonic_us < next_reclaim_us_) return;
-  next_reclaim_us_ = now.monotonic_us + kTickUs;
+  next_reclaim_us_ = cluster::NextBeat(now.monotonic_us, kTickUs);
   // Removing a key is a write, so skip it while writes must wait. Expired keys stay hidden anyway.
   if (replica_.engine().WritesMustWait() || pauses_.is_paused()) return;
   const int64_t began_us = telemetry_.stopwatch()();

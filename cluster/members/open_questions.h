@@ -1,0 +1,32 @@
+// The messages that one peer answers at once, such as copies, and has not answered yet.
+//
+// While it owes several answers, output may wait for its next message. More messages gather
+// meanwhile, and both nodes save system calls.
+#pragma once
+
+#include <cstddef>
+#include <utility>
+
+namespace cartwheel::cluster {
+
+class OpenQuestions {
+ public:
+  // A question is in the output.
+  void Add() { ++unsent_; }
+  // The output has left.
+  void Sent() { open_ += std::exchange(unsent_, 0); }
+  // Any message of the peer has come.
+  void Heard() { open_ = 0; }
+
+  // A few clients never wait for each other, and a large write gains nothing by growing.
+  bool MayHold(size_t output_bytes) const { return open_ > kFew && output_bytes < kLargeBytes; }
+
+ private:
+  static constexpr size_t kFew = 3;
+  static constexpr size_t kLargeBytes = 32UL << 10;
+
+  size_t unsent_ = 0;
+  size_t open_ = 0;
+};
+
+}  // namespace cartwheel::cluster
