@@ -48,13 +48,21 @@ void Gaps::Fill(std::string_view key) {
   if (gaps_.empty()) return;
   const auto gap = Find(key);
   if (gap == gaps_.end()) return;
-  std::string begin = gap->first;
-  std::string end = gap->second;
-  gaps_.erase(gap);
-  std::string behind(key);
-  behind += '\0';  // the next key that there can be, in the order of short ones
-  if (!IsLongKey(behind) && IsBefore(behind, end)) gaps_.emplace(std::move(behind), std::move(end));
-  if (KeyOrder()(begin, key)) gaps_.emplace(std::move(begin), std::string(key));
+  std::string behind;  // the next key that there can be, in the order of short ones
+  behind.reserve(key.size() + 1);
+  behind.append(key).push_back('\0');
+  const bool goes_on = !IsLongKey(behind) && IsBefore(behind, gap->second);
+  const auto next = std::next(gap);
+  auto node = gaps_.extract(gap);
+  if (KeyOrder()(node.key(), key)) {
+    if (goes_on) gaps_.emplace_hint(next, std::move(behind), std::move(node.mapped()));
+    node.mapped() = key;
+  } else if (goes_on) {
+    node.key() = std::move(behind);
+  } else {
+    return;
+  }
+  gaps_.insert(std::move(node));
 }
 
 }  // namespace cartwheel::storage

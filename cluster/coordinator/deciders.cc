@@ -96,7 +96,7 @@ Term Deciders::CaughtUpTerm(Partition partition, Time now) {
 }
 
 void Deciders::Leave(Partition partition) {
-  Office& office = offices_.at(partition);
+  Office& office = offices_[partition];
   if (--office.deciding == 0 && !(office.successors.empty() && office.waiting.empty()))
     next_us_ = 0;
 }
@@ -114,7 +114,8 @@ void Deciders::Deposed(Partition partition, Term term) {
 
 void Deciders::OnTime(Time now) {
   next_us_ = INT64_MAX;
-  for (auto& [partition, office] : offices_) {
+  for (Partition partition = 0; partition < kPartitions; ++partition) {
+    Office& office = offices_[partition];
     if (!office.waiting.empty() || !office.successors.empty()) Advance(partition, office, now);
   }
 }
@@ -204,12 +205,12 @@ void Deciders::On(NodeId from, const TellPromise& message, Time now) {
 }
 
 void Deciders::PeerUp() {
-  for (auto& [partition, office] : offices_) office.knows_all_promises = false;
+  for (Office& office : offices_) office.knows_all_promises = false;
 }
 
 // The peer may come back without what it has promised.
 void Deciders::PeerDown(NodeId peer) {
-  for (auto& [partition, office] : offices_) {
+  for (Office& office : offices_) {
     office.successors.erase(peer);
     if (office.phase != Phase::kIdle) office.answers[peer] = false;
   }

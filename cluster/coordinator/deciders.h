@@ -129,7 +129,7 @@ class Deciders {
   Peers& peers_;
   NodeId self_;
   Options options_;
-  std::map<Partition, Office> offices_;
+  std::vector<Office> offices_ = std::vector<Office>(kPartitions);
   std::vector<Admitted> admitted_;
   int64_t next_us_ = INT64_MAX;
   uint64_t take_overs_ = 0;

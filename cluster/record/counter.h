@@ -11,11 +11,12 @@
 // its actor alone, one is always a continuation of the other.
 #pragma once
 
+#include <algorithm>
+#include <boost/container/small_vector.hpp>
 #include <compare>
 #include <cstdint>
 #include <span>
 #include <utility>
-#include <vector>
 
 #include "cluster/record/dot.h"
 
@@ -74,7 +75,9 @@ class Counter {
   // went.
   template <typename Final>
   bool ForgetIf(Final is_final) {
-    return std::erase_if(entries_, is_final) > 0;
+    const size_t before = entries_.size();
+    entries_.erase(std::remove_if(entries_.begin(), entries_.end(), is_final), entries_.end());
+    return entries_.size() < before;
   }
 
   // What a reader has seen: the totals.
@@ -100,8 +103,8 @@ class Counter {
  private:
   Entry& ContinueOrBegin(Dot dot, uint64_t since);
 
-  // Not in place: most keys are no counters, and every request and session holds containers.
-  std::vector<Entry> entries_;
+  // While all is well one coordinator counts, and a page may have a counter for each item.
+  boost::container::small_vector<Entry, 1> entries_;
 };
 
 }  // namespace cartwheel::cluster

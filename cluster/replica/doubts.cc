@@ -11,6 +11,7 @@ namespace cartwheel::cluster {
 namespace {
 
 constexpr std::string_view kDoubtsKey = "doubts";
+constexpr size_t kMostSpares = 64;
 
 void AppendDoubt(const Doubt& doubt, std::string& out) {
   ByteWriter writer(out);
@@ -55,6 +56,11 @@ bool Doubts::Load() {
 }
 
 void Doubts::Add(Partition partition, Doubt doubt) {
+  if (!spares_.empty() && !open_.contains(partition)) {
+    spares_.back().key() = partition;
+    open_.insert(std::move(spares_.back()));
+    spares_.pop_back();
+  }
   open_[partition].push_back(std::move(doubt));
   is_due_ = true;
 }
@@ -66,8 +72,9 @@ void Doubts::Remove(Partition partition, uint64_t id) {
   const auto at = std::ranges::lower_bound(doubts, id, {}, &Doubt::id);
   if (at == doubts.end() || at->id != id) return;
   doubts.erase(at);
-  if (doubts.empty()) open_.erase(found);
   has_stale_ = true;
+  if (!doubts.empty()) return;
+  spares_.size() < kMostSpares ? spares_.push_back(open_.extract(found)) : void(open_.erase(found));
 }
 
 Doubt* Doubts::Find(Partition partition, uint64_t id) {

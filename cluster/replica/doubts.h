@@ -14,6 +14,7 @@
 #include <deque>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "cluster/base/node_id.h"
 #include "cluster/base/slot.h"
@@ -86,6 +87,7 @@ class Doubts {
  private:
   storage::Engine& engine_;
   std::map<Partition, OfPartition> open_;
+  std::vector<std::map<Partition, OfPartition>::node_type> spares_;  // empty, for their memory
   uint64_t loaded_ = 0;
   bool is_due_ = false;
   bool has_stale_ = false;

@@ -100,7 +100,7 @@ void RecordStore::UnpackItems(StoredRecord& record) {
 
 void RecordStore::LoadToChange(StoredRecord& record) {
   const Partition partition = record.partition();
-  trees_.Prefetch(partition, record.store_key);
+  trees_.PrefetchLeaf(partition, record.store_key);
   Load(record);
   PrepareToChange(record);
 }

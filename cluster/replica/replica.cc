@@ -157,9 +157,11 @@ void Replica::Prefetch(std::span<const KeyRef> keys) {
     prefetched_views_.emplace_back(store_key);
     const Partition partition = PartitionOf(SlotIn(store_key));
     vnodes().Prefetch(partition);
-    records_->trees().Prefetch(partition, store_key);
+    records_->trees().Prefetch(partition);
   }
   engine().Prefetch(Keyspace::kData, prefetched_views_);
+  for (const std::string_view store_key : prefetched_views_)
+    records_->trees().PrefetchLeaf(PartitionOf(SlotIn(store_key)), store_key);
 }
 
 void Replica::PrefetchPages(const std::function<std::string_view(size_t, Type)>& item_of) {

@@ -36,8 +36,10 @@ class Trees {
     const auto& kept = kept_[partition];
     return kept != nullptr && kept->complete && !kept->IsOutgrown() ? &kept->tree : nullptr;
   }
-  // The record is going to change: a hint for the processor.
-  void Prefetch(Partition partition, std::string_view store_key) const {
+  // A record is going to change: hints for the processor. The second waits for what the first
+  // brings.
+  void Prefetch(Partition partition) const { __builtin_prefetch(kept_[partition].get()); }
+  void PrefetchLeaf(Partition partition, std::string_view store_key) const {
     const Building* const kept = kept_[partition].get();
     if (kept != nullptr) kept->tree.Prefetch(LeafOf(KeyIdOf(store_key), kept->tree.leaves()));
   }

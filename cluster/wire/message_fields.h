@@ -265,7 +265,9 @@ class MessageReader : public ByteReader {
   }
   std::vector<uint64_t> Digests() {
     std::vector<uint64_t> digests;
-    for (uint64_t left = Varint(); left > 0 && ok(); --left) {
+    uint64_t left = Varint();
+    digests.reserve(std::min<uint64_t>(left, rest_.size() / sizeof(uint64_t)));
+    for (; left > 0 && ok(); --left) {
       const uint64_t digest = U64();
       if (ok()) digests.push_back(digest);
     }

@@ -28,7 +28,8 @@ ReplyId ReplyQueue::Add(Pending pending) {
 
 ReplyId ReplyQueue::Reserve(bool is_silent) {
   ++awaited_;
-  return Add({.is_silent = is_silent});
+  pending_.emplace_back().is_silent = is_silent;
+  return next_id_++;
 }
 
 void ReplyQueue::OpenArray(size_t elements, resp::Protocol protocol, bool is_silent) {

@@ -8,10 +8,10 @@
 // after that commit. If the commit fails, the reply is replaced with an error before it is sent.
 #pragma once
 
+#include <boost/container/deque.hpp>
 #include <boost/container/small_vector.hpp>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -147,7 +147,10 @@ class ReplyQueue {
 
   std::string output_;
   std::vector<OnData> on_data_;  // this turn's replies in output_ that depend on data
-  std::deque<Pending> pending_;
+  // A std::deque would allocate for each of these.
+  boost::container::deque<Pending, void,
+                          boost::container::deque_options_t<boost::container::block_size<8>>>
+      pending_;
   ReplyId next_id_ = 1;
   ReplyId open_array_ = kNoReply;
   ReplyId barrier_ = kNoReply;  // the latest one

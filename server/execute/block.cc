@@ -32,7 +32,9 @@ std::string EncodeTransaction(const ForwardedTransaction& transaction) {
 }
 
 std::optional<ForwardedTransaction> DecodeTransaction(std::string_view program) {
+  constexpr uint64_t kUsualCount = 8;  // of commands, and of their arguments
   ForwardedTransaction transaction;
+  transaction.commands.reserve(kUsualCount);
   cluster::ByteReader reader(program);
   for (uint64_t left = reader.Varint(); left > 0 && reader.ok(); --left) {
     const uint8_t database = reader.U8();
@@ -42,9 +44,9 @@ std::optional<ForwardedTransaction> DecodeTransaction(std::string_view program) 
   }
   while (reader.ok() && !reader.empty()) {
     auto& command = transaction.commands.emplace_back();
-    for (uint64_t left = reader.Varint(); left > 0 && reader.ok(); --left) {
-      command.push_back(reader.Bytes());
-    }
+    uint64_t left = reader.Varint();
+    command.reserve(std::min(left, kUsualCount));
+    for (; left > 0 && reader.ok(); --left) command.push_back(reader.Bytes());
     reader.Require(!command.empty());
   }
   if (!reader.ok()) return std::nullopt;

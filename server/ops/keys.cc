@@ -71,6 +71,10 @@ Change PutRestored(RestoredValue value, cluster::ExpireAt expire_at) {
 }  // namespace
 
 void Apply(const DelOp&, const OpInput& in, OpOutput& out) {
+  if (in.keys.size() == 1) {
+    if (in.values[0]) out.changes[0] = Change::Delete();
+    return out.reply.Integer(in.values[0] ? 1 : 0);
+  }
   // The keys of one DEL are in one database: the name alone tells them apart.
   std::unordered_set<std::string_view> gone;
   for (size_t i = 0; i < in.keys.size(); ++i) {
