@@ -10,7 +10,6 @@
 #include "cluster/base/cluster_text.h"
 #include "cluster/base/node_name.h"
 #include "cluster/base/rendezvous.h"
-#include "cluster/base/time.h"
 #include "cluster/members/recovery.h"
 #include "cluster/members/register_codec.h"
 #include "cluster/ring/enough_owners.h"
@@ -434,7 +433,7 @@ void Membership::OnTime(int64_t now_us) {
   MoveDue(now_us);
   DrainRegister(now_us);
   if (now_us < next_news_us_) return;
-  next_news_us_ = NextBeat(now_us, options_.news_every_us);
+  next_news_us_ = now_us + options_.news_every_us;
   TellOwnAddress(now_us);
   TellAll();
 }

@@ -121,7 +121,10 @@ TEST(WaitingInACluster, AClientLooksAgainWhenANodeComesBack) {
   cluster.at(2).Receive("worker", "BLPOP q 0\r\n");
   cluster.Advance(100'000);
   const auto decisions = [&cluster] {
-    return cluster.at(0).server().parts().cluster_calls->coordinator().counts().decisions;
+    uint64_t sum = 0;
+    for (size_t node = 0; node < 3; ++node)
+      sum += cluster.at(node).server().parts().cluster_calls->coordinator().counts().decisions;
+    return sum;
   };
   cluster.Cut(0, 2);
   const uint64_t before = decisions();

@@ -85,10 +85,12 @@ TEST_F(Expiry, AKeyWhoseExpiryMovedStays) {
   EXPECT_EQ(redis.Exchange("alice", "EXISTS b\r\nDBSIZE\r\n"), ":0\r\n:2\r\n");
 }
 
-TEST_F(Expiry, GoesOnWhileClientsArePaused) {
+TEST_F(Expiry, GoesOnWhenAPauseIsOver) {
   SetExpiring(redis, 10, "50");
   redis.Run("alice", "CLIENT PAUSE 1000");
-  redis.Advance(1'000'000);
+  redis.Advance(900'000);
+  EXPECT_EQ(stored(), 10U);
+  redis.Advance(200'000);
   EXPECT_EQ(stored(), 0U);
 }
 
