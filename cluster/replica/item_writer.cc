@@ -252,14 +252,17 @@ void ItemWriter::ChangePages(LargeCollection& large, const ElementsChange& chang
   pages_->Settle(large);
 }
 
-// Each item takes one dot, so the draft knows them in advance.
+// Each item takes one dot, so the draft knows them in advance. A damaged page gives the partition a
+// new actor, whose dots would be outside the draft. So all pages are read first.
 void ItemWriter::AddToDraft(LargeCollection& large, const ElementsChange& change, Hlc now) {
+  for (const auto& [range, part] : ByPage(change, large.directory))
+    pages_->LoadToChange(large, range, page_);
   const Vnode& vnode = records_->vnodes().Of(large.partition());
   const auto begun = large.DraftOf(vnode.actor);
   const bool goes_on = begun && change.draft == ElementsChange::Draft::kGoesOn;
+  const uint64_t first = goes_on ? begun->first : std::max<uint64_t>(vnode.counter, 1);
   Context draft;
-  draft.AppendInterval(
-      {vnode.actor, goes_on ? begun->first : vnode.counter, vnode.counter + change.puts.size()});
+  draft.AppendInterval({vnode.actor, first, vnode.counter + change.puts.size()});
   pages_->AddDrafts(large, draft);
   ChangePages(large, change, {.now = now, .is_late = true});
 }

@@ -343,6 +343,7 @@ class World {
     Wait(static_cast<int64_t>(random_.Below(3 * kSecond)));
     Compare(victim, Choose({"RPUSH L V"}));
     Fault("a bit changes on the disk of node " + std::to_string(victim));
+    may_meet_damage_ = true;
     cluster_.Kill(victim);
     cluster_.node(victim).machine().FlipBit(where);
     cluster_.Start(victim);
@@ -463,7 +464,11 @@ class World {
     }
     cluster_.Tell("RENAME at node " + std::to_string(at) + " -> " +
                   (reply ? resp::ToString(*reply) : "nothing yet"));
-    Require(is_killed || (reply && reply->text == "OK"), "a healthy cluster renames", {source});
+    if (may_meet_damage_ && reply && reply->text.contains("could not be read")) {
+      reply.reset();  // so it has changed nothing
+    } else {
+      Require(is_killed || (reply && reply->text == "OK"), "a healthy cluster renames", {source});
+    }
     if (is_killed) {
       Fault("the node dies");
       cluster_.Kill(at);
@@ -664,6 +669,7 @@ class World {
   Cluster model_{SetupOf(1, 1, 1024)};
   bool is_healthy_ = false;
   uint64_t next_value_ = 1;
+  bool may_meet_damage_ = false;  // a bit has changed on a disk, perhaps in a page that nobody read
   WorldResult result_;
 };
 

@@ -73,6 +73,19 @@ TEST_F(LargeInACluster, OwnersThatCompareComeToTheSamePages) {
   ExpectNothingLeft();
 }
 
+TEST_F(LargeInACluster, ACopyThatMeetsADamagedPageShowsNoneOfItsItems) {
+  Run("SADD k" + NumberedItems(0, 100));
+  const std::string page = StoreKeysOf(At(0), storage::Keyspace::kData).back();
+  Run("SADD {k}new" + NumberedItems(1000, 1500));
+  At(0).engine().Put(storage::Keyspace::kData, page, "!damaged");
+  EXPECT_THAT(Run("RENAME {k}new k"), HasSubstr("changed nothing"));
+  cluster_.Advance(10 * kSecond);
+  for (size_t owner = 0; owner < 3; ++owner) {
+    EXPECT_EQ(Run("SCARD k", owner), "(integer) 100");
+    EXPECT_EQ(Run("SCARD {k}new", owner), "(integer) 500");
+  }
+}
+
 TEST_F(LargeInACluster, AWipedOwnerGetsAllPages) {
   Run("SADD k" + NumberedItems(0, 1000));
   cluster_.LoseData(nodes_[0]);
