@@ -1282,7 +1282,10 @@ void Node::On(NodeId from, const Read& message, Time now) {
 void Node::On(NodeId from, const ReadReply& message, Time now) {
   Request* const request = FindByWire(message.id);
   auto* const quorum = request == nullptr ? nullptr : std::get_if<ReadQuorum>(&request->quorum);
-  if (quorum == nullptr || request->failed) return;
+  if (quorum == nullptr || request->failed) {
+    if (message.pages) WakePageReads(from, nullptr, now);
+    return;
+  }
   if (message.refusal == Refusal::kStale) {
     KnowsMore(from);
     if (!quorum->outcome()) return;
@@ -1339,29 +1342,29 @@ bool Node::CatchUp(Request& request, NodeId from, const ReadReply& message, Time
   using Next = PageCatchUp::Next;
   auto& quorum = std::get<ReadQuorum>(request.quorum);
   if (request.pages.failures != catch_up_.failures() || request.epoch != EpochNowOf(request)) {
+    WakePageReads(from, &request, now);
     Restart(request, now);
     return false;
   }
   request.pages.is_too_large |= message.refusal == Refusal::kTooLarge;
-  if (message.refusal != Refusal::kNone) return true;
+  if (message.refusal != Refusal::kNone) {
+    WakePageReads(from, &request, now);
+    return true;
+  }
   const PageCatchUp::Taken taken =
       catch_up_.Take(from, request.ref(), request.pages, message, now.unix_ms);
   staged_ |= taken.merged;
   if (staged_ && std::exchange(request.shows_turn, turn_) != turn_)
     read_of_turn_.push_back(request.id);
-  for (const auto& [peer, id] : std::exchange(catch_up_.waiting(), {})) {
-    Request* const other = FindByWire(id);
-    if (other == nullptr || (other == &request && peer == from)) continue;
-    const bool is_told =
-        peer == from && other->ref() == request.ref() && request.pages.places.empty();
-    if (is_told) std::get<ReadQuorum>(other->quorum).Prolong(from, now.monotonic_us);
-    if (is_told && taken.next == Next::kCounts) {
-      AskForRead(*other, std::get<ReadQuorum>(other->quorum), from, now);
-      Pump(*other, now);
-    } else {
-      catch_up_.waiting().emplace_back(peer, id);
-    }
-  }
+  const bool is_over = taken.next == Next::kCounts || taken.next == Next::kFailed;
+  if (is_over && request.pages.places.empty()) WakePageReads(from, &request, now);
+  std::erase_if(catch_up_.waiting(), [&](const auto& each) {
+    Request* const other = FindByWire(each.second);
+    if (other == nullptr || (other == &request && each.first == from)) return true;
+    if (each.first == from && other->ref() == request.ref() && request.pages.places.empty())
+      std::get<ReadQuorum>(other->quorum).Prolong(from, now.monotonic_us);
+    return false;
+  });
   if (taken.next == Next::kCounts) return true;
   taken.next == Next::kFailed ? quorum.Lost(from, now.monotonic_us)
                               : quorum.Prolong(from, now.monotonic_us);
@@ -1369,6 +1372,23 @@ bool Node::CatchUp(Request& request, NodeId from, const ReadReply& message, Time
   if (taken.next == Next::kWaits) catch_up_.waiting().emplace_back(from, request.wire_id());
   Pump(request, now);
   return false;
+}
+
+// The read that has asked the peer for pages asks no more, so the reads of its key that have waited
+// ask themselves. If that read is gone, `leader` is nullptr, and the reads of all keys ask.
+void Node::WakePageReads(NodeId peer, const Request* leader, Time now) {
+  for (const auto& [asked, id] : std::exchange(catch_up_.waiting(), {})) {
+    Request* const other = FindByWire(id);
+    if (other == nullptr) continue;
+    if (asked != peer || other == leader || (leader != nullptr && other->ref() != leader->ref())) {
+      catch_up_.waiting().emplace_back(asked, id);
+      continue;
+    }
+    auto& quorum = std::get<ReadQuorum>(other->quorum);
+    quorum.Prolong(peer, now.monotonic_us);
+    AskForRead(*other, quorum, peer, now);
+    Pump(*other, now);
+  }
 }
 
 // Returns why this replica takes none of the copies of a block. With a full disk it would take the

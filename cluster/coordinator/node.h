@@ -367,6 +367,7 @@ class Node {
   void AskForRead(Request& request, ReadQuorum& quorum, NodeId node, Time now);
   const std::optional<ContainerDigest>& Known(Request& request, const ReadQuorum& quorum);
   bool CatchUp(Request& request, NodeId from, const ReadReply& message, Time now);
+  void WakePageReads(NodeId peer, const Request* leader, Time now);
   bool JudgesForgotten(Partition partition) const {
     return ring_.Owns(options_.self, partition) && store_.IsComplete(partition);
   }
