@@ -162,8 +162,12 @@ bool Coordinator::MaySkipRead(const Call& call, cluster::Time now) {
 }
 
 void Coordinator::Start(Call& call, cluster::Time now) {
-  if (store_.pages().has_any() && (ParkBehindOthers(call) || ParkForWork(call))) {
+  if (store_.pages().has_any() &&
+      (ParkBehindOthers(call) || ParkForWork(call) || ParkBehindCatchUp(call, now))) {
     if (call.access != Access::kUpdate || CountsLocally(call)) in_order_.insert(call.id);
+    if (call.access != Access::kRead || call.options.session == nullptr) return;
+    for (const cluster::KeyRef& ref : call.request.keys)
+      NoteAsking(*call.options.session, cluster::PartitionOfKey(ref.key));
   } else if (BeginDecision(call, now)) {
     return;
   } else if (!call.decision && (call.access == Access::kBlindWrite || CountsLocally(call))) {
@@ -550,11 +554,16 @@ cluster::Levels Coordinator::LevelsOfRead(const Call& call, size_t key, cluster:
   }
   ++counts_.asked_reads;
   if (session == nullptr) return levels;
-  auto& asking = session->asking();
+  NoteAsking(*session, partition);
+  session->asking()->keeps_from_reading_alone |= is_allowed;
+  return levels;
+}
+
+// The client's later writes of the partition wait for its read, also those that other nodes run.
+void Coordinator::NoteAsking(cluster::SessionContext& session, cluster::Partition partition) {
+  auto& asking = session.asking();
   if (!asking) asking = cluster::SessionContext::Asking{};
   asking->partitions.set(partition);
-  asking->keeps_from_reading_alone |= is_allowed;
-  return levels;
 }
 
 // ---- a quorum
@@ -1144,6 +1153,26 @@ bool Coordinator::ParkBehindOthers(Call& call) {
   };
   if (call.access == Access::kRead && parked_.empty()) return false;
   if (std::none_of(in_order_.begin(), in_order_.lower_bound(call.id), is_in_the_way)) return false;
+  parked_.insert(call.id);
+  return true;
+}
+
+// Without the lease, a read has a peer look at all pages that have changed since the last read.
+// Other reads of the key wait for that, once, or each of them would have it look at the same pages.
+bool Coordinator::ParkBehindCatchUp(Call& call, cluster::Time now) {
+  constexpr size_t kManySlices = 16;
+  if (call.access != Access::kRead || call.has_followed_read || in_order_.empty()) return false;
+  const cluster::KeyRef& ref = call.request.keys[0];
+  const cluster::LargeCollection* const large = store_.pages().Find(ref);
+  if (large == nullptr || large->directory.pages() <= kManySlices * store_.pages().slice() ||
+      node_.lone_reads().Allows(large->partition(), call.options.levels, now.monotonic_us))
+    return false;
+  const auto catches_up = [&](CallId id) {
+    const Call& earlier = *calls_.at(id);
+    return earlier.request.keys[0] == ref && earlier.waiting > 0;
+  };
+  if (std::none_of(in_order_.begin(), in_order_.lower_bound(call.id), catches_up)) return false;
+  call.has_followed_read = true;
   parked_.insert(call.id);
   return true;
 }

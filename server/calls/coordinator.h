@@ -145,8 +145,9 @@ class Coordinator {
     Access access = Access::kRead;
     Ordering ordering = Ordering::kMerges;
     std::optional<Decision> decision;
-    bool has_run = false;     // its operation has met the data
-    bool skips_read = false;  // an update that runs under the lease
+    bool has_run = false;            // its operation has met the data
+    bool skips_read = false;         // an update that runs under the lease
+    bool has_followed_read = false;  // ParkBehindCatchUp has parked it
     // Its place in `lines_`. A call that follows another one has not been started yet.
     enum class Line : uint8_t { kNone, kStarted, kFollows };
     Line line = Line::kNone;
@@ -197,6 +198,8 @@ class Coordinator {
   void Start(Call& call, cluster::Time now);
   bool ParkForWork(Call& call);
   bool ParkBehindOthers(Call& call);
+  bool ParkBehindCatchUp(Call& call, cluster::Time now);
+  static void NoteAsking(cluster::SessionContext& session, cluster::Partition partition);
   void StartInLine(Call& call, cluster::Time now);
   void LeaveLines(Call& call);
   bool CountsLocally(const Call& call);

@@ -86,6 +86,19 @@ TEST_F(LargeInACluster, ACopyThatMeetsADamagedPageShowsNoneOfItsItems) {
   }
 }
 
+TEST_F(LargeInACluster, ManyReadsWithoutTheLeaseCatchUpOnce) {
+  Run("SADD k" + NumberedItems(0, 1000));
+  const cluster::Node& node = At(1).server().parts().member.node();
+  const uint64_t before = node.statistics().reads;
+  for (const char* client : {"a", "b", "c"}) At(1).Receive(client, "SCARD k\r\n");
+  At(1).Receive("d", "SCARD k\r\nSADD k last\r\n");
+  EXPECT_EQ(node.statistics().reads, before + 1);
+  cluster_.Advance(kSecond / 10);
+  for (const char* client : {"a", "b", "c"})
+    EXPECT_THAT(At(1).Take(client), testing::StartsWith(":100"));
+  EXPECT_EQ(At(1).Take("d"), ":1000\r\n:1\r\n");
+}
+
 TEST_F(LargeInACluster, AWipedOwnerGetsAllPages) {
   Run("SADD k" + NumberedItems(0, 1000));
   cluster_.LoseData(nodes_[0]);
