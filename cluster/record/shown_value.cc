@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "cluster/record/hyperloglog.h"
+
 namespace cartwheel::cluster {
 namespace {
 
@@ -20,7 +22,30 @@ std::optional<Value> ShownCollection(const Container& container, int64_t now_ms)
   return Value{.type = type, .bytes = {}, .expire_at = expire_at, .written_at_ms = now_ms};
 }
 
+// A damaged sibling adds the registers that can be read.
+std::string UnionOfSiblings(const Container& container, int64_t now_ms) {
+  hyperloglog::Ranks ranks{};
+  bool is_dense = false;
+  for (const Version& version : container.versions) {
+    if (IsExpired(version.expire_at, now_ms)) continue;
+    hyperloglog::JoinInto(version.bytes, ranks);
+    is_dense |= hyperloglog::IsDense(version.bytes);
+  }
+  return hyperloglog::Encode(ranks, is_dense ? 0 : hyperloglog::kDefaultMostSparseBytes);
+}
+
 }  // namespace
+
+bool HasSiblingsThatUnite(const Container& container, int64_t now_ms) {
+  if (container.versions.size() < 2) return false;
+  size_t live = 0;
+  for (const Version& version : container.versions) {
+    if (IsExpired(version.expire_at, now_ms)) continue;
+    if (!hyperloglog::IsOne(version.bytes)) return false;
+    ++live;
+  }
+  return live > 1;
+}
 
 std::optional<int64_t> IntegerIn(std::string_view bytes) {
   constexpr size_t kMostDigits = 20;
@@ -45,6 +70,8 @@ std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std:
              .bytes = winner->bytes,
              .expire_at = winner->expire_at,
              .written_at_ms = winner->hlc.unix_ms()};
+    if (HasSiblingsThatUnite(container, now_ms))
+      value.bytes = text = UnionOfSiblings(container, now_ms);
     if (!counts) return value;
   } else {
     value.written_at_ms = now_ms;  // increments have no time

@@ -6,7 +6,7 @@
 //
 // The value is the winner's; where that is an integer, or there is none, what was counted beside it
 // is added. A key with versions is gone when all of them have expired, counted or not: an increment
-// belongs to the value that it found.
+// belongs to the value that it found. Siblings that are all HyperLogLogs are shown as their union.
 #pragma once
 
 #include <cstdint>
@@ -22,8 +22,11 @@ namespace cartwheel::cluster {
 // Redis's integers: decimal, as printed, nothing around them. nullopt: it is none.
 std::optional<int64_t> IntegerIn(std::string_view bytes);
 
-// nullopt: nothing is shown. `text` holds the digits of a counter's value, if it is one; the
-// value's bytes are a view into the container's or into `text`.
+// Whether the key has several live versions, all of which are HyperLogLogs. None hides another.
+bool HasSiblingsThatUnite(const Container& container, int64_t now_ms);
+
+// nullopt: nothing is shown. `text` holds the digits of a counter's value, or a union; the value's
+// bytes are a view into the container's or into `text`.
 std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std::string& text);
 
 // When the key will be gone if nobody writes it: when the last of its versions expires, and its

@@ -155,6 +155,7 @@ std::vector<Version> SiblingsOfItem(const Container& container, std::string_view
 
 void ListHeads(const Container& container, int64_t now_ms, std::vector<SiblingHead>& out) {
   out.clear();
+  if (HasSiblingsThatUnite(container, now_ms)) return;  // nothing is hidden, so it is no conflict
   for (const Version& version : LiveValues(container, now_ms)) {
     out.push_back({version.value_dot, version.hlc, version.bytes.size()});
   }

@@ -5,6 +5,7 @@
 #include "cluster/record/container_codec.h"
 #include "cluster/record/pages.h"
 #include "cluster/record/shown_dots.h"
+#include "cluster/record/shown_value.h"
 #include "cluster/wire/message_codec.h"
 #include "storage/mutation.h"
 #include "storage/patch.h"
@@ -147,6 +148,7 @@ void KeyWriter::PutValue(const Change& change) {
 // and the same value dot. Keeping the value dot ensures that a concurrent SET is not undone.
 void KeyWriter::MoveExpiryOfWinner(ExpireAt expire_at) {
   Container& container = record_.container;
+  if (HasSiblingsThatUnite(container, options_.now_ms)) return MoveExpiryOfAll(expire_at);
   const Dot dot = Mint();
   Version moved;
   if (const Version* winner = Winner(container, options_.now_ms); winner != nullptr) {
@@ -160,6 +162,18 @@ void KeyWriter::MoveExpiryOfWinner(ExpireAt expire_at) {
   moved.dot = dot;
   moved.expire_at = expire_at;
   Put(container, moved);
+}
+
+// Siblings that are shown as one value expire together.
+void KeyWriter::MoveExpiryOfAll(ExpireAt expire_at) {
+  Container& container = record_.container;
+  for (Version moved : decltype(container.versions)(container.versions)) {
+    if (IsExpired(moved.expire_at, options_.now_ms)) continue;
+    container.versions.erase(std::ranges::find(container.versions, moved.dot, &Version::dot));
+    moved.dot = Mint();
+    moved.expire_at = expire_at;
+    Put(container, moved);
+  }
 }
 
 // Sets the expiry of a collection, which is stored as an element. In a cluster PERSIST stores such

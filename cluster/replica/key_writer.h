@@ -34,6 +34,7 @@ class KeyWriter {
   void Supersede(const Seen* seen);
   void PutValue(const Change& change);
   void MoveExpiryOfWinner(ExpireAt expire_at);
+  void MoveExpiryOfAll(ExpireAt expire_at);
   void MoveExpiryOfCollection(ExpireAt expire_at);
   void ChangeElements(const ElementsChange& change);
   void CarryOver();

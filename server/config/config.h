@@ -153,6 +153,7 @@ struct Config {
   uint64_t hash_max_listpack_entries = 512;
   uint64_t hash_max_listpack_value = 64;
   uint64_t set_max_intset_entries = 512;
+  uint64_t hll_sparse_max_bytes = 3000;
   uint64_t zset_max_listpack_entries = 128;
   uint64_t zset_max_listpack_value = 64;
   int64_t list_max_listpack_size = -2;

@@ -86,7 +86,6 @@ constexpr std::string_view kIgnored[] = {
     "events-per-io-thread",
     "extended-redis-compatibility",
     "hide-user-data-from-log",
-    "hll-sparse-max-bytes",
     "hz",
     "ignore-warnings",
     "import-mode",

@@ -47,6 +47,7 @@ std::expected<void, std::string> Executor::Parse(const Command& command, Args ar
   return command.parse(args,
                        {.databases = config_.databases,
                         .max_string_bytes = config_.proto_max_bulk_len,
+                        .hll_sparse_max_bytes = config_.hll_sparse_max_bytes,
                         .identities = &identities_},
                        request);
 }

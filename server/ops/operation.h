@@ -8,12 +8,14 @@
 #include <variant>
 #include <vector>
 
+#include "cluster/record/hyperloglog.h"
 #include "cluster/replica/usage_sketch.h"
 #include "server/ops/bits.h"
 #include "server/ops/collections.h"
 #include "server/ops/dyn.h"
 #include "server/ops/geo.h"
 #include "server/ops/hashes.h"
+#include "server/ops/hyperloglogs.h"
 #include "server/ops/keys.h"
 #include "server/ops/lists.h"
 #include "server/ops/op.h"
@@ -27,19 +29,18 @@
 
 namespace cartwheel::server {
 
-using Operation =
-    std::variant<GetOp, SetOp, SetNxOp, GetDelOp, GetExOp, MGetOp, MSetOp, MSetNxOp, AppendOp,
-                 StrLenOp, GetRangeOp, SetRangeOp, IncrByOp, IncrByFloatOp, LcsOp, DelOp,
-                 DeleteExpiredOp, ExistsOp, TypeOp, TtlOp, ExpireOp, PersistOp, RenameOp, CopyOp,
-                 MoveOp, ObjectOp, MemoryUsageOp, DumpOp, RestoreOp, SetBitOp, GetBitOp, BitCountOp,
-                 BitPosOp, BitOpOp, BitFieldOp, DynGetOp, DynSetOp, DynDelOp, DynVersionOp,
-                 DynTokenOp, SizeOp, ScanItemsOp, HSetOp, HSetNxOp, HDelOp, HFieldOp, HMGetOp,
-                 HGetAllOp, HIncrByOp, HIncrByFloatOp, HRandFieldOp, SAddOp, SRemOp, SIsMemberOp,
-                 SMoveOp, SPopOp, SRandMemberOp, SCombineOp, SCombineStoreOp, SInterCardOp, PushOp,
-                 PopOp, LMoveOp, LRangeOp, LTrimOp, LIndexOp, LSetOp, LInsertOp, LRemOp, LPosOp,
-                 SortOp, ZAddOp, ZIncrByOp, ZRemOp, ZScoreOp, ZRankOp, ZRandMemberOp, ZRangeOp,
-                 ZRangeStoreOp, ZRemRangeOp, ZCountOp, ZCombineOp, ZCombineStoreOp, ZInterCardOp,
-                 ZPopOp, ZMPopOp, BZPopOp, GeoAddOp, GeoDistOp, GeoPosOp, GeoSearchOp, GeoStoreOp>;
+using Operation = std::variant<
+    GetOp, SetOp, SetNxOp, GetDelOp, GetExOp, MGetOp, MSetOp, MSetNxOp, AppendOp, StrLenOp,
+    GetRangeOp, SetRangeOp, IncrByOp, IncrByFloatOp, LcsOp, DelOp, DeleteExpiredOp, ExistsOp,
+    TypeOp, TtlOp, ExpireOp, PersistOp, RenameOp, CopyOp, MoveOp, ObjectOp, MemoryUsageOp, DumpOp,
+    RestoreOp, SetBitOp, GetBitOp, BitCountOp, BitPosOp, BitOpOp, BitFieldOp, DynGetOp, DynSetOp,
+    DynDelOp, DynVersionOp, DynTokenOp, SizeOp, ScanItemsOp, HSetOp, HSetNxOp, HDelOp, HFieldOp,
+    HMGetOp, HGetAllOp, HIncrByOp, HIncrByFloatOp, HRandFieldOp, SAddOp, SRemOp, SIsMemberOp,
+    SMoveOp, SPopOp, SRandMemberOp, SCombineOp, SCombineStoreOp, SInterCardOp, PushOp, PopOp,
+    LMoveOp, LRangeOp, LTrimOp, LIndexOp, LSetOp, LInsertOp, LRemOp, LPosOp, SortOp, ZAddOp,
+    ZIncrByOp, ZRemOp, ZScoreOp, ZRankOp, ZRandMemberOp, ZRangeOp, ZRangeStoreOp, ZRemRangeOp,
+    ZCountOp, ZCombineOp, ZCombineStoreOp, ZInterCardOp, ZPopOp, ZMPopOp, BZPopOp, GeoAddOp,
+    GeoDistOp, GeoPosOp, GeoSearchOp, GeoStoreOp, PfAddOp, PfCountOp, PfMergeOp, PfDebugOp>;
 
 // An operation on its keys. Borrows from the arguments it was parsed from.
 struct OperationRequest {
@@ -53,6 +54,7 @@ struct OperationRequest {
 struct ParseContext {
   int databases = cluster::kMaxDatabases;
   size_t max_string_bytes = 512UL << 20;
+  size_t hll_sparse_max_bytes = cluster::hyperloglog::kDefaultMostSparseBytes;
   const cluster::Identities* identities = nullptr;  // what the contexts of clients are bound to
 };
 

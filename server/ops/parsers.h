@@ -196,6 +196,12 @@ ParseResult ParseGeoRadiusByMember(Args args, const ParseContext& context,
 ParseResult ParseGeoRadiusByMemberRo(Args args, const ParseContext& context,
                                      OperationRequest& request);
 
+// hyperloglogs.cc
+ParseResult ParsePfAdd(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParsePfCount(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParsePfMerge(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParsePfDebug(Args args, const ParseContext& context, OperationRequest& request);
+
 // dyn.cc
 ParseResult ParseDynGet(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseDynVersion(Args args, const ParseContext& context, OperationRequest& request);

@@ -11,6 +11,7 @@
 #include "server/table/generic_rows.h"
 #include "server/table/geo_rows.h"
 #include "server/table/hash_rows.h"
+#include "server/table/hyperloglog_rows.h"
 #include "server/table/list_rows.h"
 #include "server/table/observe_rows.h"
 #include "server/table/pubsub_rows.h"
@@ -35,8 +36,8 @@ constexpr auto Concatenate(const Command (&... groups)[kSizes]) {
 
 constexpr auto kRows =
     Concatenate(kStringRows, kBitmapRows, kHashRows, kListRows, kSetRows, kSortedSetRows, kGeoRows,
-                kGenericRows, kTransactionRows, kPubSubRows, kConnectionRows, kClusterRows,
-                kScriptingRows, kAclRows, kServerRows, kObserveRows, kDynRows);
+                kHyperLogLogRows, kGenericRows, kTransactionRows, kPubSubRows, kConnectionRows,
+                kClusterRows, kScriptingRows, kAclRows, kServerRows, kObserveRows, kDynRows);
 
 constexpr bool StatesOrdering(const Command& row) {
   const bool runs_on_keys = row.parse != nullptr || row.program != Program::kNone;

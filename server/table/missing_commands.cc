@@ -4,7 +4,6 @@ namespace cartwheel::server {
 namespace {
 
 constexpr std::string_view kStreams = "not planned: the order of a stream needs one writer";
-constexpr std::string_view kHyperLogLog = "not planned yet";
 constexpr std::string_view kTracking = "no tracking for client-side caching yet";
 constexpr std::string_view kReplication =
     "replication between a master and its replicas: nodes are equal here";
@@ -29,11 +28,7 @@ constexpr MissingCommand kMissing[] = {
     {"xrevrange", "stream", kStreams},
     {"xsetid", "stream", kStreams},
     {"xtrim", "stream", kStreams},
-    {"pfadd", "hyperloglog", kHyperLogLog},
-    {"pfcount", "hyperloglog", kHyperLogLog},
-    {"pfdebug", "hyperloglog", kHyperLogLog},
-    {"pfmerge", "hyperloglog", kHyperLogLog},
-    {"pfselftest", "hyperloglog", kHyperLogLog},
+    {"pfselftest", "hyperloglog", "a test of Redis's own code"},
     {"script|debug", "scripting",
      "scripts cannot be run step by step; redis.log and errors tell where"},
     {"cluster|addslots", "cluster", kOwnersOfSlots},

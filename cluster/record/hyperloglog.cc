@@ -1,0 +1,279 @@
+#include "cluster/record/hyperloglog.h"
+
+#include <algorithm>
+#include <bit>
+#include <cmath>
+
+#include "cluster/base/encoding.h"
+
+namespace cartwheel::cluster::hyperloglog {
+namespace {
+
+constexpr std::string_view kMagic = "HYLL";
+constexpr size_t kFormAt = 4;
+constexpr size_t kEstimateAt = 8;
+constexpr size_t kHeadBytes = 16;
+constexpr char kStale = '\x80';
+
+constexpr int kIndexBits = 14;
+constexpr int kHighestRank = 64 - kIndexBits + 1;
+constexpr size_t kRankBits = 6;
+constexpr unsigned kRankMask = (1U << kRankBits) - 1;
+constexpr size_t kDenseBytes = kHeadBytes + kRegisters * kRankBits / 8;
+
+constexpr uint8_t kHighestSparseRank = 32;
+constexpr size_t kLongestRunOfRanks = 4;
+constexpr size_t kLongestShortRunOfZeros = 64;
+
+// Appleby's MurmurHash64A, with Redis's seed.
+uint64_t Murmur(std::string_view bytes) {
+  constexpr uint64_t kFactor = 0xc6a4a7935bd1e995;
+  constexpr int kShift = 47;
+  uint64_t hash = 0xadc83b19 ^ (bytes.size() * kFactor);
+  for (; bytes.size() >= 8; bytes.remove_prefix(8)) {
+    const uint64_t word = LoadLittle<8>(bytes.data()) * kFactor;
+    hash = (hash ^ ((word ^ word >> kShift) * kFactor)) * kFactor;
+  }
+  for (size_t i = 0; i < bytes.size(); ++i)
+    hash ^= uint64_t{static_cast<uint8_t>(bytes[i])} << (8 * i);
+  if (!bytes.empty()) hash *= kFactor;
+  hash = (hash ^ hash >> kShift) * kFactor;
+  return hash ^ hash >> kShift;
+}
+
+std::string Head(bool is_dense) {
+  std::string head(kMagic);
+  head.resize(kHeadBytes);
+  head[kFormAt] = is_dense ? 0 : 1;
+  head.back() = kStale;
+  return head;
+}
+
+// ---- dense: four ranks are three bytes
+
+size_t GroupAt(size_t index) {
+  return kHeadBytes + index / 4 * 3;
+}
+
+uint8_t DenseRank(std::string_view bytes, size_t index) {
+  return (LoadLittle<3>(bytes.data() + GroupAt(index)) >> (index % 4 * kRankBits)) & kRankMask;
+}
+
+void SetDenseRank(std::string& bytes, size_t index, uint8_t rank) {
+  char* const group = bytes.data() + GroupAt(index);
+  const size_t shift = index % 4 * kRankBits;
+  StoreLittle<3>((LoadLittle<3>(group) & ~(uint64_t{kRankMask} << shift)) | uint64_t{rank} << shift,
+                 group);
+}
+
+// ---- sparse
+
+struct Run {
+  size_t at = kHeadBytes;  // in the bytes
+  size_t bytes = 0;
+  size_t first = 0;  // register
+  size_t length = 0;
+  uint8_t rank = 0;
+};
+
+// Moves to the next run. Returns false at the end, and where a run is cut off or too long.
+bool Advance(std::string_view bytes, Run& run) {
+  run.at += run.bytes;
+  run.first += run.length;
+  if (run.at >= bytes.size()) return false;
+  const size_t code = static_cast<uint8_t>(bytes[run.at]);
+  const bool has_ranks = (code & 0x80) != 0;
+  run.bytes = !has_ranks && (code & 0x40) != 0 ? 2 : 1;
+  if (run.at + run.bytes > bytes.size()) return false;
+  run.rank = has_ranks ? ((code >> 2) & 0x1f) + 1 : 0;
+  run.length = code & (has_ranks ? 0x03 : 0x3f);
+  if (run.bytes == 2) run.length = run.length << 8 | static_cast<uint8_t>(bytes[run.at + 1]);
+  ++run.length;
+  return run.first + run.length <= kRegisters;
+}
+
+bool IsAtSoundEnd(std::string_view bytes, const Run& run) {
+  return run.at == bytes.size() && run.first == kRegisters;
+}
+
+char CodeOfRanks(uint8_t rank, size_t length) {
+  return static_cast<char>(0x80 | (rank - 1) << 2 | (length - 1));
+}
+
+void AppendRun(uint8_t rank, size_t length, std::string& out) {
+  if (rank == 0 && length > kLongestShortRunOfZeros) {
+    out += static_cast<char>(0x40 | (length - 1) >> 8);
+    out += static_cast<char>(length - 1);
+  } else if (rank == 0 && length > 0) {
+    out += static_cast<char>(length - 1);
+  }
+  while (rank > 0 && length > 0) {
+    const size_t taken = std::min(length, kLongestRunOfRanks);
+    out += CodeOfRanks(rank, taken);
+    length -= taken;
+  }
+}
+
+// Joins neighbours of one rank, in as many steps from `run` on as Redis takes.
+void JoinRuns(std::string& bytes, Run run) {
+  constexpr int kSteps = 5;
+  for (int step = 0; step < kSteps; ++step) {
+    run.bytes = run.length = 0;
+    if (!Advance(bytes, run)) return;
+    Run next = run;
+    if (!Advance(bytes, next)) return;
+    if (run.rank > 0 && next.rank == run.rank && run.length + next.length <= kLongestRunOfRanks) {
+      bytes.replace(run.at, 2, 1, CodeOfRanks(run.rank, run.length + next.length));
+    } else {
+      run = next;
+    }
+  }
+}
+
+// Returns false if the bytes are damaged, or have to become dense.
+bool RaiseSparse(std::string& bytes, Mark mark, size_t most_bytes) {
+  if (mark.rank > kHighestSparseRank) return false;
+  Run before;
+  Run run;
+  for (;; before = run) {
+    if (!Advance(bytes, run)) return false;
+    if (mark.index < run.first + run.length) break;
+  }
+  std::string parts;
+  AppendRun(run.rank, mark.index - run.first, parts);
+  AppendRun(mark.rank, 1, parts);
+  AppendRun(run.rank, run.first + run.length - mark.index - 1, parts);
+  if (parts.size() > run.bytes && bytes.size() + parts.size() - run.bytes > most_bytes)
+    return false;
+  bytes.replace(run.at, run.bytes, parts);
+  JoinRuns(bytes, before);
+  return true;
+}
+
+// ---- Ertl's corrections for registers that are still zero, and for those that are full
+
+double Sigma(double x) {
+  if (x == 1) return INFINITY;
+  double sum = x;
+  for (double weight = 1;; weight += weight) {
+    x *= x;
+    const double next = sum + x * weight;
+    if (next == sum) return sum;
+    sum = next;
+  }
+}
+
+double Tau(double x) {
+  if (x == 0 || x == 1) return 0;
+  double sum = 1 - x;
+  for (double weight = 0.5;; weight *= 0.5) {
+    x = std::sqrt(x);
+    const double next = sum - (1 - x) * (1 - x) * weight;
+    if (next == sum) return sum / 3;
+    sum = next;
+  }
+}
+
+}  // namespace
+
+Mark MarkOf(std::string_view element) {
+  const uint64_t hash = Murmur(element);
+  const int zeros = std::min(std::countr_zero(hash >> kIndexBits), kHighestRank - 1);
+  return {.index = hash % kRegisters, .rank = static_cast<uint8_t>(zeros + 1)};
+}
+
+bool IsOne(std::string_view bytes) {
+  if (bytes.size() < kHeadBytes || !bytes.starts_with(kMagic)) return false;
+  return IsDense(bytes) ? bytes.size() == kDenseBytes : bytes[kFormAt] == 1;
+}
+
+bool IsDense(std::string_view bytes) {
+  return bytes[kFormAt] == 0;
+}
+
+std::optional<uint64_t> StoredEstimate(std::string_view bytes) {
+  if ((bytes[kHeadBytes - 1] & kStale) != 0) return std::nullopt;
+  return LoadLittle<8>(bytes.data() + kEstimateAt);
+}
+
+std::optional<uint8_t> RankAt(std::string_view bytes, size_t index) {
+  if (IsDense(bytes)) return DenseRank(bytes, index);
+  for (Run run; Advance(bytes, run);) {
+    if (index < run.first + run.length) return run.rank;
+  }
+  return std::nullopt;
+}
+
+bool JoinInto(std::string_view bytes, Ranks& ranks) {
+  if (IsDense(bytes)) {
+    for (size_t i = 0; i < kRegisters; ++i) ranks[i] = std::max(ranks[i], DenseRank(bytes, i));
+    return true;
+  }
+  Run run;
+  while (Advance(bytes, run)) {
+    for (size_t i = run.first; run.rank > 0 && i < run.first + run.length; ++i)
+      ranks[i] = std::max(ranks[i], run.rank);
+  }
+  return IsAtSoundEnd(bytes, run);
+}
+
+bool Raise(std::string& bytes, Mark mark, size_t most_sparse_bytes) {
+  bytes[kHeadBytes - 1] |= kStale;
+  if (!IsDense(bytes)) {
+    if (RaiseSparse(bytes, mark, most_sparse_bytes)) return true;
+    Ranks ranks{};
+    if (!JoinInto(bytes, ranks)) return false;
+    bytes = Encode(ranks, 0);
+  }
+  SetDenseRank(bytes, mark.index, mark.rank);
+  return true;
+}
+
+std::optional<std::string> DescribeRuns(std::string_view bytes) {
+  std::string text;
+  Run run;
+  while (Advance(bytes, run)) {
+    if (!text.empty()) text += ' ';
+    text += run.rank > 0 ? "v:" + std::to_string(run.rank) + ',' : run.bytes == 2 ? "Z:" : "z:";
+    text += std::to_string(run.length);
+  }
+  return IsAtSoundEnd(bytes, run) ? std::optional(text) : std::nullopt;
+}
+
+std::string Empty() {
+  std::string bytes = Head(/*is_dense=*/false);
+  AppendRun(0, kRegisters, bytes);
+  return bytes;
+}
+
+std::string Encode(const Ranks& ranks, size_t most_sparse_bytes) {
+  std::string bytes = Head(/*is_dense=*/false);
+  size_t first = 0;
+  while (first < kRegisters && ranks[first] <= kHighestSparseRank &&
+         bytes.size() <= most_sparse_bytes) {
+    size_t end = first + 1;
+    while (end < kRegisters && ranks[end] == ranks[first]) ++end;
+    AppendRun(ranks[first], end - first, bytes);
+    first = end;
+  }
+  if (first == kRegisters && bytes.size() <= most_sparse_bytes) return bytes;
+  bytes = Head(/*is_dense=*/true);
+  bytes.resize(kDenseBytes);
+  for (size_t i = 0; i < kRegisters; ++i) SetDenseRank(bytes, i, ranks[i]);
+  return bytes;
+}
+
+uint64_t Estimate(const Ranks& ranks) {
+  constexpr double kAlpha = 0.721347520444481703680;  // 1 / (2 ln 2)
+  constexpr auto kAll = static_cast<double>(kRegisters);
+  std::array<int, kRankMask + 1> with_rank{};
+  for (const uint8_t rank : ranks) ++with_rank[rank];
+  double sum = kAll * Tau((kAll - with_rank[kHighestRank]) / kAll);
+  for (int rank = kHighestRank - 1; rank > 0; --rank) sum = (sum + with_rank[rank]) / 2;
+  sum += kAll * Sigma(with_rank[0] / kAll);
+  const double estimate = kAlpha * kAll * kAll / sum;
+  // No elements give more, but a string that was made by hand can.
+  return estimate < 0x1p63 ? static_cast<uint64_t>(std::llround(estimate)) : INT64_MAX;
+}
+
+}  // namespace cartwheel::cluster::hyperloglog
