@@ -97,7 +97,7 @@ target_include_directories(cluster SYSTEM PUBLIC ${BOOST_INCLUDE})
 
 add_library(server STATIC ${SERVER_SOURCES})
 target_link_libraries(server PUBLIC cluster resp spdlog::spdlog PkgConfig::LIBUV
-  PRIVATE ${LZF_LIBRARY} PkgConfig::SSL PkgConfig::CRYPTO ${CJSON_LIBRARY} PkgConfig::LUAJIT)
+  PRIVATE ${LZF_LIBRARY} PkgConfig::XXHASH PkgConfig::SSL PkgConfig::CRYPTO ${CJSON_LIBRARY} PkgConfig::LUAJIT)
 
 add_executable(cartwheel-server server/main.cc)
 target_link_libraries(cartwheel-server PRIVATE server)

@@ -46,10 +46,12 @@ struct KillFilter {
   std::string_view address;  // empty: any
   std::string_view local_address;
   const User* user = nullptr;
+  int64_t connected_by_us = INT64_MAX;
   bool skip_caller = true;
 
   bool Matches(const Session& session) const {
-    return (user == nullptr || session.user == user) && (!id || session.id == *id) &&
+    return session.connected_at.monotonic_us <= connected_by_us &&
+           (user == nullptr || session.user == user) && (!id || session.id == *id) &&
            (!client_class || IsOfClass(session, *client_class)) &&
            (address.empty() || session.endpoint.address == address) &&
            (local_address.empty() || session.endpoint.local_address == local_address);
@@ -69,6 +71,15 @@ bool ParseKillFilter(CommandContext& context, AccessControl& access, std::string
   } else if (EqualsIgnoreCase(name, "type")) {
     filter.client_class = ParseClientClass(context, value);
     return filter.client_class.has_value();
+  } else if (EqualsIgnoreCase(name, "maxage")) {
+    const auto seconds = ParseInteger(value);
+    if (!seconds || *seconds < 1) {
+      context.reply.Error(seconds ? "ERR maxage should be greater than 0"
+                                  : "ERR maxage is not an integer or out of range");
+      return false;
+    }
+    filter.connected_by_us =
+        context.now.monotonic_us - std::min<int64_t>(*seconds, INT32_MAX) * 1'000'000;
   } else if (EqualsIgnoreCase(name, "addr")) {
     filter.address = value;
   } else if (EqualsIgnoreCase(name, "laddr")) {

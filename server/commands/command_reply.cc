@@ -62,14 +62,14 @@ void WriteKeySpec(resp::ReplyWriter& reply, uint32_t flags, int first, int last,
 }
 
 // As many keys as argument `count_at` says, behind it.
-void WriteCountedKeySpec(resp::ReplyWriter& reply, uint32_t flags, int count_at) {
-  WriteKeySpecHead(reply, flags, count_at, "keynum");
+void WriteCountedKeySpec(resp::ReplyWriter& reply, uint32_t flags, const KeyPositions& keys) {
+  WriteKeySpecHead(reply, flags, keys.count_at, "keynum");
   reply.Bulk("keynumidx");
   reply.Integer(0);
   reply.Bulk("firstkey");
   reply.Integer(1);
   reply.Bulk("keystep");
-  reply.Integer(1);
+  reply.Integer(keys.counted_step);
 }
 
 // The key behind an option.
@@ -98,10 +98,10 @@ void WriteKeySpecs(resp::ReplyWriter& reply, const KeyPositions& keys) {
   if (keys.count_at != 0 && keys.first != 0) {
     reply.Set(2);
     WriteKeySpec(reply, keys.flags, keys.first, 0, 1);
-    WriteCountedKeySpec(reply, keys.flags_of_rest, keys.count_at);
+    WriteCountedKeySpec(reply, keys.flags_of_rest, keys);
   } else if (keys.count_at != 0) {
     reply.Set(1);
-    WriteCountedKeySpec(reply, keys.flags, keys.count_at);
+    WriteCountedKeySpec(reply, keys.flags, keys);
   } else if (keys.first == 0) {
     reply.Set(0);
   } else if (keys.by_patterns) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <cstring>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -79,22 +80,53 @@ std::optional<uint64_t> FindFirst(bool wanted, std::string_view bytes, const Bit
 }
 
 // Combines `source`, as if zeros followed it, into `result`, which is at least as long.
-void Combine(BitOpOp::Function function, std::string_view source, std::string& result) {
+// Calls change(byte of `result`, byte of `source`) for all of the result. A source ends in zeros.
+template <typename Change>
+void ChangeBytes(std::string& result, std::string_view source, Change change) {
+  for (size_t i = 0; i < source.size(); ++i)
+    result[i] = static_cast<char>(change(result[i], source[i]));
+  for (size_t i = source.size(); i < result.size(); ++i)
+    result[i] = static_cast<char>(change(result[i], 0));
+}
+
+std::string CombineBits(BitOpOp::Function function, std::span<const std::optional<Value>> sources,
+                        size_t length) {
+  using enum BitOpOp::Function;
+  const auto fold = [length](std::span<const std::optional<Value>> some, auto change) {
+    std::string result(BytesOf(some[0]));
+    result.resize(length);
+    for (const auto& source : some.subspan(1)) ChangeBytes(result, BytesOf(source), change);
+    return result;
+  };
+  const auto with_first = [&](auto change) {
+    std::string others = fold(sources.subspan(1), std::bit_or());
+    ChangeBytes(others, BytesOf(sources[0]), change);
+    return others;
+  };
   switch (function) {
-    case BitOpOp::Function::kAnd:
-      for (size_t i = 0; i < source.size(); ++i) result[i] &= source[i];
-      std::fill(result.begin() + static_cast<std::ptrdiff_t>(source.size()), result.end(), '\0');
-      return;
-    case BitOpOp::Function::kOr:
-      for (size_t i = 0; i < source.size(); ++i) result[i] |= source[i];
-      return;
-    case BitOpOp::Function::kXor:
-      for (size_t i = 0; i < source.size(); ++i) result[i] ^= source[i];
-      return;
-    case BitOpOp::Function::kNot:
-      for (char& byte : result) byte = static_cast<char>(~byte);
-      return;
+    case kAnd: return fold(sources, std::bit_and());
+    case kOr: return fold(sources, std::bit_or());
+    case kXor: return fold(sources, std::bit_xor());
+    case kDiff: return with_first([](int others, int first) { return first & ~others; });
+    case kDiff1: return with_first([](int others, int first) { return others & ~first; });
+    case kAndOr: return with_first(std::bit_and());
+    case kNot:
+    case kOne: break;
   }
+  std::string result(length, '\0');
+  if (function == kNot) {
+    ChangeBytes(result, BytesOf(sources[0]), [](int /*zero*/, int first) { return ~first; });
+    return result;
+  }
+  std::string twice(length, '\0');
+  for (const auto& source : sources) {
+    const std::string_view bytes = BytesOf(source);
+    for (size_t i = 0; i < bytes.size(); ++i) {
+      twice[i] = static_cast<char>(twice[i] | (result[i] & bytes[i]));
+      result[i] = static_cast<char>((result[i] | bytes[i]) & ~twice[i]);
+    }
+  }
+  return result;
 }
 
 }  // namespace
@@ -159,15 +191,7 @@ void Apply(const BitOpOp& op, const OpInput& in, OpOutput& out) {
     if (in.values[0]) out.changes[0] = Change::Delete();
     return;
   }
-
-  std::string result(BytesOf(sources[0]));
-  result.resize(longest);
-  if (op.function == BitOpOp::Function::kNot) {
-    Combine(op.function, {}, result);
-  } else {
-    for (const auto& source : sources.subspan(1)) Combine(op.function, BytesOf(source), result);
-  }
-  out.changes[0] = Change::PutOwned(std::move(result), cluster::kNoExpiry);
+  out.changes[0] = Change::PutOwned(CombineBits(op.function, sources, longest), cluster::kNoExpiry);
 }
 
 }  // namespace cartwheel::server

@@ -43,7 +43,16 @@ struct BitPosOp {
 // Keys: destination, then the sources.
 struct BitOpOp {
   static constexpr Access kAccess = Access::kUpdate;
-  enum class Function : uint8_t { kAnd, kOr, kXor, kNot };
+  enum class Function : uint8_t {
+    kAnd,
+    kOr,
+    kXor,
+    kNot,
+    kOne,    // bits that exactly one source has
+    kDiff,   // bits of the first source that no other has
+    kDiff1,  // bits of other sources that the first lacks
+    kAndOr,  // bits of the first source that another has too
+  };
   Function function = Function::kAnd;
 };
 

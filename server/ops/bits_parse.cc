@@ -184,23 +184,22 @@ ParseResult ParseBitPos(Args args, const ParseContext&, OperationRequest& reques
 
 // BITOP AND|OR|XOR|NOT destination source [source ...]
 ParseResult ParseBitOp(Args args, const ParseContext&, OperationRequest& request) {
-  BitOpOp op;
-  if (EqualsIgnoreCase(args[1], "and")) {
-    op.function = BitOpOp::Function::kAnd;
-  } else if (EqualsIgnoreCase(args[1], "or")) {
-    op.function = BitOpOp::Function::kOr;
-  } else if (EqualsIgnoreCase(args[1], "xor")) {
-    op.function = BitOpOp::Function::kXor;
-  } else if (EqualsIgnoreCase(args[1], "not")) {
-    op.function = BitOpOp::Function::kNot;
-  } else {
-    return Fail(kSyntaxError);
+  using enum BitOpOp::Function;
+  constexpr std::pair<std::string_view, BitOpOp::Function> kNames[] = {
+      {"AND", kAnd}, {"OR", kOr},     {"XOR", kXor},     {"NOT", kNot},
+      {"ONE", kOne}, {"DIFF", kDiff}, {"DIFF1", kDiff1}, {"ANDOR", kAndOr}};
+  for (const auto& [name, function] : kNames) {
+    if (!EqualsIgnoreCase(args[1], name)) continue;
+    const bool has_one_source = args.size() == 4;
+    if (function == kNot && !has_one_source)
+      return Fail("ERR BITOP NOT must be called with a single source key.");
+    if (function >= kDiff && has_one_source)
+      return Fail("ERR BITOP " + std::string(name) +
+                  " must be called with at least two source keys.");
+    request.operation = BitOpOp{.function = function};
+    return {};
   }
-  if (op.function == BitOpOp::Function::kNot && args.size() != 4) {
-    return Fail("ERR BITOP NOT must be called with a single source key.");
-  }
-  request.operation = op;
-  return {};
+  return Fail(kSyntaxError);
 }
 
 // BITFIELD key [GET type offset | [OVERFLOW WRAP|SAT|FAIL] SET type offset value

@@ -12,12 +12,15 @@ namespace {
 
 // The error, or empty.
 std::string_view ParseScanOptions(Args options, ScanItemsOp& op) {
-  for (size_t i = 0; i < options.size(); i += 2) {
-    if (i + 1 == options.size()) return kSyntaxError;
-    if (EqualsIgnoreCase(options[i], "match")) {
-      op.pattern = options[i + 1];
-    } else if (EqualsIgnoreCase(options[i], "count")) {
-      const auto count = ParseInteger(options[i + 1]);
+  for (size_t i = 0; i < options.size(); ++i) {
+    const bool has_value = i + 1 < options.size();
+    if (EqualsIgnoreCase(options[i], "novalues")) {
+      if (op.type != cluster::Type::kHash) return "ERR NOVALUES option can only be used in HSCAN";
+      op.without_values = true;
+    } else if (has_value && EqualsIgnoreCase(options[i], "match")) {
+      op.pattern = options[++i];
+    } else if (has_value && EqualsIgnoreCase(options[i], "count")) {
+      const auto count = ParseInteger(options[++i]);
       if (!count) return kNotInteger;
       if (*count < 1) return kSyntaxError;
       op.count = static_cast<size_t>(*count);
@@ -43,8 +46,8 @@ ParseResult ParseSizeOf(cluster::Type type, OperationRequest& request) {
 }
 
 // How many values the reply has of each item.
-size_t WidthOf(cluster::Type type) {
-  return type == cluster::Type::kSet ? 1 : 2;
+size_t WidthOf(const ScanItemsOp& op) {
+  return op.type == cluster::Type::kSet || op.without_values ? 1 : 2;
 }
 
 }  // namespace
@@ -103,10 +106,10 @@ void Apply(const ScanItemsOp& op, const OpInput& in, OpOutput& out) {
   const cluster::ScanPlace next = in.collections[0]->Scan(op.cursor, op.count, take);
   out.reply.Array(2);
   out.reply.Bulk(std::to_string(next));
-  out.reply.Array(items.size() * WidthOf(op.type));
+  out.reply.Array(items.size() * WidthOf(op));
   for (const cluster::Item& item : items) {
     out.reply.Bulk(item.name);
-    if (op.type == cluster::Type::kHash) out.reply.Bulk(item.value);
+    if (op.type == cluster::Type::kHash && !op.without_values) out.reply.Bulk(item.value);
     // Of a bulk string in RESP3, too: the array has pairs of them.
     if (op.type == cluster::Type::kSortedSet) out.reply.Bulk(FormatScore(item.score));
   }

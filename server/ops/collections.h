@@ -32,6 +32,7 @@ struct ScanItemsOp {
   uint64_t cursor = 0;
   std::string_view pattern = "*";
   size_t count = 10;
+  bool without_values = false;
   std::string_view error{};  // the reply if the key exists: Redis looks for it before the options
 };
 

@@ -29,18 +29,20 @@
 
 namespace cartwheel::server {
 
-using Operation = std::variant<
-    GetOp, SetOp, SetNxOp, GetDelOp, GetExOp, MGetOp, MSetOp, MSetNxOp, AppendOp, StrLenOp,
-    GetRangeOp, SetRangeOp, IncrByOp, IncrByFloatOp, LcsOp, DelOp, DeleteExpiredOp, ExistsOp,
-    TypeOp, TtlOp, ExpireOp, PersistOp, RenameOp, CopyOp, MoveOp, ObjectOp, MemoryUsageOp, DumpOp,
-    RestoreOp, SetBitOp, GetBitOp, BitCountOp, BitPosOp, BitOpOp, BitFieldOp, DynGetOp, DynSetOp,
-    DynDelOp, DynVersionOp, DynTokenOp, SizeOp, ScanItemsOp, HSetOp, HSetNxOp, HDelOp, HFieldOp,
-    HMGetOp, HGetAllOp, HIncrByOp, HIncrByFloatOp, HRandFieldOp, SAddOp, SRemOp, SIsMemberOp,
-    SMoveOp, SPopOp, SRandMemberOp, SCombineOp, SCombineStoreOp, SInterCardOp, PushOp, PopOp,
-    LMoveOp, LRangeOp, LTrimOp, LIndexOp, LSetOp, LInsertOp, LRemOp, LPosOp, SortOp, ZAddOp,
-    ZIncrByOp, ZRemOp, ZScoreOp, ZRankOp, ZRandMemberOp, ZRangeOp, ZRangeStoreOp, ZRemRangeOp,
-    ZCountOp, ZCombineOp, ZCombineStoreOp, ZInterCardOp, ZPopOp, ZMPopOp, BZPopOp, GeoAddOp,
-    GeoDistOp, GeoPosOp, GeoSearchOp, GeoStoreOp, PfAddOp, PfCountOp, PfMergeOp, PfDebugOp>;
+using Operation =
+    std::variant<GetOp, SetOp, SetNxOp, GetDelOp, DelIfOp, DigestOp, GetExOp, MGetOp, MSetOp,
+                 MSetNxOp, MSetExOp, AppendOp, StrLenOp, GetRangeOp, SetRangeOp, IncrByOp,
+                 IncrByFloatOp, LcsOp, DelOp, DeleteExpiredOp, ExistsOp, TypeOp, TtlOp, ExpireOp,
+                 PersistOp, RenameOp, CopyOp, MoveOp, ObjectOp, MemoryUsageOp, DumpOp, RestoreOp,
+                 SetBitOp, GetBitOp, BitCountOp, BitPosOp, BitOpOp, BitFieldOp, DynGetOp, DynSetOp,
+                 DynDelOp, DynVersionOp, DynTokenOp, SizeOp, ScanItemsOp, HSetOp, HSetNxOp, HDelOp,
+                 HFieldOp, HMGetOp, HGetAllOp, HIncrByOp, HIncrByFloatOp, HRandFieldOp, SAddOp,
+                 SRemOp, SIsMemberOp, SMoveOp, SPopOp, SRandMemberOp, SCombineOp, SCombineStoreOp,
+                 SInterCardOp, PushOp, PopOp, LMoveOp, LRangeOp, LTrimOp, LIndexOp, LSetOp,
+                 LInsertOp, LRemOp, LPosOp, SortOp, ZAddOp, ZIncrByOp, ZRemOp, ZScoreOp, ZRankOp,
+                 ZRandMemberOp, ZRangeOp, ZRangeStoreOp, ZRemRangeOp, ZCountOp, ZCombineOp,
+                 ZCombineStoreOp, ZInterCardOp, ZPopOp, ZMPopOp, BZPopOp, GeoAddOp, GeoDistOp,
+                 GeoPosOp, GeoSearchOp, GeoStoreOp, PfAddOp, PfCountOp, PfMergeOp, PfDebugOp>;
 
 // An operation on its keys. Borrows from the arguments it was parsed from.
 struct OperationRequest {

@@ -19,10 +19,14 @@ ParseResult ParsePSetEx(Args args, const ParseContext& context, OperationRequest
 ParseResult ParseSetNx(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseGetSet(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseGetDel(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseDelEx(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseDelIfEq(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseDigest(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseGetEx(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseMGet(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseMSet(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseMSetNx(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseMSetEx(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseAppend(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseStrLen(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseGetRange(Args args, const ParseContext& context, OperationRequest& request);

@@ -80,6 +80,15 @@ ParseResult ParseScores(Args args, bool increments, OperationRequest& request) {
   return {};
 }
 
+ParseResult ParseRankOf(Args args, bool reversed, OperationRequest& request) {
+  if (args.size() > 4)
+    return Fail("ERR wrong number of arguments for '" + ToLower(args[0]) + "' command");
+  const bool with_score = args.size() == 4;
+  if (with_score && !EqualsIgnoreCase(args[3], "withscore")) return Fail(kSyntaxError);
+  request.operation = ZRankOp{.member = args[2], .reversed = reversed, .with_score = with_score};
+  return {};
+}
+
 }  // namespace
 
 // ---- parsers
@@ -108,13 +117,11 @@ ParseResult ParseZMScore(Args args, const ParseContext&, OperationRequest& reque
 }
 
 ParseResult ParseZRank(Args args, const ParseContext&, OperationRequest& request) {
-  request.operation = ZRankOp{.member = args[2]};
-  return {};
+  return ParseRankOf(args, /*reversed=*/false, request);
 }
 
 ParseResult ParseZRevRank(Args args, const ParseContext&, OperationRequest& request) {
-  request.operation = ZRankOp{.member = args[2], .reversed = true};
-  return {};
+  return ParseRankOf(args, /*reversed=*/true, request);
 }
 
 ParseResult ParseZRandMember(Args args, const ParseContext&, OperationRequest& request) {
@@ -176,9 +183,11 @@ void Apply(const ZScoreOp& op, const OpInput& in, OpOutput& out) {
 void Apply(const ZRankOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckSortedSet(in.values[0], out)) return;
   const std::optional<uint64_t> rank = in.collections[0]->RankOf(op.member);
-  if (!rank) return out.reply.Null();
+  if (!rank) return op.with_score ? out.reply.NullArray() : out.reply.Null();
   const uint64_t last = in.collections[0]->size() - 1;
+  if (op.with_score) out.reply.Array(2);
   out.reply.Integer(static_cast<int64_t>(op.reversed ? last - *rank : *rank));
+  if (op.with_score) out.reply.Double(in.collections[0]->Find(op.member).value_or(Item{}).score);
 }
 
 void Apply(const ZRandMemberOp& op, const OpInput& in, OpOutput& out) {

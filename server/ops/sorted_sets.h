@@ -66,6 +66,7 @@ struct ZRankOp {
   static constexpr cluster::Type kAbsentIs = cluster::Type::kSortedSet;
   std::string_view member;
   bool reversed = false;
+  bool with_score = false;
 };
 
 struct ZRandMemberOp {

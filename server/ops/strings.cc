@@ -4,6 +4,9 @@
 #include <cmath>
 #include <utility>
 
+#include <fmt/format.h>
+#include <xxhash.h>
+
 #include "server/ops/expiry.h"
 #include "server/ops/repeats.h"
 #include "server/ops/string_value.h"
@@ -28,14 +31,41 @@ void ReplyBytes(const OptionalValue& value, OpOutput& out) {
   }
 }
 
-bool ConditionHolds(const SetOp& op, const OptionalValue& value) {
-  switch (op.condition) {
+constexpr size_t kDigestDigits = 16;
+
+std::string DigestText(std::string_view bytes) {
+  return fmt::format("{:0{}x}", XXH3_64bits(bytes.data(), bytes.size()), kDigestDigits);
+}
+
+bool ConditionHolds(SetOp::Condition condition, std::string_view compared,
+                    const OptionalValue& value) {
+  const auto has_digest = [&] {
+    return value && EqualsIgnoreCase(compared, DigestText(value->bytes));
+  };
+  switch (condition) {
     case SetOp::Condition::kNone: break;
     case SetOp::Condition::kIfAbsent: return !value;
     case SetOp::Condition::kIfPresent: return value.has_value();
-    case SetOp::Condition::kIfEqual: return value && value->bytes == op.compared;
+    case SetOp::Condition::kIfEqual: return value && value->bytes == compared;
+    case SetOp::Condition::kIfNotEqual: return !value || value->bytes != compared;
+    case SetOp::Condition::kIfDigestEqual: return has_digest();
+    case SetOp::Condition::kIfDigestNotEqual: return !has_digest();
   }
   return true;
+}
+
+// False, with the error replied, when a value is to be compared with what is no digest.
+bool CheckDigest(SetOp::Condition condition, std::string_view compared, OpOutput& out) {
+  if (condition < SetOp::Condition::kIfDigestEqual || compared.size() == kDigestDigits) return true;
+  out.reply.Error("ERR must be exactly 16 hexadecimal characters");
+  return false;
+}
+
+// An expiry that is kept may be this very millisecond's, through which the key still lives.
+Change PutUnlessGone(std::string_view bytes, const ExpiryOption& expiry, ExpireAt expire_at,
+                     int64_t now_ms) {
+  const bool gone = expiry.kind != ExpiryOption::Kind::kKeep && HasPassed(expire_at, now_ms);
+  return gone ? Change::Delete() : Change::Put(bytes, expire_at);
 }
 
 // False, with the error replied, when `size` + `more` bytes are too many for one value.
@@ -55,15 +85,11 @@ void Apply(const SetOp& op, const OpInput& in, OpOutput& out) {
   const OptionalValue& old = in.values.empty() ? kUnseen : in.values[0];
   const std::optional<ExpireAt> expire_at = ResolveExpiry(op.expiry, ExpiryOf(old), in.now_ms);
   if (!expire_at) return out.reply.Error(InvalidExpireTime(op.command_name));
-  const bool reads_value = op.return_old || op.condition == SetOp::Condition::kIfEqual;
+  const bool reads_value = op.return_old || op.condition >= SetOp::Condition::kIfEqual;
   if (reads_value && !CheckString(old, out)) return;
-  const bool sets = ConditionHolds(op, old);
-  if (sets) {
-    // An expiry that is kept may be this very millisecond's, through which the key still lives.
-    const bool gone =
-        op.expiry.kind != ExpiryOption::Kind::kKeep && HasPassed(*expire_at, in.now_ms);
-    out.changes[0] = gone ? Change::Delete() : Change::Put(op.value, *expire_at);
-  }
+  if (old && !CheckDigest(op.condition, op.compared, out)) return;
+  const bool sets = ConditionHolds(op.condition, op.compared, old);
+  if (sets) out.changes[0] = PutUnlessGone(op.value, op.expiry, *expire_at, in.now_ms);
   if (op.return_old) {
     ReplyBytes(old, out);
   } else if (sets) {
@@ -83,6 +109,24 @@ void Apply(const GetDelOp&, const OpInput& in, OpOutput& out) {
   if (!CheckString(in.values[0], out)) return;
   if (in.values[0]) out.changes[0] = Change::Delete();
   ReplyBytes(in.values[0], out);
+}
+
+void Apply(const DelIfOp& op, const OpInput& in, OpOutput& out) {
+  const OptionalValue& value = in.values[0];
+  if (!value) return out.reply.Integer(0);
+  if (op.is_delex && HoldsOtherType(value))
+    return out.reply.Error("ERR Key should be of string type if conditions are specified");
+  if (!op.condition)
+    return out.reply.Error("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
+  if (!CheckString(value, out) || !CheckDigest(*op.condition, op.compared, out)) return;
+  const bool deletes = ConditionHolds(*op.condition, op.compared, value);
+  if (deletes) out.changes[0] = Change::Delete();
+  out.reply.Integer(deletes ? 1 : 0);
+}
+
+void Apply(const DigestOp&, const OpInput& in, OpOutput& out) {
+  if (!CheckString(in.values[0], out)) return;
+  in.values[0] ? out.reply.Bulk(DigestText(in.values[0]->bytes)) : out.reply.Null();
 }
 
 void Apply(const GetExOp& op, const OpInput& in, OpOutput& out) {
@@ -126,6 +170,20 @@ void Apply(const MSetNxOp& op, const OpInput& in, OpOutput& out) {
                                  [](const OptionalValue& value) { return value.has_value(); });
   for (size_t i = 0; sets && i < in.keys.size(); ++i) {
     out.changes[i] = Change::Put(op.pairs[2 * i + 1], cluster::kNoExpiry);
+  }
+  out.reply.Integer(sets ? 1 : 0);
+}
+
+void Apply(const MSetExOp& op, const OpInput& in, OpOutput& out) {
+  const auto expire_at = ResolveExpiry(op.expiry, cluster::kNoExpiry, in.now_ms);
+  if (!expire_at) return out.reply.Error(InvalidExpireTime("msetex"));
+  const bool sets = std::ranges::all_of(in.values, [&op](const OptionalValue& value) {
+    return ConditionHolds(op.condition, {}, value);
+  });
+  const bool keeps = op.expiry.kind == ExpiryOption::Kind::kKeep;
+  for (size_t i = 0; sets && i < in.keys.size(); ++i) {
+    out.changes[i] = PutUnlessGone(op.pairs[2 * i + 1], op.expiry,
+                                   keeps ? ExpiryOf(in.values[i]) : *expire_at, in.now_ms);
   }
   out.reply.Integer(sets ? 1 : 0);
 }

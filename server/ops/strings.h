@@ -14,11 +14,20 @@ struct GetOp {
 
 // SET, SETEX, PSETEX, GETSET.
 struct SetOp {
-  enum class Condition : uint8_t { kNone, kIfAbsent, kIfPresent, kIfEqual };
+  // Those from kIfEqual on compare the value, or its DIGEST.
+  enum class Condition : uint8_t {
+    kNone,
+    kIfAbsent,
+    kIfPresent,
+    kIfEqual,
+    kIfNotEqual,
+    kIfDigestEqual,
+    kIfDigestNotEqual
+  };
   std::string_view value;
   ExpiryOption expiry;
   Condition condition = Condition::kNone;
-  std::string_view compared{};            // the value that kIfEqual asks for
+  std::string_view compared{};            // the value or digest that the condition asks for
   bool return_old = false;                // GET
   std::string_view command_name = "set";  // for "invalid expire time in '...' command"
 };
@@ -30,6 +39,18 @@ struct SetNxOp {
 
 struct GetDelOp {
   static constexpr Access kAccess = Access::kUpdate;
+};
+
+// DELIFEQ, and DELEX with a condition.
+struct DelIfOp {
+  static constexpr Access kAccess = Access::kUpdate;
+  std::optional<SetOp::Condition> condition;  // nullopt: unknown; Redis looks at the key first
+  std::string_view compared;
+  bool is_delex = false;  // which has an error of its own for other types
+};
+
+struct DigestOp {
+  static constexpr Access kAccess = Access::kRead;
 };
 
 struct GetExOp {
@@ -50,6 +71,13 @@ struct MSetOp {
 struct MSetNxOp {
   static constexpr Access kAccess = Access::kUpdate;
   Args pairs;
+};
+
+struct MSetExOp {
+  static constexpr Access kAccess = Access::kUpdate;
+  Args pairs;
+  ExpiryOption expiry;
+  SetOp::Condition condition = SetOp::Condition::kNone;  // of all keys; it compares no value
 };
 
 struct AppendOp {
@@ -100,10 +128,13 @@ void Apply(const GetOp& op, const OpInput& in, OpOutput& out);
 void Apply(const SetOp& op, const OpInput& in, OpOutput& out);
 void Apply(const SetNxOp& op, const OpInput& in, OpOutput& out);
 void Apply(const GetDelOp& op, const OpInput& in, OpOutput& out);
+void Apply(const DelIfOp& op, const OpInput& in, OpOutput& out);
+void Apply(const DigestOp& op, const OpInput& in, OpOutput& out);
 void Apply(const GetExOp& op, const OpInput& in, OpOutput& out);
 void Apply(const MGetOp& op, const OpInput& in, OpOutput& out);
 void Apply(const MSetOp& op, const OpInput& in, OpOutput& out);
 void Apply(const MSetNxOp& op, const OpInput& in, OpOutput& out);
+void Apply(const MSetExOp& op, const OpInput& in, OpOutput& out);
 void Apply(const AppendOp& op, const OpInput& in, OpOutput& out);
 void Apply(const StrLenOp& op, const OpInput& in, OpOutput& out);
 void Apply(const GetRangeOp& op, const OpInput& in, OpOutput& out);

@@ -50,18 +50,26 @@ bool TakeExpiry(Args args, ExpiryOption::Kind foreign, size_t& at, StringOptions
   return false;
 }
 
+std::optional<SetOp::Condition> ConditionNamed(std::string_view word) {
+  using enum SetOp::Condition;
+  constexpr std::pair<std::string_view, SetOp::Condition> kWords[] = {
+      {"NX", kIfAbsent},     {"XX", kIfPresent},        {"IFEQ", kIfEqual},
+      {"IFNE", kIfNotEqual}, {"IFDEQ", kIfDigestEqual}, {"IFDNE", kIfDigestNotEqual}};
+  for (const auto& [name, condition] : kWords) {
+    if (EqualsIgnoreCase(word, name)) return condition;
+  }
+  return std::nullopt;
+}
+
 // Takes the option at args[at] like TakeExpiry.
 bool TakeCondition(Args args, size_t& at, StringOptions& options) {
-  const std::string_view option = args[at];
-  SetOp::Condition condition = SetOp::Condition::kNone;
-  if (EqualsIgnoreCase(option, "NX")) condition = SetOp::Condition::kIfAbsent;
-  if (EqualsIgnoreCase(option, "XX")) condition = SetOp::Condition::kIfPresent;
-  if (EqualsIgnoreCase(option, "IFEQ") && at + 1 < args.size())
-    condition = SetOp::Condition::kIfEqual;
-  if (condition == SetOp::Condition::kNone) return false;
+  const auto condition = ConditionNamed(args[at]);
+  if (!condition) return false;
+  const bool compares = *condition >= SetOp::Condition::kIfEqual;
+  if (compares && at + 1 == args.size()) return false;
   if (options.condition != SetOp::Condition::kNone && options.condition != condition) return false;
-  options.condition = condition;
-  if (condition == SetOp::Condition::kIfEqual) options.compared = args[++at];
+  options.condition = *condition;
+  if (compares) options.compared = args[++at];
   return true;
 }
 
@@ -170,6 +178,27 @@ ParseResult ParseGetDel(Args, const ParseContext&, OperationRequest& request) {
   return {};
 }
 
+ParseResult ParseDelEx(Args args, const ParseContext& context, OperationRequest& request) {
+  if (args.size() == 2) return ParseDel(args, context, request);
+  if (args.size() != 4) return Refuse("ERR wrong number of arguments for 'delex' command");
+  const auto condition = ConditionNamed(args[2]);
+  request.operation =
+      DelIfOp{.condition = condition >= SetOp::Condition::kIfEqual ? condition : std::nullopt,
+              .compared = args[3],
+              .is_delex = true};
+  return {};
+}
+
+ParseResult ParseDelIfEq(Args args, const ParseContext&, OperationRequest& request) {
+  request.operation = DelIfOp{.condition = SetOp::Condition::kIfEqual, .compared = args[2]};
+  return {};
+}
+
+ParseResult ParseDigest(Args, const ParseContext&, OperationRequest& request) {
+  request.operation = DigestOp{};
+  return {};
+}
+
 ParseResult ParseGetEx(Args args, const ParseContext&, OperationRequest& request) {
   StringOptions options;
   for (size_t i = 2; i < args.size(); ++i) {
@@ -202,6 +231,25 @@ ParseResult ParseMSetNx(Args args, const ParseContext&, OperationRequest& reques
   const auto pairs = ParsePairs(args, "msetnx");
   if (!pairs) return std::unexpected(pairs.error());
   request.operation = MSetNxOp{.pairs = *pairs};
+  return {};
+}
+
+ParseResult ParseMSetEx(Args args, const ParseContext&, OperationRequest& request) {
+  const int64_t count = ParseInteger(args[1]).value_or(0);
+  if (count < 1 || count > INT32_MAX) return Refuse("ERR invalid numkeys value");
+  const size_t end = 2 + 2 * static_cast<size_t>(count);
+  if (end > args.size()) return Refuse("ERR wrong number of key-value pairs");
+  StringOptions options;
+  for (size_t i = end; i < args.size(); ++i) {
+    if (!TakeCondition(args, i, options) &&
+        !TakeExpiry(args, ExpiryOption::Kind::kPersist, i, options))
+      return Refuse(kSyntaxError);
+  }
+  if (options.condition >= SetOp::Condition::kIfEqual) return Refuse(kSyntaxError);
+  const auto expiry = ParseExpiry(options, "msetex");
+  if (!expiry) return std::unexpected(expiry.error());
+  request.operation = MSetExOp{
+      .pairs = args.subspan(2, end - 2), .expiry = *expiry, .condition = options.condition};
   return {};
 }
 

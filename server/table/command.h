@@ -93,6 +93,7 @@ struct KeyPositions {
       0;  // of the keys after the first where they differ (RENAME, COPY, BITOP); 0: the same
   int count_at = 0;  // the argument that says how many there are; they stand behind it, and behind
                      // the first one if there is one
+  int counted_step = 1;      // from one of these to the next
   int options_at = 0;        // where options begin, of which STORE names another key
   bool by_patterns = false;  // BY and GET make names of more keys from what the first one holds
   uint32_t (*flags_of)(Args args) = nullptr;  // with kKeyVariable: the flags for these arguments

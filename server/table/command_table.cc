@@ -102,14 +102,16 @@ constexpr auto kIndex = [] {
 }();
 
 // None if what says their number does not fit the arguments: the command refuses them.
-void KeyIndexesByCount(size_t count_at, Args args, std::vector<size_t>& indexes) {
+void KeyIndexesByCount(const KeyPositions& keys, Args args, std::vector<size_t>& indexes) {
+  const auto count_at = static_cast<size_t>(keys.count_at);
+  const auto step = static_cast<size_t>(keys.counted_step);
   if (args.size() <= count_at) return;
   const std::string_view text = args[count_at];
   size_t count = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
   if (error != std::errc() || end != text.data() + text.size()) return;
-  if (count > args.size() - count_at - 1) return;
-  for (size_t i = 1; i <= count; ++i) indexes.push_back(count_at + i);
+  if (count > (args.size() - count_at - 1) / step) return;
+  for (size_t i = 0; i < count; ++i) indexes.push_back(count_at + 1 + i * step);
 }
 
 // The last STORE or STOREDIST counts. What follows other options is no option.
@@ -181,7 +183,7 @@ void KeyIndexesOf(const Command& command, Args args, std::vector<size_t>& indexe
   const KeyPositions& keys = command.keys;
   if (keys.count_at != 0) {
     if (keys.first != 0 && args.size() > 1) indexes.push_back(1);
-    return KeyIndexesByCount(static_cast<size_t>(keys.count_at), args, indexes);
+    return KeyIndexesByCount(keys, args, indexes);
   }
   if (keys.first == 0 || (keys.flags & kKeyNotKey)) return;
   const auto count = static_cast<int64_t>(args.size());

@@ -76,7 +76,7 @@ inline constexpr Command kConnectionRows[] = {
      .since = "2.4.0",
      .complexity = "O(N), N being the number of connections",
      .syntax = "<ip:port | [ID client-id] [TYPE <NORMAL | MASTER | REPLICA | PUBSUB>] [USER "
-               "username] [ADDR ip:port] [LADDR ip:port] [SKIPME yes/no]>",
+               "username] [ADDR ip:port] [LADDR ip:port] [SKIPME yes/no] [MAXAGE maxage]>",
      .summary = "Closes connections."},
     {.name = "client|list",
      .arity = -2,

@@ -9,23 +9,45 @@
 
 namespace cartwheel::server {
 
-// SET overwrites blindly unless it has GET: setGetKeys of Redis.
+// Whether such an option makes the command set its key tells something of the value.
+inline bool ReadsOldValue(std::string_view option) {
+  constexpr std::string_view kOptions[] = {"get", "ifeq", "ifne", "ifdeq", "ifdne"};
+  return std::ranges::any_of(
+      kOptions, [option](std::string_view each) { return EqualsIgnoreCase(option, each); });
+}
+
+inline bool AsksWhetherKeyExists(std::string_view option) {
+  return EqualsIgnoreCase(option, "nx") || EqualsIgnoreCase(option, "xx");
+}
+
+// SET overwrites blindly unless it reads the old value: setGetKeys of Redis.
 inline uint32_t KeyFlagsOfSet(Args args) {
-  for (size_t i = 3; i < args.size(); ++i) {
-    // Whether IFEQ sets the key tells its value.
-    if (EqualsIgnoreCase(args[i], "get") || EqualsIgnoreCase(args[i], "ifeq"))
-      return kKeyRw | kKeyAccess | kKeyUpdate;
-  }
-  return kKeyOw | kKeyUpdate;
+  const bool reads = args.size() > 3 && std::ranges::any_of(args.subspan(3), ReadsOldValue);
+  return reads ? kKeyRw | kKeyAccess | kKeyUpdate : kKeyOw | kKeyUpdate;
 }
 
 inline Ordering OrderingOfSet(Args args) {
   const auto is_condition = [](std::string_view option) {
-    return EqualsIgnoreCase(option, "nx") || EqualsIgnoreCase(option, "xx") ||
-           EqualsIgnoreCase(option, "ifeq") || EqualsIgnoreCase(option, "get");
+    return AsksWhetherKeyExists(option) || ReadsOldValue(option);
   };
   return std::ranges::any_of(args.subspan(3), is_condition) ? Ordering::kLinearizable
                                                             : Ordering::kLikeKey;
+}
+
+inline uint32_t KeyFlagsOfDelEx(Args args) {
+  return args.size() > 2 ? kKeyRw | kKeyAccess | kKeyDelete : kKeyRm | kKeyDelete;
+}
+
+inline Ordering OrderingOfDelEx(Args args) {
+  return args.size() > 2 ? Ordering::kLinearizable : Ordering::kLikeKey;
+}
+
+inline Ordering OrderingOfMSetEx(Args args) {
+  const auto pairs =
+      std::min(static_cast<size_t>(ParseInteger(args[1]).value_or(0)), args.size() / 2 - 1);
+  return std::ranges::any_of(args.subspan(2 + 2 * pairs), AsksWhetherKeyExists)
+             ? Ordering::kLinearizable
+             : Ordering::kLikeKey;
 }
 
 inline constexpr Command kStringRows[] = {
@@ -64,6 +86,45 @@ inline constexpr Command kStringRows[] = {
      .since = "1.0.0",
      .syntax = "key decrement",
      .summary = "Subtracts a number from an integer."},
+    {.name = "delex",
+     .arity = -2,
+     .flags = kWrite | kFast,
+     .acl = kAclString,
+     .keys = {.first = 1,
+              .last = 1,
+              .step = 1,
+              .flags = kKeyRw | kKeyDelete | kKeyVariable,
+              .flags_of = KeyFlagsOfDelEx},
+     .parse = ParseDelEx,
+     .ordering_of = OrderingOfDelEx,
+     .group = "string",
+     .since = "8.4.0",
+     .syntax = "key [IFEQ value | IFNE value | IFDEQ digest | IFDNE digest]",
+     .summary =
+         "Deletes a key, if wished only when its value or digest is a certain one, or is not."},
+    {.name = "delifeq",
+     .arity = 3,
+     .flags = kWrite | kFast,
+     .acl = kAclString,
+     .keys = OneKey(kKeyRw | kKeyAccess | kKeyDelete),
+     .parse = ParseDelIfEq,
+     .ordering = Ordering::kLinearizable,
+     .group = "string",
+     .since = "9.0.0",
+     .syntax = "key value",
+     .summary = "Deletes a key if it has this value.",
+     .note = "A command of Valkey."},
+    {.name = "digest",
+     .arity = 2,
+     .flags = kReadOnly | kFast,
+     .acl = kAclString,
+     .keys = OneKey(kKeyRo | kKeyAccess),
+     .parse = ParseDigest,
+     .group = "string",
+     .since = "8.4.0",
+     .complexity = "O(N), N being the length of the string",
+     .syntax = "key",
+     .summary = "Returns the XXH3 hash of a string, for IFDEQ and IFDNE."},
     {.name = "get",
      .arity = 2,
      .flags = kReadOnly | kFast,
@@ -193,6 +254,20 @@ inline constexpr Command kStringRows[] = {
      .syntax = "key value [key value ...]",
      .summary = "Sets several keys.",
      .tips = "request_policy:multi_shard response_policy:all_succeeded"},
+    {.name = "msetex",
+     .arity = -4,
+     .flags = kWrite | kDenyOom | kMovableKeys,
+     .acl = kAclString,
+     .keys = {.flags = kKeyOw | kKeyUpdate, .count_at = 1, .counted_step = 2},
+     .parse = ParseMSetEx,
+     .ordering_of = OrderingOfMSetEx,
+     .group = "string",
+     .since = "8.4.0",
+     .complexity = "O(N), N being the number of keys",
+     .syntax = "numkeys key value [key value ...] [NX | XX] [EX seconds | PX milliseconds | EXAT "
+               "unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]",
+     .summary = "Sets several keys, all or none, under a condition and with an expiry if wished.",
+     .tips = "request_policy:multi_shard response_policy:all_succeeded"},
     {.name = "msetnx",
      .arity = -3,
      .flags = kWrite | kDenyOom,
@@ -228,8 +303,9 @@ inline constexpr Command kStringRows[] = {
      .ordering_of = OrderingOfSet,
      .group = "string",
      .since = "1.0.0",
-     .syntax = "key value [NX | XX | IFEQ comparison-value] [GET] [EX seconds | PX milliseconds | "
-               "EXAT unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]",
+     .syntax = "key value [NX | XX | IFEQ comparison-value | IFNE comparison-value | IFDEQ digest "
+               "| IFDNE digest] [GET] [EX seconds | PX milliseconds | EXAT unix-time-seconds | "
+               "PXAT unix-time-milliseconds | KEEPTTL]",
      .summary = "Sets a key to a string, under a condition and with an expiry if wished."},
     {.name = "setex",
      .arity = 4,

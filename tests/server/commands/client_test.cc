@@ -128,6 +128,18 @@ TEST(Client, KillByFiltersCounts) {
   for (std::string_view client : {"a", "b", "c", "d"}) EXPECT_FALSE(redis.connected(client));
 }
 
+TEST(Client, KillByAgeSparesYoungerConnections) {
+  ServerTester redis;
+  redis.session("old");
+  redis.Advance(2'000'000);
+  redis.session("young");
+  EXPECT_EQ(redis.Run("a", "CLIENT KILL MAXAGE 0"), "(error) ERR maxage should be greater than 0");
+  EXPECT_EQ(redis.Run("a", "CLIENT KILL MAXAGE 9223372036854775807"), "(integer) 0");
+  EXPECT_EQ(redis.Run("a", "CLIENT KILL MAXAGE 2"), "(integer) 1");
+  EXPECT_FALSE(redis.connected("old"));
+  EXPECT_TRUE(redis.connected("young"));
+}
+
 TEST(Client, KillRefusesBadFilters) {
   ServerTester redis;
   EXPECT_EQ(redis.Run("a", "CLIENT KILL ID 0"), "(error) ERR client-id should be greater than 0");

@@ -16,9 +16,10 @@
 namespace cartwheel::server::command_table_test {
 namespace {
 
-// Commands of later versions that clients of today send: redis_7_commands.txt cannot know them.
-const std::set<std::string_view> kNewerThanRedis70 = {"client|no-touch", "client|setinfo",
-                                                      "cluster|myshardid"};
+// Commands, or arities, of later versions: redis_7_commands.txt cannot know them.
+const std::set<std::string_view> kNewerThanRedis70 = {
+    "client|no-touch", "client|setinfo", "cluster|myshardid", "delex", "delifeq", "digest",
+    "msetex",          "zrank",          "zrevrank"};
 
 // Redis has none of them.
 bool IsOurOwn(const Command& row) {
