@@ -6,6 +6,7 @@
 #include <lua.hpp>
 
 #include "server/script/json_size.h"
+#include "server/script/lua_51.h"
 #include "server/script/lua_libraries.h"
 #include "server/script/sandbox_lua.h"
 #include "server/script/tail_calls.h"
@@ -67,14 +68,29 @@ int CallGuarded(lua_State* lua) {
   return lua_tocfunction(lua, lua_upvalueindex(1))(lua);
 }
 
+int FormatGuarded(lua_State* lua) {
+  PrintFractionsAsC(lua);
+  return CallGuarded(lua);
+}
+
 struct LibraryFunction {
   const char* library;
   const char* name;
+  lua_CFunction guard = CallGuarded;
 };
 constexpr LibraryFunction kCallBack[] = {
-    {"string", "format"}, {"string", "gsub"}, {"table", "sort"}};
+    {"string", "format", FormatGuarded}, {"string", "gsub"}, {"table", "sort"}};
+
+int RewriteAsLua51(lua_State* lua) {
+  size_t size = 0;
+  const char* const code = luaL_checklstring(lua, 1, &size);
+  const std::string changed = AsLua51({code, size});
+  lua_pushlstring(lua, changed.data(), changed.size());
+  return 1;
+}
 
 constexpr luaL_Reg kSandboxFunctions[] = {
+    {"as_51", RewriteAsLua51},
     {"assert", Assert},
     {"check_size", CheckJsonSize},
     {"random", Random},
@@ -146,7 +162,7 @@ void Interpreter::OpenLibraries() {
     lua_getglobal(lua_, function.library);
     lua_getfield(lua_, -1, function.name);
     storage::Check(lua_tocfunction(lua_, -1) != nullptr, "a function of the library is in C");
-    lua_pushcclosure(lua_, CallGuarded, 1);
+    lua_pushcclosure(lua_, function.guard, 1);
     lua_setfield(lua_, -2, function.name);
     lua_pop(lua_, 1);
   }
@@ -199,7 +215,7 @@ void Interpreter::EnterSandbox(Purpose purpose) {
 
 std::expected<Interpreter::Function, std::string> Interpreter::Compile(std::string_view code,
                                                                        const char* chunk) {
-  const std::string text = WithoutLibraryTailCalls(code);
+  const std::string text = WithoutLibraryTailCalls(AsLua51(code));
   if (luaL_loadbufferx(lua_, text.data(), text.size(), chunk, "t") != 0) {
     std::string error = lua_tostring(lua_, -1);
     lua_pop(lua_, 1);

@@ -189,7 +189,7 @@ function globals.loadstring(code, name)
   if type(code) ~= 'string' then
     error("bad argument #1 to 'loadstring' (string expected, got " .. type(code) .. ')', 2)
   end
-  return loaded(load(code, name, 't'))
+  return loaded(load(native.as_51(code), name or code, 't'))
 end
 
 function globals.load(reader, name)
@@ -257,11 +257,13 @@ for name, library in pairs({
 }) do
   globals[name] = view(library)
 end
+globals.server = globals.redis  -- Valkey's name
 local string_meta = getmetatable('')
 string_meta.__metatable = view({__index = globals.string})
 
 setmetatable(native.loading_redis, {__index = missing})
 local while_loading = setmetatable({redis = view(native.loading_redis)}, {__index = missing})
+while_loading.server = while_loading.redis
 local function set_loading(loading)
   environment_meta.__index = loading and while_loading or globals
 end

@@ -5,6 +5,8 @@
 #include <iterator>
 #include <vector>
 
+#include "server/script/lua_tokens.h"
+
 namespace cartwheel::server {
 namespace {
 
@@ -17,66 +19,6 @@ bool IsSingleValueCall(std::string_view function) {
   return function.starts_with("redis.") ||
          std::ranges::find(kSingleValueCalls, function) != std::end(kSingleValueCalls);
 }
-
-bool IsWordCharacter(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
-}
-
-// Gives the words and signs of Lua code. Comments and blanks are no tokens, and a string is one.
-class LuaTokens {
- public:
-  explicit LuaTokens(std::string_view code) : code_(code) {}
-
-  // Empty at the end.
-  std::string_view Next() {
-    while (at_ < code_.size() && SkipBlank()) {
-    }
-    const size_t begin = at_;
-    if (at_ == code_.size()) return {};
-    const char first = code_[at_];
-    if (IsWordCharacter(first)) {
-      while (at_ < code_.size() && IsWordCharacter(code_[at_])) ++at_;
-    } else if (first == '"' || first == '\'') {
-      SkipQuoted(first);
-    } else if (first != '[' || !SkipLongBracket()) {
-      ++at_;
-    }
-    return code_.substr(begin, at_ - begin);
-  }
-
- private:
-  bool SkipBlank() {
-    if (std::string_view(" \t\r\n\v\f").contains(code_[at_])) {
-      ++at_;
-      return true;
-    }
-    if (!code_.substr(at_).starts_with("--")) return false;
-    at_ += 2;
-    if (!SkipLongBracket()) at_ = std::min(code_.find('\n', at_), code_.size());
-    return true;
-  }
-
-  void SkipQuoted(char quote) {
-    for (++at_; at_ < code_.size() && code_[at_] != quote; ++at_) {
-      if (code_[at_] == '\\') ++at_;
-    }
-    at_ = std::min(at_ + 1, code_.size());
-  }
-
-  // [[...]], [=[...]=] and so on. Returns false if there is none.
-  bool SkipLongBracket() {
-    const size_t second = code_.find_first_not_of('=', at_ + 1);
-    if (second == std::string_view::npos || code_[at_] != '[' || code_[second] != '[') return false;
-    std::string end(code_.substr(at_, second - at_ + 1));
-    std::ranges::replace(end, '[', ']');
-    const size_t found = code_.find(end, second + 1);
-    at_ = found == std::string_view::npos ? code_.size() : found + end.size();
-    return true;
-  }
-
-  std::string_view code_;
-  size_t at_ = 0;
-};
 
 }  // namespace
 
