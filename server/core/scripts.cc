@@ -183,7 +183,7 @@ bool Scripts::MustAwait(const Command& command, Args args, Now now) {
 }
 
 std::expected<std::string, std::string> Scripts::Load(std::string_view body) {
-  const auto script = blocks_.MakeEngine().Load(body);
+  const auto script = blocks_.MakeEngine().Load(body, ScriptEngine::Lifetime::kKept);
   if (!script) return std::unexpected(script.error());
   std::string sha((*script)->sha());
   if (member_.has_peers()) {
@@ -214,7 +214,7 @@ void Scripts::OnMessage(cluster::NodeId from, const cluster::Message& message, N
   } else if (const auto* const told = std::get_if<cluster::TellScript>(&message)) {
     const bool is_script = !told->name.starts_with(kFunctionPrefix);
     if (told->is_known && is_script && !blocks_.paused()) {
-      std::ignore = blocks_.MakeEngine().Load(told->body);
+      std::ignore = blocks_.MakeEngine().Load(told->body, ScriptEngine::Lifetime::kKept);
     }
     if (search_.On(from, *told)) clients_.WakeAt(now.monotonic_us);
   } else if (const auto* const library = std::get_if<cluster::TellLibrary>(&message)) {

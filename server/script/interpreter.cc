@@ -135,7 +135,10 @@ Interpreter::~Interpreter() {
 }
 
 void* Interpreter::Allocate(void* interpreter, void* block, size_t old_size, size_t new_size) {
-  return static_cast<Interpreter*>(interpreter)->heap_.Resize(block, old_size, new_size);
+  Interpreter& self = *static_cast<Interpreter*>(interpreter);
+  void* const resized = self.heap_.Resize(block, old_size, new_size);
+  if (new_size > old_size && self.heap_.is_crowded()) self.run_.TickSoon();
+  return resized;
 }
 
 // The allocator's argument is what Lua hands back fastest.
@@ -286,6 +289,7 @@ void Interpreter::Tidy() {
     lua_gc(lua_, LUA_GCCOLLECT, 0);
   } while (heap_.used() < collected_bytes_ / 4 * 3);
   collected_bytes_ = heap_.used();
+  heap_.NoteCollected();
 }
 
 void Interpreter::PaceCollector() {

@@ -3,6 +3,7 @@
 // Without a running script there is no bound. Lua would end the process there if it got no memory.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdlib>
 
@@ -10,10 +11,16 @@ namespace cartwheel::server {
 
 class LuaHeap {
  public:
-  explicit LuaHeap(size_t limit) : limit_(limit) {}
+  explicit LuaHeap(size_t limit) : limit_(limit), crowded_above_(limit / 2) {}
 
   size_t used() const { return used_; }
   size_t limit() const { return limit_; }
+
+  // Whether garbage should be collected now. LuaJIT does not do that when an allocation fails.
+  bool is_crowded() const { return bounded_ && used_ > crowded_above_; }
+  void NoteCollected() {
+    crowded_above_ = used_ + std::max((limit_ - std::min(used_, limit_)) / 2, limit_ / 64);
+  }
 
   void Bound() { bounded_ = true; }
   void Unbound() { bounded_ = false; }
@@ -39,6 +46,7 @@ class LuaHeap {
 
  private:
   size_t limit_;
+  size_t crowded_above_;
   size_t used_ = 0;
   bool bounded_ = false;
   bool exceeded_ = false;

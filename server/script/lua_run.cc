@@ -115,6 +115,10 @@ void LuaRun::Tick(lua_State* lua) {
   if (!running_) return;                                       // the engine calls the sandbox
   lua_sethook(lua, OnTick, LUA_MASKCOUNT, kTickInstructions);  // AfterCommand may have changed it
   Interpreter::Of(lua).PaceCollector();
+  if (heap_.is_crowded()) {
+    lua_gc(lua, LUA_GCCOLLECT, 0);
+    heap_.NoteCollected();
+  }
   // A coroutine inside of this one has been paused: the sandbox is about to pause this one.
   if (paused_) return;
   if (SliceUs() < slice_us_) return;
@@ -149,6 +153,10 @@ void LuaRun::EndAfter(int64_t most_us, lua_State* lua) {
   overdue_ = true;
   lua_pushliteral(lua, "the script is ended");
   lua_error(lua);
+}
+
+void LuaRun::TickSoon() {
+  lua_sethook(lua_, OnTick, LUA_MASKCOUNT, 1);
 }
 
 void LuaRun::AfterCommand(lua_State* lua) {

@@ -66,6 +66,8 @@ class LuaRun {
   void CheckPacking(lua_State* lua);
   // Commands take longer than instructions, so some of them look at the time.
   void AfterCommand(lua_State* lua);
+  // Has the next instruction look at the time and the heap. The allocator may call it.
+  void TickSoon();
 
   // What calls of the script need for a moment. The memory is kept between them.
   std::vector<std::string_view> words;

@@ -1,6 +1,8 @@
 #include "server/script/script_engine.h"
 
+#include <tuple>
 #include <utility>
+#include <vector>
 
 #include <lua.hpp>
 
@@ -29,12 +31,21 @@ std::unique_ptr<Interpreter> ScriptEngine::NewInterpreter() const {
                                        options_.stopwatch_us);
 }
 
-std::expected<const Script*, std::string> ScriptEngine::Load(std::string_view body) {
-  if (const auto known = by_body_.find(body); known != by_body_.end()) return known->second;
+std::expected<const Script*, std::string> ScriptEngine::Load(std::string_view body,
+                                                             Lifetime lifetime) {
+  if (const auto known = by_body_.find(body); known != by_body_.end()) {
+    known->second->is_kept_ |= lifetime == Lifetime::kKept;
+    return known->second;
+  }
+  const size_t used = interpreter_->heap().used() + text_bytes_;
+  if (used > options_.max_memory_bytes / 2 && running_ == nullptr) MakeRoom();
+  return Add(body, lifetime);
+}
+
+std::expected<const Script*, std::string> ScriptEngine::Add(std::string_view body,
+                                                            Lifetime lifetime) {
   auto header = ParseScriptHeader(body);
   if (!header) return std::unexpected(std::move(header).error());
-  const size_t used = interpreter_->heap().used() + text_bytes_;
-  if (used > options_.max_memory_bytes / 2 && running_ == nullptr) Flush();
   // The line end stays, so that the lines have their numbers.
   const auto function = interpreter_->Compile(body.substr(header->bytes), "@user_script");
   if (!function) {
@@ -45,11 +56,27 @@ std::expected<const Script*, std::string> ScriptEngine::Load(std::string_view bo
   script->body_ = body;
   script->flags_ = header->flags;
   script->function_ = *function;
-  const Script* loaded = script.get();
+  script->is_kept_ = lifetime == Lifetime::kKept;
+  Script* const loaded = script.get();
   text_bytes_ += loaded->body().size();
   by_body_.emplace(loaded->body(), loaded);
   by_sha_.emplace(loaded->sha(), std::move(script));
   return loaded;
+}
+
+// A new interpreter gives all memory back at once, and compiles the kept scripts again.
+void ScriptEngine::MakeRoom() {
+  constexpr size_t kBytesBesideText = 256;
+  std::vector<std::string> kept;
+  size_t bytes = 0;
+  for (const auto& [sha, script] : by_sha_) {
+    if (script->is_kept_) bytes += kept.emplace_back(script->body()).size() + kBytesBesideText;
+  }
+  Flush();
+  if (bytes > options_.max_memory_bytes / 8) return;
+  for (const std::string& body : kept) std::ignore = Add(body, Lifetime::kKept);
+  // Code can be much larger than its text.
+  if (interpreter_->heap().used() + text_bytes_ > options_.max_memory_bytes / 8 * 3) Flush();
 }
 
 const Script* ScriptEngine::Find(std::string_view sha) const {

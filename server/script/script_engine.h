@@ -36,6 +36,7 @@ class Script {
   std::string body_;
   ScriptFlags flags_;
   Interpreter::Function function_ = 0;
+  bool is_kept_ = false;
 };
 
 class ScriptEngine {
@@ -53,10 +54,14 @@ class ScriptEngine {
   ScriptEngine(const ScriptEngine&) = delete;
   ScriptEngine& operator=(const ScriptEngine&) = delete;
 
-  // Returns the script, which lives until Flush. A known body is not compiled again. When the
-  // scripts have taken half of the memory, a new one flushes them: clients that make a new text for
-  // each call would fill it otherwise. The error is Redis's, without its code.
-  std::expected<const Script*, std::string> Load(std::string_view body);
+  // Returns the script. A known body is not compiled again. The error is Redis's, without its code.
+  //
+  // Clients that make a new text for each call would fill the memory. So when the scripts have
+  // taken half of it, a new one makes the others go. Those that are kept stay, unless their texts
+  // take an eighth of the memory.
+  enum class Lifetime : uint8_t { kWhileThereIsRoom, kKept };
+  std::expected<const Script*, std::string> Load(std::string_view body,
+                                                 Lifetime lifetime = Lifetime::kWhileThereIsRoom);
   const Script* Find(std::string_view sha) const;  // in any case; nullptr: not known
   void Flush();                                    // forgets all scripts; a new interpreter
   size_t script_count() const { return by_sha_.size(); }
@@ -98,11 +103,13 @@ class ScriptEngine {
   State Finish(LuaRun::Step last);
 
   std::unique_ptr<Interpreter> NewInterpreter() const;
+  std::expected<const Script*, std::string> Add(std::string_view body, Lifetime lifetime);
+  void MakeRoom();
 
   Options options_;
   std::unique_ptr<Interpreter> interpreter_;
   std::unordered_map<std::string_view, std::unique_ptr<Script>> by_sha_;
-  std::unordered_map<std::string_view, const Script*> by_body_;  // saves EVAL the digest
+  std::unordered_map<std::string_view, Script*> by_body_;  // saves EVAL the digest
   size_t text_bytes_ = 0;
   FunctionLibraries functions_;
 

@@ -135,5 +135,33 @@ TEST(ScriptEngine, TellsWhichErrorsTheServerHasCounted) {
   EXPECT_FALSE(tester.engine.reply_counted());
 }
 
+TEST(ScriptEngine, AKeptScriptOutlivesAFloodOfOthers) {
+  ScriptTester tester(/*max_memory_bytes=*/4 << 20);
+  const std::string kept = (*tester.engine.Load("return 7", ScriptEngine::Lifetime::kKept))->sha();
+  const std::string other = (*tester.engine.Load("return 8"))->sha();
+  for (int i = 0; i < 500; ++i)
+    tester.Run("return #'" + std::to_string(i) + std::string(10'000, 'x') + "'");
+  EXPECT_EQ(tester.engine.Find(other), nullptr);
+  EXPECT_NE(tester.engine.Find(kept), nullptr);
+  EXPECT_EQ(tester.Run("return 7"), ":7\r\n");
+}
+
+TEST(ScriptEngine, KeptScriptsCannotFillTheMemory) {
+  ScriptTester tester(/*max_memory_bytes=*/4 << 20);
+  for (int i = 0; i < 500; ++i) {
+    ASSERT_TRUE(tester.engine.Load("return #'" + std::to_string(i) + std::string(10'000, 'x') + "'",
+                                   ScriptEngine::Lifetime::kKept));
+  }
+  EXPECT_LT(tester.engine.memory_bytes(), 3U << 20);
+}
+
+TEST(ScriptEngine, GarbageDoesNotCountAgainstTheMemory) {
+  ScriptTester tester(/*max_memory_bytes=*/16 << 20);
+  EXPECT_EQ(tester.Run("local rows = {} for i = 1, 20000 do rows[i] = {i} end "
+                       "local text, n = string.rep('x', 2^20), 0 "
+                       "for i = 1, 100 do n = n + #text:sub(i) end return n"),
+            ":104852650\r\n");
+}
+
 }  // namespace
 }  // namespace cartwheel::server::script_engine_test
