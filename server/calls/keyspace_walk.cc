@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/record/store_key.h"
+#include "server/ops/collections.h"
 #include "server/peers/cluster_errors.h"
 
 namespace cartwheel::server {
@@ -138,7 +139,9 @@ KeyspaceWalk::Step KeyspaceWalk::End() {
   return Answer([this](resp::ReplyWriter& reply) {
     switch (request_.kind) {
       case WalkKind::kScan:
-        return ReplyPage(std::min(list_.from, cluster::kEndPlace), found_, reply);
+        return ReplyPage(list_.from >= cluster::kEndPlace ? cluster::kEndPlace
+                                                          : CursorFor(request_.cursor, list_.from),
+                         found_, reply);
       case WalkKind::kKeys: return ReplyKeys(found_, reply);
       case WalkKind::kRandomKey: return found_.empty() ? reply.Null() : reply.Bulk(found_.back());
       case WalkKind::kDbSize: return reply.Integer(0);

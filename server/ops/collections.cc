@@ -50,11 +50,31 @@ size_t WidthOf(const ScanItemsOp& op) {
   return op.type == cluster::Type::kSet || op.without_values ? 1 : 2;
 }
 
+constexpr uint64_t kLeastWith15Digits = 100'000'000'000'000;
+
+// Takes "1.25" of "1.25e+14".
+std::optional<uint64_t> ParseCursorOfLua(std::string_view mantissa) {
+  constexpr size_t kDigits = 15;
+  std::string digits(mantissa);
+  if (digits.size() > 1 && digits[1] != '.') return std::nullopt;
+  if (digits.size() > 1) digits.erase(1, 1);
+  if (digits.size() >= kDigits) return std::nullopt;
+  digits.resize(kDigits, '0');
+  const auto cursor = ParseInteger(digits);
+  return cursor > 0 ? std::optional<uint64_t>(cursor) : std::nullopt;
+}
+
 }  // namespace
+
+uint64_t CursorFor(uint64_t from, uint64_t next) {
+  const uint64_t rounded = next / 10 * 10;
+  return next >= kLeastWith15Digits && rounded > from ? rounded : next;
+}
 
 std::optional<uint64_t> ParseCursor(std::string_view text) {
   text = text.substr(0, text.find('\0'));
   if (text.empty()) return 0;
+  if (text.ends_with("e+14")) return ParseCursorOfLua(text.substr(0, text.size() - 4));
   const bool negative = text.starts_with('-');
   if (negative || text.starts_with('+')) text.remove_prefix(1);
   uint64_t cursor = 0;
@@ -105,7 +125,7 @@ void Apply(const ScanItemsOp& op, const OpInput& in, OpOutput& out) {
   };
   const cluster::ScanPlace next = in.collections[0]->Scan(op.cursor, op.count, take);
   out.reply.Array(2);
-  out.reply.Bulk(std::to_string(next));
+  out.reply.Bulk(std::to_string(CursorFor(op.cursor, next)));
   out.reply.Array(items.size() * WidthOf(op));
   for (const cluster::Item& item : items) {
     out.reply.Bulk(item.name);

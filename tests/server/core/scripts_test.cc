@@ -511,5 +511,20 @@ TEST(BlocksInCluster, WatchNoticesAWriteThroughAnyNode) {
   EXPECT_EQ(cluster.Run(0, "GET k"), "\"other\"");
 }
 
+TEST(ScriptsAndCursors, ACursorSurvivesTostring) {
+  ServerTester redis;
+  redis.Run("a",
+            "EVAL \"for i = 1, 3000 do redis.call('sadd', 's', 'm' .. i) redis.call('set', i, i) "
+            "end\" 0");
+  for (const std::string scan : {"'sscan', 's'", "'scan'"}) {
+    EXPECT_EQ(
+        redis.Run("a", "EVAL \"local cursor, n = 0, 0 repeat local page = redis.call(" + scan +
+                           ", tostring(cursor), 'match', '*[0-9]') cursor, n = tonumber(page[1]), "
+                           "n + #page[2] "
+                           "until cursor == 0 return n\" 0"),
+        "(integer) 3000");
+  }
+}
+
 }  // namespace
 }  // namespace cartwheel::server::scripts_test

@@ -122,5 +122,18 @@ TEST(ParseCursor, RefusesEverythingElse) {
   }
 }
 
+TEST(Cursor, OfFifteenDigitsEndsInZeroUnlessTheScanWouldStandStill) {
+  EXPECT_EQ(CursorFor(0, 99'999'999'999'999), 99'999'999'999'999U);
+  EXPECT_EQ(CursorFor(0, 123'456'789'012'345), 123'456'789'012'340U);
+  EXPECT_EQ(CursorFor(123'456'789'012'340, 123'456'789'012'345), 123'456'789'012'345U);
+}
+
+TEST(Cursor, MayComeAsLuaWritesIt) {
+  EXPECT_EQ(ParseCursor("1.2345678901234e+14"), 123'456'789'012'340U);
+  EXPECT_EQ(ParseCursor("2e+14"), 200'000'000'000'000U);
+  for (const char* text : {"e+14", "12e+14", "-1e+14", "1.xe+14", "1.23456789012345e+14", "1e+15"})
+    EXPECT_EQ(ParseCursor(text), std::nullopt) << text;
+}
+
 }  // namespace
 }  // namespace cartwheel::server::collections_test
