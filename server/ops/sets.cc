@@ -38,14 +38,20 @@ std::vector<std::string_view> Choose(Collection& set, const Wants& wants) {
   return members;
 }
 
+Collection* SmallestOf(Collections sets) {
+  return *std::ranges::min_element(sets, {}, [](const Collection* set) { return set->size(); });
+}
+
+bool IsInAll(Collections sets, const Collection* known, std::string_view member) {
+  return std::ranges::all_of(
+      sets, [&](Collection* set) { return set == known || set->Find(member).has_value(); });
+}
+
 // Members are looked up in each of the other sets; the smallest is gone through.
 std::vector<std::string_view> Intersect(Collections sets) {
-  Collection* const smallest =
-      *std::ranges::min_element(sets, {}, [](const Collection* set) { return set->size(); });
-  return Choose(*smallest, [&](std::string_view member) {
-    return std::ranges::all_of(
-        sets, [&](Collection* set) { return set == smallest || set->Find(member).has_value(); });
-  });
+  Collection* const smallest = SmallestOf(sets);
+  return Choose(*smallest,
+                [&](std::string_view member) { return IsInAll(sets, smallest, member); });
 }
 
 std::vector<std::string_view> Unite(Collections sets) {
@@ -249,8 +255,21 @@ void Apply(const SCombineStoreOp& op, const OpInput& in, OpOutput& out) {
 
 void Apply(const SInterCardOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckTypes(in, kSet, out)) return;
-  const uint64_t size = Intersect(in.collections).size();
-  out.reply.Integer(static_cast<int64_t>(op.limit == 0 ? size : std::min(size, op.limit)));
+  out.reply.Integer(static_cast<int64_t>(CountCommonMembers(in.collections, op.limit)));
+}
+
+// Scan needs no order of a sorted set. Its steps double, since each one sorts a small collection.
+uint64_t CountCommonMembers(Collections sets, uint64_t limit) {
+  Collection* const smallest = SmallestOf(sets);
+  if (limit == 0 || limit >= smallest->size()) return Intersect(sets).size();
+  uint64_t common = 0;
+  const auto count = [&](const Item& item) {
+    common += IsInAll(sets, smallest, item.name) ? 1 : 0;
+  };
+  cluster::ScanPlace from = smallest->Scan(0, limit, count);
+  for (uint64_t step = limit; from != 0 && common < limit; step *= 2)
+    from = smallest->Scan(from, step, count);
+  return std::min(common, limit);
 }
 
 }  // namespace cartwheel::server

@@ -81,4 +81,7 @@ void Apply(const SCombineOp& op, const OpInput& in, OpOutput& out);
 void Apply(const SCombineStoreOp& op, const OpInput& in, OpOutput& out);
 void Apply(const SInterCardOp& op, const OpInput& in, OpOutput& out);
 
+// The size of the intersection, but no more than `limit`, unless that is 0. It stops there.
+uint64_t CountCommonMembers(std::span<cluster::Collection* const> sets, uint64_t limit);
+
 }  // namespace cartwheel::server

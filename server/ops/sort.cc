@@ -121,11 +121,20 @@ void Order(const SortOp& op, std::vector<Sorted>& elements) {
   });
 }
 
-std::span<const Sorted> Limit(const SortOp& op, const std::vector<Sorted>& elements) {
-  const auto size = static_cast<int64_t>(elements.size());
+// The ranks that LIMIT leaves of so many elements: the first, and their number.
+std::pair<uint64_t, uint64_t> Limit(const SortOp& op, uint64_t elements) {
+  const auto size = static_cast<int64_t>(elements);
   const int64_t first = std::clamp<int64_t>(op.skipped, 0, size);
-  const int64_t count = op.count < 0 ? size - first : std::min(op.count, size - first);
-  return std::span(elements).subspan(static_cast<size_t>(first), static_cast<size_t>(count));
+  return {first, op.count < 0 ? size - first : std::min(op.count, size - first)};
+}
+
+std::vector<Sorted> ReadElements(cluster::Collection& source, uint64_t first, uint64_t count) {
+  std::vector<Sorted> elements;
+  const bool is_list = source.type() == cluster::Type::kList;
+  source.Range(first, count, [&](const cluster::Item& item) {
+    elements.push_back({.element = is_list ? item.value : item.name, .weight = {}});
+  });
+  return elements;
 }
 
 using Rows = std::vector<std::optional<std::string_view>>;
@@ -216,27 +225,29 @@ void Apply(const SortOp& op, const OpInput& in, OpOutput& out) {
   }
   const auto by = op.by ? ReadPattern(*op.by) : std::nullopt;
   NamedValues values(in, op.stores ? 2 : 1, out.more_keys);
-  std::vector<Sorted> elements;
   cluster::Collection& source = *in.collections[0];
-  const bool is_list = source.type() == cluster::Type::kList;
-  source.Range(0, source.size(), [&](const cluster::Item& item) {
-    elements.push_back({.element = is_list ? item.value : item.name, .weight = {}});
-  });
-  if (by && PatternsRepeatTooMuch({&*op.by, 1}, elements)) return out.reply.Error(kRepeatsTooMuch);
-  // BY a text without a star asks for no order; a set that is stored gets one all the same.
-  const bool is_stored_set = op.stores && source.type() == cluster::Type::kSet;
+  const auto [first, count] = Limit(op, source.size());
+  // BY a text without a star asks for no order. A set gets one all the same: scripts and STORE rely
+  // on it.
   const bool asks_for_none = op.by && !by;
-  SortOp order = op;
-  if (asks_for_none && is_stored_set) order.by_bytes = true;
-  if (!asks_for_none || is_stored_set) {
-    if (!Weigh(order, by, values, elements)) {
+  std::vector<Sorted> elements;
+  std::span<const Sorted> shown;
+  if (asks_for_none && source.type() != cluster::Type::kSet) {
+    elements = ReadElements(source, op.descending ? source.size() - first - count : first, count);
+    if (op.descending) std::ranges::reverse(elements);
+    shown = elements;
+  } else {
+    elements = ReadElements(source, 0, source.size());
+    if (by && PatternsRepeatTooMuch({&*op.by, 1}, elements))
+      return out.reply.Error(kRepeatsTooMuch);
+    SortOp order = op;
+    order.by_bytes |= asks_for_none;
+    if (!Weigh(order, by, values, elements))
       return out.reply.Error("ERR One or more scores can't be converted into double");
-    }
     Order(order, elements);
-  } else if (op.descending && source.type() == cluster::Type::kSortedSet) {
-    std::ranges::reverse(elements);
+    // A damaged page leaves fewer elements; the Executor then replaces the reply.
+    if (elements.size() == source.size()) shown = std::span(elements).subspan(first, count);
   }
-  const std::span<const Sorted> shown = Limit(op, elements);
   if (PatternsRepeatTooMuch(op.get, shown)) return out.reply.Error(kRepeatsTooMuch);
   ReplyRows(op, Get(op, shown, values), in, out);
 }

@@ -268,9 +268,7 @@ void Apply(const ZCombineStoreOp& op, const OpInput& in, OpOutput& out) {
 
 void Apply(const ZInterCardOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckSources(in.values, op.error, out)) return;
-  const uint64_t size =
-      CombineScores({.combination = SetCombination::kInter}, in.collections).size();
-  out.reply.Integer(static_cast<int64_t>(op.limit == 0 ? size : std::min(size, op.limit)));
+  out.reply.Integer(static_cast<int64_t>(CountCommonMembers(in.collections, op.limit)));
 }
 
 }  // namespace cartwheel::server

@@ -93,6 +93,7 @@ TEST_F(Sort, OrdersByWhatOtherKeysHold) {
 
 TEST_F(Sort, KeepsTheOrderWhenByNamesNoKey) {
   EXPECT_EQ(Run("SORT l BY nosort"), Rows({"10", "9", "2"}));
+  EXPECT_EQ(Run("SORT l BY nosort DESC"), Rows({"2", "9", "10"}));
   EXPECT_EQ(Run("SORT z BY nosort"), Rows({"b", "a", "3"}));
   EXPECT_EQ(Run("SORT z BY nosort DESC"), Rows({"3", "a", "b"}));
   EXPECT_EQ(Run("SORT z BY nosort LIMIT 1 2"), Rows({"a", "3"}));
