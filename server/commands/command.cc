@@ -49,7 +49,7 @@ void WriteKeys(CommandContext& context, bool with_flags) {
   }
   std::vector<size_t> indexes;
   KeyIndexesOf(*command, args, indexes);
-  if (indexes.empty() && command->keys.count_at != 0) {
+  if (indexes.empty() && command->keys.count_at != 0 && command->program == Program::kNone) {
     return reply.Error("ERR The command has no key arguments");
   }
   // A destination alone: the number of the others is none.

@@ -159,6 +159,8 @@ std::expected<void, std::string> SetConfig(Config& config,
     const auto result = ParseField(assignment.option->field, assignment.value, changed);
     if (!result) return SetFailed(ToLower(assignment.name), result.error().text);
   }
+  // `save ""` turns Redis's snapshots off, not its log. CONFIG REWRITE then has to name the log.
+  changed.appendonly_given |= changed.save.empty() && !config.memory_only();
   if (changed.memory_only() != config.memory_only()) {
     const auto cause = std::ranges::find_if(*assignments, DecidesWhereDataLive);
     return SetFailed(cause->name,

@@ -178,8 +178,8 @@ constexpr Option kOptions[] = {
      "(everysec), or when the system sees fit (no). A crash of the server loses nothing under any "
      "of them; a power loss takes what was not yet forced."},
     {"save", kStorage, kAnyTime, SaveField{},
-     "\"\" without appendonly yes keeps data in memory only; other values are kept for tools and "
-     "change nothing, since every write is logged."},
+     "At the start, \"\" without appendonly yes keeps data in memory only. Otherwise the value is "
+     "kept for tools and changes nothing, since every write is logged."},
     {"checkpoint-log-size", kStorage, kAnyTime,
      MemoryField{&Config::checkpoint_log_size, kMiB, kMaxSize},
      "How far the log grows before its changes are flushed to the data file. More makes a flush "

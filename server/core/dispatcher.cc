@@ -238,7 +238,9 @@ Dispatcher::Fate Dispatcher::Route(Session& session, Args args, Now now) {
     clients.Close(session, "disconnected before its blocking request began", true);
     return Fate::kConsumed;
   }
-  if (parts_.pauses.Postpones(session, *command) ||
+  const bool only_reads =
+      parts_.pauses.is_paused() && parts_.scripts.OnlyReads(session, *command, args);
+  if (parts_.pauses.Postpones(session, *command, only_reads) ||
       ((command->acl & kAclScripting) != 0 && parts_.scripts.MustAwait(*command, args, now))) {
     clients.Hold(session, Postponed{});
     return Fate::kStays;

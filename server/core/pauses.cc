@@ -4,7 +4,7 @@
 
 namespace cartwheel::server {
 
-bool Pauses::Postpones(const Session& session, const Command& command) const {
+bool Pauses::Postpones(const Session& session, const Command& command, bool only_reads) const {
   if (is_stalled() || lifecycle_.is_stopping()) return true;
   const auto has = [&](uint32_t flags) { return session.HasFlagOf(command, flags); };
   if (has(kWrite) && engine_.WritesMustWait()) return true;
@@ -14,7 +14,7 @@ bool Pauses::Postpones(const Session& session, const Command& command) const {
     return true;
   // Redis treats a MONITOR client as a replica, so CLIENT PAUSE does not apply to it.
   if (mode_ == Mode::kNone || session.monitoring) return false;
-  return mode_ == Mode::kAll || has(kWrite | kMayReplicate);
+  return mode_ == Mode::kAll || (has(kWrite | kMayReplicate) && !only_reads);
 }
 
 void Pauses::Pause(Mode mode, int64_t until_us) {

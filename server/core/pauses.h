@@ -25,7 +25,8 @@ class Pauses {
         lifecycle_(lifecycle),
         clients_(clients) {}
 
-  bool Postpones(const Session& session, const Command& command) const;
+  // `only_reads`: its scripts have declared that they write nothing.
+  bool Postpones(const Session& session, const Command& command, bool only_reads = false) const;
 
   // CLIENT PAUSE. It never shortens or weakens a pause that is already in force.
   void Pause(Mode mode, int64_t until_us);

@@ -1,5 +1,6 @@
 #include "server/core/scripts.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "server/execute/block.h"
@@ -155,6 +156,27 @@ bool Scripts::NameAsText(const Command& command, std::vector<std::string_view>& 
   args[0] = (command.flags & kReadOnly) != 0 ? "eval_ro" : "eval";
   args[1] = script->body();
   return true;
+}
+
+bool Scripts::OnlyReads(const Session& session, const Command& command, Args args) {
+  if (command.HasTrait(kRunsQueue)) {
+    return std::ranges::all_of(session.transaction.queue, [&](const QueuedCommand& queued) {
+      return OnlyReads(session, *queued.command, queued.views());
+    });
+  }
+  if (!command.HasFlag(kWrite | kMayReplicate)) return true;
+  if (command.program == Program::kNone) return false;
+  if (command.program == Program::kText) {
+    const auto header = ParseScriptHeader(args[1]);
+    return header && header->flags.no_writes;
+  }
+  const ScriptEngine& engine = blocks_.MakeEngine();
+  if (command.program == Program::kSha) {
+    const Script* const script = engine.Find(args[1]);
+    return script != nullptr && script->flags().no_writes;
+  }
+  const ScriptFunction* const function = engine.functions().Find(args[1]);
+  return function != nullptr && function->flags.no_writes;
 }
 
 bool Scripts::MustAwait(const Command& command, Args args, Now now) {

@@ -52,6 +52,8 @@ class Scripts {
   // If the command needs a script or function that this node lacks, asks the peers for it. Returns
   // true while the command must wait for their answers.
   bool MustAwait(const Command& command, Args args, Now now);
+  // Whether the command, or the queue of EXEC, writes nothing. A script says so with `no-writes`.
+  bool OnlyReads(const Session& session, const Command& command, Args args);
   // Turns EVALSHA into EVAL, so that no other node has to know the script. Returns false if this
   // node does not know it.
   bool NameAsText(const Command& command, std::vector<std::string_view>& args);

@@ -384,8 +384,10 @@ TEST(Config, OnlySaveEmptyWithoutAppendonlyYesKeepsDataInMemory) {
 TEST(Config, SetCannotMoveDataBetweenDiskAndMemory) {
   constexpr const char* kReason = "whether data are kept on disk is decided when the server starts";
   Config durable;
-  EXPECT_EQ(Set(durable, {"timeout", "1", "save", ""}), SetFailed("save", kReason));
-  EXPECT_EQ(Set(durable, {"appendonly", "yes", "save", ""}), "");
+  EXPECT_EQ(Set(durable, {"timeout", "1", "save", "", "appendonly", "no"}),
+            SetFailed("save", kReason));
+  EXPECT_EQ(Set(durable, {"save", ""}), "");
+  EXPECT_FALSE(durable.memory_only());
   EXPECT_EQ(Set(durable, {"appendonly", "no"}), SetFailed("appendonly", kReason));
   Config memory_only = Parsed("save \"\"\n");
   EXPECT_EQ(Set(memory_only, {"appendonly", "yes"}), SetFailed("appendonly", kReason));
@@ -394,7 +396,7 @@ TEST(Config, SetCannotMoveDataBetweenDiskAndMemory) {
 
 TEST(Config, RewriteKeepsWhereDataLive) {
   Config config;
-  ASSERT_EQ(Set(config, {"appendonly", "yes", "save", ""}), "");
+  ASSERT_EQ(Set(config, {"save", ""}), "");
   EXPECT_FALSE(Parsed(RewriteConfigText("", config)).memory_only());
   EXPECT_FALSE(Parsed(RewriteConfigText("save \"\"\n", config)).memory_only());
   const Config memory_only = Parsed("save \"\"\n");

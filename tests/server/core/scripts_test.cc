@@ -526,5 +526,19 @@ TEST(ScriptsAndCursors, ACursorSurvivesTostring) {
   }
 }
 
+TEST(ScriptsAndPauses, APauseOfWritesHoldsOnlyScriptsThatMayWrite) {
+  ServerTester redis;
+  const std::string reads = "EVAL \"#!lua flags=no-writes\\nreturn 1\" 0\r\n";
+  redis.Run("admin", "CLIENT PAUSE 10000 WRITE");
+  EXPECT_EQ(redis.Exchange("a", reads), ":1\r\n");
+  EXPECT_EQ(redis.Exchange("a", "MULTI\r\n" + reads + "EXEC\r\n"),
+            "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n");
+  EXPECT_EQ(redis.Exchange("b", "EVAL \"return 1\" 0\r\n"), "");
+}
+
+TEST(ScriptsAndKeys, AScriptWithoutKeysNamesNone) {
+  EXPECT_EQ(ServerTester().Exchange("a", "COMMAND GETKEYS EVAL x 0\r\n"), "*0\r\n");
+}
+
 }  // namespace
 }  // namespace cartwheel::server::scripts_test
