@@ -13,9 +13,20 @@ constexpr std::string_view kUnknownInRule = "Unknown command or category name in
 
 // Rules that were written for Redis stay valid, though they have no effect on such a command.
 bool IsOnlyInRedis(std::string_view name) {
+  constexpr std::string_view kModules[] = {"bf.",   "cf.",      "cms.",  "ft.",
+                                           "json.", "tdigest.", "topk.", "ts."};
+  if (std::ranges::any_of(kModules,
+                          [name](std::string_view each) { return name.starts_with(each); }))
+    return true;
   return std::ranges::any_of(MissingCommands(), [name](const MissingCommand& missing) {
     return missing.name == name || missing.name == name.substr(0, name.find('|'));
   });
+}
+
+bool IsCategoryOnlyInRedis(std::string_view name) {
+  constexpr std::string_view kNames[] = {"array",  "bloom",   "cms",        "cuckoo", "json",
+                                         "search", "tdigest", "timeseries", "topk"};
+  return std::ranges::count(kNames, name) > 0;
 }
 
 // They follow the name of the command.
@@ -53,7 +64,10 @@ RuleResult Selector::Apply(std::string_view rule) {
     return AddChannels(rule.substr(1));
   } else if (rule.starts_with('+') || rule.starts_with('-')) {
     return ChangeCommands(lower);
-  } else {
+  } else if (lower == "resetdbs" || lower.starts_with("db=")) {
+    return std::unexpected(
+        "A user cannot be limited to some databases. Limit it to a prefix of keys");
+  } else if (lower != "alldbs") {  // which Valkey 9.1 writes, and every user has
     return std::unexpected(kRuleSyntaxError);
   }
   return {};
@@ -95,7 +109,8 @@ RuleResult Selector::ChangeCommands(const std::string& rule) {
   if (!IsOneWord(name)) return std::unexpected(kUnknownInRule);
   if (name.starts_with('@')) {
     const uint32_t category = AclCategoryByName(name.substr(1));
-    if (category == 0) return std::unexpected(kUnknownInRule);
+    if (category == 0 && !IsCategoryOnlyInRedis(name.substr(1)))
+      return std::unexpected(kUnknownInRule);
     for (const Command& command : CommandTable()) {
       if ((AclCategoriesOf(command) & category) != 0) Set(command, allows);
     }

@@ -177,11 +177,12 @@ void KeyIndexesOf(const Command& command, Args args, std::vector<size_t>& indexe
 // What the command does with the n-th of these keys: KeyFlag.
 uint32_t KeyFlagsAt(const Command& command, Args args, size_t n);
 
-// Commands of Redis 7.0 that Cartwheel does not have, for docs/commands.md.
+// Commands of Redis and Valkey that Cartwheel does not have, for docs/commands.md and ACL rules.
 struct MissingCommand {
   std::string_view name;
   std::string_view group;
   std::string_view reason;
+  bool is_later = false;  // than Redis 7.0
 };
 std::span<const MissingCommand> MissingCommands();
 

@@ -49,6 +49,8 @@ constexpr Group kGroups[] = {
     {"stream", "Streams"},
     {"geo", "Geospatial indexes"},
     {"hyperloglog", "HyperLogLog"},
+    {"array", "Arrays"},
+    {"vector-set", "Vector sets"},
 };
 
 // One line of a table.

@@ -3,12 +3,17 @@
 namespace cartwheel::server {
 namespace {
 
-constexpr std::string_view kStreams = "not planned: the order of a stream needs one writer";
+constexpr std::string_view kStreams = "no streams yet; a list with LMOVE makes a queue";
 constexpr std::string_view kTracking = "no tracking for client-side caching yet";
 constexpr std::string_view kReplication =
     "replication between a master and its replicas: nodes are equal here";
 
+constexpr std::string_view kFieldExpiry = "fields do not expire yet; give the key an expiry";
+constexpr std::string_view kArrays = "use a list, or a hash whose fields are the indexes";
+constexpr std::string_view kVectorSets = "use a database for vector search";
 constexpr std::string_view kOwnersOfSlots = "which node owns which slot follows from the members";
+
+constexpr bool kLater = true;
 
 // By group, then by name.
 constexpr MissingCommand kMissing[] = {
@@ -54,6 +59,71 @@ constexpr MissingCommand kMissing[] = {
     {"restore-asking", "server", "sent by Redis Cluster nodes to each other"},
     {"slaveof", "server", kReplication},
     {"swapdb", "server", "the database number is part of a key's identity"},
+    // Of Redis 7.2 to 8.8, and of Valkey 9.1.
+    {"xackdel", "stream", kStreams, kLater},
+    {"xcfgset", "stream", kStreams, kLater},
+    {"xdelex", "stream", kStreams, kLater},
+    {"xidmprecord", "stream", kStreams, kLater},
+    {"xnack", "stream", kStreams, kLater},
+    {"hexpire", "hash", kFieldExpiry, kLater},
+    {"hexpireat", "hash", kFieldExpiry, kLater},
+    {"hexpiretime", "hash", kFieldExpiry, kLater},
+    {"hgetex", "hash", kFieldExpiry, kLater},
+    {"hpersist", "hash", kFieldExpiry, kLater},
+    {"hpexpire", "hash", kFieldExpiry, kLater},
+    {"hpexpireat", "hash", kFieldExpiry, kLater},
+    {"hpexpiretime", "hash", kFieldExpiry, kLater},
+    {"hpttl", "hash", kFieldExpiry, kLater},
+    {"hsetex", "hash", kFieldExpiry, kLater},
+    {"httl", "hash", kFieldExpiry, kLater},
+    {"hgetdel", "hash", "use HMGET and HDEL in a transaction", kLater},
+    {"increx", "string", "use INCRBY and EXPIRE in a transaction", kLater},
+    {"waitaof", "generic", "write with DYN.QUORUM DW, which waits for disks", kLater},
+    {"arcount", "array", kArrays, kLater},
+    {"ardel", "array", kArrays, kLater},
+    {"ardelrange", "array", kArrays, kLater},
+    {"arget", "array", kArrays, kLater},
+    {"argetrange", "array", kArrays, kLater},
+    {"argrep", "array", kArrays, kLater},
+    {"arinfo", "array", kArrays, kLater},
+    {"arinsert", "array", kArrays, kLater},
+    {"arlastitems", "array", kArrays, kLater},
+    {"arlen", "array", kArrays, kLater},
+    {"armget", "array", kArrays, kLater},
+    {"armset", "array", kArrays, kLater},
+    {"arnext", "array", kArrays, kLater},
+    {"arop", "array", kArrays, kLater},
+    {"arring", "array", kArrays, kLater},
+    {"arscan", "array", kArrays, kLater},
+    {"arseek", "array", kArrays, kLater},
+    {"arset", "array", kArrays, kLater},
+    {"vadd", "vector-set", kVectorSets, kLater},
+    {"vcard", "vector-set", kVectorSets, kLater},
+    {"vdim", "vector-set", kVectorSets, kLater},
+    {"vemb", "vector-set", kVectorSets, kLater},
+    {"vgetattr", "vector-set", kVectorSets, kLater},
+    {"vinfo", "vector-set", kVectorSets, kLater},
+    {"vismember", "vector-set", kVectorSets, kLater},
+    {"vlinks", "vector-set", kVectorSets, kLater},
+    {"vrandmember", "vector-set", kVectorSets, kLater},
+    {"vrange", "vector-set", kVectorSets, kLater},
+    {"vrem", "vector-set", kVectorSets, kLater},
+    {"vsetattr", "vector-set", kVectorSets, kLater},
+    {"vsim", "vector-set", kVectorSets, kLater},
+    {"cluster|cancelslotmigrations", "cluster", kOwnersOfSlots, kLater},
+    {"cluster|flushslot", "cluster", kOwnersOfSlots, kLater},
+    {"cluster|getslotmigrations", "cluster", kOwnersOfSlots, kLater},
+    {"cluster|migrateslots", "cluster", kOwnersOfSlots, kLater},
+    {"cluster|migration", "cluster", kOwnersOfSlots, kLater},
+    {"cluster|syncslots", "cluster", kOwnersOfSlots, kLater},
+    {"trimslots", "cluster", kOwnersOfSlots, kLater},
+    {"cluster|slot-stats", "cluster", "CLUSTER COUNTKEYSINSLOT counts a slot's keys", kLater},
+    {"clusterscan", "cluster", "SCAN at any node lists the whole cluster", kLater},
+    {"client|capa", "connection", "a client is not sent elsewhere", kLater},
+    {"client|import-source", "connection", "use DYN.IMPORT", kLater},
+    {"commandlog", "server", "use SLOWLOG", kLater},
+    {"hotkeys", "server", "MONITOR shows which keys are used", kLater},
+    {"script|show", "scripting", "keep the text of a script with its client", kLater},
 };
 
 }  // namespace

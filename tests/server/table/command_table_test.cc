@@ -261,7 +261,8 @@ TEST(CommandTable, EveryCommandOfRedisIsSupportedOrMissing) {
     EXPECT_TRUE(known.insert(missing.name).second) << missing.name << " is both or twice";
     EXPECT_FALSE(missing.reason.empty()) << missing.name;
     auto found = RedisCommands().find(std::string(missing.name));
-    ASSERT_NE(found, RedisCommands().end()) << missing.name;
+    ASSERT_EQ(found == RedisCommands().end(), missing.is_later) << missing.name;
+    if (missing.is_later) continue;
     std::string start = std::string(missing.name) + ' ' + std::string(missing.group) + ' ';
     EXPECT_TRUE(found->second.starts_with(start)) << found->second;
   }
