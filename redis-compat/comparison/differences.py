@@ -36,7 +36,7 @@ class Support:
                               page.read(), re.M)
         self.missing = {name for name, support, _ in rows if support == "no"}
         self.here = {name for name, support, _ in rows if support != "no"}
-        self.later = {name for name, _, since in rows if since.startswith(("7.2", "7.4", "8."))}
+        self.later = {name for name, _, since in rows if since.startswith(("7.2", "7.4", "8.", "9."))}
 
 
 SUPPORT = Support()
@@ -175,6 +175,8 @@ def command_info(a, b, _):
                 entries.append(entry)
                 continue
             fields = list(entry[1])
+            if fields[0][1] in (b"zrank", b"zrevrank"):
+                fields[1] = (b":", b"3")  # WITHSCORE is later than the reference
             fields[9] = (b"*", sorted(s for s in fields[9][1]
                                       if not _only_one_has(s[1][0][1].decode().replace("|",
                                               " ").upper())))
@@ -292,6 +294,7 @@ for _container in ("OBJECT PUBSUB CLIENT COMMAND CONFIG LATENCY MEMORY SLOWLOG F
 NOT_SENT = {
     "CLIENT SETINFO": "of Redis 7.2, unknown to the reference",
     "CLIENT NO-TOUCH": "of Redis 7.2, unknown to the reference",
+    **dict.fromkeys(("DELEX", "DELIFEQ", "DIGEST", "MSETEX"), "of Redis 8 or Valkey 9, unknown to the reference"),
     "CLUSTER MYSHARDID": "of Redis 7.2, unknown to the reference",
     **dict.fromkeys(("REPLCONF", "SYNC"), "for redis-cli --rdb alone; tests/process/transfer_test.py runs that"),
     **dict.fromkeys(_OWN_CLUSTER, "our own"),

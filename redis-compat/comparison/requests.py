@@ -295,7 +295,16 @@ def _flush(s):
     return s.one([], [], [b"ASYNC"], [b"sync"], [b"x"], [b"ASYNC", b"SYNC"])
 
 
+def _hyperloglog(s):
+    return s.one(b"hll1", b"hll2", b"hll3")
+
+
 MAKERS = {
+    "PFADD": lambda s: [_hyperloglog(s)] + [b"%d" % s.random.randrange(5000) for _ in range(s.one(0, 1, 5, 600))],
+    # Of one key Redis stores the estimate in the string; docs/commands.md.
+    "PFCOUNT": lambda s: [_hyperloglog(s), s.one(_hyperloglog(s), s.key())],
+    "PFMERGE": lambda s: [_hyperloglog(s), _hyperloglog(s), s.one(_hyperloglog(s), s.key())],
+    "PFDEBUG": lambda s: [s.one(b"ENCODING", b"decode", b"TODENSE", b"x"), _hyperloglog(s)],
     "APPEND": lambda s: [s.key(), s.value()],
     "DECR": _key, "INCR": _key, "GET": _key, "GETDEL": _key, "STRLEN": _key,
     "DECRBY": lambda s: [s.key(), s.integer()],
@@ -439,11 +448,13 @@ HOT = """APPEND DECR GET GETDEL INCR STRLEN DECRBY INCRBY INCRBYFLOAT GETEX GETR
  GETBIT
  SETBIT COPY DEL EXISTS DUMP TYPE TTL PTTL EXPIRETIME PEXPIRETIME PERSIST EXPIRE PEXPIRE EXPIREAT
  PEXPIREAT MOVE RENAME RENAMENX RESTORE UNLINK MULTI EXEC EXEC EXEC DISCARD WATCH PUBLISH SUBSCRIBE
- PSUBSCRIBE UNSUBSCRIBE EVAL EVAL EVAL EVAL EVALSHA""".split() + collection_requests.HOT
+ PSUBSCRIBE UNSUBSCRIBE EVAL EVAL EVAL EVAL EVALSHA PFADD PFCOUNT PFMERGE""".split() + collection_requests.HOT
 # Spoiled they could stop the server, sleep, kill or silence the connections of the comparison.
 DANGEROUS = {"SHUTDOWN", "DEBUG", "CLIENT KILL", "CLIENT PAUSE", "WAIT", "BGSAVE", "SAVE", "BGREWRITEAOF",
              "CONFIG SET"}
 # Spoiled they meet a known difference: letters beyond ASCII, an error that keeps its line break.
 NEVER_SPOILED = DANGEROUS | collection_requests.COUNTED | {"EVAL", "EVAL_RO", "SCRIPT LOAD", "FUNCTION LIST"}
+# Spoiled they store an estimate, or meet WITHSCORE, which the reference does not know.
+NEVER_SPOILED |= {"PFADD", "PFCOUNT", "PFMERGE", "PFDEBUG", "ZRANK", "ZREVRANK"}
 TIMED = {"SET", "GETEX", "SETEX", "PSETEX", "EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT",
          "RESTORE"} | collection_requests.BLOCKING

@@ -8,7 +8,10 @@
 
 namespace cartwheel::server {
 
+// It writes again the registers that it has read. That can bring back those that a DEL on the other
+// side of a cut has removed, but lets both sides count.
 struct PfAddOp {
+  static constexpr bool kMergesWithUnread = true;
   static constexpr Access kAccess = Access::kUpdate;
   Args elements;
   size_t most_sparse_bytes = 0;

@@ -75,6 +75,7 @@ const std::map<std::string_view, std::vector<std::string>> kOtherValues = {
     {"databases", {"1", "15"}},
     {"appendonly", {"no"}},
     {"appendfsync", {"always", "no"}},
+    {"hll-sparse-max-bytes", {"0", "16000"}},
     {"save", {"900 1", "1 0 2 5", ""}},
     {"checkpoint-log-size", {"1048576", "1073741824"}},
     {"checkpoint-interval", {"0", "2147483647"}},

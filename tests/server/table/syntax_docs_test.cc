@@ -105,7 +105,8 @@ TEST(SyntaxDocs, KeysCarryTheirSpecification) {
             "?length:integer=MINMATCHLEN ?withmatchlen:pure-token=WITHMATCHLEN");
   EXPECT_EQ(ArgumentsOf("bitop"),
             "option:oneof(and:pure-token=AND or:pure-token=OR xor:pure-token=XOR "
-            "not:pure-token=NOT) destkey:key0 *key:key1");
+            "not:pure-token=NOT diff:pure-token=DIFF diff1:pure-token=DIFF1 andor:pure-token=ANDOR "
+            "one:pure-token=ONE) destkey:key0 *key:key1");
 }
 
 TEST(SyntaxDocs, DescribesNestedOptions) {
