@@ -60,6 +60,7 @@ class OwedRegister {
   // What is owed at least by one that has kept all it stored, to targets that never lost any: of
   // others an acknowledgement from before the loss may come long after it.
   std::vector<Debt> All() const;
+  bool WasOwedBy(const Debt& debt, Host node) const { return holders_.at(debt).contains(node); }
 
  private:
   std::set<Host> losers_;

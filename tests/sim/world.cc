@@ -354,11 +354,14 @@ Evidence World::Gather() {
 
 // Before anything is read, as reads repair: what nodes owed has reached its target.
 void World::CheckDelivered() {
-  // A decision that is dropped takes its hints along. Then no node has it.
+  // A decision that is dropped takes its hints along. Then no node has it, or only one that did not
+  // owe it, and where a later decision has replaced it.
   const auto is_dropped = [this](const OwedRegister::Debt& debt) {
     for (Host host = 0; host < cluster_.node_count(); ++host) {
       Node& node = cluster_.node(host);
-      if (node.running() && node.Has(debt.key, debt.dot, false)) return false;
+      if (!node.running() || !node.Has(debt.key, debt.dot, false)) continue;
+      if (cluster_.owed().WasOwedBy(debt, host) || !node.HasOverruled(debt.key, debt.dot))
+        return false;
     }
     return HasUncertain(cluster_.history(), debt.key);
   };
