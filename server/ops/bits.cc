@@ -79,7 +79,6 @@ std::optional<uint64_t> FindFirst(bool wanted, std::string_view bytes, const Bit
   return std::nullopt;
 }
 
-// Combines `source`, as if zeros followed it, into `result`, which is at least as long.
 // Calls change(byte of `result`, byte of `source`) for all of the result. A source ends in zeros.
 template <typename Change>
 void ChangeBytes(std::string& result, std::string_view source, Change change) {

@@ -137,8 +137,8 @@ void PrintFractionsAsC(lua_State* lua) {
       continue;
     const double number = lua_tonumber(lua, argument);
     if (!std::isfinite(number)) continue;
-    std::array<char, 512>
-        printed{};  // a double has 309 digits before its point, and shows 99 behind it
+    // A double has up to 309 digits before its point, and Lua shows up to 99 behind it.
+    std::array<char, 512> printed{};
     std::snprintf(printed.data(), printed.size(), std::string(conversion).c_str(), number);
     lua_pushstring(lua, printed.data());
     lua_replace(lua, argument);
