@@ -99,6 +99,20 @@ TEST_F(LargeInACluster, ManyReadsWithoutTheLeaseCatchUpOnce) {
   EXPECT_EQ(At(1).Take("d"), ":1000\r\n:1\r\n");
 }
 
+TEST_F(LargeInACluster, AReadThatFollowsAnotherGoesOnWhenThatIsRefused) {
+  Run("SADD k" + NumberedItems(0, 40));
+  cluster_.Advance(kSecond);
+  cluster_.CutOff(nodes_[2]);
+  Run("SADD k" + NumberedItems(40, 500));
+  DropHints();
+  const std::string page = StoreKeysOf(At(0), storage::Keyspace::kData).back();
+  At(0).engine().Put(storage::Keyspace::kData, page, "!damaged");
+  cluster_.HealAll();
+  for (const char* client : {"a", "b"}) At(2).Receive(client, "SCARD k\r\n");
+  cluster_.Settle();  // no time passes, so no read asks again because of a deadline
+  for (const char* client : {"a", "b"}) EXPECT_EQ(At(2).Take(client), ":500\r\n");
+}
+
 TEST_F(LargeInACluster, AWipedOwnerGetsAllPages) {
   Run("SADD k" + NumberedItems(0, 1000));
   cluster_.LoseData(nodes_[0]);
