@@ -328,7 +328,9 @@ void PartitionFetcher::On(NodeId from, const Fetched& message, Time now) {
     EndPass(partition, job);
     return Fail(partition, who + " has lost data", job, now.monotonic_us);
   }
-  if (const Refusal refusal = Take(message, now); refusal != Refusal::kNone) {
+  const Refusal refusal = Take(message, now);
+  if (message.word.rebuilding && !message.items.empty()) store_.NoteEarlierRecords(partition);
+  if (refusal != Refusal::kNone) {
     return Fail(partition, "a record cannot be taken: " + std::string(Describe(refusal)), job,
                 now.monotonic_us);
   }

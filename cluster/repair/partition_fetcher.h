@@ -9,7 +9,8 @@
 //
 // What is here that the source does not have is not seen so. A replica that had records when it
 // began to rebuild may hold what the others removed and forgot since: once all that a source has is
-// here, it compares itself with it (anti_entropy.h), and only then has gone through it.
+// here, it compares itself with it (anti_entropy.h), and only then has gone through it. The records
+// of a source that rebuilds too may be as old.
 //
 // A part is asked for when the one before it is here, so the sender keeps nothing but its link's
 // output. After a broken link a pass goes on where it was; after a restart the sources leave out

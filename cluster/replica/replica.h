@@ -241,6 +241,8 @@ class Replica {
   bool HoldsEarlierRecords(Partition partition) const {
     return records_->HoldsEarlierRecords(partition);
   }
+  // The records that it holds now count as such.
+  void NoteEarlierRecords(Partition partition) { records_->NoteEarlierRecords(partition); }
   // Damaged records that this owner has found since the start.
   uint64_t lost_records() const { return records_->losses().count(); }
   // Another owner has received this. Writes of this vnode's own among it that it never made show

@@ -266,6 +266,24 @@ TEST_F(AntiEntropyTest, WhoRebuildsIsToldWhatWasRemoved) {
   EXPECT_FALSE(HasRecord(kX, 4)) << "and forgotten again";
 }
 
+TEST_F(AntiEntropyTest, ANewOwnerKeepsNoDeletedKeyOfASourceThatRebuilds) {
+  Fill(20);
+  Run(10 * kSecondUs);
+  const Disk before = Backup(kA);
+  Write(kX, 4, "");
+  Run(30 * kSecondUs);
+  ASSERT_FALSE(HasRecord(kX, 4)) << "forgotten";
+  ASSERT_FALSE(HasRecord(kY, 4));
+  RollBack(kA, before);
+  Cut(kA, kX);  // so it does not learn of the deletion
+  Cut(kA, kY);
+  SetRing(State::kPrepare);
+  for (int i = 0; i < 1'000 && !HasArrived(); ++i) Run(20'000);
+  ASSERT_TRUE(HasArrived());
+  EXPECT_EQ(ValueAt(kB, 4), "(none)");
+  EXPECT_EQ(ValueAt(kB, 5), "v5");
+}
+
 TEST_F(AntiEntropyTest, WhoLostAllHasNothingToBeToldOf) {
   Fill(20);
   Run(10 * kSecondUs);
