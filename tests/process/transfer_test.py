@@ -152,6 +152,7 @@ class Files(WithRedis):
         self.assertEqual(back("FCALL", "one", 0), 1)
 
     def test_append_only_files_load_at_the_start_but_not_over_keys(self):
+        self.source("CONFIG", "SET", "appendfsync", "always")  # or Redis may answer before it writes
         self.source("CONFIG", "SET", "appendonly", "yes")
         until(lambda: self.source.info("aof_base_size"))
         self.source("EVAL", "redis.call('pexpire', 'key:16', 1) redis.call('expire', 'key:16', 9000)", 0)
