@@ -80,7 +80,7 @@ TEST(Limit, OneClientTooManyIsTurnedAwayWithAnError) {
 }
 
 TEST(Limit, WithoutFreeFilesNewClientsAreClosedAndOldOnesServed) {
-  ServerProcess server;
+  ServerProcess server({"--checkpoint-interval", "0"});  // after a flush, the log needs a new file
   Client client(server.port());
   ASSERT_EQ(client.Call({"SET", "key", "value"}), "OK");
   rlimit before{};
