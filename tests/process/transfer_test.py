@@ -69,11 +69,12 @@ class Live(WithRedis):
         self.source("CONFIG", "SET", "repl-diskless-sync", "no")
         node = self.follow(self.lab.cartwheel())
         node("CLIENT", "PAUSE", 60_000, "WRITE")
-        self.source("EVAL", "for _, key in ipairs(KEYS) do redis.call('pexpire', key, 1) redis.call('persist', key) end",
-                    2, "key:6", "key:16")
+        # Redis 7.0 reads the clock twice in PEXPIRE, and deletes the key if its time has passed in between.
+        script = "for _, key in ipairs(KEYS) do redis.call('pexpire', key, 900) redis.call('persist', key) end"
+        self.source("EVAL", script, 2, "key:6", "key:16")
         self.source("HSET", "key:16", "new", 1)
         self.source("RENAME", "key:16", "renamed")
-        time.sleep(0.1)
+        time.sleep(1)
         node("CLIENT", "UNPAUSE")
         until(lambda: node.info("import_keys_in_doubt") == 3)
         node("DYN.IMPORT", "CUTOVER")
