@@ -165,7 +165,9 @@ std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrit
   if (is_full() && !deletes) {
     return std::unexpected(WriteOutcome{.kind = WriteOutcome::Kind::kNotStored});
   }
-  if (!in_cluster_) {
+  const bool has_handed_on =
+      owns_nothing_ && IsLeaving(ring_, options_.self) && cleanup_.IsDrained();
+  if (!in_cluster_ || has_handed_on) {
     return std::unexpected(WriteOutcome{.kind = WriteOutcome::Kind::kNoReplicas,
                                         .level = Level::kW,
                                         .reached = 0,

@@ -60,6 +60,22 @@ class RingChange : public testing::Test {
   ClusterTester nodes_{kNodes, {.n = 3, .r = 1, .w = 1}};
 };
 
+// It may be taken out at any moment, and its hints would go with it.
+TEST_F(RingChange, AMemberThatLeavesAndHasHandedAllOnTakesNoWriteForItsOwners) {
+  ChangeTo({0, 1});
+  cluster::Topology topology = OwnedBy({0, 1});
+  topology.members[2].weight = 0;
+  nodes_.at(2).server().parts().member.node_driver().SetTopology(&topology, nodes_.at(2).now());
+  nodes_.Advance(kSecond);
+  EXPECT_EQ(nodes_.Run(2, "SET a 1"), "OK");
+  nodes_.CutOff(2);
+  EXPECT_TRUE(nodes_.Run(2, "SET a 2").starts_with("(error) NOREPLICAS"));
+  EXPECT_EQ(Hints(2), 0U);
+  ChangeTo({0, 1}, 2);  // it stays after all
+  EXPECT_EQ(nodes_.Run(2, "SET a 3"), "OK");
+  EXPECT_GT(Hints(2), 0U);
+}
+
 TEST_F(RingChange, NewOwnersGetWhatTheyLack) {
   ChangeTo({0});
   EXPECT_EQ(nodes_.Run(0, "SET a 1"), "OK");
