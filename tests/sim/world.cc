@@ -28,7 +28,7 @@ namespace {
 bool HasUncertain(const History& history, const std::string& key) {
   return std::ranges::any_of(history, [&](const Operation& operation) {
     return operation.outcome == Outcome::kUncertain &&
-           cluster::SlotOf(operation.key) == cluster::SlotOf(key);
+           (cluster::SlotOf(operation.key) == cluster::SlotOf(key) || operation.other_key == key);
   });
 }
 
