@@ -76,7 +76,8 @@ void CopiesWait::Advance(int64_t now_us) {
   const size_t found = replicas();
   const bool round_is_over =
       std::ranges::none_of(asked_, [](const auto& asked) { return asked.second.waiting; });
-  const bool enough = found >= terms_.replicas && (terms_.replicas > 0 || round_is_over);
+  const bool enough = terms_.replicas > 0 ? found >= terms_.replicas
+ : round_is_over && (!terms_.needs_one || copies() > 0);
   if (enough || (round_is_over && terms_.once)) {
     outcome_ = found;
   } else if (round_is_over) {
@@ -99,12 +100,16 @@ size_t CopiesWait::CountAt(Partition partition) const {
 }
 
 size_t CopiesWait::replicas() const {
+  return std::max<size_t>(copies(), 1) - 1;
+}
+
+size_t CopiesWait::copies() const {
   size_t fewest = ring_.copies();
   if (writes_.empty()) {
     for (Partition i = 0; i < kPartitions; ++i) fewest = std::min(fewest, CountAt(i));
   }
   for (const WriteRange& range : writes_) fewest = std::min(fewest, CountAt(range.partition));
-  return fewest == 0 ? 0 : fewest - 1;
+  return fewest;
 }
 
 }  // namespace cartwheel::cluster

@@ -39,6 +39,8 @@ class CopiesWait {
     size_t replicas = 0;
     int64_t until_us = INT64_MAX;
     bool once = false;  // one round, whatever it finds
+    bool on_disk = false;     // WAITAOF: a copy counts once its owner has synced it
+    bool needs_one = false;  // without `replicas`, it still waits for the first copy
   };
 
   // `writes` as OwnWrites::Ranges gives them. `ring` outlives it, and may change between calls.
@@ -65,6 +67,8 @@ class CopiesWait {
 
   // Besides the first one: what is known by now, and what was decided in the end.
   size_t replicas() const;
+  size_t copies() const;  // with the first one
+  bool on_disk() const { return terms_.on_disk; }
   const std::optional<size_t>& outcome() const { return outcome_; }
   bool IsOver() const { return outcome_.has_value(); }
 

@@ -369,7 +369,7 @@ std::optional<Node::Event> Node::NextEvent() {
       return ListDone{request->id, request->failed ? kNothingRead : *list->outcome(), list};
     }
     if (const auto* wait = std::get_if<CopiesWait>(&request->quorum)) {
-      return WaitDone{request->id, *wait->outcome()};
+      return WaitDone{request->id, *wait->outcome(), wait->copies() > 0};
     }
     return WriteDone{request->id, *std::get<WriteQuorum>(request->quorum).outcome()};
   }
@@ -1823,10 +1823,10 @@ size_t Node::EndWait(RequestId id) {
 void Node::PumpWait(Request& request, CopiesWait& wait, Time now) {
   if (wait.IsRoundDue(now.monotonic_us)) {
     for (const NodeId node : wait.BeginRound(Healthy(), now.monotonic_us)) {
-      AskReceived question{.id = request.id, .writes = wait.WritesAt(node)};
+      AskReceived question{.id = request.id, .writes = wait.WritesAt(node), .on_disk = wait.on_disk()};
       if (node == options_.self) {
-        wait.Answered(node, HeldOf(question.writes), now.monotonic_us);
-      } else if (!peers_.Send(node, question)) {
+        wait.Answered(node, AnswerTo(question), now.monotonic_us);
+      } else if ((question.on_disk && !peers_.Takes(node, kTakesKeyNews)) || !peers_.Send(node, question)) {
         wait.Lost(node, now.monotonic_us);
       }
     }
@@ -1850,8 +1850,15 @@ std::vector<Partition> Node::HeldOf(std::span<const WriteRange> writes) {
   return held;
 }
 
+// An answer about the disk leaves after the turn's commit, or not at all.
+std::vector<Partition> Node::AnswerTo(const AskReceived& question) {
+  if (question.on_disk && !options_.has_disk) return {};
+  if (question.on_disk) store_.SyncNextCommit();
+  return HeldOf(question.writes);
+}
+
 void Node::On(NodeId from, const AskReceived& message, Time) {
-  peers_.Send(from, ReceivedReply{.id = message.id, .held = HeldOf(message.writes)});
+  peers_.Send(from, ReceivedReply{.id = message.id, .held = AnswerTo(message)});
 }
 
 void Node::On(NodeId from, const ReceivedReply& message, Time now) {

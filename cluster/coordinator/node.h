@@ -87,6 +87,7 @@ class Node {
     // Under way at one time, for the clients of all gateways. Past it BeginRead and BeginWrite
     // refuse.
     size_t max_requests = 65'536;
+    bool has_disk = true;
   };
 
   // What became of a request, once for each.
@@ -113,6 +114,7 @@ class Node {
   struct WaitDone {
     RequestId id{};
     size_t replicas = 0;
+    bool has_copy = false;  // the first one, which `replicas` leaves out
   };
   using VerifyDone = Verifier::Done;
   using Event = std::variant<ReadDone, WriteDone, ListDone, WaitDone, VerifyDone>;
@@ -363,6 +365,7 @@ class Node {
   void PumpList(Request& request, const ListQuorum& quorum);
   void PumpWait(Request& request, CopiesWait& wait, Time now);
   std::vector<Partition> HeldOf(std::span<const WriteRange> writes);
+  std::vector<Partition> AnswerTo(const AskReceived& question);
   void TellLater(Request& request, Time now);
   void AskForRead(Request& request, ReadQuorum& quorum, NodeId node, Time now);
   const std::optional<ContainerDigest>& Known(Request& request, const ReadQuorum& quorum);

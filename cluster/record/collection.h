@@ -1,5 +1,5 @@
 // What a key that is no string holds, as commands see it: the fields of a hash, the members of a
-// set or a sorted set, the elements of a list. A key that does not exist is an empty one.
+// set or a sorted set, the elements of a list, the items of a stream. A key that does not exist is an empty one.
 //
 // Items stand in an order and have ranks, from 0 on: a list in its own order, a sorted set by score
 // and then by member, a small hash or set in the order in which items were added.
@@ -50,6 +50,9 @@ class Collection {
   // caller knows the sum, and that it is one.
   virtual void AddInteger(std::string_view name, int64_t delta) = 0;
   virtual void AddScore(std::string_view name, double delta) = 0;
+  // Gives a field that is there another expiry. Its value keeps its time and its increments, so
+  // this undoes no concurrent write of the field.
+  virtual void Expire(std::string_view name, ExpireAt expire_at) = 0;
 
   // Calls `each` for about `count` items from this place on, in no order that a client knows.
   // Returns the place at which to go on, or 0 at the end. Items that are there throughout are all
@@ -69,11 +72,12 @@ class Collection {
   // Removes the items of these ranks, which are ascending.
   virtual void EraseEach(std::span<const uint64_t> ranks) = 0;
 
-  // ---- a sorted set
+  // ---- a sorted set, and a stream
 
   // How many members have a score below this one, or, `with_equal`, up to it.
   virtual uint64_t CountBelow(double score, bool with_equal) = 0;
-  // The same by the bytes of the members, all of which have one score.
+  // The same by the bytes of the members, all of which have one score. In a stream: by the order
+  // of names.
   virtual uint64_t CountBefore(std::string_view member, bool with_equal) = 0;
 
   // ---- a list

@@ -41,6 +41,20 @@ bool HasElements(const Container& container) {
   return !container.elements.empty() || !container.element_counters.empty() || container.paging;
 }
 
+// Messages do not tell the type of a root.
+uint8_t FormatOf(const Container& container, bool is_stored) {
+  if (!HasElements(container)) return kContainerFormat;
+  if (container.paging)
+    return is_stored && container.paging->type == Type::kStream ? kLaterRootFormat : kRootFormat;
+  const auto is_later = [](const Element& each) { return each.type == Type::kStream || Expires(each); };
+  return std::ranges::any_of(container.elements, is_later) ? kLaterElementsFormat : kElementsFormat;
+}
+
+uint8_t FormatOf(const PackedElements& packed) {
+  const bool is_later = packed.type() == Type::kStream || packed.base.has_expiries;
+  return is_later ? kLaterElementsFormat : kElementsFormat;
+}
+
 [[gnu::noinline]] bool MayAnyPartBeHidden(const Container& container) {
   return container.paging || container.IsDeleted() || ExpiryOfCollection(container) != kNoExpiry ||
          std::ranges::any_of(container.element_counters,
@@ -177,7 +191,7 @@ char* PutContainer(const Actors& actors, const Container& container, uint8_t fla
   if (container.has_siblings) flags |= kHasSiblings;
   const bool has_elements = HasElements(container);
   const OptionalPaging& paging = container.paging;
-  const uint8_t format = !has_elements ? kContainerFormat : paging ? kRootFormat : kElementsFormat;
+  const uint8_t format = has_elements ? FormatOf(container, std::is_same_v<Actors, StoredActors>) : kContainerFormat;
   *at++ = static_cast<char>(format << 4 | flags);
   at = PutContext(actors, container.context.intervals(), container.decision, at);
   at = PutVarint(container.versions.size(), at);
@@ -298,7 +312,7 @@ void TakePaging(ContainerReader& in, Container& root) {
     return in.Require(JoinCleared(paging.cleared, {}) == paging.cleared);
   }
   paging.type = Type{in.Byte()};
-  in.Require(paging.type <= Type::kHash);
+  in.Require(paging.type <= Type::kStream);
   DecisionNumber none = 0;
   TakeContext(in, paging.strays, none);
   in.Require(none == 0);
@@ -310,8 +324,9 @@ void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
   const uint64_t head = in.Little<1>();
   if (!in.ok()) return;
   const uint64_t format = head >> 4;
-  if (format > kRootFormat) return in.Fail(ContainerFault::kNewerFormat);
-  if (format == kElementsFormat) known_flags |= kHasSiblings;
+  if (format > kLaterRootFormat) return in.Fail(ContainerFault::kNewerFormat);
+  const bool has_items = format == kElementsFormat || format == kLaterElementsFormat;
+  if (has_items) known_flags |= kHasSiblings;
   if (format < kContainerFormat || (head & 0x0f & ~known_flags) != 0) {
     return in.Fail(ContainerFault::kMalformed);
   }
@@ -323,16 +338,16 @@ void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
   if ((head & kHasCounter) != 0) TakeCounter(in, /*of_item=*/false, out.counter);
   if (format >= kElementsFormat) {
     TakeElementCounters(in, out.element_counters);
-    const bool is_plain = format == kElementsFormat && out.element_counters.empty() &&
+    const bool is_plain = has_items && out.element_counters.empty() &&
                           out.versions.empty() && out.counter.empty() && (head & kHasSiblings) == 0;
     if (packed != nullptr && is_plain && in.ok()) {
       PeekElements(in.rest(), *in.actors(), *packed);
-      if (!packed->empty()) return in.SkipRest();
+      if (!packed->empty()) return format == FormatOf(*packed) ? in.SkipRest() : in.Fail(ContainerFault::kMalformed);
     }
     TakeElements(in, out.elements);
     out.has_siblings = (head & kHasSiblings) != 0;
-    if (format == kRootFormat) TakePaging(in, out);
-    in.Require(HasElements(out));
+    if (!has_items) TakePaging(in, out);
+    in.Require(format == FormatOf(out, /*is_stored=*/in.actors() != nullptr));
   }
   if (in.ok() && !out.IsConsistent()) in.Fail(ContainerFault::kMalformed);
 }
@@ -387,7 +402,7 @@ void EncodeStored(std::string_view store_key, const Container& container,
                         (packed.expire_at != kNoExpiry ? kMayBeHidden : 0);
   out.resize_and_overwrite(MostBytes(container) + MostBytes(packed), [&](char* begin, size_t) {
     char* at = begin;
-    *at++ = static_cast<char>(kElementsFormat << 4 | flags);
+    *at++ = static_cast<char>(FormatOf(packed) << 4 | flags);
     at = PutContext(StoredActors(actors), container.context.intervals(), container.decision, at);
     at = PutVarint(0, at);  // versions
     at = PutVarint(0, at);  // counters
@@ -402,7 +417,7 @@ std::expected<void, ContainerFault> DecodeStored(std::string_view store_key,
   if (packed != nullptr) packed->clear();
   if (record.size() <= kChecksumBytes) return std::unexpected(ContainerFault::kTooShort);
   // Before the checksum, as a later format may keep it elsewhere.
-  if (static_cast<uint8_t>(record[0]) >> 4 > kRootFormat) {
+  if (static_cast<uint8_t>(record[0]) >> 4 > kLaterRootFormat) {
     return std::unexpected(ContainerFault::kNewerFormat);
   }
   const std::string_view covered = record.substr(0, record.size() - kChecksumBytes);

@@ -16,6 +16,8 @@
 //           are cleared, with the drafts (pages.h). Then in the stored form: u8 type, and the
 //           strays as a context. In a message: varint number of pages, of each: u64 first place,
 //           u64 last place, container
+//   formats 5 and 6: as 3 and 4, with items of a stream or fields that expire, or of a stream's
+//           root. So release 0.2 can tell that a later version wrote them
 //   u32     stored form only: RecordChecksum of all that
 //
 // The number of the last decision stands in the context, as the interval from 1 of the actor
@@ -43,6 +45,8 @@ struct PackedElements;  // packed_elements.h
 inline constexpr uint8_t kContainerFormat = 2;  // 1 was never released
 inline constexpr uint8_t kElementsFormat = 3;
 inline constexpr uint8_t kRootFormat = 4;
+inline constexpr uint8_t kLaterElementsFormat = 5;
+inline constexpr uint8_t kLaterRootFormat = 6;
 
 enum class ContainerFault : uint8_t {
   kTooShort,
@@ -80,7 +84,8 @@ size_t RecordBytesOf(const Value& value);
 bool PeekMayBeHidden(std::string_view record);
 // The same of whether the key has pages.
 inline bool PeekIsRoot(std::string_view record) {
-  return !record.empty() && static_cast<uint8_t>(record[0]) >> 4 == kRootFormat;
+  const int format = record.empty() ? 0 : static_cast<uint8_t>(record[0]) >> 4;
+  return format == kRootFormat || format == kLaterRootFormat;
 }
 
 // An empty container in a message: its format, no actors, no versions.

@@ -29,6 +29,7 @@ struct Element {
   Dot dot;  // of the write
   Hlc hlc;  // of the write; 0 where no other write can give the item another value
   Type type = Type::kHash;
+  ExpireAt expire_at : 56 = kNoExpiry;  // of a field; it fills the bytes beside `type`
   // Of the expiry of a collection: the time.
   ItemOrder order = 0;
   // Of an item of a list: the rest of its position (list_position.h), which is mostly empty.
@@ -49,6 +50,16 @@ inline bool StandsBefore(const Element& a, const Element& b) {
 // Whether a command or step has put the element, which has no dot of a vnode yet.
 inline bool IsNew(const Element& element) {
   return element.dot.actor == ActorId{};
+}
+
+inline bool Expires(const Element& element) {
+  return element.expire_at != kNoExpiry;
+}
+
+// Whether all items of the type have the time of their write. A member of a set has no other
+// value, and neither has an item of a list until it is set anew.
+constexpr bool HasTimedItems(Type type) {
+  return type == Type::kHash || type == Type::kSortedSet || type == Type::kStream;
 }
 
 // Whether elements with its type and name are versions of one item.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace cartwheel::cluster {
 namespace {
@@ -104,8 +105,10 @@ char* PutElementOrder(const ElementBase& base, ItemOrder order, char* at) {
   return PutVarint(ZigZag(static_cast<uint64_t>(steps)) << 1, at);
 }
 
-ElementBase TakeElementBase(ContainerReader& in, Type type) {
+ElementBase TakeElementBase(ContainerReader& in, uint8_t type_byte) {
+  const Type type = TypeOfByte(type_byte);
   ElementBase base(type);
+  base.has_expiries = type_byte == kExpiringFields;
   base.dot = in.TakeDot();
   if (base.has_clock()) base.hlc.bits = in.Little<8>();
   if (type != Type::kSortedSet) base.order = TakeElementOrder(in, ElementBase(type));
@@ -121,12 +124,14 @@ Element TakeElement(ContainerReader& in, const ElementBase& base) {
   if (!in.ok()) return element;
   ContainerReader head(bytes.substr(1, head_length), in.actors());
   bytes.remove_prefix(1 + head_length);
-  uint64_t name_length = base.type == Type::kHash ? head.Varint() : bytes.size();
+  uint64_t name_length = base.has_names_and_values() ? head.Varint() : bytes.size();
   element.order = TakeElementOrder(head, base);
   element.dot = (flags & kDotFollows) != 0 ? TakeElementDot(head, base, element.order)
                                            : Dot{base.dot.actor, base.NumberAt(element.order)};
   if ((flags & kClockFollows) != 0) element.hlc = TakeElementClock(head, base.hlc);
   if (base.type == Type::kList) name_length = head.rest().empty() ? 0 : head.Varint();
+  if (base.has_expiries) element.expire_at = static_cast<ExpireAt>(head.Little<kExpiryBytes>());
+  head.Require(base.type != Type::kStream || element.order <= kLastStreamPlace);
   head.Require(head.rest().empty() && name_length <= bytes.size());
   head.Require(base.type != Type::kExpiry || bytes.empty());
   const std::string_view name = bytes.substr(0, name_length);
@@ -138,31 +143,33 @@ Element TakeElement(ContainerReader& in, const ElementBase& base) {
   return element;
 }
 
-void TakeElementsOfType(ContainerReader& in, Type type, Elements& elements) {
+void TakeElementsOfType(ContainerReader& in, uint8_t type_byte, Elements& elements) {
   constexpr size_t kFewestBytes = 3;  // of an element: what a count claims is not believed
   const uint64_t count = in.Varint();
-  const ElementBase base = TakeElementBase(in, type);
+  const ElementBase base = TakeElementBase(in, type_byte);
   in.Require(count > 0 && count <= in.rest().size() / kFewestBytes);
   if (!in.ok()) return;
   elements.reserve(elements.size() + std::min<uint64_t>(count, 1 << 16));
   for (uint64_t left = count; left > 0 && in.ok(); --left) {
     elements.push_back(TakeElement(in, base));
   }
+  if (base.has_expiries) in.Require(std::ranges::any_of(elements, Expires));
 }
 
 void TakeElements(ContainerReader& in, Elements& elements) {
   uint8_t head = in.Byte();
   if (head == 0) return;
   if (static_cast<Type>(head & ~kTypeFollows) == Type::kExpiry) {
-    TakeElementsOfType(in, Type::kExpiry, elements);
+    TakeElementsOfType(in, std::to_underlying(Type::kExpiry), elements);
     if ((head & kTypeFollows) == 0) return;
     head = in.Byte();
   }
   const auto expiries = static_cast<ptrdiff_t>(elements.size());
   for (Type before = Type::kString; in.ok(); head = in.Byte()) {
-    const auto type = static_cast<Type>(head & ~kTypeFollows);
-    in.Require(type > before && type <= Type::kHash);
-    TakeElementsOfType(in, type, elements);
+    const auto type_byte = static_cast<uint8_t>(head & ~kTypeFollows);
+    const Type type = TypeOfByte(type_byte);
+    in.Require(type > before && type <= Type::kStream);
+    TakeElementsOfType(in, type_byte, elements);
     if ((head & kTypeFollows) == 0) break;
     before = type;
   }

@@ -1,12 +1,12 @@
 // The elements of a collection as bytes, within those of their container (container_codec.h).
 //
 //   for each type, the expiry first: u8 type, and 0x80 if another type follows; varint number of
-//     elements; what they are stored against: actor, varint number, in a hash and a sorted set u64
-//     hlc, and the order but of a score
+//     elements; what they are stored against: actor, varint number, u64 hlc but of a list or a
+//     set, and the order but of a score
 //   of each element: varint length of all that follows, u8 flags and length of its head, the head,
 //     the name, the value
 //   the head
-//     name      in a hash: varint length of the name
+//     name      in a hash or a stream: varint length of the name
 //     order     of a score: varint zigzag times 2 if it is an integer; else 1 and u64 the order
 //               of a list's item: the same of its place in steps; else 1 and varint zigzag
 //               of others: varint zigzag
@@ -15,6 +15,7 @@
 //     clock     if flags & 0x40: varint zigzag of the milliseconds times 2; + 1, and the counter
 //               within the millisecond, if that is not 0
 //     name      of a list's item that has one: varint length of the name
+//     expiry    in a hash where any field expires: u48, or 0. The type's byte is kExpiringFields
 //   A container without elements has a 0 alone.
 //
 // Numbers, clocks and orders are distances from what the type's head says, not from the element
@@ -40,10 +41,11 @@ namespace cartwheel::cluster {
 enum ElementFlags : uint8_t { kDotFollows = 0x80, kClockFollows = 0x40 };
 inline constexpr uint8_t kHeadLength = 0x3f;
 inline constexpr uint8_t kTypeFollows = 0x80;
+inline constexpr uint8_t kExpiringFields = 6;
 // The most that an element takes beside its name and value: its length and flags; then the name's
-// length, an order, a dot with its actor, and a clock.
+// length, an order, a dot with its actor, a clock, and an expiry.
 inline constexpr size_t kMostElementFrame =
-    1 + 6 * kMaxVarintBytes + kActorBytes + sizeof(uint64_t);
+    1 + 6 * kMaxVarintBytes + kActorBytes + sizeof(uint64_t) + kExpiryBytes;
 
 // Signed distances of numbers that wrap, the small ones first.
 constexpr uint64_t ZigZag(uint64_t distance) {
@@ -63,9 +65,14 @@ class StoredActors {
   ActorTable& actors_;
 };
 
+constexpr Type TypeOfByte(uint8_t type_byte) {
+  return type_byte == kExpiringFields ? Type::kHash : static_cast<Type>(type_byte);
+}
+
 // What the elements of a type are stored against: about the one that was written first.
 struct ElementBase {
   Type type = Type::kHash;
+  bool has_expiries = false;
   Dot dot;
   Hlc hlc;
   ItemOrder order = 0;
@@ -73,7 +80,9 @@ struct ElementBase {
   explicit ElementBase(Type of) : type(of), order(of == Type::kList ? kMiddlePlace : 0) {}
   explicit ElementBase(std::span<const Element> elements);
 
-  bool has_clock() const { return type == Type::kHash || type == Type::kSortedSet; }
+  bool has_clock() const { return HasTimedItems(type); }
+  bool has_names_and_values() const { return type == Type::kHash || type == Type::kStream; }
+  uint8_t type_byte() const { return has_expiries ? kExpiringFields : static_cast<uint8_t>(type); }
   // The number that needs no bytes.
   uint64_t NumberAt(ItemOrder at) const {
     if (type == Type::kSortedSet) return dot.number;
@@ -104,7 +113,7 @@ char* PutElement(const Actors& actors, const Element& element, const ElementBase
   char frame[kMostElementFrame];
   char* head = frame;
   uint8_t flags = 0;
-  if (element.type == Type::kHash) head = PutVarint(element.name.size(), head);
+  if (base.has_names_and_values()) head = PutVarint(element.name.size(), head);
   head = PutElementOrder(base, element.order, head);
   const bool is_same_actor = element.dot.actor == base.dot.actor;
   if (!is_same_actor || element.dot.number != base.NumberAt(element.order)) {
@@ -119,6 +128,10 @@ char* PutElement(const Actors& actors, const Element& element, const ElementBase
   }
   if (element.type == Type::kList && !element.name.empty()) {
     head = PutVarint(element.name.size(), head);
+  }
+  if (base.has_expiries) {
+    StoreLittle<kExpiryBytes>(static_cast<uint64_t>(element.expire_at), head);
+    head += kExpiryBytes;
   }
   const auto put = [](std::string_view bytes, char* to) {
     // Empty bytes may have no data() at all, which memcpy does not allow.
@@ -136,8 +149,9 @@ template <typename Actors>
 char* PutElementsOfType(const Actors& actors, std::span<const Element> elements, bool type_follows,
                         char* at, const ElementBase* given = nullptr) {
   const bool fits = given != nullptr && given->type == elements.front().type;
-  const ElementBase base = fits ? *given : ElementBase(elements);
-  *at++ = static_cast<char>(static_cast<uint8_t>(base.type) | (type_follows ? kTypeFollows : 0));
+  ElementBase base = fits ? *given : ElementBase(elements);
+  base.has_expiries = base.type == Type::kHash && std::ranges::any_of(elements, Expires);
+  *at++ = static_cast<char>(base.type_byte() | (type_follows ? kTypeFollows : 0));
   at = PutElementBase(actors, base, PutVarint(elements.size(), at));
   for (const Element& element : elements) at = PutElement(actors, element, base, at);
   return at;
@@ -171,11 +185,11 @@ char* PutElements(const Actors& actors, const Container& container, char* at,
 
 // Takes off what the elements of a type are stored against, and one of them. What is read is
 // trusted in nothing; names and values are views into it.
-ElementBase TakeElementBase(ContainerReader& in, Type type);
+ElementBase TakeElementBase(ContainerReader& in, uint8_t type_byte);
 ItemOrder TakeElementOrder(ContainerReader& in, const ElementBase& base);
 Element TakeElement(ContainerReader& in, const ElementBase& base);
 // Appends a number of elements and these.
-void TakeElementsOfType(ContainerReader& in, Type type, Elements& elements);
+void TakeElementsOfType(ContainerReader& in, uint8_t type_byte, Elements& elements);
 // All of them, as PutElements writes them.
 void TakeElements(ContainerReader& in, Elements& elements);
 

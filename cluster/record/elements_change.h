@@ -4,6 +4,7 @@
 // removes nothing that has come since.
 #pragma once
 
+#include <algorithm>
 #include <boost/container/small_vector.hpp>
 #include <cstdint>
 #include <forward_list>
@@ -13,8 +14,10 @@
 #include <utility>
 
 #include "cluster/record/dot.h"
+#include "cluster/record/hlc.h"
 #include "cluster/record/item.h"
 #include "cluster/record/page_range.h"
+#include "cluster/record/stream_item.h"
 #include "cluster/record/type.h"
 
 namespace cartwheel::cluster {
@@ -25,6 +28,8 @@ struct ElementsChange {
     std::string_view name;
     std::string_view value;
     uint64_t number = 0;  // within a step, which may still drop it; else 0
+    ExpireAt expire_at = kNoExpiry;
+    Hlc time{};  // of the write that gave the value, if only the expiry is new
   };
   struct Added {
     std::string_view name;
@@ -68,9 +73,11 @@ struct ElementsChange {
     ItemOrder order = before + puts.size();
     if (type == Type::kSortedSet) order = OrderOf(item.score);
     if (type == Type::kList) order = kMiddlePlace + order * kPlaceStep;
+    if (type == Type::kStream) order = OrderOfStreamItem(item.name);
     puts.push_back({.order = order,
                     .name = Own(std::string(item.name)),
-                    .value = Own(std::string(item.value))});
+                    .value = Own(std::string(item.value)),
+                    .expire_at = item.expire_at});
   }
 
   void Drop(Dot dot, ItemPlace place) {
@@ -84,6 +91,11 @@ struct ElementsChange {
   // Of one step: what the next command does after this one. Both own their bytes.
   void Follow(ElementsChange next);
 
+  // Whether nodes without kTakesStreams could not read it.
+  bool needs_later_format() const {
+    return type == Type::kStream ||
+           std::ranges::any_of(puts, [](const Put& put) { return put.expire_at != kNoExpiry; });
+  }
   bool is_unseen() const { return draft == Draft::kBegins || draft == Draft::kGoesOn; }
   bool empty() const {
     return !replaces && dropped.empty() && puts.empty() && added.empty() && reset.empty();

@@ -2,19 +2,23 @@
 //
 // A sorted set stands in the order of scores. An item of a list has a place: pushes take the next
 // one at their end, at a distance that leaves room for what is inserted between. The fields of a
-// hash and the members of a set are numbered as they were added.
+// hash and the members of a set are numbered as they were added. The items of a stream stand as
+// their names say (stream_item.h).
 #pragma once
 
 #include <bit>
 #include <cstdint>
 #include <string_view>
 
+#include "cluster/record/type.h"
+
 namespace cartwheel::cluster {
 
 struct Item {
   std::string_view name{};   // a field or member; none in a list
-  std::string_view value{};  // in a hash or a list
+  std::string_view value{};  // in a hash, a list or a stream
   double score = 0;          // in a sorted set
+  ExpireAt expire_at = kNoExpiry;  // of a field, which a collection shows also after that time
 
   bool operator==(const Item&) const = default;
 };

@@ -5,12 +5,20 @@
 #include <tuple>
 
 namespace cartwheel::cluster {
+namespace {
+
+// Versions of a field that only differ in their expiry have one time. The longest expiry is shown.
+ExpireAt LifeOf(const Element& element) {
+  return element.expire_at == kNoExpiry ? INT64_MAX : element.expire_at;
+}
+
+}  // namespace
 
 std::vector<ItemSiblings> FindSiblings(std::span<const Element> elements) {
   std::vector<Element> named;
   std::ranges::copy_if(elements, std::back_inserter(named), MayHaveSiblings);
   std::ranges::sort(named, [](const Element& a, const Element& b) {
-    return std::tie(a.name, b.hlc, b.dot) < std::tie(b.name, a.hlc, a.dot);
+    return std::tuple(a.name, b.hlc, LifeOf(b), b.dot) < std::tuple(b.name, a.hlc, LifeOf(a), a.dot);
   });
   std::vector<ItemSiblings> all;
   for (auto first = named.begin(); first != named.end();) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/container/small_vector.hpp>
 #include <tuple>
+#include <utility>
 
 namespace cartwheel::cluster {
 namespace {
@@ -53,7 +54,7 @@ size_t PlaceOf(const PackedElements& packed, const Element& put, const Splices& 
   const bool is_anew =
       !splices.empty() && splices[0].order == put.order && splices[0].name == put.name;
   if (is_anew && splices[0].end > splices[0].begin) return splices[0].begin;
-  if (packed.type() != Type::kSortedSet) {
+  if (packed.type() != Type::kSortedSet && packed.type() != Type::kStream) {
     PackedWalk walk(packed);
     if (walk.Next() && StandsBefore(put, walk.Read())) return 0;
     while (walk.Next()) {
@@ -71,6 +72,15 @@ size_t PlaceOf(const PackedElements& packed, const Element& put, const Splices& 
   return packed.bytes.size();
 }
 
+// Returns false if the items have room for expiries, and none has one.
+bool FindFieldsDue(PackedElements& packed) {
+  packed.fields_due = kNoExpiry;
+  if (!packed.base.has_expiries) return true;
+  for (PackedWalk walk(packed); walk.Next();)
+    packed.fields_due = EarlierOf(packed.fields_due, walk.expire_at());
+  return packed.fields_due != kNoExpiry;
+}
+
 }  // namespace
 
 void PeekElements(std::string_view bytes, const ActorTable& actors, PackedElements& packed) {
@@ -82,21 +92,21 @@ void PeekElements(std::string_view bytes, const ActorTable& actors, PackedElemen
   uint8_t head = in.Byte();
   if (head == (static_cast<uint8_t>(Type::kExpiry) | kTypeFollows)) {
     Elements expiries;
-    TakeElementsOfType(in, Type::kExpiry, expiries);
+    TakeElementsOfType(in, std::to_underlying(Type::kExpiry), expiries);
     if (!in.ok()) return;
     const ItemOrder last = expiries.back().order;
     if (last != kNeverExpires) packed.expire_at = static_cast<ExpireAt>(last);
     packed.expiry_bytes = bytes.substr(0, bytes.size() - in.rest().size());
     head = in.Byte();
   }
-  const auto type = static_cast<Type>(head);
-  if (type == Type::kString || type > Type::kHash) return;
+  const Type type = TypeOfByte(head);
+  if (type == Type::kString || type > Type::kStream) return;
   packed.count = in.Varint();
   packed.base_bytes = in.rest();
-  packed.base = TakeElementBase(in, type);
+  packed.base = TakeElementBase(in, head);
   packed.bytes = in.rest();
   packed.base_bytes.remove_suffix(packed.bytes.size());
-  if (!in.ok() || packed.count > packed.bytes.size()) packed.clear();
+  if (!in.ok() || packed.count > packed.bytes.size() || !FindFieldsDue(packed)) packed.clear();
 }
 
 size_t MostBytes(const PackedElements& packed) {
@@ -106,14 +116,14 @@ size_t MostBytes(const PackedElements& packed) {
 
 char* PutPacked(const PackedElements& packed, char* at) {
   at = Copy(packed.expiry_bytes, at);
-  *at++ = static_cast<char>(packed.type());
+  *at++ = static_cast<char>(packed.base.type_byte());
   at = Copy(packed.base_bytes, PutVarint(packed.count, at));
   return Copy(packed.bytes, at);
 }
 
 std::optional<size_t> PackedWalk::SeekName(std::string_view name) {
   const uint64_t before = left_;
-  const bool ends_with_name = packed_.type() != Type::kHash && !name.empty();
+  const bool ends_with_name = !packed_.base.has_names_and_values() && !name.empty();
   for (;;) {
     if (ends_with_name) SkipUnlessEnding(name);
     if (!Next()) return std::nullopt;
@@ -144,7 +154,7 @@ void PackedWalk::SkipUnlessEnding(std::string_view name) {
 
 ItemOrder PackedWalk::ReadOrder() const {
   ContainerReader head({body_ + 1, end_}, packed_.actors);
-  if (packed_.type() == Type::kHash) head.Varint();  // the name's length
+  if (packed_.base.has_names_and_values()) head.Varint();  // the name's length
   return TakeElementOrder(head, packed_.base);
 }
 
@@ -160,7 +170,7 @@ Dot PackedWalk::ReadDot() {
   const ElementBase& base = packed_.base;
   const char* at = body_ + 1;
   uint64_t code = 0;
-  if (base.type == Type::kHash) at = TakeVarint(at, end_, code);  // the name's length
+  if (base.has_names_and_values()) at = TakeVarint(at, end_, code);  // the name's length
   if (at != nullptr) at = TakeVarint(at, end_, code);
   const bool has_step = base.type == Type::kList || base.type == Type::kSortedSet;
   if (at != nullptr && base.type == Type::kSortedSet && code == 1 && end_ - at > 8) {
@@ -186,13 +196,14 @@ bool Unpack(const PackedElements& packed, Elements& elements) {
 bool UnpackExpiries(const PackedElements& packed, Elements& elements) {
   if (packed.expiry_bytes.empty()) return true;
   ContainerReader in(packed.expiry_bytes.substr(1), packed.actors);
-  TakeElementsOfType(in, Type::kExpiry, elements);
+  TakeElementsOfType(in, std::to_underlying(Type::kExpiry), elements);
   return in.ok();
 }
 
 std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const Dot> dropped,
                                    std::optional<size_t> near, std::span<const Element> puts,
                                    ActorTable& actors, std::string& out) {
+  if (!packed.base.has_expiries && std::ranges::any_of(puts, Expires)) return std::nullopt;
   Splices splices;
   if (!FindDropped(packed, dropped, near, splices)) return std::nullopt;
   size_t most = packed.bytes.size() + puts.size() * kMostElementFrame;
@@ -222,6 +233,7 @@ std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const
   PackedElements edited = packed;
   edited.bytes = out;
   edited.count += puts.size() - dropped.size();
+  if (!FindFieldsDue(edited)) return std::nullopt;
   return edited;
 }
 

@@ -26,6 +26,7 @@ struct PackedElements {
   // Of the whole collection; and the bytes that say so, which stand before the items.
   ExpireAt expire_at = kNoExpiry;
   std::string_view expiry_bytes;
+  ExpireAt fields_due = kNoExpiry;  // when the first of its fields expires
   const ActorTable* actors = nullptr;
 
   Type type() const { return base.type; }
@@ -77,7 +78,7 @@ class PackedWalk {
     const auto size = static_cast<size_t>(end_ - body_);
     if (head > size || size < 2) return false;
     uint64_t length = size - head;
-    if (packed_.type() == Type::kHash) {
+    if (packed_.base.has_names_and_values()) {
       length = static_cast<uint8_t>(body_[1]);
       if (length >= 0x80 && TakeVarint(body_ + 1, end_, length) == nullptr) return false;
       if (length > size - head) return false;
@@ -97,6 +98,12 @@ class PackedWalk {
                           TakeVarint(body_ + 1, end_, code) != nullptr && (code & 1) == 0;
     if (!is_whole) return ReadOrder();
     return OrderOf(static_cast<double>(static_cast<int64_t>(FromZigZag(code >> 1))));
+  }
+  // Only where the base has expiries.
+  ExpireAt expire_at() const {
+    const size_t head = 1 + (static_cast<uint8_t>(*body_) & kHeadLength);
+    if (head <= kExpiryBytes || head > static_cast<size_t>(end_ - body_)) return kNoExpiry;
+    return static_cast<ExpireAt>(LoadLittle<kExpiryBytes>(body_ + head - kExpiryBytes));
   }
   size_t begin() const { return static_cast<size_t>(item_ - packed_.bytes.data()); }
   size_t end() const { return static_cast<size_t>(end_ - packed_.bytes.data()); }
@@ -128,7 +135,8 @@ bool UnpackExpiries(const PackedElements& packed, Elements& elements);
 
 // Makes a change of a few items: those with the dots `dropped` go, and `puts` come. `near`: where
 // the one that goes begins, if that is known. Overwrites `out` with the new bytes, and returns what
-// is there then, whose `bytes` they are. nullopt: an item that is to go is not there.
+// is there then, whose `bytes` they are. Returns nullopt if an item that is to go is not there, or
+// if a hash gets its first field that expires or loses its last one.
 std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const Dot> dropped,
                                    std::optional<size_t> near, std::span<const Element> puts,
                                    ActorTable& actors, std::string& out);

@@ -1,12 +1,18 @@
 #include "cluster/record/page_range.h"
 
+#include <algorithm>
+
 #include <xxhash.h>
+
+#include "cluster/record/stream_item.h"
 
 namespace cartwheel::cluster {
 
 ItemPlace ItemPlaceOf(Type type, std::string_view name, ItemOrder order) {
-  const uint64_t bits = type == Type::kList ? order : XXH3_64bits(name.data(), name.size());
-  return RangeOfType(type).first | bits >> (64 - kPlaceBitsOfItem);
+  constexpr int kLeftOut = 64 - kPlaceBitsOfItem;
+  if (type == Type::kStream) return order != 0 ? order : OrderOfStreamItem(name);
+  if (type == Type::kList) return std::max(order >> kLeftOut, kLastStreamPlace + 1);
+  return QuarterOf(type).first | XXH3_64bits(name.data(), name.size()) >> kLeftOut;
 }
 
 ScanPlace ScanPlaceOfItem(std::string_view name) {

@@ -1,9 +1,16 @@
 // Which page of a large collection holds an item. Each item has a place that never changes: two
 // bits of its type, then the hash of its name or, in a list, the beginning of its position. A page
-// holds a range of places.
+// holds a range of places within one quarter.
+//
+//   | streams : lists | sets | sorted sets | hashes |
+//
+// Streams have the first eighth of the lists' quarter, which a list would reach after 6 trillion
+// pushes. A page of a list may cover these places too, until it gets an item of a stream: then it
+// is split at their end.
 #pragma once
 
 #include <compare>
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 
@@ -24,17 +31,34 @@ struct PageRange {
   auto operator<=>(const PageRange&) const = default;
 };
 
-inline constexpr Type kCollectionTypes[] = {Type::kList, Type::kSet, Type::kSortedSet, Type::kHash};
+inline constexpr int kPlaceBitsOfStream = 59;
+inline constexpr ItemPlace kLastStreamPlace = (ItemPlace{1} << kPlaceBitsOfStream) - 1;
+inline constexpr size_t kQuarters = 4;
 
-constexpr PageRange RangeOfType(Type type) {
-  const ItemPlace first = (static_cast<uint64_t>(type) - 1) << kPlaceBitsOfItem;
-  return {first, first + ((uint64_t{1} << kPlaceBitsOfItem) - 1)};
+// In the order in which they hide each other. The first four are those of the quarters.
+inline constexpr Type kCollectionTypes[] = {Type::kList, Type::kSet, Type::kSortedSet, Type::kHash,
+                                            Type::kStream};
+
+constexpr PageRange QuarterOf(ItemPlace place) {
+  constexpr ItemPlace kWithin = (ItemPlace{1} << kPlaceBitsOfItem) - 1;
+  return {place & ~kWithin, place | kWithin};
+}
+// The type is not kStream.
+constexpr PageRange QuarterOf(Type type) {
+  return QuarterOf((static_cast<ItemPlace>(type) - 1) << kPlaceBitsOfItem);
 }
 constexpr Type TypeAt(ItemPlace place) {
-  return kCollectionTypes[place >> kPlaceBitsOfItem];
+  return place <= kLastStreamPlace ? Type::kStream : kCollectionTypes[place >> kPlaceBitsOfItem];
+}
+// Returns the type of the items that a stored page may have.
+constexpr Type TypeOfPage(PageRange range) {
+  return TypeAt(range.last);
+}
+constexpr bool IsPageRange(PageRange range) {
+  return range.first <= range.last && QuarterOf(range.first).Has(range.last);
 }
 
-// `order` counts only in a list.
+// A list needs the `order`. A stream saves time by it.
 ItemPlace ItemPlaceOf(Type type, std::string_view name, ItemOrder order = 0);
 
 // Where a scan meets the item: 1 + the first bits of its hash. 0 is the beginning.

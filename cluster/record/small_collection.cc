@@ -26,6 +26,16 @@ std::span<const Element> ElementsOf(const Container& container, Type type) {
   return {begin, end};
 }
 
+Element NewElementOf(const ElementsChange::Put& put, Type type) {
+  return {.dot = {ActorId{}, put.number},
+          .hlc = put.time,
+          .type = type,
+          .expire_at = put.expire_at,
+          .order = put.order,
+          .name = put.name,
+          .value = put.value};
+}
+
 // Mostly a few new elements stand behind many that are in order.
 void SortAfterChange(std::span<Element> elements) {
   constexpr ptrdiff_t kFewNew = 8;
@@ -130,7 +140,7 @@ Item SmallCollection::Show(const Element& element) {
   }
   if (type_ == Type::kList) return {.value = element.value};
   if (type_ == Type::kSortedSet) return {.name = element.name, .score = ScoreOf(element.order)};
-  return {.name = element.name, .value = element.value};
+  return {.name = element.name, .value = element.value, .expire_at = element.expire_at};
 }
 
 void SmallCollection::MergeSiblings() {
@@ -179,14 +189,7 @@ void SmallCollection::CopyItems() {
     if (dropped.empty()) break;
     if (std::ranges::binary_search(dropped, element.dot)) element.type = kGap;
   }
-  for (const ElementsChange::Put& put : change_.puts) {
-    copy_.push_back({.dot = {ActorId{}, put.number},
-                     .hlc = {},
-                     .type = type_,
-                     .order = put.order,
-                     .name = put.name,
-                     .value = put.value});
-  }
+  for (const ElementsChange::Put& put : change_.puts) copy_.push_back(NewElementOf(put, type_));
   is_untidy_ = !change_.empty();
 }
 
@@ -286,6 +289,7 @@ uint64_t SmallCollection::CountBelow(double score, bool with_equal) {
 }
 
 uint64_t SmallCollection::CountBefore(std::string_view member, bool with_equal) {
+  if (type_ == Type::kStream) return CountBeforeInStream(member, with_equal);
   const std::span<const Element> items = Items();
   const auto end = std::ranges::partition_point(items, [&](const Element& element) {
     return element.name < member || (with_equal && element.name == member);
@@ -293,19 +297,34 @@ uint64_t SmallCollection::CountBefore(std::string_view member, bool with_equal) 
   return static_cast<uint64_t>(end - items.begin());
 }
 
+uint64_t SmallCollection::CountBeforeInStream(std::string_view name, bool with_equal) {
+  const ItemOrder order = OrderOfStreamItem(name);
+  const auto is_before = [&](const Element& each) {
+    if (each.order != order) return each.order < order;
+    return each.name < name || (with_equal && each.name == name);
+  };
+  if (!IsPacked()) {
+    const std::span<const Element> items = Items();
+    return static_cast<uint64_t>(std::ranges::partition_point(items, is_before) - items.begin());
+  }
+  uint64_t count = 0;
+  PackedWalk walk(packed_);
+  for (; walk.Next(); ++count) {
+    const ItemOrder here = walk.order();
+    if (here > order || (here == order && !is_before(walk.Read()))) break;
+  }
+  is_damaged_ = is_damaged_ || walk.is_damaged();
+  return count;
+}
+
 // ---- changes
 
-Element SmallCollection::New(std::string_view name, std::string_view value, ItemOrder order) {
-  const uint64_t number = options_.next_number++;
-  name = Lasting(name);
-  value = Lasting(value);
-  change_.puts.push_back({.order = order, .name = name, .value = value, .number = number});
-  return {.dot = {ActorId{}, number},
-          .hlc = {},
-          .type = type_,
-          .order = order,
-          .name = name,
-          .value = value};
+Element SmallCollection::New(ElementsChange::Put put) {
+  put.number = options_.next_number++;
+  put.name = Lasting(put.name);
+  put.value = Lasting(put.value);
+  change_.puts.push_back(put);
+  return NewElementOf(put, type_);
 }
 
 void SmallCollection::Append(const Element& element) {
@@ -330,8 +349,7 @@ void SmallCollection::RemoveAt(size_t place) {
   is_untidy_ = true;
 }
 
-// All versions of the item go, and what was counted in it.
-void SmallCollection::NoteGone(const Element& element) {
+void SmallCollection::DropVersions(const Element& element) {
   const auto put =
       std::ranges::lower_bound(change_.puts, element.dot.number, {}, &ElementsChange::Put::number);
   const bool is_of_this =
@@ -345,6 +363,11 @@ void SmallCollection::NoteGone(const Element& element) {
     if (IsPacked()) change_.found_at = found_at_;
     change_.Drop(element.dot, element.place());
   }
+}
+
+// All versions of the item go, and what was counted in it.
+void SmallCollection::NoteGone(const Element& element) {
+  DropVersions(element);
   if (type_ == Type::kList) return;
   const auto is_counted = [&](const ElementsChange::Added& added) {
     return added.name == element.name;
@@ -359,14 +382,42 @@ void SmallCollection::NoteGone(const Element& element) {
 
 void SmallCollection::Put(const Item& item) {
   const auto place = Look(item.name);
-  if (!place) {
-    const ItemOrder order = type_ == Type::kSortedSet ? OrderOf(item.score) : next_order_++;
-    return Append(New(item.name, item.value, order));
-  }
+  const Element before = place ? Found(*place) : Element{};
+  if (place) NoteGone(before);
+  const ItemOrder order = type_ == Type::kSortedSet ? OrderOf(item.score)
+                          : place                   ? before.order
+                          : type_ == Type::kStream  ? OrderOfStreamItem(item.name)
+                                                    : next_order_++;
+  const Element element =
+      New({.order = order, .name = item.name, .value = item.value, .expire_at = item.expire_at});
+  place ? ReplaceAt(*place, element) : Append(element);
+}
+
+void SmallCollection::Expire(std::string_view name, ExpireAt expire_at) {
+  const auto place = Look(name);
+  if (!place) return;
   const Element before = Found(*place);
-  NoteGone(before);
-  const ItemOrder order = type_ == Type::kSortedSet ? OrderOf(item.score) : before.order;
-  ReplaceAt(*place, New(item.name, item.value, order));
+  // The store may move the value's bytes before the change is made.
+  const std::string_view value = Keep(std::string(WithoutCounts(before)));
+  DropVersions(before);
+  Element element = New({.order = before.order,
+                         .name = name,
+                         .value = value,
+                         .expire_at = expire_at,
+                         .time = before.hlc});
+  element.value = before.value;
+  ReplaceAt(*place, element);
+}
+
+// Returns the value that the increments of a field are added to.
+std::string_view SmallCollection::WithoutCounts(const Element& shown) const {
+  const bool may_be_counted =
+      !change_.added.empty() || (container_ != nullptr && !container_->element_counters.empty());
+  if (!may_be_counted) return shown.value;
+  const auto put = std::ranges::find(change_.puts, shown.dot.number, &ElementsChange::Put::number);
+  if (IsNew(shown) && put != change_.puts.end()) return put->value;
+  const auto stored = std::ranges::find(items_, shown.dot, &Element::dot);
+  return stored == items_.end() ? "0" : stored->value;
 }
 
 bool SmallCollection::Remove(std::string_view name) {
@@ -382,7 +433,7 @@ void SmallCollection::AddInteger(std::string_view name, int64_t delta) {
   const auto item = Find(name);
   const auto base = item ? IntegerIn(item->value) : 0;
   const int64_t sum = base.value_or(0) + delta;
-  Count({.name = name, .integer = delta}, {.name = name, .value = Keep(std::to_string(sum))});
+  Count({.name = name, .integer = delta}, {.name = name, .value = Keep(std::to_string(sum)), .expire_at = item ? item->expire_at : kNoExpiry});
 }
 
 void SmallCollection::AddScore(std::string_view name, double delta) {
@@ -401,6 +452,7 @@ void SmallCollection::Count(const ElementsChange::Added& added, const Item& sum)
   Element element{.dot = {},
                   .hlc = {},
                   .type = type_,
+                  .expire_at = sum.expire_at,
                   .order = type_ == Type::kSortedSet ? OrderOf(sum.score) : next_order_,
                   .name = added.name,
                   .value = sum.value};
@@ -409,6 +461,7 @@ void SmallCollection::Count(const ElementsChange::Added& added, const Item& sum)
     return Append(element);
   }
   element.dot = copy_[*place].dot;
+  element.hlc = copy_[*place].hlc;
   if (type_ != Type::kSortedSet) element.order = copy_[*place].order;
   ReplaceAt(*place, element);
 }
@@ -441,13 +494,24 @@ void SmallCollection::Insert(uint64_t rank, std::span<const std::string_view> va
 }
 
 void SmallCollection::InsertAt(PositionsBetween::Position position, std::string_view value) {
-  Append(New(Keep(std::move(position.name)), value, position.order));
+  Append(New({.order = position.order, .name = Keep(std::move(position.name)), .value = value}));
 }
 
 void SmallCollection::Replace(uint64_t rank, std::string_view value) {
   const Element before = OfRank(rank);
   NoteGone(before);
-  ReplaceAt(rank, New(Keep(WholePathOf(before)), value, before.order));
+  ReplaceAt(rank, New({.order = before.order, .name = Keep(WholePathOf(before)), .value = value}));
+}
+
+ExpireAt FieldsDue(const Container& container) {
+  ExpireAt due = kNoExpiry;
+  for (const Element& element : container.elements) due = EarlierOf(due, element.expire_at);
+  if (due == kNoExpiry || !container.has_siblings) return due;
+  due = kNoExpiry;
+  SmallCollection(&container, Type::kHash, {}).ForEach([&due](const Item& field) {
+    due = EarlierOf(due, field.expire_at);
+  });
+  return due;
 }
 
 // ---- the view of a step
@@ -457,14 +521,8 @@ void MakeInView(const ElementsChange& change, Container& container) {
   Drop(container, change.dropped);
   for (const std::string_view name : change.reset) ResetCount(container, change.type, name);
   Elements& elements = container.elements;
-  for (const ElementsChange::Put& put : change.puts) {
-    elements.push_back({.dot = {ActorId{}, put.number},
-                        .hlc = {},
-                        .type = change.type,
-                        .order = put.order,
-                        .name = put.name,
-                        .value = put.value});
-  }
+  for (const ElementsChange::Put& put : change.puts)
+    elements.push_back(NewElementOf(put, change.type));
   SortAfterChange({elements.data(), elements.size()});
   if (container.has_siblings) NoteSiblings(container);
   for (const ElementsChange::Added& added : change.added) {

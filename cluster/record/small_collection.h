@@ -55,6 +55,7 @@ class SmallCollection final : public ChangingCollection {
   bool Remove(std::string_view name) override;
   void AddInteger(std::string_view name, int64_t delta) override;
   void AddScore(std::string_view name, double delta) override;
+  void Expire(std::string_view name, ExpireAt expire_at) override;
   ScanPlace Scan(ScanPlace from, size_t count, const Each& each) override;
 
   void Range(uint64_t first, uint64_t count, const Each& each) override;
@@ -81,6 +82,7 @@ class SmallCollection final : public ChangingCollection {
   std::optional<size_t> LookInPacked(std::string_view name);
   void NoteFound(PackedWalk& walk);
   void UnpackItems();
+  uint64_t CountBeforeInStream(std::string_view name, bool with_equal);
 
   // The items in their order.
   std::span<const Element> Items();
@@ -99,7 +101,9 @@ class SmallCollection final : public ChangingCollection {
   std::string_view Lasting(std::string_view bytes) {
     return options_.lasts ? Keep(std::string(bytes)) : bytes;
   }
-  Element New(std::string_view name, std::string_view value, ItemOrder order);
+  Element New(ElementsChange::Put put);
+  std::string_view WithoutCounts(const Element& shown) const;
+  void DropVersions(const Element& element);
   void Append(const Element& element);
   void ReplaceAt(size_t place, const Element& element);
   void RemoveAt(size_t place);
@@ -129,6 +133,9 @@ class SmallCollection final : public ChangingCollection {
   size_t lookups_ = 0;
   std::unique_ptr<Index> index_;
 };
+
+// Returns when the first of the fields that the container shows expires, or kNoExpiry.
+ExpireAt FieldsDue(const Container& container);
 
 // Makes the change in the view of a step, where new elements keep the dots that name no actor. The
 // bytes have to live as long as the container.

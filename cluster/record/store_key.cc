@@ -35,7 +35,7 @@ void EncodeStoreKey(const KeyRef& ref, std::string& out) {
 
 // Neighbours lie together. The places of a list are dense: 2^22 pushes go once around the hashes.
 void EncodePageKey(std::string_view root, PageRange range, std::string& out) {
-  const uint64_t offset = std::rotl(range.first, TypeAt(range.first) == Type::kList ? 24 : 2);
+  const uint64_t offset = std::rotl(range.first, QuarterOf(Type::kList).Has(range.first) ? 24 : 2);
   out.resize(root.size() + sizeof(PageRange));
   StorePrefix(SlotIn(root), PagesOf(static_cast<Database>(root[kDatabaseAt])),
               LoadBig<8>(root.data() + kHashAt) + offset, out.data());
@@ -55,7 +55,7 @@ std::optional<StoreKeyParts> DecodeStoreKey(std::string_view bytes) {
   if (parts.database < kMaxDatabases) return parts;
   if (parts.key.size() < sizeof(PageRange)) return std::nullopt;
   const PageRange range{LoadBig<8>(parts.key.data()), LoadBig<8>(parts.key.data() + 8)};
-  if (range.first > range.last || TypeAt(range.first) != TypeAt(range.last)) return std::nullopt;
+  if (!IsPageRange(range)) return std::nullopt;
   parts.database -= kMaxDatabases;
   parts.page = range;
   parts.key.remove_prefix(sizeof(PageRange));

@@ -14,6 +14,7 @@ enum class Type : uint8_t {
   kSet = 2,
   kSortedSet = 3,
   kHash = 4,
+  kStream = 5,
   kExpiry = 15,  // of a collection; no key is shown as this
 };
 
@@ -26,6 +27,10 @@ inline constexpr ExpireAt kMaxExpireAt = (int64_t{1} << 48) - 1;
 // A value is still shown in the millisecond it expires at, as Redis does.
 inline bool IsExpired(ExpireAt expire_at, int64_t now_ms) {
   return expire_at != kNoExpiry && now_ms > expire_at;
+}
+
+constexpr ExpireAt EarlierOf(ExpireAt a, ExpireAt b) {
+  return a == kNoExpiry || (b != kNoExpiry && b < a) ? b : a;
 }
 
 }  // namespace cartwheel::cluster

@@ -2,7 +2,8 @@
 //
 // Invariant: if a client would read another value of a key than before, the key is in the feed. The
 // reverse does not hold: a copy that brings only a hidden sibling is in the feed too. An expired
-// key is hidden at once, but enters the feed only when its record is removed.
+// key is hidden at once, but enters the feed only when its record is removed or replaced.
+// The same holds for a field that expires.
 //
 // Each reader has its own position. It may read a change before the commit, and has to read at
 // least once between two commits.

@@ -1,5 +1,6 @@
 // The store's records that expire, soonest first: entries of big-endian u48 expiry time and store
-// key in the keyspace kExpiry, without a value.
+// key in the keyspace kExpiry, without a value. A second index has the records and pages with fields
+// that expire, each by its first one. Its entries are in kMeta, behind kFieldsPrefix.
 //
 // The RecordStore changes a record and its entry in the same batch. An entry may still be stale,
 // since the expiry of a damaged record is not known when it is replaced: before acting on an entry,
@@ -30,7 +31,10 @@ struct ExpiryEntry {
 
 class ExpiryIndex {
  public:
-  explicit ExpiryIndex(storage::Engine& engine) : engine_(&engine) {}
+  enum class Of : uint8_t { kKeys, kFields };
+  static constexpr std::string_view kFieldsPrefix = "hexpire";
+
+  explicit ExpiryIndex(storage::Engine& engine, Of of = Of::kKeys);
 
   void Add(ExpireAt expire_at, std::string_view store_key);
   void Remove(ExpireAt expire_at, std::string_view store_key);
@@ -52,13 +56,18 @@ class ExpiryIndex {
 
   // Removes every entry of a database. Reads the whole index: entries stand in order of time.
   void RemoveDatabase(Database database);
+  void RemoveAll();
 
  private:
   std::string_view Key(ExpireAt expire_at, std::string_view store_key);
   std::unique_ptr<storage::Cursor> Behind(std::string_view after);
+  std::optional<std::string_view> EntryAt(const storage::Cursor& cursor) const;
   std::vector<std::string> Until(ExpireAt end, std::string_view after, size_t limit);
 
   storage::Engine* engine_;
+  storage::Keyspace keyspace_;
+  std::string_view prefix_;
+  ExpireAt none_before_ = 0;  // behind passed_over_; it saves Expired a cursor
   std::string passed_over_;  // up to this entry; empty: none
   std::string key_;          // scratch, reused
 };

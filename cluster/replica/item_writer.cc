@@ -102,14 +102,14 @@ void ItemWriter::Change(StoredRecord& record, const ElementsChange& change, Hlc 
 }
 
 void ItemWriter::MakeElements(Partition partition, const ElementsChange& change, Hlc now) {
-  // A member of a set, and an item where it was pushed, have no other value.
-  const bool has_times = change.type == Type::kHash || change.type == Type::kSortedSet;
+  const bool has_times = HasTimedItems(change.type);
   new_elements_.clear();
   for (const ElementsChange::Put& put : change.puts) {
     const bool is_timed = has_times || (change.type == Type::kList && IsWholePath(put.name));
     new_elements_.push_back({.dot = Mint(partition),
-                             .hlc = is_timed ? now : Hlc{},
+                             .hlc = is_timed && put.time == Hlc{} ? now : put.time,
                              .type = change.type,
+                             .expire_at = put.expire_at,
                              .order = put.order,
                              .name = put.name,
                              .value = put.value});

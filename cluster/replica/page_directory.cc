@@ -56,7 +56,7 @@ std::optional<std::vector<DirectoryEntry>> DecodeChunk(std::string_view key, std
   for (; !bytes.empty(); bytes.remove_prefix(kStoredEntry)) {
     const PageRange range{LoadLittle<8>(bytes.data()), LoadLittle<8>(&bytes[8])};
     const bool follows = entries.empty() || entries.back().range.last < range.first;
-    if (!follows || range.first > range.last || TypeAt(range.first) != TypeAt(range.last))
+    if (!follows || !IsPageRange(range))
       return std::nullopt;
     entries.push_back({range, static_cast<uint32_t>(LoadLittle<4>(&bytes[16])),
                        static_cast<uint32_t>(LoadLittle<4>(&bytes[20])), stamp});
@@ -200,7 +200,7 @@ void PageDirectory::Split(size_t index) {
 }
 
 void PageDirectory::Count(const Entry& entry, uint64_t sign) {
-  items_[entry.range.first >> kPlaceBitsOfItem] += sign * entry.items;
+  items_[static_cast<size_t>(TypeOfPage(entry.range)) - 1] += sign * entry.items;
   bytes_ += sign * entry.bytes;
   pages_ += sign;
 }
@@ -246,7 +246,7 @@ const DirectoryEntry* PageDirectory::ChangedFrom(ItemPlace place, uint64_t since
 }
 
 DirectoryEntry PageDirectory::At(ItemPlace place) const {
-  PageRange gap = RangeOfType(TypeAt(place));
+  PageRange gap = QuarterOf(place);
   const size_t index = ChunkAt(place);
   if (index > 0) gap.first = std::max(gap.first, lasts_[index - 1] + 1);
   if (index == chunks_.size()) return {.range = gap};

@@ -11,6 +11,7 @@
 #include <array>
 #include <cstdint>
 #include <memory>
+#include <numeric>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -51,7 +52,7 @@ class PageDirectory {
   }
   // The same among the pages with a later stamp than `since`.
   const Entry* ChangedFrom(ItemPlace place, uint64_t since) const;
-  // Returns the page that holds the place or, with the stamp 0, the gap within its type.
+  // Returns the page that holds the place or, with the stamp 0, the gap within its quarter.
   Entry At(ItemPlace place) const;
   // A hint for the processor that At will be asked for the place.
   void Prefetch(ItemPlace place) const;
@@ -62,7 +63,10 @@ class PageDirectory {
   const Entry& OfRank(uint64_t& rank) const;
 
   uint64_t ItemsOf(Type type) const { return items_[static_cast<size_t>(type) - 1]; }
-  uint64_t items() const { return items_[0] + items_[1] + items_[2] + items_[3]; }
+  uint64_t items() const { return std::reduce(items_.begin(), items_.end()); }
+  // Returns the rank of the first item, if the type is the one that is shown. A stream stands
+  // before all other types, and is hidden by each.
+  uint64_t FirstRankOf(Type type) const { return type == Type::kStream ? 0 : ItemsOf(Type::kStream); }
   // The first one that has items, or kString if none has.
   Type type() const;
   uint64_t pages() const { return pages_; }
@@ -89,7 +93,7 @@ class PageDirectory {
   std::vector<Chunk*> changed_;
   std::vector<uint32_t> unused_;  // numbers of stored chunks that have no pages
   uint32_t next_number_ = 0;
-  std::array<uint64_t, 4> items_{};
+  std::array<uint64_t, std::size(kCollectionTypes)> items_{};
   uint64_t pages_ = 0;
   uint64_t bytes_ = 0;
 };

@@ -107,7 +107,7 @@ std::vector<PageRange> PageMerger::PartsToMerge(const Page& theirs) {
   std::vector<PageRange> parts = {part_at(theirs.range.first)};
   while (parts.back().last != theirs.range.last) {
     parts.push_back(part_at(parts.back().last + 1));
-    if (parts.size() != std::size(kCollectionTypes) + pages_.slice()) continue;
+    if (parts.size() != kQuarters + pages_.slice()) continue;
     const auto places = PlacesWithNews(theirs);
     if (!places) continue;
     parts.clear();

@@ -37,6 +37,11 @@ std::optional<ItemOrder> ShownOrderOf(const Container& page, Type type, std::str
   return OrderOf(counted->counter.SumOfScores(order ? ScoreOf(*order) : 0));
 }
 
+bool HasItemsOfStream(const StoredRecord& page) {
+  if (!page.packed.empty()) return page.packed.type() == Type::kStream;
+  return !page.container.elements.empty() && page.container.elements.back().type == Type::kStream;
+}
+
 }  // namespace
 
 // The mark stays when the directories go, so that the next start knows that there may be pages.
@@ -222,12 +227,20 @@ void PageStore::Save(LargeCollection& large, PageRange range, StoredRecord& page
                      std::span<const ItemPlace> cuts) {
   const bool is_empty = page.packed.empty() && page.container.IsDeleted();
   if (is_empty && records_.ownership().alone) return Erase(large, range, page);
+  std::vector<ItemPlace> with_end;
+  if (const ItemPlace end = kLastStreamPlace + 1;
+      range.first < end && range.last >= end && HasItemsOfStream(page)) {
+    records_.Unpack(page);
+    std::ranges::set_union(cuts, std::span(&end, 1), std::back_inserter(with_end));
+    cuts = with_end;
+  }
   Follow(large, range, page);
   if (cuts.empty()) return Store(large, range, page, CountShown(large, range, page));
   const OwnedContainer whole(std::move(page.container));
   records_.Erase(page);
   large.directory.Remove(range);
   for (Page& part : Cut(whole.get(), range, cuts)) {
+    if (part.container.IsDeleted() && records_.ownership().alone) continue;
     other_ = {};
     EncodePageKey(large.store_key, part.range, other_.store_key);
     other_.container = std::move(part.container);
@@ -506,10 +519,10 @@ void PageStore::HideDrafts(const LargeCollection& large, StoredRecord& page) {
 
 uint32_t PageStore::CountShown(const LargeCollection& large, PageRange range,
                                const StoredRecord& page) {
-  if (large.drafts.empty()) return ItemsIn(page, TypeAt(range.first));
+  if (large.drafts.empty()) return ItemsIn(page, TypeOfPage(range));
   StoredRecord shown = page;
   HideDrafts(large, shown);
-  return ItemsIn(shown, TypeAt(range.first));
+  return ItemsIn(shown, TypeOfPage(range));
 }
 
 // ---- the turn

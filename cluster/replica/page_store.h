@@ -81,7 +81,8 @@ class PageStore {
   void LoadShown(const LargeCollection& large, PageRange range, StoredRecord& page);
   void LoadToChange(const LargeCollection& large, PageRange range, StoredRecord& page,
                     bool leaves_packed = false);
-  // Stores it as one page more than there are `cuts`.
+  // Stores it as one page more than there are `cuts`. Items of a stream add a cut at the end of
+  // their places (page_range.h).
   void Save(LargeCollection& large, PageRange range, StoredRecord& page,
             std::span<const ItemPlace> cuts = {});
   // An increment changes one item, so the order index and the directory need no look at the others.

@@ -106,7 +106,8 @@ PagedCollection::OpenPage& PagedCollection::Load(const PageDirectory::Entry& ent
 // In the order of pages. Takes the items before the page off `rank`. Returns nullptr after damage.
 PagedCollection::OpenPage* PagedCollection::PageOfRank(uint64_t& rank) {
   if (is_damaged_ || rank >= size_) return nullptr;
-  const PageDirectory& directory = large_->directory;  // the type that is shown is its first
+  const PageDirectory& directory = large_->directory;
+  rank += directory.FirstRankOf(type_);
   for (const auto& [last, page] : changed_) {
     const uint64_t before = directory.ItemsBefore(page->range.first);
     if (rank < before) break;
@@ -116,12 +117,12 @@ PagedCollection::OpenPage* PagedCollection::PageOfRank(uint64_t& rank) {
     }
     rank += page->stored - page->items->size();
   }
-  OpenPage& page = PageAt(directory.OfRank(rank).range.first);
+  OpenPage& page = PageAt(directory.OfRank(rank).range.last);
   return is_damaged_ ? nullptr : &page;
 }
 
 uint64_t PagedCollection::ItemsBefore(const OpenPage& page) const {
-  uint64_t items = large_->directory.ItemsBefore(page.range.first);
+  uint64_t items = large_->directory.ItemsBefore(page.range.first) - large_->directory.FirstRankOf(type_);
   for (const auto& [last, each] : changed_) {
     if (last < page.range.first) items += each->items->size() - each->stored;
   }
@@ -186,7 +187,7 @@ std::optional<uint64_t> PagedCollection::RankOf(std::string_view name) {
 
 void PagedCollection::Put(const Item& item) {
   ChangeItem(item.name, [&](SmallCollection& items, std::string_view name) {
-    items.Put({.name = name, .value = Lasting(item.value), .score = item.score});
+    items.Put({.name = name, .value = Lasting(item.value), .score = item.score, .expire_at = item.expire_at});
     if (type_ == Type::kSortedSet) order_.Insert({OrderOf(item.score), name});
   });
 }
@@ -210,12 +211,18 @@ void PagedCollection::AddScore(std::string_view name, double delta) {
   });
 }
 
+void PagedCollection::Expire(std::string_view name, ExpireAt expire_at) {
+  ChangeItem(name, [expire_at](SmallCollection& items, std::string_view kept) {
+    items.Expire(kept, expire_at);
+  });
+}
+
 // A cursor is the beginning of a place, as in a small collection. So a scan goes on at another
 // replica, and after a cut (P38).
 ScanPlace PagedCollection::Scan(ScanPlace from, size_t count, const Each& each) {
   constexpr int kLeftOut = kPlaceBitsOfItem - kScanBitsOfItem;
   if (from > ScanPlace{1} << kScanBitsOfItem) return 0;
-  const ItemPlace first = RangeOfType(type_).first;
+  const ItemPlace first = QuarterOf(type_).first;
   std::vector<std::pair<ScanPlace, Item>> found;
   ScanPlace until = from;  // all before it is found
   uint64_t rank = ItemsBefore(PageAt(first + ((std::max<ScanPlace>(from, 1) - 1) << kLeftOut)));
@@ -320,6 +327,10 @@ uint64_t PagedCollection::CountBelow(double score, bool with_equal) {
 }
 
 uint64_t PagedCollection::CountBefore(std::string_view member, bool with_equal) {
+  if (type_ == Type::kStream) {
+    OpenPage& page = PageAt(ItemPlaceOf(type_, member));
+    return ItemsBefore(page) + page.items->CountBefore(member, with_equal);
+  }
   const std::string bound = std::string(member).append(with_equal ? 1 : 0, '\0');
   return HasOrder() ? order_.CountBefore(large_->order, {OrderOf(At(0).score), bound}) : 0;
 }

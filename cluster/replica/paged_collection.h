@@ -51,6 +51,7 @@ class PagedCollection final : public ChangingCollection {
   bool Remove(std::string_view name) override;
   void AddInteger(std::string_view name, int64_t delta) override;
   void AddScore(std::string_view name, double delta) override;
+  void Expire(std::string_view name, ExpireAt expire_at) override;
   ScanPlace Scan(ScanPlace from, size_t count, const Each& each) override;
 
   void Range(uint64_t first, uint64_t count, const Each& each) override;

@@ -32,13 +32,12 @@ bool Reaper::Take(int64_t now_ms) {
     if (large != nullptr) pages_->Clear(*large, pages_->DotsAround(*large), /*is_all=*/true);
     return true;
   }
-  if (record_.container.HoldsCollection()) {
+  if (record_.container.HoldsCollection() || record_.container.counter.IsLive()) {
     expired_collections_.push_back(
         {record_.database(), std::string(record_.key()), record_.gone_at});
     if (!again_at_ms_) again_at_ms_ = now_ms + kAgainAfterMs;
     return false;
   }
-  if (record_.container.counter.IsLive()) return false;
   DiscardAll(record_.container);
   records_->Save(record_, now_ms);
   return true;

@@ -28,10 +28,9 @@ class Reaper {
   // records leave behind.
   //
   // Unless the node is alone it waits until every clock has come there, and the context stays: that
-  // is no write, as every owner does the same. A record with increments stays as it is, hidden by
-  // its expired version (RecordStore::DropExpired).
+  // is no write, as every owner does the same.
   std::vector<Reaped> Reap(int64_t now_ms, size_t limit);
-  // Of the last Reap: collections that have expired and stay, unless the node is alone. Each has to
+  // Of the last Reap: collections and counters that have expired and stay, unless the node is alone. Each has to
   // be deleted by a write of its own, once the owners have been asked: a later expiry may be on its
   // way, and would find nothing left. One that is still there after kAgainAfterMs is named again.
   struct ExpiredCollection {
@@ -48,6 +47,7 @@ class Reaper {
   std::optional<int64_t> NextExpiry();
   // While it is not active, Reap does nothing.
   void SetActive(bool is_active) { is_active_ = is_active; }
+  bool is_active() const { return is_active_; }
   void OnCommit() { GiveBackLarge(record_.store_key); }
 
  private:

@@ -4,6 +4,7 @@
 
 #include "cluster/record/hlc.h"
 #include "cluster/record/shown_value.h"
+#include "cluster/record/small_collection.h"
 #include "cluster/replica/database_walk.h"
 #include "cluster/replica/key_walk.h"
 #include "storage/mutation.h"
@@ -12,6 +13,11 @@ namespace cartwheel::cluster {
 namespace {
 
 using storage::Keyspace;
+
+ExpireAt FieldsDueOf(const StoredRecord& record) {
+  if (!record.packed.empty()) return record.packed.fields_due;
+  return record.container.elements.empty() ? kNoExpiry : FieldsDue(record.container);
+}
 
 }  // namespace
 
@@ -26,6 +32,7 @@ RecordStore::RecordStore(storage::Engine& engine, const DatabaseCounts& counts, 
                          const Ownership& ownership, std::vector<std::string>& damage)
     : engine_(&engine),
       expiries_(engine),
+      field_expiries_(engine, ExpiryIndex::Of::kFields),
       vnodes_(Vnodes::Load(engine, actor_seed, damage)),
       ownership_(ownership),
       counts_(counts),
@@ -64,7 +71,7 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
   const auto stored = engine_->Get(Keyspace::kData, record.store_key);
   record.digest = 0;
   record.base.reset();
-  record.gone_at = kNoExpiry;
+  record.gone_at = record.fields_due = kNoExpiry;
   if (!stored) {
     record.state = StoredRecord::State::kAbsent;
     record.counted = false;
@@ -84,6 +91,7 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
   record.state = StoredRecord::State::kSound;
   record.counted = !record.is_page() && (!record.packed.empty() || !record.container.IsDeleted());
   record.gone_at = record.packed.empty() ? GoneAt(record.container) : record.packed.expire_at;
+  record.fields_due = FieldsDueOf(record);
 }
 
 void RecordStore::UnpackItems(StoredRecord& record) {
@@ -146,6 +154,9 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
                            record.base ? &*record.base : nullptr);
   vnodes_.NoteActors(partition);
   MoveExpiry(record, is_packed ? record.packed.expire_at : GoneAt(record.container));
+  const ExpireAt fields_due = FieldsDueOf(record);
+  MoveFieldsDue(record, fields_due);
+  record.fields_due = fields_due;
   const bool is_live = is_packed || !record.container.IsDeleted();
   const bool counted = is_live && !record.is_page();
   Put(record, is_live);
@@ -181,6 +192,7 @@ void RecordStore::Erase(const StoredRecord& record) {
 
   NoteChange(record, 0);
   MoveExpiry(record, kNoExpiry);
+  MoveFieldsDue(record, kNoExpiry);
   engine_->Delete(Keyspace::kData, record.store_key);
   losses_.OnReplaced(record.partition(), record.store_key);
   volume_ -= static_cast<int64_t>(record.bytes);
@@ -212,10 +224,17 @@ void RecordStore::MoveExpiry(const StoredRecord& record, ExpireAt to) {
   const bool is_known =
       record.state == StoredRecord::State::kDamaged && expiries_.Contains(to, record.store_key);
   if (is_known) return;
-  // (Records with increments would be passed over again.)
-  if (!record.container.counter.IsLive()) expiries_.LookAgainFrom(to);
+  expiries_.LookAgainFrom(to);
   expiries_.Add(to, record.store_key);
   ++counts.expires;
+}
+
+void RecordStore::MoveFieldsDue(const StoredRecord& record, ExpireAt to) {
+  if (record.fields_due == to) return;
+  if (record.fields_due != kNoExpiry) field_expiries_.Remove(record.fields_due, record.store_key);
+  if (to == kNoExpiry) return;
+  field_expiries_.LookAgainFrom(to);
+  field_expiries_.Add(to, record.store_key);
 }
 
 int64_t RecordStore::ExpiredForAll(int64_t now_ms) const {
@@ -259,15 +278,16 @@ bool RecordStore::EraseDatabase(Database database, bool has_pages) {
                          StoreKeyPrefix(slot, PagesOf(database) + 1, 0));
   }
   if (counts_[database].expires > 0) expiries_.RemoveDatabase(database);
+  field_expiries_.RemoveDatabase(database);
   CountsToChange(database) = {};
   return false;
 }
 
 void RecordStore::EraseAll() {
   engine_->DeleteRange(Keyspace::kData, {}, {});
-  engine_->DeleteRange(Keyspace::kExpiry, {}, {});
+  expiries_.RemoveAll();
+  field_expiries_.RemoveAll();
   trees_.DropAll();
-  expiries_.LookAgainFrom(0);
   counts_ = {};
   counts_touched_ = true;
   volume_ = 0;
@@ -293,6 +313,7 @@ void RecordStore::Settle(bool committed) {
     counts_ = committed_counts_;
     volume_ = committed_volume_;
     expiries_.LookAgainFrom(0);  // what was removed is back
+    field_expiries_.LookAgainFrom(0);
     tombstones_.DistrustAll();
   }
   GiveBackLarge(bytes_);

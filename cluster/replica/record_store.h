@@ -1,5 +1,5 @@
-// The records of this node's replicas, and everything that changes with one: its entry in the
-// expiry index, the counts of its database, its leaf in the partition's Merkle tree, and the actors
+// The records of this node's replicas, and everything that changes with one: its entries in the
+// expiry indexes, the counts of its database, its leaf in the partition's Merkle tree, and the actors
 // that it names.
 //
 // Invariant: all of that changes together, in one batch of the engine.
@@ -54,6 +54,7 @@ struct StoredRecord {
   bool counted = false;          // it is one of its database's keys: no page, nor a context alone
   size_t bytes = 0;              // of store key and record
   ExpireAt gone_at = kNoExpiry;  // the time in its entry of the expiry index
+  ExpireAt fields_due = kNoExpiry;  // the same of the index of fields
   RecordDigest digest = 0;       // if it was loaded to be changed, and its partition has a tree
 
   // DigestOfLive of `packed`, once a node with peers has loaded it to be changed.
@@ -152,6 +153,7 @@ class RecordStore {
   Tombstones& tombstones() { return tombstones_; }
   ChangeFeed& feed() { return feed_; }
   ExpiryIndex& expiries() { return expiries_; }
+  ExpiryIndex& field_expiries() { return field_expiries_; }
   storage::Engine& engine() const { return *engine_; }
 
   // Before the engine's commit: the counts go into the batch. (The vnodes have to follow.)
@@ -170,9 +172,11 @@ class RecordStore {
   void Put(const StoredRecord& record, bool is_live);
   void NoteChange(const StoredRecord& record, RecordDigest after);
   void MoveExpiry(const StoredRecord& record, ExpireAt to);
+  void MoveFieldsDue(const StoredRecord& record, ExpireAt to);
 
   storage::Engine* engine_;
   ExpiryIndex expiries_;
+  ExpiryIndex field_expiries_;
   Vnodes vnodes_;
   Losses losses_{*engine_, vnodes_};
   Trees trees_;

@@ -56,6 +56,7 @@ Replica::Replica(storage::Engine& engine, const std::optional<DatabaseCounts>& c
       page_work_(std::make_unique<PageWork>(*pages_)),
       evictor_(*pages_),
       reaper_(*pages_),
+      field_reaper_(*records_),
       reader_(*pages_),
       items_(*pages_),
       runs_(engine, options.start, options.always_durable) {
@@ -168,7 +169,7 @@ void Replica::PrefetchPages(const std::function<std::string_view(size_t, Type)>&
   boost::container::small_vector<std::pair<const LargeCollection*, ItemPlace>, 16> items;
   for (size_t i = 0; i < prefetched_views_.size(); ++i) {
     const LargeCollection* const large = pages_->open().Find(prefetched_views_[i]);
-    if (large == nullptr || large->type <= Type::kList) continue;
+    if (large == nullptr || large->type <= Type::kList || large->type == Type::kStream) continue;
     const std::string_view item = item_of(i, large->type);
     if (item.empty()) continue;
     large->directory.Prefetch(items.emplace_back(large, ItemPlaceOf(large->type, item)).second);
@@ -219,6 +220,9 @@ void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const Wr
     const Shown shown = Look(buffer, options.now_ms);
     if (buffer.siblings.size() > 1 && (kind == Kind::kPut || kind == Kind::kDelete))
       out.replaced = buffer.siblings;
+    const bool is_unseen = kind == Kind::kExpire || (kind == Kind::kElements && change.elements().is_unseen());
+    if (IsExpired(record.gone_at, options.now_ms) && record.counted && !is_unseen)
+      records_->feed().Note(ref, Cause::kExpired);  // the Reaper has not come to it yet
     if (kind != Kind::kDelete) evictor_.NoteWrite(record, options.now_ms);
     writer.Make(change, {.type = shown && *shown ? std::optional((*shown)->type) : std::nullopt,
                          .is_damaged = !shown,

@@ -38,6 +38,7 @@
 #include "cluster/replica/doubts.h"
 #include "cluster/replica/effect.h"
 #include "cluster/replica/evictor.h"
+#include "cluster/replica/field_reaper.h"
 #include "cluster/replica/hints.h"
 #include "cluster/replica/item_writer.h"
 #include "cluster/replica/loaded.h"
@@ -177,6 +178,7 @@ class Replica {
   // What makes room, what removes the expired, and what reads records for other nodes.
   Evictor& evictor() { return evictor_; }
   Reaper& reaper() { return reaper_; }
+  FieldReaper& field_reaper() { return field_reaper_; }
   PartitionReader& reader() { return reader_; }
   // As RecordStore's.
   int64_t volume() const { return records_->volume(); }
@@ -241,7 +243,7 @@ class Replica {
   bool HoldsEarlierRecords(Partition partition) const {
     return records_->HoldsEarlierRecords(partition);
   }
-  // The records that it holds now count as such.
+  // From now on HoldsEarlierRecords is true if the partition has records at this moment.
   void NoteEarlierRecords(Partition partition) { records_->NoteEarlierRecords(partition); }
   // Damaged records that this owner has found since the start.
   uint64_t lost_records() const { return records_->losses().count(); }
@@ -408,6 +410,7 @@ class Replica {
   std::unique_ptr<PageWork> page_work_;
   Evictor evictor_;
   Reaper reaper_;
+  FieldReaper field_reaper_;
   PartitionReader reader_;
   ItemWriter items_;
   Runs runs_;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/record/shown_value.h"
+#include "cluster/record/small_collection.h"
 #include "cluster/replica/key_walk.h"
 #include "storage/checksum.h"
 
@@ -25,6 +26,7 @@ class Inventory {
   DatabaseCounts counts{};
   std::vector<std::string> to_erase;
   std::vector<std::pair<ExpireAt, std::string>> unindexed;
+  std::vector<std::pair<ExpireAt, std::string>> with_expiring_fields;
   std::vector<std::string> roots;
 
  private:
@@ -54,6 +56,8 @@ class Inventory {
       to_erase.emplace_back(walk.store_key());
       return;
     }
+    if (const ExpireAt due = is_sound ? FieldsDue(container_) : kNoExpiry; due != kNoExpiry)
+      with_expiring_fields.emplace_back(due, walk.store_key());
     if (parts.page) return;
     if (!is_sound || !container_.IsDeleted()) ++counts[parts.database].keys;
     if (!is_sound || container_.paging) roots_of_slot_.emplace(parts.database, parts.key);
@@ -83,6 +87,8 @@ void Salvage(PageStore& pages) {
     records.engine().Delete(storage::Keyspace::kData, store_key);
   for (const auto& [gone_at, store_key] : inventory.unindexed)
     records.expiries().Add(gone_at, store_key);
+  for (const auto& [due, store_key] : inventory.with_expiring_fields)
+    records.field_expiries().Add(due, store_key);
   records.Recount(inventory.counts);
   pages.StartAnew(inventory.roots);
 }

@@ -64,7 +64,8 @@ struct AwaitKey {
   KeyRef ref{};
   uint64_t since_ms = 0;  // Unix time: the client that has waited longest comes first
   bool is_over = false;
-  Type type = Type::kList;  // that the client takes from; or a sorted set
+  Type type = Type::kList;  // that the client takes from; or a sorted set, or a stream
+  std::string_view of_stream{};  // which entries the client waits for, as the server encodes it
 
   bool operator==(const AwaitKey&) const = default;
 };
@@ -101,6 +102,7 @@ struct TellAudience {
   };
   uint64_t round = 0;     // unless it is 0, the receiver answers with AudienceKnown
   bool monitors = false;  // a client wants the receiver's commands as Monitored
+  bool tracks = false;  // a client tracks keys, so the sender wants KeysChanged
   // The sender's slowlog-log-slower-than, for SlowCall. Negative if the sender logs nothing.
   int64_t slow_us = 0;
   std::vector<Count> counts{};
@@ -138,6 +140,26 @@ struct SpanningScript {
   uint32_t seconds_ago = 0;
 
   bool operator==(const SpanningScript&) const = default;
+};
+
+// ---- these go only to nodes with kTakesKeyNews
+
+// Keys that have changed in the sender's replica, and that the receiver does not own.
+struct KeysChanged {
+  std::vector<std::string_view> keys{};  // of any database
+
+  bool operator==(const KeysChanged&) const = default;
+};
+
+// The latest value that the sender knows of an option that all members share.
+struct TellOption {
+  std::string_view name{};
+  // Its version, as in TellLibrary.
+  uint64_t time_ms = 0;
+  NodeId node = kNoNode;
+  std::string_view value{};
+
+  bool operator==(const TellOption&) const = default;
 };
 
 }  // namespace cartwheel::cluster

@@ -31,6 +31,8 @@ inline constexpr uint16_t kNewestProtocol = 3;
 // kTakesEffects: Replicate::after and is_in_place. It takes the decisions of a Together all or
 // none.
 // kTakesAudience: TellAudience and the messages behind it in client_news.h.
+// kTakesStreams: streams and fields that expire, and AwaitKey for a stream.
+// kTakesKeyNews: KeysChanged, TellOption, and AskReceived::on_disk.
 inline constexpr uint64_t kTakesSteps = 1;
 inline constexpr uint64_t kTakesElements = 2;
 inline constexpr uint64_t kTakesPages = 4;
@@ -44,11 +46,13 @@ inline constexpr uint64_t kTakesPipelines = 2048;
 inline constexpr uint64_t kTakesEffects = 4096;
 inline constexpr uint64_t kTakesAudience = 8192;
 inline constexpr uint64_t kTakesLongWork = 16384;  // work_notice.h, and kMaxLongFrameBytes
+inline constexpr uint64_t kTakesStreams = 32768;
+inline constexpr uint64_t kTakesKeyNews = 65536;
 // Of this program.
 inline constexpr uint64_t kCapabilities = kTakesSteps | kTakesElements | kTakesPages | kTakesTerms |
                                           kTakesUsers | kTakesPhases | kTakesDrafts | kTakesStatus |
                                           kTakesAnyKeys | kTakesPipelines | kTakesEffects |
-                                          kTakesAudience | kTakesLongWork;
+                                          kTakesAudience | kTakesLongWork | kTakesStreams | kTakesKeyNews;
 // The node places keys by MD5. Both ends of a link have this bit, or neither.
 inline constexpr uint64_t kRingOfMd5 = 32;
 

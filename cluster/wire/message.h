@@ -150,6 +150,7 @@ struct KeyList {
 struct AskReceived {
   RequestId id{};
   std::vector<WriteRange> writes{};
+  bool on_disk = false;  // the receiver syncs its log before it answers
 
   bool operator==(const AskReceived&) const = default;
 };
@@ -459,7 +460,7 @@ using Message =
                  FormerReply, RebuildingReplicas, Clocks, Together, AskScript, TellScript,
                  ForgetScripts, TellLibrary, AwaitKey, KeyReady, AskNews, TellNews, AskPromise,
                  TellPromise, Stored, TellUsers, Started, Stopping, Released, TellAudience,
-                 AudienceKnown, Monitored, SlowCall, SpanningScript, UnknownMessage>;
+                 AudienceKnown, Monitored, SlowCall, SpanningScript, KeysChanged, TellOption, UnknownMessage>;
 
 template <typename M, typename... Some>
 inline constexpr bool kIsAmong = (std::is_same_v<M, Some> || ...);
@@ -470,6 +471,6 @@ inline constexpr bool kIsForCaller =
     kIsAmong<M, Hello, Proof, Forward, ForwardReply, Published, Clocks, AskScript, TellScript,
              ForgetScripts, TellLibrary, TellUsers, AwaitKey, KeyReady, MemberNews, RegisterTalk,
              JoinTalk, Started, Stopping, Released, TellAudience, AudienceKnown, Monitored,
-             SlowCall, SpanningScript>;
+             SlowCall, SpanningScript, KeysChanged, TellOption>;
 
 }  // namespace cartwheel::cluster

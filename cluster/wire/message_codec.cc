@@ -165,7 +165,10 @@ bool AppendFrame(const KeyList& message, std::string& out) {
 }
 
 bool AppendFrame(const AskReceived& message, std::string& out) {
-  return Writer(out).Name(message.id).Writes(message.writes).End(MessageType::kAskReceived);
+  Writer writer(out);
+  writer.Name(message.id).Writes(message.writes);
+  if (message.on_disk) writer.U8(1);
+  return writer.End(MessageType::kAskReceived);
 }
 
 bool AppendFrame(const ReceivedReply& message, std::string& out) {
@@ -436,13 +439,12 @@ bool AppendFrame(const TellLibrary& message, std::string& out) {
 }
 
 bool AppendFrame(const AwaitKey& message, std::string& out) {
-  return Writer(out)
-      .U64(message.wait)
-      .Key(message.ref)
-      .U64(message.since_ms)
-      .U8(message.is_over ? 1 : 0)
-      .U8(message.type == Type::kSortedSet ? 1 : 0)
-      .End(MessageType::kAwaitKey);
+  const bool is_stream = message.type == Type::kStream;
+  Writer writer(out);
+  writer.U64(message.wait).Key(message.ref).U64(message.since_ms).U8(message.is_over ? 1 : 0);
+  writer.U8(is_stream ? 2 : message.type == Type::kSortedSet ? 1 : 0);
+  if (is_stream) writer.Bytes(message.of_stream);
+  return writer.End(MessageType::kAwaitKey);
 }
 
 bool AppendFrame(const KeyReady& message, std::string& out) {
@@ -491,7 +493,7 @@ bool AppendFrame(const Released& /*message*/, std::string& out) {
 
 bool AppendFrame(const TellAudience& message, std::string& out) {
   Writer writer(out);
-  writer.Varint(message.round).U8(message.monitors ? 1 : 0);
+  writer.Varint(message.round).U8(message.monitors ? 1 : 0).U8(message.tracks ? 1 : 0);
   writer.U64(static_cast<uint64_t>(message.slow_us)).Varint(message.counts.size());
   for (const auto& [kind, name, subscribers] : message.counts)
     writer.U8(static_cast<uint8_t>(kind)).Bytes(name).Varint(subscribers);
@@ -515,6 +517,22 @@ bool AppendFrame(const SlowCall& message, std::string& out) {
 
 bool AppendFrame(const SpanningScript& message, std::string& out) {
   return Writer(out).Varint(message.seconds_ago).End(MessageType::kSpanningScript);
+}
+
+bool AppendFrame(const KeysChanged& message, std::string& out) {
+  Writer writer(out);
+  writer.Varint(message.keys.size());
+  for (const std::string_view key : message.keys) writer.Bytes(key);
+  return writer.End(MessageType::kKeysChanged);
+}
+
+bool AppendFrame(const TellOption& message, std::string& out) {
+  return Writer(out)
+      .Bytes(message.name)
+      .U64(message.time_ms)
+      .Name(message.node)
+      .Bytes(message.value)
+      .End(MessageType::kTellOption);
 }
 
 }  // namespace cartwheel::cluster

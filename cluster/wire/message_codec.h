@@ -29,7 +29,7 @@
 //   JoinTalk       16  bytes, as join.h says
 //   Proof          17  32 bytes, as link_proof.h says
 //   SwimTalk       18  bytes, as swim_codec.h says
-//   AskReceived    19  u64 id, writes
+//   AskReceived    19  u64 id, writes, [u8 1: on disk]
 //   ReceivedReply  20  u64 id, varint number of partitions, of each: u16
 //   Fetch          21  u64 id, u16 partition, varint epoch, varint most bytes, bytes after,
 //                      received
@@ -68,12 +68,14 @@
 //   Started        65  nothing
 //   Stopping       66  nothing
 //   Released       67  nothing
-//   TellAudience   70  varint round, u8 monitors, u64 slow, varint number, of each: u8 kind,
-//                      bytes name, varint subscribers
+//   TellAudience   70  varint round, u8 monitors, u8 tracks, u64 slow, varint number, of each:
+//                      u8 kind, bytes name, varint subscribers
 //   AudienceKnown  71  varint round
 //   Monitored      72  bytes line
 //   SlowCall       73  u64 microseconds, varint number of arguments, of each: bytes
 //   SpanningScript 74  varint seconds
+//   KeysChanged    75  varint number, of each: bytes
+//   TellOption     76  bytes name, u64 time, u64 node, bytes value
 //
 // The bytes wants_durable, known and rebuilding may have the bit 2 set. Then a varint term follows.
 // In wants_durable the bit 4 says that the dot `after` follows too, and the bit 8 is is_in_place.
@@ -192,6 +194,8 @@ bool AppendFrame(const AudienceKnown& message, std::string& out);
 bool AppendFrame(const Monitored& message, std::string& out);
 bool AppendFrame(const SlowCall& message, std::string& out);
 bool AppendFrame(const SpanningScript& message, std::string& out);
+bool AppendFrame(const KeysChanged& message, std::string& out);
+bool AppendFrame(const TellOption& message, std::string& out);
 
 // The keys that the next `count` frames of `input` ask for or bring, without decoding them: a hint,
 // for whoever wants to have the keys' memory in the processor's cache by then. Replaces `keys` with

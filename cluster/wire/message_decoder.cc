@@ -314,7 +314,7 @@ uint32_t TakeVarint32(FieldsIn& in) {
 
 TellAudience TakeTellAudience(FieldsIn& in) {
   TellAudience message{
-      .round = in.Varint(), .monitors = in.Flag(), .slow_us = static_cast<int64_t>(in.U64())};
+      .round = in.Varint(), .monitors = in.Flag(), .tracks = in.Flag(), .slow_us = static_cast<int64_t>(in.U64())};
   for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
     const uint8_t kind = in.U8();
     const std::string_view name = in.Bytes();
@@ -400,7 +400,24 @@ Digests TakeDigests(FieldsIn& in) {
 }
 
 AskReceived TakeAskReceived(FieldsIn& in) {
-  return {.id = in.Name<RequestId>(), .writes = in.Writes()};
+  AskReceived message{.id = in.Name<RequestId>(), .writes = in.Writes(), .on_disk = !in.empty()};
+  if (message.on_disk) in.Require(in.Flag());
+  return message;
+}
+
+AwaitKey TakeAwaitKey(FieldsIn& in) {
+  AwaitKey message{.wait = in.U64(), .ref = in.Key(), .since_ms = in.U64(), .is_over = in.Flag()};
+  const uint8_t kind = in.U8();
+  in.Require(kind <= 2);
+  message.type = kind == 0 ? Type::kList : kind == 1 ? Type::kSortedSet : Type::kStream;
+  if (message.type == Type::kStream) message.of_stream = in.Bytes();
+  return message;
+}
+
+KeysChanged TakeKeysChanged(FieldsIn& in) {
+  KeysChanged message;
+  for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) message.keys.push_back(in.Bytes());
+  return message;
 }
 
 ReceivedReply TakeReceivedReply(FieldsIn& in) {
@@ -503,12 +520,11 @@ void Take(MessageType type, uint8_t raw_type, FieldsIn& in, Message& out) {
                                            .is_deleted = in.Flag(),
                                            .code = in.Bytes()});
       return;
-    case MessageType::kAwaitKey:
-      out.emplace<AwaitKey>(AwaitKey{.wait = in.U64(),
-                                     .ref = in.Key(),
-                                     .since_ms = in.U64(),
-                                     .is_over = in.Flag(),
-                                     .type = in.Flag() ? Type::kSortedSet : Type::kList});
+    case MessageType::kAwaitKey: out.emplace<AwaitKey>(TakeAwaitKey(in)); return;
+    case MessageType::kKeysChanged: out.emplace<KeysChanged>(TakeKeysChanged(in)); return;
+    case MessageType::kTellOption:
+      out.emplace<TellOption>(TellOption{
+          .name = in.Bytes(), .time_ms = in.U64(), .node = in.Name<NodeId>(), .value = in.Bytes()});
       return;
     case MessageType::kKeyReady:
       out.emplace<KeyReady>(KeyReady{.wait = in.U64(), .ref = in.Key()});

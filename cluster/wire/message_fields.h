@@ -83,6 +83,8 @@ enum class MessageType : uint8_t {
   kMonitored = 72,
   kSlowCall = 73,
   kSpanningScript = 74,
+  kKeysChanged = 75,
+  kTellOption = 76,
 };
 // For people.
 std::string_view NameOf(MessageType type);

@@ -68,6 +68,8 @@ std::string_view NameOf(MessageType type) {
     case MessageType::kMonitored: return "Monitored";
     case MessageType::kSlowCall: return "SlowCall";
     case MessageType::kSpanningScript: return "SpanningScript";
+    case MessageType::kKeysChanged: return "KeysChanged";
+    case MessageType::kTellOption: return "TellOption";
   }
   return "unknown message";
 }

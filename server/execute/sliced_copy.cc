@@ -35,7 +35,7 @@ SlicedCopy::Slice SlicedCopy::Next(int64_t now_ms) {
   part.draft = copied_ == 0 ? Draft::kBegins : Draft::kGoesOn;
   for (size_t bytes = 0; bytes < store_.pages().slice() * store_.pages().page_bytes() &&
                          copied_ + part.puts.size() < items_;) {
-    uint64_t rank = copied_ + part.puts.size();
+    uint64_t rank = large.directory.FirstRankOf(type_) + copied_ + part.puts.size();
     const cluster::PageDirectory::Entry page = large.directory.OfRank(rank);
     source.WalkPages(copied_ + part.puts.size(), page.items,
                      [&](const cluster::Item& item) { part.Append(item, copied_); });

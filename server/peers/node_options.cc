@@ -24,6 +24,7 @@ int64_t ClosesEvery(const Config& config) {
 cluster::Node::Options NodeOptions(const ClusterOptions& options, const Config& config) {
   cluster::Node::Options node;
   node.self = options.self;
+  node.has_disk = !config.memory_only();
   node.write.rpc_timeout_us = node.read.rpc_timeout_us = options.rpc_timeout_us;
   node.write.deadline_us = node.read.deadline_us = options.deadline_us;
   node.deciders.timeout_us = options.rpc_timeout_us;

@@ -1,0 +1,137 @@
+#include "cluster/record/stream_item.h"
+
+#include <algorithm>
+#include <bit>
+
+#include <xxhash.h>
+
+#include "cluster/record/page_range.h"
+
+namespace cartwheel::cluster {
+namespace {
+
+void AppendOrderedNumber(uint64_t number, std::string& name) {
+  const int bytes = (static_cast<int>(std::bit_width(number)) + 7) / 8;
+  name += static_cast<char>(bytes);
+  for (int i = bytes - 1; i >= 0; --i) name += static_cast<char>(number >> (8 * i));
+}
+
+uint64_t TakeOrderedNumber(std::string_view& name) {
+  if (name.empty()) return 0;
+  const std::string_view bytes = name.substr(1, static_cast<uint8_t>(name[0]));
+  name.remove_prefix(1 + bytes.size());
+  uint64_t number = 0;
+  for (const char byte : bytes) number = number << 8 | static_cast<uint8_t>(byte);
+  return number;
+}
+
+std::string WithStreamId(std::string name, StreamId id) {
+  AppendOrderedNumber(id.ms, name);
+  AppendOrderedNumber(id.sequence, name);
+  return name;
+}
+
+// Fills a place from its highest bit on, and drops what does not fit. Each code keeps the order of
+// its numbers and is no prefix of another one, so a sequence of codes keeps the order too.
+class PlaceBits {
+ public:
+  ItemPlace place() const { return place_; }
+
+  // Adds the lowest `bits` of the number.
+  PlaceBits& Add(uint64_t number, int bits) {
+    const int taken = std::min(bits, left_);
+    if (taken == 0) return *this;
+    left_ -= taken;
+    place_ |= (number >> (bits - taken) & ((uint64_t{1} << taken) - 1)) << left_;
+    return *this;
+  }
+  // Elias's gamma code: the first group takes one bit, and the next two take three.
+  PlaceBits& AddGroup(GroupNumber group) {
+    const uint64_t number = std::min<uint64_t>(group, UINT32_MAX) + 1;
+    const int bits = static_cast<int>(std::bit_width(number)) - 1;
+    return Add(UINT64_MAX, bits).Add(0, 1).Add(number, bits);
+  }
+  // The milliseconds from 2004 to 2109 have the shortest codes.
+  PlaceBits& AddId(StreamId id) {
+    const int bits = static_cast<int>(std::bit_width(id.ms));
+    if (bits == 41) {
+      Add(0b10, 2).Add(id.ms, 40);
+    } else if (bits == 42) {
+      Add(0b110, 3).Add(id.ms, 41);
+    } else {
+      (bits < 41 ? Add(0, 1) : Add(0b111, 3)).AddNumber(id.ms);
+    }
+    return AddNumber(id.sequence);
+  }
+  // The empty name stands first, as the names from FirstNameOf have to.
+  PlaceBits& AddHash(std::string_view text) {
+    return text.empty() ? *this : Add(XXH3_64bits(text.data(), text.size()), 64);
+  }
+
+ private:
+  // The number of its bits, and those behind the first.
+  PlaceBits& AddNumber(uint64_t number) {
+    constexpr uint64_t kLong = 31;
+    const uint64_t bits = std::bit_width(number);
+    bits < kLong ? Add(bits, 5) : Add(kLong, 5).Add(bits - kLong, 6);
+    return bits == 0 ? *this : Add(number, static_cast<int>(bits) - 1);
+  }
+
+  ItemPlace place_ = 0;
+  int left_ = kPlaceBitsOfStream;
+};
+
+}  // namespace
+
+std::string FirstNameOf(StreamPart part) {
+  return {static_cast<char>(part)};
+}
+
+std::string FirstNameOf(StreamPart part, GroupNumber group) {
+  std::string name = FirstNameOf(part);
+  AppendOrderedNumber(group, name);
+  return name;
+}
+
+std::string NameOfGroup(std::string_view group) {
+  return FirstNameOf(StreamPart::kGroup).append(group);
+}
+
+std::string NameOfConsumer(GroupNumber group, std::string_view consumer) {
+  return FirstNameOf(StreamPart::kConsumer, group).append(consumer);
+}
+
+std::string NameOfPending(GroupNumber group, StreamId id) {
+  return WithStreamId(FirstNameOf(StreamPart::kPending, group), id);
+}
+
+std::string NameOfEntry(StreamId id) {
+  return WithStreamId(FirstNameOf(StreamPart::kEntry), id);
+}
+
+StreamName ReadStreamName(std::string_view name) {
+  using enum StreamPart;
+  if (name.empty()) return {};
+  StreamName read{.part = static_cast<StreamPart>(name[0])};
+  name.remove_prefix(1);
+  if (read.part == kConsumer || read.part == kPending) read.group = TakeOrderedNumber(name);
+  if (read.part == kPending || read.part == kEntry)
+    read.id = {TakeOrderedNumber(name), TakeOrderedNumber(name)};
+  read.text = name;
+  return read;
+}
+
+ItemOrder OrderOfStreamItem(std::string_view name) {
+  const StreamName read = ReadStreamName(name);
+  switch (read.part) {
+    using enum StreamPart;
+    case kGroup: return PlaceBits().Add(0b000, 3).AddHash(read.text).place();
+    case kConsumer: return PlaceBits().Add(0b001, 3).AddGroup(read.group).AddHash(read.text).place();
+    case kPending: return PlaceBits().Add(0b01, 2).AddGroup(read.group).AddId(read.id).place();
+    case kEntry: return PlaceBits().Add(1, 1).AddId(read.id).place();
+    case kHead: break;
+  }
+  return kLastStreamPlace;
+}
+
+}  // namespace cartwheel::cluster

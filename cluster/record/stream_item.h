@@ -1,0 +1,66 @@
+// The names and places of a stream's items. A stream is one collection that holds five kinds:
+//
+//   groups | consumers | pending entries | entries | head
+//
+// Items stand in this order, so a range of ids is a range of ranks. Each item has a name that says
+// all about its order, and no item refers to another one by its place. So replicas merge a stream
+// item by item like a hash, and any subset of the items is a stream.
+//
+// A name is the byte of its kind, and then what the table shows. A number is its length and its
+// big-endian bytes, so names compare like their numbers.
+//
+//   kind       name                    place, after the bits of the kind
+//   group      group's name            hash of that name
+//   consumer   group number, name      group number, hash of the name
+//   pending    group number, id        group number, id
+//   entry      id                      id
+//   head                               the last one
+//
+// A place has 59 bits, so it holds the first bits of an id only. Ids of our century have a place of
+// their own up to the sequence number 4,095. Items that share a place share a page.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "cluster/record/item.h"
+
+namespace cartwheel::cluster {
+
+struct StreamId {
+  uint64_t ms = 0;
+  uint64_t sequence = 0;
+
+  auto operator<=>(const StreamId&) const = default;
+};
+inline constexpr StreamId kLastStreamId{UINT64_MAX, UINT64_MAX};
+
+// The numbers are stored.
+enum class StreamPart : uint8_t { kGroup = 1, kConsumer, kPending, kEntry, kHead };
+
+// Stands for a group in the names of its consumers and pending entries.
+using GroupNumber = uint64_t;
+
+// The name before all others of the kind, or of the kind and the group. That of kHead is the head's.
+std::string FirstNameOf(StreamPart part);
+std::string FirstNameOf(StreamPart part, GroupNumber group);
+std::string NameOfGroup(std::string_view group);
+std::string NameOfConsumer(GroupNumber group, std::string_view consumer);
+std::string NameOfPending(GroupNumber group, StreamId id);
+std::string NameOfEntry(StreamId id);
+
+// What a name says. A part that is missing or ill-formed reads as 0 or as empty.
+struct StreamName {
+  StreamPart part{};
+  GroupNumber group = 0;
+  StreamId id{};
+  std::string_view text{};  // the name of a group or consumer
+};
+StreamName ReadStreamName(std::string_view name);
+
+// Returns the item's order, which is also its place (page_range.h).
+ItemOrder OrderOfStreamItem(std::string_view name);
+
+}  // namespace cartwheel::cluster

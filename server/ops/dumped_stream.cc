@@ -1,0 +1,336 @@
+#include "server/ops/dumped_stream.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "cluster/base/byte_fields.h"
+#include "server/ops/listpack.h"
+#include "server/ops/payload_budget.h"
+#include "server/ops/redis_dump.h"
+#include "server/ops/stream.h"
+#include "server/text/text.h"
+
+namespace cartwheel::server {
+namespace {
+
+// The flags of an entry.
+constexpr int64_t kEntryIsDeleted = 1;
+constexpr int64_t kEntryHasFieldsOfNode = 2;
+constexpr size_t kRawIdBytes = 16;
+
+// ---- writing
+
+void AppendRawId(StreamId id, std::string& out) {
+  char bytes[kRawIdBytes];
+  cluster::StoreBig<8>(id.ms, bytes);
+  cluster::StoreBig<8>(id.sequence, bytes + 8);
+  out.append(bytes, kRawIdBytes);
+}
+
+void AppendIdAsLengths(StreamId id, std::string& out) {
+  AppendRdbLength(id.ms, out);
+  AppendRdbLength(id.sequence, out);
+}
+
+std::vector<std::string_view> TextsOf(const StreamEntry& entry) {
+  std::vector<std::string_view> texts;
+  entry.ForEachText([&texts](std::string_view text) { texts.push_back(text); });
+  texts.resize(texts.size() + texts.size() % 2);
+  return texts;
+}
+
+std::string ListpackOfNode(std::span<const StreamEntry> entries) {
+  ListpackWriter node;
+  const auto add = [&node](uint64_t number) { node.Add(std::to_string(static_cast<int64_t>(number))); };
+  const std::vector<std::string_view> first = TextsOf(entries[0]);
+  add(entries.size());
+  add(0);  // deleted
+  add(first.size() / 2);
+  for (size_t i = 0; i < first.size(); i += 2) node.Add(first[i]);
+  add(0);
+  for (const StreamEntry& entry : entries) {
+    const std::vector<std::string_view> texts = TextsOf(entry);
+    bool is_like_first = texts.size() == first.size();
+    for (size_t i = 0; is_like_first && i < texts.size(); i += 2) is_like_first = texts[i] == first[i];
+    const uint64_t before = node.count();
+    add(is_like_first ? kEntryHasFieldsOfNode : 0);
+    add(entry.id.ms - entries[0].id.ms);
+    add(entry.id.sequence - entries[0].id.sequence);
+    if (!is_like_first) add(texts.size() / 2);
+    for (size_t i = is_like_first ? 1 : 0; i < texts.size(); i += is_like_first ? 2 : 1) node.Add(texts[i]);
+    add(node.count() - before);
+  }
+  return node.Finish();
+}
+
+void AppendNodes(std::span<const StreamEntry> entries, std::string& out) {
+  constexpr size_t kMostEntries = 100;
+  constexpr size_t kMostBytes = 4096;
+  std::string nodes;
+  uint64_t count = 0;
+  PayloadBudget budget;
+  for (; !entries.empty(); ++count) {
+    size_t size = 1;
+    for (size_t bytes = entries[0].fields.size(); size < std::min(entries.size(), kMostEntries); ++size) {
+      if ((bytes += entries[size].fields.size()) > kMostBytes) break;
+    }
+    AppendRdbLength(kRawIdBytes, nodes);
+    AppendRawId(entries[0].id, nodes);
+    budget.Append(ListpackOfNode(entries.first(size)), size, nodes);
+    entries = entries.subspan(size);
+  }
+  AppendRdbLength(count, out);
+  out += nodes;
+}
+
+void AppendGroup(const StreamGroup& group, Stream& stream, std::string& out) {
+  struct Consumer {
+    int64_t seen_ms = 0;
+    std::string ids{};
+  };
+  std::map<std::string_view, Consumer> consumers;
+  for (const StreamConsumer& each : stream.Consumers(group)) consumers[each.name].seen_ms = each.seen_ms;
+  AppendRdbString(group.name, out);
+  AppendIdAsLengths(group.last_id, out);
+  AppendRdbLength(static_cast<uint64_t>(group.entries_read), out);
+  AppendRdbLength(stream.CountPending(group), out);
+  stream.ForEachPending(group, {}, [&](const PendingEntry& pending) {
+    AppendRawId(pending.id, out);
+    cluster::ByteWriter(out).U64(static_cast<uint64_t>(pending.delivered_ms));
+    AppendRdbLength(static_cast<uint64_t>(pending.deliveries), out);
+    AppendRawId(pending.id, consumers[pending.consumer].ids);
+    return true;
+  });
+  AppendRdbLength(consumers.size(), out);
+  for (const auto& [name, consumer] : consumers) {
+    AppendRdbString(name, out);
+    cluster::ByteWriter(out).U64(static_cast<uint64_t>(consumer.seen_ms));
+    AppendRdbLength(consumer.ids.size() / kRawIdBytes, out);
+    out += consumer.ids;
+  }
+}
+
+// ---- reading. A fault is one of `in`, which then gives nothing more.
+
+// The entries of a node's listpack, one after the other.
+class NodeTexts {
+ public:
+  NodeTexts(std::string_view listpack, RdbReader& in) : in_(in) {
+    in.Require(ReadListpack(listpack, [this](std::string_view text) {
+      bytes_ += text;
+      ends_.push_back(bytes_.size());
+      return true;
+    }));
+  }
+
+  size_t left() const { return ends_.size() - next_; }
+  std::string_view Text() {
+    in_.Require(left() > 0);
+    if (left() == 0) return {};
+    const size_t begin = next_ == 0 ? 0 : ends_[next_ - 1];
+    return std::string_view(bytes_).substr(begin, ends_[next_++] - begin);
+  }
+  uint64_t Number() {
+    const auto number = ParseInteger(Text());
+    in_.Require(number.has_value());
+    return static_cast<uint64_t>(number.value_or(0));
+  }
+  // Of things that each take a text at least.
+  uint64_t Count() {
+    const uint64_t count = Number();
+    in_.Require(count <= left());
+    return in_.ok() ? count : 0;
+  }
+
+ private:
+  RdbReader& in_;
+  std::string bytes_;
+  std::vector<size_t> ends_;
+  size_t next_ = 0;
+};
+
+class DumpedStreamReader {
+ public:
+  DumpedStreamReader(RdbObject object, RdbReader& in, size_t max_string_bytes)
+      : object_(object), in_(in), max_string_bytes_(max_string_bytes), payload_bytes_(in.left() + 1) {}
+
+  std::expected<cluster::ElementsChange, std::string_view> Read(bool is_part);
+
+ private:
+  void ReadNode();
+  void ReadEntry(StreamId base, std::span<const std::string_view> fields, NodeTexts& texts);
+  void ReadHead(bool is_part);
+  void ReadGroup(cluster::GroupNumber number);
+  void ReadConsumer(cluster::GroupNumber group, std::map<StreamId, PendingEntry>& unowned);
+  void SkipProducers();
+  void Add(const StreamItem& item);
+  void Count(uint64_t items, uint64_t bytes) {
+    budget_.Count(items, bytes);
+    in_.Require(budget_.FitsIn(payload_bytes_));
+  }
+  std::string String(size_t longest) {
+    std::string string = in_.String(longest);
+    Count(0, string.size());
+    return string;
+  }
+  StreamId Id() { return {in_.Length(), in_.Length()}; }
+  static StreamId RawId(PackedReader& in) { return {in.Big<8>(), in.Big<8>()}; }
+  int64_t Time() { return std::max<int64_t>(in_.Integer<8>(), 0); }
+
+  RdbObject object_;  // each later form has a larger number
+  RdbReader& in_;
+  size_t max_string_bytes_;
+  size_t payload_bytes_;
+  PayloadBudget budget_;
+  cluster::ElementsChange items_ = cluster::ElementsChange::Replacing(cluster::Type::kStream);
+  uint64_t entries_ = 0;
+  StreamId last_entry_;
+  std::set<std::string> names_;  // of groups and consumers
+};
+
+std::expected<cluster::ElementsChange, std::string_view> DumpedStreamReader::Read(bool is_part) {
+  for (uint64_t left = in_.Length(); left > 0 && in_.ok(); --left) ReadNode();
+  if (!is_part || !in_.empty()) {
+    ReadHead(is_part);
+    const uint64_t groups = in_.Length();
+    for (uint64_t number = 0; number < groups && in_.ok(); ++number) ReadGroup(number);
+    if (object_ >= RdbObject::kStream4) SkipProducers();
+  }
+  if (!budget_.FitsIn(payload_bytes_)) return std::unexpected(kDumpTooManyItems);
+  if (!in_.ok() || !in_.empty()) return std::unexpected(kDumpBadFormat);
+  return std::move(items_);
+}
+
+void DumpedStreamReader::ReadNode() {
+  constexpr size_t kLargestNode = 1UL << 30;
+  const std::string key = String(kRawIdBytes);
+  PackedReader key_reader(key);
+  const StreamId base = RawId(key_reader);
+  in_.Require(key_reader.ok());
+  NodeTexts texts(String(kLargestNode), in_);
+  const uint64_t live = texts.Count();
+  const uint64_t deleted = texts.Count();
+  std::vector<std::string_view> fields(texts.Count());
+  for (std::string_view& field : fields) field = texts.Text();
+  in_.Require(texts.Number() == 0);
+  const uint64_t before = entries_;
+  for (uint64_t i = 0; i < live + deleted && in_.ok(); ++i) ReadEntry(base, fields, texts);
+  in_.Require(texts.left() == 0 && entries_ - before == live);
+}
+
+void DumpedStreamReader::ReadEntry(StreamId base, std::span<const std::string_view> fields, NodeTexts& texts) {
+  const size_t left = texts.left();
+  const uint64_t flags = texts.Number();
+  const StreamId id{base.ms + texts.Number(), base.sequence + texts.Number()};
+  const bool has_own_fields = (flags & kEntryHasFieldsOfNode) == 0;
+  std::vector<std::string_view> pairs;
+  for (uint64_t i = 0, count = has_own_fields ? texts.Count() : fields.size(); i < count && in_.ok(); ++i) {
+    pairs.push_back(has_own_fields ? texts.Text() : fields[i]);
+    pairs.push_back(texts.Text());
+    // Each entry repeats the fields of its node.
+    if (!has_own_fields) Count(0, fields[i].size() / PayloadBudget::kExpansion);
+  }
+  const size_t taken = left - texts.left();
+  in_.Require(texts.Number() == taken);
+  if ((flags & kEntryIsDeleted) != 0 || !in_.ok()) return;
+  in_.Require(std::exchange(last_entry_, id) < id);
+  in_.Require(std::ranges::all_of(pairs, [this](auto text) { return text.size() <= max_string_bytes_; }));
+  ++entries_;
+  Add(ItemOf(id, 0, pairs));
+}
+
+void DumpedStreamReader::ReadHead(bool is_part) {
+  const uint64_t length = in_.Length();
+  StreamHead head{.last_id = Id(), .entries_added = length};
+  if (object_ >= RdbObject::kStream2) {
+    Id();  // the first one
+    head.max_deleted_id = Id();
+    head.entries_added = in_.Length();
+  }
+  in_.Require((is_part || length == entries_) && head.last_id >= last_entry_ && head.entries_added <= INT64_MAX);
+  Add(ItemOf(head));
+}
+
+void DumpedStreamReader::ReadGroup(cluster::GroupNumber number) {
+  const std::string name = String(max_string_bytes_);
+  StreamGroup group{.name = name, .number = number, .last_id = Id()};
+  if (object_ >= RdbObject::kStream2)
+    group.entries_read = std::max(static_cast<int64_t>(in_.Length()), kUnknownEntriesRead);
+  in_.Require(names_.insert(cluster::NameOfGroup(name)).second);
+  Add(ItemOf(group));
+  std::map<StreamId, PendingEntry> unowned;
+  for (uint64_t left = in_.Length(); left > 0 && in_.ok(); --left) {
+    const PendingEntry pending{.id = RawId(in_),
+                               .delivered_ms = Time(),
+                               .deliveries = static_cast<int64_t>(std::min<uint64_t>(in_.Length(), INT64_MAX))};
+    in_.Require(unowned.emplace(pending.id, pending).second);
+  }
+  for (uint64_t left = in_.Length(); left > 0 && in_.ok(); --left) ReadConsumer(number, unowned);
+  // Redis 8.8 lists the entries that XNACK has taken from their consumers. Any claim gets them.
+  const bool has_unowned = object_ >= RdbObject::kStream5;
+  for (uint64_t left = has_unowned ? in_.Length() : 0; left > 0 && in_.ok(); --left) RawId(in_);
+  in_.Require(has_unowned || unowned.empty());
+  for (const auto& [id, pending] : unowned) Add(ItemOf(number, pending));
+}
+
+void DumpedStreamReader::ReadConsumer(cluster::GroupNumber group, std::map<StreamId, PendingEntry>& unowned) {
+  const std::string name = String(max_string_bytes_);
+  StreamConsumer consumer{.name = name, .seen_ms = Time()};
+  consumer.active_ms = object_ >= RdbObject::kStream3 ? std::max<int64_t>(in_.Integer<8>(), -1) : consumer.seen_ms;
+  in_.Require(names_.insert(cluster::NameOfConsumer(group, name)).second);
+  Add(ItemOf(group, consumer));
+  for (uint64_t left = in_.Length(); left > 0 && in_.ok(); --left) {
+    auto pending = unowned.extract(RawId(in_));
+    if (pending.empty()) return in_.Fail();
+    pending.mapped().consumer = name;
+    Count(0, name.size() / PayloadBudget::kExpansion);
+    Add(ItemOf(group, pending.mapped()));
+  }
+}
+
+// What Redis 8.6 remembers of idempotent producers.
+void DumpedStreamReader::SkipProducers() {
+  Id();  // its two settings
+  for (uint64_t producers = in_.Length(); producers > 0 && in_.ok(); --producers) {
+    String(max_string_bytes_);
+    for (uint64_t left = in_.Length(); left > 0 && in_.ok(); --left) {
+      String(max_string_bytes_);
+      Id();
+    }
+  }
+  Id();  // its two counts
+}
+
+void DumpedStreamReader::Add(const StreamItem& item) {
+  Count(1, 0);
+  if (in_.ok()) items_.Append({.name = item.name, .value = item.value});
+}
+
+}  // namespace
+
+void AppendDumpedStream(cluster::Collection& items, std::string& out) {
+  Stream stream(items);
+  const std::vector<StreamEntry> entries = stream.Entries({}, UINT64_MAX);
+  const StreamHead head = stream.head();
+  out.push_back(static_cast<char>(RdbObject::kStream2));
+  AppendNodes(entries, out);
+  AppendRdbLength(entries.size(), out);
+  AppendIdAsLengths(head.last_id, out);
+  AppendIdAsLengths(entries.empty() ? StreamId{} : entries[0].id, out);
+  AppendIdAsLengths(head.max_deleted_id, out);
+  AppendRdbLength(head.entries_added, out);
+  const std::vector<StreamGroup> groups = stream.Groups();
+  AppendRdbLength(groups.size(), out);
+  for (const StreamGroup& group : groups) AppendGroup(group, stream, out);
+}
+
+std::expected<cluster::ElementsChange, std::string_view> ReadDumpedStream(RdbObject object, RdbReader& in,
+                                                                          size_t max_string_bytes,
+                                                                          bool is_part) {
+  return DumpedStreamReader(object, in, max_string_bytes).Read(is_part);
+}
+
+}  // namespace cartwheel::server

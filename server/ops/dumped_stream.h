@@ -1,0 +1,38 @@
+// Streams in the form in which Redis dumps them.
+//
+//   number of nodes; of each: the id of its first entry, and a listpack
+//   length, last id, first id, greatest deleted id, entries added
+//   number of groups; of each: name, last id, entries read, its pending entries, its consumers
+//
+// A node's listpack begins with its counts and the fields of its first entry. An entry has flags,
+// its id as distances from the node's, its fields unless they are the node's, and its values.
+#pragma once
+
+#include <cstddef>
+#include <expected>
+#include <string>
+#include <string_view>
+
+#include "cluster/record/collection.h"
+#include "cluster/record/elements_change.h"
+#include "server/ops/rdb_objects.h"
+#include "server/ops/rdb_strings.h"
+
+namespace cartwheel::server {
+
+constexpr bool IsStream(RdbObject object) {
+  using enum RdbObject;
+  return object == kStream || object == kStream2 || object == kStream3 || object == kStream4 || object == kStream5;
+}
+
+// Appends the form of Redis 7.0, which every later version reads. It lacks the time at which a
+// consumer was last active.
+void AppendDumpedStream(cluster::Collection& items, std::string& out);
+
+// Reads what follows `object` up to the end of `in`. With `is_part` these are some of a stream's
+// nodes, and only the last part has what follows them. The error is a reply of redis_dump.h.
+std::expected<cluster::ElementsChange, std::string_view> ReadDumpedStream(RdbObject object, RdbReader& in,
+                                                                          size_t max_string_bytes,
+                                                                          bool is_part);
+
+}  // namespace cartwheel::server
