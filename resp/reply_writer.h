@@ -26,6 +26,16 @@ class ReplyWriter {
     scalar_ = {};
   }
 
+  // Puts what `write` writes before the bytes from `at` on: the head of an aggregate whose length
+  // was not known.
+  void InsertAt(size_t at, const auto& write) {
+    std::string head;
+    ReplyWriter writer(head, protocol_);
+    write(writer);
+    out_.insert(at, head);
+    scalar_ = {};
+  }
+
   void Ok() { out_.append("+OK\r\n", 5); }
   void SimpleString(std::string_view text);  // must hold no CR or LF
   // `text` starts with its error code ("ERR ...", "WRONGTYPE ..."); CR and LF become spaces.

@@ -362,6 +362,7 @@ Usage DurableEngine::usage() const {
 
 Persistence DurableEngine::persistence() const {
   Persistence now = state_;
+  now.has_log = true;
   now.log_bytes = log_->bytes();
   now.unsynced_bytes = log_->end() - log_->durable();
   now.dirty_bytes = table_.dirty_bytes();

@@ -105,6 +105,7 @@ struct Settings {
 
 // How the engine keeps what it is given, for INFO and for the operator's log.
 struct Persistence {
+  bool has_log = false;
   uint64_t log_bytes = 0;
   uint64_t unsynced_bytes = 0;  // of the log: what a power loss now might take
   uint64_t dirty_bytes = 0;     // in memory and the log alone: not yet flushed

@@ -27,11 +27,14 @@ void Blocking::Do(KeyWaits::Tell& output, cluster::Time now) {
                                   .ref = {output.database, output.key},
                                   .since_ms = static_cast<uint64_t>(output.since_ms),
                                   .is_over = output.is_over,
-                                  .type = output.type};
+                                  .type = output.wanted.type,
+                                  .of_stream = output.wanted.of_stream};
   const cluster::NodeId coordinator = node_.DeciderOf(message.ref);
   if (coordinator == cluster_.self)
     return awaited_keys_.Hear(coordinator, message, now.monotonic_us);
-  node_.peers().SendAnyway(coordinator, message);
+  if (message.type != cluster::Type::kStream ||
+      node_.peers().Takes(coordinator, cluster::kTakesStreams))
+    node_.peers().SendAnyway(coordinator, message);
 }
 
 void Blocking::Do(KeyWaits::Ended& output, cluster::Time /*now*/) {
@@ -40,11 +43,9 @@ void Blocking::Do(KeyWaits::Ended& output, cluster::Time /*now*/) {
 
 void Blocking::WakeFor(const cluster::KeyRef& ref, cluster::Time now) {
   cluster::Loaded loaded;
-  const auto value = store_.Load(ref, now.unix_ms, loaded, cluster::Items::kMayStayPacked);
-  if (!value || !*value || (*value)->type == cluster::Type::kString) return;
-  const uint64_t items = CountItems(store_, loaded, (*value)->type);
-  for (const AwaitedKeys::Client& client :
-       awaited_keys_.Wake(ref, (*value)->type, items, now.monotonic_us)) {
+  const auto items = LoadItems(store_, ref, now.unix_ms, loaded);
+  Supply supply(items.get());
+  for (const AwaitedKeys::Client& client : awaited_keys_.Wake(ref, supply, now.monotonic_us)) {
     if (client.gateway == cluster_.self) {
       waits_.Ready(client.wait, ref.key);
     } else {

@@ -31,6 +31,9 @@ class Calls {
   // WAIT: replies with the number of other owners that have the session's writes, as soon as that
   // number reaches `replicas` or the time reaches `until_us`.
   virtual void AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now now) = 0;
+  // WAITAOF: the same for copies that are on a disk, with the first one counted apart.
+  virtual void AwaitDisks(Session& session, bool needs_one, size_t replicas, int64_t until_us,
+                          Now now) = 0;
 
   // Serves the blocked clients whose keys have changed.
   virtual void ServeBlocked(Now now) = 0;
@@ -49,6 +52,8 @@ class Calls {
   // The Reaper has found a collection that has expired here. If this node coordinates the key, it
   // deletes the collection at all owners, unless one of them knows of a later expiry.
   virtual void DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt expire_at, Now now) = 0;
+  // The FieldReaper has found these fields. If this node coordinates the key, it removes them.
+  virtual void DeleteExpiredFields(const cluster::KeyRef& ref, Args fields, Now now) = 0;
 
   // ---- the turn. Without peers no call has a timer, or outlives the commit.
 

@@ -10,6 +10,7 @@
 #include "server/calls/repeated_keys.h"
 #include "server/execute/block.h"
 #include "server/ops/parsers.h"
+#include "server/peers/cluster_errors.h"
 
 namespace cartwheel::server {
 namespace {
@@ -29,6 +30,24 @@ constexpr Command kDeleteExpired = {.name = "expired",
                                     .ordering = Ordering::kLikeKey,
                                     .group = "generic",
                                     .summary = "Deletes a key that has expired."};
+
+constexpr Command kDeleteExpiredFields = {
+    .name = "hexpired",
+    .arity = -3,
+    .flags = kWrite,
+    .keys = {.first = 1, .last = 1, .step = 1, .flags = kKeyRw},
+    .parse = ParseDeleteExpiredFields,
+    .ordering = Ordering::kAtCoordinator,
+    .group = "hash",
+    .summary = "Deletes fields that have expired."};
+
+// A decision covers the keys of one slot, or all keys while they have one coordinator. An entry of
+// any other stream could go to two consumers.
+bool ReadsGroupsOfSeveralSlots(const Command& command, Args args) {
+  if (command.keys.streams_at == 0 || !command.HasFlag(kWrite)) return false;
+  const StreamsClause clause = FindStreamsClause(args);
+  return !AreOfOneSlot(args.subspan(clause.first_key, clause.keys));
+}
 
 CallOptions OptionsOf(Session& session) {
   return {.database = session.database,
@@ -146,7 +165,7 @@ bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& comm
 // are all at one coordinator, which keeps their order. A decision in such a line is not tried again
 // (MayRetry), so decisions form one only while none is refused.
 bool ClusterCalls::MayFollowAtCoordinator(Session& session, const Command& command, Args args) {
-  if (command.parse == nullptr || command.HasTrait(kAfterEarlierCalls) ||
+  if (command.parse == nullptr || command.HasTrait(kAfterEarlierCalls) || MayBlock(command, args) ||
       session.transaction.is_open || session.updating.Has(UpdatingKeys::kKeysOfScript))
     return false;
   KeyIndexesOf(command, args, key_indexes_);
@@ -170,6 +189,8 @@ void ClusterCalls::AwaitAll(Session& session, ReplyId blocking) {
 // ---- beginning a call
 
 void ClusterCalls::Run(Session& session, const Command& command, Args args, Now now) {
+  if (ReadsGroupsOfSeveralSlots(command, args) && !has_one_coordinator())
+    return session.writer().Error(kCrossSlot);
   Begin(session, command, args, &command, now);
 }
 
@@ -189,7 +210,7 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
   const bool only_reads = command.HasFlag(kReadOnly);
   if (only_reads && router_.ReadLocally(command, args, options, time, session.writer())) return;
   const ReplyPlace place = Reserve(session, counted_as);
-  if (command.HasFlag(kBlocking) && !session.exec.is_running) {
+  if (MayBlock(command, args) && !session.exec.is_running) {
     blocking_.waits().Begin(place, command, args, options, has_one_coordinator(), time);
     return AwaitAll(session, place.reply);
   }
@@ -295,14 +316,24 @@ void ClusterCalls::Watch(Session& session, const Command& command, Args keys, No
 
 // In a transaction, or after the client's input has ended, WAIT must not block. It then asks the
 // owners once and replies.
-void ClusterCalls::AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now now) {
+void ClusterCalls::BeginWait(Session& session, cluster::CopiesWait::Terms terms, Now now) {
   const bool is_in_exec = session.exec.is_running;
   const ReplyPlace place = session.ReserveReply();
-  checks_.BeginWait(
-      place, session.seen,
-      {.replicas = replicas, .until_us = until_us, .once = is_in_exec || session.input_ended},
-      driver_.TimeOf(now));
-  AwaitAll(session, !is_in_exec && replicas > 0 ? place.reply : kNoReply);
+  terms.once = is_in_exec || session.input_ended;
+  checks_.BeginWait(place, session.seen, terms, driver_.TimeOf(now));
+  AwaitAll(session,
+           !is_in_exec && (terms.replicas > 0 || terms.needs_one) ? place.reply : kNoReply);
+}
+
+void ClusterCalls::AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now now) {
+  BeginWait(session, {.replicas = replicas, .until_us = until_us}, now);
+}
+
+void ClusterCalls::AwaitDisks(Session& session, bool needs_one, size_t replicas, int64_t until_us,
+                              Now now) {
+  BeginWait(session,
+            {.replicas = replicas, .until_us = until_us, .on_disk = true, .needs_one = needs_one},
+            now);
 }
 
 void ClusterCalls::Verify(Session& session, bool with_keys, Now now) {
@@ -326,6 +357,17 @@ void ClusterCalls::DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt e
   }
   const std::array<std::string_view, 2> args = {kDeleteExpired.name, ref.key};
   router_.BeginAt(node.self(), ReplyPlace{}, kDeleteExpired, args, options, time);
+}
+
+// A concurrent write of a field has another dot, and stays. So R owners are enough.
+void ClusterCalls::DeleteExpiredFields(const cluster::KeyRef& ref, Args fields, Now now) {
+  const cluster::Node& node = driver_.node();
+  if (node.DeciderOf(ref) != node.self()) return;
+  std::vector<std::string_view> args = {kDeleteExpiredFields.name, ref.key};
+  args.insert(args.end(), fields.begin(), fields.end());
+  router_.BeginAt(node.self(), ReplyPlace{}, kDeleteExpiredFields, args,
+                  {.database = ref.database, .levels = driver_.options().levels},
+                  driver_.TimeOf(now));
 }
 
 bool ClusterCalls::Unblock(const Session& session, std::string_view error) {

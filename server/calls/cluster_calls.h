@@ -34,6 +34,9 @@ class ClusterCalls final : public Calls {
   void Watch(Session& session, const Command& command, Args keys, Now now) override;
   void AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now now) override;
   // ServeBlocked and WorkOnCopy do nothing here: TakeReplies does both jobs.
+  void AwaitDisks(Session& session, bool needs_one, size_t replicas, int64_t until_us,
+                  Now now) override;
+  void DeleteExpiredFields(const cluster::KeyRef& ref, Args fields, Now now) override;
   void ServeBlocked(Now /*now*/) override {}
   bool Unblock(const Session& session, std::string_view error) override;
   void Forget(const Session& session) override;
@@ -80,6 +83,7 @@ class ClusterCalls final : public Calls {
   bool HasDrained() const;
 
  private:
+  void BeginWait(Session& session, cluster::CopiesWait::Terms terms, Now now);
   void Begin(Session& session, const Command& command, Args args, const Command* counted_as,
              Now now);
   bool MustFollowEarlier(const Session& session, const Command& command, Args args);

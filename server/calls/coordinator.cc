@@ -57,6 +57,10 @@ bool IsAheadOfQuorum(const cluster::LargeCollection* own, const cluster::Contain
               .Includes(own->cleared);
 }
 
+bool NeedsLaterFormat(const Change& change) {
+  return change.kind() == Change::Kind::kElements && change.elements().needs_later_format();
+}
+
 void AddTo(OperationRequest& request, std::span<const StoredKey> keys) {
   for (const auto& [database, key] : keys)
     request.keys.push_back({database, request.more_keys.emplace_back(key)});
@@ -74,7 +78,8 @@ constexpr std::string_view kAsksForEver =
 bool Coordinator::StandsInLine(const Command& command, Ordering ordering, size_t keys) {
   if (IsPlainWrite(ordering)) return keys == 1;
   return ordering == Ordering::kLinearizable && command.parse != nullptr &&
-         !command.HasFlag(kBlocking) && !command.keys.by_patterns && keys <= kMostKeysInLine;
+         (!command.HasFlag(kBlocking) || command.keys.streams_at != 0) &&
+         !command.keys.by_patterns && keys <= kMostKeysInLine;
 }
 
 Coordinator::Begun Coordinator::Begin(const Origin& origin, const Command& command, Args args,
@@ -260,7 +265,9 @@ void Coordinator::BeginWrites(Call& call, cluster::Time now) {
         return ReadAgain(call, now);
       }
       ++counts_.updates_without_read;
-      return WriteChanges(call, {{.key = 0, .changes = {}, .is_probe = true}}, {}, false, now);
+      if (WriteChanges(call, {{.key = 0, .changes = {}, .is_probe = true}}, {}, false, now))
+        executor_.Announce(std::move(outcome.notices));
+      return;
     }
     ++counts_.updates_without_read;
   }
@@ -285,7 +292,8 @@ void Coordinator::BeginWrites(Call& call, cluster::Time now) {
   NoteDecided(call);
   const bool has_changes = !plan.empty();
   AddConfirmations(call, plan);
-  WriteChanges(call, plan, options.decision, has_changes, now);
+  if (WriteChanges(call, plan, options.decision, has_changes, now))
+    executor_.Announce(std::move(outcome.notices));
 }
 
 // An update under the lease has changed nothing, as SADD of a member. Its reply may rest on a write
@@ -323,6 +331,13 @@ bool Coordinator::BeginQuorums(Call& call, const Plan& plan, cluster::Time now, 
     Fail(call, kOldMembers);
     return false;
   }
+  if (has_elements && node_.peers().AnyLacks(cluster::kTakesStreams) &&
+      std::ranges::any_of(plan, [](const Planned& planned) {
+        return std::ranges::any_of(planned.changes, NeedsLaterFormat);
+      })) {
+    Fail(call, kMembersWithoutStreams);
+    return false;
+  }
   for (const Planned& planned : plan) {
     const auto begun = node_.BeginWrite(call.request.keys[planned.key], call.options.levels, now,
                                         deletes, TermOf(call, planned.key));
@@ -337,10 +352,11 @@ bool Coordinator::BeginQuorums(Call& call, const Plan& plan, cluster::Time now, 
   return true;
 }
 
-void Coordinator::WriteChanges(Call& call, const Plan& plan, cluster::Decision decision,
+// Returns false if the call has failed, and nothing was written.
+bool Coordinator::WriteChanges(Call& call, const Plan& plan, cluster::Decision decision,
                                bool changes, cluster::Time now) {
   RequestIds ids;
-  if (!BeginQuorums(call, plan, now, ids)) return;
+  if (!BeginQuorums(call, plan, now, ids)) return false;
   cluster::WriteOptions options{
       .now_ms = now.unix_ms, .time = store_.NextTime(now.unix_ms), .decision = decision};
   const auto writes = [](const Planned& planned) { return !planned.is_probe; };
@@ -371,6 +387,7 @@ void Coordinator::WriteChanges(Call& call, const Plan& plan, cluster::Decision d
   }
   pending == nullptr ? OnWritesDone(call, executor_.uncommitted() || node_.has_staged(), now)
                      : AwaitWrites(call, *pending, changes);
+  return true;
 }
 
 // The call is gone, unless it has more slices to write.
@@ -1098,7 +1115,7 @@ void Coordinator::EndBlock(CallId id, Reply reply, const KeyView& view,
   }
   const bool has_changes = !plan.empty();
   AddConfirmations(call, plan);
-  WriteChanges(call, plan, decision, has_changes, now);
+  if (WriteChanges(call, plan, decision, has_changes, now)) executor_.Announce(view.notices());
 }
 
 void Coordinator::FailBlock(CallId id, std::string_view error) {
@@ -1196,7 +1213,9 @@ void Coordinator::WriteSlice(Call& call, cluster::Time now) {
   const SlicedCopy::Slice slice = call.copy->Next(now.unix_ms);
   Plan plan;
   for (const auto& [key, change] : slice) plan.push_back({key, std::span(&change, 1)});
-  WriteChanges(call, plan, {}, true, now);
+  Notices notices =
+      call.copy->is_over() && !call.copy->has_failed() ? call.copy->notices() : Notices();
+  if (WriteChanges(call, plan, {}, true, now)) executor_.Announce(std::move(notices));
 }
 
 void Coordinator::OnWritesDone(Call& call, bool uncommitted, cluster::Time now) {

@@ -127,6 +127,8 @@ class Coordinator {
   // That would have changed something after their time.
   uint64_t late_commands() const { return late_commands_; }
 
+  bool tells_events() const { return executor_.tells_events(); }
+
  private:
   struct Decision {
     int64_t until_us = 0;  // it waits for terms no longer
@@ -240,7 +242,7 @@ class Coordinator {
   bool ReadOwnValues(Call& call, cluster::Time now);
   void Answer(Call& call, cluster::Time now);
   void ReadAgain(Call& call, cluster::Time now);
-  void WriteChanges(Call& call, const Plan& plan, cluster::Decision decision, bool changes,
+  bool WriteChanges(Call& call, const Plan& plan, cluster::Decision decision, bool changes,
                     cluster::Time now);
   void AwaitWrites(Call& call, PendingWrites::Call& pending, bool changes);
   bool BeginQuorums(Call& call, const Plan& plan, cluster::Time now, RequestIds& ids);

@@ -7,24 +7,37 @@
 #include "server/peers/verify_report.h"
 
 namespace cartwheel::server {
+namespace {
 
-// ---- WAIT
+// This node's own sync happens with the turn's commit.
+Reply CopiesReply(bool is_on_disk, bool has_copy, size_t replicas) {
+  if (!is_on_disk) return IntegerReply(static_cast<int64_t>(replicas));
+  Reply reply = IntegerPairReply(has_copy ? 1 : 0, static_cast<int64_t>(replicas));
+  reply.uncommitted = true;
+  return reply;
+}
+
+}  // namespace
+
+// ---- WAIT and WAITAOF
 
 void CopyChecks::BeginWait(ReplyPlace place, const cluster::SessionContext& session,
                            const cluster::CopiesWait::Terms& terms, cluster::Time now) {
-  if (!session.writes().complete()) return results_.push_back({place, IntegerReply(0)});
+  if (!session.writes().complete())
+    return results_.push_back({place, CopiesReply(terms.on_disk, false, 0)});
   const auto request = node_.BeginWait(session.writes(), terms, now);
   if (!request) return results_.push_back({place, ErrorReply(kTooManyRequests)});
-  waits_.emplace(*request, Wait{place, &session});
+  waits_.emplace(*request, Wait{place, &session, terms.on_disk});
 }
 
 bool CopyChecks::EndWait(SessionId session, std::string_view error) {
   const auto wait = std::ranges::find_if(
       waits_, [session](const auto& each) { return each.second.place.session == session; });
   if (wait == waits_.end()) return false;
-  const auto replicas = static_cast<int64_t>(node_.EndWait(wait->first));
-  results_.push_back(
-      {wait->second.place, error.empty() ? IntegerReply(replicas) : ErrorReply(error)});
+  const size_t replicas = node_.EndWait(wait->first);
+  results_.push_back({wait->second.place,
+                      error.empty() ? CopiesReply(wait->second.is_on_disk, replicas > 0, replicas)
+                                    : ErrorReply(error)});
   waits_.erase(wait);
   return true;
 }
@@ -32,7 +45,8 @@ bool CopyChecks::EndWait(SessionId session, std::string_view error) {
 void CopyChecks::On(const cluster::Node::WaitDone& done) {
   const auto wait = waits_.extract(done.id);
   if (wait.empty()) return;
-  results_.push_back({wait.mapped().place, IntegerReply(static_cast<int64_t>(done.replicas))});
+  results_.push_back(
+      {wait.mapped().place, CopiesReply(wait.mapped().is_on_disk, done.has_copy, done.replicas)});
 }
 
 void CopyChecks::Forget(const cluster::SessionContext& session) {

@@ -32,6 +32,7 @@ class CopyChecks {
   struct Wait {
     ReplyPlace place;
     const cluster::SessionContext* session;
+    bool is_on_disk = false;  // WAITAOF
   };
   struct Verifying {
     ReplyPlace place;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
 #include "server/table/command.h"
 #include "storage/mutation.h"
@@ -17,14 +18,18 @@ bool MovesElement(const Command& command) {
 
 // The command as if it named this key alone.
 std::vector<std::string> ForOneKey(const Command& command, const std::vector<std::string>& args,
-                                   const std::string& key) {
+                                   size_t key) {
   if (MovesElement(command)) return args;
   std::vector<size_t> keys;
   const std::vector<std::string_view> views(args.begin(), args.end());
   KeyIndexesOf(command, views, keys);
   std::vector<std::string> one(args.begin(), args.begin() + static_cast<ptrdiff_t>(keys.front()));
   if (command.keys.count_at != 0) one[static_cast<size_t>(command.keys.count_at)] = "1";
-  one.push_back(key);
+  one.push_back(args[keys[key]]);
+  if (command.keys.streams_at != 0) {
+    one.push_back(args[keys[key] + keys.size()]);  // its id
+    return one;
+  }
   one.insert(one.end(), args.begin() + static_cast<ptrdiff_t>(keys.back()) + 1, args.end());
   return one;
 }
@@ -46,20 +51,41 @@ void KeyWaits::Begin(ReplyPlace place, const Command& command, Args args,
   wait.args.assign(args.begin(), args.end());
   wait.options = options;
   wait.since_ms = now.unix_ms;
-  OperationRequest request;
   std::vector<size_t> indexes;
   KeyIndexesOf(command, args, indexes);
   if (MovesElement(command)) indexes.resize(std::min<size_t>(indexes.size(), 1));
   for (const size_t index : indexes) wait.keys.emplace_back(args[index]);
-  const auto parsed = command.parse(args, {}, request);
-  if (!parsed) return Finish(waits_.find(id), ErrorReply(parsed.error()));
-  const int64_t timeout_ms = TimeoutOf(request.operation);
+  const auto request = Parse(wait, args);
+  if (!request) return Finish(waits_.find(id), ErrorReply(request.error()));
+  const int64_t timeout_ms = TimeoutOf(request->operation);
   if (timeout_ms != 0) wait.until_us = now.monotonic_us + timeout_ms * 1000;
-  wait.type = *AbsentIs(request.operation);
-  if (!has_one_coordinator) return LookAtAll(id, wait, now.monotonic_us);
+  // The first reply to a read of streams has all that have entries.
+  const auto* const read = std::get_if<XReadOp>(&request->operation);
+  if (!has_one_coordinator && read == nullptr) return LookAtAll(id, wait, now.monotonic_us);
   Schedule(id, wait, now.monotonic_us);
+  if (read != nullptr && NeedsLastIds(*read))
+    wait.to_try.push_back({.key = kLastIdsOfAll, .was_woken = false});
   wait.to_try.push_back({.key = kAllKeys, .was_woken = false});
   TryNext(id, wait);
+}
+
+// Also notes what the client wants of each key.
+std::expected<OperationRequest, std::string> KeyWaits::Parse(Wait& wait, Args args) {
+  OperationRequest request;
+  if (const auto parsed = wait.command->parse(args, {}, request); !parsed)
+    return std::unexpected(parsed.error());
+  wait.wanted.clear();
+  for (size_t key = 0; key < wait.keys.size(); ++key)
+    wait.wanted.push_back({*AbsentIs(request.operation), AwaitedIn(request.operation, key)});
+  return request;
+}
+
+void KeyWaits::TakeLastIds(Waits::iterator wait, Reply reply) {
+  if (reply.summary.status != Status::kDone) return Finish(wait, std::move(reply));
+  std::vector<std::string>& args = wait->second.args;
+  PinLastIds(reply.bytes, wait->second.keys.size(), args);
+  std::ignore = Parse(wait->second, std::vector<std::string_view>(args.begin(), args.end()));
+  TryNext(wait->first, wait->second);
 }
 
 void KeyWaits::Schedule(WaitId id, Wait& wait, int64_t now_us) {
@@ -80,13 +106,17 @@ void KeyWaits::LookAtAll(WaitId id, Wait& wait, int64_t now_us) {
 }
 
 void KeyWaits::TryNext(WaitId id, Wait& wait) {
-  if (!wait.to_try.empty()) {
+  if (!wait.to_try.empty() && wait.to_try.front().key == kLastIdsOfAll) {
+    std::vector<std::string> args = wait.keys;
+    args.emplace(args.begin(), kLastIds.name);
+    outputs_.emplace_back(Try{id, &kLastIds, std::move(args), wait.options});
+  } else if (!wait.to_try.empty()) {
     const size_t key = wait.to_try.front().key;
-    outputs_.emplace_back(Try{
-        .wait = id,
-        .command = wait.command,
-        .args = key == kAllKeys ? wait.args : ForOneKey(*wait.command, wait.args, wait.keys[key]),
-        .options = wait.options});
+    outputs_.emplace_back(
+        Try{.wait = id,
+            .command = wait.command,
+            .args = key == kAllKeys ? wait.args : ForOneKey(*wait.command, wait.args, key),
+            .options = wait.options});
   } else if (!std::exchange(wait.is_told, true)) {
     TellAll(id, wait, false);
   }
@@ -100,7 +130,9 @@ void KeyWaits::Tried(WaitId id, Reply reply) {
   Wait& wait = found->second;
   const Attempt attempt = wait.to_try.front();
   wait.to_try.pop_front();
-  const bool ignores_type = wait.is_told && (!attempt.was_woken || !MovesElement(*wait.command));
+  if (attempt.key == kLastIdsOfAll) return TakeLastIds(found, std::move(reply));
+  const bool ignores_type = wait.is_told && !wait.wanted[0].is_of_group() &&
+                            (!attempt.was_woken || !MovesElement(*wait.command));
   const Status status = reply.summary.status;
   const bool is_nothing =
       status == Status::kEmpty || (ignores_type && status == Status::kWrongType);
@@ -187,7 +219,7 @@ KeyWaits::Tell KeyWaits::TellOf(WaitId id, const Wait& wait, size_t key, bool is
           .key = wait.keys[key],
           .since_ms = wait.since_ms,
           .is_over = is_over,
-          .type = wait.type};
+          .wanted = wait.wanted[key]};
 }
 
 void KeyWaits::TellAll(WaitId id, const Wait& wait, bool is_over) {

@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <expected>
 #include <map>
 #include <optional>
 #include <set>
@@ -24,6 +25,7 @@
 #include "server/calls/call_options.h"
 #include "server/client/reply.h"
 #include "server/client/session.h"
+#include "server/client/supply.h"
 
 namespace cartwheel::server {
 
@@ -47,7 +49,7 @@ class KeyWaits {
     std::string key;
     int64_t since_ms;
     bool is_over;
-    cluster::Type type;
+    Wanted wanted;
   };
   // ... and the reply to the client.
   struct Ended {
@@ -78,8 +80,9 @@ class KeyWaits {
 
  private:
   static constexpr size_t kAllKeys = SIZE_MAX;
+  static constexpr size_t kLastIdsOfAll = SIZE_MAX - 1;  // what "$" of XREAD stands for
   struct Attempt {
-    size_t key;  // or kAllKeys
+    size_t key;  // or one of the two above
     bool was_woken;
   };
   struct Wait {
@@ -88,7 +91,7 @@ class KeyWaits {
     std::vector<std::string> args;
     std::vector<std::string> keys;
     CallOptions options;
-    cluster::Type type = cluster::Type::kList;
+    std::vector<Wanted> wanted{};  // for each key
     int64_t since_ms = 0;
     int64_t until_us = INT64_MAX;
     int64_t due_us = 0;            // it ends then, or the coordinators are told again
@@ -100,6 +103,8 @@ class KeyWaits {
   };
   using Waits = std::map<WaitId, Wait>;
 
+  static std::expected<OperationRequest, std::string> Parse(Wait& wait, Args args);
+  void TakeLastIds(Waits::iterator wait, Reply reply);
   void Schedule(WaitId id, Wait& wait, int64_t now_us);
   void LookAtAll(WaitId id, Wait& wait, int64_t now_us);
   void GiveUp(Waits::iterator wait, Reply reply);

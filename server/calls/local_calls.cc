@@ -5,6 +5,7 @@
 
 #include "cluster/base/rendezvous.h"
 #include "server/calls/local_walk.h"
+#include "server/execute/stored_items.h"
 
 namespace cartwheel::server {
 namespace {
@@ -44,10 +45,7 @@ void LocalCalls::Run(Session& session, const Command& command, Args args, Now no
   Outcome outcome = executor_.Run(
       request_, {}, {.now = TimeOf(now), .may_block = may_wait, .may_slice = may_wait}, reply);
   if (outcome.blocks) {
-    const int64_t timeout_ms = TimeoutOf(request_.operation);
-    const int64_t until_us = timeout_ms == 0 ? INT64_MAX : now.monotonic_us + timeout_ms * 1000;
-    clients_.Block(session, until_us, NullArrayReply(session.protocol).bytes);
-    clients_.AwaitKeys(session, WaitedFor(request_), *AbsentIs(request_.operation));
+    Block(session, now);
   } else if (outcome.copy != nullptr) {
     copies_.push_back({std::move(outcome.copy), session.id, session.replies.Take(begin),
                        session.AsksForDisk(command)});
@@ -74,7 +72,43 @@ void LocalCalls::AwaitCopies(Session& session, size_t replicas, int64_t until_us
   clients_.Block(session, until_us, IntegerReply(0).bytes);
 }
 
+void LocalCalls::AwaitDisks(Session& session, bool /*needs_one*/, size_t replicas, int64_t until_us,
+                            Now /*now*/) {
+  replica_.SyncNextCommit();
+  executor_.NoteChange();
+  Reply reply = IntegerPairReply(replica_.engine().persistence().has_log ? 1 : 0, 0);
+  if (replicas == 0 || session.exec.is_running) return session.writer().Raw(reply.bytes);
+  clients_.Block(session, until_us, std::move(reply.bytes));
+}
+
+void LocalCalls::DeleteExpiredFields(const cluster::KeyRef& ref, Args fields, Now now) {
+  OperationRequest request{{ref}, DeleteExpiredFieldsOp{fields}};
+  std::string unsent;
+  resp::ReplyWriter reply(unsent, resp::Protocol::kResp2);
+  executor_.Run(request, {}, {.now = TimeOf(now)}, reply);
+}
+
 // ---- blocked clients
+
+// The session's command, which is in request_, has found nothing.
+void LocalCalls::Block(Session& session, Now now) {
+  if (const auto* const read = std::get_if<XReadOp>(&request_.operation);
+      read != nullptr && NeedsLastIds(*read)) {
+    request_.operation = LastIdsOp{};
+    std::string ids;
+    resp::ReplyWriter reply(ids, session.protocol);
+    executor_.Run(request_, {}, {.now = TimeOf(now)}, reply);
+    PinLastIds(ids, request_.keys.size(), session.blocked_in);
+    const std::vector<std::string_view> args(session.blocked_in.begin(), session.blocked_in.end());
+    const auto parsed = executor_.Parse(*FindByArgs(args), args, session.database, request_);
+    storage::Check(parsed.has_value(), "other ids do not change what a command means");
+    return Block(session, now);
+  }
+  const int64_t timeout_ms = TimeoutOf(request_.operation);
+  const int64_t until_us = timeout_ms == 0 ? INT64_MAX : now.monotonic_us + timeout_ms * 1000;
+  clients_.Block(session, until_us, NullArrayReply(session.protocol).bytes);
+  clients_.AwaitKeys(session, request_);
+}
 
 // Serving one client can change another awaited key, as BLMOVE does. The loop takes that key too.
 void LocalCalls::ServeBlocked(Now now) {
@@ -84,9 +118,9 @@ void LocalCalls::ServeBlocked(Now now) {
     if (replica_.page_work().IsHeld(ref)) continue;
     cluster::Loaded loaded;
     for (AwaitedKeys::Client client;;) {
-      const auto value = replica_.Load(ref, now.unix_ms(), loaded, cluster::Items::kMayStayPacked);
-      if (!value || !*value) break;  // earlier clients have taken all items
-      const auto next = clients_.awaited_keys().Next(*key, (*value)->type, client);
+      const auto items = LoadItems(replica_, ref, now.unix_ms(), loaded);
+      Supply supply(items.get());
+      const auto next = clients_.awaited_keys().Next(*key, supply, client);
       if (!next) break;
       client = *next;
       TryToServe(*clients_.Find(client.wait), ref, now);
@@ -98,11 +132,16 @@ void LocalCalls::ServeBlocked(Now now) {
 // command finds an item.
 void LocalCalls::TryToServe(Session& session, const cluster::KeyRef& ref, Now now) {
   const std::vector<std::string_view> args(session.blocked_in.begin(), session.blocked_in.end());
-  if (!executor_.Parse(*FindByArgs(args), args, session.database, request_)) return;
+  const Command& command = *FindByArgs(args);
+  if (!executor_.Parse(command, args, session.database, request_)) return;
   ChooseKey(request_, ref);
   std::string bytes;
   resp::ReplyWriter reply(bytes, session.protocol);
   if (executor_.Run(request_, {}, {.now = TimeOf(now), .may_block = true}, reply).blocks) return;
+  if (const std::string_view error = ErrorTextOf(bytes); !error.empty()) {
+    statistics_.CountError(error);
+    ++statistics_.commands[IndexOf(command)].failed_calls;
+  }
   clients_.Answer(session, std::move(bytes), Position::RestsOn::kChanges, now);
 }
 
@@ -121,6 +160,7 @@ void LocalCalls::WorkOnCopy(Now now) {
 void LocalCalls::EndCopy(CopyUnderWay ended, Now now) {
   if (ended.asks_for_disk) replica_.SyncNextCommit();
   if (ended.copy->has_failed()) ended.reply = ErrorReply(kCopyFailed).bytes;
+  if (!ended.copy->has_failed()) executor_.Announce(std::move(ended.copy->notices()));
   ended.copy.reset();  // releases the keys that the copy holds
   ServeBlocked(now);
   Session* const session = clients_.Find(ended.session);

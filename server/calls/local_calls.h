@@ -19,14 +19,22 @@ namespace cartwheel::server {
 class LocalCalls final : public Calls {
  public:
   // All references must outlive this object. `seed` is for RANDOMKEY.
-  LocalCalls(cluster::Replica& replica, Executor& executor, Clients& clients, uint64_t seed)
-      : replica_(replica), executor_(executor), clients_(clients), random_state_(seed) {}
+  LocalCalls(cluster::Replica& replica, Executor& executor, Clients& clients,
+             Statistics& statistics, uint64_t seed)
+      : replica_(replica),
+        executor_(executor),
+        clients_(clients),
+        statistics_(statistics),
+        random_state_(seed) {}
 
   bool HoldIfNeeded(Session& session, const Command& command, Args args) override;
   void Run(Session& session, const Command& command, Args args, Now now) override;
   void Walk(Session& session, const Command& command, KeyspaceRequest request, Now now) override;
   void Watch(Session& session, const Command& command, Args keys, Now now) override;
   void AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now now) override;
+  void AwaitDisks(Session& session, bool needs_one, size_t replicas, int64_t until_us,
+                  Now now) override;
+  void DeleteExpiredFields(const cluster::KeyRef& ref, Args fields, Now now) override;
   void ServeBlocked(Now now) override;
   bool Unblock(const Session& /*session*/, std::string_view /*error*/) override { return false; }
   void Forget(const Session& /*session*/) override {}
@@ -46,12 +54,14 @@ class LocalCalls final : public Calls {
   };
 
   bool MustAwaitPages(const Session& session, const Command& command, Args args);
+  void Block(Session& session, Now now);
   void TryToServe(Session& session, const cluster::KeyRef& ref, Now now);
   void EndCopy(CopyUnderWay ended, Now now);
 
   cluster::Replica& replica_;
   Executor& executor_;
   Clients& clients_;
+  Statistics& statistics_;
   uint64_t random_state_;
   std::deque<CopyUnderWay> copies_;
   OperationRequest request_;         // scratch, reused

@@ -88,8 +88,10 @@ cluster::NodeId Router::OwnerWithIndex(const Command& command, const cluster::Ke
 
 cluster::NodeId Router::CoordinatorOf(const Command& command, Ordering ordering,
                                       const cluster::KeyRef& ref) {
+  // The keyspace events of a key are in order if one node makes all of its writes.
   const bool at_decider =
-      ordering == Ordering::kLikeKey && command.HasTrait(kOverwrites)
+      ordering == Ordering::kLikeKey && command.HasTrait(kOverwrites) &&
+              !coordinator_.tells_events()
           ? store_.IsDecided(ref, cluster::PartitionOfKey(ref.key))
           : ordering > Ordering::kMerges &&
                 (ordering == Ordering::kLinearizable || !IsPlanted(Mutation::kWritesAtAnyOwner));

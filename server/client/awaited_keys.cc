@@ -7,17 +7,21 @@
 
 namespace cartwheel::server {
 
-void AwaitedKeys::Add(const StoredKey& key, const Client& client, cluster::Type type) {
-  if (keys_[key].emplace(client, Waiting{.type = type}).second)
-    changed_.Follow({key.first, key.second});
+void AwaitedKeys::Add(const StoredKey& key, const Client& client, Wanted wanted) {
+  Queue& queue = keys_[key];
+  const auto [added, is_new] = queue.clients.emplace(client, Waiting{.wanted = std::move(wanted)});
+  if (!is_new) return;
+  queue.group_readers += added->second.wanted.is_of_group() ? 1 : 0;
+  changed_.Follow({key.first, key.second});
 }
 
-std::optional<AwaitedKeys::Client> AwaitedKeys::Next(const StoredKey& key, cluster::Type type,
+std::optional<AwaitedKeys::Client> AwaitedKeys::Next(const StoredKey& key, Supply& supply,
                                                      const Client& after) const {
   const auto found = keys_.find(key);
-  if (found == keys_.end()) return std::nullopt;
-  for (auto next = found->second.upper_bound(after); next != found->second.end(); ++next) {
-    if (next->second.type == type) return next->first;
+  if (found == keys_.end() || !found->second.MayTakeFrom(supply)) return std::nullopt;
+  const auto& clients = found->second.clients;
+  for (auto next = clients.upper_bound(after); next != clients.end(); ++next) {
+    if (supply.Take(next->second.wanted)) return next->first;
   }
   return std::nullopt;
 }
@@ -28,8 +32,8 @@ void AwaitedKeys::Hear(cluster::NodeId gateway, const cluster::AwaitKey& message
   const Client client{.since = message.since_ms, .gateway = gateway, .wait = message.wait};
   Forget(key, client);
   if (message.is_over) return;
-  Add(key, client, message.type);
-  KeepUntil(key, client, keys_[key][client], now_us + kAsleepUs);
+  Add(key, client, {message.type, std::string(message.of_stream)});
+  KeepUntil(key, client, keys_[key].clients[client], now_us + kAsleepUs);
   changed_.LookAgain(message.ref);
 }
 
@@ -40,17 +44,15 @@ void AwaitedKeys::Remove(cluster::NodeId gateway) {
   }
 }
 
-std::vector<AwaitedKeys::Client> AwaitedKeys::Wake(const cluster::KeyRef& ref, cluster::Type type,
-                                                   uint64_t items, int64_t now_us) {
+std::vector<AwaitedKeys::Client> AwaitedKeys::Wake(const cluster::KeyRef& ref, Supply& supply,
+                                                   int64_t now_us) {
   std::vector<Client> woken;
   const auto found = keys_.find(ref);
   if (found == keys_.end()) return woken;
   const int64_t until_us = IsPlanted(Mutation::kWaitsForSilent) ? INT64_MAX : now_us + kAwakeUs;
-  for (auto& [client, waiting] : found->second) {
-    if (items == 0) break;
-    if (waiting.type != type) continue;
-    --items;
-    if (std::exchange(waiting.is_awake, true)) continue;
+  for (auto& [client, waiting] : found->second.clients) {
+    if (!found->second.MayTakeFrom(supply)) break;
+    if (!supply.Take(waiting.wanted) || std::exchange(waiting.is_awake, true)) continue;
     KeepUntil(found->first, client, waiting, until_us);
     woken.push_back(client);
   }
@@ -74,10 +76,11 @@ void AwaitedKeys::KeepUntil(const StoredKey& key, const Client& client, Waiting&
 void AwaitedKeys::Forget(const StoredKey& key, const Client& client) {
   const auto found = keys_.find(key);
   if (found == keys_.end()) return;
-  const auto waiting = found->second.extract(client);
+  const auto waiting = found->second.clients.extract(client);
   if (waiting.empty()) return;
   if (!due_.empty()) due_.erase({waiting.mapped().until_us, client, key});
-  if (found->second.empty()) keys_.erase(found);
+  found->second.group_readers -= waiting.mapped().wanted.is_of_group() ? 1 : 0;
+  if (found->second.clients.empty()) keys_.erase(found);
   changed_.Unfollow({key.first, key.second});
   if (waiting.mapped().is_awake) changed_.LookAgain({key.first, key.second});
 }

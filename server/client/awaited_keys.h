@@ -8,6 +8,7 @@
 // says so again (key_waits.h), and it has its old place.
 #pragma once
 
+#include <algorithm>
 #include <compare>
 #include <cstdint>
 #include <map>
@@ -21,6 +22,7 @@
 #include "cluster/wire/client_news.h"
 #include "server/client/changed_keys.h"
 #include "server/client/key_map.h"
+#include "server/client/supply.h"
 
 namespace cartwheel::server {
 
@@ -40,20 +42,26 @@ class AwaitedKeys {
   // `changed` outlives it, and names the keys for which Wake is due.
   explicit AwaitedKeys(ChangedKeys& changed) : changed_(changed) {}
 
-  // The client waits for the key to be of this type, until Forget.
-  void Add(const StoredKey& key, const Client& client, cluster::Type type);
+  // The client waits until Forget.
+  void Add(const StoredKey& key, const Client& client, Wanted wanted);
   void Forget(const StoredKey& key, const Client& client);
-  // Returns the first client behind `after` that waits for this type, or nullopt if there is none.
-  std::optional<Client> Next(const StoredKey& key, cluster::Type type, const Client& after) const;
+  // Returns the first client behind `after` that the supply is for, or nullopt if there is none.
+  std::optional<Client> Next(const StoredKey& key, Supply& supply, const Client& after) const;
+
+  size_t key_count() const { return keys_.size(); }
+  // Returns how many of the keys have a client that is also woken when its key goes.
+  size_t CountKeysOfGroupReaders() const {
+    return static_cast<size_t>(std::ranges::count_if(
+        keys_, [](const auto& each) { return each.second.group_readers > 0; }));
+  }
 
   // ---- in a cluster
 
   void Hear(cluster::NodeId gateway, const cluster::AwaitKey& message, int64_t now_us);
   // The node is gone, and with it its clients.
   void Remove(cluster::NodeId gateway);
-  // The key has this type and so many items. Returns the clients that are to be told.
-  std::vector<Client> Wake(const cluster::KeyRef& ref, cluster::Type type, uint64_t items,
-                           int64_t now_us);
+  // Returns the clients that are to be told of the supply.
+  std::vector<Client> Wake(const cluster::KeyRef& ref, Supply& supply, int64_t now_us);
 
   // Forgets the silent clients.
   void OnTime(int64_t now_us);
@@ -61,15 +69,24 @@ class AwaitedKeys {
 
  private:
   struct Waiting {
-    cluster::Type type = cluster::Type::kList;
+    Wanted wanted;
     bool is_awake = false;
     int64_t until_us = 0;
+  };
+
+  struct Queue {
+    std::map<Client, Waiting> clients;
+    size_t group_readers = 0;
+
+    bool MayTakeFrom(const Supply& supply) const {
+      return !supply.is_used_up() || group_readers > 0;
+    }
   };
 
   void KeepUntil(const StoredKey& key, const Client& client, Waiting& waiting, int64_t until_us);
 
   ChangedKeys& changed_;
-  KeyMap<std::map<Client, Waiting>> keys_;
+  KeyMap<Queue> keys_;
   std::set<std::tuple<int64_t, Client, StoredKey>> due_;  // of those that were heard of
 };
 

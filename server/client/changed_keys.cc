@@ -24,8 +24,8 @@ void ChangedKeys::Queue(KeyMap<Followed>::value_type& followed) {
   if (!std::exchange(followed.second.is_queued, true)) changed_.push_back(followed.first);
 }
 
-// Queues the followed keys that have changed. FLUSHDB and FLUSHALL cannot unblock a client, so they
-// are ignored. A failed commit may restore popped items, so it queues every followed key.
+// Queues the followed keys that have changed. A failed commit may restore popped items, and a flush
+// ends the wait of a group's reader, so these queue every followed key that they concern.
 void ChangedKeys::ReadFeed() {
   if (followed_.empty()) {
     position_ = feed_.end();
@@ -33,8 +33,9 @@ void ChangedKeys::ReadFeed() {
   }
   feed_.ReadFrom(position_, [this](const cluster::KeyEvent& event) {
     if (event.names_key()) return LookAgain(event.ref());
-    if (event.cause != cluster::Cause::kCommitFailed) return;
-    for (auto& followed : followed_) Queue(followed);
+    for (auto& followed : followed_) {
+      if (event.Concerns({followed.first.first, followed.first.second})) Queue(followed);
+    }
   });
 }
 

@@ -13,6 +13,9 @@ std::string FlagsOf(const Session& session) {
   if (session.subscribed()) flags += 'P';
   if (session.transaction.is_open || session.exec.is_running) flags += 'x';
   if (session.waiting()) flags += 'b';
+  if (session.tracking.is_on) flags += 't';
+  if (session.tracking.is_redirect_broken) flags += 'R';
+  if (session.tracking.broadcasts) flags += 'B';
   if (session.transaction.watched_key_changed) flags += 'd';
   if (session.ending == Ending::kAfterOutput) flags += 'c';
   if (session.ending == Ending::kNow) flags += 'A';
@@ -102,7 +105,7 @@ std::string DescribeClient(const Session& session, Now now) {
   AddBuffers(line, session);
   line.Add("cmd", session.last_command != nullptr ? session.last_command->name : "NULL");
   line.Add("user", session.user == nullptr ? kDefaultUser : session.user->name());
-  line.Add("redir", -1);
+  line.Add("redir", session.tracking.shown_redirect());
   line.Add("resp", static_cast<int64_t>(session.protocol));
   line.Add("lib-name", session.settings.library_name);
   line.Add("lib-ver", session.settings.library_version);

@@ -80,6 +80,7 @@ void Clients::Close(Session& session, std::string_view reason, bool after_reply)
 
 void Clients::Detach(Session& session) {
   monitors_.Remove(session);
+  tracking_.Disable(session);
   pub_sub_.UnsubscribeAll(session);
   watches_.UnwatchAll(session);
 }
@@ -151,11 +152,12 @@ void Clients::Block(Session& session, int64_t until_us, std::string at_timeout) 
   Hold(session, Blocked{session.ReserveReply().reply, until_us, std::move(at_timeout)});
 }
 
-void Clients::AwaitKeys(Session& session, std::span<const cluster::KeyRef> keys,
-                        cluster::Type type) {
-  for (const cluster::KeyRef& ref : keys) {
-    awaited_keys_.Add(std::get<Blocked>(session.wait).keys.emplace_back(ref.database, ref.key),
-                      PlaceInQueues(session), type);
+void Clients::AwaitKeys(Session& session, const OperationRequest& request) {
+  const std::span<const cluster::KeyRef> keys = WaitedFor(request);
+  for (size_t i = 0; i < keys.size(); ++i) {
+    awaited_keys_.Add(
+        std::get<Blocked>(session.wait).keys.emplace_back(keys[i].database, keys[i].key),
+        PlaceInQueues(session), {*AbsentIs(request.operation), AwaitedIn(request.operation, i)});
   }
 }
 
@@ -266,9 +268,11 @@ void Clients::AfterCommit() {
   ++turn_;
   watches_.ReadFeed();
   changed_keys_.ReadFeed();
+  tracking_.ReadFeed();
 }
 
 bool Clients::EndTurn(Now now) {
+  tracking_.EndTurn();
   output_turn_ = turn_;
   // Loop by index, because closing one session can append another to touched_.
   for (size_t i = 0; i < touched_.size(); ++i) {

@@ -18,10 +18,12 @@
 #include "server/client/awaited_keys.h"
 #include "server/client/changed_keys.h"
 #include "server/client/monitors.h"
+#include "server/client/notifications.h"
 #include "server/client/pub_sub.h"
 #include "server/client/reply.h"
 #include "server/client/session.h"
 #include "server/client/telemetry.h"
+#include "server/client/tracking.h"
 #include "server/client/watch_table.h"
 #include "server/config/config.h"
 #include "server/text/now.h"
@@ -34,7 +36,14 @@ class Clients {
 
   // All arguments must outlive this object.
   Clients(const Config& config, Statistics& statistics, const cluster::ChangeFeed& feed)
-      : config_(config), statistics_(statistics), watches_(feed), changed_keys_(feed) {}
+      : config_(config),
+        statistics_(statistics),
+        watches_(feed),
+        changed_keys_(feed),
+        notifications_(config, pub_sub_, feed),
+        tracking_(
+            config, feed, [this](SessionId id) { return Find(id); },
+            [this](Session& session) { Send(session); }) {}
 
   // ---- connections
 
@@ -57,9 +66,9 @@ class Clients {
   // Blocks the session and reserves the reply of its running command. The client gets `at_timeout`
   // at `until_us`, unless Answer is called first.
   void Block(Session& session, int64_t until_us, std::string at_timeout);
-  // Puts the session that Block has just blocked into the queues of these keys, until its wait
+  // Puts the session that Block has just blocked into the queues of its keys, until its wait
   // ends.
-  void AwaitKeys(Session& session, std::span<const cluster::KeyRef> keys, cluster::Type type);
+  void AwaitKeys(Session& session, const OperationRequest& request);
   // Supplies the reply that a session waits for in the state Blocked, AwaitsWork or AwaitsSave. The
   // session's following requests run in the next turn.
   void Answer(Session& session, std::string bytes, Position::RestsOn rests_on, Now now);
@@ -119,6 +128,8 @@ class Clients {
   WatchTable& watches() { return watches_; }
   ChangedKeys& changed_keys() { return changed_keys_; }
   AwaitedKeys& awaited_keys() { return awaited_keys_; }
+  Notifications& notifications() { return notifications_; }
+  Tracking& tracking() { return tracking_; }
   // Ends the session's MULTI: drops its queued commands and unwatches its keys.
   void ResetTransaction(Session& session);
 
@@ -137,6 +148,8 @@ class Clients {
   WatchTable watches_;
   ChangedKeys changed_keys_;
   AwaitedKeys awaited_keys_{changed_keys_};
+  Notifications notifications_;
+  Tracking tracking_;
   Sessions sessions_;
   SessionId next_id_ = 1;
   std::map<uint64_t, Session*> held_;  // waiting sessions, by Session::hold_ticket

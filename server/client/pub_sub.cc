@@ -28,6 +28,15 @@ void DeliverMatch(Session& session, std::string_view pattern, std::string_view c
 
 }  // namespace
 
+bool MayHearOfKeys(cluster::ChannelKind kind, std::string_view name) {
+  constexpr std::string_view kPrefix = "__key";
+  if (kind == cluster::ChannelKind::kShard) return false;
+  const size_t wildcard =
+      kind == cluster::ChannelKind::kPattern ? name.find_first_of("*?[\\") : std::string_view::npos;
+  return name.starts_with(kPrefix) ||
+         (wildcard != std::string_view::npos && kPrefix.starts_with(name.substr(0, wildcard)));
+}
+
 PubSub::Directory& PubSub::DirectoryOf(Kind kind) {
   switch (kind) {
     case Kind::kChannel: return channels_;
@@ -53,6 +62,7 @@ std::set<std::string, std::less<>>& PubSub::NamesOf(Session& session, Kind kind)
 bool PubSub::Subscribe(Session& session, Kind kind, std::string_view name) {
   if (!NamesOf(session, kind).emplace(name).second) return false;
   DirectoryOf(kind)[std::string(name)].emplace(session.id, &session);
+  key_listeners_ += MayHearOfKeys(kind, name) ? 1 : 0;
   if (tracks_changes_) changes_.emplace(kind, name);
   return true;
 }
@@ -62,6 +72,7 @@ bool PubSub::Unsubscribe(Session& session, Kind kind, std::string_view name) {
   auto own = names.find(name);
   if (own == names.end()) return false;
   if (tracks_changes_) changes_.emplace(kind, name);
+  key_listeners_ -= MayHearOfKeys(kind, name) ? 1 : 0;
   Directory& directory = DirectoryOf(kind);
   auto entry = directory.find(name);
   entry->second.erase(session.id);

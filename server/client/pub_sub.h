@@ -18,6 +18,9 @@
 
 namespace cartwheel::server {
 
+// Whether a subscriber to this name may get keyspace notifications.
+bool MayHearOfKeys(cluster::ChannelKind kind, std::string_view name);
+
 class PubSub {
  public:
   using Kind = cluster::ChannelKind;
@@ -43,6 +46,7 @@ class PubSub {
   std::vector<std::string_view> ActiveChannels(Kind kind,
                                                std::optional<std::string_view> pattern) const;
   size_t SubscriberCount(Kind kind, std::string_view name) const;
+  bool has_key_listeners() const { return key_listeners_ > 0; }
   size_t pattern_count() const { return patterns_.size(); }
   size_t channel_count() const { return channels_.size(); }
   size_t shard_channel_count() const { return shard_channels_.size(); }
@@ -64,6 +68,7 @@ class PubSub {
   Directory channels_;
   Directory patterns_;
   Directory shard_channels_;
+  size_t key_listeners_ = 0;  // subscriptions for which MayHearOfKeys
   bool tracks_changes_ = false;
   Changes changes_;
 };

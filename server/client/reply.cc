@@ -8,6 +8,10 @@ Reply ErrorReply(std::string_view text, Status status) {
   return reply;
 }
 
+Reply IntegerPairReply(int64_t first, int64_t second) {
+  return {"*2\r\n" + IntegerReply(first).bytes + IntegerReply(second).bytes};
+}
+
 Reply IntegerReply(int64_t integer) {
   Reply reply{.bytes = {}, .summary = {.integer = integer}};
   resp::ReplyWriter(reply.bytes, resp::Protocol::kResp2).Integer(integer);

@@ -30,6 +30,7 @@ Reply ErrorReply(std::string_view text, Status status = Status::kError);
 inline Reply ErrorReply(const Failure& failure) {
   return ErrorReply(failure.text, failure.status);
 }
+Reply IntegerPairReply(int64_t first, int64_t second);
 Reply IntegerReply(int64_t integer);
 Reply NullArrayReply(resp::Protocol protocol);
 Reply OkReply();

@@ -85,6 +85,7 @@ class ReplyQueue {
   // Returns the call that waits for this reply, or nullptr if the reply is filled or unknown.
   PendingCall* CallOf(ReplyId id);
   bool IsElement(ReplyId id) const { return At(id).array != kNoReply; }
+  bool IsPending(ReplyId id) const { return id >= first_id(); }  // not in the output yet
   ReplyId last_id() const { return next_id_ - 1; }
   size_t awaited() const { return awaited_; }  // replies that are reserved and not filled
   bool has_pending() const { return !pending_.empty(); }

@@ -78,6 +78,22 @@ struct Subscriptions {
   bool empty() const { return count() + shard_channels.size() == 0; }
 };
 
+// What CLIENT TRACKING and CLIENT CACHING have set. Tracking keeps `prefixes` in step with its own.
+struct TrackingModes {
+  bool is_on = false;
+  bool broadcasts = false;
+  bool opts_in = false;
+  bool opts_out = false;
+  bool skips_own_writes = false;  // NOLOOP
+  bool is_next_special = false;   // CLIENT CACHING: the next command is an exception
+  bool is_redirect_broken = false;
+  SessionId redirect = 0;
+  ReplyId last_read = kNoReply;  // the last reply to a read that had to wait for other nodes
+  std::set<std::string, std::less<>> prefixes{};
+
+  int64_t shown_redirect() const { return is_on ? static_cast<int64_t>(redirect) : -1; }
+};
+
 // How often in a row a client has sent the same request and got MOVED (core/redirect.h).
 struct SentAway {
   size_t request = 0;  // a hash of the request's arguments
@@ -136,6 +152,7 @@ class Session {
   RunningExec exec;
   Subscriptions subscriptions;
   bool monitoring = false;
+  TrackingModes tracking;
 
   // In a cluster.
   cluster::SessionContext seen;  // the versions that the client has seen of its recent keys

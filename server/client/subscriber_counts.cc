@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/client/pub_sub.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
@@ -16,9 +17,11 @@ bool SubscriberCounts::Set(Kind kind, std::string_view name, uint32_t subscriber
       return false;
     names.emplace(name, subscribers);
     bytes_ += bytes;
+    key_listeners_ += MayHearOfKeys(kind, name) ? 1 : 0;
     return true;
   }
   if (subscribers > 0) return std::exchange(found->second, subscribers) != subscribers;
+  key_listeners_ -= MayHearOfKeys(kind, name) ? 1 : 0;
   names.erase(found);
   bytes_ -= bytes;
   return true;

@@ -32,10 +32,12 @@ class SubscriberCounts {
   size_t SubscriberCount(Kind kind, std::string_view name) const;
   // Returns how many subscribers get a message to the channel, by its name or by a pattern.
   size_t ReceiverCount(Kind kind, std::string_view channel) const;
+  bool has_key_listeners() const { return key_listeners_ > 0; }
 
  private:
   std::array<Names, cluster::kChannelKinds> names_;
   size_t bytes_ = 0;
+  size_t key_listeners_ = 0;  // names for which MayHearOfKeys
 };
 
 }  // namespace cartwheel::server

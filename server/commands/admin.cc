@@ -102,6 +102,23 @@ void BgRewriteAof(CommandContext& context, cluster::Replica& replica, Saves& sav
                                  : "Background append only file rewriting started");
 }
 
+void WaitAof(CommandContext& context, const Config& config, Calls& calls) {
+  const auto local = ParseInteger(context.args[1]);
+  const auto replicas = ParseInteger(context.args[2]);
+  const auto until_us = ParseTimeoutMs(context.args[3], context.now);
+  if (!local) return context.reply.Error(kNotInteger);
+  if (*local < 0 || *local > 1)
+    return context.reply.Error("ERR value is out of range, value must between 0 and 1");
+  if (!replicas || *replicas < 0)
+    return context.reply.Error("ERR value is out of range, must be positive");
+  if (!until_us) return context.reply.Error(until_us.error());
+  if (*local == 1 && config.memory_only())
+    return context.reply.Error(
+        "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.");
+  calls.AwaitDisks(context.session, *local == 1, static_cast<size_t>(*replicas),
+                   *until_us == context.now.monotonic_us ? INT64_MAX : *until_us, context.now);
+}
+
 // Answers nothing when it stops: clients see the connection close. Only SAVE flushes before: the
 // log has everything, and replaying it at the next start takes about a second, while a flush may
 // take longer than a service manager waits before it kills.

@@ -302,19 +302,4 @@ void ClientNoTouch(CommandContext& context) {
   context.reply.Ok();
 }
 
-void ClientGetRedir(CommandContext& context) {
-  context.reply.Integer(-1);
-}
-
-void ClientTrackingInfo(CommandContext& context) {
-  context.reply.Map(3);
-  context.reply.Bulk("flags");
-  context.reply.Set(1);
-  context.reply.Bulk("off");
-  context.reply.Bulk("redirect");
-  context.reply.Integer(-1);
-  context.reply.Bulk("prefixes");
-  context.reply.Array(0);
-}
-
 }  // namespace cartwheel::server

@@ -40,7 +40,8 @@ void WriteKeys(CommandContext& context, bool with_flags) {
   Args args = context.args.subspan(2);
   const Command* command = FindByArgs(args);
   if (command == nullptr) return reply.Error("ERR Invalid command specified");
-  const bool has_keys = command->keys.first != 0 || command->keys.count_at != 0;
+  const bool has_keys =
+      command->keys.first != 0 || command->keys.count_at != 0 || command->keys.streams_at != 0;
   if (!has_keys || (command->keys.flags & kKeyNotKey)) {
     return reply.Error("ERR The command has no key arguments");
   }
@@ -53,7 +54,9 @@ void WriteKeys(CommandContext& context, bool with_flags) {
     return reply.Error("ERR The command has no key arguments");
   }
   // A destination alone: the number of the others is none.
-  if (indexes.size() == 1 && command->keys.count_at != 0 && command->keys.first != 0) {
+  const bool lacks_streams = indexes.empty() && command->keys.streams_at != 0;
+  if (lacks_streams ||
+      (indexes.size() == 1 && command->keys.count_at != 0 && command->keys.first != 0)) {
     return reply.Error("ERR Invalid arguments specified for command");
   }
   reply.Array(indexes.size());

@@ -46,13 +46,14 @@ void WriteKeySpecHead(resp::ReplyWriter& reply, uint32_t flags, int first,
   WriteSearch(reply, find_keys, 3);
 }
 
-void WriteRange(resp::ReplyWriter& reply, int last, int step) {
+// With a `limit`, the keys are that fraction of the remaining arguments.
+void WriteRange(resp::ReplyWriter& reply, int last, int step, int limit = 0) {
   reply.Bulk("lastkey");
   reply.Integer(last);
   reply.Bulk("keystep");
   reply.Integer(step);
   reply.Bulk("limit");
-  reply.Integer(0);
+  reply.Integer(limit);
 }
 
 // Keys from argument `first` on; `last` counts from `first` unless it is negative.
@@ -72,9 +73,10 @@ void WriteCountedKeySpec(resp::ReplyWriter& reply, uint32_t flags, const KeyPosi
   reply.Integer(keys.counted_step);
 }
 
-// The key behind an option.
-void WriteOptionKeySpec(resp::ReplyWriter& reply, std::string_view option, int options_at) {
-  WriteKeySpecFlags(reply, kKeyOw | kKeyUpdate);
+// Keys behind an option. Their range has to follow.
+void WriteOptionKeySpec(resp::ReplyWriter& reply, uint32_t flags, std::string_view option,
+                        int options_at) {
+  WriteKeySpecFlags(reply, flags);
   WriteSearch(reply, "keyword", 2);
   reply.Bulk("keyword");
   reply.Bulk(option);
@@ -82,7 +84,6 @@ void WriteOptionKeySpec(resp::ReplyWriter& reply, std::string_view option, int o
   reply.Integer(options_at);
   reply.Bulk("find_keys");
   WriteSearch(reply, "range", 3);
-  WriteRange(reply, 0, 1);
 }
 
 // Keys that the arguments alone do not tell.
@@ -102,6 +103,10 @@ void WriteKeySpecs(resp::ReplyWriter& reply, const KeyPositions& keys) {
   } else if (keys.count_at != 0) {
     reply.Set(1);
     WriteCountedKeySpec(reply, keys.flags, keys);
+  } else if (keys.streams_at != 0) {
+    reply.Set(1);
+    WriteOptionKeySpec(reply, keys.flags, "STREAMS", keys.streams_at);
+    WriteRange(reply, -1, 1, 2);
   } else if (keys.first == 0) {
     reply.Set(0);
   } else if (keys.by_patterns) {
@@ -114,7 +119,8 @@ void WriteKeySpecs(resp::ReplyWriter& reply, const KeyPositions& keys) {
     reply.Set(3);
     WriteKeySpec(reply, keys.flags, keys.first, 0, 1);
     for (const std::string_view option : {"STORE", "STOREDIST"}) {
-      WriteOptionKeySpec(reply, option, keys.options_at);
+      WriteOptionKeySpec(reply, kKeyOw | kKeyUpdate, option, keys.options_at);
+      WriteRange(reply, 0, 1);
     }
   } else if (keys.flags_of_rest == 0) {
     reply.Set(1);

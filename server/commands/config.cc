@@ -11,6 +11,7 @@
 #include "server/core/access_control.h"
 #include "server/core/cache_mark.h"
 #include "server/core/room.h"
+#include "server/core/shared_options.h"
 #include "server/execute/stored_items.h"
 #include "server/peers/member.h"
 #include "server/peers/node_driver.h"
@@ -61,7 +62,7 @@ void ConfigGet(CommandContext& context, const Config& config) {
 }
 
 void ConfigSet(CommandContext& context, Config& config, cluster::Replica& replica, Member& member,
-               AccessControl& access, TlsContext& tls, Room& room) {
+               AccessControl& access, TlsContext& tls, Room& room, SharedOptions& shared) {
   if (context.args.size() % 2 == 1) {
     context.reply.Error("ERR wrong number of arguments for 'config|set' command");
     return;
@@ -95,6 +96,8 @@ void ConfigSet(CommandContext& context, Config& config, cluster::Replica& replic
   if (of_password == "requirepass" || (!of_password.empty() && has_password))
     access.TakeRequirepass(context.now);
   ApplyChanges(context, config, replica, member, room, before);
+  for (size_t i = 2; i < context.args.size(); i += 2)
+    shared.NoteSet(ToLower(context.args[i]), context.session, context.now);
   context.reply.Ok();
 }
 

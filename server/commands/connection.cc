@@ -146,6 +146,7 @@ void Reset(CommandContext& context, Clients& clients, const Member& member, Acce
   clients.ResetTransaction(session);
   clients.pub_sub().UnsubscribeAll(session);
   clients.monitors().Remove(session);
+  clients.tracking().Disable(session);
   session.settings.name.clear();
   session.protocol = resp::Protocol::kResp2;
   session.database = 0;

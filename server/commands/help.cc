@@ -26,11 +26,8 @@ void WriteEntry(resp::ReplyWriter& reply, const Command& container, const Comman
 }  // namespace
 
 void ReplyTooManyArguments(CommandContext& context) {
-  constexpr size_t kShownBytes = 128;
   const std::string_view name = context.command.name;
-  context.reply.Error("ERR unknown subcommand or wrong number of arguments for '" +
-                      std::string(ShownInError(context.args[1], kShownBytes)) + "'. Try " +
-                      ToUpper(name.substr(0, name.find('|'))) + " HELP.");
+  context.reply.Error(WrongSubcommand(ToUpper(name.substr(0, name.find('|'))), context.args[1]));
 }
 
 void ContainerHelp(CommandContext& context) {

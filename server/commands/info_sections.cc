@@ -92,8 +92,11 @@ void AddClients(InfoContext& info) {
   text.Add("client_recent_max_input_buffer", largest_input);
   text.Add("client_recent_max_output_buffer", largest_output);
   text.Add("blocked_clients", blocked);
-  text.Add("tracking_clients", 0);
+  text.Add("tracking_clients", info.parts.clients.tracking().client_count());
   text.Add("clients_in_timeout_table", with_timeout);
+  const AwaitedKeys& awaited = info.parts.clients.awaited_keys();
+  text.Add("total_blocking_keys", awaited.key_count());
+  text.Add("total_blocking_keys_on_nokey", awaited.CountKeysOfGroupReaders());
 }
 
 size_t ClientBytes(const Parts& parts) {
@@ -189,8 +192,12 @@ void AddStats(InfoContext& info) {
   text.AddZeros({"latest_fork_usec", "total_forks", "migrate_cached_sockets",
                  "slave_expires_tracked_keys", "active_defrag_hits", "active_defrag_misses",
                  "active_defrag_key_hits", "active_defrag_key_misses", "total_active_defrag_time",
-                 "current_active_defrag_time", "tracking_total_keys", "tracking_total_items",
-                 "tracking_total_prefixes", "unexpected_error_replies"});
+                 "current_active_defrag_time"});
+  const Tracking& tracking = info.parts.clients.tracking();
+  text.Add("tracking_total_keys", tracking.key_count());
+  text.Add("tracking_total_items", tracking.item_count());
+  text.Add("tracking_total_prefixes", tracking.prefix_count());
+  text.Add("unexpected_error_replies", 0);
   text.Add("total_error_replies", statistics.total_error_replies);
   text.Add("dump_payload_sanitizations", 0);
   text.Add("total_reads_processed", statistics.total_reads_processed);

@@ -1,8 +1,12 @@
-// SCAN, KEYS, RANDOMKEY, DBSIZE, FLUSHDB, FLUSHALL.
+// SCAN, KEYS, RANDOMKEY, DBSIZE, FLUSHDB, FLUSHALL, SWAPDB.
+#include <array>
 #include <utility>
 
 #include "server/calls/calls.h"
+#include "server/calls/cluster_calls.h"
 #include "server/client/session.h"
+#include "server/core/block_runner.h"
+#include "server/peers/member.h"
 #include "server/table/handlers.h"
 
 namespace cartwheel::server {
@@ -11,6 +15,31 @@ void WalkKeyspace(CommandContext& context, Calls& calls) {
   auto request = ParseKeyspaceRequest(context.command, context.args);
   if (!request) return context.reply.Error(request.error());
   calls.Walk(context.session, context.command, *std::move(request), context.now);
+}
+
+void SwapDb(CommandContext& context, const Config& config, const Member& member,
+            BlockRunner& blocks, ClusterCalls* cluster_calls) {
+  Session& session = context.session;
+  const auto pair = ParseDatabasePair(context.args.subspan(1), config.databases);
+  if (!pair) return context.reply.Error(pair.error());
+  if (session.view != nullptr) {
+    const auto swapped = blocks.Swap(*pair);
+    return swapped ? context.reply.Ok() : context.reply.Error(swapped.error());
+  }
+  const std::array<std::string_view, 6> args = {
+      kSwapBlock.name, "", "1", kSwapBlock.name, context.args[1], context.args[2]};
+  if (cluster_calls == nullptr) {
+    const BlockRunner::Options options{
+        .database = session.database, .protocol = session.protocol, .keys = std::nullopt};
+    context.reply.Raw(blocks.Run(kSwapBlock, args, options, context.now)->reply.bytes);
+    return blocks.WriteAlone(context.now);
+  }
+  if (!cluster_calls->has_one_coordinator() ||
+      member.node().peers().AnyLacks(cluster::kTakesStreams))
+    return context.reply.Error(
+        "ERR SWAPDB needs a cluster in which every node has all keys, and runs this version");
+  cluster_calls->RunBlock(session, kSwapBlock, args, &context.command, context.now);
+  cluster_calls->AwaitAll(session);
 }
 
 }  // namespace cartwheel::server

@@ -8,6 +8,7 @@
 #include "server/config/config_table.h"
 #include "server/text/config_text.h"
 #include "server/text/info_text.h"
+#include "server/text/log.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
@@ -33,6 +34,11 @@ std::expected<std::vector<Assignment>, std::string> FindAssignments(
   for (size_t i = 0; i < names_and_values.size(); i += 2) {
     const std::string_view name = names_and_values[i];
     const Option* option = FindOption(name);
+    if (option == nullptr && IsIgnoredOption(name)) {
+      LogNotice(fmt::format("CONFIG SET: the option {} means nothing here, and is ignored",
+                            ShownInError(name)));
+      continue;
+    }
     if (option == nullptr) {
       return std::unexpected(fmt::format(
           "ERR Unknown option or number of arguments for CONFIG SET - '{}'", ShownInError(name)));

@@ -154,6 +154,8 @@ struct Config {
   uint64_t hash_max_listpack_value = 64;
   uint64_t set_max_intset_entries = 512;
   uint64_t hll_sparse_max_bytes = 3000;
+  uint64_t stream_node_max_entries = 100;
+  uint64_t stream_node_max_bytes = 4096;
   uint64_t zset_max_listpack_entries = 128;
   uint64_t zset_max_listpack_value = 64;
   int64_t list_max_listpack_size = -2;
@@ -167,6 +169,8 @@ struct Config {
   int64_t slowlog_log_slower_than = 10000;  // microseconds; 0: everything, < 0: nothing
   uint64_t slowlog_max_len = 128;
   int64_t latency_monitor_threshold = 0;  // milliseconds; 0: off
+  uint32_t notify_keyspace_events = 0;    // EventClass
+  uint64_t tracking_table_max_keys = 1'000'000;
   bool latency_tracking = true;
   std::vector<double> latency_tracking_info_percentiles = {50, 99, 99.9};
   int metrics_port = 0;  // 0: none

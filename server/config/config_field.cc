@@ -11,6 +11,7 @@
 #include <fmt/ranges.h>
 
 #include "server/config/cluster_config.h"
+#include "server/config/event_classes.h"
 #include "server/config/eviction_policies.h"
 #include "server/text/config_text.h"
 #include "server/text/text.h"
@@ -214,6 +215,12 @@ struct Parser {
 
   FieldResult operator()(OutputLimitField) const;
   FieldResult operator()(PercentilesField) const;
+  FieldResult operator()(EventsField) const {
+    const auto classes = ParseEventClasses(value);
+    if (!classes) return IllFormed("Invalid event class character. Use 'Ag$lshzxeKEtmdnoc'.");
+    config.notify_keyspace_events = *classes;
+    return {};
+  }
 };
 
 std::optional<size_t> ClientClassIndex(std::string_view name) {
@@ -305,6 +312,9 @@ struct Formatter {
     for (size_t i = 0; i < kClientClasses.size(); ++i) classes.push_back(OutputLimitText(i));
     return fmt::format("{}", fmt::join(classes, " "));
   }
+  std::string operator()(EventsField) const {
+    return FormatEventClasses(config.notify_keyspace_events);
+  }
   std::string operator()(PercentilesField) const {
     return fmt::format("{}", fmt::join(config.latency_tracking_info_percentiles, " "));
   }
@@ -351,6 +361,7 @@ struct Describer {
   std::string operator()(OutputLimitField) const {
     return "class (normal, replica, pubsub), hard size, soft size, seconds";
   }
+  std::string operator()(EventsField) const { return fmt::format("letters of A{}", kEventLetters); }
   std::string operator()(PercentilesField) const { return "numbers from 0 to 100"; }
 };
 

@@ -68,15 +68,17 @@ struct MembersField {};      // cluster-nodes: at most kMaxMembers words (cluste
 struct AddressesField {};    // cluster-join: at most kMaxMembers of HOST:PORT
 struct SaveField {};         // pairs of seconds and changes
 struct OutputLimitField {};  // client class, hard, soft, soft seconds; other classes keep theirs
+struct EventsField {};       // the letters of event_classes.h
 struct PercentilesField {};  // numbers from 0 to 100
 
-using Field = std::variant<BoolField, NumberField<int>, NumberField<int64_t>, NumberField<uint64_t>,
-                           MemoryField, PermissionField, TextField, ChoiceField<LogLevel>,
-                           ChoiceField<storage::Durability>, ChoiceField<cluster::AutoCommit>,
-                           ChoiceField<EvictionPolicy>, ChoiceField<Supervised>,
-                           ChoiceField<Demand>, ChoiceField<bool>, ChoiceField<cluster::RingHash>,
-                           FixedField, MaxMemoryField, AppendOnlyField, BindField, MembersField,
-                           AddressesField, SaveField, OutputLimitField, PercentilesField>;
+using Field =
+    std::variant<BoolField, NumberField<int>, NumberField<int64_t>, NumberField<uint64_t>,
+                 MemoryField, PermissionField, TextField, ChoiceField<LogLevel>,
+                 ChoiceField<storage::Durability>, ChoiceField<cluster::AutoCommit>,
+                 ChoiceField<EvictionPolicy>, ChoiceField<Supervised>, ChoiceField<Demand>,
+                 ChoiceField<bool>, ChoiceField<cluster::RingHash>, FixedField, MaxMemoryField,
+                 AppendOnlyField, BindField, MembersField, AddressesField, SaveField,
+                 OutputLimitField, PercentilesField, EventsField>;
 
 inline constexpr size_t kMaxBindAddresses = 16;  // Redis's limit
 

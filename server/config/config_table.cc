@@ -232,6 +232,12 @@ constexpr Option kOptions[] = {
     {"hll-sparse-max-bytes", kStorage, kAnyTime,
      MemoryField{&Config::hll_sparse_max_bytes, 0, kMaxSize},
      "A HyperLogLog that outgrows this becomes dense, which takes 12 KB and is faster to change."},
+    {"stream-node-max-entries", kStorage, kAnyTime,
+     UInt64{&Config::stream_node_max_entries, 0, kMaxInt64},
+     "XADD and XTRIM with ~ remove so many entries at a time; 0 for no limit."},
+    {"stream-node-max-bytes", kStorage, kAnyTime,
+     MemoryField{&Config::stream_node_max_bytes, 0, kMaxSize},
+     "They remove fewer at a time if those would take more bytes than this; 0 for no limit."},
     {"zset-max-listpack-entries", kStorage, kAnyTime,
      UInt64{&Config::zset_max_listpack_entries, 0, kMaxInt64},
      "Members up to which OBJECT ENCODING and DUMP show a sorted set as a listpack."},
@@ -394,6 +400,13 @@ constexpr Option kOptions[] = {
      "Keep a histogram of the time each command takes."},
     {"latency-tracking-info-percentiles", kLogging, kAnyTime, PercentilesField{},
      "Percentiles of those histograms that INFO shows."},
+    {"notify-keyspace-events", kLogging, kAnyTime, EventsField{},
+     "Which changes of keys are published, in Redis's letters; empty for none. All members of a "
+     "cluster take the value that was set last."},
+    {"tracking-table-max-keys", kLogging, kAnyTime,
+     UInt64{&Config::tracking_table_max_keys, 0, kMaxInt64},
+     "Keys that CLIENT TRACKING remembers; for each further one, clients drop another from their "
+     "caches. 0 for no limit."},
     {"metrics-port", kLogging, kAtStart, Int{&Config::metrics_port, 0, 65535},
      "HTTP port of the status page and of /metrics, for users that may run INFO; 0 for none."},
     {"metrics-bind", kLogging, kAtStart, TextField{&Config::metrics_bind, kAddress},
@@ -409,9 +422,6 @@ constexpr Option kOptions[] = {
      "systemd or auto: tell systemd when clients are served, as a service of Type=notify must, and "
      "ignore daemonize. Where no systemd waits for that, all values are the same as no."},
 
-    {"notify-keyspace-events", kCompatibility, kAnyTime,
-     FixedField{"", "keyspace notifications are not there yet"},
-     "Keyspace notifications are not there yet."},
     {"list-compress-depth", kCompatibility, kAnyTime, Int{&Config::list_compress_depth, 0, kMaxInt},
      "No effect: lists are not compressed."},
     {"io-threads", kCompatibility, kAtStart, FixedField{"1", ""},

@@ -84,6 +84,29 @@ std::vector<std::string_view> Audience::ActiveNames(const Session& session, Kind
   return names;
 }
 
+// ---- for the news of keys
+
+void Audience::PublishElsewhere(std::string_view channel, std::string_view message) const {
+  for (const auto& [id, peer] : peers_) {
+    if (peer.counts.ReceiverCount(Kind::kChannel, channel) > 0 && links().HasRoom(id))
+      links().SendAnyway(id, cluster::Published{.channel = channel, .message = message});
+  }
+}
+
+std::vector<cluster::NodeId> Audience::PeersThatTrack() const {
+  std::vector<cluster::NodeId> ids;
+  for (const auto& [id, peer] : peers_) {
+    if (peer.tracks) ids.push_back(id);
+  }
+  return ids;
+}
+
+void Audience::NoteInterestInKeys() {
+  has_tracking_peers_ = !PeersThatTrack().empty();
+  clients_.notifications().SetListenersElsewhere(std::ranges::any_of(
+      peers_, [](const auto& each) { return each.second.counts.has_key_listeners(); }));
+}
+
 // ---- for MONITOR and SLOWLOG
 
 std::vector<cluster::NodeId> Audience::PeersWithMonitors() const {
@@ -114,6 +137,7 @@ void Audience::PeerUp(cluster::NodeId peer) {
 
 void Audience::PeerDown(cluster::NodeId peer, Now now) {
   peers_.erase(peer);
+  NoteInterestInKeys();
   EndWaits(now);
 }
 
@@ -122,9 +146,11 @@ void Audience::On(cluster::NodeId from, const cluster::TellAudience& told) {
   if (found == peers_.end()) return;
   Peer& peer = found->second;
   peer.monitors = told.monitors;
+  peer.tracks = told.tracks;
   peer.slow_us = told.slow_us;
   for (const auto& [kind, name, subscribers] : told.counts)
     peer.counts.Set(kind, name, subscribers);
+  NoteInterestInKeys();
   if (told.round != 0) links().SendAnyway(from, cluster::AudienceKnown{.round = told.round});
 }
 
@@ -142,6 +168,7 @@ void Audience::On(cluster::NodeId from, const cluster::AudienceKnown& known, Now
 bool Audience::HasNews() const {
   return cluster_ != nullptr && (wants_round_ || clients_.pub_sub().has_changes() ||
                                  told_monitors_ != clients_.monitors().wants_other_nodes() ||
+                                 told_tracks_ != clients_.tracking().has_clients() ||
                                  told_slow_us_ != config_.slowlog_log_slower_than);
 }
 
@@ -154,6 +181,7 @@ void Audience::EndTurn() {
     if (told_counts_.Set(kind, name, subscribers)) counts.push_back({kind, name, subscribers});
   }
   told_monitors_ = clients_.monitors().wants_other_nodes();
+  told_tracks_ = clients_.tracking().has_clients();
   told_slow_us_ = config_.slowlog_log_slower_than;
   const uint64_t round = std::exchange(wants_round_, false) ? ++round_ : 0;
   for (const auto& [id, peer] : peers_) Tell(id, counts, round);
@@ -162,7 +190,8 @@ void Audience::EndTurn() {
 // Sends one message or more. Only the last one asks the peer to confirm the round.
 void Audience::Tell(cluster::NodeId peer, Counts counts, uint64_t round) {
   do {
-    cluster::TellAudience message{.monitors = told_monitors_, .slow_us = told_slow_us_};
+    cluster::TellAudience message{
+        .monitors = told_monitors_, .tracks = told_tracks_, .slow_us = told_slow_us_};
     for (size_t bytes = 0; !counts.empty() && bytes < kAudienceMessageBytes;
          counts = counts.subspan(1))
       bytes += sizeof(Counts::value_type) + message.counts.emplace_back(counts.front()).name.size();

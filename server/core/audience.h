@@ -46,6 +46,13 @@ class Audience {
   std::vector<std::string_view> ActiveNames(const Session& session, Kind kind,
                                             std::optional<std::string_view> pattern) const;
 
+  // ---- for the news of keys
+
+  // Sends the message to the peers that have a subscriber for it.
+  void PublishElsewhere(std::string_view channel, std::string_view message) const;
+  bool has_tracking_peers() const { return has_tracking_peers_; }
+  std::vector<cluster::NodeId> PeersThatTrack() const;
+
   // ---- for MONITOR and SLOWLOG
 
   std::vector<cluster::NodeId> PeersWithMonitors() const;
@@ -71,6 +78,7 @@ class Audience {
   struct Peer {
     SubscriberCounts counts{};
     bool monitors = false;
+    bool tracks = false;
     std::optional<int64_t> slow_us{};
     uint64_t known_round = 0;
     bool is_late = false;  // it has let a wait run out, so clients do not wait for it
@@ -83,6 +91,7 @@ class Audience {
 
   cluster::Peers& links() const;
   Share ShareOf(const Session& session) const;
+  void NoteInterestInKeys();
   bool HasNews() const;
   void Tell(cluster::NodeId peer, Counts counts, uint64_t round);
   bool IsAwaited(uint64_t round) const;
@@ -93,10 +102,12 @@ class Audience {
   Clients& clients_;
   ClusterCalls* cluster_;
   std::map<cluster::NodeId, Peer> peers_;
+  bool has_tracking_peers_ = false;
 
   // What the peers have been told.
   SubscriberCounts told_counts_;
   bool told_monitors_ = false;
+  bool told_tracks_ = false;
   int64_t told_slow_us_;
 
   uint64_t round_ = 0;        // the last one that the peers were asked to confirm

@@ -17,7 +17,7 @@ constexpr int64_t kSliceUs = 10'000;
 constexpr std::string_view kTooLongInTransaction =
     "ERR the script ran for longer than lua-time-limit, which none may in a transaction";
 constexpr std::string_view kLacksKeys =
-    "TRYAGAIN this transaction needs a node with all keys, and its coordinator has just changed; "
+    "TRYAGAIN this request needs a node with all keys, and its coordinator has just changed; "
     "nothing was done";
 
 bool NeedsAllKeys(const std::vector<std::string_view>& args) {
@@ -67,7 +67,9 @@ std::optional<BlockRunner::Ended> BlockRunner::Run(const Command& command, Args 
   session_.protocol = options.protocol;
   session_.view = &view_;
   const bool is_script = command.program != Program::kNone;
-  const State state = is_script ? RunScript(command, args) : RunTransaction(args);
+  const State state = is_script                         ? RunScript(command, args)
+                      : command.name == kSwapBlock.name ? RunSwap(args)
+                                                        : RunTransaction(args);
   return TakeEnded(state);
 }
 
@@ -380,6 +382,25 @@ void BlockRunner::Publish(Now now) {
     invoker_.CallUncounted(session_, *FindCommand(args[0]), args, now);
     session_.replies.Drop(0);
   }
+}
+
+// ---- SWAPDB
+
+BlockRunner::State BlockRunner::RunSwap(Args args) {
+  if (options_.keys && !options_.has_all_keys) return Abandon(kLacksKeys);
+  const auto pair = ParseDatabasePair(args.last(2), config_.databases);
+  if (!pair) return Abandon(pair.error());
+  if (const auto swapped = Swap(*pair); !swapped) return Abandon(swapped.error());
+  resp::ReplyWriter(ended_.reply.bytes, options_.protocol).Ok();
+  return State::kEnded;
+}
+
+std::expected<void, std::string> BlockRunner::Swap(DatabasePair pair) {
+  if (options_.keys) view_.TellLoads([this](const cluster::KeyRef& ref) { TakeKey(ref); });
+  auto swapped = SwapDatabases(pair, replica_, executor_, view_,
+                               {.unix_ms = now_.unix_ms(), .monotonic_us = now_.monotonic_us});
+  view_.TellLoads(nullptr);
+  return swapped;
 }
 
 // ---- transactions

@@ -22,6 +22,7 @@
 #include "server/core/invoker.h"
 #include "server/core/room.h"
 #include "server/execute/block.h"
+#include "server/execute/database_swap.h"
 #include "server/execute/executor.h"
 #include "server/execute/key_view.h"
 #include "server/script/script_engine.h"
@@ -69,6 +70,8 @@ class BlockRunner final : ScriptHost {
   // Both return nullopt if the block is paused instead of finished.
   std::optional<Ended> Run(const Command& command, Args args, const Options& options, Now now);
   std::optional<Ended> Resume();
+  // SWAPDB within the block that runs. Returns the error text if it has changed nothing.
+  std::expected<void, std::string> Swap(DatabasePair pair);
 
   // ---- after the end of a block
 
@@ -116,6 +119,7 @@ class BlockRunner final : ScriptHost {
   void Fail(std::string_view error);
   State RunScript(const Command& command, Args args);
   State RunTransaction(Args args);
+  State RunSwap(Args args);
   State Abandon(std::string_view error);
   void TakeOutput(std::string& reply);
   bool TakeOtherKeys(const ForwardedTransaction& transaction);

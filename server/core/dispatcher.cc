@@ -65,12 +65,13 @@ bool IsHttp(std::string_view word) {
   return EqualsIgnoreCase(word, "post") || EqualsIgnoreCase(word, "host:");
 }
 
-// Clears the ASKING flag after the one command that it applies to. If that command is MULTI, the
-// flag lasts for the whole transaction.
-void EndAsking(Session& session) {
+// Ends ASKING and CLIENT CACHING after the one command that they apply to. If that command is
+// MULTI, they last for the whole transaction.
+void EndNextCommand(Session& session) {
   const bool said_now =
       session.last_command != nullptr && session.last_command->HasTrait(kAboutNextCommand);
-  if (!session.transaction.is_open && !said_now) session.settings.asking = false;
+  if (!session.transaction.is_open && !said_now)
+    session.settings.asking = session.tracking.is_next_special = false;
 }
 
 }  // namespace
@@ -201,7 +202,8 @@ Dispatcher::Fate Dispatcher::Dispatch(Session& session, Args args, Now now) {
   const Fate fate = Route(session, args, now);
   if (session.reply_mode == ReplyMode::kSkip)
     session.reply_mode = fate == Fate::kStays ? ReplyMode::kSkipNext : ReplyMode::kOn;
-  if (fate == Fate::kConsumed && session.settings.asking) EndAsking(session);
+  if (fate == Fate::kConsumed && (session.settings.asking || session.tracking.is_next_special))
+    EndNextCommand(session);
   return fate;
 }
 
@@ -234,7 +236,7 @@ Dispatcher::Fate Dispatcher::Route(Session& session, Args args, Now now) {
     return Fate::kConsumed;
   }
   // Do not begin a blocking command if the client may be gone: the popped item would be lost.
-  if (session.input_ended && command->HasFlag(kBlocking) && !session.transaction.is_open) {
+  if (session.input_ended && MayBlock(*command, args) && !session.transaction.is_open) {
     clients.Close(session, "disconnected before its blocking request began", true);
     return Fate::kConsumed;
   }
@@ -346,11 +348,20 @@ void Dispatcher::RunCommand(Session& session, const Command& command, Args args,
   ReplyQueue& replies = session.replies;
   const size_t begin = replies.Begin();
   const bool was_silent = session.silent();
+  Tracking& tracking = clients.tracking();
+  if (tracking.has_clients()) tracking.ReadFeed();
   replies.HoldPushes();
   invoker_.Call(session, command, args, now);
   // A CLIENT REPLY inside a transaction affects only the requests after EXEC, not EXEC's own reply.
   const bool is_silent = command.HasTrait(kRunsQueue) ? was_silent : session.silent();
   is_silent ? replies.Drop(begin) : replies.End(begin, invoker_.PositionOf(command));
+  if (tracking.has_clients()) {
+    const bool may_read =
+        !command.HasFlag(kWrite | kBlocking) &&
+        (command.parse != nullptr || IsBlock(command) || command.HasTrait(kRunsQueue));
+    if (may_read && replies.has_pending()) session.tracking.last_read = replies.last_id();
+    tracking.ReadFeed(session.id);
+  }
   EndReply(session);
   clients.Send(session);
   if (!clients.watches().empty()) clients.watches().ReadFeed();

@@ -21,7 +21,7 @@ void Invoker::Call(Session& session, const Command& command, Args args, Now now)
   const int64_t began_us = session.is_script() ? telemetry.stopwatch()() : telemetry.lap_us();
   // Without peers, DW means syncing this commit. In a cluster the write's quorum takes care of DW.
   if (session.AsksForDisk(command) && !parts_.member.has_peers()) parts_.replica.SyncNextCommit();
-  if (command.HasFlag(kBlocking)) session.blocked_in.assign(args.begin(), args.end());
+  if (MayBlock(command, args)) session.blocked_in.assign(args.begin(), args.end());
   CommandContext context{session, command, args, now, session.writer()};
   if (session.user == nullptr || session.user->MayDoAll() || !IsDenied(context)) Run(context);
   if (session.exec.is_running && !session.exec.reply_size.Admit(replies.Begin() - begin)) {
@@ -76,6 +76,8 @@ bool Invoker::IsDenied(CommandContext& context) {
 void Invoker::Run(CommandContext& context) {
   Session& session = context.session;
   const Command& command = context.command;
+  if (parts_.clients.tracking().has_clients()) [[unlikely]]
+    Track(context);
   if (session.exec.is_running && session.exec.reply_size.is_full() && command.HasFlag(kReadOnly)) {
     context.reply.Error(ExecReplySize::kNotRun);
   } else if (command.parse == nullptr) {
@@ -86,6 +88,17 @@ void Invoker::Run(CommandContext& context) {
   } else {
     parts_.calls.Run(session, command, context.args, context.now);
   }
+}
+
+// A script that runs at another node does not tell what it reads, so its declared keys are tracked.
+void Invoker::Track(const CommandContext& context) {
+  const Command& command = context.command;
+  const bool reads =
+      command.program != Program::kNone ? parts_.member.has_peers() : command.HasFlag(kReadOnly);
+  Session* const reader =
+      context.session.is_script() ? parts_.clients.Find(context.session.caller) : &context.session;
+  if (reads && reader != nullptr)
+    parts_.clients.tracking().NoteRead(*reader, command, context.args);
 }
 
 void Invoker::RunInView(CommandContext& context) {

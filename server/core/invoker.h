@@ -25,6 +25,7 @@ class Invoker {
  private:
   bool IsDenied(CommandContext& context);
   void Run(CommandContext& context);
+  void Track(const CommandContext& context);
   void RunInView(CommandContext& context);
 
   const Parts& parts_;

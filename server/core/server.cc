@@ -33,6 +33,8 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       pauses_(replica_.engine(), member_, access_, lifecycle_, clients_),
       room_(options_.config, replica_, member_, pauses_, telemetry_.statistics(), options_.seed),
       audience_(options_.config, member_, clients_, cluster_calls_),
+      shared_options_(options_.config, member_, audience_),
+      key_news_(options_.config, member_, clients_, audience_, replica_.feed()),
       traces_(options_.config, member_, audience_, clients_.monitors(), telemetry_),
       invoker_(parts_, executor_),
       blocks_(options_.config, replica_, executor_, invoker_, clients_, audience_, telemetry_,
@@ -48,11 +50,12 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
                  {*this, options_.config, member_, clients_, options_.seed}},
       saves_(options_.config, replica_.engine(), member_, clients_, telemetry_.statistics(),
              lifecycle_, transfers_.exporter, now),
-      parts_{options_, options_.config, replica_,       telemetry_, clients_,
-             member_,  access_,         tls_,           lifecycle_, pauses_,
-             room_,    *calls_,         cluster_calls_, blocks_,    functions_,
-             scripts_, transactions_,   upkeep_,        saves_,     transfers_,
-             audience_} {
+      parts_{options_,  options_.config, replica_,       telemetry_, clients_,
+             member_,   access_,         tls_,           lifecycle_, pauses_,
+             room_,     *calls_,         cluster_calls_, blocks_,    functions_,
+             scripts_,  transactions_,   upkeep_,        saves_,     transfers_,
+             audience_, shared_options_} {
+  executor_.TellEvents(clients_.notifications());
   ConfigurePages(options_.config, replica_);
 }
 
@@ -62,7 +65,8 @@ std::unique_ptr<Calls> Server::NewCalls() {
   if (member_.has_peers())
     return std::make_unique<ClusterCalls>(options_.config, member_, replica_, executor_, clients_,
                                           telemetry_, options_.seed);
-  return std::make_unique<LocalCalls>(replica_, executor_, clients_, options_.seed);
+  return std::make_unique<LocalCalls>(replica_, executor_, clients_, telemetry_.statistics(),
+                                      options_.seed);
 }
 
 // ---- clients
@@ -112,7 +116,9 @@ void Server::PeerUp(cluster::NodeId peer, Now now, uint64_t capabilities) {
   functions_.PeerUp(peer);
   access_.PeerUp(peer);
   scripts_.PeerUp(peer, now);
+  shared_options_.PeerUp(peer);
   audience_.PeerUp(peer);
+  key_news_.OnLink();
   member_.AfterPeerUp(now);
 }
 
@@ -122,6 +128,7 @@ void Server::PeerDown(cluster::NodeId peer, Now now) {
   member_.PeerDown(peer, now);
   cluster_calls_->PeerDown(peer, now);
   audience_.PeerDown(peer, now);
+  key_news_.OnLink();
   traces_.FollowAudience();
 }
 
@@ -144,6 +151,10 @@ void Server::ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& messa
     traces_.On(*monitored);
   } else if (const auto* const slow_call = std::get_if<cluster::SlowCall>(&message)) {
     traces_.On(*slow_call, now);
+  } else if (const auto* const changed = std::get_if<cluster::KeysChanged>(&message)) {
+    key_news_.On(*changed);
+  } else if (const auto* const option = std::get_if<cluster::TellOption>(&message)) {
+    shared_options_.On(*option);
   }
 }
 
@@ -199,6 +210,7 @@ void Server::Tick(Now now) {
   telemetry_.SampleRates(now);
   access_.LimitStrangers(now);
   clients_.Inspect(now);
+  key_news_.Inspect(now);
 }
 
 int64_t Server::NextDeadline() const {
@@ -215,6 +227,7 @@ void Server::EndTurn(Now now) {
   TakeReplies(now);
   const auto committed = Commit(now);
   member_.Committed(committed.has_value(), committed && committed->was_synced, now);
+  key_news_.Committed(committed.has_value());
   calls_->Committed(committed.has_value(), now);
   TakeReplies(now);
   saves_.EndTurn(committed ? nullptr : &committed.error(), now);

@@ -26,6 +26,7 @@
 #include "server/core/block_runner.h"
 #include "server/core/dispatcher.h"
 #include "server/core/invoker.h"
+#include "server/core/key_news.h"
 #include "server/core/lifecycle.h"
 #include "server/core/pauses.h"
 #include "server/core/room.h"
@@ -33,6 +34,7 @@
 #include "server/core/scripts.h"
 #include "server/core/server_options.h"
 #include "server/core/shared_functions.h"
+#include "server/core/shared_options.h"
 #include "server/core/traces.h"
 #include "server/core/transactions.h"
 #include "server/core/transfers.h"
@@ -119,6 +121,8 @@ class Server {
   Pauses pauses_;
   Room room_;
   Audience audience_;
+  SharedOptions shared_options_;
+  KeyNews key_news_;
   Traces traces_;
   Invoker invoker_;
   BlockRunner blocks_;

@@ -38,6 +38,12 @@ void Transactions::Exec(Session& session, Now now) {
   session.exec.reply_size = {};
   session.exec.levels = session.command_levels;
   session.exec.is_silent = session.silent();
+  // The commands may run at another node, or after CLIENT CACHING has ended.
+  for (size_t i = 0; cluster_ != nullptr && session.tracking.is_on && i < queue.size(); ++i) {
+    const Command& command = *queue[i].command;
+    if (command.HasFlag(kReadOnly) || IsBlock(command))
+      clients_.tracking().NoteRead(session, command, queue[i].views());
+  }
   if (cluster_ == nullptr || !AskCoordinators(session, queue, std::move(watched), now))
     BeginOneByOne(session, std::move(queue), now);
 }

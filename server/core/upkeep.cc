@@ -17,6 +17,7 @@ constexpr int64_t kTickUsWhileKeysGo = 1'000;
 // At most 1,000 expired keys are removed in a turn, and at most 100 such turns run in a second.
 // That takes a few percent of one core.
 constexpr size_t kReclaimBatch = 1000;
+constexpr size_t kHashesInBatch = 100;  // or pages, each with some tens of expired fields
 constexpr int64_t kReclaimPauseUs = 10'000;
 constexpr int64_t kCommitWarningPeriodUs = 1'000'000;
 
@@ -98,7 +99,14 @@ void Upkeep::ReclaimExpired(Now now) {
   const auto collections = replica_.reaper().TakeExpiredCollections();
   for (const auto& [database, key, expire_at] : collections)
     calls_.DeleteExpired({database, key}, expire_at, now);
-  if (reaped.size() + collections.size() == kReclaimBatch)
+  const auto hashes =
+      replica_.reaper().is_active()
+          ? replica_.field_reaper().Find(member_.ClusterTime(now).unix_ms(), kHashesInBatch)
+          : std::vector<cluster::FieldReaper::Expired>();
+  for (const auto& [database, key, fields] : hashes)
+    calls_.DeleteExpiredFields({database, key},
+                               std::vector<std::string_view>(fields.begin(), fields.end()), now);
+  if (reaped.size() + collections.size() == kReclaimBatch || hashes.size() == kHashesInBatch)
     next_reclaim_us_ = now.monotonic_us + kReclaimPauseUs;
   telemetry_.NoteDuration("expire-cycle", telemetry_.stopwatch()() - began_us, now);
 }

@@ -11,8 +11,10 @@ namespace cartwheel::server {
 
 const Command* FindForwarded(Args args) {
   if (args.empty()) return nullptr;
-  const bool is_transaction = args[0] == kTransactionBlock.name;
-  const Command* const command = is_transaction ? &kTransactionBlock : FindByArgs(args);
+  const Command* const command = args[0] == kTransactionBlock.name ? &kTransactionBlock
+                                 : args[0] == kSwapBlock.name      ? &kSwapBlock
+                                 : args[0] == kLastIds.name        ? &kLastIds
+                                                                   : FindByArgs(args);
   if (command == nullptr || !ArityMatches(*command, args.size())) return nullptr;
   return command->parse != nullptr || IsBlock(*command) ? command : nullptr;
 }

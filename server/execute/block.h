@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "cluster/record/value.h"
+#include "server/ops/parsers.h"
 #include "server/table/command.h"
 #include "server/text/args.h"
 
@@ -25,6 +26,25 @@ inline constexpr Command kTransactionBlock = {.name = "exec",
                                               .needs = cluster::Needs::kOrder,
                                               .group = "transactions",
                                               .summary = "A transaction that is passed on."};
+
+// The internal command that carries SWAPDB to the node that coordinates all keys. It has no
+// program, one key that only leads there, and the numbers of the databases.
+inline constexpr Command kSwapBlock = {.name = "swapblock",
+                                       .arity = 6,
+                                       .keys = {.flags = kKeyRw, .count_at = 2},
+                                       .ordering = Ordering::kLinearizable,
+                                       .needs = cluster::Needs::kOrder,
+                                       .group = "server",
+                                       .summary = "A SWAPDB that is passed on."};
+
+// The internal command that reads what "$" of a blocked XREAD stands for.
+inline constexpr Command kLastIds = {.name = "lastids",
+                                     .arity = -2,
+                                     .flags = kReadOnly,
+                                     .keys = {1, -1, 1, kKeyRo},
+                                     .parse = ParseLastIds,
+                                     .group = "stream",
+                                     .summary = "Returns the last ids of streams."};
 
 // Whether the command runs as an atomic block.
 inline bool IsBlock(const Command& command) {

@@ -6,6 +6,7 @@
 #include "cluster/record/pages.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/repair/shared_eviction.h"
+#include "server/execute/key_events.h"
 #include "server/text/damaged_record.h"
 #include "server/text/text.h"
 #include "storage/mutation.h"
@@ -34,7 +35,9 @@ EncodingLimits EncodingsOf(const Config& config) {
           .set_integers = config.set_max_intset_entries,
           .zset_entries = config.zset_max_listpack_entries,
           .zset_value = config.zset_max_listpack_value,
-          .list_size = config.list_max_listpack_size};
+          .list_size = config.list_max_listpack_size,
+          .stream_entries = config.stream_node_max_entries,
+          .stream_bytes = config.stream_node_max_bytes};
 }
 
 std::expected<void, std::string> Executor::Parse(const Command& command, Args args,
@@ -55,7 +58,7 @@ std::expected<void, std::string> Executor::Parse(const Command& command, Args ar
 Outcome Executor::Run(OperationRequest& request, const Source& source, const RunOptions& options,
                       resp::ReplyWriter& reply) {
   Outcome outcome;
-  const Pass pass{request, options, AccessOf(request.operation), reply, outcome};
+  const Pass pass{request, options, AccessOf(request.operation), reply, outcome, tells_events()};
   const size_t reply_began = reply.size();
   for (;;) {
     if (!Decide(pass, source)) {
@@ -71,6 +74,8 @@ Outcome Executor::Run(OperationRequest& request, const Source& source, const Run
   }
   if (outcome.summary.status != Status::kWrongType)
     outcome.summary = SummaryOf(reply.ScalarAt(reply_began));
+  if (pass.tells_events) [[unlikely]]
+    MakeNotices(pass, source.view);
   if (options.only_decides) {
     outcome.changes = changes_;
     outcome.last_read = &loaded_.container();
@@ -88,7 +93,41 @@ Outcome Executor::Run(OperationRequest& request, const Source& source, const Run
     WriteDecided(request, key, {.now_ms = options.now.unix_ms, .is_loaded = is_loaded}, effect_,
                  reply);
   }
+  if (!outcome.notices.empty()) Announce(std::exchange(outcome.notices, {}));
   return outcome;
+}
+
+// Leaves the notices with whatever makes the changes: the view, the sliced copy, or the Outcome.
+void Executor::MakeNotices(const Pass& pass, KeyView* view) {
+  const std::span<const cluster::KeyRef> keys = pass.request.keys;
+  const uint32_t wanted = notifications_->wanted();
+  const bool needs_before =
+      values_.empty() && (wanted & (kNewKeyEvents | kOverwrittenEvents | kTypeChangedEvents)) != 0;
+  std::vector<std::optional<cluster::Type>> before(keys.size());
+  for (size_t i = 0; i < keys.size(); ++i) {
+    cluster::Replica::Shown value = values_.empty() ? std::nullopt : values_[i];
+    if (needs_before || (values_.empty() && i < changes_.size() &&
+                         changes_[i].kind() == cluster::Change::Kind::kDelete)) {
+      cluster::Loaded loaded;
+      KeyView::Found found;
+      const int64_t now_ms = pass.options.now.unix_ms;
+      value = view != nullptr
+                  ? view->Load(keys[i], now_ms, loaded, cluster::Items::kMayStayPacked, found)
+                  : replica_.Load(keys[i], now_ms, loaded, cluster::Items::kMayStayPacked);
+    }
+    if (value && *value) before[i] = (*value)->type;
+  }
+  Outcome& outcome = pass.outcome;
+  Notices& notices = view != nullptr           ? view->notices()
+                     : outcome.copy != nullptr ? outcome.copy->notices()
+                                               : outcome.notices;
+  if (pass.access != Access::kRead)
+    return AppendNotices({keys, before, changes_, events_}, wanted, notices);
+  for (size_t i = 0; (wanted & kKeyMissEvents) != 0 && i < values_.size(); ++i) {
+    if (!values_[i])
+      notices.push_back({{kKeyMissEvents, "keymiss"}, keys[i].database, std::string(keys[i].key)});
+  }
+  if (view == nullptr) Announce(std::exchange(notices, {}));
 }
 
 void Executor::AddMoreKeys(OperationRequest& request) {
@@ -300,6 +339,10 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
   for (cluster::Collection* const each : collections_) seen_collections_.push_back(each);
   const size_t reply_began = pass.reply.size();
   OpOutput out{.changes = changes_, .reply = pass.reply};
+  if (pass.tells_events) [[unlikely]] {
+    events_.clear();
+    out.events = &events_;
+  }
   const bool asks_for_use = std::holds_alternative<ObjectOp>(request.operation);
   const bool asks_for_token = std::holds_alternative<DynTokenOp>(request.operation);
   uncommitted_ |= asks_for_token;  // issuing a fencing token may store a new term
@@ -363,6 +406,7 @@ void Executor::EndOnCollections(const Pass& pass, size_t reply_began) {
     const auto key = static_cast<size_t>(damaged - collections_.begin());
     reply.Error(DamagedRecord(keys[key], cluster::ContainerFault::kMalformed));
     for (cluster::Change& change : changes_) change = {};
+    events_.clear();
     return;
   }
   if (!more_keys_.empty()) return;
@@ -438,6 +482,7 @@ void Executor::WriteAlone(const cluster::KeyRef& ref, const cluster::Change& cha
 void Executor::WriteAlone(const KeyView& view, int64_t now_ms) {
   for (const KeyView::Changed& changed : view.changes())
     Write(changed.ref, changed.changes, {.now_ms = now_ms}, effect_);
+  Announce(view.notices());
 }
 
 void Executor::OnCommit() {

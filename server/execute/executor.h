@@ -20,6 +20,7 @@
 #include "cluster/replica/paged_collection.h"
 #include "cluster/replica/replica.h"
 #include "resp/reply_writer.h"
+#include "server/client/notifications.h"
 #include "server/client/reply.h"
 #include "server/config/config.h"
 #include "server/execute/key_view.h"
@@ -67,6 +68,7 @@ struct Outcome {
   bool wants_more_keys = false;  // keys were added to the request, so run it again; no reply yet
   // One change for each key, kNone for an unchanged key. Empty for a read.
   std::span<const cluster::Change> changes{};
+  Notices notices{};                              // for Announce, once the changes are made
   const cluster::Container* last_read = nullptr;  // the last record loaded from the replica
 };
 
@@ -84,6 +86,13 @@ class Executor {
 
   // In a cluster: reports each use of a key to `eviction`, so that other owners learn of it too.
   void TellUses(cluster::SharedEviction& eviction) { eviction_ = &eviction; }
+
+  // Operations tell their events to `notifications` from now on.
+  void TellEvents(Notifications& notifications) { notifications_ = &notifications; }
+  bool tells_events() const { return notifications_ != nullptr && notifications_->wanted() != 0; }
+  void Announce(Notices notices) {
+    if (!notices.empty()) notifications_->Add(std::move(notices));
+  }
 
   // Parses a command on keys into `request`, or returns the error text for the client. The caller
   // has checked the number of arguments.
@@ -117,6 +126,7 @@ class Executor {
     Access access;
     resp::ReplyWriter& reply;
     Outcome& outcome;
+    bool tells_events;
   };
 
   bool Decide(const Pass& pass, const Source& source);
@@ -133,6 +143,7 @@ class Executor {
   bool CopiesInSlices(const Pass& pass) const;
   void EndOnCollections(const Pass& pass, size_t reply_began);
   void TakeCollectionChanges();
+  void MakeNotices(const Pass& pass, KeyView* view);
   void AddMoreKeys(OperationRequest& request);
   void NoteRead(const Pass& pass, const cluster::KeyRef& ref, bool found,
                 std::span<const cluster::SiblingHead> siblings);
@@ -146,6 +157,7 @@ class Executor {
   const Config& config_;
   const cluster::Identities& identities_;
   cluster::SharedEviction* eviction_ = nullptr;
+  Notifications* notifications_ = nullptr;
   uint64_t random_state_;
   bool uncommitted_ = false;
 
@@ -156,6 +168,7 @@ class Executor {
   std::vector<std::optional<cluster::Value>> values_;
   std::vector<std::string> texts_;  // the values of counters as text, for ReadMerged
   std::vector<cluster::Change> changes_;
+  std::vector<OpEvent> events_;
   std::vector<std::string> more_keys_;
   std::deque<cluster::Container> containers_;  // copies, for an operation on several collections
   std::vector<cluster::SmallCollection> small_;

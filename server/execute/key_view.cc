@@ -244,6 +244,7 @@ std::vector<KeyView::Changed> KeyView::changes() const {
 void KeyView::Clear() {
   entries_.clear();
   in_order_.clear();
+  notices_.clear();
   changed_ = 0;
   loaded_.Trim();
 }

@@ -22,6 +22,7 @@
 #include "cluster/replica/paged_collection.h"
 #include "cluster/replica/replica.h"
 #include "server/client/key_map.h"
+#include "server/ops/key_event.h"
 
 namespace cartwheel::server {
 
@@ -80,6 +81,9 @@ class KeyView {
   // In the order in which the block came to the keys, which is the order in which blocked clients
   // are served. Only Clear may follow.
   std::vector<Changed> changes() const;
+  // The keyspace notifications of the changes.
+  Notices& notices() { return notices_; }
+  const Notices& notices() const { return notices_; }
   void Clear();
 
  private:
@@ -112,6 +116,7 @@ class KeyView {
   KeyMap<Entry> entries_;
   std::vector<const KeyMap<Entry>::value_type*> in_order_;  // the same, the oldest first
   size_t changed_ = 0;
+  Notices notices_;
   std::function<void(const cluster::KeyRef&)> on_load_;
   cluster::Loaded loaded_;  // scratch, reused
 };

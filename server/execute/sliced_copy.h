@@ -14,6 +14,7 @@
 
 #include "cluster/record/value.h"
 #include "cluster/replica/replica.h"
+#include "server/ops/key_event.h"
 
 namespace cartwheel::server {
 
@@ -40,6 +41,8 @@ class SlicedCopy {
   Slice Next(int64_t now_ms);
 
   cluster::KeyRef ref(size_t key) const { return {databases_[key], names_[key]}; }
+  // The keyspace notifications that are due once the copy is made.
+  Notices& notices() { return notices_; }
   bool is_over() const { return is_over_; }
   bool has_failed() const { return has_failed_; }
 
@@ -59,6 +62,7 @@ class SlicedCopy {
   bool moves_;
   uint64_t copied_ = 0;
   cluster::Dot reached_{};  // the draft has this dot if the last slice was stored
+  Notices notices_;
   bool is_over_ = false;
   bool has_failed_ = false;
 };

@@ -31,6 +31,18 @@ std::unique_ptr<cluster::ChangingCollection> OpenItems(cluster::Replica& store,
   return std::make_unique<cluster::SmallCollection>(&loaded.container(), type, options);
 }
 
+std::unique_ptr<cluster::ChangingCollection> LoadItems(cluster::Replica& store,
+                                                       const cluster::KeyRef& ref, int64_t now_ms,
+                                                       cluster::Loaded& loaded) {
+  auto value = store.Load(ref, now_ms, loaded, cluster::Items::kMayStayPacked);
+  if (value && *value && store.page_work().IsSwept(ref)) {
+    store.page_work().FinishSweep(ref);
+    value = store.Load(ref, now_ms, loaded, cluster::Items::kMayStayPacked);
+  }
+  if (!value || !*value || (*value)->type == cluster::Type::kString) return nullptr;
+  return OpenItems(store, loaded, (*value)->type);
+}
+
 std::optional<std::string> StateOfKey(cluster::Replica& store, const cluster::KeyRef& ref,
                                       int64_t now_ms) {
   store.page_work().FinishSweep(ref);

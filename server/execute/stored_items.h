@@ -22,6 +22,11 @@ std::unique_ptr<cluster::ChangingCollection> OpenItems(cluster::Replica& store,
                                                        const cluster::Loaded& loaded,
                                                        cluster::Type type);
 
+// Returns the items of a key for Supply, or nullptr if it is absent, damaged or a string.
+std::unique_ptr<cluster::ChangingCollection> LoadItems(cluster::Replica& store,
+                                                       const cluster::KeyRef& ref, int64_t now_ms,
+                                                       cluster::Loaded& loaded);
+
 // Returns what WATCH compares, or nullopt if a record is damaged.
 std::optional<std::string> StateOfKey(cluster::Replica& store, const cluster::KeyRef& ref,
                                       int64_t now_ms);

@@ -134,6 +134,7 @@ void Apply(const BitFieldOp& op, const OpInput& in, OpOutput& out) {
   }
   if (value && bytes == old) return;
   out.changes[0] = Change::PutOwned(std::move(bytes), ExpiryOf(value));
+  out.Tell(kSetBitEvent);
 }
 
 }  // namespace cartwheel::server

@@ -146,6 +146,7 @@ void Apply(const SetBitOp& op, const OpInput& in, OpOutput& out) {
   const auto cleared = static_cast<uint8_t>(static_cast<uint8_t>(bytes[byte]) & ~mask);
   bytes[byte] = static_cast<char>(op.bit ? cleared | mask : cleared);
   out.changes[0] = Change::PutOwned(std::move(bytes), ExpiryOf(value));
+  out.Tell(kSetBitEvent);
 }
 
 void Apply(const GetBitOp& op, const OpInput& in, OpOutput& out) {
@@ -191,6 +192,7 @@ void Apply(const BitOpOp& op, const OpInput& in, OpOutput& out) {
     return;
   }
   out.changes[0] = Change::PutOwned(CombineBits(op.function, sources, longest), cluster::kNoExpiry);
+  out.Tell(kSetEvent);
 }
 
 }  // namespace cartwheel::server

@@ -21,8 +21,10 @@ constexpr std::string_view kCountOutOfRange = "ERR value is out of range";
 
 }  // namespace
 
-void PutOrDelete(cluster::ElementsChange collection, size_t key, const OpInput& in, OpOutput& out) {
+void PutOrDelete(cluster::ElementsChange collection, size_t key, Event event, const OpInput& in,
+                 OpOutput& out) {
   if (!collection.puts.empty()) {
+    out.Tell(event, key);
     out.changes[key] = cluster::Change::Elements(std::move(collection));
   } else if (in.values[key]) {
     out.changes[key] = cluster::Change::Delete();
@@ -48,6 +50,13 @@ std::string FormatScore(double score) {
 
 std::string WrongNumberOfArguments(std::string_view name) {
   return "ERR wrong number of arguments for '" + std::string(name) + "' command";
+}
+
+std::string WrongSubcommand(std::string_view container, std::string_view subcommand) {
+  constexpr size_t kShownBytes = 128;
+  return "ERR unknown subcommand or wrong number of arguments for '" +
+         std::string(ShownInError(subcommand, kShownBytes)) + "'. Try " + std::string(container) +
+         " HELP.";
 }
 
 // A shuffle that ends after `count` steps and knows only the ranks that it has moved: one member of

@@ -29,8 +29,10 @@ inline bool CheckTypes(const OpInput& in, cluster::Type type, OpOutput& out) {
   return true;
 }
 
-// The key becomes this collection, whatever it was; if it is empty, the key goes.
-void PutOrDelete(cluster::ElementsChange collection, size_t key, const OpInput& in, OpOutput& out);
+// The key becomes this collection, whatever it was; if it is empty, the key goes without the
+// `event`.
+void PutOrDelete(cluster::ElementsChange collection, size_t key, Event event, const OpInput& in,
+                 OpOutput& out);
 
 // The number of keys that stands at args[at] before the keys. The error is Redis's text.
 std::expected<size_t, std::string> ParseNumberOfKeys(Args args, size_t at);
@@ -40,6 +42,9 @@ std::string FormatScore(double score);
 
 // "ERR wrong number of arguments for 'hset' command"; `name` in lower case.
 std::string WrongNumberOfArguments(std::string_view name);
+
+// "ERR unknown subcommand or wrong number of arguments ..."; `container` in upper case.
+std::string WrongSubcommand(std::string_view container, std::string_view subcommand);
 
 // `count` different ranks of a collection of `size`, in random order; all of them if it has no
 // more.

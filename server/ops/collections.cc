@@ -121,6 +121,7 @@ void Apply(const ScanItemsOp& op, const OpInput& in, OpOutput& out) {
   if (in.values[0] && !op.error.empty()) return out.reply.Error(op.error);
   std::vector<cluster::Item> items;
   const auto take = [&](const cluster::Item& item) {
+    if (IsExpired(item, in)) return;
     if (op.pattern == "*" || GlobMatch(op.pattern, item.name)) items.push_back(item);
   };
   const cluster::ScanPlace next = in.collections[0]->Scan(op.cursor, op.count, take);

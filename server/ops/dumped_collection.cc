@@ -8,6 +8,7 @@
 
 #include "cluster/base/byte_fields.h"
 #include "server/ops/collection_value.h"
+#include "server/ops/dumped_stream.h"
 #include "server/ops/encodings.h"
 #include "server/ops/intset.h"
 #include "server/ops/listpack.h"
@@ -148,11 +149,18 @@ void DumpSmallHash(Collection& hash, std::string& out) {
   PayloadBudget().Append(listpack.Finish(), hash.size(), out);
 }
 
+// Fields that expire need the form of Redis 7.4, which counts their times from the first one.
 void DumpHash(Collection& hash, std::string& out) {
-  AppendRdbObject(RdbObject::kHash, out);
+  const cluster::ExpireAt first = FirstExpiryIn(hash);
+  const bool expires = first != cluster::kNoExpiry;
+  AppendRdbObject(expires ? RdbObject::kHashExpiring : RdbObject::kHash, out);
+  if (expires) cluster::ByteWriter(out).U64(static_cast<uint64_t>(first));
   AppendRdbLength(hash.size(), out);
   PayloadBudget budget;
   EachItemOf(hash, [&](const Item& item) {
+    const bool stays = item.expire_at == cluster::kNoExpiry;
+    if (expires)
+      AppendRdbLength(stays ? 0 : static_cast<uint64_t>(item.expire_at - first + 1), out);
     budget.Append(item.name, 1, out);
     budget.Append(item.value, 0, out);
   });
@@ -166,6 +174,8 @@ void AppendDumped(Collection& collection, const EncodingLimits& limits, std::str
     case Encoding::kQuicklist: return DumpList(collection, limits.list_size, out);
     case Encoding::kIntset: return DumpIntegerSet(collection, out);
     case Encoding::kSkiplist: return DumpSortedSet(collection, out);
+    case Encoding::kStream: return AppendDumpedStream(collection, out);
+    case Encoding::kListpackEx: return DumpHash(collection, out);
     case Encoding::kListpack:
       return type == cluster::Type::kSortedSet ? DumpSmallSortedSet(collection, out)
                                                : DumpSmallHash(collection, out);

@@ -11,6 +11,7 @@
 #include "server/ops/payload_budget.h"
 #include "server/ops/redis_dump.h"
 #include "server/ops/stream.h"
+#include "server/ops/stream_progress.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
@@ -44,7 +45,9 @@ std::vector<std::string_view> TextsOf(const StreamEntry& entry) {
 
 std::string ListpackOfNode(std::span<const StreamEntry> entries) {
   ListpackWriter node;
-  const auto add = [&node](uint64_t number) { node.Add(std::to_string(static_cast<int64_t>(number))); };
+  const auto add = [&node](uint64_t number) {
+    node.Add(std::to_string(static_cast<int64_t>(number)));
+  };
   const std::vector<std::string_view> first = TextsOf(entries[0]);
   add(entries.size());
   add(0);  // deleted
@@ -54,13 +57,15 @@ std::string ListpackOfNode(std::span<const StreamEntry> entries) {
   for (const StreamEntry& entry : entries) {
     const std::vector<std::string_view> texts = TextsOf(entry);
     bool is_like_first = texts.size() == first.size();
-    for (size_t i = 0; is_like_first && i < texts.size(); i += 2) is_like_first = texts[i] == first[i];
+    for (size_t i = 0; is_like_first && i < texts.size(); i += 2)
+      is_like_first = texts[i] == first[i];
     const uint64_t before = node.count();
     add(is_like_first ? kEntryHasFieldsOfNode : 0);
     add(entry.id.ms - entries[0].id.ms);
     add(entry.id.sequence - entries[0].id.sequence);
     if (!is_like_first) add(texts.size() / 2);
-    for (size_t i = is_like_first ? 1 : 0; i < texts.size(); i += is_like_first ? 2 : 1) node.Add(texts[i]);
+    for (size_t i = is_like_first ? 1 : 0; i < texts.size(); i += is_like_first ? 2 : 1)
+      node.Add(texts[i]);
     add(node.count() - before);
   }
   return node.Finish();
@@ -74,7 +79,8 @@ void AppendNodes(std::span<const StreamEntry> entries, std::string& out) {
   PayloadBudget budget;
   for (; !entries.empty(); ++count) {
     size_t size = 1;
-    for (size_t bytes = entries[0].fields.size(); size < std::min(entries.size(), kMostEntries); ++size) {
+    for (size_t bytes = entries[0].fields.size(); size < std::min(entries.size(), kMostEntries);
+         ++size) {
       if ((bytes += entries[size].fields.size()) > kMostBytes) break;
     }
     AppendRdbLength(kRawIdBytes, nodes);
@@ -92,7 +98,8 @@ void AppendGroup(const StreamGroup& group, Stream& stream, std::string& out) {
     std::string ids{};
   };
   std::map<std::string_view, Consumer> consumers;
-  for (const StreamConsumer& each : stream.Consumers(group)) consumers[each.name].seen_ms = each.seen_ms;
+  for (const StreamConsumer& each : stream.Consumers(group))
+    consumers[each.name].seen_ms = each.seen_ms;
   AppendRdbString(group.name, out);
   AppendIdAsLengths(group.last_id, out);
   AppendRdbLength(static_cast<uint64_t>(group.entries_read), out);
@@ -155,7 +162,10 @@ class NodeTexts {
 class DumpedStreamReader {
  public:
   DumpedStreamReader(RdbObject object, RdbReader& in, size_t max_string_bytes)
-      : object_(object), in_(in), max_string_bytes_(max_string_bytes), payload_bytes_(in.left() + 1) {}
+      : object_(object),
+        in_(in),
+        max_string_bytes_(max_string_bytes),
+        payload_bytes_(in.left() + 1) {}
 
   std::expected<cluster::ElementsChange, std::string_view> Read(bool is_part);
 
@@ -187,7 +197,9 @@ class DumpedStreamReader {
   PayloadBudget budget_;
   cluster::ElementsChange items_ = cluster::ElementsChange::Replacing(cluster::Type::kStream);
   uint64_t entries_ = 0;
+  StreamId first_entry_;
   StreamId last_entry_;
+  StreamHead head_;
   std::set<std::string> names_;  // of groups and consumers
 };
 
@@ -221,13 +233,15 @@ void DumpedStreamReader::ReadNode() {
   in_.Require(texts.left() == 0 && entries_ - before == live);
 }
 
-void DumpedStreamReader::ReadEntry(StreamId base, std::span<const std::string_view> fields, NodeTexts& texts) {
+void DumpedStreamReader::ReadEntry(StreamId base, std::span<const std::string_view> fields,
+                                   NodeTexts& texts) {
   const size_t left = texts.left();
   const uint64_t flags = texts.Number();
   const StreamId id{base.ms + texts.Number(), base.sequence + texts.Number()};
   const bool has_own_fields = (flags & kEntryHasFieldsOfNode) == 0;
   std::vector<std::string_view> pairs;
-  for (uint64_t i = 0, count = has_own_fields ? texts.Count() : fields.size(); i < count && in_.ok(); ++i) {
+  for (uint64_t i = 0, count = has_own_fields ? texts.Count() : fields.size();
+       i < count && in_.ok(); ++i) {
     pairs.push_back(has_own_fields ? texts.Text() : fields[i]);
     pairs.push_back(texts.Text());
     // Each entry repeats the fields of its node.
@@ -237,8 +251,9 @@ void DumpedStreamReader::ReadEntry(StreamId base, std::span<const std::string_vi
   in_.Require(texts.Number() == taken);
   if ((flags & kEntryIsDeleted) != 0 || !in_.ok()) return;
   in_.Require(std::exchange(last_entry_, id) < id);
-  in_.Require(std::ranges::all_of(pairs, [this](auto text) { return text.size() <= max_string_bytes_; }));
-  ++entries_;
+  in_.Require(
+      std::ranges::all_of(pairs, [this](auto text) { return text.size() <= max_string_bytes_; }));
+  if (++entries_ == 1) first_entry_ = id;
   Add(ItemOf(id, 0, pairs));
 }
 
@@ -250,22 +265,26 @@ void DumpedStreamReader::ReadHead(bool is_part) {
     head.max_deleted_id = Id();
     head.entries_added = in_.Length();
   }
-  in_.Require((is_part || length == entries_) && head.last_id >= last_entry_ && head.entries_added <= INT64_MAX);
+  in_.Require((is_part || length == entries_) && head.last_id >= last_entry_ &&
+              head.entries_added <= INT64_MAX);
   Add(ItemOf(head));
+  head_ = head;
 }
 
 void DumpedStreamReader::ReadGroup(cluster::GroupNumber number) {
   const std::string name = String(max_string_bytes_);
   StreamGroup group{.name = name, .number = number, .last_id = Id()};
-  if (object_ >= RdbObject::kStream2)
-    group.entries_read = std::max(static_cast<int64_t>(in_.Length()), kUnknownEntriesRead);
+  group.entries_read = object_ >= RdbObject::kStream2
+                           ? std::max(static_cast<int64_t>(in_.Length()), kUnknownEntriesRead)
+                           : EntriesUpTo(group.last_id, head_, first_entry_, entries_);
   in_.Require(names_.insert(cluster::NameOfGroup(name)).second);
   Add(ItemOf(group));
   std::map<StreamId, PendingEntry> unowned;
   for (uint64_t left = in_.Length(); left > 0 && in_.ok(); --left) {
-    const PendingEntry pending{.id = RawId(in_),
-                               .delivered_ms = Time(),
-                               .deliveries = static_cast<int64_t>(std::min<uint64_t>(in_.Length(), INT64_MAX))};
+    const PendingEntry pending{
+        .id = RawId(in_),
+        .delivered_ms = Time(),
+        .deliveries = static_cast<int64_t>(std::min<uint64_t>(in_.Length(), INT64_MAX))};
     in_.Require(unowned.emplace(pending.id, pending).second);
   }
   for (uint64_t left = in_.Length(); left > 0 && in_.ok(); --left) ReadConsumer(number, unowned);
@@ -276,10 +295,12 @@ void DumpedStreamReader::ReadGroup(cluster::GroupNumber number) {
   for (const auto& [id, pending] : unowned) Add(ItemOf(number, pending));
 }
 
-void DumpedStreamReader::ReadConsumer(cluster::GroupNumber group, std::map<StreamId, PendingEntry>& unowned) {
+void DumpedStreamReader::ReadConsumer(cluster::GroupNumber group,
+                                      std::map<StreamId, PendingEntry>& unowned) {
   const std::string name = String(max_string_bytes_);
   StreamConsumer consumer{.name = name, .seen_ms = Time()};
-  consumer.active_ms = object_ >= RdbObject::kStream3 ? std::max<int64_t>(in_.Integer<8>(), -1) : consumer.seen_ms;
+  consumer.active_ms =
+      object_ >= RdbObject::kStream3 ? std::max<int64_t>(in_.Integer<8>(), -1) : consumer.seen_ms;
   in_.Require(names_.insert(cluster::NameOfConsumer(group, name)).second);
   Add(ItemOf(group, consumer));
   for (uint64_t left = in_.Length(); left > 0 && in_.ok(); --left) {
@@ -327,7 +348,8 @@ void AppendDumpedStream(cluster::Collection& items, std::string& out) {
   for (const StreamGroup& group : groups) AppendGroup(group, stream, out);
 }
 
-std::expected<cluster::ElementsChange, std::string_view> ReadDumpedStream(RdbObject object, RdbReader& in,
+std::expected<cluster::ElementsChange, std::string_view> ReadDumpedStream(RdbObject object,
+                                                                          RdbReader& in,
                                                                           size_t max_string_bytes,
                                                                           bool is_part) {
   return DumpedStreamReader(object, in, max_string_bytes).Read(is_part);

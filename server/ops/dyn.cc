@@ -231,6 +231,7 @@ void Apply(const DynSetOp& op, const OpInput& in, OpOutput& out) {
   }
   // A time that has passed is stored too: the context that goes back names a write.
   out.changes[0] = cluster::Change::Put(op.value, *expire_at);
+  out.Tell(kSetEvent);
 }
 
 // What is not there makes no event: a stale context deletes nothing.

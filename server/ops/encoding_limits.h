@@ -13,6 +13,9 @@ struct EncodingLimits {
   uint64_t zset_entries = 128;  // zset-max-listpack-entries
   uint64_t zset_value = 64;     // zset-max-listpack-value
   int64_t list_size = -2;       // list-max-listpack-size: items, or -1 to -5 for 4 to 64 KiB
+  // Of a node of a stream; 0 for no limit. They also decide what XTRIM removes with ~.
+  uint64_t stream_entries = 100;  // stream-node-max-entries
+  uint64_t stream_bytes = 4096;   // stream-node-max-bytes
 
   bool operator==(const EncodingLimits&) const = default;
 };

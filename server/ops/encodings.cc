@@ -42,6 +42,8 @@ std::string_view NameOf(Encoding encoding) {
     case Encoding::kIntset: return "intset";
     case Encoding::kSkiplist: return "skiplist";
     case Encoding::kQuicklist: return "quicklist";
+    case Encoding::kListpackEx: return "listpackex";
+    case Encoding::kStream: return "stream";
   }
   return "unknown";
 }
@@ -59,9 +61,16 @@ std::string_view NameOf(cluster::Type type) {
     case cluster::Type::kSet: return "set";
     case cluster::Type::kSortedSet: return "zset";
     case cluster::Type::kHash: return "hash";
+    case cluster::Type::kStream: return "stream";
     case cluster::Type::kExpiry: break;
   }
   return "none";
+}
+
+cluster::ExpireAt FirstExpiryIn(Collection& hash) {
+  cluster::ExpireAt first = cluster::kNoExpiry;
+  hash.ForEach([&first](const Item& field) { first = cluster::EarlierOf(first, field.expire_at); });
+  return first;
 }
 
 Encoding EncodingOf(Collection& collection, const EncodingLimits& limits) {
@@ -75,10 +84,12 @@ Encoding EncodingOf(Collection& collection, const EncodingLimits& limits) {
       return size <= limits.zset_entries && LongestIn(collection) <= limits.zset_value
                  ? Encoding::kListpack
                  : Encoding::kSkiplist;
+    case cluster::Type::kStream: return Encoding::kStream;
     default:
-      return size <= limits.hash_entries && LongestIn(collection) <= limits.hash_value
-                 ? Encoding::kListpack
-                 : Encoding::kHashtable;
+      if (size > limits.hash_entries || LongestIn(collection) > limits.hash_value)
+        return Encoding::kHashtable;
+      return FirstExpiryIn(collection) == cluster::kNoExpiry ? Encoding::kListpack
+                                                             : Encoding::kListpackEx;
   }
 }
 

@@ -9,7 +9,15 @@
 
 namespace cartwheel::server {
 
-enum class Encoding : uint8_t { kListpack, kHashtable, kIntset, kSkiplist, kQuicklist };
+enum class Encoding : uint8_t {
+  kListpack,
+  kHashtable,
+  kIntset,
+  kSkiplist,
+  kQuicklist,
+  kListpackEx,
+  kStream
+};
 
 // As OBJECT ENCODING names it.
 std::string_view NameOf(Encoding encoding);
@@ -21,6 +29,9 @@ Encoding EncodingOf(cluster::Collection& collection, const EncodingLimits& limit
 // The name of any value's form. `collection`: what the value holds; not looked at for a string.
 std::string_view NameOfEncoding(const cluster::Value& value, cluster::Collection* collection,
                                 const EncodingLimits& limits);
+
+// Returns when the first field of a hash expires, or kNoExpiry.
+cluster::ExpireAt FirstExpiryIn(cluster::Collection& hash);
 
 // As TYPE names it.
 std::string_view NameOf(cluster::Type type);

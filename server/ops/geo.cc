@@ -113,6 +113,7 @@ void Apply(const GeoAddOp& op, const OpInput& in, OpOutput& out) {
     if (old && old->score == member.score) continue;
     if (!old || op.counts_changed) ++counted;
     places.Put(member);
+    out.TellOnce(kZAddEvent);
   }
   out.reply.Integer(counted);
 }
@@ -163,7 +164,8 @@ void Apply(const GeoStoreOp& op, const OpInput& in, OpOutput& out) {
     const double score = op.stores_distances ? distance / op.search.unit : item.score;
     result.Append({.name = item.name, .score = score});
   }
-  PutOrDelete(std::move(result), 1, in, out);
+  PutOrDelete(std::move(result), 1,
+              {kSortedSetEvents, op.is_by_radius ? "georadiusstore" : "geosearchstore"}, in, out);
   out.reply.Integer(static_cast<int64_t>(met->size()));
 }
 

@@ -69,6 +69,7 @@ struct GeoStoreOp {
   static constexpr cluster::Type kAbsentIs = cluster::Type::kSortedSet;
   GeoSearch search;
   bool stores_distances = false;  // as scores, in the unit of the search; else places
+  bool is_by_radius = false;      // GEORADIUS and GEORADIUSBYMEMBER
 };
 
 void Apply(const GeoAddOp& op, const OpInput& in, OpOutput& out);

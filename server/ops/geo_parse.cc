@@ -192,8 +192,9 @@ ParseResult FinishRadius(GeoOptions::Form form, Args options, GeoSearch search,
   if (request.keys.size() == 1) {
     request.keys.push_back({request.keys[0].database, *parsed.destination()});
   }
-  request.operation =
-      GeoStoreOp{.search = std::move(search), .stores_distances = parsed.stores_distances()};
+  request.operation = GeoStoreOp{.search = std::move(search),
+                                 .stores_distances = parsed.stores_distances(),
+                                 .is_by_radius = true};
   return {};
 }
 

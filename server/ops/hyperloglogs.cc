@@ -72,7 +72,7 @@ void Apply(const PfAddOp& op, const OpInput& in, OpOutput& out) {
     if (!hll::Raise(changed, mark, op.most_sparse_bytes))
       return out.reply.Error(kDamagedHyperLogLog);
   }
-  out.reply.Integer(changed.empty() ? 0 : 1);
+  out.ReplyCount(changed.empty() ? 0 : 1, kPfAddEvent);
   if (!changed.empty())
     out.changes[0] = cluster::Change::PutOwned(std::move(changed), ExpiryOf(value));
 }
@@ -94,6 +94,7 @@ void Apply(const PfMergeOp& op, const OpInput& in, OpOutput& out) {
       in.values, [](const auto& value) { return value && hll::IsDense(value->bytes); });
   out.changes[0] = cluster::Change::PutOwned(
       hll::Encode(ranks, is_dense ? 0 : op.most_sparse_bytes), ExpiryOf(in.values[0]));
+  out.Tell(kPfAddEvent);
   out.reply.Ok();
 }
 

@@ -30,33 +30,35 @@ std::optional<int64_t> AbsoluteMs(int64_t base_ms, int64_t time, bool seconds) {
   return ms;
 }
 
-// A key without an expiry lives longer than any time.
-bool ConditionHolds(ExpireOp::Condition condition, cluster::ExpireAt current, int64_t wanted) {
-  const bool any = current != cluster::kNoExpiry;
-  switch (condition) {
-    case ExpireOp::Condition::kNone: return true;
-    case ExpireOp::Condition::kIfNone: return !any;
-    case ExpireOp::Condition::kIfAny: return any;
-    case ExpireOp::Condition::kIfGreater:
-    case ExpireOp::Condition::kIfAnyAndGreater: return any && wanted > current;
-    case ExpireOp::Condition::kIfLess: return !any || wanted < current;
-    case ExpireOp::Condition::kIfAnyAndLess: return any && wanted < current;
-  }
-  return false;
+// The bytes of a key are copied: the store may move them once the first of the changes is made.
+Change CopyOf(const OpInput& in, size_t key) {
+  const Value& value = *in.values[key];
+  if (value.type == cluster::Type::kString)
+    return Change::PutOwned(std::string(value.bytes), value.expire_at);
+  auto copy = cluster::ElementsChange::Replacing(value.type, value.expire_at);
+  in.collections[key]->ForEach([&](const cluster::Item& item) { copy.Append(item); });
+  return Change::Elements(std::move(copy));
 }
 
-// The bytes of a key are copied: the store may move them once the first of the changes is made.
 void CopyFirstToSecond(const OpInput& in, OpOutput& out) {
-  const Value& value = *in.values[0];
-  if (value.type == cluster::Type::kString) {
-    out.changes[1] = Change::PutOwned(std::string(value.bytes), value.expire_at);
-  } else if (in.copies_in_slices) {
-    out.copy_follows = true;
-  } else {
-    auto copy = cluster::ElementsChange::Replacing(value.type, value.expire_at);
-    in.collections[0]->ForEach([&](const cluster::Item& item) { copy.Append(item); });
-    out.changes[1] = Change::Elements(std::move(copy));
+  out.copy_follows = in.copies_in_slices && in.values[0]->type != cluster::Type::kString;
+  if (!out.copy_follows) out.changes[1] = CopyOf(in, 0);
+}
+
+// Returns about how many bytes a copy takes. It stops counting above `most`.
+uint64_t BytesOfCopy(const OpInput& in, size_t key, uint64_t most) {
+  constexpr uint64_t kItemsAtOnce = 1024;
+  constexpr uint64_t kBytesBesideItem = 16;
+  uint64_t bytes = in.keys[key].key.size();
+  if (!in.values[key]) return bytes;
+  if (in.values[key]->type == cluster::Type::kString) return bytes + in.values[key]->bytes.size();
+  cluster::Collection& items = *in.collections[key];
+  for (uint64_t first = 0; first < items.size() && bytes <= most; first += kItemsAtOnce) {
+    items.Range(first, kItemsAtOnce, [&](const cluster::Item& item) {
+      bytes += item.name.size() + item.value.size() + kBytesBesideItem;
+    });
   }
+  return bytes;
 }
 
 Change PutRestored(RestoredValue value, cluster::ExpireAt expire_at) {
@@ -69,6 +71,21 @@ Change PutRestored(RestoredValue value, cluster::ExpireAt expire_at) {
 }
 
 }  // namespace
+
+// A key without an expiry lives longer than any time.
+bool AllowsExpiry(ExpireOp::Condition condition, cluster::ExpireAt current, int64_t wanted) {
+  const bool any = current != cluster::kNoExpiry;
+  switch (condition) {
+    case ExpireOp::Condition::kNone: return true;
+    case ExpireOp::Condition::kIfNone: return !any;
+    case ExpireOp::Condition::kIfAny: return any;
+    case ExpireOp::Condition::kIfGreater:
+    case ExpireOp::Condition::kIfAnyAndGreater: return any && wanted > current;
+    case ExpireOp::Condition::kIfLess: return !any || wanted < current;
+    case ExpireOp::Condition::kIfAnyAndLess: return any && wanted < current;
+  }
+  return false;
+}
 
 void Apply(const DelOp&, const OpInput& in, OpOutput& out) {
   if (in.keys.size() == 1) {
@@ -109,16 +126,18 @@ void Apply(const TtlOp& op, const OpInput& in, OpOutput& out) {
 void Apply(const ExpireOp& op, const OpInput& in, OpOutput& out) {
   const auto wanted = AbsoluteMs(op.absolute ? 0 : in.now_ms, op.time, op.seconds);
   if (!wanted) return out.reply.Error(InvalidExpireTime(op.command_name));
-  if (!in.values[0] || !ConditionHolds(op.condition, in.values[0]->expire_at, *wanted)) {
+  if (!in.values[0] || !AllowsExpiry(op.condition, in.values[0]->expire_at, *wanted)) {
     return out.reply.Integer(0);
   }
   out.changes[0] = *wanted <= in.now_ms ? Change::Delete() : Change::Expire(*wanted);
+  if (*wanted > in.now_ms) out.Tell(kExpireEvent);
   out.reply.Integer(1);
 }
 
 void Apply(const PersistOp&, const OpInput& in, OpOutput& out) {
   if (!in.values[0] || in.values[0]->expire_at == cluster::kNoExpiry) return out.reply.Integer(0);
   out.changes[0] = Change::Expire(cluster::kNoExpiry);
+  out.Tell(kPersistEvent);
   out.reply.Integer(1);
 }
 
@@ -129,6 +148,8 @@ void Apply(const RenameOp& op, const OpInput& in, OpOutput& out) {
   if (!to_itself) {
     out.changes[0] = Change::Delete();
     CopyFirstToSecond(in, out);
+    out.Tell(kRenameFromEvent);
+    out.Tell({kGenericEvents, "rename_to"}, 1);
   }
   if (op.only_if_absent) return out.reply.Integer(1);
   out.reply.Ok();
@@ -137,6 +158,7 @@ void Apply(const RenameOp& op, const OpInput& in, OpOutput& out) {
 void Apply(const CopyOp& op, const OpInput& in, OpOutput& out) {
   if (!in.values[0] || (in.values[1] && !op.replace)) return out.reply.Integer(0);
   CopyFirstToSecond(in, out);
+  out.Tell({kGenericEvents, "copy_to"}, 1);
   out.reply.Integer(1);
 }
 
@@ -144,7 +166,20 @@ void Apply(const MoveOp&, const OpInput& in, OpOutput& out) {
   if (!in.values[0] || in.values[1]) return out.reply.Integer(0);
   out.changes[0] = Change::Delete();
   CopyFirstToSecond(in, out);
+  out.Tell(kMoveFromEvent);
+  out.Tell({kGenericEvents, "move_to"}, 1);
   out.reply.Integer(1);
+}
+
+void Apply(const SwapOp& op, const OpInput& in, OpOutput& out) {
+  if (const uint64_t most = op.only_measures_up_to; most != 0)
+    return out.reply.Integer(
+        static_cast<int64_t>(BytesOfCopy(in, 0, most) + BytesOfCopy(in, 1, most)));
+  if (in.values[0] || in.values[1]) {
+    for (const size_t key : {0U, 1U})
+      out.changes[key] = in.values[1 - key] ? CopyOf(in, 1 - key) : Change::Delete();
+  }
+  out.reply.Ok();
 }
 
 void Apply(const ObjectOp& op, const OpInput& in, OpOutput& out) {
@@ -216,6 +251,7 @@ void Apply(const RestoreOp& op, const OpInput& in, OpOutput& out) {
     if (in.values[0]) out.changes[0] = Change::Delete();
   } else {
     out.changes[0] = PutRestored(*std::move(restored), expires ? *expire_at : cluster::kNoExpiry);
+    out.Tell({kGenericEvents, "restore"});
   }
   out.reply.Ok();
 }

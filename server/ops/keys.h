@@ -55,6 +55,9 @@ struct ExpireOp {
   std::string_view command_name = "expire";
 };
 
+// Whether the condition lets a key or field with the `current` expiry have the `wanted` one.
+bool AllowsExpiry(ExpireOp::Condition condition, cluster::ExpireAt current, int64_t wanted);
+
 struct PersistOp {
   static constexpr Access kAccess = Access::kUpdate;
 };
@@ -77,6 +80,14 @@ struct CopyOp {
 struct MoveOp {
   static constexpr Access kAccess = Access::kUpdate;
   static constexpr cluster::Type kAbsentIs = cluster::Type::kString;
+};
+
+// Keys: one name in two databases, whose values change places.
+struct SwapOp {
+  static constexpr Access kAccess = Access::kUpdate;
+  static constexpr cluster::Type kAbsentIs = cluster::Type::kString;
+  // If set, it changes nothing and replies about how many bytes the values have, or more than this.
+  uint64_t only_measures_up_to = 0;
 };
 
 struct ObjectOp {
@@ -120,6 +131,7 @@ void Apply(const PersistOp& op, const OpInput& in, OpOutput& out);
 void Apply(const RenameOp& op, const OpInput& in, OpOutput& out);
 void Apply(const CopyOp& op, const OpInput& in, OpOutput& out);
 void Apply(const MoveOp& op, const OpInput& in, OpOutput& out);
+void Apply(const SwapOp& op, const OpInput& in, OpOutput& out);
 void Apply(const ObjectOp& op, const OpInput& in, OpOutput& out);
 void Apply(const MemoryUsageOp& op, const OpInput& in, OpOutput& out);
 void Apply(const DumpOp& op, const OpInput& in, OpOutput& out);

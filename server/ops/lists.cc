@@ -39,6 +39,14 @@ uint64_t RankOfEnd(ListEnd end, uint64_t size) {
 }
 
 // As many as there are, the one at the end first.
+Event PushAt(ListEnd end) {
+  return {kListEvents, end == ListEnd::kLeft ? "lpush" : "rpush"};
+}
+
+Event PopAt(ListEnd end) {
+  return {kListEvents, end == ListEnd::kLeft ? "lpop" : "rpop"};
+}
+
 void PopInto(Collection& list, ListEnd end, uint64_t count, OpOutput& out) {
   const auto reply = [&out](const Item& item) { out.reply.Bulk(item.value); };
   const uint64_t size = list.size();
@@ -100,6 +108,7 @@ void Apply(const PushOp& op, const OpInput& in, OpOutput& out) {
     const std::vector<std::string_view> reversed(op.values.rbegin(), op.values.rend());
     list.Insert(0, reversed);
   }
+  out.Tell(PushAt(op.end));
   out.reply.Integer(static_cast<int64_t>(list.size()));
 }
 
@@ -116,6 +125,7 @@ void Apply(const PopOp& op, const OpInput& in, OpOutput& out) {
     const bool replies_array =
         op.reply == PopOp::Reply::kValues || op.reply == PopOp::Reply::kKeyAndValues;
     if (replies_array) out.reply.Array(count);
+    out.Tell(PopAt(op.end), i);
     return PopInto(*in.collections[i], op.end, count, out);
   }
   ReplyNothingPopped(op, in, out);
@@ -133,6 +143,8 @@ void Apply(const LMoveOp& op, const OpInput& in, OpOutput& out) {
   const std::string_view value = destination.Keep(std::string(source.At(rank).value));
   source.Erase(rank, 1);
   destination.Insert(RankOfEnd(op.to, destination.size()), std::span(&value, 1));
+  out.Tell(PushAt(op.to), &destination == &source ? 0 : 1);
+  out.Tell(PopAt(op.from));
   out.reply.Bulk(value);
 }
 
@@ -151,6 +163,7 @@ void Apply(const LTrimOp& op, const OpInput& in, OpOutput& out) {
   const ListRanks stay = RanksBetween(op.start, op.stop, size);
   if (stay.end < size) list.Erase(stay.end, size - stay.end);
   if (stay.begin > 0) list.Erase(0, stay.begin);
+  if (in.values[0]) out.Tell({kListEvents, "ltrim"});
   out.reply.Ok();
 }
 
@@ -169,6 +182,7 @@ void Apply(const LSetOp& op, const OpInput& in, OpOutput& out) {
   const auto rank = RankAt(*op.index, in.collections[0]->size());
   if (!rank) return out.reply.Error("ERR index out of range");
   in.collections[0]->Replace(*rank, op.value);
+  out.Tell({kListEvents, "lset"});
   out.reply.Ok();
 }
 
@@ -179,6 +193,7 @@ void Apply(const LInsertOp& op, const OpInput& in, OpOutput& out) {
   const std::vector<uint64_t> pivot = RanksOfValue(list, op.pivot, false, 1, list.size());
   if (pivot.empty()) return out.reply.Integer(-1);
   list.Insert(pivot[0] + (op.behind ? 1 : 0), std::span(&op.value, 1));
+  out.Tell({kListEvents, "linsert"});
   out.reply.Integer(static_cast<int64_t>(list.size()));
 }
 
@@ -189,7 +204,7 @@ void Apply(const LRemOp& op, const OpInput& in, OpOutput& out) {
   std::vector<uint64_t> ranks = RanksOfValue(list, op.value, op.count < 0, wanted, list.size());
   if (op.count < 0) std::ranges::reverse(ranks);
   list.EraseEach(ranks);
-  out.reply.Integer(static_cast<int64_t>(ranks.size()));
+  out.ReplyCount(ranks.size(), {kListEvents, "lrem"});
 }
 
 void Apply(const LPosOp& op, const OpInput& in, OpOutput& out) {

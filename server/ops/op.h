@@ -6,6 +6,7 @@
 // the simulator. It sees no engine, no session and no clock.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -20,6 +21,7 @@
 #include "cluster/record/value.h"
 #include "resp/reply_writer.h"
 #include "server/ops/encoding_limits.h"
+#include "server/ops/key_event.h"
 #include "server/text/args.h"
 #include "server/text/errors.h"
 
@@ -34,7 +36,8 @@ struct KeyUse {
 
 // What an operation that knows of siblings is told of the pages of its key.
 struct InPages {
-  std::array<uint64_t, 4> items{};  // by cluster::kCollectionTypes
+  std::array<uint64_t, std::size(cluster::kCollectionTypes)>
+      items{};  // by cluster::kCollectionTypes
   uint64_t digest = 0;
   cluster::Container page{};  // of the item that it names
 };
@@ -75,6 +78,22 @@ struct OpOutput {
   size_t siblings_to_warn_of = 0;  // that the key gets, if they have become many just now
   bool is_wrong_type = false;
 
+  // For keyspace notifications; nullptr while no client listens. The Executor adds "new", and "del"
+  // for a key that goes.
+  std::vector<OpEvent>* events = nullptr;
+
+  void Tell(Event event, size_t key = 0) const {
+    if (events != nullptr) [[unlikely]]
+      events->push_back({event, key});
+  }
+  void TellOnce(Event event) const {
+    if (events != nullptr && std::ranges::count(*events, event, &OpEvent::event) == 0) Tell(event);
+  }
+  // Replies how many items have changed, and tells the event if any has.
+  void ReplyCount(uint64_t count, Event event, size_t key = 0) {
+    if (count > 0) Tell(event, key);
+    reply.Integer(static_cast<int64_t>(count));
+  }
   void ReplyWrongType() {
     reply.Error(kWrongType);
     is_wrong_type = true;

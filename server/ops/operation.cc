@@ -30,6 +30,10 @@ Access AccessOf(const DynSetOp& op) {
   return op.expiry.kind == ExpiryOption::Kind::kKeep ? Access::kUpdate : Access::kBlindWrite;
 }
 
+Access AccessOf(const XReadOp& op) {
+  return op.group ? Access::kUpdate : Access::kRead;
+}
+
 Access AccessOf(const SortOp& op) {
   return op.stores ? Access::kUpdate : Access::kRead;
 }
@@ -80,8 +84,10 @@ std::vector<cluster::ItemPlace> PlacesOf(const Operation& operation) {
           add(op.field);
         } else if constexpr (kIsOneOf<Op, SMoveOp, ZIncrByOp>) {
           add(op.member);
-        } else if constexpr (kIsOneOf<Op, HDelOp, HMGetOp>) {
+        } else if constexpr (kIsOneOf<Op, HDelOp, HMGetOp, DeleteExpiredFieldsOp>) {
           std::ranges::for_each(op.fields, add);
+        } else if constexpr (kIsOneOf<Op, HExpireOp, HTtlOp, HGetExOp>) {
+          std::ranges::for_each(op.options.fields, add);
         } else if constexpr (kIsOneOf<Op, SAddOp, SRemOp, SIsMemberOp, ZRemOp, ZScoreOp>) {
           std::ranges::for_each(op.members, add);
         } else if constexpr (kIsOneOf<Op, ZAddOp>) {
@@ -110,7 +116,14 @@ std::span<const cluster::KeyRef> WaitedFor(const OperationRequest& request) {
 }
 
 void ChooseKey(OperationRequest& request, const cluster::KeyRef& ref) {
-  if (!std::holds_alternative<LMoveOp>(request.operation)) request.keys.assign(1, ref);
+  if (!std::holds_alternative<LMoveOp>(request.operation) &&
+      !std::holds_alternative<XReadOp>(request.operation))
+    request.keys.assign(1, ref);
+}
+
+std::string AwaitedIn(const Operation& operation, size_t key) {
+  const auto* const read = std::get_if<XReadOp>(&operation);
+  return read == nullptr ? "" : AwaitedBy(*read, key).Encode();
 }
 
 const cluster::Seen* SeenBy(const Operation& operation) {

@@ -13,6 +13,7 @@
 #include "server/ops/bits.h"
 #include "server/ops/collections.h"
 #include "server/ops/dyn.h"
+#include "server/ops/field_expiry.h"
 #include "server/ops/geo.h"
 #include "server/ops/hashes.h"
 #include "server/ops/hyperloglogs.h"
@@ -25,24 +26,29 @@
 #include "server/ops/sorted_set_pops.h"
 #include "server/ops/sorted_set_ranges.h"
 #include "server/ops/sorted_sets.h"
+#include "server/ops/stream_groups.h"
+#include "server/ops/stream_info.h"
+#include "server/ops/stream_reads.h"
+#include "server/ops/streams.h"
 #include "server/ops/strings.h"
 
 namespace cartwheel::server {
 
-using Operation =
-    std::variant<GetOp, SetOp, SetNxOp, GetDelOp, DelIfOp, DigestOp, GetExOp, MGetOp, MSetOp,
-                 MSetNxOp, MSetExOp, AppendOp, StrLenOp, GetRangeOp, SetRangeOp, IncrByOp,
-                 IncrByFloatOp, LcsOp, DelOp, DeleteExpiredOp, ExistsOp, TypeOp, TtlOp, ExpireOp,
-                 PersistOp, RenameOp, CopyOp, MoveOp, ObjectOp, MemoryUsageOp, DumpOp, RestoreOp,
-                 SetBitOp, GetBitOp, BitCountOp, BitPosOp, BitOpOp, BitFieldOp, DynGetOp, DynSetOp,
-                 DynDelOp, DynVersionOp, DynTokenOp, SizeOp, ScanItemsOp, HSetOp, HSetNxOp, HDelOp,
-                 HFieldOp, HMGetOp, HGetAllOp, HIncrByOp, HIncrByFloatOp, HRandFieldOp, SAddOp,
-                 SRemOp, SIsMemberOp, SMoveOp, SPopOp, SRandMemberOp, SCombineOp, SCombineStoreOp,
-                 SInterCardOp, PushOp, PopOp, LMoveOp, LRangeOp, LTrimOp, LIndexOp, LSetOp,
-                 LInsertOp, LRemOp, LPosOp, SortOp, ZAddOp, ZIncrByOp, ZRemOp, ZScoreOp, ZRankOp,
-                 ZRandMemberOp, ZRangeOp, ZRangeStoreOp, ZRemRangeOp, ZCountOp, ZCombineOp,
-                 ZCombineStoreOp, ZInterCardOp, ZPopOp, ZMPopOp, BZPopOp, GeoAddOp, GeoDistOp,
-                 GeoPosOp, GeoSearchOp, GeoStoreOp, PfAddOp, PfCountOp, PfMergeOp, PfDebugOp>;
+using Operation = std::variant<
+    GetOp, SetOp, SetNxOp, GetDelOp, DelIfOp, DigestOp, GetExOp, MGetOp, MSetOp, MSetNxOp, MSetExOp,
+    AppendOp, StrLenOp, GetRangeOp, SetRangeOp, IncrByOp, IncrByFloatOp, LcsOp, DelOp,
+    DeleteExpiredOp, ExistsOp, TypeOp, TtlOp, ExpireOp, PersistOp, RenameOp, CopyOp, MoveOp, SwapOp,
+    ObjectOp, MemoryUsageOp, DumpOp, RestoreOp, SetBitOp, GetBitOp, BitCountOp, BitPosOp, BitOpOp,
+    BitFieldOp, DynGetOp, DynSetOp, DynDelOp, DynVersionOp, DynTokenOp, SizeOp, ScanItemsOp, HSetOp,
+    HSetNxOp, HDelOp, HFieldOp, HMGetOp, HGetAllOp, HIncrByOp, HIncrByFloatOp, HRandFieldOp, SAddOp,
+    SRemOp, SIsMemberOp, SMoveOp, SPopOp, SRandMemberOp, SCombineOp, SCombineStoreOp, SInterCardOp,
+    PushOp, PopOp, LMoveOp, LRangeOp, LTrimOp, LIndexOp, LSetOp, LInsertOp, LRemOp, LPosOp, SortOp,
+    ZAddOp, ZIncrByOp, ZRemOp, ZScoreOp, ZRankOp, ZRandMemberOp, ZRangeOp, ZRangeStoreOp,
+    ZRemRangeOp, ZCountOp, ZCombineOp, ZCombineStoreOp, ZInterCardOp, ZPopOp, ZMPopOp, BZPopOp,
+    GeoAddOp, GeoDistOp, GeoPosOp, GeoSearchOp, GeoStoreOp, PfAddOp, PfCountOp, PfMergeOp,
+    PfDebugOp, HExpireOp, HTtlOp, HGetExOp, HSetExOp, DeleteExpiredFieldsOp, XAddOp, XTrimOp,
+    XLenOp, XRangeOp, XDelOp, XSetIdOp, ExtendStreamOp, XReadOp, LastIdsOp, XGroupOp, XAckOp,
+    XPendingOp, XClaimOp, XAutoClaimOp, XInfoOp>;
 
 // An operation on its keys. Borrows from the arguments it was parsed from.
 struct OperationRequest {
@@ -85,6 +91,8 @@ std::vector<cluster::ItemPlace> PlacesOf(const Operation& operation);
 int64_t TimeoutOf(const Operation& operation);
 std::span<const cluster::KeyRef> WaitedFor(const OperationRequest& request);
 void ChooseKey(OperationRequest& request, const cluster::KeyRef& ref);
+// Returns what the client waits for in one of these keys, beyond its type: AwaitedEntries, or "".
+std::string AwaitedIn(const Operation& operation, size_t key);
 // What its write replaces, as its client has said; nullptr if the client has not.
 const cluster::Seen* SeenBy(const Operation& operation);
 // Whether it uses the keys that it reads, for the sake of eviction: not what only looks at them.

@@ -213,4 +213,55 @@ ParseResult ParseDynToken(Args args, const ParseContext& context, OperationReque
 ParseResult ParseDynSet(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseDynDel(Args args, const ParseContext& context, OperationRequest& request);
 
+// field_expiry_parse.cc
+ParseResult ParseHExpire(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseHPExpire(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseHExpireAt(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseHPExpireAt(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseHPersist(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseHTtl(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseHPTtl(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseHExpireTime(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseHPExpireTime(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseHGetDel(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseHGetEx(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseHSetEx(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseDeleteExpiredFields(Args args, const ParseContext& context,
+                                     OperationRequest& request);
+
+// streams_parse.cc
+ParseResult ParseXAdd(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXTrim(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXLen(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXRange(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXRevRange(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXDel(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXDelEx(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXAckDel(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXSetId(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseDynExtend(Args args, const ParseContext& context, OperationRequest& request);
+
+// stream_reads.cc
+ParseResult ParseXRead(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXReadGroup(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseLastIds(Args args, const ParseContext& context, OperationRequest& request);
+
+// stream_groups_parse.cc
+ParseResult ParseXGroupCreate(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXGroupSetId(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXGroupDestroy(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXGroupCreateConsumer(Args args, const ParseContext& context,
+                                      OperationRequest& request);
+ParseResult ParseXGroupDelConsumer(Args args, const ParseContext& context,
+                                   OperationRequest& request);
+ParseResult ParseXAck(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXPending(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXClaim(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXAutoClaim(Args args, const ParseContext& context, OperationRequest& request);
+
+// stream_info.cc
+ParseResult ParseXInfoStream(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXInfoGroups(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXInfoConsumers(Args args, const ParseContext& context, OperationRequest& request);
+
 }  // namespace cartwheel::server

@@ -6,6 +6,7 @@
 
 #include "cluster/base/byte_fields.h"
 #include "server/ops/dumped_collection.h"
+#include "server/ops/dumped_stream.h"
 #include "server/ops/rdb_objects.h"
 #include "server/ops/rdb_strings.h"
 #include "server/ops/restored_collection.h"
@@ -40,11 +41,6 @@ std::optional<CheckedDump> CheckFooter(std::string_view payload) {
 // What the payload holds, if it is of a type that does not exist here.
 std::optional<std::string> ForeignType(RdbObject object, uint64_t version) {
   switch (object) {
-    case RdbObject::kStream:
-    case RdbObject::kStream2:
-    case RdbObject::kStream3:
-    case RdbObject::kStream4:
-    case RdbObject::kStream5: return "a stream";
     case RdbObject::kModuleOld:
     case RdbObject::kModule: return "the value of a module";
     case RdbObject::kArray: return "an array";
@@ -61,7 +57,12 @@ std::optional<std::string> ForeignType(RdbObject object, uint64_t version) {
 }  // namespace
 
 void AppendDumpFooter(std::string& out) {
-  cluster::ByteWriter(out).Little<2>(kRdbVersion);
+  constexpr uint64_t kRedis74RdbVersion = 12;
+  const auto object = static_cast<RdbObject>(out.empty() ? '\0' : out[0]);
+  cluster::ByteWriter(out).Little<2>(object == RdbObject::kHashExpiring ? kRedis74RdbVersion
+                                     : object == RdbObject::kHashExpiringInValkey
+                                         ? kValkey9RdbVersion
+                                         : kRdbVersion);
   cluster::ByteWriter(out).U64(Crc64(out));
 }
 
@@ -89,8 +90,8 @@ std::expected<RestoredValue, std::string> DecodeRedisDump(std::string_view paylo
   }
   if (const auto foreign = ForeignType(object, dump->version)) {
     return std::unexpected(
-        "ERR Only strings, lists, sets, sorted sets and hashes can be restored: the payload "
-        "holds " +
+        "ERR Only strings, lists, sets, sorted sets, hashes and streams can be restored: "
+        "the payload holds " +
         *foreign);
   }
   if (object == RdbObject::kString) {
@@ -98,9 +99,21 @@ std::expected<RestoredValue, std::string> DecodeRedisDump(std::string_view paylo
     if (in.ok() && in.empty()) return value;
     return std::unexpected(std::string(kDumpBadFormat));
   }
-  auto collection = ReadDumped(object, in, max_string_bytes);
+  auto collection = IsStream(object)
+                        ? ReadDumpedStream(object, in, max_string_bytes, /*is_part=*/false)
+                        : ReadDumped(object, in, max_string_bytes);
   if (!collection) return std::unexpected(std::string(collection.error()));
   return *std::move(collection);
+}
+
+std::expected<cluster::ElementsChange, std::string_view> DecodePartOfStream(
+    std::string_view payload, size_t max_string_bytes) {
+  const std::optional<CheckedDump> dump = CheckFooter(payload);
+  if (!dump) return std::unexpected(kDumpVersionOrChecksum);
+  RdbReader in(dump->content);
+  const RdbObject object{in.U8()};
+  if (!IsStream(object)) return std::unexpected(kDumpBadFormat);
+  return ReadDumpedStream(object, in, max_string_bytes, /*is_part=*/true);
 }
 
 std::string EncodeFunctionsDump(std::span<const std::string_view> codes) {

@@ -2,7 +2,7 @@
 //
 //   u8   type and form of the value: see rdb_objects.h
 //   ...  the value
-//   u16  RDB version, little endian (10: Redis 7.0)
+//   u16  RDB version, little endian (10: Redis 7.0, unless the form is a later one)
 //   u64  CRC-64 of everything above, little endian
 //
 // Payloads are the same bytes as those of a Redis 7.0 in its default configuration, as far as
@@ -27,8 +27,6 @@ namespace cartwheel::server {
 inline constexpr std::string_view kDumpVersionOrChecksum =
     "ERR DUMP payload version or checksum are wrong";
 inline constexpr std::string_view kDumpBadFormat = "ERR Bad data format";
-inline constexpr std::string_view kDumpFieldsExpire =
-    "ERR The payload holds a hash with fields that expire, and only keys can expire here";
 // The limits are those of payload_budget.h.
 inline constexpr std::string_view kDumpTooManyItems =
     "ERR The payload holds more than a payload of its size may: beyond 1048576 elements or 512 MiB "
@@ -50,6 +48,10 @@ using RestoredValue = std::variant<std::string, cluster::ElementsChange>;
 // string longer than `max_string_bytes` is a bad format.
 std::expected<RestoredValue, std::string> DecodeRedisDump(std::string_view payload,
                                                           size_t max_string_bytes);
+
+// Takes a payload with some of the nodes of a stream (dumped_stream.h).
+std::expected<cluster::ElementsChange, std::string_view> DecodePartOfStream(
+    std::string_view payload, size_t max_string_bytes);
 
 // FUNCTION DUMP: for each library 0xf5 and its code as a string, then the same end.
 std::string EncodeFunctionsDump(std::span<const std::string_view> codes);

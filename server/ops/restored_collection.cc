@@ -95,7 +95,7 @@ class DumpedReader {
   // Takes the texts of items one after the other: names, and what belongs to them.
   bool Add(std::string_view text);
   bool AddItem(const cluster::Item& item);
-  void Expires(bool expires) { fields_expire_ = fields_expire_ || expires; }
+  bool ExpireLast(uint64_t at_ms);
   bool HasDuplicates() const;
 
   RdbReader& in_;
@@ -104,7 +104,6 @@ class DumpedReader {
   PayloadBudget budget_;
   cluster::ElementsChange elements_;
   std::optional<std::string> name_;  // whose value or score comes next
-  bool fields_expire_ = false;
 };
 
 void DumpedReader::Read(RdbObject object) {
@@ -125,13 +124,14 @@ void DumpedReader::Read(RdbObject object) {
     case RdbObject::kHashExpiringInValkey:
       return Repeat([&] {
         in_.Require(Add(String()) && Add(String()));
-        Expires(in_.Integer<8>() != -1);
+        if (const uint64_t at_ms = in_.U64(); at_ms != UINT64_MAX)
+          in_.Require(ExpireLast(std::max<uint64_t>(at_ms, 1)));
       });
     case RdbObject::kHashExpiring:
-      in_.U64();  // the time at which the first field expires
-      return Repeat([&] {
-        Expires(in_.Length() != 0);
+      return Repeat([&, first_ms = in_.U64()] {
+        const uint64_t behind_first = in_.Length();
         in_.Require(Add(String()) && Add(String()));
+        if (behind_first != 0) in_.Require(ExpireLast(first_ms + behind_first - 1));
       });
     case RdbObject::kHashExpiringListpack: return ExpiringListpack();
     case RdbObject::kHashZipmap: return Packed(ReadZipmap);
@@ -166,8 +166,7 @@ void DumpedReader::ExpiringListpack() {
   in_.Require(ReadListpack(bytes, [&](std::string_view text) {
     if (++texts % 3 != 0) return Add(text);
     const std::optional<int64_t> time = ParseInteger(text);
-    Expires(time != 0);
-    return time >= 0;
+    return time >= 0 && ExpireLast(static_cast<uint64_t>(*time));
   }));
   in_.Require(texts % 3 == 0);
 }
@@ -192,6 +191,13 @@ bool DumpedReader::AddItem(const cluster::Item& item) {
   return true;
 }
 
+// A time beyond what can be stored is as good as the last one.
+bool DumpedReader::ExpireLast(uint64_t at_ms) {
+  if (!in_.ok() || at_ms > INT64_MAX) return false;
+  elements_.puts.back().expire_at = std::min(static_cast<int64_t>(at_ms), cluster::kMaxExpireAt);
+  return true;
+}
+
 // By sorting: names that a client has chosen can be slow in a table of hashes.
 bool DumpedReader::HasDuplicates() const {
   if (elements_.type == Type::kList) return false;
@@ -206,7 +212,6 @@ std::expected<cluster::ElementsChange, std::string_view> DumpedReader::Finish() 
   if (!budget_.FitsIn(payload_bytes_)) return std::unexpected(kDumpTooManyItems);
   const bool at_end = in_.ok() && in_.empty() && !name_;
   if (!at_end || elements_.puts.empty() || HasDuplicates()) return std::unexpected(kDumpBadFormat);
-  if (fields_expire_) return std::unexpected(kDumpFieldsExpire);
   return std::move(elements_);
 }
 

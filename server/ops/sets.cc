@@ -87,6 +87,11 @@ void ReplyMembers(const std::vector<std::string_view>& members, OpOutput& out) {
   for (const std::string_view member : members) out.reply.Bulk(member);
 }
 
+constexpr Event kSAddEvent{kSetEvents, "sadd"};
+constexpr Event kSRemEvent{kSetEvents, "srem"};
+// By SetCombination.
+constexpr std::string_view kSetStoreNames[] = {"sinterstore", "sunionstore", "sdiffstore"};
+
 }  // namespace
 
 // ---- parsers
@@ -187,14 +192,14 @@ void Apply(const SAddOp& op, const OpInput& in, OpOutput& out) {
   for (const std::string_view member : op.members) {
     if (!set.Find(member)) set.Put({.name = member});
   }
-  out.reply.Integer(static_cast<int64_t>(set.size() - before));
+  out.ReplyCount(set.size() - before, kSAddEvent);
 }
 
 void Apply(const SRemOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckTypes(in, kSet, out)) return;
-  int64_t removed = 0;
+  uint64_t removed = 0;
   for (const std::string_view member : op.members) removed += in.collections[0]->Remove(member);
-  out.reply.Integer(removed);
+  out.ReplyCount(removed, kSRemEvent);
 }
 
 void Apply(const SIsMemberOp& op, const OpInput& in, OpOutput& out) {
@@ -212,8 +217,10 @@ void Apply(const SMoveOp& op, const OpInput& in, OpOutput& out) {
   Collection& source = *in.collections[0];
   if (in.keys[0] == in.keys[1]) return out.reply.Integer(source.Find(op.member) ? 1 : 0);
   const bool moves = source.Remove(op.member);
-  if (moves && !in.collections[1]->Find(op.member)) in.collections[1]->Put({.name = op.member});
-  out.reply.Integer(moves ? 1 : 0);
+  out.ReplyCount(moves ? 1 : 0, kSRemEvent);
+  if (!moves || in.collections[1]->Find(op.member)) return;
+  in.collections[1]->Put({.name = op.member});
+  out.Tell(kSAddEvent, 1);
 }
 
 void Apply(const SPopOp& op, const OpInput& in, OpOutput& out) {
@@ -225,6 +232,7 @@ void Apply(const SPopOp& op, const OpInput& in, OpOutput& out) {
   for (const uint64_t rank : ranks) out.reply.Bulk(set.At(rank).name);
   std::ranges::sort(ranks);
   set.EraseEach(ranks);
+  if (!ranks.empty()) out.Tell({kSetEvents, "spop"});
 }
 
 void Apply(const SRandMemberOp& op, const OpInput& in, OpOutput& out) {
@@ -249,7 +257,8 @@ void Apply(const SCombineStoreOp& op, const OpInput& in, OpOutput& out) {
   const auto members = Combine(op.combination, in.collections.subspan(1));
   auto result = cluster::ElementsChange::Replacing(kSet);
   for (const std::string_view member : members) result.Append({.name = member});
-  PutOrDelete(std::move(result), 0, in, out);
+  PutOrDelete(std::move(result), 0,
+              {kSetEvents, kSetStoreNames[static_cast<size_t>(op.combination)]}, in, out);
   out.reply.Integer(static_cast<int64_t>(members.size()));
 }
 

@@ -61,7 +61,7 @@ class NamedValues {
     }
     if (value->type != cluster::Type::kHash) return std::nullopt;
     const auto item = in_.collections[place->second]->Find(pattern.field);
-    return item ? std::optional(item->value) : std::nullopt;
+    return item && !IsExpired(*item, in_) ? std::optional(item->value) : std::nullopt;
   }
 
  private:
@@ -167,7 +167,7 @@ void ReplyRows(const SortOp& op, const Rows& rows, const OpInput& in, OpOutput& 
   }
   auto list = cluster::ElementsChange::Replacing(cluster::Type::kList);
   for (const auto& row : rows) list.Append({.value = row.value_or("")});
-  PutOrDelete(std::move(list), 1, in, out);
+  PutOrDelete(std::move(list), 1, {kListEvents, "sortstore"}, in, out);
   out.reply.Integer(static_cast<int64_t>(rows.size()));
 }
 
@@ -220,7 +220,7 @@ ParseResult ParseSortRo(Args args, const ParseContext&, OperationRequest& reques
 
 void Apply(const SortOp& op, const OpInput& in, OpOutput& out) {
   const auto& value = in.values[0];
-  if (value && (value->type == cluster::Type::kString || value->type == cluster::Type::kHash)) {
+  if (value && (value->type == cluster::Type::kString || value->type >= cluster::Type::kHash)) {
     return out.ReplyWrongType();
   }
   const auto by = op.by ? ReadPattern(*op.by) : std::nullopt;

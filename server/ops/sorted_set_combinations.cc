@@ -262,7 +262,9 @@ void Apply(const ZCombineStoreOp& op, const OpInput& in, OpOutput& out) {
   const std::vector<Item> members = CombineScores(op.how, in.collections.subspan(1));
   auto result = cluster::ElementsChange::Replacing(cluster::Type::kSortedSet);
   for (const Item& member : members) result.Append(member);
-  PutOrDelete(std::move(result), 0, in, out);
+  constexpr std::string_view kByCombination[] = {"zinterstore", "zunionstore", "zdiffstore"};
+  PutOrDelete(std::move(result), 0,
+              {kSortedSetEvents, kByCombination[static_cast<size_t>(op.how.combination)]}, in, out);
   out.reply.Integer(static_cast<int64_t>(members.size()));
 }
 

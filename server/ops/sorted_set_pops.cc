@@ -54,8 +54,11 @@ std::expected<ZMPopOp, std::string> ParseKeysAndEnd(Args args) {
 }
 
 // Replies `count` members with their scores, and removes them; all of them are there.
-void PopMembers(Collection& set, SortedSetEnd end, uint64_t count, bool in_pairs, OpOutput& out) {
+void PopMembers(size_t key, SortedSetEnd end, uint64_t count, bool in_pairs, const OpInput& in,
+                OpOutput& out) {
   if (count == 0) return;
+  Collection& set = *in.collections[key];
+  out.Tell({kSortedSetEvents, end == SortedSetEnd::kLowest ? "zpopmin" : "zpopmax"}, key);
   const auto reply = [&](const cluster::Item& item) {
     if (in_pairs) out.reply.Array(2);
     out.reply.Bulk(item.name);
@@ -87,7 +90,7 @@ void PopMembersOfKey(SortedSetEnd end, uint64_t count, size_t key, const OpInput
   out.reply.Array(2);
   out.reply.Bulk(in.keys[key].key);
   out.reply.Array(count);
-  PopMembers(set, end, count, true, out);
+  PopMembers(key, end, count, true, in, out);
 }
 
 }  // namespace
@@ -134,7 +137,7 @@ void Apply(const ZPopOp& op, const OpInput& in, OpOutput& out) {
   const uint64_t count = std::min(op.count.value_or(1), set.size());
   const bool in_pairs = op.count && out.reply.protocol() == resp::Protocol::kResp3;
   out.reply.Array(in_pairs ? count : 2 * count);
-  PopMembers(set, op.end, count, in_pairs, out);
+  PopMembers(0, op.end, count, in_pairs, in, out);
 }
 
 void Apply(const ZMPopOp& op, const OpInput& in, OpOutput& out) {
@@ -155,7 +158,7 @@ void Apply(const BZPopOp& op, const OpInput& in, OpOutput& out) {
   if (op.count) return PopMembersOfKey(op.end, *op.count, *key, in, out);
   out.reply.Array(3);
   out.reply.Bulk(in.keys[*key].key);
-  PopMembers(*in.collections[*key], op.end, 1, false, out);
+  PopMembers(*key, op.end, 1, false, in, out);
 }
 
 }  // namespace cartwheel::server

@@ -277,7 +277,7 @@ void Apply(const ZRangeStoreOp& op, const OpInput& in, OpOutput& out) {
   const auto [first, count] = RanksOf(op.range, source);
   auto result = cluster::ElementsChange::Replacing(cluster::Type::kSortedSet);
   source.Range(first, count, [&](const Item& item) { result.Append(item); });
-  PutOrDelete(std::move(result), 0, in, out);
+  PutOrDelete(std::move(result), 0, {kSortedSetEvents, "zrangestore"}, in, out);
   out.reply.Integer(static_cast<int64_t>(count));
 }
 
@@ -285,7 +285,9 @@ void Apply(const ZRemRangeOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckSortedSet(in.values[0], out)) return;
   const auto [first, count] = RanksOf(op.range, *in.collections[0]);
   if (count > 0) in.collections[0]->Erase(first, count);
-  out.reply.Integer(static_cast<int64_t>(count));
+  constexpr std::string_view kByBounds[] = {"zremrangebyrank", "zremrangebyscore",
+                                            "zremrangebylex"};
+  out.ReplyCount(count, {kSortedSetEvents, kByBounds[op.range.bounds.index()]});
 }
 
 void Apply(const ZCountOp& op, const OpInput& in, OpOutput& out) {

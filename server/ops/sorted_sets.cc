@@ -144,6 +144,7 @@ void Apply(const ZAddOp& op, const OpInput& in, OpOutput& out) {
     in.collections[0]->Put({.name = name, .score = score});
     ++(old ? changed : added);
   }
+  if (added + changed > 0) out.Tell(kZAddEvent);
   out.reply.Integer(op.counts_changed ? added + changed : added);
 }
 
@@ -161,14 +162,15 @@ void Apply(const ZIncrByOp& op, const OpInput& in, OpOutput& out) {
   const bool adds_up = std::isfinite(sum) && std::fabs(op.delta) <= kLargestCounted;
   if (changes && adds_up) set.AddScore(op.member, op.delta);
   if (changes && !adds_up) set.Put({.name = op.member, .score = sum});
+  if (changes) out.Tell({kSortedSetEvents, "zincr"});
   out.reply.Double(sum);
 }
 
 void Apply(const ZRemOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckSortedSet(in.values[0], out)) return;
-  int64_t removed = 0;
+  uint64_t removed = 0;
   for (const std::string_view member : op.members) removed += in.collections[0]->Remove(member);
-  out.reply.Integer(removed);
+  out.ReplyCount(removed, {kSortedSetEvents, "zrem"});
 }
 
 void Apply(const ZScoreOp& op, const OpInput& in, OpOutput& out) {

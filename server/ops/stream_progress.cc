@@ -13,19 +13,20 @@ bool StreamProgress::HasGapFrom(StreamId id) {
   return deleted != StreamId{} && deleted >= id && FirstId() != StreamId{} && deleted >= FirstId();
 }
 
-int64_t StreamProgress::EntriesUpTo(StreamId id) {
-  const auto added = static_cast<int64_t>(head_.entries_added);
-  if (added == 0 || id == head_.last_id) return added;
-  if (id > head_.last_id) return kUnknownEntriesRead;
-  if (FirstId() == StreamId{}) return added;
-  if (id > FirstId() || head_.max_deleted_id >= FirstId()) return kUnknownEntriesRead;
-  return added - static_cast<int64_t>(stream_.length()) + (id == FirstId() ? 1 : 0);
+int64_t EntriesUpTo(StreamId id, const StreamHead& head, StreamId first, uint64_t length) {
+  const auto added = static_cast<int64_t>(head.entries_added);
+  if (added == 0 || id == head.last_id) return added;
+  if (id > head.last_id) return kUnknownEntriesRead;
+  if (first == StreamId{}) return added;
+  if (id > first || head.max_deleted_id >= first) return kUnknownEntriesRead;
+  return added - static_cast<int64_t>(length) + (id == first ? 1 : 0);
 }
 
 // Entries that were trimmed before the group read them count as read.
 void StreamProgress::Deliver(StreamId id, StreamGroup& group) {
-  const bool counts_on = group.entries_read != kUnknownEntriesRead && group.entries_read < INT64_MAX &&
-                         !HasGapFrom(group.last_id) && group.last_id >= FirstId();
+  const bool counts_on = group.entries_read != kUnknownEntriesRead &&
+                         group.entries_read < INT64_MAX && !HasGapFrom(group.last_id) &&
+                         group.last_id >= FirstId();
   group.entries_read = counts_on ? group.entries_read + 1 : EntriesUpTo(id);
   group.last_id = id;
 }

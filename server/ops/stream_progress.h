@@ -11,6 +11,10 @@
 
 namespace cartwheel::server {
 
+// Returns how many entries were added up to this id, or kUnknownEntriesRead. `first` is the id of
+// the first entry, or 0-0 in an empty stream.
+int64_t EntriesUpTo(StreamId id, const StreamHead& head, StreamId first, uint64_t length);
+
 class StreamProgress {
  public:
   explicit StreamProgress(Stream& stream) : stream_(stream), head_(stream.head()) {}
@@ -19,10 +23,11 @@ class StreamProgress {
   void Deliver(StreamId id, StreamGroup& group);
   // Returns how many entries the group has yet to read, or nullopt if that is unknown.
   std::optional<int64_t> LagOf(const StreamGroup& group);
-  // Returns how many entries were added up to this id, or kUnknownEntriesRead.
-  int64_t EntriesUpTo(StreamId id);
 
  private:
+  int64_t EntriesUpTo(StreamId id) {
+    return server::EntriesUpTo(id, head_, FirstId(), stream_.length());
+  }
   StreamId FirstId();
   bool HasGapFrom(StreamId id);
 

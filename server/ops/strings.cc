@@ -75,6 +75,11 @@ bool CheckLength(uint64_t size, uint64_t more, const OpInput& in, OpOutput& out)
   return false;
 }
 
+void TellSet(const ExpiryOption& expiry, size_t key, const OpOutput& out) {
+  out.Tell(kSetEvent, key);
+  if (expiry.kind >= ExpiryOption::Kind::kRelative) out.Tell(kExpireEvent, key);
+}
+
 }  // namespace
 
 void Apply(const GetOp&, const OpInput& in, OpOutput& out) {
@@ -89,7 +94,10 @@ void Apply(const SetOp& op, const OpInput& in, OpOutput& out) {
   if (reads_value && !CheckString(old, out)) return;
   if (old && !CheckDigest(op.condition, op.compared, out)) return;
   const bool sets = ConditionHolds(op.condition, op.compared, old);
-  if (sets) out.changes[0] = PutUnlessGone(op.value, op.expiry, *expire_at, in.now_ms);
+  if (sets) {
+    out.changes[0] = PutUnlessGone(op.value, op.expiry, *expire_at, in.now_ms);
+    TellSet(op.expiry, 0, out);
+  }
   if (op.return_old) {
     ReplyBytes(old, out);
   } else if (sets) {
@@ -102,7 +110,7 @@ void Apply(const SetOp& op, const OpInput& in, OpOutput& out) {
 void Apply(const SetNxOp& op, const OpInput& in, OpOutput& out) {
   const bool sets = !in.values[0];
   if (sets) out.changes[0] = Change::Put(op.value, cluster::kNoExpiry);
-  out.reply.Integer(sets ? 1 : 0);
+  out.ReplyCount(sets ? 1 : 0, kSetEvent);
 }
 
 void Apply(const GetDelOp&, const OpInput& in, OpOutput& out) {
@@ -142,6 +150,9 @@ void Apply(const GetExOp& op, const OpInput& in, OpOutput& out) {
     out.changes[0] = Change::Delete();
   } else if (*expire_at != value->expire_at) {
     out.changes[0] = Change::Expire(*expire_at);
+    out.Tell(*expire_at == cluster::kNoExpiry ? kPersistEvent : kExpireEvent);
+  } else if (*expire_at != cluster::kNoExpiry) {
+    out.Tell(kExpireEvent);
   }
   ReplyBytes(value, out);
 }
@@ -161,6 +172,7 @@ void Apply(const MGetOp&, const OpInput& in, OpOutput& out) {
 void Apply(const MSetOp& op, const OpInput& in, OpOutput& out) {
   for (size_t i = 0; i < in.keys.size(); ++i) {
     out.changes[i] = Change::Put(op.pairs[2 * i + 1], cluster::kNoExpiry);
+    out.Tell(kSetEvent, i);
   }
   out.reply.Ok();
 }
@@ -170,6 +182,7 @@ void Apply(const MSetNxOp& op, const OpInput& in, OpOutput& out) {
                                  [](const OptionalValue& value) { return value.has_value(); });
   for (size_t i = 0; sets && i < in.keys.size(); ++i) {
     out.changes[i] = Change::Put(op.pairs[2 * i + 1], cluster::kNoExpiry);
+    out.Tell(kSetEvent, i);
   }
   out.reply.Integer(sets ? 1 : 0);
 }
@@ -184,6 +197,7 @@ void Apply(const MSetExOp& op, const OpInput& in, OpOutput& out) {
   for (size_t i = 0; sets && i < in.keys.size(); ++i) {
     out.changes[i] = PutUnlessGone(op.pairs[2 * i + 1], op.expiry,
                                    keeps ? ExpiryOf(in.values[i]) : *expire_at, in.now_ms);
+    TellSet(op.expiry, i, out);
   }
   out.reply.Integer(sets ? 1 : 0);
 }
@@ -195,6 +209,7 @@ void Apply(const AppendOp& op, const OpInput& in, OpOutput& out) {
   std::string bytes;
   bytes.reserve(old.size() + op.suffix.size());
   bytes.append(old).append(op.suffix);
+  out.Tell({kStringEvents, "append"});
   out.reply.Integer(static_cast<int64_t>(bytes.size()));
   out.changes[0] = Change::PutOwned(std::move(bytes), ExpiryOf(in.values[0]));
 }
@@ -227,6 +242,7 @@ void Apply(const SetRangeOp& op, const OpInput& in, OpOutput& out) {
   bytes.append(old);
   if (bytes.size() < offset + op.patch.size()) bytes.resize(offset + op.patch.size());
   bytes.replace(offset, op.patch.size(), op.patch);
+  out.Tell({kStringEvents, "setrange"});
   out.reply.Integer(static_cast<int64_t>(bytes.size()));
   out.changes[0] = Change::PutOwned(std::move(bytes), ExpiryOf(in.values[0]));
 }
@@ -241,6 +257,7 @@ void Apply(const IncrByOp& op, const OpInput& in, OpOutput& out) {
     return out.reply.Error("ERR increment or decrement would overflow");
   }
   out.changes[0] = Change::Add(op.delta);
+  out.Tell({kStringEvents, "incrby"});
   out.reply.Integer(sum);
 }
 
@@ -256,6 +273,7 @@ void Apply(const IncrByFloatOp& op, const OpInput& in, OpOutput& out) {
   std::string text = FormatLongDouble(sum);
   out.reply.Bulk(text);
   out.changes[0] = Change::PutOwned(std::move(text), ExpiryOf(value));
+  out.Tell({kStringEvents, "incrbyfloat"});
 }
 
 }  // namespace cartwheel::server

@@ -72,6 +72,10 @@ inline constexpr std::string_view kOldMembers =
     "ERR a member of this cluster runs an earlier version, which knows strings alone; upgrade it "
     "before you write hashes, sets, sorted sets or lists";
 
+inline constexpr std::string_view kMembersWithoutStreams =
+    "ERR a member of this cluster runs an earlier version; upgrade it before you write streams or "
+    "let fields expire";
+
 inline constexpr Failure kTooLargeToBorrow = {
     "CROSSSLOT the keys are on different nodes, and one holds a collection of more than 16 MiB; "
     "give them one hash tag",

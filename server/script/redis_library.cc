@@ -20,8 +20,8 @@ constexpr int kReplicateToReplicas = 2;
 constexpr int kReplicateAll = kReplicateToFile | kReplicateToReplicas;
 
 // Redis's version, whose language this is.
-constexpr const char* kRedisVersion = "7.0.15";
-constexpr int kRedisVersionNumber = 0x07000f;
+constexpr const char* kRedisVersion = "7.4.0";
+constexpr int kRedisVersionNumber = 0x070400;
 
 // Pushes the number as clients write it: Lua's own text has fewer digits.
 void PushNumberText(lua_State* lua, double value) {

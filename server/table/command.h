@@ -64,7 +64,6 @@ enum AclCategory : uint32_t {
   kAclSet = 1U << 16,
   kAclSortedSet = 1U << 17,
   kAclGeo = 1U << 18,
-  // Rules may name these, though no command has them.
   kAclHyperLogLog = 1U << 19,
   kAclStream = 1U << 20,
 };
@@ -95,6 +94,7 @@ struct KeyPositions {
                      // the first one if there is one
   int counted_step = 1;      // from one of these to the next
   int options_at = 0;        // where options begin, of which STORE names another key
+  int streams_at = 0;        // where STREAMS may stand first; the keys are half of what follows it
   bool by_patterns = false;  // BY and GET make names of more keys from what the first one holds
   uint32_t (*flags_of)(Args args) = nullptr;  // with kKeyVariable: the flags for these arguments
 };
@@ -147,6 +147,12 @@ struct Command {
 
 inline Ordering OrderingOf(const Command& command, Args args) {
   return command.ordering_of == nullptr ? command.ordering : command.ordering_of(args);
+}
+
+// Whether the command may make its client wait for a key. XREAD does only with BLOCK.
+inline bool MayBlock(const Command& command, Args args) {
+  return command.HasFlag(kBlocking) &&
+         (command.keys.streams_at == 0 || FindStreamsClause(args).blocks);
 }
 
 // Every command, containers directly before their subcommands.

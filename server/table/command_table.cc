@@ -8,6 +8,7 @@
 #include "server/table/command.h"
 #include "server/table/connection_rows.h"
 #include "server/table/dyn_rows.h"
+#include "server/table/field_expiry_rows.h"
 #include "server/table/generic_rows.h"
 #include "server/table/geo_rows.h"
 #include "server/table/hash_rows.h"
@@ -19,6 +20,7 @@
 #include "server/table/server_rows.h"
 #include "server/table/set_rows.h"
 #include "server/table/sorted_set_rows.h"
+#include "server/table/stream_rows.h"
 #include "server/table/string_rows.h"
 #include "server/table/transactions_rows.h"
 #include "server/text/text.h"
@@ -34,10 +36,10 @@ constexpr auto Concatenate(const Command (&... groups)[kSizes]) {
   return rows;
 }
 
-constexpr auto kRows =
-    Concatenate(kStringRows, kBitmapRows, kHashRows, kListRows, kSetRows, kSortedSetRows, kGeoRows,
-                kHyperLogLogRows, kGenericRows, kTransactionRows, kPubSubRows, kConnectionRows,
-                kClusterRows, kScriptingRows, kAclRows, kServerRows, kObserveRows, kDynRows);
+constexpr auto kRows = Concatenate(
+    kStringRows, kBitmapRows, kHashRows, kFieldExpiryRows, kListRows, kSetRows, kSortedSetRows,
+    kGeoRows, kHyperLogLogRows, kStreamRows, kGenericRows, kTransactionRows, kPubSubRows,
+    kConnectionRows, kClusterRows, kScriptingRows, kAclRows, kServerRows, kObserveRows, kDynRows);
 
 constexpr bool StatesOrdering(const Command& row) {
   const bool runs_on_keys = row.parse != nullptr || row.program != Program::kNone;
@@ -184,6 +186,10 @@ void KeyIndexesOf(const Command& command, Args args, std::vector<size_t>& indexe
   if (keys.count_at != 0) {
     if (keys.first != 0 && args.size() > 1) indexes.push_back(1);
     return KeyIndexesByCount(keys, args, indexes);
+  }
+  if (keys.streams_at != 0) {
+    const StreamsClause clause = FindStreamsClause(args);
+    for (size_t i = 0; i < clause.keys; ++i) indexes.push_back(clause.first_key + i);
   }
   if (keys.first == 0 || (keys.flags & kKeyNotKey)) return;
   const auto count = static_cast<int64_t>(args.size());

@@ -405,6 +405,20 @@ inline constexpr Command kGenericRows[] = {
          "wrote nothing, owners that can be reached. A write whose node was lost before it "
          "answered is not asked for; in a transaction it waits for one round at most. A node by "
          "itself has no replicas: 0, at the time-out when replicas were asked for."},
+    {.name = "waitaof",
+     .arity = 4,
+     .flags = kNoScript,
+     .acl = kAclConnection,
+     .handler = With<WaitAof>,
+     .traits = kAfterEarlierCalls | kAfterCommit,
+     .group = "generic",
+     .since = "7.2.0",
+     .syntax = "numlocal numreplicas timeout",
+     .summary = "Waits until this connection's writes are on disks.",
+     .tips = "request_policy:all_shards response_policy:agg_min",
+     .support = Command::Support::kDifferent,
+     .note = "It has the logs synced at once. In a cluster the first copy on a disk counts as the "
+             "local one, and the others as replicas."},
 };
 
 }  // namespace cartwheel::server

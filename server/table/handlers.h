@@ -79,6 +79,10 @@ void ClientUnpause(CommandContext& context, Pauses& pauses);
 void ClientUnblock(CommandContext& context, Clients& clients, Calls& calls);
 void ClientNoEvict(CommandContext& context);
 void ClientNoTouch(CommandContext& context);
+
+// commands/client_tracking.cc
+void ClientTracking(CommandContext& context, Clients& clients, Audience& audience);
+void ClientCaching(CommandContext& context);
 void ClientGetRedir(CommandContext& context);
 void ClientTrackingInfo(CommandContext& context);
 
@@ -99,7 +103,7 @@ void CommandGetKeysAndFlags(CommandContext& context);
 // commands/config.cc
 void ConfigGet(CommandContext& context, const Config& config);
 void ConfigSet(CommandContext& context, Config& config, cluster::Replica& replica, Member& member,
-               AccessControl& access, TlsContext& tls, Room& room);
+               AccessControl& access, TlsContext& tls, Room& room, SharedOptions& shared);
 void ConfigRewrite(CommandContext& context, const Config& config, AccessControl& access);
 void ConfigResetStat(CommandContext& context, Telemetry& telemetry);
 
@@ -116,6 +120,7 @@ void BgRewriteAof(CommandContext& context, cluster::Replica& replica, Saves& sav
 void Shutdown(CommandContext& context, Lifecycle& lifecycle, Saves& saves);
 void Role(CommandContext& context);
 void Wait(CommandContext& context, Calls& calls);
+void WaitAof(CommandContext& context, const Config& config, Calls& calls);
 void Monitor(CommandContext& context, Clients& clients, const Member& member, Audience& audience);
 void Debug(CommandContext& context, const Parts& parts);
 
@@ -155,6 +160,8 @@ void LatencyDoctor(CommandContext& context, const Config& config, Telemetry& tel
 
 // commands/keyspace.cc
 void WalkKeyspace(CommandContext& context, Calls& calls);
+void SwapDb(CommandContext& context, const Config& config, const Member& member,
+            BlockRunner& blocks, ClusterCalls* cluster_calls);
 
 // commands/transactions.cc
 void Multi(CommandContext& context);

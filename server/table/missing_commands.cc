@@ -3,12 +3,9 @@
 namespace cartwheel::server {
 namespace {
 
-constexpr std::string_view kStreams = "no streams yet; a list with LMOVE makes a queue";
-constexpr std::string_view kTracking = "no tracking for client-side caching yet";
 constexpr std::string_view kReplication =
     "replication between a master and its replicas: nodes are equal here";
 
-constexpr std::string_view kFieldExpiry = "fields do not expire yet; give the key an expiry";
 constexpr std::string_view kArrays = "use a list, or a hash whose fields are the indexes";
 constexpr std::string_view kVectorSets = "use a database for vector search";
 constexpr std::string_view kOwnersOfSlots = "which node owns which slot follows from the members";
@@ -18,21 +15,6 @@ constexpr bool kLater = true;
 // By group, then by name.
 constexpr MissingCommand kMissing[] = {
     {"migrate", "generic", "nodes move their partitions themselves"},
-    {"xack", "stream", kStreams},
-    {"xadd", "stream", kStreams},
-    {"xautoclaim", "stream", kStreams},
-    {"xclaim", "stream", kStreams},
-    {"xdel", "stream", kStreams},
-    {"xgroup", "stream", kStreams},
-    {"xinfo", "stream", kStreams},
-    {"xlen", "stream", kStreams},
-    {"xpending", "stream", kStreams},
-    {"xrange", "stream", kStreams},
-    {"xread", "stream", kStreams},
-    {"xreadgroup", "stream", kStreams},
-    {"xrevrange", "stream", kStreams},
-    {"xsetid", "stream", kStreams},
-    {"xtrim", "stream", kStreams},
     {"pfselftest", "hyperloglog", "a test of Redis's own code"},
     {"script|debug", "scripting",
      "scripts cannot be run step by step; redis.log and errors tell where"},
@@ -47,8 +29,6 @@ constexpr MissingCommand kMissing[] = {
     {"cluster|saveconfig", "cluster", "what members agree on is stored before it is said"},
     {"cluster|set-config-epoch", "cluster", kOwnersOfSlots},
     {"cluster|setslot", "cluster", kOwnersOfSlots},
-    {"client|caching", "connection", kTracking},
-    {"client|tracking", "connection", kTracking},
     {"failover", "server", "there are no Redis replicas: nodes are equal"},
     {"latency|graph", "server", "LATENCY HISTORY has the samples"},
     {"lolwut", "server", "a piece of art that belongs to Redis"},
@@ -58,27 +38,13 @@ constexpr MissingCommand kMissing[] = {
     {"replicaof", "server", kReplication},
     {"restore-asking", "server", "sent by Redis Cluster nodes to each other"},
     {"slaveof", "server", kReplication},
-    {"swapdb", "server", "the database number is part of a key's identity"},
     // Of Redis 7.2 to 8.8, and of Valkey 9.1.
-    {"xackdel", "stream", kStreams, kLater},
-    {"xcfgset", "stream", kStreams, kLater},
-    {"xdelex", "stream", kStreams, kLater},
-    {"xidmprecord", "stream", kStreams, kLater},
-    {"xnack", "stream", kStreams, kLater},
-    {"hexpire", "hash", kFieldExpiry, kLater},
-    {"hexpireat", "hash", kFieldExpiry, kLater},
-    {"hexpiretime", "hash", kFieldExpiry, kLater},
-    {"hgetex", "hash", kFieldExpiry, kLater},
-    {"hpersist", "hash", kFieldExpiry, kLater},
-    {"hpexpire", "hash", kFieldExpiry, kLater},
-    {"hpexpireat", "hash", kFieldExpiry, kLater},
-    {"hpexpiretime", "hash", kFieldExpiry, kLater},
-    {"hpttl", "hash", kFieldExpiry, kLater},
-    {"hsetex", "hash", kFieldExpiry, kLater},
-    {"httl", "hash", kFieldExpiry, kLater},
-    {"hgetdel", "hash", "use HMGET and HDEL in a transaction", kLater},
+    {"xcfgset", "stream", "give XADD an id of your own, which a repetition cannot add again",
+     kLater},
+    {"xidmprecord", "stream", "give XADD an id of your own, which a repetition cannot add again",
+     kLater},
+    {"xnack", "stream", "XCLAIM with TIME 0 lets other consumers claim an entry at once", kLater},
     {"increx", "string", "use INCRBY and EXPIRE in a transaction", kLater},
-    {"waitaof", "generic", "write with DYN.QUORUM DW, which waits for disks", kLater},
     {"arcount", "array", kArrays, kLater},
     {"ardel", "array", kArrays, kLater},
     {"ardelrange", "array", kArrays, kLater},

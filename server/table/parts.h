@@ -31,6 +31,7 @@ class Room;
 class Saves;
 class Scripts;
 class SharedFunctions;
+class SharedOptions;
 class Telemetry;
 class TlsContext;
 class Transactions;
@@ -58,6 +59,7 @@ struct Parts {
   Saves& saves;
   Transfers& transfers;
   Audience& audience;
+  SharedOptions& shared_options;
 
   // Returns the part that a parameter of this type asks for.
   template <typename Parameter>
@@ -71,7 +73,7 @@ struct Parts {
       return *std::get<Part*>(std::tuple(&config, &replica, &telemetry, &clients, &member, &access,
                                          &tls, &lifecycle, &pauses, &room, &calls, &blocks,
                                          &functions, &scripts, &transactions, &upkeep, &saves,
-                                         &transfers, &audience));
+                                         &transfers, &audience, &shared_options));
     }
   }
 };

@@ -162,6 +162,21 @@ inline constexpr Command kServerRows[] = {
      .note = "What is acknowledged is in the log already. SAVE brings it to the data file before; "
              "without it the next start does. A node of a cluster first ends the commands under "
              "way; NOW without SAVE does not wait for them."},
+    {.name = "swapdb",
+     .arity = 3,
+     .flags = kWrite | kFast,
+     .acl = kAclKeyspace | kAclDangerous,
+     .handler = With<SwapDb>,
+     .traits = kAfterEarlierCalls | kListsKeys,
+     .group = "server",
+     .since = "4.0.0",
+     .complexity = "O(N), N being the size of both databases",
+     .syntax = "index1 index2",
+     .summary = "Exchanges the keys of two databases.",
+     .support = Command::Support::kDifferent,
+     .note = "It is atomic, but moves the keys: 100,000 keys and 64 MiB at most, of both databases "
+             "together. "
+             "In a cluster every node must have all keys, as three nodes do."},
     {.name = "sync",
      .arity = 1,
      .flags = kAdmin | kNoScript | kNoAsyncLoading | kNoMulti,

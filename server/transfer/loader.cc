@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/ops/dumped_stream.h"
 #include "server/ops/rdb_strings.h"
 #include "server/ops/redis_dump.h"
 #include "server/text/log.h"
@@ -18,10 +19,8 @@ constexpr size_t kLongestImported = 512UL << 20;
 // Longer than any import. The keys of one that fails still expire.
 constexpr int64_t kPutOffMs = int64_t{7} * 86'400'000;
 
-// Redis keeps the form of a hash whose fields do not expire any more.
-bool ExistsHere(const RdbPiece& piece) {
-  return piece.shape.foreign.empty() || (piece.object == RdbObject::kHashExpiringListpack &&
-                                         DecodeRedisDump(piece.Payload(), kLongestImported));
+bool MayHaveExpiringFields(RdbObject object) {
+  return object >= RdbObject::kHashExpiringInValkey && object <= RdbObject::kHashExpiringListpack;
 }
 
 bool IsNamed(std::string_view word, std::initializer_list<std::string_view> names) {
@@ -33,7 +32,8 @@ WriteQueue::Write::Grouping GroupingOf(const Command& command, size_t keys) {
   using enum WriteQueue::Write::Grouping;
   if (command.keys.by_patterns) return kClosesAll;
   if (keys != 1) return kNever;
-  if ((command.acl & (kAclHash | kAclSet | kAclSortedSet | kAclList | kAclGeo)) != 0) return kOpens;
+  if ((command.acl & (kAclHash | kAclSet | kAclSortedSet | kAclList | kAclGeo | kAclStream)) != 0)
+    return kOpens;
   return command.HasTrait(kSetsExpiry | kDropsExpiry) ? kJoins : kNever;
 }
 
@@ -87,12 +87,16 @@ void Loader::Put(const RdbPiece& piece, int64_t now_ms, bool again) {
   if (!HasDatabase(piece.database)) return;
   StoredKey key(static_cast<cluster::Database>(piece.database), piece.key);
   if (piece.is_first && !again) ++counts_.keys;
-  if (!ExistsHere(piece)) return LeaveOutKey(piece, key, again);
-  if (piece.items == 0) return;  // Redis passes over an empty collection too
+  if (!piece.shape.foreign.empty()) return LeaveOutKey(piece, key, again);
+  if (piece.items == 0 && !IsStream(piece.object))
+    return;  // Redis passes over an empty collection too
   const std::string expiry = piece.expire_at ? NoteExpiry(key, *piece.expire_at, now_ms) : "0";
-  if (piece.is_first && piece.is_last) return PutWhole(piece, std::move(key), expiry);
+  const bool notes_fields = source_ != Source::kSnapshot && MayHaveExpiringFields(piece.object);
+  if (piece.is_first) field_expiries_.erase(key);
+  if (piece.is_first && piece.is_last && !notes_fields)
+    return PutWhole(piece, std::move(key), expiry);
   if (piece.is_first) Delete(key);
-  PutItems(piece, key);
+  PutItems(piece, key, now_ms);
   if (piece.is_last && piece.expire_at)
     queue_.Add({Write::Kind::kChange, key.first, {key}}, {"pexpireat", piece.key, expiry});
 }
@@ -112,12 +116,22 @@ void Loader::PutWhole(const RdbPiece& piece, StoredKey key, const std::string& e
   queue_.Add(std::move(write), Args(args).first(piece.expire_at ? 5 : 3));
 }
 
-void Loader::PutItems(const RdbPiece& piece, const StoredKey& key) {
+void Loader::PutItems(const RdbPiece& piece, const StoredKey& key, int64_t now_ms) {
+  if (IsStream(piece.object))
+    return queue_.Add({Write::Kind::kChange, key.first, {key}},
+                      {"dyn.extend", piece.key, piece.Payload()});
   const auto items = DecodeRedisDump(piece.Payload(), kLongestImported);
   if (!items) return queue_.Fail(NameOfKey(piece.database, piece.key) + ": " + items.error());
   const auto words = CommandThatAdds(piece.key, std::get<cluster::ElementsChange>(*items));
   queue_.Add({Write::Kind::kChange, key.first, {key}},
              std::vector<std::string_view>(words.begin(), words.end()));
+  for (const auto& put : std::get<cluster::ElementsChange>(*items).puts) {
+    if (put.expire_at == cluster::kNoExpiry) continue;
+    queue_.Add(
+        {.database = key.first, .keys = {key}, .grouping = Write::Grouping::kOpens},
+        {"hpexpireat", piece.key, NoteFieldExpiry(key, {&put.name, 1}, put.expire_at, now_ms),
+         "fields", "1", put.name});
+  }
 }
 
 void Loader::Delete(const StoredKey& key) {
@@ -143,11 +157,11 @@ void Loader::LeaveOutKey(const RdbPiece& piece, const StoredKey& key, bool again
 void Loader::LeaveOutCommand(Args args) {
   constexpr size_t kLongestName = 32;
   std::string name(args[0].substr(0, kLongestName));
-  const bool is_of_stream_or_module = name.starts_with('x') || name.contains('.');
+  const bool is_of_module = name.contains('.');
   std::ranges::replace_if(name, [](unsigned char c) { return std::isalnum(c) == 0; }, '_');
   const StoredKey key(database_, args.size() > 1 ? args[1] : "");
   CountLeftOut("commands_" + name, "on " + NameOfKey(key.first, key.second));
-  if (is_of_stream_or_module || source_ != Source::kLive) return;
+  if (is_of_module || source_ != Source::kLive) return;
   queue_.Add({.database = database_, .keys = {key}, .good_until_ms = 0}, {"ping"});
 }
 
@@ -199,7 +213,7 @@ bool Loader::RunWithoutKeys(Args args) {
 
 void Loader::RunOnKeys(ReplayedCommand& replayed, int64_t now_ms) {
   std::vector<std::string_view> args(replayed.args.begin(), replayed.args.end());
-  const Command* const command = FindCommand(args[0]);
+  const Command* const command = FindByArgs(args);
   if (command == nullptr || command->parse == nullptr ||
       (command->flags & (kWrite | kBlocking)) != kWrite || !ArityMatches(*command, args.size()))
     return LeaveOutCommand(args);
@@ -210,6 +224,8 @@ void Loader::RunOnKeys(ReplayedCommand& replayed, int64_t now_ms) {
   if (source_ != Source::kLive && write.good_until_ms == 0 && !write.replaces)
     return LeaveOutCommand(args);
   if (command->keys.by_patterns) write.good_until_ms = 0;  // it reads keys that it does not name
+  FollowFieldExpiries(*command, replayed, write, now_ms);
+  args.assign(replayed.args.begin(), replayed.args.end());
   FollowExpiry(*command, write);
   if (const size_t at = replayed.expiry_index; at != 0) {
     replayed.args[at] = NoteExpiry(write.keys[0], *ParseInteger(args[at]), now_ms);
@@ -257,6 +273,38 @@ void Loader::FollowExpiry(const Command& command, const Write& write) {
   }
 }
 
+// Returns the expiry that the fields get here.
+std::string Loader::NoteFieldExpiry(const StoredKey& key, Args fields, int64_t at_ms,
+                                    int64_t now_ms) {
+  at_ms = std::min(at_ms, kMaxFieldExpireAt);
+  for (size_t i = 0; source_ != Source::kSnapshot && i < fields.size(); ++i)
+    field_expiries_[key].insert_or_assign(std::string(fields[i]), at_ms);
+  return std::to_string(source_ == Source::kHistory ? std::max(at_ms, now_ms + kPutOffMs) : at_ms);
+}
+
+// A command that names a field after its expiry is too late, like one that names such a key.
+void Loader::FollowFieldExpiries(const Command& command, ReplayedCommand& replayed, Write& write,
+                                 int64_t now_ms) {
+  if (write.keys.empty()) return;
+  const StoredKey& key = write.keys[0];
+  if (const auto found = field_expiries_.find(key); found != field_expiries_.end()) {
+    for (const std::string& name : std::span(replayed.args).subspan(2)) {
+      const auto field = found->second.find(name);
+      if (field == found->second.end() || source_ != Source::kLive) continue;
+      write.good_until_ms = std::min(write.good_until_ms, field->second);
+      if (field->second < now_ms) found->second.erase(field);
+    }
+    if (command.HasTrait(kMovesKey | kCopiesKey) && write.keys.size() == 2)
+      field_expiries_[write.keys[1]] = found->second;
+    if (write.replaces || found->second.empty()) field_expiries_.erase(found);
+  }
+  if (replayed.field_expiry_index == 0) return;
+  std::string& time = replayed.args[replayed.field_expiry_index];
+  time = NoteFieldExpiry(
+      key, std::vector<std::string_view>(replayed.fields.begin(), replayed.fields.end()),
+      *ParseInteger(time), now_ms);
+}
+
 // XX leaves a key alone that has lost its expiry, as a list does that ran empty.
 bool Loader::Finish() {
   if (!expiries_.empty()) {
@@ -271,7 +319,19 @@ bool Loader::Finish() {
       queue_.Add({Write::Kind::kValue, key.first, {key}},
                  {"pexpireat", key.second, std::to_string(at_ms), "xx"});
   }
-  return put_off_.empty() && queue_.is_idle();
+  if (source_ != Source::kHistory) field_expiries_.clear();
+  for (; put_off_.empty() && !field_expiries_.empty() && queue_.has_room();
+       field_expiries_.erase(field_expiries_.begin())) {
+    const auto& [key, fields] = *field_expiries_.begin();
+    for (const auto& [name, at_ms] : fields) {
+      queue_.Add({.database = key.first,
+                  .keys = {key},
+                  .grouping = Write::Grouping::kOpens,
+                  .may_find_other_type = true},
+                 {"hpexpireat", key.second, std::to_string(at_ms), "xx", "fields", "1", name});
+    }
+  }
+  return put_off_.empty() && field_expiries_.empty() && queue_.is_idle();
 }
 
 }  // namespace cartwheel::server

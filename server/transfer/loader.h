@@ -28,7 +28,7 @@ class Loader {
   struct Counts {
     uint64_t keys = 0;  // of the snapshot, with those that are left out
     uint64_t commands = 0;
-    std::map<std::string, uint64_t> left_out;  // by "keys_stream", "commands_xadd" ...
+    std::map<std::string, uint64_t> left_out;  // by "keys_array", "commands_vadd" ...
   };
 
   // It first asks whether this server has keys. Nothing is to be added before queue() is settled.
@@ -58,7 +58,7 @@ class Loader {
 
   bool HasDatabase(uint64_t database);
   void PutWhole(const RdbPiece& piece, StoredKey key, const std::string& expiry);
-  void PutItems(const RdbPiece& piece, const StoredKey& key);
+  void PutItems(const RdbPiece& piece, const StoredKey& key, int64_t now_ms);
   void LeaveOutKey(const RdbPiece& piece, const StoredKey& key, bool again);
   void LeaveOutCommand(Args args);
   void CountLeftOut(std::string what, const std::string& first);
@@ -66,6 +66,9 @@ class Loader {
   void RunOnKeys(ReplayedCommand& replayed, int64_t now_ms);
   Write WriteOf(const Command& command, Args args);
   std::string NoteExpiry(const StoredKey& key, int64_t at_ms, int64_t now_ms);
+  std::string NoteFieldExpiry(const StoredKey& key, Args fields, int64_t at_ms, int64_t now_ms);
+  void FollowFieldExpiries(const Command& command, ReplayedCommand& replayed, Write& write,
+                           int64_t now_ms);
   void FollowExpiry(const Command& command, const Write& write);
 
   Source source_;
@@ -76,7 +79,8 @@ class Loader {
   Counts counts_;
   // The expiry that each key got last, which it may have lost since. 0: the key was left out.
   boost::unordered_flat_map<StoredKey, int64_t> expiries_;
-  std::vector<std::pair<StoredKey, int64_t>> put_off_;  // during Finish
+  KeyMap<std::map<std::string, int64_t, std::less<>>> field_expiries_;  // the same of fields
+  std::vector<std::pair<StoredKey, int64_t>> put_off_;                  // during Finish
 };
 
 }  // namespace cartwheel::server

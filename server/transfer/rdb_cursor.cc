@@ -24,7 +24,7 @@ std::string_view InBrackets(std::string_view shape) {
 
 RdbShape ShapeOf(RdbObject object, bool is_valkey) {
   using enum RdbObject;
-  constexpr std::string_view kExpiring = "hash_with_expiring_fields";
+  constexpr std::string_view kExpiring = "hash_with_expiring_fields";  // of a release candidate
   switch (object) {
     case kString:
     case kHashZipmap:
@@ -43,17 +43,18 @@ RdbShape ShapeOf(RdbObject object, bool is_valkey) {
     case kSortedSet: return {"#", "s8"};
     case kListOfListpacks: return {"#", "ns"};
     // The tail: length and ids; groups, each with its pending entries and consumers; producers.
-    case kStream: return {"#", "ss", "nnn(snn(888n)(s8(88)))", "stream"};
-    case kStream2: return {"#", "ss", "nnnnnnnn(snnn(888n)(s8(88)))", "stream"};
-    case kStream3: return {"#", "ss", "nnnnnnnn(snnn(888n)(s88(88)))", "stream"};
-    case kStream4: return {"#", "ss", "nnnnnnnn(snnn(888n)(s88(88)))nn(s(snn))nn", "stream"};
-    case kStream5: return {"#", "ss", "nnnnnnnn(snnn(888n)(s88(88))(88))nn(s(snn))nn", "stream"};
+    case kStream: return {"#", "ss", "nnn(snn(888n)(s8(88)))"};
+    case kStream2: return {"#", "ss", "nnnnnnnn(snnn(888n)(s8(88)))"};
+    case kStream3: return {"#", "ss", "nnnnnnnn(snnn(888n)(s88(88)))"};
+    case kStream4: return {"#", "ss", "nnnnnnnn(snnn(888n)(s88(88)))nn(s(snn))nn"};
+    case kStream5: return {"#", "ss", "nnnnnnnn(snnn(888n)(s88(88))(88))nn(s(snn))nn"};
     case kModule: return {"n", "m", "", "value_of_a_module"};
     case kArray: return {"#(n)", "na", "", "array"};
-    case kHashExpiringInValkey: return {"#", is_valkey ? "ss8" : "nss", "", kExpiring};
+    case kHashExpiringInValkey:
+      return {"#", is_valkey ? "ss8" : "nss", "", is_valkey ? "" : kExpiring};
     case kHashOfReleaseCandidate: return {"", is_valkey ? "" : "s", "", kExpiring};
-    case kHashExpiring: return {"8#", "nss", "", kExpiring};
-    case kHashExpiringListpack: return {"", "8s", "", kExpiring};
+    case kHashExpiring: return {"8#", "nss"};
+    case kHashExpiringListpack: return {"", "8s"};
     default: return {};
   }
 }

@@ -15,6 +15,7 @@ namespace cartwheel::server {
 std::string RdbPiece::Payload() const {
   std::string payload(1, static_cast<char>(object));
   payload.reserve(bytes.size() + 2 * kDumpFooterBytes);
+  payload += before_count;
   if (!shape.head.empty()) AppendRdbLength(items, payload);
   payload += bytes;
   AppendDumpFooter(payload);
@@ -82,7 +83,9 @@ RdbParser::Status RdbParser::ParseKey(RdbObject object, RdbCursor& in) {
     return Fail(fmt::format("the type {} of RDB version {} is unknown", static_cast<int>(object),
                             version_));
   piece_.key = in.String();
-  const uint64_t items = in.Skip(piece_.shape.head);
+  const bool has_time = piece_.shape.head.starts_with('8');
+  piece_.before_count = in.Take(has_time ? 8 : 0);
+  const uint64_t items = in.Skip(piece_.shape.head.substr(has_time ? 1 : 0));
   if (!in.ok()) return Status::kIncomplete;
   piece_.expire_at = std::exchange(next_expiry_, std::nullopt);
   items_left_ = items;

@@ -19,6 +19,7 @@ struct RdbPiece {
   std::optional<int64_t> expire_at;  // Unix ms
   RdbObject object = RdbObject::kString;
   RdbShape shape;
+  std::string before_count;  // the bytes of the head before its number of items
   uint64_t items = 0;
   std::string_view bytes;  // of these items, in the input
   bool is_first = true;

@@ -82,14 +82,44 @@ ReplayedCommand ReplayedRestore(Args args, int64_t now_ms) {
           .replaces = true};
 }
 
-// HSETEX without a time, which is also what Redis 8 makes of HINCRBYFLOAT.
-void MakePlainHSet(std::vector<std::string>& args) {
-  const auto fields = std::find_if(args.begin() + 2, args.end(), [](const std::string& word) {
-    return EqualsIgnoreCase(word, "fields") || ParseInteger(word);
-  });
-  if (args.end() - fields < 2 || ParseInteger(*fields)) return;
-  args.erase(args.begin() + 2, fields + 2);
-  args[0] = "hset";
+// HPEXPIREAT, and HSETEX or HGETEX with PXAT: sources pass on no other times.
+void FindExpiryOfFields(ReplayedCommand& command) {
+  const std::vector<std::string>& args = command.args;
+  const size_t width = args[0] == "hsetex" ? 2 : 1;
+  size_t time = args[0] == "hpexpireat" ? 2 : 0;
+  for (size_t i = 2; i + 1 < args.size(); ++i) {
+    if (EqualsIgnoreCase(args[i], "pxat")) time = ++i;
+    if (!EqualsIgnoreCase(args[i], "fields")) continue;
+    const int64_t count = ParseInteger(args[++i]).value_or(0);
+    for (int64_t field = 0; field < count && i + 1 < args.size(); ++field, i += width)
+      command.fields.push_back(args[i + 1]);
+  }
+  if (time != 0 && ParseInteger(args[time])) command.field_expiry_index = time;
+}
+
+// Takes out the options that have had their effect at the source: conditions, and the LIMIT that
+// stays behind when the source has made a trim exact.
+void DropSpentOptions(std::vector<std::string>& args) {
+  const auto is = [&args](size_t i, std::string_view word) {
+    return i < args.size() && EqualsIgnoreCase(args[i], word);
+  };
+  const auto drop = [&args](size_t i, ptrdiff_t words) {
+    args.erase(args.begin() + static_cast<ptrdiff_t>(i),
+               args.begin() + static_cast<ptrdiff_t>(i) + words);
+  };
+  if (args[0] == "hpexpireat" && is(4, "fields") && !is(3, "fields")) drop(3, 1);
+  for (size_t i = 2; args[0] == "hsetex" && i < args.size() && !is(i, "fields"); ++i) {
+    if (is(i, "fnx") || is(i, "fxx")) drop(i--, 1);
+  }
+  // The options of XADD end with its id.
+  for (size_t i = 2; (args[0] == "xadd" || args[0] == "xtrim") && i + 1 < args.size(); ++i) {
+    if (is(i, "maxlen") || is(i, "minid"))
+      i += is(i + 1, "=") || is(i + 1, "~") ? 2 : 1;
+    else if (is(i, "limit"))
+      drop(i--, 2);
+    else if (args[i].contains('-'))
+      break;
+  }
 }
 
 }  // namespace
@@ -107,7 +137,9 @@ ReplayedCommands ToReplay(Args args, int64_t now_ms) {
   same[0].args.assign(args.begin(), args.end());
   same[0].args[0] = name == "hsetnx" ? "hset" : name;
   same[0].replaces = name == "del" || name == "unlink";
-  if (name == "hsetex" && args.size() > 2) MakePlainHSet(same[0].args);
+  DropSpentOptions(same[0].args);
+  if (args.size() > 2 && (name == "hpexpireat" || name == "hsetex" || name == "hgetex"))
+    FindExpiryOfFields(same[0]);
   return same;
 }
 

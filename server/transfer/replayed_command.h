@@ -17,6 +17,8 @@ struct ReplayedCommand {
   std::vector<std::string> args;  // the name is in lower case
   size_t expiry_index = 0;  // of the argument that is the key's new expiry in Unix ms; 0: none
   bool replaces = false;    // its keys, with their expiry, whatever they held
+  size_t field_expiry_index = 0;  // as expiry_index, for these fields of a hash
+  std::vector<std::string> fields{};
 };
 
 // Returns a command unchanged if it needs no change, or is not understood.

@@ -138,7 +138,7 @@ std::optional<FlatReply> WriteQueue::NextReplyOfGroup(size_t commands) {
 
 void WriteQueue::Settle(Sent& sent, const FlatReply& reply, int64_t now_ms) {
   const Write& write = sent.write;
-  if (reply.is_error) {
+  if (reply.is_error && !(write.may_find_other_type && reply.text.starts_with("WRONGTYPE"))) {
     if (IsRepeatable(write.kind) && MayPass(reply.text) && ++sent.attempts < kMostWriteAttempts)
       return refused_.push_back(std::move(sent));
     if (write.keys.empty()) return Fail(reply.text);

@@ -46,6 +46,7 @@ class WriteQueue {
     bool replaces = false;
     int64_t good_until_ms = INT64_MAX;  // when the first of its keys expires
     Grouping grouping = Grouping::kNever;
+    bool may_find_other_type = false;  // then it has nothing to do
   };
 
   // Without `takes_doubts` a write that fails ends the import.

@@ -1,0 +1,87 @@
+// CLIENT TRACKING: tells clients when a key changes that they may have cached.
+//
+// Invariant: once a key has changed in this replica, each client that has read it gets an
+// invalidation after the reply to that read. An invalidation too many does no harm. As in Redis, a
+// key is known by its name, whatever its database.
+#pragma once
+
+#include <boost/container/small_vector.hpp>
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/replica/change_feed.h"
+#include "server/client/session.h"
+#include "server/config/config.h"
+
+namespace cartwheel::server {
+
+class Tracking {
+ public:
+  // `find` returns a session or nullptr, and `touch` hears of each session that has got output.
+  Tracking(const Config& config, const cluster::ChangeFeed& feed,
+           std::function<Session*(SessionId)> find, std::function<void(Session&)> touch)
+      : config_(config), feed_(feed), find_(std::move(find)), touch_(std::move(touch)) {}
+
+  // Call after session.tracking has got its modes. The prefixes are added to those that it has.
+  void Enable(Session& session, std::span<const std::string_view> prefixes);
+  void Disable(Session& session);
+  bool has_clients() const { return !clients_.empty(); }
+
+  // The session reads the keys of this command. It is called only while has_clients().
+  void NoteRead(Session& session, const Command& command, Args args);
+  // Invalidates the keys that have changed since the last call. `writer` has changed them, or is 0.
+  void ReadFeed(SessionId writer = 0);
+  void Invalidate(std::string_view key, SessionId writer = 0);
+  // Tells all clients that their whole caches are void.
+  void VoidAll();
+  // Call in every turn, after the commit.
+  void EndTurn();
+
+  size_t client_count() const { return clients_.size(); }
+  size_t key_count() const { return keys_.size(); }
+  size_t item_count() const { return items_; }
+  size_t prefix_count() const { return prefixes_.size(); }
+
+ private:
+  using Keys = std::map<std::string, boost::container::small_vector<SessionId, 1>, std::less<>>;
+  struct Prefix {
+    std::set<SessionId> clients;
+    std::map<std::string, SessionId, std::less<>>
+        changed;  // in this turn, each with its only writer
+  };
+  // Invalidations that have overtaken the reply to a read, and are sent again behind it.
+  struct Overtaken {
+    ReplyId read = kNoReply;
+    std::set<std::string, std::less<>> keys;
+    bool is_all = false;
+  };
+  // nullopt stands for all keys.
+  using Names = std::optional<std::span<const std::string_view>>;
+
+  void Forget(Keys::iterator key, SessionId writer);
+  void Tell(Session& session, Names names);
+  void Send(Session& session, Names names);
+  void Broadcast(Prefix& prefix);
+
+  const Config& config_;
+  const cluster::ChangeFeed& feed_;
+  std::function<Session*(SessionId)> find_;
+  std::function<void(Session&)> touch_;
+  cluster::ChangeFeed::Position position_ = 0;
+  std::set<SessionId> clients_;
+  Keys keys_;  // a client that is gone stays here until its key changes
+  size_t items_ = 0;
+  std::string evicted_;  // the last key that made room; the next one follows it
+  std::map<std::string, Prefix, std::less<>> prefixes_;
+  std::map<SessionId, Overtaken> overtaken_;
+  std::vector<size_t> key_indexes_;  // scratch, reused
+};
+
+}  // namespace cartwheel::server

@@ -1,0 +1,95 @@
+#include "server/core/key_news.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "server/peers/node_driver.h"
+
+namespace cartwheel::server {
+namespace {
+
+uint64_t LatestEpochOf(const cluster::Ring& ring) {
+  uint64_t latest = 0;
+  for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition)
+    latest = std::max(latest, ring.EpochOf(partition));
+  return latest;
+}
+
+}  // namespace
+
+void KeyNews::Committed(bool committed) {
+  for (const Notice& notice : clients_.notifications().Take()) {
+    if (committed) Publish(notice);
+  }
+  PassFeedOn();
+}
+
+// ---- keyspace notifications
+
+void KeyNews::Publish(const Notice& notice) {
+  const bool is_of_all_owners = (notice.event.of & (kExpiredEvents | kEvictedEvents)) != 0;
+  if (is_of_all_owners && member_.has_peers() &&
+      member_.node().DeciderOf({notice.database, notice.key}) != member_.node().self())
+    return;
+  const auto publish = [&](std::string_view kind, std::string_view name, std::string_view message) {
+    const std::string channel =
+        std::string(kind).append(std::to_string(notice.database)).append("__:").append(name);
+    clients_.Publish(PubSub::Kind::kChannel, channel, message);
+    audience_.PublishElsewhere(channel, message);
+  };
+  const uint32_t classes = config_.notify_keyspace_events;
+  if ((classes & kKeyspaceChannels) != 0) publish("__keyspace@", notice.key, notice.event.name);
+  if ((classes & kKeyeventChannels) != 0) publish("__keyevent@", notice.event.name, notice.key);
+}
+
+// ---- tracking
+
+void KeyNews::PassFeedOn() {
+  constexpr size_t kKeysInMessage = 1024;
+  const cluster::ChangeFeed::Position from = std::exchange(position_, feed_.end());
+  if (from == position_ || !audience_.has_tracking_peers()) return;
+  cluster::Node& node = member_.node();
+  for (const cluster::NodeId peer : audience_.PeersThatTrack()) {
+    cluster::KeysChanged changed;
+    const auto send = [&] { node.peers().SendAnyway(peer, std::exchange(changed, {})); };
+    cluster::ChangeFeed::Position position = from;
+    feed_.ReadFrom(position, [&](const cluster::KeyEvent& event) {
+      if (!event.names_key() || node.ring().Owns(peer, cluster::PartitionOfKey(event.key))) return;
+      changed.keys.emplace_back(event.key);
+      if (changed.keys.size() == kKeysInMessage) send();
+    });
+    if (!changed.keys.empty()) send();
+  }
+}
+
+void KeyNews::On(const cluster::KeysChanged& changed) {
+  for (const std::string_view key : changed.keys) clients_.tracking().Invalidate(key);
+}
+
+void KeyNews::Inspect(Now now) {
+  if (!member_.has_peers()) return;
+  std::vector<cluster::NodeId> healthy = member_.node().peers().Healthy();
+  bool has_changed = std::exchange(healthy_, healthy) != healthy;
+  if (!clients_.tracking().has_clients()) return;
+  // Two nodes learn of new owners at different times, and disagree meanwhile on who is to be told.
+  const uint64_t epoch = LatestEpochOf(member_.node().ring());
+  has_changed |= std::exchange(epoch_, epoch) != epoch;
+  if (!has_changed && (now.monotonic_us < next_void_us_ || !MayMissChanges())) return;
+  clients_.tracking().VoidAll();
+  next_void_us_ = now.monotonic_us + kVoidEveryUs;
+}
+
+// A member that this node cannot reach may still write to owners that it can. No read shows the
+// writes of a member that no node reaches.
+bool KeyNews::MayMissChanges() const {
+  cluster::Node& node = member_.node();
+  if (node.ring().owners_of_all().empty() && node.peers().AnyLacks(cluster::kTakesKeyNews))
+    return true;
+  return std::ranges::any_of(node.ring().members(), [&](const cluster::Member& each) {
+    return each.node != node.self() && !node.peers().IsHealthy(each.node) &&
+           node.gossip().swim().HealthOf(each.node) != cluster::Health::kDead;
+  });
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,54 @@
+// Takes the news of changed keys to the clients that want them, at whichever node they are.
+//
+// The node that makes a write publishes its keyspace events. Every owner removes an expired or
+// evicted key, so only the key's coordinator publishes that. A tracking client hears of a key from
+// the feed of its own node. If that node is no owner, the owners pass their feeds on to it.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "cluster/replica/change_feed.h"
+#include "server/client/clients.h"
+#include "server/config/config.h"
+#include "server/core/audience.h"
+#include "server/peers/member.h"
+
+namespace cartwheel::server {
+
+class KeyNews {
+ public:
+  // While changes may pass this node by, its clients drop their caches so often.
+  static constexpr int64_t kVoidEveryUs = 1'000'000;
+
+  // All arguments must outlive this object.
+  KeyNews(const Config& config, const Member& member, Clients& clients, const Audience& audience,
+          const cluster::ChangeFeed& feed)
+      : config_(config), member_(member), clients_(clients), audience_(audience), feed_(feed) {}
+
+  // Call after the turn's copies were sent, so that no news reaches a node before its write.
+  void Committed(bool committed);
+  void On(const cluster::KeysChanged& changed);
+  // A link has come or gone, and changes may have been missed.
+  void OnLink() { clients_.tracking().VoidAll(); }
+  // Call ten times a second.
+  void Inspect(Now now);
+
+ private:
+  void Publish(const Notice& notice);
+  void PassFeedOn();
+  bool MayMissChanges() const;
+
+  const Config& config_;
+  const Member& member_;
+  Clients& clients_;
+  const Audience& audience_;
+  const cluster::ChangeFeed& feed_;
+  cluster::ChangeFeed::Position position_ = 0;
+  // As of the last Inspect.
+  std::vector<cluster::NodeId> healthy_;
+  uint64_t epoch_ = 0;  // the latest of any partition; looked at only while a client tracks
+  int64_t next_void_us_ = 0;
+};
+
+}  // namespace cartwheel::server

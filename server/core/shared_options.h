@@ -1,0 +1,41 @@
+// The options that all members of a cluster have alike, so that CONFIG SET at one node is enough.
+//
+// The value that was set last holds. A node tells it to its peers at once, and to each node whose
+// link comes up. A value from the configuration is older than any that a client has set.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string_view>
+#include <utility>
+
+#include "cluster/wire/client_news.h"
+#include "server/config/config.h"
+#include "server/core/audience.h"
+#include "server/peers/member.h"
+
+namespace cartwheel::server {
+
+class SharedOptions {
+ public:
+  // All arguments must outlive this object.
+  SharedOptions(Config& config, const Member& member, Audience& audience);
+
+  // The session's CONFIG SET has set this option. Its reply waits until the peers have the value.
+  void NoteSet(std::string_view name, Session& session, Now now);
+
+  void PeerUp(cluster::NodeId peer) const;
+  void On(const cluster::TellOption& told);
+
+ private:
+  using Version = std::pair<uint64_t, cluster::NodeId>;  // the time is 0 for the default value
+
+  void Tell(cluster::NodeId peer, std::string_view name, Version version) const;
+
+  Config& config_;
+  const Member& member_;
+  Audience& audience_;
+  std::map<std::string_view, Version> versions_;
+};
+
+}  // namespace cartwheel::server
