@@ -23,6 +23,7 @@ class PlainCollection : public Collection {
     std::string name;
     std::string value;
     double score = 0;
+    ExpireAt expire_at = kNoExpiry;
 
     bool operator==(const Owned&) const = default;
   };
@@ -47,7 +48,7 @@ class PlainCollection : public Collection {
     return static_cast<uint64_t>(found - items_.begin());
   }
   void Put(const Item& item) override {
-    Owned owned{std::string(item.name), std::string(item.value), item.score};
+    Owned owned{std::string(item.name), std::string(item.value), item.score, item.expire_at};
     const auto found = Look(item.name);
     if (found != items_.end() && type_ != Type::kSortedSet) {
       *found = std::move(owned);
@@ -66,11 +67,14 @@ class PlainCollection : public Collection {
     const auto found = Find(name);
     const int64_t before = found ? std::stoll(std::string(found->value)) : 0;
     const std::string sum = std::to_string(before + delta);
-    Put({.name = name, .value = sum});
+    Put({.name = name, .value = sum, .expire_at = found ? found->expire_at : kNoExpiry});
   }
   void AddScore(std::string_view name, double delta) override {
     const auto found = Find(name);
     Put({.name = name, .score = (found ? found->score : 0) + delta});
+  }
+  void Expire(std::string_view name, ExpireAt expire_at) override {
+    Look(name)->expire_at = expire_at;
   }
   // In their order, which changes only while nobody looks.
   ScanPlace Scan(ScanPlace from, size_t count, const Each& each) override {
@@ -119,7 +123,10 @@ class PlainCollection : public Collection {
     return std::ranges::find(items_, name, &Owned::name);
   }
   static Item Show(const Owned& owned) {
-    return {.name = owned.name, .value = owned.value, .score = owned.score};
+    return {.name = owned.name,
+            .value = owned.value,
+            .score = owned.score,
+            .expire_at = owned.expire_at};
   }
   void Place(Owned item) {
     auto at = items_.end();

@@ -32,7 +32,7 @@ Container ARootWithAPage() {
   Put(page, Element{.dot = {ActorId{7}, 13}, .hlc = {}, .type = Type::kSet, .name = "member"});
   page.own_contiguous = false;
   Container root;
-  root.paging.emplace().pages.push_back({RangeOfType(Type::kSet), page});
+  root.paging.emplace().pages.push_back({QuarterOf(Type::kSet), page});
   root.paging->cleared = EncodeCleared(SomeReceived());
   return root;
 }

@@ -29,3 +29,4 @@ foreach(source ${sources})
   target_link_libraries(${name} PRIVATE server doubles)
   add_dependencies(fuzzers ${name})
 endforeach()
+target_link_libraries(fuzz_payload PRIVATE GTest::gtest)  # for ServerTester

@@ -24,6 +24,15 @@ for i = tonumber(ARGV[1]), tonumber(ARGV[2]) - 1 do
   if i % 7 == 0 then redis.call('PEXPIREAT', key, '41024448' .. 10000 + i % 1000) end
 end"""
 
+
+def stream_without_times(flat):
+    """Of XINFO STREAM FULL: the entries, and of each group its last id and who has which entry."""
+    stream = dict(zip(flat[::2], flat[1::2]))
+    groups = [dict(zip(group[::2], group[1::2])) for group in stream[b"groups"]]
+    return repr([stream[b"last-generated-id"], stream[b"entries"],
+                 [(g[b"name"], g[b"last-delivered-id"], [pending[:2] for pending in g[b"pending"]]) for g in groups]])
+
+
 # For each type: the command that reads a value, and what makes its reply comparable.
 READS = {
     b"string": (["GET"], bytes),
@@ -31,6 +40,7 @@ READS = {
     b"set": (["SMEMBERS"], frozenset),
     b"hash": (["HGETALL"], lambda flat: frozenset(zip(flat[::2], flat[1::2]))),
     b"zset": (["ZRANGE", 0, -1, "WITHSCORES"], lambda flat: tuple(zip(flat[::2], map(float, flat[1::2])))),
+    b"stream": (["XINFO STREAM", "FULL", "COUNT", 0], stream_without_times),
 }
 
 
@@ -76,6 +86,17 @@ def random_write(dice, keys=500):
         ("RPUSH", g, item, 1, 2), ("LPOP", g), ("LTRIM", g, 0, 5), ("RPOPLPUSH", g, "l:0"), ("SORT", g, "STORE", "l:1"),
         ("SADD", x, item, "a"), ("SPOP", x), ("SUNIONSTORE", x, x, "x:0"), ("ZADD", z, item / 4, item), ("ZPOPMIN", z),
         ("ZINCRBY", z, 0.125, item), ("EVAL", "redis.call('sadd', KEYS[1], 1) redis.call('del', KEYS[2])", 2, x, g),
+    ])
+
+
+def stream_write(dice):
+    key, group, consumer = f"stream:{dice.randrange(3)}", dice.choice("gh"), dice.choice("abc")
+    return dice.choice([
+        ("XADD", key, "*", "field", dice.randrange(30)), ("XADD", key, "MAXLEN", "~", 15_000, "*", "a", 1, "b", 2),
+        ("XGROUP", "CREATE", key, group, 0, "MKSTREAM"), ("XAUTOCLAIM", key, group, consumer, 0, 0, "COUNT", 2),
+        ("XREADGROUP", "GROUP", group, consumer, "COUNT", 3, "STREAMS", key, ">"),
+        ("EVAL", "local p = redis.call('xpending', KEYS[1], ARGV[1]) redis.call('xack', KEYS[1], ARGV[1], p[2])",
+         1, key, group),
     ])
 
 

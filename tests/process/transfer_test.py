@@ -7,7 +7,7 @@ import unittest
 
 import redis
 from lab import Lab, free_port, make_certificates, until
-from moving_in import Writers, busy_write, differing_keys, fill, random_write
+from moving_in import Writers, busy_write, differing_keys, fill, random_write, stream_write
 
 LIBRARY = "#!lua name=library\nredis.register_function('one', function() return 1 end)"
 
@@ -80,20 +80,32 @@ class Live(WithRedis):
         node("DYN.IMPORT", "CUTOVER")
         self.assert_equal_to_source(node)
 
+    def test_streams_come_with_their_groups_from_the_snapshot_and_from_commands(self):
+        dice = random.Random(1)
+        self.source("EVAL", "for i = 1, 20000 do redis.call('xadd', KEYS[1], '*', 'number', i) end", 1, "stream:0")
+
+        def write():
+            pipeline = self.source.connect().pipeline(transaction=False)
+            for _ in range(1000):
+                pipeline.execute_command(*stream_write(dice))
+            pipeline.execute(raise_on_error=False)
+        write()
+        nodes = self.lab.cluster(3)
+        self.follow(nodes[0])
+        write()
+        nodes[0]("DYN.IMPORT", "CUTOVER")
+        self.assert_equal_to_source(nodes[1])
+        self.assertEqual(differing_keys(self.source, self.lab.redis(file=nodes[2].export())), [])
+
     def test_what_does_not_exist_here_is_named_and_counted(self):
-        for line in ("XADD stream 1-1 a b", "XGROUP CREATE stream g 0", "XREADGROUP GROUP g c STREAMS stream >",
-                     "XNACK stream g FAIL IDS 1 1-1", "XADD stream IDMP p i * a b", "ARSET array 5 a 7 1.5",
-                     "ARINSERT array b", "VADD vectors VALUES 2 1 1 e", "HSETEX expiring EX 900 FIELDS 1 a b"):
+        for line in ("ARSET array 5 a 7 1.5", "ARINSERT array b", "VADD vectors VALUES 2 1 1 e"):
             with contextlib.suppress(redis.ResponseError):  # of a later version
                 self.source(*line.split())
         node = self.follow(self.lab.cartwheel())
-        self.source("XADD", "stream", "*", "a", "b")
         self.source("PFADD", "visitors", "a")
-        foreign = self.source("DEL", "stream", "array", "vectors", "expiring")
+        foreign = self.source("DEL", "array", "vectors")
         node("DYN.IMPORT", "CUTOVER", "NOFENCE")
         self.assertEqual(sum(count for name, count in node("INFO").items() if "left_out_keys" in name), foreign)
-        self.assertEqual(node.info("import_left_out_commands_xadd"), 1)
-        self.assertIn('keys_stream; the first is the key "stream"', node.log.read_text())
         self.assert_equal_to_source(node)
         self.assertEqual(self.source("SET", "not", "fenced"), b"OK")
 

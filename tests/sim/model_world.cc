@@ -31,9 +31,10 @@ constexpr int64_t kLoneReadsEndUs = 250'000;
 constexpr uint64_t kLongestResendUs = 60'000;
 constexpr int64_t kLongestRepairUs = 180 * kSecond;
 
-// In a pattern S, C, L, E and Z are keys of strings, counters, lists, sets and sorted sets, a new
-// choice each; V is a new value, and M one of a few members.
-constexpr std::string_view kKinds = "SCLEZ";
+// In a pattern S, C, L, E, Z, H and X are keys of strings, counters, lists, sets, sorted sets,
+// hashes and streams, a new choice each; V is a new value, M one of a few members, and I of a few
+// ids.
+constexpr std::string_view kKinds = "SCLEZHX";
 constexpr size_t kKeysOfKind = 3;
 const Patterns kOnOneKey = {"SET S V",
                             "APPEND S V",
@@ -53,12 +54,24 @@ const Patterns kOnOneKey = {"SET S V",
                             "SMEMBERS E",
                             "DEL Z",
                             "DEL C",
-                            "ZRANGE Z 0 -1 WITHSCORES"};
-const Patterns kOnSeveralKeys = {
-    "COPY S S REPLACE",  "COPY L L REPLACE",     "RENAME S S",          "RENAME E E",
-    "MSETNX S V S V",    "MSET S V S V",         "MGET S S S",          "DEL S L E Z",
-    "BITOP OR S S S",    "LMOVE L L LEFT RIGHT", "LMPOP 2 L L LEFT",    "SMOVE E E M",
-    "SUNIONSTORE E E E", "SUNION E E",           "ZUNIONSTORE Z 2 Z Z", "EXISTS S L E Z"};
+                            "ZRANGE Z 0 -1 WITHSCORES",
+                            "HSETEX H EXAT 4000000000 FIELDS 2 M V M V",
+                            "HSET H M V",
+                            "HPERSIST H FIELDS 1 M",
+                            "HEXPIRETIME H FIELDS 3 M M M",
+                            "XADD X 1-* f V",
+                            "XADD X MAXLEN 5 1-* f V",
+                            "XGROUP CREATE X g 0 MKSTREAM",
+                            "XREADGROUP GROUP g M COUNT 2 STREAMS X >",
+                            "XACK X g I I",
+                            "XDEL X I",
+                            "XINFO GROUPS X"};
+const Patterns kOnSeveralKeys = {"COPY S S REPLACE",     "COPY L L REPLACE", "RENAME S S",
+                                 "RENAME E E",           "MSETNX S V S V",   "MSET S V S V",
+                                 "MGET S S S",           "DEL S L E Z",      "BITOP OR S S S",
+                                 "LMOVE L L LEFT RIGHT", "LMPOP 2 L L LEFT", "SMOVE E E M",
+                                 "SUNIONSTORE E E E",    "SUNION E E",       "ZUNIONSTORE Z 2 Z Z",
+                                 "EXISTS S L E Z",       "COPY X X REPLACE", "RENAME H H"};
 // They write again what they have read.
 const Patterns kRewrites = {"APPEND S V",       "EXPIRE S 100000", "SETRANGE S 1 V",
                             "COPY S S REPLACE", "RENAME S S",      "GETEX S EX 100000"};
@@ -84,7 +97,8 @@ const std::map<char, Patterns> kRaces = {
       "SETRANGE K 1 V"}},
     {'C', {"INCR K", "INCRBY K 10", "DEL K", "GETDEL K"}},
     {'L', {"RPUSH K V", "LPUSH K V V", "LPOP K", "LTRIM K 1 -1", "DEL K"}},
-    {'Z', {"ZADD K 1 M", "ZINCRBY K 3 M", "ZPOPMIN K", "ZREM K M", "DEL K"}}};
+    {'Z', {"ZADD K 1 M", "ZINCRBY K 3 M", "ZPOPMIN K", "ZREM K M", "DEL K"}},
+    {'X', {"XADD K 1-* f V", "XADD K 2-* f V", "XDEL K I", "XTRIM K MAXLEN 1", "DEL K"}}};
 
 bool IsError(const Reply& reply, std::string_view word) {
   return reply.type == Reply::Type::kError && reply.text.starts_with(word);
@@ -94,7 +108,7 @@ bool PromisesNothing(const Reply& reply) {
 }
 
 Reply InOrder(const Words& command, Reply reply) {
-  if (command[0] == "SMEMBERS" || command[0] == "SUNION")
+  if (command[0] == "SMEMBERS" || command[0] == "SUNION" || command[0] == "HGETALL")
     std::ranges::sort(reply.elements, {}, &Reply::text);
   return reply;
 }
@@ -126,8 +140,8 @@ class World {
   WorldResult Run() {
     cluster_.network().SetResentAfter(kLongestResendUs);
     AwaitHealth();
-    std::vector episodes = {&World::Calm, &World::Watch,       &World::DamageDisk,
-                            &World::Race, &World::RenameLarge, &World::Bank};
+    std::vector episodes = {&World::Calm,        &World::Watch, &World::DamageDisk,  &World::Race,
+                            &World::RenameLarge, &World::Bank,  &World::ExpireFields};
     if (nodes_ == 3) {
       episodes.insert(episodes.end(), {&World::Scripts, &World::ChangeCoordinator});
     } else {
@@ -177,7 +191,7 @@ class World {
   // Three clients write one key at the same time, each at any node.
   void Race() {
     for (int round = 0; round < 6; ++round) {
-      const char kind = "SCLZ"[random_.Below(4)];
+      const char kind = "SCLZX"[random_.Below(5)];
       const std::string key = Key(kind);
       std::vector<Words> commands;
       std::deque<Caller> callers;
@@ -221,6 +235,32 @@ class World {
 
   void Scripts() {
     for (int i = 0; i < 16; ++i) Compare(AnyNode(), Choose(i % 2 == 0 ? kScripts : kOnOneKey));
+  }
+
+  // Fields expire, in most cases while one owner is dead. They stay gone when it is back.
+  void ExpireFields() {
+    const std::string key = Key('H');
+    const auto run = [&](const char* pattern) {
+      Words command = Choose({pattern});
+      command[1] = key;
+      Compare(AnyNode(), command);
+      return command;
+    };
+    run("HSET H M V M V M V M V");
+    const Words expire = run("HPEXPIRE H 2000 FIELDS 2 M M");
+    const Host away = OwnersAndOthers(key)[random_.Below(3)];
+    const bool is_killed = random_.Percent(70);
+    if (is_killed) {
+      Fault("node " + std::to_string(away) + " dies");
+      cluster_.Kill(away);
+    }
+    Wait(random_.Percent(50) ? 3 * kSecond : kForgottenUs);
+    if (is_killed) cluster_.Start(away);
+    Caller(model_, 0).Call({"HDEL", key, expire[5], expire[6]});
+    AwaitHealth();
+    Wait(kForgottenUs);
+    Compare(AnyNode(), {"HLEN", key});
+    CheckAllKeys();
   }
 
   // A node goes away, in most cases the coordinator. It comes back with old data and old terms.
@@ -515,6 +555,8 @@ class World {
       case 'L': return {"LRANGE", key, "0", "-1"};
       case 'E': return {"SMEMBERS", key};
       case 'Z': return {"ZRANGE", key, "0", "-1", "WITHSCORES"};
+      case 'H': return {"HGETALL", key};
+      case 'X': return {"XRANGE", key, "-", "+"};
       default: return {"GET", key};
     }
   }
@@ -525,6 +567,7 @@ class World {
     for (std::string word; pattern >> word; words.push_back(word)) {
       if (word == "V") word = NewValue();
       if (word == "M") word = "m" + std::to_string(random_.Below(12));
+      if (word == "I") word = "1-" + std::to_string(random_.Below(6));
       if (word.size() == 1 && kKinds.contains(word[0])) word = Key(word[0]);
     }
     return words;

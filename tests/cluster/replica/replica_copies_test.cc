@@ -343,7 +343,8 @@ TEST_F(ReplicaTest, AnExpiryGivenInTimeOutlivesAReapingThatDidNotKnowOfIt) {
   const Copy longer = CopyOf(a_);
   EXPECT_THAT(b_.store.reaper().Reap(kNow + 5000, 100), IsEmpty());
   EXPECT_EQ(Shown(b_, kNow + 5000), "(none)");
-  EXPECT_EQ(b_.store.reaper().NextExpiry(), std::nullopt) << "it is not looked at again and again";
+  EXPECT_EQ(b_.store.reaper().NextExpiry(), kNow + 5000 + Reaper::kAgainAfterMs)
+      << "it is named again, until a write of its coordinator deletes it";
   EXPECT_EQ(Apply(b_, longer, kNow + 5000), true);
   EXPECT_EQ(Shown(b_, kNow + 5000), "5");
   EXPECT_TRUE(IsSound(b_));

@@ -122,7 +122,7 @@ TEST_F(LoneReplicaCostTest, FlushingOneOfTwoDatabasesCostsItsSlotsOnly) {
   engine.calls = {};
   store.Flush(0);
   EXPECT_EQ(engine.calls.ranges, 2u) << "the only one left: one range per keyspace";
-  EXPECT_EQ(engine.calls.steps, 0u);
+  EXPECT_EQ(engine.calls.steps, 1u) << "a look for fields that expire";
 }
 
 }  // namespace

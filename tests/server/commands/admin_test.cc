@@ -279,6 +279,12 @@ TEST(Config, GetAnswersPairs) {
             "%1\r\n$10\r\nMaxClients\r\n$5\r\n10000\r\n");
 }
 
+TEST(Config, SetAcceptsAnOptionThatMeansNothingHere) {
+  ServerTester redis;
+  EXPECT_EQ(redis.Run("a", "CONFIG SET sanitize-dump-payload no timeout 7"), "OK");
+  EXPECT_EQ(redis.server().parts().config.timeout, 7);
+}
+
 TEST(Config, SetTakesEffectOrNothingDoes) {
   ServerTester redis;
   EXPECT_EQ(redis.Run("a", "CONFIG SET timeout 7 slowlog-max-len 3"), "OK");

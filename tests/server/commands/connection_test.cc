@@ -20,11 +20,11 @@ Config WithPassword() {
 TEST(Connection, HelloDescribesTheServer) {
   ServerTester redis;
   EXPECT_EQ(redis.Exchange("alice", "HELLO\r\n"),
-            "*14\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$6\r\n7.0.15\r\n$5\r\nproto\r\n"
+            "*14\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n7.4.0\r\n$5\r\nproto\r\n"
             ":2\r\n$2\r\nid\r\n:1\r\n$4\r\nmode\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n"
             "$6\r\nmaster\r\n$7\r\nmodules\r\n*0\r\n");
   EXPECT_THAT(redis.Exchange("alice", "HELLO 3\r\n"),
-              StartsWith("%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$6\r\n7.0.15\r\n"
+              StartsWith("%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n7.4.0\r\n"
                          "$5\r\nproto\r\n:3\r\n"));
   EXPECT_EQ(redis.Exchange("alice", "GET absent\r\n"), "_\r\n");
   EXPECT_THAT(redis.Exchange("alice", "HELLO\r\n"), StartsWith("%7\r\n"));

@@ -80,7 +80,7 @@ TEST(Info, ServerTellsWhatRuns) {
   redis.Advance(90'000'000'000);
   EXPECT_THAT(
       InfoOf(redis, "server"),
-      AllOf(StartsWith("# Server\r\nredis_version:7.0.15\r\ncartwheel_version:"),
+      AllOf(StartsWith("# Server\r\nredis_version:7.4.0\r\ncartwheel_version:"),
             HasSubstr("\r\nredis_mode:standalone\r\n"), HasSubstr("\r\nprocess_id:4711\r\n"),
             HasSubstr("\r\nrun_id:" + std::string(40, 'a') + "\r\n"),
             HasSubstr("\r\ntcp_port:6379\r\n"), HasSubstr("\r\nuptime_in_seconds:90000\r\n"),

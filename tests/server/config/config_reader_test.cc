@@ -104,7 +104,7 @@ TEST(ConfigReader, WhatWouldBeSilentlyBrokenIsRefusedWithTheReason) {
       {"replicaof 10.0.0.1 6379", "DYN.IMPORT"}, {"slaveof 10.0.0.1 6379", "DYN.IMPORT"},
       {"min-replicas-to-write 1", "unguarded"},  {"min-slaves-to-write 1", "unguarded"},
       {"rename-command CONFIG \"\"", "renamed"}, {"loadmodule x.so", "modules"},
-      {"include other.conf", "include"},         {"notify-keyspace-events Ex", "notifications"},
+      {"include other.conf", "include"},
   };
   for (const auto& [text, reason] : cases) {
     const std::string name(text, std::string_view(text).find(' '));

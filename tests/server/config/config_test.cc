@@ -61,6 +61,10 @@ const std::map<std::string_view, std::vector<std::string>> kOtherValues = {
     {"unixsocket", {"/tmp/a socket", "x"}},
     {"unixsocketperm", {"700", "777", "1"}},
     {"protected-mode", {"no"}},
+    {"stream-node-max-entries", {"0", "7"}},
+    {"stream-node-max-bytes", {"0", "7"}},
+    {"tracking-table-max-keys", {"0", "7"}},
+    {"notify-keyspace-events", {"xE", "AKE"}},
     {"tcp-backlog", {"0", "2147483647"}},
     {"tcp-keepalive", {"0", "2147483647"}},
     {"timeout", {"1", "2147483647"}},
@@ -326,9 +330,6 @@ TEST(Config, SetRefusesWhatIsFixedAtStart) {
 }
 
 TEST(Config, SetRefusesWhatWouldBeSilentlyBroken) {
-  EXPECT_EQ(ReasonAgainst("notify-keyspace-events", "KEA"),
-            "keyspace notifications are not there yet");
-  EXPECT_EQ(ReasonAgainst("notify-keyspace-events", ""), "");
   EXPECT_EQ(ReasonAgainst("replica-read-only", "no"), "it is always 'yes' here");
 }
 

@@ -10,6 +10,7 @@
 #include "server/text/text.h"
 #include "tests/paths.h"
 #include "tests/server/cluster_tester.h"
+#include "tests/server/one_line.h"
 
 namespace cartwheel::server::command_suite_test {
 namespace {
@@ -29,23 +30,6 @@ std::vector<Case> ReadCases() {
       cases.push_back({line.substr(0, arrow), line.substr(arrow + kArrow.size())});
   }
   return cases;
-}
-
-std::string InOneLine(const resp::Reply& reply) {
-  using Type = resp::Reply::Type;
-  switch (reply.type) {
-    case Type::kNull:
-    case Type::kNullArray: return "nil";
-    case Type::kInteger: return std::to_string(reply.integer);
-    case Type::kBulk: return '"' + reply.text + '"';
-    case Type::kError: return '-' + reply.text.substr(0, reply.text.find(' '));
-    case Type::kArray: break;
-    default: return reply.text;
-  }
-  std::string elements;
-  for (const resp::Reply& element : reply.elements)
-    elements += (elements.empty() ? "" : " ") + InOneLine(element);
-  return '[' + elements + ']';
 }
 
 struct Place {

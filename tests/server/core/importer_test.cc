@@ -42,12 +42,14 @@ class Importing : public ::testing::Test {
 };
 
 TEST_F(Importing, FilesOfOtherVersionsLoadAndForeignTypesAreCounted) {
-  for (const auto& [server, foreign] :
-       {std::pair("redis-6.2", 1U), {"redis-8.6", 3}, {"redis-8.8", 4}, {"valkey-9.1", 2}}) {
+  for (const auto& [server, keys, foreign] : {std::tuple("redis-6.2", "6", 0U),
+                                              {"redis-8.6", "7", 1},
+                                              {"redis-8.8", "7", 2},
+                                              {"valkey-9.1", "7", 0}}) {
     SCOPED_TRACE(server);
     Ask("FLUSHALL");
     EXPECT_EQ(Import(FileOf(server)), "+OK\r\n");
-    EXPECT_EQ(Ask("DBSIZE"), "(integer) 5");
+    EXPECT_EQ(Ask("DBSIZE"), std::string("(integer) ") + keys);
     EXPECT_EQ(Ask("ZSCORE zset a"), "\"1.5\"");
     EXPECT_EQ(Ask("EXPIRETIME string"), "(integer) 4102444800");
     EXPECT_EQ(redis_.server().parts().transfers.importer.status().counts.left_out.size(), foreign);

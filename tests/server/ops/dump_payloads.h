@@ -50,7 +50,8 @@ inline OwnedItems ItemsOf(const cluster::ElementsChange& elements) {
     const bool scored = elements.type == cluster::Type::kSortedSet;
     items.push_back({.name = std::string(put.name),
                      .value = std::string(put.value),
-                     .score = scored ? cluster::ScoreOf(put.order) : 0});
+                     .score = scored ? cluster::ScoreOf(put.order) : 0,
+                     .expire_at = put.expire_at});
   }
   return cluster::PlainCollection(elements.type, std::move(items)).items();
 }
@@ -62,12 +63,13 @@ inline std::string Holds(std::string_view payload, size_t longest = kStringLimit
   if (const auto* const text = std::get_if<std::string>(&*value)) return "string " + *text;
   const auto& elements = std::get<cluster::ElementsChange>(*value);
   std::string shown(NameOf(elements.type));
-  for (const auto& [name, content, score] : ItemsOf(elements)) {
+  for (const auto& [name, content, score, expire_at] : ItemsOf(elements)) {
     if (elements.type != cluster::Type::kList) shown += " " + name;
     if (elements.type == cluster::Type::kSortedSet) shown += " " + FormatScore(score);
     if (elements.type == cluster::Type::kList || elements.type == cluster::Type::kHash) {
       shown += " " + content;
     }
+    if (expire_at != cluster::kNoExpiry) shown += " (expires)";
   }
   return shown;
 }

@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/record/stream_item.h"
 #include "tests/server/ops/dump_payloads.h"
 
 namespace cartwheel::server::redis_dump_test {
@@ -95,17 +96,22 @@ TEST(RedisDump, BytesThatAreNoValueBehindARightChecksumAreABadFormat) {
   }
 }
 
-// Streams of redis-server 7.0.15 and 8.8.0, and what else has a type of its own.
-TEST(RedisDump, TypesThatDoNotExistHereAreNamed) {
-  const std::string refusal =
-      "ERR Only strings, lists, sets, sorted sets and hashes can be restored: the payload holds ";
+// Of redis-server 7.0.15 and 8.8.0.
+TEST(RedisDump, StreamsAreTaken) {
   for (const std::string_view stream :
        {"130110000000000000000100000000000000011d1d0000000a0001010001010181660200010201000100018176"
         "020401ff0101010101000001000a00ff55ab626ac035db",
         "1b0110000000000000000100000000000000011d1d0000000a0001010001010181660200010201000100018176"
         "020401ff010101010100000100406440640000000e00577306f12d036ad7"}) {
-    EXPECT_EQ(Holds(FromHex(stream)), refusal + "a stream");
+    EXPECT_EQ(Holds(FromHex(stream)), "stream " + cluster::NameOfEntry({1, 1}) + " " +
+                                          cluster::FirstNameOf(cluster::StreamPart::kHead));
   }
+}
+
+TEST(RedisDump, TypesThatDoNotExistHereAreNamed) {
+  const std::string refusal =
+      "ERR Only strings, lists, sets, sorted sets, hashes and streams can be restored: the payload "
+      "holds ";
   EXPECT_EQ(Holds(WithFooter("0761")), refusal + "the value of a module");
   EXPECT_EQ(Holds(WithFooter("1c61", 14)), refusal + "an array");
   EXPECT_EQ(Holds(WithFooter("1661", 12)), refusal + "a hash of a release candidate of Redis 7.4");

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "cluster/base/rendezvous.h"
@@ -97,13 +98,14 @@ TEST(RestoredCollection, EmptyNodesOfAListAreSkipped) {
 }
 
 // From Redis 7.4.7 and Valkey 9.0.3.
-TEST(RestoredCollection, HashesWithFieldsThatExpireAreRefused) {
+TEST(RestoredCollection, HashesWithFieldsThatExpireAreTaken) {
   for (const std::string_view payload :
        {"1900204aa9d101000020200000000600816e02f1393003f400204aa9d1010000098166028176020001ff0c0093"
         "aaf6fc37f4c233",
         "1800204aa9d101000002000166c3094046017676e0390001767601016ec139300c009b78cf6f269239b6",
         "160201660176ffffffffffffffff016ec1393000204aa9d1010000500063490bcc69bf0ed0"}) {
-    EXPECT_EQ(Holds(FromHex(payload)), kDumpFieldsExpire);
+    EXPECT_THAT(Holds(FromHex(payload)), testing::AllOf(testing::StartsWith("hash "),
+                                                        testing::HasSubstr("n 12345 (expires)")));
   }
 }
 

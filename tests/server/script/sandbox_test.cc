@@ -144,7 +144,7 @@ TEST(Sandbox, TheLibrariesAreAsUsual) {
            "math.mod(5, 3) == 2 and string.gfind('a b', '%a')() == 'a'",
            "coroutine.running() == nil",
            "type(collectgarbage('count')) == 'number'",
-           "redis.REDIS_VERSION == '7.0.15' and redis.REDIS_VERSION_NUM == 0x07000f",
+           "redis.REDIS_VERSION == '7.4.0' and redis.REDIS_VERSION_NUM == 0x070400",
        }) {
     EXPECT_EQ(tester.Run("return " + std::string(claim)), ":1\r\n") << claim;
   }

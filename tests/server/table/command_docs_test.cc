@@ -73,7 +73,7 @@ TEST(CommandDocs, SaysHowACommandIsSupported) {
   EXPECT_THAT(page,
               HasSubstr("| EXPIRE | yes | 1.0.0 | `key seconds [NX \\| XX \\| GT \\| LT]` |"));
   EXPECT_THAT(page, HasSubstr("| OBJECT IDLETIME | different | 2.2.3 | `key` | While there is"));
-  EXPECT_THAT(page, HasSubstr("| XADD | no |  |  | no streams yet"));
+  EXPECT_THAT(page, HasSubstr("| MODULE | no |  |  | there are no modules"));
   EXPECT_THAT(page, Not(HasSubstr("\n| CLIENT |"))) << "a container alone is no command";
 }
 

@@ -17,9 +17,10 @@ namespace cartwheel::server::command_table_test {
 namespace {
 
 // Commands, or arities, of later versions: redis_7_commands.txt cannot know them.
-const std::set<std::string_view> kNewerThanRedis70 = {
-    "client|no-touch", "client|setinfo", "cluster|myshardid", "delex", "delifeq", "digest",
-    "msetex",          "zrank",          "zrevrank"};
+// These have come, or got another arity, since.
+bool IsNewerThanRedis70(const Command& row) {
+  return row.since >= "7.2" || row.name == "zrank" || row.name == "zrevrank";
+}
 
 // Redis has none of them.
 bool IsOurOwn(const Command& row) {
@@ -114,7 +115,7 @@ TEST(CommandTable, EveryRowHasExactlyOneWayToRun) {
 TEST(CommandTable, OnlyCommandsOnKeysHaveParsers) {
   for (const Command& row : CommandTable()) {
     if (row.parse != nullptr) {
-      EXPECT_GT(row.keys.first + row.keys.count_at, 0) << row.name;
+      EXPECT_GT(row.keys.first + row.keys.count_at + row.keys.streams_at, 0) << row.name;
     }
   }
 }
@@ -242,7 +243,7 @@ TEST(CommandTable, EveryRowSaysWhatRedisSays) {
       ++our_own;
       continue;
     }
-    if (kNewerThanRedis70.contains(row.name)) continue;
+    if (IsNewerThanRedis70(row)) continue;
     auto found = RedisCommands().find(std::string(row.name));
     ASSERT_NE(found, RedisCommands().end()) << row.name;
     // Redis has specifications too for keys that options name, one for each.
@@ -251,7 +252,8 @@ TEST(CommandTable, EveryRowSaysWhatRedisSays) {
     EXPECT_EQ(LineOf(row).substr(0, compared_length), found->second.substr(0, compared_length));
     ++compared;
   }
-  EXPECT_EQ(compared + kNewerThanRedis70.size() + our_own, CommandTable().size());
+  const auto newer = static_cast<size_t>(std::ranges::count_if(CommandTable(), IsNewerThanRedis70));
+  EXPECT_EQ(compared + newer + our_own, CommandTable().size());
 }
 
 TEST(CommandTable, EveryCommandOfRedisIsSupportedOrMissing) {

@@ -90,7 +90,8 @@ TEST(SyntaxDocs, EveryRowOfTheTableParses) {
 
 TEST(SyntaxDocs, RowsWithKeysNameThem) {
   for (const Command& row : CommandTable()) {
-    const bool stand_somewhere = row.keys.first != 0 || row.keys.count_at != 0;
+    const bool stand_somewhere =
+        row.keys.first != 0 || row.keys.count_at != 0 || row.keys.streams_at != 0;
     const bool has_keys = stand_somewhere && !(row.keys.flags & kKeyNotKey);
     bool names_keys = Show(ArgumentsOf(row)).contains(":key0");
     EXPECT_EQ(has_keys, names_keys) << row.name << ": " << row.syntax;

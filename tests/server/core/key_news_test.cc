@@ -1,0 +1,161 @@
+// Keyspace notifications and CLIENT TRACKING, for a client at any node.
+#include <string>
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/server/cluster_tester.h"
+#include "tests/server/one_line.h"
+
+namespace cartwheel::server::key_news_test {
+namespace {
+
+using testing::HasSubstr;
+
+// Returns the pushed invalidation of one key.
+std::string InvalidationOf(std::string_view key) {
+  return fmt::format(">2\r\n$10\r\ninvalidate\r\n*1\r\n${}\r\n{}\r\n", key.size(), key);
+}
+constexpr std::string_view kAllVoid = ">2\r\n$10\r\ninvalidate\r\n_\r\n";
+
+class News : public testing::TestWithParam<size_t> {
+ protected:
+  size_t nodes() const { return GetParam(); }
+  void Listen(std::string_view classes) {
+    ASSERT_EQ(cluster_.Run(0, fmt::format("CONFIG SET notify-keyspace-events {}", classes)), "OK");
+    for (size_t node = 0; node < nodes(); ++node) cluster_.Run(node, "ear", "PSUBSCRIBE __key*");
+    cluster_.Advance(20'000);
+  }
+  void ExpectEverywhere(std::string_view events) {
+    cluster_.Advance(20'000);
+    for (size_t node = 0; node < nodes(); ++node) {
+      std::string heard;
+      for (const resp::Reply& message : cluster_.at(node).TakeReplies("ear"))
+        heard += (heard.empty() ? "" : " ") + message.elements.at(3).text;
+      EXPECT_EQ(heard, events) << "at node " << node;
+    }
+  }
+  void Track(size_t node, std::string_view options = "") {
+    cluster_.Run(node, "cache", "HELLO 3");
+    ASSERT_EQ(cluster_.Run(node, "cache", fmt::format("CLIENT TRACKING ON {}", options)), "OK");
+    Pushed(node);
+  }
+  std::string Pushed(size_t node) {
+    cluster_.Advance(200'000);
+    return cluster_.at(node).Take("cache");
+  }
+
+  ClusterTester cluster_{GetParam()};
+};
+
+TEST_P(News, EachEventComesOnceAtEveryNode) {
+  Listen("KA");
+  for (size_t node = 0; node < nodes(); ++node) {
+    for (const std::string_view line : {"SET k 1", "INCR k", "EXPIRE k 99", "DEL k", "DEL k"})
+      cluster_.Run(node, line);
+    ExpectEverywhere("set incrby expire del");
+  }
+}
+
+TEST_P(News, OnlyTheChosenClassesAreTold) {
+  Listen("Kl");
+  for (const std::string_view line : {"SET k 1", "RPUSH l a", "LPOP l"}) cluster_.Run(0, line);
+  ExpectEverywhere("rpush lpop");
+}
+
+TEST_P(News, ATransactionAndAScriptTellEachOfTheirEvents) {
+  Listen("KA");
+  for (const std::string_view line :
+       {"MULTI", "SADD k a", "SREM k a", "EXEC", "EVAL \"redis.call('hset','k','f',1)\" 1 k"})
+    cluster_.Run(nodes() - 1, line);
+  ExpectEverywhere("sadd srem del hset");
+}
+
+TEST_P(News, AKeyOfAnyKindExpiresOnce) {
+  Listen("Kx");
+  for (const std::string_view line : {"SET k v", "INCR k", "HSET k f v", "XADD k * f v"}) {
+    SCOPED_TRACE(line);
+    cluster_.Run(0, line);
+    cluster_.Run(0, "PEXPIRE k 50");
+    cluster_.Advance(4'000'000);
+    ExpectEverywhere("expired");
+  }
+}
+
+TEST_P(News, AFieldExpiresOnceAndTheLastOneTakesTheKey) {
+  cluster_.Run(0, "HSET k f v");
+  Listen("KA");
+  cluster_.Run(0, "HPEXPIRE k 50 FIELDS 1 f");
+  cluster_.Advance(4'000'000);
+  ExpectEverywhere("hexpire hexpired del");
+  EXPECT_EQ(cluster_.Run(nodes() - 1, "DBSIZE"), "(integer) 0");
+}
+
+TEST_P(News, AKeyThatWasReadIsInvalidatedOnce) {
+  for (size_t node = 0; node < nodes(); ++node) {
+    SCOPED_TRACE(node);
+    Track(node);
+    cluster_.Run(node, "cache", "GET k");
+    cluster_.Run(0, "SET k 1");
+    EXPECT_EQ(Pushed(node), InvalidationOf("k"));
+    cluster_.Run(0, "SET k 2");
+    EXPECT_EQ(Pushed(node), "");
+  }
+}
+
+TEST_P(News, ABroadcastTellsOfItsPrefixAlone) {
+  const size_t node = cluster_.NodesFor("user:1").back();
+  Track(node, "BCAST PREFIX user:");
+  cluster_.Run(0, "SET other 1");
+  cluster_.Run(0, "SET user:1 1");
+  EXPECT_THAT(Pushed(node), testing::AllOf(HasSubstr(InvalidationOf("user:1")),
+                                           testing::Not(HasSubstr("other"))));
+}
+
+TEST_P(News, WithOptInOnlyTheNextReadIsTracked) {
+  Track(0, "OPTIN");
+  for (const std::string_view line : {"GET a", "CLIENT CACHING YES", "GET b", "GET c"})
+    cluster_.Run(0, "cache", line);
+  for (const std::string_view line : {"SET a 1", "SET b 1", "SET c 1"}) cluster_.Run(0, line);
+  EXPECT_EQ(Pushed(0), InvalidationOf("b"));
+}
+
+TEST_P(News, WithNoLoopAClientHearsNothingOfItsOwnWrite) {
+  for (size_t node = 0; node < nodes(); ++node) {
+    SCOPED_TRACE(node);
+    Track(node, "NOLOOP");
+    cluster_.Run(node, "cache", "GET k");
+    cluster_.Run(0, "INCR k");
+    EXPECT_EQ(Pushed(node), InvalidationOf("k"));
+  }
+  const size_t coordinator = cluster_.NodesFor("k").front();
+  cluster_.Run(coordinator, "cache", "GET k");
+  cluster_.Run(coordinator, "cache", "INCR k");
+  EXPECT_EQ(Pushed(coordinator), "");
+}
+
+INSTANTIATE_TEST_SUITE_P(Nodes, News, testing::Values(1, 3, 5), testing::PrintToStringParamName());
+
+using NewsInAFault = News;
+
+TEST_P(NewsInAFault, ANodeThatLosesItsPeersVoidsTheCachesOfItsClients) {
+  Track(1);
+  cluster_.Run(1, "cache", "GET k");
+  cluster_.CutOff(1);
+  EXPECT_THAT(Pushed(1), HasSubstr(kAllVoid));
+}
+
+TEST_P(NewsInAFault, ANodeThatWasAwayLearnsTheClassesOfEvents) {
+  cluster_.CutOff(2);
+  ASSERT_EQ(cluster_.Run(0, "CONFIG SET notify-keyspace-events Ex"), "OK");
+  cluster_.HealAll();
+  EXPECT_EQ(InOneLine(cluster_.Ask(2, "client", "CONFIG GET notify-keyspace-events")),
+            R"(["notify-keyspace-events" "xE"])");
+}
+
+INSTANTIATE_TEST_SUITE_P(Nodes, NewsInAFault, testing::Values(3, 5),
+                         testing::PrintToStringParamName());
+
+}  // namespace
+}  // namespace cartwheel::server::key_news_test
