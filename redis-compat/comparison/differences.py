@@ -223,6 +223,29 @@ def confirmation(a, b, _):
     return a[0] == b[0] and a[1][0] == b[1][0] and a[1][2] == b[1][2]
 
 
+def stream_info(a, b, _):
+    """Without times and the sizes of Redis's tree, and without fields that the reference is too old for."""
+    def fields(reply):
+        if reply[1] and isinstance(reply[1][0][1], list):
+            return [fields(each) for each in reply[1]]
+        return [pair for pair in _pairs(reply) if pair[0][1] not in _OPEN_IN_XINFO]
+    return a[0] == b[0] and fields(a) == fields(b)
+
+
+_OPEN_IN_XINFO = (b"idle", b"inactive", b"radix-tree-keys", b"radix-tree-nodes")
+
+
+def pending_entries(a, b, _):
+    def without_times(reply):
+        return [entry[1][:2] + entry[1][3:] for entry in reply[1]]
+    return a[1][0][0] == b"*" and without_times(a) == without_times(b)
+
+
+def each_near(tolerance):
+    return lambda a, b, _: len(a[1]) == len(b[1]) and all(
+        x == y or int(x[1]) > 0 and near(tolerance)(x, y, _) for x, y in zip(a[1], b[1]))
+
+
 def help_text(a, b, _):
     return a[0] == b[0] and a[1][0] == b[1][0]
 
@@ -237,6 +260,9 @@ _HELP = "help texts are our own; what the first line says is compared"
 TABLE = {
     "TTL": (near(1), _CLOCK), "PTTL": (near(2000), _CLOCK),
     "EXPIRETIME": (near(2), _CLOCK), "PEXPIRETIME": (near(2000), _CLOCK),
+    "HTTL": (each_near(1), _CLOCK), "HPTTL": (each_near(2000), _CLOCK),
+    "XPENDING": (pending_entries, _CLOCK), "XINFO CONSUMERS": (stream_info, _CLOCK),
+    "XINFO STREAM": (stream_info, "there is no radix tree; docs/streams.md"),
     "TIME": (same_type, _CLOCK), "LASTSAVE": (same_type, _CLOCK),
     "KEYS": (any_order, _ORDER), "PUBSUB CHANNELS": (any_order, _ORDER),
     "PUBSUB SHARDCHANNELS": (any_order, _ORDER),
@@ -285,7 +311,7 @@ for _name in ("ZADD ZINCRBY ZSCORE ZMSCORE ZPOPMIN ZPOPMAX ZMPOP BZPOPMIN BZPOPM
               "ZRANGEBYSCORE ZREVRANGEBYSCORE ZUNION ZINTER ZDIFF").split():
     TABLE[_name] = (same_scores, "Redis forgets the sign of a score of -0 in small sorted sets, not in large ones")
 for _container in ("OBJECT PUBSUB CLIENT COMMAND CONFIG LATENCY MEMORY SLOWLOG FUNCTION "
-                   "SCRIPT").split():
+                   "SCRIPT XGROUP XINFO").split():
     TABLE[_container + " HELP"] = (help_text, _HELP)
 
 # What no request asks for, commands and other things.
@@ -294,7 +320,11 @@ for _container in ("OBJECT PUBSUB CLIENT COMMAND CONFIG LATENCY MEMORY SLOWLOG F
 NOT_SENT = {
     "CLIENT SETINFO": "of Redis 7.2, unknown to the reference",
     "CLIENT NO-TOUCH": "of Redis 7.2, unknown to the reference",
-    **dict.fromkeys(("DELEX", "DELIFEQ", "DIGEST", "MSETEX"), "of Redis 8 or Valkey 9, unknown to the reference"),
+    **dict.fromkeys(("DELEX", "DELIFEQ", "DIGEST", "MSETEX", "HGETDEL", "HGETEX", "HSETEX", "XACKDEL", "XDELEX"),
+                    "of Redis 8 or Valkey 9, unknown to the reference"),
+    "an id of a stream with a NUL in it": "to Redis the id ends there",
+    "WAIT from a monitor": "here the monitor's lines follow the reply; the runner sends PING instead",
+    "WAITAOF": "the reference has no log",
     "CLUSTER MYSHARDID": "of Redis 7.2, unknown to the reference",
     **dict.fromkeys(("REPLCONF", "SYNC"), "for redis-cli --rdb alone; tests/process/transfer_test.py runs that"),
     **dict.fromkeys(_OWN_CLUSTER, "our own"),

@@ -11,7 +11,7 @@ TEXTS = [b"", b"x", b"hello", b"hello world", b"ohmytext", b"mynewtext", b"\x00\
          b"abc" * 30, b"ab" * 700, b"\xff" * 40, b"y" * 44, b"z" * 45, b"\x00" * 64]
 # Where the types other than strings are at home; a few of each are found anywhere.
 HOMES = {"hash": [b"e:1", b"{t}x"], "list": [b"e:2", b""], "set": [b"K*[a]?", b"c"],
-         "zset": [b"\x00\xff\r\n\"", b"d"], "geo": [b"{t}y"]}
+         "zset": [b"\x00\xff\r\n\"", b"d"], "geo": [b"{t}y"], "stream": [b"x:1", b"x:1", b"x:2"]}
 # What collections are asked about: what is usual, then what is odd or wrong.
 MEMBERS = ([b"a", b"b", b"c", b"1", b"2", b"3", b"10"],
            [b"-7", b"1.5", b"", b"\x00\xff", b"ab", b"x" * 70, b"A", b"caf\xc3\xa9"])

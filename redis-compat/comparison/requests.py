@@ -5,7 +5,7 @@ write. A request is a list of arguments, or bytes that are sent as they are. `@i
 `@laddr0@` stand for the number and the addresses of connection 0, which differ between servers.
 """
 
-from comparison import collection_requests, dump_payload, scripts
+from comparison import collection_requests, dump_payload, scripts, stream_requests
 from comparison.pools import *  # the names in capitals
 
 # Their replies depend on the moment, or become something else: they are sent alone.
@@ -396,6 +396,7 @@ MAKERS = {
     "CONFIG HELP": _nothing, "CONFIG RESETSTAT": _nothing, "CONFIG REWRITE": _nothing,
     "CONFIG SET": _config_set,
     "DBSIZE": _nothing,
+    "SWAPDB": lambda s: [s.one(b"0", b"0", b"1", b"16", b"x"), s.one(b"0", b"1", b"2", b"-1", b"x")],
     "DEBUG": lambda s: [s.one(b"SLEEP", b"sleep"), s.one(b"0", b"0.001", b"x", b"", b"-1")],
     "FLUSHALL": _flush, "FLUSHDB": _flush, "FUNCTION FLUSH": _flush, "SCRIPT FLUSH": _flush,
     "FUNCTION HELP": _nothing, "SCRIPT HELP": _nothing,
@@ -440,7 +441,12 @@ MAKERS = {
     "CLUSTER GETKEYSINSLOT": lambda s: [b"0", s.one(b"1", b"-1", b"x")],
     "CLUSTER COUNT-FAILURE-REPORTS": lambda s: [b"x"],
     "CLUSTER REPLICAS": lambda s: [b"x"], "CLUSTER SLAVES": lambda s: [b"x"],
+    "CLIENT TRACKING": lambda s: s.one([b"OFF"], [b"x"], [b"ON", b"OPTIN"], [b"ON", b"OPTIN", b"OPTOUT"],
+                                       [b"ON", b"PREFIX", b"a"], [b"ON", b"REDIRECT", b"999999999"],
+                                       [b"ON", b"BCAST", b"PREFIX", b"no", b"PREFIX", b"not"]),
+    "CLIENT CACHING": lambda s: [s.one(b"NO", b"x")],
     **collection_requests.MAKERS,
+    **stream_requests.MAKERS,
 }
 # Most of a history is about data; the rest would leave it mostly with errors.
 HOT = """APPEND DECR GET GETDEL INCR STRLEN DECRBY INCRBY INCRBYFLOAT GETEX GETRANGE GETSET LCS MGET
@@ -448,7 +454,7 @@ HOT = """APPEND DECR GET GETDEL INCR STRLEN DECRBY INCRBY INCRBYFLOAT GETEX GETR
  GETBIT
  SETBIT COPY DEL EXISTS DUMP TYPE TTL PTTL EXPIRETIME PEXPIRETIME PERSIST EXPIRE PEXPIRE EXPIREAT
  PEXPIREAT MOVE RENAME RENAMENX RESTORE UNLINK MULTI EXEC EXEC EXEC DISCARD WATCH PUBLISH SUBSCRIBE
- PSUBSCRIBE UNSUBSCRIBE EVAL EVAL EVAL EVAL EVALSHA PFADD PFCOUNT PFMERGE""".split() + collection_requests.HOT
+ PSUBSCRIBE UNSUBSCRIBE EVAL EVAL EVAL EVAL EVALSHA PFADD PFCOUNT PFMERGE""".split() + collection_requests.HOT + stream_requests.HOT
 # Spoiled they could stop the server, sleep, kill or silence the connections of the comparison.
 DANGEROUS = {"SHUTDOWN", "DEBUG", "CLIENT KILL", "CLIENT PAUSE", "WAIT", "BGSAVE", "SAVE", "BGREWRITEAOF",
              "CONFIG SET"}
@@ -456,5 +462,7 @@ DANGEROUS = {"SHUTDOWN", "DEBUG", "CLIENT KILL", "CLIENT PAUSE", "WAIT", "BGSAVE
 NEVER_SPOILED = DANGEROUS | collection_requests.COUNTED | {"EVAL", "EVAL_RO", "SCRIPT LOAD", "FUNCTION LIST"}
 # Spoiled they store an estimate, or meet WITHSCORE, which the reference does not know.
 NEVER_SPOILED |= {"PFADD", "PFCOUNT", "PFMERGE", "PFDEBUG", "ZRANK", "ZREVRANK"}
+# Spoiled they may name a time that is near or an id with a NUL, or meet an error that has changed since 7.0.
+NEVER_SPOILED |= set(stream_requests.MAKERS)
 TIMED = {"SET", "GETEX", "SETEX", "PSETEX", "EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT",
          "RESTORE"} | collection_requests.BLOCKING

@@ -93,6 +93,7 @@ class Runner:
         self.sent = [[] for _ in range(connections)]  # names of what may still be answered
         self.held = [False] * connections
         self.at_once = [True] * connections  # no transaction is open: requests are carried out as they come
+        self.monitors = set()  # connections that have sent MONITOR
         self.last = None  # what was sent last
 
     def run(self, history):
@@ -102,6 +103,7 @@ class Runner:
         self.queued, self.sent = [[] for _ in self.queued], [[] for _ in self.queued]
         self.held = [False] * len(self.queued)
         self.at_once = [True] * len(self.queued)
+        self.monitors = set()
         for number, (connection, requests) in enumerate(history):
             self.last = connection, requests
             difference = self._step(number, connection, requests)
@@ -144,6 +146,10 @@ class Runner:
     def _settled(self, connection, request):
         """The request, or one in its place whose reply Redis does not leave open."""
         name = differences.name_of(request)
+        if name == "MONITOR":
+            self.monitors.add(connection)
+        if name == "WAIT" and connection in self.monitors:
+            return [b"PING"]
         self.at_once[connection] = self.at_once[connection] and name != "MULTI"
         if name == "CLIENT" and b"PAUSE" in b" ".join(request[1:2]).upper():
             self.at_once = [False] * len(self.at_once)
