@@ -77,7 +77,7 @@ void CopiesWait::Advance(int64_t now_us) {
   const bool round_is_over =
       std::ranges::none_of(asked_, [](const auto& asked) { return asked.second.waiting; });
   const bool enough = terms_.replicas > 0 ? found >= terms_.replicas
- : round_is_over && (!terms_.needs_one || copies() > 0);
+                                          : round_is_over && (!terms_.needs_one || copies() > 0);
   if (enough || (round_is_over && terms_.once)) {
     outcome_ = found;
   } else if (round_is_over) {

@@ -38,8 +38,8 @@ class CopiesWait {
     // Copies besides the first one, as Redis does not count a primary. 0: what one round finds.
     size_t replicas = 0;
     int64_t until_us = INT64_MAX;
-    bool once = false;  // one round, whatever it finds
-    bool on_disk = false;     // WAITAOF: a copy counts once its owner has synced it
+    bool once = false;       // one round, whatever it finds
+    bool on_disk = false;    // WAITAOF: a copy counts once its owner has synced it
     bool needs_one = false;  // without `replicas`, it still waits for the first copy
   };
 

@@ -1538,6 +1538,9 @@ ListQuorum::Answer Node::AnswerList(const ListKeys& asked, Time now) {
   answer.page = store_.List(asked.database, asked.from, asked.until,
                             std::min(asked.count, kMostKeys), now.unix_ms);
   answer.database_keys = store_.counts(asked.database).keys;
+  // Expired keys stay for a second here, and a flush does not see them.
+  if (asked.count == 0)
+    answer.database_keys -= store_.reaper().CountExpired(asked.database, now.unix_ms);
   const Partition last = PartitionOf(SlotAt(std::max(answer.page.next, asked.from + 1) - 1));
   for (Partition at = PartitionOf(SlotAt(asked.from)); at <= last; ++at) {
     const bool rebuilds = ring_.Owns(options_.self, at) && !store_.IsComplete(at);
@@ -1823,10 +1826,12 @@ size_t Node::EndWait(RequestId id) {
 void Node::PumpWait(Request& request, CopiesWait& wait, Time now) {
   if (wait.IsRoundDue(now.monotonic_us)) {
     for (const NodeId node : wait.BeginRound(Healthy(), now.monotonic_us)) {
-      AskReceived question{.id = request.id, .writes = wait.WritesAt(node), .on_disk = wait.on_disk()};
+      AskReceived question{
+          .id = request.id, .writes = wait.WritesAt(node), .on_disk = wait.on_disk()};
       if (node == options_.self) {
         wait.Answered(node, AnswerTo(question), now.monotonic_us);
-      } else if ((question.on_disk && !peers_.Takes(node, kTakesKeyNews)) || !peers_.Send(node, question)) {
+      } else if ((question.on_disk && !peers_.Takes(node, kTakesKeyNews)) ||
+                 !peers_.Send(node, question)) {
         wait.Lost(node, now.monotonic_us);
       }
     }

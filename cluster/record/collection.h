@@ -1,5 +1,6 @@
 // What a key that is no string holds, as commands see it: the fields of a hash, the members of a
-// set or a sorted set, the elements of a list, the items of a stream. A key that does not exist is an empty one.
+// set or a sorted set, the elements of a list, the items of a stream. A key that does not exist is
+// an empty one.
 //
 // Items stand in an order and have ranks, from 0 on: a list in its own order, a sorted set by score
 // and then by member, a small hash or set in the order in which items were added.

@@ -46,7 +46,9 @@ uint8_t FormatOf(const Container& container, bool is_stored) {
   if (!HasElements(container)) return kContainerFormat;
   if (container.paging)
     return is_stored && container.paging->type == Type::kStream ? kLaterRootFormat : kRootFormat;
-  const auto is_later = [](const Element& each) { return each.type == Type::kStream || Expires(each); };
+  const auto is_later = [](const Element& each) {
+    return each.type == Type::kStream || Expires(each);
+  };
   return std::ranges::any_of(container.elements, is_later) ? kLaterElementsFormat : kElementsFormat;
 }
 
@@ -191,7 +193,8 @@ char* PutContainer(const Actors& actors, const Container& container, uint8_t fla
   if (container.has_siblings) flags |= kHasSiblings;
   const bool has_elements = HasElements(container);
   const OptionalPaging& paging = container.paging;
-  const uint8_t format = has_elements ? FormatOf(container, std::is_same_v<Actors, StoredActors>) : kContainerFormat;
+  const uint8_t format =
+      has_elements ? FormatOf(container, std::is_same_v<Actors, StoredActors>) : kContainerFormat;
   *at++ = static_cast<char>(format << 4 | flags);
   at = PutContext(actors, container.context.intervals(), container.decision, at);
   at = PutVarint(container.versions.size(), at);
@@ -338,11 +341,12 @@ void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
   if ((head & kHasCounter) != 0) TakeCounter(in, /*of_item=*/false, out.counter);
   if (format >= kElementsFormat) {
     TakeElementCounters(in, out.element_counters);
-    const bool is_plain = has_items && out.element_counters.empty() &&
-                          out.versions.empty() && out.counter.empty() && (head & kHasSiblings) == 0;
+    const bool is_plain = has_items && out.element_counters.empty() && out.versions.empty() &&
+                          out.counter.empty() && (head & kHasSiblings) == 0;
     if (packed != nullptr && is_plain && in.ok()) {
       PeekElements(in.rest(), *in.actors(), *packed);
-      if (!packed->empty()) return format == FormatOf(*packed) ? in.SkipRest() : in.Fail(ContainerFault::kMalformed);
+      if (!packed->empty())
+        return format == FormatOf(*packed) ? in.SkipRest() : in.Fail(ContainerFault::kMalformed);
     }
     TakeElements(in, out.elements);
     out.has_siblings = (head & kHasSiblings) != 0;

@@ -15,9 +15,9 @@
 namespace cartwheel::cluster {
 
 struct Item {
-  std::string_view name{};   // a field or member; none in a list
-  std::string_view value{};  // in a hash, a list or a stream
-  double score = 0;          // in a sorted set
+  std::string_view name{};         // a field or member; none in a list
+  std::string_view value{};        // in a hash, a list or a stream
+  double score = 0;                // in a sorted set
   ExpireAt expire_at = kNoExpiry;  // of a field, which a collection shows also after that time
 
   bool operator==(const Item&) const = default;

@@ -18,7 +18,8 @@ std::vector<ItemSiblings> FindSiblings(std::span<const Element> elements) {
   std::vector<Element> named;
   std::ranges::copy_if(elements, std::back_inserter(named), MayHaveSiblings);
   std::ranges::sort(named, [](const Element& a, const Element& b) {
-    return std::tuple(a.name, b.hlc, LifeOf(b), b.dot) < std::tuple(b.name, a.hlc, LifeOf(a), a.dot);
+    return std::tuple(a.name, b.hlc, LifeOf(b), b.dot) <
+           std::tuple(b.name, a.hlc, LifeOf(a), a.dot);
   });
   std::vector<ItemSiblings> all;
   for (auto first = named.begin(); first != named.end();) {

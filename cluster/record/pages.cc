@@ -20,15 +20,16 @@ size_t StoredBytesOf(const ElementCounter& counter) {
   return counter.name.size() + kEntry * counter.counter.entries().size();
 }
 
-// A push fills a page of a list or stream up. The next pushes go beside the last one, so that page stays
-// full.
+// A push fills a page of a list or stream up. The next pushes go beside the last one, so that page
+// stays full.
 std::vector<ItemPlace> CutBesidePush(const Elements& elements) {
   if (elements.size() < 2 || elements.front().type != elements.back().type) return {};
   const bool is_stream = elements.front().type == Type::kStream;
   if (!is_stream && elements.front().type != Type::kList) return {};
   const auto newest = std::ranges::max_element(elements, {}, &Element::dot);
   // A stream's head stands behind its entries, and stays with the newest.
-  const auto last = elements.end() - (is_stream && elements.back().order == kLastStreamPlace ? 2 : 1);
+  const auto last =
+      elements.end() - (is_stream && elements.back().order == kLastStreamPlace ? 2 : 1);
   if (newest != last && (is_stream || newest != elements.begin())) return {};
   const auto behind = newest == elements.begin() ? newest + 1 : newest;
   if (behind->place() == (behind - 1)->place()) return {};

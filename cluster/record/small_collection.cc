@@ -433,7 +433,9 @@ void SmallCollection::AddInteger(std::string_view name, int64_t delta) {
   const auto item = Find(name);
   const auto base = item ? IntegerIn(item->value) : 0;
   const int64_t sum = base.value_or(0) + delta;
-  Count({.name = name, .integer = delta}, {.name = name, .value = Keep(std::to_string(sum)), .expire_at = item ? item->expire_at : kNoExpiry});
+  Count({.name = name, .integer = delta}, {.name = name,
+                                           .value = Keep(std::to_string(sum)),
+                                           .expire_at = item ? item->expire_at : kNoExpiry});
 }
 
 void SmallCollection::AddScore(std::string_view name, double delta) {

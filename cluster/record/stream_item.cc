@@ -126,7 +126,8 @@ ItemOrder OrderOfStreamItem(std::string_view name) {
   switch (read.part) {
     using enum StreamPart;
     case kGroup: return PlaceBits().Add(0b000, 3).AddHash(read.text).place();
-    case kConsumer: return PlaceBits().Add(0b001, 3).AddGroup(read.group).AddHash(read.text).place();
+    case kConsumer:
+      return PlaceBits().Add(0b001, 3).AddGroup(read.group).AddHash(read.text).place();
     case kPending: return PlaceBits().Add(0b01, 2).AddGroup(read.group).AddId(read.id).place();
     case kEntry: return PlaceBits().Add(1, 1).AddId(read.id).place();
     case kHead: break;

@@ -43,7 +43,8 @@ enum class StreamPart : uint8_t { kGroup = 1, kConsumer, kPending, kEntry, kHead
 // Stands for a group in the names of its consumers and pending entries.
 using GroupNumber = uint64_t;
 
-// The name before all others of the kind, or of the kind and the group. That of kHead is the head's.
+// The name before all others of the kind, or of the kind and the group. That of kHead is the
+// head's.
 std::string FirstNameOf(StreamPart part);
 std::string FirstNameOf(StreamPart part, GroupNumber group);
 std::string NameOfGroup(std::string_view group);

@@ -66,6 +66,8 @@ void Evictor::NoteWrite(const StoredRecord& before, int64_t now_ms) {
   const uint64_t hash = UseHashOf(before.store_key);
   before.state == StoredRecord::State::kAbsent ? void(usage_.TouchNew(hash, now_ms))
                                                : void(usage_.Touch(hash, now_ms));
+  if (const auto restored = std::exchange(restored_, {}); restored && restored->first == hash)
+    usage_.Restore(hash, restored->second, now_ms);
 }
 
 // ---- choosing

@@ -11,6 +11,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "cluster/base/eviction_policy.h"
@@ -50,6 +51,10 @@ class Evictor {
   void NoteCopy(const KeyRef& ref, int64_t now_ms);
   // A client writes the key here; `before` is its record.
   void NoteWrite(const StoredRecord& before, int64_t now_ms);
+  // The next write brings this key from another server, and is no use of it.
+  void ExpectRestored(const KeyRef& ref, const UsageSketch::Earlier& use) {
+    if (usage_.tracks()) restored_.emplace(UseHashOf(ref), use);
+  }
 
   // ---- making room
 
@@ -95,11 +100,12 @@ class Evictor {
   RecordStore* records_;
   PageStore* pages_;
   UsageSketch usage_;
-  static constexpr size_t kVictimPool = 16;  // as large as Redis's
-  VictimPool victims_{kVictimPool};          // of all partitions, from earlier choices
-  std::string hand_;                         // behind the last key that was chosen
-  StoredRecord record_;                      // scratch, reused: the record at hand
-  std::string text_;                         // scratch, reused
+  std::optional<std::pair<uint64_t, UsageSketch::Earlier>> restored_;  // by the key's hash
+  static constexpr size_t kVictimPool = 16;                            // as large as Redis's
+  VictimPool victims_{kVictimPool};  // of all partitions, from earlier choices
+  std::string hand_;                 // behind the last key that was chosen
+  StoredRecord record_;              // scratch, reused: the record at hand
+  std::string text_;                 // scratch, reused
 };
 
 }  // namespace cartwheel::cluster

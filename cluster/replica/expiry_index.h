@@ -1,6 +1,6 @@
 // The store's records that expire, soonest first: entries of big-endian u48 expiry time and store
-// key in the keyspace kExpiry, without a value. A second index has the records and pages with fields
-// that expire, each by its first one. Its entries are in kMeta, behind kFieldsPrefix.
+// key in the keyspace kExpiry, without a value. A second index has the records and pages with
+// fields that expire, each by its first one. Its entries are in kMeta, behind kFieldsPrefix.
 //
 // The RecordStore changes a record and its entry in the same batch. An entry may still be stale,
 // since the expiry of a damaged record is not known when it is replaced: before acting on an entry,
@@ -52,6 +52,8 @@ class ExpiryIndex {
   // At most `limit` entries whatever their time, behind the entry `after`, which may be gone;
   // empty: from the first on.
   std::vector<std::string> First(std::string_view after, size_t limit);
+  // The same of those before `end`.
+  std::vector<std::string> Until(ExpireAt end, std::string_view after, size_t limit);
   void RemoveEntry(std::string_view entry);
 
   // Removes every entry of a database. Reads the whole index: entries stand in order of time.
@@ -62,14 +64,13 @@ class ExpiryIndex {
   std::string_view Key(ExpireAt expire_at, std::string_view store_key);
   std::unique_ptr<storage::Cursor> Behind(std::string_view after);
   std::optional<std::string_view> EntryAt(const storage::Cursor& cursor) const;
-  std::vector<std::string> Until(ExpireAt end, std::string_view after, size_t limit);
 
   storage::Engine* engine_;
   storage::Keyspace keyspace_;
   std::string_view prefix_;
   ExpireAt none_before_ = 0;  // behind passed_over_; it saves Expired a cursor
-  std::string passed_over_;  // up to this entry; empty: none
-  std::string key_;          // scratch, reused
+  std::string passed_over_;   // up to this entry; empty: none
+  std::string key_;           // scratch, reused
 };
 
 }  // namespace cartwheel::cluster

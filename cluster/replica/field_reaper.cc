@@ -10,8 +10,8 @@ std::vector<FieldReaper::Expired> FieldReaper::Find(int64_t now_ms, size_t limit
   const std::vector<std::string> entries = index.Expired(now_ms, limit);
   for (const std::string& entry : entries) {
     if (!Load(entry)) continue;
-    Expired& expired =
-        found.emplace_back(record_.database(), std::string(record_.key()), std::vector<std::string>());
+    Expired& expired = found.emplace_back(record_.database(), std::string(record_.key()),
+                                          std::vector<std::string>());
     SmallCollection(&record_.container, Type::kHash, {}).ForEach([&](const Item& field) {
       if (IsExpired(field.expire_at, now_ms)) expired.fields.emplace_back(field.name);
     });

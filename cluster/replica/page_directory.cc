@@ -56,8 +56,7 @@ std::optional<std::vector<DirectoryEntry>> DecodeChunk(std::string_view key, std
   for (; !bytes.empty(); bytes.remove_prefix(kStoredEntry)) {
     const PageRange range{LoadLittle<8>(bytes.data()), LoadLittle<8>(&bytes[8])};
     const bool follows = entries.empty() || entries.back().range.last < range.first;
-    if (!follows || !IsPageRange(range))
-      return std::nullopt;
+    if (!follows || !IsPageRange(range)) return std::nullopt;
     entries.push_back({range, static_cast<uint32_t>(LoadLittle<4>(&bytes[16])),
                        static_cast<uint32_t>(LoadLittle<4>(&bytes[20])), stamp});
   }

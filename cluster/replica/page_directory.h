@@ -66,7 +66,9 @@ class PageDirectory {
   uint64_t items() const { return std::reduce(items_.begin(), items_.end()); }
   // Returns the rank of the first item, if the type is the one that is shown. A stream stands
   // before all other types, and is hidden by each.
-  uint64_t FirstRankOf(Type type) const { return type == Type::kStream ? 0 : ItemsOf(Type::kStream); }
+  uint64_t FirstRankOf(Type type) const {
+    return type == Type::kStream ? 0 : ItemsOf(Type::kStream);
+  }
   // The first one that has items, or kString if none has.
   Type type() const;
   uint64_t pages() const { return pages_; }

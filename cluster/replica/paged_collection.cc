@@ -122,7 +122,8 @@ PagedCollection::OpenPage* PagedCollection::PageOfRank(uint64_t& rank) {
 }
 
 uint64_t PagedCollection::ItemsBefore(const OpenPage& page) const {
-  uint64_t items = large_->directory.ItemsBefore(page.range.first) - large_->directory.FirstRankOf(type_);
+  uint64_t items =
+      large_->directory.ItemsBefore(page.range.first) - large_->directory.FirstRankOf(type_);
   for (const auto& [last, each] : changed_) {
     if (last < page.range.first) items += each->items->size() - each->stored;
   }
@@ -187,7 +188,10 @@ std::optional<uint64_t> PagedCollection::RankOf(std::string_view name) {
 
 void PagedCollection::Put(const Item& item) {
   ChangeItem(item.name, [&](SmallCollection& items, std::string_view name) {
-    items.Put({.name = name, .value = Lasting(item.value), .score = item.score, .expire_at = item.expire_at});
+    items.Put({.name = name,
+               .value = Lasting(item.value),
+               .score = item.score,
+               .expire_at = item.expire_at});
     if (type_ == Type::kSortedSet) order_.Insert({OrderOf(item.score), name});
   });
 }

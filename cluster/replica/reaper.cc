@@ -43,6 +43,17 @@ bool Reaper::Take(int64_t now_ms) {
   return true;
 }
 
+uint64_t Reaper::CountExpired(Database database, int64_t now_ms) {
+  const uint64_t expires = records_->counts()[database].expires;
+  if (expires == 0 || !is_active_) return 0;
+  const auto entries = records_->expiries().Until(now_ms, {}, kMostCounted);
+  const auto count = std::ranges::count_if(entries, [database](const std::string& entry) {
+    const auto parts = DecodeStoreKey(ExpiryEntry::Decode(entry).store_key);
+    return parts && parts->database == database;
+  });
+  return std::min(static_cast<uint64_t>(count), expires);
+}
+
 std::optional<int64_t> Reaper::NextExpiry() {
   // Most turns of a store without expiries end here, without a cursor.
   const bool none =

@@ -30,9 +30,10 @@ class Reaper {
   // Unless the node is alone it waits until every clock has come there, and the context stays: that
   // is no write, as every owner does the same.
   std::vector<Reaped> Reap(int64_t now_ms, size_t limit);
-  // Of the last Reap: collections and counters that have expired and stay, unless the node is alone. Each has to
-  // be deleted by a write of its own, once the owners have been asked: a later expiry may be on its
-  // way, and would find nothing left. One that is still there after kAgainAfterMs is named again.
+  // Of the last Reap: collections and counters that have expired and stay, unless the node is
+  // alone. Each has to be deleted by a write of its own, once the owners have been asked: a later
+  // expiry may be on its way, and would find nothing left. One that is still there after
+  // kAgainAfterMs is named again.
   struct ExpiredCollection {
     Database database;
     std::string key;
@@ -42,6 +43,10 @@ class Reaper {
   std::vector<ExpiredCollection> TakeExpiredCollections() {
     return std::exchange(expired_collections_, {});
   }
+  // Returns how many keys of the database have expired and are still stored. It looks at the first
+  // kMostCounted of all databases.
+  static constexpr size_t kMostCounted = 1000;
+  uint64_t CountExpired(Database database, int64_t now_ms);
   // The first time at which Reap finds something to do, which may be past; nullopt if nothing
   // expires.
   std::optional<int64_t> NextExpiry();

@@ -1,6 +1,6 @@
 // The records of this node's replicas, and everything that changes with one: its entries in the
-// expiry indexes, the counts of its database, its leaf in the partition's Merkle tree, and the actors
-// that it names.
+// expiry indexes, the counts of its database, its leaf in the partition's Merkle tree, and the
+// actors that it names.
 //
 // Invariant: all of that changes together, in one batch of the engine.
 #pragma once
@@ -55,7 +55,7 @@ struct StoredRecord {
   size_t bytes = 0;              // of store key and record
   ExpireAt gone_at = kNoExpiry;  // the time in its entry of the expiry index
   ExpireAt fields_due = kNoExpiry;  // the same of the index of fields
-  RecordDigest digest = 0;       // if it was loaded to be changed, and its partition has a tree
+  RecordDigest digest = 0;          // if it was loaded to be changed, and its partition has a tree
 
   // DigestOfLive of `packed`, once a node with peers has loaded it to be changed.
   uint64_t live = 0;

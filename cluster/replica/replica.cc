@@ -220,7 +220,8 @@ void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const Wr
     const Shown shown = Look(buffer, options.now_ms);
     if (buffer.siblings.size() > 1 && (kind == Kind::kPut || kind == Kind::kDelete))
       out.replaced = buffer.siblings;
-    const bool is_unseen = kind == Kind::kExpire || (kind == Kind::kElements && change.elements().is_unseen());
+    const bool is_unseen =
+        kind == Kind::kExpire || (kind == Kind::kElements && change.elements().is_unseen());
     if (IsExpired(record.gone_at, options.now_ms) && record.counted && !is_unseen)
       records_->feed().Note(ref, Cause::kExpired);  // the Reaper has not come to it yet
     if (kind != Kind::kDelete) evictor_.NoteWrite(record, options.now_ms);

@@ -7,7 +7,6 @@
 #include "cluster/base/time.h"
 
 namespace cartwheel::cluster {
-namespace {}  // namespace
 
 size_t UsageSketch::CellsFor(uint64_t bytes) {
   constexpr uint64_t kBytesPerCell = 64;
@@ -71,6 +70,17 @@ bool UsageSketch::Note(uint64_t hash, int64_t now_ms, bool is_new) {
   }
   cell = Minute() << kFrequencyBits | frequency;
   return frequency != before;
+}
+
+void UsageSketch::Restore(uint64_t hash, const Earlier& use, int64_t now_ms) {
+  if (!tracks()) return;
+  Advance(now_ms);
+  if (options_.tracks == Tracks::kRecency && use.idle_s) {
+    const int64_t idle_s = std::min(*use.idle_s, (kFirstTick - 1) * kTickMs / 1000);
+    CellOf(hash) = Tick() - static_cast<uint32_t>(idle_s * 1000 / kTickMs);
+  } else if (options_.tracks == Tracks::kFrequency && use.frequency) {
+    CellOf(hash) = Minute() << kFrequencyBits | *use.frequency;
+  }
 }
 
 uint8_t UsageSketch::LevelOf(uint64_t hash, int64_t now_ms) {

@@ -49,6 +49,12 @@ class UsageSketch {
   bool IsAsNew(uint64_t hash, int64_t now_ms) {
     return FrequencyOf(hash, now_ms).value_or(0) < kNewFrequency;
   }
+  // The use that a key had in another server. Only what is tracked counts.
+  struct Earlier {
+    std::optional<int64_t> idle_s{};
+    std::optional<uint8_t> frequency{};
+  };
+  void Restore(uint64_t hash, const Earlier& use, int64_t now_ms);
   // What another node is told of a use, and takes in as one of now.
   uint8_t LevelOf(uint64_t hash, int64_t now_ms);
   void Heard(uint64_t hash, uint8_t level, int64_t now_ms);
@@ -61,6 +67,7 @@ class UsageSketch {
 
  private:
   static constexpr int64_t kTickMs = 64;
+  static constexpr uint32_t kFirstTick = 1 << 26;  // leaves 49 days for earlier uses
   static constexpr uint32_t kNewsTicks = 16;
   static constexpr uint32_t kNewFrequency = 5;  // Redis's LFU_INIT_VAL
   static constexpr uint32_t kMostFrequency = 255;
@@ -70,7 +77,7 @@ class UsageSketch {
     return reinterpret_cast<uint32_t*>(memory_->data())[hash & (options_.cells - 1)];
   }
   void Advance(int64_t now_ms);
-  uint32_t Tick() const { return static_cast<uint32_t>(passed_ms_ / kTickMs) + 1; }
+  uint32_t Tick() const { return static_cast<uint32_t>(passed_ms_ / kTickMs) + kFirstTick; }
   uint32_t Minute() const;
   uint32_t Decayed(uint32_t cell) const;
   bool Note(uint64_t hash, int64_t now_ms, bool is_new);

@@ -64,7 +64,7 @@ struct AwaitKey {
   KeyRef ref{};
   uint64_t since_ms = 0;  // Unix time: the client that has waited longest comes first
   bool is_over = false;
-  Type type = Type::kList;  // that the client takes from; or a sorted set, or a stream
+  Type type = Type::kList;       // that the client takes from; or a sorted set, or a stream
   std::string_view of_stream{};  // which entries the client waits for, as the server encodes it
 
   bool operator==(const AwaitKey&) const = default;
@@ -102,7 +102,7 @@ struct TellAudience {
   };
   uint64_t round = 0;     // unless it is 0, the receiver answers with AudienceKnown
   bool monitors = false;  // a client wants the receiver's commands as Monitored
-  bool tracks = false;  // a client tracks keys, so the sender wants KeysChanged
+  bool tracks = false;    // a client tracks keys, so the sender wants KeysChanged
   // The sender's slowlog-log-slower-than, for SlowCall. Negative if the sender logs nothing.
   int64_t slow_us = 0;
   std::vector<Count> counts{};

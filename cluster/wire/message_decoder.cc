@@ -313,8 +313,10 @@ uint32_t TakeVarint32(FieldsIn& in) {
 }
 
 TellAudience TakeTellAudience(FieldsIn& in) {
-  TellAudience message{
-      .round = in.Varint(), .monitors = in.Flag(), .tracks = in.Flag(), .slow_us = static_cast<int64_t>(in.U64())};
+  TellAudience message{.round = in.Varint(),
+                       .monitors = in.Flag(),
+                       .tracks = in.Flag(),
+                       .slow_us = static_cast<int64_t>(in.U64())};
   for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
     const uint8_t kind = in.U8();
     const std::string_view name = in.Bytes();

@@ -14,7 +14,7 @@ from comparison import resp
 COMMANDS = os.path.join(os.path.dirname(__file__), "..", "..", "docs", "commands.md")
 VOLATILE = re.compile(
         rb" ?\b(id|addr|laddr|fd|age|idle|qbuf|qbuf-free|argv-mem|multi-mem|rbs|rbp|obl|oll|"
-                      rb"omem|tot-mem|lib-name|lib-ver)=\S*")
+                      rb"omem|tot-mem|watch|lib-name|lib-ver)=\S*")
 MONITOR_LINE = re.compile(rb"\d+\.\d{6} \[(\d+) [^\]]*\] (.*)$", re.S)
 MONITORED = b"monitored"
 UNSORTED = "SORT BY nosort"
@@ -331,7 +331,7 @@ NOT_SENT = {
     **{name: "users.py sends it" for name in SUPPORT.here if name.startswith("ACL")},
     "values out of the bounds of maxclients and proto-max-bulk-len": "our own bounds",
     "sizes without digits": "0 in Redis's configuration, refused here",
-    "times after the year 10889": "refused here; docs/commands.md",
+    "times after the year 10889": "count as that year here; docs/commands.md",
     "a NUL in an inline request": "Redis waits for ever: to it, the line has no end",
     "CLIENT PAUSE 9223372036854775807": "overflows in Redis, which then does not pause",
     "bytes over 127 outside of strings in scripts": "LuaJIT takes them for letters; docs/scripts.md",

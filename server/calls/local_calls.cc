@@ -137,10 +137,12 @@ void LocalCalls::TryToServe(Session& session, const cluster::KeyRef& ref, Now no
   ChooseKey(request_, ref);
   std::string bytes;
   resp::ReplyWriter reply(bytes, session.protocol);
+  const int64_t began_us = telemetry_.Lap();
   if (executor_.Run(request_, {}, {.now = TimeOf(now), .may_block = true}, reply).blocks) return;
+  telemetry_.LogIfSlow(session, command, args, now, telemetry_.Lap() - began_us);
   if (const std::string_view error = ErrorTextOf(bytes); !error.empty()) {
-    statistics_.CountError(error);
-    ++statistics_.commands[IndexOf(command)].failed_calls;
+    telemetry_.statistics().CountError(error);
+    ++telemetry_.statistics().commands[IndexOf(command)].failed_calls;
   }
   clients_.Answer(session, std::move(bytes), Position::RestsOn::kChanges, now);
 }

@@ -12,6 +12,7 @@
 #include "cluster/replica/replica.h"
 #include "server/calls/calls.h"
 #include "server/client/clients.h"
+#include "server/client/telemetry.h"
 #include "server/execute/executor.h"
 
 namespace cartwheel::server {
@@ -19,12 +20,12 @@ namespace cartwheel::server {
 class LocalCalls final : public Calls {
  public:
   // All references must outlive this object. `seed` is for RANDOMKEY.
-  LocalCalls(cluster::Replica& replica, Executor& executor, Clients& clients,
-             Statistics& statistics, uint64_t seed)
+  LocalCalls(cluster::Replica& replica, Executor& executor, Clients& clients, Telemetry& telemetry,
+             uint64_t seed)
       : replica_(replica),
         executor_(executor),
         clients_(clients),
-        statistics_(statistics),
+        telemetry_(telemetry),
         random_state_(seed) {}
 
   bool HoldIfNeeded(Session& session, const Command& command, Args args) override;
@@ -61,7 +62,7 @@ class LocalCalls final : public Calls {
   cluster::Replica& replica_;
   Executor& executor_;
   Clients& clients_;
-  Statistics& statistics_;
+  Telemetry& telemetry_;
   uint64_t random_state_;
   std::deque<CopyUnderWay> copies_;
   OperationRequest request_;         // scratch, reused

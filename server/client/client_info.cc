@@ -71,6 +71,7 @@ void AddState(ClientLine& line, const Session& session) {
       session.exec.is_running ? session.exec.queue.size() : session.transaction.queue.size();
   const bool transaction = session.transaction.is_open || session.exec.is_running;
   line.Add("multi", transaction ? static_cast<int64_t>(queued) : -1);
+  line.AddSize("watch", session.transaction.watched.size());
 }
 
 // Redis's `obl` and `rbs` are its fixed reply buffer: here, replies that the socket has not been

@@ -48,6 +48,11 @@ void Telemetry::CountRefused(const Command* command, std::string_view error) {
 void Telemetry::NoteReply(const Session& session, const Command& command, Args args, Now now,
                           int64_t took_us, bool has_failed) {
   CountReply(command, now, took_us, has_failed);
+  LogIfSlow(session, command, args, now, took_us);
+}
+
+void Telemetry::LogIfSlow(const Session& session, const Command& command, Args args, Now now,
+                          int64_t took_us) {
   const std::optional<int64_t> gathers_us = session.is_script() ? script_slow_us_ : std::nullopt;
   if (!IsSlow(took_us, gathers_us.value_or(config_.slowlog_log_slower_than)) ||
       command.HasFlag(kSkipSlowLog))

@@ -49,6 +49,10 @@ class Telemetry {
   // The same, for a command that has waited for other nodes. Call Lap first: the duration runs from
   // `call.began_us` to that reading.
   void NoteReply(const Session& session, const PendingCall& call, Now now, bool has_failed);
+  // The two halves of NoteReply. A client that blocks is counted at once, and logged when served.
+  void CountReply(const Command& command, Now now, int64_t took_us, bool has_failed);
+  void LogIfSlow(const Session& session, const Command& command, Args args, Now now,
+                 int64_t took_us);
   // Reports the duration of an event, such as a commit, to the LATENCY monitor.
   void NoteDuration(std::string_view event, int64_t took_us, Now now);
 
@@ -78,7 +82,6 @@ class Telemetry {
   double output_bytes_per_second() const { return output_rate_.per_second(); }
 
  private:
-  void CountReply(const Command& command, Now now, int64_t took_us, bool has_failed);
   void LogSlow(const Session& session, SlowLog::ShownArgs args, int64_t took_us, Now now);
 
   const Config& config_;

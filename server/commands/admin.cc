@@ -115,6 +115,7 @@ void WaitAof(CommandContext& context, const Config& config, Calls& calls) {
   if (*local == 1 && config.memory_only())
     return context.reply.Error(
         "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.");
+  if (context.session.is_script()) return context.reply.Raw(IntegerPairReply(0, 0).bytes);
   calls.AwaitDisks(context.session, *local == 1, static_cast<size_t>(*replicas),
                    *until_us == context.now.monotonic_us ? INT64_MAX : *until_us, context.now);
 }
@@ -143,6 +144,10 @@ void Role(CommandContext& context) {
   context.reply.Array(0);
 }
 
+void ModuleList(CommandContext& context) {
+  context.reply.Array(0);
+}
+
 void Wait(CommandContext& context, Calls& calls) {
   const auto replicas = ParseInteger(context.args[1]);
   if (!replicas) {
@@ -154,6 +159,8 @@ void Wait(CommandContext& context, Calls& calls) {
     context.reply.Error(until_us.error());
     return;
   }
+  // No replica has the writes of a script before its end.
+  if (context.session.is_script()) return context.reply.Integer(0);
   const bool for_ever = *until_us == context.now.monotonic_us;
   const int64_t ends_us = for_ever ? INT64_MAX : *until_us;
   calls.AwaitCopies(context.session, static_cast<size_t>(std::max<int64_t>(*replicas, 0)), ends_us,

@@ -28,7 +28,7 @@ std::unexpected<std::string> SetFailed(std::string_view name, std::string_view r
 }
 
 std::expected<std::vector<Assignment>, std::string> FindAssignments(
-    std::span<const std::string_view> names_and_values) {
+    const Config& config, std::span<const std::string_view> names_and_values) {
   if (names_and_values.size() % 2 != 0) return std::unexpected("ERR syntax error");
   std::vector<Assignment> assignments;
   for (size_t i = 0; i < names_and_values.size(); i += 2) {
@@ -43,7 +43,10 @@ std::expected<std::vector<Assignment>, std::string> FindAssignments(
       return std::unexpected(fmt::format(
           "ERR Unknown option or number of arguments for CONFIG SET - '{}'", ShownInError(name)));
     }
-    if (option->change == WhenSet::kAtStart) return SetFailed(name, "can't set immutable config");
+    if (option->change == WhenSet::kAtStart) {
+      if (names_and_values[i + 1] == FormatField(option->field, config)) continue;
+      return SetFailed(name, "can't set immutable config");
+    }
     if (std::ranges::find(assignments, option, &Assignment::option) != assignments.end()) {
       return SetFailed(name, "duplicate parameter");
     }
@@ -158,7 +161,7 @@ std::vector<std::pair<std::string, std::string>> GetConfig(
 
 std::expected<void, std::string> SetConfig(Config& config,
                                            std::span<const std::string_view> names_and_values) {
-  const auto assignments = FindAssignments(names_and_values);
+  const auto assignments = FindAssignments(config, names_and_values);
   if (!assignments) return std::unexpected(assignments.error());
   Config changed = config;
   for (const Assignment& assignment : *assignments) {

@@ -245,7 +245,7 @@ constexpr Option kOptions[] = {
      MemoryField{&Config::zset_max_listpack_value, 0, kMaxSize},
      "The same for the bytes of its longest member."},
     {"list-max-listpack-size", kStorage, kAnyTime,
-     Int64{&Config::list_max_listpack_size, -5, 1 << 20},
+     Int64{&Config::list_max_listpack_size, -kMaxInt - 1, kMaxInt},
      "Items in each part of a list that DUMP writes; -1 to -5 for 4, 8, 16, 32 or 64 KiB."},
 
     {"cluster-enabled", kCluster, kAtStart, BoolField{&Config::cluster_enabled},

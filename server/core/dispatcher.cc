@@ -59,6 +59,16 @@ bool RunsWhileBusy(const Command& command, Args args) {
          (command.allows_busy == nullptr || command.allows_busy(args));
 }
 
+// Whether the reply can have a value that a tracking client caches.
+bool MayRead(const Session& session, const Command& command) {
+  const auto reads = [](const Command& each) {
+    return !each.HasFlag(kWrite | kBlocking) && (each.parse != nullptr || IsBlock(each));
+  };
+  if (!command.HasTrait(kRunsQueue)) return reads(command);
+  return std::ranges::any_of(session.transaction.queue,
+                             [&](const QueuedCommand& queued) { return reads(*queued.command); });
+}
+
 // Whether the word comes from an HTTP request. Such a connection is closed: a browser that was
 // tricked into posting to this port would otherwise run the lines of its body as commands.
 bool IsHttp(std::string_view word) {
@@ -350,15 +360,13 @@ void Dispatcher::RunCommand(Session& session, const Command& command, Args args,
   const bool was_silent = session.silent();
   Tracking& tracking = clients.tracking();
   if (tracking.has_clients()) tracking.ReadFeed();
+  const bool may_read = tracking.has_clients() && MayRead(session, command);
   replies.HoldPushes();
   invoker_.Call(session, command, args, now);
   // A CLIENT REPLY inside a transaction affects only the requests after EXEC, not EXEC's own reply.
   const bool is_silent = command.HasTrait(kRunsQueue) ? was_silent : session.silent();
   is_silent ? replies.Drop(begin) : replies.End(begin, invoker_.PositionOf(command));
   if (tracking.has_clients()) {
-    const bool may_read =
-        !command.HasFlag(kWrite | kBlocking) &&
-        (command.parse != nullptr || IsBlock(command) || command.HasTrait(kRunsQueue));
     if (may_read && replies.has_pending()) session.tracking.last_read = replies.last_id();
     tracking.ReadFeed(session.id);
   }

@@ -39,7 +39,11 @@ void Invoker::Call(Session& session, const Command& command, Args args, Now now)
     if (command.HasTrait(kMaySleep))
       took_us += std::max<int64_t>(parts_.pauses.stalled_until_us() - now.monotonic_us, 0);
     const std::string_view error = ErrorTextOf(replies.WrittenSince(begin));
-    telemetry.NoteReply(session, command, args, now, took_us, !error.empty());
+    if (session.Is<Blocked>() && MayBlock(command, args)) {
+      telemetry.CountReply(command, now, took_us, false);  // it is logged when it is served
+    } else {
+      telemetry.NoteReply(session, command, args, now, took_us, !error.empty());
+    }
     // In a cluster, do not count errors inside a script: its gateway counts the one that it
     // returns.
     if (!error.empty() && !context.is_error_counted &&

@@ -12,6 +12,10 @@ namespace {
 
 // The denominator of the fraction volume_share_.
 constexpr uint64_t kWhole = 1024;
+// Tests and operators set this maxmemory to have writes refused. It does that on disk as well.
+constexpr uint64_t kNoMemory = 1;
+// Without a limit only OBJECT asks for the use of keys. It is tracked as for a store of this size.
+constexpr uint64_t kBytesWithoutLimit = 256 << 20;
 constexpr uint64_t kSurplusShare = 16;
 // On a node with peers, the log counts as used storage only up to maxstorage / kLogShare.
 constexpr uint64_t kLogShare = 10;
@@ -71,11 +75,13 @@ std::string_view Room::WhyNone(const Session& session, const Command& command, A
 // Returns whether to refuse the command because of maxmemory, after evicting if the policy allows.
 // This concerns commands that need memory, an EXEC with such a command, and any queueing in MULTI.
 bool Room::OutOfMemoryFor(const Session& session, const Command& command, Now now) {
-  if (!config_.memory_only() || config_.max_memory() == 0) return false;
+  if (config_.max_memory() == 0) return false;
+  if (!config_.memory_only() && (config_.max_memory() != kNoMemory || evicts())) return false;
   const bool grows_queue = session.transaction.is_open && !command.HasTrait(kEndsTransaction);
   const bool needs_memory = grows_queue || session.HasFlagOf(command, kDenyOom);
   if (!needs_memory) return false;
-  if (!evicts()) return replica_.memory_bytes() > config_.max_memory();
+  if (!evicts())
+    return config_.max_memory() == kNoMemory || replica_.memory_bytes() > config_.max_memory();
   if (makes_room_together()) return member_.node().eviction().is_stuck();
   const int64_t too_much = replica_.volume() - AllowedInMemory(config_, replica_, volume_share_);
   if (too_much <= 0) return false;
@@ -145,12 +151,9 @@ void Room::TakeOptions() {
   using Tracks = cluster::UsageSketch::Tracks;
   const uint64_t limit = config_.memory_only() ? config_.max_memory() : config_.max_storage();
   cluster::UsageSketch::Options usage;
-  if (limit != 0 && cluster::GoesByRecency(config_.eviction_policy))
-    usage.tracks = Tracks::kRecency;
-  if (limit != 0 && cluster::GoesByFrequency(config_.eviction_policy)) {
-    usage.tracks = Tracks::kFrequency;
-  }
-  usage.cells = cluster::UsageSketch::CellsFor(limit);
+  if (cluster::GoesByRecency(config_.eviction_policy)) usage.tracks = Tracks::kRecency;
+  if (cluster::GoesByFrequency(config_.eviction_policy)) usage.tracks = Tracks::kFrequency;
+  usage.cells = cluster::UsageSketch::CellsFor(limit != 0 ? limit : kBytesWithoutLimit);
   usage.lfu_log_factor = static_cast<uint64_t>(config_.lfu_log_factor);
   usage.lfu_decay_minutes = static_cast<uint64_t>(config_.lfu_decay_time);
   replica_.evictor().usage().Configure(usage);

@@ -65,8 +65,7 @@ std::unique_ptr<Calls> Server::NewCalls() {
   if (member_.has_peers())
     return std::make_unique<ClusterCalls>(options_.config, member_, replica_, executor_, clients_,
                                           telemetry_, options_.seed);
-  return std::make_unique<LocalCalls>(replica_, executor_, clients_, telemetry_.statistics(),
-                                      options_.seed);
+  return std::make_unique<LocalCalls>(replica_, executor_, clients_, telemetry_, options_.seed);
 }
 
 // ---- clients

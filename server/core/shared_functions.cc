@@ -86,6 +86,10 @@ void SharedFunctions::DeleteAll(Now now) {
 void SharedFunctions::On(const cluster::TellLibrary& told) {
   if (!register_.Take(told)) return;
   member_.NoteChange();
+  // A new library whose names are all free changes no other, whichever came first.
+  if (!is_outdated_ && !told.is_deleted && !blocks_.paused() &&
+      blocks_.MakeEngine().functions().Load(told.code, Policy::kAppend, blocks_.host()))
+    return;
   is_outdated_ = true;
   if (!blocks_.paused()) Build();
 }

@@ -8,7 +8,7 @@
 namespace cartwheel::server {
 namespace {
 
-constexpr std::string_view kSharedOptions[] = {"notify-keyspace-events"};
+constexpr std::string_view kSharedOptions[] = {"hll-sparse-max-bytes", "notify-keyspace-events"};
 
 }  // namespace
 

@@ -366,6 +366,9 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
               .pages = pages,
               .identities = &identities_},
       out);
+  if (const auto* const restore = std::get_if<RestoreOp>(&request.operation);
+      restore != nullptr && changes_[0].kind() != cluster::Change::Kind::kNone)
+    replica_.evictor().ExpectRestored(request.keys[0], restore->use);
   pass.outcome.blocks = out.waits;
   if (out.is_wrong_type) pass.outcome.summary.status = Status::kWrongType;
   if (!out.more_keys.empty()) more_keys_ = std::move(out.more_keys);

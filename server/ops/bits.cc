@@ -160,7 +160,6 @@ void Apply(const BitCountOp& op, const OpInput& in, OpOutput& out) {
   const std::optional<Value>& value = in.values[0];
   if (!value) return out.reply.Integer(0);
   if (!CheckString(value, out)) return;
-  if (!op.range.error.empty()) return out.reply.Error(op.range.error);
   // Before the start and backwards at once is empty here, though both ends would clamp to 0.
   const bool backwards = op.range.start < 0 && op.range.end < 0 && op.range.start > op.range.end;
   const auto span = backwards ? std::nullopt : Resolve(op.range, value->bytes);
@@ -172,7 +171,6 @@ void Apply(const BitPosOp& op, const OpInput& in, OpOutput& out) {
   const std::optional<Value>& value = in.values[0];
   if (!value) return out.reply.Integer(op.bit ? -1 : 0);
   if (!CheckString(value, out)) return;
-  if (!op.range.error.empty()) return out.reply.Error(op.range.error);
   const auto span = Resolve(op.range, value->bytes);
   if (!span) return out.reply.Integer(-1);
   const auto found = FindFirst(op.bit, value->bytes, *span);

@@ -25,8 +25,6 @@ struct BitRange {
   int64_t end = -1;
   bool in_bits = false;
   bool end_given = false;
-  // The error reply to arguments that are no range; like Redis, only given when the key exists.
-  std::string_view error;
 };
 
 struct BitCountOp {

@@ -30,48 +30,20 @@ bool ParseUnit(std::string_view text, BitRange& range) {
   return range.in_bits || EqualsIgnoreCase(text, "byte");
 }
 
-std::string_view ParseInto(std::string_view text, int64_t& number) {
-  const std::optional<int64_t> parsed = ParseInteger(text);
-  if (!parsed) return kNotInteger;
-  number = *parsed;
-  return {};
-}
-
-// [start end [BYTE|BIT]] of BITCOUNT, complaints in Redis's order: a range that is empty whatever
-// the length is answered before its unit is looked at.
-BitRange ParseCountRange(Args args) {
+// [start [end [BYTE|BIT]]]. With two mistakes, BITPOS names a wrong unit first and BITCOUNT a wrong
+// end, as in Redis.
+std::expected<BitRange, std::string> ParseRange(Args args, bool checks_unit_first) {
   BitRange range;
   if (args.empty()) return range;
-  if (args.size() == 1 || args.size() > 3) {
-    range.error = kSyntaxError;
-    return range;
-  }
-  range.end_given = true;
-  range.error = ParseInto(args[0], range.start);
-  if (range.error.empty()) range.error = ParseInto(args[1], range.end);
-  const bool empty = range.start < 0 && range.end < 0 && range.start > range.end;
-  if (range.error.empty() && args.size() == 3 && !ParseUnit(args[2], range) && !empty) {
-    range.error = kSyntaxError;
-  }
-  return range;
-}
-
-// [start [end [BYTE|BIT]]] of BITPOS, complaints in Redis's order.
-BitRange ParsePositionRange(Args args) {
-  BitRange range;
-  if (args.empty()) return range;
-  if (args.size() > 3) {
-    range.error = kSyntaxError;
-    return range;
-  }
-  range.error = ParseInto(args[0], range.start);
-  if (range.error.empty() && args.size() == 3 && !ParseUnit(args[2], range)) {
-    range.error = kSyntaxError;
-  }
-  if (range.error.empty() && args.size() >= 2) {
-    range.end_given = true;
-    range.error = ParseInto(args[1], range.end);
-  }
+  if (args.size() > 3) return Fail(kSyntaxError);
+  range.end_given = args.size() >= 2;
+  const auto start = ParseInteger(args[0]);
+  const auto end = range.end_given ? ParseInteger(args[1]) : range.end;
+  const bool has_wrong_unit = args.size() == 3 && !ParseUnit(args[2], range);
+  if (start && has_wrong_unit && (end || checks_unit_first)) return Fail(kSyntaxError);
+  if (!start || !end) return Fail(kNotInteger);
+  range.start = *start;
+  range.end = *end;
   return range;
 }
 
@@ -169,7 +141,10 @@ ParseResult ParseGetBit(Args args, const ParseContext& context, OperationRequest
 
 // BITCOUNT key [start end [BYTE|BIT]]
 ParseResult ParseBitCount(Args args, const ParseContext&, OperationRequest& request) {
-  request.operation = BitCountOp{.range = ParseCountRange(args.subspan(2))};
+  if (args.size() == 3) return Fail(kSyntaxError);
+  const auto range = ParseRange(args.subspan(2), /*checks_unit_first=*/false);
+  if (!range) return Fail(range.error());
+  request.operation = BitCountOp{.range = *range};
   return {};
 }
 
@@ -178,7 +153,9 @@ ParseResult ParseBitPos(Args args, const ParseContext&, OperationRequest& reques
   const std::optional<int64_t> bit = ParseInteger(args[2]);
   if (!bit) return Fail(kNotInteger);
   if (*bit != 0 && *bit != 1) return Fail("ERR The bit argument must be 1 or 0.");
-  request.operation = BitPosOp{.bit = *bit == 1, .range = ParsePositionRange(args.subspan(3))};
+  const auto range = ParseRange(args.subspan(3), /*checks_unit_first=*/true);
+  if (!range) return Fail(range.error());
+  request.operation = BitPosOp{.bit = *bit == 1, .range = *range};
   return {};
 }
 

@@ -22,7 +22,8 @@ namespace cartwheel::server {
 
 constexpr bool IsStream(RdbObject object) {
   using enum RdbObject;
-  return object == kStream || object == kStream2 || object == kStream3 || object == kStream4 || object == kStream5;
+  return object == kStream || object == kStream2 || object == kStream3 || object == kStream4 ||
+         object == kStream5;
 }
 
 // Appends the form of Redis 7.0, which every later version reads. It lacks the time at which a
@@ -31,7 +32,8 @@ void AppendDumpedStream(cluster::Collection& items, std::string& out);
 
 // Reads what follows `object` up to the end of `in`. With `is_part` these are some of a stream's
 // nodes, and only the last part has what follows them. The error is a reply of redis_dump.h.
-std::expected<cluster::ElementsChange, std::string_view> ReadDumpedStream(RdbObject object, RdbReader& in,
+std::expected<cluster::ElementsChange, std::string_view> ReadDumpedStream(RdbObject object,
+                                                                          RdbReader& in,
                                                                           size_t max_string_bytes,
                                                                           bool is_part);
 

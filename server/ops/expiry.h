@@ -1,6 +1,7 @@
 // What the operations that set an expiry share: from the time a command gives to the one stored.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,8 +15,8 @@ inline std::string InvalidExpireTime(std::string_view command_name) {
   return "ERR invalid expire time in '" + std::string(command_name) + "' command";
 }
 
-// The expiry that `option` asks for; `current` is what the key has. nullopt: beyond what is stored.
-// `option.ms` must be within 1 .. kMaxExpireAt where it counts, so that the sum cannot overflow.
+// The expiry that `option` asks for; `current` is what the key has. nullopt: it overflows. A time
+// beyond what a record can hold becomes the last one that it can.
 inline std::optional<cluster::ExpireAt> ResolveExpiry(const ExpiryOption& option,
                                                       cluster::ExpireAt current, int64_t now_ms) {
   cluster::ExpireAt expire_at = cluster::kNoExpiry;
@@ -23,11 +24,12 @@ inline std::optional<cluster::ExpireAt> ResolveExpiry(const ExpiryOption& option
     case ExpiryOption::Kind::kNone:
     case ExpiryOption::Kind::kPersist: break;
     case ExpiryOption::Kind::kKeep: expire_at = current; break;
-    case ExpiryOption::Kind::kRelative: expire_at = now_ms + option.ms; break;
+    case ExpiryOption::Kind::kRelative:
+      if (__builtin_add_overflow(now_ms, option.ms, &expire_at)) return std::nullopt;
+      break;
     case ExpiryOption::Kind::kAbsolute: expire_at = option.ms; break;
   }
-  if (expire_at > cluster::kMaxExpireAt) return std::nullopt;
-  return expire_at;
+  return std::min(expire_at, cluster::kMaxExpireAt);
 }
 
 inline bool HasPassed(cluster::ExpireAt expire_at, int64_t now_ms) {

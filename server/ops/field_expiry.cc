@@ -29,15 +29,16 @@ std::optional<cluster::ExpireAt> CheckFieldOptions(const FieldOptions& options, 
   const ExpiryOption& expiry = options.expiry;
   const int64_t at_ms = expiry.ms + (expiry.kind == kRelative ? in.now_ms : 0);
   if (at_ms > kMaxFieldExpireAt || !options.error.empty()) {
-    out.reply.Error(at_ms > kMaxFieldExpireAt ? InvalidExpireTime(options.command_name) : options.error);
+    out.reply.Error(at_ms > kMaxFieldExpireAt ? InvalidExpireTime(options.command_name)
+                                              : options.error);
     return std::nullopt;
   }
   return expiry.kind == kRelative || expiry.kind == kAbsolute ? std::max(at_ms, in.now_ms)
                                                               : cluster::kNoExpiry;
 }
 
-FieldReply MoveExpiryOfField(std::string_view name, const cluster::Item& field, cluster::ExpireAt to,
-                             const OpInput& in, OpOutput& out) {
+FieldReply MoveExpiryOfField(std::string_view name, const cluster::Item& field,
+                             cluster::ExpireAt to, const OpInput& in, OpOutput& out) {
   cluster::Collection& hash = *in.collections[0];
   if (HasPassed(to, in.now_ms)) {
     hash.Remove(name);
@@ -53,7 +54,8 @@ FieldReply MoveExpiryOfField(std::string_view name, const cluster::Item& field, 
 
 }  // namespace
 
-std::optional<cluster::Item> FindFieldToChange(std::string_view name, const OpInput& in, OpOutput& out) {
+std::optional<cluster::Item> FindFieldToChange(std::string_view name, const OpInput& in,
+                                               OpOutput& out) {
   const std::optional<cluster::Item> field = in.collections[0]->Find(name);
   if (!field || !IsExpired(*field, in)) return field;
   in.collections[0]->Remove(name);
@@ -92,7 +94,9 @@ void Apply(const HGetExOp& op, const OpInput& in, OpOutput& out) {
   const auto to = CheckFieldOptions(op.options, in, out);
   if (!to) return;
   const Args names = op.options.fields;
-  const auto bytes = [&](size_t i) { return FindField(names[i], in).value_or(cluster::Item()).value.size(); };
+  const auto bytes = [&](size_t i) {
+    return FindField(names[i], in).value_or(cluster::Item()).value.size();
+  };
   if (!op.deletes && RepeatsTooMuch(names.size(), [names](size_t i) { return names[i]; }, bytes))
     return out.reply.Error(kRepeatsTooMuch);
   out.reply.Array(names.size());
@@ -110,7 +114,8 @@ void Apply(const HSetExOp& op, const OpInput& in, OpOutput& out) {
   const Args pairs = op.options.fields;
   const bool wants_present = op.condition == HSetExOp::Condition::kIfAllPresent;
   for (size_t i = 0; op.condition != HSetExOp::Condition::kNone && i < pairs.size(); i += 2) {
-    if (FindFieldToChange(pairs[i], in, out).has_value() != wants_present) return out.reply.Integer(0);
+    if (FindFieldToChange(pairs[i], in, out).has_value() != wants_present)
+      return out.reply.Integer(0);
   }
   cluster::Collection& hash = *in.collections[0];
   const bool keeps = op.options.expiry.kind == ExpiryOption::Kind::kKeep;
@@ -120,7 +125,9 @@ void Apply(const HSetExOp& op, const OpInput& in, OpOutput& out) {
     if (has_passed) {
       hash.Remove(pairs[i]);
     } else {
-      hash.Put({.name = pairs[i], .value = pairs[i + 1], .expire_at = keeps && old ? old->expire_at : *to});
+      hash.Put({.name = pairs[i],
+                .value = pairs[i + 1],
+                .expire_at = keeps && old ? old->expire_at : *to});
     }
   }
   out.Tell(kHSetEvent);

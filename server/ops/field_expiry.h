@@ -82,6 +82,7 @@ inline std::optional<cluster::Item> FindField(std::string_view name, const OpInp
   return field && IsExpired(*field, in) ? std::nullopt : field;
 }
 // The same for an update, which also removes a field that has expired.
-std::optional<cluster::Item> FindFieldToChange(std::string_view name, const OpInput& in, OpOutput& out);
+std::optional<cluster::Item> FindFieldToChange(std::string_view name, const OpInput& in,
+                                               OpOutput& out);
 
 }  // namespace cartwheel::server

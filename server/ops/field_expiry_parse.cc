@@ -11,19 +11,22 @@ namespace cartwheel::server {
 namespace {
 
 // This function and the next three return the error, or "".
-std::string ParseFieldTime(std::string_view text, bool seconds, bool absolute, FieldOptions& options) {
+std::string ParseFieldTime(std::string_view text, bool seconds, bool absolute,
+                           FieldOptions& options) {
   const auto time = ParseInteger(text);
   if (!time) return std::string(kNotInteger);
   if (*time < 0) return "ERR invalid expire time, must be >= 0";
-  if (*time > kMaxFieldExpireAt / (seconds ? 1000 : 1)) return InvalidExpireTime(options.command_name);
+  if (*time > kMaxFieldExpireAt / (seconds ? 1000 : 1))
+    return InvalidExpireTime(options.command_name);
   options.expiry = {absolute ? ExpiryOption::Kind::kAbsolute : ExpiryOption::Kind::kRelative,
                     *time * (seconds ? 1000 : 1)};
   return "";
 }
 
 // FIELDS numfields field [field ...]
-std::string ParseLastFields(Args rest, FieldOptions& options,
-                            std::string_view not_positive = "ERR Number of fields must be a positive integer") {
+std::string ParseLastFields(
+    Args rest, FieldOptions& options,
+    std::string_view not_positive = "ERR Number of fields must be a positive integer") {
   if (!EqualsIgnoreCase(rest[0], "fields"))
     return "ERR Mandatory argument FIELDS is missing or not at the right position";
   const int64_t fields = ParseInteger(rest[1]).value_or(0);
@@ -36,7 +39,8 @@ std::string ParseLastFields(Args rest, FieldOptions& options,
 // Takes FIELDS, numfields and so many times `width` words off `rest`.
 std::string TakeFields(Args& rest, size_t width, FieldOptions& options) {
   if (!options.fields.empty()) return "ERR FIELDS keyword specified multiple times";
-  if (rest.size() < 3) return "ERR wrong number of arguments for '" + std::string(options.command_name) + "' command";
+  if (rest.size() < 3)
+    return "ERR wrong number of arguments for '" + std::string(options.command_name) + "' command";
   const int64_t fields = ParseInteger(rest[1]).value_or(0);
   if (fields < 1) return "ERR invalid number of fields";
   if (std::cmp_greater(fields, (rest.size() - 2) / width)) return "ERR wrong number of arguments";
@@ -57,19 +61,22 @@ std::string ParseFieldOptions(Args rest, FieldOptions& options, HSetExOp::Condit
       continue;
     }
     if (sets && (word == "fnx" || word == "fxx")) {
-      if (*condition != HSetExOp::Condition::kNone) return "ERR Only one of FXX or FNX arguments can be specified";
-      *condition = word == "fnx" ? HSetExOp::Condition::kIfAllAbsent : HSetExOp::Condition::kIfAllPresent;
+      if (*condition != HSetExOp::Condition::kNone)
+        return "ERR Only one of FXX or FNX arguments can be specified";
+      *condition =
+          word == "fnx" ? HSetExOp::Condition::kIfAllAbsent : HSetExOp::Condition::kIfAllPresent;
     } else if (!has_time && word != (sets ? "keepttl" : "persist")) {
       return "ERR unknown argument: " + std::string(ShownInError(rest[0]));
     } else if (options.expiry.kind != kNone) {
-      return std::string("ERR Only one of EX, PX, EXAT, PXAT or ") + (sets ? "KEEPTTL" : "PERSIST") +
-             " arguments can be specified";
+      return std::string("ERR Only one of EX, PX, EXAT, PXAT or ") +
+             (sets ? "KEEPTTL" : "PERSIST") + " arguments can be specified";
     } else if (!has_time) {
       options.expiry.kind = sets ? kKeep : kPersist;
     } else {
       if (rest.size() < 2) return "ERR missing expire time";
       rest = rest.subspan(1);
-      if (std::string error = ParseFieldTime(rest[0], word[0] == 'e', word.size() == 4, options); !error.empty())
+      if (std::string error = ParseFieldTime(rest[0], word[0] == 'e', word.size() == 4, options);
+          !error.empty())
         return error;
     }
     rest = rest.subspan(1);
@@ -81,11 +88,16 @@ std::string ParseFieldOptions(Args rest, FieldOptions& options, HSetExOp::Condit
 ParseResult ParseHExpireOf(std::string_view name, bool seconds, bool absolute, Args args,
                            OperationRequest& request) {
   using enum ExpireOp::Condition;
-  HExpireOp& op = request.operation.emplace<HExpireOp>(HExpireOp{.options = {.command_name = name}});
+  HExpireOp& op =
+      request.operation.emplace<HExpireOp>(HExpireOp{.options = {.command_name = name}});
   op.options.error = ParseFieldTime(args[2], seconds, absolute, op.options);
   if (!op.options.error.empty()) return {};
   const auto is = [&args](std::string_view word) { return EqualsIgnoreCase(args[3], word); };
-  op.condition = is("nx") ? kIfNone : is("xx") ? kIfAny : is("gt") ? kIfGreater : is("lt") ? kIfLess : kNone;
+  op.condition = is("nx")   ? kIfNone
+                 : is("xx") ? kIfAny
+                 : is("gt") ? kIfGreater
+                 : is("lt") ? kIfLess
+                            : kNone;
   op.options.error = ParseLastFields(args.subspan(op.condition == kNone ? 3 : 4), op.options,
                                      "ERR Parameter `numFields` should be greater than 0");
   return {};
@@ -144,14 +156,16 @@ ParseResult ParseHGetDel(Args args, const ParseContext&, OperationRequest& reque
 }
 
 ParseResult ParseHGetEx(Args args, const ParseContext&, OperationRequest& request) {
-  HGetExOp& op = request.operation.emplace<HGetExOp>(HGetExOp{.options = {.command_name = "hgetex"}});
+  HGetExOp& op =
+      request.operation.emplace<HGetExOp>(HGetExOp{.options = {.command_name = "hgetex"}});
   op.options.error = ParseFieldOptions(args.subspan(2), op.options, nullptr);
   return {};
 }
 
 // Unlike the others, it reads its options before it looks at the key.
 ParseResult ParseHSetEx(Args args, const ParseContext&, OperationRequest& request) {
-  HSetExOp& op = request.operation.emplace<HSetExOp>(HSetExOp{.options = {.command_name = "hsetex"}});
+  HSetExOp& op =
+      request.operation.emplace<HSetExOp>(HSetExOp{.options = {.command_name = "hsetex"}});
   const std::string error = ParseFieldOptions(args.subspan(2), op.options, &op.condition);
   return error.empty() ? ParseResult() : Fail(error);
 }

@@ -21,13 +21,13 @@ namespace {
 using cluster::Change;
 using cluster::Value;
 
-// `base_ms` >= 0 plus `time`; nullopt where that is beyond what a record can hold. Times before
-// 1970 are fine: they have passed.
+// `base_ms` >= 0 plus `time`; nullopt where that overflows. Times before 1970 are fine: they have
+// passed. A time beyond what a record can hold becomes the last one that it can.
 std::optional<int64_t> AbsoluteMs(int64_t base_ms, int64_t time, bool seconds) {
   int64_t ms = 0;
   if (__builtin_mul_overflow(time, int64_t{seconds ? 1000 : 1}, &ms)) return std::nullopt;
-  if (__builtin_add_overflow(ms, base_ms, &ms) || ms > cluster::kMaxExpireAt) return std::nullopt;
-  return ms;
+  if (__builtin_add_overflow(ms, base_ms, &ms)) return std::nullopt;
+  return std::min(ms, cluster::kMaxExpireAt);
 }
 
 // The bytes of a key are copied: the store may move them once the first of the changes is made.

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "cluster/replica/usage_sketch.h"
 #include "server/ops/op.h"
 
 namespace cartwheel::server {
@@ -119,6 +120,7 @@ struct RestoreOp {
   std::expected<int64_t, std::string_view> ttl_ms = 0;
   bool absolute = false;
   bool replace = false;
+  cluster::UsageSketch::Earlier use{};
 };
 
 void Apply(const DelOp& op, const OpInput& in, OpOutput& out);

@@ -84,17 +84,11 @@ ParseResult ParseObject(ObjectOp::Question question, OperationRequest& request) 
   return {};
 }
 
-// What RESTORE's options say that has no meaning here, but must still be well formed.
-struct IgnoredRestoreOptions {
-  bool idle_time = false;
-  bool frequency = false;
-};
-
 // IDLETIME or FREQ with its number. False when `name` is neither, or follows the other one.
-std::expected<bool, std::string> ParseIgnoredOption(std::string_view name, std::string_view text,
-                                                    IgnoredRestoreOptions& seen) {
+std::expected<bool, std::string> ParseUseOption(std::string_view name, std::string_view text,
+                                                cluster::UsageSketch::Earlier& seen) {
   const bool idle_time = EqualsIgnoreCase(name, "idletime") && !seen.frequency;
-  const bool frequency = EqualsIgnoreCase(name, "freq") && !seen.idle_time;
+  const bool frequency = EqualsIgnoreCase(name, "freq") && !seen.idle_s;
   if (!idle_time && !frequency) return false;
   const std::optional<int64_t> number = ParseInteger(text);
   if (!number) return Fail(kNotInteger);
@@ -102,13 +96,12 @@ std::expected<bool, std::string> ParseIgnoredOption(std::string_view name, std::
   if (frequency && (*number < 0 || *number > 255)) {
     return Fail("ERR Invalid FREQ value, must be >= 0 and <= 255");
   }
-  seen.idle_time |= idle_time;
-  seen.frequency |= frequency;
+  if (idle_time) seen.idle_s = *number;
+  if (frequency) seen.frequency = static_cast<uint8_t>(*number);
   return true;
 }
 
 ParseResult ParseRestoreOptions(Args options, RestoreOp& op) {
-  IgnoredRestoreOptions seen;
   for (size_t i = 0; i < options.size(); ++i) {
     if (EqualsIgnoreCase(options[i], "replace")) {
       op.replace = true;
@@ -116,7 +109,7 @@ ParseResult ParseRestoreOptions(Args options, RestoreOp& op) {
       op.absolute = true;
     } else {
       if (i + 1 == options.size()) return Fail(kSyntaxError);
-      const auto known = ParseIgnoredOption(options[i], options[i + 1], seen);
+      const auto known = ParseUseOption(options[i], options[i + 1], op.use);
       if (!known) return std::unexpected(known.error());
       if (!*known) return Fail(kSyntaxError);
       ++i;

@@ -84,6 +84,10 @@ std::string ParseLPosOption(std::string_view name, std::string_view text, LPosOp
   const auto number = ParseInteger(text);
   if (EqualsIgnoreCase(name, "rank")) {
     if (!number) return std::string(kNotInteger);
+    if (*number == INT64_MIN) {
+      return "ERR value is out of range, value must between -9223372036854775807 and "
+             "9223372036854775807";
+    }
     op.rank = *number;
     if (op.rank != 0) return {};
     return "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or "

@@ -49,7 +49,8 @@ void Stream::KeepHead() {
 }
 
 void Stream::Put(StreamItem item) {
-  items_.Put({.name = items_.Keep(std::move(item.name)), .value = items_.Keep(std::move(item.value))});
+  items_.Put(
+      {.name = items_.Keep(std::move(item.name)), .value = items_.Keep(std::move(item.value))});
 }
 
 Stream::Ranks Stream::Between(std::string_view first, std::string_view end, bool with_end) {
@@ -162,8 +163,10 @@ void Stream::EraseOf(cluster::GroupNumber group) {
   }
 }
 
-std::optional<StreamConsumer> Stream::FindConsumer(const StreamGroup& group, std::string_view name) {
-  return items_.Find(items_.Keep(cluster::NameOfConsumer(group.number, name))).transform(ConsumerIn);
+std::optional<StreamConsumer> Stream::FindConsumer(const StreamGroup& group,
+                                                   std::string_view name) {
+  return items_.Find(items_.Keep(cluster::NameOfConsumer(group.number, name)))
+      .transform(ConsumerIn);
 }
 
 std::vector<StreamConsumer> Stream::Consumers(const StreamGroup& group) {

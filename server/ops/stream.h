@@ -45,7 +45,7 @@ class Stream {
   // ---- groups
 
   std::optional<StreamGroup> FindGroup(std::string_view name);
-  std::vector<StreamGroup> Groups();  // by name
+  std::vector<StreamGroup> Groups();    // by name
   void CreateGroup(StreamGroup group);  // it chooses the number
   void PutGroup(const StreamGroup& group) { Put(ItemOf(group)); }
   void DestroyGroup(const StreamGroup& group);

@@ -21,7 +21,8 @@ std::optional<StreamGroup> CheckGroup(std::string_view name, Stream& stream, con
 }
 
 // CREATE and SETID.
-void PlaceGroup(const XGroupOp& op, std::optional<StreamGroup> group, Stream& stream, OpOutput& out) {
+void PlaceGroup(const XGroupOp& op, std::optional<StreamGroup> group, Stream& stream,
+                OpOutput& out) {
   const bool creates = op.action == XGroupOp::Action::kCreate;
   const auto id = op.argument == "$" ? stream.head().last_id
                   : creates          ? ParseStreamId(op.argument)
@@ -47,7 +48,8 @@ void ReplyPendingSummary(const StreamGroup& group, Stream& stream, resp::ReplyWr
   });
   reply.Array(4);
   reply.Integer(count);
-  for (const StreamId id : {ids.first, ids.last}) count == 0 ? reply.Null() : ReplyStreamId(id, reply);
+  for (const StreamId id : {ids.first, ids.last})
+    count == 0 ? reply.Null() : ReplyStreamId(id, reply);
   count == 0 ? reply.NullArray() : reply.Array(consumers.size());
   for (const auto& [name, entries] : consumers) {
     reply.Array(2);
@@ -60,7 +62,8 @@ bool IsIdle(const PendingEntry& pending, int64_t least_idle_ms, int64_t now_ms) 
   return least_idle_ms == 0 || now_ms - pending.delivered_ms >= least_idle_ms;
 }
 
-void ReplyClaimed(const Claim& claim, std::span<const StreamEntry> entries, resp::ReplyWriter& reply) {
+void ReplyClaimed(const Claim& claim, std::span<const StreamEntry> entries,
+                  resp::ReplyWriter& reply) {
   reply.Array(entries.size());
   for (const StreamEntry& entry : entries)
     claim.only_ids ? ReplyStreamId(entry.id, reply) : ReplyEntry(entry, reply);
@@ -92,8 +95,8 @@ std::string NoSuchKeyOrGroup(std::string_view key, std::string_view group) {
 }
 
 std::string NoSuchGroup(std::string_view key, std::string_view group) {
-  return "NOGROUP No such consumer group '" + std::string(ShownInError(group)) + "' for key name '" +
-         std::string(ShownInError(key)) + "'";
+  return "NOGROUP No such consumer group '" + std::string(ShownInError(group)) +
+         "' for key name '" + std::string(ShownInError(key)) + "'";
 }
 
 void SeeConsumer(const std::optional<StreamConsumer>& before, StreamConsumer now,
@@ -128,7 +131,8 @@ void Apply(const XGroupOp& op, const OpInput& in, OpOutput& out) {
     return out.reply.Integer(consumer ? 0 : 1);
   }
   if (consumer) out.Tell({kStreamEvents, "xgroup-delconsumer"});
-  out.reply.Integer(consumer ? static_cast<int64_t>(stream.DeleteConsumer(*group, op.argument)) : 0);
+  out.reply.Integer(consumer ? static_cast<int64_t>(stream.DeleteConsumer(*group, op.argument))
+                             : 0);
 }
 
 void Apply(const XAckOp& op, const OpInput& in, OpOutput& out) {
@@ -185,8 +189,9 @@ void Apply(const XClaimOp& op, const OpInput& in, OpOutput& out) {
     }
     const auto pending = stream.FindPending(*group, id);
     if (pending ? !IsIdle(*pending, op.claim.least_idle_ms, in.now_ms) : !op.forces) continue;
-    PendingEntry taken = Claimed(op.claim, pending.value_or(PendingEntry{.id = id, .deliveries = 1}),
-                                 TimeOfDelivery(op, in.now_ms));
+    PendingEntry taken =
+        Claimed(op.claim, pending.value_or(PendingEntry{.id = id, .deliveries = 1}),
+                TimeOfDelivery(op, in.now_ms));
     if (op.deliveries >= 0) taken.deliveries = op.deliveries;
     stream.PutPending(*group, taken);
     claimed.push_back(*entry);

@@ -17,7 +17,8 @@ ParseResult ParsePlaceOfGroup(XGroupOp::Action action, Args args, OperationReque
     } else if (i + 1 < args.size() && EqualsIgnoreCase(args[i], "entriesread")) {
       const auto read = ParseInteger(args[++i]);
       if (!read) return Fail(kNotInteger);
-      if (*read < kUnknownEntriesRead) return Fail("ERR value for ENTRIESREAD must be positive or -1");
+      if (*read < kUnknownEntriesRead)
+        return Fail("ERR value for ENTRIESREAD must be positive or -1");
       op.entries_read = *read;
     } else {
       return Fail(WrongSubcommand("XGROUP", args[1]));
@@ -31,7 +32,9 @@ ParseResult ParsePlaceOfGroup(XGroupOp::Action action, Args args, OperationReque
 // Returns the error, or "".
 std::string ParseClaimOptions(Args options, XClaimOp& op) {
   for (size_t i = 0; i < options.size(); ++i) {
-    const auto is = [option = options[i]](std::string_view name) { return EqualsIgnoreCase(option, name); };
+    const auto is = [option = options[i]](std::string_view name) {
+      return EqualsIgnoreCase(option, name);
+    };
     const bool has_value = i + 1 < options.size();
     if (is("force")) {
       op.forces = true;

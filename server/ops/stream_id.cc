@@ -11,7 +11,8 @@ std::optional<uint64_t> ParsePartOfId(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
   uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
+  return error == std::errc() && end == text.data() + text.size() ? std::optional(number)
+                                                                  : std::nullopt;
 }
 
 std::string_view PrintStreamId(StreamId id, char (&buffer)[kLongestStreamId]) {
@@ -37,7 +38,8 @@ std::expected<StreamId, std::string_view> ParseEndOfRange(std::string_view text,
 std::optional<StreamId> ParseStreamId(std::string_view text, uint64_t missing) {
   const size_t dash = text.find('-');
   const auto ms = ParsePartOfId(text.substr(0, dash));
-  const auto sequence = dash == std::string_view::npos ? missing : ParsePartOfId(text.substr(dash + 1));
+  const auto sequence =
+      dash == std::string_view::npos ? missing : ParsePartOfId(text.substr(dash + 1));
   if (!ms || !sequence) return std::nullopt;
   return StreamId{*ms, *sequence};
 }

@@ -95,7 +95,8 @@ void StreamReport::WriteFullStream(uint64_t most) {
 
 void StreamReport::WriteProgress(const StreamGroup& group) {
   AddId("last-delivered-id", group.last_id);
-  AddNumber("entries-read", group.entries_read < 0 ? std::nullopt : std::optional(group.entries_read));
+  AddNumber("entries-read",
+            group.entries_read < 0 ? std::nullopt : std::optional(group.entries_read));
   AddNumber("lag", progress_.LagOf(group));
 }
 
@@ -136,8 +137,8 @@ void StreamReport::WritePending(std::span<const PendingEntry> entries, bool with
   }
 }
 
-std::map<std::string_view, StreamReport::Owed> StreamReport::OwedByConsumer(const StreamGroup& group,
-                                                                            uint64_t most) {
+std::map<std::string_view, StreamReport::Owed> StreamReport::OwedByConsumer(
+    const StreamGroup& group, uint64_t most) {
   std::map<std::string_view, Owed> all;
   stream_.ForEachPending(group, {}, [&](const PendingEntry& pending) {
     Owed& owed = all[pending.consumer];

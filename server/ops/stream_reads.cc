@@ -57,7 +57,8 @@ void BeginEntriesOf(std::string_view key, size_t entries, resp::ReplyWriter& rep
 }
 
 // This function and the next two return whether they have replied something of the stream.
-bool ReplyEntries(std::string_view key, std::span<const StreamEntry> entries, resp::ReplyWriter& reply) {
+bool ReplyEntries(std::string_view key, std::span<const StreamEntry> entries,
+                  resp::ReplyWriter& reply) {
   if (entries.empty()) return false;
   BeginEntriesOf(key, entries.size(), reply);
   for (const StreamEntry& entry : entries) ReplyEntry(entry, reply);
@@ -100,7 +101,8 @@ void ReadHistory(const XReadOp& op, StreamId after, const StreamGroup& group, St
 
 bool ReadInGroup(const XReadOp& op, size_t key, const OpInput& in, OpOutput& out) {
   // A key that is named twice has one collection.
-  const auto first = static_cast<size_t>(std::ranges::find(in.keys, in.keys[key]) - in.keys.begin());
+  const auto first =
+      static_cast<size_t>(std::ranges::find(in.keys, in.keys[key]) - in.keys.begin());
   Stream stream(*in.collections[first]);
   StreamGroup group = stream.FindGroup(*op.group).value_or(StreamGroup());
   const auto consumer = stream.FindConsumer(group, op.consumer);
@@ -116,7 +118,8 @@ bool ReadInGroup(const XReadOp& op, size_t key, const OpInput& in, OpOutput& out
   for (const StreamEntry& entry : entries) progress.Deliver(entry.id, group);
   if (has_entries) stream.PutGroup(group);
   const bool is_active = has_entries && op.keeps_pending;
-  SeeConsumer(consumer, {op.consumer, in.now_ms, is_active ? in.now_ms : -1}, group, stream, first, out);
+  SeeConsumer(consumer, {op.consumer, in.now_ms, is_active ? in.now_ms : -1}, group, stream, first,
+              out);
   for (size_t i = 0; is_active && i < entries.size(); ++i)
     stream.PutPending(group, {entries[i].id, op.consumer, in.now_ms, 1});
   return has_entries;
@@ -158,13 +161,16 @@ size_t WordsOfXReadOption(Args rest) {
 ParseResult ParseXReadOf(Args args, bool has_group, OperationRequest& request) {
   XReadOp op;
   Args rest = args.subspan(1);
-  for (size_t words = 0; !rest.empty() && (words = WordsOfXReadOption(rest)) > 0; rest = rest.subspan(words)) {
+  for (size_t words = 0; !rest.empty() && (words = WordsOfXReadOption(rest)) > 0;
+       rest = rest.subspan(words)) {
     if (auto parsed = ParseXReadOption(rest, has_group, op); !parsed) return parsed;
   }
   if (rest.size() < 2 || !EqualsIgnoreCase(rest[0], "streams")) return Fail(kSyntaxError);
   if (rest.size() % 2 == 0) {
-    return Fail(has_group ? "ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>' must be specified."
-                          : "ERR Unbalanced 'xread' list of streams: for each stream key an ID or '$' must be specified.");
+    return Fail(has_group ? "ERR Unbalanced 'xreadgroup' list of streams: for each stream key an "
+                            "ID or '>' must be specified."
+                          : "ERR Unbalanced 'xread' list of streams: for each stream key an ID or "
+                            "'$' must be specified.");
   }
   if (has_group && !op.group) return Fail("ERR Missing GROUP option for XREADGROUP");
   op.ids = rest.last(rest.size() / 2);
@@ -190,7 +196,8 @@ ParseResult ParseLastIds(Args, const ParseContext&, OperationRequest& request) {
 StreamsClause FindStreamsClause(Args args) {
   StreamsClause clause;
   size_t at = 1;
-  for (size_t words = 0; at < args.size() && (words = WordsOfXReadOption(args.subspan(at))) > 0; at += words)
+  for (size_t words = 0; at < args.size() && (words = WordsOfXReadOption(args.subspan(at))) > 0;
+       at += words)
     clause.blocks |= EqualsIgnoreCase(args[at], "block");
   const size_t left = args.size() - at;
   if (left < 3 || left % 2 == 0 || !EqualsIgnoreCase(args[at], "streams")) return {};

@@ -46,7 +46,9 @@ StreamItem ItemOf(const StreamHead& head) {
   StreamItem item{cluster::FirstNameOf(cluster::StreamPart::kHead), {}};
   ByteWriter out(item.value);
   out.Varint(head.last_id.ms).Varint(head.last_id.sequence);
-  out.Varint(head.max_deleted_id.ms).Varint(head.max_deleted_id.sequence).Varint(head.entries_added);
+  out.Varint(head.max_deleted_id.ms)
+      .Varint(head.max_deleted_id.sequence)
+      .Varint(head.entries_added);
   return item;
 }
 
@@ -71,14 +73,17 @@ StreamItem ItemOf(const StreamGroup& group) {
 
 StreamItem ItemOf(cluster::GroupNumber group, const StreamConsumer& consumer) {
   StreamItem item{cluster::NameOfConsumer(group, consumer.name), {}};
-  ByteWriter(item.value).Varint(static_cast<uint64_t>(consumer.seen_ms)).Varint(PlusOne(consumer.active_ms));
+  ByteWriter(item.value)
+      .Varint(static_cast<uint64_t>(consumer.seen_ms))
+      .Varint(PlusOne(consumer.active_ms));
   return item;
 }
 
 StreamItem ItemOf(cluster::GroupNumber group, const PendingEntry& pending) {
   StreamItem item{cluster::NameOfPending(group, pending.id), {}};
   ByteWriter out(item.value);
-  out.Varint(static_cast<uint64_t>(pending.delivered_ms)).Varint(static_cast<uint64_t>(pending.deliveries));
+  out.Varint(static_cast<uint64_t>(pending.delivered_ms))
+      .Varint(static_cast<uint64_t>(pending.deliveries));
   item.value += pending.consumer;
   return item;
 }

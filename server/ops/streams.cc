@@ -16,7 +16,8 @@ constexpr Event kXTrimEvent{kStreamEvents, "xtrim"};
 std::expected<StreamId, std::string_view> IdToAdd(const XAddOp& op, StreamId last, int64_t now_ms) {
   const std::optional<StreamId> next = IdAfter(last);
   if (!next)
-    return std::unexpected("ERR The stream has exhausted the last possible ID, unable to add more items");
+    return std::unexpected(
+        "ERR The stream has exhausted the last possible ID, unable to add more items");
   if (op.given == XAddOp::Given::kNothing)
     return std::max(*next, StreamId{static_cast<uint64_t>(now_ms), 0});
   if (op.given == XAddOp::Given::kMs && op.id.ms == next->ms) return *next;
@@ -43,7 +44,8 @@ uint64_t CountToTrim(const Trim& trim, Stream& stream, const EncodingLimits& lim
   constexpr uint64_t kMostAtOnce = 1'000'000;
   const uint64_t node = EntriesInNode(stream, limits);
   const uint64_t configured = limits.stream_entries == 0 ? kNodesAtOnce : limits.stream_entries;
-  const uint64_t limit = trim.limit.value_or(std::min(configured, kMostAtOnce / kNodesAtOnce) * kNodesAtOnce);
+  const uint64_t limit =
+      trim.limit.value_or(std::min(configured, kMostAtOnce / kNodesAtOnce) * kNodesAtOnce);
   if (limit != 0) count = std::min(count, limit);
   if (count == length) return count;
   const uint64_t gone = std::max(stream.head().entries_added, length) - length;
@@ -54,8 +56,9 @@ uint64_t CountToTrim(const Trim& trim, Stream& stream, const EncodingLimits& lim
 uint64_t TrimStream(const Trim& trim, Stream& stream, const EncodingLimits& limits) {
   if (trim.by == Trim::By::kNothing) return 0;
   const uint64_t count = CountToTrim(trim, stream, limits);
-  const std::vector<StreamGroup> groups =
-      trim.references == References::kKeep || count == 0 ? std::vector<StreamGroup>() : stream.Groups();
+  const std::vector<StreamGroup> groups = trim.references == References::kKeep || count == 0
+                                              ? std::vector<StreamGroup>()
+                                              : stream.Groups();
   if (groups.empty()) {
     stream.TrimFirst(count);
     return count;
@@ -100,7 +103,8 @@ std::optional<StreamIds> ParseStreamIds(Args texts, OpOutput& out) {
 }
 
 uint64_t EntriesInNode(Stream& stream, const EncodingLimits& limits) {
-  const uint64_t bytes = std::max<size_t>(stream.LastEntry().value_or(StreamEntry()).fields.size(), 1);
+  const uint64_t bytes =
+      std::max<size_t>(stream.LastEntry().value_or(StreamEntry()).fields.size(), 1);
   const uint64_t by_bytes = limits.stream_bytes == 0 ? UINT32_MAX : limits.stream_bytes / bytes;
   const uint64_t by_count = limits.stream_entries == 0 ? UINT32_MAX : limits.stream_entries;
   return std::max<uint64_t>(std::min(by_bytes, by_count), 1);
@@ -145,7 +149,8 @@ void Apply(const XDelOp& op, const OpInput& in, OpOutput& out) {
   const auto ids = is_missing ? StreamIds(op.ids.size()) : ParseStreamIds(op.ids, out);
   if (!ids) return;
   const References references = op.references.value_or(References::kKeep);
-  const auto groups = references == References::kKeep ? std::vector<StreamGroup>() : stream.Groups();
+  const auto groups =
+      references == References::kKeep ? std::vector<StreamGroup>() : stream.Groups();
   uint64_t deleted = 0;
   const auto remove = [&](StreamId id) {
     if (is_missing || (group && !stream.RemovePending(*group, id))) return kNoSuchEntry;
@@ -171,14 +176,18 @@ void Apply(const XSetIdOp& op, const OpInput& in, OpOutput& out) {
   Stream stream(*in.collections[0]);
   const StreamHead head = stream.head();
   if (op.last_id < head.max_deleted_id)
-    return out.reply.Error("ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
+    return out.reply.Error(
+        "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
   if (stream.LastEntry() && op.last_id < stream.LastEntry()->id)
-    return out.reply.Error("ERR The ID specified in XSETID is smaller than the target stream top item");
+    return out.reply.Error(
+        "ERR The ID specified in XSETID is smaller than the target stream top item");
   if (op.entries_added && *op.entries_added < stream.length())
-    return out.reply.Error("ERR The entries_added specified in XSETID is smaller than the target stream length");
-  stream.SetHead({.last_id = op.last_id,
-                  .max_deleted_id = op.max_deleted_id == StreamId{} ? head.max_deleted_id : op.max_deleted_id,
-                  .entries_added = op.entries_added.value_or(head.entries_added)});
+    return out.reply.Error(
+        "ERR The entries_added specified in XSETID is smaller than the target stream length");
+  stream.SetHead(
+      {.last_id = op.last_id,
+       .max_deleted_id = op.max_deleted_id == StreamId{} ? head.max_deleted_id : op.max_deleted_id,
+       .entries_added = op.entries_added.value_or(head.entries_added)});
   out.Tell({kStreamEvents, "xsetid"});
   out.reply.Ok();
 }
@@ -189,7 +198,8 @@ void Apply(const ExtendStreamOp& op, const OpInput& in, OpOutput& out) {
   if (!part) return out.reply.Error(part.error());
   cluster::Collection& items = *in.collections[0];
   for (const cluster::ElementsChange::Put& put : part->puts)
-    items.Put({.name = items.Keep(std::string(put.name)), .value = items.Keep(std::string(put.value))});
+    items.Put(
+        {.name = items.Keep(std::string(put.name)), .value = items.Keep(std::string(put.value))});
   out.Tell({kStreamEvents, "xadd"});
   out.reply.Ok();
 }

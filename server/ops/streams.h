@@ -67,8 +67,8 @@ struct XRangeOp {
 struct XDelOp {
   static constexpr Access kAccess = Access::kUpdate;
   static constexpr cluster::Type kAbsentIs = cluster::Type::kStream;
-  Args ids;  // Redis reads them with the stream at hand
-  std::optional<References> references{};  // nullopt for XDEL
+  Args ids;                                 // Redis reads them with the stream at hand
+  std::optional<References> references{};   // nullopt for XDEL
   std::optional<std::string_view> group{};  // of XACKDEL
 };
 

@@ -40,7 +40,9 @@ ParseResult TakeThreshold(Args& options, Trim& trim) {
 ParseResult TakeTrimOptions(Args& options, Trim& trim, bool* creates) {
   bool has_references = false;
   while (!options.empty() && options[0] != "*") {
-    const auto is = [&options](std::string_view name) { return EqualsIgnoreCase(options[0], name); };
+    const auto is = [&options](std::string_view name) {
+      return EqualsIgnoreCase(options[0], name);
+    };
     if (options.size() > 1 && (is("maxlen") || is("minid"))) {
       if (auto taken = TakeThreshold(options, trim); !taken) return taken;
       continue;
@@ -108,7 +110,8 @@ ParseResult ParseDeletion(Args options, XDelOp op, OperationRequest& request) {
       continue;
     }
     if (i + 1 == options.size() || !EqualsIgnoreCase(options[i], "ids")) return Fail(kSyntaxError);
-    const auto count = static_cast<size_t>(std::max<int64_t>(ParseInteger(options[++i]).value_or(0), 0));
+    const auto count =
+        static_cast<size_t>(std::max<int64_t>(ParseInteger(options[++i]).value_or(0), 0));
     if (count == 0) return Fail("ERR Number of IDs must be a positive integer");
     if (count >= options.size() - i)
       return Fail("ERR The `numids` parameter must match the number of arguments");
@@ -186,7 +189,8 @@ ParseResult ParseXSetId(Args args, const ParseContext&, OperationRequest& reques
       const auto id = ParseStreamId(args[i + 1]);
       if (!id) return Fail(kInvalidStreamId);
       if (op.last_id < *id)
-        return Fail("ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id");
+        return Fail(
+            "ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id");
       op.max_deleted_id = *id;
     } else {
       return Fail(kSyntaxError);

@@ -79,13 +79,13 @@ bool TakeGet(std::string_view option, StringOptions& options) {
   return true;
 }
 
-// A positive time that can be stored; whether it can once a relative one is added to the time of
-// application, ResolveExpiry says.
+// A positive time that does not overflow; whether it does once a relative one is added to the time
+// of application, ResolveExpiry says.
 std::expected<int64_t, std::string> ParseTime(std::string_view text, int64_t unit_ms,
                                               std::string_view command_name) {
   const std::optional<int64_t> time = ParseInteger(text);
   if (!time) return Refuse(kNotInteger);
-  if (*time <= 0 || *time > cluster::kMaxExpireAt / unit_ms) {
+  if (*time <= 0 || *time > INT64_MAX / unit_ms) {
     return std::unexpected(InvalidExpireTime(command_name));
   }
   return *time * unit_ms;

@@ -1,6 +1,7 @@
 #include "server/script/function_libraries.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <lua.hpp>
@@ -116,21 +117,21 @@ std::expected<void, std::string> FunctionLibraries::Register(std::string_view co
 
 std::expected<void, std::string> FunctionLibraries::CheckNames(const ByName& added,
                                                                Policy policy) const {
-  std::map<std::string_view, const FunctionLibrary*, InAnyCase> owners;
-  if (policy != Policy::kFlush) {
-    for (const auto& [name, library] : libraries_) {
-      if (!added.contains(name)) {
-        for (const ScriptFunction& function : library.functions) owners[function.name] = &library;
-      } else if (policy == Policy::kAppend) {
-        return std::unexpected("Library " + name + " already exists");
-      }
-    }
+  // The functions of the libraries that are replaced, and then those that come.
+  std::set<std::string_view, InAnyCase> going;
+  std::set<std::string_view, InAnyCase> coming;
+  for (const auto& [name, library] : added) {
+    const auto present = libraries_.find(name);
+    if (present == libraries_.end()) continue;
+    if (policy == Policy::kAppend) return std::unexpected("Library " + name + " already exists");
+    for (const ScriptFunction& function : present->second.functions) going.insert(function.name);
   }
   for (const auto& [name, library] : added) {
     for (const ScriptFunction& function : library.functions) {
-      if (!owners.emplace(function.name, &library).second) {
+      const bool stays = policy != Policy::kFlush && functions_.contains(function.name) &&
+                         !going.contains(function.name);
+      if (stays || !coming.insert(function.name).second)
         return std::unexpected("Function " + function.name + " already exists");
-      }
     }
   }
   return {};
@@ -141,11 +142,10 @@ void FunctionLibraries::Install(ByName added, Policy policy) {
     while (!libraries_.empty()) Drop(libraries_.begin()->first);
   }
   for (const auto& [name, library] : added) Drop(name);
-  libraries_.merge(added);
-  functions_.clear();
-  for (const auto& [name, library] : libraries_) {
+  for (const auto& [name, library] : added) {
     for (const ScriptFunction& function : library.functions) functions_[function.name] = &function;
   }
+  libraries_.merge(added);  // the libraries stay where they are in memory
 }
 
 bool FunctionLibraries::Drop(std::string_view name) {

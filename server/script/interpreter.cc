@@ -93,6 +93,11 @@ constexpr luaL_Reg kSandboxFunctions[] = {
     {"as_51", RewriteAsLua51},
     {"assert", Assert},
     {"check_size", CheckJsonSize},
+    {"clock",
+     [](lua_State* lua) {
+       lua_pushnumber(lua, static_cast<double>(RunOf(lua).StopwatchUs()) / 1e6);
+       return 1;
+     }},
     {"random", Random},
     {"randomseed", RandomSeed},
     {"settings_changed",

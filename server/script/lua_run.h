@@ -53,6 +53,7 @@ class LuaRun {
   ScriptHost* host() const { return host_; }
   resp::Protocol protocol() const { return protocol_; }
   void set_protocol(resp::Protocol protocol) { protocol_ = protocol; }
+  int64_t StopwatchUs() const { return stopwatch_us_(); }
   bool paused() const { return paused_; }
   bool doomed() const { return overdue_ || heap_.exceeded(); }
   // Notes the position of an error.

@@ -250,9 +250,13 @@ globals.assert = native.assert
 
 math.random, math.randomseed, math.mod = native.random, native.randomseed, math.fmod
 string.gfind = string.gmatch
+local tohex = bit.tohex
+function bit.tohex(number, digits)  -- LuaJIT negates the count, and the least one overflows
+  return tohex(number, digits == -2 ^ 31 and -8 or digits or 8)
+end
 table.move = nil  -- of a later Lua
 for name, library in pairs({
-  bit = bit, math = math, string = string, table = table,
+  bit = bit, math = math, os = {clock = native.clock}, string = string, table = table,
   cjson = json, cmsgpack = native.cmsgpack, redis = native.redis, struct = native.struct,
 }) do
   globals[name] = view(library)

@@ -23,7 +23,7 @@ constexpr std::string_view kIntroduction =
     "The third\n"
     "column is the Redis version that brought the command, empty for commands of our own. A time "
     "after the\n"
-    "year 10889 is refused like one that Redis cannot represent; "
+    "year 10889 counts as a day in that year; "
     "`redis-compat/comparison/differences.py` lists\n"
     "the smallest differences.\n";
 

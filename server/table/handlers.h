@@ -118,6 +118,7 @@ void BgSave(CommandContext& context, const Config& config, cluster::Replica& rep
             Transfers& transfers);
 void BgRewriteAof(CommandContext& context, cluster::Replica& replica, Saves& saves);
 void Shutdown(CommandContext& context, Lifecycle& lifecycle, Saves& saves);
+void ModuleList(CommandContext& context);
 void Role(CommandContext& context);
 void Wait(CommandContext& context, Calls& calls);
 void WaitAof(CommandContext& context, const Config& config, Calls& calls);

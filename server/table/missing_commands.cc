@@ -7,6 +7,7 @@ constexpr std::string_view kReplication =
     "replication between a master and its replicas: nodes are equal here";
 
 constexpr std::string_view kArrays = "use a list, or a hash whose fields are the indexes";
+constexpr std::string_view kModules = "there are no modules; use scripts or functions";
 constexpr std::string_view kVectorSets = "use a database for vector search";
 constexpr std::string_view kOwnersOfSlots = "which node owns which slot follows from the members";
 
@@ -33,7 +34,9 @@ constexpr MissingCommand kMissing[] = {
     {"latency|graph", "server", "LATENCY HISTORY has the samples"},
     {"lolwut", "server", "a piece of art that belongs to Redis"},
     {"memory|malloc-stats", "server", "internals of the allocator of Redis"},
-    {"module", "server", "there are no modules"},
+    {"module|load", "server", kModules},
+    {"module|loadex", "server", kModules},
+    {"module|unload", "server", kModules},
     {"psync", "server", kReplication},
     {"replicaof", "server", kReplication},
     {"restore-asking", "server", "sent by Redis Cluster nodes to each other"},

@@ -194,7 +194,7 @@ TEST(ContainerCodec, FaultsAreNamedForWhatTheyAre) {
     return DecodeStored(kStoreKey, record, actors, out).error();
   };
   EXPECT_EQ(fault("\x20"), ContainerFault::kTooShort);
-  EXPECT_EQ(fault("\x50 whatever"), ContainerFault::kNewerFormat);
+  EXPECT_EQ(fault("\xf0 whatever"), ContainerFault::kNewerFormat);
   EXPECT_EQ(fault("\x20 whatever"), ContainerFault::kChecksum);
   EXPECT_EQ(fault(Sealed("\x20\x01\x00")), ContainerFault::kTooShort);
   EXPECT_EQ(fault(Sealed("\x20\x01\x01\x01\x05\x00\x00")), ContainerFault::kUnknownActor);

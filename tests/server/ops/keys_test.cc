@@ -207,8 +207,6 @@ TEST(Expire, ATimeThatOverflowsNamesTheCommandEvenWithoutAKey) {
   EXPECT_EQ(redis.Run(ParseExpire, "EXPIRE a -9223372036854775808"), BadExpireTime("expire"));
   EXPECT_EQ(redis.Run(ParsePExpire, "PEXPIRE a 9223372036854775807"), BadExpireTime("pexpire"));
   EXPECT_EQ(redis.Run(ParseExpireAt, "EXPIREAT a 9223372036854775807"), BadExpireTime("expireat"));
-  EXPECT_EQ(redis.Run(ParsePExpireAt, "PEXPIREAT a 9223372036854775807"),
-            BadExpireTime("pexpireat"));
 }
 
 TEST(Expire, TheLastTimeIsWhatARecordCanHold) {
@@ -217,8 +215,9 @@ TEST(Expire, TheLastTimeIsWhatARecordCanHold) {
   const std::string line = "PEXPIREAT a ";
   EXPECT_EQ(redis.Run(ParsePExpireAt, line + std::to_string(cluster::kMaxExpireAt)), kYes);
   EXPECT_EQ(redis.ExpireAtOf("a"), cluster::kMaxExpireAt);
-  EXPECT_EQ(redis.Run(ParsePExpireAt, line + std::to_string(cluster::kMaxExpireAt + 1)),
-            BadExpireTime("pexpireat"));
+  redis.Put("a", "1");
+  EXPECT_EQ(redis.Run(ParsePExpireAt, line + std::to_string(INT64_MAX)), kYes);
+  EXPECT_EQ(redis.ExpireAtOf("a"), cluster::kMaxExpireAt);
 }
 
 TEST(Persist, RemovesTheExpiryAndSaysWhetherThereWasOne) {

@@ -257,10 +257,9 @@ TEST_F(Restore, ComplainsOfOptionsThenTheKeyThenTheTtlThenThePayload) {
   EXPECT_EQ(redis_.Get("a"), "old");
 }
 
-TEST_F(Restore, ATtlBeyondWhatARecordCanHoldIsRefused) {
+TEST_F(Restore, ATtlBeyondWhatARecordCanHoldBecomesTheLastTime) {
   EXPECT_EQ(Run("9223372036854775807", payload_), kBadRestoreTime);
-  EXPECT_EQ(Run(std::to_string(cluster::kMaxExpireAt + 1), payload_, {"ABSTTL"}), kBadRestoreTime);
-  EXPECT_EQ(Run(std::to_string(cluster::kMaxExpireAt), payload_, {"ABSTTL"}), kOk);
+  EXPECT_EQ(Run(std::to_string(cluster::kMaxExpireAt + 1), payload_, {"ABSTTL"}), kOk);
   EXPECT_EQ(redis_.ExpireAtOf("a"), cluster::kMaxExpireAt);
 }
 

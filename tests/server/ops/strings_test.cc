@@ -107,22 +107,21 @@ TEST(Set, TimeThatHasPassedDeletesTheKey) {
   }
 }
 
-TEST(Set, RefusesTimesThatAreNotPositiveOrCannotBeStored) {
+TEST(Set, RefusesTimesThatAreNotPositiveOrOverflow) {
   OpTester redis;
   for (const std::string_view options :
        {"EX 0", "EX -1", "PX 0", "PX -1", "EXAT 0", "PXAT -5", "EX 9223372036854775807",
-        "PX 9223372036854775807", "EXAT 9223372036854775", "PXAT 281474976710656",
-        "PX 281474976710655", "NX EX 0", "GET PX 0"}) {
+        "PX 9223372036854775807", "EXAT 9223372036854776", "NX EX 0", "GET PX 0"}) {
     EXPECT_EQ(redis.Run(ParseSet, "SET a 1 " + std::string(options)), kSetTime) << options;
     EXPECT_EQ(redis.Get("a"), std::nullopt);
   }
 }
 
-TEST(Set, TakesTheLastTimeThatCanBeStored) {
+TEST(Set, ALaterTimeThanCanBeStoredBecomesTheLastOne) {
   OpTester redis;
   EXPECT_EQ(redis.Run(ParseSet, "SET a 1 PXAT 281474976710655"), kOk);
   EXPECT_EQ(redis.ExpireAtOf("a"), cluster::kMaxExpireAt);
-  const auto longest = std::to_string(cluster::kMaxExpireAt - kNow);
+  const auto longest = std::to_string(INT64_MAX - kNow);
   EXPECT_EQ(redis.Run(ParseSet, "SET a 1 PX " + longest), kOk);
   EXPECT_EQ(redis.ExpireAtOf("a"), cluster::kMaxExpireAt);
 }

@@ -1,0 +1,133 @@
+// Corners of commands that clients of Redis 7.4 rely on, at a node alone and in a cluster.
+#include <string>
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/server/cluster_tester.h"
+#include "tests/server/one_line.h"
+
+namespace cartwheel::server::corners_test {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+class Corners : public testing::TestWithParam<size_t> {
+ protected:
+  size_t last() const { return GetParam() - 1; }
+  // Returns the replies, with spaces between them.
+  std::string Say(std::initializer_list<std::string_view> lines) {
+    std::string replies;
+    for (const std::string_view line : lines)
+      replies += (replies.empty() ? "" : " ") + InOneLine(cluster_.Ask(last(), "client", line));
+    return replies;
+  }
+  void Configure(std::string_view option) {
+    for (size_t node = 0; node < GetParam(); ++node)
+      ASSERT_EQ(cluster_.Run(node, fmt::format("CONFIG SET {}", option)), "OK");
+  }
+
+  ClusterTester cluster_{GetParam()};
+};
+
+TEST_P(Corners, NoCommandBlocksInAScript) {
+  for (const std::string_view call :
+       {"'blpop', 'k', 0", "'brpop', 'k', 0", "'brpoplpush', 'k', 'k', 0", "'bzpopmin', 'k', 0",
+        "'bzpopmax', 'k', 0", "'blmove', 'k', 'k', 'LEFT', 'LEFT', 0"})
+    EXPECT_EQ(Say({fmt::format("EVAL \"return redis.call({})\" 1 k", call)}), "nil") << call;
+  EXPECT_EQ(Say({R"lua(EVAL "return redis.call('wait', 5, 0)" 0)lua",
+                 R"lua(EVAL "return redis.call('waitaof', 0, 5, 0)" 0)lua"}),
+            "0 [0 0]");
+}
+
+TEST_P(Corners, ScriptsHaveAClockAndNothingElseOfTheSystem) {
+  EXPECT_EQ(Say({R"lua(EVAL "return {type(os.clock()), (next(os)), (next(os, 'clock'))}" 0)lua",
+                 R"lua(EVAL "os.exit()" 0)lua"}),
+            R"(["number" "clock"] -ERR)");
+}
+
+TEST_P(Corners, HexadecimalDigitsHaveAnyCount) {
+  EXPECT_EQ(
+      Say({R"lua(EVAL "return {bit.tohex(255, -2^31), bit.tohex(255), bit.tohex(255, 2)}" 0)lua"}),
+      R"(["000000FF" "000000ff" "ff"])");
+}
+
+TEST_P(Corners, AWrongRangeOfBitsIsAnErrorWithoutTheKeyToo) {
+  EXPECT_EQ(Say({"BITCOUNT k 0", "BITCOUNT k a b", "BITPOS k 1 0 1 BITS", "BITCOUNT k 0 1"}),
+            "-ERR -ERR -ERR 0");
+}
+
+TEST_P(Corners, MaxmemoryOfOneRefusesWhatNeedsRoom) {
+  Say({"SET k 1"});
+  Configure("maxmemory 1");
+  EXPECT_EQ(
+      Say({"SET k 2", R"lua(EVAL "return redis.call('incr', 'k')" 1 k)lua", "GET k", "DEL k"}),
+      R"(-OOM -OOM "1" 1)");
+}
+
+TEST_P(Corners, AnExpiredKeyDoesNotCountAfterAFlush) {
+  Say({"SET string 1 PX 5", "SADD set 1", "PEXPIRE set 5"});
+  cluster_.Advance(10'000);
+  EXPECT_EQ(Say({"FLUSHDB", "SET k 1 EX 100", "DBSIZE"}), "OK OK 1");
+}
+
+TEST_P(Corners, AnOptionThatIsSetAtTheStartTakesTheValueThatItHas) {
+  EXPECT_EQ(Say({"CONFIG SET databases 16", "CONFIG SET databases 8", "MODULE LIST"}),
+            "OK -ERR []");
+}
+
+TEST_P(Corners, ALibraryCanTakeANameThatAnotherHasGivenUp) {
+  const auto load = [](std::string_view library, std::string_view function) {
+    return fmt::format(
+        R"lua(FUNCTION LOAD REPLACE "#!lua name={0}\nredis.register_function('{1}', function() return '{0}' end)")lua",
+        library, function);
+  };
+  EXPECT_EQ(Say({load("a", "f"), load("b", "F"), load("a", "g"), load("b", "f")}),
+            R"("a" -ERR "a" "b")");
+  cluster_.Advance(20'000);
+  EXPECT_EQ(Say({"FCALL f 0", "FCALL g 0"}), R"("b" "a")");
+}
+
+TEST_P(Corners, ATransactionThatOnlyWritesInvalidatesOnce) {
+  cluster_.Run(last(), "cache", "HELLO 3");
+  cluster_.Run(last(), "cache", "CLIENT TRACKING ON BCAST");
+  cluster_.Advance(200'000);
+  cluster_.at(last()).Take("cache");
+  cluster_.at(last()).Receive("cache", "MULTI\r\nINCR counter\r\nEXEC\r\n");
+  cluster_.Advance(200'000);
+  const std::string got = cluster_.at(last()).Take("cache");
+  EXPECT_THAT(got, HasSubstr("counter"));
+  EXPECT_EQ(got.find("counter"), got.rfind("counter"));
+}
+
+INSTANTIATE_TEST_SUITE_P(Nodes, Corners, testing::Values(1, 3), testing::PrintToStringParamName());
+
+TEST(CornersAlone, RestoreBringsTheUseOfAKey) {
+  ClusterTester node(1);
+  const auto restore = [&](std::string_view policy, std::string_view use, std::string_view ask) {
+    node.Run(0, fmt::format("CONFIG SET maxmemory-policy {}", policy));
+    return InOneLine(node.Ask(
+               0, "client",
+               fmt::format(
+                   R"lua(EVAL "return redis.call('restore', '{}', 0, redis.call('dump', 'k'), {})" 0)lua",
+                   policy, use))) +
+           " " + InOneLine(node.Ask(0, "client", fmt::format("OBJECT {} {}", ask, policy)));
+  };
+  node.Run(0, "SET k 1");
+  EXPECT_EQ(restore("allkeys-lru", "'idletime', 1000", "IDLETIME"), "OK 1000");
+  EXPECT_EQ(restore("allkeys-lfu", "'freq', 100", "FREQ"), "OK 100");
+}
+
+TEST(CornersAlone, ABlockedCommandIsInTheSlowLogOnceItIsServed) {
+  ClusterTester node(1);
+  node.Run(0, "CONFIG SET slowlog-log-slower-than 0");
+  node.at(0).Receive("waiter", "BLPOP queue 0\r\n");
+  EXPECT_THAT(InOneLine(node.Ask(0, "client", "SLOWLOG GET")), Not(HasSubstr("BLPOP")));
+  node.Run(0, "RPUSH queue a");
+  EXPECT_THAT(InOneLine(node.Ask(0, "client", "SLOWLOG GET")), HasSubstr("BLPOP"));
+}
+
+}  // namespace
+}  // namespace cartwheel::server::corners_test
