@@ -367,6 +367,8 @@ bool MemoryTable::Retire(size_t effort) {
       if (effort-- == 0) return true;
       if (next + kPrefetchDistance < entries.size()) {
         __builtin_prefetch(entries[next + kPrefetchDistance]);
+        const Entry& soon = *entries[next + kPrefetchDistance / 2];
+        if (soon.is_tombstone()) index(keyspace).Prefetch(HashIndex::HashOf(soon.key()));
       }
       RetireEntry(keyspace, entries[next]);
     }

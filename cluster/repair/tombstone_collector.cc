@@ -132,11 +132,14 @@ Floor TombstoneCollector::FloorOf(Partition partition) {
 // Returns whether it is worth going on soon.
 bool TombstoneCollector::WalkNext(Step& step) {
   Tombstones& tombstones = store_.tombstones();
+  const bool has_new = tombstones.notes() != notes_seen_;
+  constexpr size_t kIdleShare = 3;
+  const size_t most_noted = options_.walks_records / (has_new ? 1 : kIdleShare);
   Replica::Walked noted;
   Replica::Walked walked;
   for (Partition i = 0; i < options_.walks_partitions; ++i) {
     const size_t looked_at = noted.looked_at + walked.looked_at;
-    if (looked_at >= options_.walks_records) break;
+    if (looked_at >= options_.walks_records || noted.looked_at > most_noted) break;
     const Partition partition = next_walked_;
     const bool is_walking = !walked_after_.empty();
     if (!bases_.contains(partition) || !store_.IsComplete(partition)) {
@@ -153,7 +156,9 @@ bool TombstoneCollector::WalkNext(Step& step) {
     next_walked_ = static_cast<Partition>((next_walked_ + 1) % kPartitions);
   }
   step.forgotten = noted.forgotten + walked.forgotten;
-  const bool is_behind = noted.looked_at >= options_.walks_records && noted.forgotten > 0;
+  notes_seen_ = tombstones.notes();
+  const bool is_behind =
+      has_new && noted.looked_at >= options_.walks_records && noted.forgotten > 0;
   return walked.forgotten > 0 || is_behind;
 }
 

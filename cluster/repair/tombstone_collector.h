@@ -31,7 +31,7 @@ class TombstoneCollector {
     size_t tells_soon = 256;  // more, of those that are waited for
     Partition walks_partitions = 52;
     size_t walks_records = 1'000;
-    // Where some have been forgotten there are more.
+    // Where some have been forgotten there are more. A node that gets no new ones is in no hurry.
     int64_t walk_again_us = 20'000;
     // Looked at in a step, of those that rebuild.
     Partition completes_partitions = 256;
@@ -89,6 +89,7 @@ class TombstoneCollector {
   Options options_;
   int64_t next_us_ = 0;
   int64_t next_walk_us_ = 0;
+  uint64_t notes_seen_ = 0;  // Tombstones::notes after the last step
   Partition next_told_ = 0;
   Partition next_walked_ = 0;
   Partition next_completed_ = 0;

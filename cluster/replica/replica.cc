@@ -854,16 +854,20 @@ Replica::Walked Replica::Forget(Partition partition, const Floor& floor, size_t 
 Replica::Walked Replica::ForgetNoted(Partition partition, const Floor& floor) {
   Walked walked;
   if (!records_->MayForgetIn(partition)) return walked;
-  for (const std::string& store_key : records_->tombstones().Take(partition)) {
-    ++walked.looked_at;
-    walked.forgotten += ForgetIn(store_key, floor) ? 1 : 0;
+  constexpr size_t kPrefetched = 16;
+  const std::span<const std::string_view> noted = records_->tombstones().Take(partition);
+  for (size_t i = 0; i < noted.size(); ++i) {
+    if (i % kPrefetched == 0)
+      engine().Prefetch(Keyspace::kData, noted.subspan(i, std::min(kPrefetched, noted.size() - i)));
+    walked.forgotten += ForgetIn(noted[i], floor) ? 1 : 0;
   }
+  walked.looked_at = noted.size();
   return walked;
 }
 
 // Forgets what it can of one record, and notes the record again if more is left. Returns whether
 // the record is gone.
-bool Replica::ForgetIn(const std::string& store_key, const Floor& floor) {
+bool Replica::ForgetIn(std::string_view store_key, const Floor& floor) {
   StoredRecord& record = loaded_.record;
   record.store_key = store_key;
   records_->LoadToChange(record);
@@ -886,7 +890,7 @@ bool Replica::ForgetIn(const std::string& store_key, const Floor& floor) {
 
 // A root or a page. Nothing goes before all owners have what is cleared, and a root goes last.
 // Returns whether the record is gone.
-bool Replica::ForgetPaged(const std::string& store_key, const Floor& floor) {
+bool Replica::ForgetPaged(std::string_view store_key, const Floor& floor) {
   const StoreKeyParts parts = *DecodeStoreKey(store_key);
   const KeyRef ref{parts.database, parts.key};
   LargeCollection* const large = pages_->Find(ref);

@@ -390,8 +390,8 @@ class Replica {
   void OwePages(NodeId target, const LargeCollection& large, PageRange range, int64_t now_ms);
   void DropBorrowed(const std::string& store_key);
   void EraseKey(const std::string& store_key, bool keeps_owed);
-  bool ForgetIn(const std::string& store_key, const Floor& floor);
-  bool ForgetPaged(const std::string& store_key, const Floor& floor);
+  bool ForgetIn(std::string_view store_key, const Floor& floor);
+  bool ForgetPaged(std::string_view store_key, const Floor& floor);
 
   void DropDamaged();
   void LookForLoss(const Container& theirs, int64_t now_ms);

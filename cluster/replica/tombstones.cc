@@ -17,6 +17,7 @@ bool Tombstones::HasAny(const Container& container) {
 }
 
 void Tombstones::Note(Partition partition, std::string_view store_key) {
+  ++notes_;
   if (NeedsWalk(partition)) return;
   Noted& noted = noted_[partition];
   // A queue that runs empty again and again is noted once.
@@ -27,13 +28,13 @@ void Tombstones::Note(Partition partition, std::string_view store_key) {
   noted.last_size = store_key.size();
 }
 
-std::vector<std::string> Tombstones::Take(Partition partition) {
-  const std::string noted = std::exchange(noted_[partition], {}).store_keys;
-  std::vector<std::string> store_keys;
-  for (ByteReader in(noted); !in.empty();) store_keys.emplace_back(in.Bytes());
-  std::ranges::sort(store_keys);
-  store_keys.erase(std::ranges::unique(store_keys).begin(), store_keys.end());
-  return store_keys;
+std::span<const std::string_view> Tombstones::Take(Partition partition) {
+  taken_ = std::exchange(noted_[partition], {}).store_keys;
+  taken_keys_.clear();
+  for (ByteReader in(taken_); !in.empty();) taken_keys_.push_back(in.Bytes());
+  std::ranges::sort(taken_keys_);
+  taken_keys_.erase(std::ranges::unique(taken_keys_).begin(), taken_keys_.end());
+  return taken_keys_;
 }
 
 }  // namespace cartwheel::cluster

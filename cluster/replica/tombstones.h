@@ -6,6 +6,8 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,8 +26,11 @@ class Tombstones {
   static bool HasAny(const Container& container);
 
   void Note(Partition partition, std::string_view store_key);
-  // Returns the store keys that were noted, each once, and forgets them.
-  std::vector<std::string> Take(Partition partition);
+  // Returns the store keys that were noted, each once, and forgets them. They are valid until the
+  // next call.
+  std::span<const std::string_view> Take(Partition partition);
+  // How often Note was called.
+  uint64_t notes() const { return notes_; }
   bool HasNoted(Partition partition) const { return !noted_[partition].store_keys.empty(); }
 
   bool NeedsWalk(Partition partition) const { return !is_complete_[partition]; }
@@ -42,6 +47,9 @@ class Tombstones {
 
   std::vector<Noted> noted_ = std::vector<Noted>(kPartitions);
   PartitionSet is_complete_;
+  uint64_t notes_ = 0;
+  std::string taken_;
+  std::vector<std::string_view> taken_keys_;
 };
 
 }  // namespace cartwheel::cluster

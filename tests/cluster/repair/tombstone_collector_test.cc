@@ -67,15 +67,16 @@ class TombstoneCollectorTest : public testing::Test {
   }
 
   // A change at one owner, copied to some of the others.
-  void Make(size_t at, const Change& change, const std::vector<size_t>& to) {
+  void Make(size_t at, const Change& change, const std::vector<size_t>& to,
+            const KeyRef& ref = kRef) {
     KeptReplica& store = nodes_[at]->store;
-    store.Write(kRef, change, kNowMs);
+    store.Write(ref, change, kNowMs);
     const DotList dots = store.effect.dots;
     ASSERT_TRUE(store.Commit());
-    const OwnedContainer copy(**store.ReadContainer(kRef));
+    const OwnedContainer copy(**store.ReadContainer(ref));
     for (const size_t other : to) {
-      nodes_[other]->store.ActorOf(PartitionOf(SlotOf(kRef.key)));  // as every copy names it
-      ASSERT_TRUE(nodes_[other]->store.MergeCopy(kRef, copy.get(), dots, kNowMs));
+      nodes_[other]->store.ActorOf(PartitionOf(SlotOf(ref.key)));  // as every copy names it
+      ASSERT_TRUE(nodes_[other]->store.MergeCopy(ref, copy.get(), dots, kNowMs));
       ASSERT_TRUE(nodes_[other]->store.Commit());
     }
   }
@@ -133,6 +134,22 @@ TEST_F(TombstoneCollectorTest, WhatAllOwnersHaveSeenDeletedGoes) {
   for (int i = 0; i < 3; ++i) forgotten += Step();
   EXPECT_EQ(forgotten, kNodes);
   for (size_t i = 0; i < kNodes; ++i) EXPECT_FALSE(HasRecord(i)) << i;
+}
+
+TEST_F(TombstoneCollectorTest, HurriesOnlyWhileNewDeletionsCome) {
+  const auto remove = [this](const std::string& key) {
+    Make(0, Change::Put("v", kNoExpiry), {1, 2}, {0, key});
+    Make(0, Change::Delete(), {1, 2}, {0, key});
+  };
+  for (int i = 0; i < 3; ++i) Step();
+  for (int i = 0; i < 6000; ++i) remove(std::to_string(i));
+  for (int i = 0; i < 2; ++i) Step();
+  const TombstoneCollector::Options options;
+  EXPECT_GT(Step(), 0);
+  EXPECT_EQ(nodes_[0]->collector.NextDeadline(), now_us_ + options.step_every_us);
+  remove("another");
+  EXPECT_GT(Step(), 0);
+  EXPECT_EQ(nodes_[0]->collector.NextDeadline(), now_us_ + options.walk_again_us);
 }
 
 TEST_F(TombstoneCollectorTest, ADeletionThatOneOwnerHasNotSeenStays) {

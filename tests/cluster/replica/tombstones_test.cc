@@ -12,7 +12,8 @@ TEST(Tombstones, APartitionNeedsOneWalkAndThenNamesEachRecordOnce) {
   tombstones.BeginWalk(7);
   for (const char* const key : {"ab", "b", "b", "ab"}) tombstones.Note(7, key);
   EXPECT_FALSE(tombstones.NeedsWalk(7));
-  EXPECT_THAT(tombstones.Take(7), testing::ElementsAre("ab", "b"));
+  const auto taken = tombstones.Take(7);
+  EXPECT_THAT(std::vector(taken.begin(), taken.end()), testing::ElementsAre("ab", "b"));
   EXPECT_FALSE(tombstones.HasNoted(7));
 }
 
