@@ -76,9 +76,11 @@ bool MakePatch(std::string_view before, std::string_view after, std::string& pat
   Anchors anchors(before, after);
   size_t done = 0;
   size_t copied = 0;
+  const size_t growth = after.size() - std::min(after.size(), before.size());  // new for certain
   const auto is_worth = [&](size_t at) { return patch.size() + at - done < after.size() / 2; };
   for (size_t at = 0; at + kAnchor <= after.size() && is_worth(at);) {
-    auto from = anchors.Find(at, /*searches=*/at - done > 3 * kAnchor);
+    const bool searches = at - done > 3 * kAnchor && at - copied > growth + kAnchor;
+    auto from = anchors.Find(at, searches);
     if (!from) {
       at += kAnchor / 2 + (at - done) / 4;  // ever faster through what is new
       continue;

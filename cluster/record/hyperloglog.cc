@@ -77,7 +77,7 @@ struct Run {
 };
 
 // Moves to the next run. Returns false at the end, and where a run is cut off or too long.
-bool Advance(std::string_view bytes, Run& run) {
+inline bool Advance(std::string_view bytes, Run& run) {
   run.at += run.bytes;
   run.first += run.length;
   if (run.at >= bytes.size()) return false;
@@ -90,6 +90,38 @@ bool Advance(std::string_view bytes, Run& run) {
   if (run.bytes == 2) run.length = run.length << 8 | static_cast<uint8_t>(bytes[run.at + 1]);
   ++run.length;
   return run.first + run.length <= kRegisters;
+}
+
+// The registers that the first byte of a run stands for. A second byte adds its value.
+constexpr std::array<uint16_t, 256> kRegistersOfCode = [] {
+  std::array<uint16_t, 256> registers{};
+  for (size_t code = 0; code < registers.size(); ++code) {
+    const size_t length = code >= 0x80 ? code & 0x03 : code >= 0x40 ? (code & 0x3f) << 8 : code;
+    registers[code] = static_cast<uint16_t>(length + 1);
+  }
+  return registers;
+}();
+
+// Returns a place from which Advance soon reaches the run before the one with this register. It
+// passes blocks of bytes without a branch on their codes, which no processor could predict.
+Run SkipRuns(std::string_view bytes, size_t index) {
+  constexpr size_t kBlock = 8;
+  Run skipped;
+  for (Run end; end.at + kBlock < bytes.size();) {
+    const Run begin = end;
+    size_t is_second = 0;  // byte of a run
+    for (size_t i = 0; i < kBlock; ++i) {
+      const size_t code = static_cast<uint8_t>(bytes[begin.at + i]);
+      end.first += code + ((kRegistersOfCode[code] - code) & (is_second - 1));
+      is_second = ~is_second & static_cast<size_t>(code >> 6 == 1);
+    }
+    end.at += kBlock;
+    end.first += static_cast<uint8_t>(bytes[end.at]) * is_second;
+    end.at += is_second;
+    if (end.first > index) break;
+    skipped = begin;
+  }
+  return skipped;
 }
 
 bool IsAtSoundEnd(std::string_view bytes, const Run& run) {
@@ -131,10 +163,10 @@ void JoinRuns(std::string& bytes, Run run) {
 }
 
 // Returns false if the bytes are damaged, or have to become dense.
-bool RaiseSparse(std::string& bytes, Mark mark, size_t most_bytes) {
+bool RaiseSparse(std::string& bytes, const Register& found, Mark mark, size_t most_bytes) {
   if (mark.rank > kHighestSparseRank) return false;
-  Run before;
-  Run run;
+  Run before{.at = found.near_byte, .first = found.near_index};
+  Run run = before;
   for (;; before = run) {
     if (!Advance(bytes, run)) return false;
     if (mark.index < run.first + run.length) break;
@@ -196,12 +228,13 @@ std::optional<uint64_t> StoredEstimate(std::string_view bytes) {
   return LoadLittle<8>(bytes.data() + kEstimateAt);
 }
 
-std::optional<uint8_t> RankAt(std::string_view bytes, size_t index) {
-  if (IsDense(bytes)) return DenseRank(bytes, index);
-  for (Run run; Advance(bytes, run);) {
-    if (index < run.first + run.length) return run.rank;
+Register FindRegister(std::string_view bytes, size_t index) {
+  if (IsDense(bytes)) return {.rank = DenseRank(bytes, index)};
+  Run before = SkipRuns(bytes, index);
+  for (Run run = before; Advance(bytes, run); before = run) {
+    if (index < run.first + run.length) return {run.rank, before.at, before.first};
   }
-  return std::nullopt;
+  return {0, before.at, before.first};
 }
 
 bool JoinInto(std::string_view bytes, Ranks& ranks) {
@@ -217,10 +250,10 @@ bool JoinInto(std::string_view bytes, Ranks& ranks) {
   return IsAtSoundEnd(bytes, run);
 }
 
-bool Raise(std::string& bytes, Mark mark, size_t most_sparse_bytes) {
+bool Raise(std::string& bytes, const Register& found, Mark mark, size_t most_sparse_bytes) {
   bytes[kHeadBytes - 1] |= kStale;
   if (!IsDense(bytes)) {
-    if (RaiseSparse(bytes, mark, most_sparse_bytes)) return true;
+    if (RaiseSparse(bytes, found, mark, most_sparse_bytes)) return true;
     Ranks ranks{};
     if (!JoinInto(bytes, ranks)) return false;
     bytes = Encode(ranks, 0);

@@ -39,11 +39,19 @@ bool IsDense(std::string_view bytes);
 // The estimate in the head, unless it is stale.
 std::optional<uint64_t> StoredEstimate(std::string_view bytes);
 
-std::optional<uint8_t> RankAt(std::string_view bytes, size_t index);
+// What the bytes have in one register. Where they are damaged the rank is 0, and Raise fails.
+struct Register {
+  uint8_t rank = 0;
+  // In sparse bytes: where the run before its own begins, and the first register of that run.
+  size_t near_byte = 0;
+  size_t near_index = 0;
+};
+Register FindRegister(std::string_view bytes, size_t index);
 // Raises each of `ranks` to the rank that the bytes have.
 bool JoinInto(std::string_view bytes, Ranks& ranks);
-// The register has a lower rank so far. The bytes become dense when they outgrow the limit.
-bool Raise(std::string& bytes, Mark mark, size_t most_sparse_bytes);
+// `found` is the mark's register, and has a lower rank. The bytes become dense when they outgrow
+// the limit.
+bool Raise(std::string& bytes, const Register& found, Mark mark, size_t most_sparse_bytes);
 // The runs of a sparse body, as PFDEBUG DECODE shows them.
 std::optional<std::string> DescribeRuns(std::string_view bytes);
 

@@ -49,6 +49,15 @@ bool FindDropped(const PackedElements& packed, std::span<const Dot> dropped,
   return splices.size() == dropped.size() && !walk.is_damaged();
 }
 
+// A new entry of a stream mostly stands last, or before the head. Returns where the last item but
+// one begins if it stands before this order, or else 0.
+size_t NearEndOfStream(const PackedElements& packed, ItemOrder order) {
+  PackedWalk walk(packed);
+  for (uint64_t left = packed.count; left > 2 && walk.Next(); --left) {
+  }
+  return walk.Next() && walk.order() < order ? walk.begin() : 0;
+}
+
 // Where the item is to stand. Most come first, last or in the place of one that goes.
 size_t PlaceOf(const PackedElements& packed, const Element& put, const Splices& splices) {
   const bool is_anew =
@@ -63,7 +72,9 @@ size_t PlaceOf(const PackedElements& packed, const Element& put, const Splices& 
   }
   // All items before one that goes stand before a higher score.
   const bool is_higher = !splices.empty() && splices[0].order != 0 && splices[0].order < put.order;
-  PackedWalk walk(packed, is_higher ? splices[0].begin : 0);
+  PackedWalk walk(packed, is_higher                        ? splices[0].begin
+                          : packed.type() == Type::kStream ? NearEndOfStream(packed, put.order)
+                                                           : 0);
   while (walk.end() < packed.bytes.size() && walk.Next()) {
     const ItemOrder order = walk.order();
     if (order < put.order) continue;

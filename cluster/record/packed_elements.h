@@ -94,6 +94,11 @@ class PackedWalk {
   }
   ItemOrder order() const {
     uint64_t code = 0;
+    if (packed_.type() == Type::kStream) {
+      const char* const at = TakeVarint(body_ + 1, end_, code);  // the name's length
+      if (at != nullptr && TakeVarint(at, end_, code) != nullptr)
+        return packed_.base.order + FromZigZag(code);
+    }
     const bool is_whole = packed_.type() == Type::kSortedSet &&
                           TakeVarint(body_ + 1, end_, code) != nullptr && (code & 1) == 0;
     if (!is_whole) return ReadOrder();

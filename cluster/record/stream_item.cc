@@ -5,6 +5,7 @@
 
 #include <xxhash.h>
 
+#include "cluster/base/encoding.h"
 #include "cluster/record/page_range.h"
 
 namespace cartwheel::cluster {
@@ -12,8 +13,11 @@ namespace {
 
 void AppendOrderedNumber(uint64_t number, std::string& name) {
   const int bytes = (static_cast<int>(std::bit_width(number)) + 7) / 8;
-  name += static_cast<char>(bytes);
-  for (int i = bytes - 1; i >= 0; --i) name += static_cast<char>(number >> (8 * i));
+  char code[1 + sizeof(number)];
+  StoreBig<sizeof(number)>(number, code + 1);
+  char* const begin = code + sizeof(number) - bytes;
+  *begin = static_cast<char>(bytes);
+  name.append(begin, 1 + static_cast<size_t>(bytes));
 }
 
 uint64_t TakeOrderedNumber(std::string_view& name) {

@@ -222,6 +222,10 @@ uint32_t PageDirectory::NewNumber() {
 // The first one that ends at or behind the place.
 size_t PageDirectory::ChunkAt(ItemPlace place) const {
   if (lasts_.empty()) return 0;
+  // Queues and streams are mostly used at their ends.
+  if (place <= lasts_.front()) return 0;
+  if (lasts_.size() > 1 && place > lasts_.end()[-2])
+    return lasts_.size() - (place <= lasts_.back() ? 1 : 0);
   size_t index = 0;
   for (size_t left = lasts_.size(); left > 1; left -= left / 2) {
     index += lasts_[index + left / 2] < place ? left / 2 : 0;

@@ -173,14 +173,19 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
 }
 
 // Of `bytes_`. To find what has changed costs more than to log a short record. A string is mostly
-// replaced, so only a long one is worth it.
+// replaced, so only a long one is worth it, or a HyperLogLog.
 void RecordStore::Put(const StoredRecord& record, bool is_live) {
   constexpr size_t kEditedCollection = 512;
   constexpr size_t kEditedString = 4096;
   const bool has_string = !record.container.versions.empty();
+  constexpr size_t kEditedHyperLogLog = 192;
+  constexpr size_t kBeforeValue = 64;  // at most, in a record with one version
+  const bool is_hyperloglog = has_string && record.bytes >= kEditedHyperLogLog &&
+                              std::string_view(bytes_).substr(0, kBeforeValue).contains("HYLL");
   if (!is_live || (record.container.paging && !has_string)) {  // a full disk has to take a clearing
     engine_->PutRemains(Keyspace::kData, record.store_key, bytes_);
-  } else if (record.is_page() || record.bytes >= (has_string ? kEditedString : kEditedCollection)) {
+  } else if (record.is_page() || is_hyperloglog ||
+             record.bytes >= (has_string ? kEditedString : kEditedCollection)) {
     engine_->Edit(Keyspace::kData, record.store_key, bytes_);
   } else {
     engine_->Put(Keyspace::kData, record.store_key, bytes_);

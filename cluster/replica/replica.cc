@@ -169,10 +169,15 @@ void Replica::PrefetchPages(const std::function<std::string_view(size_t, Type)>&
   boost::container::small_vector<std::pair<const LargeCollection*, ItemPlace>, 16> items;
   for (size_t i = 0; i < prefetched_views_.size(); ++i) {
     const LargeCollection* const large = pages_->open().Find(prefetched_views_[i]);
-    if (large == nullptr || large->type <= Type::kList || large->type == Type::kStream) continue;
-    const std::string_view item = item_of(i, large->type);
-    if (item.empty()) continue;
-    large->directory.Prefetch(items.emplace_back(large, ItemPlaceOf(large->type, item)).second);
+    if (large == nullptr || large->type <= Type::kList) continue;
+    ItemPlace place = kLastStreamPlace;  // most commands on a stream look at its end
+    if (large->type != Type::kStream) {
+      const std::string_view item = item_of(i, large->type);
+      if (item.empty()) continue;
+      place = ItemPlaceOf(large->type, item);
+    }
+    if (!items.empty() && items.back() == std::pair(large, place)) continue;
+    large->directory.Prefetch(items.emplace_back(large, place).second);
   }
   prefetched_views_.clear();
   for (const auto& [large, place] : items) {

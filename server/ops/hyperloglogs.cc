@@ -66,10 +66,15 @@ void Apply(const PfAddOp& op, const OpInput& in, OpOutput& out) {
   std::string changed = value ? "" : hll::Empty();
   for (const std::string_view element : op.elements) {
     const hll::Mark mark = hll::MarkOf(element);
-    const auto rank = hll::RankAt(changed.empty() ? BytesOf(value) : changed, mark.index);
-    if (rank && *rank >= mark.rank) continue;
-    if (changed.empty()) changed = BytesOf(value);
-    if (!hll::Raise(changed, mark, op.most_sparse_bytes))
+    const hll::Register found =
+        hll::FindRegister(changed.empty() ? BytesOf(value) : changed, mark.index);
+    if (found.rank >= mark.rank) continue;
+    if (changed.empty()) {
+      constexpr size_t kMostGrowth = 3;  // of sparse bytes, by one element
+      changed.reserve(value->bytes.size() + kMostGrowth);
+      changed = value->bytes;
+    }
+    if (!hll::Raise(changed, found, mark, op.most_sparse_bytes))
       return out.reply.Error(kDamagedHyperLogLog);
   }
   out.ReplyCount(changed.empty() ? 0 : 1, kPfAddEvent);

@@ -14,7 +14,7 @@ void Stream::ReadEnd() {
   last_entry_.reset();
   const uint64_t count = std::min<uint64_t>(items_.size(), 2);
   items_.Range(items_.size() - count, count, [this](const cluster::Item& item) {
-    const StreamPart part = cluster::ReadStreamName(item.name).part;
+    const StreamPart part = cluster::ReadStreamName(item.name.substr(0, 1)).part;
     if (part == StreamPart::kHead) stored_head_ = HeadIn(item);
     if (part == StreamPart::kEntry) last_entry_ = EntryIn(item);
   });
@@ -48,9 +48,11 @@ void Stream::KeepHead() {
   knows_last_entry_ = false;
 }
 
-void Stream::Put(StreamItem item) {
-  items_.Put(
-      {.name = items_.Keep(std::move(item.name)), .value = items_.Keep(std::move(item.value))});
+cluster::Item Stream::Put(StreamItem item) {
+  const cluster::Item kept{.name = items_.Keep(std::move(item.name)),
+                           .value = items_.Keep(std::move(item.value))};
+  items_.Put(kept);
+  return kept;
 }
 
 Stream::Ranks Stream::Between(std::string_view first, std::string_view end, bool with_end) {
@@ -101,8 +103,8 @@ std::vector<StreamEntry> Stream::Entries(IdRange range, uint64_t most, bool from
 void Stream::Add(StreamId id, Args fields_and_values) {
   Create();
   head_->last_id = id;
-  Put(ItemOf(id, ++head_->entries_added, fields_and_values));
-  knows_last_entry_ = false;
+  last_entry_ = EntryIn(Put(ItemOf(id, ++head_->entries_added, fields_and_values)));
+  knows_last_entry_ = true;
 }
 
 bool Stream::Delete(StreamId id, bool is_trimmed) {

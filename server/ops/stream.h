@@ -30,6 +30,8 @@ class Stream {
   // ---- entries
 
   uint64_t length() { return CountEntries({}); }
+  // At least length(), and known without a look at the items.
+  uint64_t most_length() const { return items_.size() - (stored_head_ ? 1 : 0); }
   uint64_t CountEntries(IdRange range);
   std::optional<StreamEntry> FirstEntry();
   const std::optional<StreamEntry>& LastEntry();
@@ -78,7 +80,7 @@ class Stream {
 
   void ReadEnd();
   void KeepHead();
-  void Put(StreamItem item);
+  cluster::Item Put(StreamItem item);
   Ranks Between(std::string_view first, std::string_view end, bool with_end = false);
   Ranks RanksOf(IdRange range);
   Ranks RanksOf(cluster::StreamPart part, cluster::GroupNumber group);

@@ -30,14 +30,16 @@ std::string WhyNotReadFrom(const XReadOp& op, std::string_view id) {
   return is_good ? "" : std::string(kInvalidStreamId);
 }
 
-// Returns false, with the error replied, if a key or an id is wrong.
-bool CheckStreams(const XReadOp& op, const OpInput& in, OpOutput& out) {
+// Returns false, with the error replied, if a key or an id is wrong. `of_first` gets the group of
+// the first key.
+bool CheckStreams(const XReadOp& op, const OpInput& in, OpOutput& out, StreamGroup& of_first) {
   for (size_t i = 0; i < in.keys.size(); ++i) {
     if (!CheckType(in.values[i], cluster::Type::kStream, out)) return false;
-    const std::string error =
-        op.group && !Stream(*in.collections[i]).FindGroup(*op.group)
-            ? NoSuchKeyOrGroup(in.keys[i].key, *op.group) + " in XREADGROUP with GROUP option"
-            : WhyNotReadFrom(op, op.ids[i]);
+    const auto group = op.group ? Stream(*in.collections[i]).FindGroup(*op.group) : std::nullopt;
+    if (group && i == 0) of_first = *group;
+    const std::string error = op.group && !group ? NoSuchKeyOrGroup(in.keys[i].key, *op.group) +
+                                                       " in XREADGROUP with GROUP option"
+                                                 : WhyNotReadFrom(op, op.ids[i]);
     if (error.empty()) continue;
     out.reply.Error(error);
     return false;
@@ -99,12 +101,13 @@ void ReadHistory(const XReadOp& op, StreamId after, const StreamGroup& group, St
   }
 }
 
-bool ReadInGroup(const XReadOp& op, size_t key, const OpInput& in, OpOutput& out) {
+bool ReadInGroup(const XReadOp& op, size_t key, const StreamGroup& of_first, const OpInput& in,
+                 OpOutput& out) {
   // A key that is named twice has one collection.
   const auto first =
       static_cast<size_t>(std::ranges::find(in.keys, in.keys[key]) - in.keys.begin());
   Stream stream(*in.collections[first]);
-  StreamGroup group = stream.FindGroup(*op.group).value_or(StreamGroup());
+  StreamGroup group = key == 0 ? of_first : stream.FindGroup(*op.group).value_or(StreamGroup());
   const auto consumer = stream.FindConsumer(group, op.consumer);
   const StreamId after = op.ids[key] == kNewEntries ? kLastStreamId : *ParseStreamId(op.ids[key]);
   if (after != kLastStreamId) {
@@ -207,11 +210,13 @@ StreamsClause FindStreamsClause(Args args) {
 }
 
 void Apply(const XReadOp& op, const OpInput& in, OpOutput& out) {
-  if (!CheckStreams(op, in, out)) return;
+  StreamGroup of_first;
+  if (!CheckStreams(op, in, out, of_first)) return;
   const size_t begin = out.reply.size();
   size_t streams = 0;
   for (size_t i = 0; i < in.keys.size(); ++i)
-    streams += (op.group ? ReadInGroup(op, i, in, out) : ReadAlone(op, i, in, out)) ? 1 : 0;
+    streams +=
+        (op.group ? ReadInGroup(op, i, of_first, in, out) : ReadAlone(op, i, in, out)) ? 1 : 0;
   if (streams == 0) {
     out.waits = op.blocks && in.may_wait;
     return out.waits ? void() : out.reply.NullArray();

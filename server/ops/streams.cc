@@ -32,6 +32,16 @@ bool IsReferenced(Stream& stream, std::span<const StreamGroup> groups, StreamId 
   });
 }
 
+// Whether MAXLEN is sure to remove nothing. Counting the entries would read another page.
+bool IsShortEnough(const Trim& trim, Stream& stream, const EncodingLimits& limits) {
+  if (trim.by != Trim::By::kLength) return false;
+  const uint64_t added = stream.head().entries_added;
+  const uint64_t length = stream.most_length();
+  if (length <= trim.most_entries) return true;
+  return trim.is_approximate && trim.most_entries > 0 && added >= length &&
+         length - trim.most_entries <= (added - trim.most_entries) % EntriesInNode(stream, limits);
+}
+
 // Returns how many of the first entries a trim is about. An approximate one ends where a node of
 // Redis would, so most calls of XADD remove nothing.
 uint64_t CountToTrim(const Trim& trim, Stream& stream, const EncodingLimits& limits) {
@@ -54,7 +64,7 @@ uint64_t CountToTrim(const Trim& trim, Stream& stream, const EncodingLimits& lim
 
 // Returns how many entries went.
 uint64_t TrimStream(const Trim& trim, Stream& stream, const EncodingLimits& limits) {
-  if (trim.by == Trim::By::kNothing) return 0;
+  if (trim.by == Trim::By::kNothing || IsShortEnough(trim, stream, limits)) return 0;
   const uint64_t count = CountToTrim(trim, stream, limits);
   const std::vector<StreamGroup> groups = trim.references == References::kKeep || count == 0
                                               ? std::vector<StreamGroup>()

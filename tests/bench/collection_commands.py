@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Commands on hashes, lists, sets and sorted sets: server CPU per operation beside other servers, in one interleaved run.
+"""Commands on collections and HyperLogLogs: server CPU per operation beside other servers, in one interleaved run.
 
     make bench-collections                                          beside redis-server, 5 repetitions
     make bench-collections BENCH="-n 3 --only z --beside valkey-server"
@@ -19,7 +19,7 @@ SETS = 50_000
 VALUE = "x" * 12
 RANDOM = "__rand_int__"
 
-# name, number of keys, the command. Lists are filled and emptied by turns.
+# name, number of keys, the command. Lists are filled and emptied by turns, and so is the stream read.
 WORKLOADS: list[tuple[str, int, list[str]]] = [
     ("hset", HASHES, ["hset", f"h:{RANDOM}", "field:000005", VALUE]),
     ("hget", HASHES, ["hget", f"h:{RANDOM}", "field:000005"]),
@@ -32,6 +32,10 @@ WORKLOADS: list[tuple[str, int, list[str]]] = [
     ("zadd", SETS, ["zadd", f"z:{RANDOM}", RANDOM, "member:000050"]),
     ("zscore", SETS, ["zscore", f"z:{RANDOM}", "member:000050"]),
     ("zrange", SETS, ["zrange", f"z:{RANDOM}", "0", "9"]),
+    ("hexpire", HASHES, ["hexpire", f"h:{RANDOM}", "3600", "fields", "1", "field:000005"]),
+    ("xadd", SETS, ["xadd", "events", "*", "field", VALUE]),
+    ("xreadgroup", SETS, ["xreadgroup", "group", "readers", "one", "count", "1", "streams", "events", ">"]),
+    ("pfadd", 1000, ["pfadd", f"visitors:{RANDOM}", f"{RANDOM}:{RANDOM}"]),
 ]
 
 
@@ -94,10 +98,13 @@ def main() -> None:
         for name, program in programs.items():
             servers.append(start(name, program))
             fill(servers[-1], HASHES, SETS)
+            servers[-1].call("XGROUP", "CREATE", "events", "readers", "0", "MKSTREAM")
         for repetition in range(options.n):
             for name, keys, command in workloads:
                 servers[0].call("SAVE")  # so that no workload pays for what others wrote
                 for server in servers if repetition % 2 == 0 else reversed(servers):
+                    if server.call(command[0]).startswith("ERR unknown command"):
+                        continue
                     row = benchmark(server, ["-P", "16", "-r", str(keys), *command], options.requests)
                     figures.setdefault((name, server.name), []).append(row[3])
     finally:
@@ -106,7 +113,7 @@ def main() -> None:
     for name, _, _ in workloads:
         ours = statistics.median(figures[name, "cartwheel"])
         print(f"{name:<10} {ours:5.2f} us", end="")
-        for other in list(programs)[1:]:
+        for other in (each for each in list(programs)[1:] if (name, each) in figures):
             theirs = statistics.median(figures[name, other])
             print(f" | {other} {theirs:5.2f} us, ratio {ours / theirs:.2f}", end="")
         print()

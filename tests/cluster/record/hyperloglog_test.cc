@@ -13,8 +13,9 @@ std::string WithNumbers(int count, size_t most_sparse_bytes = kDefaultMostSparse
   std::string bytes = Empty();
   for (int i = 0; i < count; ++i) {
     const Mark mark = MarkOf(std::to_string(i));
-    if (RankAt(bytes, mark.index) >= mark.rank) continue;
-    EXPECT_TRUE(Raise(bytes, mark, most_sparse_bytes));
+    const Register found = FindRegister(bytes, mark.index);
+    if (found.rank >= mark.rank) continue;
+    EXPECT_TRUE(Raise(bytes, found, mark, most_sparse_bytes));
   }
   return bytes;
 }
@@ -29,7 +30,8 @@ TEST(HyperLogLog, HasTheBytesOfRedis) {
   const std::string head = "HYLL\1\0\0\0\0\0\0\0\0\0\0\x80"s;
   std::string bytes = Empty();
   EXPECT_EQ(bytes, head + "\x7f\xff");
-  ASSERT_TRUE(Raise(bytes, MarkOf("a"), kDefaultMostSparseBytes));
+  ASSERT_TRUE(
+      Raise(bytes, FindRegister(bytes, MarkOf("a").index), MarkOf("a"), kDefaultMostSparseBytes));
   EXPECT_EQ(bytes, head + "q\xa6\x84NW");
   EXPECT_EQ(DescribeRuns(bytes), "Z:12711 v:2,1 Z:3672");
 }
@@ -46,9 +48,19 @@ TEST(HyperLogLog, SparseAndDenseHaveTheSameRanks) {
 
 TEST(HyperLogLog, AHighRankMakesItDense) {
   std::string bytes = Empty();
-  ASSERT_TRUE(Raise(bytes, {.index = kRegisters - 1, .rank = 33}, kDefaultMostSparseBytes));
+  ASSERT_TRUE(Raise(bytes, FindRegister(bytes, kRegisters - 1),
+                    {.index = kRegisters - 1, .rank = 33}, kDefaultMostSparseBytes));
   EXPECT_TRUE(IsDense(bytes));
-  EXPECT_EQ(RankAt(bytes, kRegisters - 1), 33);
+  EXPECT_EQ(FindRegister(bytes, kRegisters - 1).rank, 33);
+}
+
+TEST(HyperLogLog, FindsEveryRegisterAmongRunsOfAnyLength) {
+  for (const int count : {0, 5, 100, 1000}) {
+    const std::string bytes = WithNumbers(count);
+    const Ranks ranks = RanksOf(bytes);
+    for (size_t i = 0; i < kRegisters; ++i)
+      ASSERT_EQ(FindRegister(bytes, i).rank, ranks[i]) << count << ' ' << i;
+  }
 }
 
 TEST(HyperLogLog, EstimatesWithinThreePercent) {
