@@ -28,7 +28,7 @@ Partition PartitionAt(ScanPlace place) {
 
 size_t ShareOfPage(const Ring& ring, size_t count) {
   const size_t members = ring.members().size();
-  return std::max<size_t>(1, (count * ring.copies() + members - 1) / members);
+  return (count * ring.copies() + members - 1) / members;
 }
 
 ListQuorum::ListQuorum(const Ring& ring, std::span<const NodeId> asked, const Levels& levels,

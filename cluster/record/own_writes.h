@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "cluster/base/slot.h"
+#include "cluster/record/context.h"
 #include "cluster/record/dot.h"
 
 namespace cartwheel::cluster {
@@ -46,10 +47,19 @@ class OwnWrites {
   // By partition, then by actor, each once.
   std::vector<WriteRange> Ranges() const;
 
+  // From now on it also keeps the latest writes as they were noted, without the writes of others
+  // between them. That is for CLIENT TRACKING NOLOOP.
+  void KeepLatest() { keeps_latest_ = true; }
+  bool IsAmongLatest(const Context::Interval& write) const;
+
  private:
+  static constexpr size_t kMostLatest = 256;
+
   // An actor writes to one partition only.
   boost::unordered_flat_map<ActorId, WriteRange> of_actor_;
   bool complete_ = true;
+  bool keeps_latest_ = false;
+  std::vector<WriteRange> latest_;  // the oldest first
 };
 
 }  // namespace cartwheel::cluster

@@ -11,11 +11,14 @@ constexpr size_t kKeptKeyBytes = 1024;
 
 }  // namespace
 
-void ChangeFeed::Note(const KeyRef& ref, Cause cause) {
+void ChangeFeed::Note(const KeyRef& ref, Cause cause, std::span<const Dot> dots) {
   if (open_.size == open_.events.size()) open_.events.emplace_back();
   KeyEvent& event = open_.events[open_.size++];
   event.cause = cause;
   event.database = ref.database;
+  event.write = {};
+  if (!dots.empty() && dots.front().actor == dots.back().actor)
+    event.write = {dots.front().actor, dots.front().number, dots.back().number};
   event.key.clear();
   event.key.append(ref.key);
   open_.has_long_key |= ref.key.size() > kKeptKeyBytes;

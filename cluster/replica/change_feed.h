@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/record/context.h"
 #include "cluster/record/value.h"
 #include "storage/check.h"
 
@@ -37,6 +38,8 @@ struct KeyEvent {
   Cause cause = Cause::kWrite;
   Database database = 0;
   std::string key;
+  // The dots of the one write that made the change. It has no actor if that write is not known.
+  Context::Interval write{};
 
   bool names_key() const { return cause < Cause::kDatabaseFlushed; }
   KeyRef ref() const { return {database, key}; }
@@ -52,7 +55,8 @@ class ChangeFeed {
   // A place in the feed: the number of events that came before it since the process started.
   using Position = uint64_t;
 
-  void Note(const KeyRef& ref, Cause cause);
+  // `dots` are those of the write that made the change, if it is known.
+  void Note(const KeyRef& ref, Cause cause, std::span<const Dot> dots = {});
   // Ends the turn, and returns its events. They are valid until the next call.
   std::span<const KeyEvent> EndTurn();
 

@@ -234,7 +234,7 @@ void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const Wr
                          .is_damaged = !shown,
                          .is_as_read = is_as_read});
   }
-  if (out.is_visible) records_->feed().Note(ref, Cause::kWrite);
+  if (out.is_visible) records_->feed().Note(ref, Cause::kWrite, {out.dots.data(), out.dots.size()});
 }
 
 void Replica::Confirm(const KeyRef& ref, const WriteOptions& options, Effect& out) {
@@ -435,7 +435,7 @@ std::expected<bool, Refusal> Replica::MergeCopy(const KeyRef& ref, const Contain
   if (Owns(partition) && ReplacesAll(copy, loaded_.record.container, VnodeOf(partition).received)) {
     ReceiveAll(partition, copy.context, dots);
     const bool changed = ShownValue(copy, now_ms, text_) != *shown_before;
-    NoteMerged(copy, cause);
+    NoteMerged(copy, dots, cause);
     loaded_.record.container.versions = copy.versions;
     loaded_.record.container.context = copy.context;
     records_->Save(loaded_.record, now_ms);
@@ -444,7 +444,7 @@ std::expected<bool, Refusal> Replica::MergeCopy(const KeyRef& ref, const Contain
   if (OnlyCountsOn(copy, loaded_.record.container)) {
     ReceiveAll(partition, copy.context, dots);
     const bool changed = ShownValue(copy, now_ms, text_) != *shown_before;
-    NoteMerged(copy, cause);
+    NoteMerged(copy, dots, cause);
     loaded_.record.container.counter.Join(copy.counter);
     loaded_.record.container.context = copy.context;
     records_->Save(loaded_.record, now_ms);
@@ -464,7 +464,7 @@ std::expected<bool, Refusal> Replica::MergeCopy(const KeyRef& ref, const Contain
   const bool nothing_new = !merged || (exists && *merged == loaded_.record.container);
   if (nothing_new) return false;
   const bool changed = ShownValue(*merged, now_ms, text_) != *shown_before;
-  NoteMerged(*merged, cause);
+  NoteMerged(*merged, dots, cause);
   loaded_.record.container = *std::move(merged);
   if (ownership().alone && loaded_.record.container.IsDeleted()) {
     records_->Erase(loaded_.record);
@@ -475,11 +475,11 @@ std::expected<bool, Refusal> Replica::MergeCopy(const KeyRef& ref, const Contain
 }
 
 // Before the record at hand becomes `merged`. A tombstone that only grows shows nothing new.
-void Replica::NoteMerged(const Container& merged, Cause cause) {
+void Replica::NoteMerged(const Container& merged, std::span<const Dot> dots, Cause cause) {
   const bool was_live = loaded_.record.state == StoredRecord::State::kDamaged ||
                         !loaded_.record.container.IsDeleted();
   if (IsPlanted(Mutation::kKeepsRepairsSecret) && cause == Cause::kRepair) return;
-  if (was_live || !merged.IsDeleted()) records_->feed().Note(loaded_.record.ref(), cause);
+  if (was_live || !merged.IsDeleted()) records_->feed().Note(loaded_.record.ref(), cause, dots);
 }
 
 // Erases a record that was loaded to be changed, and that only other nodes hold from now on.
@@ -630,7 +630,7 @@ bool Replica::MakeInPlace(const KeyRef& ref, const Container& changed, const Del
     } else {
       is_paged ? pages_->Save(*large, range, record) : void(records_->Save(record, now_ms));
     }
-    records_->feed().Note(ref, Cause::kCopy);
+    records_->feed().Note(ref, Cause::kCopy, dots);
   }
   ReceiveAll(partition, items.context, dots);
   return true;
@@ -687,7 +687,8 @@ std::expected<Replica::Reconciled, Refusal> Replica::MergePaged(const Container&
   const bool was_damaged = loaded_.record.state == StoredRecord::State::kDamaged;
   const auto merged = PageMerger(*pages_, rule, dots).Merge(loaded_.record, theirs, now_ms);
   // A merge that fails may have changed some pages.
-  if (!merged || merged->changed || was_damaged) records_->feed().Note(loaded_.record.ref(), cause);
+  if (!merged || merged->changed || was_damaged)
+    records_->feed().Note(loaded_.record.ref(), cause, dots);
   if (!merged) return std::unexpected(merged.error());
   ReceiveAll(partition, brought, dots);
   const bool is_doubted = merged->may_differ || (gone && merged->is_cut_otherwise);
@@ -771,7 +772,7 @@ std::expected<Replica::Reconciled, Refusal> Replica::Reconcile(const KeyRef& ref
   const bool nothing_new =
       exists ? merged == here && !is_damaged : is_known && !(removes && is_lost);
   if (nothing_new) return Reconciled{};
-  NoteMerged(merged, Cause::kRepair);
+  NoteMerged(merged, {}, Cause::kRepair);
   loaded_.record.container = std::move(merged);
   records_->Save(loaded_.record, now_ms);
   return Reconciled{.changed = true, .restored = is_lost && !removes};

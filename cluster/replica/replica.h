@@ -382,7 +382,7 @@ class Replica {
   Shown Look(Loaded& loaded, int64_t now_ms);
   bool IsListed(const DatabaseWalk& walk, int64_t now_ms);
   void ObserveTerm(Partition partition, const Container& copy);
-  void NoteMerged(const Container& merged, Cause cause);
+  void NoteMerged(const Container& merged, std::span<const Dot> dots, Cause cause);
   void EraseMoved(StoredRecord& record);
   std::expected<Reconciled, Refusal> MergePaged(const Container& theirs, std::span<const Dot> dots,
                                                 std::optional<Gone> gone, int64_t now_ms,

@@ -15,7 +15,14 @@ size_t UsageSketch::CellsFor(uint64_t bytes) {
   return std::bit_ceil(std::clamp(bytes / kBytesPerCell, kFewest, kMost));
 }
 
-void UsageSketch::Configure(const Options& options) {
+void UsageSketch::WantRecency() {
+  wants_recency_ = true;
+  Configure(options_);
+}
+
+void UsageSketch::Configure(Options options) {
+  if (wants_recency_ && options.tracks == Tracks::kNothing && options.cells > 0)
+    options.tracks = Tracks::kRecency;
   if (options == options_) return;
   const bool same = options.tracks == options_.tracks && options.cells == options_.cells;
   options_ = options;

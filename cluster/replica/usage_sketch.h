@@ -23,7 +23,7 @@ class UsageSketch {
   enum class Tracks : uint8_t { kNothing, kRecency, kFrequency };
   struct Options {
     Tracks tracks = Tracks::kNothing;
-    size_t cells = 0;  // a power of two, of 4 bytes each; means nothing when nothing is tracked
+    size_t cells = 0;  // a power of two, of 4 bytes each
     uint64_t lfu_log_factor = 10;
     uint64_t lfu_decay_minutes = 1;  // 0: never
     bool operator==(const Options&) const = default;
@@ -33,7 +33,9 @@ class UsageSketch {
   static size_t CellsFor(uint64_t bytes);
 
   // Forgets what was noted when something else is tracked, or in another number of cells.
-  void Configure(const Options& options);
+  void Configure(Options options);
+  // A client wants to know idle times. From now on recency is tracked if nothing else is.
+  void WantRecency();
   const Options& options() const { return options_; }
   bool tracks() const { return memory_ != nullptr; }
 
@@ -84,6 +86,7 @@ class UsageSketch {
   bool Counts(uint32_t frequency);
 
   Options options_;
+  bool wants_recency_ = false;
   std::unique_ptr<storage::LazyMemory> memory_;
   int64_t last_ms_ = 0;
   int64_t passed_ms_ = 0;      // since it was configured, without the steps of the clock backwards

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cluster/base/node_id.h"
+#include "cluster/record/context.h"
 #include "cluster/record/value.h"
 
 namespace cartwheel::cluster {
@@ -103,6 +104,7 @@ struct TellAudience {
   uint64_t round = 0;     // unless it is 0, the receiver answers with AudienceKnown
   bool monitors = false;  // a client wants the receiver's commands as Monitored
   bool tracks = false;    // a client tracks keys, so the sender wants KeysChanged
+  bool is_full = false;   // the sender is out of memory, and so are its clients' scripts
   // The sender's slowlog-log-slower-than, for SlowCall. Negative if the sender logs nothing.
   int64_t slow_us = 0;
   std::vector<Count> counts{};
@@ -146,7 +148,12 @@ struct SpanningScript {
 
 // Keys that have changed in the sender's replica, and that the receiver does not own.
 struct KeysChanged {
-  std::vector<std::string_view> keys{};  // of any database
+  struct Key {
+    std::string_view name{};    // in any database
+    Context::Interval write{};  // as in KeyEvent
+    bool operator==(const Key&) const = default;
+  };
+  std::vector<Key> keys{};
 
   bool operator==(const KeysChanged&) const = default;
 };
@@ -160,6 +167,24 @@ struct TellOption {
   std::string_view value{};
 
   bool operator==(const TellOption&) const = default;
+};
+
+// Whether a script has outrun lua-time-limit at the sender. It tells each change.
+struct LongScript {
+  bool runs = false;
+  bool is_function = false;
+  bool is_killable = false;
+  // Its command, if a client of the receiver has sent it. Of EVAL the name alone.
+  std::vector<std::string_view> command{};
+
+  bool operator==(const LongScript&) const = default;
+};
+
+// A client of the sender has sent SCRIPT KILL or FUNCTION KILL for the receiver's long script.
+struct KillScript {
+  bool is_function = false;
+
+  bool operator==(const KillScript&) const = default;
 };
 
 }  // namespace cartwheel::cluster

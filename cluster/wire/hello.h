@@ -32,7 +32,7 @@ inline constexpr uint16_t kNewestProtocol = 3;
 // none.
 // kTakesAudience: TellAudience and the messages behind it in client_news.h.
 // kTakesStreams: streams and fields that expire, and AwaitKey for a stream.
-// kTakesKeyNews: KeysChanged, TellOption, and AskReceived::on_disk.
+// kTakesKeyNews: KeysChanged, TellOption, LongScript, KillScript, and AskReceived::on_disk.
 inline constexpr uint64_t kTakesSteps = 1;
 inline constexpr uint64_t kTakesElements = 2;
 inline constexpr uint64_t kTakesPages = 4;

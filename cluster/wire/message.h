@@ -130,7 +130,7 @@ struct ListKeys {
   Database database = 0;
   ScanPlace from = 0;
   ScanPlace until = 0;
-  uint64_t count = 0;
+  uint64_t count = 0;  // 0: only the number of the database's keys is wanted
 
   bool operator==(const ListKeys&) const = default;
 };
@@ -451,15 +451,17 @@ struct UnknownMessage {
   bool operator==(const UnknownMessage&) const = default;
 };
 
-using Message = std::variant<
-    Hello, Replicate, ReplicateReply, Read, ReadReply, Forward, ForwardReply, Ping, Pong,
-    TellReceived, ListKeys, KeyList, Published, MemberNews, RegisterTalk, JoinTalk, Proof, SwimTalk,
-    AskReceived, ReceivedReply, Fetch, Fetched, AskWord, AskTree, TreeReply, AskKeys, KeysReply,
-    Swap, Swapped, AskRoots, RootsReply, EvictRequest, Evict, Used, SameRoots, OtherRoots,
-    AskDigests, Digests, AskFormer, FormerReply, RebuildingReplicas, Clocks, Together, AskScript,
-    TellScript, ForgetScripts, TellLibrary, AwaitKey, KeyReady, AskNews, TellNews, AskPromise,
-    TellPromise, Stored, TellUsers, Started, Stopping, Released, TellAudience, AudienceKnown,
-    Monitored, SlowCall, SpanningScript, KeysChanged, TellOption, UnknownMessage>;
+using Message =
+    std::variant<Hello, Replicate, ReplicateReply, Read, ReadReply, Forward, ForwardReply, Ping,
+                 Pong, TellReceived, ListKeys, KeyList, Published, MemberNews, RegisterTalk,
+                 JoinTalk, Proof, SwimTalk, AskReceived, ReceivedReply, Fetch, Fetched, AskWord,
+                 AskTree, TreeReply, AskKeys, KeysReply, Swap, Swapped, AskRoots, RootsReply,
+                 EvictRequest, Evict, Used, SameRoots, OtherRoots, AskDigests, Digests, AskFormer,
+                 FormerReply, RebuildingReplicas, Clocks, Together, AskScript, TellScript,
+                 ForgetScripts, TellLibrary, AwaitKey, KeyReady, AskNews, TellNews, AskPromise,
+                 TellPromise, Stored, TellUsers, Started, Stopping, Released, TellAudience,
+                 AudienceKnown, Monitored, SlowCall, SpanningScript, KeysChanged, TellOption,
+                 LongScript, KillScript, UnknownMessage>;
 
 template <typename M, typename... Some>
 inline constexpr bool kIsAmong = (std::is_same_v<M, Some> || ...);
@@ -470,6 +472,6 @@ inline constexpr bool kIsForCaller =
     kIsAmong<M, Hello, Proof, Forward, ForwardReply, Published, Clocks, AskScript, TellScript,
              ForgetScripts, TellLibrary, TellUsers, AwaitKey, KeyReady, MemberNews, RegisterTalk,
              JoinTalk, Started, Stopping, Released, TellAudience, AudienceKnown, Monitored,
-             SlowCall, SpanningScript, KeysChanged, TellOption>;
+             SlowCall, SpanningScript, KeysChanged, TellOption, LongScript, KillScript>;
 
 }  // namespace cartwheel::cluster

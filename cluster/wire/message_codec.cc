@@ -493,7 +493,10 @@ bool AppendFrame(const Released& /*message*/, std::string& out) {
 
 bool AppendFrame(const TellAudience& message, std::string& out) {
   Writer writer(out);
-  writer.Varint(message.round).U8(message.monitors ? 1 : 0).U8(message.tracks ? 1 : 0);
+  writer.Varint(message.round)
+      .U8(message.monitors ? 1 : 0)
+      .U8(message.tracks ? 1 : 0)
+      .U8(message.is_full ? 1 : 0);
   writer.U64(static_cast<uint64_t>(message.slow_us)).Varint(message.counts.size());
   for (const auto& [kind, name, subscribers] : message.counts)
     writer.U8(static_cast<uint8_t>(kind)).Bytes(name).Varint(subscribers);
@@ -522,7 +525,8 @@ bool AppendFrame(const SpanningScript& message, std::string& out) {
 bool AppendFrame(const KeysChanged& message, std::string& out) {
   Writer writer(out);
   writer.Varint(message.keys.size());
-  for (const std::string_view key : message.keys) writer.Bytes(key);
+  for (const auto& [name, write] : message.keys)
+    writer.Bytes(name).Name(write.actor).Varint(write.first).Varint(write.last);
   return writer.End(MessageType::kKeysChanged);
 }
 
@@ -533,6 +537,18 @@ bool AppendFrame(const TellOption& message, std::string& out) {
       .Name(message.node)
       .Bytes(message.value)
       .End(MessageType::kTellOption);
+}
+
+bool AppendFrame(const LongScript& message, std::string& out) {
+  Writer writer(out);
+  writer.U8(message.runs ? 1 : 0).U8(message.is_function ? 1 : 0).U8(message.is_killable ? 1 : 0);
+  writer.Varint(message.command.size());
+  for (const std::string_view word : message.command) writer.Bytes(word);
+  return writer.End(MessageType::kLongScript);
+}
+
+bool AppendFrame(const KillScript& message, std::string& out) {
+  return Writer(out).U8(message.is_function ? 1 : 0).End(MessageType::kKillScript);
 }
 
 }  // namespace cartwheel::cluster

@@ -316,6 +316,7 @@ TellAudience TakeTellAudience(FieldsIn& in) {
   TellAudience message{.round = in.Varint(),
                        .monitors = in.Flag(),
                        .tracks = in.Flag(),
+                       .is_full = in.Flag(),
                        .slow_us = static_cast<int64_t>(in.U64())};
   for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
     const uint8_t kind = in.U8();
@@ -418,7 +419,15 @@ AwaitKey TakeAwaitKey(FieldsIn& in) {
 
 KeysChanged TakeKeysChanged(FieldsIn& in) {
   KeysChanged message;
-  for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) message.keys.push_back(in.Bytes());
+  for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left)
+    message.keys.push_back({in.Bytes(), {in.Name<ActorId>(), in.Varint(), in.Varint()}});
+  return message;
+}
+
+LongScript TakeLongScript(FieldsIn& in) {
+  LongScript message{.runs = in.Flag(), .is_function = in.Flag(), .is_killable = in.Flag()};
+  for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left)
+    message.command.push_back(in.Bytes());
   return message;
 }
 
@@ -528,6 +537,8 @@ void Take(MessageType type, uint8_t raw_type, FieldsIn& in, Message& out) {
       out.emplace<TellOption>(TellOption{
           .name = in.Bytes(), .time_ms = in.U64(), .node = in.Name<NodeId>(), .value = in.Bytes()});
       return;
+    case MessageType::kLongScript: out.emplace<LongScript>(TakeLongScript(in)); return;
+    case MessageType::kKillScript: out.emplace<KillScript>(KillScript{in.Flag()}); return;
     case MessageType::kKeyReady:
       out.emplace<KeyReady>(KeyReady{.wait = in.U64(), .ref = in.Key()});
       return;

@@ -85,6 +85,8 @@ enum class MessageType : uint8_t {
   kSpanningScript = 74,
   kKeysChanged = 75,
   kTellOption = 76,
+  kLongScript = 77,
+  kKillScript = 78,
 };
 // For people.
 std::string_view NameOf(MessageType type);

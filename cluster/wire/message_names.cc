@@ -70,6 +70,8 @@ std::string_view NameOf(MessageType type) {
     case MessageType::kSpanningScript: return "SpanningScript";
     case MessageType::kKeysChanged: return "KeysChanged";
     case MessageType::kTellOption: return "TellOption";
+    case MessageType::kLongScript: return "LongScript";
+    case MessageType::kKillScript: return "KillScript";
   }
   return "unknown message";
 }

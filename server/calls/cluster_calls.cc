@@ -538,8 +538,11 @@ void ClusterCalls::LiftBarrier(ReplyPlace barrier, Now now) {
 
 void ClusterCalls::Give(Session& session, ReplyId id, Reply&& reply, Now now) {
   ReplyQueue& replies = session.replies;
-  const PendingCall* const call = replies.CallOf(id);
+  PendingCall* const call = replies.CallOf(id);
   if (call == nullptr) return;
+  const auto* const wait = std::get_if<AwaitsCalls>(&session.wait);
+  const bool has_blocked = wait != nullptr && wait->blocking == id;
+  if (has_blocked) call->began_us = telemetry_.lap_us();  // waiting for an item is not slow
   const auto rests_on =
       reply.uncommitted ? Position::RestsOn::kChanges : Position::RestsOn::kStoredData;
   if (!call->places.empty() && !reply.summary.is_error())
@@ -558,8 +561,7 @@ void ClusterCalls::Give(Session& session, ReplyId id, Reply&& reply, Now now) {
   const bool found_item = call->command != nullptr && reply.summary.status == Status::kDone;
   replies.Fill(id, std::move(reply.bytes), clients_.PositionOf(rests_on));
   clients_.Send(session);
-  const auto* const wait = std::get_if<AwaitsCalls>(&session.wait);
-  if (wait != nullptr && wait->blocking == id) EndBlocking(session, found_item);
+  if (has_blocked) EndBlocking(session, found_item);
   if (replies.awaited() > 0) return;
   if (session.Is<AwaitsCalls>()) {
     clients_.Hold(session, Resumes{});

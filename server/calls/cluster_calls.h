@@ -78,6 +78,7 @@ class ClusterCalls final : public Calls {
   bool has_one_coordinator() const { return driver_.node().HasOneCoordinator(); }
   Coordinator& coordinator() { return coordinator_; }
   const Router::Hops& hops() const { return router_.hops(); }
+  KeyWaits::Counts CountWaits() { return blocking_.waits().Count(); }
   size_t under_way() const { return coordinator_.calls_under_way() + router_.forwarder().size(); }
   // Whether no peer and no client waits for a command that this node has begun.
   bool HasDrained() const;

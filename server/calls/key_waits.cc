@@ -213,6 +213,20 @@ void KeyWaits::Forget(const cluster::SessionContext& session) {
   if (found != waits_.end()) Erase(found);
 }
 
+KeyWaits::Counts KeyWaits::Count() const {
+  Counts counts;
+  std::map<std::pair<cluster::Database, std::string_view>, bool> has_group_reader;
+  for (const auto& [id, wait] : waits_) {
+    counts.beginning += wait.is_told ? 0 : 1;
+    for (size_t i = 0; wait.is_told && i < wait.keys.size(); ++i)
+      has_group_reader[{wait.options.database, wait.keys[i]}] |= wait.wanted[i].is_of_group();
+  }
+  counts.keys = has_group_reader.size();
+  for (const auto& [key, has_one] : has_group_reader)
+    counts.keys_of_group_readers += has_one ? 1 : 0;
+  return counts;
+}
+
 KeyWaits::Tell KeyWaits::TellOf(WaitId id, const Wait& wait, size_t key, bool is_over) {
   return {.wait = id,
           .database = wait.options.database,

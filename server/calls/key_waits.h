@@ -77,6 +77,13 @@ class KeyWaits {
 
   std::vector<Output> TakeOutputs() { return std::exchange(outputs_, {}); }
   size_t size() const { return waits_.size(); }
+  // For INFO.
+  struct Counts {
+    size_t beginning = 0;  // clients that have yet to find their keys empty
+    size_t keys = 0;
+    size_t keys_of_group_readers = 0;
+  };
+  Counts Count() const;
 
  private:
   static constexpr size_t kAllKeys = SIZE_MAX;

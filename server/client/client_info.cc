@@ -76,9 +76,9 @@ void AddState(ClientLine& line, const Session& session) {
 
 // Redis's `obl` and `rbs` are its fixed reply buffer: here, replies that the socket has not been
 // given yet; `omem` is what the socket has been given and has not taken.
-void AddBuffers(ClientLine& line, const Session& session) {
+void AddBuffers(ClientLine& line, const Session& session, bool asks) {
   const size_t queued = QueuedBytes(session);
-  line.AddSize("qbuf", session.input.size());
+  line.AddSize("qbuf", std::max(session.input.size(), asks ? session.parser.consumed() : 0));
   line.AddSize("qbuf-free", session.input.capacity() - session.input.size());
   line.AddSize("argv-mem", 0);
   line.AddSize("multi-mem", queued);
@@ -87,9 +87,7 @@ void AddBuffers(ClientLine& line, const Session& session) {
   line.AddSize("obl", session.replies.output().size());
   line.AddSize("oll", session.socket.in_flight > 0 ? 1 : 0);
   line.AddSize("omem", session.socket.in_flight);
-  line.AddSize("tot-mem", sizeof(session) + session.input.capacity() +
-                              session.replies.output().capacity() + session.socket.in_flight +
-                              queued);
+  line.AddSize("tot-mem", MemoryOf(session));
   line.Add("events", session.socket.in_flight > 0 ? "rw" : "r");
 }
 
@@ -99,11 +97,16 @@ bool IsClientName(std::string_view name) {
   return std::ranges::all_of(name, [](char c) { return c >= '!' && c <= '~'; });
 }
 
-std::string DescribeClient(const Session& session, Now now) {
+size_t MemoryOf(const Session& session) {
+  return sizeof(session) + session.input.capacity() + session.replies.output().capacity() +
+         session.socket.in_flight + QueuedBytes(session);
+}
+
+std::string DescribeClient(const Session& session, Now now, bool asks) {
   ClientLine line;
   AddIdentity(line, session, now);
   AddState(line, session);
-  AddBuffers(line, session);
+  AddBuffers(line, session, asks);
   line.Add("cmd", session.last_command != nullptr ? session.last_command->name : "NULL");
   line.Add("user", session.user == nullptr ? kDefaultUser : session.user->name());
   line.Add("redir", session.tracking.shown_redirect());

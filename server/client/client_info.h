@@ -17,6 +17,9 @@ inline constexpr std::string_view kInvalidClientName =
 bool IsClientName(std::string_view name);
 
 // Redis 7.0's fields in its order, then lib-name and lib-ver as 7.2 has them. No line end.
-std::string DescribeClient(const Session& session, Now now);
+// Returns the bytes that the client takes: `tot-mem` of CLIENT LIST.
+size_t MemoryOf(const Session& session);
+// `asks`: the description is for the session's own request, which counts as input.
+std::string DescribeClient(const Session& session, Now now, bool asks = false);
 
 }  // namespace cartwheel::server

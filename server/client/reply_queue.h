@@ -75,6 +75,8 @@ class ReplyQueue {
   ReplyId Reserve(bool is_silent);
   // Reserves a place that sends nothing. Until it is filled, the replies and pushes after it wait.
   ReplyId ReserveBarrier() { return barrier_ = Reserve(true); }
+  // The pushes after the latest reply wait for it in the same way.
+  void MakeLastBarrier() { barrier_ = last_id(); }
   bool has_barrier() const { return barrier_ >= first_id(); }
   // Begins an array reply, as for EXEC, whose elements are reserved one by one. No part of it is
   // sent until all elements are filled, so no push can get between them.

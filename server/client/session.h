@@ -88,7 +88,6 @@ struct TrackingModes {
   bool is_next_special = false;   // CLIENT CACHING: the next command is an exception
   bool is_redirect_broken = false;
   SessionId redirect = 0;
-  ReplyId last_read = kNoReply;  // the last reply to a read that had to wait for other nodes
   std::set<std::string, std::less<>> prefixes{};
 
   int64_t shown_redirect() const { return is_on ? static_cast<int64_t>(redirect) : -1; }

@@ -4,10 +4,21 @@
 #include <utility>
 
 namespace cartwheel::server {
+namespace {
+
+// Returns the client's latest reply that is sure to come. That of a BLPOP may never come.
+ReplyId LatestReplyOf(const Session& session) {
+  const auto* const wait = std::get_if<AwaitsCalls>(&session.wait);
+  return wait != nullptr && wait->blocking != kNoReply ? wait->blocking - 1
+                                                       : session.replies.last_id();
+}
+
+}  // namespace
 
 void Tracking::Enable(Session& session, std::span<const std::string_view> prefixes) {
   ReadFeed();
   clients_.insert(session.id);
+  if (session.tracking.skips_own_writes) session.seen.writes().KeepLatest();
   for (const std::string_view prefix : prefixes) {
     session.tracking.prefixes.emplace(prefix);
     prefixes_[std::string(prefix)].clients.insert(session.id);
@@ -21,7 +32,7 @@ void Tracking::Disable(Session& session) {
     prefix->second.clients.erase(session.id);
     if (prefix->second.clients.empty()) prefixes_.erase(prefix);
   }
-  overtaken_.erase(session.id);
+  waiting_.erase(session.id);
   if (has_clients()) return;
   keys_.clear();
   items_ = 0;
@@ -50,32 +61,35 @@ void Tracking::ReadFeed(SessionId writer) {
   }
   feed_.ReadFrom(position_, [&](const cluster::KeyEvent& event) {
     if (!event.names_key()) return VoidAll();
-    Invalidate(event.key, event.cause == cluster::Cause::kWrite ? writer : 0);
+    Invalidate(event.key, {event.cause == cluster::Cause::kWrite ? writer : 0, event.write});
   });
 }
 
-void Tracking::Invalidate(std::string_view key, SessionId writer) {
+void Tracking::Invalidate(std::string_view key, const Writer& writer) {
   for (auto& [name, prefix] : prefixes_) {
     if (!key.starts_with(name)) continue;
     const auto [changed, is_new] = prefix.changed.emplace(key, writer);
-    if (!is_new && changed->second != writer) changed->second = 0;
+    if (is_new) continue;
+    Writer& only = changed->second;
+    if (only.session != writer.session) only.session = 0;
+    if (only.write != writer.write) only.write = {};
   }
   if (const auto found = keys_.find(key); found != keys_.end()) Forget(found, writer);
 }
 
-void Tracking::Forget(Keys::iterator key, SessionId writer) {
-  const std::string_view name = key->first;
+void Tracking::Forget(Keys::iterator key, const Writer& writer) {
   for (const SessionId id : key->second) {
     Session* const session = find_(id);
     if (session == nullptr || !session->tracking.is_on || session->tracking.broadcasts) continue;
-    if (id != writer || !session->tracking.skips_own_writes) Tell(*session, std::span(&name, 1));
+    if (id != writer.session || !session->tracking.skips_own_writes)
+      Tell(*session, {{key->first, writer.write}});
   }
   items_ -= key->second.size();
   keys_.erase(key);
 }
 
 void Tracking::VoidAll() {
-  for (const SessionId id : clients_) Tell(*find_(id), std::nullopt);
+  for (const SessionId id : clients_) Tell(*find_(id), {});
   keys_.clear();
   items_ = 0;
 }
@@ -87,50 +101,61 @@ void Tracking::EndTurn() {
     auto key = keys_.upper_bound(evicted_);
     if (key == keys_.end()) key = keys_.begin();
     evicted_ = key->first;
-    Forget(key, 0);
+    Forget(key, {});
   }
-  std::erase_if(overtaken_, [this](const auto& each) {
-    Session& session = *find_(each.first);
-    if (session.replies.IsPending(each.second.read)) return false;
-    const std::vector<std::string_view> names(each.second.keys.begin(), each.second.keys.end());
-    Send(session, each.second.is_all ? Names() : Names(names));
-    return true;
-  });
+  for (auto next = waiting_.begin(); next != waiting_.end();)
+    next = SendDue(*find_(next->first), next->second) ? waiting_.erase(next) : std::next(next);
 }
 
 void Tracking::Broadcast(Prefix& prefix) {
   if (prefix.changed.empty()) return;
-  std::vector<std::string_view> names;
   for (const SessionId id : prefix.clients) {
     Session& session = *find_(id);
-    names.clear();
+    Changes changes;
     for (const auto& [key, writer] : prefix.changed) {
-      if (writer != id || !session.tracking.skips_own_writes) names.push_back(key);
+      if (writer.session != id || !session.tracking.skips_own_writes)
+        changes.push_back({key, writer.write});
     }
-    if (!names.empty()) Tell(session, names);
+    if (!changes.empty()) Tell(session, std::move(changes));
   }
   prefix.changed.clear();
 }
 
-// A read that is under way at other nodes may still bring the old value.
-void Tracking::Tell(Session& session, Names names) {
-  constexpr size_t kMostOvertaken = 1024;  // beyond it the whole cache is void
-  Send(session, names);
-  if (!session.replies.IsPending(session.tracking.last_read)) return;
-  Overtaken& overtaken = overtaken_[session.id];
-  // Otherwise a busy pipeline would put the repetition off for ever.
-  if (overtaken.read != kNoReply && !session.replies.IsPending(overtaken.read)) {
-    const std::vector<std::string_view> due(overtaken.keys.begin(), overtaken.keys.end());
-    Send(session, overtaken.is_all ? Names() : Names(due));
-    overtaken = {};
+void Tracking::Tell(Session& session, Changes changes) {
+  constexpr size_t kMostWaiting = 65'536;  // keys; beyond it the whole cache is void
+  const ReplyId latest = LatestReplyOf(session);
+  if (!session.replies.IsPending(latest)) return Send(session, std::move(changes));
+  Waiting& waiting = waiting_[session.id];
+  // Calls take long in a failure, and that is when caches become void. So that is said twice.
+  if (changes.empty() || waiting.keys + changes.size() > kMostWaiting) {
+    changes.clear();
+    Send(session, {});
   }
-  overtaken.read = session.tracking.last_read;
-  overtaken.is_all |= !names || overtaken.keys.size() + names->size() > kMostOvertaken;
-  if (overtaken.is_all) return;
-  for (const std::string_view name : *names) overtaken.keys.emplace(name);
+  waiting.keys += changes.size();
+  if (!changes.empty() || waiting.messages.empty() || !waiting.messages.back().changes.empty() ||
+      waiting.messages.back().behind != latest)
+    waiting.messages.push_back({latest, std::move(changes)});
 }
 
-void Tracking::Send(Session& session, Names names) {
+// Returns true if no message is left.
+bool Tracking::SendDue(Session& session, Waiting& waiting) {
+  for (; !waiting.messages.empty(); waiting.messages.pop_front()) {
+    auto& [behind, changes] = waiting.messages.front();
+    if (session.replies.IsPending(behind)) return false;
+    waiting.keys -= changes.size();
+    Send(session, std::move(changes));
+  }
+  return true;
+}
+
+void Tracking::Send(Session& session, Changes changes) {
+  const bool is_all = changes.empty();
+  if (session.tracking.skips_own_writes) {
+    std::erase_if(changes, [&session](const Change& change) {
+      return session.seen.writes().IsAmongLatest(change.write);
+    });
+    if (changes.empty() && !is_all) return;
+  }
   const SessionId redirect = session.tracking.redirect;
   Session* const receiver = redirect == 0 ? &session : find_(redirect);
   if (receiver == nullptr) {
@@ -148,9 +173,8 @@ void Tracking::Send(Session& session, Names names) {
   push.Push(takes_pushes ? 2 : 3);
   push.Bulk(takes_pushes ? "invalidate" : "message");
   if (!takes_pushes) push.Bulk("__redis__:invalidate");
-  names ? push.Array(names->size()) : push.Null();
-  for (const std::string_view name : names.value_or(std::span<const std::string_view>()))
-    push.Bulk(name);
+  is_all ? push.Null() : push.Array(changes.size());
+  for (const Change& change : changes) push.Bulk(change.key);
   touch_(*receiver);
 }
 

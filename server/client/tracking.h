@@ -3,13 +3,16 @@
 // Invariant: once a key has changed in this replica, each client that has read it gets an
 // invalidation after the reply to that read. An invalidation too many does no harm. As in Redis, a
 // key is known by its name, whatever its database.
+//
+// An invalidation waits until the client's calls that are under way at other nodes have their
+// replies. A read among them may bring the old value, and a write may be the change itself.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
 #include <cstddef>
+#include <deque>
 #include <functional>
 #include <map>
-#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -24,6 +27,12 @@ namespace cartwheel::server {
 
 class Tracking {
  public:
+  // Who has made a change, as far as that is known: a client of this node, or a write by its dots.
+  struct Writer {
+    SessionId session = 0;
+    cluster::Context::Interval write{};
+  };
+
   // `find` returns a session or nullptr, and `touch` hears of each session that has got output.
   Tracking(const Config& config, const cluster::ChangeFeed& feed,
            std::function<Session*(SessionId)> find, std::function<void(Session&)> touch)
@@ -38,7 +47,7 @@ class Tracking {
   void NoteRead(Session& session, const Command& command, Args args);
   // Invalidates the keys that have changed since the last call. `writer` has changed them, or is 0.
   void ReadFeed(SessionId writer = 0);
-  void Invalidate(std::string_view key, SessionId writer = 0);
+  void Invalidate(std::string_view key, const Writer& writer);
   // Tells all clients that their whole caches are void.
   void VoidAll();
   // Call in every turn, after the commit.
@@ -53,22 +62,30 @@ class Tracking {
   using Keys = std::map<std::string, boost::container::small_vector<SessionId, 1>, std::less<>>;
   struct Prefix {
     std::set<SessionId> clients;
-    std::map<std::string, SessionId, std::less<>>
-        changed;  // in this turn, each with its only writer
+    // In this turn, each with its only writer.
+    std::map<std::string, Writer, std::less<>> changed;
   };
-  // Invalidations that have overtaken the reply to a read, and are sent again behind it.
-  struct Overtaken {
-    ReplyId read = kNoReply;
-    std::set<std::string, std::less<>> keys;
-    bool is_all = false;
+  struct Change {
+    std::string key;
+    cluster::Context::Interval write;
   };
-  // nullopt stands for all keys.
-  using Names = std::optional<std::span<const std::string_view>>;
+  // One message. Without changes it says that the whole cache is void.
+  using Changes = std::vector<Change>;
+  // The messages that wait for a client's replies.
+  struct Waiting {
+    struct Message {
+      ReplyId behind;
+      Changes changes;
+    };
+    std::deque<Message> messages;
+    size_t keys = 0;
+  };
 
-  void Forget(Keys::iterator key, SessionId writer);
-  void Tell(Session& session, Names names);
-  void Send(Session& session, Names names);
+  void Forget(Keys::iterator key, const Writer& writer);
   void Broadcast(Prefix& prefix);
+  void Tell(Session& session, Changes changes);
+  bool SendDue(Session& session, Waiting& waiting);
+  void Send(Session& session, Changes changes);
 
   const Config& config_;
   const cluster::ChangeFeed& feed_;
@@ -80,7 +97,7 @@ class Tracking {
   size_t items_ = 0;
   std::string evicted_;  // the last key that made room; the next one follows it
   std::map<std::string, Prefix, std::less<>> prefixes_;
-  std::map<SessionId, Overtaken> overtaken_;
+  std::map<SessionId, Waiting> waiting_;
   std::vector<size_t> key_indexes_;  // scratch, reused
 };
 

@@ -131,7 +131,8 @@ void AclDryRun(CommandContext& context, AccessControl& access) {
     return context.reply.Error("ERR User '" + name + "' not found");
   const Command* const command = FindByArgs(args);
   if (command == nullptr)
-    return context.reply.Error("ERR Command '" + std::string(args[0]) + "' not found");
+    return context.reply.Error("ERR Command '" + std::string(ShownInError(args[0])) +
+                               "' not found");
   if (!ArityMatches(*command, args.size()))
     return context.reply.Error("ERR wrong number of arguments for '" + std::string(command->name) +
                                "' command");

@@ -23,7 +23,7 @@ std::optional<ClientClass> ParseClientClass(CommandContext& context, std::string
   for (std::string_view name : {"slave", "replica", "master"}) {
     if (EqualsIgnoreCase(text, name)) return ClientClass::kReplica;
   }
-  context.reply.Error("ERR Unknown client type '" + std::string(text) + "'");
+  context.reply.Error("ERR Unknown client type '" + std::string(ShownInError(text)) + "'");
   return std::nullopt;
 }
 
@@ -87,7 +87,7 @@ bool ParseKillFilter(CommandContext& context, AccessControl& access, std::string
   } else if (EqualsIgnoreCase(name, "user")) {
     filter.user = &access.UserNamed(value);
     if (access.users().contains(value)) return true;
-    context.reply.Error("ERR No such user '" + std::string(value) + "'");
+    context.reply.Error("ERR No such user '" + std::string(ShownInError(value)) + "'");
     return false;
   } else if (EqualsIgnoreCase(name, "skipme") && EqualsIgnoreCase(value, "yes")) {
     filter.skip_caller = true;
@@ -119,7 +119,7 @@ void ListByClass(CommandContext& context, Clients& clients, std::optional<Client
   std::string lines;
   for (const auto& [id, session] : clients.all()) {
     if (session->ending == Ending::kNow || (wanted && !IsOfClass(*session, *wanted))) continue;
-    lines += DescribeClient(*session, context.now) + '\n';
+    lines += DescribeClient(*session, context.now, id == context.session.id) + '\n';
   }
   ReplyLines(context, lines);
 }
@@ -136,7 +136,7 @@ void ListByIds(CommandContext& context, Clients& clients, Args ids) {
     const auto found = sessions.find(static_cast<SessionId>(*id));
     if (found == sessions.end() || found->second->ending == Ending::kNow) continue;
     if (lines.size() > kMostRepeatedBytes) return context.reply.Error(kRepeatsTooMuch);
-    lines += DescribeClient(*found->second, context.now) + '\n';
+    lines += DescribeClient(*found->second, context.now, found->first == context.session.id) + '\n';
   }
   ReplyLines(context, lines);
 }
@@ -178,7 +178,7 @@ void ClientSetInfo(CommandContext& context) {
 }
 
 void ClientInfo(CommandContext& context) {
-  ReplyLines(context, DescribeClient(context.session, context.now) + '\n');
+  ReplyLines(context, DescribeClient(context.session, context.now, /*asks=*/true) + '\n');
 }
 
 void ClientList(CommandContext& context, Clients& clients) {

@@ -50,12 +50,10 @@ void WriteKeys(CommandContext& context, bool with_flags) {
   }
   std::vector<size_t> indexes;
   KeyIndexesOf(*command, args, indexes);
-  if (indexes.empty() && command->keys.count_at != 0 && command->program == Program::kNone) {
-    return reply.Error("ERR The command has no key arguments");
-  }
-  // A destination alone: the number of the others is none.
-  const bool lacks_streams = indexes.empty() && command->keys.streams_at != 0;
-  if (lacks_streams ||
+  // A script may have no keys. A destination alone means that the number of the others is wrong.
+  const bool lacks_keys = indexes.empty() && command->program == Program::kNone &&
+                          (command->keys.count_at != 0 || command->keys.streams_at != 0);
+  if (lacks_keys ||
       (indexes.size() == 1 && command->keys.count_at != 0 && command->keys.first != 0)) {
     return reply.Error("ERR Invalid arguments specified for command");
   }

@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "cluster/record/hyperloglog.h"
 #include "cluster/replica/replica.h"
 #include "server/client/clients.h"
 #include "server/config/config.h"
@@ -137,6 +138,25 @@ void Debug(CommandContext& context, const Parts& parts) {
   if (count > 0 || !EqualsIgnoreCase(name, "help")) return ReplyTooManyArguments(context);
   context.reply.Array(kDebugTools.size());
   for (const DebugTool& tool : kDebugTools) context.reply.SimpleString(tool.help);
+}
+
+// Counts 100,000 elements. Each estimate must lie within 5 %, which is six standard errors.
+void PfSelfTest(CommandContext& context) {
+  namespace hll = cluster::hyperloglog;
+  std::string bytes = hll::Empty();
+  for (uint64_t count = 1, checked = 10; count <= 100'000; ++count) {
+    const hll::Mark mark = hll::MarkOf(std::to_string(count));
+    const hll::Register before = hll::FindRegister(bytes, mark.index);
+    if (before.rank < mark.rank) hll::Raise(bytes, before, mark, hll::kDefaultMostSparseBytes);
+    if (count != checked) continue;
+    checked *= 10;
+    hll::Ranks ranks{};
+    const uint64_t estimate = hll::JoinInto(bytes, ranks) ? hll::Estimate(ranks) : 0;
+    if (std::max(estimate, count) - std::min(estimate, count) > count / 20)
+      return context.reply.Error(
+          fmt::format("TESTFAILED {} elements count as {}", count, estimate));
+  }
+  context.reply.Ok();
 }
 
 }  // namespace cartwheel::server

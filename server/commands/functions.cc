@@ -6,6 +6,7 @@
 
 #include "server/config/config.h"
 #include "server/core/block_runner.h"
+#include "server/core/scripts.h"
 #include "server/core/shared_functions.h"
 #include "server/ops/redis_dump.h"
 #include "server/table/handlers.h"
@@ -96,8 +97,8 @@ void FunctionFlush(CommandContext& context, SharedFunctions& functions) {
   context.reply.Ok();
 }
 
-void FunctionKill(CommandContext& context, BlockRunner& blocks) {
-  const auto error = blocks.Kill(true);
+void FunctionKill(CommandContext& context, Scripts& scripts) {
+  const auto error = scripts.long_scripts().Kill(true);
   error ? context.reply.Error(*error) : context.reply.Ok();
 }
 
@@ -147,13 +148,14 @@ void FunctionRestore(CommandContext& context, const Config& config, SharedFuncti
   restored ? context.reply.Ok() : context.reply.Error("ERR " + restored.error());
 }
 
-void FunctionStats(CommandContext& context, BlockRunner& blocks) {
+void FunctionStats(CommandContext& context, BlockRunner& blocks, Scripts& scripts) {
   resp::ReplyWriter& reply = context.reply;
-  if (blocks.paused() && !blocks.paused_block().is_function) return reply.Error(blocks.WhyBusy());
+  const BlockRunner::Paused* const busy_with = scripts.long_scripts().busy_with();
+  if (busy_with != nullptr && !busy_with->is_function) return reply.Error(BusyError(false));
   reply.Map(2);
   reply.Bulk("running_script");
-  if (blocks.paused()) {
-    const BlockRunner::Paused& running = blocks.paused_block();
+  if (busy_with != nullptr) {
+    const BlockRunner::Paused& running = *busy_with;
     reply.Map(3);
     reply.Bulk("name");
     reply.Bulk(running.name);

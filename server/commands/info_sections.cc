@@ -75,7 +75,7 @@ void AddServer(InfoContext& info) {
 void AddClients(InfoContext& info) {
   size_t largest_input = 0;
   size_t largest_output = 0;
-  int blocked = 0;
+  size_t blocked = 0;
   int with_timeout = 0;
   for (const auto& [id, session] : info.parts.clients.all()) {
     largest_input = std::max(largest_input, session->input.size());
@@ -84,6 +84,12 @@ void AddClients(InfoContext& info) {
     const auto* const wait = std::get_if<Blocked>(&session->wait);
     if (wait != nullptr && wait->until_us != INT64_MAX) ++with_timeout;
   }
+  const AwaitedKeys& awaited = info.parts.clients.awaited_keys();
+  const KeyWaits::Counts waits =
+      info.parts.cluster_calls != nullptr
+          ? info.parts.cluster_calls->CountWaits()
+          : KeyWaits::Counts{.keys = awaited.key_count(),
+                             .keys_of_group_readers = awaited.CountKeysOfGroupReaders()};
   InfoText& text = info.text;
   text.Section("Clients");
   text.Add("connected_clients", info.parts.clients.all().size());
@@ -91,12 +97,11 @@ void AddClients(InfoContext& info) {
   text.Add("maxclients", info.parts.config.maxclients);
   text.Add("client_recent_max_input_buffer", largest_input);
   text.Add("client_recent_max_output_buffer", largest_output);
-  text.Add("blocked_clients", blocked);
+  text.Add("blocked_clients", blocked - std::min(blocked, waits.beginning));
   text.Add("tracking_clients", info.parts.clients.tracking().client_count());
   text.Add("clients_in_timeout_table", with_timeout);
-  const AwaitedKeys& awaited = info.parts.clients.awaited_keys();
-  text.Add("total_blocking_keys", awaited.key_count());
-  text.Add("total_blocking_keys_on_nokey", awaited.CountKeysOfGroupReaders());
+  text.Add("total_blocking_keys", waits.keys);
+  text.Add("total_blocking_keys_on_nokey", waits.keys_of_group_readers);
 }
 
 size_t ClientBytes(const Parts& parts) {
@@ -182,8 +187,8 @@ void AddStats(InfoContext& info) {
   text.Add("expired_stale_perc", "0.00");
   text.AddZeros({"expired_time_cap_reached_count", "expire_cycle_cpu_milliseconds"});
   text.Add("evicted_keys", statistics.evicted_keys);
-  text.AddZeros(
-      {"evicted_clients", "total_eviction_exceeded_time", "current_eviction_exceeded_time"});
+  text.Add("evicted_clients", statistics.evicted_clients);
+  text.AddZeros({"total_eviction_exceeded_time", "current_eviction_exceeded_time"});
   text.Add("keyspace_hits", statistics.keyspace_hits);
   text.Add("keyspace_misses", statistics.keyspace_misses);
   text.Add("pubsub_channels", pub_sub.channel_count());

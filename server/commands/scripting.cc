@@ -31,8 +31,8 @@ void ScriptFlush(CommandContext& context, Scripts& scripts) {
   context.reply.Ok();
 }
 
-void ScriptKill(CommandContext& context, BlockRunner& blocks) {
-  const auto error = blocks.Kill(false);
+void ScriptKill(CommandContext& context, Scripts& scripts) {
+  const auto error = scripts.long_scripts().Kill(false);
   error ? context.reply.Error(*error) : context.reply.Ok();
 }
 

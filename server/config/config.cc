@@ -61,6 +61,11 @@ bool DecidesWhereDataLive(const Assignment& assignment) {
   return assignment.option->name == "save" || assignment.option->name == "appendonly";
 }
 
+// Families of options have no bound on their names, and a password is better forgotten.
+bool IsReadBack(std::string_view name) {
+  return std::ranges::binary_search(IgnoredOptions(), name) && !name.ends_with("auth");
+}
+
 // The lines of a file being rewritten, each with the option it sets.
 struct OldFile {
   explicit OldFile(std::string_view text);
@@ -156,6 +161,18 @@ std::vector<std::pair<std::string, std::string>> GetConfig(
       break;
     }
   }
+  // Tools ask these two whether the server is a replica.
+  for (const std::string_view name : {"replicaof", "slaveof"}) {
+    const auto matches = [name](std::string_view pattern) {
+      return GlobMatch(ToLower(pattern), name);
+    };
+    if (std::ranges::any_of(patterns, matches)) found.emplace_back(name, "");
+  }
+  // Tools read back what they have set. No pattern lists these options, as they have no effect.
+  for (const auto& [name, value] : config.ignored_values) {
+    const auto is_it = [&](std::string_view pattern) { return EqualsIgnoreCase(pattern, name); };
+    if (std::ranges::any_of(patterns, is_it)) found.emplace_back(name, value);
+  }
   return found;
 }
 
@@ -167,6 +184,10 @@ std::expected<void, std::string> SetConfig(Config& config,
   for (const Assignment& assignment : *assignments) {
     const auto result = ParseField(assignment.option->field, assignment.value, changed);
     if (!result) return SetFailed(ToLower(assignment.name), result.error().text);
+  }
+  for (size_t i = 0; i < names_and_values.size(); i += 2) {
+    std::string name = ToLower(names_and_values[i]);
+    if (IsReadBack(name)) changed.ignored_values[std::move(name)] = names_and_values[i + 1];
   }
   // `save ""` turns Redis's snapshots off, not its log. CONFIG REWRITE then has to name the log.
   changed.appendonly_given |= changed.save.empty() && !config.memory_only();

@@ -8,6 +8,7 @@
 #include <array>
 #include <cstdint>
 #include <expected>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -53,6 +54,9 @@ struct Config {
   std::string requirepass_also;  // good as well while the password changes; "": none
   uint64_t proto_max_bulk_len = 512UL << 20;
   uint64_t client_query_buffer_limit = 1UL << 30;
+  uint64_t maxmemory_clients = 0;
+  bool is_maxmemory_clients_percent = false;  // of maxmemory
+  int min_replicas_to_write = 0;
   std::array<OutputLimit, 3> client_output_buffer_limit = {OutputLimit{},
                                                            OutputLimit{256UL << 20, 64UL << 20, 60},
                                                            OutputLimit{32UL << 20, 8UL << 20, 60}};
@@ -98,6 +102,8 @@ struct Config {
   std::string save =
       "3600 1 300 100 60 10000";  // "" without `appendonly yes`: nothing is kept on disk
   storage::Durability appendfsync = storage::Durability::kEverySecond;
+  // What CONFIG SET has given to options of Redis that mean nothing here, by name in lower case.
+  std::map<std::string, std::string> ignored_values;
   std::optional<uint64_t> maxmemory;  // as given; what counts is max_memory()
   // At the maxmemory of data in memory only, and at maxstorage.
   EvictionPolicy eviction_policy = EvictionPolicy::kNoEviction;
@@ -192,6 +198,11 @@ struct Config {
   // Data in memory only: what they may take at most. Data on disk: what is kept of them in memory.
   // 0: no limit.
   static constexpr uint64_t kDefaultMaxMemory = 1UL << 30;
+  // Returns the bytes that all clients together may take, or 0 for no limit.
+  uint64_t max_memory_of_clients() const {
+    return is_maxmemory_clients_percent ? maxmemory.value_or(0) / 100 * maxmemory_clients
+                                        : maxmemory_clients;
+  }
   uint64_t max_memory() const { return maxmemory.value_or(memory_only() ? 0 : kDefaultMaxMemory); }
 
   // Of log and pages in use; 0: no limit. An operator who has keys deleted at maxmemory wants a

@@ -165,6 +165,18 @@ struct Parser {
     return {};
   }
 
+  FieldResult operator()(ClientsMemoryField) const {
+    const bool is_percent = value.ends_with('%');
+    const std::optional<uint64_t> parsed =
+        ParseMemory(value.substr(0, value.size() - (is_percent ? 1 : 0)));
+    if (!parsed) return IllFormed("argument must be a memory or percent value");
+    if (is_percent && *parsed > 100)
+      return IllFormed("percentage argument must be less or equal to 100");
+    config.maxmemory_clients = *parsed;
+    config.is_maxmemory_clients_percent = is_percent;
+    return {};
+  }
+
   FieldResult operator()(AppendOnlyField) const {
     const std::optional<bool> parsed = ParseBool(value);
     if (!parsed) return IllFormed("argument must be 'yes' or 'no'");
@@ -294,6 +306,10 @@ struct Formatter {
   }
   std::string operator()(const FixedField& field) const { return std::string(field.value); }
   std::string operator()(MaxMemoryField) const { return std::to_string(config.max_memory()); }
+  std::string operator()(ClientsMemoryField) const {
+    return std::to_string(config.maxmemory_clients) +
+           (config.is_maxmemory_clients_percent ? "%" : "");
+  }
   // What happens counts: with nothing kept on disk it is off, whatever its default.
   std::string operator()(AppendOnlyField) const {
     return std::string(YesNo(config.appendonly && !config.memory_only()));
@@ -347,6 +363,7 @@ struct Describer {
     return field.value.empty() ? "\"\"" : std::string(field.value);
   }
   std::string operator()(MaxMemoryField) const { return "a size"; }
+  std::string operator()(ClientsMemoryField) const { return "a size, or 0% to 100% of maxmemory"; }
   std::string operator()(AppendOnlyField) const { return "yes, no"; }
   std::string operator()(BindField) const {
     return fmt::format("up to {} addresses", kMaxBindAddresses);

@@ -61,15 +61,16 @@ struct FixedField {
   std::string_view refusal;
 };
 
-struct MaxMemoryField {};    // bytes, whose default depends on where data live
-struct AppendOnlyField {};   // appendonly, which remembers whether it was given
-struct BindField {};         // at most kMaxBindAddresses words
-struct MembersField {};      // cluster-nodes: at most kMaxMembers words (cluster_config.h)
-struct AddressesField {};    // cluster-join: at most kMaxMembers of HOST:PORT
-struct SaveField {};         // pairs of seconds and changes
-struct OutputLimitField {};  // client class, hard, soft, soft seconds; other classes keep theirs
-struct EventsField {};       // the letters of event_classes.h
-struct PercentilesField {};  // numbers from 0 to 100
+struct MaxMemoryField {};      // bytes, whose default depends on where data live
+struct ClientsMemoryField {};  // bytes, or a percentage of maxmemory
+struct AppendOnlyField {};     // appendonly, which remembers whether it was given
+struct BindField {};           // at most kMaxBindAddresses words
+struct MembersField {};        // cluster-nodes: at most kMaxMembers words (cluster_config.h)
+struct AddressesField {};      // cluster-join: at most kMaxMembers of HOST:PORT
+struct SaveField {};           // pairs of seconds and changes
+struct OutputLimitField {};    // client class, hard, soft, soft seconds; other classes keep theirs
+struct EventsField {};         // the letters of event_classes.h
+struct PercentilesField {};    // numbers from 0 to 100
 
 using Field =
     std::variant<BoolField, NumberField<int>, NumberField<int64_t>, NumberField<uint64_t>,
@@ -77,8 +78,8 @@ using Field =
                  ChoiceField<storage::Durability>, ChoiceField<cluster::AutoCommit>,
                  ChoiceField<EvictionPolicy>, ChoiceField<Supervised>, ChoiceField<Demand>,
                  ChoiceField<bool>, ChoiceField<cluster::RingHash>, FixedField, MaxMemoryField,
-                 AppendOnlyField, BindField, MembersField, AddressesField, SaveField,
-                 OutputLimitField, PercentilesField, EventsField>;
+                 ClientsMemoryField, AppendOnlyField, BindField, MembersField, AddressesField,
+                 SaveField, OutputLimitField, PercentilesField, EventsField>;
 
 inline constexpr size_t kMaxBindAddresses = 16;  // Redis's limit
 

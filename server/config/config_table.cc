@@ -98,6 +98,9 @@ constexpr Option kOptions[] = {
      "Unsent replies at which a client of that class is disconnected: at once past the hard size, "
      "after the seconds past the soft one; 0 for no limit."},
 
+    {"maxmemory-clients", kNetwork, kAnyTime, ClientsMemoryField{},
+     "What the buffers of all clients may take together, 128kb at least; 0 is no limit. Beyond it "
+     "the largest clients are disconnected, but none with CLIENT NO-EVICT."},
     {"lua-time-limit", kNetwork, kAnyTime, Int64{&Config::lua_time_limit, 0, kMaxInt},
      "Milliseconds after which a script no longer holds up other clients, which get -BUSY until it "
      "ends or SCRIPT KILL ends it; 0 for never."},
@@ -332,6 +335,9 @@ constexpr Option kOptions[] = {
     {"cluster-outside-ip", kCluster, kAtStart, TextField{&Config::cluster_outside_ip, kAddress},
      "The host, a name or an address, at which clients of cluster-outside-port reach all nodes. "
      "Say the same on each node."},
+    {"min-replicas-to-write", kCluster, kAnyTime, Int{&Config::min_replicas_to_write, 0, kMaxInt},
+     "This node refuses writes with NOREPLICAS while fewer other members answer it. A node without "
+     "peers refuses all writes unless it is 0."},
     {"cluster-redirect", kCluster, kAnyTime, BoolField{&Config::cluster_redirect},
      "Answer a command on keys that this node does not hold with MOVED and where CLUSTER SLOTS has "
      "them, and one on keys of several slots with CROSSSLOT, as a Redis Cluster does, rather than "

@@ -111,7 +111,6 @@ constexpr std::string_view kIgnored[] = {
     "masteruser",
     "max-new-connections-per-cycle",
     "max-new-tls-connections-per-cycle",
-    "maxmemory-clients",
     "maxmemory-eviction-tenacity",
     "min-clients-per-thread",
     "min-io-threads-avoid-copy-reply",
@@ -204,20 +203,17 @@ constexpr OtherName kOtherNames[] = {
     {"hash-max-ziplist-entries", "hash-max-listpack-entries"},
     {"hash-max-ziplist-value", "hash-max-listpack-value"},
     {"list-max-ziplist-size", "list-max-listpack-size"},
+    {"min-slaves-to-write", "min-replicas-to-write"},
     {"zset-max-ziplist-entries", "zset-max-listpack-entries"},
     {"zset-max-ziplist-value", "zset-max-listpack-value"},
 };
 
 constexpr std::string_view kNoReplication =
     "a node is no replica of Redis; DYN.IMPORT FROM copies a running one";
-constexpr std::string_view kNoReplicas =
-    "there are no Redis replicas to count, so writes would go unguarded";
 
 constexpr RefusedOption kRefused[] = {
     {"replicaof", "no one", kNoReplication},
     {"slaveof", "no one", kNoReplication},
-    {"min-replicas-to-write", "0", kNoReplicas},
-    {"min-slaves-to-write", "0", kNoReplicas},
     {"tls-auth-clients-user", "off", "a certificate names no user here; clients need AUTH"},
     {"rename-command", std::nullopt,
      "commands cannot be renamed, so a command meant to be hidden would stay reachable; take it "

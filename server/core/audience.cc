@@ -122,6 +122,13 @@ std::optional<int64_t> Audience::SlowUsOf(cluster::NodeId peer) const {
   return found == peers_.end() ? std::nullopt : found->second.slow_us;
 }
 
+// ---- for scripts
+
+bool Audience::IsFull(cluster::NodeId peer) const {
+  const auto found = peers_.find(peer);
+  return found != peers_.end() && found->second.is_full;
+}
+
 // ---- what the peers tell
 
 void Audience::PeerUp(cluster::NodeId peer) {
@@ -147,6 +154,7 @@ void Audience::On(cluster::NodeId from, const cluster::TellAudience& told) {
   Peer& peer = found->second;
   peer.monitors = told.monitors;
   peer.tracks = told.tracks;
+  peer.is_full = told.is_full;
   peer.slow_us = told.slow_us;
   for (const auto& [kind, name, subscribers] : told.counts)
     peer.counts.Set(kind, name, subscribers);
@@ -166,10 +174,11 @@ void Audience::On(cluster::NodeId from, const cluster::AudienceKnown& known, Now
 // ---- telling the peers
 
 bool Audience::HasNews() const {
-  return cluster_ != nullptr && (wants_round_ || clients_.pub_sub().has_changes() ||
-                                 told_monitors_ != clients_.monitors().wants_other_nodes() ||
-                                 told_tracks_ != clients_.tracking().has_clients() ||
-                                 told_slow_us_ != config_.slowlog_log_slower_than);
+  return cluster_ != nullptr &&
+         (wants_round_ || clients_.pub_sub().has_changes() ||
+          told_monitors_ != clients_.monitors().wants_other_nodes() ||
+          told_tracks_ != clients_.tracking().has_clients() || told_full_ != is_full_ ||
+          told_slow_us_ != config_.slowlog_log_slower_than);
 }
 
 void Audience::EndTurn() {
@@ -182,6 +191,7 @@ void Audience::EndTurn() {
   }
   told_monitors_ = clients_.monitors().wants_other_nodes();
   told_tracks_ = clients_.tracking().has_clients();
+  told_full_ = is_full_;
   told_slow_us_ = config_.slowlog_log_slower_than;
   const uint64_t round = std::exchange(wants_round_, false) ? ++round_ : 0;
   for (const auto& [id, peer] : peers_) Tell(id, counts, round);
@@ -190,8 +200,10 @@ void Audience::EndTurn() {
 // Sends one message or more. Only the last one asks the peer to confirm the round.
 void Audience::Tell(cluster::NodeId peer, Counts counts, uint64_t round) {
   do {
-    cluster::TellAudience message{
-        .monitors = told_monitors_, .tracks = told_tracks_, .slow_us = told_slow_us_};
+    cluster::TellAudience message{.monitors = told_monitors_,
+                                  .tracks = told_tracks_,
+                                  .is_full = told_full_,
+                                  .slow_us = told_slow_us_};
     for (size_t bytes = 0; !counts.empty() && bytes < kAudienceMessageBytes;
          counts = counts.subspan(1))
       bytes += sizeof(Counts::value_type) + message.counts.emplace_back(counts.front()).name.size();

@@ -59,6 +59,12 @@ class Audience {
   // Returns the peer's slowlog-log-slower-than, or nullopt if the peer has not told it.
   std::optional<int64_t> SlowUsOf(cluster::NodeId peer) const;
 
+  // ---- for scripts
+
+  // Whether this node, or the peer, is out of memory.
+  void SetFull(bool is_full) { is_full_ = is_full; }
+  bool IsFull(cluster::NodeId peer) const;
+
   // ---- inputs
 
   void PeerUp(cluster::NodeId peer);
@@ -79,6 +85,7 @@ class Audience {
     SubscriberCounts counts{};
     bool monitors = false;
     bool tracks = false;
+    bool is_full = false;
     std::optional<int64_t> slow_us{};
     uint64_t known_round = 0;
     bool is_late = false;  // it has let a wait run out, so clients do not wait for it
@@ -103,11 +110,13 @@ class Audience {
   ClusterCalls* cluster_;
   std::map<cluster::NodeId, Peer> peers_;
   bool has_tracking_peers_ = false;
+  bool is_full_ = false;
 
   // What the peers have been told.
   SubscriberCounts told_counts_;
   bool told_monitors_ = false;
   bool told_tracks_ = false;
+  bool told_full_ = false;
   int64_t told_slow_us_;
 
   uint64_t round_ = 0;        // the last one that the peers were asked to confirm

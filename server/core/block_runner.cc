@@ -27,9 +27,27 @@ bool NeedsAllKeys(const std::vector<std::string_view>& args) {
 
 }  // namespace
 
+std::string_view BusyError(bool is_function) {
+  return is_function
+             ? "BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN "
+               "NOSAVE."
+             : "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN "
+               "NOSAVE.";
+}
+
+std::optional<std::string> WhyNotKill(const cluster::LongScript& script, bool function) {
+  if (!script.runs) return "NOTBUSY No scripts in execution right now.";
+  if (function != script.is_function) return std::string(BusyError(script.is_function));
+  if (script.is_killable) return std::nullopt;
+  return "UNKILLABLE Sorry the script already executed write commands against the dataset. You "
+         "can either wait the script termination or kill the server in a hard way using the "
+         "SHUTDOWN NOSAVE command.";
+}
+
 BlockRunner::BlockRunner(const Config& config, cluster::Replica& replica, Executor& executor,
                          Invoker& invoker, Clients& clients, const Audience& audience,
-                         Telemetry& telemetry, AccessControl& access, Room& room)
+                         Telemetry& telemetry, AccessControl& access, Room& room,
+                         const Member& member)
     : config_(config),
       replica_(replica),
       executor_(executor),
@@ -39,6 +57,7 @@ BlockRunner::BlockRunner(const Config& config, cluster::Replica& replica, Execut
       telemetry_(telemetry),
       access_(access),
       room_(room),
+      member_(member),
       session_(0, Endpoint{.address = std::string(kScriptAddress), .local_address = {}}, Now{}),
       view_(replica) {}
 
@@ -67,9 +86,9 @@ std::optional<BlockRunner::Ended> BlockRunner::Run(const Command& command, Args 
   session_.protocol = options.protocol;
   session_.view = &view_;
   const bool is_script = command.program != Program::kNone;
-  const State state = is_script                         ? RunScript(command, args)
-                      : command.name == kSwapBlock.name ? RunSwap(args)
-                                                        : RunTransaction(args);
+  const State state = is_script                 ? RunScript(command, args)
+                      : &command == &kSwapBlock ? RunSwap(args)
+                                                : RunTransaction(args);
   return TakeEnded(state);
 }
 
@@ -127,7 +146,8 @@ BlockRunner::State BlockRunner::RunScript(const Command& command, Args args) {
     what_ = {.name = std::string(args[1]),
              .command = {args.begin(), args.end()},
              .began_us = now_.monotonic_us,
-             .is_function = command.program == Program::kFunction};
+             .is_function = command.program == Program::kFunction,
+             .gateway = options_.gateway};
   }
   return End(state);
 }
@@ -179,12 +199,18 @@ std::string BlockRunner::WhyNotRun(const ScriptFlags& flags, bool read_only) {
   if (read_only && !flags.no_writes) {
     return "ERR Can not execute a script with write flag using *_ro command.";
   }
-  if (!flags.allow_oom && !flags.no_writes &&
-      !room_.WhyNone(session_, *FindCommand("set"), {}, now_).empty()) {
+  if (!flags.no_writes && member_.LacksReplicas()) return std::string(kTooFewReplicas);
+  if (!flags.allow_oom && !flags.no_writes && !WhyNoRoom(*FindCommand("set"), {}).empty()) {
     return "OOM allow-oom flag is not set on the script, can not run it when used memory > "
            "'maxmemory'";
   }
   return {};
+}
+
+// A script does not get around the limit of the node that it was sent to.
+std::string_view BlockRunner::WhyNoRoom(const Command& command, Args args) {
+  return audience_.IsFull(options_.gateway) ? kOutOfMemory
+                                            : room_.WhyNone(session_, command, args, now_);
 }
 
 // The time of a script is that of its beginning.
@@ -215,22 +241,13 @@ BlockRunner::State BlockRunner::End(ScriptEngine::State state) {
   return State::kEnded;
 }
 
-std::string_view BlockRunner::WhyBusy() const {
-  return what_.is_function
-             ? "BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN "
-               "NOSAVE."
-             : "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN "
-               "NOSAVE.";
+cluster::LongScript BlockRunner::long_script() const {
+  if (!paused_) return {};
+  return {.runs = true, .is_function = what_.is_function, .is_killable = !has_written_through_};
 }
 
 std::optional<std::string> BlockRunner::Kill(bool function) {
-  if (!paused_) return "NOTBUSY No scripts in execution right now.";
-  if (function != what_.is_function) return std::string(WhyBusy());
-  if (has_written_through_) {
-    return "UNKILLABLE Sorry the script already executed write commands against the dataset. You "
-           "can either wait the script termination or kill the server in a hard way using the "
-           "SHUTDOWN NOSAVE command.";
-  }
+  if (auto error = WhyNotKill(long_script(), function)) return error;
   engine_->Kill();
   view_.Clear();
   published_.clear();
@@ -306,11 +323,11 @@ std::string BlockRunner::WhyNotCall(const Command* command, Args args) {
   if (read_only_ && (command->flags & (kWrite | kMayReplicate)) != 0) {
     return "ERR Write commands are not allowed from read-only scripts.";
   }
+  if (command->HasFlag(kWrite) && member_.LacksReplicas()) return std::string(kTooFewReplicas);
   // A script that has written something is not stopped halfway.
   if ((command->flags & kDenyOom) != 0 && !allows_oom_ && !view_.has_changes() &&
       !has_written_through_) {
-    if (const std::string_view error = room_.WhyNone(session_, *command, args, now_);
-        !error.empty()) {
+    if (const std::string_view error = WhyNoRoom(*command, args); !error.empty()) {
       return std::string(error);
     }
   }

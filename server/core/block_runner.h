@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "cluster/base/slot.h"
+#include "cluster/wire/client_news.h"
 #include "server/client/clients.h"
 #include "server/core/access_control.h"
 #include "server/core/audience.h"
@@ -34,6 +35,11 @@ inline constexpr std::string_view kNoMatchingScript =
     "NOSCRIPT No matching script. Please use EVAL.";
 inline constexpr std::string_view kNoSuchFunction = "ERR Function not found";
 
+// Returns the error that other commands get while a long script or function runs.
+std::string_view BusyError(bool is_function);
+// Returns the error of SCRIPT KILL, or of FUNCTION KILL, or nullopt if that may kill the script.
+std::optional<std::string> WhyNotKill(const cluster::LongScript& script, bool function);
+
 class BlockRunner final : ScriptHost {
  public:
   struct Options {
@@ -48,6 +54,7 @@ class BlockRunner final : ScriptHost {
     bool may_pause = true;              // otherwise a script that runs too long ends with an error
     std::optional<std::string> user{};  // nullopt for a user that may do everything
     SessionId caller = 0;
+    cluster::NodeId gateway = cluster::kNoNode;  // in a cluster: the node of its client
   };
   struct Ended {
     Reply reply;
@@ -63,7 +70,7 @@ class BlockRunner final : ScriptHost {
   // All arguments must outlive this object.
   BlockRunner(const Config& config, cluster::Replica& replica, Executor& executor, Invoker& invoker,
               Clients& clients, const Audience& audience, Telemetry& telemetry,
-              AccessControl& access, Room& room);
+              AccessControl& access, Room& room, const Member& member);
   ~BlockRunner() override;
 
   // Run begins a block, with `args` in the form of EVAL (block.h). Resume continues a paused one.
@@ -90,11 +97,11 @@ class BlockRunner final : ScriptHost {
     std::vector<std::string> command;
     int64_t began_us = 0;  // monotonic
     bool is_function = false;
+    cluster::NodeId gateway = cluster::kNoNode;
   };
   bool paused() const { return paused_; }
   const Paused& paused_block() const { return what_; }
-  // Returns the BUSY error that other commands get while a script is paused.
-  std::string_view WhyBusy() const;
+  cluster::LongScript long_script() const;
   // Kills the paused script and discards its changes, or returns the error why it cannot.
   // `function` is true for FUNCTION KILL and false for SCRIPT KILL; each kills only its own kind.
   std::optional<std::string> Kill(bool function);
@@ -128,6 +135,7 @@ class BlockRunner final : ScriptHost {
   std::string WhyNotRun(const ScriptFlags& flags, bool read_only);
   ScriptEngine::State BeginScript(const Command& command, Args args, const BlockArgs& parts,
                                   int64_t slice_us, std::string& error);
+  std::string_view WhyNoRoom(const Command& command, Args args);
   std::string WhyNotCall(const Command* command, Args args);
   std::string WhyNotKeys(const Command& command, Args args);
   bool TakeKey(const cluster::KeyRef& ref);
@@ -144,6 +152,7 @@ class BlockRunner final : ScriptHost {
   Telemetry& telemetry_;
   AccessControl& access_;
   Room& room_;
+  const Member& member_;
   std::unique_ptr<ScriptEngine> engine_;
   Session session_;  // runs the commands of every block
 

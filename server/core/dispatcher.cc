@@ -59,16 +59,6 @@ bool RunsWhileBusy(const Command& command, Args args) {
          (command.allows_busy == nullptr || command.allows_busy(args));
 }
 
-// Whether the reply can have a value that a tracking client caches.
-bool MayRead(const Session& session, const Command& command) {
-  const auto reads = [](const Command& each) {
-    return !each.HasFlag(kWrite | kBlocking) && (each.parse != nullptr || IsBlock(each));
-  };
-  if (!command.HasTrait(kRunsQueue)) return reads(command);
-  return std::ranges::any_of(session.transaction.queue,
-                             [&](const QueuedCommand& queued) { return reads(*queued.command); });
-}
-
 // Whether the word comes from an HTTP request. Such a connection is closed: a browser that was
 // tricked into posting to this port would otherwise run the lines of its body as commands.
 bool IsHttp(std::string_view word) {
@@ -179,6 +169,9 @@ size_t Dispatcher::RunRequests(Session& session, std::string_view input, Now now
       return input.size();
     }
     const Args args = session.parser.args();
+    // As in Redis, an empty line counts as the request whose reply is skipped.
+    if (args.empty() && session.reply_mode == ReplyMode::kSkipNext)
+      session.reply_mode = ReplyMode::kOn;
     if (!args.empty() && Dispatch(session, args, now) == Fate::kStays) break;
     used += session.parser.consumed();
   }
@@ -293,8 +286,9 @@ std::string Dispatcher::WhyNot(Session& session, const Command& command, Args ar
   if (is_on_keys && member.has_peers()) {
     if (std::string error = member.WhyNotServing(); !error.empty()) return error;
   }
-  if (parts_.blocks.paused() && !RunsWhileBusy(command, args))
-    return std::string(parts_.blocks.WhyBusy());
+  if (const auto* const script = parts_.scripts.long_scripts().busy_with();
+      script != nullptr && !RunsWhileBusy(command, args))
+    return std::string(BusyError(script->is_function));
   if (session.transaction.is_open && command.HasFlag(kNoMulti))
     return "ERR Command not allowed inside a transaction";
   if (parts_.config.cluster_redirect && member.has_peers() && !session.is_own) {
@@ -305,6 +299,9 @@ std::string Dispatcher::WhyNot(Session& session, const Command& command, Args ar
     return "NOREPLICAS DW was asked for, and this node keeps its data in memory only (save \"\"); "
            "nothing was done";
   }
+  if (parts_.config.min_replicas_to_write != 0 && session.HasFlagOf(command, kWrite) &&
+      member.LacksReplicas())
+    return std::string(kTooFewReplicas);
   if (parts_.room.may_have_limit()) {
     const std::string_view error = parts_.room.WhyNone(session, command, args, now);
     if (!error.empty()) return std::string(error);
@@ -316,7 +313,8 @@ std::string Dispatcher::WhyNot(Session& session, const Command& command, Args ar
            "context";
   }
   // Redis treats a MONITOR client as a replica, hence the wording of this error.
-  if (session.monitoring && is_on_keys) {
+  if (session.monitoring && is_on_keys &&
+      (command.HasFlag(kReadOnly) || !parts_.scripts.OnlyReads(session, command, args))) {
     return "ERR Replica can't interact with the keyspace";
   }
   return {};
@@ -360,16 +358,12 @@ void Dispatcher::RunCommand(Session& session, const Command& command, Args args,
   const bool was_silent = session.silent();
   Tracking& tracking = clients.tracking();
   if (tracking.has_clients()) tracking.ReadFeed();
-  const bool may_read = tracking.has_clients() && MayRead(session, command);
   replies.HoldPushes();
   invoker_.Call(session, command, args, now);
   // A CLIENT REPLY inside a transaction affects only the requests after EXEC, not EXEC's own reply.
   const bool is_silent = command.HasTrait(kRunsQueue) ? was_silent : session.silent();
   is_silent ? replies.Drop(begin) : replies.End(begin, invoker_.PositionOf(command));
-  if (tracking.has_clients()) {
-    if (may_read && replies.has_pending()) session.tracking.last_read = replies.last_id();
-    tracking.ReadFeed(session.id);
-  }
+  if (tracking.has_clients()) tracking.ReadFeed(session.id);
   EndReply(session);
   clients.Send(session);
   if (!clients.watches().empty()) clients.watches().ReadFeed();

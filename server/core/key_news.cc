@@ -56,7 +56,7 @@ void KeyNews::PassFeedOn() {
     cluster::ChangeFeed::Position position = from;
     feed_.ReadFrom(position, [&](const cluster::KeyEvent& event) {
       if (!event.names_key() || node.ring().Owns(peer, cluster::PartitionOfKey(event.key))) return;
-      changed.keys.emplace_back(event.key);
+      changed.keys.push_back({event.key, event.write});
       if (changed.keys.size() == kKeysInMessage) send();
     });
     if (!changed.keys.empty()) send();
@@ -64,17 +64,18 @@ void KeyNews::PassFeedOn() {
 }
 
 void KeyNews::On(const cluster::KeysChanged& changed) {
-  for (const std::string_view key : changed.keys) clients_.tracking().Invalidate(key);
+  for (const auto& [name, write] : changed.keys)
+    clients_.tracking().Invalidate(name, {.write = write});
 }
 
 void KeyNews::Inspect(Now now) {
   if (!member_.has_peers()) return;
   std::vector<cluster::NodeId> healthy = member_.node().peers().Healthy();
   bool has_changed = std::exchange(healthy_, healthy) != healthy;
-  if (!clients_.tracking().has_clients()) return;
   // Two nodes learn of new owners at different times, and disagree meanwhile on who is to be told.
   const uint64_t epoch = LatestEpochOf(member_.node().ring());
   has_changed |= std::exchange(epoch_, epoch) != epoch;
+  if (!clients_.tracking().has_clients()) return;
   if (!has_changed && (now.monotonic_us < next_void_us_ || !MayMissChanges())) return;
   clients_.tracking().VoidAll();
   next_void_us_ = now.monotonic_us + kVoidEveryUs;

@@ -47,7 +47,7 @@ class KeyNews {
   cluster::ChangeFeed::Position position_ = 0;
   // As of the last Inspect.
   std::vector<cluster::NodeId> healthy_;
-  uint64_t epoch_ = 0;  // the latest of any partition; looked at only while a client tracks
+  uint64_t epoch_ = 0;  // the latest of any partition
   int64_t next_void_us_ = 0;
 };
 

@@ -63,13 +63,17 @@ cluster::Evictor::Terms Room::victim_terms() const {
 }
 
 std::string_view Room::WhyNone(const Session& session, const Command& command, Args args, Now now) {
-  if (OutOfMemoryFor(session, command, now)) {
-    return "OOM command not allowed when used memory > 'maxmemory'.";
-  }
+  if (OutOfMemoryFor(session, command, now)) return kOutOfMemory;
   if (OutOfStorageFor(session, command, args, now)) {
     return "OOM command not allowed when used storage > 'maxstorage'.";
   }
   return {};
+}
+
+bool Room::IsOutOfMemory() const {
+  const uint64_t limit = config_.max_memory();
+  if (limit == 0 || evicts()) return false;
+  return limit == kNoMemory || (config_.memory_only() && replica_.memory_bytes() > limit);
 }
 
 // Returns whether to refuse the command because of maxmemory, after evicting if the policy allows.
@@ -80,8 +84,7 @@ bool Room::OutOfMemoryFor(const Session& session, const Command& command, Now no
   const bool grows_queue = session.transaction.is_open && !command.HasTrait(kEndsTransaction);
   const bool needs_memory = grows_queue || session.HasFlagOf(command, kDenyOom);
   if (!needs_memory) return false;
-  if (!evicts())
-    return config_.max_memory() == kNoMemory || replica_.memory_bytes() > config_.max_memory();
+  if (!evicts()) return IsOutOfMemory();
   if (makes_room_together()) return member_.node().eviction().is_stuck();
   const int64_t too_much = replica_.volume() - AllowedInMemory(config_, replica_, volume_share_);
   if (too_much <= 0) return false;

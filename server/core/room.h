@@ -26,6 +26,9 @@
 
 namespace cartwheel::server {
 
+inline constexpr std::string_view kOutOfMemory =
+    "OOM command not allowed when used memory > 'maxmemory'.";
+
 class Room {
  public:
   // All references must outlive this object. `seed` is for choosing the keys to evict.
@@ -34,6 +37,8 @@ class Room {
 
   // Evicts keys if the command needs room. Returns the OOM error if there is no room, or "".
   std::string_view WhyNone(const Session& session, const Command& command, Args args, Now now);
+  // Whether commands that need memory are refused without a try to evict.
+  bool IsOutOfMemory() const;
   // If this is false, WhyNone refuses nothing.
   bool may_have_limit() const { return config_.maxmemory.has_value() || config_.maxstorage != 0; }
   // Applies the current eviction options. Call after CONFIG SET.

@@ -70,6 +70,8 @@ void Scripts::Forward(CommandContext& context) {
     return context.reply.Error(kNoMatchingScript);
   }
   cluster_->RunBlock(session, *FindCommand(args[0]), args, &context.command, context.now);
+  // What the script publishes to its own client comes behind its reply.
+  if (session.subscribed() && session.replies.has_pending()) session.replies.MakeLastBarrier();
 }
 
 // ---- blocks whose keys this node coordinates
@@ -81,7 +83,7 @@ bool Scripts::RunCoordinated(Now now) {
   while (const auto block = coordinator.NextBlock(time)) {
     has_run = true;
     if (blocks_.paused()) {
-      coordinator.FailBlock(block->id, blocks_.WhyBusy());
+      coordinator.FailBlock(block->id, BusyError(blocks_.paused_block().is_function));
       continue;
     }
     const BlockRunner::Options options{
@@ -94,7 +96,8 @@ bool Scripts::RunCoordinated(Now now) {
             },
         .takes_any_slot = member_.node().HasOneCoordinator(),
         .has_all_keys = member_.node().IsOneCoordinator(),
-        .user = block->user};
+        .user = block->user,
+        .gateway = block->gateway};
     traces_.BeginBlock(block->gateway);
     auto ended = blocks_.Run(*block->command, block->args, options, member_.ClusterTime(now));
     if (ended) {
@@ -228,6 +231,7 @@ void Scripts::ForgetEverywhere() {
 
 void Scripts::PeerUp(cluster::NodeId peer, Now now) {
   spanning_.PeerUp(peer, member_.node().peers(), now.monotonic_us);
+  long_scripts_.PeerUp(peer);
 }
 
 void Scripts::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {
@@ -245,6 +249,10 @@ void Scripts::OnMessage(cluster::NodeId from, const cluster::Message& message, N
     Forget();
   } else if (const auto* const spanning = std::get_if<cluster::SpanningScript>(&message)) {
     spanning_.On(*spanning, now.monotonic_us);
+  } else if (const auto* const script = std::get_if<cluster::LongScript>(&message)) {
+    long_scripts_.On(from, *script, now);
+  } else if (const auto* const kill = std::get_if<cluster::KillScript>(&message)) {
+    long_scripts_.On(*kill);
   }
 }
 

@@ -13,6 +13,7 @@
 #include "server/calls/cluster_calls.h"
 #include "server/client/clients.h"
 #include "server/core/block_runner.h"
+#include "server/core/long_scripts.h"
 #include "server/core/shared_functions.h"
 #include "server/core/spanning_scripts.h"
 #include "server/core/traces.h"
@@ -25,9 +26,9 @@ namespace cartwheel::server {
 class Scripts {
  public:
   // All arguments must outlive this object. `cluster` is nullptr on a node without peers.
-  Scripts(BlockRunner& blocks, SharedFunctions& functions, cluster::Replica& replica,
-          Member& member, Clients& clients, Telemetry& telemetry, Traces& traces,
-          ClusterCalls* cluster)
+  Scripts(const Config& config, BlockRunner& blocks, SharedFunctions& functions,
+          cluster::Replica& replica, Member& member, Clients& clients, Telemetry& telemetry,
+          Traces& traces, ClusterCalls* cluster)
       : blocks_(blocks),
         functions_(functions),
         replica_(replica),
@@ -35,7 +36,8 @@ class Scripts {
         clients_(clients),
         telemetry_(telemetry),
         traces_(traces),
-        cluster_(cluster) {}
+        cluster_(cluster),
+        long_scripts_(config, blocks, member) {}
 
   void Run(CommandContext& context);
   // Gives the paused script another slice of time.
@@ -43,6 +45,7 @@ class Scripts {
   // Runs the blocks whose keys this node coordinates. Returns false if there was none.
   bool RunCoordinated(Now now);
   const SpanningScripts& spanning() const { return spanning_; }
+  LongScripts& long_scripts() { return long_scripts_; }
 
   // ---- which scripts are known
 
@@ -87,6 +90,7 @@ class Scripts {
   Paused paused_;
   ScriptSearch search_;
   SpanningScripts spanning_;
+  LongScripts long_scripts_;
 };
 
 }  // namespace cartwheel::server

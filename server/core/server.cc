@@ -38,10 +38,10 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       traces_(options_.config, member_, audience_, clients_.monitors(), telemetry_),
       invoker_(parts_, executor_),
       blocks_(options_.config, replica_, executor_, invoker_, clients_, audience_, telemetry_,
-              access_, room_),
+              access_, room_, member_),
       functions_(replica_.engine(), member_, blocks_),
-      scripts_(blocks_, functions_, replica_, member_, clients_, telemetry_, traces_,
-               cluster_calls_),
+      scripts_(options_.config, blocks_, functions_, replica_, member_, clients_, telemetry_,
+               traces_, cluster_calls_),
       transactions_(options_.config, clients_, telemetry_, invoker_, scripts_, cluster_calls_),
       dispatcher_(parts_, invoker_),
       upkeep_(options_.config, replica_, member_, clients_, *calls_, room_, pauses_, telemetry_,
@@ -127,6 +127,7 @@ void Server::PeerDown(cluster::NodeId peer, Now now) {
   member_.PeerDown(peer, now);
   cluster_calls_->PeerDown(peer, now);
   audience_.PeerDown(peer, now);
+  scripts_.long_scripts().PeerDown(peer);
   key_news_.OnLink();
   traces_.FollowAudience();
 }
@@ -154,6 +155,7 @@ void Server::ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& messa
     key_news_.On(*changed);
   } else if (const auto* const option = std::get_if<cluster::TellOption>(&message)) {
     shared_options_.On(*option);
+    ConfigurePages(options_.config, replica_);
   }
 }
 
@@ -234,8 +236,10 @@ void Server::EndTurn(Now now) {
   room_.EndTurn(now);
   upkeep_.WatchWritesWait(now);
   if (clients_.EndTurn(now)) transfers_.Wake();
+  if (member_.has_peers()) audience_.SetFull(room_.IsOutOfMemory());
   audience_.EndTurn();
   traces_.EndTurn();
+  scripts_.long_scripts().EndTurn();
 }
 
 // A failed write loses the changes of this turn, so the replies before them stand. After a failed

@@ -19,7 +19,7 @@ cluster::NodeId SharedFunctions::self() const {
 
 // The earliest first, so that all nodes come to the same.
 void SharedFunctions::Build() {
-  is_outdated_ = false;
+  is_outdated_ = has_left_out_ = false;
   const auto known = register_.TellAll();
   const bool any = std::ranges::any_of(known, [](const auto& each) { return !each.is_deleted; });
   if (!any && blocks_.engine() == nullptr) return;
@@ -29,6 +29,7 @@ void SharedFunctions::Build() {
     if (each.is_deleted) continue;
     const auto loaded = functions.Load(each.code, Policy::kReplace, blocks_.host());
     if (!loaded) {
+      has_left_out_ = true;
       LogWarning("the library of functions '" + std::string(each.name) +
                  "' is not loaded: " + loaded.error());
     }
@@ -86,10 +87,12 @@ void SharedFunctions::DeleteAll(Now now) {
 void SharedFunctions::On(const cluster::TellLibrary& told) {
   if (!register_.Take(told)) return;
   member_.NoteChange();
-  // A new library whose names are all free changes no other, whichever came first.
-  if (!is_outdated_ && !told.is_deleted && !blocks_.paused() &&
-      blocks_.MakeEngine().functions().Load(told.code, Policy::kAppend, blocks_.host()))
-    return;
+  // While no library is left out, a change that clashes with no name changes no other library.
+  if (!is_outdated_ && !has_left_out_ && !blocks_.paused()) {
+    FunctionLibraries& functions = blocks_.MakeEngine().functions();
+    if (told.is_deleted) return void(functions.Drop(told.name));
+    if (functions.Load(told.code, Policy::kReplace, blocks_.host())) return;
+  }
   is_outdated_ = true;
   if (!blocks_.paused()) Build();
 }

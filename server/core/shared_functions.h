@@ -53,7 +53,8 @@ class SharedFunctions {
   Member& member_;
   BlockRunner& blocks_;
   LibraryRegister register_;
-  bool is_outdated_ = false;  // the loaded libraries are not those of the register
+  bool is_outdated_ = false;   // the loaded libraries are not those of the register
+  bool has_left_out_ = false;  // Build could not load a library
 };
 
 }  // namespace cartwheel::server

@@ -8,7 +8,16 @@
 namespace cartwheel::server {
 namespace {
 
-constexpr std::string_view kSharedOptions[] = {"hll-sparse-max-bytes", "notify-keyspace-events"};
+// They decide what a command does, which should not depend on the node that runs it.
+constexpr std::string_view kSharedOptions[] = {
+    "hash-max-listpack-entries", "hash-max-listpack-value",
+    "hll-sparse-max-bytes",      "lua-time-limit",
+    "notify-keyspace-events",    "stream-node-max-bytes",
+    "stream-node-max-entries"};
+
+// Without it a subscriber would miss events. The others are told only when they are set, so that a
+// restart can bring the value of a node's configuration.
+constexpr std::string_view kLasting = "notify-keyspace-events";
 
 }  // namespace
 
@@ -20,7 +29,7 @@ SharedOptions::SharedOptions(Config& config, const Member& member, Audience& aud
 }
 
 void SharedOptions::NoteSet(std::string_view name, Session& session, Now now) {
-  const auto found = versions_.find(name);
+  const auto found = versions_.find(NameHere(name));
   if (found == versions_.end()) return;
   Version& version = found->second;
   version = {std::max(version.first + 1, static_cast<uint64_t>(now.unix_ms())),
@@ -30,9 +39,8 @@ void SharedOptions::NoteSet(std::string_view name, Session& session, Now now) {
 }
 
 void SharedOptions::PeerUp(cluster::NodeId peer) const {
-  for (const auto& [name, version] : versions_) {
-    if (version.first != 0) Tell(peer, name, version);
-  }
+  const Version version = versions_.at(kLasting);
+  if (version.first != 0) Tell(peer, kLasting, version);
 }
 
 void SharedOptions::Tell(cluster::NodeId peer, std::string_view name, Version version) const {

@@ -24,7 +24,7 @@ constexpr int64_t kCommitWarningPeriodUs = 1'000'000;
 }  // namespace
 
 int64_t Upkeep::NextDeadline() const {
-  return std::min({next_engine_tick_us_, next_reclaim_us_, NextSlice()});
+  return std::min({next_engine_tick_us_, NextReclaim(), NextSlice()});
 }
 
 // ---- the engine
@@ -88,8 +88,13 @@ void Upkeep::WorkOnPages(bool has_paused_script, Now now) {
 
 // ---- expired keys
 
+int64_t Upkeep::NextReclaim() const {
+  return is_reclaim_put_off_ && !pauses_.is_paused() ? 0 : next_reclaim_us_;
+}
+
 void Upkeep::ReclaimExpired(Now now) {
-  if (now.monotonic_us < next_reclaim_us_) return;
+  if (now.monotonic_us < NextReclaim()) return;
+  is_reclaim_put_off_ = pauses_.is_paused();
   next_reclaim_us_ = cluster::NextBeat(now.monotonic_us, kTickUs);
   // Removing a key is a write, so skip it while writes must wait. Expired keys stay hidden anyway.
   if (replica_.engine().WritesMustWait() || pauses_.is_paused()) return;

@@ -50,6 +50,7 @@ class Upkeep {
 
  private:
   int64_t NextSlice() const;
+  int64_t NextReclaim() const;
   void ShareMemory(Now now);
 
   const Config& config_;
@@ -65,7 +66,8 @@ class Upkeep {
   bool writes_waited_ = false;  // WritesMustWait() at the last check
   int64_t next_engine_tick_us_ = 0;
   int64_t next_reclaim_us_ = 0;
-  int64_t slices_from_us_ = 0;  // after a failed commit, no slice runs before this time
+  bool is_reclaim_put_off_ = false;  // by CLIENT PAUSE
+  int64_t slices_from_us_ = 0;       // after a failed commit, no slice runs before this time
   Now last_commit_at_;
   std::string commit_error_;
   int64_t last_commit_warning_us_ = INT64_MIN;

@@ -16,6 +16,12 @@ namespace {
 
 constexpr size_t kMostKeyShown = 100;
 
+bool AsksForIdleTime(const Operation& operation) {
+  if (const auto* const exists = std::get_if<ExistsOp>(&operation)) return exists->touches;
+  const auto* const object = std::get_if<ObjectOp>(&operation);
+  return object != nullptr && object->question == ObjectOp::Question::kIdleTime;
+}
+
 ReplySummary SummaryOf(resp::ReplyWriter::Scalar scalar) {
   switch (scalar.kind) {
     using enum resp::ReplyWriter::Scalar::Kind;
@@ -505,6 +511,7 @@ void Executor::NoteRead(const Pass& pass, const cluster::KeyRef& ref, bool found
   statistics_.CountSiblings(siblings.size());
   if (siblings.size() > 1)
     NoteConflicts(ConflictKind::kHidden, ref, siblings, pass.options.now.unix_ms);
+  if (AsksForIdleTime(pass.request.operation)) replica_.evictor().usage().WantRecency();
   if (IsUse(pass.request.operation)) NoteUse(ref, pass.options.now);
 }
 

@@ -28,6 +28,7 @@ void LibraryRegister::Read() {
                     .is_deleted = reader.Flag(),
                     .code = std::string(reader.Bytes())};
     if (reader.ok()) {
+      latest_ms_ = std::max(latest_ms_, version.time_ms);
       versions_.emplace(name, std::move(version));
     } else {
       LogWarning("the library of functions '" + name + "' cannot be read and is left out");
@@ -37,9 +38,7 @@ void LibraryRegister::Read() {
 
 // A clock that went back makes no version that is older than what it replaces.
 uint64_t LibraryRegister::NextTime(int64_t now_ms) const {
-  uint64_t latest = 0;
-  for (const auto& [name, version] : versions_) latest = std::max(latest, version.time_ms);
-  return std::max(static_cast<uint64_t>(now_ms), latest + 1);
+  return std::max(static_cast<uint64_t>(now_ms), latest_ms_ + 1);
 }
 
 void LibraryRegister::Load(std::string_view name, std::string_view code, int64_t now_ms,
@@ -65,6 +64,7 @@ bool LibraryRegister::Take(const cluster::TellLibrary& told) {
 }
 
 void LibraryRegister::Put(std::string_view name, Version version) {
+  latest_ms_ = std::max(latest_ms_, version.time_ms);
   std::string value;
   cluster::ByteWriter(value)
       .U8(kFormat)

@@ -50,6 +50,7 @@ class LibraryRegister {
 
   storage::Engine& engine_;
   std::map<std::string, Version, std::less<>> versions_;
+  uint64_t latest_ms_ = 0;  // of any version
 };
 
 }  // namespace cartwheel::server

@@ -24,6 +24,7 @@ struct DeleteExpiredOp {
 // EXISTS counts a key named twice twice; TOUCH too.
 struct ExistsOp {
   static constexpr Access kAccess = Access::kRead;
+  bool touches = false;
 };
 
 struct TypeOp {

@@ -130,6 +130,11 @@ ParseResult ParseDeleteExpired(Args, const ParseContext&, OperationRequest& requ
   return {};
 }
 
+ParseResult ParseTouch(Args, const ParseContext&, OperationRequest& request) {
+  request.operation = ExistsOp{.touches = true};
+  return {};
+}
+
 ParseResult ParseExists(Args, const ParseContext&, OperationRequest& request) {
   request.operation = ExistsOp{};
   return {};

@@ -47,8 +47,8 @@ std::expected<ExpiryOption, std::string> ParseSetExpiry(Args options,
 // keys_parse.cc
 ParseResult ParseDel(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseDeleteExpired(Args args, const ParseContext& context, OperationRequest& request);
-ParseResult ParseExists(Args args, const ParseContext& context,
-                        OperationRequest& request);  // and TOUCH
+ParseResult ParseExists(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseTouch(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseType(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseTtl(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParsePTtl(Args args, const ParseContext& context, OperationRequest& request);

@@ -70,6 +70,11 @@ bool Member::is_formed() const {
   return driver_ == nullptr || driver_->formed();
 }
 
+bool Member::LacksReplicas() const {
+  const auto wanted = static_cast<size_t>(config_.min_replicas_to_write);
+  return wanted > 0 && (!has_peers() || node().peers().Healthy().size() < wanted);
+}
+
 std::string Member::WhyNotServing() const {
   if (!is_formed()) return driver_->WhyUnformed();
   return keeps_out() ? "CLUSTERDOWN nothing was done: " + DescribeTwin(twin_at_) : "";

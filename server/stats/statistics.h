@@ -41,6 +41,7 @@ struct Statistics {
       siblings_shown{};  // reads of a key that had one, two, three or more of them
   uint64_t client_query_buffer_limit_disconnections = 0;
   uint64_t client_output_buffer_limit_disconnections = 0;
+  uint64_t evicted_clients = 0;
   uint64_t total_reads_processed = 0;   // Receive calls
   uint64_t total_writes_processed = 0;  // outputs handed to a socket
   uint64_t commits = 0;                 // turns that made writes durable

@@ -146,7 +146,7 @@ inline constexpr Command kGenericRows[] = {
      .summary = "Returns how often a key is used.",
      .tips = "nondeterministic_output",
      .support = Command::Support::kDifferent,
-     .note = "Kept while there is a limit and its policy is LFU; else Redis's error for that. In a "
+     .note = "Kept while maxmemory-policy is LFU; else Redis's error for that. In a "
              "cluster what this node has heard of, which is about what all have."},
     HelpRow("object|help", "generic", "6.2.0", kAclKeyspace),
     {.name = "object|idletime",
@@ -161,9 +161,8 @@ inline constexpr Command kGenericRows[] = {
      .summary = "Returns the seconds since a key was last used.",
      .tips = "nondeterministic_output",
      .support = Command::Support::kDifferent,
-     .note = "While there is a limit and its policy is LRU. Otherwise uses are not noted, and it "
-             "is the "
-             "time since the last write."},
+     .note = "Unless maxmemory-policy is LRU, a node notes reads only from its first TOUCH or "
+             "OBJECT IDLETIME on. Until then it is the time since the last write."},
     {.name = "object|refcount",
      .arity = 3,
      .flags = kReadOnly,
@@ -285,8 +284,7 @@ inline constexpr Command kGenericRows[] = {
      .syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]",
      .summary = "Creates a key from what DUMP returned.",
      .support = Command::Support::kDifferent,
-     .note =
-         "No streams, and no hashes with fields that expire. IDLETIME and FREQ have no effect."},
+     .note = "IDLETIME and FREQ count only while this node notes such uses; see OBJECT."},
     {.name = "scan",
      .arity = -2,
      .flags = kReadOnly,
@@ -342,16 +340,14 @@ inline constexpr Command kGenericRows[] = {
      .flags = kReadOnly | kFast,
      .acl = kAclKeyspace,
      .keys = AllKeys(kKeyRo),
-     .parse = ParseExists,
+     .parse = ParseTouch,
      .gather = Gather::kSum,
      .group = "generic",
      .since = "3.2.1",
      .complexity = "O(N), N being the number of keys",
      .syntax = "key [key ...]",
      .summary = "Counts how many of the named keys exist.",
-     .tips = "request_policy:multi_shard response_policy:agg_sum",
-     .support = Command::Support::kDifferent,
-     .note = "No access time is kept: the same as EXISTS."},
+     .tips = "request_policy:multi_shard response_policy:agg_sum"},
     {.name = "ttl",
      .arity = 2,
      .flags = kReadOnly | kFast,

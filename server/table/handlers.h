@@ -124,23 +124,24 @@ void Wait(CommandContext& context, Calls& calls);
 void WaitAof(CommandContext& context, const Config& config, Calls& calls);
 void Monitor(CommandContext& context, Clients& clients, const Member& member, Audience& audience);
 void Debug(CommandContext& context, const Parts& parts);
+void PfSelfTest(CommandContext& context);
 
 // commands/scripting.cc
 void RunScript(CommandContext& context, Scripts& scripts);
 void ScriptExists(CommandContext& context, BlockRunner& blocks);
 void ScriptFlush(CommandContext& context, Scripts& scripts);
-void ScriptKill(CommandContext& context, BlockRunner& blocks);
+void ScriptKill(CommandContext& context, Scripts& scripts);
 void ScriptLoad(CommandContext& context, Scripts& scripts);
 
 // commands/functions.cc
 void FunctionDelete(CommandContext& context, SharedFunctions& functions);
 void FunctionDump(CommandContext& context, BlockRunner& blocks);
 void FunctionFlush(CommandContext& context, SharedFunctions& functions);
-void FunctionKill(CommandContext& context, BlockRunner& blocks);
+void FunctionKill(CommandContext& context, Scripts& scripts);
 void FunctionList(CommandContext& context, BlockRunner& blocks);
 void FunctionLoad(CommandContext& context, SharedFunctions& functions);
 void FunctionRestore(CommandContext& context, const Config& config, SharedFunctions& functions);
-void FunctionStats(CommandContext& context, BlockRunner& blocks);
+void FunctionStats(CommandContext& context, BlockRunner& blocks, Scripts& scripts);
 
 // commands/memory.cc
 void MemoryStats(CommandContext& context, const Config& config, cluster::Replica& replica,

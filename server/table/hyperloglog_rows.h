@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/ops/parsers.h"
+#include "server/table/handlers.h"
 #include "server/table/row_helpers.h"
 
 namespace cartwheel::server {
@@ -55,6 +56,14 @@ inline constexpr Command kHyperLogLogRows[] = {
      .complexity = "O(N), N being the number of keys",
      .syntax = "destkey [sourcekey [sourcekey ...]]",
      .summary = "Adds the elements of HyperLogLogs to a destination."},
+    {.name = "pfselftest",
+     .arity = 1,
+     .flags = kAdmin,
+     .acl = kAclHyperLogLog,
+     .handler = With<PfSelfTest>,
+     .group = "hyperloglog",
+     .since = "2.8.9",
+     .summary = "Checks the estimates of HyperLogLog on this machine."},
 };
 
 }  // namespace cartwheel::server

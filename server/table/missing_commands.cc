@@ -16,7 +16,6 @@ constexpr bool kLater = true;
 // By group, then by name.
 constexpr MissingCommand kMissing[] = {
     {"migrate", "generic", "nodes move their partitions themselves"},
-    {"pfselftest", "hyperloglog", "a test of Redis's own code"},
     {"script|debug", "scripting",
      "scripts cannot be run step by step; redis.log and errors tell where"},
     {"cluster|addslots", "cluster", kOwnersOfSlots},

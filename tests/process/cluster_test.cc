@@ -163,6 +163,9 @@ TEST(Cluster, BothSidesOfACutTakeWritesAndAContextJoinsThemAgain) {
   ASSERT_TRUE(AllReached(clients[0]));
   for (Client& client : clients) {
     ASSERT_EQ(client.Call({"DYN.QUORUM", "R", "1", "W", "1"}), "OK");
+    // A new node forwards its writes until it knows that its copy is complete.
+    ASSERT_TRUE(Eventually(
+        [&] { return InfoField(client, "dynamo", "min_copies") == std::to_string(kNodes); }));
   }
 
   wires.Unplug(1);

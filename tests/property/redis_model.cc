@@ -510,7 +510,7 @@ std::string RedisModel::BitCount(const Arguments& args) {
   if (args.size() == 4) {
     const auto first = Number(args[2]);
     const auto last = Number(args[3]);
-    if (!first || !last) return entry == nullptr ? Int(0) : kNotInteger;
+    if (!first || !last) return kNotInteger;
     bytes = Slice(bytes, *first, *last);
   }
   int64_t count = 0;

@@ -211,7 +211,8 @@ TEST_F(ListQuorumTest, TheNumberOfKeysIsThatOfTheClusterNotOfTheCopies) {
 TEST(ShareOfPage, IsSoMuchThatTogetherTheyComeToTheCount) {
   EXPECT_EQ(ShareOfPage(RingOf(3), 10), 10U);
   EXPECT_EQ(ShareOfPage(RingOf(5), 10), 6U);
-  EXPECT_EQ(ShareOfPage(RingOf(5), 0), 1U);
+  EXPECT_EQ(ShareOfPage(RingOf(5), 1), 1U);
+  EXPECT_EQ(ShareOfPage(RingOf(5), 0), 0U);
 }
 
 }  // namespace

@@ -51,7 +51,7 @@ TEST(Client, InfoHasRedisFieldsInOrder) {
   redis.Advance(5'000'000);
   const std::string line = redis.Send("a", "CLIENT INFO").text;
   EXPECT_THAT(line, StartsWith("id=1 addr=127.0.0.1:50001 laddr=127.0.0.1:6379 fd=8 name=joe age=5 "
-                               "idle=0 flags=N db=3 sub=0 psub=0 ssub=0 multi=-1 qbuf="));
+                               "idle=0 flags=N db=3 sub=0 psub=0 ssub=0 multi=-1 watch=0 qbuf="));
   size_t at = 0;
   for (std::string_view field :
        {" qbuf=", " qbuf-free=", " argv-mem=", " multi-mem=0 ", " rbs=", " rbp=", " obl=", " oll=",

@@ -226,7 +226,7 @@ TEST_F(DynTest, SetRefusesWhatItCannotParse) {
   }
   EXPECT_EQ(Run("DYN.SET k v EX x"), "(error) ERR value is not an integer or out of range");
   EXPECT_EQ(Run("DYN.SET k v EX 0"), "(error) ERR invalid expire time in 'dyn.set' command");
-  EXPECT_EQ(Run("DYN.SET k v PX 281474976710655"),
+  EXPECT_EQ(Run("DYN.SET k v PX 9223372036854775807"),
             "(error) ERR invalid expire time in 'dyn.set' command");
   EXPECT_EQ(Run("EXISTS k"), "(integer) 0");
 }

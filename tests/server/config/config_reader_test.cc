@@ -102,7 +102,6 @@ TEST(ConfigReader, OptionsWithoutEffectAreListedOnce) {
 TEST(ConfigReader, WhatWouldBeSilentlyBrokenIsRefusedWithTheReason) {
   const std::pair<const char*, const char*> cases[] = {
       {"replicaof 10.0.0.1 6379", "DYN.IMPORT"}, {"slaveof 10.0.0.1 6379", "DYN.IMPORT"},
-      {"min-replicas-to-write 1", "unguarded"},  {"min-slaves-to-write 1", "unguarded"},
       {"rename-command CONFIG \"\"", "renamed"}, {"loadmodule x.so", "modules"},
       {"include other.conf", "include"},
   };

@@ -61,6 +61,8 @@ const std::map<std::string_view, std::vector<std::string>> kOtherValues = {
     {"unixsocket", {"/tmp/a socket", "x"}},
     {"unixsocketperm", {"700", "777", "1"}},
     {"protected-mode", {"no"}},
+    {"maxmemory-clients", {"1048576", "10%"}},
+    {"min-replicas-to-write", {"2"}},
     {"stream-node-max-entries", {"0", "7"}},
     {"stream-node-max-bytes", {"0", "7"}},
     {"tracking-table-max-keys", {"0", "7"}},
@@ -280,7 +282,7 @@ TEST(Config, GetMatchesGlobsInTableOrderAndOnce) {
   EXPECT_THAT(Get({}, {"DATA*"}), ElementsAre(Pair("databases", "16")));
   EXPECT_THAT(Get({}, {"nosuch"}), IsEmpty());
   EXPECT_THAT(Get({}, {}), IsEmpty());
-  EXPECT_EQ(Get({}, {"*"}).size(), Options().size());
+  EXPECT_EQ(Get({}, {"*"}).size(), Options().size() + 2) << "and replicaof and slaveof";
 }
 
 TEST(Config, GetOfAPlainNameKeepsTheClientsSpelling) {
@@ -325,7 +327,7 @@ TEST(Config, SetRefusesWhatIsFixedAtStart) {
   for (const char* name :
        {"port", "bind", "unixsocket", "unixsocketperm", "tcp-backlog", "dir", "databases",
         "logfile", "pidfile", "daemonize", "cluster-enabled", "io-threads"}) {
-    EXPECT_EQ(ReasonAgainst(name, "1"), "can't set immutable config") << name;
+    EXPECT_EQ(ReasonAgainst(name, "2"), "can't set immutable config") << name;
   }
 }
 

@@ -61,7 +61,7 @@ TEST_P(Corners, AWrongRangeOfBitsIsAnErrorWithoutTheKeyToo) {
 
 TEST_P(Corners, MaxmemoryOfOneRefusesWhatNeedsRoom) {
   Say({"SET k 1"});
-  Configure("maxmemory 1");
+  Say({"CONFIG SET maxmemory 1"});
   EXPECT_EQ(
       Say({"SET k 2", R"lua(EVAL "return redis.call('incr', 'k')" 1 k)lua", "GET k", "DEL k"}),
       R"(-OOM -OOM "1" 1)");
@@ -102,22 +102,136 @@ TEST_P(Corners, ATransactionThatOnlyWritesInvalidatesOnce) {
   EXPECT_EQ(got.find("counter"), got.rfind("counter"));
 }
 
+TEST_P(Corners, AnInvalidationComesBehindTheReplyToTheWrite) {
+  for (const std::string_view line : {"HELLO 3", "CLIENT TRACKING ON", "GET k"})
+    cluster_.Run(last(), "cache", line);
+  cluster_.at(last()).Receive("cache", "INCR k\r\n");
+  cluster_.Advance(20'000);
+  EXPECT_EQ(cluster_.at(last()).Take("cache"),
+            ":1\r\n>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n");
+}
+
+TEST_P(Corners, WhatAScriptPublishesToItsClientComesBehindItsReply) {
+  for (const std::string_view line : {"HELLO 3", "SUBSCRIBE c"}) cluster_.Run(last(), "ear", line);
+  cluster_.at(last()).Receive("ear", "EVAL \"redis.call('publish', 'c', 'm') return 7\" 0\r\n");
+  cluster_.Advance(20'000);
+  EXPECT_THAT(cluster_.at(last()).Take("ear"), testing::StartsWith(":7\r\n>3\r\n"));
+}
+
+TEST_P(Corners, BlockedClientsAndTheirKeysAreCountedAtTheirNode) {
+  Say({"XGROUP CREATE s g $ MKSTREAM"});
+  cluster_.at(last()).Receive("popper", "BLPOP s2 l 0\r\n");
+  cluster_.at(last()).Receive("reader", "XREADGROUP GROUP g c BLOCK 0 STREAMS s >\r\n");
+  cluster_.Advance(20'000);
+  EXPECT_THAT(cluster_.Ask(last(), "client", "INFO clients").text,
+              testing::AllOf(HasSubstr("blocked_clients:2\r"), HasSubstr("total_blocking_keys:3\r"),
+                             HasSubstr("keys_on_nokey:1\r")));
+}
+
+TEST_P(Corners, WritesAreRefusedWithoutEnoughReplicas) {
+  const std::string_view script = R"lua(EVAL "return redis.call('incr', 'k')" 1 k)lua";
+  Configure(fmt::format("min-replicas-to-write {}", GetParam() - 1));
+  EXPECT_EQ(Say({"SET k 1", script}), "OK 2");
+  Configure(fmt::format("min-replicas-to-write {}", GetParam()));
+  EXPECT_EQ(Say({"SET k 1", script, "GET k"}), R"(-NOREPLICAS -NOREPLICAS "2")");
+}
+
+TEST_P(Corners, AnOptionThatDecidesAReplyIsSetAtAllNodes) {
+  Say({"CONFIG SET stream-node-max-entries 2", "XADD s 1 f v", "XADD s 2 f v", "XADD s 3 f v"});
+  EXPECT_EQ(Say({"XTRIM s MAXLEN ~ 1"}), "2");
+}
+
+TEST_P(Corners, TheWaitOfABlockedClientIsNotSlow) {
+  cluster_.at(last()).Receive("waiter", "BLPOP queue 0.1\r\n");
+  ServerTester::command_takes_us = 1'000'000;
+  cluster_.Advance(20'000);
+  ServerTester::command_takes_us = 0;
+  cluster_.Advance(100'000);
+  EXPECT_EQ(cluster_.at(last()).Take("waiter"), "*-1\r\n");
+  EXPECT_EQ(Say({"SLOWLOG LEN"}), "0");
+}
+
+TEST_P(Corners, ReadsCountAsUsesFromTheFirstTouchOn) {
+  Say({"SET k 1"});
+  cluster_.Advance(3'000'000);
+  EXPECT_EQ(Say({"TOUCH k", "OBJECT IDLETIME k"}), "1 0");
+  cluster_.Advance(2'200'000);
+  EXPECT_EQ(Say({"OBJECT IDLETIME k", "GET k", "OBJECT IDLETIME k"}), R"(2 "1" 0)");
+}
+
 INSTANTIATE_TEST_SUITE_P(Nodes, Corners, testing::Values(1, 3), testing::PrintToStringParamName());
 
 TEST(CornersAlone, RestoreBringsTheUseOfAKey) {
   ClusterTester node(1);
   const auto restore = [&](std::string_view policy, std::string_view use, std::string_view ask) {
     node.Run(0, fmt::format("CONFIG SET maxmemory-policy {}", policy));
-    return InOneLine(node.Ask(
-               0, "client",
-               fmt::format(
-                   R"lua(EVAL "return redis.call('restore', '{}', 0, redis.call('dump', 'k'), {})" 0)lua",
-                   policy, use))) +
-           " " + InOneLine(node.Ask(0, "client", fmt::format("OBJECT {} {}", ask, policy)));
+    const std::string restored = InOneLine(node.Ask(
+        0, "client",
+        fmt::format(
+            R"lua(EVAL "return redis.call('restore', '{}', 0, redis.call('dump', 'k'), {})" 0)lua",
+            policy, use)));
+    return restored + " " +
+           InOneLine(node.Ask(0, "client", fmt::format("OBJECT {} {}", ask, policy)));
   };
   node.Run(0, "SET k 1");
   EXPECT_EQ(restore("allkeys-lru", "'idletime', 1000", "IDLETIME"), "OK 1000");
   EXPECT_EQ(restore("allkeys-lfu", "'freq', 100", "FREQ"), "OK 100");
+}
+
+TEST(CornersAlone, TheLargestClientGoesWhenAllTakeTooMuch) {
+  ServerTester redis;
+  const std::string unfinished = "*2\r\n$4\r\nECHO\r\n$900000\r\n" + std::string(600'000, 'x');
+  redis.Run("spared", "CLIENT NO-EVICT ON");
+  for (const std::string_view client : {"spared", "large"}) redis.Receive(client, unfinished);
+  EXPECT_THAT(redis.Run("c", "CONFIG SET maxmemory-clients 101%"),
+              HasSubstr("less or equal to 100"));
+  EXPECT_EQ(redis.Run("c", "CONFIG SET maxmemory-clients 1mb"), "OK");
+  redis.Advance(200'000);
+  EXPECT_THAT(redis.Run("c", "INFO stats"), HasSubstr("evicted_clients:1"));
+  EXPECT_THAT(redis.Run("c", "CLIENT LIST"), HasSubstr("flags=e"));
+}
+
+TEST(CornersAlone, AnOptionWithoutEffectIsReadBackByItsNameAlone) {
+  ClusterTester node(1);
+  const auto get = [&](std::string_view pattern) {
+    return InOneLine(node.Ask(0, "client", fmt::format("CONFIG GET {}", pattern)));
+  };
+  node.Run(0, "CONFIG SET HZ 50 masterauth secret");
+  EXPECT_EQ(get("hz masterauth"), R"(["hz" "50"])");
+  EXPECT_EQ(get("h?"), "[]");
+  EXPECT_EQ(get("*of"), R"(["replicaof" "" "slaveof" ""])");
+}
+
+TEST(CornersAlone, KeysThatExpireInAPauseGoAtItsEnd) {
+  ServerTester redis;
+  redis.Run("c", "SET k 1 PX 10");
+  redis.Run("c", "CLIENT PAUSE 50000 WRITE");
+  redis.Advance(210'000);
+  EXPECT_THAT(redis.Run("c", "INFO stats"), HasSubstr("expired_keys:0"));
+  redis.Run("c", "CLIENT UNPAUSE");
+  redis.Advance(1);
+  EXPECT_THAT(redis.Run("c", "INFO stats"), HasSubstr("expired_keys:1"));
+}
+
+TEST(CornersAlone, AnEmptyLineUsesUpASkippedReply) {
+  EXPECT_EQ(ServerTester().Exchange("c", "CLIENT REPLY SKIP\r\n  \r\nPING\r\n"), "+PONG\r\n");
+}
+
+TEST(CornersAlone, AWrongNumberOfKeysIsAnInvalidArgument) {
+  EXPECT_THAT(ServerTester().Run("c", "COMMAND GETKEYS ZINTER 9 a"),
+              HasSubstr("Invalid arguments"));
+}
+
+TEST(CornersAlone, AMonitorMayRunAScriptThatWritesNothing) {
+  ServerTester redis;
+  redis.Run("c", "MONITOR");
+  EXPECT_THAT(redis.Exchange("c", "EVAL \"#!lua flags=no-writes\\nreturn 7\" 0\r\n"),
+              HasSubstr(":7\r\n"));
+  EXPECT_THAT(redis.Exchange("c", "EVAL \"return 7\" 0\r\n"), HasSubstr("-ERR Replica"));
+}
+
+TEST(CornersAlone, HyperLogLogPassesItsOwnTest) {
+  EXPECT_EQ(ServerTester().Run("c", "PFSELFTEST"), "OK");
 }
 
 TEST(CornersAlone, ABlockedCommandIsInTheSlowLogOnceItIsServed) {

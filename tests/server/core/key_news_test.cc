@@ -128,11 +128,13 @@ TEST_P(News, WithNoLoopAClientHearsNothingOfItsOwnWrite) {
     cluster_.Run(node, "cache", "GET k");
     cluster_.Run(0, "INCR k");
     EXPECT_EQ(Pushed(node), InvalidationOf("k"));
+    for (const std::string_view write :
+         {"INCR k", "SET k 5", "EVAL \"redis.call('SET','k',6)\" 1 k"}) {
+      cluster_.Run(node, "cache", "GET k");
+      cluster_.Run(node, "cache", write);
+      EXPECT_EQ(Pushed(node), "") << write;
+    }
   }
-  const size_t coordinator = cluster_.NodesFor("k").front();
-  cluster_.Run(coordinator, "cache", "GET k");
-  cluster_.Run(coordinator, "cache", "INCR k");
-  EXPECT_EQ(Pushed(coordinator), "");
 }
 
 INSTANTIATE_TEST_SUITE_P(Nodes, News, testing::Values(1, 3, 5), testing::PrintToStringParamName());

@@ -169,9 +169,9 @@ TEST_F(BitCount, EveryRangeAgreesWithCountingBitByBit) {
   }
 }
 
-TEST_F(BitCount, ArgumentsAreOnlyCheckedWhenTheKeyExists) {
+TEST_F(BitCount, ArgumentsAreCheckedWithoutTheKeyToo) {
   for (const std::string_view range : {"x", "0", "0 x", "0 1 FOO", "0 1 BIT BIT"}) {
-    EXPECT_EQ(Run(range), Number(0)) << range;
+    EXPECT_EQ(Run(range), range == "0 x" ? kBadInteger : kBadSyntax) << range;
   }
   redis_.Put("a", "foobar");
   EXPECT_EQ(Run("0"), kBadSyntax);
@@ -180,7 +180,7 @@ TEST_F(BitCount, ArgumentsAreOnlyCheckedWhenTheKeyExists) {
   EXPECT_EQ(Run("0 1 FOO"), kBadSyntax);
   EXPECT_EQ(Run("0 1 BIT BIT"), kBadSyntax);
   EXPECT_EQ(Run("-1 -1 FOO"), kBadSyntax);
-  EXPECT_EQ(Run("-1 -2 FOO"), Number(0));
+  EXPECT_EQ(Run("-1 -2 FOO"), kBadSyntax);
 }
 
 // BITPOS
@@ -272,10 +272,10 @@ TEST_F(BitPos, EveryRangeAgreesWithLookingBitByBit) {
   }
 }
 
-TEST_F(BitPos, TheBitIsAlwaysCheckedTheRangeOnlyWhenTheKeyExists) {
+TEST_F(BitPos, ArgumentsAreCheckedWithoutTheKeyToo) {
   EXPECT_EQ(Run("2"), "-ERR The bit argument must be 1 or 0.\r\n");
   EXPECT_EQ(Run("x"), kBadInteger);
-  EXPECT_EQ(Run("1 x"), Number(-1));
+  EXPECT_EQ(Run("1 x"), kBadInteger);
   redis_.Put("a", "\x0f");
   EXPECT_EQ(Run("1 x"), kBadInteger);
   EXPECT_EQ(Run("1 0 x"), kBadInteger);

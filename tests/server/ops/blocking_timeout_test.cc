@@ -19,9 +19,11 @@ TEST(BlockingTimeout, IsANumber) {
 }
 
 TEST(BlockingTimeout, IsNotNegativeNorInfinite) {
-  for (const std::string_view text : {"-1", "-inf", "inf", "1e30"}) {
+  for (const std::string_view text : {"-1", "-inf"}) {
     EXPECT_EQ(ParseBlockingTimeout(text).error(), "ERR timeout is negative") << text;
   }
+  for (const std::string_view text : {"inf", "1e30"})
+    EXPECT_EQ(ParseBlockingTimeout(text).error(), "ERR timeout is out of range") << text;
 }
 
 TEST(BlockingTimeout, LeavesRoomForAClock) {

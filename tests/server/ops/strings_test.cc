@@ -220,12 +220,12 @@ TEST(SetEx, SetsWithATime) {
 
 TEST(SetEx, NamesTheCommandOfABadTime) {
   OpTester redis;
-  for (const std::string_view time : {"0", "-1", "9223372036854775807", "281474976710"}) {
+  for (const std::string_view time : {"0", "-1", "9223372036854775807"}) {
     EXPECT_EQ(redis.Run(ParseSetEx, "SETEX a " + std::string(time) + " v"),
               "-ERR invalid expire time in 'setex' command\r\n")
         << time;
   }
-  for (const std::string_view time : {"0", "-1", "281474976710655"}) {
+  for (const std::string_view time : {"0", "-1", "9223372036854775807"}) {
     EXPECT_EQ(redis.Run(ParsePSetEx, "PSETEX a " + std::string(time) + " v"),
               "-ERR invalid expire time in 'psetex' command\r\n")
         << time;
@@ -320,7 +320,7 @@ TEST(GetEx, LooksForTheKeyBeforeItLooksAtTheTime) {
   EXPECT_EQ(redis.Run(ParseGetEx, "GETEX other EX 0"), kOtherType);
   redis.Put("a", "1");
   EXPECT_EQ(redis.Run(ParseGetEx, "GETEX a EX 0"), kGetExTime);
-  EXPECT_EQ(redis.Run(ParseGetEx, "GETEX a PX 281474976710655"), kGetExTime);
+  EXPECT_EQ(redis.Run(ParseGetEx, "GETEX a PX 9223372036854775807"), kGetExTime);
   EXPECT_EQ(redis.Run(ParseGetEx, "GETEX a EX foo"), kNoInteger);
   EXPECT_EQ(redis.changes()[0].kind(), Kind::kNone);
 }

@@ -93,7 +93,7 @@ TEST(Sandbox, ThePictureShowsAChange) {  // or the test above would see nothing
 TEST(Sandbox, OtherGlobalsDoNotExist) {
   ScriptTester tester;
   for (const std::string_view name :
-       {"a", "os", "io", "package", "debug", "print", "dofile", "loadfile", "require", "jit", "ffi",
+       {"a", "io", "package", "debug", "print", "dofile", "loadfile", "require", "jit", "ffi",
         "module", "newproxy", "getfenv", "setfenv"}) {
     EXPECT_TRUE(tester.Run("return " + std::string(name))
                     .starts_with("-ERR user_script:1: Script attempted to access nonexistent "
@@ -114,7 +114,7 @@ TEST(Sandbox, BytecodeIsNotLoaded) {
 
 TEST(Sandbox, LoadedCodeIsInTheSandbox) {
   ScriptTester tester;
-  EXPECT_TRUE(tester.Run("return loadstring('return os')()").contains("nonexistent global"));
+  EXPECT_TRUE(tester.Run("return loadstring('return io')()").contains("nonexistent global"));
   EXPECT_TRUE(tester.Run("return coroutine.wrap(function() return loadstring('x = 1')() end)()")
                   .contains("readonly table"));
 }

@@ -72,8 +72,8 @@ TEST(CommandDocs, SaysHowACommandIsSupported) {
   EXPECT_THAT(page, HasSubstr("| GET | yes | 1.0.0 | `key` |  |\n"));
   EXPECT_THAT(page,
               HasSubstr("| EXPIRE | yes | 1.0.0 | `key seconds [NX \\| XX \\| GT \\| LT]` |"));
-  EXPECT_THAT(page, HasSubstr("| OBJECT IDLETIME | different | 2.2.3 | `key` | While there is"));
-  EXPECT_THAT(page, HasSubstr("| MODULE | no |  |  | there are no modules"));
+  EXPECT_THAT(page, HasSubstr("| OBJECT IDLETIME | different | 2.2.3 | `key` | Unless maxmemory"));
+  EXPECT_THAT(page, HasSubstr("| LOLWUT | no |  |  | a piece of art"));
   EXPECT_THAT(page, Not(HasSubstr("\n| CLIENT |"))) << "a container alone is no command";
 }
 

@@ -44,7 +44,7 @@ std::string Joined(std::span<const NamedBit> names, uint32_t bits, size_t skip =
 }
 
 std::string KeySpecs(const KeyPositions& keys) {
-  if (keys.first == 0 && keys.count_at == 0) return "-";
+  if (keys.first == 0 && keys.count_at == 0 && keys.streams_at == 0) return "-";
   std::string specs = Joined(KeyFlagNames(), keys.flags);
   if (keys.flags_of_rest != 0) specs += ";" + Joined(KeyFlagNames(), keys.flags_of_rest);
   return specs;
