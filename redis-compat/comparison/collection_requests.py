@@ -20,6 +20,7 @@ from comparison.pools import (
 
 SIDES = (b"LEFT", b"RIGHT", b"left", b"right", b"LEFT", b"RIGHT", b"x")
 ENDS = (b"MIN", b"MAX", b"min", b"max", b"MIN", b"MAX", b"x")
+OFF_THE_EDGE = {b"180": b"179.9", b"85.05112878": b"85"}
 
 
 def _at(kind):

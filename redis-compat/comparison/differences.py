@@ -1,8 +1,8 @@
 """The replies that may differ from Redis's, each with the reason: the only such table.
 
 A row is (may these two replies stand for each other?, why). It is asked only when the replies are
-not the same bytes, and never about an error: errors are always compared byte by byte. Whatever is
-not here must be equal.
+not the same bytes, and never about an error: errors are compared byte by byte, but for those of
+LATER_ERRORS. Whatever is not here must be equal.
 """
 
 import os
@@ -177,6 +177,8 @@ def command_info(a, b, _):
             fields = list(entry[1])
             if fields[0][1] in (b"zrank", b"zrevrank"):
                 fields[1] = (b":", b"3")  # WITHSCORE is later than the reference
+            if fields[0][1] == b"wait" or (b"+", b"blocking") in fields[2][1]:  # scripts may call them since 7.2
+                fields[2] = (fields[2][0], [flag for flag in fields[2][1] if flag[1] != b"noscript"])
             fields[9] = (b"*", sorted(s for s in fields[9][1]
                                       if not _only_one_has(s[1][0][1].decode().replace("|",
                                               " ").upper())))
@@ -221,6 +223,11 @@ def unsubscribed(replies):
 
 def confirmation(a, b, _):
     return a[0] == b[0] and a[1][0] == b[1][0] and a[1][2] == b[1][2]
+
+
+def is_confirmation_in_array(a, b):
+    """In EXEC's reply a confirmation is an array here: clients would take a push out, and miss an element."""
+    return (a[0], b[0]) == (b">", b"*") and a[1] == b[1]
 
 
 def stream_info(a, b, _):
@@ -311,8 +318,25 @@ for _name in ("ZADD ZINCRBY ZSCORE ZMSCORE ZPOPMIN ZPOPMAX ZMPOP BZPOPMIN BZPOPM
               "ZRANGEBYSCORE ZREVRANGEBYSCORE ZUNION ZINTER ZDIFF").split():
     TABLE[_name] = (same_scores, "Redis forgets the sign of a score of -0 in small sorted sets, not in large ones")
 for _container in ("OBJECT PUBSUB CLIENT COMMAND CONFIG LATENCY MEMORY SLOWLOG FUNCTION "
-                   "SCRIPT XGROUP XINFO").split():
+                   "MODULE SCRIPT XGROUP XINFO").split():
     TABLE[_container + " HELP"] = (help_text, _HELP)
+
+# Errors that Cartwheel gives as Redis 7.4 does: ours, and how the replies of Redis 7.0 begin in their place.
+_BAD_RANGE = ((b"ERR syntax error", b"ERR value is not an integer or out of range"), (b":0", b":-1", b"-WRONGTYPE"))
+LATER_ERRORS = {
+    "BITCOUNT": _BAD_RANGE, "BITPOS": _BAD_RANGE,
+    "XSETID": ((b"ERR The ID specified in XSETID is smaller than current max_deleted_entry_id",),
+               (b"-ERR The ID specified in XSETID is smaller", b"+OK")),
+    "LPOS": ((b"ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807",), (b"",)),
+    **dict.fromkeys("BLPOP BRPOP BLMOVE BRPOPLPUSH BLMPOP BZPOPMIN BZPOPMAX BZMPOP".split(),
+                    ((b"ERR timeout is out of range",), (b"-ERR timeout is negative",))),
+}
+
+
+def _is_later_error(name, a, b):
+    ours, earlier = LATER_ERRORS.get(name, ((), ()))
+    return b[0] == b"-" and b[1] in ours and (a[0] + (a[1] if isinstance(a[1], bytes) else b"")).startswith(earlier)
+
 
 # What no request asks for, commands and other things.
 # (CLIENT REPLY OFF, then QUIT, a protocol error or a CLIENT KILL of oneself, leaves a connection
@@ -323,7 +347,13 @@ NOT_SENT = {
     **dict.fromkeys(("DELEX", "DELIFEQ", "DIGEST", "MSETEX", "HGETDEL", "HGETEX", "HSETEX", "XACKDEL", "XDELEX"),
                     "of Redis 8 or Valkey 9, unknown to the reference"),
     "an id of a stream with a NUL in it": "to Redis the id ends there",
-    "WAIT from a monitor": "here the monitor's lines follow the reply; the runner sends PING instead",
+    "WAIT or a script from a monitor": "here the monitor's lines follow the reply; the runner sends PING instead",
+    "PFSELFTEST": "takes Redis seconds",
+    "PUBLISH in a subscriber's transaction": "Redis 7.0 puts the message into the reply to EXEC; the runner sends PING",
+    "CONFIG SET of an immutable option to its value": "is accepted here",
+    "several channels in a SUBSCRIBE of a transaction": "Redis's confirmations take the places of later replies",
+    "CLIENT REPLY in a transaction or from a monitor": "Redis drops a part of EXEC's reply, or of the monitor's lines",
+    "the id + in XREAD": "of Redis 7.4, unknown to the reference",
     "WAITAOF": "the reference has no log",
     "CLUSTER MYSHARDID": "of Redis 7.2, unknown to the reference",
     **dict.fromkeys(("REPLCONF", "SYNC"), "for redis-cli --rdb alone; tests/process/transfer_test.py runs that"),
@@ -337,6 +367,7 @@ NOT_SENT = {
     "bytes over 127 outside of strings in scripts": "LuaJIT takes them for letters; docs/scripts.md",
     "RESTORE of the versions 11 to 80": "of later Redis and Valkey, which the reference refuses",
     "ranges of words where scores differ": "Redis says that the result is unspecified; the runner looks at the scores",
+    "places on the eastern or northern edge": "Redis misses them in some searches; docs/collections.md",
     "places that are equally far away": "their order is that of the C library's qsort",
     "RESTORE of a string longer than its payload": "Redis takes the version for its end",
 }
@@ -344,7 +375,7 @@ NOT_SENT = {
 
 def may_differ(name, a, b, sides):
     """Whether the replies to the command `name` may be `a` from Redis and `b` from us."""
-    if a == b:
+    if a == b or _is_later_error(name, a, b):
         return True
     if name not in TABLE or b"-" in (a[0], b[0]) or (b"+", b"QUEUED") in (a, b):
         return False

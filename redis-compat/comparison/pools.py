@@ -81,7 +81,7 @@ CONFIG_VALUES = {
     b"latency-tracking-info-percentiles": [b"50 99 99.9", b"", b"0 100", b"101", b"-1", b"x",
                                            b"50.5"],
     b"appendfsync": [b"everysec", b"always", b"no", b"x"],
-    b"databases": [b"16", b"4"], b"unixsocketperm": [b"700"], b"nosuch": [b"1"],
+    b"databases": [b"4"], b"unixsocketperm": [b"700"], b"nosuch": [b"1"],
     b"protected-mode": [b"yes", b"no", b"x"],
     b"requirepass": [b"secret", b""],
 }

@@ -429,6 +429,7 @@ MAKERS = {
     "MONITOR": _nothing,
     "SHUTDOWN": lambda s: s.one([b"x"], [b"ABORT"], [b"SAVE", b"NOSAVE"], [b"ABORT", b"NOW"]),
     "SLOWLOG GET": lambda s: s.one([], [b"-1"], [b"10"], [b"-2"], [b"x"], [b"0"], [b"1", b"2"]),
+    "MODULE HELP": _nothing, "MODULE LIST": _nothing,
     "SLOWLOG HELP": _nothing, "SLOWLOG LEN": _nothing, "SLOWLOG RESET": _nothing,
     "ASKING": _nothing, "READONLY": _nothing, "READWRITE": _nothing,
     "CLUSTER HELP": _nothing, "CLUSTER INFO": _nothing, "CLUSTER MYID": _nothing,

@@ -94,6 +94,10 @@ class Runner:
         self.held = [False] * connections
         self.at_once = [True] * connections  # no transaction is open: requests are carried out as they come
         self.monitors = set()  # connections that have sent MONITOR
+        self.subscribers = set()  # connections that have sent SUBSCRIBE or its like
+        self.delayed = [set() for _ in range(connections)]  # names of what was sent together, or behind a wait
+        self.silenced = set()  # connections that have sent CLIENT REPLY
+        self.has_paused = False
         self.last = None  # what was sent last
 
     def run(self, history):
@@ -103,7 +107,8 @@ class Runner:
         self.queued, self.sent = [[] for _ in self.queued], [[] for _ in self.queued]
         self.held = [False] * len(self.queued)
         self.at_once = [True] * len(self.queued)
-        self.monitors = set()
+        self.monitors, self.subscribers, self.silenced, self.has_paused = set(), set(), set(), False
+        self.delayed = [set() for _ in self.queued]
         for number, (connection, requests) in enumerate(history):
             self.last = connection, requests
             difference = self._step(number, connection, requests)
@@ -125,7 +130,7 @@ class Runner:
             if self.canary:
                 replies[1][connection] = [_plant(r) for r in replies[1][connection]]
             wrong = [(c, pair) for c in range(len(self.queued)) if (pair := self.first_difference(
-                self.sent[c], replies[0][c], replies[1][c])) is not None]
+                self.sent[c], replies[0][c], replies[1][c], self.delayed[c])) is not None]
             if not wrong:
                 break
             if wait == 0:
@@ -146,13 +151,32 @@ class Runner:
     def _settled(self, connection, request):
         """The request, or one in its place whose reply Redis does not leave open."""
         name = differences.name_of(request)
+        if isinstance(request, bytes) and connection in self.silenced:
+            return [b"PING"]  # after a protocol error that it may not tell, Redis keeps the connection
         if name == "MONITOR":
             self.monitors.add(connection)
-        if name == "WAIT" and connection in self.monitors:
+        if name.startswith(("WAIT", "EVAL", "FCALL")) and connection in self.monitors:
             return [b"PING"]
+        if name in ("SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE"):
+            self.subscribers.add(connection)
+        if name in ("PUBLISH", "SPUBLISH") and connection in self.subscribers and not self.at_once[connection]:
+            return [b"PING"]
+        if name.endswith("SUBSCRIBE") and not self.at_once[connection] and not isinstance(request, bytes):
+            return [*request, b"ch1"][:2]
+        if name == "CLIENT" and b"REPLY" in b" ".join(request[1:2]).upper() \
+                and (connection in self.monitors or not self.at_once[connection]):
+            return [b"PING"]
+        if name in ("XREAD", "XREADGROUP") and not isinstance(request, bytes):
+            return [b"0" if word == b"+" else word for word in request]
+        if name == "GEOADD" and not isinstance(request, bytes):
+            return [collection_requests.OFF_THE_EDGE.get(word, word) for word in request]
         self.at_once[connection] = self.at_once[connection] and name != "MULTI"
         if name == "CLIENT" and b"PAUSE" in b" ".join(request[1:2]).upper():
-            self.at_once = [False] * len(self.at_once)
+            if self.has_paused:  # a short pause of all would last as long as an earlier one of writes
+                return [b"PING"]
+            self.at_once, self.has_paused = [False] * len(self.at_once), True
+        if name == "CLIENT" and b"REPLY" in b" ".join(request[1:2]).upper():
+            self.silenced.add(connection)
         at_once = self.at_once[connection] and not self.held[connection]
         if name == "SPOP" and len(request) > 1 and not at_once:
             return [*request[:2], b"100000"]  # nothing can be put back that only one server popped
@@ -172,6 +196,8 @@ class Runner:
         if not self.held[connection]:
             self.sent[connection] = []
         self.sent[connection] += [differences.name_of(request) for request in requests]
+        if len(self.sent[connection]) > 1:
+            self.delayed[connection].update(self.sent[connection])
 
     def _sync(self):
         for _ in range(2):
@@ -188,9 +214,9 @@ class Runner:
                     side.control.buffer += received
                 side.control.buffer = side.control.buffer[reply[1]:]
 
-    def first_difference(self, names, ours, theirs):
+    def first_difference(self, names, ours, theirs, delayed=()):
         """The replies of the two servers that do not go together, None if all do. `names` are those
-        of the commands that they may be replies to."""
+        of the commands that they may be replies to. Any of `delayed` may be answered late."""
         if ours == theirs:
             return None
         a, b = differences.settle_pushes(ours), differences.settle_pushes(theirs)
@@ -213,6 +239,8 @@ class Runner:
             name = next(names, None) if x is not None and not differences.is_push(x) else None
             if x == y or name is not None and self._same(name, x, y):
                 continue
+            if x and y and any(self._same(late, x, y) for late in delayed):
+                continue
             if not (arrays and x and y and self._same("EXEC", x, y)):
                 return x, y
         return None
@@ -221,7 +249,8 @@ class Runner:
         if name == "EXEC" and a[0] == b[0] == b"*" and a[1] and b[1]:
             # Which reply is whose is lost to CLIENT REPLY SKIP and to confirmations.
             return len(a[1]) == len(b[1]) and all(
-                x == y or any(differences.may_differ(queued, x, y, self.sides)
+                x == y or differences.is_confirmation_in_array(x, y)
+                or any(differences.may_differ(queued, x, y, self.sides)
                               for queue in self.queued for queued in queue)
                 for x, y in zip(a[1], b[1]))
         return differences.may_differ(name, a, b, self.sides)

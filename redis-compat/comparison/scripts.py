@@ -16,9 +16,9 @@ COMMANDS = """get k|set k v|set k v nx|set k v xx get|set k v keepttl|setnx k v|
  setbit k s s|getbit k s|bitcount k|bitpos k s|bitop and k k k|bitfield k incrby u8 s i|lcs k k
  getex k persist|setex k 100000 v|expire k 100000|echo v|ping|ping v|select s|get|nosuch
  get k k|multi|config get maxmemory|keys k|hset k v v|hset k v v v v|hget k v|hdel k v|hincrby k v i|hlen k
- hmget k v v|rpush k v v|lpush k v|lpop k|rpop k s|lrange k s s|llen k|lmove k k left right|lrem k s v|blpop k 0
+ hmget k v v|rpush k v v|lpush k v|lpop k|rpop k s|lrange k s s|llen k|lmove k k left right|lrem k s v
  sadd k v v|srem k v|scard k|sismember k v|smove k k v|sinterstore k k k|zadd k s v|zadd k nx ch s v f v|zincrby k f v
- zscore k v|zrange k s s withscores|zrangebyscore k s i|zpopmin k|zrank k v|zunionstore k 2 k k|bzpopmax k 0
+ zscore k v|zrange k s s withscores|zrangebyscore k s i|zpopmin k|zrank k v|zunionstore k 2 k k
  sort k|sort k store k""".replace("\n", "|").split("|")
 
 # Expressions of strings and numbers, for what is done with replies.

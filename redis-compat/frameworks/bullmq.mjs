@@ -7,7 +7,8 @@ import { done, equal, eventually, sleep, sorted, step, threeNodes, upTo } from '
 const at = (node) => ({ connection: { ...threeNodes[node] } });
 
 // A step with a new queue, its events, and a function that starts a worker at each node.
-const queueStep = (name, body) => step(`queue/${name}`, async () => {
+const queueStep = (title, body) => step(`queue/${title}`, async () => {
+  const name = `mq-${title}`; // Bull has the same prefix, and steps of the same titles
   const parts = [new Queue(name, at(0)), new QueueEvents(name, { ...at(1), lastEventId: '0' })];
   const work = (process) => parts.push(...[0, 1, 2].map((node) => new Worker(name, process, at(node))));
   try {

@@ -3,11 +3,11 @@
 import os
 import sys
 
-sys.path.insert(0, os.environ["COMPAT_LIB"])
-import redis
+import redis  # type: ignore[import]
 from rq import Queue, Retry, SimpleWorker
 
-from steps import HOST, PORT, done, equal, step
+sys.path.insert(0, os.environ["COMPAT_LIB"])
+from steps import HOST, PORT, done, equal, step  # noqa: E402
 
 connection = redis.Redis(HOST, PORT)
 
