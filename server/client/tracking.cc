@@ -8,9 +8,10 @@ namespace {
 
 // Returns the client's latest reply that is sure to come. That of a BLPOP may never come.
 ReplyId LatestReplyOf(const Session& session) {
-  const auto* const wait = std::get_if<AwaitsCalls>(&session.wait);
-  return wait != nullptr && wait->blocking != kNoReply ? wait->blocking - 1
-                                                       : session.replies.last_id();
+  ReplyId blocking = kNoReply;
+  if (const auto* const calls = std::get_if<AwaitsCalls>(&session.wait)) blocking = calls->blocking;
+  if (const auto* const blocked = std::get_if<Blocked>(&session.wait)) blocking = blocked->reply;
+  return blocking == kNoReply ? session.replies.last_id() : blocking - 1;
 }
 
 }  // namespace

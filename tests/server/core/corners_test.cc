@@ -111,6 +111,22 @@ TEST_P(Corners, AnInvalidationComesBehindTheReplyToTheWrite) {
             ":1\r\n>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n");
 }
 
+TEST_P(Corners, AnInvalidationReachesABlockedClient) {
+  for (const std::string_view line : {"HELLO 3", "CLIENT TRACKING ON", "GET k"})
+    cluster_.Run(last(), "cache", line);
+  cluster_.at(last()).Receive("cache", "BLPOP queue 0\r\n");
+  Say({"INCR k"});
+  cluster_.Advance(20'000);
+  EXPECT_THAT(cluster_.at(last()).Take("cache"), HasSubstr("invalidate"));
+}
+
+TEST(CornersAlone, AnInvalidationReachesABlockedClient) {
+  ServerTester redis;
+  redis.Exchange("cache", "HELLO 3\r\nCLIENT TRACKING ON\r\nGET k\r\nBLPOP queue 0\r\n");
+  redis.Run("writer", "INCR k");
+  EXPECT_THAT(redis.Take("cache"), HasSubstr("invalidate"));
+}
+
 TEST_P(Corners, WhatAScriptPublishesToItsClientComesBehindItsReply) {
   for (const std::string_view line : {"HELLO 3", "SUBSCRIBE c"}) cluster_.Run(last(), "ear", line);
   cluster_.at(last()).Receive("ear", "EVAL \"redis.call('publish', 'c', 'm') return 7\" 0\r\n");
