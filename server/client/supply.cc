@@ -14,7 +14,11 @@ Supply::Supply(cluster::Collection* items)
 
 bool Supply::Take(const Wanted& wanted) {
   if (items_ == nullptr || items_->type() != wanted.type) return wanted.is_of_group();
-  const auto take_one = [](uint64_t& left) { return left > 0 && left-- > 0; };
+  const auto take_one = [](uint64_t& left) {
+    if (left == 0) return false;
+    --left;
+    return true;
+  };
   if (wanted.type != cluster::Type::kStream) return take_one(left_);
   const AwaitedEntries awaited = AwaitedEntries::Decode(wanted.of_stream);
   Stream stream(*items_);

@@ -81,7 +81,8 @@ void AppendNodes(std::span<const StreamEntry> entries, std::string& out) {
     size_t size = 1;
     for (size_t bytes = entries[0].fields.size(); size < std::min(entries.size(), kMostEntries);
          ++size) {
-      if ((bytes += entries[size].fields.size()) > kMostBytes) break;
+      bytes += entries[size].fields.size();
+      if (bytes > kMostBytes) break;
     }
     AppendRdbLength(kRawIdBytes, nodes);
     AppendRawId(entries[0].id, nodes);

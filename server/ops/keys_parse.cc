@@ -96,7 +96,7 @@ std::expected<bool, std::string> ParseUseOption(std::string_view name, std::stri
   if (frequency && (*number < 0 || *number > 255)) {
     return Fail("ERR Invalid FREQ value, must be >= 0 and <= 255");
   }
-  if (idle_time) seen.idle_s = *number;
+  if (idle_time) seen.idle_s = number;
   if (frequency) seen.frequency = static_cast<uint8_t>(*number);
   return true;
 }
