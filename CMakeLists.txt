@@ -89,6 +89,7 @@ add_library(resp STATIC ${RESP_SOURCES})
 add_library(storage STATIC ${STORAGE_SOURCES})
 set_source_files_properties(storage/checksum.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # its macros
 target_link_libraries(storage PRIVATE ${LMDB_LIBRARY} PkgConfig::XXHASH)
+target_compile_definitions(storage PRIVATE XXH_INLINE_ALL)  # most of its inputs are keys
 
 add_library(cluster STATIC ${CLUSTER_SOURCES})
 target_link_libraries(cluster PUBLIC storage PRIVATE PkgConfig::XXHASH PkgConfig::CRYPTO ${ROARING_LIBRARY})

@@ -1,5 +1,7 @@
 #include "storage/checksum.h"
 
+// Long inputs gain more from the library's wide instructions than from inlining.
+#undef XXH_INLINE_ALL
 #include <xxhash.h>
 // A library that chooses its instructions at run time comes with this header, which renames its
 // functions.

@@ -131,7 +131,7 @@ Result<void> DurableEngine::Replay(LogPosition end, std::string_view payload, Lo
   while (const auto operation = TakeOperation(payload)) {
     switch (operation->kind) {
       case LogOperation::Kind::kPut:
-        table_.Put(operation->keyspace, operation->key, operation->value);
+        table_.Restore(operation->keyspace, operation->key, operation->value);
         break;
       case LogOperation::Kind::kEdit: ReplayEdit(*operation); break;
       case LogOperation::Kind::kDelete: table_.Delete(operation->keyspace, operation->key); break;
@@ -156,22 +156,28 @@ Result<void> DurableEngine::Replay(LogPosition end, std::string_view payload, Lo
 void DurableEngine::ReplayEdit(const LogOperation& edit) {
   const auto before = Get(edit.keyspace, edit.key);
   std::string after;
-  if (before && ApplyPatch(*before, edit.value, after)) table_.Put(edit.keyspace, edit.key, after);
+  if (before && ApplyPatch(*before, edit.value, after))
+    table_.Restore(edit.keyspace, edit.key, after);
   reader_->EndTurn();
 }
 
 // ---- a turn
 
 std::optional<std::string_view> DurableEngine::Get(Keyspace keyspace, std::string_view key) {
+  return Find(keyspace, key).transform([](const Found& found) { return found.value; });
+}
+
+std::optional<Engine::Found> DurableEngine::Find(Keyspace keyspace, std::string_view key) {
   const uint64_t hash = HashIndex::HashOf(key);
   const MemoryTable::Found found = table_.Find(keyspace, key, hash);
   if (found.state == MemoryTable::State::kValue) [[likely]]
-    return found.value;
+    return Found{found.value, found.is_sound};
   if (found.state == MemoryTable::State::kDeleted) return std::nullopt;
   CountBaseRead();
   const auto value = reader_->Get(keyspace, key);
-  if (value) table_.Cache(keyspace, key, hash, *value);
-  return value;
+  if (!value) return std::nullopt;
+  table_.Cache(keyspace, key, hash, *value);
+  return Found{*value};
 }
 
 std::unique_ptr<Cursor> DurableEngine::NewCursor(Keyspace keyspace) {

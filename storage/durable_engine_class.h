@@ -40,6 +40,10 @@ class DurableEngine : public Engine {
   Result<void> Recover();
 
   std::optional<std::string_view> Get(Keyspace keyspace, std::string_view key) override;
+  std::optional<Found> Find(Keyspace keyspace, std::string_view key) override;
+  void NoteSound(Keyspace keyspace, std::string_view key) override {
+    table_.NoteSound(keyspace, key);
+  }
   void Prefetch(Keyspace keyspace, std::span<const std::string_view> keys) override {
     table_.Prefetch(keyspace, keys);
   }

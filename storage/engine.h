@@ -139,6 +139,19 @@ struct Persistence {
 
 class Engine : public Reader {
  public:
+  struct Found {
+    std::string_view value;
+    // The bytes have been in memory since this process put them, or since NoteSound. So the caller
+    // need not verify a checksum of its own.
+    bool is_sound = false;
+  };
+  // As Get.
+  virtual std::optional<Found> Find(Keyspace keyspace, std::string_view key) {
+    return Get(keyspace, key).transform([](std::string_view value) { return Found{value}; });
+  }
+  // The caller has verified the key's present value.
+  virtual void NoteSound(Keyspace /*keyspace*/, std::string_view /*key*/) {}
+
   // Any bytes are a key, empty excluded; keys of any length up to 512 MiB. Values up to 512 MiB + 1
   // KiB.
   virtual void Put(Keyspace keyspace, std::string_view key, std::string_view value) = 0;

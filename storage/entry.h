@@ -44,6 +44,9 @@ class Entry {
   // A newer entry of the key has taken its place in the index.
   bool superseded() const { return (owner_flags_ & kSuperseded) != 0; }
   void set_superseded(bool is) { is ? owner_flags_ |= kSuperseded : owner_flags_ &= ~kSuperseded; }
+  // As Engine::Found::is_sound.
+  bool sound() const { return (owner_flags_ & kSound) != 0; }
+  void set_sound() { owner_flags_ |= kSound; }
   // Read since the clock hand last passed.
   bool referenced() const { return (owner_flags_ & kReferenced) != 0; }
   void set_referenced() { owner_flags_ |= kReferenced; }
@@ -61,6 +64,7 @@ class Entry {
   static constexpr uint8_t kClean = 1;
   static constexpr uint8_t kSuperseded = 2;
   static constexpr uint8_t kReferenced = 4;
+  static constexpr uint8_t kSound = 8;
 
   Entry() = default;
   const char* bytes() const { return reinterpret_cast<const char*>(this + 1); }

@@ -56,12 +56,16 @@ MemoryTable::Found MemoryTable::Find(Keyspace keyspace, std::string_view key, ui
     // Written only when it changes, to leave the cache line clean.
     if (!entry->referenced()) entry->set_referenced();
     if (entry->value().size() > HashIndex::kPrefetchedBytes) long_prefetches_ = 2;
-    return {State::kValue, entry->value()};
+    return {State::kValue, entry->value(), entry->sound()};
   }
   // A deletion that the base store does not know of yet.
   if (!ranges.empty() && ranges.Hides(key, flushed_until_)) return {State::kDeleted, {}};
   const bool is_absent = holds_all_ && keyspace == Keyspace::kData;
   return {is_absent ? State::kDeleted : State::kUnknown, {}};
+}
+
+void MemoryTable::NoteSound(Keyspace keyspace, std::string_view key) {
+  if (Entry* const entry = index(keyspace).Find(key, HashIndex::HashOf(key))) entry->set_sound();
 }
 
 // In rounds, so that the misses of each are waited for together.
@@ -90,7 +94,9 @@ void MemoryTable::Cache(Keyspace keyspace, std::string_view key, uint64_t hash,
 }
 
 std::string_view MemoryTable::Put(Keyspace keyspace, std::string_view key, std::string_view value) {
-  return Add(keyspace, key, value)->value();
+  Entry* const entry = Add(keyspace, key, value);
+  entry->set_sound();
+  return entry->value();
 }
 
 std::optional<std::string_view> MemoryTable::ReplacedSinceSeal() {

@@ -39,9 +39,11 @@ class MemoryTable {
   struct Found {
     State state;
     std::string_view value;
+    bool is_sound = false;  // as in Engine::Found
   };
   // `hash` is HashIndex::HashOf(key), here and below.
   Found Find(Keyspace keyspace, std::string_view key, uint64_t hash);
+  void NoteSound(Keyspace keyspace, std::string_view key);
 
   // Brings what Find and a write of these keys look at into the processor's cache.
   void Prefetch(Keyspace keyspace, std::span<const std::string_view> keys);
@@ -57,6 +59,10 @@ class MemoryTable {
 
   // The value as stored; for a log that refers to it. It stays until Accept or Undo.
   std::string_view Put(Keyspace keyspace, std::string_view key, std::string_view value);
+  // The same for a value that comes from the disk, and so is not known to be sound.
+  void Restore(Keyspace keyspace, std::string_view key, std::string_view value) {
+    Add(keyspace, key, value);
+  }
   // Returns the value that the last Put replaced, if it was written since the last Seal.
   std::optional<std::string_view> ReplacedSinceSeal();
   void Delete(Keyspace keyspace, std::string_view key);

@@ -369,6 +369,11 @@ void TakePages(ContainerReader& in, std::vector<Page>& pages) {
   }
 }
 
+// Returns the bytes before the checksum.
+std::string_view CoveredBy(std::string_view record) {
+  return record.substr(0, std::max(record.size(), kChecksumBytes) - kChecksumBytes);
+}
+
 // Appends the checksum. Returns the number of bytes.
 size_t Seal(std::string_view store_key, char* begin, char* end) {
   const auto covered = static_cast<size_t>(end - begin);
@@ -417,19 +422,23 @@ void EncodeStored(std::string_view store_key, const Container& container,
 std::expected<void, ContainerFault> DecodeStored(std::string_view store_key,
                                                  std::string_view record, const ActorTable& actors,
                                                  Container& out, PackedElements* packed) {
+  const std::string_view covered = CoveredBy(record);
+  // A later format may keep the checksum elsewhere.
+  const bool has_checksum =
+      !covered.empty() && static_cast<uint8_t>(record[0]) >> 4 <= kLaterRootFormat;
+  if (!has_checksum || LoadLittle<kChecksumBytes>(covered.data() + covered.size()) ==
+                           RecordChecksum(store_key, covered))
+    return DecodeSound(record, actors, out, packed);
   out.clear();
   if (packed != nullptr) packed->clear();
-  if (record.size() <= kChecksumBytes) return std::unexpected(ContainerFault::kTooShort);
-  // Before the checksum, as a later format may keep it elsewhere.
-  if (static_cast<uint8_t>(record[0]) >> 4 > kLaterRootFormat) {
-    return std::unexpected(ContainerFault::kNewerFormat);
-  }
-  const std::string_view covered = record.substr(0, record.size() - kChecksumBytes);
-  if (LoadLittle<kChecksumBytes>(covered.data() + covered.size()) !=
-      RecordChecksum(store_key, covered)) {
-    return std::unexpected(ContainerFault::kChecksum);
-  }
-  ContainerReader in(covered, &actors);
+  return std::unexpected(ContainerFault::kChecksum);
+}
+
+std::expected<void, ContainerFault> DecodeSound(std::string_view record, const ActorTable& actors,
+                                                Container& out, PackedElements* packed) {
+  out.clear();
+  if (packed != nullptr) packed->clear();
+  ContainerReader in(CoveredBy(record), &actors);
   TakeContainer(in, kOwnContiguous | kHasCounter | kMayBeHidden, out, packed);
   const bool may_be_hidden =
       packed != nullptr && !packed->empty() ? packed->expire_at != kNoExpiry : MayBeHidden(out);

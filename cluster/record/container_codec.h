@@ -74,6 +74,9 @@ void EncodeStored(std::string_view store_key, const Container& container,
 std::expected<void, ContainerFault> DecodeStored(std::string_view store_key,
                                                  std::string_view record, const ActorTable& actors,
                                                  Container& out, PackedElements* packed = nullptr);
+// The same for a record whose checksum is known to match.
+std::expected<void, ContainerFault> DecodeSound(std::string_view record, const ActorTable& actors,
+                                                Container& out, PackedElements* packed);
 
 // What the record of a value takes that was written once.
 size_t RecordBytesOf(const Value& value);

@@ -3,9 +3,9 @@
 // The receiver makes the whole copy from the delta and its own record, and compares a digest. So a
 // delta gives exactly the whole copy, or is refused (P33).
 //
-// A delta that is made *in place* is for a change of a few items in one record or page. Its
-// digest is that of the items before the change (DigestOfItems). A receiver with the same items
-// changes them as the coordinator did, and neither of them builds the whole copy.
+// A delta that is made *in place* is for a change of a few items in one record, or in each of a few
+// pages. Its digest is that of the items before the change (DigestOfItems). A receiver with the
+// same items changes them as the coordinator did, and neither of them builds the whole copy.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +13,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "cluster/record/container.h"
 #include "cluster/record/dot_list.h"
@@ -25,6 +26,9 @@ struct Delta {
   uint64_t digest = 0;       // of the whole copy, unless it is made in place
   DotList dropped{};         // elements; with a patch, the version that it is made of
   std::string_view patch{};  // of a string (storage/patch.h)
+  // The last two are only of a delta that is made in place.
+  std::vector<ItemPlace> cuts{};       // the page has become full, and is split at these places
+  std::vector<Delta> of_more_pages{};  // one for each page of the container but the first
 
   bool operator==(const Delta&) const = default;
 };

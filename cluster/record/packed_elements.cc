@@ -92,6 +92,27 @@ bool FindFieldsDue(PackedElements& packed) {
   return packed.fields_due != kNoExpiry;
 }
 
+// Returns the fields of a hash with an expiry of 0 in each, or nullopt if they are damaged. Their
+// bytes are in `out`.
+std::optional<PackedElements> WithRoomForExpiries(const PackedElements& packed, std::string& out) {
+  out.resize(packed.bytes.size() + packed.count * (1 + kExpiryBytes));
+  char* at = out.data();
+  PackedWalk walk(packed);
+  while (walk.Next()) {
+    const std::string_view body = walk.body();
+    const size_t head = static_cast<uint8_t>(body[0]) & kHeadLength;
+    if (head >= body.size() || head + kExpiryBytes > kHeadLength) return std::nullopt;
+    at = PutVarint(body.size() + kExpiryBytes, at);
+    *at++ = static_cast<char>(static_cast<uint8_t>(body[0]) + kExpiryBytes);
+    at = Copy(body.substr(1 + head), Copy(body.substr(1, head), at) + kExpiryBytes);
+  }
+  if (walk.is_damaged()) return std::nullopt;
+  PackedElements widened = packed;
+  widened.bytes = {out.data(), at};
+  widened.base.has_expiries = true;
+  return widened;
+}
+
 }  // namespace
 
 void PeekElements(std::string_view bytes, const ActorTable& actors, PackedElements& packed) {
@@ -214,7 +235,12 @@ bool UnpackExpiries(const PackedElements& packed, Elements& elements) {
 std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const Dot> dropped,
                                    std::optional<size_t> near, std::span<const Element> puts,
                                    ActorTable& actors, std::string& out) {
-  if (!packed.base.has_expiries && std::ranges::any_of(puts, Expires)) return std::nullopt;
+  if (!packed.base.has_expiries && std::ranges::any_of(puts, Expires)) {
+    std::string bytes;
+    const auto widened =
+        packed.type() == Type::kHash ? WithRoomForExpiries(packed, bytes) : std::nullopt;
+    return widened ? Edit(*widened, dropped, std::nullopt, puts, actors, out) : std::nullopt;
+  }
   Splices splices;
   if (!FindDropped(packed, dropped, near, splices)) return std::nullopt;
   size_t most = packed.bytes.size() + puts.size() * kMostElementFrame;

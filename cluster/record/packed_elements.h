@@ -112,6 +112,7 @@ class PackedWalk {
   }
   size_t begin() const { return static_cast<size_t>(item_ - packed_.bytes.data()); }
   size_t end() const { return static_cast<size_t>(end_ - packed_.bytes.data()); }
+  std::string_view body() const { return {body_, end_}; }  // behind its length
   Element Read();
   // Read().dot at less cost.
   Dot ReadDot();
@@ -141,7 +142,7 @@ bool UnpackExpiries(const PackedElements& packed, Elements& elements);
 // Makes a change of a few items: those with the dots `dropped` go, and `puts` come. `near`: where
 // the one that goes begins, if that is known. Overwrites `out` with the new bytes, and returns what
 // is there then, whose `bytes` they are. Returns nullopt if an item that is to go is not there, or
-// if a hash gets its first field that expires or loses its last one.
+// if a hash loses its last field that expires.
 std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const Dot> dropped,
                                    std::optional<size_t> near, std::span<const Element> puts,
                                    ActorTable& actors, std::string& out);

@@ -93,6 +93,12 @@ std::vector<Page> Cut(const Container& page, PageRange range, std::span<const It
   return parts;
 }
 
+bool AreCutsOf(PageRange range, std::span<const ItemPlace> cuts) {
+  ItemPlace before = range.first;
+  return std::ranges::all_of(
+      cuts, [&](ItemPlace cut) { return std::exchange(before, cut) < cut && cut <= range.last; });
+}
+
 Container PartOf(const Container& page, PageRange range) {
   return std::move(Cut(page, range, {}).front().container);
 }

@@ -26,6 +26,8 @@ bool ShowsPages(const Container& container, int64_t now_ms);
 
 // Returns the parts that begin at the range's first place and at each of the `cuts`, which ascend.
 std::vector<Page> Cut(const Container& page, PageRange range, std::span<const ItemPlace> cuts);
+// Whether the places ascend, and leave no part of the range empty.
+bool AreCutsOf(PageRange range, std::span<const ItemPlace> cuts);
 Container PartOf(const Container& page, PageRange range);
 // Returns where to cut a page so that its parts have room to grow to `page_bytes`, or nothing if
 // it is small enough.

@@ -35,6 +35,16 @@ std::optional<ItemPlace> OnlyPlaceOf(const ElementsChange& change) {
 }
 
 constexpr size_t kFewChanges = 8;
+constexpr size_t kFewPages = 4;
+
+// A whole copy that was sent for an earlier write may have brought this one too. A page knows only
+// those dots of the write that have changed it.
+bool HasWrite(const StoredRecord& record, const Container& changed, std::span<const Dot> dots) {
+  return !record.container.paging && std::ranges::all_of(dots, [&](Dot dot) {
+    return record.container.context.Covers(dot) ||
+           (record.is_page() && !changed.context.Covers(dot));
+  });
+}
 
 // Whether the container has items and nothing else, so that their digest says all about it.
 bool HasOnlyItems(const Container& container) {
@@ -141,45 +151,163 @@ bool ItemWriter::EditPacked(StoredRecord& record, std::span<const Dot> dropped,
   return true;
 }
 
+void ItemWriter::ChangeUnpacked(StoredRecord& record, const ElementsChange& change) {
+  records_->Unpack(record);
+  Container& container = record.container;
+  const bool counts = !change.added.empty() || !container.element_counters.empty();
+  if (counts && IsShort(change) && HasOnlyItems(container)) in_place_ = DigestOfItems(container);
+  Drop(container, change.dropped);
+  for (const std::string_view name : change.reset) ResetCount(container, change.type, name);
+  PutAll(container, new_elements_);
+  if (IsPlanted(Mutation::kSharesDots) && !new_elements_.empty()) {
+    for (Element& each : container.elements) {
+      if (each.dot == new_elements_.back().dot) each.dot = new_elements_.front().dot;
+    }
+  }
+  for (const ElementsChange::Added& added : change.added) {
+    const Dot dot = Mint(record.partition());
+    change.type == Type::kHash ? IncrementField(container, added.name, dot, added.integer)
+                               : IncrementScore(container, added.name, dot, added.score);
+  }
+  if (container.has_siblings) NoteSiblings(container);
+  if (!container.HoldsCollection()) in_place_.reset();
+}
+
+void ItemWriter::Split(StoredRecord& record) {
+  PageMerger::Split(*pages_, record, /*cuts=*/true);
+  touched_.emplace_back();
+}
+
+// ---- deltas that are made in place
+
 bool ItemWriter::EncodeInPlace(const StoredRecord& record, const ElementsChange& change,
                                std::string& out) {
-  const bool is_paged = static_cast<bool>(record.container.paging);
-  const StoredRecord& changed = is_paged ? page_ : record;
-  if (!in_place_ || touched_.size() != (is_paged ? 1 : 0)) return false;
-  if (is_paged && !sent_.paging) sent_.paging.emplace().pages.emplace_back();
-  if (!is_paged) sent_.paging.reset();
-  sent_.elements.clear();
-  sent_.element_counters.clear();
-  sent_.context.clear();
-  sent_.decision = 0;
-  if (is_paged) sent_.paging->pages[0].range = touched_[0];
-  Container& items = is_paged ? sent_.paging->pages[0].container : sent_;
-  items.context = changed.container.context;
-  items.decision = changed.container.decision;
-  items.elements.assign(new_elements_.begin(), new_elements_.end());
-  PutInOrder(items.elements);
-  items.element_counters.clear();
-  const auto send_counter = [&](std::string_view name) {
-    if (const auto* const own = FindCounter(changed.container.element_counters, change.type, name))
-      MakeCounter(items.element_counters, change.type, name).counter = own->counter;
-  };
-  for (const std::string_view name : change.reset) send_counter(name);
-  for (const ElementsChange::Added& added : change.added) send_counter(added.name);
-  AppendDelta(
+  if (record.container.paging) {
+    if (sent_pages_ == 0 || sent_pages_ != touched_.size()) return false;
+    AppendDeltaInPlace(sent_root_, sent_delta_, out);
+    return true;
+  }
+  if (!in_place_ || !touched_.empty()) return false;
+  PutChanged(record.container, change, sent_);
+  AppendDeltaInPlace(
       sent_,
       {.digest = *in_place_, .dropped = DotList(change.dropped.begin(), change.dropped.end())},
       out);
   return true;
 }
 
-// With the same items on both sides, a merge with the whole copy would only drop and add these.
-bool ItemWriter::MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta,
-                             Dot last) {
-  const auto is_new_item = [&](const Element& each) {
+// Overwrites `changed` with what the last change has put into the record or page `own`.
+void ItemWriter::PutChanged(const Container& own, const ElementsChange& change,
+                            Container& changed) const {
+  changed.context = own.context;
+  changed.decision = own.decision;
+  changed.elements.assign(new_elements_.begin(), new_elements_.end());
+  PutInOrder(changed.elements);
+  changed.element_counters.clear();
+  const auto send_counter = [&](std::string_view name) {
+    if (const auto* const counted = FindCounter(own.element_counters, change.type, name))
+      MakeCounter(changed.element_counters, change.type, name).counter = counted->counter;
+  };
+  for (const std::string_view name : change.reset) send_counter(name);
+  for (const ElementsChange::Added& added : change.added) send_counter(added.name);
+}
+
+// The page has just been saved.
+void ItemWriter::AddPageToDelta(PageRange range, const ElementsChange& change) {
+  if (!in_place_ || sent_pages_ + 1 != touched_.size() || sent_pages_ == kFewPages) return;
+  if (!sent_root_.paging) sent_root_.paging.emplace();
+  std::vector<Page>& pages = sent_root_.paging->pages;
+  pages.resize(++sent_pages_);
+  pages.back().range = range;
+  PutChanged(page_.container, change, pages.back().container);
+  sent_delta_.of_more_pages.resize(sent_pages_ - 1);
+  Delta& delta = sent_pages_ == 1 ? sent_delta_ : sent_delta_.of_more_pages.back();
+  delta.digest = *in_place_;
+  delta.dropped.assign(change.dropped.begin(), change.dropped.end());
+  delta.cuts = cuts_;
+}
+
+ItemWriter::Made ItemWriter::MakeInRecord(StoredRecord& record, const Container& changed,
+                                          const Delta& delta, std::span<const Dot> dots,
+                                          int64_t now_ms) {
+  records_->LoadPacked(record);
+  records_->PrepareToChange(record);
+  if (HasWrite(record, changed, dots)) return Made::kEarlier;
+  if (!MakeInPlace(record, changed, delta, dots.back())) return Made::kRefused;
+  records_->Save(record, now_ms);
+  return Made::kNow;
+}
+
+// The first page refuses before it changes. So only the others need a look ahead.
+ItemWriter::Made ItemWriter::MakeInPages(LargeCollection& large, std::span<const Page> changed,
+                                         const Delta& delta, std::span<const Dot> dots) {
+  const auto is_cleared = [&large](Dot dot) { return large.cleared.Has(dot); };
+  if (changed.size() != 1 + delta.of_more_pages.size() || !large.drafts.empty() ||
+      pages_->IsSwept(large.store_key) || std::ranges::any_of(dots, is_cleared))
+    return Made::kRefused;
+  const auto delta_of = [&](size_t i) -> const Delta& {
+    return i == 0 ? delta : delta.of_more_pages[i - 1];
+  };
+  for (size_t i = 0; i < changed.size(); ++i) {
+    const PageRange range = changed[i].range;
+    if (large.directory.At(range.first).range != range || !AreCutsOf(range, delta_of(i).cuts))
+      return Made::kRefused;
+    if (i > 0 && (range <= changed[i - 1].range || !FitsPage(large, changed[i], delta_of(i), dots)))
+      return Made::kRefused;
+  }
+  Made made = Made::kEarlier;
+  for (size_t i = 0; i < changed.size(); ++i) {
+    const Made of_page = MakeInPage(large, changed[i], delta_of(i), dots);
+    if (of_page == Made::kRefused && made == Made::kNow)
+      records_->feed().Note(large.ref(), Cause::kCopy, dots);  // the page is damaged
+    if (of_page == Made::kRefused) return of_page;
+    made = std::max(made, of_page);
+  }
+  return made;
+}
+
+// Whether MakeInPage is going to take the delta.
+bool ItemWriter::FitsPage(LargeCollection& large, const Page& changed, const Delta& delta,
+                          std::span<const Dot> dots) {
+  pages_->LoadToChange(large, changed.range, page_, /*leaves_packed=*/true);
+  if (HasWrite(page_, changed.container, dots)) return true;
+  if (!AreNew(page_, changed.container)) return false;
+  return page_.packed.empty()
+             ? HasOnlyItems(page_.container) && DigestOfItems(page_.container) == delta.digest
+             : page_.live == delta.digest;
+}
+
+ItemWriter::Made ItemWriter::MakeInPage(LargeCollection& large, const Page& changed,
+                                        const Delta& delta, std::span<const Dot> dots) {
+  const auto& [range, items] = changed;
+  pages_->LoadToChange(large, range, page_, /*leaves_packed=*/true);
+  if (HasWrite(page_, items, dots)) return Made::kEarlier;
+  std::optional<PageStore::Counted> counted;
+  if (items.element_counters.size() == 1 && items.elements.empty() && delta.dropped.empty() &&
+      delta.cuts.empty()) {
+    const ElementCounter& item = items.element_counters[0];
+    counted = pages_->BeforeCounting(large, page_, item.type, item.name);
+  }
+  if (!MakeInPlace(page_, items, delta, dots.back())) return Made::kRefused;
+  if (!delta.cuts.empty()) records_->Unpack(page_);
+  if (page_.state == StoredRecord::State::kDamaged) return Made::kRefused;
+  counted ? pages_->SaveCounted(large, range, page_, *counted)
+          : pages_->Save(large, range, page_, delta.cuts);
+  return Made::kNow;
+}
+
+bool ItemWriter::AreNew(const StoredRecord& record, const Container& changed) const {
+  return std::ranges::all_of(changed.elements, [&](const Element& each) {
     return each.type != Type::kExpiry && !record.container.context.Covers(each.dot) &&
            !records_->vnodes().Of(record.partition()).received.Has(each.dot);
-  };
-  if (!std::ranges::all_of(changed.elements, is_new_item)) return false;
+  });
+}
+
+// With the same items on both sides, a merge with the whole copy would only drop and add these.
+// `last` is the write's last dot.
+bool ItemWriter::MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta,
+                             Dot last) {
+  if (!AreNew(record, changed)) return false;
   if (!changed.element_counters.empty()) records_->Unpack(record);
   const bool is_made = record.packed.empty() ? MakeUnpacked(record.container, changed, delta, last)
                                              : MakePacked(record, changed, delta);
@@ -211,33 +339,6 @@ bool ItemWriter::MakeUnpacked(Container& own, const Container& changed, const De
   return true;
 }
 
-void ItemWriter::ChangeUnpacked(StoredRecord& record, const ElementsChange& change) {
-  records_->Unpack(record);
-  Container& container = record.container;
-  const bool counts = !change.added.empty() || !container.element_counters.empty();
-  if (counts && IsShort(change) && HasOnlyItems(container)) in_place_ = DigestOfItems(container);
-  Drop(container, change.dropped);
-  for (const std::string_view name : change.reset) ResetCount(container, change.type, name);
-  PutAll(container, new_elements_);
-  if (IsPlanted(Mutation::kSharesDots) && !new_elements_.empty()) {
-    for (Element& each : container.elements) {
-      if (each.dot == new_elements_.back().dot) each.dot = new_elements_.front().dot;
-    }
-  }
-  for (const ElementsChange::Added& added : change.added) {
-    const Dot dot = Mint(record.partition());
-    change.type == Type::kHash ? IncrementField(container, added.name, dot, added.integer)
-                               : IncrementScore(container, added.name, dot, added.score);
-  }
-  if (container.has_siblings) NoteSiblings(container);
-  if (!container.HoldsCollection()) in_place_.reset();
-}
-
-void ItemWriter::Split(StoredRecord& record) {
-  PageMerger::Split(*pages_, record, /*cuts=*/true);
-  touched_.emplace_back();
-}
-
 // ---- pages
 
 void ItemWriter::ChangePages(LargeCollection& large, const ElementsChange& change,
@@ -245,8 +346,12 @@ void ItemWriter::ChangePages(LargeCollection& large, const ElementsChange& chang
   if (const auto place = OnlyPlaceOf(change)) {
     ChangePage(large, large.directory.At(*place).range, change, terms);
   } else {
-    for (const auto& [range, part] : ByPage(change, large.directory))
+    const auto parts = ByPage(change, large.directory);
+    for (const auto& [range, part] : parts) {
       ChangePage(large, range, part, terms);
+      // Counters name the last dot of a write, which is not known before its last page.
+      if (parts.size() > 1 && !page_.container.element_counters.empty()) sent_pages_ = 0;
+    }
   }
   if (change.replaces) pages_->SetType(large, change.type);
   pages_->Settle(large);
@@ -278,6 +383,7 @@ void ItemWriter::ChangePage(LargeCollection& large, PageRange range, const Eleme
   if (terms.is_late || !large.drafts.empty() || pages_->IsSwept(large.store_key)) in_place_.reset();
   if (page_.packed.bytes.size() > pages_->page_bytes()) records_->Unpack(page_);
   SavePage(large, range, counted);
+  if (!records_->ownership().alone) AddPageToDelta(range, change);
 }
 
 void ItemWriter::SavePage(LargeCollection& large, PageRange range,
@@ -286,11 +392,11 @@ void ItemWriter::SavePage(LargeCollection& large, PageRange range,
   // A page is cut by an estimate of its bytes, which must not leave one whole that is known to be
   // full.
   const bool is_full = page_.bytes > page_.store_key.size() + pages_->page_bytes();
-  const std::vector<ItemPlace> cuts =
-      CutsOf(page_.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0));
-  if (!cuts.empty()) in_place_.reset();
-  counted&& cuts.empty() ? pages_->SaveCounted(large, range, page_, *counted)
-                         : pages_->Save(large, range, page_, cuts);
+  cuts_ = CutsOf(page_.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0));
+  // A delta would need the counters, which go to the parts of the page.
+  if (!cuts_.empty() && !page_.container.element_counters.empty()) in_place_.reset();
+  counted&& cuts_.empty() ? pages_->SaveCounted(large, range, page_, *counted)
+                          : pages_->Save(large, range, page_, cuts_);
   touched_.push_back(range);
 }
 
@@ -346,6 +452,7 @@ void ItemWriter::OnCommit() {
   minted_.clear();
   minted_.shrink_to_fit();
   page_ = {};
+  cuts_ = std::vector<ItemPlace>();
 }
 
 std::vector<Page> ItemWriter::Touched(const LargeCollection& large) {

@@ -23,6 +23,7 @@ class ItemWriter {
   void Begin(bool follows) {
     minted_.clear();
     in_place_.reset();
+    sent_pages_ = 0;
     if (!follows) touched_.clear();
   }
   Dot Mint(Partition partition) { return minted_.emplace_back(records_->vnodes().Mint(partition)); }
@@ -32,13 +33,17 @@ class ItemWriter {
   static bool IsOfFew(const ElementsChange& change);
   // Changes a record, which the caller saves. `is_read`: it is as the command saw it.
   void Change(StoredRecord& record, const ElementsChange& change, Hlc now, bool is_read);
-  // Appends the delta of the write and returns true, if all that it did was one change of a few
-  // items: in `record`, or in one of its pages.
+  // Appends the delta of the write and returns true, if all that it did was to change a few items:
+  // in `record`, or in each of a few pages.
   bool EncodeInPlace(const StoredRecord& record, const ElementsChange& change, std::string& out);
-  // Makes that delta, from another node, in a record or a page. Returns false, and has changed
-  // nothing, if the items here are others than the coordinator's were. `last` is the write's last
-  // dot.
-  bool MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta, Dot last);
+  // These two make such a delta from another node, and save what they change. They refuse it, and
+  // change nothing, if the items here are others than the coordinator's were. `dots` are the
+  // write's.
+  enum class Made : uint8_t { kRefused, kEarlier, kNow };
+  Made MakeInRecord(StoredRecord& record, const Container& changed, const Delta& delta,
+                    std::span<const Dot> dots, int64_t now_ms);
+  Made MakeInPages(LargeCollection& large, std::span<const Page> changed, const Delta& delta,
+                   std::span<const Dot> dots);
   // Makes a root and pages of a record, and saves them.
   void Split(StoredRecord& record);
 
@@ -64,6 +69,14 @@ class ItemWriter {
 
  private:
   static bool IsShort(const ElementsChange& change);
+  void PutChanged(const Container& own, const ElementsChange& change, Container& changed) const;
+  void AddPageToDelta(PageRange range, const ElementsChange& change);
+  Made MakeInPage(LargeCollection& large, const Page& changed, const Delta& delta,
+                  std::span<const Dot> dots);
+  bool FitsPage(LargeCollection& large, const Page& changed, const Delta& delta,
+                std::span<const Dot> dots);
+  bool AreNew(const StoredRecord& record, const Container& changed) const;
+  bool MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta, Dot last);
   bool MakePacked(StoredRecord& record, const Container& changed, const Delta& delta);
   static bool MakeUnpacked(Container& own, const Container& changed, const Delta& delta, Dot last);
   void MakeElements(Partition partition, const ElementsChange& change, Hlc now);
@@ -83,10 +96,15 @@ class ItemWriter {
   // DigestOfItems before the last change, if other nodes can make that change in place.
   std::optional<uint64_t> in_place_;
   std::vector<PageRange> touched_;
-  StoredRecord page_;  // scratch, reused, as the next three
+  std::vector<ItemPlace> cuts_;  // of the page that was saved last
+  StoredRecord page_;            // scratch, reused, as the next three
   std::vector<Element> new_elements_;
   std::string edited_;
   Container sent_;
+  // The delta of the write's first pages, as long as each of them can be made in place.
+  size_t sent_pages_ = 0;
+  Container sent_root_;
+  Delta sent_delta_;
 };
 
 }  // namespace cartwheel::cluster

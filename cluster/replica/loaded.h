@@ -25,8 +25,7 @@ struct Loaded {
   const Container& container() const { return record.container; }
   // Returns the items if they are still encoded, or nullptr if they were decoded into container().
   const PackedElements* packed() const { return record.packed.empty() ? nullptr : &record.packed; }
-  // Frees the buffer for the key's name if a huge name has made it large.
-  void Trim() { GiveBackLarge(record.store_key); }
+  void Trim() { record.Trim(); }
 };
 
 }  // namespace cartwheel::cluster

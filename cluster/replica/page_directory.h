@@ -30,7 +30,8 @@ class PageDirectory {
     PageRange range;
     uint32_t items = 0;
     uint32_t bytes = 0;  // rounded, so that few changes of a value change the directory
-    uint64_t stamp = 0;  // of the last change; in memory alone
+    uint64_t stamp = 0;  // of the last change; in memory alone, as the next
+    uint64_t live = 0;   // DigestOfLive of its items, or 0 if that is not known
   };
 
   // `root`: the store key of the collection's key. All pages get the stamp. Returns false, and has

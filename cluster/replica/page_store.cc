@@ -219,7 +219,8 @@ void PageStore::LoadToChange(const LargeCollection& large, PageRange range, Stor
   const bool is_swept = IsSwept(large.store_key);
   const bool has_digest = large.digest_survey.state != Survey::State::kUnwanted;
   if (!leaves_packed || is_swept || has_digest || !large.drafts.empty()) records_.Unpack(page);
-  records_.PrepareToChange(page);
+  const bool may_know_live = !page.packed.empty() && !records_.ownership().alone;
+  records_.PrepareToChange(page, may_know_live ? large.directory.At(range.first).live : 0);
   if (is_swept) DropCleared(page.container, large.cleared);
 }
 
@@ -237,6 +238,8 @@ void PageStore::Save(LargeCollection& large, PageRange range, StoredRecord& page
   Follow(large, range, page);
   if (cuts.empty()) return Store(large, range, page, CountShown(large, range, page));
   const OwnedContainer whole(std::move(page.container));
+  page.container = Container();
+  page.container.context = whole.get().context;
   records_.Erase(page);
   large.directory.Remove(range);
   for (Page& part : Cut(whole.get(), range, cuts)) {
@@ -274,7 +277,9 @@ void PageStore::SaveCounted(LargeCollection& large, PageRange range, StoredRecor
 void PageStore::Store(LargeCollection& large, PageRange range, StoredRecord& page, uint32_t items) {
   const auto bytes = static_cast<uint32_t>(records_.Save(page, 0));
   NoteChange(large);
-  large.directory.Set({.range = range, .items = items, .bytes = bytes, .stamp = large.stamp});
+  const uint64_t live = page.packed.empty() || records_.ownership().alone ? 0 : page.live;
+  large.directory.Set(
+      {.range = range, .items = items, .bytes = bytes, .stamp = large.stamp, .live = live});
 }
 
 void PageStore::Erase(LargeCollection& large, PageRange range, StoredRecord& page) {

@@ -82,7 +82,7 @@ class PageStore {
   void LoadToChange(const LargeCollection& large, PageRange range, StoredRecord& page,
                     bool leaves_packed = false);
   // Stores it as one page more than there are `cuts`. Items of a stream add a cut at the end of
-  // their places (page_range.h).
+  // their places (page_range.h). Of a page that is cut, `page` keeps only the context.
   void Save(LargeCollection& large, PageRange range, StoredRecord& page,
             std::span<const ItemPlace> cuts = {});
   // An increment changes one item, so the order index and the directory need no look at the others.

@@ -28,6 +28,12 @@ std::string_view StoredRecord::key() const {
   return std::string_view(store_key).substr(kStoreKeyPrefix + (is_page() ? sizeof(PageRange) : 0));
 }
 
+void StoredRecord::Trim() {
+  constexpr size_t kKeptElements = 16'384;
+  GiveBackLarge(store_key);
+  if (container.elements.capacity() > kKeptElements) container.elements = Elements();
+}
+
 RecordStore::RecordStore(storage::Engine& engine, const DatabaseCounts& counts, uint64_t actor_seed,
                          const Ownership& ownership, std::vector<std::string>& damage)
     : engine_(&engine),
@@ -68,7 +74,7 @@ void RecordStore::Recount(const DatabaseCounts& counts) {
 
 void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
   record.packed.clear();
-  const auto stored = engine_->Get(Keyspace::kData, record.store_key);
+  const auto stored = engine_->Find(Keyspace::kData, record.store_key);
   record.digest = 0;
   record.base.reset();
   record.gone_at = record.fields_due = kNoExpiry;
@@ -79,15 +85,19 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
     record.container.clear();
     return;
   }
-  record.bytes = record.store_key.size() + stored->size();
-  const auto decoded = DecodeStored(record.store_key, *stored, vnodes_.ActorsOf(record.partition()),
-                                    record.container, packed);
+  record.bytes = record.store_key.size() + stored->value.size();
+  const ActorTable& actors = vnodes_.ActorsOf(record.partition());
+  const auto decoded =
+      stored->is_sound
+          ? DecodeSound(stored->value, actors, record.container, packed)
+          : DecodeStored(record.store_key, stored->value, actors, record.container, packed);
   if (!decoded) {
     record.state = StoredRecord::State::kDamaged;
     record.fault = decoded.error();
     record.counted = !record.is_page();  // as nearly all are
     return NoteLoss(record.partition(), record.store_key);
   }
+  if (!stored->is_sound) engine_->NoteSound(Keyspace::kData, record.store_key);
   record.state = StoredRecord::State::kSound;
   record.counted = !record.is_page() && (!record.packed.empty() || !record.container.IsDeleted());
   record.gone_at = record.packed.empty() ? GoneAt(record.container) : record.packed.expire_at;
@@ -113,11 +123,11 @@ void RecordStore::LoadToChange(StoredRecord& record) {
   PrepareToChange(record);
 }
 
-void RecordStore::PrepareToChange(StoredRecord& record) {
+void RecordStore::PrepareToChange(StoredRecord& record, uint64_t live) {
   const bool has_tree = trees_.Follows(record.partition());
   if (!record.packed.empty() && (has_tree || !ownership_.alone)) {
-    const auto live = DigestOfLive(record.packed);
-    live ? void(record.live = *live) : UnpackItems(record);  // which notes the damage
+    const auto digest = live != 0 ? live : DigestOfLive(record.packed);
+    digest ? void(record.live = *digest) : UnpackItems(record);  // which notes the damage
   }
   if (record.state == StoredRecord::State::kSound && has_tree) record.digest = DigestNow(record);
 }
@@ -175,7 +185,7 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
 // Of `bytes_`. To find what has changed costs more than to log a short record. A string is mostly
 // replaced, so only a long one is worth it, or a HyperLogLog.
 void RecordStore::Put(const StoredRecord& record, bool is_live) {
-  constexpr size_t kEditedCollection = 512;
+  constexpr size_t kEditedCollection = 256;
   constexpr size_t kEditedString = 4096;
   const bool has_string = !record.container.versions.empty();
   constexpr size_t kEditedHyperLogLog = 192;

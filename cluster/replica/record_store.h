@@ -68,6 +68,9 @@ struct StoredRecord {
   Database database() const;
   std::string_view key() const;
   KeyRef ref() const { return {database(), key()}; }
+
+  // Frees the buffers if a huge name or collection has made them large. Call it between turns.
+  void Trim();
 };
 
 class RecordStore {
@@ -87,8 +90,8 @@ class RecordStore {
   // Does the same for a record that is going to change.
   void LoadToChange(StoredRecord& record);
   // Makes of a record that was loaded, and has not changed since, one that was loaded to be
-  // changed.
-  void PrepareToChange(StoredRecord& record);
+  // changed. `live` is DigestOfLive of its packed items, or 0 if the caller does not know that.
+  void PrepareToChange(StoredRecord& record, uint64_t live = 0);
   // Loads the record of an entry of the expiry index, to be changed. Returns false if there is
   // none: the entry was stale, and is gone.
   bool LoadExpiring(std::string_view entry, StoredRecord& record);

@@ -343,7 +343,7 @@ storage::Result<Replica::Committed> Replica::Commit() {
     committed = engine().Sync();
     if (committed) runs_.Marked();
   }
-  GiveBackLarge(loaded_.record.store_key);
+  loaded_.Trim();
   evictor_.OnCommit();
   reaper_.OnCommit();
   if (!committed) records_->feed().Note({}, Cause::kCommitFailed);
@@ -597,42 +597,27 @@ bool Replica::MakeInPlace(const KeyRef& ref, const Container& changed, const Del
   StoredRecord& record = loaded_.record;
   EncodeStoreKey(ref, record.store_key);
   const Partition partition = record.partition();
-  const bool is_paged = changed.paging && changed.paging->pages.size() == 1;
-  const Container& items = is_paged ? changed.paging->pages[0].container : changed;
-  if (!Owns(partition) || items.paging || vnodes().IsBehind(partition, items.context)) return false;
-  LargeCollection* const large = is_paged ? pages_->Find(record.store_key) : nullptr;
-  const PageRange range = is_paged ? changed.paging->pages[0].range : PageRange{};
-  if (is_paged) {
-    const auto is_cleared = [large](Dot dot) { return large->cleared.Has(dot); };
-    if (large == nullptr || large->directory.At(range.first).range != range ||
-        !large->drafts.empty() || pages_->IsSwept(large->store_key) ||
-        std::ranges::any_of(dots, is_cleared))
-      return false;
-    pages_->LoadToChange(*large, range, record, /*leaves_packed=*/true);
-  } else {
-    records_->LoadPacked(record);
-    records_->PrepareToChange(record);
+  boost::container::small_vector<const Container*, 2> parts;
+  if (!changed.paging) parts.push_back(&changed);
+  for (size_t i = 0; changed.paging && i < changed.paging->pages.size(); ++i)
+    parts.push_back(&changed.paging->pages[i].container);
+  const auto is_behind = [&](const Container* part) {
+    return vnodes().IsBehind(partition, part->context);
+  };
+  if (!Owns(partition) || std::ranges::any_of(parts, is_behind)) return false;
+  auto made = ItemWriter::Made::kRefused;
+  if (!changed.paging) {
+    made = items_.MakeInRecord(record, changed, delta, dots, now_ms);
+  } else if (LargeCollection* const large = pages_->Find(record.store_key)) {
+    made = items_.MakeInPages(*large, changed.paging->pages, delta, dots);
   }
-  // A whole copy that was sent for an earlier write may have brought this one too.
-  const auto is_here = [&record](Dot dot) { return record.container.context.Covers(dot); };
-  if (record.container.paging || !std::ranges::all_of(dots, is_here)) {
-    std::optional<PageStore::Counted> counted;
-    if (is_paged && items.element_counters.size() == 1 && items.elements.empty() &&
-        delta.dropped.empty()) {
-      const ElementCounter& item = items.element_counters[0];
-      counted = pages_->BeforeCounting(*large, record, item.type, item.name);
-    }
-    if (!items_.MakeInPlace(record, items, delta, dots.back())) return false;
-    ObserveClocks(items, now_ms);
-    ObserveTerm(partition, items);
-    if (counted) {
-      pages_->SaveCounted(*large, range, record, *counted);
-    } else {
-      is_paged ? pages_->Save(*large, range, record) : void(records_->Save(record, now_ms));
-    }
-    records_->feed().Note(ref, Cause::kCopy, dots);
+  if (made == ItemWriter::Made::kRefused) return false;
+  if (made == ItemWriter::Made::kNow) records_->feed().Note(ref, Cause::kCopy, dots);
+  for (const Container* const part : parts) {
+    ObserveClocks(*part, now_ms);
+    ObserveTerm(partition, *part);
+    ReceiveAll(partition, part->context, dots);
   }
-  ReceiveAll(partition, items.context, dots);
   return true;
 }
 

@@ -146,7 +146,8 @@ struct SpanningScript {
 
 // ---- these go only to nodes with kTakesKeyNews
 
-// Keys that have changed in the sender's replica, and that the receiver does not own.
+// Keys that have changed in the sender's replica, and that the receiver does not own. Without
+// keys it says that a database is being flushed.
 struct KeysChanged {
   struct Key {
     std::string_view name{};    // in any database

@@ -29,6 +29,16 @@ bool AppendReplicate(const Replicate& head, const Container& container, std::str
   return writer.Dots(head.dots).Value(container).End(MessageType::kReplicate);
 }
 
+void WriteDigestAndDropped(const Delta& delta, ByteWriter& writer) {
+  writer.U64(delta.digest).Varint(delta.dropped.size());
+  for (const Dot dot : delta.dropped) writer.Name(dot.actor).Varint(dot.number);
+}
+
+void WriteCuts(const Delta& delta, ByteWriter& writer) {
+  writer.Varint(delta.cuts.size());
+  for (const ItemPlace cut : delta.cuts) writer.U64(cut);
+}
+
 std::string EncodeRecords(const std::vector<Fetched::Item>& items) {
   std::string records;
   for (const auto& [ref, container] : items) RecordWriter(records).Append(ref, container);
@@ -47,7 +57,8 @@ void WriteRoots(const std::vector<RootsReply::OfPartition>& roots, Writer& write
 bool AppendFrame(const Replicate& message, std::string& out) {
   if (!message.delta) return AppendReplicate(message, message.container, out);
   std::string encoded;
-  AppendDelta(message.container, *message.delta, encoded);
+  (message.is_in_place ? AppendDeltaInPlace : AppendDelta)(message.container, *message.delta,
+                                                           encoded);
   return AppendFrame(ReplicateEncoded{message, encoded}, out);
 }
 
@@ -468,9 +479,19 @@ std::optional<uint16_t> CommonProtocol(const Hello& a, const Hello& b) {
 void AppendDelta(const Container& changed, const Delta& delta, std::string& out) {
   EncodeToMessage(changed, out);
   ByteWriter writer(out);
-  writer.U64(delta.digest).Varint(delta.dropped.size());
-  for (const Dot dot : delta.dropped) writer.Name(dot.actor).Varint(dot.number);
+  WriteDigestAndDropped(delta, writer);
   writer.Bytes(delta.patch);
+}
+
+void AppendDeltaInPlace(const Container& changed, const Delta& delta, std::string& out) {
+  AppendDelta(changed, delta, out);
+  ByteWriter writer(out);
+  WriteCuts(delta, writer);
+  writer.Varint(delta.of_more_pages.size());
+  for (const Delta& of_page : delta.of_more_pages) {
+    WriteDigestAndDropped(of_page, writer);
+    WriteCuts(of_page, writer);
+  }
 }
 
 bool AppendFrame(const TellUsers& message, std::string& out) {

@@ -6,7 +6,8 @@
 //                      16 bytes challenge, u64 number of the run, of who is spoken to: u64 number,
 //                      u64 nonce of its run, u8 goes on, u64 linked for ms, bytes address; ...
 //   Replicate       2  u64 id, key, varint epoch, u64 actor, u64 hint_for, u8 wants_durable, dots,
-//                      container, [a delta: u64 digest, dots, bytes patch]
+//                      container, [a delta: u64 digest, dots, bytes patch, and if it is made in
+//                      place: cuts, varint further pages, of each: u64 digest, dots, cuts]
 //   ReplicateReply  3  u64 id, u8 refusal, u8 durable, u64 actor
 //   Read            4  u64 id, key, varint epoch, dots, u8 known, [u64 low, u64 high],
 //                      [of pages: dots, digests (the places), cursor, u8 at once]
@@ -120,6 +121,7 @@ struct ReplicateEncoded {
 bool AppendFrame(const ReplicateEncoded& message, std::string& out);
 // Appends what stands for the container of a ReplicateEncoded with a delta.
 void AppendDelta(const Container& changed, const Delta& delta, std::string& out);
+void AppendDeltaInPlace(const Container& changed, const Delta& delta, std::string& out);
 bool AppendFrame(const ReplicateReply& message, std::string& out);
 bool AppendFrame(const Read& message, std::string& out);
 bool AppendFrame(const ReadReply& message, std::string& out);

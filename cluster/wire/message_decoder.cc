@@ -43,7 +43,7 @@ void TakeReplicate(FieldsIn& in, Replicate& copy) {
   if ((bits & kAfterFollows) != 0) copy.after = Dot{in.Name<ActorId>(), in.Varint()};
   copy.dots = in.Dots();
   in.Value(copy.container);
-  if (!in.empty()) copy.delta = in.TakeDelta();
+  if (!in.empty()) copy.delta = in.TakeDelta(copy.is_in_place);
   in.Require(copy.delta || !copy.is_in_place);
 }
 

@@ -318,10 +318,20 @@ class MessageReader : public ByteReader {
     return container;
   }
   PageCursor Cursor() { return {U64(), Varint(), Varint(), Varint()}; }
+  std::vector<ItemPlace> Cuts() {
+    std::vector<ItemPlace> cuts;
+    for (uint64_t left = Varint(); left > 0 && ok(); --left) cuts.push_back(U64());
+    return cuts;
+  }
   // These three end a message, if it has them.
-  std::optional<Delta> TakeDelta() {
+  std::optional<Delta> TakeDelta(bool is_in_place) {
     if (empty()) return std::nullopt;
-    return Delta{U64(), Dots(), Bytes()};
+    Delta delta{U64(), Dots(), Bytes()};
+    if (!is_in_place) return delta;
+    delta.cuts = Cuts();
+    for (uint64_t left = Varint(); left > 0 && ok(); --left)
+      delta.of_more_pages.push_back({.digest = U64(), .dropped = Dots(), .cuts = Cuts()});
+    return delta;
   }
   std::optional<PagesAsked> TakePagesAsked() {
     if (empty()) return std::nullopt;

@@ -281,7 +281,8 @@ void Coordinator::BeginWrites(Call& call, cluster::Time now) {
   Plan plan;
   const auto changes = outcome.changes;
   for (size_t i = 0; i < changes.size(); ++i) {
-    if (changes[i].kind() != Change::Kind::kNone) plan.push_back({i, changes.subspan(i, 1)});
+    if (changes[i].kind() != Change::Kind::kNone)
+      plan.push_back({.key = i, .changes = changes.subspan(i, 1), .is_loaded = outcome.is_loaded});
   }
   // An SADD that finds its member writes nothing, so its effect rests on what it has read.
   if (plan.empty() && call.was_read_sloppily && (call.command->flags & kDenyOom) != 0 &&
@@ -427,6 +428,7 @@ void Coordinator::Make(Call& call, const Planned& planned, cluster::WriteOptions
   }
   const auto seen = SeenElsewhere(call, planned);
   options.seen = seen ? &*seen : nullptr;
+  options.is_loaded = planned.is_loaded;
   resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);
   executor_.WriteDecided(call.request, planned.key, options, effect_, reply);
 }

@@ -183,7 +183,8 @@ class Coordinator {
     size_t key;
     std::span<const cluster::Change> changes;  // none: a decision confirms the key
     const cluster::Seen* seen = nullptr;       // of a block
-    bool is_probe = false;  // no record is sent: the owners only say whether the term holds
+    bool is_probe = false;   // no record is sent: the owners only say whether the term holds
+    bool is_loaded = false;  // as in Outcome
   };
   using Plan = boost::container::small_vector<Planned, 2>;
   using RequestIds = boost::container::small_vector<cluster::RequestId, 2>;

@@ -82,7 +82,9 @@ Outcome Executor::Run(OperationRequest& request, const Source& source, const Run
     outcome.summary = SummaryOf(reply.ScalarAt(reply_began));
   if (pass.tells_events) [[unlikely]]
     MakeNotices(pass, source.view);
+  const bool is_loaded = values_.size() == 1 && request.keys.size() == 1;
   if (options.only_decides) {
+    outcome.is_loaded = is_loaded;
     outcome.changes = changes_;
     outcome.last_read = &loaded_.container();
     return outcome;
@@ -95,7 +97,6 @@ Outcome Executor::Run(OperationRequest& request, const Source& source, const Run
       source.view->Change(request.keys[key], std::move(changes_[key]), options.now.unix_ms);
       continue;
     }
-    const bool is_loaded = values_.size() == 1 && request.keys.size() == 1;
     WriteDecided(request, key, {.now_ms = options.now.unix_ms, .is_loaded = is_loaded}, effect_,
                  reply);
   }
@@ -496,6 +497,8 @@ void Executor::WriteAlone(const KeyView& view, int64_t now_ms) {
 
 void Executor::OnCommit() {
   uncommitted_ = false;
+  ForgetValues(0);
+  changes_.clear();
   loaded_.Trim();
   effect_.Trim();
 }

@@ -70,6 +70,8 @@ struct Outcome {
   std::span<const cluster::Change> changes{};
   Notices notices{};                              // for Announce, once the changes are made
   const cluster::Container* last_read = nullptr;  // the last record loaded from the replica
+  // As WriteOptions::is_loaded, for a write of the changes that follows at once.
+  bool is_loaded = false;
 };
 
 class Executor {

@@ -218,7 +218,8 @@ class World {
     const Container copy = cluster::MessageReader(write.copy).Value();
     if (cluster::MessageReader in(write.delta); !in.empty()) {
       const Container changed = in.Value();
-      const auto whole = StoreOf(to).WholeCopyOf(kRef, changed, *in.TakeDelta());
+      const auto whole =
+          StoreOf(to).WholeCopyOf(kRef, changed, *in.TakeDelta(/*is_in_place=*/false));
       Require(!whole || whole->get() == copy, "P33 a delta gives the whole copy", to);
     }
     StoreOf(to).MergeCopy({0, write.key}, copy, write.dots, kNow).value();

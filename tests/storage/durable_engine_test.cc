@@ -57,6 +57,26 @@ TEST(DurableEngine, EveryAcknowledgedCommitOutlivesKillNine) {
   EXPECT_EQ(engine->Get(kData, "uncommitted"), std::nullopt);
 }
 
+TEST(DurableEngine, OnlyBytesThatNeverLeftTheMemoryAreSound) {
+  const TempDirectory directory;
+  {
+    const auto engine = OpenOrDie(directory / "store");
+    engine->Put(kData, "flushed", "value");
+    ASSERT_TRUE(engine->Commit() && Flush(*engine));
+    engine->Put(kData, "logged", "value");
+    ASSERT_TRUE(engine->Commit());
+    EXPECT_TRUE(engine->Find(kData, "flushed")->is_sound);
+    EXPECT_TRUE(engine->Find(kData, "logged")->is_sound);
+  }
+  const auto engine = OpenOrDie(directory / "store");
+  for (const std::string_view key : {"flushed", "logged"}) {
+    EXPECT_FALSE(engine->Find(kData, key)->is_sound) << key;
+    EXPECT_FALSE(engine->Find(kData, key)->is_sound) << key << ", now in memory";
+    engine->NoteSound(kData, key);
+    EXPECT_TRUE(engine->Find(kData, key)->is_sound) << key;
+  }
+}
+
 TEST(DurableEngine, TheMapGrowsWithTheData) {
   const TempDirectory directory;
   {

@@ -122,6 +122,20 @@ TEST_F(PackedElementsTest, AChangeThatNamesAnItemWhichIsNotThereIsRefused) {
   EXPECT_TRUE(left.Find("third"));
 }
 
+TEST_F(PackedElementsTest, TheFirstFieldThatExpiresGivesTheBytesThatEncodingGives) {
+  const std::string fills_one_length_byte(118, 'v');
+  Put(container_, Field(4, "fourth", fills_one_length_byte));
+  const PackedElements packed = Stored();
+  Element expiring = Field(5, "fifth", "value");
+  expiring.expire_at = 1'800'000'000'000;
+  std::string bytes;
+  const auto edited = Edit(packed, {}, std::nullopt, {&expiring, 1}, actors_, bytes);
+  ASSERT_TRUE(edited);
+  EXPECT_EQ(edited->fields_due, 1'800'000'000'000);
+  Put(container_, expiring);
+  EXPECT_EQ(edited->bytes, Stored().bytes);
+}
+
 TEST_F(PackedElementsTest, DamagedItemsAreNoticed) {
   PackedElements packed = Stored();
   packed.bytes.remove_suffix(1);

@@ -274,6 +274,71 @@ TEST_F(Deltas, OfAFewItemsAreMadeInPlaceAndLeaveTheOwnersEqual) {
   EXPECT_EQ(Refused(), 0U);
 }
 
+TEST_F(Deltas, SplitAFullPageAtEveryOwnerAlike) {
+  const cluster::Node& follower = At(1).server().parts().member.node();
+  const auto pages_at = [this](size_t owner) {
+    return At(owner).server().parts().replica.pages().Find({0, "k"})->directory.pages();
+  };
+  for (const std::string command : {"SADD k", "RPUSH k", "LPUSH k", "ZADD k 5"}) {
+    SCOPED_TRACE(command);
+    Run("DEL k");
+    cluster_.Advance(25 * kSecond);
+    const auto add = [&](int i) { Run(command + " " + std::to_string(i) + std::string(30, 'x')); };
+    for (int i = 0; i < 300; ++i) add(i);
+    Run("CLUSTER VERIFY");
+    const uint64_t pages = pages_at(0);
+    const uint64_t before = follower.statistics().changes_in_place;
+    for (int i = 300; i < 500; ++i) add(i);
+    EXPECT_EQ(follower.statistics().changes_in_place, before + 200);
+    EXPECT_GT(pages_at(0), pages);
+    EXPECT_EQ(pages_at(1), pages_at(0));
+    EXPECT_EQ(StoredAt(1), 500U);
+    EXPECT_EQ(RootAt(1), RootAt(0));
+  }
+  EXPECT_EQ(Refused(), 0U);
+}
+
+TEST_F(Deltas, OfSeveralPagesAreMadeInPlace) {
+  const cluster::Node& follower = At(1).server().parts().member.node();
+  Run("SADD k" + NumberedItems(0, 3000));
+  Run("CLUSTER VERIFY");
+  const uint64_t before = follower.statistics().changes_in_place;
+  for (const std::string line : {"SADD k a b c", "SREM k m1 m2 m3 a", "SPOP k 2"}) Run(line);
+  EXPECT_EQ(follower.statistics().changes_in_place, before + 3);
+  EXPECT_EQ(StoredAt(1), 2997U);
+  EXPECT_EQ(RootAt(1), RootAt(0));
+}
+
+TEST_F(Deltas, OfSeveralPagesAreRefusedWholeIfOnePageDiffers) {
+  for (const std::string missed : {"LSET k 1 missed", "LSET k -2 missed"}) {
+    SCOPED_TRACE(missed);
+    Run("DEL k");
+    Run("RPUSH k end" + NumberedItems(0, 3000) + " end");
+    cluster_.CutOff(nodes_[1]);
+    Run(missed);
+    DropHints();
+    cluster_.HealAll();
+    const uint64_t refused = Refused();
+    At(0).Receive("client", "DYN.QUORUM R 1 LREM k 0 end\r\n");
+    At(0).EndTurn();
+    cluster_.Settle();
+    EXPECT_EQ(At(0).Take("client"), ":2\r\n");
+    EXPECT_EQ(Refused(), refused + 1);
+    EXPECT_EQ(StoredAt(1), 3000U);
+    EXPECT_THAT(Run("DYN.QUORUM R 1 LPOS k missed", 1), HasSubstr("(integer)"));
+  }
+}
+
+TEST_F(Deltas, OfTheFirstFieldThatExpiresAreMadeInPlace) {
+  const cluster::Node& follower = At(1).server().parts().member.node();
+  Run("HSET k a 1 b 2");
+  const uint64_t before = follower.statistics().changes_in_place;
+  Run("HEXPIREAT k 9000000000 FIELDS 1 b");
+  EXPECT_EQ(follower.statistics().changes_in_place, before + 1);
+  EXPECT_EQ(Run("DYN.QUORUM R 1 HEXPIRETIME k FIELDS 2 a b", 1),
+            "1) (integer) -1\n2) (integer) 9000000000");
+}
+
 TEST_F(Deltas, OfIncrementsAreMadeInPlaceAndLeaveTheOwnersEqual) {
   const cluster::Node& follower = At(1).server().parts().member.node();
   for (const int items : {20, 3000}) {
