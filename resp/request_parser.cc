@@ -89,9 +89,9 @@ void RequestParser::Reset() {
   slices_.clear();
   args_.clear();
   unquoted_.clear();
-  if (slices_.capacity() > kKeptArgs) slices_ = {};
-  if (args_.capacity() > kKeptArgs) args_ = {};
-  if (unquoted_.capacity() > kKeptUnquotedBytes) unquoted_ = {};
+  if (slices_.capacity() > kKeptArgs) slices_.shrink_to_fit();
+  if (args_.capacity() > kKeptArgs) args_.shrink_to_fit();
+  if (unquoted_.capacity() > kKeptUnquotedBytes) unquoted_.shrink_to_fit();
 }
 
 // Flattened: three calls for each argument are a third of the work.

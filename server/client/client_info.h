@@ -16,9 +16,9 @@ inline constexpr std::string_view kInvalidClientName =
 // valid: no name.
 bool IsClientName(std::string_view name);
 
-// Redis 7.0's fields in its order, then lib-name and lib-ver as 7.2 has them. No line end.
 // Returns the bytes that the client takes: `tot-mem` of CLIENT LIST.
 size_t MemoryOf(const Session& session);
+// Redis 7.4's fields in its order. No line end.
 // `asks`: the description is for the session's own request, which counts as input.
 std::string DescribeClient(const Session& session, Now now, bool asks = false);
 

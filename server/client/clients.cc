@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <functional>
 
-#include "server/client/client_info.h"
 #include "server/text/log.h"
 #include "storage/check.h"
 
@@ -107,32 +106,6 @@ void Clients::Inspect(Now now) {
                           session->ending == Ending::kNow || session->is_own;
     if (timeout_us > 0 && !may_idle && now.monotonic_us - session->last_active_us > timeout_us)
       Close(*session, "idle for longer than 'timeout'", false);
-  }
-  if (config_.max_memory_of_clients() != 0) EvictLargest();
-}
-
-// Closes clients until the others fit into maxmemory-clients.
-void Clients::EvictLargest() {
-  constexpr uint64_t kLeastLimit = 128UL << 10;
-  const uint64_t limit = std::max(config_.max_memory_of_clients(), kLeastLimit);
-  std::vector<std::pair<size_t, Session*>> evictable;
-  uint64_t total = 0;
-  for (const auto& [id, session] : sessions_) {
-    if (session->is_own || session->ending == Ending::kNow) continue;
-    const size_t bytes = MemoryOf(*session);
-    total += bytes;
-    if (!session->settings.no_evict) evictable.emplace_back(bytes, &*session);
-  }
-  if (total <= limit) return;
-  std::ranges::sort(evictable, std::greater(),
-                    [](const auto& each) { return std::pair(each.first, each.second->id); });
-  for (const auto& [bytes, session] : evictable) {
-    if (total <= limit) return;
-    total -= bytes;
-    ++statistics_.evicted_clients;
-    LogWarning("client " + session->endpoint.address + " closed: it takes " +
-               std::to_string(bytes) + " bytes, and all clients more than maxmemory-clients");
-    Close(*session, "", false);
   }
 }
 

@@ -138,7 +138,6 @@ class Clients {
   void LeaveQueues(Session& session);
   void Detach(Session& session);
   void SendPending(Session& session);
-  void EvictLargest();
   void CheckOutputLimit(Session& session, Now now);
   size_t MostUnsent() const;
 

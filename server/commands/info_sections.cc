@@ -134,8 +134,13 @@ void AddMemory(InfoContext& info) {
   text.Add("used_memory_dataset", dataset);
   text.Add("used_memory_dataset_perc", FormatFixed(100 * Ratio(dataset, used), 2) + '%');
   text.AddBytes("total_system_memory", process.machine_bytes);
-  const ScriptEngine* const engine = info.parts.blocks.engine();
-  text.AddBytes("used_memory_lua", engine == nullptr ? 0 : engine->memory_bytes());
+  ScriptEngine* const engine = info.parts.blocks.engine();
+  const size_t of_scripts = engine == nullptr ? 0 : engine->MeasureScripts();
+  const size_t of_functions = engine == nullptr ? 0 : engine->functions().memory_bytes();
+  text.AddBytes("used_memory_lua", of_scripts);
+  text.Add("used_memory_vm_eval", of_scripts);
+  text.Add("used_memory_vm_functions", of_functions);
+  text.AddBytes("used_memory_vm_total", of_scripts + of_functions);
   text.Add("number_of_cached_scripts", engine == nullptr ? 0 : engine->script_count());
   text.Add("number_of_functions", engine == nullptr ? 0 : engine->functions().function_count());
   text.Add("number_of_libraries", engine == nullptr ? 0 : engine->functions().all().size());

@@ -6,6 +6,7 @@
 #include "cluster/base/time.h"
 #include "cluster/wire/message_codec.h"
 #include "server/calls/local_calls.h"
+#include "server/client/client_eviction.h"
 #include "server/execute/stored_items.h"
 #include "server/peers/node_driver.h"
 #include "storage/mutation.h"
@@ -87,6 +88,7 @@ void Server::Receive(Session& session, std::string_view bytes, Now now) {
   telemetry_.statistics().total_net_input_bytes += bytes.size();
   ++telemetry_.statistics().total_reads_processed;
   if (session.closing()) return;
+  upkeep_.NoteInput(now);
   dispatcher_.Receive(session, bytes, now);
   TakeReplies(now);
   dispatcher_.LimitInput(session);
@@ -135,6 +137,7 @@ void Server::PeerDown(cluster::NodeId peer, Now now) {
 // The replies that follow from it are taken at the end of the turn, for all messages at once.
 void Server::ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& message, Now now) {
   if (!member_.has_peers() || !member_.OnMessage(peer, message, now)) return;
+  upkeep_.NoteInput(now);
   cluster_calls_->OnMessage(peer, message, now);
   scripts_.OnMessage(peer, message, now);
   if (const auto* const users = std::get_if<cluster::TellUsers>(&message)) {
@@ -211,6 +214,7 @@ void Server::Tick(Now now) {
   telemetry_.SampleRates(now);
   access_.LimitStrangers(now);
   clients_.Inspect(now);
+  EvictLargestClients(options_.config, clients_, telemetry_.statistics());
   key_news_.Inspect(now);
 }
 
@@ -249,6 +253,7 @@ storage::Result<cluster::Replica::Committed> Server::Commit(Now now) {
   member_.Stage(now);
   const bool had_changes = member_.HasUncommitted();
   const int64_t began_us = telemetry_.stopwatch()();
+  upkeep_.NoteWorkDone(began_us);
   access_.Stage();
   replica_.KeepBorrowed(blocks_.paused());
   auto committed = replica_.Commit();

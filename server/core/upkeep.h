@@ -2,8 +2,10 @@
 // keys, and slices of work on large collections. Also remembers how the last commits went.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "cluster/replica/replica.h"
 #include "server/calls/calls.h"
@@ -40,6 +42,12 @@ class Upkeep {
   // Wakes the clients whose writes wait for the disk, once the disk has caught up.
   void WatchWritesWait(Now now);
 
+  // Call NoteInput for each input of a client or a peer, and NoteWorkDone before each commit.
+  void NoteInput(Now now) { turn_began_us_ = std::min(turn_began_us_, now.monotonic_us); }
+  void NoteWorkDone(int64_t now_us) {
+    freed_memory_.NoteTurn(now_us - std::min(std::exchange(turn_began_us_, INT64_MAX), now_us),
+                           now_us);
+  }
   // Call NoteCommit after a commit that stored changes, and NoteFailedCommit after any failed one.
   void NoteCommit(int64_t took_us, Now now);
   void NoteFailedCommit(const storage::Error& error, Now now);
@@ -63,6 +71,7 @@ class Upkeep {
   Telemetry& telemetry_;
   PersistenceWatch persistence_watch_;
   FreedMemory freed_memory_;
+  int64_t turn_began_us_ = INT64_MAX;
   bool writes_waited_ = false;  // WritesMustWait() at the last check
   int64_t next_engine_tick_us_ = 0;
   int64_t next_reclaim_us_ = 0;

@@ -297,6 +297,11 @@ void Interpreter::Tidy() {
   heap_.NoteCollected();
 }
 
+size_t Interpreter::Measure() {
+  if (heap_.used() < kSmallHeapBytes) lua_gc(lua_, LUA_GCCOLLECT, 0);
+  return heap_.used();
+}
+
 void Interpreter::PaceCollector() {
   const bool small = heap_.used() < kSmallHeapBytes;
   lua_gc(lua_, LUA_GCSETPAUSE, small ? kSmallHeapPause : kLargeHeapPause);

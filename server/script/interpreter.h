@@ -52,6 +52,8 @@ class Interpreter {
   // To be called after each run: undoes what the script has changed, and sees that memory is freed.
   void Tidy();
   void PaceCollector();
+  // Returns the bytes of the heap. A small heap is mostly garbage, and is collected first.
+  size_t Measure();
 
   LuaRun& run() { return run_; }
   const LuaHeap& heap() const { return heap_; }

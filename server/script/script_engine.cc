@@ -97,6 +97,10 @@ size_t ScriptEngine::memory_bytes() const {
   return interpreter_->heap().used() + functions_.memory_bytes() + text_bytes_;
 }
 
+size_t ScriptEngine::MeasureScripts() {
+  return running_ == nullptr ? interpreter_->Measure() : interpreter_->heap().used();
+}
+
 lua_State* ScriptEngine::Start(Interpreter& interpreter, Interpreter::Function function,
                                std::string_view name, const Run& run, ScriptHost& host) {
   storage::Check(running_ == nullptr, "one script runs at a time");

@@ -71,6 +71,8 @@ class ScriptEngine {
 
   // Of both interpreters, and the scripts' texts.
   size_t memory_bytes() const;
+  // Of the interpreter for EVAL.
+  size_t MeasureScripts();
   size_t text_bytes() const { return text_bytes_; }
 
   enum class State : uint8_t { kEnded, kPaused };

@@ -14,9 +14,21 @@ class FreedMemory {
   static constexpr uint64_t kLeastBytes = 16 << 20;
   static constexpr int64_t kLowForUs = 10'000'000;
 
-  // `bytes`: what is in use now. True: it has been lower by kLeastBytes than it once was for
-  // kLowForUs, so what was freed is to be returned; once for each time that it falls.
+  // A turn that takes so long may have needed many times the memory of its data.
+  static constexpr int64_t kLongTurnUs = 10'000;
+  static constexpr int64_t kCalmForUs = 1'000'000;
+
+  void NoteTurn(int64_t length_us, int64_t now_us) {
+    if (length_us >= kLongTurnUs) calm_at_us_ = now_us + kCalmForUs;
+  }
+
+  // `bytes`: what is in use now. Returns true if what was freed is to be returned: once when the
+  // use has been lower by kLeastBytes than it once was for kLowForUs, and once after long turns.
   bool Observe(uint64_t bytes, int64_t now_us) {
+    if (now_us >= calm_at_us_) {
+      calm_at_us_ = INT64_MAX;
+      return true;
+    }
     most_ = std::max(most_, bytes);
     if (most_ - bytes < kLeastBytes) {
       low_since_us_ = -1;
@@ -32,6 +44,7 @@ class FreedMemory {
  private:
   uint64_t most_ = 0;  // since memory was returned last
   int64_t low_since_us_ = -1;
+  int64_t calm_at_us_ = INT64_MAX;
 };
 
 }  // namespace cartwheel::server

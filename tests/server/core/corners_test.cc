@@ -175,7 +175,28 @@ TEST_P(Corners, ReadsCountAsUsesFromTheFirstTouchOn) {
   EXPECT_EQ(Say({"OBJECT IDLETIME k", "GET k", "OBJECT IDLETIME k"}), R"(2 "1" 0)");
 }
 
-INSTANTIATE_TEST_SUITE_P(Nodes, Corners, testing::Values(1, 3), testing::PrintToStringParamName());
+INSTANTIATE_TEST_SUITE_P(Nodes, Corners, testing::Values(1, 3, 5),
+                         testing::PrintToStringParamName());
+
+TEST(CornersAlone, TheMemoryOfLuaIsShownWithoutGarbageAndWithoutFunctions) {
+  ServerTester redis;
+  std::string info;
+  const auto field = [&info](const std::string& name) {
+    return std::stoul(info.substr(info.find(name + ':') + name.size() + 1));
+  };
+  const std::string script = R"lua(EVAL "return #{}" 0)lua";
+  redis.Run("client", script);
+  info = redis.Exchange("client", "INFO memory\r\n");
+  const size_t before = field("used_memory_lua");
+  for (int i = 0; i < 1000; ++i) redis.Run("client", script);
+  redis.Run("client",
+            R"lua(FUNCTION LOAD "#!lua name=a\nredis.register_function('f', function() end)")lua");
+  info = redis.Exchange("client", "INFO memory\r\n");
+  EXPECT_LT(field("used_memory_lua"), before + 4096);
+  EXPECT_GT(field("used_memory_vm_functions"), 0U);
+  EXPECT_EQ(field("used_memory_vm_total"),
+            field("used_memory_vm_eval") + field("used_memory_vm_functions"));
+}
 
 TEST(CornersAlone, RestoreBringsTheUseOfAKey) {
   ClusterTester node(1);

@@ -18,6 +18,17 @@ TEST(FreedMemory, IsReturnedOnceWhenUseHasBeenLowForAWhile) {
   for (int i = 0; i < 100; ++i) EXPECT_FALSE(freed.Observe(20 * kMiB, (112 + i) * kSecond));
 }
 
+TEST(FreedMemory, IsReturnedOnceASecondAfterTheLastLongTurn) {
+  FreedMemory freed;
+  freed.NoteTurn(kSecond / 1000, 0);
+  EXPECT_FALSE(freed.Observe(kMiB, 5 * kSecond));
+  freed.NoteTurn(kSecond / 10, 6 * kSecond);
+  freed.NoteTurn(kSecond / 10, 7 * kSecond);
+  EXPECT_FALSE(freed.Observe(kMiB, 7 * kSecond));
+  EXPECT_TRUE(freed.Observe(kMiB, 8 * kSecond));
+  EXPECT_FALSE(freed.Observe(kMiB, 9 * kSecond));
+}
+
 TEST(FreedMemory, IsKeptForUseThatRisesAgain) {
   FreedMemory freed;
   for (int64_t second = 0; second < 1000; ++second) {
