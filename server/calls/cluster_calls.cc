@@ -289,6 +289,7 @@ void ClusterCalls::Walk(Session& session, const Command& command, KeyspaceReques
                             cluster::NextRandom(random_state_));
     return session.writer().Raw(WalkHere(walk, replica_, session.view, now).bytes);
   }
+  if (request.kind == WalkKind::kFlushDb || request.kind == WalkKind::kFlushAll) VoidCaches();
   const bool is_summed = request.kind == WalkKind::kDbSize || request.kind == WalkKind::kScan ||
                          request.kind == WalkKind::kKeys;
   const bool is_surveyed =
@@ -298,6 +299,16 @@ void ClusterCalls::Walk(Session& session, const Command& command, KeyspaceReques
   fan_out_.BeginWalk(Reserve(session, &command), request, OptionsOf(session),
                      cluster::NextRandom(random_state_), driver_.TimeOf(now));
   AwaitAll(session);
+}
+
+// A flush deletes key by key. One message for each tracking client saves an invalidation for each
+// key. A key that a client reads again before its deletion is tracked again.
+void ClusterCalls::VoidCaches() {
+  clients_.tracking().VoidAll();
+  cluster::Peers& peers = driver_.node().peers();
+  for (const cluster::NodeId peer : peers.Healthy()) {
+    if (peers.Takes(peer, cluster::kTakesKeyNews)) peers.SendAnyway(peer, cluster::KeysChanged{});
+  }
 }
 
 // Asks the owners for each key's current state, which EXEC will compare to detect a change.
@@ -559,9 +570,11 @@ void ClusterCalls::Give(Session& session, ReplyId id, Reply&& reply, Now now) {
     TakeReplyOfWatchedExec(session.exec, reply);
   // `call->command` is nullptr for WAIT, which never finds an item.
   const bool found_item = call->command != nullptr && reply.summary.status == Status::kDone;
+  const Command* const served = has_blocked && found_item ? call->command : nullptr;
   replies.Fill(id, std::move(reply.bytes), clients_.PositionOf(rests_on));
   clients_.Send(session);
   if (has_blocked) EndBlocking(session, found_item);
+  if (served != nullptr) clients_.tracking().NoteServed(session, *served);
   if (replies.awaited() > 0) return;
   if (session.Is<AwaitsCalls>()) {
     clients_.Hold(session, Resumes{});

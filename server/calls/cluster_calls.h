@@ -91,6 +91,7 @@ class ClusterCalls final : public Calls {
   bool MayFollowAtCoordinator(Session& session, const Command& command, Args args);
   void NoteUpdate(Session& session, PendingCall& call, Args args, const Router::Route& route,
                   bool follows);
+  void VoidCaches();
   void NoteReadsElsewhere(Session& session, Args args);
   bool EndWait(SessionId session, std::string_view error);
   bool TakeEvents(cluster::Time now);

@@ -145,6 +145,7 @@ void LocalCalls::TryToServe(Session& session, const cluster::KeyRef& ref, Now no
     ++telemetry_.statistics().commands[IndexOf(command)].failed_calls;
   }
   clients_.Answer(session, std::move(bytes), Position::RestsOn::kChanges, now);
+  clients_.tracking().NoteServed(session, command);
 }
 
 // ---- large copies

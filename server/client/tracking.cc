@@ -44,15 +44,26 @@ void Tracking::NoteRead(Session& session, const Command& command, Args args) {
   if (!modes.is_on || modes.broadcasts || modes.opts_in != modes.is_next_special) return;
   ReadFeed(session.id);
   KeyIndexesOf(command, args, key_indexes_);
-  for (const size_t index : key_indexes_) {
-    auto key = keys_.lower_bound(args[index]);
-    if (key == keys_.end() || key->first != args[index])
-      key = keys_.try_emplace(key, std::string(args[index]));
-    const auto at = std::ranges::lower_bound(key->second, session.id);
-    if (at != key->second.end() && *at == session.id) continue;
-    key->second.insert(at, session.id);
-    ++items_;
-  }
+  for (const size_t index : key_indexes_) Remember(args[index], session.id);
+}
+
+void Tracking::Remember(std::string_view name, SessionId reader) {
+  auto key = keys_.lower_bound(name);
+  if (key == keys_.end() || key->first != name) key = keys_.try_emplace(key, std::string(name));
+  const auto at = std::ranges::lower_bound(key->second, reader);
+  if (at != key->second.end() && *at == reader) return;
+  key->second.insert(at, reader);
+  ++items_;
+}
+
+// The change that has ended the wait has used up the tracking of the key, and the next change may
+// be here already.
+void Tracking::NoteServed(Session& session, const Command& command) {
+  const TrackingModes& modes = session.tracking;
+  if (!modes.is_on || modes.broadcasts || !command.HasFlag(kReadOnly)) return;
+  const std::vector<std::string_view> args(session.blocked_in.begin(), session.blocked_in.end());
+  KeyIndexesOf(command, args, key_indexes_);
+  for (const size_t index : key_indexes_) Tell(session, {{std::string(args[index]), {}}});
 }
 
 void Tracking::ReadFeed(SessionId writer) {
@@ -78,15 +89,17 @@ void Tracking::Invalidate(std::string_view key, const Writer& writer) {
   if (const auto found = keys_.find(key); found != keys_.end()) Forget(found, writer);
 }
 
+// A client that is not told of its own write stays tracked: it may have read the key behind it.
 void Tracking::Forget(Keys::iterator key, const Writer& writer) {
-  for (const SessionId id : key->second) {
+  const Keys::node_type forgotten = keys_.extract(key);
+  items_ -= forgotten.mapped().size();
+  for (const SessionId id : forgotten.mapped()) {
     Session* const session = find_(id);
     if (session == nullptr || !session->tracking.is_on || session->tracking.broadcasts) continue;
-    if (id != writer.session || !session->tracking.skips_own_writes)
-      Tell(*session, {{key->first, writer.write}});
+    id == writer.session && session->tracking.skips_own_writes
+        ? Remember(forgotten.key(), id)
+        : Tell(*session, {{forgotten.key(), writer.write}});
   }
-  items_ -= key->second.size();
-  keys_.erase(key);
 }
 
 void Tracking::VoidAll() {
@@ -152,8 +165,10 @@ bool Tracking::SendDue(Session& session, Waiting& waiting) {
 void Tracking::Send(Session& session, Changes changes) {
   const bool is_all = changes.empty();
   if (session.tracking.skips_own_writes) {
-    std::erase_if(changes, [&session](const Change& change) {
-      return session.seen.writes().IsAmongLatest(change.write);
+    std::erase_if(changes, [&](const Change& change) {
+      const bool is_own = session.seen.writes().IsAmongLatest(change.write);
+      if (is_own && !session.tracking.broadcasts) Remember(change.key, session.id);
+      return is_own;
     });
     if (changes.empty() && !is_all) return;
   }

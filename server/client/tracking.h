@@ -27,7 +27,7 @@ namespace cartwheel::server {
 
 class Tracking {
  public:
-  // Who has made a change, as far as that is known: a client of this node, or a write by its dots.
+  // The source of a change, as far as that is known: a client of this node, or a write by its dots.
   struct Writer {
     SessionId session = 0;
     cluster::Context::Interval write{};
@@ -45,6 +45,8 @@ class Tracking {
 
   // The session reads the keys of this command. It is called only while has_clients().
   void NoteRead(Session& session, const Command& command, Args args);
+  // The session's blocked command has just got its reply. A client does not keep that in its cache.
+  void NoteServed(Session& session, const Command& command);
   // Invalidates the keys that have changed since the last call. `writer` has changed them, or is 0.
   void ReadFeed(SessionId writer = 0);
   void Invalidate(std::string_view key, const Writer& writer);
@@ -81,6 +83,7 @@ class Tracking {
     size_t keys = 0;
   };
 
+  void Remember(std::string_view name, SessionId reader);
   void Forget(Keys::iterator key, const Writer& writer);
   void Broadcast(Prefix& prefix);
   void Tell(Session& session, Changes changes);

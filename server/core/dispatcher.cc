@@ -114,6 +114,7 @@ void Dispatcher::Wake(Now now) {
   for (Session* const session : clients.Held()) {
     if (!clients.Wake(*session, now)) continue;
     if (session->exec.is_unfinished()) {
+      clients.tracking().ReadFeed();  // the writes so far are not this client's
       parts_.transactions.Resume(*session, now);
       EndReply(*session);
     }

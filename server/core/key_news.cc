@@ -64,6 +64,7 @@ void KeyNews::PassFeedOn() {
 }
 
 void KeyNews::On(const cluster::KeysChanged& changed) {
+  if (changed.keys.empty()) clients_.tracking().VoidAll();
   for (const auto& [name, write] : changed.keys)
     clients_.tracking().Invalidate(name, {.write = write});
 }
@@ -72,7 +73,7 @@ void KeyNews::Inspect(Now now) {
   if (!member_.has_peers()) return;
   std::vector<cluster::NodeId> healthy = member_.node().peers().Healthy();
   bool has_changed = std::exchange(healthy_, healthy) != healthy;
-  // Two nodes learn of new owners at different times, and disagree meanwhile on who is to be told.
+  // Two nodes learn of new owners at different times, and disagree meanwhile on which node to tell.
   const uint64_t epoch = LatestEpochOf(member_.node().ring());
   has_changed |= std::exchange(epoch_, epoch) != epoch;
   if (!clients_.tracking().has_clients()) return;

@@ -104,6 +104,17 @@ TEST_P(News, AKeyThatWasReadIsInvalidatedOnce) {
   }
 }
 
+TEST_P(News, AFlushVoidsACacheWithOneMessage) {
+  for (size_t node = 0; node < nodes(); ++node) {
+    SCOPED_TRACE(node);
+    for (const std::string_view line : {"SET a 1", "SET b 1"}) cluster_.Run(0, line);
+    Track(node);
+    for (const std::string_view line : {"GET a", "GET b"}) cluster_.Run(node, "cache", line);
+    cluster_.Run(0, "FLUSHALL");
+    EXPECT_EQ(Pushed(node), kAllVoid);
+  }
+}
+
 TEST_P(News, ABroadcastTellsOfItsPrefixAlone) {
   const size_t node = cluster_.NodesFor("user:1").back();
   Track(node, "BCAST PREFIX user:");
@@ -135,6 +146,31 @@ TEST_P(News, WithNoLoopAClientHearsNothingOfItsOwnWrite) {
       EXPECT_EQ(Pushed(node), "") << write;
     }
   }
+}
+
+TEST_P(News, WithNoLoopAReadBehindItsOwnWriteIsTracked) {
+  for (size_t node = 0; node < nodes(); ++node) {
+    SCOPED_TRACE(node);
+    Track(node, "NOLOOP");
+    for (const std::string_view requests :
+         {"MULTI\r\nSET k 1\r\nGET k\r\nEXEC\r\n", "SET k 1\r\nGET k\r\n",
+          "EVAL \"redis.call('SET','k',1) return redis.call('GET','k')\" 1 k\r\n"}) {
+      cluster_.at(node).Receive("cache", requests);
+      EXPECT_THAT(Pushed(node), testing::Not(HasSubstr("invalidate"))) << requests;
+      cluster_.Run(0, "SET k 2");
+      EXPECT_EQ(Pushed(node), InvalidationOf("k")) << requests;
+    }
+  }
+}
+
+TEST_P(News, TheReplyToAReadThatHasWaitedIsInvalidated) {
+  const size_t node = nodes() - 1;
+  Track(node);
+  cluster_.at(node).Receive("cache", "XREAD BLOCK 0 STREAMS s 0\r\n");
+  EXPECT_EQ(Pushed(node), "");
+  cluster_.Run(0, "XADD s 1-1 f v");
+  EXPECT_THAT(Pushed(node),
+              testing::AllOf(HasSubstr("1-1"), testing::EndsWith(InvalidationOf("s"))));
 }
 
 INSTANTIATE_TEST_SUITE_P(Nodes, News, testing::Values(1, 3, 5), testing::PrintToStringParamName());
