@@ -126,11 +126,11 @@ void AppendGroup(const StreamGroup& group, Stream& stream, std::string& out) {
 // The entries of a node's listpack, one after the other.
 class NodeTexts {
  public:
-  NodeTexts(std::string_view listpack, RdbReader& in) : in_(in) {
-    in.Require(ReadListpack(listpack, [this](std::string_view text) {
+  NodeTexts(std::string_view listpack, size_t most, RdbReader& in) : in_(in) {
+    in.Require(ReadListpack(listpack, [this, most](std::string_view text) {
       bytes_ += text;
       ends_.push_back(bytes_.size());
-      return true;
+      return ends_.size() <= most;
     }));
   }
 
@@ -182,6 +182,13 @@ class DumpedStreamReader {
     budget_.Count(items, bytes);
     in_.Require(budget_.FitsIn(payload_bytes_));
   }
+  // Of a name that the payload has once, and many items have. Uncompressed payloads of Redis have
+  // them dozens of times.
+  void CountRepeated(std::string_view name) {
+    constexpr uint64_t kMostRepeats = 64;
+    repeated_bytes_ += name.size();
+    if (repeated_bytes_ > kMostRepeats * payload_bytes_) Count(0, name.size());
+  }
   std::string String(size_t longest) {
     std::string string = in_.String(longest);
     Count(0, string.size());
@@ -197,7 +204,9 @@ class DumpedStreamReader {
   size_t payload_bytes_;
   PayloadBudget budget_;
   cluster::ElementsChange items_ = cluster::ElementsChange::Replacing(cluster::Type::kStream);
+  uint64_t repeated_bytes_ = 0;
   uint64_t entries_ = 0;
+  bool has_all_entries_ = true;  // otherwise the next one and entries_ are of a part
   StreamId first_entry_;
   StreamId last_entry_;
   StreamHead head_;
@@ -223,7 +232,9 @@ void DumpedStreamReader::ReadNode() {
   PackedReader key_reader(key);
   const StreamId base = RawId(key_reader);
   in_.Require(key_reader.ok());
-  NodeTexts texts(String(kLargestNode), in_);
+  constexpr size_t kTextsOfItem = 8;
+  NodeTexts texts(String(kLargestNode), kTextsOfItem * (PayloadBudget::kFreeItems + payload_bytes_),
+                  in_);
   const uint64_t live = texts.Count();
   const uint64_t deleted = texts.Count();
   std::vector<std::string_view> fields(texts.Count());
@@ -245,8 +256,7 @@ void DumpedStreamReader::ReadEntry(StreamId base, std::span<const std::string_vi
        i < count && in_.ok(); ++i) {
     pairs.push_back(has_own_fields ? texts.Text() : fields[i]);
     pairs.push_back(texts.Text());
-    // Each entry repeats the fields of its node.
-    if (!has_own_fields) Count(0, fields[i].size() / PayloadBudget::kExpansion);
+    if (!has_own_fields) CountRepeated(fields[i]);
   }
   const size_t taken = left - texts.left();
   in_.Require(texts.Number() == taken);
@@ -270,6 +280,7 @@ void DumpedStreamReader::ReadHead(bool is_part) {
               head.entries_added <= INT64_MAX);
   Add(ItemOf(head));
   head_ = head;
+  has_all_entries_ = length == entries_;
 }
 
 void DumpedStreamReader::ReadGroup(cluster::GroupNumber number) {
@@ -277,7 +288,9 @@ void DumpedStreamReader::ReadGroup(cluster::GroupNumber number) {
   StreamGroup group{.name = name, .number = number, .last_id = Id()};
   group.entries_read = object_ >= RdbObject::kStream2
                            ? std::max(static_cast<int64_t>(in_.Length()), kUnknownEntriesRead)
-                           : EntriesUpTo(group.last_id, head_, first_entry_, entries_);
+                       : has_all_entries_ || group.last_id == head_.last_id
+                           ? EntriesUpTo(group.last_id, head_, first_entry_, entries_)
+                           : kUnknownEntriesRead;
   in_.Require(names_.insert(cluster::NameOfGroup(name)).second);
   Add(ItemOf(group));
   std::map<StreamId, PendingEntry> unowned;
@@ -308,7 +321,7 @@ void DumpedStreamReader::ReadConsumer(cluster::GroupNumber group,
     auto pending = unowned.extract(RawId(in_));
     if (pending.empty()) return in_.Fail();
     pending.mapped().consumer = name;
-    Count(0, name.size() / PayloadBudget::kExpansion);
+    CountRepeated(name);
     Add(ItemOf(group, pending.mapped()));
   }
 }

@@ -100,10 +100,30 @@ std::vector<StreamEntry> Stream::Entries(IdRange range, uint64_t most, bool from
   return entries;
 }
 
+bool Stream::HasRoomAt(StreamId id) {
+  const bool is_usual = id.ms >> 40 != 0 && id.ms >> 42 == 0 && id.sequence < 1024;
+  if (is_usual || !LastEntry()) return true;
+  const auto place_of = [](StreamId of) {
+    return cluster::OrderOfStreamItem(cluster::NameOfEntry(of));
+  };
+  const cluster::ItemOrder place = place_of(id);
+  if (place_of(LastEntry()->id) != place) return true;
+  for (uint64_t most = 16;; most *= 16) {
+    const std::vector<StreamEntry> last = Entries({}, most, /*from_end=*/true);
+    const auto end = std::ranges::partition_point(
+        last, [&](const StreamEntry& each) { return place_of(each.id) == place; });
+    if (end == last.end() && last.size() == most && most < kMostEntriesInPlace) continue;
+    uint64_t bytes = 0;
+    for (auto each = last.begin(); each != end; ++each) bytes += each->fields.size();
+    return std::cmp_less(end - last.begin(), kMostEntriesInPlace) && bytes < kMostBytesInPlace;
+  }
+}
+
 void Stream::Add(StreamId id, Args fields_and_values) {
   Create();
   head_->last_id = id;
-  last_entry_ = EntryIn(Put(ItemOf(id, ++head_->entries_added, fields_and_values)));
+  head_->entries_added = std::min<uint64_t>(head_->entries_added + 1, INT64_MAX);
+  last_entry_ = EntryIn(Put(ItemOf(id, head_->entries_added, fields_and_values)));
   knows_last_entry_ = true;
 }
 

@@ -38,6 +38,11 @@ class Stream {
   std::optional<StreamEntry> FindEntry(StreamId id);
   // Returns the first `most` entries of the range, or the last ones from the end on.
   std::vector<StreamEntry> Entries(IdRange range, uint64_t most, bool from_end = false);
+  // Entries whose ids share a place (stream_item.h) share a page, which each XADD rewrites. Returns
+  // false if the place of this new id has reached one of the limits.
+  static constexpr uint64_t kMostEntriesInPlace = 65'536;
+  static constexpr uint64_t kMostBytesInPlace = 256UL << 20;
+  bool HasRoomAt(StreamId id);
   // The id is behind the last one of the head.
   void Add(StreamId id, Args fields_and_values);
   // Returns false if there is no such entry. `is_trimmed`: it does not count as deleted.

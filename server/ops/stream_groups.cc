@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/ops/collection_value.h"
+#include "server/ops/repeats.h"
 #include "server/ops/stream.h"
 #include "server/text/text.h"
 
@@ -99,6 +100,10 @@ std::string NoSuchGroup(std::string_view key, std::string_view group) {
          "' for key name '" + std::string(ShownInError(key)) + "'";
 }
 
+uint64_t MostDeliveredTo(std::string_view consumer) {
+  return kMostRepeatedBytes / std::max<size_t>(consumer.size(), 1) + 1;
+}
+
 void SeeConsumer(const std::optional<StreamConsumer>& before, StreamConsumer now,
                  const StreamGroup& group, Stream& stream, size_t key, OpOutput& out) {
   if (!before) out.Tell({kStreamEvents, "xgroup-createconsumer"}, key);
@@ -175,6 +180,13 @@ void Apply(const XClaimOp& op, const OpInput& in, OpOutput& out) {
   auto group = CheckGroup(op.claim.group, stream, in, out);
   if (!group) return;
   if (!op.error.empty()) return out.reply.Error(op.error);
+  const auto id_at = [&op](size_t i) { return *ParseStreamId(op.ids[i]); };
+  const auto bytes_at = [&](size_t i) {
+    return stream.FindEntry(id_at(i)).value_or(StreamEntry()).fields.size();
+  };
+  if (op.ids.size() > MostDeliveredTo(op.claim.consumer) ||
+      (op.ids.size() > 1 && !op.claim.only_ids && RepeatsTooMuch(op.ids.size(), id_at, bytes_at)))
+    return out.reply.Error(kRepeatsTooMuch);
   if (op.last_id > group->last_id) {
     group->last_id = op.last_id;
     stream.PutGroup(*group);
@@ -210,8 +222,9 @@ void Apply(const XAutoClaimOp& op, const OpInput& in, OpOutput& out) {
   std::vector<StreamId> deleted;
   StreamId next;
   uint64_t looks = 0;
+  const uint64_t most = std::min<uint64_t>(op.most, MostDeliveredTo(op.claim.consumer));
   stream.ForEachPending(*group, {.first = op.first}, [&](const PendingEntry& pending) {
-    if (looks++ == op.most * kLooksForEach || claimed.size() + deleted.size() == op.most) {
+    if (looks++ == most * kLooksForEach || claimed.size() + deleted.size() == most) {
       next = pending.id;
       return false;
     }

@@ -83,6 +83,9 @@ void Apply(const XAutoClaimOp& op, const OpInput& in, OpOutput& out);
 std::string NoSuchKeyOrGroup(std::string_view key, std::string_view group);
 std::string NoSuchGroup(std::string_view key, std::string_view group);
 
+// Returns how many entries one command may hand to the consumer: each pending entry has its name.
+uint64_t MostDeliveredTo(std::string_view consumer);
+
 // Stores the times of a consumer, which is created if `before` has none. An `active_ms` of -1 keeps
 // the earlier one.
 void SeeConsumer(const std::optional<StreamConsumer>& before, StreamConsumer now,

@@ -1,11 +1,13 @@
 #include "server/ops/stream_reads.h"
 
 #include <algorithm>
+#include <set>
 
 #include "cluster/base/byte_fields.h"
 #include "server/ops/blocking_timeout.h"
 #include "server/ops/collection_value.h"
 #include "server/ops/parsers.h"
+#include "server/ops/repeats.h"
 #include "server/ops/stream_progress.h"
 #include "server/text/text.h"
 
@@ -45,6 +47,22 @@ bool CheckStreams(const XReadOp& op, const OpInput& in, OpOutput& out, StreamGro
     return false;
   }
   return true;
+}
+
+// A stream that is named again counts with all of its bytes.
+bool RepeatsStreamsTooMuch(const OpInput& in) {
+  std::set<std::string_view> named;
+  uint64_t repeated = 0;
+  for (size_t i = 0; in.keys.size() > 1 && i < in.keys.size() && repeated <= kMostRepeatedBytes;
+       ++i) {
+    if (named.insert(in.keys[i].key).second) continue;
+    if (const auto bytes = in.collections[i]->stored_bytes()) {
+      repeated += *bytes;
+    } else {
+      in.collections[i]->ForEach([&](const cluster::Item& item) { repeated += item.value.size(); });
+    }
+  }
+  return repeated > kMostRepeatedBytes;
 }
 
 std::vector<StreamEntry> EntriesAfter(StreamId id, uint64_t most, Stream& stream) {
@@ -115,7 +133,8 @@ bool ReadInGroup(const XReadOp& op, size_t key, const StreamGroup& of_first, con
     SeeConsumer(consumer, {op.consumer, in.now_ms}, group, stream, first, out);
     return true;
   }
-  const std::vector<StreamEntry> entries = EntriesAfter(group.last_id, op.most, stream);
+  const std::vector<StreamEntry> entries =
+      EntriesAfter(group.last_id, std::min(op.most, MostDeliveredTo(op.consumer)), stream);
   const bool has_entries = ReplyEntries(in.keys[key].key, entries, out.reply);
   StreamProgress progress(stream);
   for (const StreamEntry& entry : entries) progress.Deliver(entry.id, group);
@@ -212,6 +231,7 @@ StreamsClause FindStreamsClause(Args args) {
 void Apply(const XReadOp& op, const OpInput& in, OpOutput& out) {
   StreamGroup of_first;
   if (!CheckStreams(op, in, out, of_first)) return;
+  if (RepeatsStreamsTooMuch(in)) return out.reply.Error(kRepeatsTooMuch);
   const size_t begin = out.reply.size();
   size_t streams = 0;
   for (size_t i = 0; i < in.keys.size(); ++i)

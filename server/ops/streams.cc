@@ -126,6 +126,11 @@ void Apply(const XAddOp& op, const OpInput& in, OpOutput& out) {
   Stream stream(*in.collections[0]);
   const auto id = IdToAdd(op, stream.head().last_id, in.now_ms);
   if (!id) return out.reply.Error(id.error());
+  if (!stream.HasRoomAt(*id)) {
+    return out.reply.Error("ERR the stream has too many entries with ids close to " +
+                           FormatStreamId(*id) +
+                           "; trim it, or add an entry whose id has far more milliseconds");
+  }
   stream.Add(*id, op.fields_and_values);
   out.Tell({kStreamEvents, "xadd"});
   if (TrimStream(op.trim, stream, in.encodings) > 0) out.Tell(kXTrimEvent);
