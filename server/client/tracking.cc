@@ -140,10 +140,11 @@ void Tracking::Tell(Session& session, Changes changes) {
   const ReplyId latest = LatestReplyOf(session);
   if (!session.replies.IsPending(latest)) return Send(session, std::move(changes));
   Waiting& waiting = waiting_[session.id];
-  // Calls take long in a failure, and that is when caches become void. So that is said twice.
+  // Calls take long in a failure, and that is when caches become void. So that is said twice,
+  // unless the client's own transaction is the cause.
   if (changes.empty() || waiting.keys + changes.size() > kMostWaiting) {
     changes.clear();
-    Send(session, {});
+    if (!session.exec.is_running) Send(session, {});
   }
   waiting.keys += changes.size();
   if (!changes.empty() || waiting.messages.empty() || !waiting.messages.back().changes.empty() ||

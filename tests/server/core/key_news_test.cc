@@ -112,6 +112,8 @@ TEST_P(News, AFlushVoidsACacheWithOneMessage) {
     for (const std::string_view line : {"GET a", "GET b"}) cluster_.Run(node, "cache", line);
     cluster_.Run(0, "FLUSHALL");
     EXPECT_EQ(Pushed(node), kAllVoid);
+    cluster_.at(node).Receive("cache", "MULTI\r\nFLUSHDB\r\nEXEC\r\n");
+    EXPECT_EQ(Pushed(node), "+OK\r\n+QUEUED\r\n*1\r\n+OK\r\n" + std::string(kAllVoid));
   }
 }
 
