@@ -24,10 +24,11 @@ namespace cartwheel::sim {
 namespace {
 
 // Whether an operation on the key's slot was uncertain. A decision of that kind may be dropped
-// (S4).
+// (S4). So may the value that a reading script has carried over into a term that was then lost.
 bool HasUncertain(const History& history, const std::string& key) {
   return std::ranges::any_of(history, [&](const Operation& operation) {
-    return operation.outcome == Outcome::kUncertain &&
+    const bool was_deposed = operation.reply.contains("decider lost its majority");
+    return (operation.outcome == Outcome::kUncertain || was_deposed) &&
            (cluster::SlotOf(operation.key) == cluster::SlotOf(key) || operation.other_key == key);
   });
 }
