@@ -1043,6 +1043,10 @@ bool Node::SendCopy(const Request& request, const WriteQuorum::Send& send) {
     return encoded.empty() ? peers_.Send(send.node, message)
                            : peers_.Send(send.node, ReplicateEncoded{message, encoded});
   }
+  // A decision's probe asks only about the term. The record of its one key would take a part of an
+  // earlier block to the stand-in, and from there to the owner.
+  if (request.term != kNoTerm && request.dots.empty() && send.hint_for != kNoNode)
+    return peers_.Send(send.node, message);
   if (message.term == kNoTerm || (!request.after && !resolver_.HasBlock(request.partition)))
     return SendRecord(request, std::move(message), send.node);
   with_group_[send.node].push_back(request.id);
