@@ -1,26 +1,11 @@
 #include "resp/lookahead.h"
 
 #include <algorithm>
-#include <optional>
+
+#include "resp/plain_header.h"
 
 namespace cartwheel::resp {
 namespace {
-
-// The number of a "*n" or "$n" line, and moves `at` behind it; nullopt when it is not plainly one.
-inline std::optional<size_t> TakeHeader(std::string_view input, char type, size_t& at) {
-  constexpr size_t kMostDigits = 8;
-  if (at >= input.size() || input[at] != type) return std::nullopt;
-  const size_t first = at + 1;
-  size_t number = 0;
-  size_t next = first;
-  while (next < input.size() && input[next] >= '0' && input[next] <= '9') {
-    if (next - first == kMostDigits) return std::nullopt;
-    number = number * 10 + static_cast<size_t>(input[next++] - '0');
-  }
-  if (next == first || input.substr(next, 2) != "\r\n") return std::nullopt;
-  at = next + 2;
-  return number;
-}
 
 // EVALSHA and its like name a script and count the keys before the first one.
 size_t FirstKey(std::string_view command) {
@@ -38,12 +23,12 @@ size_t LookAhead(std::string_view input, size_t requests, std::vector<std::strin
   size_t looked_at = 0;
   while (requests-- > 0) {
     size_t at = looked_at;
-    const auto count = TakeHeader(input, '*', at);
+    const auto count = TakePlainHeader(input, '*', at);
     if (!count) break;
     std::string_view key;
     size_t key_at = 1;
     for (size_t i = 0; i < *count; ++i) {
-      const auto length = TakeHeader(input, '$', at);
+      const auto length = TakePlainHeader(input, '$', at);
       if (!length || input.size() - at < *length + 2) return looked_at;
       const std::string_view argument = input.substr(at, *length);
       if (i == 0) key_at = FirstKey(argument);
@@ -59,7 +44,7 @@ size_t LookAhead(std::string_view input, size_t requests, std::vector<std::strin
 std::string_view ArgumentBehind(std::string_view input, std::string_view argument) {
   if (argument.empty()) return {};
   size_t at = static_cast<size_t>(argument.data() - input.data()) + argument.size() + 2;
-  const auto length = TakeHeader(input, '$', at);
+  const auto length = TakePlainHeader(input, '$', at);
   return length ? input.substr(at, *length) : std::string_view();
 }
 

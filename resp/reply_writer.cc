@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
-#include <cstring>
 
 namespace cartwheel::resp {
 
@@ -20,6 +19,14 @@ class Digits {
 
   // 17 significant digits, as printf's "%.17g": every double survives the way there and back.
   explicit Digits(double value) {
+    // Most scores are whole numbers, which have the same digits at a tenth of the cost.
+    constexpr double kMostExact = 0x1p53;
+    if (value != 0 && std::fabs(value) < kMostExact) {
+      if (const auto whole = static_cast<int64_t>(value); static_cast<double>(whole) == value) {
+        end_ = std::to_chars(buffer_, buffer_ + sizeof(buffer_), whole).ptr;
+        return;
+      }
+    }
     if (std::isnan(value)) value = std::fabs(value);  // clients know no "-nan"
     constexpr int kSignificantDigits = 17;
     end_ = std::to_chars(buffer_, buffer_ + sizeof(buffer_), value, std::chars_format::general,
@@ -34,6 +41,21 @@ class Digits {
   char buffer_[32];
   char* end_;
 };
+
+constexpr size_t kLongestHeader = 23;  // type byte, 20 characters of number, "\r\n"
+
+char* PutLineEnd(char* at) {
+  return at + kLineEnd.copy(at, kLineEnd.size());
+}
+
+// Returns the end of the line.
+char* PutHeader(char kind, int64_t number, char* at) {
+  *at = kind;
+  if (number < 0 || number > 9)
+    return PutLineEnd(std::to_chars(at + 1, at + kLongestHeader - kLineEnd.size(), number).ptr);
+  at[1] = static_cast<char>('0' + number);
+  return PutLineEnd(at + 2);
+}
 
 }  // namespace
 
@@ -60,9 +82,12 @@ void ReplyWriter::Integer(int64_t value) {
 }
 
 void ReplyWriter::Bulk(std::string_view bytes) {
-  Header('$', static_cast<int64_t>(bytes.size()));
-  out_.append(bytes);
-  out_.append(kLineEnd);
+  const size_t before = out_.size();
+  const size_t most = before + kLongestHeader + bytes.size() + kLineEnd.size();
+  out_.resize_and_overwrite(most, [&](char* begin, size_t) {
+    char* const at = PutHeader('$', static_cast<int64_t>(bytes.size()), begin + before);
+    return PutLineEnd(at + bytes.copy(at, bytes.size())) - begin;
+  });
 }
 
 void ReplyWriter::BulkInteger(int64_t value) {
@@ -126,16 +151,8 @@ void ReplyWriter::Push(size_t length) {
 }
 
 void ReplyWriter::Header(char kind, int64_t number) {
-  char line[24];  // type byte, at most 20 characters of number, "\r\n"
-  line[0] = kind;
-  char* end = line + 2;
-  if (number >= 0 && number < 10) {
-    line[1] = static_cast<char>('0' + number);
-  } else {
-    end = std::to_chars(line + 1, line + sizeof(line), number).ptr;
-  }
-  std::memcpy(end, kLineEnd.data(), kLineEnd.size());
-  out_.append(line, static_cast<size_t>(end - line) + kLineEnd.size());
+  char line[kLongestHeader];
+  out_.append(line, static_cast<size_t>(PutHeader(kind, number, line) - line));
 }
 
 }  // namespace cartwheel::resp

@@ -41,8 +41,8 @@ class ReplyWriter {
   // `text` starts with its error code ("ERR ...", "WRONGTYPE ..."); CR and LF become spaces.
   void Error(std::string_view text);
   void Integer(int64_t value);
-  void Bulk(std::string_view bytes);
-  void BulkInteger(int64_t value);  // as a bulk string of its digits
+  void Bulk(std::string_view bytes);  // which are no part of the string that it writes to
+  void BulkInteger(int64_t value);    // as a bulk string of its digits
   void Verbatim(std::string_view text,
                 std::string_view format);   // format: "txt" or "mkd"; RESP2: a bulk string
   void Double(double value);                // RESP2: a bulk string, 17 significant digits

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "resp/integer.h"
+#include "resp/plain_header.h"
 
 namespace cartwheel::resp {
 
@@ -75,6 +77,8 @@ RequestParser::Status RequestParser::Parse(std::string_view input, const Request
   if (state_ == State::kDone) Reset();
   if (state_ == State::kStart) {
     if (input.empty()) return Status::kIncomplete;
+    if (ParsePlain(input, limits)) return Status::kComplete;
+    args_.clear();
     state_ = input[0] == '*' ? State::kCount : State::kInline;
   }
   if (state_ == State::kFailed) return Status::kError;
@@ -92,6 +96,22 @@ void RequestParser::Reset() {
   if (slices_.capacity() > kKeptArgs) slices_.shrink_to_fit();
   if (args_.capacity() > kKeptArgs) args_.shrink_to_fit();
   if (unquoted_.capacity() > kKeptUnquotedBytes) unquoted_.shrink_to_fit();
+}
+
+// Nearly every request is all there, and has plain headers. Returns false for any other.
+bool RequestParser::ParsePlain(std::string_view input, const RequestLimits& limits) {
+  size_t at = 0;
+  const auto count = TakePlainHeader(input, '*', at);
+  if (!count || !limits.authenticated || std::cmp_greater(*count, limits.max_args)) return false;
+  for (size_t left = *count; left > 0; --left) {
+    const auto length = TakePlainHeader(input, '$', at);
+    if (!length || *length > limits.max_bulk_bytes || input.size() - at < *length + 2) return false;
+    args_.emplace_back(input.data() + at, *length);
+    at += *length + 2;
+  }
+  position_ = at;
+  state_ = State::kDone;
+  return true;
 }
 
 // Flattened: three calls for each argument are a third of the work.
@@ -165,18 +185,12 @@ RequestParser::Status RequestParser::ParseBulkBody(std::string_view input) {
 // position_ behind the line, also when the number is not valid.
 RequestParser::Status RequestParser::ReadHeader(std::string_view input, const RequestLimits& limits,
                                                 const char* too_big, Header& header) {
-  // Nearly every header is a type byte, one to eight digits and "\r\n", all there.
-  constexpr size_t kFastDigits = 8;
   const size_t first = position_ + 1;
-  const size_t digits_end = std::min(first + kFastDigits, input.size());
-  size_t at = first;
-  int64_t number = 0;
-  while (at < digits_end && IsDigit(input[at])) number = number * 10 + (input[at++] - '0');
-  if (at > first && at + 1 < input.size() && input[at] == '\r' &&
-      (input[first] != '0' || at == first + 1)) {
-    header = {number, true};
-    position_ = at + 2;
-    return Status::kComplete;
+  if (position_ < input.size()) {
+    if (const auto number = TakePlainHeader(input, input[position_], position_)) {
+      header = {static_cast<int64_t>(*number), true};
+      return Status::kComplete;
+    }
   }
 
   size_t line_end;

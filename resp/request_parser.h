@@ -1,9 +1,9 @@
 // Turns a client's bytes into requests: RESP arrays of bulk strings, or inline commands.
 //
 // The parser owns no bytes and knows no sockets. The caller keeps the bytes of an incomplete
-// request and offers them again, longer; the parser resumes where it stopped, so every byte is
-// looked at once however the input is cut. Arguments are views into the caller's bytes. A protocol
-// error is final.
+// request and offers them again, longer; the parser resumes where it stopped, so no byte is
+// looked at more than twice however the input is cut. Arguments are views into the caller's bytes.
+// A protocol error is final.
 #pragma once
 
 #include <cstddef>
@@ -67,6 +67,7 @@ class RequestParser {
   };
 
   void Reset();
+  bool ParsePlain(std::string_view input, const RequestLimits& limits);
   Status ParseInline(std::string_view input, const RequestLimits& limits);
   Status ParseMultibulk(std::string_view input, const RequestLimits& limits);
   Status ParseCount(std::string_view input, const RequestLimits& limits);

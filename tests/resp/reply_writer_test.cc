@@ -102,6 +102,9 @@ TEST(ReplyWriter, DoublesHaveSeventeenDigits) {
   const auto resp3 = [](double value) { return Resp3([=](ReplyWriter& w) { w.Double(value); }); };
   EXPECT_EQ(resp3(0.1), ",0.10000000000000001\r\n");
   EXPECT_EQ(resp3(3), ",3\r\n");
+  EXPECT_EQ(resp3(-9'007'199'254'740'991), ",-9007199254740991\r\n");
+  EXPECT_EQ(resp3(1e16), ",10000000000000000\r\n");
+  EXPECT_EQ(resp3(1e17), ",1e+17\r\n");
   EXPECT_EQ(resp3(-0.0), ",-0\r\n");
   EXPECT_EQ(resp3(1e-7), ",9.9999999999999995e-08\r\n");
   EXPECT_EQ(resp3(1e20), ",1e+20\r\n");
