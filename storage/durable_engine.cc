@@ -197,13 +197,24 @@ void DurableEngine::Put(Keyspace keyspace, std::string_view key, std::string_vie
   ++writes_;
 }
 
-// Only a value that the log has since the last seal is patched, so a replay rarely reads the base.
 void DurableEngine::Edit(Keyspace keyspace, std::string_view key, std::string_view value) {
+  PutAsPatch(keyspace, key, value, std::nullopt);
+}
+
+void DurableEngine::Splice(Keyspace keyspace, std::string_view key, std::string_view value,
+                           std::span<const Unchanged> unchanged) {
+  PutAsPatch(keyspace, key, value, unchanged);
+}
+
+// Only a value that the log has since the last seal is patched, so a replay rarely reads the base.
+void DurableEngine::PutAsPatch(Keyspace keyspace, std::string_view key, std::string_view value,
+                               std::optional<std::span<const Unchanged>> unchanged) {
   Check(!key.empty(), "a key has at least one byte");
   const std::string_view stored = table_.Put(keyspace, key, value);
   ++writes_;
   const auto before = table_.ReplacedSinceSeal();
-  if (before && MakePatch(*before, stored, patch_)) {
+  if (before && (unchanged ? MakePatch(*before, stored, *unchanged, patch_)
+                           : MakePatch(*before, stored, patch_))) {
     batch_.Edit(keyspace, key, patch_);
     edited_bytes_ += stored.size();
   } else {

@@ -50,6 +50,8 @@ class DurableEngine : public Engine {
   std::unique_ptr<Cursor> NewCursor(Keyspace keyspace) override;
   void Put(Keyspace keyspace, std::string_view key, std::string_view value) override;
   void Edit(Keyspace keyspace, std::string_view key, std::string_view value) override;
+  void Splice(Keyspace keyspace, std::string_view key, std::string_view value,
+              std::span<const Unchanged> unchanged) override;
   void PutRemains(Keyspace keyspace, std::string_view key, std::string_view value) override;
   void Delete(Keyspace keyspace, std::string_view key) override;
   void DeleteRange(Keyspace keyspace, std::string_view begin, std::string_view end) override;
@@ -72,6 +74,8 @@ class DurableEngine : public Engine {
  private:
   Result<void> Replay(LogPosition end, std::string_view payload, LogPosition covers);
   void ReplayEdit(const LogOperation& edit);
+  void PutAsPatch(Keyspace keyspace, std::string_view key, std::string_view value,
+                  std::optional<std::span<const Unchanged>> unchanged);
   Result<void> CommitBatch();
   Result<void> AppendBatch();
   bool IsTooDirty(bool only_frees) const;

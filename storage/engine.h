@@ -15,6 +15,8 @@
 #include <string_view>
 #include <vector>
 
+#include "storage/patch.h"
+
 namespace cartwheel::storage {
 
 // Named, independent key ranges of one store; a batch spans all of them.
@@ -160,7 +162,12 @@ class Engine : public Reader {
   virtual void Edit(Keyspace keyspace, std::string_view key, std::string_view value) {
     Put(keyspace, key, value);
   }
-  // The same for what is left of something that was deleted: like deletions it goes on when the
+  // As Edit, for a caller that knows which bytes are unchanged. A wrong range only costs log.
+  virtual void Splice(Keyspace keyspace, std::string_view key, std::string_view value,
+                      std::span<const Unchanged> /*unchanged*/) {
+    Edit(keyspace, key, value);
+  }
+  // As Put, for what is left of something that was deleted: like deletions it goes on when the
   // disk is full.
   virtual void PutRemains(Keyspace keyspace, std::string_view key, std::string_view value) {
     Put(keyspace, key, value);

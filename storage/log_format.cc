@@ -132,19 +132,12 @@ bool IsSoundRecord(const char* header, std::string_view payload) {
 
 void AppendOperationHead(LogOperation::Kind kind, Keyspace keyspace, size_t key_bytes,
                          const std::optional<size_t>& value_bytes, std::string& to) {
-  char head[1 + 2 * 5];
-  size_t size = 0;
-  const auto append_varint = [&](uint64_t value) {
-    for (; value >= kVarintGoesOn; value >>= kVarintBits) {
-      head[size++] = static_cast<char>(value | kVarintGoesOn);
-    }
-    head[size++] = static_cast<char>(value);
-  };
-  head[size++] =
+  char head[1 + 2 * kMostVarintBytes];
+  head[0] =
       static_cast<char>(std::to_underlying(kind) | std::to_underlying(keyspace) << kKeyspaceShift);
-  append_varint(key_bytes);
-  if (value_bytes) append_varint(*value_bytes);
-  to.append(head, size);
+  char* end = PutVarint(key_bytes, head + 1);
+  if (value_bytes) end = PutVarint(*value_bytes, end);
+  to.append(head, static_cast<size_t>(end - head));
 }
 
 std::optional<LogOperation> TakeOperation(std::string_view& payload) {

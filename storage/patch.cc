@@ -60,19 +60,48 @@ class Anchors {
 };
 
 void AppendPiece(std::string_view fresh, size_t length, size_t from, std::string& patch) {
-  AppendVarint(fresh.size(), patch);
-  patch += fresh;
-  AppendVarint(length, patch);
-  AppendVarint(from, patch);
+  const size_t size = patch.size();
+  patch.resize_and_overwrite(size + fresh.size() + 3 * kMostVarintBytes, [&](char* begin, size_t) {
+    char* const at = PutVarint(fresh.size(), begin + size);
+    return PutVarint(from, PutVarint(length, at + fresh.copy(at, fresh.size()))) - begin;
+  });
+}
+
+void BeginPatch(std::string_view before, std::string& patch) {
+  patch.resize_and_overwrite(kMostVarintBytes + kPatchTail, [&](char* begin, size_t) {
+    char* const at = PutVarint(before.size(), begin);
+    return at + before.copy(at, kPatchTail, before.size() - kPatchTail) - begin;
+  });
+}
+
+bool IsWithin(std::string_view value, size_t earliest, size_t begin, size_t bytes) {
+  return begin >= earliest && begin <= value.size() && bytes <= value.size() - begin;
 }
 
 }  // namespace
 
+bool MakePatch(std::string_view before, std::string_view after,
+               std::span<const Unchanged> unchanged, std::string& patch) {
+  if (before.size() < kPatchTail) return false;
+  BeginPatch(before, patch);
+  size_t read = 0;
+  size_t done = 0;
+  for (const auto& [from, to, bytes] : unchanged) {
+    if (bytes == 0 || !IsWithin(before, read, from, bytes) || !IsWithin(after, done, to, bytes) ||
+        before.substr(from, bytes) != after.substr(to, bytes))
+      return false;
+    AppendPiece(after.substr(done, to - done), bytes, from, patch);
+    read = from + bytes;
+    done = to + bytes;
+  }
+  if (patch.size() + after.size() - done >= after.size() / 2) return false;
+  AppendPiece(after.substr(done), 0, 0, patch);
+  return true;
+}
+
 bool MakePatch(std::string_view before, std::string_view after, std::string& patch) {
   if (before.size() < std::max(kAnchor, after.size() / 2)) return false;
-  patch.clear();
-  AppendVarint(before.size(), patch);
-  patch += before.substr(before.size() - kPatchTail);
+  BeginPatch(before, patch);
   Anchors anchors(before, after);
   size_t done = 0;
   size_t copied = 0;

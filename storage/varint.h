@@ -1,9 +1,9 @@
 // Lengths in the log and in patches: LEB128, of at most 35 bits.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <string_view>
 
 namespace cartwheel::storage {
@@ -11,10 +11,14 @@ namespace cartwheel::storage {
 inline constexpr int kVarintBits = 7;
 inline constexpr uint8_t kVarintGoesOn = 0x80;
 
-inline void AppendVarint(uint64_t value, std::string& to) {
+inline constexpr size_t kMostVarintBytes = 10;  // that PutVarint writes of any number
+
+// Returns the end.
+inline char* PutVarint(uint64_t value, char* at) {
   for (; value >= kVarintGoesOn; value >>= kVarintBits)
-    to += static_cast<char>(value | kVarintGoesOn);
-  to += static_cast<char>(value);
+    *at++ = static_cast<char>(value | kVarintGoesOn);
+  *at++ = static_cast<char>(value);
+  return at;
 }
 
 inline std::optional<uint64_t> TakeVarint(std::string_view& from) {

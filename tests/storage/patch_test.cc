@@ -1,6 +1,7 @@
 #include "storage/patch.h"
 
 #include <string>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -58,6 +59,25 @@ TEST(Patch, OfAnotherValueIsNotMade) {
   EXPECT_FALSE(MakePatch(value, "", patch));
 }
 
+TEST(Patch, IsMadeOfKnownRangesOnlyIfTheyAreRight) {
+  Random random(6);
+  const std::string before = Bytes(random, 1000);
+  const std::string after =
+      "head" + before.substr(10, 490) + "new" + before.substr(520, 476) + "tail";
+  std::string patch;
+  std::string made;
+  using Ranges = std::vector<Unchanged>;
+  ASSERT_TRUE(MakePatch(before, after, Ranges{{10, 4, 490}, {520, 497, 476}}, patch));
+  EXPECT_LT(patch.size(), 40U);
+  ASSERT_TRUE(ApplyPatch(before, patch, made));
+  EXPECT_EQ(made, after);
+  for (const Ranges& wrong :
+       {Ranges{}, Ranges{{10, 4, 100}}, Ranges{{10, 4, 491}, {520, 497, 476}},
+        Ranges{{520, 497, 476}, {10, 4, 490}}, Ranges{{10, 4, 490}, {520, 497, SIZE_MAX}},
+        Ranges{{10, 4, 490}, {510, 495, 0}, {520, 497, 476}}})
+    EXPECT_FALSE(MakePatch(before, after, wrong, patch));
+}
+
 TEST(Patch, ThatIsCutShortIsRefusedAndADamagedOneStaysInBounds) {
   Random random(3);
   const std::string before = Bytes(random, 1000);
@@ -91,6 +111,25 @@ TEST(Edits, AreReplayedFromAnySeal) {  // P40
     if (random.Percent(15)) machine.Restart();
     ASSERT_EQ(machine.Get("k"), value) << i;
   }
+}
+
+TEST(Edits, WithKnownRangesAreReplayedAndOnlyRightOnesSaveLog) {
+  Random random(7);
+  DurableMachine machine;
+  std::string value = Bytes(random, 1000);
+  machine.engine().Put(kData, "k", value);
+  const auto logged_with = [&](Unchanged range) {
+    EXPECT_TRUE(machine.engine().Commit());
+    const uint64_t before = machine.engine().persistence().log_bytes;
+    value.replace(990, 10, Bytes(random, 10));
+    machine.engine().Splice(kData, "k", value, {&range, 1});
+    EXPECT_TRUE(machine.engine().Commit());
+    return machine.engine().persistence().log_bytes - before;
+  };
+  EXPECT_GT(logged_with({0, 1, 990}), 1000U);
+  EXPECT_LT(logged_with({0, 0, 990}), 100U);
+  machine.Restart();
+  EXPECT_EQ(machine.Get("k"), value);
 }
 
 TEST(Edits, TakeLittleOfTheLogAndTheCheckOfTheDataFollowsThem) {
