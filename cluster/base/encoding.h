@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <string_view>
 
 namespace cartwheel::cluster {
 
@@ -33,6 +34,11 @@ void StoreBig(uint64_t number, char* at) {
 template <size_t kBytes>
 uint64_t LoadBig(const char* at) {
   return std::byteswap(LoadLittle<kBytes>(at)) >> (64 - 8 * kBytes);
+}
+
+// Returns the end. The std::ranges::copy of g++ 12 would copy byte by byte.
+inline char* PutBytes(std::string_view bytes, char* at) {
+  return at + bytes.copy(at, bytes.size());
 }
 
 }  // namespace cartwheel::cluster

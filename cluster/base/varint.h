@@ -27,14 +27,18 @@ inline void AppendVarint(uint64_t number, std::string& out) {
 
 // Returns the end, or nullptr when there is no varint in its shortest form before `end`.
 inline const char* TakeVarint(const char* at, const char* end, uint64_t& number) {
-  number = 0;
+  constexpr int kTopBit = 63;  // the tenth byte holds it alone
+  uint64_t taken = 0;  // a store to `number` might change the bytes, for all a compiler knows
   for (int shift = 0; at != end; shift += 7) {
-    const auto byte = static_cast<uint8_t>(*at++);
-    // The tenth byte holds the top bit alone.
-    if (shift == 63 && byte > 1) return nullptr;
-    number |= uint64_t{byte & 0x7fu} << shift;
-    if (byte < 0x80) return byte == 0 && shift > 0 ? nullptr : at;
+    const uint64_t byte = static_cast<uint8_t>(*at++);
+    taken |= (byte & 0x7f) << shift;
+    if (byte < 0x80) {
+      number = taken;
+      return (byte == 0 && shift > 0) || (shift == kTopBit && byte > 1) ? nullptr : at;
+    }
+    if (shift == kTopBit) break;
   }
+  number = 0;
   return nullptr;
 }
 

@@ -76,6 +76,18 @@ auto Precedence(const Version& version) {
   return std::tuple(version.hlc, version.value_dot, expire_at, version.dot);
 }
 
+// Returns the dot that ContainerOf has put into the pages, which is Dot{} if there are none.
+// Returns nullopt if they hold anything else.
+std::optional<Dot> WriteInPages(std::span<const Page> pages) {
+  if (pages.empty()) return Dot{};
+  const auto intervals = pages[0].container.context.intervals();
+  if (pages.size() != 1 || intervals.size() != 1) return std::nullopt;
+  const Dot write{intervals[0].actor, intervals[0].last};
+  Page expected;
+  expected.container.context.Append(write);
+  return pages[0] == expected ? std::optional(write) : std::nullopt;
+}
+
 }  // namespace
 
 Paging& OptionalPaging::emplace() {
@@ -186,12 +198,11 @@ std::optional<Seen> SeenIn(Container container) {
     return std::nullopt;
   }
   if (container.paging) {
-    Seen seen = SeenOf(container);
-    for (const Page& page : container.paging->pages) {
-      for (const auto& each : page.container.context.intervals())
-        seen.in_pages = {each.actor, each.last};
-    }
-    return ContainerOf(seen) == container ? std::optional(std::move(seen)) : std::nullopt;
+    const std::optional<Dot> in_pages = WriteInPages(container.paging->pages);
+    if (!in_pages || !container.paging->cleared.empty() || !container.element_counters.empty() ||
+        container.decision != 0)
+      return std::nullopt;
+    return Seen{std::move(container.context), std::move(container.counter), {}, in_pages};
   }
   return Seen{std::move(container.context), std::move(container.counter),
               std::move(container.element_counters), std::nullopt, container.decision};

@@ -180,7 +180,7 @@ char* PutElementCounters(const Actors& actors, const ElementCounters& counters, 
   for (const ElementCounter& each : counters) {
     *at++ = static_cast<char>(each.type);
     at = PutVarint(each.name.size(), at);
-    at = std::ranges::copy(each.name, at).out;
+    at = PutBytes(each.name, at);
     at = PutCounter(actors, each.counter, /*of_item=*/true, at);
   }
   return at;
@@ -204,7 +204,7 @@ char* PutContainer(const Actors& actors, const Container& container, uint8_t fla
   at = PutElementCounters(actors, container.element_counters, at);
   at = PutElements(actors, container, at, base);
   if (!paging) return at;
-  at = std::ranges::copy(paging->cleared, PutVarint(paging->cleared.size(), at)).out;
+  at = PutBytes(paging->cleared, PutVarint(paging->cleared.size(), at));
   if (std::is_same_v<Actors, StoredActors>) {
     *at++ = static_cast<char>(paging->type);
     return PutContext(actors, paging->strays.intervals(), 0, at);
@@ -312,7 +312,7 @@ void TakePaging(ContainerReader& in, Container& root) {
   Paging& paging = root.paging.emplace();
   paging.cleared = in.Bytes(in.Varint());
   if (in.actors() == nullptr) {
-    return in.Require(JoinCleared(paging.cleared, {}) == paging.cleared);
+    return in.Require(paging.cleared.empty() || JoinCleared(paging.cleared, {}) == paging.cleared);
   }
   paging.type = Type{in.Byte()};
   in.Require(paging.type <= Type::kStream);

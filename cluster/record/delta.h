@@ -33,6 +33,12 @@ struct Delta {
   bool operator==(const Delta&) const = default;
 };
 
+// Whether the container has items and nothing else, so that their digest says all about it.
+inline bool HasOnlyItems(const Container& container) {
+  return container.HoldsCollection() && !container.paging && !container.has_siblings &&
+         container.versions.empty() && container.counter.empty();
+}
+
 // `encoded`: a copy in its form in a message.
 uint64_t DigestOfCopy(std::string_view encoded);
 

@@ -109,6 +109,10 @@ ElementCounters SyncCounters(const ElementCounters& a, const Context& of_a,
                              const ElementCounters& b, const Context& of_b);
 // As Counter::Reset, of each.
 void ResetCounters(ElementCounters& counters, const ElementCounters& seen);
+// As Counter::NoteResetsKnownTo, of each.
+inline void NoteResetsKnownTo(ElementCounters& counters, Dot write) {
+  for (ElementCounter& each : counters) each.counter.NoteResetsKnownTo(write);
+}
 ElementCounters WithoutResets(const ElementCounters& counters);
 bool IsAnyLive(const ElementCounters& counters);
 

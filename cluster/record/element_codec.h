@@ -26,7 +26,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -133,15 +132,10 @@ char* PutElement(const Actors& actors, const Element& element, const ElementBase
     StoreLittle<kExpiryBytes>(static_cast<uint64_t>(element.expire_at), head);
     head += kExpiryBytes;
   }
-  const auto put = [](std::string_view bytes, char* to) {
-    // Empty bytes may have no data() at all, which memcpy does not allow.
-    if (!bytes.empty()) std::memcpy(to, bytes.data(), bytes.size());
-    return to + bytes.size();
-  };
   const auto length = static_cast<size_t>(head - frame);
   at = PutVarint(1 + length + element.name.size() + element.value.size(), at);
   *at++ = static_cast<char>(flags | length);
-  return put(element.value, put(element.name, put({frame, length}, at)));
+  return PutBytes(element.value, PutBytes(element.name, PutBytes({frame, length}, at)));
 }
 
 // Elements of one type, behind their head.

@@ -123,7 +123,7 @@ void OrderIndex::Insert(const Scored& member) {
   const size_t bytes = frame.size() + member.name.size();
   if (leaf.size() + bytes > leaf.capacity()) Fit(leaf, leaf.size() + bytes);
   const auto at = leaf.insert(Nth(leaf, spot.offset), bytes, '\0');
-  std::ranges::copy(member.name, std::ranges::copy(frame, at).out);
+  PutBytes(member.name, PutBytes(frame, &*at));
   ++group.counts[spot.leaf];
   sums_.Add(spot.group, 1);
   ++size_;

@@ -4,13 +4,15 @@
 #include <cstddef>
 #include <utility>
 
+#include "cluster/base/encoding.h"
+
 namespace cartwheel::cluster {
 
 OwnedContainer::OwnedContainer(Container container) : container_(std::move(container)) {
   bytes_ = std::make_unique_for_overwrite<char[]>(BytesOf(container_));
   char* at = bytes_.get();
   const auto keep = [&at](std::string_view& bytes) {
-    char* const end = std::ranges::copy(bytes, at).out;
+    char* const end = PutBytes(bytes, at);
     bytes = {at, bytes.size()};
     at = end;
   };

@@ -18,11 +18,6 @@ struct Splice {
 };
 using Splices = boost::container::small_vector<Splice, 4>;
 
-char* Copy(std::string_view bytes, char* at) {
-  if (!bytes.empty()) std::memcpy(at, bytes.data(), bytes.size());
-  return at + bytes.size();
-}
-
 // Returns false if one of them is not there.
 bool FindDropped(const PackedElements& packed, std::span<const Dot> dropped,
                  std::optional<size_t> near, Splices& splices) {
@@ -53,9 +48,8 @@ bool FindDropped(const PackedElements& packed, std::span<const Dot> dropped,
 // one begins if it stands before this order, or else 0.
 size_t NearEndOfStream(const PackedElements& packed, ItemOrder order) {
   PackedWalk walk(packed);
-  for (uint64_t left = packed.count; left > 2 && walk.Next(); --left) {
-  }
-  return walk.Next() && walk.order() < order ? walk.begin() : 0;
+  return packed.count > 1 && walk.Advance(packed.count - 1) && walk.order() < order ? walk.begin()
+                                                                                    : 0;
 }
 
 // Where the item is to stand. Most come first, last or in the place of one that goes.
@@ -66,8 +60,7 @@ size_t PlaceOf(const PackedElements& packed, const Element& put, const Splices& 
   if (packed.type() != Type::kSortedSet && packed.type() != Type::kStream) {
     PackedWalk walk(packed);
     if (walk.Next() && StandsBefore(put, walk.Read())) return 0;
-    while (walk.Next()) {
-    }
+    walk.Advance(packed.count - 1);
     if (StandsBefore(walk.Read(), put)) return packed.bytes.size();
   }
   // All items before one that goes stand before a higher score.
@@ -104,7 +97,7 @@ std::optional<PackedElements> WithRoomForExpiries(const PackedElements& packed, 
     if (head >= body.size() || head + kExpiryBytes > kHeadLength) return std::nullopt;
     at = PutVarint(body.size() + kExpiryBytes, at);
     *at++ = static_cast<char>(static_cast<uint8_t>(body[0]) + kExpiryBytes);
-    at = Copy(body.substr(1 + head), Copy(body.substr(1, head), at) + kExpiryBytes);
+    at = PutBytes(body.substr(1 + head), PutBytes(body.substr(1, head), at) + kExpiryBytes);
   }
   if (walk.is_damaged()) return std::nullopt;
   PackedElements widened = packed;
@@ -147,17 +140,36 @@ size_t MostBytes(const PackedElements& packed) {
 }
 
 char* PutPacked(const PackedElements& packed, char* at) {
-  at = Copy(packed.expiry_bytes, at);
+  at = PutBytes(packed.expiry_bytes, at);
   *at++ = static_cast<char>(packed.base.type_byte());
-  at = Copy(packed.base_bytes, PutVarint(packed.count, at));
-  return Copy(packed.bytes, at);
+  at = PutBytes(packed.base_bytes, PutVarint(packed.count, at));
+  return PutBytes(packed.bytes, at);
+}
+
+// Short items are passed in a loop of their own, whose state stays in registers.
+bool PackedWalk::Advance(uint64_t items) {
+  for (; items > 0; --items) {
+    const uint64_t passable = left_ == 0 ? 0 : std::min(items, left_) - 1;
+    const char* at = end_;
+    uint64_t passed = 0;
+    for (; passed < passable && at != limit_; ++passed) {
+      const ptrdiff_t length = static_cast<int8_t>(*at);
+      if (length <= 0 || length >= limit_ - at) break;
+      at += 1 + length;
+    }
+    end_ = at;
+    left_ -= passed;
+    items -= passed;
+    if (!Next()) return false;
+  }
+  return true;
 }
 
 std::optional<size_t> PackedWalk::SeekName(std::string_view name) {
   const uint64_t before = left_;
-  const bool ends_with_name = !packed_.base.has_names_and_values() && !name.empty();
+  const bool has_values = packed_.base.has_names_and_values();
   for (;;) {
-    if (ends_with_name) SkipUnlessEnding(name);
+    if (!name.empty()) has_values ? SkipUnlessNameEnding(name) : SkipUnlessEnding(name);
     if (!Next()) return std::nullopt;
     if (IsNamed(name)) return before - left_ - 1;
   }
@@ -184,6 +196,23 @@ void PackedWalk::SkipUnlessEnding(std::string_view name) {
   left_ = left;
 }
 
+// The same for items with values: passes those whose name has another length, or another last byte.
+void PackedWalk::SkipUnlessNameEnding(std::string_view name) {
+  const auto size = static_cast<ptrdiff_t>(name.size());
+  const char last = name.back();
+  const char* at = end_;
+  uint64_t left = left_;
+  for (; left > 1 && at != limit_; --left) {
+    const ptrdiff_t length = static_cast<int8_t>(*at);
+    if (length < 2 || length >= limit_ - at) break;
+    const ptrdiff_t name_ends = 1 + (at[1] & kHeadLength) + size;
+    if (static_cast<int8_t>(at[2]) == size && (name_ends > length || at[name_ends] == last)) break;
+    at += 1 + length;
+  }
+  end_ = at;
+  left_ = left;
+}
+
 ItemOrder PackedWalk::ReadOrder() const {
   ContainerReader head({body_ + 1, end_}, packed_.actors);
   if (packed_.base.has_names_and_values()) head.Varint();  // the name's length
@@ -195,6 +224,22 @@ Element PackedWalk::Read() {
   const Element element = TakeElement(in, packed_.base);
   is_damaged_ = is_damaged_ || !in.ok();
   return element;
+}
+
+Item PackedWalk::ReadNamed() {
+  const std::string_view all = body();
+  const size_t head = 1 + (static_cast<uint8_t>(all[0]) & kHeadLength);
+  uint64_t length = all.size() - head;
+  const bool has_name =
+      head <= all.size() && (!packed_.base.has_names_and_values() ||
+                             TakeVarint(body_ + 1, body_ + head, length) != nullptr);
+  if (!has_name || length > all.size() - head) [[unlikely]] {
+    is_damaged_ = true;
+    return {};
+  }
+  return {.name = all.substr(head, length),
+          .value = all.substr(head + length),
+          .expire_at = packed_.base.has_expiries ? expire_at() : kNoExpiry};
 }
 
 // Most items have the actor of the base, and an order that is one varint.
@@ -234,7 +279,8 @@ bool UnpackExpiries(const PackedElements& packed, Elements& elements) {
 
 std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const Dot> dropped,
                                    std::optional<size_t> near, std::span<const Element> puts,
-                                   ActorTable& actors, std::string& out) {
+                                   ActorTable& actors, std::string& out,
+                                   UnchangedItems* unchanged) {
   if (!packed.base.has_expiries && std::ranges::any_of(puts, Expires)) {
     std::string bytes;
     const auto widened =
@@ -258,14 +304,20 @@ std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const
   out.resize_and_overwrite(most, [&](char* begin, size_t) {
     char* at = begin;
     size_t copied = 0;
+    const auto copy_until = [&](size_t end) {
+      if (unchanged != nullptr && end > copied)
+        unchanged->push_back({copied, static_cast<size_t>(at - begin), end - copied});
+      at = PutBytes(packed.bytes.substr(copied, end - copied), at);
+    };
     for (const Splice& splice : splices) {
-      at = Copy(packed.bytes.substr(copied, splice.begin - copied), at);
+      copy_until(splice.begin);
       if (splice.put != nullptr) {
         at = PutElement(StoredActors(actors), *splice.put, packed.base, at);
       }
       copied = splice.end;
     }
-    return Copy(packed.bytes.substr(copied), at) - begin;
+    copy_until(packed.bytes.size());
+    return at - begin;
   });
   PackedElements edited = packed;
   edited.bytes = out;

@@ -5,6 +5,7 @@
 // Only of a collection that has one type, no siblings and nothing counted; others are decoded.
 #pragma once
 
+#include <boost/container/small_vector.hpp>
 #include <cstdint>
 #include <cstring>
 #include <optional>
@@ -15,6 +16,7 @@
 #include "cluster/record/actor_table.h"
 #include "cluster/record/element.h"
 #include "cluster/record/element_codec.h"
+#include "storage/patch.h"
 
 namespace cartwheel::cluster {
 
@@ -42,12 +44,13 @@ char* PutPacked(const PackedElements& packed, char* at);
 // Goes through the items in their order. What it reads is bounded by the bytes, whatever they are.
 class PackedWalk {
  public:
-  explicit PackedWalk(const PackedElements& packed, size_t from = 0)
+  // It begins at the byte `from`, before which there are at least `passed` items.
+  explicit PackedWalk(const PackedElements& packed, size_t from = 0, uint64_t passed = 0)
       : packed_(packed),
         item_(packed.bytes.data() + from),
         end_(item_),
         limit_(packed.bytes.data() + packed.bytes.size()),
-        left_(packed.count) {}
+        left_(packed.count - passed) {}
 
   // Returns false at the end, and if the bytes are damaged.
   bool Next() {
@@ -66,6 +69,8 @@ class PackedWalk {
     end_ = body_ + length;
     return true;
   }
+  // As so many calls of Next. Returns false if one of them would.
+  bool Advance(uint64_t items);
   // Goes on to the item with this name and returns how many it passed. Returns nullopt, at the last
   // item, if there is none.
   std::optional<size_t> SeekName(std::string_view name);
@@ -114,11 +119,14 @@ class PackedWalk {
   size_t end() const { return static_cast<size_t>(end_ - packed_.bytes.data()); }
   std::string_view body() const { return {body_, end_}; }  // behind its length
   Element Read();
+  // What commands see of a field, a set's member or an item of a stream, at less cost than Read.
+  Item ReadNamed();
   // Read().dot at less cost.
   Dot ReadDot();
 
  private:
   void SkipUnlessEnding(std::string_view name);
+  void SkipUnlessNameEnding(std::string_view name);
   ItemOrder ReadOrder() const;
   bool Fail() {
     left_ = 0;
@@ -139,12 +147,16 @@ class PackedWalk {
 bool Unpack(const PackedElements& packed, Elements& elements);
 bool UnpackExpiries(const PackedElements& packed, Elements& elements);
 
+// The whole items that an edit has left alone. Offsets count from the first item.
+using UnchangedItems = boost::container::small_vector<storage::Unchanged, 3>;
+
 // Makes a change of a few items: those with the dots `dropped` go, and `puts` come. `near`: where
 // the one that goes begins, if that is known. Overwrites `out` with the new bytes, and returns what
 // is there then, whose `bytes` they are. Returns nullopt if an item that is to go is not there, or
-// if a hash loses its last field that expires.
+// if a hash loses its last field that expires. Appends to `unchanged`.
 std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const Dot> dropped,
                                    std::optional<size_t> near, std::span<const Element> puts,
-                                   ActorTable& actors, std::string& out);
+                                   ActorTable& actors, std::string& out,
+                                   UnchangedItems* unchanged = nullptr);
 
 }  // namespace cartwheel::cluster

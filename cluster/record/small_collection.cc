@@ -99,8 +99,17 @@ std::optional<size_t> SmallCollection::LookInPacked(std::string_view name) {
     return Look(name);
   }
   looked_for_ = name;
-  PackedWalk walk(packed_);
-  found_rank_ = walk.SeekName(name);
+  // Only the names of entries stand in their own order among all items of a stream.
+  const bool is_behind =
+      bookmark_.rank > 0 && name >= bookmark_.name && PartOfStreamItem(name) == StreamPart::kEntry;
+  const Bookmark from = is_behind ? bookmark_ : Bookmark{};
+  PackedWalk walk(packed_, from.at, from.rank);
+  found_rank_ =
+      walk.SeekName(name).transform([&from](size_t passed) { return from.rank + passed; });
+  if (!found_rank_ && type_ != Type::kHash && type_ != Type::kSet) {
+    is_damaged_ = is_damaged_ || walk.is_damaged();
+    return std::nullopt;
+  }
   NoteFound(walk);
   next_order_ = found_.order + 1;  // of a new item, if this is the last one
   return found_rank_;
@@ -127,8 +136,7 @@ void SmallCollection::UnpackItems() {
 const Element& SmallCollection::OfRank(uint64_t rank) {
   if (!IsPacked() || ++lookups_ > kFewLookups) return Items()[rank];
   PackedWalk walk(packed_);
-  for (uint64_t i = 0; i <= rank && walk.Next(); ++i) {
-  }
+  walk.Advance(rank + 1);
   looked_for_.reset();
   NoteFound(walk);
   return found_;
@@ -242,9 +250,13 @@ Item SmallCollection::At(uint64_t rank) {
 void SmallCollection::Range(uint64_t first, uint64_t count, const Each& each) {
   if (IsPacked()) {
     PackedWalk walk(packed_);
-    for (uint64_t i = 0; i < first && walk.Next(); ++i) {
+    walk.Advance(first);
+    const bool is_named = type_ != Type::kList && type_ != Type::kSortedSet;
+    for (uint64_t i = 0; i < count && walk.Next(); ++i) {
+      const Item item = is_named ? walk.ReadNamed() : Show(walk.Read());
+      if (i == 0 && type_ == Type::kStream) bookmark_ = {first, walk.begin(), item.name};
+      each(item);
     }
-    for (uint64_t i = 0; i < count && walk.Next(); ++i) each(Show(walk.Read()));
     is_damaged_ = is_damaged_ || walk.is_damaged();
     return;
   }

@@ -118,6 +118,13 @@ class SmallCollection final : public ChangingCollection {
   std::optional<size_t> found_rank_;
   size_t found_at_ = 0;  // where it begins
   Element found_;
+  // Of a stream: the first item of the last range. A search for a later entry begins there.
+  struct Bookmark {
+    uint64_t rank = 0;
+    size_t at = 0;
+    std::string_view name{};
+  };
+  Bookmark bookmark_;
   bool is_damaged_ = false;
   Type type_;
   Options options_;

@@ -60,6 +60,9 @@ struct StreamName {
   std::string_view text{};  // the name of a group or consumer
 };
 StreamName ReadStreamName(std::string_view name);
+inline StreamPart PartOfStreamItem(std::string_view name) {
+  return name.empty() ? StreamPart{} : static_cast<StreamPart>(name[0]);
+}
 
 // Returns the item's order, which is also its place (page_range.h).
 ItemOrder OrderOfStreamItem(std::string_view name);

@@ -7,7 +7,6 @@
 #include "cluster/record/apply.h"
 #include "cluster/record/pages.h"
 #include "cluster/replica/page_merger.h"
-#include "cluster/wire/message_codec.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -35,30 +34,10 @@ std::optional<ItemPlace> OnlyPlaceOf(const ElementsChange& change) {
 }
 
 constexpr size_t kFewChanges = 8;
-constexpr size_t kFewPages = 4;
-
-// A whole copy that was sent for an earlier write may have brought this one too. A page knows only
-// those dots of the write that have changed it.
-bool HasWrite(const StoredRecord& record, const Container& changed, std::span<const Dot> dots) {
-  return !record.container.paging && std::ranges::all_of(dots, [&](Dot dot) {
-    return record.container.context.Covers(dot) ||
-           (record.is_page() && !changed.context.Covers(dot));
-  });
-}
-
-// Whether the container has items and nothing else, so that their digest says all about it.
-bool HasOnlyItems(const Container& container) {
-  return container.HoldsCollection() && !container.paging && !container.has_siblings &&
-         container.versions.empty() && container.counter.empty();
-}
 
 bool CountsOneItem(const ElementsChange& change) {
   return change.added.size() == 1 && change.puts.empty() && change.dropped.empty() &&
          change.reset.empty();
-}
-
-void NoteResetsKnownTo(Dot write, Container& container) {
-  for (ElementCounter& each : container.element_counters) each.counter.NoteResetsKnownTo(write);
 }
 
 std::map<PageRange, ElementsChange> ByPage(const ElementsChange& change,
@@ -108,7 +87,7 @@ void ItemWriter::Change(StoredRecord& record, const ElementsChange& change, Hlc 
                               !OnlyPlaceOf(change) && !IsPlanted(Mutation::kSharesRemovalDots);
   if (minted_.size() == minted_before || removes_others)
     NoteDeletion(record.container, Mint(record.partition()));
-  NoteResetsKnownTo(minted_.back(), record.container);
+  NoteResetsKnownTo(record.container.element_counters, minted_.back());
 }
 
 void ItemWriter::MakeElements(Partition partition, const ElementsChange& change, Hlc now) {
@@ -129,25 +108,12 @@ void ItemWriter::MakeElements(Partition partition, const ElementsChange& change,
 // Returns false if it has to be made otherwise.
 bool ItemWriter::ChangePacked(StoredRecord& record, const ElementsChange& change, bool is_read) {
   const uint64_t live = record.live;
-  if (!EditPacked(record, {change.dropped.data(), change.dropped.size()},
-                  is_read ? change.found_at : std::nullopt, new_elements_))
+  if (!records_->EditItems(record, {change.dropped.data(), change.dropped.size()},
+                           is_read ? change.found_at : std::nullopt, new_elements_))
     return false;
   in_place_ = live;
   // The container has the context alone.
   for (const Element& element : new_elements_) NoteDeletion(record.container, element.dot);
-  return true;
-}
-
-bool ItemWriter::EditPacked(StoredRecord& record, std::span<const Dot> dropped,
-                            std::optional<size_t> near, std::span<const Element> puts) {
-  const Partition partition = record.partition();
-  const auto packed =
-      Edit(record.packed, dropped, near, puts, records_->vnodes().ActorsOf(partition), edited_);
-  if (!packed || packed->empty()) return false;
-  record.packed = *packed;
-  if (records_->ownership().alone && !records_->trees().Follows(partition)) return true;
-  for (const Dot dot : dropped) record.live ^= DigestOfLive(dot);
-  for (const Element& element : puts) record.live ^= DigestOfLive(element.dot);
   return true;
 }
 
@@ -178,164 +144,15 @@ void ItemWriter::Split(StoredRecord& record) {
   touched_.emplace_back();
 }
 
-// ---- deltas that are made in place
-
 bool ItemWriter::EncodeInPlace(const StoredRecord& record, const ElementsChange& change,
                                std::string& out) {
   if (record.container.paging) {
-    if (sent_pages_ == 0 || sent_pages_ != touched_.size()) return false;
-    AppendDeltaInPlace(sent_root_, sent_delta_, out);
+    if (touched_.empty() || delta_.pages() != touched_.size()) return false;
+    delta_.AppendOfPages(out);
     return true;
   }
   if (!in_place_ || !touched_.empty()) return false;
-  PutChanged(record.container, change, sent_);
-  AppendDeltaInPlace(
-      sent_,
-      {.digest = *in_place_, .dropped = DotList(change.dropped.begin(), change.dropped.end())},
-      out);
-  return true;
-}
-
-// Overwrites `changed` with what the last change has put into the record or page `own`.
-void ItemWriter::PutChanged(const Container& own, const ElementsChange& change,
-                            Container& changed) const {
-  changed.context = own.context;
-  changed.decision = own.decision;
-  changed.elements.assign(new_elements_.begin(), new_elements_.end());
-  PutInOrder(changed.elements);
-  changed.element_counters.clear();
-  const auto send_counter = [&](std::string_view name) {
-    if (const auto* const counted = FindCounter(own.element_counters, change.type, name))
-      MakeCounter(changed.element_counters, change.type, name).counter = counted->counter;
-  };
-  for (const std::string_view name : change.reset) send_counter(name);
-  for (const ElementsChange::Added& added : change.added) send_counter(added.name);
-}
-
-// The page has just been saved.
-void ItemWriter::AddPageToDelta(PageRange range, const ElementsChange& change) {
-  if (!in_place_ || sent_pages_ + 1 != touched_.size() || sent_pages_ == kFewPages) return;
-  if (!sent_root_.paging) sent_root_.paging.emplace();
-  std::vector<Page>& pages = sent_root_.paging->pages;
-  pages.resize(++sent_pages_);
-  pages.back().range = range;
-  PutChanged(page_.container, change, pages.back().container);
-  sent_delta_.of_more_pages.resize(sent_pages_ - 1);
-  Delta& delta = sent_pages_ == 1 ? sent_delta_ : sent_delta_.of_more_pages.back();
-  delta.digest = *in_place_;
-  delta.dropped.assign(change.dropped.begin(), change.dropped.end());
-  delta.cuts = cuts_;
-}
-
-ItemWriter::Made ItemWriter::MakeInRecord(StoredRecord& record, const Container& changed,
-                                          const Delta& delta, std::span<const Dot> dots,
-                                          int64_t now_ms) {
-  records_->LoadPacked(record);
-  records_->PrepareToChange(record);
-  if (HasWrite(record, changed, dots)) return Made::kEarlier;
-  if (!MakeInPlace(record, changed, delta, dots.back())) return Made::kRefused;
-  records_->Save(record, now_ms);
-  return Made::kNow;
-}
-
-// The first page refuses before it changes. So only the others need a look ahead.
-ItemWriter::Made ItemWriter::MakeInPages(LargeCollection& large, std::span<const Page> changed,
-                                         const Delta& delta, std::span<const Dot> dots) {
-  const auto is_cleared = [&large](Dot dot) { return large.cleared.Has(dot); };
-  if (changed.size() != 1 + delta.of_more_pages.size() || !large.drafts.empty() ||
-      pages_->IsSwept(large.store_key) || std::ranges::any_of(dots, is_cleared))
-    return Made::kRefused;
-  const auto delta_of = [&](size_t i) -> const Delta& {
-    return i == 0 ? delta : delta.of_more_pages[i - 1];
-  };
-  for (size_t i = 0; i < changed.size(); ++i) {
-    const PageRange range = changed[i].range;
-    if (large.directory.At(range.first).range != range || !AreCutsOf(range, delta_of(i).cuts))
-      return Made::kRefused;
-    if (i > 0 && (range <= changed[i - 1].range || !FitsPage(large, changed[i], delta_of(i), dots)))
-      return Made::kRefused;
-  }
-  Made made = Made::kEarlier;
-  for (size_t i = 0; i < changed.size(); ++i) {
-    const Made of_page = MakeInPage(large, changed[i], delta_of(i), dots);
-    if (of_page == Made::kRefused && made == Made::kNow)
-      records_->feed().Note(large.ref(), Cause::kCopy, dots);  // the page is damaged
-    if (of_page == Made::kRefused) return of_page;
-    made = std::max(made, of_page);
-  }
-  return made;
-}
-
-// Whether MakeInPage is going to take the delta.
-bool ItemWriter::FitsPage(LargeCollection& large, const Page& changed, const Delta& delta,
-                          std::span<const Dot> dots) {
-  pages_->LoadToChange(large, changed.range, page_, /*leaves_packed=*/true);
-  if (HasWrite(page_, changed.container, dots)) return true;
-  if (!AreNew(page_, changed.container)) return false;
-  return page_.packed.empty()
-             ? HasOnlyItems(page_.container) && DigestOfItems(page_.container) == delta.digest
-             : page_.live == delta.digest;
-}
-
-ItemWriter::Made ItemWriter::MakeInPage(LargeCollection& large, const Page& changed,
-                                        const Delta& delta, std::span<const Dot> dots) {
-  const auto& [range, items] = changed;
-  pages_->LoadToChange(large, range, page_, /*leaves_packed=*/true);
-  if (HasWrite(page_, items, dots)) return Made::kEarlier;
-  std::optional<PageStore::Counted> counted;
-  if (items.element_counters.size() == 1 && items.elements.empty() && delta.dropped.empty() &&
-      delta.cuts.empty()) {
-    const ElementCounter& item = items.element_counters[0];
-    counted = pages_->BeforeCounting(large, page_, item.type, item.name);
-  }
-  if (!MakeInPlace(page_, items, delta, dots.back())) return Made::kRefused;
-  if (!delta.cuts.empty()) records_->Unpack(page_);
-  if (page_.state == StoredRecord::State::kDamaged) return Made::kRefused;
-  counted ? pages_->SaveCounted(large, range, page_, *counted)
-          : pages_->Save(large, range, page_, delta.cuts);
-  return Made::kNow;
-}
-
-bool ItemWriter::AreNew(const StoredRecord& record, const Container& changed) const {
-  return std::ranges::all_of(changed.elements, [&](const Element& each) {
-    return each.type != Type::kExpiry && !record.container.context.Covers(each.dot) &&
-           !records_->vnodes().Of(record.partition()).received.Has(each.dot);
-  });
-}
-
-// With the same items on both sides, a merge with the whole copy would only drop and add these.
-// `last` is the write's last dot.
-bool ItemWriter::MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta,
-                             Dot last) {
-  if (!AreNew(record, changed)) return false;
-  if (!changed.element_counters.empty()) records_->Unpack(record);
-  const bool is_made = record.packed.empty() ? MakeUnpacked(record.container, changed, delta, last)
-                                             : MakePacked(record, changed, delta);
-  if (!is_made) return false;
-  record.container.context.Join(changed.context);
-  NoteDecision(record.container, changed.decision);
-  return true;
-}
-
-bool ItemWriter::MakePacked(StoredRecord& record, const Container& changed, const Delta& delta) {
-  const auto is_of_type = [&](const Element& each) { return each.type == record.packed.type(); };
-  if (!std::ranges::all_of(changed.elements, is_of_type)) return false;
-  if (record.live != delta.digest && !IsPlanted(Mutation::kAppliesAnyEffect)) return false;
-  new_elements_.assign(changed.elements.begin(), changed.elements.end());
-  return EditPacked(record, {delta.dropped.data(), delta.dropped.size()}, std::nullopt,
-                    new_elements_);
-}
-
-bool ItemWriter::MakeUnpacked(Container& own, const Container& changed, const Delta& delta,
-                              Dot last) {
-  if (!HasOnlyItems(own)) return false;
-  if (DigestOfItems(own) != delta.digest && !IsPlanted(Mutation::kAppliesAnyEffect)) return false;
-  Drop(own, {delta.dropped.data(), delta.dropped.size()});
-  for (const Element& element : changed.elements) own.elements.push_back(element);
-  if (!changed.elements.empty()) PutInOrder(own.elements);
-  for (const ElementCounter& each : changed.element_counters)
-    MakeCounter(own.element_counters, each.type, each.name).counter.Join(each.counter);
-  NoteResetsKnownTo(last, own);
+  delta_.AppendOfRecord({record.container, change, new_elements_, *in_place_}, out);
   return true;
 }
 
@@ -348,9 +165,9 @@ void ItemWriter::ChangePages(LargeCollection& large, const ElementsChange& chang
   } else {
     const auto parts = ByPage(change, large.directory);
     for (const auto& [range, part] : parts) {
-      ChangePage(large, range, part, terms);
+      const StoredRecord& page = ChangePage(large, range, part, terms);
       // Counters name the last dot of a write, which is not known before its last page.
-      if (parts.size() > 1 && !page_.container.element_counters.empty()) sent_pages_ = 0;
+      if (parts.size() > 1 && !page.container.element_counters.empty()) delta_.ClearPages();
     }
   }
   if (change.replaces) pages_->SetType(large, change.type);
@@ -372,32 +189,41 @@ void ItemWriter::AddToDraft(LargeCollection& large, const ElementsChange& change
   ChangePages(large, change, {.now = now, .is_late = true});
 }
 
-void ItemWriter::ChangePage(LargeCollection& large, PageRange range, const ElementsChange& change,
-                            const Terms& terms) {
-  pages_->LoadToChange(large, range, page_, /*leaves_packed=*/IsOfFew(change) && !terms.is_late);
+const StoredRecord& ItemWriter::ChangePage(LargeCollection& large, PageRange range,
+                                           const ElementsChange& change, const Terms& terms) {
+  StoredRecord& page = pages_->LoadAtHandToChange(
+      large, range, /*leaves_packed=*/IsOfFew(change) && !terms.is_late, terms.is_read);
   const auto counted = CountsOneItem(change)
-                           ? pages_->BeforeCounting(large, page_, change.type, change.added[0].name)
+                           ? pages_->BeforeCounting(large, page, change.type, change.added[0].name)
                            : std::nullopt;
-  Change(page_, change, terms.now, terms.is_read);
-  if (terms.is_late) NoteSiblings(page_.container);
+  Change(page, change, terms.now, terms.is_read);
+  if (terms.is_late) NoteSiblings(page.container);
   if (terms.is_late || !large.drafts.empty() || pages_->IsSwept(large.store_key)) in_place_.reset();
-  if (page_.packed.bytes.size() > pages_->page_bytes()) records_->Unpack(page_);
-  SavePage(large, range, counted);
-  if (!records_->ownership().alone) AddPageToDelta(range, change);
+  if (page.packed.bytes.size() > pages_->page_bytes()) records_->Unpack(page);
+  const std::vector<ItemPlace> cuts = SavePage(large, range, page, counted);
+  const bool has_all_pages = delta_.pages() + 1 == touched_.size();
+  if (!records_->ownership().alone && in_place_ && has_all_pages &&
+      delta_.pages() < DeltaBuilder::kMostPages)
+    delta_.AddPage(range, {page.container, change, new_elements_, *in_place_}, cuts);
+  return page;
 }
 
-void ItemWriter::SavePage(LargeCollection& large, PageRange range,
-                          const std::optional<PageStore::Counted>& counted) {
-  NoteResetsKnownTo(minted_.back(), page_.container);
+// Returns the places at which the page was cut.
+std::vector<ItemPlace> ItemWriter::SavePage(LargeCollection& large, PageRange range,
+                                            StoredRecord& page,
+                                            const std::optional<PageStore::Counted>& counted) {
+  NoteResetsKnownTo(page.container.element_counters, minted_.back());
   // A page is cut by an estimate of its bytes, which must not leave one whole that is known to be
   // full.
-  const bool is_full = page_.bytes > page_.store_key.size() + pages_->page_bytes();
-  cuts_ = CutsOf(page_.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0));
+  const bool is_full = page.bytes > page.store_key.size() + pages_->page_bytes();
+  std::vector<ItemPlace> cuts =
+      CutsOf(page.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0));
   // A delta would need the counters, which go to the parts of the page.
-  if (!cuts_.empty() && !page_.container.element_counters.empty()) in_place_.reset();
-  counted&& cuts_.empty() ? pages_->SaveCounted(large, range, page_, *counted)
-                          : pages_->Save(large, range, page_, cuts_);
+  if (!cuts.empty() && !page.container.element_counters.empty()) in_place_.reset();
+  counted&& cuts.empty() ? pages_->SaveCounted(large, range, page, *counted)
+                         : pages_->Save(large, range, page, cuts);
   touched_.push_back(range);
+  return cuts;
 }
 
 // A few items go by writes to their pages. Of many, the root clears all that were received, and
@@ -437,7 +263,7 @@ void ItemWriter::RemoveIf(LargeCollection& large, const std::function<bool(Dot)>
       pages_->Erase(large, entry.range, page_);
     } else if (DropIf(page_.container, goes)) {
       NoteDeletion(page_.container, Mint(large.partition()));
-      SavePage(large, entry.range);
+      SavePage(large, entry.range, page_);
     } else {
       rank += entry.items;
     }
@@ -446,13 +272,11 @@ void ItemWriter::RemoveIf(LargeCollection& large, const std::function<bool(Dot)>
 
 void ItemWriter::OnCommit() {
   constexpr size_t kKept = 16'384;
-  GiveBackLarge(edited_);
   if (new_elements_.capacity() <= kKept) return;
   std::vector<Element>().swap(new_elements_);
   minted_.clear();
   minted_.shrink_to_fit();
   page_ = {};
-  cuts_ = std::vector<ItemPlace>();
 }
 
 std::vector<Page> ItemWriter::Touched(const LargeCollection& large) {

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "cluster/record/delta.h"
 #include "cluster/record/dot_list.h"
 #include "cluster/record/elements_change.h"
+#include "cluster/replica/delta_builder.h"
 #include "cluster/replica/page_store.h"
 
 namespace cartwheel::cluster {
@@ -23,7 +23,7 @@ class ItemWriter {
   void Begin(bool follows) {
     minted_.clear();
     in_place_.reset();
-    sent_pages_ = 0;
+    delta_.ClearPages();
     if (!follows) touched_.clear();
   }
   Dot Mint(Partition partition) { return minted_.emplace_back(records_->vnodes().Mint(partition)); }
@@ -36,14 +36,6 @@ class ItemWriter {
   // Appends the delta of the write and returns true, if all that it did was to change a few items:
   // in `record`, or in each of a few pages.
   bool EncodeInPlace(const StoredRecord& record, const ElementsChange& change, std::string& out);
-  // These two make such a delta from another node, and save what they change. They refuse it, and
-  // change nothing, if the items here are others than the coordinator's were. `dots` are the
-  // write's.
-  enum class Made : uint8_t { kRefused, kEarlier, kNow };
-  Made MakeInRecord(StoredRecord& record, const Container& changed, const Delta& delta,
-                    std::span<const Dot> dots, int64_t now_ms);
-  Made MakeInPages(LargeCollection& large, std::span<const Page> changed, const Delta& delta,
-                   std::span<const Dot> dots);
   // Makes a root and pages of a record, and saves them.
   void Split(StoredRecord& record);
 
@@ -69,26 +61,13 @@ class ItemWriter {
 
  private:
   static bool IsShort(const ElementsChange& change);
-  void PutChanged(const Container& own, const ElementsChange& change, Container& changed) const;
-  void AddPageToDelta(PageRange range, const ElementsChange& change);
-  Made MakeInPage(LargeCollection& large, const Page& changed, const Delta& delta,
-                  std::span<const Dot> dots);
-  bool FitsPage(LargeCollection& large, const Page& changed, const Delta& delta,
-                std::span<const Dot> dots);
-  bool AreNew(const StoredRecord& record, const Container& changed) const;
-  bool MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta, Dot last);
-  bool MakePacked(StoredRecord& record, const Container& changed, const Delta& delta);
-  static bool MakeUnpacked(Container& own, const Container& changed, const Delta& delta, Dot last);
   void MakeElements(Partition partition, const ElementsChange& change, Hlc now);
   bool ChangePacked(StoredRecord& record, const ElementsChange& change, bool is_read);
-  bool EditPacked(StoredRecord& record, std::span<const Dot> dropped, std::optional<size_t> near,
-                  std::span<const Element> puts);
   void ChangeUnpacked(StoredRecord& record, const ElementsChange& change);
-  void ChangePage(LargeCollection& large, PageRange range, const ElementsChange& change,
-                  const Terms& terms);
-
-  void SavePage(LargeCollection& large, PageRange range,
-                const std::optional<PageStore::Counted>& counted = std::nullopt);
+  const StoredRecord& ChangePage(LargeCollection& large, PageRange range,
+                                 const ElementsChange& change, const Terms& terms);
+  std::vector<ItemPlace> SavePage(LargeCollection& large, PageRange range, StoredRecord& page,
+                                  const std::optional<PageStore::Counted>& counted = std::nullopt);
 
   PageStore* pages_;
   RecordStore* records_;
@@ -96,15 +75,9 @@ class ItemWriter {
   // DigestOfItems before the last change, if other nodes can make that change in place.
   std::optional<uint64_t> in_place_;
   std::vector<PageRange> touched_;
-  std::vector<ItemPlace> cuts_;  // of the page that was saved last
-  StoredRecord page_;            // scratch, reused, as the next three
+  DeltaBuilder delta_;  // has the write's first pages, as long as each can be made in place
+  StoredRecord page_;   // scratch, reused, as the next
   std::vector<Element> new_elements_;
-  std::string edited_;
-  Container sent_;
-  // The delta of the write's first pages, as long as each of them can be made in place.
-  size_t sent_pages_ = 0;
-  Container sent_root_;
-  Delta sent_delta_;
 };
 
 }  // namespace cartwheel::cluster

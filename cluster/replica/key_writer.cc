@@ -303,7 +303,7 @@ void KeyWriter::WritePaged(const Change& change, std::optional<Type> shown) {
   }
   items_.ChangePages(pages_.Open(record_), *items,
                      {.now = TimeOfWrite(),
-                      .is_read = is_as_read_,
+                      .is_read = is_as_read_ && !replaces,
                       .is_late = seen != nullptr || (replaces && !is_alone())});
   if (wrote_root_ || !SendsInPlace(*items)) CopyPaged(items);
 }

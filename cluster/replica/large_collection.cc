@@ -18,26 +18,23 @@ std::vector<Scored> MembersIn(const StoredRecord& page) {
   return members;
 }
 
-// Both are stored against one base, so a member that has stayed has the same bytes.
-void ReindexPacked(const PackedElements& before, const PackedElements& after, OrderIndex& index) {
-  const auto bytes_at = [](const PackedElements& packed, const PackedWalk& walk) {
-    return packed.bytes.substr(walk.begin(), walk.end() - walk.begin());
+// Calls `each` for the members of a page that stand outside the unchanged ranges. `begin_of` says
+// where a range begins in this page.
+template <typename Each>
+void ForEachChanged(const PackedElements& page, const UnchangedItems& unchanged,
+                    size_t storage::Unchanged::* begin_of, const Each& each) {
+  size_t from = 0;
+  const auto walk_until = [&](size_t end) {
+    for (PackedWalk walk(page, from); walk.end() < end && walk.Next();) {
+      const Element element = walk.Read();
+      each(Scored{element.order, element.name});
+    }
   };
-  const auto member_at = [](PackedWalk& walk) {
-    const Element element = walk.Read();
-    return Scored{element.order, element.name};
-  };
-  PackedWalk old(before);
-  PackedWalk fresh(after);
-  for (bool has_old = old.Next(), has_fresh = fresh.Next(); has_old || has_fresh;) {
-    auto order = has_fresh <=> has_old;
-    if (order == 0 && bytes_at(before, old) != bytes_at(after, fresh))
-      order = member_at(old) <=> member_at(fresh);
-    if (order < 0) index.Erase(member_at(old));
-    if (order > 0) index.Insert(member_at(fresh));
-    if (order <= 0) has_old = old.Next();
-    if (order >= 0) has_fresh = fresh.Next();
+  for (const storage::Unchanged& range : unchanged) {
+    walk_until(range.*begin_of);
+    from = range.*begin_of + range.bytes;
   }
+  walk_until(page.bytes.size());
 }
 
 }  // namespace
@@ -80,8 +77,12 @@ size_t LargeCollection::memory_bytes() const {
 }
 
 void Reindex(const StoredRecord& before, const StoredRecord& after, OrderIndex& index) {
-  if (!before.packed.empty() && !after.packed.empty())
-    return ReindexPacked(before.packed, after.packed, index);
+  if (after.is_edited() && !before.packed.empty()) {
+    ForEachChanged(before.packed, after.unchanged, &storage::Unchanged::from,
+                   [&index](const Scored& member) { index.Erase(member); });
+    return ForEachChanged(after.packed, after.unchanged, &storage::Unchanged::to,
+                          [&index](const Scored& member) { index.Insert(member); });
+  }
   const std::vector<Scored> old = MembersIn(before);
   auto next = old.begin();
   for (const Scored& member : MembersIn(after)) {

@@ -40,9 +40,13 @@ class OpenCollections {
     size_t counted = 0;  // of memory_
     int64_t used_ms = 0;
   };
+  // A store key holds a hash already.
+  struct Hash {
+    size_t operator()(std::string_view store_key) const { return UseHashOf(store_key); }
+  };
   std::list<Open> open_;    // the one used last first
   std::list<Open> closed_;  // in this turn
-  boost::unordered_flat_map<std::string_view, std::list<Open>::iterator> by_key_;
+  boost::unordered_flat_map<std::string_view, std::list<Open>::iterator, Hash> by_key_;
   std::vector<Open*> changed_;
   std::vector<OrderIndex> garbage_;
   size_t memory_ = 0;

@@ -133,10 +133,13 @@ void PageDirectory::Set(Entry entry) {
     AddChunk(0, {.number = NewNumber(), .entries = {entry}});
     return NoteChange(0);
   }
-  const size_t index = std::min(ChunkAt(entry.range.first), chunks_.size() - 1);
+  const bool is_last_found = LastFoundAt(entry.range.first) != nullptr;
+  const size_t index =
+      is_last_found ? last_found_.chunk : std::min(ChunkAt(entry.range.first), chunks_.size() - 1);
   std::vector<Entry>& entries = chunks_[index]->entries;
   stamps_[index] = std::max(stamps_[index], entry.stamp);
-  const auto at = EntryFrom(entries, entry.range.first);
+  const auto at = is_last_found ? entries.begin() + static_cast<ptrdiff_t>(last_found_.entry)
+                                : EntryFrom(entries, entry.range.first);
   if (at != entries.end() && at->range == entry.range) {
     const Entry before = std::exchange(*at, entry);
     Count(before, kTakenOff);
@@ -220,6 +223,15 @@ uint32_t PageDirectory::NewNumber() {
 // ---- questions
 
 // The first one that ends at or behind the place.
+// Returns nullptr unless the page that was found last holds the place.
+const DirectoryEntry* PageDirectory::LastFoundAt(ItemPlace place) const {
+  if (last_found_.chunk >= chunks_.size()) return nullptr;
+  const std::vector<Entry>& entries = chunks_[last_found_.chunk]->entries;
+  const bool has =
+      last_found_.entry < entries.size() && entries[last_found_.entry].range.Has(place);
+  return has ? &entries[last_found_.entry] : nullptr;
+}
+
 size_t PageDirectory::ChunkAt(ItemPlace place) const {
   if (lasts_.empty()) return 0;
   // Queues and streams are mostly used at their ends.
@@ -249,12 +261,14 @@ const DirectoryEntry* PageDirectory::ChangedFrom(ItemPlace place, uint64_t since
 }
 
 DirectoryEntry PageDirectory::At(ItemPlace place) const {
+  if (const Entry* const found = LastFoundAt(place)) return *found;
   PageRange gap = QuarterOf(place);
   const size_t index = ChunkAt(place);
   if (index > 0) gap.first = std::max(gap.first, lasts_[index - 1] + 1);
   if (index == chunks_.size()) return {.range = gap};
   const std::vector<Entry>& entries = chunks_[index]->entries;
   const auto at = EntryFrom(entries, place);
+  last_found_ = {index, static_cast<size_t>(at - entries.begin())};
   if (at->range.Has(place)) return *at;
   gap.last = std::min(gap.last, at->range.first - 1);
   if (at != entries.begin()) gap.first = std::max(gap.first, (at - 1)->range.last + 1);
@@ -281,9 +295,14 @@ uint64_t PageDirectory::ItemsBefore(ItemPlace place) const {
 }
 
 const DirectoryEntry& PageDirectory::OfRank(uint64_t& rank) const {
-  auto at = chunks_[sums_.Find(rank)]->entries.begin();
-  for (; rank >= at->items; ++at) rank -= at->items;
-  return *at;
+  const size_t chunk = sums_.Find(rank);
+  const std::vector<Entry>& entries = chunks_[chunk]->entries;
+  uint64_t left = rank;
+  size_t entry = 0;
+  for (; left >= entries[entry].items; ++entry) left -= entries[entry].items;
+  rank = left;
+  last_found_ = {chunk, entry};
+  return entries[entry];
 }
 
 Type PageDirectory::type() const {

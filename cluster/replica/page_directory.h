@@ -82,6 +82,11 @@ class PageDirectory {
     bool has_changed = false;
     std::vector<Entry> entries{};  // at least one
   };
+  struct Position {
+    size_t chunk = 0;
+    size_t entry = 0;
+  };
+  const Entry* LastFoundAt(ItemPlace place) const;
   size_t ChunkAt(ItemPlace place) const;
   void AddChunk(size_t index, Chunk chunk);
   void Split(size_t index);
@@ -95,6 +100,8 @@ class PageDirectory {
   RunningSums sums_;
   std::vector<Chunk*> changed_;
   std::vector<uint32_t> unused_;  // numbers of stored chunks that have no pages
+  // A command asks several times for one page. After a change this may be another page, or none.
+  mutable Position last_found_;
   uint32_t next_number_ = 0;
   std::array<uint64_t, std::size(kCollectionTypes)> items_{};
   uint64_t pages_ = 0;

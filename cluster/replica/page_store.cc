@@ -216,6 +216,26 @@ void PageStore::LoadShown(const LargeCollection& large, PageRange range, StoredR
 void PageStore::LoadToChange(const LargeCollection& large, PageRange range, StoredRecord& page,
                              bool leaves_packed) {
   Load(large, range, page);
+  PrepareToChange(large, range, page, leaves_packed);
+}
+
+StoredRecord& PageStore::LoadAtHand(const LargeCollection& large, PageRange range) {
+  LoadShown(large, range, at_hand_);
+  read_.reset();
+  if (!at_hand_.packed.empty()) read_.emplace(large.stamp, range);
+  return at_hand_;
+}
+
+StoredRecord& PageStore::LoadAtHandToChange(const LargeCollection& large, PageRange range,
+                                            bool leaves_packed, bool is_read) {
+  const bool is_loaded = std::exchange(read_, std::nullopt) == std::pair(large.stamp, range);
+  if (!is_loaded || !is_read) Load(large, range, at_hand_);
+  PrepareToChange(large, range, at_hand_, leaves_packed);
+  return at_hand_;
+}
+
+void PageStore::PrepareToChange(const LargeCollection& large, PageRange range, StoredRecord& page,
+                                bool leaves_packed) {
   const bool is_swept = IsSwept(large.store_key);
   const bool has_digest = large.digest_survey.state != Survey::State::kUnwanted;
   if (!leaves_packed || is_swept || has_digest || !large.drafts.empty()) records_.Unpack(page);
@@ -544,6 +564,8 @@ void PageStore::Stage() {
 }
 
 void PageStore::OnCommit(bool committed) {
+  read_.reset();
+  at_hand_.Trim();
   if (committed || !has_any_) return;
   open_.ForEach([this](LargeCollection& large) { open_.Close(large); });
   LoadMarks();

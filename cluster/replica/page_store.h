@@ -81,6 +81,12 @@ class PageStore {
   void LoadShown(const LargeCollection& large, PageRange range, StoredRecord& page);
   void LoadToChange(const LargeCollection& large, PageRange range, StoredRecord& page,
                     bool leaves_packed = false);
+  // A command reads a page and then changes it. These two load it into one record, and only once
+  // if `is_read` says that nothing was written in between. The caller may take away a page whose
+  // items are not packed.
+  StoredRecord& LoadAtHand(const LargeCollection& large, PageRange range);
+  StoredRecord& LoadAtHandToChange(const LargeCollection& large, PageRange range,
+                                   bool leaves_packed, bool is_read);
   // Stores it as one page more than there are `cuts`. Items of a stream add a cut at the end of
   // their places (page_range.h). Of a page that is cut, `page` keeps only the context.
   void Save(LargeCollection& large, PageRange range, StoredRecord& page,
@@ -139,6 +145,8 @@ class PageStore {
   PageCursor now() const { return {.run = run_, .since = stamp_}; }
 
  private:
+  void PrepareToChange(const LargeCollection& large, PageRange range, StoredRecord& page,
+                       bool leaves_packed);
   void LoadRoot(const LargeCollection& large);
   void Drop(LargeCollection& large);
   void Follow(LargeCollection& large, PageRange range, const StoredRecord& page);
@@ -167,6 +175,9 @@ class PageStore {
   uint64_t run_;
   uint64_t stamp_ = 0;
   bool has_any_ = false;
+  StoredRecord at_hand_;
+  // While it is as LoadAtHand has left it, and packed: its collection's stamp, and its range.
+  std::optional<std::pair<uint64_t, PageRange>> read_;
   StoredRecord root_;  // scratch, reused, as the next two
   StoredRecord other_;
   std::string key_;

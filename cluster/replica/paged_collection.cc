@@ -13,7 +13,7 @@ struct PagedCollection::OpenPage {
   PageRange range;
   uint64_t stored = 0;  // items, before the changes
   bool is_changed = false;
-  StoredRecord record;
+  std::unique_ptr<StoredRecord> record;  // if the items borrow from it, or may be unpacked later
   std::unique_ptr<OwnedContainer> owned;
   std::optional<SmallCollection> items;
 };
@@ -88,12 +88,17 @@ PagedCollection::OpenPage& PagedCollection::Load(const PageDirectory::Entry& ent
   OpenPage& page = *last_;
   page.range = entry.range;
   page.stored = entry.items;
-  pages_.LoadShown(*large_, entry.range, page.record);
+  StoredRecord* record = &pages_.LoadAtHand(*large_, entry.range);
+  const bool is_packed = !record->packed.empty();
+  if (!is_packed || lasts_) {
+    page.record = is_packed ? std::make_unique<StoredRecord>(*record)
+                            : std::make_unique<StoredRecord>(std::move(*record));
+    record = page.record.get();
+  }
   const SmallCollection::Options options{.counts = !pages_.records().ownership().alone};
-  const bool is_packed = !page.record.packed.empty();
-  is_packed ? page.items.emplace(page.record.packed, options)
-            : page.items.emplace(&page.record.container, type_, options);
-  if (page.record.state == StoredRecord::State::kDamaged) {
+  is_packed ? page.items.emplace(record->packed, options)
+            : page.items.emplace(&record->container, type_, options);
+  if (record->state == StoredRecord::State::kDamaged) {
     is_damaged_ = true;
   } else if (page.items->size() != entry.items) {
     is_damaged_ = true;
@@ -146,8 +151,8 @@ void PagedCollection::ChangePage(OpenPage& page, const Edit& edit) {
                                     ? std::move(last_)
                                     : std::move(decoded_.extract(page.range.last).mapped());
     if (lasts_) {
-      pages_.records().Unpack(page.record);
-      page.owned = std::make_unique<OwnedContainer>(page.record.container);
+      pages_.records().Unpack(*page.record);
+      page.owned = std::make_unique<OwnedContainer>(page.record->container);
       page.items.emplace(&page.owned->get(), type_,
                          SmallCollection::Options{.counts = !pages_.records().ownership().alone});
       is_damaged_ = page.items->size() != page.stored;

@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include "cluster/record/hlc.h"
+#include "cluster/record/record_checksum.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/small_collection.h"
 #include "cluster/replica/database_walk.h"
 #include "cluster/replica/key_walk.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -77,6 +79,7 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
   const auto stored = engine_->Find(Keyspace::kData, record.store_key);
   record.digest = 0;
   record.base.reset();
+  record.items_bytes_before = 0;
   record.gone_at = record.fields_due = kNoExpiry;
   if (!stored) {
     record.state = StoredRecord::State::kAbsent;
@@ -152,6 +155,22 @@ bool RecordStore::LoadExpiring(std::string_view entry, StoredRecord& record) {
   return false;
 }
 
+bool RecordStore::EditItems(StoredRecord& record, std::span<const Dot> dropped,
+                            std::optional<size_t> near, std::span<const Element> puts) {
+  storage::Check(record.items_bytes_before == 0, "packed items are edited once");
+  const Partition partition = record.partition();
+  record.unchanged.clear();
+  const auto packed = Edit(record.packed, dropped, near, puts, vnodes_.ActorsOf(partition), edited_,
+                           &record.unchanged);
+  if (!packed || packed->empty()) return false;
+  record.items_bytes_before = record.packed.bytes.size();
+  record.packed = *packed;
+  if (ownership_.alone && !trees_.Follows(partition)) return true;
+  for (const Dot dot : dropped) record.live ^= DigestOfLive(dot);
+  for (const Element& element : puts) record.live ^= DigestOfLive(element.dot);
+  return true;
+}
+
 // Encodes before it writes: the versions' bytes may be views into the engine.
 size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   DropExpired(record.container, now_ms);
@@ -196,10 +215,22 @@ void RecordStore::Put(const StoredRecord& record, bool is_live) {
     engine_->PutRemains(Keyspace::kData, record.store_key, bytes_);
   } else if (record.is_page() || is_hyperloglog ||
              record.bytes >= (has_string ? kEditedString : kEditedCollection)) {
-    engine_->Edit(Keyspace::kData, record.store_key, bytes_);
+    record.is_edited() ? PutEdited(record)
+                       : engine_->Edit(Keyspace::kData, record.store_key, bytes_);
   } else {
     engine_->Put(Keyspace::kData, record.store_key, bytes_);
   }
+}
+
+// Packed items end their record.
+void RecordStore::PutEdited(const StoredRecord& record) {
+  const size_t from =
+      record.bytes - record.store_key.size() - kChecksumBytes - record.items_bytes_before;
+  const size_t to = bytes_.size() - kChecksumBytes - record.packed.bytes.size();
+  UnchangedItems unchanged;
+  for (const storage::Unchanged& items : record.unchanged)
+    unchanged.push_back({from + items.from, to + items.to, items.bytes});
+  engine_->Splice(Keyspace::kData, record.store_key, bytes_, {unchanged.data(), unchanged.size()});
 }
 
 void RecordStore::Erase(const StoredRecord& record) {
@@ -332,6 +363,7 @@ void RecordStore::Settle(bool committed) {
     tombstones_.DistrustAll();
   }
   GiveBackLarge(bytes_);
+  GiveBackLarge(edited_);
 }
 
 }  // namespace cartwheel::cluster

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -60,10 +61,15 @@ struct StoredRecord {
   // DigestOfLive of `packed`, once a node with peers has loaded it to be changed.
   uint64_t live = 0;
   std::optional<ElementBase> base;  // of a page whose items were unpacked
+  // After RecordStore::EditItems: the bytes of the packed items before it, and what it left alone.
+  // The bytes are 0 without such an edit.
+  size_t items_bytes_before = 0;
+  UnchangedItems unchanged;
 
   // Of the store key, which is one.
   Slot slot() const { return SlotIn(store_key); }
   Partition partition() const { return PartitionOf(slot()); }
+  bool is_edited() const { return items_bytes_before != 0 && !packed.empty(); }
   bool is_page() const { return IsPageKey(store_key); }
   Database database() const;
   std::string_view key() const;
@@ -95,6 +101,10 @@ class RecordStore {
   // Loads the record of an entry of the expiry index, to be changed. Returns false if there is
   // none: the entry was stale, and is gone.
   bool LoadExpiring(std::string_view entry, StoredRecord& record);
+  // Changes a few packed items as Edit does, once between a load and a save. Returns false, and
+  // changes nothing, if the items have to be unpacked for it. They are valid until the next call.
+  bool EditItems(StoredRecord& record, std::span<const Dot> dropped, std::optional<size_t> near,
+                 std::span<const Element> puts);
   // Stores what the container is now, but for values that have expired for every node. Returns the
   // bytes of store key and record.
   size_t Save(StoredRecord& record, int64_t now_ms);
@@ -173,6 +183,7 @@ class RecordStore {
   void UnpackItems(StoredRecord& record);
   static RecordDigest DigestNow(const StoredRecord& record);
   void Put(const StoredRecord& record, bool is_live);
+  void PutEdited(const StoredRecord& record);
   void NoteChange(const StoredRecord& record, RecordDigest after);
   void MoveExpiry(const StoredRecord& record, ExpireAt to);
   void MoveFieldsDue(const StoredRecord& record, ExpireAt to);
@@ -197,7 +208,8 @@ class RecordStore {
 
   int64_t volume_ = 0;
   int64_t committed_volume_ = 0;
-  std::string bytes_;  // scratch, reused
+  std::string bytes_;  // scratch, reused, as the next
+  std::string edited_;
 };
 
 }  // namespace cartwheel::cluster

@@ -59,6 +59,7 @@ Replica::Replica(storage::Engine& engine, const std::optional<DatabaseCounts>& c
       field_reaper_(*records_),
       reader_(*pages_),
       items_(*pages_),
+      deltas_(*pages_),
       runs_(engine, options.start, options.always_durable) {
   if (!counts) damage_.emplace_back("the counts of keys: the records were counted anew");
   if (options.may_have_lost_writes || !damage_.empty()) Salvage(*pages_);
@@ -332,6 +333,7 @@ storage::Result<Replica::Committed> Replica::Commit() {
   hints_->Settle(committed.has_value());
   texts_.clear();
   items_.OnCommit();
+  deltas_.OnCommit();
   if (committed) {
     ownership_due_ = false;
     runs_.Committed();
@@ -605,14 +607,14 @@ bool Replica::MakeInPlace(const KeyRef& ref, const Container& changed, const Del
     return vnodes().IsBehind(partition, part->context);
   };
   if (!Owns(partition) || std::ranges::any_of(parts, is_behind)) return false;
-  auto made = ItemWriter::Made::kRefused;
+  auto made = DeltaApplier::Made::kRefused;
   if (!changed.paging) {
-    made = items_.MakeInRecord(record, changed, delta, dots, now_ms);
+    made = deltas_.MakeInRecord(record, changed, delta, dots, now_ms);
   } else if (LargeCollection* const large = pages_->Find(record.store_key)) {
-    made = items_.MakeInPages(*large, changed.paging->pages, delta, dots);
+    made = deltas_.MakeInPages(*large, changed.paging->pages, delta, dots);
   }
-  if (made == ItemWriter::Made::kRefused) return false;
-  if (made == ItemWriter::Made::kNow) records_->feed().Note(ref, Cause::kCopy, dots);
+  if (made == DeltaApplier::Made::kRefused) return false;
+  if (made == DeltaApplier::Made::kNow) records_->feed().Note(ref, Cause::kCopy, dots);
   for (const Container* const part : parts) {
     ObserveClocks(*part, now_ms);
     ObserveTerm(partition, *part);

@@ -35,6 +35,7 @@
 #include "cluster/record/siblings.h"
 #include "cluster/record/value.h"
 #include "cluster/replica/counts.h"
+#include "cluster/replica/delta_applier.h"
 #include "cluster/replica/doubts.h"
 #include "cluster/replica/effect.h"
 #include "cluster/replica/evictor.h"
@@ -413,6 +414,7 @@ class Replica {
   FieldReaper field_reaper_;
   PartitionReader reader_;
   ItemWriter items_;
+  DeltaApplier deltas_;
   Runs runs_;
   HybridClock clock_;
   std::vector<Partition> doubted_;

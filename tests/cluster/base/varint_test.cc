@@ -29,6 +29,24 @@ TEST(Varint, NumbersComeBack) {
   }
 }
 
+TEST(Varint, TheBytesBehindOneChangeNothing) {
+  for (const char behind : {'\0', '\x7f', '\x80', '\xff'}) {
+    for (int shift = 0; shift < 64; ++shift) {
+      const uint64_t number = 0xd3a5'96c3'5ae1'b7f9 >> shift;
+      std::string bytes = Encoded(number);
+      const size_t length = bytes.size();
+      bytes.append(8, behind);
+      const char* const end = bytes.data() + bytes.size();
+      uint64_t decoded = 0;
+      EXPECT_EQ(TakeVarint(bytes.data(), end, decoded), bytes.data() + length);
+      EXPECT_EQ(decoded, number);
+      bytes[length - 1] |= '\x80';
+      bytes[length] = 0;
+      EXPECT_EQ(TakeVarint(bytes.data(), end, decoded), nullptr) << "a longer form of " << number;
+    }
+  }
+}
+
 TEST(Varint, SmallNumbersAreShort) {
   EXPECT_EQ(Encoded(0).size(), 1u);
   EXPECT_EQ(Encoded(127).size(), 1u);

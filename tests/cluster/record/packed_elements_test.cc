@@ -136,6 +136,34 @@ TEST_F(PackedElementsTest, TheFirstFieldThatExpiresGivesTheBytesThatEncodingGive
   EXPECT_EQ(edited->bytes, Stored().bytes);
 }
 
+TEST_F(PackedElementsTest, AnEditNamesTheItemsThatItLeavesAlone) {
+  const PackedElements packed = Stored();
+  const Dot second{kActor, 2};
+  Element longer = Field(4, "second", "a longer value");
+  longer.order = 2;
+  std::string bytes;
+  UnchangedItems unchanged;
+  ASSERT_TRUE(Edit(packed, {&second, 1}, std::nullopt, {&longer, 1}, actors_, bytes, &unchanged));
+  ASSERT_EQ(unchanged.size(), 2U);
+  for (const auto& [from, to, length] : unchanged) {
+    EXPECT_EQ(length, 4 + std::string_view("firstvalue").size());
+    EXPECT_EQ(packed.bytes.substr(from, length), bytes.substr(to, length));
+  }
+}
+
+TEST_F(PackedElementsTest, AFieldIsShownAlikeWithoutItsDotAndClock) {
+  Element expiring = Field(9, "expiring", "");
+  expiring.expire_at = 1'800'000'000'000;
+  Put(container_, expiring);
+  const PackedElements packed = Stored();
+  PackedWalk walk(packed);
+  for (const Element& field : container_.elements) {
+    ASSERT_TRUE(walk.Next());
+    EXPECT_EQ(walk.ReadNamed(),
+              (Item{.name = field.name, .value = field.value, .expire_at = field.expire_at}));
+  }
+}
+
 TEST_F(PackedElementsTest, DamagedItemsAreNoticed) {
   PackedElements packed = Stored();
   packed.bytes.remove_suffix(1);

@@ -1,0 +1,135 @@
+#include "cluster/replica/delta_applier.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "cluster/record/apply.h"
+#include "cluster/record/pages.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::cluster {
+namespace {
+
+// A whole copy that was sent for an earlier write may have brought this one too. A page knows only
+// those dots of the write that have changed it.
+bool HasWrite(const StoredRecord& record, const Container& changed, std::span<const Dot> dots) {
+  return !record.container.paging && std::ranges::all_of(dots, [&](Dot dot) {
+    return record.container.context.Covers(dot) ||
+           (record.is_page() && !changed.context.Covers(dot));
+  });
+}
+
+}  // namespace
+
+DeltaApplier::Made DeltaApplier::MakeInRecord(StoredRecord& record, const Container& changed,
+                                              const Delta& delta, std::span<const Dot> dots,
+                                              int64_t now_ms) {
+  records_->LoadPacked(record);
+  records_->PrepareToChange(record);
+  if (HasWrite(record, changed, dots)) return Made::kEarlier;
+  if (!MakeInPlace(record, changed, delta, dots.back())) return Made::kRefused;
+  records_->Save(record, now_ms);
+  return Made::kNow;
+}
+
+// The first page refuses before it changes. So only the others need a look ahead.
+DeltaApplier::Made DeltaApplier::MakeInPages(LargeCollection& large, std::span<const Page> changed,
+                                             const Delta& delta, std::span<const Dot> dots) {
+  const auto is_cleared = [&large](Dot dot) { return large.cleared.Has(dot); };
+  if (changed.size() != 1 + delta.of_more_pages.size() || !large.drafts.empty() ||
+      pages_->IsSwept(large.store_key) || std::ranges::any_of(dots, is_cleared))
+    return Made::kRefused;
+  const auto delta_of = [&](size_t i) -> const Delta& {
+    return i == 0 ? delta : delta.of_more_pages[i - 1];
+  };
+  for (size_t i = 0; i < changed.size(); ++i) {
+    const PageRange range = changed[i].range;
+    if (large.directory.At(range.first).range != range || !AreCutsOf(range, delta_of(i).cuts))
+      return Made::kRefused;
+    if (i > 0 && (range <= changed[i - 1].range || !FitsPage(large, changed[i], delta_of(i), dots)))
+      return Made::kRefused;
+  }
+  Made made = Made::kEarlier;
+  for (size_t i = 0; i < changed.size(); ++i) {
+    const Made of_page = MakeInPage(large, changed[i], delta_of(i), dots);
+    if (of_page == Made::kRefused && made == Made::kNow)
+      records_->feed().Note(large.ref(), Cause::kCopy, dots);  // the page is damaged
+    if (of_page == Made::kRefused) return of_page;
+    made = std::max(made, of_page);
+  }
+  return made;
+}
+
+// Whether MakeInPage is going to take the delta.
+bool DeltaApplier::FitsPage(LargeCollection& large, const Page& changed, const Delta& delta,
+                            std::span<const Dot> dots) {
+  pages_->LoadToChange(large, changed.range, page_, /*leaves_packed=*/true);
+  if (HasWrite(page_, changed.container, dots)) return true;
+  if (!AreNew(page_, changed.container)) return false;
+  return page_.packed.empty()
+             ? HasOnlyItems(page_.container) && DigestOfItems(page_.container) == delta.digest
+             : page_.live == delta.digest;
+}
+
+DeltaApplier::Made DeltaApplier::MakeInPage(LargeCollection& large, const Page& changed,
+                                            const Delta& delta, std::span<const Dot> dots) {
+  const auto& [range, items] = changed;
+  pages_->LoadToChange(large, range, page_, /*leaves_packed=*/true);
+  if (HasWrite(page_, items, dots)) return Made::kEarlier;
+  std::optional<PageStore::Counted> counted;
+  if (items.element_counters.size() == 1 && items.elements.empty() && delta.dropped.empty() &&
+      delta.cuts.empty()) {
+    const ElementCounter& item = items.element_counters[0];
+    counted = pages_->BeforeCounting(large, page_, item.type, item.name);
+  }
+  if (!MakeInPlace(page_, items, delta, dots.back())) return Made::kRefused;
+  if (!delta.cuts.empty()) records_->Unpack(page_);
+  if (page_.state == StoredRecord::State::kDamaged) return Made::kRefused;
+  counted ? pages_->SaveCounted(large, range, page_, *counted)
+          : pages_->Save(large, range, page_, delta.cuts);
+  return Made::kNow;
+}
+
+bool DeltaApplier::AreNew(const StoredRecord& record, const Container& changed) const {
+  return std::ranges::all_of(changed.elements, [&](const Element& each) {
+    return each.type != Type::kExpiry && !record.container.context.Covers(each.dot) &&
+           !records_->vnodes().Of(record.partition()).received.Has(each.dot);
+  });
+}
+
+// With the same items on both sides, a merge with the whole copy would only drop and add these.
+// `last` is the write's last dot.
+bool DeltaApplier::MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta,
+                               Dot last) {
+  if (!AreNew(record, changed)) return false;
+  if (!changed.element_counters.empty()) records_->Unpack(record);
+  const bool is_made = record.packed.empty() ? MakeUnpacked(record.container, changed, delta, last)
+                                             : MakePacked(record, changed, delta);
+  if (!is_made) return false;
+  record.container.context.Join(changed.context);
+  NoteDecision(record.container, changed.decision);
+  return true;
+}
+
+bool DeltaApplier::MakePacked(StoredRecord& record, const Container& changed, const Delta& delta) {
+  const auto is_of_type = [&](const Element& each) { return each.type == record.packed.type(); };
+  if (!std::ranges::all_of(changed.elements, is_of_type)) return false;
+  if (record.live != delta.digest && !IsPlanted(Mutation::kAppliesAnyEffect)) return false;
+  return records_->EditItems(record, {delta.dropped.data(), delta.dropped.size()}, std::nullopt,
+                             {changed.elements.data(), changed.elements.size()});
+}
+
+bool DeltaApplier::MakeUnpacked(Container& own, const Container& changed, const Delta& delta,
+                                Dot last) {
+  if (!HasOnlyItems(own)) return false;
+  if (DigestOfItems(own) != delta.digest && !IsPlanted(Mutation::kAppliesAnyEffect)) return false;
+  Drop(own, {delta.dropped.data(), delta.dropped.size()});
+  for (const Element& element : changed.elements) own.elements.push_back(element);
+  if (!changed.elements.empty()) PutInOrder(own.elements);
+  for (const ElementCounter& each : changed.element_counters)
+    MakeCounter(own.element_counters, each.type, each.name).counter.Join(each.counter);
+  NoteResetsKnownTo(own.element_counters, last);
+  return true;
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,40 @@
+// Builds the delta of one write, which other nodes make in place (delta.h): of a change in one
+// record, or in each of a few pages.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+
+#include "cluster/record/delta.h"
+#include "cluster/record/elements_change.h"
+
+namespace cartwheel::cluster {
+
+class DeltaBuilder {
+ public:
+  static constexpr size_t kMostPages = 4;
+
+  // What a write has done to one record or page.
+  struct Part {
+    const Container& after;
+    const ElementsChange& change;
+    std::span<const Element> puts;  // those of the change, with their dots
+    uint64_t digest;                // DigestOfItems before the change
+  };
+
+  void AppendOfRecord(const Part& part, std::string& out);
+
+  void ClearPages() { pages_ = 0; }
+  void AddPage(PageRange range, const Part& part, std::span<const ItemPlace> cuts);
+  size_t pages() const { return pages_; }
+  void AppendOfPages(std::string& out) const;
+
+ private:
+  size_t pages_ = 0;
+  Container record_;  // scratch, reused, as the next two
+  Container root_;
+  Delta delta_;
+};
+
+}  // namespace cartwheel::cluster
