@@ -148,7 +148,7 @@ void Coordinator::LeaveLines(Call& call) {
 // Increments are added up, so a complete replica need not read those that it may lack.
 bool Coordinator::CountsLocally(const Call& call) {
   if (!std::holds_alternative<IncrByOp>(call.request.operation)) return false;
-  const cluster::Partition partition = cluster::PartitionOfKey(call.request.keys[0].key);
+  const cluster::Partition partition = call.PartitionOf(0);
   return store_.IsComplete(partition) && HasReceived(SeenBy(call, 0), partition);
 }
 
@@ -161,7 +161,7 @@ bool Coordinator::IsTrusted(const cluster::KeyRef& ref, cluster::Partition parti
 // With the lease this replica has all that a read quorum would bring.
 bool Coordinator::MaySkipRead(const Call& call, cluster::Time now) {
   if (!IsPlainWrite(call.ordering) || call.request.keys.size() != 1) return false;
-  const cluster::Partition partition = cluster::PartitionOfKey(call.request.keys[0].key);
+  const cluster::Partition partition = call.PartitionOf(0);
   return node_.lone_reads().Allows(partition, call.options.levels, now.monotonic_us) &&
          HasReceived(SeenBy(call, 0), partition) && IsTrusted(call.request.keys[0], partition);
 }
@@ -302,8 +302,7 @@ void Coordinator::BeginWrites(Call& call, cluster::Time now) {
 // record is damaged, other owners may have a sound copy.
 bool Coordinator::MayAnswerUnchanged(const Call& call, const Outcome& outcome) const {
   return !outcome.is_unreadable && !outcome.wants_more_keys && outcome.copy == nullptr &&
-         !outcome.summary.is_error() &&
-         node_.Streams(cluster::PartitionOfKey(call.request.keys[0].key), call.options.levels);
+         !outcome.summary.is_error() && node_.Streams(call.PartitionOf(0), call.options.levels);
 }
 
 // Its client has been told that it failed.
@@ -371,8 +370,7 @@ bool Coordinator::WriteChanges(Call& call, const Plan& plan, cluster::Decision d
                               store_.Owns(call.request.keys[plan[i].key]);
     // Each partition numbers its own decisions.
     const bool is_of_first =
-        decision.number == 0 ||
-        cluster::PartitionOfKey(call.request.keys[plan[i].key].key) == decision.partition;
+        decision.number == 0 || call.PartitionOf(plan[i].key) == decision.partition;
     options.decision = is_of_first ? decision : DrawDecision(call, plan[i].key);
     Make(call, plan[i], options);
     if (effect_.dots.empty() && !plan[i].changes.empty()) {  // there was nothing to delete
@@ -563,7 +561,7 @@ bool Coordinator::NeedsNoRead(const Call& call, size_t key, cluster::Time now) {
 cluster::Levels Coordinator::LevelsOfRead(const Call& call, size_t key, cluster::Time now) {
   cluster::Levels levels = call.options.levels;
   if (call.access != Access::kRead) return levels;
-  const cluster::Partition partition = cluster::PartitionOfKey(call.request.keys[key].key);
+  const cluster::Partition partition = call.PartitionOf(key);
   cluster::SessionContext* const session = call.options.session;
   const bool is_allowed = node_.lone_reads().Allows(partition, levels, now.monotonic_us);
   if (is_allowed && (session == nullptr || !session->IsAsking(partition))) {
@@ -814,7 +812,7 @@ void Coordinator::AskForTerms(Call& call, cluster::Time now) {
   call.failed_read.reset();
   Decision& decision = *call.decision;
   decision.agreed.clear();
-  const cluster::Partition first = cluster::PartitionOfKey(call.request.keys[0].key);
+  const cluster::Partition first = call.PartitionOf(0);
   decision.terms.emplace(first, kNoTerm);
   // A gateway may count on one coordinator though this node does not.
   const bool may_be_of_one = !node_.ring().owners_of_all().empty() &&
@@ -991,7 +989,7 @@ void Coordinator::AddConfirmations(Call& call, Plan& plan) {
   cluster::PartitionSet fenced;
   for (const Planned& each : plan) {
     planned.insert(call.request.keys[each.key]);
-    fenced.set(cluster::PartitionOfKey(call.request.keys[each.key].key));
+    fenced.set(call.PartitionOf(each.key));
   }
   for (size_t key = 0; key < call.request.keys.size(); ++key) {
     const cluster::KeyRef& ref = call.request.keys[key];
@@ -1023,13 +1021,13 @@ bool Coordinator::IsSettled(const Call& call, size_t key, cluster::Term term) {
 
 cluster::Term Coordinator::TermOf(const Call& call, size_t key) {
   if (!call.decision) return kNoTerm;
-  const auto found = call.decision->terms.find(cluster::PartitionOfKey(call.request.keys[key].key));
+  const auto found = call.decision->terms.find(call.PartitionOf(key));
   return found == call.decision->terms.end() ? kNoTerm : found->second;
 }
 
 cluster::Decision Coordinator::DrawDecision(const Call& call, size_t key) {
   if (TermOf(call, key) == kNoTerm) return {};
-  const cluster::Partition partition = cluster::PartitionOfKey(call.request.keys[key].key);
+  const cluster::Partition partition = call.PartitionOf(key);
   return {partition, store_.promises().Draw(partition)};
 }
 
@@ -1072,8 +1070,7 @@ bool Coordinator::MayUse(CallId id, const cluster::KeyRef& ref, cluster::Time no
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
   const bool needs_term =
       call.ordering == Ordering::kLinearizable && node_.deciders().AreInUse(partition);
-  const bool is_of_first =
-      !call.request.keys.empty() && cluster::PartitionOfKey(call.request.keys[0].key) == partition;
+  const bool is_of_first = !call.request.keys.empty() && call.PartitionOf(0) == partition;
   if (needs_term && !is_of_first) node_.PrepareAllPartitions(now);
   // A decision has to read one key from a majority. With R=1 no lease stands for the other reads.
   if (needs_term && (call.request.keys.empty() || call.options.levels.r == 1)) return false;
@@ -1134,7 +1131,7 @@ void Coordinator::AddKeys(CallId id, std::span<const StoredKey> keys, cluster::T
   const bool has_no_key = call.request.keys.empty();
   AddTo(call.request, keys);
   // A script that has declared no key runs where its client is, and only an owner can decide.
-  if (has_no_key && !store_.Owns(cluster::PartitionOfKey(call.request.keys[0].key))) {
+  if (has_no_key && !store_.Owns(call.PartitionOf(0))) {
     ++counts_.undecided_writes;
     call.ordering = Ordering::kMerges;
   }

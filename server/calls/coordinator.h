@@ -172,11 +172,18 @@ class Coordinator {
     std::unique_ptr<SlicedCopy> copy;
     std::unique_ptr<cluster::Seen> seen;  // by a client of another node, if it has seen anything
     CallResult result;
+    mutable std::optional<cluster::Partition> first_partition;  // Call::PartitionOf asks it once
   };
   struct Call : Progress {
     KeptCommand kept;
     std::vector<std::string_view> args;  // views into `kept`
     OperationRequest request;            // borrows from `args`
+
+    cluster::Partition PartitionOf(size_t key) const {
+      if (key != 0) return cluster::PartitionOfKey(request.keys[key].key);
+      if (!first_partition) first_partition = cluster::PartitionOfKey(request.keys[0].key);
+      return *first_partition;
+    }
   };
   // What is to be made of one of a call's keys.
   struct Planned {

@@ -14,7 +14,7 @@ void Stream::ReadEnd() {
   last_entry_.reset();
   const uint64_t count = std::min<uint64_t>(items_.size(), 2);
   items_.Range(items_.size() - count, count, [this](const cluster::Item& item) {
-    const StreamPart part = cluster::ReadStreamName(item.name.substr(0, 1)).part;
+    const StreamPart part = cluster::PartOfStreamItem(item.name);
     if (part == StreamPart::kHead) stored_head_ = HeadIn(item);
     if (part == StreamPart::kEntry) last_entry_ = EntryIn(item);
   });

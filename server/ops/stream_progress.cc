@@ -22,13 +22,19 @@ int64_t EntriesUpTo(StreamId id, const StreamHead& head, StreamId first, uint64_
   return added - static_cast<int64_t>(length) + (id == first ? 1 : 0);
 }
 
+// A group's last entry is mostly in a page at hand, which the stream's first one seldom is.
+bool StreamProgress::IsBeforeFirst(StreamId id) {
+  if (id == delivered_ || (!first_id_ && stream_.FindEntry(id))) return false;
+  return id < FirstId();
+}
+
 // Entries that were trimmed before the group read them count as read.
 void StreamProgress::Deliver(StreamId id, StreamGroup& group) {
   const bool counts_on = group.entries_read != kUnknownEntriesRead &&
                          group.entries_read < INT64_MAX && !HasGapFrom(group.last_id) &&
-                         group.last_id >= FirstId();
+                         !IsBeforeFirst(group.last_id);
   group.entries_read = counts_on ? group.entries_read + 1 : EntriesUpTo(id);
-  group.last_id = id;
+  delivered_ = group.last_id = id;
 }
 
 std::optional<int64_t> StreamProgress::LagOf(const StreamGroup& group) {

@@ -29,11 +29,13 @@ class StreamProgress {
     return server::EntriesUpTo(id, head_, FirstId(), stream_.length());
   }
   StreamId FirstId();
+  bool IsBeforeFirst(StreamId id);
   bool HasGapFrom(StreamId id);
 
   Stream& stream_;
   StreamHead head_;
-  std::optional<StreamId> first_id_;  // once it is read; 0-0 in an empty stream
+  std::optional<StreamId> first_id_;   // once it is read; 0-0 in an empty stream
+  std::optional<StreamId> delivered_;  // last
 };
 
 }  // namespace cartwheel::server

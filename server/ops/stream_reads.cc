@@ -51,18 +51,15 @@ bool CheckStreams(const XReadOp& op, const OpInput& in, OpOutput& out, StreamGro
 
 // A stream that is named again counts with all of its bytes.
 bool RepeatsStreamsTooMuch(const OpInput& in) {
-  std::set<std::string_view> named;
-  uint64_t repeated = 0;
-  for (size_t i = 0; in.keys.size() > 1 && i < in.keys.size() && repeated <= kMostRepeatedBytes;
-       ++i) {
-    if (named.insert(in.keys[i].key).second) continue;
-    if (const auto bytes = in.collections[i]->stored_bytes()) {
-      repeated += *bytes;
-    } else {
-      in.collections[i]->ForEach([&](const cluster::Item& item) { repeated += item.value.size(); });
-    }
-  }
-  return repeated > kMostRepeatedBytes;
+  const auto bytes_of = [&in](size_t key) {
+    if (const auto stored = in.collections[key]->stored_bytes()) return *stored;
+    uint64_t bytes = 0;
+    in.collections[key]->ForEach(
+        [&bytes](const cluster::Item& item) { bytes += item.value.size(); });
+    return bytes;
+  };
+  const auto name_of = [&in](size_t key) { return in.keys[key].key; };
+  return in.keys.size() > 1 && AreRepeatsTooLong(in.keys.size(), name_of, bytes_of);
 }
 
 std::vector<StreamEntry> EntriesAfter(StreamId id, uint64_t most, Stream& stream) {

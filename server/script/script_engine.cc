@@ -93,10 +93,6 @@ void ScriptEngine::Flush() {
   interpreter_ = NewInterpreter();
 }
 
-size_t ScriptEngine::memory_bytes() const {
-  return interpreter_->heap().used() + functions_.memory_bytes() + text_bytes_;
-}
-
 size_t ScriptEngine::MeasureScripts() {
   return running_ == nullptr ? interpreter_->Measure() : interpreter_->heap().used();
 }

@@ -69,8 +69,6 @@ class ScriptEngine {
   FunctionLibraries& functions() { return functions_; }
   const FunctionLibraries& functions() const { return functions_; }
 
-  // Of both interpreters, and the scripts' texts.
-  size_t memory_bytes() const;
   // Of the interpreter for EVAL.
   size_t MeasureScripts();
   size_t text_bytes() const { return text_bytes_; }

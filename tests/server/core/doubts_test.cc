@@ -112,6 +112,18 @@ TEST_P(Doubts, DoNotAriseWhileAllIsWellAndNoDecisionReads) {
   EXPECT_TRUE(cluster_.at(nodes_[0]).server().parts().replica.doubts().empty());
 }
 
+// The record of one key would bring the owner a part of an earlier block.
+TEST_P(Doubts, AScriptThatOnlyReadsSendsNoRecordForAnOwnerThatIsAway) {
+  Run(0, std::string(kPay) + "{t}a {t}b 1");
+  cluster_.CutOff(nodes_[2]);
+  for (int i = 0; i < 5; ++i) {
+    EXPECT_EQ(Run(0, "EVAL \"return redis.call('get', KEYS[1])\" 1 {t}a"), "\"99\"");
+    cluster_.Advance(kSecond / 2);
+  }
+  for (size_t other = 3; other < nodes_.size(); ++other)
+    EXPECT_EQ(cluster_.at(nodes_[other]).server().parts().replica.RecordBytes({0, "{t}a"}), 0U);
+}
+
 INSTANTIATE_TEST_SUITE_P(Clusters, Doubts, testing::Values(3, 5),
                          testing::PrintToStringParamName());
 

@@ -50,6 +50,29 @@ TEST_P(Streams, AnEmptyStreamIsAKeyThatKnowsItsLastId) {
   EXPECT_EQ(Say(0, "XADD s 5-* f v"), "\"5-2\"");
 }
 
+TEST_P(Streams, AGroupCountsWhatItHasReadAlsoBehindATrim) {
+  Fill(30);
+  Say(0, "XGROUP CREATE s g 0");
+  Say(1, "XREADGROUP GROUP g c COUNT 10 STREAMS s >");
+  Say(2, "XREADGROUP GROUP g c COUNT 2 STREAMS s >");
+  EXPECT_THAT(Say(3, "XINFO GROUPS s"), HasSubstr(R"("entries-read" 12 "lag" 18)"));
+  Say(4, "XTRIM s MINID 21");
+  Say(0, "XREADGROUP GROUP g c COUNT 2 STREAMS s >");
+  EXPECT_THAT(Say(1, "XINFO GROUPS s"), HasSubstr(R"("entries-read" 22 "lag" 8)"));
+}
+
+TEST_P(Streams, AShortRequestCannotRepeatAStream) {
+  Fill(1000);
+  std::string keys;
+  std::string ids;
+  for (int i = 0; i < 2000; ++i) {
+    keys += " s";
+    ids += " 0";
+  }
+  EXPECT_THAT(cluster_.Run(GetParam() - 1, "XREAD STREAMS" + keys + ids),
+              HasSubstr("repeats values"));
+}
+
 TEST_P(Streams, AnEntryWakesEveryReader) {
   Begin(1, "first", "XREAD BLOCK 0 STREAMS s $");
   Begin(2, "second", "XREAD BLOCK 0 STREAMS other s 0 $");

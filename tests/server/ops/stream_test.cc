@@ -2,6 +2,7 @@
 #include "server/ops/stream.h"
 
 #include <array>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,6 +38,17 @@ TEST(StreamLimits, OnePlaceTakesOnlySoManyEntries) {
   stream.Add({kInMicroseconds, 70'000}, kField);
   EXPECT_FALSE(stream.HasRoomAt({kInMicroseconds, 70'001}));
   EXPECT_TRUE(stream.HasRoomAt({kInMicroseconds + 1000, 0}));
+
+  ServerTester redis;
+  auto entries = std::make_unique<cluster::ElementsChange>(items.TakeChange());
+  entries->replaces = true;
+  const cluster::Change change = cluster::Change::Elements(std::move(entries));
+  cluster::Loaded loaded;
+  cluster::Effect effect;
+  redis.server().parts().replica.Write({0, "s"}, {&change, 1}, {.now_ms = redis.now().unix_ms()},
+                                       loaded, effect);
+  EXPECT_THAT(redis.Run("client", "XADD s 1700000000000000-* f v"), HasSubstr("too many entries"));
+  EXPECT_EQ(redis.Run("client", "XLEN s"), "(integer) 65537");
 }
 
 TEST(StreamLimits, AShortRequestCannotRepeatALargeEntry) {

@@ -165,7 +165,7 @@ TEST(LuaRun, AScriptThatNeedsTooMuchMemoryEnds) {
     EXPECT_TRUE(
         reply.starts_with("-ERR the script needs more memory than the limit of 4194304 bytes"))
         << script << reply;
-    EXPECT_LT(tester.engine.memory_bytes(), kLimit / 2) << script;
+    EXPECT_LT(tester.MeasureMemory(), kLimit / 2) << script;
     EXPECT_EQ(tester.Run("return #string.rep('x', 1000)"), ":1000\r\n") << script;
   }
 }

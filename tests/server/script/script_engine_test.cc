@@ -42,7 +42,7 @@ TEST(ScriptEngine, ManyScriptsDoNotFillTheMemory) {
     const std::string number = std::to_string(i);
     ASSERT_EQ(tester.Run("return " + number + " -- " + std::string(5000, 'x')),
               ":" + number + "\r\n");
-    most = std::max(most, tester.engine.memory_bytes());
+    most = std::max(most, tester.MeasureMemory());
   }
   EXPECT_LT(most, kLimit);
   EXPECT_GT(tester.engine.script_count(), 10u);
@@ -152,7 +152,7 @@ TEST(ScriptEngine, KeptScriptsCannotFillTheMemory) {
     ASSERT_TRUE(tester.engine.Load("return #'" + std::to_string(i) + std::string(10'000, 'x') + "'",
                                    ScriptEngine::Lifetime::kKept));
   }
-  EXPECT_LT(tester.engine.memory_bytes(), 3U << 20);
+  EXPECT_LT(tester.MeasureMemory(), 3U << 20);
 }
 
 TEST(ScriptEngine, GarbageDoesNotCountAgainstTheMemory) {

@@ -54,6 +54,7 @@ class ScriptTester {
     if (!script) return "-ERR " + script.error() + "\r\n";
     return Finish(engine.Begin(**script, run(), host, kSliceUs));
   }
+  size_t MeasureMemory() { return engine.MeasureScripts() + engine.text_bytes(); }
   std::string Call(std::string_view function) {
     const ScriptFunction* found = engine.functions().Find(function);
     if (found == nullptr) return "no such function";
