@@ -48,7 +48,9 @@ uint16_t Crc16(std::string_view bytes) {
           kTables[4][at[3]] ^ kTables[3][at[4]] ^ kTables[2][at[5]] ^ kTables[1][at[6]] ^
           kTables[0][at[7]];
   }
-  for (; left > 0; --left, ++at) {
+  for (; left >= 2; left -= 2, at += 2)
+    crc = kTables[1][at[0] ^ (crc >> 8)] ^ kTables[0][at[1] ^ (crc & 0xff)];
+  if (left > 0) {
     crc = static_cast<uint16_t>(crc << 8) ^ kTables[0][(crc >> 8) ^ *at];
   }
   return crc;

@@ -13,33 +13,34 @@ struct Splice {
   size_t begin = 0;
   size_t end = 0;
   const Element* put = nullptr;
-  ItemOrder order = 0;  // of what goes, and its name
+  ItemOrder order = 0;  // of what goes, as the next two
   std::string_view name{};
+  ExpireAt expire_at = kNoExpiry;
 };
 using Splices = boost::container::small_vector<Splice, 4>;
+
+Splice RemovalOf(const Element& element, const PackedWalk& at) {
+  return {.begin = at.begin(),
+          .end = at.end(),
+          .order = element.order,
+          .name = element.name,
+          .expire_at = element.expire_at};
+}
 
 // Returns false if one of them is not there.
 bool FindDropped(const PackedElements& packed, std::span<const Dot> dropped,
                  std::optional<size_t> near, Splices& splices) {
   if (near && dropped.size() == 1) {
     PackedWalk walk(packed, *near);
-    if (walk.Next()) {
-      const Element element = walk.Read();
-      if (element.dot == dropped[0]) {
-        splices.push_back({.begin = walk.begin(),
-                           .end = walk.end(),
-                           .order = element.order,
-                           .name = element.name});
-        return true;
-      }
+    if (const Element element = walk.Next() ? walk.Read() : Element{}; element.dot == dropped[0]) {
+      splices.push_back(RemovalOf(element, walk));
+      return true;
     }
   }
   PackedWalk walk(packed);
   while (splices.size() < dropped.size() && walk.Next()) {
-    if (std::ranges::find(dropped, walk.ReadDot()) == dropped.end()) continue;
-    const Element element = walk.Read();
-    splices.push_back(
-        {.begin = walk.begin(), .end = walk.end(), .order = element.order, .name = element.name});
+    if (std::ranges::find(dropped, walk.ReadDot()) != dropped.end())
+      splices.push_back(RemovalOf(walk.Read(), walk));
   }
   return splices.size() == dropped.size() && !walk.is_damaged();
 }
@@ -54,9 +55,10 @@ size_t NearEndOfStream(const PackedElements& packed, ItemOrder order) {
 
 // Where the item is to stand. Most come first, last or in the place of one that goes.
 size_t PlaceOf(const PackedElements& packed, const Element& put, const Splices& splices) {
-  const bool is_anew =
-      !splices.empty() && splices[0].order == put.order && splices[0].name == put.name;
-  if (is_anew && splices[0].end > splices[0].begin) return splices[0].begin;
+  for (const Splice& each : splices) {
+    if (each.end > each.begin && each.order == put.order && each.name == put.name)
+      return each.begin;
+  }
   if (packed.type() != Type::kSortedSet && packed.type() != Type::kStream) {
     PackedWalk walk(packed);
     if (walk.Next() && StandsBefore(put, walk.Read())) return 0;
@@ -322,7 +324,11 @@ std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const
   PackedElements edited = packed;
   edited.bytes = out;
   edited.count += puts.size() - dropped.size();
-  if (!FindFieldsDue(edited)) return std::nullopt;
+  // Only the loss of the field that is due first needs a look at the others.
+  const bool keeps_first = edited.fields_due != kNoExpiry &&
+                           std::ranges::count(splices, edited.fields_due, &Splice::expire_at) == 0;
+  if (!keeps_first) return FindFieldsDue(edited) ? std::optional(edited) : std::nullopt;
+  for (const Element& put : puts) edited.fields_due = EarlierOf(edited.fields_due, put.expire_at);
   return edited;
 }
 

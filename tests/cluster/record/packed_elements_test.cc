@@ -136,6 +136,26 @@ TEST_F(PackedElementsTest, TheFirstFieldThatExpiresGivesTheBytesThatEncodingGive
   EXPECT_EQ(edited->bytes, Stored().bytes);
 }
 
+TEST_F(PackedElementsTest, AnEditKnowsWhichFieldIsDueFirst) {
+  const auto expiring = [](uint64_t number, std::string_view name, ExpireAt at) {
+    Element field = Field(number, name, "value");
+    field.expire_at = at;
+    return field;
+  };
+  Put(container_, expiring(4, "soon", 2000));
+  Put(container_, expiring(5, "late", 3000));
+  const PackedElements packed = Stored();
+  const auto due_after = [&](uint64_t dropped, ExpireAt put) {
+    const Dot dot{kActor, dropped};
+    const Element field = expiring(6, "new", put);
+    std::string bytes;
+    return Edit(packed, {&dot, 1}, std::nullopt, {&field, 1}, actors_, bytes).value().fields_due;
+  };
+  EXPECT_EQ(due_after(1, kNoExpiry), 2000);
+  EXPECT_EQ(due_after(5, 1000), 1000);
+  EXPECT_EQ(due_after(4, 4000), 3000);
+}
+
 TEST_F(PackedElementsTest, AnEditNamesTheItemsThatItLeavesAlone) {
   const PackedElements packed = Stored();
   const Dot second{kActor, 2};
