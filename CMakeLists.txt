@@ -20,11 +20,13 @@ option(CARTWHEEL_WERROR "Treat warnings as errors, as all presets do" OFF)
 option(CARTWHEEL_FUZZ "Build the libFuzzer targets (clang only)" OFF)
 option(CARTWHEEL_MUTATIONS "Compile the faults that the simulator plants; never for a server that is used" OFF)
 option(CARTWHEEL_UNITY "Compile sources twelve at a time, as one" ON)
+set(CARTWHEEL_PROFILE "" CACHE STRING "record: count what runs; use: optimise by those counts, and at link time")
 set(CARTWHEEL_SANITIZE "" CACHE STRING "Sanitizers, for example address,undefined or thread")
 
 # One cache for all checkouts of a machine: what is compiled does not depend on where the checkout lies.
+# Not with a training run, whose counts name functions by the paths that the cache changes.
 find_program(CCACHE ccache)
-if(CCACHE)
+if(CCACHE AND NOT CARTWHEEL_PROFILE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros
     CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
 endif()
@@ -51,6 +53,18 @@ endif()
 if(CARTWHEEL_SANITIZE)
   add_compile_options(-fsanitize=${CARTWHEEL_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${CARTWHEEL_SANITIZE})
+endif()
+if(CARTWHEEL_PROFILE AND NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  message(FATAL_ERROR "CARTWHEEL_PROFILE needs g++, and the compiler is ${CMAKE_CXX_COMPILER}")
+elseif(CARTWHEEL_PROFILE STREQUAL record)
+  add_compile_options(-fprofile-generate)
+  add_link_options(-fprofile-generate)
+elseif(CARTWHEEL_PROFILE STREQUAL use)
+  # Threads count without locks, so the counts need correction. What the training does not run is optimised as usual.
+  add_compile_options(-fprofile-use -fprofile-correction -fprofile-partial-training -Wno-missing-profile -fno-plt)
+  set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
+elseif(CARTWHEEL_PROFILE)
+  message(FATAL_ERROR "CARTWHEEL_PROFILE is record or use, not ${CARTWHEEL_PROFILE}")
 endif()
 
 find_package(PkgConfig REQUIRED)

@@ -23,12 +23,12 @@ compile = @mkdir -p build && { flock 9 && $(if $(CARTWHEEL_WARNED),,$(drop_warne
   cmake --preset $(1) $(3) > /dev/null && \
   cmake --build --preset $(1) -j $(JOBS) $(if $(2),--target $(2)); } 9> build/$(1).lock
 # A warning does not stop these targets, which users build. The others compile such sources again (.ci/compile).
-server install package: export CARTWHEEL_WARNED = $(CURDIR)/build/warned
+server optimized install package: export CARTWHEEL_WARNED = $(CURDIR)/build/warned
 drop_warned = touch build/warned && xargs -rd '\n' rm -f < build/warned && rm -f build/warned
 
 # One apt at a time; the builds themselves are parallel.
 .NOTPARALLEL:
-.PHONY: help packages run-packages test-packages clang-packages build server run install uninstall package package-test cluster cluster-stop test nightly asan asan-unit \
+.PHONY: help packages run-packages test-packages clang-packages build server optimized run install uninstall package package-test cluster cluster-stop test nightly asan asan-unit \
   tsan headers crash locks upgrade-test watch-test moves sim sim-mutations tidy lint format format-check fuzz fuzz-seeds compat compat-quick bench bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction bench-migration bench-dynamo soak loss docs docs-check \
   docker docker-up docker-down docker-test docker-upgrade-test clean
 
@@ -56,22 +56,29 @@ server: packages ## build/cartwheel-server alone
 run: run-packages server ## installs what is missing, builds, starts a node on 127.0.0.1:6379
 	@exec build/cartwheel-server $(ARGS)
 
+optimized: run-packages ## build-optimized/cartwheel-server: faster by a training run, and slower to build
+	$(call compile,optimized,cartwheel-server,-DCARTWHEEL_PROFILE=record $(CMAKE_OPTIONS))
+	@find build-optimized -name '*.gcda' -delete
+	@server/install/train build-optimized/cartwheel-server
+	$(call compile,optimized,cartwheel-server,-DCARTWHEEL_PROFILE=use)
+
 # Where `make install` puts it; DESTDIR goes before each path, for those who make packages.
 PREFIX ?= /usr/local
 DESTDIR ?=
-installable = $(call compile,release,installable,-DCARTWHEEL_TESTS=OFF -DCMAKE_INSTALL_PREFIX=$(1) $(2))
 install: packages ## the server, its manual, configuration and service, below PREFIX (/usr/local)
-	$(call installable,$(abspath $(PREFIX)))
+	$(call compile,release,installable,-DCARTWHEEL_TESTS=OFF -DCMAKE_INSTALL_PREFIX=$(abspath $(PREFIX)))
 	@DESTDIR=$(abspath $(DESTDIR)) cmake --install build --strip
-	@cp build/install_manifest.txt build/installed  # cpack writes another manifest
+	@cp build/install_manifest.txt build/installed  # the tests write another manifest
 uninstall: ## removes what the last `make install` installed, but for configuration and data
 	@grep -v 'etc/cartwheel/cartwheel.conf$$' build/installed | sed 's,^,$(abspath $(DESTDIR)),' | xargs -rd '\n' rm -fv
 
-package: packages ## build/cartwheel_*.deb for `apt install`
+package: optimized ## build/cartwheel_*.deb for `apt install`
 	@.ci/install-packages dpkg-dev file
-	$(call installable,/usr,-DCARTWHEEL_RELEASE=$(or $(shell git rev-list --count HEAD 2> /dev/null),1))
+	$(call compile,optimized,installable,-DCMAKE_INSTALL_PREFIX=/usr \
+	  -DCARTWHEEL_RELEASE=$(or $(shell git rev-list --count HEAD 2> /dev/null),1))
 	@rm -f build/cartwheel_*.deb
-	@cd build && cpack > cpack.log || { cat cpack.log >&2; exit 1; }
+	@cd build-optimized && cpack > cpack.log || { cat cpack.log >&2; exit 1; }
+	@mv build-optimized/cartwheel_*.deb build
 	@ls $(CURDIR)/build/cartwheel_*.deb
 
 package-test: package ## installs the package in containers, with systemd and without; upgrades and removes it

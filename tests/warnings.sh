@@ -22,7 +22,7 @@ grep -q unused log || fail "the user does not see the warning"
 
 # The command that builds is the one of a dry run that locks the build directory.
 drops() { env -u CARTWHEEL_WARNED -u MAKEFLAGS make -n -C "$root" "$1" | grep 'flock 9' | grep -c build/warned; }
-for target in run cluster install package; do
+for target in run cluster install optimized package; do
   [[ $(drops "$target") == 0 ]] || fail "make $target builds as for a developer"
 done
 [[ $(drops test) == 1 ]] || fail "make test keeps objects that were compiled with warnings"
