@@ -29,7 +29,7 @@ drop_warned = touch build/warned && xargs -rd '\n' rm -f < build/warned && rm -f
 # One apt at a time; the builds themselves are parallel.
 .NOTPARALLEL:
 .PHONY: help packages run-packages test-packages clang-packages build server optimized run install uninstall package package-test cluster cluster-stop test nightly asan asan-unit \
-  tsan headers crash locks upgrade-test watch-test moves sim sim-mutations tidy lint format format-check fuzz fuzz-seeds compat compat-quick bench bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction bench-migration bench-dynamo soak loss docs docs-check \
+  tsan headers crash locks upgrade-test watch-test moves sim sim-mutations tidy lint format format-check fuzz fuzz-seeds compat compat-quick bench bench-node bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction bench-migration bench-dynamo soak loss docs docs-check \
   docker docker-up docker-down docker-test docker-upgrade-test clean
 
 help: ## this list
@@ -196,7 +196,12 @@ compat-quick: server ## redis-cli, hiredis and redis-py alone
 	@.ci/install-packages redis-tools g++ libhiredis-dev openssl python3 python3-redis
 	@redis-compat/run --only redis-cli --only hiredis --only redis-py --only redis-cli-tls --only redis-py-tls
 
-bench: server ## throughput, p50/p99 and CPU per operation beside redis-server, same run
+bench: server ## CPU for the work of applications, on one node and three, beside each installed peer
+	@.ci/install-packages $(BENCH_PACKAGES) $(TEST_PACKAGES)
+	$(call compile,release,bench_load)
+	@python3 tests/bench/applications.py $(BENCH)
+
+bench-node: server ## one node beside redis-server: rate and p99, TLS, appendfsync always, memory, a restart
 	@.ci/install-packages $(BENCH_PACKAGES)
 	@python3 tests/bench/bench.py $(BENCH)
 

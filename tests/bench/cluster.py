@@ -48,7 +48,7 @@ class System:
         cpu = sum(s.cpu_seconds() for s in self.servers) - before
         if done.returncode != 0:
             sys.exit(f"load on {self.name} failed: {done.stderr}")
-        rps, p50, p99, errors = map(float, done.stdout.split())
+        rps, p50, p99, errors, _ = map(float, done.stdout.split())
         if errors:
             sys.exit(f"{self.name} answered {errors:.0f} errors: {done.stderr}")
         return rps, p50, p99, cpu / requests * 1e6
