@@ -222,7 +222,6 @@ uint32_t PageDirectory::NewNumber() {
 
 // ---- questions
 
-// The first one that ends at or behind the place.
 // Returns nullptr unless the page that was found last holds the place.
 const DirectoryEntry* PageDirectory::LastFoundAt(ItemPlace place) const {
   if (last_found_.chunk >= chunks_.size()) return nullptr;
@@ -232,6 +231,7 @@ const DirectoryEntry* PageDirectory::LastFoundAt(ItemPlace place) const {
   return has ? &entries[last_found_.entry] : nullptr;
 }
 
+// The first one that ends at or behind the place.
 size_t PageDirectory::ChunkAt(ItemPlace place) const {
   if (lasts_.empty()) return 0;
   // Queues and streams are mostly used at their ends.
