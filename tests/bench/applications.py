@@ -34,6 +34,7 @@ class System:
 
     def __init__(self, name: str, servers: list[Server], ports: list[int]) -> None:
         self.name, self.servers, self.ports = name, servers, ports
+        self.runs = 0  # the seed, so that a run does not repeat the keys of the last one
 
     def fill(self, data: Data) -> float:
         """Returns the MiB that the data take."""
@@ -57,9 +58,10 @@ class System:
         return (self._cpu_seconds() - before) / operations * 1e6
 
     def _load(self, data: Data, operation: str, options: list[str]) -> int:
+        self.runs += 1
         done = subprocess.run(
             [LOAD, "--ports", ",".join(map(str, self.ports)), "--clients", str(CLIENTS), "--keys", str(data.count),
-             "--value-bytes", str(data.value_bytes), "--do", operation, *options],
+             "--value-bytes", str(data.value_bytes), "--seed", str(self.runs), "--do", operation, *options],
             capture_output=True, text=True, timeout=600)
         if done.returncode != 0:
             sys.exit(f"{operation} on {self.name} failed: {done.stderr}")

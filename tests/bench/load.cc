@@ -1,6 +1,6 @@
 // bench_load: the clients of the benchmarks, where redis-benchmark does not do: they speak to
 // several nodes at once, and an operation may be several commands.
-//   bench_load --ports P[,P...] --clients N --pipeline N --keys N --value-bytes N
+//   bench_load --ports P[,P...] --clients N --pipeline N --keys N --value-bytes N [--seed N]
 //              (--requests N | --milliseconds N) (get | set | --do 'COMMAND[; COMMAND]') [--wait]
 // A word of a command may end with
 //   @key    a random number below --keys, the same in all commands of one operation
@@ -20,7 +20,6 @@
 #include <map>
 #include <memory>
 #include <poll.h>
-#include <random>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -46,6 +45,7 @@ struct Plan {
   uint64_t clients = 50;
   uint64_t requests = 100'000;
   uint64_t milliseconds = 0;  // if not 0, it takes the place of `requests`
+  uint64_t seed = 1;
   uint64_t pipeline = 1;
   uint64_t keys = 1'000'000;
   uint64_t value_bytes = 100;
@@ -173,7 +173,7 @@ class Load {
   Clock::time_point began_;
   std::string requests_;  // scratch, reused
   std::vector<Client> clients_;
-  Random random_{std::random_device()()};  // so a run does not repeat the keys of the last one
+  Random random_{plan_.seed};
   uint64_t sent_ = 0;
   uint64_t errors_ = 0;
   std::vector<double> batches_ms_;
@@ -218,12 +218,11 @@ Plan Parse(const std::vector<std::string>& words) {
   Plan plan;
   std::string operation = "GET key:@key";
   bool waits = false;
-  const std::map<std::string, uint64_t*> numbers = {{"--clients", &plan.clients},
-                                                    {"--requests", &plan.requests},
-                                                    {"--milliseconds", &plan.milliseconds},
-                                                    {"--pipeline", &plan.pipeline},
-                                                    {"--keys", &plan.keys},
-                                                    {"--value-bytes", &plan.value_bytes}};
+  const std::map<std::string, uint64_t*> numbers = {
+      {"--clients", &plan.clients},           {"--requests", &plan.requests},
+      {"--milliseconds", &plan.milliseconds}, {"--seed", &plan.seed},
+      {"--pipeline", &plan.pipeline},         {"--keys", &plan.keys},
+      {"--value-bytes", &plan.value_bytes}};
   for (size_t i = 0; i < words.size(); ++i) {
     const auto number = numbers.find(words[i]);
     if (words[i] == "get" || words[i] == "set") {
