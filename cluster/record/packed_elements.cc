@@ -155,8 +155,8 @@ bool PackedWalk::Advance(uint64_t items) {
     const char* at = end_;
     uint64_t passed = 0;
     for (; passed < passable && at != limit_; ++passed) {
-      const ptrdiff_t length = static_cast<int8_t>(*at);
-      if (length <= 0 || length >= limit_ - at) break;
+      const ptrdiff_t length = static_cast<uint8_t>(*at);
+      if (length == 0 || length >= 0x80 || length >= limit_ - at) break;
       at += 1 + length;
     }
     end_ = at;
@@ -205,10 +205,10 @@ void PackedWalk::SkipUnlessNameEnding(std::string_view name) {
   const char* at = end_;
   uint64_t left = left_;
   for (; left > 1 && at != limit_; --left) {
-    const ptrdiff_t length = static_cast<int8_t>(*at);
-    if (length < 2 || length >= limit_ - at) break;
+    const ptrdiff_t length = static_cast<uint8_t>(*at);
+    if (length < 2 || length >= 0x80 || length >= limit_ - at) break;
     const ptrdiff_t name_ends = 1 + (at[1] & kHeadLength) + size;
-    if (static_cast<int8_t>(at[2]) == size && (name_ends > length || at[name_ends] == last)) break;
+    if (static_cast<uint8_t>(at[2]) == size && (name_ends > length || at[name_ends] == last)) break;
     at += 1 + length;
   }
   end_ = at;
