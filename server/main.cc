@@ -32,6 +32,7 @@
 #include "server/shell/uv_loop.h"
 #include "server/stats/persistence_watch.h"
 #include "server/text/config_text.h"
+#include "server/text/cores.h"
 #include "server/text/log.h"
 #include "server/text/notify.h"
 #include "server/text/process.h"
@@ -165,6 +166,8 @@ void LogStart(const CommandLine& command_line, Server& server) {
   }
   LogNotice(WhereDataLives(config, server.parts().replica.engine()) + ", " + std::to_string(keys) +
             " keys");
+  if (const int threads = server.parts().options.io_threads; threads > 1)
+    LogNotice(std::to_string(threads) + " threads serve clients under load (io-threads)");
   for (const std::string& line : WhatIsNotRead(config, command_line.to_import)) LogWarning(line);
   for (const auto& line : DescribeReplay(server.parts().replica.engine().persistence())) {
     line.warning ? LogWarning(line.text) : LogNotice(line.text);
@@ -250,7 +253,9 @@ int Serve(CommandLine command_line) {
   if (!users) return Fail(users.error());
   TlsContext tls;
   if (const auto loaded = tls.Load(config); !loaded) return Fail(loaded.error());
-  const int clients_that_fit = RaiseFileLimit(config.maxclients, MostMembers(*cluster_config));
+  const int io_threads = IoThreadsOf(config.io_threads);
+  const int clients_that_fit =
+      RaiseFileLimit(config.maxclients, MostMembers(*cluster_config), io_threads);
   if (clients_that_fit < config.maxclients) {
     LogWarning("the limit of open files leaves room for " + std::to_string(clients_that_fit) +
                " clients, not for 'maxclients' " + std::to_string(config.maxclients));
@@ -294,6 +299,7 @@ int Serve(CommandLine command_line) {
                  .executable = ExecutablePath(),
                  .pid = getpid(),
                  .has_manager = has_manager,
+                 .io_threads = io_threads,
                  .seed = NewSeed(),
                  .cluster = std::move(cluster_options),
                  .members = std::move(members),

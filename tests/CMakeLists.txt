@@ -106,13 +106,26 @@ endif()
 foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipeline.Order dynamo.Page dynamo.RingOfMd5
     nothing_lost.Damage nothing_lost.Rename slow.Work slow.Kill
     recovery.Cache recovery.LostDisks stored.Release02
-    connections.Gone connections.Pipelines results.Commands results.Scripts round_trip.Data round_trip.Files sources.Single sources.Cluster)
+    connections.Gone connections.Pipelines results.Commands results.Scripts round_trip.Data round_trip.Files sources.Single sources.Cluster
+    io_threads.Moves)
   string(REPLACE . "_test.py;" arguments ${suite})
   add_test(NAME process.${suite} COMMAND /usr/bin/python3 -B ${arguments}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/process)
   set_tests_properties(process.${suite} PROPERTIES LABELS process TIMEOUT 600
     ENVIRONMENT CARTWHEEL_SERVER=$<TARGET_FILE:cartwheel-server>)
 endforeach()
+
+# What depends on sockets, once more with I/O threads.
+if(TARGET process_tests)
+  foreach(suite Traffic Limit Stop Security)
+    add_test(NAME process.io_threads.${suite} COMMAND process_tests --gtest_filter=${suite}.*:-*UnderLoad*)
+    list(APPEND threaded_tests process.io_threads.${suite})
+  endforeach()
+endif()
+add_test(NAME process.io_threads.Connections COMMAND /usr/bin/python3 -B connections_test.py
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/process)
+set_tests_properties(${threaded_tests} process.io_threads.Connections PROPERTIES LABELS process TIMEOUT 600
+  ENVIRONMENT "CARTWHEEL_IO_THREADS=1;CARTWHEEL_SERVER=$<TARGET_FILE:cartwheel-server>")
 
 add_executable(bench_load EXCLUDE_FROM_ALL bench/load.cc)
 target_compile_options(bench_load PRIVATE -O2)

@@ -231,6 +231,7 @@ bool Clients::WantsInput(const Session& session, bool is_paused, Now now) const 
 void Clients::NoteSent(Session& session, size_t bytes, Now now) {
   statistics_.total_net_output_bytes += bytes;
   ++statistics_.total_writes_processed;
+  if (session.socket.is_on_io_thread) ++statistics_.io_threaded_writes_processed;
   session.last_active_us = now.monotonic_us;
   // Resume only when half of the limit is free, so that many replies then leave in one write.
   if (session.Is<MustRead>() && session.unsent_bytes() <= MostUnsent() / 2)

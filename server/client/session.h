@@ -119,7 +119,7 @@ class Session {
   Session& operator=(const Session&) = delete;
 
   const SessionId id;
-  const Endpoint endpoint;
+  Endpoint endpoint;
   const Now connected_at;
   int64_t last_active_us;  // monotonic time of the last input or reply, for the idle timeout
 
@@ -172,7 +172,8 @@ class Session {
   struct Socket {
     void* handle = nullptr;     // the event loop's connection object, opaque to the server
     bool shakes_hands = false;  // the TLS handshake is not finished
-    size_t in_flight = 0;       // bytes taken from the output, but not yet written to the socket
+    bool is_on_io_thread = false;
+    size_t in_flight = 0;  // bytes taken from the output, but not yet written to the socket
   };
   Socket socket;
 

@@ -17,6 +17,7 @@
 #include "server/peers/node_driver.h"
 #include "server/peers/node_options.h"
 #include "server/table/handlers.h"
+#include "server/text/cores.h"
 #include "server/text/file.h"
 #include "server/text/log.h"
 #include "server/text/process.h"
@@ -74,7 +75,9 @@ void ConfigSet(CommandContext& context, Config& config, cluster::Replica& replic
   }
   const int wanted = config.maxclients;
   const size_t members = before.cluster_nodes.size();
-  const int fit = wanted > before.maxclients ? RaiseFileLimit(wanted, members) : wanted;
+  const int fit = wanted > before.maxclients
+                      ? RaiseFileLimit(wanted, members, IoThreadsOf(config.io_threads))
+                      : wanted;
   if (fit < wanted) {
     config = before;
     context.reply.Error(

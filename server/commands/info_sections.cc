@@ -69,7 +69,10 @@ void AddServer(InfoContext& info) {
   text.Add("lru_clock", info.now.unix_s() & kLruClockMask);
   text.Add("executable", options.executable);
   text.Add("config_file", options.config.config_file);
-  text.Add("io_threads_active", 0);
+  const bool uses_io_threads =
+      std::ranges::any_of(info.parts.clients.all(),
+                          [](const auto& client) { return client.second->socket.is_on_io_thread; });
+  text.Add("io_threads_active", uses_io_threads ? 1 : 0);
 }
 
 void AddClients(InfoContext& info) {
@@ -212,7 +215,8 @@ void AddStats(InfoContext& info) {
   text.Add("dump_payload_sanitizations", 0);
   text.Add("total_reads_processed", statistics.total_reads_processed);
   text.Add("total_writes_processed", statistics.total_writes_processed);
-  text.AddZeros({"io_threaded_reads_processed", "io_threaded_writes_processed"});
+  text.Add("io_threaded_reads_processed", statistics.io_threaded_reads_processed);
+  text.Add("io_threaded_writes_processed", statistics.io_threaded_writes_processed);
   text.Add("client_query_buffer_limit_disconnections",
            statistics.client_query_buffer_limit_disconnections);
   text.Add("client_output_buffer_limit_disconnections",

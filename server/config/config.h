@@ -50,6 +50,8 @@ struct Config {
   int64_t tcp_keepalive = 300;  // seconds; 0: off
   int64_t timeout = 0;          // seconds a client may idle; 0: for ever
   int maxclients = 10000;
+  int io_threads = 0;  // with the main thread; 0: chosen at the start
+  bool io_threads_always_active = false;
   std::string requirepass;
   std::string requirepass_also;  // good as well while the password changes; "": none
   uint64_t proto_max_bulk_len = 512UL << 20;

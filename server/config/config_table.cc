@@ -76,6 +76,12 @@ constexpr Option kOptions[] = {
      "Serve only this machine while there is no password."},
     {"tcp-backlog", kNetwork, kAtStart, Int{&Config::tcp_backlog, 0, kMaxInt},
      "Connections the kernel may hold before they are accepted."},
+    {"io-threads", kNetwork, kAtStart, Int{&Config::io_threads, 0, 256},
+     "Threads that serve clients' sockets and their TLS under load, the main thread included. 0 "
+     "chooses by the cores that the node may use: 1 with up to three, else one fewer than the "
+     "cores, and at most 8."},
+    {"io-threads-always-active", kNetwork, kAnyTime, BoolField{&Config::io_threads_always_active},
+     "The I/O threads serve clients also without load. For tests and measurements."},
     {"tcp-keepalive", kNetwork, kAnyTime, Int64{&Config::tcp_keepalive, 0, kMaxInt},
      "Seconds between probes of a silent connection; 0 sends none."},
     {"timeout", kNetwork, kAnyTime, Int64{&Config::timeout, 0, kMaxInt},
@@ -430,8 +436,6 @@ constexpr Option kOptions[] = {
 
     {"list-compress-depth", kCompatibility, kAnyTime, Int{&Config::list_compress_depth, 0, kMaxInt},
      "No effect: lists are not compressed."},
-    {"io-threads", kCompatibility, kAtStart, FixedField{"1", ""},
-     "A node is single-threaded; other values are accepted without effect."},
     {"replica-read-only", kCompatibility, kAnyTime, FixedField{"yes", ""},
      "For clients that ask; other values are accepted without effect."},
 };

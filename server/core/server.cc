@@ -87,6 +87,7 @@ void Server::Receive(Session& session, std::string_view bytes, Now now) {
   session.last_active_us = now.monotonic_us;
   telemetry_.statistics().total_net_input_bytes += bytes.size();
   ++telemetry_.statistics().total_reads_processed;
+  if (session.socket.is_on_io_thread) ++telemetry_.statistics().io_threaded_reads_processed;
   if (session.closing()) return;
   upkeep_.NoteInput(now);
   dispatcher_.Receive(session, bytes, now);

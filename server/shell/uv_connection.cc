@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/shell/uv_loop.h"
+#include "server/shell/uv_relayed_stream.h"
 #include "server/text/log.h"
 
 namespace cartwheel::server {
@@ -34,17 +35,14 @@ bool IsLoopback(const sockaddr_storage& storage) {
 }  // namespace
 
 UvConnection::UvConnection(UvLoop& loop, UvStream& stream, UvStream::Port port)
-    : loop_(loop), stream_(stream) {
+    : loop_(loop), direct_(&stream) {
   loop.Add(*this);
   stream.set_owner(*this);
-  stream.set_on_deleted([this] {
-    Close();
-    loop_.Remove(*this);
-    delete this;
-  });
+  FollowStream();
   session_ = &loop.server().Connect(DescribeEndpoint(port), loop.now());
   session_->socket.handle = this;
   session_->closing() ? loop.server().parts().clients.Touch(*session_) : stream.SetReading(true);
+  if (loop.io_threads().are_wanted()) MoveToIoThread();
 }
 
 void UvConnection::Serve(UvLoop& loop, int file, UvStream::Port port) {
@@ -54,7 +52,7 @@ void UvConnection::Serve(UvLoop& loop, int file, UvStream::Port port) {
 
 Endpoint UvConnection::DescribeEndpoint(UvStream::Port port) {
   Endpoint peer;
-  peer.fd = stream_.file();
+  peer.fd = direct_->file();
   peer.tls = port == UvStream::Port::kTls;
   peer.unix_socket = port == UvStream::Port::kUnix;
   if (peer.unix_socket) {
@@ -73,6 +71,50 @@ Endpoint UvConnection::DescribeEndpoint(UvStream::Port port) {
   return peer;
 }
 
+ClientStream& UvConnection::stream() {
+  if (direct_ != nullptr) return *direct_;
+  return *relayed_;
+}
+
+void UvConnection::FollowStream() {
+  stream().set_on_deleted([this] {
+    Close();
+    loop_.Remove(*this);
+    delete this;
+  });
+}
+
+bool UvConnection::MayMove() const {
+  return session_ != nullptr && !session_->closing() && !session_->input_ended;
+}
+
+bool UvConnection::MoveToIoThread() {
+  auto socket = direct_ != nullptr && MayMove() ? direct_->Detach() : std::nullopt;
+  if (!socket) return false;
+  session_->endpoint.fd = socket->file;
+  session_->socket.is_on_io_thread = true;
+  std::exchange(direct_, nullptr)->set_on_deleted(nullptr);
+  relayed_ = &loop_.io_threads().Serve(*this, *std::move(socket));
+  FollowStream();
+  relayed_->SetReading(loop_.server().WantsInput(*session_, loop_.now()));
+  return true;
+}
+
+bool UvConnection::MoveToMainThread() {
+  return relayed_ != nullptr && MayMove() &&
+         relayed_->AskBack([this](UvStream::Detached socket) { TakeBack(std::move(socket)); });
+}
+
+void UvConnection::TakeBack(UvStream::Detached socket) {
+  session_->endpoint.fd = socket.file;
+  session_->socket.is_on_io_thread = false;
+  direct_ = UvStream::Attach(loop_, *this, std::move(socket));
+  if (direct_ == nullptr) return OnEnd("the main thread cannot use its socket");
+  std::exchange(relayed_, nullptr)->set_on_deleted(nullptr);
+  FollowStream();
+  OnSent();
+}
+
 void UvConnection::OnSecured() {
   session_->socket.shakes_hands = false;
   OnSent();
@@ -89,7 +131,7 @@ bool UvConnection::OnEndOfInput() {
 
 // A client that writes and closes at once resets the connection at the first reply. Redis has run
 // all of its requests by then, and this node may still delay some.
-bool UvConnection::OnBroken() {
+bool UvConnection::OnBroken(const std::string& /*reason*/) {
   if (!session_->held_back() || session_->Is<MustRead>()) return false;
   is_broken_ = true;
   OnSent();
@@ -120,22 +162,22 @@ void UvConnection::Flush() {
   held_since_us_ = 0;
   if (session_ == nullptr) return;
   if (session_->ending != Ending::kNow && !session_->replies.output().empty() &&
-      !stream_.is_sending()) {
+      !stream().is_sending()) {
     session_->socket.in_flight += session_->replies.output().size();
-    is_broken_ ? session_->replies.output().clear() : stream_.SendFrom(session_->replies.output());
+    is_broken_ ? session_->replies.output().clear() : stream().SendFrom(session_->replies.output());
     ReportProgress();
   }
-  const bool sent = session_->replies.output().empty() && !stream_.is_sending();
+  const bool sent = session_->replies.output().empty() && !stream().is_sending();
   if (session_->ending == Ending::kNow || (session_->ending == Ending::kAfterOutput && sent))
     return Close();
   // A closing session is read too, so a client that is refused hears why after its handshake.
-  stream_.SetReading(!session_->input_ended && loop_.server().WantsInput(*session_, loop_.now()));
+  stream().SetReading(!session_->input_ended && loop_.server().WantsInput(*session_, loop_.now()));
 }
 
 void UvConnection::ReportProgress() {
   if (session_ == nullptr || session_->socket.in_flight == 0) return;
   const size_t left =
-      std::min(stream_.unsent_bytes(), session_->socket.in_flight);  // TLS adds bytes
+      std::min(stream().unsent_bytes(), session_->socket.in_flight);  // TLS adds bytes
   const size_t sent = std::exchange(session_->socket.in_flight, left) - left;
   if (sent > 0) loop_.server().Sent(*session_, sent, loop_.now());
 }
@@ -148,7 +190,7 @@ void UvConnection::Finish() {
 
 void UvConnection::Close() {
   if (session_ != nullptr) loop_.server().Disconnect(*std::exchange(session_, nullptr));
-  stream_.Close();
+  stream().Close();
 }
 
 }  // namespace cartwheel::server

@@ -14,6 +14,7 @@
 namespace cartwheel::server {
 
 class UvLoop;
+class UvRelayedStream;
 
 class UvConnection final : UvStream::Owner {
  public:
@@ -29,6 +30,14 @@ class UvConnection final : UvStream::Owner {
   // Tells the server how far the write under way has come, for the session's limits and its idle
   // time.
   void ReportProgress();
+  // Whether the client has sent or read anything since that monotonic time.
+  bool WasActiveSince(int64_t us) const {
+    return session_ != nullptr && session_->last_active_us >= us;
+  }
+  // Each returns whether the socket is on its way. A socket stays while it is in the middle of a
+  // write, and once its connection ends.
+  bool MoveToIoThread();
+  bool MoveToMainThread();
   // The node stops: runs no more requests, closes once the output is sent.
   void Finish();
   // Drops the session and closes the socket.
@@ -39,15 +48,21 @@ class UvConnection final : UvStream::Owner {
   ~UvConnection() = default;
 
   Endpoint DescribeEndpoint(UvStream::Port port);
+  ClientStream& stream();
+  void FollowStream();
+  bool MayMove() const;
+  void TakeBack(UvStream::Detached socket);
   void OnSecured() override;
   void OnBytes(std::string_view bytes) override;
   void OnSent() override;
   bool OnEndOfInput() override;
-  bool OnBroken() override;
+  bool OnBroken(const std::string& reason) override;
   void OnEnd(const std::string& reason) override;
 
   UvLoop& loop_;
-  UvStream& stream_;            // outlives it
+  // One of the two is set, and outlives the connection.
+  UvStream* direct_;
+  UvRelayedStream* relayed_ = nullptr;
   Session* session_ = nullptr;  // null once closed
   int64_t held_since_us_ = 0;
   bool is_broken_ = false;  // the session finishes its requests, and its replies are dropped

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <csignal>
 #include <ctime>
+#include <utility>
 
 #include "server/shell/uv_clock.h"
 #include "server/shell/uv_connection.h"
@@ -101,6 +102,7 @@ std::expected<void, std::string> UvLoop::Listen() {
     if (!listener) return std::unexpected(listener.error().message);
     listeners_.push_back(std::move(*listener));
   }
+  if (auto started = io_threads_.Start(); !started) return started;
   // Before anybody is told that it is ready.
   const std::array<int, 3> numbers = {SIGINT, SIGTERM, SIGHUP};
   for (size_t i = 0; i < signals_.size(); ++i) {
@@ -156,6 +158,28 @@ void UvLoop::OnTimer() {
   server_.Tick(now());
   long_work_.Look(now().monotonic_us);
   site_.CloseOverdue(now().monotonic_us);
+  if (io_threads_.are_running()) PlaceSockets();
+}
+
+// Moves the sockets of active clients to the I/O threads under load, and all sockets back after it.
+void UvLoop::PlaceSockets() {
+  constexpr int64_t kEveryUs = 90'000;  // the timer runs at least every 100 ms
+  constexpr size_t kMostMoves = 256;    // a few milliseconds
+  const int64_t now_us = now().monotonic_us;
+  if (now_us - placed_sockets_us_ < kEveryUs) return;
+  const int64_t since_us = std::exchange(placed_sockets_us_, now_us);
+  const auto is_active = [&](const UvConnection* connection) {
+    return connection->WasActiveSince(since_us);
+  };
+  io_threads_.NoteLoad(now_us - since_us,
+                       static_cast<size_t>(std::ranges::count_if(connections_, is_active)));
+  const bool are_wanted = io_threads_.are_wanted();
+  size_t moves = 0;
+  for (UvConnection* connection : connections_) {
+    const bool moves_now = are_wanted ? is_active(connection) && connection->MoveToIoThread()
+                                      : connection->MoveToMainThread();
+    if (moves_now && ++moves == kMostMoves) break;
+  }
 }
 
 // Commit, then send.
@@ -168,6 +192,7 @@ void UvLoop::EndTurn() {
   for (UvSource& source : sources_) shutting_down_ ? source.Close() : source.Flush();
   FlushClients();
   if (server_.parts().lifecycle.may_stop()) BeginShutdown();
+  io_threads_.PostOrders();
   ScheduleTimer();
   if (peers_) peers_->EndTurn(ReadClock(CLOCK_BOOTTIME));
   turn_running_ = false;
@@ -231,6 +256,7 @@ void UvLoop::Remove(UvConnection& connection) {
 
 void UvLoop::ForceShutdown() {
   for (UvConnection* connection : std::set<UvConnection*>(connections_)) connection->Close();
+  io_threads_.PostOrders();
 }
 
 void UvLoop::CloseHandles() {
@@ -238,6 +264,7 @@ void UvLoop::CloseHandles() {
     if (uv_is_closing(handle) == 0) uv_close(handle, nullptr);
   };
   ForceShutdown();
+  io_threads_.Stop();
   listeners_.clear();
   site_.CloseOverdue(INT64_MAX);
   for (UvSource& source : sources_) source.Close();

@@ -15,18 +15,19 @@
 
 #include "server/config/cluster_config.h"
 #include "server/core/server.h"
+#include "server/shell/uv_io_threads.h"
 #include "server/shell/uv_listener.h"
 #include "server/shell/uv_site.h"
 #include "server/shell/uv_source.h"
+#include "server/shell/uv_stream.h"
 #include "server/text/repeated_lines.h"
 
 namespace cartwheel::server {
 
 class UvConnection;
 class UvPeers;
-class UvStream;
 
-class UvLoop {
+class UvLoop final : public UvStream::Host {
  public:
   explicit UvLoop(Server& server);
   ~UvLoop();
@@ -44,7 +45,8 @@ class UvLoop {
   bool Run();
 
   Server& server() { return server_; }
-  uv_loop_t* loop() { return &loop_; }
+  uv_loop_t* loop() override { return &loop_; }
+  UvIoThreads& io_threads() { return io_threads_; }
   // One reading of the clocks a turn.
   Now now();
   // Another one, which holds from here on: the process may have stood still in the middle of the
@@ -56,14 +58,16 @@ class UvLoop {
   // Comes between reading a request and running it, for the sake of lone reads. It reads the clocks
   // again. A process that stood still may have been passed over, so it reads its links too.
   void HearPeersFirst(const UvStream* but = nullptr);
-  std::span<char> read_buffer() { return read_buffer_; }
+  std::span<char> read_buffer() override { return read_buffer_; }
+  void BeforeInput(const UvStream& stream) override { HearPeersFirst(&stream); }
+  void BeforeLongWork() override { now(); }
 
   // Returns whether output may wait for more that is about to come, which is so for a millisecond.
   // `since_us` belongs to the caller: 0 at first, and again after each send.
   bool MayHold(int64_t& since_us);
 
   // Logs the same reason once in ten minutes, from whichever address.
-  void WarnOfClient(const std::string& address, const std::string& reason);
+  void WarnOfClient(const std::string& address, const std::string& reason) override;
   void Add(UvConnection& connection) { connections_.insert(&connection); }
   void Remove(UvConnection& connection);
 
@@ -72,6 +76,7 @@ class UvLoop {
   void EndTurn();
   void FlushClients();
   void OnTimer();
+  void PlaceSockets();
   void OnSignal(int number);
   void ScheduleTimer();
   void BeginShutdown();
@@ -87,6 +92,7 @@ class UvLoop {
   std::array<uv_signal_t, 3> signals_{};
   std::vector<UvListener::Owner> listeners_;
   std::set<UvConnection*> connections_;
+  UvIoThreads io_threads_{*this};
   std::unique_ptr<UvPeers> peers_;  // null: a node alone
   LongWork long_work_{server_.parts()};
   UvSite site_{*this, long_work_};
@@ -98,6 +104,7 @@ class UvLoop {
   bool shutting_down_ = false;
   int64_t scheduled_us_ = 0;
   int64_t heard_peers_us_ = 0;
+  int64_t placed_sockets_us_ = 0;
   int64_t held_until_us_ = INT64_MAX;  // of the output that was held first
   std::vector<UvConnection*> held_;
   std::vector<UvConnection*> flushed_;  // scratch, reused

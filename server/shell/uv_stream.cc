@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <fcntl.h>
 #include <netinet/tcp.h>
 #include <span>
 #include <sys/socket.h>
@@ -32,11 +33,11 @@ void EmptyBuffer(std::string& buffer) {
 
 }  // namespace
 
-UvStream::UvStream(UvLoop& loop, Port port) : loop_(loop), port_(port) {
-  port == Port::kUnix ? uv_pipe_init(loop.loop(), &handle_.pipe, 0)
-                      : uv_tcp_init(loop.loop(), &handle_.tcp);
+UvStream::UvStream(Host& host, const Parts* parts, Port port)
+    : host_(host), parts_(parts), port_(port) {
+  port == Port::kUnix ? uv_pipe_init(host.loop(), &handle_.pipe, 0)
+                      : uv_tcp_init(host.loop(), &handle_.tcp);
   handle()->data = connect_request_.data = write_request_.data = this;
-  if (port == Port::kTls) tls_ = loop.server().parts().tls.Accept(/*from_node=*/false);
 }
 
 UvStream* UvStream::Dial(UvLoop& loop, Owner& owner, const sockaddr& address,
@@ -48,7 +49,7 @@ UvStream* UvStream::Dial(UvLoop& loop, Owner& owner, const sockaddr& address,
 
 UvStream* UvStream::Dial(UvLoop& loop, Owner& owner, const sockaddr& address, Port port,
                          std::unique_ptr<TlsStream> tls) {
-  auto* socket = new UvStream(loop, port);
+  auto* socket = new UvStream(loop, &loop.server().parts(), port);
   socket->owner_ = &owner;
   socket->has_begun_ = true;
   socket->tls_ = std::move(tls);
@@ -70,15 +71,39 @@ UvStream* UvStream::Dial(UvLoop& loop, Owner& owner, const sockaddr& address, Po
 }
 
 UvStream* UvStream::Open(UvLoop& loop, int file, Port port) {
-  auto* socket = new UvStream(loop, port);
-  if ((port == Port::kUnix ? uv_pipe_open(&socket->handle_.pipe, file)
-                           : uv_tcp_open(&socket->handle_.tcp, file)) != 0) {
-    close(file);
-    socket->Close();
-    return nullptr;
-  }
+  auto* socket = new UvStream(loop, &loop.server().parts(), port);
+  if (!socket->Use(file)) return nullptr;
+  if (port == Port::kTls) socket->tls_ = loop.server().parts().tls.Accept(/*from_node=*/false);
   socket->Configure();
   return socket;
+}
+
+bool UvStream::Use(int file) {
+  if ((port_ == Port::kUnix ? uv_pipe_open(&handle_.pipe, file)
+                            : uv_tcp_open(&handle_.tcp, file)) == 0)
+    return true;
+  close(file);
+  Close();
+  return false;
+}
+
+// libuv closes the descriptor of a handle, so the connection goes on under another one.
+std::optional<UvStream::Detached> UvStream::Detach() {
+  if (is_sending() || !first_.empty() || uv_is_closing(handle()) != 0) return std::nullopt;
+  const int copy = fcntl(file(), F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+  if (copy < 0) return std::nullopt;
+  Detached socket{copy, port_, std::move(tls_), has_begun_};
+  Close();
+  return socket;
+}
+
+UvStream* UvStream::Attach(Host& host, Owner& owner, Detached socket) {
+  auto* const stream = new UvStream(host, nullptr, socket.port);
+  if (!stream->Use(socket.file)) return nullptr;
+  stream->owner_ = &owner;
+  stream->tls_ = std::move(socket.tls);
+  stream->has_begun_ = socket.has_begun;
+  return stream;
 }
 
 void UvStream::Configure() {
@@ -87,7 +112,7 @@ void UvStream::Configure() {
   if (port_ == Port::kCluster) {
     uv_tcp_keepalive(&handle_.tcp, 1, kKeepaliveSeconds);
     setsockopt(file(), IPPROTO_TCP, TCP_USER_TIMEOUT, &kUnacknowledgedMs, sizeof kUnacknowledgedMs);
-  } else if (const int64_t seconds = loop_.server().parts().config.tcp_keepalive; seconds > 0) {
+  } else if (const int64_t seconds = parts_->config.tcp_keepalive; seconds > 0) {
     KeepAlive(file(), seconds);
   }
 }
@@ -119,7 +144,7 @@ void UvStream::SetReading(bool wanted) {
   uv_read_start(
       stream(),
       [](uv_handle_t* handle, size_t /*suggested*/, uv_buf_t* buffer) {
-        const std::span<char> shared = static_cast<UvStream*>(handle->data)->loop_.read_buffer();
+        const std::span<char> shared = static_cast<UvStream*>(handle->data)->host_.read_buffer();
         *buffer = uv_buf_init(shared.data(), static_cast<unsigned>(shared.size()));
       },
       OnRead);
@@ -127,7 +152,7 @@ void UvStream::SetReading(bool wanted) {
 
 void UvStream::OnRead(uv_stream_t* stream, ssize_t length, const uv_buf_t* buffer) {
   auto* socket = static_cast<UvStream*>(stream->data);
-  socket->loop_.HearPeersFirst(socket);
+  socket->host_.BeforeInput(*socket);
   if (length == 0 || socket->owner_ == nullptr) return;
   if (length == UV_EOF) return socket->EndInput();
   if (length < 0) return socket->Break(static_cast<int>(length));
@@ -167,13 +192,12 @@ void UvStream::TakeFirst(std::string_view bytes) {
   if (first_ == "\x16" || first_ == "\x16\x03") return;
   has_begun_ = true;
   const std::string first = std::exchange(first_, {});
-  Server& server = loop_.server();
   if (port_ == Port::kCluster && BeginsTls(first)) {
-    if (!server.parts().tls.is_loaded())
+    if (!parts_->tls.is_loaded())
       return Refuse(
           "it speaks TLS; give this node tls-cert-file, tls-key-file and tls-ca-cert-file");
-    tls_ = server.parts().tls.Accept(/*from_node=*/true);
-  } else if (port_ == Port::kCluster && server.parts().config.tls_cluster == Demand::kYes) {
+    tls_ = parts_->tls.Accept(/*from_node=*/true);
+  } else if (port_ == Port::kCluster && parts_->config.tls_cluster == Demand::kYes) {
     return Refuse("it speaks plain text; set tls-cluster there, or tls-cluster optional here");
   } else if (port_ == Port::kTls && first[0] != '\x16') {
     std::string reply = "-ERR this port speaks TLS; connect with redis-cli --tls or rediss://\r\n";
@@ -209,13 +233,14 @@ void UvStream::EndInput() {
 void UvStream::Break(int status) {
   SetReading(false);
   EmptyBuffer(waiting_);
-  if (owner_ == nullptr || !owner_->OnBroken()) End(uv_strerror(status));
+  const std::string reason = uv_strerror(status);
+  if (owner_ == nullptr || !owner_->OnBroken(reason)) End(reason);
 }
 
 // The owners of links log their ends themselves.
 void UvStream::Refuse(const std::string& reason) {
   if (port_ != Port::kCluster && port_ != Port::kSource)
-    loop_.WarnOfClient(port_ == Port::kUnix ? "the Unix socket" : RemoteAddress(), reason);
+    host_.WarnOfClient(port_ == Port::kUnix ? "the Unix socket" : RemoteAddress(), reason);
   End(reason);
 }
 
@@ -253,7 +278,7 @@ void UvStream::OnWritten(uv_write_t* request, int status) {
   auto* socket = static_cast<UvStream*>(request->data);
   socket->writing_ = false;
   // To free a large buffer takes long, so the watchdog has to see it as a turn.
-  if (socket->written_.capacity() > kKeptOutputBytes) socket->loop_.now();
+  if (socket->written_.capacity() > kKeptOutputBytes) socket->host_.BeforeLongWork();
   EmptyBuffer(socket->written_);
   if (uv_is_closing(socket->handle()) != 0) return;
   if (status < 0) return socket->Break(status);
@@ -286,7 +311,7 @@ void UvStream::Close() {
   }
   uv_close(handle(), [](uv_handle_t* closed) {
     auto* const socket = static_cast<UvStream*>(closed->data);
-    if (socket->on_deleted_) socket->on_deleted_();
+    socket->TellDeleted();
     delete socket;
   });
 }

@@ -5,21 +5,23 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include <uv.h>
 
+#include "server/shell/client_stream.h"
 #include "server/tls/tls_stream.h"
 
 namespace cartwheel::server {
 
 class UvLoop;
+struct Parts;
 
-class UvStream {
+class UvStream final : public ClientStream {
  public:
   // Where a connection was accepted, or what it was dialled for.
   enum class Port : uint8_t { kUnix, kPlain, kTls, kCluster, kSource };
@@ -35,12 +37,35 @@ class UvStream {
     // The other end says nothing more. Returns whether the connection stays open for replies.
     virtual bool OnEndOfInput() { return false; }
     // Reading or writing has failed. Returns whether the owner closes the stream itself, later.
-    virtual bool OnBroken() { return false; }
+    virtual bool OnBroken(const std::string& /*reason*/) { return false; }
     // The stream is closed. `reason` is a part of one line for the log.
     virtual void OnEnd(const std::string& reason) = 0;
 
    protected:
     ~Owner() = default;
+  };
+
+  // The thread that serves a stream.
+  class Host {
+   public:
+    virtual uv_loop_t* loop() = 0;
+    virtual std::span<char> read_buffer() = 0;
+    // Comes between reading bytes and handing them to the owner.
+    virtual void BeforeInput(const UvStream& /*stream*/) {}
+    // Comes before work that may take long.
+    virtual void BeforeLongWork() {}
+    virtual void WarnOfClient(const std::string& address, const std::string& reason) = 0;
+
+   protected:
+    ~Host() = default;
+  };
+
+  // A client's connection on its way from one thread to another.
+  struct Detached {
+    int file;
+    Port port;
+    std::unique_ptr<TlsStream> tls;
+    bool has_begun;
   };
 
   // Dials the node that is known as `host`. OnConnected or OnEnd follow after this has returned.
@@ -52,17 +77,22 @@ class UvStream {
   // Returns an accepted connection without an owner, or nullptr if `file` cannot be used.
   static UvStream* Open(UvLoop& loop, int file, Port port);
   void set_owner(Owner& owner) { owner_ = &owner; }
-  void set_on_deleted(std::function<void()> call) { on_deleted_ = std::move(call); }
 
-  void SetReading(bool wanted);
+  // Closes the stream and returns its connection, which stays open. Returns nullopt, and changes
+  // nothing, in the middle of a write or without a free descriptor.
+  std::optional<Detached> Detach();
+  // Returns nullptr if the connection cannot be used; it is closed then.
+  static UvStream* Attach(Host& host, Owner& owner, Detached socket);
+
+  void SetReading(bool wanted) override;
   // Reads what has arrived, without waiting for the loop to find it.
   void ReadNow();
-  // Empties `bytes`, and leaves them their memory if it can. A failure is told from the loop.
-  void SendFrom(std::string& bytes);
+  void SendFrom(std::string& bytes) override;
   void Send(std::string bytes) { SendFrom(bytes); }
-  // Bytes that the system has not taken, and whether OnSent is going to follow.
-  size_t unsent_bytes();
-  bool is_sending() const { return writing_ || (tls_ != nullptr && tls_->waiting_bytes() > 0); }
+  size_t unsent_bytes() override;
+  bool is_sending() const override {
+    return writing_ || (tls_ != nullptr && tls_->waiting_bytes() > 0);
+  }
 
   // A link between nodes ends when its bytes are not taken for some seconds. A peer that is at work
   // reads nothing, so its link gets more time.
@@ -72,15 +102,15 @@ class UvStream {
   // The other end's address, without its port.
   std::string RemoteAddress();
 
-  // The owner hears nothing more.
-  void Close();
-  // The same, after what waits has been sent, or could not be.
+  void Close() override;
+  // Closes after what waits has been sent, or could not be.
   void CloseOnceSent();
 
  private:
-  UvStream(UvLoop& loop, Port port);
+  UvStream(Host& host, const Parts* parts, Port port);
   ~UvStream() = default;
 
+  bool Use(int file);
   void Configure();
   void Take(std::string_view bytes);
   void TakeFirst(std::string_view bytes);
@@ -95,7 +125,8 @@ class UvStream {
   uv_stream_t* stream() { return &handle_.stream; }
   uv_handle_t* handle() { return &handle_.handle; }
 
-  UvLoop& loop_;
+  Host& host_;
+  const Parts* const parts_;  // null after Attach: a client's open connection needs none
   const Port port_;
   Owner* owner_ = nullptr;
   std::unique_ptr<TlsStream> tls_;
@@ -110,7 +141,6 @@ class UvStream {
   std::string first_;    // too few to tell
   std::string written_;  // owned by the write under way
   std::string waiting_;  // behind it
-  std::function<void()> on_deleted_;
 };
 
 }  // namespace cartwheel::server

@@ -44,7 +44,9 @@ struct Statistics {
   uint64_t evicted_clients = 0;
   uint64_t total_reads_processed = 0;   // Receive calls
   uint64_t total_writes_processed = 0;  // outputs handed to a socket
-  uint64_t commits = 0;                 // turns that made writes durable
+  uint64_t io_threaded_reads_processed = 0;
+  uint64_t io_threaded_writes_processed = 0;
+  uint64_t commits = 0;  // turns that made writes durable
   uint64_t commit_failures = 0;
   int64_t commit_microseconds = 0;
   std::vector<CommandStatistics> commands;              // by IndexOf(command)

@@ -24,6 +24,7 @@ namespace {
 // whose other end has not said who it is.
 constexpr rlim_t kReservedFiles = 128;
 constexpr rlim_t kFilesPerMember = 2;
+constexpr rlim_t kFilesPerIoThread = 5;  // as libuv opens for a loop
 
 template <size_t N>
 std::array<unsigned char, N> RandomBytes() {
@@ -77,10 +78,11 @@ void IgnoreHarmlessSignals() {
   for (int number : {SIGPIPE, SIGHUP, SIGXFSZ}) signal(number, SIG_IGN);
 }
 
-int RaiseFileLimit(int maxclients, size_t members) {
+int RaiseFileLimit(int maxclients, size_t members, int io_threads) {
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return maxclients;
-  const rlim_t reserved = kReservedFiles + kFilesPerMember * members;
+  const rlim_t reserved = kReservedFiles + kFilesPerMember * members +
+                          kFilesPerIoThread * static_cast<rlim_t>(std::max(io_threads - 1, 0));
   const rlim_t wanted = static_cast<rlim_t>(maxclients) + reserved;
   if (limit.rlim_cur >= wanted) return maxclients;
   rlimit raised{.rlim_cur = wanted, .rlim_max = std::max(limit.rlim_max, wanted)};

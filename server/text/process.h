@@ -28,8 +28,8 @@ void IgnoreHarmlessSignals();
 void EndWhenAsked();
 
 // Raises the limit of open files so that `maxclients` fit beside the two links with each member of
-// the cluster. Returns how many clients do fit.
-int RaiseFileLimit(int maxclients, size_t members);
+// the cluster, and the loops of the I/O threads. Returns how many clients do fit.
+int RaiseFileLimit(int maxclients, size_t members, int io_threads);
 
 // Removed again when it goes out of scope. A pid file that cannot be written is worth a warning, no
 // more.

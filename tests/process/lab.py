@@ -18,6 +18,8 @@ from lib.server_process import free_port  # noqa: E402
 CARTWHEEL = os.environ.get("CARTWHEEL_SERVER", str(ROOT / "build" / "cartwheel-server"))
 # Debian's redis-tools has the server under this name, without the service that takes port 6379.
 REDIS = os.environ.get("REDIS_SERVER") or shutil.which("redis-server") or "redis-check-rdb"
+# The same variable as for the tests in C++: I/O threads serve all clients.
+IO_THREADS = ["--io-threads", 3, "--io-threads-always-active", "yes"] if "CARTWHEEL_IO_THREADS" in os.environ else []
 # Options with which a busy machine makes no node count as silent or slow.
 PATIENT = ["--dyn-deadline", 20_000, "--dyn-rpc-timeout", 5000, "--dyn-lone-reads", "no"]
 
@@ -86,7 +88,7 @@ class Lab(contextlib.ExitStack):
         return process
 
     def cartwheel(self, *options):
-        return Node(self, CARTWHEEL, "cartwheel-server", options)
+        return Node(self, CARTWHEEL, "cartwheel-server", [*IO_THREADS, *options])
 
     def redis(self, *options, file=None):
         loads = ["--dir", file.parent, "--dbfilename", file.name] if file else []

@@ -215,7 +215,9 @@ bool ServerProcess::StartOnce() {
   std::vector<std::string> args = options_;
   // Behind a configuration file, which comes first.
   const size_t at = !args.empty() && !args[0].starts_with("--") ? 1 : 0;
-  const std::vector<std::string> own = {"--port", std::to_string(port_), "--dir", data_};
+  std::vector<std::string> own = {"--port", std::to_string(port_), "--dir", data_};
+  if (std::getenv("CARTWHEEL_IO_THREADS") != nullptr)
+    own.insert(own.end(), {"--io-threads", "3", "--io-threads-always-active", "yes"});
   args.insert(args.begin() + static_cast<std::ptrdiff_t>(at), own.begin(), own.end());
   run_.emplace(args, directory_.path(), std::nullopt, environment_);
   // Logged once it listens. To connect would not tell our server from another on the same port.

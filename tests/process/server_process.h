@@ -76,6 +76,7 @@ class ServerRun {
 };
 
 // A server that accepts clients, and can be stopped and started again on the same data and port.
+// With the environment variable CARTWHEEL_IO_THREADS, I/O threads serve all of its clients.
 class ServerProcess {
  public:
   // Starts it; `options` follow --port and --dir on the command line. `data`: instead of a

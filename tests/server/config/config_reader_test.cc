@@ -92,11 +92,12 @@ TEST(ConfigReader, AnErrorChangesNothing) {
 }
 
 TEST(ConfigReader, OptionsWithoutEffectAreListedOnce) {
-  const Outcome outcome =
-      Apply("hz 10\nrdbcompression yes\nHZ 20\nio-threads 4\noom-score-adj-values 0 200 800\n");
+  const Outcome outcome = Apply(
+      "hz 10\nrdbcompression yes\nHZ 20\nio-threads-do-reads yes\noom-score-adj-values 0 200 "
+      "800\n");
   EXPECT_EQ(outcome.error, "");
   EXPECT_THAT(outcome.ignored,
-              ElementsAre("hz", "rdbcompression", "io-threads", "oom-score-adj-values"));
+              ElementsAre("hz", "rdbcompression", "io-threads-do-reads", "oom-score-adj-values"));
 }
 
 TEST(ConfigReader, WhatWouldBeSilentlyBrokenIsRefusedWithTheReason) {

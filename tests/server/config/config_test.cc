@@ -296,7 +296,7 @@ TEST(Config, GetAnswersWhatClientsAskOfEveryServer) {
       ElementsAre(Pair("client-output-buffer-limit",
                        "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60"),
                   Pair("appendonly", "yes"), Pair("cluster-enabled", "no"),
-                  Pair("notify-keyspace-events", ""), Pair("io-threads", "1"),
+                  Pair("notify-keyspace-events", ""), Pair("io-threads", "0"),
                   Pair("replica-read-only", "yes")));
 }
 

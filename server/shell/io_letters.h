@@ -1,0 +1,78 @@
+// What the main thread and an I/O thread tell each other about a client's socket.
+//
+// The main thread has a UvRelayedStream for the socket, and the I/O thread a UvRelay. Each names
+// the other in its letters, and never touches it. The last order is Close, and the last report
+// Closed: so no letter reaches an object that is gone.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <variant>
+
+#include "server/shell/uv_stream.h"
+
+namespace cartwheel::server {
+
+class UvRelay;
+class UvRelayedStream;
+
+// An I/O thread reads so far ahead of what a session has taken, and at most one read more.
+inline constexpr int64_t kReadAheadBytes = 128 << 10;
+
+struct IoOrder {
+  struct Adopt {
+    UvStream::Detached socket;
+  };
+  // Only after the report that the last Send is complete.
+  struct Send {
+    std::string bytes;
+  };
+  // The session has taken so many bytes, so as many more may be read.
+  struct Allow {
+    size_t bytes;
+  };
+  // Asks for an empty Input, so that the main thread comes back to input that it has kept.
+  struct Remind {};
+  struct GiveBack {};
+  struct Close {};
+
+  UvRelay* to;  // nullptr: the thread ends
+  std::variant<Adopt, Send, Allow, Remind, GiveBack, Close> what;
+};
+
+struct IoReport {
+  struct Secured {};
+  struct Input {
+    std::string bytes;
+  };
+  struct EndOfInput {};
+  // How far the last Send has come.
+  struct Sent {
+    size_t unsent_bytes;
+    bool is_complete;
+  };
+  struct Broken {
+    std::string reason;
+  };
+  struct Ended {
+    std::string reason;
+  };
+  // The answers to GiveBack.
+  struct GivenBack {
+    UvStream::Detached socket;
+  };
+  struct Stays {};
+  struct Closed {};
+  // A line for the log. It is about no stream.
+  struct Refused {
+    std::string address;
+    std::string reason;
+  };
+
+  UvRelayedStream* to;
+  std::variant<Secured, Input, EndOfInput, Sent, Broken, Ended, GivenBack, Stays, Closed, Refused>
+      what;
+};
+
+}  // namespace cartwheel::server
