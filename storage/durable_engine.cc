@@ -401,6 +401,7 @@ void DurableEngine::Tick(int64_t unix_ms, int64_t monotonic_ms) {
   if (!table_.turn_open()) {
     reader_->EndTurn();
     Advance(kReclaimPerTick);
+    table_.Tick(monotonic_ms);
   }
 }
 

@@ -9,14 +9,11 @@
 
 namespace cartwheel::storage {
 
-// Allocators keep about four sizes between a power of two and the next.
 Entry* Entry::New(std::string_view key, std::optional<std::string_view> value, uint64_t sequence) {
   const size_t value_bytes = value ? value->size() : 0;
   constexpr size_t kMost = std::numeric_limits<uint32_t>::max();
   Check(key.size() <= kMost && value_bytes <= kMost, "keys and values are below 4 GiB");
-  const size_t bytes = sizeof(Entry) + key.size() + value_bytes;
-  void* const block =
-      std::malloc(bytes <= kLargestReused ? MemoryOf(key.size(), value_bytes) : bytes);
+  void* const block = std::malloc(sizeof(Entry) + key.size() + value_bytes);
   Check(block != nullptr, "there is memory");
   return NewIn(block, key, value, sequence);
 }

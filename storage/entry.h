@@ -10,13 +10,15 @@
 #include <optional>
 #include <string_view>
 
+#include "storage/slabs.h"
+
 namespace cartwheel::storage {
 
 class Entry {
  public:
   // `value` none: the key is absent (a tombstone). Freed with Free.
   static Entry* New(std::string_view key, std::optional<std::string_view> value, uint64_t sequence);
-  // The same in the memory of an earlier entry with the same memory(), up to kLargestReused.
+  // The same in the caller's block of MemoryOf bytes.
   static Entry* NewIn(void* block, std::string_view key, std::optional<std::string_view> value,
                       uint64_t sequence);
   static void Free(Entry* entry);
@@ -28,15 +30,15 @@ class Entry {
   bool is_tombstone() const { return tombstone_; }
   // Of the write, over the life of the process: 48 bits, nine years at a million writes a second.
   uint64_t sequence() const { return uint64_t{sequence_high_} << 32 | sequence_low_; }
-  // Memory it takes, rounded up as allocators do.
+  // Memory it takes, rounded up as slabs do. Above their sizes an allocator keeps about four sizes
+  // between a power of two and the next.
   size_t memory() const { return MemoryOf(key_bytes_, value_bytes_); }
   static size_t MemoryOf(size_t key_bytes, size_t value_bytes) {
     const size_t bytes = sizeof(Entry) + key_bytes + value_bytes;
-    const size_t step = bytes <= 8 * kSmallestStep ? kSmallestStep : std::bit_floor(bytes - 1) / 4;
+    if (bytes <= Slabs::kLargestBlock) return Slabs::BlockBytes(bytes);
+    const size_t step = std::bit_floor(bytes - 1) / 4;
     return (bytes + step - 1) & ~(step - 1);
   }
-  static constexpr size_t kSmallestStep = 16;  // between two such sizes
-  static constexpr size_t kLargestReused = 1024;
 
   // The base store has it too and no layer needs it: it may be evicted.
   bool clean() const { return (owner_flags_ & kClean) != 0; }
@@ -76,7 +78,7 @@ class Entry {
   uint32_t key_bytes_ = 0;
   uint32_t value_bytes_ = 0;
 };
-// One more byte would move the usual small record into the allocator's next size.
+// Every key pays for each byte.
 static_assert(sizeof(Entry) == 20);
 
 }  // namespace cartwheel::storage

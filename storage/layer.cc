@@ -37,14 +37,10 @@ const Entry* Layer::Find(std::string_view key) const {
 }
 
 std::vector<const Entry*> Layer::Sorted() const {
-  std::vector<const Entry*> sorted;
-  sorted.reserve(entries_.size());
-  for (const SortedRuns::Item& item : runs_.Merged(entries_)) {
-    const Entry* entry = entries_[item.ordinal];
-    if (ranges_.empty() || !ranges_.Hides(entry->key(), entry->sequence())) {
-      sorted.push_back(entry);
-    }
-  }
+  std::vector<const Entry*> sorted = runs_.Merged(entries_);
+  if (ranges_.empty()) return sorted;
+  std::erase_if(sorted,
+                [&](const Entry* entry) { return ranges_.Hides(entry->key(), entry->sequence()); });
   return sorted;
 }
 

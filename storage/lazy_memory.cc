@@ -43,4 +43,15 @@ void LazyMemory::Release(size_t from) {
   AskForHugePages(begin, size_ - from);
 }
 
+void LazyMemory::Discard(char* at, size_t bytes) {
+  UseSmallPages();
+  ::madvise(at, bytes, MADV_DONTNEED);
+}
+
+void LazyMemory::UseSmallPages() {
+#ifdef MADV_NOHUGEPAGE
+  ::madvise(data_, size_, MADV_NOHUGEPAGE);
+#endif
+}
+
 }  // namespace cartwheel::storage

@@ -22,6 +22,10 @@ class LazyMemory {
   // Gives the pages from there on back: zeros again. `from` is a multiple of kPageBytes.
   static constexpr size_t kPageBytes = 2 << 20;
   void Release(size_t from = 0);
+  // Gives back a part that begins and ends at small pages. Its bytes are unknown afterwards. No new
+  // huge pages are made from then on, as they would fill the gap again.
+  void Discard(char* at, size_t bytes);
+  void UseSmallPages();
 
  private:
   char* data_ = nullptr;

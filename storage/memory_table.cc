@@ -34,14 +34,14 @@ MemoryTable::~MemoryTable() {
       const auto& entries = generation->layers[i].entries();
       const size_t from = i == generation->retired_layers ? generation->retired_entries : 0;
       for (Entry* entry : entries | std::views::drop(from)) {
-        if (entry->superseded()) Entry::Free(entry);
+        if (entry->superseded()) pool_.Free(entry);
       }
     }
   }
   for (HashIndex& index : indexes_) {
     for (uint64_t bucket = 0; bucket < index.bucket_count(); ++bucket) {
-      index.VisitBucket(bucket, [](Entry* entry) {
-        Entry::Free(entry);
+      index.VisitBucket(bucket, [this](Entry* entry) {
+        pool_.Free(entry);
         return true;
       });
     }
@@ -87,7 +87,7 @@ void MemoryTable::Cache(Keyspace keyspace, std::string_view key, uint64_t hash,
   if (keyspace != Keyspace::kData || value.size() > kMaxCachedValueBytes) return;
   if (limit_ != 0 && bytes() > limit_ + limit_ / kCacheSlackShare) return;
   // Of the present: no deleted range covers the key, or Find would have known it.
-  Entry* entry = spares_.New(key, value, sequence_);
+  Entry* entry = pool_.New(key, value, sequence_);
   entry->set_clean();
   entry_bytes_ += entry->memory();
   index(keyspace).Insert(entry, hash);
@@ -115,7 +115,7 @@ void MemoryTable::Delete(Keyspace keyspace, std::string_view key) {
 Entry* MemoryTable::Add(Keyspace keyspace, std::string_view key,
                         std::optional<std::string_view> value) {
   BeginTurn();
-  Entry* entry = spares_.New(key, value, ++sequence_);
+  Entry* entry = pool_.New(key, value, ++sequence_);
   entry_bytes_ += entry->memory();
   Place(writes_.emplace_back(Write{entry, nullptr, keyspace, false}));
   return entry;
@@ -296,7 +296,7 @@ void MemoryTable::Flushed(const std::vector<Generation*>& generations) {
 
 void MemoryTable::Free(Entry* entry) {
   entry_bytes_ -= entry->memory();
-  spares_.Keep(entry);
+  pool_.Free(entry);
 }
 
 uint64_t MemoryTable::bytes() const {

@@ -21,10 +21,10 @@
 #include <vector>
 
 #include "storage/engine.h"
+#include "storage/entry_pool.h"
 #include "storage/generation.h"
 #include "storage/hash_index.h"
 #include "storage/range_map.h"
-#include "storage/spare_entries.h"
 
 namespace cartwheel::storage {
 
@@ -90,6 +90,8 @@ class MemoryTable {
   // while there is more than the limit. About `effort` entries are looked at. False when there was
   // nothing to do.
   bool Reclaim(size_t effort);
+  // Gives the system the memory that entries have not needed for a while.
+  void Tick(int64_t monotonic_ms) { pool_.Tick(monotonic_ms); }
   // Of bytes(); 0: none. Dirty entries are kept all the same.
   void SetLimit(uint64_t bytes) { limit_ = bytes; }
 
@@ -142,7 +144,7 @@ class MemoryTable {
   // older: finding those at once would mean going through all.
   std::array<RangeMap, kKeyspaceCount> hidden_;
   uint64_t hidden_until_ = 0;  // the newest of them
-  SpareEntries spares_;
+  EntryPool pool_;
   std::unique_ptr<Generation> active_;
   std::deque<std::unique_ptr<Generation>> sealed_;  // oldest first, until they are retired
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
-#include <utility>
+#include <span>
 
 #include "storage/check.h"
 #include "storage/key_order.h"
@@ -75,18 +75,22 @@ SortedRuns::Run::const_iterator SortedRuns::LowerBound(const Run& run, std::stri
   });
 }
 
-SortedRuns::Run SortedRuns::Merged(const Entries& entries) const {
+// In one pass and without a copy of the runs: what a flush needs is a part of the node's memory.
+std::vector<const Entry*> SortedRuns::Merged(const Entries& entries) const {
   Check(tail_.empty(), "the tail is sorted");
-  std::vector<Run> runs = runs_;
-  while (runs.size() > 1) {
-    std::vector<Run> merged;
-    for (size_t i = 0; i + 1 < runs.size(); i += 2) {
-      merged.push_back(MergeTwo(runs[i], runs[i + 1], entries));
-    }
-    if (runs.size() % 2 != 0) merged.push_back(std::move(runs.back()));
-    runs = std::move(merged);
+  using Rest = std::span<const Item>;
+  const auto is_later = [&](Rest a, Rest b) { return Less(b.front(), a.front(), entries); };
+  std::vector<Rest> rests(runs_.begin(), runs_.end());
+  std::ranges::make_heap(rests, is_later);
+  std::vector<const Entry*> merged;
+  merged.reserve(entries.size());
+  while (!rests.empty()) {
+    std::ranges::pop_heap(rests, is_later);
+    merged.push_back(entries[rests.back().front().ordinal]);
+    rests.back() = rests.back().subspan(1);
+    rests.back().empty() ? rests.pop_back() : void(std::ranges::push_heap(rests, is_later));
   }
-  return runs.empty() ? Run() : std::move(runs.front());
+  return merged;
 }
 
 }  // namespace cartwheel::storage

@@ -17,7 +17,8 @@ namespace cartwheel::storage {
 
 class SortedRuns {
  public:
-  struct Item {
+  // Each key that is not flushed has one, so it has no padding.
+  struct [[gnu::packed, gnu::aligned(4)]] Item {
     uint64_t prefix;  // of the key, so that numbers compare as the bytes do
     uint32_t ordinal;
   };
@@ -45,8 +46,8 @@ class SortedRuns {
   // The first item of the run whose key is not less.
   static Run::const_iterator LowerBound(const Run& run, std::string_view key,
                                         const Entries& entries);
-  // One run of all, for a helper thread; the tail is empty.
-  Run Merged(const Entries& entries) const;
+  // The entries of all runs in the order of their keys, for a helper thread; the tail is empty.
+  std::vector<const Entry*> Merged(const Entries& entries) const;
 
  private:
   void MergeEquals(const Entries& entries);

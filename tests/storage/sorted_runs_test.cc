@@ -28,10 +28,7 @@ class SortedRunsTest : public ::testing::Test {
     for (const Entry* entry : entries_) expected.push_back(entry->key());
     std::ranges::sort(expected, KeyOrder());
     std::vector<std::string_view> merged;
-    for (const SortedRuns::Item& item : runs_.Merged(entries_)) {
-      ASSERT_LT(item.ordinal, entries_.size());
-      merged.push_back(entries_[item.ordinal]->key());
-    }
+    for (const Entry* entry : runs_.Merged(entries_)) merged.push_back(entry->key());
     ASSERT_TRUE(merged == expected);
     for (const SortedRuns::Run& run : runs_.runs()) ASSERT_FALSE(run.empty());
   }
