@@ -29,7 +29,7 @@ drop_warned = touch build/warned && xargs -rd '\n' rm -f < build/warned && rm -f
 # One apt at a time; the builds themselves are parallel.
 .NOTPARALLEL:
 .PHONY: help packages run-packages test-packages clang-packages build server optimized run install uninstall package package-test cluster cluster-stop test nightly asan asan-unit \
-  tsan headers crash locks upgrade-test watch-test moves sim sim-mutations tidy lint format format-check fuzz fuzz-seeds compat compat-quick bench bench-node bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction bench-migration bench-dynamo soak loss docs docs-check \
+  tsan headers crash locks upgrade-test watch-test moves sim sim-mutations tidy lint format format-check fuzz fuzz-seeds compat compat-quick bench bench-node bench-threads bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction bench-migration bench-dynamo soak loss docs docs-check \
   docker docker-up docker-down docker-test docker-upgrade-test clean
 
 help: ## this list
@@ -204,6 +204,10 @@ bench: server ## CPU for the work of applications, on one node and three, beside
 bench-node: server ## one node beside redis-server: rate and p99, TLS, appendfsync always, memory, a restart
 	@.ci/install-packages $(BENCH_PACKAGES)
 	@python3 tests/bench/bench.py $(BENCH)
+
+bench-threads: server ## the main thread's CPU for a GET with I/O threads and without, also with TLS
+	@.ci/install-packages $(BENCH_PACKAGES)
+	@python3 tests/bench/threads.py $(BENCH)
 
 bench-collections: server ## CPU per command on hashes, lists, sets and sorted sets beside redis-server, same run
 	@.ci/install-packages $(BENCH_PACKAGES)

@@ -68,6 +68,8 @@ const std::map<std::string_view, std::vector<std::string>> kOtherValues = {
     {"tracking-table-max-keys", {"0", "7"}},
     {"notify-keyspace-events", {"xE", "AKE"}},
     {"tcp-backlog", {"0", "2147483647"}},
+    {"io-threads", {"1", "256"}},
+    {"io-threads-always-active", {"yes"}},
     {"tcp-keepalive", {"0", "2147483647"}},
     {"timeout", {"1", "2147483647"}},
     {"lua-time-limit", {"0", "1"}},
@@ -293,11 +295,11 @@ TEST(Config, GetAnswersWhatClientsAskOfEveryServer) {
   EXPECT_THAT(
       Get({}, {"replica-read-only", "io-threads", "cluster-enabled", "appendonly",
                "notify-keyspace-events", "client-output-buffer-limit"}),
-      ElementsAre(Pair("client-output-buffer-limit",
+      ElementsAre(Pair("io-threads", "0"),
+                  Pair("client-output-buffer-limit",
                        "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60"),
                   Pair("appendonly", "yes"), Pair("cluster-enabled", "no"),
-                  Pair("notify-keyspace-events", ""), Pair("io-threads", "0"),
-                  Pair("replica-read-only", "yes")));
+                  Pair("notify-keyspace-events", ""), Pair("replica-read-only", "yes")));
 }
 
 TEST(Config, SetChangesAllOrNone) {
