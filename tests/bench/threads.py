@@ -32,7 +32,8 @@ def measure(server: Server, arguments: list[str]) -> tuple[float, float]:
 
 
 def compare(servers: list[Server], repetitions: int) -> None:
-    print("| CPU us/op | without I/O threads | main thread | I/O threads | main thread's share |\n|---|---|---|---|---|")
+    print("| CPU us/op | without I/O threads | main thread | I/O threads | main thread's share |")
+    print("|---|---|---|---|---|")
     for name, arguments in WORKLOADS.items():
         runs = [[measure(server, arguments) for server in servers] for _ in range(repetitions)]
         without = statistics.median(plain[0] for plain, _ in runs)
