@@ -47,7 +47,7 @@ struct ElementsChange {
   ExpireAt expire_at = kNoExpiry;  // of one that replaces
   boost::container::small_vector<Dot, 1> dropped;
   boost::container::small_vector<ItemPlace, 1> dropped_at;  // the place of each
-  // Where packed items have the one that goes, if it was found there.
+  // Where packed items have the one that was looked at last: mostly the one that goes, or the last.
   std::optional<size_t> found_at;
   boost::container::small_vector<Put, 1> puts;
   boost::container::small_vector<Added, 1> added;

@@ -53,13 +53,20 @@ size_t NearEndOfStream(const PackedElements& packed, ItemOrder order) {
                                                                                     : 0;
 }
 
+bool IsLastAndBefore(const PackedElements& packed, size_t item, ItemOrder order) {
+  PackedWalk walk(packed, item);
+  return walk.Next() && walk.end() == packed.bytes.size() && walk.order() < order;
+}
+
 // Where the item is to stand. Most come first, last or in the place of one that goes.
-size_t PlaceOf(const PackedElements& packed, const Element& put, const Splices& splices) {
+size_t PlaceOf(const PackedElements& packed, const Element& put, const Splices& splices,
+               std::optional<size_t> near) {
   for (const Splice& each : splices) {
     if (each.end > each.begin && each.order == put.order && each.name == put.name)
       return each.begin;
   }
   if (packed.type() != Type::kSortedSet && packed.type() != Type::kStream) {
+    if (near && IsLastAndBefore(packed, *near, put.order)) return packed.bytes.size();
     PackedWalk walk(packed);
     if (walk.Next() && StandsBefore(put, walk.Read())) return 0;
     walk.Advance(packed.count - 1);
@@ -293,7 +300,7 @@ std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const
   if (!FindDropped(packed, dropped, near, splices)) return std::nullopt;
   size_t most = packed.bytes.size() + puts.size() * kMostElementFrame;
   for (const Element& put : puts) {
-    const size_t place = PlaceOf(packed, put, splices);
+    const size_t place = PlaceOf(packed, put, splices, near);
     splices.push_back({.begin = place, .end = place, .put = &put});
     most += put.name.size() + put.value.size();
   }

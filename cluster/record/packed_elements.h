@@ -151,9 +151,10 @@ bool UnpackExpiries(const PackedElements& packed, Elements& elements);
 using UnchangedItems = boost::container::small_vector<storage::Unchanged, 3>;
 
 // Makes a change of a few items: those with the dots `dropped` go, and `puts` come. `near`: where
-// the one that goes begins, if that is known. Overwrites `out` with the new bytes, and returns what
-// is there then, whose `bytes` they are. Returns nullopt if an item that is to go is not there, or
-// if a hash loses its last field that expires. Appends to `unchanged`.
+// an item begins, which saves a search if it is the one that goes, or the last one. Overwrites
+// `out` with the new bytes, and returns what is there then, whose `bytes` they are. Returns nullopt
+// if an item that is to go is not there, or if a hash loses its last field that expires. Appends to
+// `unchanged`.
 std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const Dot> dropped,
                                    std::optional<size_t> near, std::span<const Element> puts,
                                    ActorTable& actors, std::string& out,

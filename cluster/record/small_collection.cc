@@ -335,6 +335,7 @@ Element SmallCollection::New(ElementsChange::Put put) {
   put.number = options_.next_number++;
   put.name = Lasting(put.name);
   put.value = Lasting(put.value);
+  if (IsPacked()) change_.found_at = found_at_;
   change_.puts.push_back(put);
   return NewElementOf(put, type_);
 }

@@ -1,6 +1,7 @@
 #include "cluster/replica/page_directory.h"
 
 #include <algorithm>
+#include <boost/container/small_vector.hpp>
 #include <optional>
 #include <span>
 #include <utility>
@@ -20,13 +21,19 @@ constexpr uint32_t kBytesRounded = 64;
 constexpr size_t kChunkNumberAt = kDirectoriesKey.size() + 1 + 8;
 constexpr uint64_t kTakenOff = UINT64_MAX;  // times -1
 
-std::string ChunkKey(std::string_view root, uint32_t number) {
-  std::string key(kChunkNumberAt + 4 + root.size() - kStoreKeyPrefix, '\0');
-  root.copy(std::ranges::copy(kDirectoriesKey, key.data()).out, 1 + 8, sizeof(Slot));
-  StoreBig<4>(number, &key[kChunkNumberAt]);
-  root.copy(&key[kChunkNumberAt + 4], root.size(), kStoreKeyPrefix);
-  return key;
-}
+class ChunkKey {
+ public:
+  ChunkKey(std::string_view root, uint32_t number)
+      : bytes_(kChunkNumberAt + 4 + root.size() - kStoreKeyPrefix, boost::container::default_init) {
+    root.copy(std::ranges::copy(kDirectoriesKey, bytes_.data()).out, 1 + 8, sizeof(Slot));
+    StoreBig<4>(number, bytes_.data() + kChunkNumberAt);
+    root.copy(bytes_.data() + kChunkNumberAt + 4, root.size(), kStoreKeyPrefix);
+  }
+  std::string_view get() const { return {bytes_.data(), bytes_.size()}; }
+
+ private:
+  boost::container::small_vector<char, 96> bytes_;
+};
 
 void PutChunk(storage::Engine& engine, std::string_view key,
               std::span<const DirectoryEntry> entries) {
@@ -76,7 +83,7 @@ auto EntryFrom(Entries& entries, ItemPlace place) {
 // ---- stored
 
 bool PageDirectory::Load(storage::Engine& engine, std::string_view root, uint64_t stamp) {
-  const std::string first = ChunkKey(root, 0);
+  const std::string first(ChunkKey(root, 0).get());
   const std::string prefix = first.substr(0, kChunkNumberAt);
   const auto cursor = engine.NewCursor(storage::Keyspace::kMeta);
   cursor->StopAt(prefix + std::string(4, '\xff'));
@@ -105,22 +112,22 @@ bool PageDirectory::Load(storage::Engine& engine, std::string_view root, uint64_
 
 void PageDirectory::Save(storage::Engine& engine, std::string_view root) {
   for (Chunk* const chunk : changed_) {
-    PutChunk(engine, ChunkKey(root, chunk->number), chunk->entries);
+    PutChunk(engine, ChunkKey(root, chunk->number).get(), chunk->entries);
     chunk->has_changed = false;
   }
   changed_.clear();
   for (const uint32_t number : unused_)
-    engine.Delete(storage::Keyspace::kMeta, ChunkKey(root, number));
+    engine.Delete(storage::Keyspace::kMeta, ChunkKey(root, number).get());
   unused_.clear();
   if (!chunks_.empty()) return;
   next_number_ = 1;
-  PutChunk(engine, ChunkKey(root, unused_.emplace_back(0)), {});
+  PutChunk(engine, ChunkKey(root, unused_.emplace_back(0)).get(), {});
 }
 
 void PageDirectory::Erase(storage::Engine& engine, std::string_view root) {
   Clear();
   for (const uint32_t number : unused_)
-    engine.Delete(storage::Keyspace::kMeta, ChunkKey(root, number));
+    engine.Delete(storage::Keyspace::kMeta, ChunkKey(root, number).get());
   unused_.clear();
 }
 
@@ -195,6 +202,7 @@ void PageDirectory::Split(size_t index) {
   std::vector<Entry>& lower = chunks_[index]->entries;
   Chunk upper{.number = NewNumber(), .entries = {lower.begin() + kPagesInChunk / 2, lower.end()}};
   lower.resize(kPagesInChunk / 2);
+  lower.shrink_to_fit();  // in a list or a stream it never grows again
   for (const Entry& entry : upper.entries) sums_.Add(index, kTakenOff * entry.items);
   AddChunk(index + 1, std::move(upper));
   NoteChange(index);

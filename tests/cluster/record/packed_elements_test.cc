@@ -122,6 +122,21 @@ TEST_F(PackedElementsTest, AChangeThatNamesAnItemWhichIsNotThereIsRefused) {
   EXPECT_TRUE(left.Find("third"));
 }
 
+TEST_F(PackedElementsTest, ANewItemStandsInItsPlaceWhicheverItemIsNear) {
+  const PackedElements packed = Stored();
+  for (const ItemOrder order : {0, 2, 3, 4}) {
+    Element put = Field(9, "new", "value");
+    put.order = order;
+    std::string searched;
+    ASSERT_TRUE(Edit(packed, {}, std::nullopt, {&put, 1}, actors_, searched));
+    for (PackedWalk walk(packed); walk.Next();) {
+      std::string bytes;
+      ASSERT_TRUE(Edit(packed, {}, walk.begin(), {&put, 1}, actors_, bytes));
+      EXPECT_EQ(bytes, searched) << order << " near " << walk.begin();
+    }
+  }
+}
+
 TEST_F(PackedElementsTest, TheFirstFieldThatExpiresGivesTheBytesThatEncodingGives) {
   const std::string fills_one_length_byte(118, 'v');
   Put(container_, Field(4, "fourth", fills_one_length_byte));
