@@ -502,29 +502,39 @@ bool Coordinator::ReadLocally(const Command& command, Args args, const CallOptio
                               cluster::Time now, resp::ReplyWriter& reply) {
   const KeyPositions& keys = command.keys;
   const bool has_one_key = keys.first == 1 && (keys.last == 1 || args.size() == 2);
-  if (!has_one_key || keys.by_patterns || !in_order_.empty()) return false;
-  const cluster::KeyRef ref{options.database, args[1]};
-  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  cluster::SessionContext& session = *options.session;
-  if (!node_.lone_reads().Allows(partition, options.levels, now.monotonic_us) ||
-      session.IsAsking(partition))
-    return false;
-  if (store_.pages().has_any() && !store_.page_work().Prepare(ref, command.needs)) return false;
-  const cluster::Seen* const seen = session.Find(ref);
-  if (!HasReceived(seen, partition)) return false;
+  const bool has_only_keys = command.gather == Gather::kElements || command.gather == Gather::kSum;
+  if (!(has_one_key || has_only_keys) || keys.by_patterns || !in_order_.empty()) return false;
+  const Args names = args.subspan(1, has_one_key ? 1 : args.size() - 1);
+  for (const std::string_view name : names) {
+    if (!MayReadLocally({options.database, name}, command.needs, options, now)) return false;
+  }
   if (!executor_.Parse(command, args, options.database, local_request_)) return false;
+  const auto learn = [this, &options](const cluster::KeyRef& ref, const cluster::Container& read) {
+    if (!node_.lone_reads().IsEverywhere(cluster::PartitionOfKey(ref.key), read.context))
+      options.session->Learn(ref, cluster::SeenOf(read));
+  };
+  const RunOptions::OnLoad on_load = learn;
   const size_t reply_began = reply.size();
-  const Outcome outcome =
-      executor_.Run(local_request_, {}, {.now = now, .only_decides = true}, reply);
+  const Outcome outcome = executor_.Run(
+      local_request_, {},
+      {.now = now, .only_decides = true, .on_load = has_one_key ? nullptr : &on_load}, reply);
   // Other owners may have a sound record or page.
   if (outcome.is_unreadable || (outcome.summary.is_error() && outcome.last_read->paging)) {
     reply.TakeBack(reply_began, reply.size());
     return false;
   }
-  ++counts_.lone_reads;
-  if (!node_.lone_reads().IsEverywhere(partition, outcome.last_read->context))
-    session.Learn(ref, cluster::SeenOf(*outcome.last_read));
+  counts_.lone_reads += names.size();
+  if (has_one_key) learn({options.database, args[1]}, *outcome.last_read);
   return true;
+}
+
+bool Coordinator::MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs,
+                                 const CallOptions& options, cluster::Time now) {
+  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+  return node_.lone_reads().Allows(partition, options.levels, now.monotonic_us) &&
+         !options.session->IsAsking(partition) &&
+         (!store_.pages().has_any() || store_.page_work().Prepare(ref, needs)) &&
+         HasReceived(options.session->Find(ref), partition);
 }
 
 // Whether this replica has the writes that a client has seen. With nullptr it has seen none.

@@ -71,8 +71,8 @@ class Coordinator {
   // `seen` stands for options.session if the client is at another node.
   Begun Begin(const Origin& origin, const Command& command, Args args, const CallOptions& options,
               const cluster::Seen* seen, cluster::Time now);
-  // Answers the read of one key as a node without peers does. Returns false if it has to be begun
-  // instead. The options have a session.
+  // Answers the read of one key, or of independent keys as in MGET, as a node without peers does.
+  // Returns false if it has to be begun instead. The options have a session.
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
                    resp::ReplyWriter& reply);
   // The session is gone. Its calls go on, for no client.
@@ -239,6 +239,9 @@ class Coordinator {
   cluster::Decision DrawDecision(const Call& call, size_t key);
   // ---- reads
   cluster::Levels LevelsOfRead(const Call& call, size_t key, cluster::Time now);
+  bool MayBeOvertaken(const Call& call) const;
+  bool MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs, const CallOptions& options,
+                      cluster::Time now);
   bool HasReceived(const cluster::Seen* seen, cluster::Partition partition);
   bool NeedsNoRead(const Call& call, size_t key, cluster::Time now);
   void BeginReads(Call& call, cluster::Time now);

@@ -92,6 +92,7 @@ Outcome Executor::Run(OperationRequest& request, const Source& source, const Run
   // The first write invalidates the values that were read. So a change must own its bytes or point
   // into the request, never into these values.
   for (size_t key = 0; key < changes_.size(); ++key) {
+    if (values_.empty()) PrefetchFrom(request.keys, key);
     if (changes_[key].kind() == cluster::Change::Kind::kNone) continue;
     if (source.view != nullptr) {
       source.view->Change(request.keys[key], std::move(changes_[key]), options.now.unix_ms);
@@ -230,6 +231,13 @@ void Executor::ForgetValues(size_t collections) {
   small_.reserve(collections);
 }
 
+// Called for each key in turn, so that the cache misses of a command's keys overlap.
+void Executor::PrefetchFrom(std::span<const cluster::KeyRef> keys, size_t next) {
+  constexpr size_t kKeysAhead = 16;
+  if (next + 2 < keys.size() && next % kKeysAhead == 0)
+    replica_.Prefetch(keys.subspan(next, std::min(kKeysAhead, keys.size() - next)));
+}
+
 bool Executor::ReadValues(const Pass& pass, KeyView* view) {
   const OperationRequest& request = pass.request;
   const bool is_blind = pass.access == Access::kBlindWrite;
@@ -243,6 +251,7 @@ bool Executor::ReadValues(const Pass& pass, KeyView* view) {
                                                             : cluster::Items::kUnpacked;
   const int64_t now_ms = pass.options.now.unix_ms;
   for (const cluster::KeyRef& ref : request.keys) {
+    PrefetchFrom(request.keys, values_.size());
     KeyView::Found found{.stored = &loaded_};
     const auto value = view != nullptr ? view->Load(ref, now_ms, loaded_, items, found)
                                        : replica_.Load(ref, now_ms, loaded_, items);
@@ -251,6 +260,7 @@ bool Executor::ReadValues(const Pass& pass, KeyView* view) {
       return false;
     }
     if (pass.access == Access::kRead) NoteRead(pass, ref, value->has_value(), found.siblings());
+    if (pass.options.on_load != nullptr) (*pass.options.on_load)(ref, loaded_.container());
     values_.push_back(*value);
     if (absent_is) AddCollection(pass, ref, found, view, *absent_is);
   }

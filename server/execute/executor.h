@@ -8,6 +8,7 @@
 
 #include <deque>
 #include <expected>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -48,6 +49,8 @@ struct Source {
 };
 
 struct RunOptions {
+  using OnLoad = std::function<void(const cluster::KeyRef&, const cluster::Container&)>;
+
   cluster::Time now;
   // Set if the caller must ask other nodes between reading and writing. Run then writes nothing and
   // loads no keys beyond the request's. The Outcome names the changes, or asks for more keys.
@@ -55,6 +58,7 @@ struct RunOptions {
   bool may_block = false;  // the command may block until there is an item, as BLPOP does
   bool may_slice = false;  // a large collection may be copied over several turns (SlicedCopy)
   cluster::Decision decision{};
+  const OnLoad* on_load = nullptr;  // is shown the record of each key whose value is read
 };
 
 struct Outcome {
@@ -136,6 +140,7 @@ class Executor {
   bool ReadValues(const Pass& pass, KeyView* view);
   bool ReadMerged(const Pass& pass, std::span<const cluster::Container* const> merged);
   bool MakeReady(const Pass& pass, const KeyView* view);
+  void PrefetchFrom(std::span<const cluster::KeyRef> keys, size_t next);
   void ForgetValues(size_t collections);
   void AddCollection(const Pass& pass, const cluster::KeyRef& ref, const KeyView::Found& found,
                      KeyView* view, cluster::Type absent_is);

@@ -45,6 +45,22 @@ TEST_F(LoneRead, NeedsNoMessageAndShowsWhatWasAcknowledged) {
   EXPECT_TRUE(ReadsAlone("HGETALL {k}3"));
 }
 
+TEST_F(LoneRead, OfSeveralKeysRemembersEachThatAnOwnerMayLack) {
+  nodes_.Run(first_, "SET {k}new 1");
+  EXPECT_EQ(nodes_.at(third_).Exchange("reader", "MGET {k}new {k}none k\r\n"),
+            "*3\r\n$1\r\n1\r\n$-1\r\n$3\r\nold\r\n");
+  cluster::SessionContext& seen = nodes_.at(third_).session("reader").seen;
+  EXPECT_NE(seen.Find({0, "{k}new"}), nullptr);
+  EXPECT_EQ(seen.Find({0, "k"}), nullptr);
+}
+
+TEST_F(LoneRead, OfSeveralKeysNeedsTheLeaseOfEach) {
+  const uint64_t before = CountAt(third_, &Coordinator::Counts::lone_reads);
+  EXPECT_EQ(nodes_.Run(third_, "EXISTS k {k}none k"), "2");
+  EXPECT_EQ(CountAt(third_, &Coordinator::Counts::lone_reads), before + 3);
+  EXPECT_FALSE(ReadsAlone("EXISTS k other k"));
+}
+
 TEST_F(LoneRead, AnIdleOwnerKeepsFewLeases) {
   nodes_.Advance(3'000'000);
   EXPECT_TRUE(ReadsAlone());
