@@ -11,7 +11,7 @@ WORKDIR /src
 # The package lists stand in the Makefile.
 COPY Makefile ./
 COPY .ci/install-packages .ci/
-RUN make packages
+RUN make run-packages
 COPY CMakeLists.txt CMakePresets.json ./
 COPY .ci/compile .ci/
 COPY resp resp
@@ -19,8 +19,8 @@ COPY storage storage
 COPY cluster cluster
 COPY server server
 # Symbols, which are not kept, would take a third of the time.
-RUN make server CMAKE_OPTIONS="-DCMAKE_CXX_FLAGS_RELWITHDEBINFO='-O2 -DNDEBUG'" \
-  && strip --strip-debug build/cartwheel-server
+RUN make optimized CMAKE_OPTIONS="-DCMAKE_CXX_FLAGS_RELWITHDEBINFO='-O2 -DNDEBUG'" \
+  && strip --strip-debug -o build/cartwheel-server build-optimized/cartwheel-server
 # The packages that the program's shared libraries come from: what the second stage needs.
 RUN ldd build/cartwheel-server | awk '/=>/ { print "*/" $1 }' | xargs dpkg-query -S | cut -d: -f1 \
   | sort -u > build/runtime-packages
