@@ -30,6 +30,7 @@
 #include "server/shell/check_data.h"
 #include "server/shell/running_mark.h"
 #include "server/shell/uv_loop.h"
+#include "server/shell/uv_machine.h"
 #include "server/stats/persistence_watch.h"
 #include "server/text/config_text.h"
 #include "server/text/cores.h"
@@ -241,6 +242,7 @@ int Serve(CommandLine command_line) {
   IgnoreHarmlessSignals();
   EndWhenAsked();
   Config& config = command_line.config;
+  config.machine_memory = MachineMemory();
   const bool has_manager = HasManager(config.supervised);
   std::optional<Background> background;
   // systemd would take the end of the process that it started for the end of the service.

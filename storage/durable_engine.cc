@@ -21,7 +21,7 @@ namespace {
 // A transaction of the base store holds a page for each of its keys at worst: 1/16 of the memory.
 constexpr uint64_t kMemoryPerTransactionKey = 16ULL * 4096;
 constexpr uint64_t kMinTransactionKeys = 2048;
-constexpr uint64_t kMaxTransactionKeys = 65536;
+constexpr uint64_t kMaxTransactionKeys = 16384;  // LMDB inserts each page into a sorted array
 
 // A read through the base store's map may map this much of its file around the page it needs. What
 // is mapped counts as memory in use, though the system can have it back at any time: so it is let
@@ -482,9 +482,11 @@ bool DurableEngine::FlushIsDue() const {
   if (flusher_.running() || final_ || now_ms_ < flush_not_before_ms_) return false;
   if (table_.dirty_keys() == 0 && table_.changes() == 0) return false;
   const uint64_t limit = settings_.memory_bytes / kFlushShare;
-  return flush_wanted_ || flush_error_ ||
-         edited_bytes_ / kEditedPerLogByte >= settings_.checkpoint_log_bytes ||
-         log_->end() - last_seal_ >= std::min(settings_.checkpoint_log_bytes, most_log_) ||
+  uint64_t log_bytes = settings_.checkpoint_log_bytes;
+  if (settings_.log_grows_with_data)
+    log_bytes = std::clamp<uint64_t>(table_.bytes() / 2, log_bytes, 4 * log_bytes);
+  return flush_wanted_ || flush_error_ || edited_bytes_ / kEditedPerLogByte >= log_bytes ||
+         log_->end() - last_seal_ >= std::min(log_bytes, most_log_) ||
          (limit != 0 && table_.dirty_bytes() >= limit) ||
          (settings_.checkpoint_interval_ms != 0 && IsTimeToFlush());
 }

@@ -103,6 +103,9 @@ struct Settings {
   int64_t checkpoint_interval_ms = 900'000;
   // Bound of the disk space, see IsFull; 0: none.
   uint64_t storage_bytes = 0;
+  // Whether checkpoint_log_bytes rises to half of the records in memory, at most fourfold. A flush
+  // of scattered keys rewrites nearly every page, so it costs as much as the store is large.
+  bool log_grows_with_data = false;
 };
 
 // How the engine keeps what it is given, for INFO and for the operator's log.

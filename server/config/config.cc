@@ -133,7 +133,10 @@ storage::Settings StorageSettings(const Config& config) {
           .memory_bytes = memory == 0 ? 0 : std::max(memory, kLeastMemory),
           .checkpoint_log_bytes = config.checkpoint_log_size,
           .checkpoint_interval_ms = config.checkpoint_interval * kMsPerSecond,
-          .storage_bytes = config.max_storage()};
+          .storage_bytes = config.max_storage(),
+          .log_grows_with_data =
+              config.checkpoint_log_size == storage::Settings().checkpoint_log_bytes &&
+              config.max_storage() == 0};
 }
 
 std::expected<void, std::string> ApplyConfigText(std::string_view text, std::string_view name,

@@ -5,6 +5,7 @@
 // documentation all read that table.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <expected>
@@ -199,13 +200,16 @@ struct Config {
 
   // Data in memory only: what they may take at most. Data on disk: what is kept of them in memory.
   // 0: no limit.
-  static constexpr uint64_t kDefaultMaxMemory = 1UL << 30;
+  uint64_t max_memory() const {
+    constexpr uint64_t kLeastDefault = 1UL << 30;
+    return maxmemory.value_or(memory_only() ? 0 : std::max(kLeastDefault, machine_memory / 4));
+  }
+  uint64_t machine_memory = 0;  // is no option
   // Returns the bytes that all clients together may take, or 0 for no limit.
   uint64_t max_memory_of_clients() const {
     return is_maxmemory_clients_percent ? maxmemory.value_or(0) / 100 * maxmemory_clients
                                         : maxmemory_clients;
   }
-  uint64_t max_memory() const { return maxmemory.value_or(memory_only() ? 0 : kDefaultMaxMemory); }
 
   // Of log and pages in use; 0: no limit. An operator who has keys deleted at maxmemory wants a
   // cache of that size, on disk as well.

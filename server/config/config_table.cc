@@ -192,13 +192,17 @@ constexpr Option kOptions[] = {
     {"checkpoint-log-size", kStorage, kAnyTime,
      MemoryField{&Config::checkpoint_log_size, kMiB, kMaxSize},
      "How far the log grows before its changes are flushed to the data file. More makes a flush "
-     "cheaper for each key and a start after a crash longer."},
+     "cheaper for each key and a start after a crash longer. With the default and no maxstorage, "
+     "that "
+     "rises to half of the records in memory, at most 1gb."},
     {"checkpoint-interval", kStorage, kAnyTime, Int64{&Config::checkpoint_interval, 0, kMaxInt},
      "Seconds, or 10 quiet ones, after which changes in a small log are flushed too; 0 for never."},
     {"maxmemory", kStorage, kAnyTime, MaxMemoryField{},
      "Data on disk: the memory for records, those that wait for their flush and those cached; "
      "nothing is refused or lost for it, unless a maxmemory-policy makes them a cache (see "
-     "maxstorage); less than 8mb counts as 8mb. Data in memory only: what they may take, then it "
+     "maxstorage); less than 8mb counts as 8mb. The default is a quarter of the machine's or "
+     "container's memory, if that is more than 1gb. Data in memory only: what they may take, then "
+     "it "
      "goes by maxmemory-policy; the default is then 0. 0 is no limit."},
     {"maxmemory-policy", kStorage, kAnyTime,
      ChoiceField<EvictionPolicy>{&Config::eviction_policy, kEvictionPolicies},

@@ -449,6 +449,19 @@ TEST(DurableEngineFault, AFlushComesWithTheLogsGrowthAndWithTime) {
   EXPECT_TRUE(machine.state().flush_running);
 }
 
+TEST(DurableEngineFault, TheLogOfALargeStoreGrowsAtMostFourfold) {
+  Settings settings;
+  settings.checkpoint_log_bytes = 10'000;
+  settings.log_grows_with_data = true;
+  DurableMachine machine(settings);
+  ASSERT_TRUE(machine.Set("large", std::string(200'000, 'v')).has_value());
+  machine.RunFlush();
+  ASSERT_TRUE(machine.Set("a", std::string(35'000, 'v')).has_value());
+  EXPECT_FALSE(machine.state().flush_running);
+  ASSERT_TRUE(machine.Set("a", std::string(6000, 'v')).has_value());
+  EXPECT_TRUE(machine.state().flush_running);
+}
+
 TEST(DurableEngineFault, AFlushComesWhenWritesHaveAllButCeased) {
   Settings settings;
   settings.memory_bytes = 0;

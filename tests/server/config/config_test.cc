@@ -369,6 +369,9 @@ TEST(Config, TheStorageEngineIsToldWhatTheOptionsMean) {
 
 TEST(Config, TheDefaultOfMaxmemoryDependsOnWhereDataLive) {
   EXPECT_EQ(GetOne(Parsed(""), "maxmemory"), "1073741824");
+  Config on_large_machine = Parsed("");
+  on_large_machine.machine_memory = 16UL << 30;
+  EXPECT_EQ(GetOne(on_large_machine, "maxmemory"), "4294967296");
   EXPECT_EQ(GetOne(Parsed("save \"\"\n"), "maxmemory"), "0");
   EXPECT_EQ(GetOne(Parsed("save \"\"\nmaxmemory 5mb\n"), "maxmemory"), "5242880");
   // Neither default is written into the file, where it would outlive a change of `save`.
