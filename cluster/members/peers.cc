@@ -62,6 +62,7 @@ bool Peers::LinkUp(NodeId node, int64_t now_us, uint64_t capabilities) {
   peer->phase = Phase::kServes;
   peer->capabilities = capabilities;
   peer->questions = {};
+  peer->told_actors.reset();
   NoteCapabilities();
   WaitForAgain(node);
   return true;
@@ -266,9 +267,16 @@ ActorId Peers::ActorAt(NodeId node, Partition partition) const {
   return peer == nullptr ? ActorId{} : peer->actors[partition];
 }
 
+bool Peers::HasToldActor(NodeId node, Partition partition) const {
+  const Peer* const peer = Find(node);
+  return peer != nullptr && peer->told_actors[partition];
+}
+
 void Peers::LearnActor(NodeId node, Partition partition, ActorId actor) {
   Peer* const peer = Find(node);
-  if (peer != nullptr && actor != ActorId{}) peer->actors[partition] = actor;
+  if (peer == nullptr || actor == ActorId{}) return;
+  peer->actors[partition] = actor;
+  peer->told_actors.set(partition);
 }
 
 void Peers::Mark() {

@@ -113,6 +113,8 @@ class Peers {
 
   // The incarnation of the peer's replica, as it last told; none: it has not.
   ActorId ActorAt(NodeId node, Partition partition) const;
+  // Whether it has told that since its link came up. Otherwise it may refuse the next copy.
+  bool HasToldActor(NodeId node, Partition partition) const;
   void LearnActor(NodeId node, Partition partition, ActorId actor);
 
   // Appends the message to what the peer is sent after the turn. False: there is no link, or the
@@ -207,6 +209,7 @@ class Peers {
     std::string output;
     OpenQuestions questions;
     std::array<ActorId, kPartitions> actors{};
+    PartitionSet told_actors;
   };
 
   Peer* Find(NodeId node);

@@ -90,18 +90,30 @@ Coordinator::Begun Coordinator::Begin(const Origin& origin, const Command& comma
   const CallId id = call.id;
   if (seen != nullptr && !seen->empty()) call.seen = std::make_unique<cluster::Seen>(*seen);
   call.ordering = OrderingOf(command, args);
+  bool may_be_overtaken = false;
   if (IsBlock(command)) {
     BeginBlock(call, now);
   } else if (Parse(call)) {
+    may_be_overtaken = command.HasTrait(kOverwrites) && MayBeOvertaken(call);
     // The parser may have added a key, as that of MOVE does.
     const size_t keys = IsPlainWrite(call.ordering) ? 1 : call.request.keys.size();
     const bool stands_in_line = seen != nullptr && StandsInLine(command, call.ordering, keys);
     stands_in_line ? StartInLine(call, now) : Start(call, now);
   }
-  if (last_written_ == id) return Begun::kHasWritten;
+  if (last_written_ == id) return may_be_overtaken ? Begun::kUpdatesLater : Begun::kHasWritten;
   const bool updates_later =
       calls_.contains(id) && !call.has_run && (call.decision || call.access != Access::kRead);
   return updates_later ? Begun::kUpdatesLater : Begun::kOther;
+}
+
+// The client's next command on the key leaves for its coordinator behind the copy of this plain
+// SET. That keeps their order, unless the coordinator refuses the copy as meant for another actor.
+bool Coordinator::MayBeOvertaken(const Call& call) const {
+  return std::ranges::any_of(call.request.keys, [this](const cluster::KeyRef& ref) {
+    const cluster::NodeId decider = node_.DeciderOf(ref);
+    return decider != node_.self() &&
+           !node_.peers().HasToldActor(decider, cluster::PartitionOfKey(ref.key));
+  });
 }
 
 // A gateway does not wait for the reply to a write before it forwards the client's next write of
