@@ -39,10 +39,11 @@ std::optional<Aggregate> ParseAggregate(std::string_view word) {
   if (EqualsIgnoreCase(word, "sum")) return Aggregate::kSum;
   if (EqualsIgnoreCase(word, "min")) return Aggregate::kMin;
   if (EqualsIgnoreCase(word, "max")) return Aggregate::kMax;
+  if (EqualsIgnoreCase(word, "count")) return Aggregate::kCount;
   return std::nullopt;
 }
 
-// [WEIGHTS weight ...] [AGGREGATE SUM | MIN | MAX] [WITHSCORES]. A difference takes only the last,
+// [WEIGHTS weight ...] [AGGREGATE how] [WITHSCORES]. A difference takes only the last,
 // a command that stores (`with_scores` is null) all but that. The error, or empty.
 std::string_view ParseCombinationOptions(Args options, size_t sources, ScoreCombination& how,
                                          bool* with_scores) {
@@ -108,9 +109,10 @@ struct Source {
   Collection* set;
   size_t place;  // among the keys of the command
   double weight = 1;
+  bool only_counts = false;
 
   double ScoreOf(const Item& item) const {
-    return weight * (set->type() == cluster::Type::kSet ? 1 : item.score);
+    return weight * (only_counts || set->type() == cluster::Type::kSet ? 1 : item.score);
   }
 };
 
@@ -122,6 +124,7 @@ double ZeroIfNaN(double score) {
 // Redis's order of the operands: it decides what is left of a NaN.
 double Aggregated(Aggregate aggregate, double score, double other) {
   switch (aggregate) {
+    case Aggregate::kCount:
     case Aggregate::kSum: return ZeroIfNaN(score + other);
     case Aggregate::kMin: return other < score ? other : score;
     case Aggregate::kMax: return other > score ? other : score;
@@ -180,8 +183,10 @@ std::vector<Item> CombineScores(const ScoreCombination& how, std::span<Collectio
   std::vector<Source> sources;
   sources.reserve(sets.size());
   for (size_t i = 0; i < sets.size(); ++i) {
-    sources.push_back(
-        {.set = sets[i], .place = i, .weight = how.weights.empty() ? 1 : how.weights[i]});
+    sources.push_back({.set = sets[i],
+                       .place = i,
+                       .weight = how.weights.empty() ? 1 : how.weights[i],
+                       .only_counts = how.aggregate == Aggregate::kCount});
   }
   // The smallest is gone through, and scores are added up in Redis's order, which can be seen in
   // their last digits.

@@ -13,7 +13,8 @@ namespace cartwheel::server {
 
 // How sources become one sorted set.
 struct ScoreCombination {
-  enum class Aggregate : uint8_t { kSum, kMin, kMax };
+  // kCount, of Redis 8.8, adds up the weights alone.
+  enum class Aggregate : uint8_t { kSum, kMin, kMax, kCount };
   SetCombination combination = SetCombination::kUnion;
   Aggregate aggregate = Aggregate::kSum;
   std::vector<double> weights{};  // one for each source; empty: each has 1

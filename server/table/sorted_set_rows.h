@@ -135,7 +135,8 @@ inline constexpr Command kSortedSetRows[] = {
      .since = "6.2.0",
      .complexity =
          "O(N*K + M log M), N being the size of the smallest of K keys, M that of the result",
-     .syntax = "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] "
+     .syntax = "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | "
+               "COUNT>] "
                "[WITHSCORES]",
      .summary = "Returns the members that all keys have, their scores combined."},
     {.name = "zintercard",
@@ -161,7 +162,7 @@ inline constexpr Command kSortedSetRows[] = {
      .complexity =
          "O(N*K + M log M), N being the size of the smallest of K keys, M that of the result",
      .syntax = "destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | "
-               "MIN | MAX>]",
+               "MIN | MAX | COUNT>]",
      .summary = "Stores the members that all keys have, their scores combined."},
     {.name = "zlexcount",
      .arity = 4,
@@ -439,7 +440,8 @@ inline constexpr Command kSortedSetRows[] = {
      .group = "sorted-set",
      .since = "6.2.0",
      .complexity = "O(N + M log M), N being the number of all members, M that of the result",
-     .syntax = "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] "
+     .syntax = "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | "
+               "COUNT>] "
                "[WITHSCORES]",
      .summary = "Returns the members of all keys, their scores combined."},
     {.name = "zunionstore",
@@ -453,7 +455,7 @@ inline constexpr Command kSortedSetRows[] = {
      .since = "2.0.0",
      .complexity = "O(N + M log M), N being the number of all members, M that of the result",
      .syntax = "destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | "
-               "MIN | MAX>]",
+               "MIN | MAX | COUNT>]",
      .summary = "Stores the members of all keys, their scores combined."},
 };
 

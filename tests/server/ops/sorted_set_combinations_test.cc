@@ -63,6 +63,8 @@ TEST(ZUnionStore, AggregatesByMinimumAndMaximum) {
   EXPECT_EQ(Stored(redis, ParseZUnionStore, "ZUNIONSTORE to 2 x y AGGREGATE MIN"),
             "a 1 b 2 c 3 d 30");
   EXPECT_EQ(Stored(redis, ParseZInterStore, "ZINTERSTORE to 2 x y AGGREGATE MAX"), "b 10 c 20");
+  EXPECT_EQ(Stored(redis, ParseZInterStore, "ZINTERSTORE to 2 x y AGGREGATE COUNT WEIGHTS 2 3"),
+            "b 5 c 5");
 }
 
 TEST(ZUnionStore, TakesSetsWhoseMembersHaveTheScore1) {
