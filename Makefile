@@ -189,6 +189,7 @@ compat: server ## real Redis clients, then random requests compared with redis-s
 	@redis-compat/run-cluster --death --coordinator-death
 	@redis-compat/run-cluster --option ring-hash md5
 	@redis-compat/run-faults
+	@redis-compat/run-sentinel
 	@redis-compat/compare --commands 5000
 	@redis-compat/compare --commands 150 --canary | grep 'SETRANGE canary' > /dev/null
 

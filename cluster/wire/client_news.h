@@ -150,8 +150,9 @@ struct SpanningScript {
 // keys it says that a database is being flushed.
 struct KeysChanged {
   struct Key {
-    std::string_view name{};    // in any database
+    std::string_view name{};
     Context::Interval write{};  // as in KeyEvent
+    Database database = 0;
     bool operator==(const Key&) const = default;
   };
   std::vector<Key> keys{};

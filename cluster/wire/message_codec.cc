@@ -546,8 +546,8 @@ bool AppendFrame(const SpanningScript& message, std::string& out) {
 bool AppendFrame(const KeysChanged& message, std::string& out) {
   Writer writer(out);
   writer.Varint(message.keys.size());
-  for (const auto& [name, write] : message.keys)
-    writer.Bytes(name).Name(write.actor).Varint(write.first).Varint(write.last);
+  for (const auto& [name, write, database] : message.keys)
+    writer.Bytes(name).Name(write.actor).Varint(write.first).Varint(write.last).U8(database);
   return writer.End(MessageType::kKeysChanged);
 }
 

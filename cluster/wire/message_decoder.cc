@@ -420,7 +420,7 @@ AwaitKey TakeAwaitKey(FieldsIn& in) {
 KeysChanged TakeKeysChanged(FieldsIn& in) {
   KeysChanged message;
   for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left)
-    message.keys.push_back({in.Bytes(), {in.Name<ActorId>(), in.Varint(), in.Varint()}});
+    message.keys.push_back({in.Bytes(), {in.Name<ActorId>(), in.Varint(), in.Varint()}, in.U8()});
   return message;
 }
 

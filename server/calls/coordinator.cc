@@ -17,6 +17,7 @@
 #include "server/execute/stored_items.h"
 #include "server/peers/cluster_errors.h"
 #include "server/text/damaged_record.h"
+#include "server/text/errors.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -339,6 +340,12 @@ bool Coordinator::BeginQuorums(Call& call, const Plan& plan, cluster::Time now, 
       return change.kind() == Change::Kind::kElements;
     });
   });
+  // The call may have begun before the option was set, or at a node that did not know it yet.
+  if (config_.dyn_read_only &&
+      std::ranges::any_of(plan, [](const Planned& planned) { return !planned.changes.empty(); })) {
+    Fail(call, kOnlyReads);
+    return false;
+  }
   if (has_elements && !node_.peers().AllTakeElements()) {
     Fail(call, kOldMembers);
     return false;

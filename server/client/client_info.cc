@@ -10,6 +10,7 @@ namespace {
 std::string FlagsOf(const Session& session) {
   std::string flags;
   if (session.monitoring) flags += 'O';
+  if (session.settings.is_replica) flags += 'S';
   if (session.subscribed()) flags += 'P';
   if (session.transaction.is_open || session.exec.is_running) flags += 'x';
   if (session.waiting()) flags += 'b';

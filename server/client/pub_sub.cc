@@ -109,6 +109,14 @@ size_t PubSub::Publish(std::string_view channel, std::string_view message,
   return receivers;
 }
 
+void PubSub::PublishTo(Session& session, std::string_view channel, std::string_view message) {
+  if (session.subscriptions.channels.contains(channel))
+    Deliver(session, "message", channel, message);
+  for (const std::string& pattern : session.subscriptions.patterns) {
+    if (GlobMatch(pattern, channel)) DeliverMatch(session, pattern, channel, message);
+  }
+}
+
 size_t PubSub::PublishShard(std::string_view channel, std::string_view message,
                             const Delivered& delivered) {
   auto exact = shard_channels_.find(channel);

@@ -35,6 +35,8 @@ class PubSub {
   // number.
   size_t Publish(std::string_view channel, std::string_view message,
                  const std::function<void(Session&)>& delivered);
+  // The same for one client alone, if it listens.
+  static void PublishTo(Session& session, std::string_view channel, std::string_view message);
   size_t PublishShard(std::string_view channel, std::string_view message,
                       const std::function<void(Session&)>& delivered);
 

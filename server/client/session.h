@@ -52,6 +52,12 @@ struct Endpoint {
   bool tls = false;
 };
 
+// Returns the host of "127.0.0.1:50000" or "[::1]:50000".
+inline std::string HostOf(std::string_view address) {
+  const std::string_view host = address.substr(0, address.rfind(':'));
+  return std::string(host.starts_with('[') ? host.substr(1, host.size() - 2) : host);
+}
+
 // The client's name and its rarely used options, as set by CLIENT, READONLY, ASKING and REPLCONF.
 struct ClientSettings {
   std::string name;
@@ -64,6 +70,9 @@ struct ClientSettings {
   bool takes_end_mark = false;  // REPLCONF capa eof: SYNC may send an RDB with an end mark
   // REPLCONF rdb-filter-only functions: SYNC sends the functions, but no keys.
   bool syncs_only_functions = false;
+  uint16_t listening_port = 0;  // REPLCONF: that of a replica
+  bool is_replica = false;      // PSYNC: it gets a snapshot and commands, and no replies
+  bool has_snapshot = false;    // all of it is in the output
 };
 
 // The channels and patterns that a client subscribes to. They are sorted, so that the order in
@@ -208,6 +217,7 @@ class Session {
 
   size_t unsent_bytes() const { return replies.unsent_bytes() + socket.in_flight; }
   ClientClass client_class() const {
+    if (settings.is_replica) return ClientClass::kReplica;
     return subscribed() || monitoring ? ClientClass::kPubSub : ClientClass::kNormal;
   }
   resp::ReplyWriter writer() { return replies.writer(protocol); }

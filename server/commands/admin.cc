@@ -137,11 +137,18 @@ void Shutdown(CommandContext& context, Lifecycle& lifecycle, Saves& saves) {
   lifecycle.RequestShutdown("SHUTDOWN from " + context.session.endpoint.address, options->now);
 }
 
-void Role(CommandContext& context) {
+void Role(CommandContext& context, Transfers& transfers) {
+  const auto& replicas = transfers.replicas.all();
   context.reply.Array(3);
   context.reply.Bulk("master");
-  context.reply.Integer(0);
-  context.reply.Array(0);
+  context.reply.Integer(static_cast<int64_t>(transfers.replicas.offset()));
+  context.reply.Array(replicas.size());
+  for (const RedisReplicas::Replica& replica : replicas) {
+    context.reply.Array(3);
+    context.reply.Bulk(replica.host);
+    context.reply.BulkInteger(replica.port);
+    context.reply.BulkInteger(static_cast<int64_t>(replica.acknowledged));
+  }
 }
 
 void ModuleList(CommandContext& context) {

@@ -16,19 +16,20 @@
 namespace cartwheel::server {
 namespace {
 
-// nullopt after an error reply. Nobody here is a master or a replica, but one may ask for them.
+// nullopt after an error reply. No client is a master, but one may ask for them.
 std::optional<ClientClass> ParseClientClass(CommandContext& context, std::string_view text) {
   if (EqualsIgnoreCase(text, "normal")) return ClientClass::kNormal;
   if (EqualsIgnoreCase(text, "pubsub")) return ClientClass::kPubSub;
-  for (std::string_view name : {"slave", "replica", "master"}) {
-    if (EqualsIgnoreCase(text, name)) return ClientClass::kReplica;
-  }
+  if (EqualsIgnoreCase(text, "slave") || EqualsIgnoreCase(text, "replica"))
+    return ClientClass::kReplica;
+  if (EqualsIgnoreCase(text, "master")) return ClientClass::kMaster;
   context.reply.Error("ERR Unknown client type '" + std::string(ShownInError(text)) + "'");
   return std::nullopt;
 }
 
 // A monitor is a normal client to CLIENT LIST and CLIENT KILL.
 bool IsOfClass(const Session& session, ClientClass wanted) {
+  if (session.settings.is_replica) return wanted == ClientClass::kReplica;
   return wanted == (session.subscribed() ? ClientClass::kPubSub : ClientClass::kNormal);
 }
 

@@ -120,6 +120,10 @@ void AddImportInfo(const Parts& parts, InfoText& text) {
   text.Section("Import");
   text.Add("import_state", NameOf(status.state));
   text.Add("import_source", status.source);
+  if (!status.method.empty()) {
+    text.Add("import_method", status.method);
+    text.Add("import_primaries", status.primaries);
+  }
   if (const Progress* const progress = parts.transfers.importer.progress()) {
     text.Add("import_percent", 100 * progress->share(), 1);
     text.Add("import_seconds_left", progress->SecondsLeft().value_or(-1));

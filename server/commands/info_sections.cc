@@ -15,6 +15,7 @@
 #include "server/core/block_runner.h"
 #include "server/core/room.h"
 #include "server/core/server_options.h"
+#include "server/core/transfers.h"
 #include "server/core/upkeep.h"
 #include "server/peers/member.h"
 #include "server/peers/node_driver.h"
@@ -227,11 +228,21 @@ void AddReplication(InfoContext& info) {
   InfoText& text = info.text;
   text.Section("Replication");
   text.Add("role", "master");
-  text.Add("connected_slaves", 0);
+  const RedisReplicas& replicas = info.parts.transfers.replicas;
+  text.Add("connected_slaves", replicas.all().size());
+  size_t number = 0;
+  for (const RedisReplicas::Replica& replica : replicas.all()) {
+    text.Add(
+        "slave" + std::to_string(number++),
+        fmt::format("ip={},port={},state={},offset={},lag={},waiting_keys={}", replica.host,
+                    replica.port, replica.is_online ? "online" : "send_bulk", replica.acknowledged,
+                    (info.now.monotonic_us - replica.heard_us) / 1'000'000,
+                    replica.stream.waiting_keys()));
+  }
   text.Add("master_failover_state", "no-failover");
   text.Add("master_replid", info.parts.options.run_id);
   text.Add("master_replid2", std::string(40, '0'));
-  text.Add("master_repl_offset", 0);
+  text.Add("master_repl_offset", replicas.offset());
   text.Add("second_repl_offset", -1);
   text.AddZeros({"repl_backlog_active", "repl_backlog_size", "repl_backlog_first_byte_offset",
                  "repl_backlog_histlen"});

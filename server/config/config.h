@@ -36,7 +36,10 @@ struct OutputLimit {
   int64_t soft_seconds = 0;
   bool operator==(const OutputLimit&) const = default;
 };
-enum class ClientClass : uint8_t { kNormal, kReplica, kPubSub };
+enum class ClientClass : uint8_t { kNormal, kReplica, kPubSub, kMaster };  // no client is the last
+
+// The server for which values are dumped.
+enum class RdbFormat : uint8_t { kRedis70, kRedis88, kValkey9 };
 
 enum class Demand : uint8_t { kNo, kOptional, kYes };
 
@@ -98,6 +101,7 @@ struct Config {
 
   // Storage.
   std::string dir = "./data";
+  RdbFormat rdb_format = RdbFormat::kRedis70;
   std::string rdb_file;  // "": SAVE and BGSAVE flush
   int databases = 16;
   bool appendonly = true;  // false only together with save ""
@@ -150,6 +154,8 @@ struct Config {
   bool dyn_lone_reads = true;
   bool dyn_one_coordinator = true;
   bool dyn_undecided = false;
+  bool dyn_read_only = false;
+  std::string sentinel_master_names = "mymaster";
   int64_t dyn_rpc_timeout = 250;    // milliseconds
   int64_t dyn_deadline = 1000;      // milliseconds
   std::string cluster_secret_also;  // good as well while members change theirs; "": none

@@ -60,6 +60,11 @@ constexpr std::array<std::pair<std::string_view, cluster::AutoCommit>, 3> kAutoC
 constexpr std::array<std::pair<std::string_view, Demand>, 3> kDemands = {
     {{"no", Demand::kNo}, {"yes", Demand::kYes}, {"optional", Demand::kOptional}}};
 
+constexpr std::array<std::pair<std::string_view, RdbFormat>, 3> kRdbFormats = {
+    {{"redis-7.0", RdbFormat::kRedis70},
+     {"redis-8.8", RdbFormat::kRedis88},
+     {"valkey-9.1", RdbFormat::kValkey9}}};
+
 constexpr std::array<std::pair<std::string_view, bool>, 2> kChannelDefaults = {
     {{"allchannels", true}, {"resetchannels", false}}};
 
@@ -177,6 +182,9 @@ constexpr Option kOptions[] = {
     {"rdb-file", kStorage, kAtStart, TextField{&Config::rdb_file, kPath},
      "SAVE and BGSAVE write all keys, of the whole cluster, to this file in Redis's format. Empty: "
      "they flush the log."},
+    {"rdb-format", kStorage, kAnyTime, ChoiceField<RdbFormat>{&Config::rdb_format, kRdbFormats},
+     "The server for which exports and DUMP are made. It matters only for hashes whose fields "
+     "expire, and for streams with a text of 16,378 or 2,097,146 bytes."},
     {"databases", kStorage, kAtStart, Int{&Config::databases, 1, 16},
      "Databases that SELECT can choose from."},
     {"appendonly", kStorage, kAnyTime, AppendOnlyField{},
@@ -382,6 +390,13 @@ constexpr Option kOptions[] = {
     {"dyn-undecided", kCluster, kAnyTime, BoolField{&Config::dyn_undecided},
      "SET NX, pops, transactions and scripts go on without a majority of the key's owners. Two "
      "clients can then get the same lock or item. With no, the reply is NOREPLICAS."},
+    {"dyn-read-only", kCluster, kAnyTime, BoolField{&Config::dyn_read_only},
+     "Refuse all writes with READONLY, as after DYN.EXPORT CUTOVER. All members of a cluster take "
+     "the value that was set last."},
+    {"sentinel-master-names", kCluster, kAnyTime,
+     TextField{&Config::sentinel_master_names, TextField::Rule::kAny},
+     "The names that SENTINEL MASTERS lists, with spaces between them. The other commands of "
+     "SENTINEL take any name."},
     {"dyn-rpc-timeout", kCluster, kAtStart, Int64{&Config::dyn_rpc_timeout, 1, kMaxMs},
      "Milliseconds that one member is waited for before another one stands in."},
     {"dyn-deadline", kCluster, kAtStart, Int64{&Config::dyn_deadline, 1, kMaxMs},

@@ -174,11 +174,10 @@ void Audience::On(cluster::NodeId from, const cluster::AudienceKnown& known, Now
 // ---- telling the peers
 
 bool Audience::HasNews() const {
-  return cluster_ != nullptr &&
-         (wants_round_ || clients_.pub_sub().has_changes() ||
-          told_monitors_ != clients_.monitors().wants_other_nodes() ||
-          told_tracks_ != clients_.tracking().has_clients() || told_full_ != is_full_ ||
-          told_slow_us_ != config_.slowlog_log_slower_than);
+  return cluster_ != nullptr && (wants_round_ || clients_.pub_sub().has_changes() ||
+                                 told_monitors_ != clients_.monitors().wants_other_nodes() ||
+                                 told_tracks_ != follows_keys() || told_full_ != is_full_ ||
+                                 told_slow_us_ != config_.slowlog_log_slower_than);
 }
 
 void Audience::EndTurn() {
@@ -190,7 +189,7 @@ void Audience::EndTurn() {
     if (told_counts_.Set(kind, name, subscribers)) counts.push_back({kind, name, subscribers});
   }
   told_monitors_ = clients_.monitors().wants_other_nodes();
-  told_tracks_ = clients_.tracking().has_clients();
+  told_tracks_ = follows_keys();
   told_full_ = is_full_;
   told_slow_us_ = config_.slowlog_log_slower_than;
   const uint64_t round = std::exchange(wants_round_, false) ? ++round_ : 0;

@@ -50,6 +50,9 @@ class Audience {
 
   // Sends the message to the peers that have a subscriber for it.
   void PublishElsewhere(std::string_view channel, std::string_view message) const;
+  void SetHasReplicas(bool has) { has_replicas_ = has; }
+  // Whether a tracking client or a Redis replica needs to hear of each key that changes.
+  bool follows_keys() const { return has_replicas_ || clients_.tracking().has_clients(); }
   bool has_tracking_peers() const { return has_tracking_peers_; }
   std::vector<cluster::NodeId> PeersThatTrack() const;
 
@@ -110,6 +113,7 @@ class Audience {
   ClusterCalls* cluster_;
   std::map<cluster::NodeId, Peer> peers_;
   bool has_tracking_peers_ = false;
+  bool has_replicas_ = false;
   bool is_full_ = false;
 
   // What the peers have been told.

@@ -199,7 +199,7 @@ std::string BlockRunner::WhyNotRun(const ScriptFlags& flags, bool read_only) {
   if (read_only && !flags.no_writes) {
     return "ERR Can not execute a script with write flag using *_ro command.";
   }
-  if (!flags.no_writes && member_.LacksReplicas()) return std::string(kTooFewReplicas);
+  if (!flags.no_writes && !member_.WhyNoWrites().empty()) return std::string(member_.WhyNoWrites());
   if (!flags.allow_oom && !flags.no_writes && !WhyNoRoom(*FindCommand("set"), {}).empty()) {
     return "OOM allow-oom flag is not set on the script, can not run it when used memory > "
            "'maxmemory'";
@@ -323,7 +323,8 @@ std::string BlockRunner::WhyNotCall(const Command* command, Args args) {
   if (read_only_ && (command->flags & (kWrite | kMayReplicate)) != 0) {
     return "ERR Write commands are not allowed from read-only scripts.";
   }
-  if (command->HasFlag(kWrite) && member_.LacksReplicas()) return std::string(kTooFewReplicas);
+  if (command->HasFlag(kWrite) && !member_.WhyNoWrites().empty())
+    return std::string(member_.WhyNoWrites());
   // A script that has written something is not stopped halfway.
   if ((command->flags & kDenyOom) != 0 && !allows_oom_ && !view_.has_changes() &&
       !has_written_through_) {

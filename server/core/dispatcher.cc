@@ -206,6 +206,7 @@ Dispatcher::Fate Dispatcher::Dispatch(Session& session, Args args, Now now) {
   const Fate fate = Route(session, args, now);
   if (session.reply_mode == ReplyMode::kSkip)
     session.reply_mode = fate == Fate::kStays ? ReplyMode::kSkipNext : ReplyMode::kOn;
+  if (session.settings.is_replica) session.reply_mode = ReplyMode::kOff;
   if (fate == Fate::kConsumed && (session.settings.asking || session.tracking.is_next_special))
     EndNextCommand(session);
   return fate;
@@ -300,9 +301,9 @@ std::string Dispatcher::WhyNot(Session& session, const Command& command, Args ar
     return "NOREPLICAS DW was asked for, and this node keeps its data in memory only (save \"\"); "
            "nothing was done";
   }
-  if (parts_.config.min_replicas_to_write != 0 && session.HasFlagOf(command, kWrite) &&
-      member.LacksReplicas())
-    return std::string(kTooFewReplicas);
+  if ((parts_.config.min_replicas_to_write != 0 || parts_.config.dyn_read_only) &&
+      session.HasFlagOf(command, kWrite) && !member.WhyNoWrites().empty())
+    return std::string(member.WhyNoWrites());
   if (parts_.room.may_have_limit()) {
     const std::string_view error = parts_.room.WhyNone(session, command, args, now);
     if (!error.empty()) return std::string(error);

@@ -10,25 +10,54 @@
 #include "server/text/log.h"
 
 namespace cartwheel::server {
+namespace {
 
-Exporter::Job::Job(Exporter& exporter, bool with_keys, Now now)
+constexpr size_t kMostExports = 4;
+constexpr std::string_view kTooManyExports = "too many exports run on this node; try again later";
+
+}  // namespace
+
+Exporter::Job::Job(Exporter& exporter, bool with_keys, std::function<void(StoredKey)> note, Now now)
     : client(exporter.server_, "export", now),
       rdb({.databases = with_keys ? exporter.config_.databases : 0,
-           .owners = exporter.member_.default_levels().r}),
+           .owners = exporter.member_.default_levels().r,
+           .format = note ? RdbFormat::kRedis70 : exporter.config_.rdb_format,
+           .note_field_expiries = note}),
       progress("exporting", now.monotonic_us),
       complete_us(now.monotonic_us) {
   exporter.Wake();
 }
 
 std::string Exporter::SendTo(Session& client, Now now) {
-  constexpr size_t kMostAtOnce = 4;
-  if (jobs_.size() >= kMostAtOnce) return "too many exports run on this node; try again later";
-  Job& job = jobs_.emplace_back(*this, !client.settings.syncs_only_functions, now);
-  job.mark = fmt::format("{:020}{:020}", cluster::NextRandom(random_state_),
-                         cluster::NextRandom(random_state_));
+  if (jobs_.size() >= kMostExports) return std::string(kTooManyExports);
+  Job& job = jobs_.emplace_back(*this, !client.settings.syncs_only_functions, nullptr, now);
+  job.mark = RandomDigits();
   job.caller = Caller(clients_, client, /*streams=*/true);
   client.writer().Raw("$EOF:" + job.mark + "\r\n");
   return "";
+}
+
+std::string Exporter::SendToReplica(Session& replica, std::function<void(StoredKey)> note,
+                                    Now now) {
+  if (jobs_.size() >= kMostExports) return std::string(kTooManyExports);
+  Job& job = jobs_.emplace_back(*this, true, std::move(note), now);
+  job.mark = RandomDigits();
+  job.replica = replica.id;
+  replica.writer().Raw("+FULLRESYNC " + RandomDigits() + " 0\r\n$EOF:" + job.mark + "\r\n");
+  replica.settings.is_replica = true;
+  return "";
+}
+
+// Forty of them.
+std::string Exporter::RandomDigits() {
+  const uint64_t first = cluster::NextRandom(random_state_);
+  return fmt::format("{:020}{:020}", first, cluster::NextRandom(random_state_));
+}
+
+// Returns nullptr if it is gone.
+Session* Exporter::ClientOf(const Job& job) const {
+  Session* const client = job.replica != 0 ? clients_.Find(job.replica) : job.caller.Find(clients_);
+  return client != nullptr && client->closing() ? nullptr : client;
 }
 
 bool Exporter::is_saving() const {
@@ -38,7 +67,7 @@ bool Exporter::is_saving() const {
 void Exporter::Save(Session* caller, Now now) {
   saves_again_ = is_saving();
   if (saves_again_) return;
-  Job& job = jobs_.emplace_back(*this, true, now);
+  Job& job = jobs_.emplace_back(*this, true, nullptr, now);
   job.file.emplace(config_.rdb_file);
   if (caller != nullptr) job.caller = Caller(clients_, *caller);
 }
@@ -58,7 +87,7 @@ void Exporter::Work(Now now) {
 std::optional<std::string> Exporter::Continue(Job& job, Now now) {
   constexpr size_t kMostWaiting = 4UL << 20;
   constexpr int64_t kPatienceUs = 10'000'000;
-  Session* const client = job.caller.Find(clients_);
+  Session* const client = ClientOf(job);
   if (!job.file && client == nullptr) return "its client is gone";
   if (std::string why = job.client.WhyClosed(); !why.empty()) return why;
   // Owners that are being filled would list too few keys.
@@ -90,8 +119,9 @@ void Exporter::End(Job& job, const std::string& error, Now now) {
     save_error_ = error;
     if (error.empty()) saved_unix_ms_ = now.unix_ms();
     job.caller.Answer(clients_, error, now);
-  } else if (Session* const client = job.caller.Find(clients_)) {
-    clients_.Close(*client, error, error.empty());
+  } else if (Session* const client = ClientOf(job)) {
+    client->settings.has_snapshot = error.empty();
+    if (job.replica == 0 || !error.empty()) clients_.Close(*client, error, error.empty());
   }
 }
 

@@ -1,7 +1,9 @@
-// The RDB files that this node is making: for clients that sent SYNC, and for `rdb-file`.
+// The RDB files that this node is making: for clients that sent SYNC, for replicas, and for
+// `rdb-file`.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <optional>
 #include <string>
@@ -23,6 +25,9 @@ class Exporter {
 
   // Returns why it cannot be done, or "". Then the file is the client's reply.
   std::string SendTo(Session& client, Now now);
+  // The same, but the client stays connected, and the fields of hashes come without their expiries.
+  // `note` hears of the keys that have some.
+  std::string SendToReplica(Session& replica, std::function<void(StoredKey)> note, Now now);
   // Writes rdb-file. While that runs, it is written once more afterwards. Otherwise `caller`, if
   // given, gets its reply at the end.
   void Save(Session* caller, Now now);
@@ -39,17 +44,20 @@ class Exporter {
 
  private:
   struct Job {
-    Job(Exporter& exporter, bool with_keys, Now now);
+    Job(Exporter& exporter, bool with_keys, std::function<void(StoredKey)> note, Now now);
 
     OwnClient client;
     RdbExport rdb;
     Progress progress;
     Caller caller;
+    SessionId replica = 0;  // instead of a caller
     std::optional<GrowingFile> file;
     std::string mark;     // that ends the reply to SYNC
     int64_t complete_us;  // when each partition last had a complete copy within reach
   };
 
+  std::string RandomDigits();
+  Session* ClientOf(const Job& job) const;
   std::optional<std::string> Continue(Job& job, Now now);
   void End(Job& job, const std::string& error, Now now);
 

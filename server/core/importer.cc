@@ -26,12 +26,11 @@ void Importer::Begin(std::unique_ptr<Import> import, std::string source, ImportS
   Wake();
 }
 
-std::string Importer::BeginFrom(const SourceAddress& address, Session& caller) {
+std::string Importer::BeginFrom(const SourceOptions& source, Session& caller) {
   if (import_ != nullptr) return WhyNotBegin();
-  auto import = std::make_unique<RedisImport>(address, config_.databases);
+  auto import = std::make_unique<RedisImport>(dialer_, source, config_.databases);
   from_redis_ = import.get();
-  Begin(std::move(import), fmt::format("{}:{}", address.host, address.port),
-        ImportState::kConnecting);
+  Begin(std::move(import), source.address.name(), ImportState::kConnecting);
   caller_ = Caller(clients_, caller);
   return "";
 }
@@ -40,8 +39,9 @@ std::string Importer::BeginFile(const std::string& path, Session* caller) {
   if (import_ != nullptr) return WhyNotBegin();
   auto files = OpenForImport(path);
   if (!files) return files.error();
-  Begin(std::make_unique<FileImport>(*std::move(files), config_.databases, caller == nullptr), path,
-        ImportState::kChecking);
+  Begin(std::make_unique<FileImport>(dialer_, *std::move(files), config_.databases,
+                                     caller == nullptr),
+        path, ImportState::kChecking);
   lifecycle_.set_loading(caller == nullptr);
   if (caller != nullptr) caller_ = Caller(clients_, *caller);
   return "";
@@ -75,12 +75,12 @@ void Importer::Work(Now now) {
   due_us_ = INT64_MAX;
   if (import_ == nullptr) return;
   const ImportState before = status_.state;
-  const bool may_work = !status_.is_over() && (client_ || member_.is_formed());
-  const bool more = may_work && Exchange(now);
+  has_begun_ = has_begun_ || member_.is_formed();
+  const bool more = !status_.is_over() && has_begun_ && Exchange(now);
   if (status_.is_over()) {
     End(now);
   } else if (from_redis_ != nullptr && status_.state != before) {
-    caller_.Answer(clients_, status_.error, now);
+    caller_.Answer(clients_, status_.error, now, status_.remark);
     if (status_.state == ImportState::kFollowing)
       LogNotice(
           fmt::format("the import has the snapshot's {} keys and follows its source; DYN.IMPORT "
@@ -91,26 +91,23 @@ void Importer::Work(Now now) {
 }
 
 bool Importer::Exchange(Now now) {
-  if (!client_) client_.emplace(server_, "import", now);
+  using enum Loader::Target;
   const Now time = member_.ClusterTime(now);
-  if (Loader* const loader = import_->loader()) {
-    if (member_.has_peers()) loader->queue().UseGroups();
-    loader->queue().OnReplies(client_->TakeReplies(now), time.unix_ms());
-    if (std::string why = client_->WhyClosed(); !why.empty()) loader->queue().Fail(std::move(why));
-  }
+  import_->TakeReplies(time.unix_ms(), !member_.has_peers() ? kAlone
+                                       : member_.node().peers().AnyLacks(cluster::kTakesKeyNews)
+                                           ? kClusterWithOldMembers
+                                           : kCluster);
   const bool more = import_->Work(time, status_);
-  if (Loader* const loader = import_->loader()) {
-    status_.counts = loader->counts();
-    if (!status_.is_over()) client_->Send(loader->queue().TakeRequests(now.monotonic_us), now);
-  }
+  status_.counts = import_->counts();
+  if (!status_.is_over()) import_->SendRequests(now.monotonic_us);
   return more;
 }
 
 void Importer::End(Now now) {
   import_.reset();
   from_redis_ = nullptr;
-  client_.reset();
-  caller_.Answer(clients_, status_.error, now);
+  has_begun_ = false;
+  caller_.Answer(clients_, status_.error, now, status_.remark);
   stopper_.Answer(clients_, "", now);
   std::string counts = fmt::format("{} keys and {} commands were read", status_.counts.keys,
                                    status_.counts.commands);

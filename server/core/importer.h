@@ -2,13 +2,12 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "server/core/lifecycle.h"
 #include "server/core/own_client.h"
 #include "server/transfer/import.h"
-#include "server/transfer/source_link.h"
+#include "server/transfer/source_map.h"
 
 namespace cartwheel::server {
 
@@ -16,10 +15,10 @@ class RedisImport;
 
 class Importer {
  public:
-  // All arguments outlive it. The import writes as a client of `server`.
-  Importer(Server& server, const Config& config, const Member& member, Clients& clients,
+  // All arguments outlive it.
+  Importer(Dialer& dialer, const Config& config, const Member& member, Clients& clients,
            Lifecycle& lifecycle)
-      : server_(server),
+      : dialer_(dialer),
         config_(config),
         member_(member),
         clients_(clients),
@@ -27,7 +26,7 @@ class Importer {
 
   // Each returns why it cannot be done, or "". Then the caller gets its reply later: ...
   // ... when the source has accepted its replica, ...
-  std::string BeginFrom(const SourceAddress& address, Session& caller);
+  std::string BeginFrom(const SourceOptions& source, Session& caller);
   // ... or at the end. Without a caller it is --import: clients get LOADING meanwhile, and a
   // failure ends the server.
   std::string BeginFile(const std::string& path, Session* caller);
@@ -41,7 +40,6 @@ class Importer {
 
   const ImportStatus& status() const { return status_; }
   const Progress* progress() const { return import_ == nullptr ? nullptr : import_->progress(); }
-  RedisImport* from_redis() { return from_redis_; }  // or nullptr
 
  private:
   std::string WhyNotBegin() const;
@@ -49,7 +47,7 @@ class Importer {
   bool Exchange(Now now);
   void End(Now now);
 
-  Server& server_;
+  Dialer& dialer_;
   const Config& config_;
   const Member& member_;
   Clients& clients_;
@@ -57,7 +55,7 @@ class Importer {
   int64_t due_us_ = INT64_MAX;
   std::unique_ptr<Import> import_;
   RedisImport* from_redis_ = nullptr;  // the same
-  std::optional<OwnClient> client_;
+  bool has_begun_ = false;             // it has waited until this node is in its cluster
   ImportStatus status_;
   Caller caller_;
   Caller stopper_;

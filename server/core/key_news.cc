@@ -56,7 +56,7 @@ void KeyNews::PassFeedOn() {
     cluster::ChangeFeed::Position position = from;
     feed_.ReadFrom(position, [&](const cluster::KeyEvent& event) {
       if (!event.names_key() || node.ring().Owns(peer, cluster::PartitionOfKey(event.key))) return;
-      changed.keys.push_back({event.key, event.write});
+      changed.keys.push_back({event.key, event.write, event.database});
       if (changed.keys.size() == kKeysInMessage) send();
     });
     if (!changed.keys.empty()) send();
@@ -64,9 +64,14 @@ void KeyNews::PassFeedOn() {
 }
 
 void KeyNews::On(const cluster::KeysChanged& changed) {
-  if (changed.keys.empty()) clients_.tracking().VoidAll();
-  for (const auto& [name, write] : changed.keys)
-    clients_.tracking().Invalidate(name, {.write = write});
+  if (changed.keys.empty()) NoteGap();
+  for (const auto& key : changed.keys)
+    clients_.tracking().Invalidate(key.name, {.write = key.write});
+}
+
+void KeyNews::NoteGap() {
+  ++gaps_;
+  clients_.tracking().VoidAll();
 }
 
 void KeyNews::Inspect(Now now) {
@@ -76,9 +81,9 @@ void KeyNews::Inspect(Now now) {
   // Two nodes learn of new owners at different times, and disagree meanwhile on which node to tell.
   const uint64_t epoch = LatestEpochOf(member_.node().ring());
   has_changed |= std::exchange(epoch_, epoch) != epoch;
-  if (!clients_.tracking().has_clients()) return;
+  if (!audience_.follows_keys()) return;
   if (!has_changed && (now.monotonic_us < next_void_us_ || !MayMissChanges())) return;
-  clients_.tracking().VoidAll();
+  NoteGap();
   next_void_us_ = now.monotonic_us + kVoidEveryUs;
 }
 

@@ -30,11 +30,14 @@ class KeyNews {
   void Committed(bool committed);
   void On(const cluster::KeysChanged& changed);
   // A link has come or gone, and changes may have been missed.
-  void OnLink() { clients_.tracking().VoidAll(); }
+  void OnLink() { NoteGap(); }
   // Call ten times a second.
   void Inspect(Now now);
+  // Counts the times at which changes may have passed this node by.
+  uint64_t gaps() const { return gaps_; }
 
  private:
+  void NoteGap();
   void Publish(const Notice& notice);
   void PassFeedOn();
   bool MayMissChanges() const;
@@ -49,6 +52,7 @@ class KeyNews {
   std::vector<cluster::NodeId> healthy_;
   uint64_t epoch_ = 0;  // the latest of any partition
   int64_t next_void_us_ = 0;
+  uint64_t gaps_ = 0;
 };
 
 }  // namespace cartwheel::server

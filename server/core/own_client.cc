@@ -51,11 +51,16 @@ Session* Caller::Find(const Clients& clients) const {
                                                                                          : nullptr;
 }
 
-void Caller::Answer(Clients& clients, std::string_view error, Now now) {
-  Session* const session = std::exchange(*this, {}).Find(clients);
-  if (session == nullptr) return;
-  Reply reply = error.empty() ? OkReply() : ErrorReply("ERR " + std::string(error));
-  clients.Answer(*session, std::move(reply.bytes), Position::RestsOn::kNothing, now);
+void Caller::Answer(Clients& clients, std::string_view error, Now now, std::string_view remark) {
+  if (!error.empty())
+    return AnswerWith(clients, ErrorReply("ERR " + std::string(error)).bytes, now);
+  AnswerWith(clients, remark.empty() ? OkReply().bytes : "+OK; " + std::string(remark) + "\r\n",
+             now);
+}
+
+void Caller::AnswerWith(Clients& clients, std::string reply, Now now) {
+  if (Session* const session = std::exchange(*this, {}).Find(clients))
+    clients.Answer(*session, std::move(reply), Position::RestsOn::kNothing, now);
 }
 
 }  // namespace cartwheel::server

@@ -40,8 +40,9 @@ class Caller {
 
   // Returns nullptr if the client is gone or waits no more.
   Session* Find(const Clients& clients) const;
-  // Replies OK if `error` is empty. Only the first call counts.
-  void Answer(Clients& clients, std::string_view error, Now now);
+  // Replies OK, with the remark if there is one, if `error` is empty. Only the first call counts.
+  void Answer(Clients& clients, std::string_view error, Now now, std::string_view remark = {});
+  void AnswerWith(Clients& clients, std::string reply, Now now);
 
  private:
   SessionId id_ = 0;

@@ -47,15 +47,20 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       dispatcher_(parts_, invoker_),
       upkeep_(options_.config, replica_, member_, clients_, *calls_, room_, pauses_, telemetry_,
               now),
-      transfers_{{*this, options_.config, member_, clients_, lifecycle_},
-                 {*this, options_.config, member_, clients_, options_.seed}},
+      transfers_{.dialer = {},
+                 .own_links = OwnLinks(*this),
+                 .importer = {transfers_.dialer, options_.config, member_, clients_, lifecycle_},
+                 .inspector = Inspector(clients_),
+                 .exporter = {*this, options_.config, member_, clients_, options_.seed},
+                 .replicas = {member_, clients_, audience_, key_news_, replica_.feed()}},
       saves_(options_.config, replica_.engine(), member_, clients_, telemetry_.statistics(),
              lifecycle_, transfers_.exporter, now),
+      sentinel_(options_.config, member_, clients_),
       parts_{options_,  options_.config, replica_,       telemetry_, clients_,
              member_,   access_,         tls_,           lifecycle_, pauses_,
              room_,     *calls_,         cluster_calls_, blocks_,    functions_,
              scripts_,  transactions_,   upkeep_,        saves_,     transfers_,
-             audience_, shared_options_} {
+             audience_, shared_options_, sentinel_} {
   executor_.TellEvents(clients_.notifications());
   ConfigurePages(options_.config, replica_);
 }
@@ -157,6 +162,7 @@ void Server::ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& messa
     traces_.On(*slow_call, now);
   } else if (const auto* const changed = std::get_if<cluster::KeysChanged>(&message)) {
     key_news_.On(*changed);
+    transfers_.replicas.On(*changed);
   } else if (const auto* const option = std::get_if<cluster::TellOption>(&message)) {
     shared_options_.On(*option);
     ConfigurePages(options_.config, replica_);
@@ -217,6 +223,7 @@ void Server::Tick(Now now) {
   clients_.Inspect(now);
   EvictLargestClients(options_.config, clients_, telemetry_.statistics());
   key_news_.Inspect(now);
+  sentinel_.Inspect();
 }
 
 int64_t Server::NextDeadline() const {
@@ -234,6 +241,7 @@ void Server::EndTurn(Now now) {
   const auto committed = Commit(now);
   member_.Committed(committed.has_value(), committed && committed->was_synced, now);
   key_news_.Committed(committed.has_value());
+  transfers_.replicas.ReadFeed();
   calls_->Committed(committed.has_value(), now);
   TakeReplies(now);
   saves_.EndTurn(committed ? nullptr : &committed.error(), now);

@@ -32,6 +32,7 @@
 #include "server/core/room.h"
 #include "server/core/saves.h"
 #include "server/core/scripts.h"
+#include "server/core/sentinel.h"
 #include "server/core/server_options.h"
 #include "server/core/shared_functions.h"
 #include "server/core/shared_options.h"
@@ -133,6 +134,7 @@ class Server {
   Upkeep upkeep_;
   Transfers transfers_;
   Saves saves_;
+  Sentinel sentinel_;
   Parts parts_;
 
   int64_t next_inspection_us_ = 0;

@@ -10,14 +10,16 @@ namespace {
 
 // They decide what a command does, which should not depend on the node that runs it.
 constexpr std::string_view kSharedOptions[] = {
-    "hash-max-listpack-entries", "hash-max-listpack-value",
-    "hll-sparse-max-bytes",      "lua-time-limit",
-    "notify-keyspace-events",    "stream-node-max-bytes",
-    "stream-node-max-entries"};
+    "dyn-read-only",           "rdb-format",
+    "sentinel-master-names",   "hash-max-listpack-entries",
+    "hash-max-listpack-value", "hll-sparse-max-bytes",
+    "lua-time-limit",          "notify-keyspace-events",
+    "stream-node-max-bytes",   "stream-node-max-entries"};
 
-// Without it a subscriber would miss events. The others are told only when they are set, so that a
-// restart can bring the value of a node's configuration.
-constexpr std::string_view kLasting = "notify-keyspace-events";
+// Without these a subscriber would miss events, and a node would take writes behind a cutover. The
+// others are told only when they are set, so that a restart can bring the value of a node's
+// configuration.
+constexpr std::string_view kLasting[] = {"dyn-read-only", "notify-keyspace-events"};
 
 }  // namespace
 
@@ -39,8 +41,9 @@ void SharedOptions::NoteSet(std::string_view name, Session& session, Now now) {
 }
 
 void SharedOptions::PeerUp(cluster::NodeId peer) const {
-  const Version version = versions_.at(kLasting);
-  if (version.first != 0) Tell(peer, kLasting, version);
+  for (const std::string_view name : kLasting) {
+    if (const Version version = versions_.at(name); version.first != 0) Tell(peer, name, version);
+  }
 }
 
 void SharedOptions::Tell(cluster::NodeId peer, std::string_view name, Version version) const {

@@ -1,8 +1,8 @@
 // The options that all members of a cluster have alike, so that CONFIG SET at one node is enough.
 //
-// The value that was set last holds. A node tells it to its peers at once, and that of
-// notify-keyspace-events also to each node whose link comes up. A value from the configuration is
-// older than any that a client has set.
+// The value that was set last holds. A node tells it to its peers at once, and those of
+// notify-keyspace-events and dyn-read-only also to each node whose link comes up. A value from the
+// configuration is older than any that a client has set.
 #pragma once
 
 #include <cstdint>

@@ -1,28 +1,32 @@
-// This node's import and exports, which run in slices between the commands of clients.
+// This node's imports and exports, which run in slices between the commands of clients.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
+#include <optional>
+#include <string>
 
+#include "server/core/export_cutover.h"
 #include "server/core/exporter.h"
 #include "server/core/importer.h"
+#include "server/core/inspector.h"
+#include "server/core/own_links.h"
+#include "server/core/redis_replicas.h"
 
 namespace cartwheel::server {
 
 struct Transfers {
+  Dialer dialer;
+  OwnLinks own_links;
   Importer importer;
+  Inspector inspector;
   Exporter exporter;
+  RedisReplicas replicas;
+  std::optional<ExportCutover> export_cutover{};
 
-  // Call when an internal client of theirs has replies, or the import's source has sent something.
-  void Wake() {
-    importer.Wake();
-    exporter.Wake();
-  }
-  void Tick(Now now) {
-    if (now.monotonic_us >= importer.due_us()) importer.Work(now);
-    if (now.monotonic_us >= exporter.due_us()) exporter.Work(now);
-  }
-  int64_t NextDeadline() const { return std::min(importer.due_us(), exporter.due_us()); }
+  // Call when an internal client of theirs has replies, or a source has sent something.
+  void Wake();
+  void Tick(Now now);
+  int64_t NextDeadline() const;
 };
 
 }  // namespace cartwheel::server

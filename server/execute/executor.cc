@@ -43,7 +43,9 @@ EncodingLimits EncodingsOf(const Config& config) {
           .zset_value = config.zset_max_listpack_value,
           .list_size = config.list_max_listpack_size,
           .stream_entries = config.stream_node_max_entries,
-          .stream_bytes = config.stream_node_max_bytes};
+          .stream_bytes = config.stream_node_max_bytes,
+          .has_short_back_lengths = config.rdb_format != RdbFormat::kRedis70,
+          .has_hashes_of_valkey = config.rdb_format == RdbFormat::kValkey9};
 }
 
 std::expected<void, std::string> Executor::Parse(const Command& command, Args args,

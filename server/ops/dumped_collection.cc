@@ -53,7 +53,7 @@ class ListNodes {
   explicit ListNodes(int64_t list_size) : list_size_(list_size) {}
 
   void Add(std::string_view element) {
-    const bool large = element.size() >= kLargeElement;
+    const bool large = element.size() >= kLargeElement || HasTwoFormsInListpack(element);
     if (large || !NodeHasRoom(node_, element.size(), list_size_)) EndNode();
     if (large) return AppendNode(kPlainNode, element, 1);
     node_.Add(element);
@@ -149,10 +149,23 @@ void DumpSmallHash(Collection& hash, std::string& out) {
   PayloadBudget().Append(listpack.Finish(), hash.size(), out);
 }
 
+void DumpHashForValkey(Collection& hash, std::string& out) {
+  AppendRdbObject(RdbObject::kHashExpiringInValkey, out);
+  AppendRdbLength(hash.size(), out);
+  PayloadBudget budget;
+  EachItemOf(hash, [&](const Item& item) {
+    budget.Append(item.name, 1, out);
+    budget.Append(item.value, 0, out);
+    const bool stays = item.expire_at == cluster::kNoExpiry;
+    cluster::ByteWriter(out).U64(stays ? UINT64_MAX : static_cast<uint64_t>(item.expire_at));
+  });
+}
+
 // Fields that expire need the form of Redis 7.4, which counts their times from the first one.
-void DumpHash(Collection& hash, std::string& out) {
+void DumpHash(Collection& hash, const EncodingLimits& limits, std::string& out) {
   const cluster::ExpireAt first = FirstExpiryIn(hash);
   const bool expires = first != cluster::kNoExpiry;
+  if (expires && limits.has_hashes_of_valkey) return DumpHashForValkey(hash, out);
   AppendRdbObject(expires ? RdbObject::kHashExpiring : RdbObject::kHash, out);
   if (expires) cluster::ByteWriter(out).U64(static_cast<uint64_t>(first));
   AppendRdbLength(hash.size(), out);
@@ -166,6 +179,14 @@ void DumpHash(Collection& hash, std::string& out) {
   });
 }
 
+bool FitsEveryListpack(Collection& collection) {
+  bool fits = true;
+  EachItemOf(collection, [&fits](const Item& item) {
+    fits = fits && !HasTwoFormsInListpack(item.name) && !HasTwoFormsInListpack(item.value);
+  });
+  return fits;
+}
+
 }  // namespace
 
 void AppendDumped(Collection& collection, const EncodingLimits& limits, std::string& out) {
@@ -174,13 +195,18 @@ void AppendDumped(Collection& collection, const EncodingLimits& limits, std::str
     case Encoding::kQuicklist: return DumpList(collection, limits.list_size, out);
     case Encoding::kIntset: return DumpIntegerSet(collection, out);
     case Encoding::kSkiplist: return DumpSortedSet(collection, out);
-    case Encoding::kStream: return AppendDumpedStream(collection, out);
-    case Encoding::kListpackEx: return DumpHash(collection, out);
+    case Encoding::kStream:
+      return AppendDumpedStream(collection, limits.has_short_back_lengths, out);
+    case Encoding::kListpackEx: return DumpHash(collection, limits, out);
     case Encoding::kListpack:
-      return type == cluster::Type::kSortedSet ? DumpSmallSortedSet(collection, out)
-                                               : DumpSmallHash(collection, out);
+      if (type == cluster::Type::kSortedSet)
+        return FitsEveryListpack(collection) ? DumpSmallSortedSet(collection, out)
+                                             : DumpSortedSet(collection, out);
+      return FitsEveryListpack(collection) ? DumpSmallHash(collection, out)
+                                           : DumpHash(collection, limits, out);
     case Encoding::kHashtable:
-      return type == cluster::Type::kSet ? DumpSet(collection, out) : DumpHash(collection, out);
+      return type == cluster::Type::kSet ? DumpSet(collection, out)
+                                         : DumpHash(collection, limits, out);
   }
 }
 

@@ -43,8 +43,8 @@ std::vector<std::string_view> TextsOf(const StreamEntry& entry) {
   return texts;
 }
 
-std::string ListpackOfNode(std::span<const StreamEntry> entries) {
-  ListpackWriter node;
+std::string ListpackOfNode(std::span<const StreamEntry> entries, bool has_short_back_lengths) {
+  ListpackWriter node(has_short_back_lengths);
   const auto add = [&node](uint64_t number) {
     node.Add(std::to_string(static_cast<int64_t>(number)));
   };
@@ -71,7 +71,8 @@ std::string ListpackOfNode(std::span<const StreamEntry> entries) {
   return node.Finish();
 }
 
-void AppendNodes(std::span<const StreamEntry> entries, std::string& out) {
+void AppendNodes(std::span<const StreamEntry> entries, bool has_short_back_lengths,
+                 std::string& out) {
   constexpr size_t kMostEntries = 100;
   constexpr size_t kMostBytes = 4096;
   std::string nodes;
@@ -86,7 +87,7 @@ void AppendNodes(std::span<const StreamEntry> entries, std::string& out) {
     }
     AppendRdbLength(kRawIdBytes, nodes);
     AppendRawId(entries[0].id, nodes);
-    budget.Append(ListpackOfNode(entries.first(size)), size, nodes);
+    budget.Append(ListpackOfNode(entries.first(size), has_short_back_lengths), size, nodes);
     entries = entries.subspan(size);
   }
   AppendRdbLength(count, out);
@@ -346,12 +347,12 @@ void DumpedStreamReader::Add(const StreamItem& item) {
 
 }  // namespace
 
-void AppendDumpedStream(cluster::Collection& items, std::string& out) {
+void AppendDumpedStream(cluster::Collection& items, bool has_short_back_lengths, std::string& out) {
   Stream stream(items);
   const std::vector<StreamEntry> entries = stream.Entries({}, UINT64_MAX);
   const StreamHead head = stream.head();
   out.push_back(static_cast<char>(RdbObject::kStream2));
-  AppendNodes(entries, out);
+  AppendNodes(entries, has_short_back_lengths, out);
   AppendRdbLength(entries.size(), out);
   AppendIdAsLengths(head.last_id, out);
   AppendIdAsLengths(entries.empty() ? StreamId{} : entries[0].id, out);

@@ -28,7 +28,7 @@ constexpr bool IsStream(RdbObject object) {
 
 // Appends the form of Redis 7.0, which every later version reads. It lacks the time at which a
 // consumer was last active.
-void AppendDumpedStream(cluster::Collection& items, std::string& out);
+void AppendDumpedStream(cluster::Collection& items, bool has_short_back_lengths, std::string& out);
 
 // Reads what follows `object` up to the end of `in`. With `is_part` these are some of a stream's
 // nodes, and only the last part has what follows them. The error is a reply of redis_dump.h.

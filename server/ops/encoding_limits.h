@@ -16,6 +16,9 @@ struct EncodingLimits {
   // Of a node of a stream; 0 for no limit. They also decide what XTRIM removes with ~.
   uint64_t stream_entries = 100;  // stream-node-max-entries
   uint64_t stream_bytes = 4096;   // stream-node-max-bytes
+  // By rdb-format.
+  bool has_short_back_lengths = false;  // see listpack.h
+  bool has_hashes_of_valkey = false;
 
   bool operator==(const EncodingLimits&) const = default;
 };

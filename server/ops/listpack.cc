@@ -57,10 +57,11 @@ void AppendListpackString(std::string_view text, std::string& out) {
 constexpr int kMostGroups = 5;
 
 // Groups of 7 bits, the highest first; all but the first are marked, as they are read from behind.
-void AppendBackLength(uint64_t length, std::string& out) {
+void AppendBackLength(uint64_t length, bool is_short, std::string& out) {
   int groups = length < 1U << 7 ? 1 : 2;
   // Redis 7.0 takes one group more for the largest numbers that would fit into two, three and four.
-  while (groups > 1 && groups < kMostGroups && length + 1 >= uint64_t{1} << (7 * groups)) ++groups;
+  const uint64_t held = length + (is_short ? 0 : 1);
+  while (groups > 1 && groups < kMostGroups && held >= uint64_t{1} << (7 * groups)) ++groups;
   for (int i = groups - 1; i >= 0; --i) {
     const uint64_t mark = i == groups - 1 ? 0 : 0x80;
     out.push_back(static_cast<char>((length >> (7 * i) & 0x7f) | mark));
@@ -100,6 +101,12 @@ std::string_view ReadListpackEntry(PackedReader& in) {
 
 }  // namespace
 
+bool HasTwoFormsInListpack(std::string_view entry) {
+  constexpr size_t kHeadOfLongString = 5;
+  const size_t above = kHeadOfLongString + entry.size() + 1;
+  return above == 1U << 14 || above == 1U << 21 || above == 1U << 28;
+}
+
 void ListpackWriter::Start() {
   bytes_.assign(kListpackHeader, '\0');
   count_ = 0;
@@ -112,7 +119,7 @@ void ListpackWriter::Add(std::string_view entry) {
   } else {
     AppendListpackString(entry, bytes_);
   }
-  AppendBackLength(bytes_.size() - start, bytes_);
+  AppendBackLength(bytes_.size() - start, has_short_back_lengths_, bytes_);
   ++count_;
 }
 

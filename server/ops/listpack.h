@@ -15,9 +15,16 @@
 
 namespace cartwheel::server {
 
+// For three sizes of an entry, Redis 7.0 writes that last length with one byte more than Redis 8.8
+// and Valkey 9.1 do. Each of them crashes on the other form.
+bool HasTwoFormsInListpack(std::string_view entry);
+
 class ListpackWriter {
  public:
-  ListpackWriter() { Start(); }
+  explicit ListpackWriter(bool has_short_back_lengths = false)
+      : has_short_back_lengths_(has_short_back_lengths) {
+    Start();
+  }
 
   void Add(std::string_view entry);
   uint64_t count() const { return count_; }
@@ -29,6 +36,7 @@ class ListpackWriter {
  private:
   void Start();
 
+  bool has_short_back_lengths_;
   std::string bytes_;
   uint64_t count_ = 0;
 };

@@ -152,6 +152,7 @@ ParseResult ParseBLMPop(Args args, const ParseContext& context, OperationRequest
 // sorted_sets.cc, sorted_set_pops.cc, sorted_set_ranges.cc, sorted_set_combinations.cc
 ParseResult ParseZAdd(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseZIncrBy(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseDynZIncrBy(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseZRem(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseZScore(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseZMScore(Args args, const ParseContext& context, OperationRequest& request);

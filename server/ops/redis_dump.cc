@@ -18,7 +18,8 @@ namespace {
 constexpr uint8_t kFunctionLibrary = 0xf5;
 constexpr uint64_t kRdbVersion = 10;
 constexpr uint64_t kValkey9RdbVersion = 80;
-constexpr uint64_t kNewestRdbVersion = kValkey9RdbVersion;  // Redis 8.8 is at 14
+// Valkey counts from 80 on, and Redis 8.8 is at 14. What a later one adds is a type of its own.
+constexpr uint64_t kNewestRdbVersion = 99;
 constexpr size_t kChecksumBytes = 8;
 
 struct CheckedDump {

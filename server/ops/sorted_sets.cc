@@ -101,6 +101,12 @@ ParseResult ParseZIncrBy(Args args, const ParseContext&, OperationRequest& reque
   return ParseScores(args, true, request);
 }
 
+ParseResult ParseDynZIncrBy(Args args, const ParseContext&, OperationRequest& request) {
+  ParseResult parsed = ParseScores(args, true, request);
+  if (parsed) std::get<ZIncrByOp>(request.operation).writes_sum = true;
+  return parsed;
+}
+
 ParseResult ParseZRem(Args args, const ParseContext&, OperationRequest& request) {
   request.operation = ZRemOp{.members = args.subspan(2)};
   return {};
@@ -159,7 +165,8 @@ void Apply(const ZIncrByOp& op, const OpInput& in, OpOutput& out) {
   const bool changes = !old || old->score != sum;
   // The increments of several nodes add up only as long as their sums stay finite.
   constexpr double kLargestCounted = 0x1p960;  // a node writes fewer than 2^62 times
-  const bool adds_up = std::isfinite(sum) && std::fabs(op.delta) <= kLargestCounted;
+  const bool adds_up =
+      !op.writes_sum && std::isfinite(sum) && std::fabs(op.delta) <= kLargestCounted;
   if (changes && adds_up) set.AddScore(op.member, op.delta);
   if (changes && !adds_up) set.Put({.name = op.member, .score = sum});
   if (changes) out.Tell({kSortedSetEvents, "zincr"});

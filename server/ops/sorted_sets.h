@@ -43,6 +43,7 @@ struct ZIncrByOp {
   ScoreCondition condition{};
   double delta = 0;
   std::string_view member;
+  bool writes_sum = false;  // concurrent increments do not add up
 };
 
 struct ZRemOp {

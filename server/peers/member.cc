@@ -7,6 +7,7 @@
 #include "server/peers/cluster_errors.h"
 #include "server/peers/membership_driver.h"
 #include "server/peers/node_driver.h"
+#include "server/text/errors.h"
 #include "server/text/log.h"
 
 namespace cartwheel::server {
@@ -70,9 +71,11 @@ bool Member::is_formed() const {
   return driver_ == nullptr || driver_->formed();
 }
 
-bool Member::LacksReplicas() const {
+std::string_view Member::WhyNoWrites() const {
+  if (config_.dyn_read_only) return kOnlyReads;
   const auto wanted = static_cast<size_t>(config_.min_replicas_to_write);
-  return wanted > 0 && (!has_peers() || node().peers().Healthy().size() < wanted);
+  const bool lacks = wanted > 0 && (!has_peers() || node().peers().Healthy().size() < wanted);
+  return lacks ? kTooFewReplicas : "";
 }
 
 std::string Member::WhyNotServing() const {

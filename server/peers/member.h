@@ -70,8 +70,8 @@ class Member {
   bool keeps_out() const { return twin_.keeps_out(); }
   // Returns the error for clients if !is_formed() or keeps_out(), or "" if the node serves keys.
   std::string WhyNotServing() const;
-  // Whether writes are refused for min-replicas-to-write.
-  bool LacksReplicas() const;
+  // Returns the error if writes are refused for dyn-read-only or min-replicas-to-write, or "".
+  std::string_view WhyNoWrites() const;
   // True while a node that has just started or joined waits for its links. Its clients wait too.
   bool awaits_peers() const { return awaits_peers_until_us_ != INT64_MAX; }
 

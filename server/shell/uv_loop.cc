@@ -189,7 +189,7 @@ void UvLoop::EndTurn() {
   held_until_us_ = INT64_MAX;
   // First, as clients wait for what the peers answer.
   if (peers_) peers_->Flush();
-  for (UvSource& source : sources_) shutting_down_ ? source.Close() : source.Flush();
+  shutting_down_ ? sources_.Close() : sources_.Flush();
   FlushClients();
   if (server_.parts().lifecycle.may_stop()) BeginShutdown();
   io_threads_.PostOrders();
@@ -267,7 +267,7 @@ void UvLoop::CloseHandles() {
   io_threads_.Stop();
   listeners_.clear();
   site_.CloseOverdue(INT64_MAX);
-  for (UvSource& source : sources_) source.Close();
+  sources_.Close();
   if (peers_) peers_->Stop();
   close(reinterpret_cast<uv_handle_t*>(&prepare_));
   close(reinterpret_cast<uv_handle_t*>(&check_));

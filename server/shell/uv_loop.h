@@ -18,7 +18,7 @@
 #include "server/shell/uv_io_threads.h"
 #include "server/shell/uv_listener.h"
 #include "server/shell/uv_site.h"
-#include "server/shell/uv_source.h"
+#include "server/shell/uv_sources.h"
 #include "server/shell/uv_stream.h"
 #include "server/text/repeated_lines.h"
 
@@ -96,7 +96,7 @@ class UvLoop final : public UvStream::Host {
   std::unique_ptr<UvPeers> peers_;  // null: a node alone
   LongWork long_work_{server_.parts()};
   UvSite site_{*this, long_work_};
-  std::array<UvSource, 2> sources_{{{*this, 0}, {*this, 1}}};
+  UvSources sources_{*this};
   std::array<char, 128UL << 10> read_buffer_;
   RepeatedLines told_;
   Now now_;

@@ -5,41 +5,27 @@
 #include <memory>
 #include <utility>
 
-#include "server/core/importer.h"
 #include "server/shell/uv_loop.h"
-#include "server/transfer/redis_import.h"
+#include "server/transfer/source_link.h"
 
 namespace cartwheel::server {
 
-SourceLink* UvSource::OpenLink() {
-  RedisImport* const import = loop_.server().parts().transfers.importer.from_redis();
-  const bool is_open = import != nullptr && import->link(index_).state == SourceLink::State::kOpen;
-  return is_open ? &import->link(index_) : nullptr;
+UvSource::~UvSource() {
+  if (lookup_ != nullptr) lookup_->data = nullptr;
+  if (stream_ != nullptr) stream_->Close();
 }
 
-void UvSource::Flush() {
-  RedisImport* const import = loop_.server().parts().transfers.importer.from_redis();
-  if (import == nullptr) return Close();
-  SourceLink& link = import->link(index_);
-  if (link.state != SourceLink::State::kOpen) Close();
-  if (link.state == SourceLink::State::kToDial) {
-    link.state = SourceLink::State::kOpen;
-    Resolve();
-  }
-  if (!is_connected_) return;
-  if (!link.output.empty()) stream_->SendFrom(link.output);
-  stream_->SetReading(link.input.size() < SourceLink::kMostInput);
+bool UvSource::Flush() {
+  const auto link = link_.lock();
+  if (link == nullptr) return false;
+  if (is_connected_ && !link->output.empty()) stream_->SendFrom(link->output);
+  if (is_connected_) stream_->SetReading(link->input.size() < SourceLink::kMostInput);
+  return true;
 }
 
-void UvSource::Close() {
-  if (lookup_ != nullptr) std::exchange(lookup_, nullptr)->data = nullptr;
-  if (stream_ != nullptr) std::exchange(stream_, nullptr)->Close();
-  addresses_.clear();
-  is_connected_ = false;
-}
-
-void UvSource::Resolve() {
-  const SourceAddress& address = loop_.server().parts().transfers.importer.from_redis()->address();
+UvSource::UvSource(UvLoop& loop, const std::shared_ptr<SourceLink>& link)
+    : loop_(loop), link_(link) {
+  const SourceAddress& address = link->address;
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = AI_NUMERICSERV;
@@ -66,8 +52,9 @@ void UvSource::OnResolved(int status, const addrinfo* found) {
 }
 
 void UvSource::Connect() {
-  if (OpenLink() == nullptr) return;
-  const SourceAddress& source = loop_.server().parts().transfers.importer.from_redis()->address();
+  const auto link = link_.lock();
+  if (link == nullptr) return;
+  const SourceAddress& source = link->address;
   const sockaddr_storage address = addresses_.back();
   addresses_.pop_back();
   auto tls =
@@ -79,14 +66,14 @@ void UvSource::Connect() {
 }
 
 void UvSource::OnBytes(std::string_view bytes) {
-  if (SourceLink* const link = OpenLink()) link->input += bytes;
+  if (const auto link = link_.lock()) link->input += bytes;
   loop_.server().parts().transfers.Wake();
 }
 
 void UvSource::OnEnd(const std::string& reason) {
   stream_ = nullptr;
   if (!std::exchange(is_connected_, false) && !addresses_.empty()) return Connect();
-  if (SourceLink* const link = OpenLink()) link->end = reason;
+  if (const auto link = link_.lock()) link->end = reason;
   loop_.server().parts().transfers.Wake();
 }
 

@@ -1,6 +1,7 @@
-// The socket of one SourceLink of this node's import.
+// The socket of one SourceLink.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -14,18 +15,16 @@ struct SourceLink;
 
 class UvSource final : UvStream::Owner {
  public:
-  UvSource(UvLoop& loop, size_t index) : loop_(loop), index_(index) {}
+  // Begins to connect.
+  UvSource(UvLoop& loop, const std::shared_ptr<SourceLink>& link);
   UvSource(const UvSource&) = delete;
   UvSource& operator=(const UvSource&) = delete;
-  ~UvSource() = default;
+  ~UvSource();
 
-  // At the end of a turn: dials, sends, reads on or closes, as the link wants.
-  void Flush();
-  void Close();
+  // Sends and reads on, as the link wants. Returns false if the link was dropped.
+  bool Flush();
 
  private:
-  SourceLink* OpenLink();
-  void Resolve();
   void OnResolved(int status, const addrinfo* found);
   void Connect();
   void OnConnected() override { is_connected_ = true; }
@@ -33,7 +32,7 @@ class UvSource final : UvStream::Owner {
   void OnEnd(const std::string& reason) override;
 
   UvLoop& loop_;
-  const size_t index_;
+  std::weak_ptr<SourceLink> link_;
   uv_getaddrinfo_t* lookup_ = nullptr;       // deletes itself
   std::vector<sockaddr_storage> addresses_;  // not yet tried, the next one last
   UvStream* stream_ = nullptr;

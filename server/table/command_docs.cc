@@ -43,6 +43,7 @@ constexpr Group kGroups[] = {
     {"server", "Server"},
     {"scripting", "Scripts and functions"},
     {"cluster", "Cluster"},
+    {"sentinel", "Sentinel"},
     {"hash", "Hashes"},
     {"list", "Lists"},
     {"set", "Sets"},

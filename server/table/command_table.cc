@@ -17,6 +17,7 @@
 #include "server/table/observe_rows.h"
 #include "server/table/pubsub_rows.h"
 #include "server/table/scripting_rows.h"
+#include "server/table/sentinel_rows.h"
 #include "server/table/server_rows.h"
 #include "server/table/set_rows.h"
 #include "server/table/sorted_set_rows.h"
@@ -36,10 +37,11 @@ constexpr auto Concatenate(const Command (&... groups)[kSizes]) {
   return rows;
 }
 
-constexpr auto kRows = Concatenate(
-    kStringRows, kBitmapRows, kHashRows, kFieldExpiryRows, kListRows, kSetRows, kSortedSetRows,
-    kGeoRows, kHyperLogLogRows, kStreamRows, kGenericRows, kTransactionRows, kPubSubRows,
-    kConnectionRows, kClusterRows, kScriptingRows, kAclRows, kServerRows, kObserveRows, kDynRows);
+constexpr auto kRows =
+    Concatenate(kStringRows, kBitmapRows, kHashRows, kFieldExpiryRows, kListRows, kSetRows,
+                kSortedSetRows, kGeoRows, kHyperLogLogRows, kStreamRows, kGenericRows,
+                kTransactionRows, kPubSubRows, kConnectionRows, kClusterRows, kScriptingRows,
+                kAclRows, kServerRows, kObserveRows, kSentinelRows, kDynRows);
 
 constexpr bool StatesOrdering(const Command& row) {
   const bool runs_on_keys = row.parse != nullptr || row.program != Program::kNone;

@@ -119,7 +119,7 @@ void BgSave(CommandContext& context, const Config& config, cluster::Replica& rep
 void BgRewriteAof(CommandContext& context, cluster::Replica& replica, Saves& saves);
 void Shutdown(CommandContext& context, Lifecycle& lifecycle, Saves& saves);
 void ModuleList(CommandContext& context);
-void Role(CommandContext& context);
+void Role(CommandContext& context, Transfers& transfers);
 void Wait(CommandContext& context, Calls& calls);
 void WaitAof(CommandContext& context, const Config& config, Calls& calls);
 void Monitor(CommandContext& context, Clients& clients, const Member& member, Audience& audience);
@@ -215,7 +215,21 @@ void DynImportCutover(CommandContext& context, Transfers& transfers);
 void DynImportFile(CommandContext& context, const Member& member, Transfers& transfers);
 void DynImportFrom(CommandContext& context, const Member& member, Transfers& transfers);
 void DynImportStop(CommandContext& context, Transfers& transfers);
-void ReplConf(CommandContext& context);
+void DynImportCheck(CommandContext& context, const Config& config, const Member& member,
+                    Transfers& transfers);
+void DynImportCompare(CommandContext& context, const Config& config, const Member& member,
+                      Transfers& transfers);
+void DynExportCutover(CommandContext& context, const Config& config, const Member& member,
+                      Clients& clients, Transfers& transfers);
+void ReplConf(CommandContext& context, Transfers& transfers);
+void PSync(CommandContext& context, const Member& member, Transfers& transfers);
 void Sync(CommandContext& context, const Member& member, Transfers& transfers);
+
+// sentinel.cc
+void SentinelGetMasterAddress(CommandContext& context, Sentinel& sentinel);
+void SentinelMaster(CommandContext& context, const Member& member, Sentinel& sentinel);
+void SentinelMasters(CommandContext& context, const Member& member, Sentinel& sentinel);
+void SentinelReplicas(CommandContext& context, const Member& member, Sentinel& sentinel);
+void SentinelSentinels(CommandContext& context, const Member& member, Sentinel& sentinel);
 
 }  // namespace cartwheel::server

@@ -30,6 +30,7 @@ class Pauses;
 class Room;
 class Saves;
 class Scripts;
+class Sentinel;
 class SharedFunctions;
 class SharedOptions;
 class Telemetry;
@@ -60,6 +61,7 @@ struct Parts {
   Transfers& transfers;
   Audience& audience;
   SharedOptions& shared_options;
+  Sentinel& sentinel;
 
   // Returns the part that a parameter of this type asks for.
   template <typename Parameter>
@@ -73,7 +75,7 @@ struct Parts {
       return *std::get<Part*>(std::tuple(&config, &replica, &telemetry, &clients, &member, &access,
                                          &tls, &lifecycle, &pauses, &room, &calls, &blocks,
                                          &functions, &scripts, &transactions, &upkeep, &saves,
-                                         &transfers, &audience, &shared_options));
+                                         &transfers, &audience, &shared_options, &sentinel));
     }
   }
 };

@@ -16,6 +16,9 @@ inline constexpr std::string_view kDbIndexOutOfRange = "ERR DB index is out of r
 inline constexpr std::string_view kStringTooLong =
     "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 inline constexpr std::string_view kTooFewReplicas = "NOREPLICAS Not enough good replicas to write.";
+// Clients know Redis's words, and then look for their server again.
+inline constexpr std::string_view kOnlyReads =
+    "READONLY You can't write against a read only replica. CONFIG SET dyn-read-only no ends that.";
 inline constexpr std::string_view kNoAuth = "NOAUTH Authentication required.";
 inline constexpr std::string_view kDamagedRecord =
     "ERR the stored record of this key is damaged: ";  // then Describe(ContainerFault), the key

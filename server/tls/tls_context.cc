@@ -188,7 +188,7 @@ std::unique_ptr<TlsStream> TlsContext::Dial(const std::string& host) const {
 std::expected<std::unique_ptr<TlsStream>, std::string> TlsContext::DialSource(
     const Config& config, const std::string& host) {
   TlsContext own;
-  own.verifies_names_ = config.tls_cluster_verify_name;
+  own.verifies_names_ = true;
   own.dials_.reset(SSL_CTX_new(TLS_method()));
   SSL_CTX* const context = own.dials_.get();
   if (context == nullptr) return std::unexpected("TLS cannot begin: " + TakeTlsError());

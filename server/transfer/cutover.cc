@@ -3,10 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/ops/rdb_strings.h"
-#include "server/ops/redis_dump.h"
 #include "server/text/log.h"
-#include "server/text/text.h"
 
 namespace cartwheel::server {
 namespace {
@@ -14,162 +11,142 @@ namespace {
 constexpr std::string_view kFenceOption = "min-replicas-to-write";
 constexpr int64_t kCloseBehindUs = 100'000;
 constexpr int64_t kCatchUpWithinUs = 30'000'000;
-constexpr int64_t kFencedStepUs =
-    5'000'000;  // for the rest of the stream, and for each round of copies
-constexpr size_t kCopiesInARound = 256;
+constexpr int64_t kFencedStepUs = 5'000'000;  // for the rest of the changes, and between copies
 
-// The beginning of an RDB file with this key.
-std::string DumpAsFile(std::string_view key, std::string_view payload) {
-  constexpr uint8_t kFirstVersionOfValkey = 80;
-  const size_t end = payload.size() - kDumpFooterBytes;
-  std::string file =
-      static_cast<uint8_t>(payload[end]) >= kFirstVersionOfValkey ? "VALKEY080" : "REDIS0010";
-  file += payload[0];
-  AppendRdbString(key, file);
-  return file.append(payload.substr(1, end - 1));
+// The first two answers are those to CONFIG GET.
+std::string WhyNoFence(const SourceInfo& info, const std::vector<FlatReply>& answers) {
+  if (answers[0].is_error) return "it answers " + answers[0].text;
+  if (info.is_replica || answers[0].items.size() != 2 || answers[1].items.size() != 2 ||
+      answers[1].items[1] == "0")
+    return "it is a replica, or its min-replicas-max-lag is 0";
+  if (!info.fences_scripts)
+    return "before Redis 6.2.7, scripts write in spite of min-replicas-to-write";
+  return "";
 }
 
 }  // namespace
 
-Cutover::Cutover(SourceClient& source, const ReplicaLink& replica, Loader& loader,
-                 SourceSlots* slots, bool fences, Now now)
-    : source_(source),
-      replica_(replica),
-      loader_(loader),
-      slots_(slots),
+Cutover::Cutover(const Shard::Shared& shared, std::list<Shard>& shards, bool fences, Now now)
+    : shared_(shared),
       fences_(fences),
       asked_us_(now.monotonic_us),
-      until_us_(now.monotonic_us + kCatchUpWithinUs) {
-  if (fences_) {
-    source_.Ask({"CONFIG", "GET", kFenceOption});
-    source_.Ask({"CONFIG", "GET", "min-replicas-max-lag"});
+      until_us_(now.monotonic_us + kCatchUpWithinUs),
+      failures_before_(shared.copier.failures()) {
+  for (Shard& shard : shards) {
+    Part& part = parts_.emplace_back(Part{shard, {shared.dialer, shard.primary().address}});
+    if (fences_) {
+      part.client.Try({"CONFIG", "GET", kFenceOption});
+      part.client.Try({"CONFIG", "GET", "min-replicas-max-lag"});
+    }
+    AskForState(part);
   }
-  AskForState();
-}
-
-std::optional<std::string> Cutover::Work(Now now) {
-  if (const auto answers = source_.Take(now.monotonic_us))
-    *answers ? OnAnswers(**answers, now) : Abort(answers->error());
-  if (source_.is_asking()) return std::nullopt;
-  if (stage_ == Stage::kOver) return error_;
-  if (!loader_.queue().error().empty()) {
-    Abort(loader_.queue().error());
-  } else if (is_copying() && loader_.queue().is_idle()) {
-    AskForCopies();
-  } else if (now.monotonic_us > until_us_) {
-    Abort("the import does not catch up with the source");
-  } else if (!is_copying() && replica_.offset() >= *info_.offset) {
-    OnCaughtUp(now);
-  }
-  return stage_ == Stage::kOver ? std::optional(error_) : std::nullopt;
 }
 
 // The slots come second, so they show each move whose commands are within the offset of INFO.
-void Cutover::AskForState() {
-  source_.Ask({"INFO"});
-  if (slots_ != nullptr) source_.Ask({"CLUSTER", "NODES"});
+void Cutover::AskForState(Part& part) const {
+  using enum SourceMap::Kind;
+  part.client.Ask({"INFO", part.shard.scans() ? "all" : "default"});
+  const SourceMap::Kind kind = shared_.map.kind();
+  kind == kCluster || kind == kOneOfCluster ? part.client.Ask({"CLUSTER", "NODES"})
+                                            : part.client.Try({"PING"});
 }
 
-void Cutover::OnAnswers(const std::vector<FlatReply>& answers, Now now) {
-  if (stage_ == Stage::kUnfencing) {
+std::optional<std::string> Cutover::Work(Now now) {
+  bool is_asking = false;
+  for (Part& part : parts_) {
+    const auto answers = part.client.Take(now.monotonic_us);
+    if (answers && stage_ == Stage::kUnfencing && !*answers) {
+      error_ += ". " + part.client.address().name() +
+                " may still refuse writes: run CONFIG SET min-replicas-to-write " + part.unfenced +
+                " there";
+    } else if (answers && stage_ < Stage::kUnfencing) {
+      const std::string why = *answers ? OnAnswers(part, **answers) : answers->error();
+      if (!why.empty() && error_.empty()) error_ = why;
+    }
+    is_asking = is_asking || part.client.is_asking();
+  }
+  if (!is_asking) GoOn(now);
+  return stage_ == Stage::kOver ? std::optional(error_) : std::nullopt;
+}
+
+// Returns why the cutover has to fail, or "".
+std::string Cutover::OnAnswers(Part& part, const std::vector<FlatReply>& answers) {
+  const SourceInfo info = ParseSourceInfo(answers.end()[-2].text);
+  if (std::string why = part.shard.AimAt(info, answers.back().text); !why.empty()) return why;
+  if (std::string why = WhyNotAllPrimaries(answers.back().text); !why.empty()) return why;
+  if (stage_ != Stage::kLooking || !fences_) return "";
+  if (const std::string why = WhyNoFence(info, answers); !why.empty())
+    return NameOfServer(part.client.address()) + " cannot be fenced: " + why +
+           ". Stop its writers, and add NOFENCE";
+  part.unfenced = answers[0].items[1];
+  return "";
+}
+
+std::string Cutover::WhyNotAllPrimaries(std::string_view cluster_nodes) const {
+  if (shared_.map.kind() != SourceMap::Kind::kCluster) return "";
+  for (const Primary& primary : ParseClusterNodes(cluster_nodes, {}).primaries) {
+    const auto is_it = [&](const Part& part) { return part.shard.primary().id == primary.id; };
+    if (std::ranges::none_of(parts_, is_it))
+      return "the import does not follow the primary at " + primary.address.name() +
+             " yet; try again";
+  }
+  return "";
+}
+
+void Cutover::Abort(const std::string& why) {
+  if (error_.empty()) error_ = why;
+}
+
+// Only while no primary is being asked, so that no fence can arrive after its removal.
+void Cutover::GoOn(Now now) {
+  const Copier& copier = shared_.copier;
+  if (stage_ >= Stage::kUnfencing) {
     stage_ = Stage::kOver;
     return;
   }
-  if (is_copying()) {
+  uint64_t steps = copier.steps();
+  for (const Part& part : parts_) steps += part.shard.steps();
+  if (std::exchange(steps_, steps) != steps && is_copying())
     until_us_ = now.monotonic_us + kFencedStepUs;
-    for (size_t i = 0; i < answers.size(); i += 3, to_copy_.pop_back())
-      Copy(to_copy_.back(), answers[i + 1], answers[i + 2], now.unix_ms());
-    return;
+  if (copier.failures() != failures_before_) Abort(copier.trouble());
+  if (now.monotonic_us > until_us_) Abort("the import does not catch up with the source");
+  if (!error_.empty()) {
+    const bool is_fenced = fences_ && is_urgent();
+    stage_ = is_fenced ? Stage::kUnfencing : Stage::kOver;
+    for (Part& part : parts_) {
+      if (is_fenced) part.client.Ask({"CONFIG", "SET", kFenceOption, part.unfenced});
+    }
+  } else if (is_copying()) {
+    const auto is_idle = [](const Part& part) { return part.shard.is_idle(); };
+    if (copier.is_idle() && std::ranges::all_of(parts_, is_idle)) stage_ = Stage::kOver;
+  } else {
+    if (stage_ == Stage::kLooking) stage_ = Stage::kCatchingUp;
+    const auto is_caught_up = [](const Part& part) { return part.shard.is_caught_up(); };
+    if (std::ranges::all_of(parts_, is_caught_up) && (is_urgent() || copier.is_close()))
+      OnCaughtUp(now);
   }
-  info_ = ParseSourceInfo(answers[answers.size() - (slots_ == nullptr ? 1 : 2)].text);
-  if (!info_.offset || info_.history != replica_.history())
-    return Abort("the server at the source's address is not the one that the import follows");
-  if (std::string why = slots_ == nullptr ? "" : slots_->Check(answers.back().text); !why.empty())
-    return loader_.queue().Fail(std::move(why));
-  if (info_.has_own_writes)
-    return Abort(
-        "the source is a replica that takes writes, and it passes none of them on. If it has taken "
-        "none, set its replica-read-only to yes");
-  if (stage_ != Stage::kLooking) return;
-  stage_ = Stage::kCatchingUp;
-  if (!fences_) return;
-  if (info_.is_replica || answers[0].items.size() != 2 || answers[1].items.size() != 2 ||
-      answers[1].items[1] == "0")
-    return Abort(
-        "the source cannot be fenced: it is a replica, or its min-replicas-max-lag is 0. Stop its "
-        "writers, and add NOFENCE");
-  if (!info_.fences_scripts)
-    return Abort(
-        "the source cannot be fenced: before Redis 6.2.7, scripts write in spite of "
-        "min-replicas-to-write. Stop its writers, and add NOFENCE");
-  unfenced_ = answers[0].items[1];
 }
 
 void Cutover::OnCaughtUp(Now now) {
   if (stage_ == Stage::kDraining) {
     stage_ = Stage::kCopying;
-    to_copy_.assign(loader_.queue().doubts().begin(), loader_.queue().doubts().end());
-    failed_changes_ = loader_.queue().failed_changes();
-    if (loader_.queue().is_idle()) AskForCopies();
-    return;
+    until_us_ = now.monotonic_us + kFencedStepUs;
+    for (const Part& part : parts_) part.shard.BeginLastCopies();
+    return GoOn(now);
   }
-  if (now.monotonic_us - asked_us_ <= kCloseBehindUs) {
+  if (now.monotonic_us - std::exchange(asked_us_, now.monotonic_us) <= kCloseBehindUs) {
     stage_ = Stage::kDraining;
     until_us_ = now.monotonic_us + kFencedStepUs;
-    if (fences_) {
-      LogNotice("the source is told to refuse writes; CONFIG SET min-replicas-to-write " +
-                unfenced_ + " there undoes that");
-      source_.Ask({"CONFIG", "SET", kFenceOption, "1000000"});
+  }
+  for (Part& part : parts_) {
+    if (fences_ && stage_ == Stage::kDraining) {
+      LogNotice(NameOfServer(part.client.address()) +
+                " is told to refuse writes; CONFIG SET min-replicas-to-write " + part.unfenced +
+                " there undoes that");
+      part.client.Ask({"CONFIG", "SET", kFenceOption, "1000000"});
     }
+    AskForState(part);
   }
-  asked_us_ = now.monotonic_us;
-  AskForState();
-}
-
-void Cutover::AskForCopies() {
-  if (loader_.queue().failed_changes() != failed_changes_)
-    return Abort("a key in doubt could not be written here");
-  if (to_copy_.empty()) stage_ = Stage::kOver;
-  for (size_t i = 1; i <= std::min(kCopiesInARound, to_copy_.size()); ++i) {
-    const auto& [database, key] = to_copy_[to_copy_.size() - i];
-    source_.Ask({"SELECT", std::to_string(database)});
-    source_.Ask({info_.tells_expiry_times ? "PEXPIRETIME" : "PTTL", key});
-    source_.Ask({"DUMP", key});
-  }
-}
-
-void Cutover::Copy(const StoredKey& key, const FlatReply& expiry, const FlatReply& dump,
-                   int64_t now_ms) {
-  using enum RdbParser::Status;
-  if (dump.is_null) return loader_.Delete(key);
-  const int64_t since_ms = info_.tells_expiry_times ? 0 : now_ms;
-  const int64_t ms = std::min(ParseInteger(expiry.text).value_or(-1), INT64_MAX - since_ms);
-  const std::string file =
-      dump.text.size() > kDumpFooterBytes ? DumpAsFile(key.second, dump.text) : "";
-  RdbParser parser;
-  for (std::string_view rest = file;; rest.remove_prefix(parser.consumed())) {
-    const auto status = parser.Parse(rest);
-    if (status == kOther) continue;
-    if (status != kPiece || parser.piece().key != key.second)
-      return loader_.queue().Fail("the source's DUMP of " + NameOfKey(key.first, key.second) +
-                                  " cannot be read");
-    RdbPiece piece = parser.piece();
-    piece.database = key.first;
-    if (ms >= 0) piece.expire_at = since_ms + ms;
-    loader_.Put(piece, now_ms, /*again=*/true);
-    if (piece.is_last) return;
-  }
-}
-
-void Cutover::Abort(const std::string& why) {
-  const bool is_fenced = fences_ && (stage_ == Stage::kDraining || is_copying());
-  error_ = stage_ != Stage::kUnfencing
-               ? why
-               : error_ +
-                     ". The source may still refuse writes: run CONFIG SET min-replicas-to-write " +
-                     unfenced_ + " there";
-  stage_ = is_fenced ? Stage::kUnfencing : Stage::kOver;
-  if (is_fenced) source_.Ask({"CONFIG", "SET", kFenceOption, unfenced_});
 }
 
 }  // namespace cartwheel::server

@@ -81,32 +81,64 @@ std::expected<std::vector<ImportedFile>, std::string> OpenForImport(const std::s
 
 bool FileImport::Work(Now now, ImportStatus& status) {
   using enum ImportStatus::State;
-  if (!loader_ && next_ == files_.size()) {
-    loader_.emplace(has_commands_ ? Loader::Source::kHistory : Loader::Source::kSnapshot,
-                    databases_);
-    progress_.reset();
-    next_ = 0;
-  }
-  status.state = loader_ ? kLoading : kChecking;
-  ShowProgress(now);
   std::expected<bool, std::string> more = false;
-  if (loader_ && needs_empty_ && loader_->queue().found_keys()) {
+  if (loader_ != nullptr && needs_empty_ && loader_->queue().found_keys()) {
     more = std::unexpected(
         "there are keys already. Start without --import; DYN.IMPORT FILE adds to them");
-  } else if (loader_ && !loader_->queue().error().empty()) {
-    more = std::unexpected(loader_->queue().error());
-  } else if (next_ < files_.size()) {
+  } else if (const std::string why = Failure(); !why.empty()) {
+    more = std::unexpected(why);
+  } else if (next_ == files_.size()) {
+    more = EndPass(now);
+  } else if (now.monotonic_us >= read_at_us_) {
     more = Read(files_[next_], now.unix_ms());
     if (!more)
-      more.error() =
-          files_[next_].path + ": " + more.error() + (loader_ ? "" : "; no key was changed");
-  } else if (loader_->Finish()) {
-    status.state = kDone;
+      more.error() = files_[next_].path + ": " + more.error() +
+                     (pass_ == Pass::kChecks ? "; no key was changed" : "");
   }
+  ShowProgress(now);
+  status.state = pass_ == Pass::kChecks ? kChecking : pass_ == Pass::kOver ? kDone : kLoading;
   if (more) return *more;
   status.state = kFailed;
   status.error = more.error();
   return false;
+}
+
+// Commands must not build on the keys that were here before either.
+std::expected<bool, std::string> FileImport::EndPass(Now now) {
+  constexpr int kMostRepetitions = 10;
+  constexpr int64_t kRepeatAfterUs = 1'000'000;
+  if (pass_ == Pass::kChecks) {
+    loader_ = &AddLoader(has_commands_ ? Loader::Source::kHistory : Loader::Source::kSnapshot);
+    pass_ = Pass::kAsksForKeys;
+    return false;
+  }
+  if (!loader_->Finish()) return false;
+  std::set<StoredKey> doubts = loader_->queue().TakeDoubts();
+  if (doubts.empty() && pass_ == Pass::kLoads) {
+    pass_ = Pass::kOver;
+  } else if (doubts.empty()) {
+    const bool deletes =
+        pass_ == Pass::kAsksForKeys && has_commands_ && loader_->queue().found_keys();
+    Begin(deletes ? Pass::kDeletes : Pass::kLoads);
+  } else if (++repetitions_ > kMostRepetitions) {
+    const auto& [database, key] = *doubts.begin();
+    return std::unexpected(NameOfKey(database, key) + " cannot be written: nodes go on failing");
+  } else {
+    LogWarning(fmt::format("writes of {} keys have failed, so the import reads its files again",
+                           doubts.size()));
+    has_commands_ ? Begin(Pass::kDeletes) : Begin(Pass::kLoads, std::move(doubts));
+    read_at_us_ = now.monotonic_us + repetitions_ * kRepeatAfterUs;
+  }
+  return true;
+}
+
+void FileImport::Begin(Pass pass, std::set<StoredKey> wanted) {
+  pass_ = pass;
+  next_ = 0;
+  progress_.reset();
+  if (wanted.empty()) tally_ = {};
+  tally_.counts.keys = 0;
+  loader_->BeginAgain(pass == Pass::kDeletes, std::move(wanted));
 }
 
 void FileImport::ShowProgress(Now now) {
@@ -117,13 +149,14 @@ void FileImport::ShowProgress(Now now) {
     if (i < next_) done += files_[i].bytes;
   }
   if (!progress_)
-    progress_.emplace(loader_ ? "importing" : "checking the import", now.monotonic_us);
+    progress_.emplace(pass_ == Pass::kChecks ? "checking the import" : "importing",
+                      now.monotonic_us);
   progress_->Update(done, total, now.monotonic_us);
 }
 
 std::expected<bool, std::string> FileImport::Read(ImportedFile& file, int64_t now_ms) {
   constexpr uint64_t kBytesAtOnce = 256UL << 10;
-  const auto stop = reader_.Read(loader(), now_ms);
+  const auto stop = reader_.Read(loader_, now_ms);
   if (!stop) return std::unexpected(stop.error());
   if (*stop == SourceReader::Stop::kLoaderIsBusy) return false;
   const uint64_t at = reader_.position() + reader_.unread_bytes();

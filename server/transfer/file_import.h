@@ -1,10 +1,13 @@
 // An import from an RDB file, an append-only file, or a directory of such files with its manifest.
 //
-// All files are read twice. The first pass only checks them, so a file that is cut off or has a
-// wrong checksum changes no key.
+// The first pass over the files only checks them, so a file that is cut off or has a wrong checksum
+// changes no key. The next one loads them. If a node fails meanwhile, a further pass writes the
+// keys in doubt again. Commands build on each other, so with these all keys are deleted and loaded
+// again.
 #pragma once
 
 #include <expected>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,20 +28,27 @@ std::expected<std::vector<ImportedFile>, std::string> OpenForImport(const std::s
 class FileImport final : public Import {
  public:
   // `needs_empty`: the import fails if this server has keys.
-  FileImport(std::vector<ImportedFile> files, int databases, bool needs_empty)
-      : files_(std::move(files)), databases_(databases), needs_empty_(needs_empty) {}
+  FileImport(Dialer& dialer, std::vector<ImportedFile> files, int databases, bool needs_empty)
+      : Import(dialer, databases), files_(std::move(files)), needs_empty_(needs_empty) {}
 
   bool Work(Now now, ImportStatus& status) override;
 
  private:
+  enum class Pass : uint8_t { kChecks, kAsksForKeys, kDeletes, kLoads, kOver };
+
+  std::expected<bool, std::string> EndPass(Now now);
+  void Begin(Pass pass, std::set<StoredKey> wanted = {});
   std::expected<bool, std::string> Read(ImportedFile& file, int64_t now_ms);
   std::expected<bool, std::string> EndFile(ImportedFile& file);
   void ShowProgress(Now now);
 
   std::vector<ImportedFile> files_;
-  int databases_;
   bool needs_empty_;
   bool has_commands_ = false;
+  Loader* loader_ = nullptr;  // after the first pass
+  Pass pass_ = Pass::kChecks;
+  int repetitions_ = 0;
+  int64_t read_at_us_ = 0;
   size_t next_ = 0;  // the file that is read
   SourceReader reader_;
 };

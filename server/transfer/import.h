@@ -1,10 +1,11 @@
 // What an import from files and one from a running Redis have in common (docs/migration.md).
 //
-// The caller repeats: Work; carry the requests of the loader's queue to the server, and its replies
-// back.
+// The caller repeats TakeReplies, Work and SendRequests.
 #pragma once
 
 #include <cstdint>
+#include <list>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,6 +13,7 @@
 #include "server/text/now.h"
 #include "server/text/progress.h"
 #include "server/transfer/loader.h"
+#include "server/transfer/source_link.h"
 
 namespace cartwheel::server {
 
@@ -29,10 +31,13 @@ struct ImportStatus {
   };
   State state = State::kNone;
   std::string source;
+  std::string_view method{};  // by which a running source is followed
+  uint64_t primaries = 0;
   uint64_t lag_bytes = 0;
   uint64_t keys_in_doubt = 0;
-  Loader::Counts counts;
+  ImportCounts counts;
   std::string error;
+  std::string remark{};  // what the operator has to know besides OK
 
   bool is_over() const { return state >= State::kDone; }
 };
@@ -48,16 +53,38 @@ class Import {
  public:
   virtual ~Import() = default;
 
+  void TakeReplies(int64_t now_ms, Loader::Target target);
   // Does a bounded piece of work. Returns true if more can be done without any news.
   virtual bool Work(Now now, ImportStatus& status) = 0;
+  void SendRequests(int64_t now_us);
 
-  // Each returns nullptr while there is none.
-  Loader* loader() { return loader_ ? &*loader_ : nullptr; }
-  const Progress* progress() const { return progress_ ? &*progress_ : nullptr; }
+  const ImportCounts& counts() const { return tally_.counts; }
+  const Progress* progress() const { return progress_ ? &*progress_ : nullptr; }  // or nullptr
 
  protected:
-  std::optional<Loader> loader_;
+  // The dialer outlives it.
+  Import(Dialer& dialer, int databases) : dialer_(dialer), databases_(databases) {}
+
+  // Each loader is a client of this server, and lasts as long as the import.
+  Loader& AddLoader(Loader::Source source);
+  // Returns the first error of any loader's queue, or "".
+  std::string Failure() const;
+  bool AreIdleBut(const Loader& loader) const;
+
+  Tally tally_;
   std::optional<Progress> progress_;
+
+ private:
+  struct Writer {
+    Writer(Loader its_loader, std::shared_ptr<SourceLink> its_link)
+        : loader(std::move(its_loader)), link(std::move(its_link)) {}
+    Loader loader;
+    std::shared_ptr<SourceLink> link;
+  };
+
+  Dialer& dialer_;
+  int databases_;
+  std::list<Writer> writers_;
 };
 
 }  // namespace cartwheel::server

@@ -8,9 +8,7 @@
 #include "server/ops/dumped_stream.h"
 #include "server/ops/rdb_strings.h"
 #include "server/ops/redis_dump.h"
-#include "server/text/log.h"
 #include "server/text/text.h"
-#include "server/transfer/source_slots.h"
 
 namespace cartwheel::server {
 namespace {
@@ -56,7 +54,8 @@ std::vector<std::string> CommandThatAdds(const std::string& key,
 
 // Returns why the command of one primary of a Redis Cluster cannot run here, or "".
 std::string WhyNotAmongPrimaries(Args args) {
-  if (IsNamed(args[0], {"restore-asking"})) return std::string(kSlotsMove);
+  if (IsNamed(args[0], {"restore-asking", "trimslots", "sflush", "cluster"}))
+    return std::string(kSlotsMove);
   const bool deletes_functions =
       IsNamed(args[0], {"function"}) && args.size() > 1 && IsNamed(args[1], {"flush", "delete"});
   if (!deletes_functions && !IsNamed(args[0], {"flushall", "flushdb"})) return "";
@@ -64,35 +63,120 @@ std::string WhyNotAmongPrimaries(Args args) {
          ", which would also delete what the other primaries of its cluster hold";
 }
 
+// Returns the slots whose keys a command of a Redis Cluster deletes: TRIMSLOTS RANGES N FIRST LAST
+// ..., SFLUSH FIRST LAST ..., or CLUSTER FLUSHSLOT SLOT.
+SlotSet SlotsDeletedBy(Args args) {
+  SlotSet slots;
+  if (!IsNamed(args[0], {"cluster"})) {
+    for (size_t i = IsNamed(args[0], {"sflush"}) ? 1 : 3; i + 1 < args.size(); i += 2)
+      AddSlots(args[i], args[i + 1], slots);
+  } else if (args.size() > 2 && IsNamed(args[1], {"flushslot"})) {
+    AddSlots(args[2], args[2], slots);
+  }
+  return slots;
+}
+
+// The beginning of an RDB file with this key.
+std::string DumpAsFile(std::string_view key, std::string_view payload) {
+  constexpr uint8_t kFirstVersionOfValkey = 80;
+  if (payload.size() <= kDumpFooterBytes) return "";
+  const size_t end = payload.size() - kDumpFooterBytes;
+  std::string file =
+      static_cast<uint8_t>(payload[end]) >= kFirstVersionOfValkey ? "VALKEY080" : "REDIS0010";
+  file += payload[0];
+  AppendRdbString(key, file);
+  return file.append(payload.substr(1, end - 1));
+}
+
+// Whether a plain RESTORE would fail, or hide the expiries of fields from the loader.
+bool NeedsUnpacking(std::string_view payload) {
+  if (payload.empty()) return false;
+  const auto object = static_cast<RdbObject>(payload[0]);
+  return MayHaveExpiringFields(object) || !ShapeOf(object, /*is_valkey=*/false).foreign.empty();
+}
+
 }  // namespace
 
-Loader::Loader(Source source, int databases)
+Loader::Loader(Source source, int databases, Tally& tally)
     : source_(source),
       databases_(static_cast<uint64_t>(databases)),
-      queue_(source == Source::kLive) {
+      tally_(tally),
+      queue_(source == Source::kLive ? WriteQueue::Doubts::kOfAllErrors
+                                     : WriteQueue::Doubts::kOfPassingErrors) {
   for (int i = 0; i < databases; ++i)
     queue_.Add({Write::Kind::kSize, static_cast<cluster::Database>(i)}, {"dbsize"});
 }
 
+void Loader::SetTarget(Target target) {
+  target_ = target;
+  if (target != Target::kAlone) queue_.UseGroups();
+}
+
+void Loader::BeginAgain(bool only_deletes, std::set<StoredKey> wanted) {
+  only_deletes_ = only_deletes;
+  wanted_ = std::move(wanted);
+  database_ = 0;
+}
+
 bool Loader::HasDatabase(uint64_t database) {
-  if (database >= databases_)
-    queue_.Fail(fmt::format("the source uses database {}, and this server has 0 to {}", database,
-                            databases_ - 1));
+  if (database >= databases_) queue_.Fail(NoSuchDatabase(database, databases_));
   return database < databases_;
+}
+
+// Returns true if the key is not to be written.
+bool Loader::IsTaken(const StoredKey& key) {
+  if (only_deletes_) Delete(key);
+  return only_deletes_ || (!wanted_.empty() && !wanted_.contains(key)) ||
+         (detour_ != nullptr && detour_->Takes(key));
+}
+
+// A command that uses one key which is copied cannot be replayed on its other keys.
+bool Loader::AreTaken(const Write& write) {
+  const auto taken =
+      std::ranges::count_if(write.keys, [this](const StoredKey& key) { return IsTaken(key); });
+  if (taken == 0) return false;
+  if (detour_ == nullptr || std::cmp_equal(taken, write.keys.size())) return true;
+  for (const StoredKey& key : write.keys) detour_->Take(key);
+  return true;
 }
 
 // ---- values
 
-void Loader::Put(const RdbPiece& piece, int64_t now_ms, bool again) {
+void Loader::Put(const RdbPiece& piece, int64_t now_ms) {
   if (!HasDatabase(piece.database)) return;
   StoredKey key(static_cast<cluster::Database>(piece.database), piece.key);
-  if (piece.is_first && !again) ++counts_.keys;
-  if (!piece.shape.foreign.empty()) return LeaveOutKey(piece, key, again);
+  if (piece.is_first) ++tally_.counts.keys;
+  if (!IsTaken(key)) Store(piece, std::move(key), now_ms);
+}
+
+void Loader::PutDump(const StoredKey& key, std::string_view payload,
+                     std::optional<int64_t> expire_at, int64_t now_ms) {
+  using enum RdbParser::Status;
+  if (payload.empty()) return Delete(key);
+  const std::string file = DumpAsFile(key.second, payload);
+  RdbParser parser;
+  for (std::string_view rest = file;; rest.remove_prefix(parser.consumed())) {
+    const auto status = parser.Parse(rest);
+    if (status == kOther) continue;
+    if (status != kPiece || parser.piece().key != key.second)
+      return queue_.Fail("the source's DUMP of " + NameOfKey(key.first, key.second) +
+                         " cannot be read");
+    RdbPiece piece = parser.piece();
+    piece.database = key.first;
+    piece.expire_at = expire_at;
+    if (piece.is_first && !piece.shape.foreign.empty()) Delete(key);
+    Store(piece, key, now_ms);
+    if (piece.is_last) return;
+  }
+}
+
+void Loader::Store(const RdbPiece& piece, StoredKey key, int64_t now_ms) {
+  if (!piece.shape.foreign.empty()) return LeaveOutKey(piece, key);
   if (piece.items == 0 && !IsStream(piece.object))
     return;  // Redis passes over an empty collection too
   const std::string expiry = piece.expire_at ? NoteExpiry(key, *piece.expire_at, now_ms) : "0";
-  const bool notes_fields = source_ != Source::kSnapshot && MayHaveExpiringFields(piece.object);
-  if (piece.is_first) field_expiries_.erase(key);
+  const bool notes_fields = has_commands() && MayHaveExpiringFields(piece.object);
+  if (piece.is_first && !field_expiries_.empty()) field_expiries_.erase(key);
   if (piece.is_first && piece.is_last && !notes_fields)
     return PutWhole(piece, std::move(key), expiry);
   if (piece.is_first) Delete(key);
@@ -144,32 +228,25 @@ void Loader::LoadFunction(std::string_view code) {
 
 // ---- what does not exist here
 
-void Loader::LeaveOutKey(const RdbPiece& piece, const StoredKey& key, bool again) {
+void Loader::LeaveOutKey(const RdbPiece& piece, const StoredKey& key) {
   if (!piece.is_first) return;
-  if (again) Delete(key);
-  if (source_ != Source::kSnapshot &&
-      std::exchange(expiries_.try_emplace(key, 1).first->second, 0) == 0)
-    return;  // counted before
-  CountLeftOut("keys_" + std::string(piece.shape.foreign), NameOfKey(key.first, key.second));
+  if (has_commands()) expiries_[key] = 0;
+  tally_.LeaveOutKey(piece.shape.foreign, key);
 }
 
-// The key of such a command is taken to be its first argument.
+// The key of such a command is taken to be its first argument. A running source is asked for that
+// key in the end, unless it belongs to a module.
 void Loader::LeaveOutCommand(Args args) {
   constexpr size_t kLongestName = 32;
   std::string name(args[0].substr(0, kLongestName));
-  const bool is_of_module = name.contains('.');
-  std::ranges::replace_if(name, [](unsigned char c) { return std::isalnum(c) == 0; }, '_');
   const StoredKey key(database_, args.size() > 1 ? args[1] : "");
-  CountLeftOut("commands_" + name, "on " + NameOfKey(key.first, key.second));
-  if (is_of_module || source_ != Source::kLive) return;
-  queue_.Add({.database = database_, .keys = {key}, .good_until_ms = 0}, {"ping"});
-}
-
-void Loader::CountLeftOut(std::string what, const std::string& first) {
-  constexpr size_t kMostKinds = 64;
-  if (counts_.left_out.size() >= kMostKinds && !counts_.left_out.contains(what)) what = "others";
-  if (++counts_.left_out[what] == 1)
-    LogWarning("the import leaves out " + what + "; the first is " + first);
+  if (source_ == Source::kLive && !name.contains('.')) {
+    if (!IsTaken(key))
+      queue_.Add({.database = database_, .keys = {key}, .good_until_ms = 0}, {"ping"});
+    return;
+  }
+  std::ranges::replace_if(name, [](unsigned char c) { return std::isalnum(c) == 0; }, '_');
+  tally_.LeaveOut("commands_" + name, "on " + NameOfKey(key.first, key.second));
 }
 
 // ---- commands
@@ -180,10 +257,11 @@ void Loader::BeginStream(uint64_t database) {
 }
 
 void Loader::Run(Args args, int64_t now_ms) {
-  if (std::string why = has_other_sources_ ? WhyNotAmongPrimaries(args) : ""; !why.empty())
+  if (std::string why = others_ == Others::kOfOtherImports ? WhyNotAmongPrimaries(args) : "";
+      !why.empty())
     return queue_.Fail(std::move(why));
   if (RunWithoutKeys(args)) return;
-  ++counts_.commands;
+  ++tally_.counts.commands;
   for (ReplayedCommand& replayed : ToReplay(args, now_ms)) RunOnKeys(replayed, now_ms);
 }
 
@@ -191,18 +269,18 @@ void Loader::Run(Args args, int64_t now_ms) {
 bool Loader::RunWithoutKeys(Args args) {
   const std::string_view name = args[0];
   const std::string_view second = args.size() > 1 ? args[1] : "";
-  const bool is_function = IsNamed(name, {"function"});
   if (IsNamed(name, {"select"})) {
     const auto database = static_cast<uint64_t>(ParseInteger(second).value_or(-1));
     if (HasDatabase(database)) database_ = static_cast<cluster::Database>(database);
-  } else if (IsNamed(name, {"flushall", "flushdb"}) && queue_.found_keys()) {
-    queue_.Fail("the source ran " + ToLower(name) +
-                ", which would delete keys that were here before the import");
-  } else if (is_function && IsNamed(second, {"load"})) {
-    LoadFunction(args.back());
-  } else if (is_function || IsNamed(name, {"flushall", "flushdb"})) {
-    queue_.Add({Write::Kind::kSetting, database_}, args);
-  } else if (IsNamed(name, {"swapdb", "eval", "evalsha"})) {
+  } else if (IsNamed(name, {"flushall", "flushdb"})) {
+    Flush(args);
+  } else if (IsNamed(name, {"swapdb"})) {
+    SwapDatabases(args);
+  } else if (IsNamed(name, {"function"})) {
+    RunFunctionCommand(args);
+  } else if (IsNamed(name, {"trimslots", "sflush", "cluster"}) && detour_ != nullptr) {
+    detour_->LoseTrack(SlotsDeletedBy(args), /*may_have_new_keys=*/false);
+  } else if (IsNamed(name, {"eval", "evalsha"})) {
     queue_.Fail("the source passed on " + ToLower(name) +
                 ", which an import cannot follow; import a new snapshot");
   } else {
@@ -211,13 +289,66 @@ bool Loader::RunWithoutKeys(Args args) {
   return true;
 }
 
+// Each primary of a cluster has libraries of its own, mostly the same ones. Here they are joined.
+void Loader::RunFunctionCommand(Args args) {
+  const std::string_view what = args.size() > 1 ? args[1] : "";
+  if (only_deletes_) return;
+  if (IsNamed(what, {"load"})) return LoadFunction(args.back());
+  if (others_ == Others::kOfThisImport && IsNamed(what, {"flush", "delete"}))
+    return tally_.LeaveOut("commands_function", "a deletion at one primary");
+  const bool flushes = args.size() > 3 && IsNamed(args[3], {"flush"}) && others_ == Others::kNone;
+  if (IsNamed(what, {"restore"}) && args.size() > 2)
+    return queue_.Add({Write::Kind::kValue},
+                      {"function", "restore", args[2], flushes ? "flush" : "replace"});
+  queue_.Add({Write::Kind::kSetting, database_}, args);
+}
+
+void Loader::Flush(Args args) {
+  if (detour_ != nullptr && !detour_->ReplaysAll())
+    return detour_->LoseTrack(SlotSet().set(), /*may_have_new_keys=*/false);
+  if (queue_.found_keys())
+    return queue_.Fail("the source ran " + ToLower(args[0]) +
+                       ", which would delete keys that were here before the import");
+  queue_.Add({Write::Kind::kValue, database_}, args.first(1));
+}
+
+// A file cannot be asked for its keys, so this server swaps them, as far as it can.
+void Loader::SwapDatabases(Args args) {
+  if (detour_ != nullptr) return detour_->LoseTrack(SlotSet().set(), /*may_have_new_keys=*/true);
+  if (queue_.found_keys() || args.size() != 3)
+    return queue_.Fail("the source ran swapdb, which would move keys that were here before");
+  const auto one = static_cast<uint64_t>(ParseInteger(args[1]).value_or(-1));
+  const auto other = static_cast<uint64_t>(ParseInteger(args[2]).value_or(-1));
+  if (!HasDatabase(one) || !HasDatabase(other)) return;
+  if (only_deletes_) return queue_.Add({Write::Kind::kValue}, {"flushall"});
+  const auto swap = [&]<typename Map>(Map& by_key) {
+    Map swapped;
+    for (auto& [key, value] : by_key) {
+      const uint64_t database = key.first == one ? other : key.first == other ? one : key.first;
+      swapped.emplace(StoredKey(static_cast<cluster::Database>(database), key.second),
+                      std::move(value));
+    }
+    by_key = std::move(swapped);
+  };
+  swap(expiries_);
+  swap(field_expiries_);
+  queue_.Add({Write::Kind::kSetting, database_}, args);
+}
+
 void Loader::RunOnKeys(ReplayedCommand& replayed, int64_t now_ms) {
+  if (target_ == Target::kCluster) WriteSumOfScore(replayed);
   std::vector<std::string_view> args(replayed.args.begin(), replayed.args.end());
   const Command* const command = FindByArgs(args);
   if (command == nullptr || command->parse == nullptr ||
       (command->flags & (kWrite | kBlocking)) != kWrite || !ArityMatches(*command, args.size()))
     return LeaveOutCommand(args);
   Write write = WriteOf(*command, args);
+  if (AreTaken(write)) return;
+  if (args[0] == "restore" && NeedsUnpacking(args[3])) {
+    const auto expire_at = replayed.expiry_index == 0 ? std::nullopt : ParseInteger(args[2]);
+    expiries_.erase(write.keys[0]);
+    return PutDump(write.keys[0], args[3], expire_at, now_ms);
+  }
   write.replaces = replayed.replaces;
   write.grouping = GroupingOf(*command, write.keys.size());
   // A file cannot be asked again, so a key that was left out stays out.
@@ -255,8 +386,8 @@ Loader::Write Loader::WriteOf(const Command& command, Args args) {
 
 // Returns the expiry that the key gets here.
 std::string Loader::NoteExpiry(const StoredKey& key, int64_t at_ms, int64_t now_ms) {
-  at_ms = std::max<int64_t>(at_ms, 1);
-  if (source_ == Source::kSnapshot) return std::to_string(at_ms);
+  at_ms = std::clamp<int64_t>(at_ms, 1, cluster::kMaxExpireAt);
+  if (!has_commands()) return std::to_string(at_ms);
   expiries_[key] = at_ms;
   return std::to_string(source_ == Source::kHistory ? std::max(at_ms, now_ms + kPutOffMs) : at_ms);
 }
@@ -277,7 +408,7 @@ void Loader::FollowExpiry(const Command& command, const Write& write) {
 std::string Loader::NoteFieldExpiry(const StoredKey& key, Args fields, int64_t at_ms,
                                     int64_t now_ms) {
   at_ms = std::min(at_ms, kMaxFieldExpireAt);
-  for (size_t i = 0; source_ != Source::kSnapshot && i < fields.size(); ++i)
+  for (size_t i = 0; has_commands() && i < fields.size(); ++i)
     field_expiries_[key].insert_or_assign(std::string(fields[i]), at_ms);
   return std::to_string(source_ == Source::kHistory ? std::max(at_ms, now_ms + kPutOffMs) : at_ms);
 }

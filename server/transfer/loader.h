@@ -8,12 +8,16 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "server/table/command.h"
 #include "server/transfer/rdb_parser.h"
 #include "server/transfer/replayed_command.h"
+#include "server/transfer/source_slots.h"
+#include "server/transfer/tally.h"
 #include "server/transfer/write_queue.h"
 
 namespace cartwheel::server {
@@ -24,24 +28,49 @@ class Loader {
     kSnapshot,  // no commands follow
     kHistory,   // an append-only file: expiries are put off until Finish
     kLive,      // keys in doubt are copied again at the cutover
+    kCopies,    // whole keys from a running source
   };
-  struct Counts {
-    uint64_t keys = 0;  // of the snapshot, with those that are left out
-    uint64_t commands = 0;
-    std::map<std::string, uint64_t> left_out;  // by "keys_array", "commands_vadd" ...
+  // The nodes that get the writes.
+  enum class Target : uint8_t { kAlone, kCluster, kClusterWithOldMembers };
+  // Takes the keys whose writes the loader must leave alone.
+  class Detour {
+   public:
+    // The source has changed this key. Returns true if that is seen to elsewhere.
+    virtual bool Takes(const StoredKey& key) = 0;
+    // The same for a key that it would not take by itself.
+    virtual void Take(const StoredKey& key) = 0;
+    // The source has changed keys of these slots without naming them.
+    virtual void LoseTrack(const SlotSet& slots, bool may_have_new_keys) = 0;
+    // Whether it takes no key so far, and only this loader writes.
+    virtual bool ReplaysAll() const = 0;
+
+   protected:
+    ~Detour() = default;
   };
 
   // It first asks whether this server has keys. Nothing is to be added before queue() is settled.
-  Loader(Source source, int databases);
+  // The tally outlives it.
+  Loader(Source source, int databases, Tally& tally);
 
-  // The source is one primary of a Redis Cluster, and other imports bring the keys of the others.
-  void ExpectOtherSources() { has_other_sources_ = true; }
+  void SetTarget(Target target);
+  void SetDetour(Detour* detour) { detour_ = detour; }
+  // The source is one primary of a Redis Cluster. Unless `of_other_imports`, there is a detour.
+  void ExpectOtherPrimaries(bool of_other_imports) {
+    others_ = of_other_imports ? Others::kOfOtherImports : Others::kOfThisImport;
+  }
+  // Files are read once more. With `only_deletes` each key that they name is deleted. Otherwise
+  // only the keys in `wanted` are written, if there are any.
+  void BeginAgain(bool only_deletes, std::set<StoredKey> wanted);
   // A replica passes its master's stream on without a new SELECT. Files always begin with one.
   void BeginStream(uint64_t database);
 
-  // `again`: the key is in doubt, and stays so.
-  void Put(const RdbPiece& piece, int64_t now_ms, bool again = false);
-  void Delete(const StoredKey& key);
+  // Returns false after it has failed the queue.
+  bool HasDatabase(uint64_t database);
+  // Of a snapshot.
+  void Put(const RdbPiece& piece, int64_t now_ms);
+  // Replaces the key with what DUMP has given. An empty payload deletes it.
+  void PutDump(const StoredKey& key, std::string_view payload, std::optional<int64_t> expire_at,
+               int64_t now_ms);
   void LoadFunction(std::string_view code);
   // Only while queue() is settled. Commands that change anything but keys and functions are not
   // run.
@@ -51,18 +80,25 @@ class Loader {
 
   WriteQueue& queue() { return queue_; }
   const WriteQueue& queue() const { return queue_; }
-  const Counts& counts() const { return counts_; }
 
  private:
   using Write = WriteQueue::Write;
 
-  bool HasDatabase(uint64_t database);
+  enum class Others : uint8_t { kNone, kOfThisImport, kOfOtherImports };
+
+  bool has_commands() const { return source_ == Source::kHistory || source_ == Source::kLive; }
+  bool IsTaken(const StoredKey& key);
+  bool AreTaken(const Write& write);
+  void Store(const RdbPiece& piece, StoredKey key, int64_t now_ms);
+  void Delete(const StoredKey& key);
   void PutWhole(const RdbPiece& piece, StoredKey key, const std::string& expiry);
   void PutItems(const RdbPiece& piece, const StoredKey& key, int64_t now_ms);
-  void LeaveOutKey(const RdbPiece& piece, const StoredKey& key, bool again);
+  void LeaveOutKey(const RdbPiece& piece, const StoredKey& key);
   void LeaveOutCommand(Args args);
-  void CountLeftOut(std::string what, const std::string& first);
   bool RunWithoutKeys(Args args);
+  void RunFunctionCommand(Args args);
+  void Flush(Args args);
+  void SwapDatabases(Args args);
   void RunOnKeys(ReplayedCommand& replayed, int64_t now_ms);
   Write WriteOf(const Command& command, Args args);
   std::string NoteExpiry(const StoredKey& key, int64_t at_ms, int64_t now_ms);
@@ -74,9 +110,13 @@ class Loader {
   Source source_;
   uint64_t databases_;
   cluster::Database database_ = 0;  // of the commands
-  bool has_other_sources_ = false;
+  Tally& tally_;
+  Target target_ = Target::kAlone;
+  Detour* detour_ = nullptr;
+  Others others_ = Others::kNone;
+  bool only_deletes_ = false;
+  std::set<StoredKey> wanted_;
   WriteQueue queue_;
-  Counts counts_;
   // The expiry that each key got last, which it may have lost since. 0: the key was left out.
   boost::unordered_flat_map<StoredKey, int64_t> expiries_;
   KeyMap<std::map<std::string, int64_t, std::less<>>> field_expiries_;  // the same of fields

@@ -5,6 +5,7 @@
 #include "server/ops/redis_dump.h"
 #include "server/text/crc64.h"
 #include "server/text/text.h"
+#include "server/transfer/field_expiries.h"
 
 namespace cartwheel::server {
 namespace {
@@ -79,7 +80,8 @@ void RdbExport::Take(Asked& asked, const FlatReply& reply, std::string& out) {
   } else if (reply.is_error) {
     error_ = reply.text;
   } else if (asked.kind == kFunctions) {
-    out.append("REDIS0010").append(reply.text, 0, reply.text.size() - kDumpFooterBytes);
+    out.append(options_.format == RdbFormat::kValkey9 ? "VALKEY080" : "REDIS0010")
+        .append(reply.text, 0, reply.text.size() - kDumpFooterBytes);
   } else if (asked.kind == kPage) {
     for (size_t i = 1; i < reply.items.size(); ++i) Ask({kKey, reply.items[i]});
     const Asked next{kPage, reply.items[0]};
@@ -102,7 +104,17 @@ void RdbExport::TakeKey(const std::string& key, const FlatReply& reply, std::str
     cluster::ByteWriter(out)
         .U8(std::to_underlying(RdbOpcode::kExpiryMs))
         .U64(static_cast<uint64_t>(*expire_at));
-  const std::string& payload = reply.items[1];
+  std::string_view payload = reply.items[1];
+  SplitHash hash;
+  if (HasExpiringFields(payload) && options_.note_field_expiries) {
+    options_.note_field_expiries({static_cast<cluster::Database>(database), key});
+    hash = SplitFieldExpiries(payload);
+    payload = hash.payload;
+  }
+  if (HasExpiringFields(payload) &&
+      (options_.format == RdbFormat::kValkey9) !=
+          (payload[0] == static_cast<char>(RdbObject::kHashExpiringInValkey)))
+    error_ = "rdb-format has changed meanwhile, or differs between the nodes";
   out += payload[0];
   AppendRdbLength(key.size(), out);
   out.append(key).append(payload, 1, payload.size() - 1 - kDumpFooterBytes);

@@ -1,4 +1,4 @@
-// Makes an RDB file of version 10 (Redis 7.0) of all keys and functions, as a client of this
+// Makes an RDB file of all keys and functions, as a client of this
 // server.
 //
 // Each key is read at one moment, with its expiry. A key that exists throughout is in the file
@@ -7,10 +7,13 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "server/client/key_map.h"
+#include "server/config/config.h"
 #include "server/transfer/talk.h"
 
 namespace cartwheel::server {
@@ -21,6 +24,9 @@ class RdbExport {
     int databases = 16;  // 0: functions only
     // That must list each partition. Nodes that stand in for them do not know all keys.
     int owners = 1;
+    RdbFormat format = RdbFormat::kRedis70;  // in which this server dumps keys
+    // If it is set, hashes come without the expiries of their fields, and it hears of their keys.
+    std::function<void(StoredKey)> note_field_expiries{};
   };
   explicit RdbExport(const Options& options);
 

@@ -1,45 +1,43 @@
-// An import from a running Redis or Valkey, over two connections: as its replica, and as its
-// client.
+// An import from a running Redis or Valkey: a Shard for each of its primaries, and one Copier.
 #pragma once
 
+#include <list>
 #include <optional>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "server/transfer/cutover.h"
 #include "server/transfer/import.h"
-#include "server/transfer/replica_link.h"
-#include "server/transfer/source_client.h"
-#include "server/transfer/source_slots.h"
+#include "server/transfer/shard.h"
 
 namespace cartwheel::server {
 
 class RedisImport final : public Import {
  public:
-  RedisImport(SourceAddress address, int databases)
-      : address_(std::move(address)),
-        replica_(address_, loader_.emplace(Loader::Source::kLive, databases)),
-        source_(address_) {}
+  // The dialer outlives it.
+  RedisImport(Dialer& dialer, SourceOptions options, int databases);
 
   bool Work(Now now, ImportStatus& status) override;
   // Only in the state kFollowing.
   void BeginCutover(bool fences) { wants_fence_ = fences; }
 
-  const SourceAddress& address() const { return address_; }
-  SourceLink& link(size_t index) { return index == 0 ? replica_.link() : source_.link(); }
-
  private:
-  void Poll(Now now);
-  void OnPolled(const std::vector<FlatReply>& answers);
-  ImportStatus::State StateNow() const;
+  void FollowMap();
+  void AddShard(const Primary& primary, const SlotSet& home);
+  bool HasOtherPrimaries() const;
+  std::optional<std::string> CutOver(Now now);
+  ImportStatus::State StateNow();
+  std::string Trouble() const;
+  std::string Remark(ImportStatus::State state) const;
+  void ShowProgress(Now now, ImportStatus& status);
 
-  SourceAddress address_;
-  ReplicaLink replica_;
-  SourceClient source_;
-  std::optional<SourceInfo> info_;    // nothing is imported before it is known
-  std::optional<SourceSlots> slots_;  // of a source in a Redis Cluster
-  int64_t poll_at_us_ = 0;
+  SourceMap map_;
+  Loader& copies_;
+  Copier copier_;
+  Shard::Shared shared_;
+  std::list<Shard> shards_;
+  bool has_new_map_ = false;
+  bool is_accepted_ = false;         // by all primaries, once
+  bool is_loaded_ = false;           // the copies of the snapshots too
   std::optional<bool> wants_fence_;  // while a cutover is asked for
   std::optional<Cutover> cutover_;
 };

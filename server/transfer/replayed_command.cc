@@ -82,6 +82,26 @@ ReplayedCommand ReplayedRestore(Args args, int64_t now_ms) {
           .replaces = true};
 }
 
+// XNACK key group mode IDS count id... [RETRYCOUNT n] [FORCE] gives entries back, so that any claim
+// gets them. Here they go to a consumer without a name, as in a snapshot.
+ReplayedCommand ReplayedNack(Args args) {
+  ReplayedCommand claim{.args = {"xclaim", std::string(args[1]), std::string(args[2]), "", "0"}};
+  std::vector<std::string> options = {"time", "0", "justid"};
+  if (EqualsIgnoreCase(args[3], "fatal"))
+    options.insert(options.end(), {"retrycount", std::to_string(INT64_MAX)});
+  for (size_t i = 4; i < args.size(); ++i) {
+    if (!EqualsIgnoreCase(args[i], "ids") || i + 1 == args.size()) {
+      options.emplace_back(args[i]);
+      continue;
+    }
+    for (int64_t left = ParseInteger(args[++i]).value_or(0); left > 0 && i + 1 < args.size();
+         --left)
+      claim.args.emplace_back(args[++i]);
+  }
+  claim.args.insert(claim.args.end(), options.begin(), options.end());
+  return claim;
+}
+
 // HPEXPIREAT, and HSETEX or HGETEX with PXAT: sources pass on no other times.
 void FindExpiryOfFields(ReplayedCommand& command) {
   const std::vector<std::string>& args = command.args;
@@ -133,6 +153,7 @@ ReplayedCommands ToReplay(Args args, int64_t now_ms) {
   }
   if (args.size() >= 4 && (name == "restore" || name == "restore-asking"))
     return {ReplayedRestore(args, now_ms)};
+  if (args.size() >= 7 && name == "xnack") return {ReplayedNack(args)};
   ReplayedCommands same(1);
   same[0].args.assign(args.begin(), args.end());
   same[0].args[0] = name == "hsetnx" ? "hset" : name;
@@ -141,6 +162,18 @@ ReplayedCommands ToReplay(Args args, int64_t now_ms) {
   if (args.size() > 2 && (name == "hpexpireat" || name == "hsetex" || name == "hgetex"))
     FindExpiryOfFields(same[0]);
   return same;
+}
+
+// The options of ZADD stand before its only score and member.
+void WriteSumOfScore(ReplayedCommand& command) {
+  std::vector<std::string>& args = command.args;
+  if (args.size() < 4 || (args[0] != "zincrby" && args[0] != "zadd")) return;
+  bool is_increment = args[0] == "zincrby";
+  for (size_t i = 2; i + 2 < args.size() && !ParseDouble(args[i]); ++i)
+    is_increment = is_increment || EqualsIgnoreCase(args[i], "incr");
+  if (!is_increment) return;
+  args.erase(args.begin() + 2, args.end() - 2);
+  args[0] = "dyn.zincrby";
 }
 
 }  // namespace cartwheel::server

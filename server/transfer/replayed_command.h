@@ -24,4 +24,8 @@ struct ReplayedCommand {
 // Returns a command unchanged if it needs no change, or is not understood.
 std::vector<ReplayedCommand> ToReplay(Args args, int64_t now_ms);
 
+// A cluster adds the increments of a score up first, which rounds otherwise than Redis does. Turns
+// such an increment into a command that writes each sum.
+void WriteSumOfScore(ReplayedCommand& command);
+
 }  // namespace cartwheel::server

@@ -1,81 +1,62 @@
 #include "server/transfer/source_client.h"
 
-#include <algorithm>
-#include <array>
 #include <utility>
 
-#include "server/text/info_text.h"
-#include "server/text/text.h"
-
 namespace cartwheel::server {
-namespace {
 
-using SourceVersion = std::array<int64_t, 3>;
-
-SourceVersion ParseSourceVersion(std::string_view text) {
-  SourceVersion version{};
-  for (int64_t& part : version) {
-    const std::string_view digits = text.substr(0, text.find('.'));
-    part = ParseInteger(digits).value_or(0);
-    text.remove_prefix(std::min(digits.size() + 1, text.size()));
-  }
-  return version;
-}
-
-}  // namespace
-
-void SourceClient::Ask(std::initializer_list<std::string_view> args) {
-  if (link_.state == SourceLink::State::kClosed || (link_.end && !is_asking())) {
-    link_.Dial(address_);
+void SourceClient::Add(Words args, bool may_fail) {
+  if (link_ == nullptr || (link_->end && !is_asking())) {
+    link_ = dialer_.Dial(address_);
     replies_ = {};
-    logs_in_ = true;
+    logs_in_ = !address_.is_self();
+    login_error_.clear();
   }
-  if (asked_++ == 0) heard_us_.reset();
-  AppendRequest(args, link_.output);
+  if (!is_asking()) heard_us_.reset();
+  may_fail_.push_back(may_fail);
+  AppendRequest(args, link_->output);
 }
 
+// This server answers in the end, be it with an error.
 std::optional<SourceClient::Answers> SourceClient::Take(int64_t now_us) {
   constexpr int64_t kSilentUs = 10'000'000;
   constexpr size_t kLongestReply = 1UL << 30;
   if (!is_asking()) return std::nullopt;
-  if (!heard_us_ || !link_.input.empty()) heard_us_ = now_us;
-  replies_.Feed(std::exchange(link_.input, {}));
+  if (!heard_us_ || !link_->input.empty() || address_.is_self()) heard_us_ = now_us;
+  replies_.Feed(std::exchange(link_->input, {}));
   while (auto reply = replies_.Next()) {
-    if (reply->is_error) return GiveUp("the source answers " + reply->text);
-    if (!std::exchange(logs_in_, false)) answers_.push_back(*std::move(reply));
-    if (answers_.size() < asked_) continue;
-    asked_ = 0;
+    if (std::exchange(logs_in_, false)) {
+      if (reply->is_error && needs_login_) return GiveUp("answers " + reply->text);
+      if (reply->is_error) login_error_ = reply->text;
+      continue;
+    }
+    if (reply->is_error && !may_fail_[answers_.size()])
+      return GiveUp("answers " + (login_error_.empty() ? reply->text : login_error_));
+    answers_.push_back(*std::move(reply));
+    if (answers_.size() < may_fail_.size()) continue;
+    may_fail_.clear();
     return std::exchange(answers_, {});
   }
-  if (link_.end) return GiveUp("the source cannot be asked: " + *link_.end);
-  if (replies_.bytes() > kLongestReply) return GiveUp("the source answers with more than 1 GiB");
-  if (now_us - *heard_us_ > kSilentUs) return GiveUp("the source does not answer");
+  if (link_->end) return GiveUp("cannot be asked: " + *link_->end);
+  if (replies_.bytes() > kLongestReply) return GiveUp("answers with more than 1 GiB");
+  if (now_us - *heard_us_ > kSilentUs) return GiveUp("does not answer");
   return std::nullopt;
 }
 
-SourceClient::Answers SourceClient::GiveUp(std::string why) {
-  link_ = {};
+void SourceClient::MoveTo(SourceAddress address) {
+  address_ = std::move(address);
+  link_.reset();
   answers_.clear();
-  asked_ = 0;
-  return std::unexpected(std::move(why));
+  may_fail_.clear();
 }
 
-SourceInfo ParseSourceInfo(std::string_view text) {
-  InfoFields fields = FieldsOfInfo(text);
-  const SourceVersion version = ParseSourceVersion(fields["redis_version"]);
-  SourceInfo info{.history = std::string(fields["master_replid"]),
-                  .offset = ParseInteger(fields["master_repl_offset"]),
-                  .is_replica = fields["role"] != "master",
-                  .has_own_writes = fields["slave_read_only"] == "0",
-                  .is_in_cluster = fields["cluster_enabled"] == "1",
-                  .tells_expiry_times = version[0] >= 7,
-                  .fences_scripts = version >= SourceVersion{6, 2, 7}};
-  for (const auto& [name, value] : fields) {
-    if (name.starts_with("db") && value.starts_with("keys="))
-      info.keys +=
-          static_cast<uint64_t>(ParseInteger(value.substr(5, value.find(',') - 5)).value_or(0));
-  }
-  return info;
+SourceClient::Answers SourceClient::GiveUp(const std::string& what) {
+  auto error = std::unexpected(NameOfServer(address_) + ' ' + what);
+  MoveTo(address_);
+  return error;
+}
+
+std::string NameOfServer(const SourceAddress& address) {
+  return address.is_self() ? "this server" : "the source at " + address.name();
 }
 
 }  // namespace cartwheel::server

@@ -1,9 +1,10 @@
-// An ordinary client of the Redis that is imported. It asks in rounds: several requests, then all
+// An ordinary client of a Redis, or of this server. It asks in rounds: several requests, then all
 // their replies. It connects when it has to.
 #pragma once
 
 #include <cstdint>
 #include <expected>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,40 +17,43 @@ namespace cartwheel::server {
 class SourceClient {
  public:
   using Answers = std::expected<std::vector<FlatReply>, std::string>;
+  using Words = std::initializer_list<std::string_view>;
 
-  explicit SourceClient(const SourceAddress& address) : address_(address) {}
+  // The dialer outlives it.
+  SourceClient(Dialer& dialer, SourceAddress address)
+      : dialer_(dialer), address_(std::move(address)) {}
 
-  // Adds a request to the round.
-  void Ask(std::initializer_list<std::string_view> args);
-  bool is_asking() const { return asked_ > 0; }
-  // Returns the round's replies, or its first error; nullopt while some are missing.
+  // Adds a request to the round. Its error ends the round.
+  void Ask(Words args) { Add(args, /*may_fail=*/false); }
+  // The same, but its error is an answer like any other.
+  void Try(Words args) { Add(args, /*may_fail=*/true); }
+  bool is_asking() const { return !may_fail_.empty(); }
+  // Returns the round's replies, or why it has failed; nullopt while some are missing.
   std::optional<Answers> Take(int64_t now_us);
 
-  SourceLink& link() { return link_; }
+  // A round that is under way is dropped.
+  void MoveTo(SourceAddress address);
+  const SourceAddress& address() const { return address_; }
+  // A Sentinel often has no password where its primary has one.
+  void TryWithoutPasswordToo() { needs_login_ = false; }
 
  private:
-  Answers GiveUp(std::string why);
+  void Add(Words args, bool may_fail);
+  Answers GiveUp(const std::string& what);
 
-  const SourceAddress& address_;
-  SourceLink link_;
+  Dialer& dialer_;
+  SourceAddress address_;
+  std::shared_ptr<SourceLink> link_;
   IncomingReplies replies_;
   std::vector<FlatReply> answers_;
-  size_t asked_ = 0;
+  std::vector<bool> may_fail_;  // of each request of the round
   bool logs_in_ = false;
+  bool needs_login_ = true;
+  std::string login_error_;
   std::optional<int64_t> heard_us_;
 };
 
-// What an import needs of the source's INFO.
-struct SourceInfo {
-  std::string history;  // the replication id
-  std::optional<uint64_t> offset;
-  uint64_t keys = 0;
-  bool is_replica = false;
-  bool has_own_writes = false;  // it is a replica that takes writes, which it passes on to nobody
-  bool is_in_cluster = false;
-  bool tells_expiry_times = false;  // PEXPIRETIME
-  bool fences_scripts = false;      // min-replicas-to-write holds for them
-};
-SourceInfo ParseSourceInfo(std::string_view text);
+// Returns "the source at HOST:PORT", or "this server".
+std::string NameOfServer(const SourceAddress& address);
 
 }  // namespace cartwheel::server

@@ -1,5 +1,7 @@
 #include "server/transfer/source_reader.h"
 
+#include <algorithm>
+#include <cctype>
 #include <utility>
 
 #include <fmt/format.h>
@@ -46,6 +48,7 @@ SourceReader::Taken SourceReader::ReadSnapshot(std::string_view input, Loader* l
   const RdbParser::Status status = snapshot_.Parse(input);
   if (status == kError) return std::unexpected(snapshot_.text());
   if (status == kEnd) part_ = trailer_bytes_ > 0 ? Part::kTrailer : Part::kCommands;
+  may_have_end_mark_ = status == kEnd && trailer_bytes_ == 0;
   if (status == kEnd && loader != nullptr) loader->BeginStream(snapshot_.stream_database());
   if (status == kPiece && loader != nullptr) loader->Put(snapshot_.piece(), now_ms);
   if (status == kFunction && loader != nullptr) loader->LoadFunction(snapshot_.text());
@@ -57,6 +60,15 @@ SourceReader::Taken SourceReader::ReadCommand(std::string_view input, Loader* lo
                                               int64_t now_ms) {
   using enum resp::RequestParser::Status;
   const bool is_note = input[0] == '#';  // aof-timestamp-enabled
+  // A tool that saves a diskless transfer leaves the 40 digits that end it.
+  if (may_have_end_mark_ && std::isxdigit(static_cast<unsigned char>(input[0])) != 0) {
+    constexpr size_t kEndMarkBytes = 40;
+    if (input.size() < kEndMarkBytes) return 0;
+    may_have_end_mark_ = false;
+    const auto is_digit = [](unsigned char c) { return std::isxdigit(c) != 0; };
+    if (std::ranges::all_of(input.substr(0, kEndMarkBytes), is_digit)) return kEndMarkBytes;
+  }
+  may_have_end_mark_ = false;
   if (!is_note && input[0] != '*') return std::unexpected("no command begins here");
   const auto status = commands_.Parse(input, {});
   if (status == kError) return std::unexpected(commands_.error());

@@ -17,8 +17,10 @@ class SourceReader {
  public:
   enum class Stop : uint8_t { kNeedsBytes, kLoaderIsBusy };
 
-  // `trailer_bytes` stand between the snapshot and the commands.
-  explicit SourceReader(size_t trailer_bytes = 0) : trailer_bytes_(trailer_bytes) {}
+  // `trailer_bytes` stand between the snapshot and the commands, which are counted from
+  // `command_bytes` on.
+  explicit SourceReader(size_t trailer_bytes = 0, uint64_t command_bytes = 0)
+      : trailer_bytes_(trailer_bytes), command_bytes_(command_bytes) {}
 
   void Feed(std::string_view bytes);
   // Without a loader it only checks. The error is final.
@@ -39,12 +41,13 @@ class SourceReader {
   Taken ReadCommand(std::string_view input, Loader* loader, int64_t now_ms);
 
   size_t trailer_bytes_;
+  uint64_t command_bytes_;
   Part part_ = Part::kUnknown;
   std::string bytes_;
   size_t taken_ = 0;
   uint64_t position_ = 0;
-  uint64_t command_bytes_ = 0;
   uint64_t whole_until_ = 0;
+  bool may_have_end_mark_ = false;  // nothing has followed the snapshot of a file
   bool in_transaction_ = false;
   RdbParser snapshot_;
   resp::RequestParser commands_;

@@ -60,6 +60,11 @@ bool MayPass(std::string_view error) {
          code == "TRYAGAIN";
 }
 
+std::string NoSuchDatabase(uint64_t database, uint64_t databases) {
+  return fmt::format("the source uses database {}, and this server has 0 to {}", database,
+                     databases - 1);
+}
+
 std::string NameOfKey(uint64_t database, std::string_view key) {
   constexpr size_t kShown = 100;
   return fmt::format("the key {} of database {}", Quoted(key.substr(0, kShown)), database);

@@ -42,6 +42,7 @@ class IncomingReplies {
 
 // Whether a request that got this error may succeed a little later.
 bool MayPass(std::string_view error);
+std::string NoSuchDatabase(uint64_t database, uint64_t databases);
 // For messages: the key "k" of database 0.
 std::string NameOfKey(uint64_t database, std::string_view key);
 

@@ -143,24 +143,28 @@ void WriteQueue::Settle(Sent& sent, const FlatReply& reply, int64_t now_ms) {
       return refused_.push_back(std::move(sent));
     if (write.keys.empty()) return Fail(reply.text);
     const bool is_full = reply.text.starts_with("OOM") || reply.text.starts_with("MISCONF");
-    if (!takes_doubts_ || write.kind != WriteKind::kChange || is_full)
+    // After one write of a key is lost, the next ones can fail in any way.
+    const bool may_pass = takes_all_doubts_ || MayPass(reply.text) || IsInDoubt(write);
+    if (!may_pass || write.kind != WriteKind::kChange || is_full)
       return Fail(NameOfKey(write.database, write.keys[0].second) +
                   " cannot be written: " + reply.text);
-    ++failed_changes_;
   }
   if (IsRepeatable(write.kind)) --repeatable_;
   if (write.kind == WriteKind::kSize && reply.text != "0") found_keys_ = true;
-  if (takes_doubts_ && write.kind == WriteKind::kChange)
-    FollowDoubts(write, reply.is_error, now_ms);
+  if (write.kind == WriteKind::kChange) FollowDoubts(write, reply.is_error, now_ms);
+}
+
+bool WriteQueue::IsInDoubt(const Write& write) const {
+  return std::ranges::any_of(write.keys,
+                             [this](const StoredKey& key) { return doubts_.contains(key); });
 }
 
 // In the order of the replies, so a doubt also reaches the writes that were sent before it arose.
 void WriteQueue::FollowDoubts(const Write& write, bool failed, int64_t now_ms) {
-  const auto is_doubted = [this](const StoredKey& key) { return doubts_.contains(key); };
   if (write.replaces && !failed) {
     for (const StoredKey& key : write.keys) doubts_.erase(key);
-  } else if (failed || now_ms + kClocksDifferMs >= write.good_until_ms ||
-             std::ranges::any_of(write.keys, is_doubted)) {
+  } else if (failed || IsInDoubt(write) ||
+             (takes_all_doubts_ && now_ms + kClocksDifferMs >= write.good_until_ms)) {
     doubts_.insert(write.keys.begin(), write.keys.end());
   }
   if (doubts_.size() > kMostDoubts)

@@ -49,8 +49,9 @@ class WriteQueue {
     bool may_find_other_type = false;  // then it has nothing to do
   };
 
-  // Without `takes_doubts` a write that fails ends the import.
-  explicit WriteQueue(bool takes_doubts) : takes_doubts_(takes_doubts) {}
+  // What a change that fails leaves in doubt. Otherwise it ends the import.
+  enum class Doubts : uint8_t { kOfPassingErrors, kOfAllErrors };
+  explicit WriteQueue(Doubts doubts) : takes_all_doubts_(doubts == Doubts::kOfAllErrors) {}
 
   // Changes are gathered and grouped from now on.
   void UseGroups() { uses_groups_ = true; }
@@ -74,8 +75,8 @@ class WriteQueue {
   bool is_settled() const { return repeatable_ == 0; }
   bool found_keys() const { return found_keys_; }  // by DBSIZE
   uint64_t offset() const { return offset_; }      // up to which all replies are here
-  uint64_t failed_changes() const { return failed_changes_; }
   const std::set<StoredKey>& doubts() const { return doubts_; }
+  std::set<StoredKey> TakeDoubts() { return std::exchange(doubts_, {}); }
   const std::string& error() const { return error_; }
 
  private:
@@ -94,9 +95,10 @@ class WriteQueue {
   void Send(Sent sent);
   std::optional<FlatReply> NextReplyOfGroup(size_t commands);
   void Settle(Sent& sent, const FlatReply& reply, int64_t now_ms);
+  bool IsInDoubt(const Write& write) const;
   void FollowDoubts(const Write& write, bool failed, int64_t now_ms);
 
-  bool takes_doubts_;
+  bool takes_all_doubts_;
   bool uses_groups_ = false;
   std::vector<Sent> gathered_;
   boost::unordered_flat_map<StoredKey, size_t> open_groups_;  // their places in gathered_
@@ -113,7 +115,6 @@ class WriteQueue {
   cluster::Database selected_ = 0;
   bool found_keys_ = false;
   uint64_t offset_ = 0;
-  uint64_t failed_changes_ = 0;
   std::set<StoredKey> doubts_;
   std::string error_;
 };

@@ -205,7 +205,7 @@ std::vector<Message> SampleMessages() {
       Monitored{.line = R"(1700000000.000000 [0 lua] "get" "k")"},
       SlowCall{.took_us = 12'000, .arguments = {"get", ""}},
       SpanningScript{.seconds_ago = 3600},
-      KeysChanged{.keys = {{"cached", {ActorId{7}, 3, 4}}, {"", {}}}},
+      KeysChanged{.keys = {{"cached", {ActorId{7}, 3, 4}, 2}, {"", {}}}},
       TellOption{"lua-time-limit", 1'700'000'000'000, NodeId{2}, "100"},
       LongScript{.runs = true, .is_killable = true, .command = {"fcall", "f", "0"}},
       KillScript{.is_function = true},

@@ -6,8 +6,9 @@
 #include <tuple>
 
 #include "server/text/log.h"
+#include "server/transfer/assessment.h"
+#include "server/transfer/notice_link.h"
 #include "server/transfer/replica_link.h"
-#include "server/transfer/source_client.h"
 #include "server/watch/http.h"
 #include "tests/canary.h"
 #include "tests/fuzz/fuzzing.h"
@@ -17,7 +18,8 @@ namespace {
 using namespace cartwheel::server;
 
 std::string RequestsFor(std::string_view bytes, size_t at_once) {
-  Loader loader(bytes.size() % 2 == 0 ? Loader::Source::kLive : Loader::Source::kHistory, 2);
+  Tally tally;
+  Loader loader(bytes.size() % 2 == 0 ? Loader::Source::kLive : Loader::Source::kHistory, 2, tally);
   WriteQueue& queue = loader.queue();
   SourceReader reader;
   for (size_t at = 0; queue.error().empty();) {
@@ -32,16 +34,24 @@ std::string RequestsFor(std::string_view bytes, size_t at_once) {
 }
 
 void ShakeHands(std::string_view bytes) {
-  const SourceAddress address{.host = "source"};
-  Loader loader(Loader::Source::kLive, 0);
-  ReplicaLink replica(address, loader);
+  const SourceAddress address{.host = "source", .port = 6379};
+  Tally tally;
+  Loader loader(Loader::Source::kLive, 0, tally);
+  Dialer dialer;
+  ReplicaLink replica(dialer, address, loader);
+  NoticeLink notices(dialer, address);
   replica.Work({}, true);
-  replica.link().input = bytes;
+  notices.Work(0, true);
+  for (const auto& link : dialer.TakeRemote()) link.lock()->input = bytes;
   while (replica.Work({}, true)) {
   }
+  notices.Work(0, true);
   IncomingReplies replies;
   replies.Feed(bytes);
-  while (const auto reply = replies.Next()) ParseSourceInfo(reply->text);
+  while (const auto reply = replies.Next()) {
+    SourceFacts().AddInfo(reply->text);
+    ParseClusterNodes(reply->text, address);
+  }
 }
 
 }  // namespace

@@ -75,7 +75,6 @@ def differing_keys(source, other):
 
 
 def random_write(dice, keys=500):
-    """Scores are exact in binary, since a cluster adds increments in another order than Redis."""
     s, t, h, g, x, z = (f"{kind}:{dice.randrange(keys)}" for kind in "sshlxz")
     item = dice.randrange(30)
     return dice.choice([
@@ -85,7 +84,7 @@ def random_write(dice, keys=500):
         ("HINCRBYFLOAT", h, "float", 0.1), ("SETBIT", s, item, 1), ("GETDEL", s), ("SETEX", s, 9000, item),
         ("RPUSH", g, item, 1, 2), ("LPOP", g), ("LTRIM", g, 0, 5), ("RPOPLPUSH", g, "l:0"), ("SORT", g, "STORE", "l:1"),
         ("SADD", x, item, "a"), ("SPOP", x), ("SUNIONSTORE", x, x, "x:0"), ("ZADD", z, item / 4, item), ("ZPOPMIN", z),
-        ("ZINCRBY", z, 0.125, item), ("EVAL", "redis.call('sadd', KEYS[1], 1) redis.call('del', KEYS[2])", 2, x, g),
+        ("ZINCRBY", z, 0.1, item), ("EVAL", "redis.call('sadd', KEYS[1], 1) redis.call('del', KEYS[2])", 2, x, g),
     ])
 
 
@@ -128,7 +127,7 @@ class Writer(threading.Thread):
                 last = self.count(last)
                 mixed.execute_command(*random_write(dice))
             except redis.ResponseError as error:
-                if "NOREPLICAS" in str(error):
+                if "NOREPLICAS" in str(error) or isinstance(error, redis.ReadOnlyError):
                     break
             time.sleep(self.rest_s)
         self.moved.wait(60)
@@ -146,11 +145,15 @@ class Writers:
         self.target, self.moved = target, threading.Event()
         self.all = [Writer(number, source, target, self.moved, rest_s) for number in range(4)]
 
+    @staticmethod
+    def count(node):
+        counts = node.connect(db=3)
+        return sum(map(int, counts.mget(counts.keys())))
+
     def move(self):
         """Returns the increments that were acknowledged, those that the target has, and the longest pause."""
         self.moved.set()
         for writer in self.all:
             writer.join(60)
-        counts = self.target.connect(db=3)
-        return (sum(writer.counted for writer in self.all), sum(map(int, counts.mget(counts.keys()))),
+        return (sum(writer.counted for writer in self.all), self.count(self.target),
                 max(writer.longest_pause_s for writer in self.all))

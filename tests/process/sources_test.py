@@ -1,4 +1,7 @@
-"""Imports from a replica, an old Redis and a Redis Cluster: a cutover is right, or says why it cannot be."""
+"""Imports from a replica, an old Redis, a Redis Cluster, a Sentinel and without PSYNC.
+
+A cutover is right, or says why it cannot be.
+"""
 import contextlib
 import re
 import socket
@@ -6,8 +9,9 @@ import threading
 import unittest
 
 import redis
-from lab import Lab, free_port, until
-from moving_in import differing_keys
+from lab import REDIS, Lab, Node, free_port, until
+from moving_in import Writers, differing_keys, fill
+from redis_cluster import ClusterWriter, RedisCluster, slots_of_writer
 
 
 class OlderVersion(contextlib.AbstractContextManager):
@@ -42,11 +46,16 @@ class WithLab(unittest.TestCase):
     def setUp(self):
         self.lab = self.enterContext(Lab())
 
-    def follow(self, source):
-        node = self.lab.cartwheel()
-        node("DYN.IMPORT", "FROM", "127.0.0.1", source.port)
-        until(lambda: node.info("import_state") == "following")
+    def follow(self, source, *options, node=None):
+        node = node or self.lab.cartwheel()
+        node("DYN.IMPORT", "FROM", "127.0.0.1", source.port, *options)
+        until(lambda: node.info("import_state") in ("following", "failed"))
+        self.assertEqual(node.info("import_error"), "")
         return node
+
+    def compare(self, node, source):
+        reply = node("DYN.IMPORT", "COMPARE", "127.0.0.1", source.port)
+        return {name.decode(): value for name, value in zip(reply[::2], reply[1::2])}
 
     def assert_refused(self, why, node, *words):
         self.assertRaisesRegex(redis.ResponseError, why, node, "DYN.IMPORT", *words)
@@ -152,6 +161,175 @@ class Cluster(WithLab):
         self.new("FLUSHALL")
         self.assert_refused("flushall.*other primaries", node, "CUTOVER")
         self.assertEqual(node("EXISTS", self.KEYS[0]), 1)
+
+
+class WholeCluster(WithLab):
+    def setUp(self):
+        super().setUp()
+        self.source = RedisCluster(self.lab, 3)
+        self.source.fill(2000)
+        self.first, self.second, self.third = self.source.primaries
+
+    def assert_same(self, node):
+        comparison = self.compare(node, self.second)
+        self.assertEqual(comparison["examples"], [])
+        self.assertEqual(comparison["equal"], sum(each("DBSIZE") for each in self.source.primaries))
+
+    def reshard(self, slots):
+        for slot in slots:
+            primaries = self.source.primaries
+            self.source.move(slot, primaries[primaries.index(self.source.owners[slot]) - 1])
+
+    def test_slots_move_to_and_fro_and_to_a_new_primary_under_load(self):
+        writer, nodes, slots = ClusterWriter(self.source), self.lab.cluster(3), slots_of_writer()
+        self.source.move(slots[0], self.source.primaries[self.source.primaries.index(self.source.owners[slots[0]]) - 1],
+                         finishes=False)
+        self.follow(self.first, "CLUSTER", node=nodes[0])
+        self.reshard(slots[1:50])
+        self.source.primaries.append(self.source.add_node())
+        self.source.await_agreement()
+        for slot in slots[40:70]:
+            self.source.move(slot, self.source.primaries[3])
+        self.reshard(slots[1:50])
+        until(lambda: nodes[0].info("import_primaries") == 4 and nodes[0].info("import_state") == "following")
+        self.assertEqual(nodes[0]("DYN.IMPORT", "CUTOVER"), b"OK")
+        writer.stop()
+        self.assertGreater(writer.writes, 100)
+        self.assert_same(nodes[1])
+        for primary in self.source.primaries:
+            self.assertEqual(primary("CONFIG", "GET", "min-replicas-to-write")[1], b"1000000")
+
+    def test_a_primary_dies_and_another_is_flushed(self):
+        replica = self.source.add_replica(self.first)
+        node, writer = self.follow(self.first, "CLUSTER"), ClusterWriter(self.source)
+        until(lambda: writer.writes > 300)
+        self.third("FLUSHALL")
+        self.first.kill()
+        self.source.primaries[0] = replica
+        self.source.owners = [replica if owner is self.first else owner for owner in self.source.owners]
+        until(lambda: replica.info("role") == "master" and replica.info("connected_slaves") == 1)
+        writes = writer.writes
+        until(lambda: writer.writes > writes + 300 and node.info("import_state") == "following")
+        self.assertEqual(node("DYN.IMPORT", "CUTOVER"), b"OK")
+        writer.stop()
+        self.assert_same(node)
+
+    def test_slots_move_while_psync_and_config_are_forbidden(self):
+        for primary in self.source.primaries:
+            primary("ACL", "SETUSER", "default", "-psync", "-sync", "-config")
+        writer = ClusterWriter(self.source)
+        node = self.follow(self.first, "CLUSTER")
+        self.reshard(slots_of_writer()[:50])
+        self.assert_refused("cannot be fenced.*NOFENCE", node, "CUTOVER")
+        writer.stop()
+        self.assertEqual(node("DYN.IMPORT", "CUTOVER", "NOFENCE"), b"OK")
+        self.assert_same(node)
+
+
+class RedisSentinel(Node):
+    def start(self):
+        self.command[1:1] = [self.lab.directory / "sentinel.conf", "--sentinel"]
+        super().start()
+
+
+class Sentinel(WithLab):
+    def test_its_primary_is_followed_through_a_failover(self):
+        primary = self.lab.redis()
+        fill(primary, 2000)
+        replica = self.lab.redis("--replicaof", "127.0.0.1", primary.port)
+        until(lambda: replica.info("master_link_status") == "up")
+        (self.lab.directory / "sentinel.conf").write_text(
+            f"sentinel monitor main 127.0.0.1 {primary.port} 1\nsentinel down-after-milliseconds main 1000\n"
+            f"sentinel monitor other 127.0.0.1 {self.lab.redis().port} 1\n")
+        sentinel = RedisSentinel(self.lab, REDIS, "redis-server", ())
+        self.assert_refused('add MASTER.*"main" "other"', self.lab.cartwheel(), "FROM", "127.0.0.1", sentinel.port)
+        node = self.follow(sentinel, "MASTER", "main")
+        until(lambda: b"ok" in sum(sentinel("SENTINEL", "REPLICAS", "main"), []))
+        primary("INCR", "key:5")
+        primary.kill()
+        until(lambda: replica.info("role") == "master" and replica.info("connected_slaves") == 1)
+        replica("INCR", "key:5")
+        until(lambda: node.info("import_state") == "following")
+        self.assertEqual(node("DYN.IMPORT", "CUTOVER"), b"OK")
+        self.assertEqual(differing_keys(replica, node), [])
+
+
+class WithoutReplication(WithLab):
+    def source(self, *rules, options=()):
+        source = self.lab.redis(*options)
+        fill(source, 2000)
+        source("XGROUP", "CREATE", "stream", "group", 0, "MKSTREAM")
+        source("XADD", "stream", "*", "a", 1)
+        source("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('one', function() return 1 end)")
+        source("ACL", "SETUSER", "default", "-psync", "-sync", *rules)
+        return source
+
+    def change_and_cut_over(self, source, node):
+        source("DEL", "key:1")
+        source("RPUSH", "key:7", "more")
+        source("MOVE", "key:2", 1)
+        source("XREADGROUP", "GROUP", "group", "consumer", "STREAMS", "stream", ">")
+        self.assertEqual(node("DYN.IMPORT", "CUTOVER", "NOFENCE"), b"OK")
+        self.assertEqual(differing_keys(source, node), [])
+        self.assertEqual(node("FCALL", "one", 0), 1)
+
+    def test_notifications_lose_no_write_under_load(self):
+        source, node = self.source(options=("--notify-keyspace-events", "KA")), self.lab.cartwheel()
+        writers = Writers(source, node)
+        self.assertEqual(self.follow(source, node=node).info("import_method"), "notifications")
+        source("CLIENT", "KILL", "TYPE", "pubsub")
+        source("DEL", "key:1")
+        until(lambda: "scans its keys again" in node.log.read_text() and node.info("import_state") == "following")
+        node("DYN.IMPORT", "CUTOVER")
+        acknowledged, counted, _ = writers.move()
+        self.assertEqual(counted, acknowledged)
+        self.assertEqual(differing_keys(source, node), [])
+
+    def test_tracking_stands_in_for_notifications_and_a_flush_is_seen(self):
+        source = self.source("-config")
+        source.connect(db=2).set("flushed", 1)
+        node = self.follow(source)
+        self.assertEqual(node.info("import_method"), "tracking")
+        source.connect(db=2).flushdb()
+        self.change_and_cut_over(source, node)
+
+    def test_without_either_it_says_so_and_the_cutover_copies_all_again(self):
+        source, node = self.source("-config", "-client"), self.lab.cartwheel()
+        self.assertIn(b"copies all keys again", node("DYN.IMPORT", "FROM", "127.0.0.1", source.port))
+        until(lambda: node.info("import_state") == "following")
+        self.change_and_cut_over(source, node)
+
+    def test_a_source_that_forbids_dump_too_fails_the_import(self):
+        node = self.lab.cartwheel()
+        with contextlib.suppress(redis.ResponseError):
+            node("DYN.IMPORT", "FROM", "127.0.0.1", self.source("-dump").port)
+        until(lambda: node.info("import_state") == "failed")
+        self.assertIn("NOPERM", str(node.info("import_error")))
+
+
+class Inspections(WithLab):
+    def test_a_comparison_finds_each_kind_of_difference(self):
+        source = self.lab.redis()
+        fill(source, 2000)
+        nodes = self.lab.cluster(3)
+        self.follow(source, node=nodes[0])("DYN.IMPORT", "CUTOVER")
+        for line in ("LSET key:7 12345 x", "ZINCRBY key:19 1e-9 x", "HSET key:16 field1 x", "PERSIST key:14", "DEL key:1",
+                     "MOVE key:2 3"):
+            nodes[0](*line.split())
+        comparison = self.compare(nodes[1], source)
+        self.assertIn(b'only_here: the key "key:2" of database 3', comparison.pop("examples"))
+        self.assertEqual(comparison, {"equal": 1994, "different": 7, "other_value": 3, "other_expiry": 1,
+                                      "only_at_source": 2, "only_here": 1})
+
+    def test_a_check_names_what_would_not_work(self):
+        source, node = self.lab.redis("--databases", 32), self.lab.cartwheel()
+        fill(source, 100)
+        check = ["DYN.IMPORT", "CHECK", "127.0.0.1", source.port]
+        self.assertRegex(node(*check), rb'(?s)^YES.*list: 10 keys in the sample; the largest is the key "key:7"')
+        source.connect(db=20).set("k", 1)
+        source("CONFIG", "SET", "maxmemory-policy", "allkeys-lfu")
+        self.assertRegex(node(*check), rb"(?s)^NO.*database 20.*maxmemory-policy is allkeys-lfu there")
+        self.assert_refused("connection refused", node, "CHECK", "127.0.0.1", free_port())
 
 
 if __name__ == "__main__":

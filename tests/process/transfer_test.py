@@ -2,11 +2,12 @@
 import contextlib
 import random
 import shutil
+import signal
 import time
 import unittest
 
 import redis
-from lab import Lab, free_port, make_certificates, until
+from lab import PATIENT, Lab, free_port, make_certificates, until
 from moving_in import Writers, busy_write, differing_keys, fill, random_write, stream_write
 
 LIBRARY = "#!lua name=library\nredis.register_function('one', function() return 1 end)"
@@ -104,18 +105,20 @@ class Live(WithRedis):
         node = self.follow(self.lab.cartwheel())
         self.source("PFADD", "visitors", "a")
         foreign = self.source("DEL", "array", "vectors")
-        node("DYN.IMPORT", "CUTOVER", "NOFENCE")
+        self.assertEqual(b"left out: " in node("DYN.IMPORT", "CUTOVER", "NOFENCE"), foreign > 0)
         self.assertEqual(sum(count for name, count in node("INFO").items() if "left_out_keys" in name), foreign)
         self.assert_equal_to_source(node)
         self.assertEqual(self.source("SET", "not", "fenced"), b"OK")
 
     def test_it_logs_in_over_tls_and_a_cutover_that_fails_takes_its_fence_away(self):
         certificates, port = make_certificates(self.lab.directory), free_port()
-        self.source = self.lab.redis("--tls-port", port, *certificates)
+        self.source = self.lab.redis("--tls-port", port, *certificates, "--bind", "127.0.0.1", "127.0.0.2")
         self.source(*"ACL SETUSER mover on >s3cret ~* +psync +replconf +info +config +select".split())
         begin = ["DYN.IMPORT", "FROM", "localhost", port, "TLS", "AUTH", "mover"]
         self.refused("certificate", self.lab.cartwheel(), *begin, "s3cret")
         node = self.lab.cartwheel(*certificates, "--slowlog-log-slower-than", 0)
+        self.refused("certificate", self.lab.cartwheel(*certificates, "--tls-cluster-verify-name", "no"),
+                     *begin[:2], "127.0.0.2", *begin[3:], "s3cret")
         self.refused("WRONGPASS", node, *begin, "wrong")
         node(*begin, "s3cret")
         self.assertNotIn("s3cret", str(node("SLOWLOG", "GET")) + node.log.read_text())
@@ -138,10 +141,24 @@ class Live(WithRedis):
         self.assertIn("repl-backlog-size", node.info("import_error"))
         self.assertEqual(node("DBSIZE"), 2000)
 
+    def test_commands_that_the_backlog_has_lost_are_made_up_for(self):
+        self.source("CONFIG", "SET", "repl-backlog-size", 16384)
+        node = self.follow(self.lab.cartwheel())
+        node.process.send_signal(signal.SIGSTOP)
+        self.source("CLIENT", "KILL", "TYPE", "replica")
+        self.source("DEL", "key:1", "key:7")
+        for _ in range(100):
+            self.source("APPEND", "key:2", "x" * 10_000)
+        node.process.send_signal(signal.SIGCONT)
+        until(lambda: self.source.info("sync_full") == 2 and node.info("import_state") == "following")
+        self.source("INCR", "key:5")
+        self.assertEqual(node("DYN.IMPORT", "CUTOVER"), b"OK")
+        self.assert_equal_to_source(node)
+
     def test_mistakes_are_told_and_an_import_can_be_stopped(self):
         node = self.lab.cartwheel()
         self.refused("connection refused", node, "DYN.IMPORT", "FROM", "127.0.0.1", free_port())
-        self.refused("no Redis replicas", node, "DYN.IMPORT", "FROM", "127.0.0.1", node.port)
+        self.refused("is a Cartwheel node", node, "DYN.IMPORT", "FROM", "127.0.0.1", node.port)
         self.refused("needs import_state:following", node, "DYN.IMPORT", "CUTOVER")
         self.follow(node)
         self.refused("still runs", node, "DYN.IMPORT", "FILE", "dump.rdb")
@@ -187,10 +204,18 @@ class Files(WithRedis):
         node("DYN.IMPORT", "FILE", str(file))
         self.assert_equal_to_source(node)
 
-    def test_a_redis_that_wants_to_be_a_replica_keeps_its_keys(self):
-        self.source("REPLICAOF", "127.0.0.1", self.lab.cartwheel().port)
-        until(lambda: "aborted replication" in self.source.log.read_text())
-        self.assertEqual(self.source("DBSIZE"), 2000)
+    def test_large_lists_are_whole_though_their_coordinator_dies(self):
+        for number in range(40):
+            self.source("RPUSH", f"list:{number}", *(b"%060d" % i for i in range(3000)))
+        nodes = self.lab.cluster(3, *PATIENT)
+        port = int(nodes[0]("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "any")[1])
+        victim, importer, _ = sorted(nodes, key=lambda node: node.port != port)
+        operator = importer.connect().connection_pool.get_connection("")
+        operator.send_command("DYN.IMPORT", "FILE", str(self.source.export()))
+        until(lambda: importer.info("import_keys"))
+        victim.kill()
+        self.assertEqual(operator.read_response(), b"OK")
+        self.assert_equal_to_source(importer)
 
 
 class Copies(unittest.TestCase):

@@ -89,6 +89,24 @@ TEST_F(Importing, AnUnfinishedTransactionAtTheEndIsLeftOut) {
   EXPECT_EQ(Ask("GET n"), "\"1\"");
 }
 
+TEST_F(Importing, TheMarkThatEndsADisklessTransferMayFollowASnapshot) {
+  const std::string mark(40, 'c');
+  EXPECT_EQ(Import(FileOf("redis-6.2") + mark), "+OK\r\n");
+  EXPECT_EQ(Ask("DBSIZE"), "(integer) 6");
+  EXPECT_THAT(Import(FileOf("redis-6.2") + mark + mark), HasSubstr("no command begins here"));
+}
+
+TEST_F(Importing, AnExpiryBeyondWhatCanBeStoredBecomesTheLastOne) {
+  EXPECT_EQ(Import(Commands({"SET far 1 PXAT 1800000000000000"})), "+OK\r\n");
+  EXPECT_EQ(Ask("PEXPIRETIME far"), "(integer) " + std::to_string(cluster::kMaxExpireAt));
+}
+
+TEST_F(Importing, CommandsDoNotBuildOnAKeyThatWasHereBefore) {
+  Ask("MSET n 5 other 1");
+  EXPECT_EQ(Import(Commands({"INCR n"})), "+OK\r\n");
+  EXPECT_EQ(Ask("MGET n other"), "1) \"1\"\n2) \"1\"");
+}
+
 TEST_F(Importing, ASourceChangesNothingButKeys) {
   EXPECT_EQ(Import(Commands({"CONFIG SET requirepass x", "SHUTDOWN", "BLPOP k 0"})), "+OK\r\n");
   EXPECT_EQ(redis_.server().parts().config.requirepass, "");
@@ -105,6 +123,7 @@ TEST_F(Importing, AFlushNeverTakesKeysThatWereHereBefore) {
 
 TEST_F(Importing, WhatCannotBeFollowedIsNamed) {
   EXPECT_THAT(Import(Commands({"SELECT 16"})), HasSubstr("database 16"));
+  Ask("SET here before");
   EXPECT_THAT(Import(Commands({"SWAPDB 0 1"})), HasSubstr("swapdb"));
   EXPECT_THAT(Import("port 6379\n"), HasSubstr("neither an RDB file"));
   EXPECT_THAT(Ask("DYN.IMPORT FILE " + directory_.path()), HasSubstr("0 manifests"));

@@ -63,7 +63,7 @@ TEST(DumpedList, IntegersTakeAsFewBytesAsTheyNeed) {
 
 TEST(DumpedList, StringsHaveTheirLengthsInFrontAndBehind) {
   std::vector<std::string> elements;
-  for (const size_t size : {63, 64, 126, 127, 4095, 4096, 16377, 16378}) {
+  for (const size_t size : {63, 64, 126, 127, 4095, 4096, 16377}) {
     elements.emplace_back(size, 'a');
   }
   EXPECT_EQ(ChecksumIn(DumpOfList(elements, -5)), "12387f09a2adfdf4");

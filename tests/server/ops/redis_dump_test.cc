@@ -77,10 +77,10 @@ TEST(RedisDump, EveryTruncationIsAWrongVersionOrChecksum) {
 }
 
 TEST(RedisDump, VersionsThatAreKnownAreTaken) {
-  for (const uint8_t of_redis_or_valkey : {1, 9, 11, 12, 14, 80}) {
+  for (const uint8_t of_redis_or_valkey : {1, 9, 11, 12, 14, 80, 81}) {
     EXPECT_EQ(Holds(WithFooter("000161", of_redis_or_valkey)), "string a");
   }
-  EXPECT_EQ(Holds(WithFooter("000161", 81)), kDumpVersionOrChecksum);
+  EXPECT_EQ(Holds(WithFooter("000161", 100)), kDumpVersionOrChecksum);
 }
 
 TEST(RedisDump, BytesThatAreNoValueBehindARightChecksumAreABadFormat) {

@@ -24,7 +24,8 @@ bool IsNewerThanRedis70(const Command& row) {
 
 // Redis has none of them.
 bool IsOurOwn(const Command& row) {
-  return row.group == "dynamo" || (row.group == "cluster" && row.since.empty());
+  return row.group == "dynamo" || row.group == "sentinel" ||
+         (row.group == "cluster" && row.since.empty());
 }
 
 std::string Upper(std::string_view text) {

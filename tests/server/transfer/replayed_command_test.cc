@@ -35,6 +35,8 @@ TEST(ReplayedCommand, ExpiriesBecomeUnixMilliseconds) {
 
 TEST(ReplayedCommand, LaterCommandsBecomeOlderOnesWhereTheyMeanTheSame) {
   EXPECT_EQ(Replayed("MSETEX 2 a 1 b 2 PXAT 7"), "set a 1 pxat 7;set b 2 pxat 7;");
+  EXPECT_EQ(Replayed("XNACK s g FAIL FORCE IDS 2 1-1 2-1 RETRYCOUNT 3"),
+            "xclaim s g  0 1-1 2-1 time 0 justid FORCE RETRYCOUNT 3;");
   EXPECT_EQ(Replayed("HSETEX h KEEPTTL FIELDS 1 f 1.5"), "hsetex h KEEPTTL FIELDS 1 f 1.5;");
   EXPECT_EQ(Replayed("HSETEX h PXAT 7 FIELDS 1 f v"), "hsetex h PXAT 7 FIELDS 1 f v;");
 }

@@ -15,7 +15,7 @@ const StoredKey kA(0, "a");
 const StoredKey kB(0, "b");
 
 TEST(WriteQueue, ARefusedValueIsRepeatedInItsDatabase) {
-  WriteQueue queue(false);
+  WriteQueue queue(WriteQueue::Doubts::kOfPassingErrors);
   queue.Add({Kind::kValue, 0, {kA}}, {"set", "a", "1"});
   queue.Add({Kind::kValue, 1, {{1, "b"}}}, {"set", "b", "1"});
   queue.TakeRequests(0);
@@ -30,7 +30,7 @@ TEST(WriteQueue, ARefusedValueIsRepeatedInItsDatabase) {
 }
 
 TEST(WriteQueue, AnUncertainChangeIsNotRepeatedAndItsDoubtSpreads) {
-  WriteQueue queue(true);
+  WriteQueue queue(WriteQueue::Doubts::kOfAllErrors);
   queue.Add({Kind::kChange, 0, {kA}}, {"incr", "a"});
   queue.Add({Kind::kChange, 0, {kA, kB}}, {"copy", "a", "b"});
   queue.Mark(7);
@@ -46,7 +46,7 @@ TEST(WriteQueue, AnUncertainChangeIsNotRepeatedAndItsDoubtSpreads) {
 }
 
 TEST(WriteQueue, AFullServerEndsTheImportAndTheKeyIsNamed) {
-  WriteQueue queue(true);
+  WriteQueue queue(WriteQueue::Doubts::kOfAllErrors);
   queue.Add({Kind::kChange, 0, {kA}}, {"incr", "a"});
   queue.OnReplies("-OOM no room\r\n", 0);
   EXPECT_EQ(queue.error(), "the key \"a\" of database 0 cannot be written: OOM no room");
@@ -71,7 +71,7 @@ class WriteGroups : public testing::Test {
     return fmt::format("{}", fmt::join(lines, ", "));
   }
 
-  WriteQueue queue_{true};
+  WriteQueue queue_{WriteQueue::Doubts::kOfAllErrors};
 };
 
 TEST_F(WriteGroups, ChangesOfOneCollectionGatherWhileOthersAreUnderWay) {

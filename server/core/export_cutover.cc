@@ -1,0 +1,118 @@
+#include "server/core/export_cutover.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/peers/node_driver.h"
+#include "server/text/log.h"
+
+namespace cartwheel::server {
+namespace {
+
+constexpr int64_t kExportCutoverUs = 30'000'000;  // before the fence, and once more behind it
+
+}  // namespace
+
+ExportCutover::ExportCutover(const Config& config, const Member& member, Clients& clients,
+                             RedisReplicas& replicas, Dialer& dialer, Session& caller, Now now)
+    : config_(config),
+      member_(member),
+      clients_(clients),
+      replicas_(replicas),
+      client_(dialer, SourceAddress::Self("export")),
+      caller_(clients, caller),
+      was_read_only_(config.dyn_read_only),
+      until_us_(now.monotonic_us + kExportCutoverUs) {
+  for (const RedisReplicas::Replica& replica : replicas.all()) awaited_[replica.id];
+}
+
+bool ExportCutover::Work(Now now) {
+  constexpr int64_t kLeasesUs = 2'000'000;
+  if (const auto answers = client_.Take(now.monotonic_us); answers && !*answers && error_.empty())
+    error_ = answers->error();
+  if (client_.is_asking()) return false;
+  if (error_.empty()) error_ = WhyGiveUp(now);
+  if (!error_.empty()) {
+    if (is_urgent() && !was_read_only_ &&
+        std::exchange(stage_, Stage::kUnfencing) != Stage::kUnfencing) {
+      client_.Ask({"CONFIG", "SET", "dyn-read-only", "no"});
+      return false;
+    }
+    LogWarning("the cutover to the Redis replicas has failed: " + error_);
+    caller_.Answer(clients_, error_, now);
+    return true;
+  }
+  // The leases are wanted from the beginning, so that they do not prolong the pause.
+  const bool has_leases = HasLeases(now);
+  if (stage_ == Stage::kCatchingUp) {
+    if (!AreAcknowledged(/*needs_all_keys=*/false)) return false;
+    LogNotice("the cluster is told to refuse writes; CONFIG SET dyn-read-only no undoes that");
+    client_.Ask({"CONFIG", "SET", "dyn-read-only", "yes"});
+    stage_ = Stage::kFencing;
+    until_us_ = now.monotonic_us + kExportCutoverUs;
+    leases_until_us_ = now.monotonic_us + kLeasesUs;
+    return false;
+  }
+  if (stage_ != Stage::kDraining) {
+    stage_ = Stage::kAwaitingLeases;
+    if (!has_leases && now.monotonic_us < leases_until_us_) return false;
+    stage_ = Stage::kDraining;
+    lacks_leases_ = !has_leases;
+    for (RedisReplicas::Replica& replica : replicas_.all()) replica.stream.NoteFunctions();
+    for (auto& [id, offset] : awaited_) offset.reset();
+  }
+  if (!AreAcknowledged(/*needs_all_keys=*/true)) return false;
+  LogNotice("the Redis replicas have all writes");
+  caller_.Answer(clients_, "", now, Remark());
+  return true;
+}
+
+std::string ExportCutover::WhyGiveUp(Now now) const {
+  for (const auto& [id, offset] : awaited_) {
+    if (std::ranges::count(replicas_.all(), id, &RedisReplicas::Replica::id) == 0)
+      return "a replica was lost; this node's log says why";
+  }
+  if (is_urgent() && stage_ != Stage::kUnfencing && !config_.dyn_read_only)
+    return "a client has set dyn-read-only to no";
+  return now.monotonic_us > until_us_ ? "the replicas do not catch up" : "";
+}
+
+bool ExportCutover::HasLeases(Now now) const {
+  if (!member_.has_peers() || !config_.dyn_lone_reads) return true;
+  cluster::Node& node = member_.node();
+  bool has_all = true;
+  for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
+    if (node.ring().Owns(node.self(), partition) &&
+        !node.lone_reads().AllowsSoon(partition, member_.default_levels(), now.monotonic_us))
+      has_all = false;
+  }
+  return has_all;
+}
+
+// Keys go on expiring behind the fence, which need not be waited for.
+bool ExportCutover::AreAcknowledged(bool needs_all_keys) {
+  bool are_all = true;
+  for (RedisReplicas::Replica& replica : replicas_.all()) {
+    const auto awaited = awaited_.find(replica.id);
+    if (awaited == awaited_.end()) continue;
+    std::optional<uint64_t>& offset = awaited->second;
+    if (!offset && (needs_all_keys ? replica.stream.is_idle() : replica.stream.is_close()))
+      offset = replicas_.AskForOffset(replica);
+    are_all = are_all && offset && replica.acknowledged >= *offset;
+  }
+  return are_all;
+}
+
+std::string ExportCutover::Remark() const {
+  if (!member_.has_peers()) return "";
+  cluster::Node& node = member_.node();
+  const size_t silent = node.ring().members().size() - 1 - node.peers().Healthy().size();
+  if (silent > 0)
+    return std::to_string(silent) +
+           " of the members do not answer. If they run, they may still take writes";
+  return lacks_leases_ ? "this node could not make sure that it has all earlier writes; run "
+                         "DYN.IMPORT COMPARE"
+                       : "";
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,113 @@
+"""A real Redis is a replica of a node or a cluster, and takes over. REDIS_SERVER names another version, or a Valkey."""
+import random
+import signal
+import unittest
+
+import redis
+from lab import PATIENT, Lab, until
+from moving_in import Writers, ask_all, differing_keys, fill, stream_write
+
+LIBRARY = "#!lua name=library\nredis.register_function('one', function() return 1 end)"
+
+
+class WithReplica(unittest.TestCase):
+    def setUp(self):
+        self.lab = self.enterContext(Lab())
+
+    def replica_of(self, node):
+        replica = self.lab.redis("--replicaof", "127.0.0.1", node.port)
+        until(lambda: node("INFO", "replication").get("slave0", {}).get("state") == "online")
+        return replica
+
+    def fill(self, node):
+        source = self.lab.redis()
+        fill(source, 2000)
+        node("DYN.IMPORT", "FILE", str(source.export()))
+
+    def hand_over(self, node, replica):
+        self.assertEqual(node("DYN.EXPORT", "CUTOVER"), b"OK")
+        replica("REPLICAOF", "NO", "ONE")
+
+
+class Alone(WithReplica):
+    def test_flushes_functions_streams_and_expiries_reach_the_replica(self):
+        node = self.lab.cartwheel()
+        self.fill(node)
+        replica = self.replica_of(node)
+        self.assertEqual(differing_keys(node, replica), [])
+        node.connect(db=1).set("stays", 1)
+        dice = random.Random(1)
+        pipeline = node.client.pipeline(transaction=False)
+        for words in [("SET", "goes", 1), ("FLUSHDB",), ("SET", "comes", 1), ("SET", "expires", 1, "PX", 50),
+                      ("FUNCTION", "LOAD", LIBRARY), *(stream_write(dice) for _ in range(200))]:
+            pipeline.execute_command(*words)
+        pipeline.execute(raise_on_error=False)
+        until(lambda: replica("EXISTS", "comes") and replica("DBSIZE") == node("DBSIZE") == 4)
+        self.hand_over(node, replica)
+        self.assertEqual(differing_keys(node, replica), [])
+        self.assertEqual(replica("FCALL", "one", 0), 1)
+        self.assertRaisesRegex(redis.ReadOnlyError, "dyn-read-only", node, "SET", "too", "late")
+
+    def test_a_cutover_needs_a_replica_and_one_that_fails_lets_clients_write(self):
+        node = self.lab.cartwheel()
+        self.assertRaisesRegex(redis.ResponseError, "needs a Redis", node, "DYN.EXPORT", "CUTOVER")
+        replica = self.replica_of(node)
+        self.assertEqual(int(node("ROLE")[2][0][1]), replica.port)
+        replica.process.send_signal(signal.SIGSTOP)
+        operator = node.connect().connection_pool.get_connection("")
+        operator.send_command("DYN.EXPORT", "CUTOVER")
+        until(lambda: node.info("blocked_clients") == 1)
+        replica.kill()
+        self.assertRaisesRegex(redis.ResponseError, "replica was lost", operator.read_response)
+        self.assertEqual(node("SET", "still", "writable"), b"OK")
+
+    def test_fields_that_expire_reach_a_replica_of_any_version(self):
+        node = self.lab.cartwheel()
+        ask_all(node.client, [("HSET", "in the snapshot", "a", 1, "b", 2),
+                              ("HPEXPIREAT", "in the snapshot", 2**42, "FIELDS", 1, "a")])
+        replica = self.replica_of(node)
+        node("COPY", "in the snapshot", "behind it")
+        self.hand_over(node, replica)
+        self.assertEqual(differing_keys(node, replica), [])
+        for key in ("in the snapshot", "behind it") if replica("COMMAND", "INFO", "HPEXPIREAT")[0] else ():
+            self.assertEqual(replica("HPEXPIRETIME", key, "FIELDS", 2, "a", "b"), [2**42, -1])
+
+    def test_texts_of_a_size_with_two_forms_load(self):
+        node, other = self.lab.cartwheel("--hash-max-listpack-value", 1 << 20), self.lab.redis()
+        version = tuple(map(int, other.info("redis_version").split(".")))
+        node("CONFIG", "SET", "rdb-format", "valkey-9.1" if other.info("valkey_version") else
+             "redis-8.8" if version >= (8, 8) else "redis-7.0")
+        text = b"x" * 16378
+        ask_all(node.client, [("RPUSH", "l", "a", text, "b"), ("HSET", "h", "a", text, "b", 1),
+                              ("XADD", "s", "1-1", "a", text, "b", 1)])
+        self.assertEqual(differing_keys(node, self.lab.redis(file=node.export())), [])
+
+
+class Cluster(WithReplica):
+    def go_back(self, count):
+        nodes = self.lab.cluster(count, *PATIENT[:4])
+        self.fill(nodes[0])
+        replica = self.replica_of(nodes[1])
+        writers = Writers(nodes[0], replica)
+        until(lambda: sum(writer.counted for writer in writers.all) > 300)
+        self.hand_over(nodes[1], replica)
+        acknowledged, counted, _ = writers.move()
+        self.assertEqual(counted, acknowledged)
+        self.assertEqual(differing_keys(nodes[2], replica), [])
+
+    def test_no_write_at_another_of_three_nodes_is_lost(self):
+        self.go_back(3)
+
+    def test_no_write_of_keys_that_the_node_does_not_own_is_lost(self):
+        self.go_back(5)
+
+    def test_a_node_that_may_have_missed_changes_sends_a_new_snapshot(self):
+        nodes = self.lab.cluster(5)
+        replica = self.replica_of(nodes[1])
+        history = replica.info("master_replid")
+        nodes[4].kill()
+        until(lambda: replica.info("master_replid") != history)
+
+
+if __name__ == "__main__":
+    unittest.main()
