@@ -5,7 +5,7 @@ import select
 import sys
 import time
 
-import redis.sentinel
+import redis.sentinel  # type: ignore[import]
 
 sentinels = redis.sentinel.Sentinel([("127.0.0.1", int(port)) for port in os.environ["COMPAT_SENTINELS"].split()])
 client = sentinels.master_for("mymaster")

@@ -20,6 +20,9 @@ constexpr size_t kMostCallsOfClient = 1024;
 // The same for its forwarded writes of one key. Without a lease each takes a round trip of its own,
 // and the last one still has to meet its deadline.
 constexpr uint32_t kMostWritesOfKey = 16;
+// An import has to keep up with all clients of its source, and copies a key again whose write
+// fails.
+constexpr uint32_t kMostImportedWritesOfKey = 256;
 
 // Clients never send it.
 constexpr Command kDeleteExpired = {.name = "expired",
@@ -173,12 +176,12 @@ bool ClusterCalls::MayFollowAtCoordinator(Session& session, const Command& comma
   if (!route.keeps_order) return false;
   const bool is_calm = router_.attempts().are_calm();
   if (route.kind == Router::Route::Kind::kDecision && !is_calm) return false;
+  const uint32_t most = session.is_own ? kMostImportedWritesOfKey : kMostWritesOfKey;
   return std::ranges::all_of(key_indexes_, [&](size_t index) {
     if (session.seen.IsAsking(cluster::PartitionOfKey(args[index]))) return false;
     const auto* const updates = session.updating.Find(UpdatingKeys::HashOf(args[index]));
-    return updates == nullptr ||
-           (updates->ordered_at == route.node && updates->calls < kMostWritesOfKey &&
-            (is_calm || !updates->has_decision));
+    return updates == nullptr || (updates->ordered_at == route.node && updates->calls < most &&
+                                  (is_calm || !updates->has_decision));
   });
 }
 

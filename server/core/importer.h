@@ -16,10 +16,11 @@ class RedisImport;
 class Importer {
  public:
   // All arguments outlive it.
-  Importer(Dialer& dialer, const Config& config, const Member& member, Clients& clients,
-           Lifecycle& lifecycle)
+  Importer(Dialer& dialer, const Config& config, cluster::Replica& replica, const Member& member,
+           Clients& clients, Lifecycle& lifecycle)
       : dialer_(dialer),
         config_(config),
+        replica_(replica),
         member_(member),
         clients_(clients),
         lifecycle_(lifecycle) {}
@@ -49,6 +50,7 @@ class Importer {
 
   Dialer& dialer_;
   const Config& config_;
+  cluster::Replica& replica_;
   const Member& member_;
   Clients& clients_;
   Lifecycle& lifecycle_;

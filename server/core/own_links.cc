@@ -7,19 +7,20 @@ namespace cartwheel::server {
 
 void OwnLinks::TakeReplies(Now now) {
   for (Link& each : links_) {
-    const auto link = each.link.lock();
-    if (link == nullptr) continue;
-    link->input += each.client.TakeReplies(now);
-    if (std::string why = each.client.WhyClosed(); !why.empty()) link->end = std::move(why);
+    if (each.link.is_dropped) continue;
+    each.link.input += each.client.TakeReplies(now);
+    if (std::string why = each.client.WhyClosed(); !why.empty()) each.link.end = std::move(why);
   }
 }
 
 void OwnLinks::SendRequests(Dialer& dialer, Now now) {
-  for (const auto& dialled : dialer.TakeOwn()) {
-    if (const auto link = dialled.lock()) links_.emplace_back(server_, link, now);
-  }
-  links_.remove_if([](const Link& each) { return each.link.expired(); });
-  for (Link& each : links_) each.client.Send(std::exchange(each.link.lock()->output, {}), now);
+  for (SourceLink* const link : dialer.TakeOwn()) links_.emplace_back(server_, *link, now);
+  links_.remove_if([&dialer](const Link& each) {
+    const bool is_dropped = each.link.is_dropped;
+    if (is_dropped) dialer.Forget(each.link);
+    return is_dropped;
+  });
+  for (Link& each : links_) each.client.Send(std::exchange(each.link.output, {}), now);
 }
 
 }  // namespace cartwheel::server

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <list>
-#include <memory>
 
 #include "server/core/own_client.h"
 #include "server/transfer/source_link.h"
@@ -19,9 +18,9 @@ class OwnLinks {
 
  private:
   struct Link {
-    Link(Server& server, const std::shared_ptr<SourceLink>& dialled, Now now)
-        : link(dialled), client(server, dialled->address.host, now) {}
-    std::weak_ptr<SourceLink> link;
+    Link(Server& server, SourceLink& dialled, Now now)
+        : link(dialled), client(server, dialled.address.host, now) {}
+    SourceLink& link;
     OwnClient client;
   };
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstring>
-#include <memory>
 #include <utility>
 
 #include "server/shell/uv_loop.h"
@@ -15,17 +14,13 @@ UvSource::~UvSource() {
   if (stream_ != nullptr) stream_->Close();
 }
 
-bool UvSource::Flush() {
-  const auto link = link_.lock();
-  if (link == nullptr) return false;
-  if (is_connected_ && !link->output.empty()) stream_->SendFrom(link->output);
-  if (is_connected_) stream_->SetReading(link->input.size() < SourceLink::kMostInput);
-  return true;
+void UvSource::Flush() {
+  if (is_connected_ && !link_.output.empty()) stream_->SendFrom(link_.output);
+  if (is_connected_) stream_->SetReading(link_.input.size() < SourceLink::kMostInput);
 }
 
-UvSource::UvSource(UvLoop& loop, const std::shared_ptr<SourceLink>& link)
-    : loop_(loop), link_(link) {
-  const SourceAddress& address = link->address;
+UvSource::UvSource(UvLoop& loop, SourceLink& link) : loop_(loop), link_(link) {
+  const SourceAddress& address = link.address;
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = AI_NUMERICSERV;
@@ -52,9 +47,8 @@ void UvSource::OnResolved(int status, const addrinfo* found) {
 }
 
 void UvSource::Connect() {
-  const auto link = link_.lock();
-  if (link == nullptr) return;
-  const SourceAddress& source = link->address;
+  if (link_.is_dropped) return;
+  const SourceAddress& source = link_.address;
   const sockaddr_storage address = addresses_.back();
   addresses_.pop_back();
   auto tls =
@@ -66,14 +60,14 @@ void UvSource::Connect() {
 }
 
 void UvSource::OnBytes(std::string_view bytes) {
-  if (const auto link = link_.lock()) link->input += bytes;
+  link_.input += bytes;
   loop_.server().parts().transfers.Wake();
 }
 
 void UvSource::OnEnd(const std::string& reason) {
   stream_ = nullptr;
   if (!std::exchange(is_connected_, false) && !addresses_.empty()) return Connect();
-  if (const auto link = link_.lock()) link->end = reason;
+  link_.end = reason;
   loop_.server().parts().transfers.Wake();
 }
 

@@ -1,7 +1,6 @@
 // The socket of one SourceLink.
 #pragma once
 
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -16,13 +15,14 @@ struct SourceLink;
 class UvSource final : UvStream::Owner {
  public:
   // Begins to connect.
-  UvSource(UvLoop& loop, const std::shared_ptr<SourceLink>& link);
+  UvSource(UvLoop& loop, SourceLink& link);
   UvSource(const UvSource&) = delete;
   UvSource& operator=(const UvSource&) = delete;
   ~UvSource();
 
-  // Sends and reads on, as the link wants. Returns false if the link was dropped.
-  bool Flush();
+  const SourceLink& link() const { return link_; }
+  // Sends and reads on, as the link wants.
+  void Flush();
 
  private:
   void OnResolved(int status, const addrinfo* found);
@@ -32,7 +32,7 @@ class UvSource final : UvStream::Owner {
   void OnEnd(const std::string& reason) override;
 
   UvLoop& loop_;
-  std::weak_ptr<SourceLink> link_;
+  SourceLink& link_;
   uv_getaddrinfo_t* lookup_ = nullptr;       // deletes itself
   std::vector<sockaddr_storage> addresses_;  // not yet tried, the next one last
   UvStream* stream_ = nullptr;

@@ -5,10 +5,17 @@
 namespace cartwheel::server {
 
 void UvSources::Flush() {
-  for (const auto& dialled : loop_.server().parts().transfers.dialer.TakeRemote()) {
-    if (const auto link = dialled.lock()) all_.emplace_back(loop_, link);
+  Dialer& dialer = loop_.server().parts().transfers.dialer;
+  for (SourceLink* const link : dialer.TakeRemote())
+    link->is_dropped ? dialer.Forget(*link) : void(all_.emplace_back(loop_, *link));
+  for (auto source = all_.begin(); source != all_.end();) {
+    if (const SourceLink& link = source->link(); link.is_dropped) {
+      source = all_.erase(source);
+      dialer.Forget(link);
+    } else {
+      (source++)->Flush();
+    }
   }
-  all_.remove_if([](UvSource& source) { return !source.Flush(); });
 }
 
 }  // namespace cartwheel::server

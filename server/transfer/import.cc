@@ -11,9 +11,9 @@ Loader& Import::AddLoader(Loader::Source source) {
       .loader;
 }
 
-void Import::TakeReplies(int64_t now_ms, Loader::Target target) {
+void Import::TakeReplies(int64_t now_ms, Loader::Target target, cluster::OpenCollections& large) {
   for (auto& [loader, link] : writers_) {
-    loader.SetTarget(target);
+    loader.SetTarget(target, large);
     loader.queue().OnReplies(std::exchange(link->input, {}), now_ms);
     if (link->end) loader.queue().Fail(*link->end);
   }

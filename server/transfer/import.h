@@ -53,7 +53,7 @@ class Import {
  public:
   virtual ~Import() = default;
 
-  void TakeReplies(int64_t now_ms, Loader::Target target);
+  void TakeReplies(int64_t now_ms, Loader::Target target, cluster::OpenCollections& large);
   // Does a bounded piece of work. Returns true if more can be done without any news.
   virtual bool Work(Now now, ImportStatus& status) = 0;
   void SendRequests(int64_t now_us);
@@ -76,10 +76,10 @@ class Import {
 
  private:
   struct Writer {
-    Writer(Loader its_loader, std::shared_ptr<SourceLink> its_link)
+    Writer(Loader its_loader, DialledLink its_link)
         : loader(std::move(its_loader)), link(std::move(its_link)) {}
     Loader loader;
-    std::shared_ptr<SourceLink> link;
+    DialledLink link;
   };
 
   Dialer& dialer_;

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "cluster/record/store_key.h"
+#include "cluster/replica/open_collections.h"
 #include "server/ops/dumped_stream.h"
 #include "server/ops/rdb_strings.h"
 #include "server/ops/redis_dump.h"
@@ -24,15 +26,6 @@ bool MayHaveExpiringFields(RdbObject object) {
 bool IsNamed(std::string_view word, std::initializer_list<std::string_view> names) {
   return std::ranges::any_of(
       names, [word](std::string_view name) { return EqualsIgnoreCase(word, name); });
-}
-
-WriteQueue::Write::Grouping GroupingOf(const Command& command, size_t keys) {
-  using enum WriteQueue::Write::Grouping;
-  if (command.keys.by_patterns) return kClosesAll;
-  if (keys != 1) return kNever;
-  if ((command.acl & (kAclHash | kAclSet | kAclSortedSet | kAclList | kAclGeo | kAclStream)) != 0)
-    return kOpens;
-  return command.HasTrait(kSetsExpiry | kDropsExpiry) ? kJoins : kNever;
 }
 
 std::vector<std::string> CommandThatAdds(const std::string& key,
@@ -107,7 +100,8 @@ Loader::Loader(Source source, int databases, Tally& tally)
     queue_.Add({Write::Kind::kSize, static_cast<cluster::Database>(i)}, {"dbsize"});
 }
 
-void Loader::SetTarget(Target target) {
+void Loader::SetTarget(Target target, cluster::OpenCollections& large) {
+  large_ = &large;
   target_ = target;
   if (target != Target::kAlone) queue_.UseGroups();
 }
@@ -350,7 +344,7 @@ void Loader::RunOnKeys(ReplayedCommand& replayed, int64_t now_ms) {
     return PutDump(write.keys[0], args[3], expire_at, now_ms);
   }
   write.replaces = replayed.replaces;
-  write.grouping = GroupingOf(*command, write.keys.size());
+  write.grouping = GroupingOf(*command, write);
   // A file cannot be asked again, so a key that was left out stays out.
   if (source_ != Source::kLive && write.good_until_ms == 0 && !write.replaces)
     return LeaveOutCommand(args);
@@ -363,6 +357,28 @@ void Loader::RunOnKeys(ReplayedCommand& replayed, int64_t now_ms) {
     args[at] = replayed.args[at];
   }
   queue_.Add(std::move(write), args);
+}
+
+// A transaction sends the other owners each page that it touches, and a single command only its
+// item. So a large collection is changed in groups only at its ends.
+Loader::Write::Grouping Loader::GroupingOf(const Command& command, const Write& write) const {
+  using enum Write::Grouping;
+  if (command.keys.by_patterns) return kClosesAll;
+  if (target_ == Target::kAlone || write.keys.empty()) return kNever;
+  const bool is_at_ends =
+      (command.acl & (kAclList | kAclStream)) != 0 && !command.HasTrait(kMovesKey | kCopiesKey);
+  std::string store_key;
+  for (const auto& [database, key] : write.keys) {
+    if (database != write.database) return kNever;
+    cluster::EncodeStoreKey({database, key}, store_key);
+    if (!is_at_ends && large_->Find(store_key) != nullptr) return kNever;
+  }
+  constexpr size_t kMostKeys = 4;
+  if (write.keys.size() > 1)
+    return write.keys.size() <= kMostKeys && command.gather == Gather::kNever ? kOpens : kNever;
+  if (is_at_ends || (command.acl & (kAclHash | kAclSet | kAclSortedSet | kAclGeo)) != 0)
+    return kOpens;
+  return command.HasTrait(kSetsExpiry | kDropsExpiry) ? kJoins : kNever;
 }
 
 Loader::Write Loader::WriteOf(const Command& command, Args args) {

@@ -20,6 +20,10 @@
 #include "server/transfer/tally.h"
 #include "server/transfer/write_queue.h"
 
+namespace cartwheel::cluster {
+class OpenCollections;
+}
+
 namespace cartwheel::server {
 
 class Loader {
@@ -52,7 +56,8 @@ class Loader {
   // The tally outlives it.
   Loader(Source source, int databases, Tally& tally);
 
-  void SetTarget(Target target);
+  // `large` has the large collections that this node has used lately. It outlives the loader.
+  void SetTarget(Target target, cluster::OpenCollections& large);
   void SetDetour(Detour* detour) { detour_ = detour; }
   // The source is one primary of a Redis Cluster. Unless `of_other_imports`, there is a detour.
   void ExpectOtherPrimaries(bool of_other_imports) {
@@ -100,6 +105,7 @@ class Loader {
   void Flush(Args args);
   void SwapDatabases(Args args);
   void RunOnKeys(ReplayedCommand& replayed, int64_t now_ms);
+  Write::Grouping GroupingOf(const Command& command, const Write& write) const;
   Write WriteOf(const Command& command, Args args);
   std::string NoteExpiry(const StoredKey& key, int64_t at_ms, int64_t now_ms);
   std::string NoteFieldExpiry(const StoredKey& key, Args fields, int64_t at_ms, int64_t now_ms);
@@ -112,6 +118,7 @@ class Loader {
   cluster::Database database_ = 0;  // of the commands
   Tally& tally_;
   Target target_ = Target::kAlone;
+  cluster::OpenCollections* large_ = nullptr;  // is set unless the target is kAlone
   Detour* detour_ = nullptr;
   Others others_ = Others::kNone;
   bool only_deletes_ = false;

@@ -56,7 +56,7 @@ class NoticeLink {
 
   Dialer& dialer_;
   SourceAddress address_;
-  std::shared_ptr<SourceLink> link_;
+  DialledLink link_;
   IncomingReplies replies_;
   Stage stage_ = Stage::kTime;
   Way way_ = Way::kUnsure;

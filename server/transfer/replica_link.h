@@ -59,7 +59,7 @@ class ReplicaLink {
   Dialer& dialer_;
   SourceAddress address_;
   Loader& loader_;
-  std::shared_ptr<SourceLink> link_;
+  DialledLink link_;
   Stage stage_ = Stage::kTime;
   SourceReader reader_;
   std::string history_;

@@ -43,7 +43,7 @@ class SourceClient {
 
   Dialer& dialer_;
   SourceAddress address_;
-  std::shared_ptr<SourceLink> link_;
+  DialledLink link_;
   IncomingReplies replies_;
   std::vector<FlatReply> answers_;
   std::vector<bool> may_fail_;  // of each request of the round

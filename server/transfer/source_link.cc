@@ -6,14 +6,18 @@
 
 namespace cartwheel::server {
 
-std::shared_ptr<SourceLink> Dialer::Dial(const SourceAddress& address) {
-  auto link = std::make_shared<SourceLink>(SourceLink{.address = address});
-  (address.is_self() ? own_ : remote_).push_back(link);
+DialledLink Dialer::Dial(const SourceAddress& address) {
+  DialledLink link(&all_.emplace_back(SourceLink{.address = address}));
+  (address.is_self() ? own_ : remote_).push_back(link.get());
   if (address.is_self()) return link;
   std::vector<std::string_view> args = {address.auth.empty() ? "PING" : "AUTH"};
   args.insert(args.end(), address.auth.begin(), address.auth.end());
   AppendRequest(args, link->output);
   return link;
+}
+
+void Dialer::Forget(const SourceLink& link) {
+  all_.remove_if([&link](const SourceLink& each) { return &each == &link; });
 }
 
 }  // namespace cartwheel::server

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,7 +24,6 @@ struct SourceAddress {
   bool operator==(const SourceAddress&) const = default;
 };
 
-// The connection lasts for as long as its transfer keeps this.
 struct SourceLink {
   // With so much input no more is read.
   static constexpr size_t kMostInput = 1UL << 20;
@@ -32,20 +32,31 @@ struct SourceLink {
   std::string output{};
   std::string input{};
   std::optional<std::string> end{};  // why the connection has ended, behind its input
+  bool is_dropped = false;           // by its transfer
 };
 
-// Hands new links to whatever moves their bytes: the shell, or OwnLinks.
+// The connection lasts for as long as its transfer keeps this.
+struct DropLink {
+  void operator()(SourceLink* link) const { *link = {.address = {}, .is_dropped = true}; }
+};
+using DialledLink = std::unique_ptr<SourceLink, DropLink>;
+
+// Owns all links, and hands new ones to whatever moves their bytes: the shell, or OwnLinks. It
+// outlives the transfers.
 class Dialer {
  public:
-  using Links = std::vector<std::weak_ptr<SourceLink>>;
+  using Links = std::vector<SourceLink*>;
 
   // A link to a Redis begins with one request: AUTH if there is a password, else PING.
-  std::shared_ptr<SourceLink> Dial(const SourceAddress& address);
+  DialledLink Dial(const SourceAddress& address);
 
   Links TakeRemote() { return std::exchange(remote_, {}); }
   Links TakeOwn() { return std::exchange(own_, {}); }
+  // Deletes a link that was taken, and that its transfer has dropped.
+  void Forget(const SourceLink& link);
 
  private:
+  std::list<SourceLink> all_;
   Links remote_;
   Links own_;
 };

@@ -65,19 +65,42 @@ void WriteQueue::Mark(uint64_t offset) {
 void WriteQueue::Gather(Sent sent) {
   using enum Write::Grouping;
   const Write& write = sent.write;
-  const bool may_join = write.grouping == kJoins || write.grouping == kOpens;
-  const auto open = may_join ? open_groups_.find(write.keys[0]) : open_groups_.end();
-  if (open != open_groups_.end() && gathered_[open->second].commands < kMostInGroup) {
-    Sent& group = gathered_[open->second];
+  if (const auto place = GroupFor(write)) {
+    Sent& group = gathered_[*place];
     group.request += sent.request;
     ++group.commands;
     group.write.good_until_ms = std::min(group.write.good_until_ms, write.good_until_ms);
+    group.write.replaces = false;
+    for (size_t i = 0; write.keys.size() > 1 && i < write.keys.size(); ++i) {
+      if (std::exchange(open_groups_.try_emplace(write.keys[i], SIZE_MAX).first->second, *place) !=
+          *place)
+        group.write.keys.push_back(write.keys[i]);
+    }
     return;
   }
   if (write.grouping == kClosesAll) open_groups_.clear();
-  for (const StoredKey& key : write.keys) open_groups_.erase(key);
-  if (write.grouping == kOpens) open_groups_.emplace(write.keys[0], gathered_.size());
+  for (const StoredKey& key : write.keys) {
+    write.grouping == kOpens ? void(open_groups_[key] = gathered_.size())
+                             : void(open_groups_.erase(key));
+  }
   gathered_.push_back(std::move(sent));
+}
+
+// A write overtakes whatever was gathered behind its group. So the group must have all its keys, or
+// be the last one.
+std::optional<size_t> WriteQueue::GroupFor(const Write& write) const {
+  if (write.grouping != Write::Grouping::kJoins && write.grouping != Write::Grouping::kOpens)
+    return std::nullopt;
+  std::optional<size_t> latest;
+  size_t keys_there = 0;
+  for (const StoredKey& key : write.keys) {
+    const auto open = open_groups_.find(key);
+    if (open == open_groups_.end() || open->second < latest) continue;
+    keys_there = open->second == latest ? keys_there + 1 : 1;
+    latest = open->second;
+  }
+  if (!latest || gathered_[*latest].commands >= kMostInGroup) return std::nullopt;
+  return keys_there == write.keys.size() || *latest + 1 == gathered_.size() ? latest : std::nullopt;
 }
 
 void WriteQueue::SendGathered() {

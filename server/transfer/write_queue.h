@@ -6,8 +6,9 @@
 // doubt.
 //
 // In a cluster each command on a collection waits for the one before it, and for two round trips.
-// So changes gather while earlier requests are under way, and those of one collection leave as one
-// transaction, a *group*. Changes of the same key keep their order; those of different keys do not.
+// So changes gather while earlier requests are under way, and those of one collection, or of keys
+// that commands such as RPOPLPUSH join, leave as one transaction, a *group*. Changes of the same
+// key keep their order; those of different keys do not.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -37,7 +38,7 @@ class WriteQueue {
     enum class Grouping : uint8_t {
       kNever,
       kJoins,      // about its one key, of any type
-      kOpens,      // about its one key, which is a collection; it joins too
+      kOpens,      // about one collection, or about two keys; it joins too
       kClosesAll,  // it uses keys that it does not name
     };
     Kind kind = Kind::kChange;
@@ -91,6 +92,7 @@ class WriteQueue {
   Sent Prepare(Write write, Args args);
   void Count(const Sent& sent);
   void Gather(Sent sent);
+  std::optional<size_t> GroupFor(const Write& write) const;
   void SendGathered();
   void Send(Sent sent);
   std::optional<FlatReply> NextReplyOfGroup(size_t commands);

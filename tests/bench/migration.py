@@ -124,10 +124,11 @@ def follow_busy_keys(lab):
              "a hash of 20 counters": lambda i: ("HINCRBY", "counters", i % 20, 1),
              "a sorted set of 20,000": lambda i: ("ZINCRBY", "key:9", 7, dice.randrange(1000)),
              "HSET and EXPIRE, new keys": lambda i: ("EXPIRE", i // 2, 9000) if i % 2 else ("HSET", i // 2, "user", i),
+             "RENAME between slots": lambda i: ("RENAME", *["renamed", "key:0"][::1 if i % 2 else -1]),
              "RPOPLPUSH between slots": lambda i: ("RPOPLPUSH", *["other", "key:7"][::1 if i % 2 else -1])}
     for name, command in loads.items():
         nodes[0]("CLIENT", "PAUSE", 60_000, "WRITE")
-        count = len(ask_all(source.connect(), map(command, range(20_000))))
+        count = len(ask_all(source.connect(), map(command, range(100_000))))
         offset, began = source.info("master_repl_offset"), time.monotonic()
         nodes[0]("CLIENT", "UNPAUSE")
         until(lambda offset=offset: source.info("slave0")["offset"] >= offset, 900)

@@ -42,7 +42,7 @@ void ShakeHands(std::string_view bytes) {
   NoticeLink notices(dialer, address);
   replica.Work({}, true);
   notices.Work(0, true);
-  for (const auto& link : dialer.TakeRemote()) link.lock()->input = bytes;
+  for (SourceLink* const link : dialer.TakeRemote()) link->input = bytes;
   while (replica.Work({}, true)) {
   }
   notices.Work(0, true);

@@ -32,7 +32,8 @@ class RedisCluster:
         return node
 
     def await_agreement(self):
-        until(lambda: all(b"cluster_state:ok" in node("CLUSTER", "INFO") and b"handshake" not in node("CLUSTER", "NODES")
+        until(lambda: all(b"cluster_state:ok" in node("CLUSTER", "INFO")
+                          and b"handshake" not in node("CLUSTER", "NODES")
                           and len(node("CLUSTER", "NODES").splitlines()) == len(self.nodes) for node in self.nodes))
 
     def add_replica(self, primary):
@@ -73,7 +74,8 @@ class RedisCluster:
                 return
         target("CLUSTER", "SETSLOT", slot, "NODE", target("CLUSTER", "MYID"))
         # Moves that follow each other faster than their epochs spread leave the nodes at odds for ever.
-        until(lambda: len({tuple(sorted(line.split()[6] for line in node("CLUSTER", "NODES").splitlines() if b"master" in line))
+        until(lambda: len({tuple(sorted(line.split()[6] for line in node("CLUSTER", "NODES").splitlines()
+                                        if b"master" in line))
                            for node in self.primaries}) == 1)
         for node in self.primaries:
             node("CLUSTER", "SETSLOT", slot, "NODE", target("CLUSTER", "MYID"))
@@ -96,7 +98,8 @@ class ClusterWriter(threading.Thread):
         dice, clients = random.Random(1), {}
         for i in itertools.takewhile(lambda _: not self.stopped.is_set(), itertools.count()):
             tag = f"{{{i % 100}}}"
-            words = [tag + word if isinstance(word, str) and word[1:2] == ":" else word for word in random_write(dice, 3)]
+            words = [tag + word if isinstance(word, str) and word[1:2] == ":" else word
+                     for word in random_write(dice, 3)]
             port, asks = self.cluster.owner_of(tag).port, False
             for _ in range(3):
                 with contextlib.suppress(redis.ConnectionError):

@@ -313,7 +313,8 @@ class Inspections(WithLab):
         fill(source, 2000)
         nodes = self.lab.cluster(3)
         self.follow(source, node=nodes[0])("DYN.IMPORT", "CUTOVER")
-        for line in ("LSET key:7 12345 x", "ZINCRBY key:19 1e-9 x", "HSET key:16 field1 x", "PERSIST key:14", "DEL key:1",
+        for line in ("LSET key:7 12345 x", "ZINCRBY key:19 1e-9 x", "HSET key:16 field1 x", "PERSIST key:14",
+                     "DEL key:1",
                      "MOVE key:2 3"):
             nodes[0](*line.split())
         comparison = self.compare(nodes[1], source)

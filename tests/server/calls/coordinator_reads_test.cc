@@ -56,7 +56,7 @@ TEST_F(LoneRead, OfSeveralKeysRemembersEachThatAnOwnerMayLack) {
 
 TEST_F(LoneRead, OfSeveralKeysNeedsTheLeaseOfEach) {
   const uint64_t before = CountAt(third_, &Coordinator::Counts::lone_reads);
-  EXPECT_EQ(nodes_.Run(third_, "EXISTS k {k}none k"), "2");
+  EXPECT_EQ(nodes_.Run(third_, "EXISTS k {k}none k"), "(integer) 2");
   EXPECT_EQ(CountAt(third_, &Coordinator::Counts::lone_reads), before + 3);
   EXPECT_FALSE(ReadsAlone("EXISTS k other k"));
 }

@@ -66,7 +66,7 @@ TEST(DumpedList, StringsHaveTheirLengthsInFrontAndBehind) {
   for (const size_t size : {63, 64, 126, 127, 4095, 4096, 16377}) {
     elements.emplace_back(size, 'a');
   }
-  EXPECT_EQ(ChecksumIn(DumpOfList(elements, -5)), "12387f09a2adfdf4");
+  EXPECT_EQ(ChecksumIn(DumpOfList(elements, -5)), "3c6b519a645778b7");
 }
 
 TEST(DumpedList, ANodeHoldsAsManyBytesAsTheLimitSays) {

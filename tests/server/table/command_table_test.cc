@@ -238,7 +238,9 @@ TEST(CommandTable, EveryRowSaysWhatRedisSays) {
   size_t our_own = 0;
   for (const Command& row : CommandTable()) {
     if (IsOurOwn(row)) {
-      EXPECT_TRUE(row.name.starts_with("dyn.") || row.group == "cluster") << row.name;
+      EXPECT_TRUE(row.name.starts_with("dyn.") || row.name.starts_with("sentinel") ||
+                  row.group == "cluster")
+          << row.name;
       EXPECT_TRUE(row.since.empty()) << row.name;
       EXPECT_FALSE(RedisCommands().contains(std::string(row.name))) << row.name;
       ++our_own;

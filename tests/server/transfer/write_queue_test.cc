@@ -97,6 +97,28 @@ TEST_F(WriteGroups, NoChangeOvertakesARequestThatUsesItsKey) {
   EXPECT_EQ(Requests(), "rpush a 1, rpoplpush b a, rpush a 2, sort b by *, rpush a 3, flushall");
 }
 
+TEST_F(WriteGroups, ACommandOnTwoKeysJoinsOnlyIfItOvertakesNeither) {
+  const auto move = [this] {
+    queue_.Add({.keys = {kA, kB}, .grouping = Grouping::kOpens}, {"rpoplpush", "a", "b"});
+  };
+  Push(kA, "1");
+  queue_.Add({.keys = {kB}}, {"del", "b"});
+  move();
+  Push({0, "c"}, "1");
+  move();
+  Push(kB, "2");
+  EXPECT_EQ(Requests(),
+            "rpush a 1, del b, multi, rpoplpush a b, rpoplpush a b, rpush b 2, exec, rpush c 1");
+}
+
+TEST_F(WriteGroups, AGroupThatFailsLeavesEveryKeyOfItsCommandsInDoubt) {
+  Push(kA, "1");
+  queue_.Add({.keys = {kA, kB}, .grouping = Grouping::kOpens}, {"rpoplpush", "a", "b"});
+  EXPECT_EQ(Requests(), "multi, rpush a 1, rpoplpush a b, exec");
+  queue_.OnReplies("+OK\r\n+QUEUED\r\n+QUEUED\r\n-UNCERTAIN\r\n", 0);
+  EXPECT_EQ(queue_.doubts(), (std::set{kA, kB}));
+}
+
 TEST_F(WriteGroups, TheOffsetPassesOnlyCommandsThatAreAllDone) {
   uint64_t offset = 0;
   for (const StoredKey& key : {kA, kB, kA}) {
