@@ -13,6 +13,13 @@ void LoneReads::SetEnabled(bool enabled) {
   if (std::exchange(enabled_, enabled) && !enabled) peers_.SendToAll(TellNews{.passes_over = true});
 }
 
+void LoneReads::SetLevels(const Levels& levels) {
+  const Levels before = std::exchange(options_.levels, levels);
+  if (before.r == levels.r && before.w == levels.w) return;
+  Forget(PartitionSet().set());
+  peers_.SendToAll(TellNews{.passes_over = true});
+}
+
 // ---- reads
 
 bool LoneReads::Allows(Partition partition, const Levels& levels, int64_t now_us) {

@@ -38,6 +38,9 @@ class LoneReads {
 
   // If not, this node's writes wait for W copies only. So the other owners stop reading alone too.
   void SetEnabled(bool enabled);
+  // Another R or W ends all leases: they rest on R answers, and on writes that wait for their
+  // holder.
+  void SetLevels(const Levels& levels);
 
   // Whether this replica answers a read with these levels. The caller has read the clock after the
   // request. The other owners are asked about the partition from now on.

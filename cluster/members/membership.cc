@@ -1178,10 +1178,11 @@ std::string Membership::WhyNot(const Wanted& wanted) const {
     case Kind::kLeave: return WhyNotLeave(wanted.node);
     case Kind::kReweight: return WhyNotReweight(wanted.node, wanted.weight);
     case Kind::kReplace: return WhyNotReplace(wanted.node, wanted.by);
+    case Kind::kCopies:
     case Kind::kHalt: break;
     case Kind::kDropPlan:
       if (topology() == nullptr) return kInNone;
-      if (std::ranges::none_of(topology()->members, IsDroppable)) {
+      if (!topology()->planned_n && std::ranges::none_of(topology()->members, IsDroppable)) {
         return "there is nothing to cancel";
       }
       break;
@@ -1224,6 +1225,14 @@ std::string Membership::Replace(NodeId node, NodeId by, int64_t now_us) {
   return Change(wanted, now_us);
 }
 
+std::string Membership::SetCopies(uint8_t n, int64_t now_us) {
+  return Change({.kind = Wanted::Kind::kCopies, .n = n}, now_us);
+}
+
+bool Membership::is_changing() const {
+  return wanted_change_ || (is_formed() && committed_->record != register_->chosen());
+}
+
 std::string Membership::Cancel(int64_t now_us) {
   const Topology* const topology = this->topology();
   const bool moves = topology != nullptr && topology->halt.empty() && IsUnderWay(*topology);
@@ -1252,6 +1261,8 @@ Topology Membership::Changed(const Topology& topology, const Wanted& wanted) con
     return moves ? Halted(topology, std::string(kCancelled)) : topology;
   }
   Topology changed = topology;
+  if (wanted.kind == Kind::kCopies || wanted.kind == Kind::kDropPlan) changed.planned_n.reset();
+  if (wanted.kind == Kind::kCopies && wanted.n != topology.n) changed.planned_n = wanted.n;
   for (TopologyMember& it : changed.members) {
     const bool is_it = it.node == wanted.node;
     if (wanted.kind == Kind::kDropPlan && IsDroppable(it)) {

@@ -190,9 +190,15 @@ class Membership {
   std::string Reweight(NodeId node, uint32_t weight, int64_t now_us);
   // ... that a member that is planned, and owns nothing, comes in the place of another.
   std::string Replace(NodeId node, NodeId by, int64_t now_us);
+  // ... that each partition has so many owners, 1..kMaxCopies.
+  std::string SetCopies(uint8_t n, int64_t now_us);
   // That the moves under way are given up, as far as they can be, and no more begin until a Commit;
   // without moves, that the plan is dropped, except for those who own nothing without it.
   std::string Cancel(int64_t now_us);
+  // Whether a change that was asked for at this node is not stored here yet.
+  bool is_changing() const;
+  // Whether partitions move, or are about to, or a member that has left is still to be taken out.
+  bool is_moving() const { return is_formed() && HasMovesToMake(); }
   // As Commit would answer now; of who has a plan.
   std::string WhyNotCommit() const;
   // Returns what Recover would give up, as lines, or why it is refused, as one line.
@@ -202,6 +208,7 @@ class Membership {
   std::string Recover(int64_t now_us);
   // Members that are linked and do not answer: a process that is stopped keeps its links.
   void SetSilent(std::set<NodeId> silent) { silent_ = std::move(silent); }
+  void SetLevels(const Levels& levels) { options_.levels = levels; }
   // Whether this node holds keys, as of the last commit.
   void SetHoldsKeys(bool holds_keys);
   // In every turn, as of the last Adopt that was carried out: what was said of partitions that have
@@ -265,11 +272,21 @@ class Membership {
 
   // What an operator wants.
   struct Wanted {
-    enum class Kind : uint8_t { kCommit, kForget, kLeave, kReweight, kReplace, kHalt, kDropPlan };
+    enum class Kind : uint8_t {
+      kCommit,
+      kForget,
+      kLeave,
+      kReweight,
+      kReplace,
+      kCopies,
+      kHalt,
+      kDropPlan
+    };
     Kind kind = Kind::kCommit;
     NodeId node = kNoNode;
     NodeId by = kNoNode;  // in its place
     uint32_t weight = 0;  // to be, of the one or the other
+    uint8_t n = 0;
   };
 
   // As the proposer sees to them: a move, since when it has stood where it stands, ...
@@ -401,7 +418,7 @@ class Membership {
   void GoOnDue(int64_t now_us);
   void MoveDue(int64_t now_us);
 
-  const Options options_;
+  Options options_;
   Founding founding_;
   bool said_who_is_awaited_ = false;
   uint64_t random_state_;

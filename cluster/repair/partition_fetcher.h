@@ -73,6 +73,7 @@ class PartitionFetcher {
                    const Options& options)
       : store_(store), ring_(ring), peers_(peers), self_(self), options_(options) {}
 
+  void SetLevels(const Levels& levels) { options_.levels = levels; }
   void SetMaxBytesPerSecond(uint64_t bytes) { options_.max_bytes_per_second = bytes; }
 
   // True: it has changed the store.

@@ -139,10 +139,10 @@ std::vector<NodeId> WhoCount(Row from, Row to) {
 }
 
 // When owners became fewer, those who stayed may lack what those who went still have to hand on,
-// and another change of owners would take them to have it. Where there are N of them they never
-// did.
+// and another change of owners would take them to have it. That can be so while there are fewer
+// than N of them, or more.
 bool IsHandedOn(const Round& round, Partition partition, Row from, Row to) {
-  if (from.size() >= round.topology.n) return true;
+  if (from.size() == round.topology.n) return true;
   return std::ranges::all_of(round.topology.members, [&](const TopologyMember& member) {
     if (member.gone || HasOwner(from, member.node) || HasOwner(to, member.node)) return true;
     const auto state = round.states.find(member.node);
@@ -172,12 +172,21 @@ bool FindsAll(const Round& round, Row from, Row to) {
   return round.R(to.size()) + have > stay;
 }
 
+// Whether each majority of fewer owners has one of each majority of the owners before.
+bool MajoritiesMeet(Row from, Row to) {
+  const size_t go = Difference(from, to).size();
+  const size_t have = MajorityOf(from.size()) - std::min(MajorityOf(from.size()), go);
+  return MajorityOf(to.size()) + have > from.size() - go;
+}
+
 // As many of those who are to go as can go at once: of three owners not two, if only two have it.
 std::vector<NodeId> TowardsTarget(const Round& round, Row from, Row target) {
   std::vector<NodeId> to(target.begin(), target.end());
   const bool promised = round.R(from.size()) + round.W(from.size()) > from.size();
   for (const NodeId node : Difference(from, target)) {
-    if (!promised || FindsAll(round, from, to) || to.size() == kMaxCopies) break;
+    const bool is_safe = (!promised || FindsAll(round, from, to)) &&
+                         (target.size() >= from.size() || MajoritiesMeet(from, to));
+    if (is_safe || to.size() == kMaxCopies) break;
     if (!IsGone(round.topology, node)) to.push_back(node);
   }
   // Where even one may be the only one that has something, no step is small enough.

@@ -16,6 +16,8 @@ namespace {
 
 constexpr uint8_t kTopologyFormat = 3;
 constexpr uint8_t kTopologyFormatOfMd5 = 4;
+// Is added to either. Without a plan, earlier releases can read the record again.
+constexpr uint8_t kFormatWithPlannedN = 2;
 constexpr uint64_t kNoPlace = 0xffff;
 // No cluster has seen so many changes; what is added to one of them still fits.
 constexpr uint64_t kMaxEpoch = uint64_t{1} << 62;
@@ -159,7 +161,7 @@ void PlaceAnew(const Topology& before, Topology& after) {
     const TopologyMember* const member = FindMember(after, owner);
     return owner == kNoNode || (member != nullptr && member->weight > 0);
   });
-  if (OwningMembers(before) == owning && all_own) return;
+  if (OwningMembers(before) == owning && all_own && before.n == after.n) return;
   after.owners = Place(before.owners, owning, after.n);
 }
 
@@ -268,14 +270,16 @@ Topology Without(const Topology& before, NodeId node, Placing placing) {
 }
 
 bool HasPlan(const Topology& topology) {
-  return std::ranges::any_of(topology.members, [](const TopologyMember& member) {
-    return member.planned_weight.has_value();
-  });
+  return topology.planned_n ||
+         std::ranges::any_of(topology.members, [](const TopologyMember& member) {
+           return member.planned_weight.has_value();
+         });
 }
 
 Topology Planned(const Topology& before, Placing placing) {
   Topology after = before;
   after.halt.clear();
+  after.n = std::exchange(after.planned_n, std::nullopt).value_or(after.n);
   if (placing == Placing::kAtOnce) {
     std::erase_if(after.members,
                   [](const TopologyMember& member) { return member.weight_to_be() == 0; });
@@ -309,8 +313,12 @@ std::string EncodeTopology(const Topology& topology) {
   storage::Check(topology.epochs.size() == kPartitions, "each partition has an epoch");
   std::string bytes;
   ByteWriter out(bytes);
-  out.U8(topology.ring_hash == RingHash::kMd5 ? kTopologyFormatOfMd5 : kTopologyFormat);
-  out.U64(topology.cluster_id).U8(topology.n).Varint(topology.members.size());
+  const uint8_t format =
+      topology.ring_hash == RingHash::kMd5 ? kTopologyFormatOfMd5 : kTopologyFormat;
+  out.U8(topology.planned_n ? format + kFormatWithPlannedN : format);
+  out.U64(topology.cluster_id).U8(topology.n);
+  if (topology.planned_n) out.U8(*topology.planned_n);
+  out.Varint(topology.members.size());
   Places places;
   for (const TopologyMember& member : topology.members) {
     places.emplace(static_cast<uint64_t>(member.node), places.size());
@@ -329,16 +337,23 @@ std::string EncodeTopology(const Topology& topology) {
 
 std::expected<Topology, std::string> DecodeTopology(std::string_view bytes) {
   ByteReader in(bytes);
-  const uint8_t format = in.U8();
-  if (in.ok() && format > kTopologyFormatOfMd5) {
+  uint8_t format = in.U8();
+  if (in.ok() && format > kTopologyFormatOfMd5 + kFormatWithPlannedN) {
     return std::unexpected("a topology of a later version, format " + std::to_string(format));
   }
   in.Require(format >= kTopologyFormat);
+  const bool plans_n = format > kTopologyFormatOfMd5;
+  if (plans_n) format -= kFormatWithPlannedN;
   Topology topology;
   if (format == kTopologyFormatOfMd5) topology.ring_hash = RingHash::kMd5;
   topology.cluster_id = in.U64();
   topology.n = in.U8();
   in.Require(topology.cluster_id != 0 && topology.n >= 1 && topology.n <= kMaxCopies);
+  if (plans_n) {
+    const uint8_t planned = in.U8();
+    in.Require(planned >= 1 && planned <= kMaxCopies && planned != topology.n);
+    topology.planned_n = planned;
+  }
   topology.members = TakeMembers(in);
   topology.owners = TakeRows(topology, in);
   topology.epochs = TakeEpochs(in);

@@ -1,7 +1,8 @@
 // What the members of a cluster agree on: who they are, where they listen for each other, and which
 // of them own which partition. The register (register.h) holds it, one record for each epoch.
 //
-//   u8  format: 3, or 4 with a ring of MD5; u64 cluster id, u8 N
+//   u8  format: 3, or 4 with a ring of MD5, and 2 more while another N is planned
+//   u64 cluster id, u8 N, u8 planned N if there is one
 //   varint number of members, by ascending id; of each: u64 id, varint + bytes host, u16 port,
 //       varint + bytes zone, varint weight, varint planned weight + 1, 0: none; u8 gone
 //   u8  most owners of a partition; of every partition so many u16: places in the list of members,
@@ -67,6 +68,7 @@ struct Topology {
   // are.
   std::string halt{};
   RingHash ring_hash = RingHash::kCrc16;
+  std::optional<uint8_t> planned_n{};  // differs from `n`
 
   bool operator==(const Topology&) const = default;
 };

@@ -49,7 +49,10 @@ Partition Moving() {
 class MoveWorld {
  public:
   explicit MoveWorld(const WorldOptions& options)
-      : random_(options.seed), tells_(options.tells_messages), key_(options.key) {
+      : random_(options.seed),
+        tells_(options.tells_messages),
+        key_(options.key),
+        changes_copies_(options.seed % 4 == 0) {
     records_.push_back(First());
     for (size_t at = 0; at < kNodes; ++at) Start(at);
     for (int i = 0; i < 200; ++i) {
@@ -212,8 +215,9 @@ class MoveWorld {
       state.epoch = machines_[at].epoch;
       state.linked = runs(at);
       if (runs(at)) state.arrived = machines_[at].node->fetcher().Arrived();
-      state.drained = true;
+      state.drained = !changes_copies_ || (runs(at) && machines_[at].node->cleanup().IsDrained());
     }
+    if (changes_copies_ && Chosen().moves.empty() && random_.Percent(40)) ChangeCopies();
     const Topology& chosen = Chosen();
     if (chosen.moves.empty()) ChooseTarget();
     auto next = NextMoves(chosen, target_, states, {.at_once = 64, .levels = kLevels});
@@ -226,14 +230,27 @@ class MoveWorld {
     TellRecord();
   }
 
-  // One of the owners is to be another.
+  void ChangeCopies() {
+    Topology next = Chosen();
+    next.n = next.n == kOwners ? kOwners - 1 : kOwners;
+    records_.push_back(std::move(next));
+  }
+
+  // One of the owners is to be another, or the partition is to have N of them.
   void ChooseTarget() {
     target_ = Chosen().owners;
     const auto row = RowOf(target_, Moving());
     std::vector<NodeId> owners(row.begin(), row.end());
     for (size_t at = 0; at < kNodes; ++at) {
       if (std::ranges::find(owners, IdOf(at)) != owners.end()) continue;
-      owners[random_.Below(owners.size())] = IdOf(at);
+      const auto replaced = owners.begin() + static_cast<ptrdiff_t>(random_.Below(owners.size()));
+      if (owners.size() < Chosen().n) {
+        owners.push_back(IdOf(at));
+      } else if (owners.size() > Chosen().n) {
+        owners.erase(replaced);
+      } else {
+        *replaced = IdOf(at);
+      }
       break;
     }
     SetRow(target_, Moving(), owners);
@@ -469,7 +486,8 @@ class MoveWorld {
   std::map<std::pair<size_t, size_t>, std::deque<std::string>> wires_;
   std::set<std::pair<size_t, size_t>> stalled_;
   bool tells_;
-  std::string key_;                                    // that the story is about
+  std::string key_;  // that the story is about
+  bool changes_copies_;
   std::vector<std::pair<int64_t, std::string>> told_;  // in their order
   int64_t happened_ = 0;
   MessagesStory messages_;

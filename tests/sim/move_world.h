@@ -5,6 +5,7 @@
 // The nodes and the rules of the moves are the production ones; who has adopted which step, which
 // message is next, what is lost and who dies is the seed's choice. Each write has a key of its own,
 // PW and PR are 2 of three owners: a read that began after a write was acknowledged has to find it.
+// In every fourth world N changes between three and two.
 #pragma once
 
 #include <cstdint>

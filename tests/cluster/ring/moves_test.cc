@@ -195,8 +195,18 @@ TEST_F(Moves, FewerOwnersComeAFewAtATimeToo) {
   topology.n = 2;
   options_.at_once = 7;
   Begin(topology);
+  EXPECT_FALSE(Next()) << "the fourth member may still have records to hand on";
+  for (auto& [node, state] : states_) state.drained = true;
   ASSERT_TRUE(Go());
   EXPECT_THAT(topology_.moves, SizeIs(7));
+}
+
+TEST_F(Moves, OfFiveOwnersOneGoesAtATimeSoThatMajoritiesMeet) {
+  Topology topology = Of(5, 5);
+  topology.n = 3;
+  Begin(topology);
+  ASSERT_TRUE(Go());
+  for (const Move& move : topology_.moves) EXPECT_THAT(move.to, SizeIs(4));
 }
 
 TEST_F(Moves, NoneBeginWithoutThoseWhoComeAndGo) {

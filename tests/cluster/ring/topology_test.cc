@@ -180,11 +180,21 @@ TEST(Topology, RefusesBytesThatAreNotOne) {
   }
   EXPECT_FALSE(DecodeTopology(bytes + "x").has_value());
   std::string later = bytes;
-  later[0] = 5;
+  later[0] = 7;
   ASSERT_FALSE(DecodeTopology(later).has_value());
-  EXPECT_EQ(DecodeTopology(later).error(), "a topology of a later version, format 5");
+  EXPECT_EQ(DecodeTopology(later).error(), "a topology of a later version, format 7");
   later[0] = 0;
   EXPECT_EQ(DecodeTopology(later).error(), "an ill-formed topology");
+}
+
+TEST(Topology, HasAnotherFormatOnlyWhileAnotherNIsPlanned) {
+  Topology topology = Of(4);
+  topology.planned_n = 2;
+  EXPECT_EQ(EncodeTopology(topology)[0], 5);
+  EXPECT_EQ(DecodeTopology(EncodeTopology(topology)), topology);
+  const Topology after = Planned(topology);
+  EXPECT_EQ(after.owners.copies, 2U);
+  EXPECT_EQ(EncodeTopology(after)[0], 3);
 }
 
 TEST(Topology, SurvivesAnyByteThatIsWrong) {
