@@ -89,10 +89,11 @@ file(GLOB_RECURSE SERVER_SOURCES CONFIGURE_DEPENDS server/*.cc)
 # Programs of their own.
 list(REMOVE_ITEM SERVER_SOURCES ${PROJECT_SOURCE_DIR}/server/main.cc ${PROJECT_SOURCE_DIR}/server/install/generate.cc)
 
-# The status page is a part of the program.
-foreach(kind html css js)
-  file(READ server/watch/page.${kind} PAGE_${kind})
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS server/watch/page.${kind})
+# The console is a part of the program.
+foreach(file page.html page.css page.js chart.js show.js)
+  string(REPLACE . _ variable ${file})
+  file(READ server/watch/${file} ${variable})
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS server/watch/${file})
 endforeach()
 configure_file(server/watch/page_files.cc.in page_files.cc @ONLY)
 list(APPEND SERVER_SOURCES ${PROJECT_BINARY_DIR}/page_files.cc)

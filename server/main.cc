@@ -177,8 +177,7 @@ void LogStart(const CommandLine& command_line, Server& server) {
     const cluster::NodeAddress at{
         config.metrics_bind.ends_with('*') ? "localhost" : config.metrics_bind,
         static_cast<uint16_t>(config.metrics_port)};
-    LogNotice(std::string("status page: ") + (config.metrics_tls ? "https://" : "http://") +
-              Text(at));
+    LogNotice(std::string("console: ") + (config.metrics_tls ? "https://" : "http://") + Text(at));
   }
   LogNotice(HowToConnect(config));
 }

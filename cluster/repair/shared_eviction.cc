@@ -305,17 +305,23 @@ void SharedEviction::NoteUse(const KeyRef& ref, Time now) {
   if (!store_.evictor().NoteUse(ref, now.unix_ms)) return;
   std::string store_key;
   EncodeStoreKey(ref, store_key);
-  const NodeId chooser = ChooserOf(PartitionOf(DecodeStoreKey(store_key)->slot));
-  if (chooser == self_ || chooser == kNoNode) return;
-  auto& waiting = uses_[chooser];
-  if (waiting.size() >= options_.most_uses) {
-    ++totals_.uses_dropped;
-    return;
-  }
+  const Partition partition = PartitionOf(DecodeStoreKey(store_key)->slot);
   const uint64_t hash = UseHashOf(store_key);
-  waiting.push_back({.hash = hash, .level = store_.evictor().usage().LevelOf(hash, now.unix_ms)});
-  if (tell_us_ == INT64_MAX) tell_us_ = now.monotonic_us + options_.tells_uses_every_us;
-  Wake(tell_us_);
+  const uint8_t level = store_.evictor().usage().LevelOf(hash, now.unix_ms);
+  // From some thirty uses on all owners are told, so that OBJECT FREQ finds a hot key at any node.
+  constexpr uint8_t kHotLevel = 8;
+  const NodeId chooser = ChooserOf(partition);
+  for (const NodeId owner : ring_.OwnersOf(partition)) {
+    if (owner == self_ || (owner != chooser && level < kHotLevel)) continue;
+    auto& waiting = uses_[owner];
+    if (waiting.size() >= options_.most_uses) {
+      ++totals_.uses_dropped;
+      continue;
+    }
+    waiting.push_back({.hash = hash, .level = level});
+    if (tell_us_ == INT64_MAX) tell_us_ = now.monotonic_us + options_.tells_uses_every_us;
+    Wake(tell_us_);
+  }
 }
 
 void SharedEviction::TellUses() {

@@ -189,4 +189,13 @@ struct KillScript {
   bool operator==(const KillScript&) const = default;
 };
 
+// ---- this goes only to nodes with kTakesReports
+
+// What a node tells or asks for the sake of operators, as the server encodes it.
+struct ReportTalk {
+  std::string_view bytes{};
+
+  bool operator==(const ReportTalk&) const = default;
+};
+
 }  // namespace cartwheel::cluster

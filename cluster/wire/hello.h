@@ -33,6 +33,7 @@ inline constexpr uint16_t kNewestProtocol = 3;
 // kTakesAudience: TellAudience and the messages behind it in client_news.h.
 // kTakesStreams: streams and fields that expire, and AwaitKey for a stream.
 // kTakesKeyNews: KeysChanged, TellOption, LongScript, KillScript, and AskReceived::on_disk.
+// kTakesReports: ReportTalk, and a topology that plans another N.
 inline constexpr uint64_t kTakesSteps = 1;
 inline constexpr uint64_t kTakesElements = 2;
 inline constexpr uint64_t kTakesPages = 4;
@@ -48,11 +49,12 @@ inline constexpr uint64_t kTakesAudience = 8192;
 inline constexpr uint64_t kTakesLongWork = 16384;  // work_notice.h, and kMaxLongFrameBytes
 inline constexpr uint64_t kTakesStreams = 32768;
 inline constexpr uint64_t kTakesKeyNews = 65536;
+inline constexpr uint64_t kTakesReports = 131072;
 // Of this program.
 inline constexpr uint64_t kCapabilities =
     kTakesSteps | kTakesElements | kTakesPages | kTakesTerms | kTakesUsers | kTakesPhases |
     kTakesDrafts | kTakesStatus | kTakesAnyKeys | kTakesPipelines | kTakesEffects | kTakesAudience |
-    kTakesLongWork | kTakesStreams | kTakesKeyNews;
+    kTakesLongWork | kTakesStreams | kTakesKeyNews | kTakesReports;
 // The node places keys by MD5. Both ends of a link have this bit, or neither.
 inline constexpr uint64_t kRingOfMd5 = 32;
 

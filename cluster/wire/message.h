@@ -461,7 +461,7 @@ using Message =
                  ForgetScripts, TellLibrary, AwaitKey, KeyReady, AskNews, TellNews, AskPromise,
                  TellPromise, Stored, TellUsers, Started, Stopping, Released, TellAudience,
                  AudienceKnown, Monitored, SlowCall, SpanningScript, KeysChanged, TellOption,
-                 LongScript, KillScript, UnknownMessage>;
+                 LongScript, KillScript, ReportTalk, UnknownMessage>;
 
 template <typename M, typename... Some>
 inline constexpr bool kIsAmong = (std::is_same_v<M, Some> || ...);
@@ -472,6 +472,6 @@ inline constexpr bool kIsForCaller =
     kIsAmong<M, Hello, Proof, Forward, ForwardReply, Published, Clocks, AskScript, TellScript,
              ForgetScripts, TellLibrary, TellUsers, AwaitKey, KeyReady, MemberNews, RegisterTalk,
              JoinTalk, Started, Stopping, Released, TellAudience, AudienceKnown, Monitored,
-             SlowCall, SpanningScript, KeysChanged, TellOption, LongScript, KillScript>;
+             SlowCall, SpanningScript, KeysChanged, TellOption, LongScript, KillScript, ReportTalk>;
 
 }  // namespace cartwheel::cluster

@@ -572,4 +572,8 @@ bool AppendFrame(const KillScript& message, std::string& out) {
   return Writer(out).U8(message.is_function ? 1 : 0).End(MessageType::kKillScript);
 }
 
+bool AppendFrame(const ReportTalk& message, std::string& out) {
+  return Writer(out).Bytes(message.bytes).End(MessageType::kReportTalk);
+}
+
 }  // namespace cartwheel::cluster

@@ -75,11 +75,13 @@
 //   Monitored      72  bytes line
 //   SlowCall       73  u64 microseconds, varint number of arguments, of each: bytes
 //   SpanningScript 74  varint seconds
-//   KeysChanged    75  varint number, of each: bytes name, u64 actor, varint first, varint last
+//   KeysChanged    75  varint number, of each: bytes name, u64 actor, varint first, varint last,
+//                      u8 database
 //   TellOption     76  bytes name, u64 time, u64 node, bytes value
 //   LongScript     77  u8 runs, u8 is_function, u8 is_killable, varint number of words, of
 //                      each: bytes
 //   KillScript     78  u8 is_function
+//   ReportTalk     79  bytes
 //
 // The bytes wants_durable, known and rebuilding may have the bit 2 set. Then a varint term follows.
 // In wants_durable the bit 4 says that the dot `after` follows too, and the bit 8 is is_in_place.
@@ -203,6 +205,7 @@ bool AppendFrame(const KeysChanged& message, std::string& out);
 bool AppendFrame(const TellOption& message, std::string& out);
 bool AppendFrame(const LongScript& message, std::string& out);
 bool AppendFrame(const KillScript& message, std::string& out);
+bool AppendFrame(const ReportTalk& message, std::string& out);
 
 // The keys that the next `count` frames of `input` ask for or bring, without decoding them: a hint,
 // for whoever wants to have the keys' memory in the processor's cache by then. Replaces `keys` with

@@ -539,6 +539,7 @@ void Take(MessageType type, uint8_t raw_type, FieldsIn& in, Message& out) {
       return;
     case MessageType::kLongScript: out.emplace<LongScript>(TakeLongScript(in)); return;
     case MessageType::kKillScript: out.emplace<KillScript>(KillScript{in.Flag()}); return;
+    case MessageType::kReportTalk: out.emplace<ReportTalk>(ReportTalk{in.Bytes()}); return;
     case MessageType::kKeyReady:
       out.emplace<KeyReady>(KeyReady{.wait = in.U64(), .ref = in.Key()});
       return;

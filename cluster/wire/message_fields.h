@@ -87,6 +87,7 @@ enum class MessageType : uint8_t {
   kTellOption = 76,
   kLongScript = 77,
   kKillScript = 78,
+  kReportTalk = 79,
 };
 // For people.
 std::string_view NameOf(MessageType type);

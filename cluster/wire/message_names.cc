@@ -72,6 +72,7 @@ std::string_view NameOf(MessageType type) {
     case MessageType::kTellOption: return "TellOption";
     case MessageType::kLongScript: return "LongScript";
     case MessageType::kKillScript: return "KillScript";
+    case MessageType::kReportTalk: return "ReportTalk";
   }
   return "unknown message";
 }

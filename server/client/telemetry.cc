@@ -1,5 +1,6 @@
 #include "server/client/telemetry.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -37,7 +38,18 @@ Telemetry::Telemetry(const Config& config, Stopwatch stopwatch, Now now)
 
 void Telemetry::ResetStatistics() {
   statistics_ = {};
+  hot_keys_ = {};
   statistics_.commands.resize(CommandTable().size());
+}
+
+// A script's keys count with each of its calls. An import or export is no use of a key.
+void Telemetry::NoteKeys(const Session& session, const Command& command, Args args) {
+  if (session.is_own || command.program != Program::kNone) return;
+  constexpr size_t kMostKeys = 32;
+  std::vector<size_t> indexes;
+  KeyIndexesOf(command, args, indexes);
+  indexes.resize(std::min(indexes.size(), kMostKeys));
+  for (const size_t index : indexes) hot_keys_.Note(session.database, args[index]);
 }
 
 void Telemetry::CountRefused(const Command* command, std::string_view error) {
@@ -110,6 +122,7 @@ void Telemetry::SampleRates(Now now) {
   ops_rate_.Sample(statistics_.total_commands_processed, now.monotonic_us);
   input_rate_.Sample(statistics_.total_net_input_bytes, now.monotonic_us);
   output_rate_.Sample(statistics_.total_net_output_bytes, now.monotonic_us);
+  hot_keys_.Tick(ops_rate_.per_second(), now.monotonic_us);
 }
 
 }  // namespace cartwheel::server

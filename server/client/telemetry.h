@@ -1,4 +1,4 @@
-// What the server counts and remembers for INFO, SLOWLOG, LATENCY and DYN.CONFLICTS.
+// What the server counts and remembers for INFO, SLOWLOG, LATENCY, DYN.HOTKEYS and DYN.CONFLICTS.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +9,7 @@
 #include "server/client/session.h"
 #include "server/config/config.h"
 #include "server/stats/conflict_log.h"
+#include "server/stats/hot_keys.h"
 #include "server/stats/latency_monitor.h"
 #include "server/stats/slow_log.h"
 #include "server/stats/statistics.h"
@@ -39,6 +40,10 @@ class Telemetry {
   void CountCall(const Command& command) {
     ++statistics_.total_commands_processed;
     ++statistics_.commands[IndexOf(command)].calls;
+  }
+  void CountKeys(const Session& session, const Command& command, Args args) {
+    if (hot_keys_.IsSampled()) [[unlikely]]
+      NoteKeys(session, command, args);
   }
   // Counts a request that was rejected before it ran. `command` is nullptr for an unknown command.
   void CountRefused(const Command* command, std::string_view error);
@@ -76,12 +81,14 @@ class Telemetry {
   SlowLog& slow_log() { return slow_log_; }
   LatencyMonitor& latency_monitor() { return latency_monitor_; }
   ConflictLog& conflicts() { return conflicts_; }
+  const HotKeys& hot_keys() const { return hot_keys_; }
   Now started_at() const { return started_at_; }
   double ops_per_second() const { return ops_rate_.per_second(); }
   double input_bytes_per_second() const { return input_rate_.per_second(); }
   double output_bytes_per_second() const { return output_rate_.per_second(); }
 
  private:
+  void NoteKeys(const Session& session, const Command& command, Args args);
   void LogSlow(const Session& session, SlowLog::ShownArgs args, int64_t took_us, Now now);
 
   const Config& config_;
@@ -94,6 +101,7 @@ class Telemetry {
   std::vector<ScriptCall> slow_calls_;
   LatencyMonitor latency_monitor_;
   ConflictLog conflicts_;
+  HotKeys hot_keys_;
   Rate ops_rate_;
   Rate input_rate_;
   Rate output_rate_;

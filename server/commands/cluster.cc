@@ -214,8 +214,11 @@ void ClusterRing(CommandContext& context, const Member& member) {
   if (!member.is_formed()) {
     return context.reply.Error(member.driver()->WhyUnformed());
   }
+  const auto as_json = TakeJsonWord(context);
+  if (!as_json) return;
   const cluster::Ring& ring = member.node().ring();
-  context.reply.Verbatim(RingReport(ring, member.MapFor(context.session)), "txt");
+  const ClusterMap map = member.MapFor(context.session);
+  context.reply.Verbatim(*as_json ? RingJson(ring, map) : RingReport(ring, map), "txt");
 }
 
 // Both directions stand or fall together here.

@@ -1,5 +1,5 @@
-// CLUSTER MEET, JOIN, LEAVE, REPLACE, REWEIGHT, PLAN, COMMIT, CANCEL, FORGET and RECOVER: who the
-// members of the cluster are to be.
+// CLUSTER MEET, JOIN, LEAVE, REPLACE, REWEIGHT, COPIES, PLAN, COMMIT, WAIT, CANCEL, FORGET and
+// RECOVER: which nodes are to hold what.
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,6 +9,7 @@
 #include "server/commands/cluster_reply.h"
 #include "server/config/cluster_config.h"
 #include "server/config/config.h"
+#include "server/core/oversight.h"
 #include "server/core/scripts.h"
 #include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
@@ -88,18 +89,46 @@ void ClusterJoin(CommandContext& context, const Member& member) {
 void ClusterPlan(CommandContext& context, const Config& config, const Member& member,
                  const Scripts& scripts) {
   const MembershipDriver* const members = TakeMembers(context, member);
-  if (members == nullptr) return;
+  const auto as_json = members == nullptr ? std::nullopt : TakeJsonWord(context);
+  if (!as_json) return;
   const cluster::Topology* const topology = members->membership().topology();
   if (topology == nullptr) return context.reply.Error(members->WhyUnformed());
-  PlanFacts facts{.why_not = members->membership().WhyNotCommit(),
-                  .bandwidth = config.cluster_move_bandwidth,
-                  .told = {},
-                  .has_spanning_scripts = HasSpanningScripts(member, scripts, context.now)};
+  PlanFacts facts{
+      .why_not = members->membership().WhyNotCommit(),
+      .bandwidth = config.cluster_move_bandwidth,
+      .told = {},
+      .has_spanning_scripts = HasSpanningScripts(member, scripts, context.now),
+      .levels = {.r = static_cast<uint8_t>(config.dyn_r), .w = static_cast<uint8_t>(config.dyn_w)}};
   for (const cluster::TopologyMember& member : topology->members) {
     const auto* const news = members->membership().NewsOf(member.node);
     if (news != nullptr) facts.told[member.node] = {.keys = news->keys, .bytes = news->bytes};
   }
-  context.reply.Verbatim(PlanReport(*topology, member.MapFor(context.session), facts), "txt");
+  const auto write = *as_json ? PlanJson : PlanReport;
+  context.reply.Verbatim(write(*topology, member.MapFor(context.session), facts), "txt");
+}
+
+void ClusterCopies(CommandContext& context, const Member& member) {
+  MembershipDriver* const members = TakeMembers(context, member);
+  if (members == nullptr) return;
+  const auto n = ParseInteger(context.args[2]);
+  if (!n || *n < 1 || *n > cluster::kMaxCopies) {
+    return context.reply.Error("ERR the number of copies is from 1 to " +
+                               std::to_string(cluster::kMaxCopies));
+  }
+  if (member.node().peers().AnyLacks(cluster::kTakesReports))
+    return context.reply.Error("ERR a member runs an earlier release; upgrade it first");
+  ReplyUnless(context, members->SetCopies(static_cast<uint8_t>(*n), context.now));
+}
+
+void ClusterWait(CommandContext& context, const Member& member, Oversight& oversight) {
+  if (!InCluster(context, member)) return;
+  constexpr int64_t kMostSeconds = 1'000'000'000;
+  const auto seconds = context.args.size() == 2 ? 0 : ParseInteger(context.args[2]);
+  if (context.args.size() > 3 || !seconds || *seconds < 0 || *seconds > kMostSeconds)
+    return context.reply.Error("ERR CLUSTER WAIT takes a number of seconds, or nothing");
+  oversight.move_waits.Begin(
+      context.session, *seconds == 0 ? INT64_MAX : context.now.monotonic_us + *seconds * 1'000'000,
+      context.now);
 }
 
 void ClusterCommit(CommandContext& context, const Member& member, const Scripts& scripts) {

@@ -17,8 +17,11 @@ bool InCluster(CommandContext& context, const Member& member);
 // A member's id as clients see it.
 std::string IdOf(const Member& member, cluster::NodeId node);
 
-// The member with that id; nullopt after the error reply.
+// Returns the member with that id, start of an id, address or host; nullopt after the error reply.
 std::optional<ClusterMap::Node> TakeNode(CommandContext& context, const Member& member,
-                                         std::string_view id);
+                                         std::string_view name);
+
+// Returns whether the subcommand is followed by JSON; nullopt after the error reply.
+std::optional<bool> TakeJsonWord(CommandContext& context);
 
 }  // namespace cartwheel::server

@@ -13,6 +13,7 @@
 #include "server/commands/info_persistence.h"
 #include "server/config/config.h"
 #include "server/core/block_runner.h"
+#include "server/core/oversight.h"
 #include "server/core/room.h"
 #include "server/core/server_options.h"
 #include "server/core/transfers.h"
@@ -24,6 +25,7 @@
 #include "server/text/process_usage.h"
 #include "server/text/text.h"
 #include "server/text/version.h"
+#include "server/tls/tls_context.h"
 
 namespace cartwheel::server {
 namespace {
@@ -74,6 +76,7 @@ void AddServer(InfoContext& info) {
       std::ranges::any_of(info.parts.clients.all(),
                           [](const auto& client) { return client.second->socket.is_on_io_thread; });
   text.Add("io_threads_active", uses_io_threads ? 1 : 0);
+  if (const auto end = info.parts.tls.certificate_end()) text.Add("tls_certificate_end", *end);
 }
 
 void AddClients(InfoContext& info) {
@@ -471,7 +474,9 @@ void AddDynamo(InfoContext& info) {
   text.Add("conflicts_noted", statistics.conflicts_noted);
   text.Add("siblings_limit_refused", statistics.siblings_limit_refused);
   text.Add("dyn_contexts_refused", statistics.dyn_contexts_refused);
-  if (info.parts.member.has_peers()) AddNode(text, info.parts.member, *info.parts.cluster_calls);
+  if (!info.parts.member.has_peers()) return;
+  text.Add("options_that_differ", info.parts.oversight.agreement.Differences().size());
+  AddNode(text, info.parts.member, *info.parts.cluster_calls);
 }
 
 struct Section {

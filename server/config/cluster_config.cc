@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -57,11 +58,14 @@ std::expected<cluster::Levels, std::string> LevelsOf(const Config& config) {
   const cluster::Levels levels{.n = static_cast<uint8_t>(config.dyn_n),
                                .r = static_cast<uint8_t>(config.dyn_r),
                                .w = static_cast<uint8_t>(config.dyn_w)};
-  if (auto valid = cluster::Validate(levels); !valid) {
-    // The bounds of N are the table's.
-    return std::unexpected((config.dyn_r > config.dyn_n ? "dyn-r: " : "dyn-w: ") + valid.error());
+  // The bounds of N are the table's.
+  for (const auto& [option, level, value] :
+       {std::tuple("dyn-r", 'R', config.dyn_r), std::tuple("dyn-w", 'W', config.dyn_w)}) {
+    if (value <= config.most_quorum()) continue;
+    return std::unexpected(fmt::format("{}: {} must be between 1 and N={}, not {}", option, level,
+                                       config.dyn_n, value));
   }
-  return levels;
+  return levels.Over(levels.n);
 }
 
 std::expected<cluster::NodeId, std::string> SelfOf(const Config& config,
@@ -83,6 +87,27 @@ std::expected<cluster::NodeId, std::string> SelfOf(const Config& config,
 cluster::Mac KeyFor(std::string_view purpose, std::string_view secret) {
   const std::vector<uint8_t> salt(purpose.begin(), purpose.end());
   return cluster::HmacSha256(salt, secret);
+}
+
+bool IsLoopback(std::string_view host) {
+  return host.starts_with("127.") || host == "::1" || host == "localhost";
+}
+
+// Returns the address of `bind` at which the other nodes are most likely to reach this one.
+std::string BindForPeers(std::vector<std::string> bind,
+                         const std::vector<cluster::NodeAddress>& join) {
+  for (std::string& address : bind) {
+    if (address.starts_with('-')) address.erase(0, 1);
+    if (address == "::*") address = "::";
+  }
+  if (bind.empty()) return "*";
+  if (!IsLoopback(bind.front())) return bind.front();
+  for (const std::string& address : bind) {
+    if (std::ranges::count(join, address, &cluster::NodeAddress::host) > 0) return address;
+  }
+  const auto outer = std::ranges::find_if_not(bind, IsLoopback);
+  const bool are_all_here = std::ranges::all_of(join, IsLoopback, &cluster::NodeAddress::host);
+  return outer == bind.end() || are_all_here ? bind.front() : *outer;
 }
 
 // What a node needs whose cluster's members come and go.
@@ -109,12 +134,7 @@ std::expected<void, std::string> TakeForming(const Config& config, ClusterConfig
         fmt::format("cluster-port: say which, as {} more than the port {} is none", kBusPortOffset,
                     client_port));
   }
-  if (cluster.bind.empty() && !config.bind.empty()) {
-    std::string_view first = config.bind.front();
-    if (first.starts_with('-')) first.remove_prefix(1);
-    cluster.bind = first == "::*" ? "::" : first;
-  }
-  if (cluster.bind.empty()) cluster.bind = "*";
+  if (cluster.bind.empty()) cluster.bind = BindForPeers(config.bind, cluster.join);
   return {};
 }
 
@@ -288,9 +308,8 @@ uint64_t ClusterIdOf(std::string_view name) {
 
 std::optional<std::string> WhyOpenToStrangers(const Config& config, const ClusterConfig& cluster) {
   constexpr size_t kShortestSecret = 16;
-  const bool is_local =
-      cluster.bind.starts_with("127.") || cluster.bind == "::1" || cluster.bind == "localhost";
-  if (cluster.alone() || is_local || config.cluster_secret.size() >= kShortestSecret)
+  if (cluster.alone() || IsLoopback(cluster.bind) ||
+      config.cluster_secret.size() >= kShortestSecret)
     return std::nullopt;
   return fmt::format(
       "other machines can reach {}:{}, and cluster-secret is {}: a stranger could join and read "

@@ -12,6 +12,7 @@
 #include "server/config/config.h"
 #include "server/config/config_file.h"
 #include "server/config/config_reader.h"
+#include "server/config/secret_files.h"
 #include "server/text/config_text.h"
 
 namespace cartwheel::server {
@@ -128,6 +129,7 @@ Result ReadSources(const Words& words, ConfigReader& reader, Config& config) {
   }
   note(reader.Finish());
   if (!errors.empty()) return std::unexpected(errors);
+  if (Result read = ReadSecretFiles(config); !read) return read;
   // What no option says alone.
   if (auto cluster = ClusterConfigOf(config); !cluster) return std::unexpected(cluster.error());
   return {};

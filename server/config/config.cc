@@ -6,6 +6,7 @@
 
 #include "server/config/config_reader.h"
 #include "server/config/config_table.h"
+#include "server/config/secret_files.h"
 #include "server/text/config_text.h"
 #include "server/text/info_text.h"
 #include "server/text/log.h"
@@ -21,11 +22,6 @@ struct Assignment {
   std::string_view name;  // as the client wrote it
   std::string_view value;
 };
-
-std::unexpected<std::string> SetFailed(std::string_view name, std::string_view reason) {
-  return std::unexpected(
-      fmt::format("ERR CONFIG SET failed (possibly related to argument '{}') - {}", name, reason));
-}
 
 std::expected<std::vector<Assignment>, std::string> FindAssignments(
     const Config& config, std::span<const std::string_view> names_and_values) {
@@ -179,6 +175,11 @@ std::vector<std::pair<std::string, std::string>> GetConfig(
   return found;
 }
 
+std::unexpected<std::string> SetFailed(std::string_view name, std::string_view reason) {
+  return std::unexpected(
+      fmt::format("ERR CONFIG SET failed (possibly related to argument '{}') - {}", name, reason));
+}
+
 std::expected<void, std::string> SetConfig(Config& config,
                                            std::span<const std::string_view> names_and_values) {
   const auto assignments = FindAssignments(config, names_and_values);
@@ -209,7 +210,8 @@ std::string RewriteConfigText(std::string_view old_text, const Config& config) {
   std::string out;
   for (size_t i = 0; i < file.lines.size(); ++i) {
     const Option* option = file.options[i];
-    if (option == nullptr || !MustReplace(file, *option, config)) {
+    if (option == nullptr || ComesFromFile(option->name, config) ||
+        !MustReplace(file, *option, config)) {
       out += file.lines[i];
       out += '\n';
     } else if (!Contains(replaced, option)) {
@@ -219,7 +221,9 @@ std::string RewriteConfigText(std::string_view old_text, const Config& config) {
   }
   std::string added;
   for (const Option& option : Options()) {
-    if (Contains(file.options, &option) || IsDefault(option.field, config)) continue;
+    if (Contains(file.options, &option) || IsDefault(option.field, config) ||
+        ComesFromFile(option.name, config))
+      continue;
     AppendOptionLines(option, config, added);
   }
   const bool marked = std::ranges::find(file.lines, kRewriteMark) != file.lines.end();

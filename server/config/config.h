@@ -57,6 +57,7 @@ struct Config {
   int io_threads = 0;  // with the main thread; 0: chosen at the start
   bool io_threads_always_active = false;
   std::string requirepass;
+  std::string requirepass_file;
   std::string requirepass_also;  // good as well while the password changes; "": none
   uint64_t proto_max_bulk_len = 512UL << 20;
   uint64_t client_query_buffer_limit = 1UL << 30;
@@ -82,6 +83,7 @@ struct Config {
   std::string tls_cert_file;
   std::string tls_key_file;
   std::string tls_key_file_pass;
+  std::string tls_key_file_pass_file;
   std::string tls_client_cert_file;
   std::string tls_client_key_file;
   std::string tls_client_key_file_pass;
@@ -156,8 +158,9 @@ struct Config {
   bool dyn_undecided = false;
   bool dyn_read_only = false;
   std::string sentinel_master_names = "mymaster";
-  int64_t dyn_rpc_timeout = 250;    // milliseconds
-  int64_t dyn_deadline = 1000;      // milliseconds
+  int64_t dyn_rpc_timeout = 250;  // milliseconds
+  int64_t dyn_deadline = 1000;    // milliseconds
+  std::string cluster_secret_file;
   std::string cluster_secret_also;  // good as well while members change theirs; "": none
   std::string cluster_secret;       // "": a secret of this node's own, kept with its data
   uint64_t dyn_conflicts_max_len = 128;
@@ -199,6 +202,8 @@ struct Config {
   std::string config_file;
 
   // The ports for cluster-aware and outside clients speak TLS too, then.
+  // The largest dyn-r and dyn-w. Their default of 2 goes with N=1 too, and counts as 1 there.
+  int most_quorum() const { return std::max(dyn_n, 2); }
   bool has_only_tls() const { return port == 0 && tls_port != 0; }
 
   // Data live in memory only.
@@ -265,6 +270,8 @@ std::vector<std::pair<std::string, std::string>> GetConfig(
 // "ERR CONFIG SET failed (possibly related to argument 'port') - can't set immutable config".
 std::expected<void, std::string> SetConfig(Config& config,
                                            std::span<const std::string_view> names_and_values);
+// Returns the error of a CONFIG SET that refuses the value of this option.
+std::unexpected<std::string> SetFailed(std::string_view name, std::string_view reason);
 
 // CONFIG REWRITE: the file's text with changed options replaced in place, comments and unknown
 // lines kept, and options that differ from their default appended.

@@ -1,5 +1,6 @@
 // The table of options as people read it.
 
+#include <algorithm>
 #include <iterator>
 
 #include <fmt/format.h>
@@ -36,16 +37,36 @@ constexpr std::string_view kUsage = R"(Usage: cartwheel-server [FILE] [--option 
        cartwheel-server -h | --help
        cartwheel-server -v | --version
 
-FILE has the syntax of redis.conf; - reads the same from standard input. Options of the command
-line override both. Without any the server listens on 127.0.0.1:6379 and keeps its data in ./data.
---check-data reads a data directory that no server uses and says what is damaged in it; the exit
-status is 0 (sound), 1 (damaged) or 2 (could not be checked).
---import PATH loads Redis's RDB file or appendonlydir into a server without keys, and then serves.
+FILE has the syntax of redis.conf; - reads the same from standard input. Options
+of the command line override both. Without any, the server listens on
+127.0.0.1:6379 and keeps its data in ./data.
+--check-data reads a data directory that no server uses, and says what is
+damaged in it. The exit status is 0 (sound), 1 (damaged) or 2 (not checked).
+--import PATH loads Redis's RDB file or appendonlydir into a server without
+keys, and then serves.
 
   cartwheel-server /etc/cartwheel/cartwheel.conf --port 7000
-  cartwheel-server --save "" --maxmemory 1gb      a cache: nothing is kept on disk
   cartwheel-server --bind 127.0.0.1 10.0.0.5 --requirepass secret
+  # A cache that keeps nothing on disk:
+  cartwheel-server --save "" --maxmemory 1gb --maxmemory-policy allkeys-lru
+  # One node of a cluster. The other two get the same list and secret:
+  cartwheel-server --bind 10.0.0.5 --cluster-secret-file secret \
+    --cluster-join 10.0.0.5:16379,10.0.0.6:16379,10.0.0.7:16379
 )";
+
+// Returns the text in indented lines that fit a terminal of 80 columns.
+std::string WrappedHelp(std::string_view text) {
+  constexpr std::string_view kIndent = "      ";
+  constexpr size_t kWidth = 80 - kIndent.size();
+  std::string out;
+  while (!text.empty()) {
+    size_t end = text.size() <= kWidth ? text.size() : text.rfind(' ', kWidth);
+    if (end == std::string_view::npos) end = std::min(text.find(' '), text.size());
+    out.append(kIndent).append(text.substr(0, end)) += '\n';
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return out;
+}
 
 std::string DefaultText(const Option& option) {
   const std::string value = FormatField(option.field, Config{});
@@ -99,11 +120,18 @@ std::string ConfigMarkdown() {
 std::string HelpText() {
   std::string out(kUsage);
   out += "\nOptions, their defaults and meanings:\n";
-  for (const Option& option : Options()) {
-    if (option.section == ConfigSection::kCompatibility) continue;
-    const std::string value = FormatField(option.field, Config{});
-    fmt::format_to(std::back_inserter(out), "  --{} {}\n      {}\n", option.name,
-                   value.empty() ? "\"\"" : value, option.help);
+  for (const auto& [section, title] : kConfigSections) {
+    if (section == ConfigSection::kCompatibility) continue;
+    out += fmt::format("\n{}:\n", title);
+    for (const Option& option : Options()) {
+      if (option.section != section) continue;
+      const std::string value = FormatField(option.field, Config{});
+      const std::string line =
+          fmt::format("  --{} {}", option.name, value.empty() ? "\"\"" : value);
+      out += line.size() <= 80 ? line + '\n'
+                               : fmt::format("  --{}\n{}", option.name, WrappedHelp(value));
+      out += WrappedHelp(option.help);
+    }
   }
   return out;
 }

@@ -95,6 +95,9 @@ constexpr Option kOptions[] = {
      "Clients connected at the same time; one more is refused."},
     {"requirepass", kNetwork, kAnyTime, TextField{&Config::requirepass, kAny},
      "The password of the user `default`; empty for none."},
+    {"requirepass-file", kNetwork, kAtStart, TextField{&Config::requirepass_file, kPath},
+     "A file with the `requirepass` on its one line. It is read at each start, and CONFIG REWRITE "
+     "does not write that password."},
     {"requirepass-also", kNetwork, kAnyTime, TextField{&Config::requirepass_also, kAny},
      "A second password that is good too, so that clients can change theirs one after the other; "
      "empty for none. It counts only while there is a `requirepass`."},
@@ -138,6 +141,9 @@ constexpr Option kOptions[] = {
      "The private key of that certificate, in PEM."},
     {"tls-key-file-pass", kSecurity, kAnyTime, TextField{&Config::tls_key_file_pass, kAny},
      "The passphrase of that key."},
+    {"tls-key-file-pass-file", kSecurity, kAtStart,
+     TextField{&Config::tls_key_file_pass_file, kPath},
+     "A file with the `tls-key-file-pass`, like `requirepass-file`."},
     {"tls-client-cert-file", kSecurity, kAnyTime, TextField{&Config::tls_client_cert_file, kPath},
      "Another certificate for dialling other nodes; empty for the same."},
     {"tls-client-key-file", kSecurity, kAnyTime, TextField{&Config::tls_client_key_file, kPath},
@@ -201,8 +207,7 @@ constexpr Option kOptions[] = {
      MemoryField{&Config::checkpoint_log_size, kMiB, kMaxSize},
      "How far the log grows before its changes are flushed to the data file. More makes a flush "
      "cheaper for each key and a start after a crash longer. With the default and no maxstorage, "
-     "that "
-     "rises to half of the records in memory, at most 1gb."},
+     "that rises to half of the records in memory, at most 1gb."},
     {"checkpoint-interval", kStorage, kAnyTime, Int64{&Config::checkpoint_interval, 0, kMaxInt},
      "Seconds, or 10 quiet ones, after which changes in a small log are flushed too; 0 for never."},
     {"maxmemory", kStorage, kAnyTime, MaxMemoryField{},
@@ -210,8 +215,7 @@ constexpr Option kOptions[] = {
      "nothing is refused or lost for it, unless a maxmemory-policy makes them a cache (see "
      "maxstorage); less than 8mb counts as 8mb. The default is a quarter of the machine's or "
      "container's memory, if that is more than 1gb. Data in memory only: what they may take, then "
-     "it "
-     "goes by maxmemory-policy; the default is then 0. 0 is no limit."},
+     "it goes by maxmemory-policy; the default is then 0. 0 is no limit."},
     {"maxmemory-policy", kStorage, kAnyTime,
      ChoiceField<EvictionPolicy>{&Config::eviction_policy, kEvictionPolicies},
      "What happens at the maxmemory of data in memory only, and at maxstorage: commands that need "
@@ -324,7 +328,8 @@ constexpr Option kOptions[] = {
      "Nodes whose names differ never talk to each other."},
     {"cluster-bind", kCluster, kAtStart, TextField{&Config::cluster_bind, kAddress},
      "Address to listen on for the other members, * for all; empty: the host of this node in "
-     "cluster-nodes, with cluster-enabled the first of `bind`."},
+     "cluster-nodes, and otherwise the first of `bind`. If that is a loopback "
+     "address, one that cluster-join names or that leads to other machines comes before it."},
     {"cluster-announce-ip", kCluster, kAtStart, TextField{&Config::cluster_announce_ip, kAddress},
      "The host at which clients reach this node, a name or an address: what CLUSTER SLOTS and its "
      "like say on every node. Empty: the host at which the other members reach it."},
@@ -376,11 +381,14 @@ constexpr Option kOptions[] = {
      "What places a key on the ring: Redis's slot, or MD5 as in the Dynamo paper. It is the same "
      "on all nodes, and cannot be changed later."},
     {"dyn-n", kCluster, kAtStart, Int{&Config::dyn_n, 1, cluster::kMaxCopies},
-     "N: nodes that hold each key, or all members if they are fewer."},
-    {"dyn-r", kCluster, kAtStart, Int{&Config::dyn_r, 1, cluster::kMaxCopies},
-     "R: of those N, how many answer a read before the client gets its reply."},
-    {"dyn-w", kCluster, kAtStart, Int{&Config::dyn_w, 1, cluster::kMaxCopies},
-     "W: of those N, how many have stored a write before it is acknowledged."},
+     "N: nodes that hold each key, or all members if they are fewer. It counts when a "
+     "cluster is created; CLUSTER COPIES changes it."},
+    {"dyn-r", kCluster, kAnyTime, Int{&Config::dyn_r, 1, cluster::kMaxCopies},
+     "R: of those N, how many answer a read before the client gets its reply. CONFIG SET sets it "
+     "at all linked nodes."},
+    {"dyn-w", kCluster, kAnyTime, Int{&Config::dyn_w, 1, cluster::kMaxCopies},
+     "W: of those N, how many have stored a write before it is acknowledged. CONFIG SET sets it "
+     "at all linked nodes."},
     {"dyn-lone-reads", kCluster, kAnyTime, BoolField{&Config::dyn_lone_reads},
      "Local reads: an owner answers reads from its own copy while it has a lease from the other "
      "owners. With no, every read asks R replicas, and writes wait for W copies only."},
@@ -409,6 +417,8 @@ constexpr Option kOptions[] = {
      "neither "
      "encrypted nor signed. Empty: any node can be a member, and one without a cluster draws a "
      "secret of its own at its first start and keeps it with its data."},
+    {"cluster-secret-file", kCluster, kAtStart, TextField{&Config::cluster_secret_file, kPath},
+     "A file with the `cluster-secret`, like `requirepass-file`."},
     {"cluster-secret-also", kCluster, kAnyTime, TextField{&Config::cluster_secret_also, kAny},
      "A second secret that is good when another member uses it, so that members can change theirs "
      "one after the other; empty for none."},
@@ -439,7 +449,8 @@ constexpr Option kOptions[] = {
      "Keys that CLIENT TRACKING remembers; for each further one, clients drop another from their "
      "caches. 0 for no limit."},
     {"metrics-port", kLogging, kAtStart, Int{&Config::metrics_port, 0, 65535},
-     "HTTP port of the status page and of /metrics, for users that may run INFO; 0 for none."},
+     "HTTP port of the console and of /metrics, for users that may run INFO, and of /livez and "
+     "/readyz; 0 for none."},
     {"metrics-bind", kLogging, kAtStart, TextField{&Config::metrics_bind, kAddress},
      "Address to listen on at metrics-port; * for all."},
     {"metrics-tls", kLogging, kAtStart, BoolField{&Config::metrics_tls},
@@ -513,6 +524,7 @@ std::string_view NearestOption(std::string_view name) {
 
 bool IsSecretOption(std::string_view name) {
   const std::string lower = ToLower(name);
+  if (lower.ends_with("-file")) return false;
   return lower.starts_with("requirepass") || lower.starts_with("cluster-secret") ||
          lower.ends_with("-pass") || lower.ends_with("auth");
 }

@@ -30,6 +30,7 @@ void Invoker::Call(Session& session, const Command& command, Args args, Now now)
   }
   int64_t took_us = telemetry.Lap() - began_us;
   telemetry.CountCall(command);
+  telemetry.CountKeys(session, command, args);
   PendingCall* const pending =
       replies.last_id() == last_reply ? nullptr : replies.CallOf(replies.last_id());
   if (pending != nullptr && pending->command == &command) {

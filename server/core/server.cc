@@ -34,7 +34,9 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       pauses_(replica_.engine(), member_, access_, lifecycle_, clients_),
       room_(options_.config, replica_, member_, pauses_, telemetry_.statistics(), options_.seed),
       audience_(options_.config, member_, clients_, cluster_calls_),
-      shared_options_(options_.config, member_, audience_),
+      agreement_(options_.config, member_),
+      option_changes_(options_.config, replica_, member_, access_, tls_, room_, agreement_),
+      shared_options_(options_.config, member_, option_changes_),
       key_news_(options_.config, member_, clients_, audience_, replica_.feed()),
       traces_(options_.config, member_, audience_, clients_.monitors(), telemetry_),
       invoker_(parts_, executor_),
@@ -57,11 +59,18 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       saves_(options_.config, replica_.engine(), member_, clients_, telemetry_.statistics(),
              lifecycle_, transfers_.exporter, now),
       sentinel_(options_.config, member_, clients_),
-      parts_{options_,  options_.config, replica_,       telemetry_, clients_,
-             member_,   access_,         tls_,           lifecycle_, pauses_,
-             room_,     *calls_,         cluster_calls_, blocks_,    functions_,
-             scripts_,  transactions_,   upkeep_,        saves_,     transfers_,
-             audience_, shared_options_, sentinel_} {
+      oversight_{.agreement = agreement_,
+                 .pulse = {options_.config, replica_, telemetry_, member_},
+                 .reports = {options_.config, telemetry_, member_, clients_, option_changes_,
+                             shared_options_},
+                 .readiness = {member_, lifecycle_, upkeep_, now},
+                 .move_waits = {member_, clients_},
+                 .members = MemberWatch(member_)},
+      parts_{options_,  options_.config, replica_,       telemetry_,      clients_,
+             member_,   access_,         tls_,           lifecycle_,      pauses_,
+             room_,     *calls_,         cluster_calls_, blocks_,         functions_,
+             scripts_,  transactions_,   upkeep_,        saves_,          transfers_,
+             audience_, shared_options_, sentinel_,      option_changes_, oversight_} {
   executor_.TellEvents(clients_.notifications());
   ConfigurePages(options_.config, replica_);
 }
@@ -126,6 +135,7 @@ void Server::PeerUp(cluster::NodeId peer, Now now, uint64_t capabilities) {
   scripts_.PeerUp(peer, now);
   shared_options_.PeerUp(peer);
   audience_.PeerUp(peer);
+  oversight_.PeerUp(peer);
   key_news_.OnLink();
   member_.AfterPeerUp(now);
 }
@@ -136,6 +146,7 @@ void Server::PeerDown(cluster::NodeId peer, Now now) {
   member_.PeerDown(peer, now);
   cluster_calls_->PeerDown(peer, now);
   audience_.PeerDown(peer, now);
+  oversight_.PeerDown(peer);
   scripts_.long_scripts().PeerDown(peer);
   key_news_.OnLink();
   traces_.FollowAudience();
@@ -165,8 +176,9 @@ void Server::ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& messa
     key_news_.On(*changed);
     transfers_.replicas.On(*changed);
   } else if (const auto* const option = std::get_if<cluster::TellOption>(&message)) {
-    shared_options_.On(*option);
-    ConfigurePages(options_.config, replica_);
+    shared_options_.On(*option, now);
+  } else if (const auto* const talk = std::get_if<cluster::ReportTalk>(&message)) {
+    oversight_.OnTalk(peer, talk->bytes, now);
   }
 }
 
@@ -225,6 +237,7 @@ void Server::Tick(Now now) {
   EvictLargestClients(options_.config, clients_, telemetry_.statistics());
   key_news_.Inspect(now);
   sentinel_.Inspect();
+  oversight_.Inspect(now);
 }
 
 int64_t Server::NextDeadline() const {
@@ -241,6 +254,7 @@ void Server::EndTurn(Now now) {
   TakeReplies(now);
   const auto committed = Commit(now);
   member_.Committed(committed.has_value(), committed && committed->was_synced, now);
+  option_changes_.FollowCopies();
   key_news_.Committed(committed.has_value());
   transfers_.replicas.ReadFeed();
   calls_->Committed(committed.has_value(), now);

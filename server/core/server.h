@@ -28,6 +28,8 @@
 #include "server/core/invoker.h"
 #include "server/core/key_news.h"
 #include "server/core/lifecycle.h"
+#include "server/core/option_changes.h"
+#include "server/core/oversight.h"
 #include "server/core/pauses.h"
 #include "server/core/room.h"
 #include "server/core/saves.h"
@@ -122,6 +124,8 @@ class Server {
   Pauses pauses_;
   Room room_;
   Audience audience_;
+  OptionAgreement agreement_;
+  OptionChanges option_changes_;
   SharedOptions shared_options_;
   KeyNews key_news_;
   Traces traces_;
@@ -135,6 +139,7 @@ class Server {
   Transfers transfers_;
   Saves saves_;
   Sentinel sentinel_;
+  Oversight oversight_;
   Parts parts_;
 
   int64_t next_inspection_us_ = 0;

@@ -12,7 +12,7 @@
 
 #include "cluster/wire/client_news.h"
 #include "server/config/config.h"
-#include "server/core/audience.h"
+#include "server/core/option_changes.h"
 #include "server/peers/member.h"
 
 namespace cartwheel::server {
@@ -20,22 +20,22 @@ namespace cartwheel::server {
 class SharedOptions {
  public:
   // All arguments must outlive this object.
-  SharedOptions(Config& config, const Member& member, Audience& audience);
+  SharedOptions(const Config& config, const Member& member, OptionChanges& changes);
 
-  // The session's CONFIG SET has set this option. Its reply waits until the peers have the value.
-  void NoteSet(std::string_view name, Session& session, Now now);
+  // A client has set these options. Returns whether the peers are told of one.
+  bool NoteSet(Args names_and_values, Now now);
 
   void PeerUp(cluster::NodeId peer) const;
-  void On(const cluster::TellOption& told);
+  void On(const cluster::TellOption& told, Now now);
 
  private:
   using Version = std::pair<uint64_t, cluster::NodeId>;  // the time is 0 for the default value
 
   void Tell(cluster::NodeId peer, std::string_view name, Version version) const;
 
-  Config& config_;
+  const Config& config_;
   const Member& member_;
-  Audience& audience_;
+  OptionChanges& changes_;
   std::map<std::string_view, Version> versions_;
 };
 

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "cluster/base/node_name.h"
 #include "cluster/base/slot.h"
 
 namespace cartwheel::server {
@@ -24,11 +25,12 @@ void Add(ClusterMap::Node& node, cluster::Slot first, cluster::Slot last) {
 }
 
 // `kind` tells apart what has the same two numbers. The first digits are the node's too, as tools
-// show no others.
+// show no others. A drawn number stands there itself, so it is the name that logs and INFO show.
 std::string RedisId(uint64_t cluster_id, uint32_t kind, cluster::NodeId node) {
   constexpr uint64_t kSpreads = 0x9e3779b97f4a7c15;  // small numbers as well
   const auto number = static_cast<uint64_t>(node);
-  return fmt::format("{:016x}{:08x}{:016x}", cluster_id ^ number * kSpreads, kind, number);
+  const uint64_t first = IsDrawn(node) ? number : cluster_id ^ number * kSpreads;
+  return fmt::format("{:016x}{:08x}{:016x}", first, kind, number);
 }
 
 }  // namespace

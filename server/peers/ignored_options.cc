@@ -12,7 +12,8 @@ std::vector<std::string> IgnoredOptions(const ClusterConfig& config,
   std::vector<std::string> lines;
   if (config.levels.n != topology.n) {
     lines.push_back(fmt::format(
-        "dyn-n {} has no effect: it counts when a cluster is created, and this one was with {}",
+        "dyn-n {} has no effect: it counts when a cluster is created. This one has {}; CLUSTER "
+        "COPIES changes that",
         config.levels.n, topology.n));
   }
   const cluster::TopologyMember* const member = FindMember(topology, self);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/base/node_name.h"
 #include "cluster/base/rendezvous.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/membership_driver.h"
@@ -30,7 +31,11 @@ Member::Member(const Options& options, const Config& config, ClusterKeys& keys,
       clients_(clients),
       identity_(options.identity) {
   if (options.cluster) {
-    levels_ = options.cluster->levels;
+    wanted_levels_ = levels_ = options.cluster->levels;
+    if (config.dyn_n == 1) {  // the levels are cut down to N, which may grow
+      wanted_levels_.r = static_cast<uint8_t>(config.dyn_r);
+      wanted_levels_.w = static_cast<uint8_t>(config.dyn_w);
+    }
     node_ = std::make_unique<NodeDriver>(replica, config, *options.cluster);
     executor.TellUses(node().eviction());
     AwaitPeers(now);
@@ -40,6 +45,7 @@ Member::Member(const Options& options, const Config& config, ClusterKeys& keys,
   uint64_t random_state = options.seed;
   driver_ = std::make_unique<MembershipDriver>(*options.membership,
                                                cluster::NextRandom(random_state), replica, *node_);
+  FollowLevels();
 }
 
 Member::~Member() = default;
@@ -63,6 +69,37 @@ void Member::TakeSecret() {
   } else if (config_.cluster_secret.empty()) {
     keys_.identities.own = identity_;
   }
+}
+
+void Member::SetQuorums(uint8_t r, uint8_t w) {
+  wanted_levels_.r = r;
+  wanted_levels_.w = w;
+  FollowLevels();
+}
+
+// While N is being lowered, the partitions that still have more owners keep their quorums.
+void Member::FollowLevels() {
+  const auto* const topology = driver_ == nullptr ? nullptr : driver_->membership().topology();
+  uint8_t n = wanted_levels_.n;
+  if (topology != nullptr) {
+    // A move can give a partition an owner more than N for a while, which does not raise N.
+    n = std::max(topology->n, std::min(static_cast<uint8_t>(topology->owners.copies), levels_.n));
+  }
+  const auto with_n = [n](cluster::Levels levels) {
+    levels.n = n;
+    return levels.Over(n);
+  };
+  const cluster::Levels before = std::exchange(levels_, with_n(wanted_levels_));
+  if (before == levels_) return;
+  for (const auto& [id, session] : clients_.all()) {
+    if (session->levels.r == before.r) session->levels.r = levels_.r;
+    if (session->levels.w == before.w) session->levels.w = levels_.w;
+    session->levels = with_n(session->levels);
+  }
+  if (!has_peers()) return;
+  node().lone_reads().SetLevels(levels_);
+  node().fetcher().SetLevels(levels_);
+  if (driver_ != nullptr) driver_->SetLevels(levels_);
 }
 
 // ---- whether the node serves keys
@@ -113,6 +150,22 @@ ClusterMap Member::MapFor(const Session& session) const {
   }
   if (is_formed()) AssignSlots(node_->node().ring(), map);
   return map;
+}
+
+std::string Member::AddressOf(cluster::NodeId id) const {
+  if (!has_peers())
+    return "localhost:" + std::to_string(config_.has_only_tls() ? config_.tls_port : config_.port);
+  const auto& listed = options().listed;
+  const auto told = client_addresses_.find(id);
+  ClientAddress address = id == options().self              ? options().client_address
+                          : told != client_addresses_.end() ? told->second
+                                                            : ClientAddress{};
+  if (const auto at = listed.find(id); at != listed.end()) {
+    if (address.host.empty()) address.host = at->second.host;
+    if (address.port == 0) address.port = at->second.port;
+  }
+  if (address.host.empty()) return cluster::Text(id);
+  return Text(cluster::NodeAddress{address.host, static_cast<uint16_t>(address.port)});
 }
 
 bool Member::AddsUp(const Session& session) const {
@@ -200,6 +253,12 @@ void Member::PeerDown(cluster::NodeId peer, Now now) {
   if (driver_ != nullptr) driver_->PeerDown(peer);
 }
 
+bool Member::Tell(cluster::NodeId peer, std::string_view talk) const {
+  cluster::Peers& peers = node().peers();
+  return links_.contains(peer) && peers.Takes(peer, cluster::kTakesReports) &&
+         peers.HasRoom(peer) && peers.SendAnyway(peer, cluster::ReportTalk{talk});
+}
+
 bool Member::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {
   const cluster::Peers& peers = node().peers();
   if (!peers.IsMember(from)) return false;
@@ -230,7 +289,9 @@ void Member::WatchSilence(Now now) {
     answers[peer] = node_->node().peers().IsHealthy(peer);
   }
   for (const auto& line : silence_watch_.Observe(answers, now.monotonic_us)) {
-    line.warning ? LogWarning(line.text) : LogNotice(line.text);
+    const std::string text =
+        "node " + cluster::Text(line.node) + " (" + AddressOf(line.node) + ") " + line.text;
+    line.warning ? LogWarning(text) : LogNotice(text);
   }
 }
 
@@ -253,6 +314,7 @@ void Member::Committed(bool committed, bool was_synced, Now now) {
   node().Committed(committed, /*durable=*/waited && !config_.memory_only(), node_->TimeOf(now));
   const bool was_formed = is_formed();
   const bool adopted = driver_ != nullptr && driver_->Committed(committed, now);
+  if (adopted) FollowLevels();
   if (adopted && !was_formed) AwaitPeers(now);
 }
 

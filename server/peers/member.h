@@ -47,6 +47,8 @@ class Member {
   ~Member();
 
   bool has_peers() const { return node_ != nullptr; }
+  // Returns kNoNode on a node without peers.
+  cluster::NodeId self() const { return has_peers() ? options().self : cluster::kNoNode; }
   // These three are only for a node with peers.
   NodeDriver& node_driver() const { return *node_; }
   cluster::Node& node() const;
@@ -55,6 +57,8 @@ class Member {
   MembershipDriver* driver() const { return driver_.get(); }
   // Returns the quorums (R, W, ...) for a client that has not set its own with DYN.QUORUM.
   cluster::Levels default_levels() const { return levels_; }
+  // Sets R and W, also for the connections that have not chosen their own. Neither exceeds N.
+  void SetQuorums(uint8_t r, uint8_t w);
   // Returns the cluster's agreed time, by which keys expire. Without peers, that is `now`.
   Now ClusterTime(Now now) const;
   const ClusterKeys& keys() const { return keys_; }
@@ -75,11 +79,14 @@ class Member {
   // True while a node that has just started or joined waits for its links. Its clients wait too.
   bool awaits_peers() const { return awaits_peers_until_us_ != INT64_MAX; }
 
-  // ---- the cluster as clients see it; only on a node with peers
+  // ---- the cluster as clients see it; but for AddressOf, only on a node with peers
 
   ClusterMap MapFor(const Session& session) const;
   // Returns one node's entry of the ClusterMap, without its slots.
   ClusterMap::Node NodeFor(cluster::NodeId id, const Session& session) const;
+  // Returns HOST:PORT, where clients reach the member. For a member that has not told its port
+  // since this node's start, returns where other nodes reach it.
+  std::string AddressOf(cluster::NodeId id) const;
   // Whether the client sends commands such as DBSIZE and SCAN to every node and combines the
   // answers, so that this node must answer only for its own slots (own_share.h).
   bool AddsUp(const Session& session) const;
@@ -101,6 +108,8 @@ class Member {
   // wait for peers if all links are now up.
   void AfterPeerUp(Now now);
   void PeerDown(cluster::NodeId peer, Now now);
+  // Does nothing unless the peer is linked and takes such messages. Returns whether it was sent.
+  bool Tell(cluster::NodeId peer, std::string_view talk) const;
   // Handles a message. Returns false if the sender is no member; the caller must then ignore it.
   bool OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);
 
@@ -118,6 +127,7 @@ class Member {
   void Committed(bool committed, bool was_synced, Now now);
 
  private:
+  void FollowLevels();
   bool HasStaged() const;
   bool AllAreLinked() const;
   void AwaitPeers(Now now);
@@ -129,7 +139,8 @@ class Member {
   Executor& executor_;
   Clients& clients_;
   cluster::Identity identity_;
-  cluster::Levels levels_;
+  cluster::Levels wanted_levels_;  // by the options
+  cluster::Levels levels_;         // the same for the N that the cluster has now
   std::unique_ptr<NodeDriver> node_;
   std::unique_ptr<MembershipDriver> driver_;
   std::map<cluster::NodeId, int64_t> links_;

@@ -6,6 +6,7 @@
 #include <map>
 #include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
@@ -14,6 +15,7 @@
 #include "cluster/ring/moves.h"
 #include "cluster/ring/placement.h"
 #include "server/peers/ring_report.h"
+#include "server/text/json.h"
 #include "storage/check.h"
 
 namespace cartwheel::server {
@@ -189,6 +191,11 @@ std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,
                       FromTo(topology.owners.copies, after.owners.copies));
   text += fmt::format("partitions with more copies in one zone than need be: {}\n",
                       FromTo(ZoneViolations(topology), ZoneViolations(after)));
+  if (const size_t copies_after = after.owners.copies;
+      topology.planned_n && std::cmp_less_equal(facts.levels.r + facts.levels.w, copies_after)) {
+    text += fmt::format("with dyn-r {} and dyn-w {}, a read can miss an acknowledged write\n",
+                        facts.levels.r, facts.levels.w);
+  }
   const bool ends_one_coordinator = LosesOwnerOfAll(topology.owners, after.owners);
   if (ends_one_coordinator) {
     text +=
@@ -196,6 +203,31 @@ std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,
         "CROSSSLOT\n";
   }
   return text + WhatNext(topology, facts, ends_one_coordinator && facts.has_spanning_scripts);
+}
+
+std::string PlanJson(const cluster::Topology& topology, const ClusterMap& map,
+                     const PlanFacts& facts) {
+  const cluster::Topology after = AfterPlan(topology);
+  auto partitions_before = PartitionsByNode(topology.owners);
+  auto partitions_after = PartitionsByNode(after.owners);
+  size_t moves = 0;
+  for (const auto& [node, count] : Arrivals(topology.owners, after.owners)) moves += count;
+  const auto json_of = [&](const ClusterMap::Node& node) {
+    const TopologyMember& member = *FindMember(topology, node.id);
+    return fmt::format(R"({{{},"change":"{}","weight":{},"weight_after":{},)"
+                       R"("partitions":{},"partitions_after":{}}})",
+                       JsonNames(node), ChangeOf(member), member.weight, member.weight_to_be(),
+                       partitions_before[node.id], partitions_after[node.id]);
+  };
+  const std::string_view state = HasPlan(topology)        ? "planned"
+                                 : !topology.halt.empty() ? "halted"
+                                 : IsSettled(topology)    ? "settled"
+                                                          : "moving";
+  return fmt::format(R"({{"state":"{}","nodes":{},"copies":{},"copies_after":{},"moves":{},)"
+                     R"("bytes":{},"moving":{},"halt":{},"why_no_commit":{}}})",
+                     state, JsonList(map.nodes, json_of), topology.owners.copies,
+                     after.owners.copies, moves, moves * BytesOfCopy(topology, facts),
+                     topology.moves.size(), JsonText(topology.halt), JsonText(facts.why_not));
 }
 
 }  // namespace cartwheel::server

@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 
+#include "cluster/base/levels.h"
 #include "cluster/ring/topology.h"
 #include "server/peers/cluster_map.h"
 
@@ -21,6 +22,7 @@ struct PlanFacts {
   uint64_t bandwidth = 0;  // bytes a second that come to a member; 0: no limit
   std::map<cluster::NodeId, Told> told;
   bool has_spanning_scripts = false;  // clients send scripts on keys of several slots
+  cluster::Levels levels{};           // R and W as the options have them
 };
 
 // Whether one node owns all keys now, and none will once the plan is carried out.
@@ -29,5 +31,8 @@ bool EndsOneCoordinator(const cluster::Topology& topology);
 // `map.nodes` are the topology's members.
 std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,
                        const PlanFacts& facts);
+// The same for programs (docs/cluster.md).
+std::string PlanJson(const cluster::Topology& topology, const ClusterMap& map,
+                     const PlanFacts& facts);
 
 }  // namespace cartwheel::server

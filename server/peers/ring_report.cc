@@ -9,7 +9,10 @@
 
 #include <fmt/format.h>
 
+#include "cluster/base/node_name.h"
 #include "cluster/base/slot.h"
+#include "cluster/ring/topology.h"
+#include "server/text/json.h"
 #include "storage/check.h"
 
 namespace cartwheel::server {
@@ -104,7 +107,34 @@ std::vector<Row> RowsOf(const cluster::Ring& ring, const ClusterMap& map,
   return rows;
 }
 
+size_t MovingPartitions(const cluster::Ring& ring) {
+  size_t moving = 0;
+  for (cluster::Partition i = 0; i < cluster::kPartitions; ++i) moving += ring.IsMoving(i) ? 1 : 0;
+  return moving;
+}
+
 }  // namespace
+
+std::string JsonNames(const ClusterMap::Node& node) {
+  const cluster::NodeAddress address{node.address.host, static_cast<uint16_t>(node.address.port)};
+  return fmt::format(R"("id":"{}","address":{},"cluster_port":{})", cluster::Text(node.id),
+                     JsonText(Text(address)), node.cluster_port);
+}
+
+std::string RingJson(const cluster::Ring& ring, const ClusterMap& map) {
+  Lost lost;
+  const std::vector<Share> shares = SharesOf(ring, map, lost);
+  const auto json_of = [&](const ClusterMap::Node& node) {
+    const auto at = static_cast<size_t>(&node - map.nodes.data());
+    return fmt::format(R"({{{},"zone":{},"weight":{},"partitions":{},"first":{},"up":{}}})",
+                       JsonNames(node), JsonText(ring.members()[at].zone), shares[at].weight,
+                       shares[at].partitions, shares[at].first, node.healthy);
+  };
+  return fmt::format(R"({{"nodes":{},"copies":{},"partitions":{},"moving":{},)"
+                     R"("all_copies_lost":{},"some_copies_lost":{}}})",
+                     JsonList(map.nodes, json_of), ring.copies(), cluster::kPartitions,
+                     MovingPartitions(ring), lost.all, lost.some);
+}
 
 std::string AddressText(const ClusterMap::Node& node) {
   return fmt::format("{}:{}@{}", node.address.host, node.address.port, node.cluster_port);
@@ -138,9 +168,7 @@ std::string RingReport(const cluster::Ring& ring, const ClusterMap& map) {
                       all_copies);
   text += fmt::format("on lost nodes: all copies of {}, some copies of {}\n",
                       Count(lost.all, "partition"), Count(lost.some, "partition"));
-  size_t moving = 0;
-  for (cluster::Partition i = 0; i < cluster::kPartitions; ++i) moving += ring.IsMoving(i) ? 1 : 0;
-  if (moving > 0)
+  if (const size_t moving = MovingPartitions(ring); moving > 0)
     text += fmt::format("on their way to other owners: {}\n", Count(moving, "partition"));
   return text;
 }

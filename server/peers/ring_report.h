@@ -16,5 +16,9 @@ std::string AddressText(const ClusterMap::Node& node);
 
 // `map.nodes` are the ring's members.
 std::string RingReport(const cluster::Ring& ring, const ClusterMap& map);
+// The same for programs (docs/cluster.md).
+std::string RingJson(const cluster::Ring& ring, const ClusterMap& map);
+// The fields of a JSON object that name the member.
+std::string JsonNames(const ClusterMap::Node& node);
 
 }  // namespace cartwheel::server

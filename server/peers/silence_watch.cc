@@ -1,9 +1,5 @@
 #include "server/peers/silence_watch.h"
 
-#include <fmt/format.h>
-
-#include "cluster/base/node_name.h"
-
 namespace cartwheel::server {
 
 std::vector<SilenceWatch::Line> SilenceWatch::Observe(
@@ -15,7 +11,7 @@ std::vector<SilenceWatch::Line> SilenceWatch::Observe(
     if (answers_now) {
       if (found == silent_.end()) continue;
       if (found->second.told) {
-        lines.push_back({false, fmt::format("node {} answers again", cluster::Text(node))});
+        lines.push_back({node, false, "answers again"});
       }
       silent_.erase(found);
       continue;
@@ -23,11 +19,9 @@ std::vector<SilenceWatch::Line> SilenceWatch::Observe(
     Silent& silent = found == silent_.end() ? silent_[node] = {.since_us = now_us} : found->second;
     if (silent.told || now_us - silent.since_us < kPatienceUs) continue;
     silent.told = true;
-    lines.push_back(
-        {true, fmt::format("node {} does not answer, though its connections stand: the process "
-                           "stands still, or the network loses what is sent. Others take its place "
-                           "until it is back",
-                           cluster::Text(node))});
+    lines.push_back({node, true,
+                     "does not answer, though its connections stand: the process stands still, or "
+                     "the network loses what is sent. Others take its place until it is back"});
   }
   return lines;
 }

@@ -17,8 +17,9 @@ class SilenceWatch {
   static constexpr int64_t kPatienceUs = 2'000'000;
 
   struct Line {
-    bool warning;  // else a notice
-    std::string text;
+    cluster::NodeId node;
+    bool warning;      // else a notice
+    std::string text;  // follows the name of the node
   };
   // `answers`: whether each linked member does. Time is monotonic.
   std::vector<Line> Observe(const std::map<cluster::NodeId, bool>& answers, int64_t now_us);

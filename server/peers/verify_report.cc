@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/base/node_name.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
@@ -32,7 +33,7 @@ std::string Line(std::string_view what, const std::vector<cluster::Partition>& p
 std::string Nodes(const std::vector<cluster::NodeId>& nodes) {
   std::string text = nodes.size() == 1 ? "node" : "nodes";
   for (const cluster::NodeId node : nodes) {
-    text += ' ' + std::to_string(static_cast<uint64_t>(node));
+    text += ' ' + cluster::Text(node);
   }
   return text;
 }

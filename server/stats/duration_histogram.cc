@@ -11,6 +11,21 @@ void DurationHistogram::Record(int64_t microseconds) {
   ++count_;
 }
 
+void DurationHistogram::Add(const DurationHistogram& other) {
+  for (size_t i = 0; i < kBuckets; ++i) buckets_[i] += other.buckets_[i];
+  count_ += other.count_;
+}
+
+DurationHistogram DurationHistogram::Since(const DurationHistogram& earlier) const {
+  DurationHistogram since = *this;
+  for (size_t i = 0; i < kBuckets; ++i) {
+    if (buckets_[i] < earlier.buckets_[i]) return *this;
+    since.buckets_[i] -= earlier.buckets_[i];
+  }
+  since.count_ -= earlier.count_;
+  return since;
+}
+
 int64_t DurationHistogram::Percentile(double p) const {
   if (count_ == 0) return 0;
   const auto rank = static_cast<uint64_t>(std::llround(p / 100 * static_cast<double>(count_)));

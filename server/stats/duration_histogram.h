@@ -17,6 +17,9 @@ class DurationHistogram {
   int64_t Percentile(double p) const;
   // How many took at most `microseconds`, by bucket: as LATENCY HISTOGRAM shows for powers of two.
   uint64_t CountAtMost(int64_t microseconds) const;
+  void Add(const DurationHistogram& other);
+  // Returns what was recorded after `earlier`, or everything if this one was reset in between.
+  DurationHistogram Since(const DurationHistogram& earlier) const;
   void Reset() { *this = {}; }
 
  private:

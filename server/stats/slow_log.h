@@ -26,6 +26,7 @@ class SlowLog {
     ShownArgs args;
     std::string client_address;
     std::string client_name;
+    bool operator==(const Entry&) const = default;
   };
 
   // Returns the arguments as an entry shows them.

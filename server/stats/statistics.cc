@@ -11,7 +11,7 @@ void Statistics::CountError(std::string_view reply) {
   if (code == "SIBLINGSLIMIT") ++siblings_limit_refused;
   if (const auto found = errors.find(code); found != errors.end()) {
     ++found->second;
-  } else if (errors.size() < kMaxErrorCodes) {
+  } else if (errors.size() < kMaxErrorCodes || std::ranges::count(kAlarmingErrors, code) > 0) {
     errors.emplace(code, 1);
   }
 }

@@ -49,9 +49,12 @@ struct Statistics {
   uint64_t commits = 0;  // turns that made writes durable
   uint64_t commit_failures = 0;
   int64_t commit_microseconds = 0;
-  std::vector<CommandStatistics> commands;              // by IndexOf(command)
-  std::map<std::string, uint64_t, std::less<>> errors;  // by error code; at most kMaxErrorCodes
+  std::vector<CommandStatistics> commands;  // by IndexOf(command)
+  // By error code. Scripts can invent codes, so beyond kMaxErrorCodes only kAlarmingErrors count.
+  std::map<std::string, uint64_t, std::less<>> errors;
   static constexpr size_t kMaxErrorCodes = 128;
+  static constexpr std::string_view kAlarmingErrors[] = {"CLUSTERDOWN", "MISCONF", "NOREPLICAS",
+                                                         "OOM", "UNCERTAIN"};
 
   void CountError(std::string_view reply);  // the text after '-'
   // A read of a key that has `siblings` of them: 0 and 1 are the same, as plain reads see it.

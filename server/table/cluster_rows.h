@@ -52,6 +52,15 @@ inline constexpr Command kClusterRows[] = {
          "cannot be reached, with the reason. A node that waits for the others of cluster-join to "
          "create a cluster begins without them. YES is needed if no node would own all keys any "
          "more, and clients have sent a script on keys of several slots within the last day."},
+    {.name = "cluster|copies",
+     .arity = 3,
+     .flags = kAdmin | kStale | kNoAsyncLoading,
+     .handler = With<ClusterCopies>,
+     .group = "cluster",
+     .complexity = "O(N), N being the number of nodes",
+     .syntax = "count",
+     .summary = "Plans that each key is to have so many copies, from 1 to 7.",
+     .note = "CLUSTER COMMIT carries it out. dyn-n then has the new value at all nodes."},
     {.name = "cluster|count-failure-reports",
      .arity = 3,
      .flags = kAdmin | kStale,
@@ -201,14 +210,15 @@ inline constexpr Command kClusterRows[] = {
      .note = "Every node is a master. A slot is listed with one node: the first owner of its keys "
              "that is not taken for lost."},
     {.name = "cluster|plan",
-     .arity = 2,
+     .arity = -2,
      .flags = kStale,
      .handler = With<ClusterPlan>,
      .group = "cluster",
      .complexity = "O(N), N being the number of nodes and partitions",
-     .summary = "What CLUSTER COMMIT would change, as a table to be read.",
+     .syntax = "[JSON]",
+     .summary = "What CLUSTER COMMIT would change, as a table or as JSON.",
      .tips = "nondeterministic_output",
-     .note = "For people: its form may change. What is planned with CLUSTER LEAVE, REWEIGHT and "
+     .note = "The form of the table may change. What is planned with CLUSTER LEAVE, REWEIGHT and "
              "REPLACE and, under cluster-auto-commit, with nodes that join: how much would be "
              "moved, and about how long that takes; while it is moved, how much is left."},
     {.name = "cluster|recover",
@@ -269,14 +279,15 @@ inline constexpr Command kClusterRows[] = {
      .summary = "Plans that a node is to hold more or less, in proportion to the others.",
      .note = "CLUSTER COMMIT carries it out. A node's weight is cluster-weight when it joins."},
     {.name = "cluster|ring",
-     .arity = 2,
+     .arity = -2,
      .flags = kStale,
      .handler = With<ClusterRing>,
      .group = "cluster",
      .complexity = "O(N), N being the number of nodes and partitions",
-     .summary = "Who holds how much, as a table to be read.",
+     .syntax = "[JSON]",
+     .summary = "Which node holds how much, as a table or as JSON.",
      .tips = "nondeterministic_output",
-     .note = "For people: its form may change. By zone, of every node: its weight, the partitions "
+     .note = "The form of the table may change. By zone, of every node: its weight, the partitions "
              "whose keys it holds, how many of all copies that is, and of how many it is the first "
              "owner; and how many partitions have copies on nodes that this one takes for lost."},
     {.name = "cluster|shards",
@@ -330,6 +341,16 @@ inline constexpr Command kClusterRows[] = {
              "are not just being written to; the first time after a start they read all their "
              "records for that. The reply comes within a minute. With KEYS also which keys differ, "
              "and where: at most a thousand, of 32 partitions."},
+    {.name = "cluster|wait",
+     .arity = -2,
+     .flags = kAdmin | kNoScript | kNoMulti | kStale,
+     .handler = With<ClusterWait>,
+     .group = "cluster",
+     .complexity = "O(N), N being the number of nodes",
+     .syntax = "[seconds]",
+     .summary = "Waits until no partition moves, and each has all its copies on nodes that answer.",
+     .note = "Also for a plan or CLUSTER COMMIT of this node to be agreed on. After so many "
+             "seconds the reply is TIMEOUT with the reason; 0 or none waits for ever."},
     {.name = "readonly",
      .arity = 1,
      .flags = kLoading | kStale | kFast,

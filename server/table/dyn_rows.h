@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/table/handlers.h"
+#include "server/table/observe_rows.h"
 #include "server/table/row_helpers.h"
 
 namespace cartwheel::server {
@@ -13,6 +14,48 @@ inline bool IsSecretOfQuorum(Args args, size_t index) {
 }
 
 inline constexpr Command kDynRows[] = {
+    ContainerRow("dyn.config", "dynamo", "", "The options of all nodes."),
+    {.name = "dyn.config|diff",
+     .arity = 2,
+     .flags = kAdmin | kNoScript | kNoMulti | kLoading | kStale,
+     .handler = With<DynConfigDiff>,
+     .group = "dynamo",
+     .complexity = "O(N), N being the number of nodes",
+     .summary = "Returns the options that should agree and do not, with the value of each node.",
+     .tips = "nondeterministic_output",
+     .note = "Of the nodes that are linked. The user needs the right to CONFIG GET too."},
+    {.name = "dyn.config|get",
+     .arity = -3,
+     .flags = kAdmin | kNoScript | kNoMulti | kLoading | kStale,
+     .handler = With<DynConfigGet>,
+     .group = "dynamo",
+     .complexity = "O(N), N being the number of nodes",
+     .syntax = "parameter [parameter ...]",
+     .summary = "Returns CONFIG GET of each node, by its address.",
+     .tips = "nondeterministic_output",
+     .note = "Nil for a node that does not answer. Passwords and secrets are left out. The user "
+             "needs the right to CONFIG GET too."},
+    HelpRow("dyn.config|help", "dynamo", "", 0),
+    {.name = "dyn.config|rewrite",
+     .arity = 2,
+     .flags = kAdmin | kNoScript | kNoMulti | kLoading | kStale,
+     .handler = With<DynConfigRewrite>,
+     .group = "dynamo",
+     .complexity = "O(N), N being the number of nodes",
+     .summary = "Runs CONFIG REWRITE at all nodes.",
+     .note = "The user needs the right to CONFIG REWRITE too."},
+    {.name = "dyn.config|set",
+     .arity = -4,
+     .flags = kAdmin | kNoScript | kNoMulti | kLoading | kStale,
+     .handler = With<DynConfigSet>,
+     .is_secret = IsSecretOfConfigSet,
+     .group = "dynamo",
+     .complexity = "O(N), N being the number of nodes",
+     .syntax = "parameter value [parameter value ...]",
+     .summary = "Runs CONFIG SET at all nodes.",
+     .note = "If this node refuses a value, no node takes it. Otherwise the error names each node "
+             "that has not taken it. Passwords and secrets need tls-cluster. The user needs the "
+             "right to CONFIG SET too."},
     ContainerRow("dyn.conflicts", "dynamo", "",
                  "Values that plain commands hid or superseded while they were concurrent."),
     {.name = "dyn.conflicts|get",
@@ -105,6 +148,18 @@ inline constexpr Command kDynRows[] = {
          "key that is not there has a context too, for its first write. Of a hash, set, sorted set "
          "or list: a map of `context`, `type`, `size` and `hidden`, the types of other collections "
          "that concurrent writes gave the key; with a field or member, the siblings of that one."},
+    {.name = "dyn.hotkeys",
+     .arity = -1,
+     .flags = kAdmin | kNoScript | kNoMulti | kLoading | kStale,
+     .handler = With<DynHotKeys>,
+     .group = "dynamo",
+     .complexity = "O(N), N being the number of nodes",
+     .syntax = "[count]",
+     .summary = "Returns the keys that the commands of the last minute have named most often.",
+     .tips = "nondeterministic_output",
+     .note = "Of all nodes that answer, and under every maxmemory-policy. 10 keys unless a count "
+             "of up to 100 is given. A node looks at about 1,000 commands a second, and estimates "
+             "the uses beyond that."},
     ContainerRow("dyn.import", "dynamo", "", "Brings keys here from Redis or its files."),
     {.name = "dyn.import|check",
      .arity = -4,
@@ -213,6 +268,17 @@ inline constexpr Command kDynRows[] = {
              "supersedes nothing and adds a sibling. `-BADCTX`: the context is of another key or "
              "cluster, or damaged. `-SIBLINGSLIMIT`: the key has 64 siblings, and the context does "
              "not reduce them."},
+    {.name = "dyn.slowlog",
+     .arity = -1,
+     .flags = kAdmin | kNoScript | kNoMulti | kLoading | kStale,
+     .handler = With<DynSlowLog>,
+     .group = "dynamo",
+     .complexity = "O(N), N being the number of nodes",
+     .syntax = "[count]",
+     .summary = "Returns the slowest entries of the slow logs of all nodes.",
+     .tips = "nondeterministic_output",
+     .note = "Of all nodes that answer. 10 entries unless a count of up to 100 is given. The user "
+             "needs the right to SLOWLOG GET too."},
     {.name = "dyn.token",
      .arity = 3,
      .flags = kWrite | kFast | kNoScript,

@@ -49,6 +49,8 @@ void ClusterPlan(CommandContext& context, const Config& config, const Member& me
 void ClusterLeave(CommandContext& context, const Member& member);
 void ClusterReweight(CommandContext& context, const Member& member);
 void ClusterReplace(CommandContext& context, const Member& member);
+void ClusterCopies(CommandContext& context, const Member& member);
+void ClusterWait(CommandContext& context, const Member& member, Oversight& oversight);
 void ClusterCancel(CommandContext& context, const Member& member);
 void ClusterVerify(CommandContext& context, const Member& member, ClusterCalls* cluster_calls);
 void ClusterRepair(CommandContext& context, const Member& member);
@@ -102,9 +104,9 @@ void CommandGetKeysAndFlags(CommandContext& context);
 
 // commands/config.cc
 void ConfigGet(CommandContext& context, const Config& config);
-void ConfigSet(CommandContext& context, Config& config, cluster::Replica& replica, Member& member,
-               AccessControl& access, TlsContext& tls, Room& room, SharedOptions& shared);
-void ConfigRewrite(CommandContext& context, const Config& config, AccessControl& access);
+void ConfigSet(CommandContext& context, OptionChanges& changes, SharedOptions& shared,
+               Audience& audience);
+void ConfigRewrite(CommandContext& context, OptionChanges& changes);
 void ConfigResetStat(CommandContext& context, Telemetry& telemetry);
 
 // commands/info.cc
@@ -210,7 +212,7 @@ void AclSetUser(CommandContext& context, const Config& config, AccessControl& ac
 void AclUsers(CommandContext& context, AccessControl& access);
 void AclWhoAmI(CommandContext& context);
 
-// transfer.cc
+// commands/transfer.cc
 void DynImportCutover(CommandContext& context, Transfers& transfers);
 void DynImportFile(CommandContext& context, const Member& member, Transfers& transfers);
 void DynImportFrom(CommandContext& context, const Member& member, Transfers& transfers);
@@ -231,5 +233,13 @@ void SentinelMaster(CommandContext& context, const Member& member, Sentinel& sen
 void SentinelMasters(CommandContext& context, const Member& member, Sentinel& sentinel);
 void SentinelReplicas(CommandContext& context, const Member& member, Sentinel& sentinel);
 void SentinelSentinels(CommandContext& context, const Member& member, Sentinel& sentinel);
+
+// commands/all_nodes.cc
+void DynConfigDiff(CommandContext& context, const Parts& parts);
+void DynConfigGet(CommandContext& context, const Parts& parts);
+void DynConfigRewrite(CommandContext& context, const Parts& parts);
+void DynConfigSet(CommandContext& context, const Parts& parts);
+void DynHotKeys(CommandContext& context, const Parts& parts);
+void DynSlowLog(CommandContext& context, const Parts& parts);
 
 }  // namespace cartwheel::server

@@ -16,6 +16,7 @@ namespace cartwheel::server {
 
 struct CommandContext;
 struct Config;
+struct Oversight;
 struct ServerOptions;
 struct Transfers;
 class AccessControl;
@@ -26,6 +27,7 @@ class Clients;
 class ClusterCalls;
 class Lifecycle;
 class Member;
+class OptionChanges;
 class Pauses;
 class Room;
 class Saves;
@@ -62,6 +64,8 @@ struct Parts {
   Audience& audience;
   SharedOptions& shared_options;
   Sentinel& sentinel;
+  OptionChanges& option_changes;
+  Oversight& oversight;
 
   // Returns the part that a parameter of this type asks for.
   template <typename Parameter>
@@ -72,10 +76,10 @@ struct Parts {
     } else if constexpr (std::is_pointer_v<Part>) {
       return cluster_calls;
     } else {
-      return *std::get<Part*>(std::tuple(&config, &replica, &telemetry, &clients, &member, &access,
-                                         &tls, &lifecycle, &pauses, &room, &calls, &blocks,
-                                         &functions, &scripts, &transactions, &upkeep, &saves,
-                                         &transfers, &audience, &shared_options, &sentinel));
+      return *std::get<Part*>(std::tuple(
+          &config, &replica, &telemetry, &clients, &member, &access, &tls, &lifecycle, &pauses,
+          &room, &calls, &blocks, &functions, &scripts, &transactions, &upkeep, &saves, &transfers,
+          &audience, &shared_options, &sentinel, &option_changes, &oversight));
     }
   }
 };

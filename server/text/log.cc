@@ -3,9 +3,11 @@
 #include <array>
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <cstdint>
 #include <cstdio>
 #include <cstring>
+#include <deque>
 #include <memory>
 #include <mutex>
 #include <unistd.h>
@@ -82,6 +84,27 @@ std::string Printable(std::string_view message) {
   return out;
 }
 
+struct LatestLines {
+  std::mutex mutex;
+  std::deque<LogLine> lines;
+};
+
+LatestLines& Latest() {
+  static LatestLines latest;
+  return latest;
+}
+
+void KeepLine(LogLevel level, std::string_view message) {
+  constexpr size_t kMostLines = 30;
+  constexpr size_t kMostLineBytes = 400;
+  const auto since_1970 = std::chrono::system_clock::now().time_since_epoch();
+  const std::scoped_lock lock(Latest().mutex);
+  std::deque<LogLine>& lines = Latest().lines;
+  if (lines.size() == kMostLines) lines.pop_front();
+  lines.push_back({std::chrono::duration_cast<std::chrono::milliseconds>(since_1970).count(),
+                   level == LogLevel::kWarning, Printable(message.substr(0, kMostLineBytes))});
+}
+
 void Log(LogLevel level, std::string_view message) {
   const auto spdlog_level = kLevels[static_cast<size_t>(level)];
   if (!Logger()->should_log(spdlog_level)) return;
@@ -117,10 +140,20 @@ void LogVerbose(std::string_view message) {
   Log(LogLevel::kVerbose, message);
 }
 void LogNotice(std::string_view message) {
+  KeepLine(LogLevel::kNotice, message);
+  Log(LogLevel::kNotice, message);
+}
+void LogProgress(std::string_view message) {
   Log(LogLevel::kNotice, message);
 }
 void LogWarning(std::string_view message) {
+  KeepLine(LogLevel::kWarning, message);
   Log(LogLevel::kWarning, message);
+}
+
+std::vector<LogLine> LatestLogLines() {
+  const std::scoped_lock lock(Latest().mutex);
+  return {Latest().lines.begin(), Latest().lines.end()};
 }
 
 bool ShowBar(std::string_view line) {

@@ -10,6 +10,7 @@
 #include <expected>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace cartwheel::server {
 
@@ -27,6 +28,17 @@ void LogDebug(std::string_view message);
 void LogVerbose(std::string_view message);
 void LogNotice(std::string_view message);
 void LogWarning(std::string_view message);
+// A notice that the next one outdates, and that LatestLogLines leaves out.
+void LogProgress(std::string_view message);
+
+struct LogLine {
+  int64_t unix_ms = 0;
+  bool is_warning = false;
+  std::string text;
+  bool operator==(const LogLine&) const = default;
+};
+// Returns the last 30 notices and warnings, each cut to 400 bytes, whatever the level of the log.
+std::vector<LogLine> LatestLogLines();
 
 // Shows a line below the log, which the next one replaces; "" removes it. Returns false, and does
 // nothing, unless the log's notices go to a terminal.

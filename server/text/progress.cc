@@ -26,7 +26,7 @@ void Progress::Update(uint64_t done, uint64_t total, int64_t now_us) {
   if (ShowBar(fmt::format("[{:.<{}}] {}", filled, kWidth, Line())) || now_us - logged_us_ < kLineUs)
     return;
   logged_us_ = now_us;
-  LogNotice(Line());
+  LogProgress(Line());
 }
 
 std::optional<int64_t> Progress::SecondsLeft() const {

@@ -1,5 +1,7 @@
 #include "server/tls/tls_context.h"
 
+#include <algorithm>
+#include <ctime>
 #include <filesystem>
 #include <map>
 #include <string_view>
@@ -111,6 +113,28 @@ TlsContext::Result SetCertificate(SSL_CTX* context, CertificateFiles files, bool
   return {};
 }
 
+int64_t EndOf(const X509* certificate) {
+  tm parts{};
+  return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &parts) == 1 ? timegm(&parts) : INT64_MAX;
+}
+
+// A file of authorities may hold old ones too, so only those that the chain leads to count.
+int64_t FirstEndIn(SSL_CTX* context) {
+  X509* const own = SSL_CTX_get0_certificate(context);
+  int64_t end = EndOf(own);
+  STACK_OF(X509)* given = nullptr;
+  SSL_CTX_get0_chain_certs(context, &given);
+  const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> check(X509_STORE_CTX_new(),
+                                                                         X509_STORE_CTX_free);
+  if (check == nullptr ||
+      X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context), own, given) != 1)
+    return end;
+  X509_verify_cert(check.get());  // builds as much of the chain as there is, also if it fails
+  const STACK_OF(X509)* const chain = X509_STORE_CTX_get0_chain(check.get());
+  for (int i = 0; i < sk_X509_num(chain); ++i) end = std::min(end, EndOf(sk_X509_value(chain, i)));
+  return end;
+}
+
 SSL* NewSsl(SSL_CTX* context) {
   SSL* const ssl = SSL_new(context);
   storage::Check(ssl != nullptr, "there are certificates, and memory for a connection");
@@ -157,6 +181,11 @@ TlsContext::Result TlsContext::Load(const Config& config) {
   Result loaded = load(next.accepts_, FilesOf(config, /*of_client=*/false));
   if (loaded && !config.tls_client_cert_file.empty())
     loaded = load(next.dials_, FilesOf(config, /*of_client=*/true));
+  for (const Context* const context : {&next.accepts_, &next.dials_}) {
+    if (loaded && *context != nullptr)
+      next.certificate_end_ =
+          std::min(next.certificate_end_.value_or(INT64_MAX), FirstEndIn(context->get()));
+  }
   ERR_clear_error();
   if (loaded) *this = std::move(next);
   return loaded;

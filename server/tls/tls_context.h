@@ -2,8 +2,10 @@
 // can be replaced at any time.
 #pragma once
 
+#include <cstdint>
 #include <expected>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "server/config/config.h"
@@ -20,6 +22,9 @@ class TlsContext {
   // Reads all files. The error names option and file, and then nothing has changed.
   Result Load(const Config& config);
   bool is_loaded() const { return accepts_ != nullptr; }
+  // Returns the Unix time at which the first of the loaded certificates ends: this node's, one of
+  // their chains, or that of the authority that has signed them.
+  std::optional<int64_t> certificate_end() const { return certificate_end_; }
 
   // Another node always needs a certificate.
   std::unique_ptr<TlsStream> Accept(bool from_node) const;
@@ -37,6 +42,7 @@ class TlsContext {
 
   Context accepts_;
   Context dials_;
+  std::optional<int64_t> certificate_end_;
   bool verifies_names_ = true;
 };
 

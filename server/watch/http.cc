@@ -40,11 +40,22 @@ std::expected<std::optional<HttpRequest>, std::string> ParseHttpRequest(std::str
   if (error == http::error::need_more) return std::nullopt;
   if (error) return std::unexpected(error.message());
   const auto& head = parser.get();
-  const std::string target(head.target());
+  // RFC 9112, section 3.2.
+  const size_t hosts = head.count(http::field::host);
+  if (hosts > 1 || (hosts == 0 && head.version() >= 11))
+    return std::unexpected("it needs one field Host");
+  std::string target(head.target());
   std::string host(head[http::field::host]);
+  if (const size_t scheme = target.find("://"); scheme != std::string::npos && target[0] != '/') {
+    const size_t path = std::min(target.find_first_of("/?", scheme + 3), target.size());
+    host = target.substr(scheme + 3, path - scheme - 3);
+    target = (target[path] == '/' ? "" : "/") + target.substr(path);
+  }
   if (!host.ends_with(']')) host.resize(std::min(host.size(), host.rfind(':')));
+  const size_t query = std::min(target.find('?'), target.size());
   HttpRequest request{.method = std::string(head.method_string()),
-                      .path = target.substr(0, target.find('?')),
+                      .path = target.substr(0, query),
+                      .query = target.substr(std::min(query + 1, target.size())),
                       .host = host};
   TakeCredentials(std::string(head[http::field::authorization]), request);
   return request;

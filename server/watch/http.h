@@ -11,6 +11,7 @@ namespace cartwheel::server {
 struct HttpRequest {
   std::string method;
   std::string path;  // without its query
+  std::string query;
   std::string host;  // without its port
   // Of Basic authentication.
   std::string user{};

@@ -45,7 +45,9 @@ void LongWork::Look(int64_t now_us) {
 uint64_t LongWork::CopiesToMove(const cluster::Topology& topology) {
   if (topology.moves.empty() && (!moves_.progress || !topology.halt.empty() || IsSettled(topology)))
     return 0;
-  if (auto owning = OwningMembers(topology); !owning.empty() && owning != target_of_) {
+  if (auto owning = OwningMembers(topology);
+      !owning.empty() && (owning != target_of_ || topology.n != target_n_)) {
+    target_n_ = topology.n;
     target_of_ = std::move(owning);
     target_.clear();
     for (const cluster::NodeId node : TargetOf(topology).nodes) ++target_[node];

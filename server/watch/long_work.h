@@ -43,6 +43,7 @@ class LongWork {
   // The partitions that each member is to hold, and the members for which that was worked out.
   std::map<cluster::NodeId, int64_t> target_;
   std::vector<cluster::Member> target_of_;
+  uint8_t target_n_ = 0;
 };
 
 }  // namespace cartwheel::server

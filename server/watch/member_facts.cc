@@ -3,12 +3,24 @@
 #include <map>
 
 #include "cluster/base/node_name.h"
+#include "server/core/oversight.h"
 #include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
 #include "server/peers/node_driver.h"
 #include "server/table/parts.h"
 
 namespace cartwheel::server {
+namespace {
+
+std::string_view ChangeOfMember(const Parts& parts, cluster::NodeId id) {
+  if (parts.member.driver() == nullptr) return "";
+  const auto* const member = FindMember(*parts.member.driver()->membership().topology(), id);
+  if (member == nullptr || member->gone) return "gone";
+  if (member->weight == 0) return member->planned_weight ? "waits" : "leaves";
+  return parts.oversight.members.Of(id).is_new ? "joins" : "";
+}
+
+}  // namespace
 
 std::vector<MemberFacts> FactsOfMembers(const Parts& parts) {
   if (!parts.member.has_peers() || !parts.member.is_formed()) return {};
@@ -32,7 +44,11 @@ std::vector<MemberFacts> FactsOfMembers(const Parts& parts) {
                    .is_self = id == node.self(),
                    .is_up = id == node.self() || node.peers().IsHealthy(id),
                    .partitions = partitions[id],
-                   .hints = hints[id].hints});
+                   .hints = hints[id].hints,
+                   .name = parts.member.AddressOf(id),
+                   .change = ChangeOfMember(parts, id),
+                   .is_coordinator = node.HasOneCoordinator() && node.DeciderOf({}) == id,
+                   .down_since_ms = parts.oversight.members.Of(id).down_since_ms});
     const auto* const news =
         parts.member.driver() == nullptr ? nullptr : parts.member.driver()->membership().NewsOf(id);
     if (news == nullptr) continue;

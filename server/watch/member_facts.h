@@ -1,9 +1,10 @@
-// What this node knows of each member, for the metrics and the status page.
+// What this node knows of each member, for the metrics and the console.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace cartwheel::server {
@@ -21,6 +22,11 @@ struct MemberFacts {
   // As it has told last; nullopt in a cluster with a fixed list.
   std::optional<uint64_t> keys{};
   std::optional<uint64_t> bytes{};
+  std::string name{};  // its address for clients
+  // "waits" for CLUSTER COMMIT, "joins", "leaves", "gone", or "".
+  std::string_view change{};
+  bool is_coordinator = false;  // of all keys
+  std::optional<int64_t> down_since_ms{};
 };
 
 // Returns nothing for a node that is in no cluster.

@@ -32,6 +32,10 @@ struct MetricOfInfo {
 // A metric is left out where INFO lacks its field.
 constexpr MetricOfInfo kMetricsOfInfo[] = {
     {"uptime_seconds", "uptime_in_seconds", "Time since the start."},
+    {"certificate_end_timestamp_seconds", "tls_certificate_end",
+     "When the first certificate of this node, or of its authority, ends."},
+    {"options_that_differ", "options_that_differ",
+     "Options that should agree among the nodes, and do not."},
     {"connected_clients", "connected_clients", "Connections of clients."},
     {"blocked_clients", "blocked_clients", "Clients that wait."},
     {"max_clients", "maxclients", "The limit of connections."},
@@ -141,6 +145,10 @@ void AddCommandMetrics(const Statistics& statistics, MetricsWriter& out) {
   }
   out.Begin("errors_total", "Error replies.");
   for (const auto& [code, count] : statistics.errors) out.Add(count, MetricLabel("code", code));
+  // Prometheus sees no increase in a series that begins with its first error.
+  for (const std::string_view code : Statistics::kAlarmingErrors) {
+    if (!statistics.errors.contains(code)) out.Add(0, MetricLabel("code", code));
+  }
   out.Begin("reads_by_siblings_total", "Reads, by the number of versions that their key had.");
   for (size_t i = 0; const char* const versions : {"1", "2", "3+"})
     out.Add(statistics.siblings_shown[i++], MetricLabel("siblings", versions));

@@ -1,72 +1,73 @@
-// Shows status.json once a second. Text from the server only ever becomes text nodes.
-const HISTORY_SECONDS = 60;
-const $ = (selector) => document.querySelector(selector);
-const state = { status: null, samples: [], chosen: null, paused: false };
+// The console. It asks the node once a second for the cluster's state, its new samples and its activity.
+import { chart } from "./chart.js";
+import { $, bytes, clock, count, html, micros, percent, rate, say, scaled, several, show, sum, svg } from "./show.js";
 
-// ---- elements and words
+const HOUR_MS = 3600000;
+const state = { status: null, activity: null, history: new Map(), sampledAt: 0, chosen: null, paused: false };
 
-const maker = (namespace) => (tag, attributes, ...children) => {
-  const element = document.createElementNS(namespace, tag);
-  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
-  element.append(...children);
-  return element;
-};
-const html = maker(document.body.namespaceURI);
-const svg = maker($("#ring").namespaceURI);
+const nowOf = ({ info }) => info.server_time_usec / 1000;
+const memberOf = (id) => state.status.members.find((member) => member.id === id);
+const minutesShown = () => ({ "#5": 5, "#15": 15, "#60": 60 })[location.hash] ?? minutesKnown();
 
-// Changes only what differs, so that focus, selection and a click under way survive an update.
-function show(parent, children) {
-  children.forEach((child, i) => {
-    const old = parent.childNodes[i];
-    if (!old) parent.append(child);
-    else if (old.cloneNode().isEqualNode(child.cloneNode())) show(old, [...child.childNodes]);
-    else old.replaceWith(child);
-  });
-  while (parent.childNodes.length > children.length) parent.lastChild.remove();
+// Until the reader chooses, the charts are as long as the history.
+function minutesKnown() {
+  const first = Math.min(...[...state.history.values()].map((samples) => samples[0]?.time ?? Infinity));
+  return [5, 15].find((minutes) => nowOf(state.status) - first <= minutes * 60000) ?? 60;
 }
-const say = (selector, text) => show($(selector), [new Text(text)]);
 
-function scaled(value, step, units) {
-  if (value === null) return "–";
-  let unit = 0;
-  for (; value >= step && unit + 1 < units.length; ++unit) value /= step;
-  return `${Number(Number(value).toPrecision(3))} ${units[unit]}`;
-}
-const bytes = (value) => scaled(value, 1024, ["B", "KiB", "MiB", "GiB", "TiB"]);
-const micros = (value) => scaled(value, 1000, ["µs", "ms", "s"]);
-const count = (value) => (value === null ? "–" : Math.round(value).toLocaleString("en"));
-const several = (number, one, many = `${one}s`) => `${count(number)} ${Number(number) === 1 ? one : many}`;
-const sum = (items, field) => items.reduce((total, item) => total + item[field], 0);
+// ---- the one sentence
 
-// ---- the cluster
-
-function showVerdict(isGood, text) {
-  $("#verdict").className = isGood ? "good" : "bad";
-  say("#verdict", `${isGood ? "✓" : "▲"} ${text}`);
-  document.title = `${isGood ? "✓" : "▲"} Cartwheel`;
+function showVerdict(level, text) {
+  const sign = { good: "✓", bad: "▲", outage: "✕" }[level];
+  $("#verdict").className = level;
+  say("#verdict", `${sign} ${text}`);
+  document.title = `${sign} Cartwheel`;
 }
 
 function verdictOf({ trouble, members, copies, info }) {
-  if (trouble) return [false, trouble];
-  if (info.loading === "1") return [false, "The node imports a file, and serves no keys yet."];
-  if (info.rdb_last_bgsave_status !== "ok") return [false, "The last flush or backup has failed. The log says why."];
-  if (members.length === 0) return [true, "The node serves, without a cluster."];
-  const down = members.filter((member) => !member.up).length;
-  const least = `Every key is served, and has at least ${several(info.min_copies, "copy", "copies")}.`;
-  if (down > 0) return [false, `${several(down, "node is", "nodes are")} down. ${least}`];
-  if (info.min_copies < copies) return [false, `Copies are being filled. ${least}`];
-  return [true, `${several(members.length, "node is", "nodes are")} up. ${least}`];
+  const down = members.filter((member) => !member.up && member.change !== "gone").length;
+  const areDown = down > 0 ? `${several(down, "node is", "nodes are")} down. ` : "";
+  if (trouble) return ["outage", areDown + trouble];
+  if (info.loading === "1") return ["bad", "The node imports a file, and serves no keys yet."];
+  if (info.partitions_without_owner > 0)
+    return ["outage", `${areDown}The keys of ${several(info.partitions_without_owner, "partition")} cannot be read.`];
+  const least = members.length > 0 ? `Every key is served, and has at least ${several(info.min_copies, "copy", "copies")}.` : "";
+  if (down > 0) return ["bad", areDown + least];
+  if (info.storage_full === "1" && info.maxmemory_policy === "noeviction")
+    return ["outage", "This node has reached maxstorage, and refuses writes."];
+  if (info.rdb_last_bgsave_status !== "ok") return ["bad", "The last flush or backup has failed. The log says why."];
+  if (info.tls_certificate_end * 1000 - nowOf({ info }) < 14 * 24 * HOUR_MS)
+    return ["bad", `A certificate of this node is valid only until ${clock(info.tls_certificate_end * 1000)}. ${least}`];
+  if (members.length === 0) return ["good", "The node serves, without a cluster."];
+  const isGrowing = info.moving_partitions > 0 && members.every((member) => member.up);
+  if (info.min_copies < copies && !isGrowing) return ["bad", `Copies are being filled. ${least}`];
+  if (info.options_that_differ > 0) return ["bad", `The nodes differ in ${several(info.options_that_differ, "option")}. ${least}`];
+  return ["good", `${several(members.filter((member) => member.up).length, "node is", "nodes are")} up. ${least}`];
 }
 
+// ---- the nodes
+
 // Gives each member its number and its share.
-function zonesOf(members) {
+function numbered(members) {
   const order = new Intl.Collator("en", { numeric: true }).compare;
   const all = sum(members, "partitions");
+  return members.sort((a, b) => order(a.zone, b.zone) || order(a.name, b.name))
+    .map((member, i) => ({ ...member, number: i + 1, share: member.partitions / all }));
+}
+
+function zonesOf(members) {
   const zones = new Map();
-  members.sort((a, b) => order(a.zone, b.zone) || order(a.address, b.address)).forEach((member, i) => {
-    zones.set(member.zone, [...(zones.get(member.zone) ?? []), { ...member, number: i + 1, share: member.partitions / all }]);
-  });
+  for (const member of members) zones.set(member.zone, [...(zones.get(member.zone) ?? []), member]);
   return zones;
+}
+
+// Leaves out the domain that all hosts share, as those of Kubernetes do.
+function nameOf(id) {
+  const member = memberOf(id);
+  if (!member) return state.status.members.length > 0 ? `former node ${id.slice(0, 8)}` : "this node";
+  const domainOf = ({ name }) => name.match(/^[^.:]*[a-z][^.:]*(\.[^:]+):/i)?.[1];
+  const domain = domainOf(member);
+  return domain && state.status.members.every((each) => domainOf(each) === domain) ? member.name.replace(domain, "") : member.name;
 }
 
 // Places on the ring go from 0 to 1, clockwise from the top.
@@ -103,60 +104,38 @@ function showRing(zones, copies) {
   show($("#arcs"), parts);
 }
 
+function stateOf(member) {
+  if (member.change === "gone") return ["bad", "✕ gone; others take its share"];
+  if (!member.up) return ["bad", member.down_since ? `✕ down since ${clock(member.down_since)}` : "✕ down"];
+  const changes = { waits: "◷ waits for CLUSTER COMMIT", joins: "↓ joins", leaves: "↑ leaves" };
+  return ["good", changes[member.change] ?? (member.coordinator ? "✓ up, coordinator" : "✓ up")];
+}
+
 function showNodes(zones) {
-  const percent = (share) => `${(100 * share).toFixed(1)} %`;
+  const rowOf = (member) => html("tr", {},
+    html("td", {}, html("button", { "data-id": member.id, "aria-pressed": member.id === state.chosen },
+      `${member.number} · ${nameOf(member.id)}${member.self ? " (this node)" : ""}`)),
+    html("td", { class: `text ${stateOf(member)[0]}` }, stateOf(member)[1]),
+    html("td", {}, percent(member.share)),
+    html("td", { class: "wide" }, count(member.keys)),
+    html("td", { class: "wide" }, bytes(member.bytes)),
+    html("td", { class: "wide" }, count(member.hints)));
   show($("#nodes"), [...zones].flatMap(([name, members]) => [
     html("tr", {}, html("th", { colspan: 2 }, name ? `Zone ${name}` : "No zone"),
       html("th", {}, percent(sum(members, "share"))), html("th", { colspan: 3, class: "wide" })),
-    ...members.map((member) => html("tr", {},
-      html("td", {}, html("button", { "data-id": member.id, "aria-pressed": member.id === state.chosen },
-        `${member.number} · ${member.address || member.id}${member.self ? " (this node)" : ""}`)),
-      html("td", { class: member.up ? "good" : "bad" }, member.up ? "✓ up" : "✕ down"),
-      html("td", {}, percent(member.share)),
-      html("td", { class: "wide" }, count(member.keys)),
-      html("td", { class: "wide" }, bytes(member.bytes)),
-      html("td", { class: "wide" }, count(member.hints)))),
+    ...members.map(rowOf),
   ]));
 }
 
 function showCluster({ members, copies }) {
   $("#cluster").hidden = members.length === 0;
-  const zones = zonesOf(members);
-  showRing(zones, copies);
-  showNodes(zones);
-  const chosen = members.find((member) => member.id === state.chosen);
+  showRing(zonesOf(members), copies);
+  showNodes(zonesOf(members));
+  const chosen = memberOf(state.chosen);
   if (!chosen) return say("#chosen", "Hints are writes that this node keeps for another one. Choose a node to see more.");
   const data = chosen.keys === null ? "" : `, with ${several(chosen.keys, "key")} in ${bytes(chosen.bytes)}`;
-  say("#chosen", `Node ${chosen.id} owns ${several(chosen.partitions, "partition")}${data}. `
+  say("#chosen", `Node ${chosen.id} at ${chosen.name} owns ${several(chosen.partitions, "partition")}${data}. `
     + `This node owes it ${several(chosen.hints, "hint")}.`);
-}
-
-// ---- this node
-
-// Counters begin again after a restart or CONFIG RESETSTAT.
-function addSample(before, { info, latency }) {
-  const time = info.server_time_usec / 1e6;
-  const goesOn = before?.info.run_id === info.run_id && latency.at(-1) > before.latency.at(-1);
-  const counts = goesOn ? latency.map((total, i) => total - before.latency[i]) : null;
-  const below = (share) => counts && 2 ** counts.findIndex((total) => total >= share * counts.at(-1));
-  state.samples = state.samples.filter((sample) => sample.time < time && sample.time > time - HISTORY_SECONDS);
-  state.samples.push({
-    time, throughput: Number(info.instantaneous_ops_per_sec), memory: Number(info.used_memory),
-    latency: below(0.99), median: below(0.5),
-  });
-}
-
-function showChart(name, format, note) {
-  const last = state.samples.at(-1);
-  const top = Math.max(...state.samples.map((sample) => sample[name]));
-  const points = state.samples.map((sample) => [sample.time - last.time, 1 - sample[name] / (top || 1)]).join(" ");
-  show($(`#${name} div`), [
-    html("b", {}, format(last[name])),
-    html("p", { class: "quiet" }, note),
-    svg("svg", { viewBox: `${-HISTORY_SECONDS} 0 ${HISTORY_SECONDS} 1`, preserveAspectRatio: "none", "aria-hidden": true },
-      svg("polyline", { points })),
-    html("small", { class: "quiet" }, html("span", {}, "last minute"), html("span", {}, `peak ${format(top)}`)),
-  ]);
 }
 
 function showWork({ work, plan, info }) {
@@ -166,35 +145,123 @@ function showWork({ work, plan, info }) {
     const lag = info.import_state === "following" ? `, ${bytes(info.import_lag_bytes)} behind` : "";
     parts.push(html("p", {}, `Import from ${info.import_source}: ${info.import_state}${lag}. ${info.import_error}`));
   }
-  show($("#work"), parts.length > 0 ? parts : [html("p", { class: "quiet" }, "Nothing is moved, filled or imported.")]);
+  $("#work").hidden = parts.length === 0;
+  show($("#work div"), parts);
 }
 
-function showFacts(selector, facts) {
-  show($(selector), facts.filter(([, value]) => value !== undefined)
-    .flatMap(([name, value, format = count]) => [html("dt", {}, name), html("dd", {}, format(value))]));
+// ---- the charts
+
+function addSamples({ fields, nodes }, now) {
+  for (const { id, samples } of nodes) {
+    const added = samples.map((values) => Object.fromEntries(fields.map((field, i) => [field, values[i]])));
+    state.history.set(id, [...(state.history.get(id) ?? []), ...added]);
+    state.sampledAt = Math.max(state.sampledAt, added.at(-1)?.time ?? 0);
+  }
+  for (const [id, samples] of state.history) state.history.set(id, samples.filter(({ time }) => time > now - HOUR_MS));
+}
+
+const perSecond = (field) => (sample) => 1000 * sample[field] / sample.span;
+const hitRate = ({ hits, misses }) => (hits + misses > 0 ? hits / (hits + misses) : null);
+const total = (valueOf) => (samples) => samples.reduce((all, sample) => all + valueOf(sample), 0);
+const fullest = (samples) => samples.reduce((a, b) => (a.memory / (a.limit || 1) > b.memory / (b.limit || 1) ? a : b));
+const ofAll = () => (state.status.members.length > 0 ? "of all nodes" : "");
+const latestErrors = () => state.activity.errors.slice(0, 3).map(({ name, times }) => `${count(times)} ${name}`).join(", ");
+
+// `valueOf` takes a sample. `now` and `note` take the latest sample of each node that answers.
+const CHARTS = {
+  throughput: { format: rate, valueOf: perSecond("commands"), now: total(perSecond("commands")), note: ofAll },
+  latency: {
+    format: micros, valueOf: ({ p99 }) => p99 || null, now: (samples) => Math.max(...samples.map(({ p99 }) => p99)) || null,
+    note: (samples) => (samples.length > 1 ? "at the slowest node" : ""),
+  },
+  errors: {
+    format: rate, valueOf: perSecond("errors"), now: total(perSecond("errors")),
+    note: () => (latestErrors() ? `so far ${latestErrors()}` : "none so far"),
+  },
+  memory: {
+    format: bytes, isBinary: true, valueOf: ({ memory }) => memory, now: (samples) => fullest(samples).memory,
+    limitOf: (samples) => fullest(samples).limit,
+    note: (samples) => (fullest(samples).limit ? `of ${bytes(fullest(samples).limit)}` : "without a limit")
+      + (samples.length > 1 ? " at the fullest node" : ""),
+  },
+  hits: {
+    format: percent, valueOf: hitRate, now: (samples) => hitRate({ hits: sum(samples, "hits"), misses: sum(samples, "misses") }),
+    note: () => "of reads find their key",
+  },
+  evictions: {
+    format: rate, valueOf: perSecond("evicted"), now: total(perSecond("evicted")),
+    note: (samples) => (samples.length > 1 ? "copies of keys, at all nodes" : "keys"),
+  },
+};
+
+function showCharts(status) {
+  const to = nowOf(status);
+  const from = to - minutesShown() * 60000;
+  const nodes = [...state.history].map(([id, samples]) => ({ id, samples: samples.filter(({ time }) => time >= from) }))
+    .filter(({ samples }) => samples.length > 0)
+    .sort((a, b) => (memberOf(a.id)?.number ?? 1000) - (memberOf(b.id)?.number ?? 1000))
+    .map((node, i) => ({ ...node, look: `node${i % 6} ${state.chosen && state.chosen !== node.id ? "faint" : ""}` }));
+  const latest = nodes.map(({ samples }) => samples.at(-1)).filter(({ time }) => time > to - 8000);
+  show($("#legend"), nodes.map(({ id, look }) =>
+    html("span", {}, svg("svg", { "aria-hidden": true }, svg("path", { class: `line ${look}`, d: "M0,4H26" })), nameOf(id))));
+  for (const button of $("#spans").children) button.setAttribute("aria-pressed", Number(button.dataset.minutes) === minutesShown());
+  for (const [name, { format, valueOf, now, note, limitOf, isBinary }] of Object.entries(CHARTS)) {
+    const lines = nodes.map(({ look, samples }) =>
+      ({ look, points: samples.map((sample) => [sample.time, valueOf(sample)]).filter(([, value]) => value !== null) }));
+    const isKnown = latest.length > 0;
+    show($(`#${name} div`), [
+      html("p", { class: "quiet" }, html("b", {}, format(isKnown ? now(latest) : null)), " ", isKnown ? note(latest) : ""),
+      chart({ lines, from, to, format, isBinary, label: $(`#${name} h2`).textContent, limit: isKnown ? limitOf?.(latest) : 0 }),
+    ]);
+  }
+}
+
+// ---- the lists
+
+const cut = (text, most) => (text.length > most ? `${text.slice(0, most)}…` : text);
+const mayNot = (command) => html("p", { class: "quiet" }, `This user may not run ${command}.`);
+
+function showTable(selector, titles, items, cellsOf, command) {
+  if (items === null) return show($(selector), [mayNot(command)]);
+  if (items.length === 0) return show($(selector), [html("p", { class: "quiet" }, "There are none.")]);
+  show($(selector), [html("table", {},
+    html("thead", {}, html("tr", {}, ...titles.map((title) => html("th", {}, title)))),
+    html("tbody", {}, ...items.map((item) => html("tr", {}, ...cellsOf(item).map((cell) => html("td", {}, ...[cell].flat()))))))]);
+}
+
+function showActivity({ hot_keys: hotKeys, commands, slowest, events, differences }) {
+  const code = (text) => html("code", { title: text }, cut(text, 60));
+  showTable("#hot div", ["Key", "Uses"], hotKeys,
+    ({ key, db, uses }) => [[code(key), db > 0 ? ` in database ${db}` : ""], count(uses)], "DYN.HOTKEYS");
+  showTable("#top div", ["Command", "Calls", "Mean"], commands,
+    ({ name, times, microseconds }) => [name.toUpperCase().replace("|", " "), count(times), micros(microseconds / times)]);
+  showTable("#slow div", ["Command", "Took"], slowest?.slice(0, 5) ?? null, ({ command, node, time, microseconds }) =>
+    [[code(command.join(" ")), html("br", {}), html("small", {}, `${clock(time * 1000)} at ${nameOf(node)}`)], micros(microseconds)],
+    "DYN.SLOWLOG");
+  show($("#events div"), events?.map(({ node, time, warning, text }) =>
+    html("p", {}, html("small", {}, `${clock(time * 1000)} ${nameOf(node)} `), html("span", { class: warning ? "bad" : "" }, warning ? `▲ ${text}` : text)))
+    ?? [mayNot("DYN.SLOWLOG")]);
+  $("#differences").hidden = !differences?.length;
+  show($("#differences ul"), (differences ?? []).map(({ option, values }) =>
+    html("li", {}, html("code", {}, option), `: ${values.map(([id, value]) => `${value || '""'} at ${nameOf(id)}`).join(", ")}`)));
 }
 
 function showNode({ info, conflicts }) {
-  const { median } = state.samples.at(-1);
   const databases = Object.keys(info).filter((name) => /^db\d+$/.test(name));
-  say("#about", `${info.cartwheel_version} · port ${info.tcp_port} · up ${scaled(info.uptime_in_seconds, 60, ["s", "min", "h"])}`);
-  showChart("throughput", count, `commands a second, ${several(info.connected_clients, "client")}`);
-  showChart("latency", micros, median ? `99 % take less; half less than ${micros(median)}` : "no commands now");
-  showChart("memory", bytes, info.maxmemory > 0 ? `of ${bytes(info.maxmemory)}` : "without a limit");
-  showFacts("#repair", [
+  const uptime = scaled(info.uptime_in_seconds, 60, ["s", "min", "h"]);
+  say("#about", `${info.cartwheel_version} · port ${info.tcp_port} · up ${uptime} · ${several(info.connected_clients, "client")}`);
+  show($("#repair"), [
     ["Keys", databases.reduce((keys, name) => keys + Number(info[name].match(/\d+/)), 0)],
+    ["Memory of the process", info.used_memory, bytes],
     ["On disk", info.bytes_on_disk, bytes],
     ["Partitions being filled", info.rebuilding_partitions],
     ["Partitions being compared", info.comparisons_under_way],
     ["Repairs by comparisons", info.records_changed],
     ["Repairs by reads", info.read_repairs],
     ["Hints delivered", info.hints_delivered],
-  ]);
-  showFacts("#siblings", [
-    ["Reads of one version", info.siblings_shown_1],
-    ["Reads of two", info.siblings_shown_2],
-    ["Reads of three or more", info.siblings_shown_3_or_more],
-  ]);
+    ["Reads that found siblings", Number(info.siblings_shown_2) + Number(info.siblings_shown_3_or_more)],
+  ].filter(([, value]) => value !== undefined)
+    .flatMap(([name, value, format = count]) => [html("dt", {}, name), html("dd", {}, format(value))]));
   show($("#conflicts"), conflicts?.length
     ? conflicts.map(({ key, db, what, times }) =>
       html("li", {}, html("code", {}, key), ` in database ${db}: ${what} ${several(times, "time")}`))
@@ -203,37 +270,51 @@ function showNode({ info, conflicts }) {
 
 // ---- updates
 
-async function fetchStatus() {
+async function fetchJson(path) {
   // The page's own address may hold a password, which fetch refuses.
-  const response = await fetch(new URL("status.json", location.origin + location.pathname), { signal: AbortSignal.timeout(3000) });
+  const response = await fetch(new URL(path, location.origin + location.pathname), { signal: AbortSignal.timeout(3000) });
   if (!response.ok) throw new Error((await response.text()).trim());
-  const status = await response.json();
-  return { ...status, info: Object.fromEntries(status.info) };
+  return response.json();
+}
+
+function showAll() {
+  showCluster(state.status);
+  showWork(state.status);
+  showCharts(state.status);
+  showActivity(state.activity);
+  showNode(state.status);
 }
 
 async function update() {
-  const status = state.paused ? null : await fetchStatus().catch((error) => error);
+  const paths = ["status.json", "activity.json", `history.json?after=${state.sampledAt}`];
+  const answers = state.paused ? null : await Promise.all(paths.map(fetchJson)).catch((error) => error);
   setTimeout(update, 1000);
-  if (state.paused) return;
-  document.body.classList.toggle("stale", status instanceof Error);
-  if (status instanceof Error) return showVerdict(false, `This node does not answer (${status.message}). The figures are old.`);
-  addSample(state.status, status);
-  state.status = status;
-  showVerdict(...verdictOf(status));
-  showCluster(status);
-  showWork(status);
-  showNode(status);
+  if (state.paused || !answers) return;
+  document.body.classList.toggle("stale", answers instanceof Error);
+  if (answers instanceof Error)
+    return showVerdict("outage", `This node does not answer (${answers.message}). The figures are old.`);
+  const [status, activity, history] = answers;
+  state.status = { ...status, info: Object.fromEntries(status.info), members: numbered(status.members) };
+  state.activity = activity;
+  addSamples(history, nowOf(state.status));
+  showVerdict(...verdictOf(state.status));
+  showAll();
 }
 
 $("#pause").addEventListener("click", ({ target }) => {
   state.paused = !state.paused;
   target.setAttribute("aria-pressed", state.paused);
-  if (state.paused) showVerdict(false, "The page is paused.");
+  if (state.paused) showVerdict("bad", "The page is paused.");
+});
+$("#spans").addEventListener("click", ({ target: { dataset: { minutes } } }) => {
+  if (!minutes || !state.status) return;
+  location.replace(`#${minutes}`);
+  showAll();
 });
 $("#cluster").addEventListener("click", ({ target: { dataset: { id } } }) => {
   if (!id) return;
   state.chosen = state.chosen === id ? null : id;
-  showCluster(state.status);
+  showAll();
   $(`button[data-id="${id}"]`).focus({ preventScroll: true });
 });
 update();

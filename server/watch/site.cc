@@ -2,8 +2,10 @@
 
 #include "server/config/config.h"
 #include "server/core/access_control.h"
+#include "server/core/oversight.h"
 #include "server/table/parts.h"
 #include "server/text/text.h"
+#include "server/watch/activity.h"
 #include "server/watch/http.h"
 #include "server/watch/metrics.h"
 #include "server/watch/status.h"
@@ -42,17 +44,34 @@ std::optional<HttpResponse> RefuseReader(const Parts& parts, const HttpRequest& 
 HttpResponse ResponseTo(const HttpRequest& request, const Parts& parts, const LongWork& work,
                         const Endpoint& peer, Now now) {
   if (request.method != "GET" && request.method != "HEAD") return {405, "This port only shows.\n"};
+  // Those who probe have no password.
+  if (request.path == "/livez") return {200, "alive\n"};
+  if (request.path == "/readyz") {
+    const std::string why_not(parts.oversight.readiness.WhyNot());
+    return why_not.empty() ? HttpResponse{200, "ready\n"} : HttpResponse{503, why_not + '\n'};
+  }
   Session session(INT64_MAX, peer, now);  // for the ACL and its log
   session.settings.name = "metrics-port";
   if (auto refusal = RefuseReader(parts, request, session, now)) return *std::move(refusal);
   if (request.path == "/") return {200, std::string(kPageHtml), "text/html"};
   if (request.path == "/page.css") return {200, std::string(kPageCss), "text/css"};
   if (request.path == "/page.js") return {200, std::string(kPageJs), "text/javascript"};
+  if (request.path == "/chart.js") return {200, std::string(kChartJs), "text/javascript"};
+  if (request.path == "/show.js") return {200, std::string(kShowJs), "text/javascript"};
   if (request.path == "/metrics")
     return {200, MetricsText(parts, work, now), "text/plain; version=0.0.4"};
-  if (request.path != "/status.json") return {404, "This port has / and /metrics.\n"};
-  const std::string_view conflicts[] = {"dyn.conflicts", "get"};
-  const bool with_keys = !session.user->Check(*FindByArgs(conflicts), conflicts);
+  if (request.path == "/history.json") {
+    constexpr std::string_view kAfter = "after=";
+    const auto after_ms =
+        request.query.starts_with(kAfter) ? ParseInteger(request.query.substr(kAfter.size())) : 0;
+    if (!after_ms) return {400, "`after` is a Unix time in milliseconds.\n"};
+    return {200, HistoryJson(parts, *after_ms), "application/json"};
+  }
+  if (request.path == "/activity.json")
+    return {200, ActivityJson(parts, *session.user, now), "application/json"};
+  if (request.path != "/status.json")
+    return {404, "This port has /, /metrics, /livez and /readyz.\n"};
+  const bool with_keys = MayRun(*session.user, {"dyn.conflicts", "get"});
   return {200, StatusJson(parts, work, with_keys, now), "application/json"};
 }
 

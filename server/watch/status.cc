@@ -13,37 +13,20 @@
 #include "server/peers/node_driver.h"
 #include "server/table/parts.h"
 #include "server/text/info_text.h"
+#include "server/text/json.h"
 #include "server/watch/member_facts.h"
 
 namespace cartwheel::server {
 namespace {
 
-// A browser shows bytes that are no UTF-8 as U+FFFD.
-std::string JsonText(std::string_view text) {
-  std::string json = "\"";
-  for (const char c : text) {
-    const auto byte = static_cast<uint8_t>(c);
-    byte < ' ' || c == '"' || c == '\\' ? json += fmt::format("\\u{:04x}", byte) : json += c;
-  }
-  return json + '"';
-}
-
-std::string JsonNumber(const auto& number) {
-  return number ? std::to_string(*number) : "null";
-}
-
-std::string JsonList(const auto& items, auto json_of) {
-  std::string json;
-  for (const auto& item : items) json.append(json.empty() ? "" : ",").append(json_of(item));
-  return '[' + json + ']';
-}
-
 std::string JsonOfMember(const MemberFacts& member) {
   return fmt::format(R"({{"id":"{}","address":{},"zone":{},"self":{},"up":{},)"
-                     R"("partitions":{},"hints":{},"keys":{},"bytes":{}}})",
+                     R"("partitions":{},"hints":{},"keys":{},"bytes":{},)"
+                     R"("name":{},"change":"{}","coordinator":{},"down_since":{}}})",
                      member.id, JsonText(member.address), JsonText(member.zone), member.is_self,
                      member.is_up, member.partitions, member.hints, JsonNumber(member.keys),
-                     JsonNumber(member.bytes));
+                     JsonNumber(member.bytes), JsonText(member.name), member.change,
+                     member.is_coordinator, JsonNumber(member.down_since_ms));
 }
 
 std::string JsonOfWork(const Progress* work) {

@@ -209,6 +209,7 @@ std::vector<Message> SampleMessages() {
       TellOption{"lua-time-limit", 1'700'000'000'000, NodeId{2}, "100"},
       LongScript{.runs = true, .is_killable = true, .command = {"fcall", "f", "0"}},
       KillScript{.is_function = true},
+      ReportTalk{"\x02\x07\x01"},
       Hello{.node = NodeId{1},
             .capabilities = kCapabilities,
             .known = {.at = "db2:1"},

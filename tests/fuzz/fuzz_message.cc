@@ -15,6 +15,7 @@
 
 #include "cluster/wire/message_codec.h"
 #include "cluster/wire/message_fields.h"
+#include "server/stats/report_talk.h"
 #include "tests/canary.h"
 #include "tests/fuzz/fuzzing.h"
 
@@ -48,6 +49,11 @@ void CheckMessage(const Frame& frame, std::string_view bytes) {
   if (std::holds_alternative<UnknownMessage>(*message)) {
     Require(NameOf(MessageType{frame.type}) == "unknown message", "only unknown types are unknown");
     return;
+  }
+  if (const auto* const report = std::get_if<ReportTalk>(&*message)) {
+    using cartwheel::server::DecodeTalk;
+    const auto talk = DecodeTalk(report->bytes);
+    Require(!talk || DecodeTalk(EncodeTalk(*talk)) == talk, "a report survives its encoding");
   }
   std::string encoded = Encoded(*message);
   // The planted fault: a Read whose id takes more than 32 bits is encoded wrongly. No sample has

@@ -94,11 +94,11 @@ class Lab(contextlib.ExitStack):
         loads = ["--dir", file.parent, "--dbfilename", file.name] if file else []
         return Node(self, REDIS, "redis-server", ["--save", "", "--repl-diskless-sync-delay", 0, *loads, *options])
 
-    def cluster(self, count, *options, each=lambda _: ()):
+    def cluster(self, count, *options, each=lambda _: (), copies=3):
         ports = [free_port() for _ in range(count)]
         join = ",".join(f"127.0.0.1:{port}" for port in ports)
         nodes = [self.cartwheel("--cluster-join", join, "--cluster-port", port, *options, *each(i))
                  for i, port in enumerate(ports)]
-        until(lambda: all(node.info("min_copies") == min(count, 3) and node("CLUSTER NODES").count(b" connected ") == count
+        until(lambda: all(node.info("min_copies") == min(count, copies) and node("CLUSTER NODES").count(b" connected ") == count
                           for node in nodes))
         return nodes

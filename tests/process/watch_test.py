@@ -1,4 +1,4 @@
-"""The status page in Chromium and the metrics in Prometheus, while a node dies, comes back, and a fourth one joins.
+"""The console in Chromium and the metrics in Prometheus, while a node dies, comes back, and a fourth one joins.
 
 Screenshots go to build/screenshots/.
 """
@@ -47,9 +47,18 @@ class Page:
     def shows(self, selector, pattern):
         until(lambda: re.search(pattern, self.find(selector).text), 120)
 
+    def height_at(self, width):
+        self.browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {
+            "width": width, "height": 600, "deviceScaleFactor": 1, "mobile": False})
+        return self.browser.execute_script("return document.documentElement.scrollHeight")
+
+    def lines_in(self, chart):
+        return self.browser.execute_script(
+            f"return [...document.querySelectorAll('#{chart} .line')].filter(it => it.getAttribute('d').includes('L')).length")
+
     def shoot(self, name, width=1280, scheme="light"):
         self.browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {
-            "width": width, "height": 1050 if width > 800 else 2150, "deviceScaleFactor": 1, "mobile": False})
+            "width": width, "height": self.height_at(width), "deviceScaleFactor": 1, "mobile": False})
         self.browser.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]})
         (ROOT / "build/screenshots").mkdir(exist_ok=True)
         self.browser.save_screenshot(str(ROOT / f"build/screenshots/{name}.png"))
@@ -84,11 +93,27 @@ class Watch(unittest.TestCase):
         subprocess.run(load, check=True, capture_output=True)
         page.shows("#verdict", "3 nodes are up")
         until(lambda: len(prometheus.query("up == 1")) == 3)
+        for node in nodes:
+            self.lab.spawn(["redis-cli", "-p", node.port, "-r", -1, "-i", 0.002, "GET", MARKUP], "/dev/null")
+        nodes[1]("EVAL", "for i = 1, 3e7 do end", 0, MARKUP)
+        page.shows("#hot", re.escape(MARKUP))
+        page.shows("#slow", r"EVAL .*<img")
+        page.shows("#nodes", "coordinator")
+        page.shows("#events", "joined the cluster")
+        until(lambda: page.lines_in("throughput") == 3)
+        page.browser.refresh()
+        until(lambda: page.lines_in("memory") == 3, 4)
+        nodes[1]("CONFIG", "SET", "appendfsync", "no")
+        page.shows("#differences", f"appendfsync: .*no at 127.0.0.1:{nodes[1].port}")
+        nodes[0]("DYN.CONFIG", "SET", "appendfsync", "everysec")
+        page.shows("#verdict", "3 nodes are up")
         page.shoot("1-healthy")
 
         nodes[2].kill()
         subprocess.run(load, check=True, capture_output=True)
         page.shows("#verdict", "1 node is down.*2 copies")
+        page.shows("#nodes", r"down since \d\d:")
+        self.assertEqual(page.find("#verdict").get_attribute("class"), "bad")
         page.find("tr:has(.bad) button").click()
         page.shows("#chosen", r"owes it \d+,\d+ hints")
         page.shoot("2-down-dark", scheme="dark")
@@ -98,9 +123,17 @@ class Watch(unittest.TestCase):
         page.browser.execute_cdp_cmd("Emulation.setEmulatedVisionDeficiency", {"type": "none"})
         until(lambda: prometheus.firing() == {"CartwheelNodeDown", "CartwheelMemberUnreachable"}, 90)
 
+        nodes[1].kill()
+        page.shows("#verdict", "2 nodes are down. Too few")
+        self.assertEqual(page.find("#verdict").get_attribute("class"), "outage")
+        page.shows("#errors", "CLUSTERDOWN")
+        page.shoot("2-outage")
+        page.shoot("2-outage-phone-dark", width=360, scheme="dark")
+
         page.find("#pause").click()
+        nodes[1].start()
         nodes[2].start()
-        until(lambda: not prometheus.firing())
+        until(lambda: not prometheus.firing(), 120)
         page.shows("#nodes", "down")
         page.find("#pause").click()
         page.shows("#chosen", "owes it 0 hints")
@@ -109,11 +142,13 @@ class Watch(unittest.TestCase):
         self.lab.cartwheel("--cluster-join", nodes[0].option("--cluster-join"), "--cluster-port", free_port(),
                            "--cluster-zone", "east", "--cluster-move-bandwidth", "700kb")
         page.shows("#work", "CLUSTER COMMIT")
+        page.shows("#nodes", "waits for CLUSTER COMMIT")
         page.shows("#verdict", "4 nodes are up")
         nodes[0]("CLUSTER", "COMMIT")
         page.shows("#work", r"moving partitions: [2-9]\d %, .* left")
+        page.shows("#nodes", "joins")
         page.shoot("3-moving")
-        page.shows("#work", "Nothing is moved")
+        nodes[0]("CLUSTER", "WAIT", 120)
         page.shows("#nodes", "16.7 %")
         self.assertRegex(nodes[0].log.read_text(), r"moving partitions: \d+ %, .* left")
         self.check_rules_and_board(nodes[0], prometheus)
@@ -133,6 +168,8 @@ class Watch(unittest.TestCase):
         subprocess.run(["promtool", "check", "config", ROOT / "docker/prometheus.yaml"], check=True)
         subprocess.run(["promtool", "check", "metrics"], input=get(f"http://{address_of(node)}/metrics"), check=True)
         queries = re.findall(r"cartwheel_\w+", (ROOT / "docker/alerts.yaml").read_text())
+        queries = [query for query in queries if "certificate" not in query]  # the test of HTTPS has that one
+        subprocess.run(["promtool", "test", "rules", ROOT / "tests/process/alerts_test.yaml"], check=True)
         queries += [panel["targets"][0]["expr"] for panel in json.loads((ROOT / "docker/grafana.json").read_text())["panels"]]
         for query in queries:
             self.assertTrue(prometheus.query(query.replace("$job", "cartwheel").replace("$__rate_interval", "1m")), query)
@@ -151,7 +188,7 @@ class Watch(unittest.TestCase):
                                   *make_certificates(self.lab.directory))
         silent = [self.enterContext(socket.create_connection(("127.0.0.1", node.option("--metrics-port")), 5)) for _ in range(80)]
         trust = ssl.create_default_context(cafile=self.lab.directory / "ca.crt")
-        self.assertIn(b"cartwheel_keys", get(f"https://{address_of(node)}/metrics", trust))
+        self.assertIn(b"cartwheel_certificate_end_timestamp_seconds ", get(f"https://{address_of(node)}/metrics", trust))
         self.assertEqual(silent[0].recv(1), b"")
         node.process.terminate()
         self.assertEqual(node.process.wait(30), 0)

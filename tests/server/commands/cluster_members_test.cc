@@ -100,6 +100,65 @@ TEST(ClusterMembers, AreNamedByTheirIdsInEveryFormInWhichThoseAreShown) {
   }
 }
 
+TEST(ClusterMembers, AreNamedByTheirAddressesAndByTheStartOfTheirIds) {
+  Formed cluster(3);
+  for (const std::string& name :
+       {std::string("node-1:17000"), std::string("node-1"), IdOf(cluster, 1).substr(0, 6)}) {
+    EXPECT_EQ(cluster.Run(0, "CLUSTER REWEIGHT " + name + " 50"), "OK") << name;
+    EXPECT_EQ(cluster.Run(0, "CLUSTER WAIT"), "OK");
+    EXPECT_THAT(cluster.Run(0, "CLUSTER PLAN"), testing::ContainsRegex("node-1[^\\]*1 -> 50"));
+    EXPECT_EQ(cluster.Run(0, "CLUSTER CANCEL"), "OK");
+    EXPECT_EQ(cluster.Run(0, "CLUSTER WAIT"), "OK");
+  }
+  EXPECT_EQ(cluster.Run(0, "CLUSTER LEAVE node-"), "(error) ERR Unknown node node-");
+  const cluster::NodeId drawn{0x427d446b8c1f0c7c};
+  EXPECT_THAT(RedisNodeId(1, drawn), StartsWith(cluster::Text(drawn)));
+}
+
+TEST(ClusterCopies, EveryKeyIsReadWhileTheirNumberGoesUpAndDown) {
+  Formed cluster(5, Formed::LastComesLate{});
+  for (const std::string n : {"5", "2", "1", "3"}) {
+    ASSERT_EQ(cluster.Run(1, "CLUSTER COPIES " + n), "OK");
+    ASSERT_EQ(cluster.Run(1, "CLUSTER WAIT"), "OK");
+    EXPECT_THAT(cluster.Run(1, "CLUSTER PLAN JSON"),
+                AllOf(HasSubstr("planned"), HasSubstr("copies_after\\\":" + n)));
+    ASSERT_EQ(cluster.Run(1, "CLUSTER COMMIT"), "OK");
+    ASSERT_TRUE(cluster.AllReadWhileItMoves({1, 4}));
+    ASSERT_EQ(cluster.Run(1, "CLUSTER WAIT"), "OK");
+    EXPECT_THAT(cluster.Run(3, "CONFIG GET dyn-n"), HasSubstr(n));
+    EXPECT_THAT(cluster.Run(3, "INFO dynamo"), HasSubstr("min_copies:" + n));
+  }
+  EXPECT_THAT(cluster.Run(3, "DYN.QUORUM"), HasSubstr("N=3 R=2 W=2"));
+}
+
+TEST(ClusterCopies, APlanCanBeDroppedAndSaysWhenQuorumsNoLongerMeet) {
+  Formed cluster(5);
+  EXPECT_THAT(cluster.Run(0, "CLUSTER COPIES 8"), HasSubstr("from 1 to 7"));
+  EXPECT_EQ(cluster.Run(0, "CLUSTER COPIES 5"), "OK");
+  cluster.Advance(kSecond);
+  EXPECT_THAT(cluster.Run(2, "CLUSTER PLAN"),
+              AllOf(HasSubstr("3 -> 5"), HasSubstr("a read can miss")));
+  EXPECT_EQ(cluster.Run(2, "CLUSTER CANCEL"), "OK");
+  cluster.Advance(kSecond);
+  EXPECT_TRUE(cluster.IsSettled(0));
+}
+
+TEST(ClusterWait, EndsWithTheMoveOrSaysWhatIsMissing) {
+  Formed cluster(4, Formed::LastComesLate{});
+  ASSERT_EQ(cluster.Run(0, "CLUSTER COMMIT"), "OK");
+  cluster.at(0).Receive("waits", "CLUSTER WAIT\r\n");
+  std::string reply;
+  for (int i = 0; i < 600 && reply.empty(); ++i) {
+    cluster.Advance(kSecond / 20);
+    reply = cluster.at(0).Take("waits");
+  }
+  EXPECT_EQ(reply, "+OK\r\n");
+  EXPECT_TRUE(cluster.IsSettled(0));
+  cluster.Lose(3);
+  EXPECT_EQ(cluster.Run(0, "CLUSTER WAIT 1"),
+            "(error) TIMEOUT some keys have 2 of 3 copies on nodes that answer");
+}
+
 TEST(ClusterCommit, WantsAYesToEndTheOneCoordinatorOfScriptsOnSeveralSlots) {
   Formed cluster(4, Formed::LastComesLate{});
   ASSERT_EQ(cluster.Run(1, "EVAL \"return 1\" 2 a b"), "(integer) 1");

@@ -117,8 +117,19 @@ TEST(ClusterConfig, SelfIsOneOfTheNodes) {
 
 TEST(ClusterConfig, LevelsFitEachOther) {
   EXPECT_EQ(Parse("dyn-r 4").error, "dyn-r: R must be between 1 and N=3, not 4");
-  EXPECT_EQ(Parse("dyn-n 1\ndyn-r 1").error, "dyn-w: W must be between 1 and N=1, not 2");
+  EXPECT_EQ(Parse("dyn-n 2\ndyn-w 3").error, "dyn-w: W must be between 1 and N=2, not 3");
+  EXPECT_EQ(Parse("dyn-n 1").cluster.levels, (cluster::Levels{.n = 1, .r = 1, .w = 1}));
   EXPECT_EQ(Parse("dyn-n 8").error, "c.conf:1: dyn-n: argument must be between 1 and 7 inclusive");
+}
+
+TEST(ClusterConfig, NodesListenWhereTheOtherNodesReachThem) {
+  const auto bind = [](const std::string& addresses, const std::string& join) {
+    return Parse("bind " + addresses + "\ncluster-join " + join + "\n").cluster.bind;
+  };
+  EXPECT_EQ(bind("127.0.0.1 10.0.0.5", "a:1,b:1"), "10.0.0.5");
+  EXPECT_EQ(bind("127.0.0.1 10.0.0.5 10.1.0.5", "10.1.0.5:1"), "10.1.0.5");
+  EXPECT_EQ(bind("127.0.0.1 10.0.0.5", "localhost:1,localhost:2"), "127.0.0.1");
+  EXPECT_EQ(bind("127.0.0.1 -::1", "a:1"), "127.0.0.1");
 }
 
 TEST(ClusterConfig, ARequestIsWaitedForAtLeastAsLongAsAMember) {

@@ -1,6 +1,7 @@
 // ParseCommandLine, which command_line.cc implements.
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 #include <string>
 #include <unistd.h>
 #include <vector>
@@ -115,6 +116,27 @@ TEST_F(CommandLineFiles, TheFirstWordIsTheFileAndOptionsOverrideIt) {
   EXPECT_EQ(line.config.timeout, 2);
   EXPECT_EQ(line.config.config_file, path);
   EXPECT_THAT(line.ignored, ElementsAre("hz"));
+}
+
+TEST_F(CommandLineFiles, ASecretComesFromItsFileAndIsNotRewritten) {
+  const Config config = Parse({"--requirepass-file", Write("a", "\xef\xbb\xbftwo words\r\n"),
+                               "--cluster-secret-file", Write("b", "hidden")})
+                            .config;
+  EXPECT_EQ(config.requirepass, "two words");
+  EXPECT_EQ(config.cluster_secret, "hidden");
+  EXPECT_THAT(RewriteConfigText("", config),
+              testing::Not(testing::AnyOf(HasSubstr("two words"), HasSubstr("hidden"))));
+  EXPECT_THAT(Error({"--requirepass-file", Write("c", "\n")}), EndsWith("is empty"));
+  EXPECT_THAT(Error({"--requirepass-file", Write("d", "a\nb")}), EndsWith("several lines"));
+  EXPECT_THAT(Error({"--requirepass-file", "/no/such"}), StartsWith("requirepass-file: "));
+  EXPECT_THAT(Error({"--requirepass-file", Write("e", "a"), "--requirepass", "b"}),
+              EndsWith("choose one"));
+}
+
+TEST(CommandLine, HelpIsGroupedAndFitsEightyColumns) {
+  std::istringstream help(HelpText());
+  for (std::string line; std::getline(help, line);) EXPECT_LE(line.size(), 80U) << line;
+  EXPECT_THAT(help.str(), HasSubstr("\nUsers and TLS:\n  --aclfile"));
 }
 
 TEST_F(CommandLineFiles, ARelativeFileBecomesAbsolute) {

@@ -17,12 +17,13 @@ TEST(SilenceWatch, TellsOnceThatANodeIsSilentAndOnceThatItIsBack) {
   const auto lost = watch.Observe({{NodeId{2}, true}, {NodeId{3}, false}}, kLong);
   ASSERT_EQ(lost.size(), 1U);
   EXPECT_TRUE(lost[0].warning);
-  EXPECT_THAT(lost[0].text, StartsWith("node 3 does not answer"));
+  EXPECT_EQ(lost[0].node, NodeId{3});
+  EXPECT_THAT(lost[0].text, StartsWith("does not answer"));
   EXPECT_TRUE(watch.Observe({{NodeId{3}, false}}, 2 * kLong).empty());
   const auto back = watch.Observe({{NodeId{3}, true}}, 3 * kLong);
   ASSERT_EQ(back.size(), 1U);
   EXPECT_FALSE(back[0].warning);
-  EXPECT_EQ(back[0].text, "node 3 answers again");
+  EXPECT_EQ(back[0].text, "answers again");
 }
 
 TEST(SilenceWatch, AMomentsSilenceAndABrokenLinkAreNotWorthALine) {

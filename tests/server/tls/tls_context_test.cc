@@ -72,6 +72,20 @@ TEST_F(Tls, CarriesWhatWasWrittenBeforeTheHandshakeAndOutlivesItsContext) {
   }
 }
 
+TEST_F(Tls, TheCertificateThatEndsFirstIsTold) {
+  const auto end_of = [](const Config& config) {
+    TlsContext context;
+    EXPECT_TRUE(context.Load(config));
+    return context.certificate_end().value_or(0);
+  };
+  constexpr int64_t kDay = 86'400;
+  Config config = With(authority_.Issue("long", {.days = 100'000}));
+  EXPECT_LT(end_of(config), end_of(dials_) + 90'000 * kDay) << "the authority ends before it";
+  config.tls_client_cert_file = config.tls_client_key_file = authority_.Issue("over", {.days = -3});
+  EXPECT_NEAR(static_cast<double>(end_of(dials_) - end_of(config)), 4 * kDay, 600);
+  EXPECT_EQ(end_of({}), 0);
+}
+
 TEST_F(Tls, AChangedByteEndsIt) {
   Link();
   out_->Write("more");

@@ -48,7 +48,8 @@ TEST_F(Site, AReaderNeedsAPasswordAndTheRightToInfo) {
   Ask("ACL SETUSER watcher on >secret +info");
   Ask("ACL SETUSER app on >secret +get");
   Ask("CONFIG SET requirepass other");
-  for (const char* const path : {"/", "/metrics", "/status.json"}) {
+  for (const char* const path :
+       {"/", "/metrics", "/status.json", "/history.json", "/activity.json"}) {
     EXPECT_THAT(Get(path), HasSubstr("WWW-Authenticate: Basic"));
     EXPECT_THAT(Get(path, "watcher:wrong"), StartsWith("HTTP/1.1 401"));
     EXPECT_THAT(Get(path, "app:secret"), StartsWith("HTTP/1.1 403"));
@@ -75,11 +76,44 @@ TEST_F(Site, ADurationIsCountedInSecondsFromItsBucketOn) {
   EXPECT_THAT(text, HasSubstr("\ncartwheel_keyspace_misses_total 1\n"));
 }
 
+TEST_F(Site, HotKeysAndSlowCommandsNeedRightsOfTheirOwn) {
+  Ask("GET <b>");
+  Ask("ACL SETUSER watcher on >secret +info");
+  EXPECT_THAT(Get("/activity.json"), HasSubstr(R"("key":"<b>")"));
+  EXPECT_THAT(Get("/activity.json", "watcher:secret"),
+              HasSubstr(R"("hot_keys":null,"slowest":null,"events":null)"));
+}
+
+TEST_F(Site, ProbesNeedNoPassword) {
+  Ask("CONFIG SET requirepass secret");
+  peer_.loopback = false;
+  EXPECT_THAT(Get("/readyz"), StartsWith("HTTP/1.1 200"));
+  redis_.server().parts().lifecycle.set_loading(true);
+  EXPECT_THAT(Get("/readyz"), StartsWith("HTTP/1.1 503"));
+  EXPECT_THAT(Get("/livez"), StartsWith("HTTP/1.1 200"));
+}
+
+TEST_F(Site, TheErrorsOfTheAlertsAreAlwaysThere) {
+  EXPECT_THAT(Get("/metrics"), HasSubstr("errors_total{code=\"OOM\"} 0\n"));
+  for (int i = 0; i < 200; ++i) Ask("EVAL \"return {err='E" + std::to_string(i) + " x'}\" 0");
+  Ask("CONFIG SET maxmemory 1");
+  Ask("SET k v");
+  EXPECT_THAT(Get("/metrics"), HasSubstr("errors_total{code=\"OOM\"} 1\n"));
+}
+
+TEST_F(Site, AWholeAddressIsServedAndItsHostCounts) {
+  EXPECT_THAT(Get("http://localhost:9121/metrics"), HasSubstr("cartwheel_keys"));
+  EXPECT_THAT(Get("http://localhost"), HasSubstr("<title>"));
+  EXPECT_THAT(Get("http://example.com/metrics"), StartsWith("HTTP/1.1 403"));
+}
+
 TEST_F(Site, WrongRequestsAreTold) {
+  EXPECT_THAT(Answer("GET / HTTP/1.1\r\n\r\n"), HasSubstr("needs one field Host"));
+  EXPECT_THAT(Get("/history.json?after=x"), StartsWith("HTTP/1.1 400"));
   EXPECT_EQ(Answer("GET / HTTP/1.1\r\nHo"), "waits");
   EXPECT_THAT(Answer("GET /" + std::string(20'000, 'a')), HasSubstr("longer than 16 KiB"));
   EXPECT_THAT(Answer("\x01 /\r\n\r\n"), StartsWith("HTTP/1.1 400"));
-  EXPECT_THAT(Answer("POST / HTTP/1.1\r\n\r\n"), StartsWith("HTTP/1.1 405"));
+  EXPECT_THAT(Answer("POST / HTTP/1.1\r\nHost: a\r\n\r\n"), StartsWith("HTTP/1.1 405"));
   EXPECT_THAT(Answer("*1\r\n$4\r\nPING\r\n"), StartsWith("-ERR this is metrics-port"));
   EXPECT_THAT(Get("/../data.mdb"), StartsWith("HTTP/1.1 404"));
   EXPECT_TRUE(Answer("HEAD / HTTP/1.0\r\n\r\n").ends_with("\r\n\r\n"));

@@ -1,0 +1,42 @@
+#include "server/core/oversight.h"
+
+#include <utility>
+#include <variant>
+
+namespace cartwheel::server {
+
+void Oversight::PeerUp(cluster::NodeId peer) {
+  agreement.PeerUp(peer);
+  readiness.PeerUp(peer);
+}
+
+void Oversight::PeerDown(cluster::NodeId peer) {
+  agreement.PeerDown(peer);
+  readiness.PeerDown(peer);
+}
+
+void Oversight::OnTalk(cluster::NodeId peer, std::string_view bytes, Now now) {
+  std::optional<Talk> talk = DecodeTalk(bytes);
+  if (!talk) return;
+  if (const auto* const sample = std::get_if<Sample>(&*talk)) {
+    pulse.On(peer, *sample, now);
+  } else if (const auto* const options = std::get_if<ToldOptions>(&*talk)) {
+    agreement.On(peer, *options);
+  } else if (const auto* const request = std::get_if<ReportRequest>(&*talk)) {
+    reports.On(peer, *request, now);
+  } else if (auto* const report = std::get_if<Report>(&*talk)) {
+    reports.On(peer, std::move(*report), now);
+  } else {
+    readiness.OwesNothing(peer);
+  }
+}
+
+void Oversight::Inspect(Now now) {
+  pulse.Inspect(now);
+  reports.Inspect(now);
+  readiness.Inspect(now);
+  move_waits.Inspect(now);
+  members.Inspect(now);
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,56 @@
+// The last hour of every node, in samples of five seconds, for the charts of the console.
+//
+// Each node sends its samples to all others. So any node shows the whole cluster, also the last
+// minutes of a node that has died. A sample has the time at which it arrived.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+
+#include "cluster/replica/replica.h"
+#include "server/client/telemetry.h"
+#include "server/peers/member.h"
+#include "server/stats/report_talk.h"
+
+namespace cartwheel::server {
+
+class Pulse {
+ public:
+  static constexpr int64_t kPeriodUs = 5'000'000;
+  static constexpr int64_t kKeptMs = 3'600'000;
+
+  struct Point {
+    int64_t unix_ms;
+    Sample sample;
+  };
+  // A node without peers is kNoNode.
+  using History = std::map<cluster::NodeId, std::deque<Point>>;
+
+  // All arguments must outlive this object.
+  Pulse(const Config& config, cluster::Replica& replica, Telemetry& telemetry, const Member& member)
+      : config_(config),
+        replica_(replica),
+        telemetry_(telemetry),
+        member_(member),
+        sampled_us_(telemetry.started_at().monotonic_us) {}
+
+  const History& history() const { return history_; }
+
+  void Inspect(Now now);
+  void On(cluster::NodeId node, const Sample& sample, Now now);
+
+ private:
+  Sample TakeSample(Now now);
+
+  const Config& config_;
+  cluster::Replica& replica_;
+  Telemetry& telemetry_;
+  const Member& member_;
+  int64_t sampled_us_;
+  Sample totals_;  // at the last sample
+  DurationHistogram durations_;
+  History history_;
+};
+
+}  // namespace cartwheel::server

@@ -1,0 +1,97 @@
+#include "server/stats/report_talk.h"
+
+#include <concepts>
+#include <tuple>
+
+#include "cluster/base/byte_fields.h"
+
+namespace cartwheel::server {
+namespace {
+
+// Each struct names its fields once, for both directions.
+auto TalkFields(Sample& it) {
+  return std::tie(it.span_ms, it.commands, it.errors, it.hits, it.misses, it.evicted, it.p99_us,
+                  it.memory, it.max_memory);
+}
+auto TalkFields(OptionValues::value_type& it) {
+  return std::tie(it.first, it.second);
+}
+auto TalkFields(ToldOptions& it) {
+  return std::tie(it.values);
+}
+auto TalkFields(NothingOwed&) {
+  return std::tie();
+}
+auto TalkFields(ReportRequest& it) {
+  return std::tie(it.id, it.kind, it.count, it.words);
+}
+auto TalkFields(HotKey& it) {
+  return std::tie(it.database, it.key, it.uses);
+}
+auto TalkFields(SlowLog::Entry& it) {
+  return std::tie(it.id, it.unix_s, it.microseconds, it.args, it.client_address, it.client_name);
+}
+auto TalkFields(Report::Count& it) {
+  return std::tie(it.name, it.times, it.microseconds);
+}
+auto TalkFields(LogLine& it) {
+  return std::tie(it.unix_ms, it.is_warning, it.text);
+}
+auto TalkFields(Report& it) {
+  return std::tie(it.id, it.error, it.options, it.hot_keys, it.slowest, it.commands, it.errors,
+                  it.events);
+}
+
+template <typename T>
+void PutTalk(T& value, cluster::ByteWriter& out) {
+  if constexpr (std::integral<T>) {
+    out.Varint(static_cast<uint64_t>(value));
+  } else if constexpr (std::same_as<T, std::string>) {
+    out.Bytes(value);
+  } else if constexpr (requires { value.size(); }) {
+    out.Varint(value.size());
+    for (auto& each : value) PutTalk(each, out);
+  } else {
+    std::apply([&](auto&... fields) { (PutTalk(fields, out), ...); }, TalkFields(value));
+  }
+}
+
+template <typename T>
+void TakeTalk(T& value, cluster::ByteReader& in) {
+  if constexpr (std::integral<T>) {
+    value = static_cast<T>(in.Varint());
+  } else if constexpr (std::same_as<T, std::string>) {
+    value = in.Bytes();
+  } else if constexpr (requires { value.size(); }) {
+    constexpr uint64_t kMostItems = 4096;
+    uint64_t left = in.Varint();
+    in.Require(left <= kMostItems);
+    for (; left > 0 && in.ok(); --left) TakeTalk(value.emplace_back(), in);
+  } else {
+    std::apply([&](auto&... fields) { (TakeTalk(fields, in), ...); }, TalkFields(value));
+  }
+}
+
+}  // namespace
+
+std::string EncodeTalk(Talk talk) {
+  std::string bytes;
+  cluster::ByteWriter out(bytes);
+  out.U8(static_cast<uint8_t>(talk.index()));
+  std::visit([&out](auto& message) { PutTalk(message, out); }, talk);
+  return bytes;
+}
+
+std::optional<Talk> DecodeTalk(std::string_view bytes) {
+  const Talk empty[] = {Sample{}, ToldOptions{}, NothingOwed{}, ReportRequest{}, Report{}};
+  static_assert(sizeof(empty) / sizeof(Talk) == std::variant_size_v<Talk>);
+  cluster::ByteReader in(bytes);
+  const uint8_t index = in.U8();
+  if (index >= std::size(empty)) return std::nullopt;
+  Talk talk = empty[index];
+  std::visit([&in](auto& message) { TakeTalk(message, in); }, talk);
+  if (!in.ok()) return std::nullopt;
+  return talk;
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,18 @@
+#include "server/text/json.h"
+
+#include <gtest/gtest.h>
+
+namespace cartwheel::server::json_test {
+namespace {
+
+TEST(Json, TextIsEscapedAndAlwaysUtf8) {
+  EXPECT_EQ(JsonText("a\"\\\n"), "\"a\\u0022\\u005c\\u000a\"");
+  EXPECT_EQ(JsonText("é€𝄞"), "\"é€𝄞\"");
+  EXPECT_EQ(JsonText("caf\xe9"), R"("caf\\xe9")");
+  EXPECT_EQ(JsonText("\xc0\x80"), R"("\\xc0\\x80")") << "too long a form";
+  EXPECT_EQ(JsonText("\xed\xa0\x80"), R"("\\xed\\xa0\\x80")") << "a surrogate";
+  EXPECT_EQ(JsonText("\xf4\x90\x80\x80"), R"("\\xf4\\x90\\x80\\x80")") << "beyond Unicode";
+}
+
+}  // namespace
+}  // namespace cartwheel::server::json_test
