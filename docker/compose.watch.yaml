@@ -1,4 +1,4 @@
-# The nodes of compose.yaml with their status page and metrics: `make docker-up FILES=compose.watch.yaml`.
+# The nodes of compose.yaml with their console and metrics: `make docker-up FILES=compose.watch.yaml`.
 # They are at http://127.0.0.1:9121 to 9123, and for containers on the same network at node1:9121 to node3:9121.
 services:
   node1:

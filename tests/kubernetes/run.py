@@ -1,0 +1,202 @@
+#!/usr/bin/env python3
+"""The chart on a real Kubernetes, under load: install, upgrade, scale up and down, lose a pod's volume, lose all pods.
+
+It works in a namespace of its own, which it deletes again, and needs six volumes of the default storage class.
+It fails if an acknowledged write is lost. A cache may lose its keys only when all its pods are deleted.
+"""
+import argparse
+import collections
+import json
+import os
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+FILLED = 20_000
+
+
+def until(condition, what, seconds=300):
+    deadline = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            raise TimeoutError(f"after {seconds} s it is not so that {what}")
+        time.sleep(0.5)
+
+
+def run(*words, check=True, **options):
+    done = subprocess.run(list(map(str, words)), capture_output=True, text=True, timeout=900, **options)
+    if check and done.returncode != 0:
+        raise RuntimeError(f"{' '.join(map(str, words[:12]))}: {done.stderr}")
+    return done.stdout
+
+
+class Release:
+    def __init__(self, options, name, values):
+        self.options, self.namespace = options, f"cartwheel-test-{name}-{os.getpid()}"
+        self.values = {"image": options.image, "memory": "512Mi", "cpu": "50m", "storage.size": "1Gi", **values}
+
+    def kubectl(self, *words, **options):
+        return run("kubectl", "--context", self.options.context, "-n", self.namespace, *words, **options)
+
+    def helm(self, *words):
+        return run("helm", "--kube-context", self.options.context, "-n", self.namespace, *words)
+
+    def apply(self, **values):
+        self.values.update(values)
+        self.helm("upgrade", "--install", "cartwheel", HERE.parents[1] / "docker/chart",
+                  *(f"--set={name}={value}" for name, value in self.values.items()))
+
+    def pods(self):
+        return json.loads(self.kubectl("get", "pods", "-l", "app.kubernetes.io/name=cartwheel", "-o", "json"))["items"]
+
+    def await_pods(self, count):
+        """Waits only for what an operator sees: so many pods, all ready, and of the latest revision."""
+        def are_ready():
+            whole = json.loads(self.kubectl("get", "statefulset", "cartwheel", "-o", "json"))
+            pods = self.pods()
+            return whole["status"].get("observedGeneration") == whole["metadata"]["generation"] and [
+                pod["metadata"]["labels"]["controller-revision-hash"] == whole["status"]["updateRevision"]
+                and "deletionTimestamp" not in pod["metadata"]
+                and any(each["ready"] for each in pod["status"].get("containerStatuses", []))
+                for pod in pods] == [True] * count
+        until(are_ready, f"{count} pods are ready")
+
+    def ask(self, *lines):
+        return self.kubectl("exec", "-i", "cartwheel-0", "--", "/etc/cartwheel/cli", input="\n".join(lines) + "\n")
+
+
+class Load:
+    """A pod that writes through the Service."""
+
+    def __init__(self, release):
+        self.release, self.lines_read, self.sent, self.acknowledged = release, 0, 0, set()
+        node = json.loads(release.kubectl("get", "statefulset", "cartwheel", "-o", "json"))["spec"]["template"]["spec"]
+        container = {name: node["containers"][0][name] for name in ("name", "image", "securityContext", "volumeMounts")}
+        command = ["bash", "-c", (HERE / "load").read_text(), "load", "cartwheel"]
+        volumes = [each for each in node["volumes"] if each["name"] != "data"] + [{"name": "data", "emptyDir": {}}]
+        release.kubectl("apply", "-f", "-", input=json.dumps({
+            "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "load"},
+            "spec": {"containers": [{**container, "imagePullPolicy": "IfNotPresent", "command": command}],
+                     "volumes": volumes, "securityContext": node["securityContext"], "restartPolicy": "Never",
+                     "terminationGracePeriodSeconds": 1}}))
+        until(lambda: "sent" in release.kubectl("logs", "load", check=False), "the load runs")
+
+    def take(self):
+        """Returns how many writes were sent and acknowledged since the last call, and the errors by first words."""
+        lines = self.release.kubectl("logs", "load").splitlines()
+        end = max(i for i, line in enumerate(lines) if line.startswith("sent ")) + 1
+        new, self.lines_read = lines[self.lines_read:end], end
+        before, self.sent = self.sent, int(lines[end - 1].split()[1])
+        numbers = {int(line) for line in new if line.isdigit() and before < int(line) <= self.sent}
+        self.acknowledged |= numbers
+        errors = collections.Counter(line.split()[0].rstrip(":") for line in new
+                                     if line and not line.isdigit() and not line.startswith("sent "))
+        return self.sent - before, len(numbers), errors
+
+
+class Trial:
+    def __init__(self, release):
+        self.release, self.load, self.filled, self.has_lost = release, None, 0, False
+
+    def install(self):
+        self.release.apply()
+        self.release.await_pods(3)
+        self.fill()
+        self.load = Load(self.release)
+
+    def fill(self):
+        self.release.ask(*("MSET " + " ".join(f"filled:{i} {i}" for i in range(first, first + 500))
+                           for first in range(0, FILLED, 500)))
+        self.filled = FILLED
+
+    def upgrade(self):
+        self.release.apply(config="slowlog-max-len 77")
+        self.release.await_pods(3)
+        assert self.release.ask("DYN.CONFIG GET slowlog-max-len").split().count("77") == 3
+
+    def scale(self, count):
+        self.release.apply(replicas=count)
+        self.release.await_pods(count)
+
+    def scale_by_hand(self, count):
+        self.release.kubectl("scale", "statefulset", "cartwheel", f"--replicas={count}")
+        self.release.await_pods(count)
+
+    def lose_volume(self):
+        self.release.kubectl("delete", "pvc", "data-cartwheel-1", "--wait=false", "--ignore-not-found")
+        self.release.kubectl("delete", "pod", "cartwheel-1")
+        self.release.await_pods(3)
+
+    def lose_all_pods(self):
+        self.release.kubectl("delete", "pods", "-l", "app.kubernetes.io/name=cartwheel")
+        self.release.await_pods(3)
+        if self.release.values.get("cache"):
+            self.errors_so_far = self.load.take()
+            self.load.acknowledged.clear()
+            self.fill()
+
+    def count_lost(self):
+        numbers = sorted(self.load.acknowledged)
+        values = self.release.ask(*(f"GET load:{n}" if n % 2 else f"HGET load:{n} field" for n in numbers),
+                                  *(f"GET filled:{i}" for i in range(self.filled))).split("\n")
+        wanted = [*numbers, *range(self.filled)]
+        return len(wanted) - sum(value == str(n) for value, n in zip(values, wanted))
+
+    def step(self, name, nodes, work):
+        began, self.errors_so_far = time.monotonic(), (0, 0, collections.Counter())
+        work()
+        took = time.monotonic() - began
+        # Ready pods promise all copies at once, without a further wait.
+        ring = json.loads(self.release.ask("CLUSTER RING JSON"))
+        assert [node["up"] for node in ring["nodes"]] == [True] * nodes and ring["copies"] == 3, ring
+        assert all(node["partitions"] > 0 for node in ring["nodes"]), ring
+        assert self.release.ask("CLUSTER WAIT 5").strip() == "OK"
+        time.sleep(2)
+        sent, acknowledged, errors = (a + b for a, b in zip(self.errors_so_far, self.load.take()))
+        lost = self.count_lost()
+        self.has_lost |= lost > 0
+        print(f"  {name:28} {took:4.0f} s, {sent:6} writes, {sent - acknowledged:5} failed, {lost} lost  ",
+              ", ".join(f"{times} {word}" for word, times in errors.most_common()), flush=True)
+
+    def run(self):
+        self.step("install", 3, self.install)
+        self.step("rolling upgrade", 3, self.upgrade)
+        self.step("3 to 5", 5, lambda: self.scale(5))
+        self.step("5 to 3", 3, lambda: self.scale(3))
+        self.step("a pod and its volume deleted", 3, self.lose_volume)
+        self.step("all pods deleted", 3, self.lose_all_pods)
+        self.step("kubectl scale, 3 to 4", 4, lambda: self.scale_by_hand(4))
+        self.step("kubectl scale, 4 to 3", 3, lambda: self.scale_by_hand(3))
+
+
+def main():
+    kinds = {"store": {}, "cache": {"cache": "true", "tls": "true", "zoneFromNode": "true"}}
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--context", required=True, help="of kubectl")
+    parser.add_argument("--image", required=True, help="that the nodes of this Kubernetes have, or can pull")
+    parser.add_argument("--only", choices=kinds)
+    options = parser.parse_args()
+    has_lost = False
+    for name in [options.only] if options.only else kinds:
+        print(name, *(f"{key}={value}" for key, value in kinds[name].items()), flush=True)
+        release = Release(options, name, kinds[name])
+        release.kubectl("create", "namespace", release.namespace)
+        try:
+            release.kubectl("label", "namespace", release.namespace, "pod-security.kubernetes.io/enforce=restricted")
+            trial = Trial(release)
+            trial.run()
+            has_lost |= trial.has_lost
+        except Exception:
+            print(release.kubectl("get", "pods"), release.kubectl(
+                "logs", "-l", "app.kubernetes.io/name=cartwheel", "--prefix", "--tail=40", check=False))
+            raise
+        finally:
+            release.helm("uninstall", "cartwheel", "--ignore-not-found")
+            release.kubectl("delete", "namespace", release.namespace)
+    sys.exit("acknowledged writes were lost" if has_lost else 0)
+
+
+if __name__ == "__main__":
+    main()
