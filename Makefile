@@ -30,7 +30,7 @@ drop_warned = touch build/warned && xargs -rd '\n' rm -f < build/warned && rm -f
 .NOTPARALLEL:
 .PHONY: help packages run-packages test-packages clang-packages build server optimized run install uninstall package package-test cluster cluster-stop test nightly asan asan-unit \
   tsan headers crash locks upgrade-test watch-test moves sim sim-mutations tidy lint format format-check fuzz fuzz-seeds compat compat-quick bench bench-node bench-threads bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction bench-migration bench-dynamo soak loss docs docs-check \
-  docker docker-up docker-down docker-test docker-upgrade-test clean
+  docker docker-up docker-down docker-test docker-upgrade-test kubernetes-test clean
 
 help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*##/\t/' | expand -t 16
@@ -73,13 +73,9 @@ uninstall: ## removes what the last `make install` installed, but for configurat
 	@grep -v 'etc/cartwheel/cartwheel.conf$$' build/installed | sed 's,^,$(abspath $(DESTDIR)),' | xargs -rd '\n' rm -fv
 
 package: optimized ## build/cartwheel_*.deb for `apt install`
-	@.ci/install-packages dpkg-dev file
-	$(call compile,optimized,installable,-DCMAKE_INSTALL_PREFIX=/usr \
-	  -DCARTWHEEL_RELEASE=$(or $(shell git rev-list --count HEAD 2> /dev/null),1))
-	@rm -f build/cartwheel_*.deb
-	@cd build-optimized && cpack > cpack.log || { cat cpack.log >&2; exit 1; }
-	@mv build-optimized/cartwheel_*.deb build
-	@ls $(CURDIR)/build/cartwheel_*.deb
+	@.ci/install-packages build-essential debhelper lintian
+	$(call compile,optimized,installable,-DCMAKE_INSTALL_PREFIX=/usr)
+	@server/install/package build-optimized build
 
 package-test: package ## installs the package in containers, with systemd and without; upgrades and removes it
 	@DOCKER_BUILD_ARGS="$(DOCKER_BUILD_ARGS)" tests/install/run build/cartwheel_*.deb
@@ -130,7 +126,7 @@ upgrade-test: server ## three nodes of RELEASE (0.2, or 0.1) become nodes of thi
 	@$(MAKE) -C build/of-$(EARLIER) server
 	@python3 tests/bench/upgrade.py build/of-$(EARLIER)/build/cartwheel-server
 
-watch-test: server ## the status page in Chromium and the alerts in Prometheus, while nodes die and join
+watch-test: server ## the console in Chromium and the alerts in Prometheus, while nodes die and join
 	@.ci/install-packages chromium chromium-driver prometheus python3-selenium python3-redis redis-tools openssl
 	@/usr/bin/python3 -B tests/process/watch_test.py
 
@@ -283,6 +279,12 @@ OLD ?= HEAD~1
 docker-upgrade-test: docker ## a cluster of OLD (HEAD~1) becomes one of this tree, node after node, under load
 	@git archive $(OLD) | docker build $(DOCKER_BUILD_ARGS) -f docker/Dockerfile -t $(DOCKER_IMAGE):old -
 	@tests/docker/run.py --image $(DOCKER_IMAGE) --from $(DOCKER_IMAGE):old
+
+# A context of kubectl, and the image of `make docker` under a name that the nodes of that Kubernetes can pull.
+KUBE_CONTEXT ?=
+kubernetes-test: ## the chart under load in KUBE_CONTEXT: upgraded, scaled, with lost pods and volumes; needs python3, kubectl and helm
+	@[ -n "$(KUBE_CONTEXT)" ] || { echo "make kubernetes-test: say which Kubernetes may be used, as KUBE_CONTEXT=name" >&2; exit 1; }
+	@tests/kubernetes/run.py --context "$(KUBE_CONTEXT)" --image "$(DOCKER_IMAGE)" $(KUBERNETES)
 
 clean: ## removes every build directory
 	@rm -rf build build-*

@@ -14,7 +14,8 @@ configure_file(cartwheel.conf.in cartwheel.conf @ONLY)
 add_executable(generate EXCLUDE_FROM_ALL generate.cc)
 target_link_libraries(generate PRIVATE server)
 add_custom_command(OUTPUT cartwheel-server.1 completion DEPENDS generate VERBATIM
-  COMMAND generate manual ${CONFIGURATION}/cartwheel/cartwheel.conf ${STATE}/lib/cartwheel > cartwheel-server.1
+  COMMAND generate manual ${CONFIGURATION}/cartwheel/cartwheel.conf ${STATE}/lib/cartwheel
+    ${CMAKE_INSTALL_FULL_DOCDIR} > cartwheel-server.1
   COMMAND generate completion > completion)
 add_custom_target(installable DEPENDS cartwheel-server cartwheel-server.1 completion)
 
@@ -23,7 +24,14 @@ install(TARGETS cartwheel-server)
 install(FILES ${GENERATED}/cartwheel-server.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 install(FILES ${GENERATED}/completion DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions
   RENAME cartwheel-server)
-install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/cartwheel RENAME copyright)
+install(FILES debian/copyright ${PROJECT_SOURCE_DIR}/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
+if(NOT CMAKE_INSTALL_PREFIX STREQUAL /usr)  # Debian has this text already
+  install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
+endif()
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
+foreach(file chart/files/alerts.yaml grafana.json prometheus.yaml)
+  install(FILES ${PROJECT_SOURCE_DIR}/docker/${file} DESTINATION ${CMAKE_INSTALL_DATADIR}/cartwheel)
+endforeach()
 # A configuration that is there may have been edited.
 install(CODE "
   if(EXISTS \"\$ENV{DESTDIR}${CONFIGURATION}/cartwheel/cartwheel.conf\")
@@ -46,22 +54,3 @@ if(IS_SYSTEM)
 else()
   install(DIRECTORY DESTINATION ${STATE}/lib)
 endif()
-
-set(CPACK_GENERATOR DEB)
-set(CPACK_SET_DESTDIR ON)  # not all of it is below the prefix
-set(CPACK_INSTALL_PREFIX /usr)
-set(CPACK_STRIP_FILES ON)
-set(CPACK_PACKAGE_CONTACT "The Cartwheel developers <cartwheel@localhost>")
-set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "key-value server that speaks the Redis protocol, alone or in a cluster")
-set(CPACK_PACKAGE_DESCRIPTION
-  "Any node takes any write, as in Amazon's Dynamo, and replicas heal themselves.\nEvery Redis client can use it.")
-set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
-set(CPACK_DEBIAN_PACKAGE_RELEASE ${CARTWHEEL_RELEASE})
-set(CPACK_DEBIAN_PACKAGE_SECTION database)
-set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS passwd)
-set(CPACK_DEBIAN_PACKAGE_SUGGESTS "redis-tools, logrotate")
-set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
-set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA postinst prerm postrm conffiles)
-list(TRANSFORM CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
-include(CPack)

@@ -1,9 +1,9 @@
 // Prints what is installed with the server and is made from the table of options:
 //
-//   generate manual CONFIGURATION DATA > cartwheel-server.1
+//   generate manual CONFIGURATION DATA PAGES > cartwheel-server.1
 //   generate completion > cartwheel-server
 //
-// CONFIGURATION and DATA are the paths that the service uses. The completion is for bash.
+// CONFIGURATION, DATA and PAGES are the paths that the manual names. The completion is for bash.
 #include <algorithm>
 #include <iostream>
 #include <iterator>
@@ -75,6 +75,31 @@ std::string ManualIntroduction() {
   return out;
 }
 
+constexpr std::string_view kManualCluster = R"(.SH STARTING A CLUSTER
+Three nodes hold every key, and serve all keys while one of them is down.
+Put these lines into the configuration of each machine, with its own address in
+.BR bind :
+.PP
+.nf
+bind 127.0.0.1 10.0.0.5
+requirepass a\-long\-password
+cluster\-join 10.0.0.5:16379,10.0.0.6:16379,10.0.0.7:16379
+cluster\-secret a\-long\-text\-that\-only\-the\-nodes\-know
+.fi
+.PP
+Open port 16379 between the machines, for TCP and UDP.
+Then start or restart the nodes, in any order.
+Only the first node of the list may hold keys already.
+.B redis\-cli \-3 CLUSTER RING
+shows the nodes.
+.PP
+A further node gets the same lines.
+.B CLUSTER COMMIT
+gives it its share of the keys, and
+.B CLUSTER WAIT
+waits until it has them.
+)";
+
 std::string ManualOption(const Option& option) {
   const std::string value = FormatField(option.field, Config{});
   return fmt::format(".TP\n\\fB\\-\\-{}\\fR \\fI{}\\fR\n{}\n(Default: {}{})\n", Troff(option.name),
@@ -83,13 +108,14 @@ std::string ManualOption(const Option& option) {
                      option.change == WhenSet::kAnyTime ? "; CONFIG SET changes it" : "");
 }
 
-std::string Manual(std::string_view configuration, std::string_view data) {
+std::string Manual(std::string_view configuration, std::string_view data, std::string_view pages) {
   std::string out = fmt::format(
       ".TH CARTWHEEL\\-SERVER 1 \"\" \"Cartwheel {}\" \"User Commands\"\n.SH NAME\n"
       "cartwheel\\-server \\- key\\-value server that speaks the Redis protocol, alone or in a "
       "cluster\n",
       kVersion);
   out += ManualIntroduction();
+  out += kManualCluster;
   out +=
       ".SH OPTIONS\nEach option may also stand in the configuration file, without its dashes: "
       "\\fBport 7000\\fR.\n";
@@ -101,8 +127,10 @@ std::string Manual(std::string_view configuration, std::string_view data) {
   }
   out += fmt::format(
       ".SH FILES\n.TP\n.I {}\nThe configuration of the service cartwheel.\n"
-      ".TP\n.I {}\nIts data.\n.SH SEE ALSO\n.BR redis\\-cli (1)\n",
-      Troff(configuration), Troff(data));
+      ".TP\n.I {}\nIts data.\n"
+      ".TP\n.I {}\nThe manual, beginning with README.md and docs/tutorial.md.\n"
+      ".SH SEE ALSO\n.BR redis\\-cli (1)\n",
+      Troff(configuration), Troff(data), Troff(pages));
   return out;
 }
 
@@ -149,12 +177,12 @@ complete -F _cartwheel_server cartwheel-server
 }
 
 int Generate(std::span<const std::string_view> args) {
-  if (args.size() == 3 && args[0] == "manual") {
-    std::cout << Manual(args[1], args[2]);
+  if (args.size() == 4 && args[0] == "manual") {
+    std::cout << Manual(args[1], args[2], args[3]);
   } else if (args.size() == 1 && args[0] == "completion") {
     std::cout << Completion();
   } else {
-    std::cerr << "usage: generate manual CONFIGURATION DATA | completion\n";
+    std::cerr << "usage: generate manual CONFIGURATION DATA PAGES | completion\n";
     return 2;
   }
   return 0;
