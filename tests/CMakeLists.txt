@@ -108,7 +108,7 @@ foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipe
     recovery.Cache recovery.LostDisks stored.Release02
     connections.Gone connections.Pipelines results.Commands results.Scripts round_trip.Data round_trip.Files sources.Single sources.Cluster
     sources.WholeCluster sources.Sentinel sources.WithoutReplication sources.Inspections replay.Replay way_back.Alone way_back.Cluster
-    io_threads.Moves)
+    io_threads.Moves operating.Copies operating.HotKeys)
   string(REPLACE . "_test.py;" arguments ${suite})
   add_test(NAME process.${suite} COMMAND /usr/bin/python3 -B ${arguments}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/process)
@@ -145,7 +145,11 @@ if(NOT CARTWHEEL_SANITIZE)
   set_target_properties(installable PROPERTIES EXCLUDE_FROM_ALL OFF)
   add_test(NAME install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/tree ${PROJECT_BINARY_DIR})
   add_test(NAME checklist COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/checklist.sh $<TARGET_FILE:cartwheel-server>)
-  set_tests_properties(checklist PROPERTIES SKIP_RETURN_CODE 77)
+  add_test(NAME three_machines COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install/three_machines.sh
+    $<TARGET_FILE:cartwheel-server> ${PROJECT_BINARY_DIR}/server/install/cartwheel.conf)
+  add_test(NAME tutorial COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/docs/tutorial.py
+    $<TARGET_FILE:cartwheel-server>)
+  set_tests_properties(checklist three_machines tutorial PROPERTIES SKIP_RETURN_CODE 77)
   add_test(NAME warnings COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/warnings.sh ${CMAKE_CXX_COMPILER})
 endif()
 
