@@ -17,7 +17,8 @@ constexpr std::string_view kTooManyExports = "too many exports run on this node;
 
 }  // namespace
 
-Exporter::Job::Job(Exporter& exporter, bool with_keys, std::function<void(StoredKey)> note, Now now)
+Exporter::Job::Job(Exporter& exporter, bool with_keys, const std::function<void(StoredKey)>& note,
+                   Now now)
     : client(exporter.server_, "export", now),
       rdb({.databases = with_keys ? exporter.config_.databases : 0,
            .owners = exporter.member_.default_levels().r,
@@ -37,10 +38,10 @@ std::string Exporter::SendTo(Session& client, Now now) {
   return "";
 }
 
-std::string Exporter::SendToReplica(Session& replica, std::function<void(StoredKey)> note,
+std::string Exporter::SendToReplica(Session& replica, const std::function<void(StoredKey)>& note,
                                     Now now) {
   if (jobs_.size() >= kMostExports) return std::string(kTooManyExports);
-  Job& job = jobs_.emplace_back(*this, true, std::move(note), now);
+  Job& job = jobs_.emplace_back(*this, true, note, now);
   job.mark = RandomDigits();
   job.replica = replica.id;
   replica.writer().Raw("+FULLRESYNC " + RandomDigits() + " 0\r\n$EOF:" + job.mark + "\r\n");

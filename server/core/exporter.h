@@ -27,7 +27,7 @@ class Exporter {
   std::string SendTo(Session& client, Now now);
   // The same, but the client stays connected, and the fields of hashes come without their expiries.
   // `note` hears of the keys that have some.
-  std::string SendToReplica(Session& replica, std::function<void(StoredKey)> note, Now now);
+  std::string SendToReplica(Session& replica, const std::function<void(StoredKey)>& note, Now now);
   // Writes rdb-file. While that runs, it is written once more afterwards. Otherwise `caller`, if
   // given, gets its reply at the end.
   void Save(Session* caller, Now now);
@@ -44,7 +44,7 @@ class Exporter {
 
  private:
   struct Job {
-    Job(Exporter& exporter, bool with_keys, std::function<void(StoredKey)> note, Now now);
+    Job(Exporter& exporter, bool with_keys, const std::function<void(StoredKey)>& note, Now now);
 
     OwnClient client;
     RdbExport rdb;

@@ -36,6 +36,7 @@ Sample Pulse::TakeSample(Now now) {
   };
   const int64_t span_us = now.monotonic_us - std::exchange(sampled_us_, now.monotonic_us);
   const int64_t p99_us = durations.Since(std::exchange(durations_, durations)).Percentile(99);
+  const storage::Usage usage = replica_.engine().usage();
   return {.span_ms = static_cast<uint64_t>(span_us / 1000),
           .commands = since(totals_.commands, statistics.total_commands_processed),
           .errors = since(totals_.errors, statistics.total_error_replies),
@@ -43,7 +44,7 @@ Sample Pulse::TakeSample(Now now) {
           .misses = since(totals_.misses, statistics.keyspace_misses),
           .evicted = since(totals_.evicted, statistics.evicted_keys),
           .p99_us = static_cast<uint64_t>(p99_us),
-          .memory = replica_.engine().usage().bytes_in_memory,
+          .memory = config_.memory_only() ? usage.bytes_in_use : usage.bytes_in_memory,
           .max_memory = config_.max_memory()};
 }
 

@@ -123,7 +123,7 @@ int64_t FirstEndIn(SSL_CTX* context) {
   X509* const own = SSL_CTX_get0_certificate(context);
   int64_t end = EndOf(own);
   STACK_OF(X509)* given = nullptr;
-  SSL_CTX_get0_chain_certs(context, &given);
+  SSL_CTX_get0_chain_certs(context, static_cast<void*>(&given));
   const std::unique_ptr<X509_STORE_CTX, void (*)(X509_STORE_CTX*)> check(X509_STORE_CTX_new(),
                                                                          X509_STORE_CTX_free);
   if (check == nullptr ||

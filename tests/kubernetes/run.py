@@ -99,12 +99,25 @@ class Load:
 class Trial:
     def __init__(self, release):
         self.release, self.load, self.filled, self.has_lost = release, None, 0, False
+        self.errors_so_far = None  # of the step, before a cache was emptied
 
     def install(self):
         self.release.apply()
         self.release.await_pods(3)
+        self.check_access()
         self.fill()
         self.load = Load(self.release)
+
+    def check_access(self):
+        def in_pod(line):
+            return self.release.kubectl("exec", "cartwheel-0", "--", "bash", "-c", line)
+
+        has_tls = "tls" in self.release.values
+        assert "NOAUTH" in in_pod(f"redis-cli {'--tls --insecure' if has_tls else ''} PING")
+        metrics = f"curl -s --cacert /etc/cartwheel-tls/ca.crt http{'s' if has_tls else ''}://localhost:9121/metrics"
+        assert "cartwheel_cluster_ok" not in in_pod(metrics)
+        assert "cartwheel_cluster_ok 1" in in_pod(metrics + ' -u "metrics:$(< /etc/cartwheel-secret/metrics-password)"')
+        print("  zones:", *(node["zone"] for node in json.loads(self.release.ask("CLUSTER RING JSON"))["nodes"]))
 
     def fill(self):
         self.release.ask(*("MSET " + " ".join(f"filled:{i} {i}" for i in range(first, first + 500))
