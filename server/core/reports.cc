@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -110,7 +111,8 @@ Report Reports::OwnActivity(size_t count) const {
                 .events = LatestLogLines()};
   std::vector<const SlowLog::Entry*> slow;
   for (const SlowLog::Entry& entry : telemetry_.slow_log().entries()) slow.push_back(&entry);
-  std::ranges::stable_sort(slow, std::greater(), &SlowLog::Entry::microseconds);
+  std::ranges::sort(slow, std::greater(),
+                    [](const SlowLog::Entry* it) { return std::pair(it->microseconds, it->id); });
   for (size_t i = 0; i < std::min(count, slow.size()); ++i) report.slowest.push_back(*slow[i]);
   const Statistics& statistics = telemetry_.statistics();
   for (const Command& command : CommandTable()) {
@@ -138,8 +140,9 @@ std::vector<std::pair<cluster::NodeId, const SlowLog::Entry*>> SlowestOf(
   for (const auto& [node, report] : reports) {
     for (const SlowLog::Entry& entry : report.slowest) all.emplace_back(node, &entry);
   }
-  std::ranges::stable_sort(all, std::greater(),
-                           [](const auto& it) { return it.second->microseconds; });
+  std::ranges::sort(all, std::greater(), [](const auto& it) {
+    return std::tuple(it.second->microseconds, it.first, it.second->id);
+  });
   all.resize(std::min(all.size(), count));
   return all;
 }

@@ -1,7 +1,6 @@
 #include "server/stats/hot_keys.h"
 
 #include <algorithm>
-#include <functional>
 #include <tuple>
 
 #include "cluster/base/rendezvous.h"
@@ -18,7 +17,9 @@ std::vector<HotKey> Hottest(std::vector<HotKey> keys, size_t count) {
       sums.push_back(std::move(each));
     }
   }
-  std::ranges::stable_sort(sums, std::greater(), &HotKey::uses);
+  std::ranges::sort(sums, [](const HotKey& a, const HotKey& b) {
+    return std::tie(b.uses, a.database, a.key) < std::tie(a.uses, b.database, b.key);
+  });
   sums.resize(std::min(sums.size(), count));
   return sums;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -29,7 +30,8 @@ std::string JsonOfCounts(const Reports::ByNode& reports,
     }
   }
   std::vector<std::pair<std::string_view, Report::Count>> most(sums.begin(), sums.end());
-  std::ranges::stable_sort(most, std::greater(), [](const auto& it) { return it.second.times; });
+  std::ranges::sort(most, std::greater(),
+                    [](const auto& it) { return std::pair(it.second.times, it.first); });
   most.resize(std::min(most.size(), kShownEntries));
   return JsonList(most, [](const auto& it) {
     return fmt::format(R"({{"name":{},"times":{},"microseconds":{}}})", JsonText(it.first),
@@ -59,7 +61,10 @@ std::string JsonOfEvents(const Reports::ByNode& reports) {
     for (auto line = report.events.rbegin(); line != report.events.rend(); ++line)
       all.emplace_back(node, &*line);
   }
-  std::ranges::stable_sort(all, std::greater(), [](const auto& it) { return it.second->unix_ms; });
+  // The lines of one node lie in one vector, in the order of its log.
+  std::ranges::sort(all, std::greater(), [](const auto& it) {
+    return std::tuple(it.second->unix_ms, it.first, it.second);
+  });
   all.resize(std::min(all.size(), kShownEvents));
   return JsonList(all, [](const auto& it) {
     return fmt::format(R"({{"node":"{}","time":{},"warning":{},"text":{}}})",
