@@ -9,7 +9,8 @@ import redis
 from lab import Lab, until
 
 # Each example has keys of its own: S, T and N are strings, L and M lists, X and Y sets, Z and W sorted sets, H is a
-# hash, P and Q are HyperLogLogs, G has places, R is a stream with the group g, and D does not exist. FAR is a time in ms.
+# hash, P and Q are HyperLogLogs, G has places, R is a stream with the group g, and D does not exist.
+# FAR is a time in ms.
 SETUP = """SET S hello; SET T world; SET N 10; RPUSH L 3 1 2 1; RPUSH M a b; SADD X a b c; SADD Y b c d;
 ZADD Z 0.1 a 2 b 3 c; ZADD W 1 b 5 e; HSET H a 1 b 2.5 c x; PFADD P a b; PFADD Q b c; GEOADD G 13 38 a 15 37 b;
 XADD R 1-1 a 1; XADD R 2-1 b 2; XADD R 3-1 c 3; XGROUP CREATE R g 0; XREADGROUP GROUP g c COUNT 2 STREAMS R >"""
