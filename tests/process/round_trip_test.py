@@ -120,7 +120,8 @@ def random_rule(dice, nested=False):
 
 class Files(WithDice):
     # With other values of these, the test could not go on.
-    FIXED = {b"maxclients", b"timeout", b"auth-timeout", b"requirepass", b"requirepass-also", b"maxmemory"}
+    FIXED = {b"maxclients", b"timeout", b"auth-timeout", b"requirepass", b"requirepass-also", b"maxmemory",
+             b"maxmemory-clients"}
 
     def node_with_file(self, text="timeout 0\n"):
         """A node whose first argument is a configuration file."""
