@@ -11,6 +11,12 @@ namespace {
 
 constexpr int64_t kExportCutoverUs = 30'000'000;  // before the fence, and once more behind it
 
+size_t SilentMembers(const Member& member) {
+  if (!member.has_peers()) return 0;
+  cluster::Node& node = member.node();
+  return node.ring().members().size() - 1 - node.peers().Healthy().size();
+}
+
 }  // namespace
 
 ExportCutover::ExportCutover(const Config& config, const Member& member, Clients& clients,
@@ -27,7 +33,6 @@ ExportCutover::ExportCutover(const Config& config, const Member& member, Clients
 }
 
 bool ExportCutover::Work(Now now) {
-  constexpr int64_t kLeasesUs = 2'000'000;
   if (const auto answers = client_.Take(now.monotonic_us); answers && !*answers && error_.empty())
     error_ = answers->error();
   if (client_.is_asking()) return false;
@@ -50,12 +55,14 @@ bool ExportCutover::Work(Now now) {
     client_.Ask({"CONFIG", "SET", "dyn-read-only", "yes"});
     stage_ = Stage::kFencing;
     until_us_ = now.monotonic_us + kExportCutoverUs;
-    leases_until_us_ = now.monotonic_us + kLeasesUs;
+    fenced_us_ = now.monotonic_us;
     return false;
   }
   if (stage_ != Stage::kDraining) {
     stage_ = Stage::kAwaitingLeases;
-    if (!has_leases && now.monotonic_us < leases_until_us_) return false;
+    // Members that answer give the leases once their hints have arrived. Silent ones may never.
+    const int64_t patience_us = SilentMembers(member_) > 0 ? 2'000'000 : kExportCutoverUs / 2;
+    if (!has_leases && now.monotonic_us < fenced_us_ + patience_us) return false;
     stage_ = Stage::kDraining;
     lacks_leases_ = !has_leases;
     for (RedisReplicas::Replica& replica : replicas_.all()) replica.stream.NoteFunctions();
@@ -104,10 +111,7 @@ bool ExportCutover::AreAcknowledged(bool needs_all_keys) {
 }
 
 std::string ExportCutover::Remark() const {
-  if (!member_.has_peers()) return "";
-  cluster::Node& node = member_.node();
-  const size_t silent = node.ring().members().size() - 1 - node.peers().Healthy().size();
-  if (silent > 0)
+  if (const size_t silent = SilentMembers(member_); silent > 0)
     return std::to_string(silent) +
            " of the members do not answer. If they run, they may still take writes";
   return lacks_leases_ ? "this node could not make sure that it has all earlier writes; run "

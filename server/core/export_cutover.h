@@ -50,7 +50,7 @@ class ExportCutover {
   // For each replica, the offset that it was asked to tell in this stage.
   std::map<SessionId, std::optional<uint64_t>> awaited_;
   int64_t until_us_;
-  int64_t leases_until_us_ = 0;
+  int64_t fenced_us_ = 0;
   bool lacks_leases_ = false;
   std::string error_;
 };
