@@ -44,6 +44,7 @@ uint64_t Crc64(std::string_view bytes, uint64_t crc) {
     std::memcpy(&word, bytes.data(), kSlices);
     word ^= crc;
     crc = 0;
+#pragma GCC unroll 8
     for (size_t i = 0; i < kSlices; ++i) {
       crc ^= kTable[kSlices - 1 - i][(word >> (8 * i)) & 0xff];
     }
