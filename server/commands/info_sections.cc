@@ -5,6 +5,8 @@
 #include <charconv>
 #include <sys/utsname.h>
 
+#include <fmt/format.h>
+
 #include "cluster/base/node_name.h"
 #include "cluster/replica/replica.h"
 #include "server/calls/cluster_calls.h"
