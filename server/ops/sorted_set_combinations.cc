@@ -105,7 +105,7 @@ std::string_view ParseInterCardOptions(Args options, uint64_t& limit) {
 
 // ---- combining
 
-struct Source {
+struct Operand {
   Collection* set;
   size_t place;  // among the keys of the command
   double weight = 1;
@@ -133,12 +133,12 @@ double Aggregated(Aggregate aggregate, double score, double other) {
 }
 
 // As in Redis, a product that is no number makes the whole sum 0, unless it is the first.
-std::vector<Item> IntersectScores(Aggregate aggregate, std::span<const Source> sources) {
+std::vector<Item> IntersectScores(Aggregate aggregate, std::span<const Operand> sources) {
   std::vector<Item> members;
-  const Source& first = sources[0];
+  const Operand& first = sources[0];
   first.set->ForEach([&](const Item& item) {
     double score = ZeroIfNaN(first.ScoreOf(item));
-    for (const Source& other : sources.subspan(1)) {
+    for (const Operand& other : sources.subspan(1)) {
       const std::optional<Item> found = other.set->Find(item.name);
       if (!found) return;
       score = Aggregated(aggregate, score, other.ScoreOf(*found));
@@ -148,10 +148,10 @@ std::vector<Item> IntersectScores(Aggregate aggregate, std::span<const Source> s
   return members;
 }
 
-std::vector<Item> UniteScores(Aggregate aggregate, std::span<const Source> sources) {
+std::vector<Item> UniteScores(Aggregate aggregate, std::span<const Operand> sources) {
   std::vector<Item> members;
   std::unordered_map<std::string_view, size_t> places;
-  for (const Source& source : sources) {
+  for (const Operand& source : sources) {
     source.set->ForEach([&](const Item& item) {
       const double score = ZeroIfNaN(source.ScoreOf(item));
       const auto [place, is_new] = places.try_emplace(item.name, members.size());
@@ -166,11 +166,11 @@ std::vector<Item> UniteScores(Aggregate aggregate, std::span<const Source> sourc
   return members;
 }
 
-std::vector<Item> SubtractScores(std::span<const Source> sources) {
+std::vector<Item> SubtractScores(std::span<const Operand> sources) {
   std::vector<Item> members;
-  const Source& first = sources[0];
+  const Operand& first = sources[0];
   first.set->ForEach([&](const Item& item) {
-    const bool is_elsewhere = std::ranges::any_of(sources.subspan(1), [&](const Source& other) {
+    const bool is_elsewhere = std::ranges::any_of(sources.subspan(1), [&](const Operand& other) {
       return other.set->Find(item.name).has_value();
     });
     if (!is_elsewhere) members.push_back({.name = item.name, .score = first.ScoreOf(item)});
@@ -180,7 +180,7 @@ std::vector<Item> SubtractScores(std::span<const Source> sources) {
 
 // In the order of a sorted set. Borrows from the sources.
 std::vector<Item> CombineScores(const ScoreCombination& how, std::span<Collection* const> sets) {
-  std::vector<Source> sources;
+  std::vector<Operand> sources;
   sources.reserve(sets.size());
   for (size_t i = 0; i < sets.size(); ++i) {
     sources.push_back({.set = sets[i],
@@ -191,7 +191,7 @@ std::vector<Item> CombineScores(const ScoreCombination& how, std::span<Collectio
   // The smallest is gone through, and scores are added up in Redis's order, which can be seen in
   // their last digits.
   if (how.combination != SetCombination::kDiff) {
-    std::ranges::sort(sources, {}, [](const Source& source) {
+    std::ranges::sort(sources, {}, [](const Operand& source) {
       return std::pair(source.set->size(), source.place);
     });
   }
