@@ -60,7 +60,7 @@ bool ExportCutover::Work(Now now) {
   }
   if (stage_ != Stage::kDraining) {
     stage_ = Stage::kAwaitingLeases;
-    // Members that answer give the leases once their hints have arrived. Silent ones may never.
+    // A lease can take until the owners have compared (anti_entropy.h). Silent ones never do.
     const int64_t patience_us = SilentMembers(member_) > 0 ? 2'000'000 : kExportCutoverUs / 2;
     if (!has_leases && now.monotonic_us < fenced_us_ + patience_us) return false;
     stage_ = Stage::kDraining;
