@@ -105,6 +105,12 @@ enum class Mutation : uint8_t {
   kAppliesAnyEffect,       // a change is made in place whatever items the record has
   kRunsBeforeCaughtUp,     // a coordinator skips its read before it has caught up in its term
   kWritesAtAnyOwner,       // a write runs at the owner that is nearest, not at the coordinator
+  kPassesNothingOn,        // a copy from another region stays at the owner that gets it
+  kOwesRegionsNothing,     // a copy that cannot go to another region becomes no hint
+  kWaitsForNoRegion,       // REGIONS is taken for 1
+  kForgetsBeforeRegions,   // a deletion is forgotten once this region's owners have it
+  kDecidesOutsideHome,     // every region decides for the whole cluster
+  kMovesHomeAtOnce,        // a new home decides before it has the decisions of the former one
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -200,6 +206,12 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "applies-any-effect",
     "runs-before-caught-up",
     "writes-at-any-owner",
+    "passes-nothing-on",
+    "owes-regions-nothing",
+    "waits-for-no-region",
+    "forgets-before-regions",
+    "decides-outside-home",
+    "moves-home-at-once",
 });
 
 #ifdef CARTWHEEL_MUTATIONS

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cluster/base/region_name.h"
+
 namespace cartwheel::cluster {
 
 std::string_view NameOf(Level level) {
@@ -11,6 +13,7 @@ std::string_view NameOf(Level level) {
     case Level::kPR: return "PR";
     case Level::kPW: return "PW";
     case Level::kDW: return "DW";
+    case Level::kRegions: return "REGIONS";
   }
   return "?";
 }
@@ -36,6 +39,10 @@ std::expected<void, std::string> Validate(const Levels& levels) {
   if (levels.n < 1 || levels.n > kMaxCopies) {
     return std::unexpected("N must be between 1 and " + std::to_string(kMaxCopies) + ", not " +
                            std::to_string(levels.n));
+  }
+  if (levels.regions < 1 || levels.regions > kMaxRegions) {
+    return std::unexpected("REGIONS must be between 1 and " + std::to_string(kMaxRegions) +
+                           ", not " + std::to_string(levels.regions));
   }
   struct Bound {
     Level level;

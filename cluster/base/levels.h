@@ -14,7 +14,7 @@ namespace cartwheel::cluster {
 // Bounds what one request keeps per replica.
 inline constexpr uint8_t kMaxCopies = 7;
 
-enum class Level : uint8_t { kR, kW, kPR, kPW, kDW };
+enum class Level : uint8_t { kR, kW, kPR, kPW, kDW, kRegions };
 std::string_view NameOf(Level level);
 
 constexpr size_t MajorityOf(size_t owners) {
@@ -28,6 +28,9 @@ struct Levels {
   uint8_t pr = 0;  // of R, owners themselves
   uint8_t pw = 0;  // of W, owners themselves
   uint8_t dw = 0;  // of W, stored on disk
+  // The next two matter only in a cluster with regions (docs/regions.md).
+  uint8_t regions = 1;           // that have a write before it is acknowledged
+  bool decides_locally = false;  // decisions are made in the client's region, not in the home
 
   // In a cluster of fewer than N members every owner there can be is asked for instead: a node
   // alone is a cluster with N=1.

@@ -24,9 +24,12 @@ std::vector<NodeId> CopiesWait::BeginRound(std::span<const NodeId> healthy, int6
   next_round_us_ = INT64_MAX;
   round_until_us_ = now_us + options_.rpc_timeout_us;
   healthy_.assign(healthy.begin(), healthy.end());
+  // Other regions are asked only if this one cannot have as many replicas.
+  if (terms_.replicas < ring_.copies())
+    std::erase_if(healthy_, [this](NodeId node) { return !ring_.IsNear(node); });
   std::vector<NodeId> to_ask;
   to_ask.reserve(healthy.size());
-  for (const NodeId node : healthy) {
+  for (const NodeId node : healthy_) {
     if (!WritesAt(node).empty()) to_ask.push_back(node);
   }
   std::erase_if(
@@ -39,7 +42,7 @@ std::vector<NodeId> CopiesWait::BeginRound(std::span<const NodeId> healthy, int6
 std::vector<WriteRange> CopiesWait::WritesAt(NodeId node) const {
   std::vector<WriteRange> writes;
   std::ranges::copy_if(writes_, std::back_inserter(writes),
-                       [&](const WriteRange& range) { return ring_.Owns(node, range.partition); });
+                       [&](const WriteRange& range) { return ring_.Keeps(node, range.partition); });
   return writes;
 }
 
@@ -96,7 +99,7 @@ bool CopiesWait::Holds(NodeId node, Partition partition) const {
 
 size_t CopiesWait::CountAt(Partition partition) const {
   return static_cast<size_t>(std::ranges::count_if(
-      ring_.OwnersOf(partition), [&](NodeId owner) { return Holds(owner, partition); }));
+      ring_.OwnersEverywhereOf(partition), [&](NodeId owner) { return Holds(owner, partition); }));
 }
 
 size_t CopiesWait::replicas() const {
@@ -104,7 +107,7 @@ size_t CopiesWait::replicas() const {
 }
 
 size_t CopiesWait::copies() const {
-  size_t fewest = ring_.copies();
+  size_t fewest = SIZE_MAX;
   if (writes_.empty()) {
     for (Partition i = 0; i < kPartitions; ++i) fewest = std::min(fewest, CountAt(i));
   }

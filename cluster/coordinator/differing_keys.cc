@@ -24,7 +24,7 @@ void DifferingKeys::Ask(Step step, int64_t now_us) {
   awaited_.clear();
   questions_.clear();
   deadline_us_ = now_us + options_.answer_within_us;
-  for (const NodeId owner : ring_.OwnersOf(partition())) {
+  for (const NodeId owner : ring_.OwnersEverywhereOf(partition())) {
     awaited_.insert(owner);
     questions_.emplace_back(owner, AskDigests{.id = RequestId{id_},
                                               .partition = partition(),

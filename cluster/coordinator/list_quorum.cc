@@ -27,7 +27,7 @@ Partition PartitionAt(ScanPlace place) {
 }  // namespace
 
 size_t ShareOfPage(const Ring& ring, size_t count) {
-  const size_t members = ring.members().size();
+  const size_t members = ring.near().size();
   return (count * ring.copies() + members - 1) / members;
 }
 

@@ -67,6 +67,7 @@ Node::Node(Replica& store, Ring ring, const Options& options)
                   head.wants_durable |= write->wants_durable();
                 }) {
   gossip_.SetMembers(ring_.members());
+  store_.SetInHome(ring_.is_home());
   const Ownership ownership = OwnershipOf(ring_, options_.self);
   owns_nothing_ = !ownership.alone && ownership.owned.none();
 }
@@ -160,6 +161,24 @@ void Node::SeeOwnWrites(const KeyRef& ref, Partition partition, Context& seen) {
 
 std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrite(
     const KeyRef& ref, const Levels& levels, Time now, bool deletes, Term term) {
+  if (levels.regions == 1 || !ring_.has_regions())
+    return BeginWriteInRegion(ref, levels, now, deletes, term);
+  const auto [keeping, reached] = other_regions_.CountOf(PartitionOfKey(ref.key));
+  const size_t needed = std::min<size_t>(levels.regions, keeping);
+  if (reached < needed) {
+    ++statistics_.refused_writes;
+    return std::unexpected(WriteOutcome{WriteOutcome::Kind::kNoReplicas, Level::kRegions,
+                                        static_cast<int>(reached), static_cast<int>(needed)});
+  }
+  const auto begun = BeginWriteInRegion(ref, levels, now, deletes, term);
+  // A copy that is sent again as a whole takes two round trips.
+  const int64_t patience_us = options_.write.deadline_us + 2 * peers_.LongestRoundTrip();
+  if (begun) region_waits_.Begin(*begun, needed, keeping, now.monotonic_us + patience_us);
+  return begun;
+}
+
+std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWriteInRegion(
+    const KeyRef& ref, const Levels& levels, Time now, bool deletes, Term term) {
   if (requests_under_way() >= options_.max_requests) return std::unexpected(Busy{});
   // Nobody else could coordinate it either, or it would not be here.
   if (is_full() && !deletes) {
@@ -231,6 +250,18 @@ void Node::Written(RequestId id, const Effect& effect, Block block, Time now) {
   const bool sends_delta = effect.is_in_place || (!effect.delta.empty() && !block.writes_several &&
                                                   peers_.AllTakeElements());
   const std::string_view delta = sends_delta ? std::string_view(effect.delta) : std::string_view();
+  WrittenInRegion(id, effect, delta, block, now);
+  if (!ring_.has_regions()) return;
+  if (effect.dots.empty() || effect.is_confirmation) return region_waits_.Abandon(id);
+  if (const Stream::Write* const write = stream_.Find(id)) {
+    region_stream_.Send(id, {write->database, stream_.BytesOf(write->key)}, effect, delta, now);
+  } else if (const Request* const request = Find(id)) {
+    region_stream_.Send(id, request->ref(), effect, delta, now);
+  }
+}
+
+void Node::WrittenInRegion(RequestId id, const Effect& effect, std::string_view delta, Block block,
+                           Time now) {
   if (Stream::Write* const write = stream_.Find(id)) {
     write->is_doubt &= !effect.is_confirmation;
     if (effect.copy.size() + delta.size() <= Stream::kMostCopyBytes) {
@@ -301,6 +332,7 @@ void Node::DropRefusedDoubts(Time now) {
 }
 
 void Node::Abandon(RequestId id) {
+  region_waits_.Abandon(id);
   if (Stream::Write* const write = stream_.Find(id)) return stream_.Remove(*write);
   by_id_.erase(id);
 }
@@ -308,9 +340,10 @@ void Node::Abandon(RequestId id) {
 std::optional<RequestId> Node::BeginList(Database database, ScanPlace from, ScanPlace until,
                                          size_t count, const Levels& levels, Time now) {
   if (requests_under_way() >= options_.max_requests) return std::nullopt;
-  Request& request = Add(std::make_unique<Request>(ListQuorum(ring_, Healthy(), levels, from, until,
-                                                              options_.read, now.monotonic_us)),
-                         {database, {}}, 0, now);
+  Request& request =
+      Add(std::make_unique<Request>(ListQuorum(ring_, HealthyNear(), levels, from, until,
+                                               options_.read, now.monotonic_us)),
+          {database, {}}, 0, now);
   request.listing = std::make_unique<ListKeys>(ListKeys{
       .database = database, .from = from, .until = until, .count = ShareOfPage(ring_, count)});
   const RequestId id = request.id;
@@ -326,12 +359,18 @@ std::vector<NodeId> Node::Healthy() const {
   return healthy;
 }
 
+std::vector<NodeId> Node::HealthyNear() const {
+  std::vector<NodeId> healthy = Healthy();
+  std::erase_if(healthy, [this](NodeId node) { return !ring_.IsNear(node); });
+  return healthy;
+}
+
 void Node::AskForList(Request& request, Time now) {
   auto& quorum = std::get<ListQuorum>(request.quorum);
   ListKeys question = *request.listing;
   request.epoch = question.epoch = EpochOfRange(question.from, question.until);
   question.id = request.wire_id();
-  for (const NodeId node : Healthy()) {
+  for (const NodeId node : HealthyNear()) {
     if (node == options_.self) {
       if (staged_) read_of_turn_.push_back(request.id);
       quorum.Answered(node, AnswerList(question, now), now.monotonic_us);
@@ -343,6 +382,16 @@ void Node::AskForList(Request& request, Time now) {
 }
 
 std::optional<Node::Event> Node::NextEvent() {
+  while (!region_waits_.empty()) {
+    if (const auto done = region_waits_.TakeDone()) return WriteDone{done->first, done->second};
+    std::optional<Event> event = NextEventOfRegion();
+    const auto* const write = event ? std::get_if<WriteDone>(&*event) : nullptr;
+    if (write == nullptr || !region_waits_.Holds(write->id, write->outcome)) return event;
+  }
+  return NextEventOfRegion();
+}
+
+std::optional<Node::Event> Node::NextEventOfRegion() {
   if (const auto write = stream_.TakeAcknowledged())
     return WriteDone{write->id, {}, write->is_everywhere};
   if (Request* const last = Find(std::exchange(last_reported_, RequestId{}))) RemoveIfOver(*last);
@@ -483,6 +532,8 @@ void Node::PeerDown(NodeId peer, Time now) {
   lone_reads_.Forget(PartitionSet().set());
   deciders_.PeerDown(peer);
   delivery_.PeerDown(peer);
+  region_stream_.PeerDown(peer, now);
+  staged_ |= ring_.has_regions();
   fetcher_.PeerDown(peer, now.monotonic_us);
   anti_entropy_.PeerDown(peer, now.monotonic_us);
   retirement_.PeerDown(peer);
@@ -508,6 +559,11 @@ void Node::OnTime(Time now) {
   lone_reads_.OnTime(now.monotonic_us);
   if (resolver_.OnTime(now.monotonic_us)) staged_ = true;
   if (now.monotonic_us >= deciders_.NextDeadline()) deciders_.OnTime(now);
+  region_waits_.OnTime(now.monotonic_us);
+  if (now.monotonic_us >= region_stream_.NextDeadline()) {
+    staged_ = true;
+    region_stream_.OnTime(now);
+  }
   if (now.monotonic_us >= delivery_.NextDeadline()) {
     staged_ = true;
     delivery_.OnTime(now.monotonic_us);
@@ -579,7 +635,8 @@ int64_t Node::NextDeadline() const {
                    anti_entropy_.NextDeadline(), verifier_.NextDeadline(), stream_.NextDeadline(),
                    eviction_.NextDeadline(), retirement_.NextDeadline(),
                    deadlines_.Next().value_or(INT64_MAX), look_at_disk_us_,
-                   lone_reads_.NextDeadline(), deciders_.NextDeadline(), resolver_.NextDeadline()});
+                   lone_reads_.NextDeadline(), deciders_.NextDeadline(), resolver_.NextDeadline(),
+                   region_stream_.NextDeadline(), region_waits_.NextDeadline()});
 }
 
 // What was answered here with what has not been kept. Reads that are reported already are the
@@ -626,6 +683,7 @@ void Node::Committed(bool committed, bool durable, Time now) {
     ReadAgain(read_of_turn, now);
   }
   gate_.Committed(committed);
+  region_stream_.Committed(committed);
   fetcher_.Committed(committed, now.monotonic_us);
   anti_entropy_.Committed(committed, now.monotonic_us);
   SendAnswers(committed, durable);
@@ -750,8 +808,10 @@ Node::Candidates Node::CandidatesForRead(Partition partition) const {
 }
 
 // Nodes of earlier versions choose a coordinator for each partition, and would take its term away.
+// Decisions go to the home, so that needs one too.
 bool Node::HasOneCoordinator() const {
   return allows_one_coordinator_ && !ring_.owners_of_all().empty() &&
+         !(ring_.has_regions() && ring_.home_region().owners_of_all.empty()) &&
          !peers_.AnyLacks(kTakesAnyKeys);
 }
 
@@ -792,6 +852,28 @@ NodeId Node::DeciderOf(const KeyRef& ref) const {
     return Serves(node) && !IsFull(node) && copies_.IsComplete(node, partition);
   });
   return decides == owners.end() ? CoordinatorOf(ref, true) : *decides;
+}
+
+NodeId Node::DeciderOf(const KeyRef& ref, const Levels& levels) const {
+  const Ring::Region& home = ring_.home_region();
+  if (levels.decides_locally || &home == &ring_.own_region() ||
+      IsPlanted(Mutation::kDecidesOutsideHome))
+    return DeciderOf(ref);
+  const NodeId decider = other_regions_.DeciderIn(home, PartitionOfKey(ref.key));
+  return decider == kNoNode ? options_.self : decider;
+}
+
+bool Node::SpeaksForAllOwners(const KeyRef& ref) const {
+  return DeciderOf(ref) == options_.self && DeciderOf(ref, Levels()) == options_.self;
+}
+
+bool Node::HearsAllOwners(Partition partition) const {
+  const auto has_arrived = [&](const Ring::Region& region) {
+    return &region == &ring_.own_region() || home_arrival_.HasAllOf(region, partition);
+  };
+  return std::ranges::all_of(ring_.OwnersEverywhereOf(partition),
+                             [this](NodeId owner) { return IsHealthy(owner); }) &&
+         std::ranges::all_of(ring_.regions(), has_arrived);
 }
 
 // ---- quorums: requests, read repair and hints
@@ -1003,13 +1085,13 @@ void Node::Owe(NodeId owner, const Request& request, Time now) {
 }
 
 void Node::AddHint(NodeId owner, const Request& request, Time now) {
+  if (request.is_in_place) {
+    store_.AddHint(owner, request.ref(), request.dots, now.unix_ms, request.written_pages);
+    return;
+  }
   Container copy;
   std::string_view encoded = request.copy;
   if (PeekIsRoot(encoded)) std::ignore = TakeFromMessage(encoded, copy);
-  if (request.is_in_place) {
-    copy.paging.emplace();
-    for (const PageRange range : request.written_pages) copy.paging->pages.push_back({range, {}});
-  }
   store_.AddHint(owner, request.ref(), request.dots, now.unix_ms, &copy);
 }
 
@@ -1102,8 +1184,11 @@ void Node::On(NodeId from, const Replicate& message, Time now) {
   const Partition partition = PartitionOfKey(message.ref.key);
   const Fence fence = Admit(from, message, ring_.EpochOf(partition), now);
   if (fence == Fence::kNotYet) return;
-  AnswerCopy(from, message.id, partition,
-             fence == Fence::kStale ? Refusal::kStale : ApplyCopy(message, partition, now));
+  const Refusal refusal =
+      fence == Fence::kStale ? Refusal::kStale : ApplyCopy(message, partition, now);
+  if (message.passes_on && refusal == Refusal::kNone)
+    region_stream_.PassOn(message, partition, now);
+  AnswerCopy(from, message.id, partition, refusal);
 }
 
 // One that is taken is acknowledged once it is committed.
@@ -1198,6 +1283,11 @@ Refusal Node::ApplyCopy(const Replicate& message, Partition partition, Time now)
 
 void Node::On(NodeId from, const ReplicateReply& message, Time now) {
   if (message.id == RequestId{}) return peers_.SetFull(from, message.refusal == Refusal::kFull);
+  if (RegionStream::IsItsId(message.id)) {
+    staged_ |= message.refusal != Refusal::kNone;
+    if (message.refusal == Refusal::kStale) KnowsMore(from);
+    return region_stream_.Answered(from, message, now);
+  }
   if (HintDelivery::IsDelivery(message.id)) {
     staged_ = true;
     if (delivery_.Answered(from, message, now.monotonic_us) && message.refusal == Refusal::kNone) {
@@ -1459,6 +1549,7 @@ void Node::On(NodeId from, const Ping& message, Time) {
 void Node::On(NodeId from, const Pong& message, Time now) {
   const uint64_t took_us = static_cast<uint64_t>(now.monotonic_us) - message.nonce;
   if (std::cmp_less(took_us, options_.write.patience_us)) peers_.WaitForAgain(from);
+  peers_.NoteRoundTrip(from, static_cast<int64_t>(took_us));
 }
 
 void Node::On(NodeId from, const Stored& message, Time now) {
@@ -1596,6 +1687,8 @@ void Node::SetRing(Ring ring, const Ownership& ownership, Time now) {
   peers_.SetMembers(ring_.members());
   gossip_.SetMembers(ring_.members());
   store_.SetOwnership(ownership);
+  store_.SetInHome(ring_.is_home());
+  home_arrival_.RingChanged(changed);
   staged_ = true;
   collector_.RingChanged(changed);
   lone_reads_.Forget(changed);
@@ -1666,7 +1759,7 @@ void Node::Restart(Request& request, Time now) {
     const NodeId owner = write->local_hint_for();
     if (owner != kNoNode) Owe(owner, request, now);
   } else if (auto* const list = std::get_if<ListQuorum>(&request.quorum)) {
-    list->Restart(Healthy());
+    list->Restart(HealthyNear());
     return AskForList(request, now);
   }
   Pump(request, now);
@@ -1811,8 +1904,10 @@ void Node::On(NodeId from, const Fetched& message, Time now) {
 std::optional<RequestId> Node::BeginWait(const OwnWrites& writes, const CopiesWait::Terms& terms,
                                          Time now) {
   if (requests_under_way() >= options_.max_requests) return std::nullopt;
-  Request& request = Add(std::make_unique<Request>(CopiesWait(ring_, writes.Ranges(), terms,
-                                                              options_.wait, now.monotonic_us)),
+  CopiesWait::Options options = options_.wait;
+  options.rpc_timeout_us += peers_.LongestRoundTrip();
+  Request& request = Add(std::make_unique<Request>(
+                             CopiesWait(ring_, writes.Ranges(), terms, options, now.monotonic_us)),
                          {}, 0, now);
   const RequestId id = request.id;
   Pump(request, now);

@@ -39,9 +39,9 @@ int64_t Verification::NextDeadline() const {
 }
 
 Verification::State Verification::Judge(Partition partition) const {
-  if (ring_.IsMoving(partition)) return State::kMoving;
+  if (ring_.IsMovingAnywhere(partition)) return State::kMoving;
   std::optional<uint64_t> root;
-  for (const NodeId owner : ring_.OwnersOf(partition)) {
+  for (const NodeId owner : ring_.OwnersEverywhereOf(partition)) {
     const auto of_owner = roots_.find(owner);
     if (of_owner == roots_.end()) return State::kUnknown;
     const auto told = of_owner->second.find(partition);

@@ -19,7 +19,12 @@ void ClusterClock::Estimate::Note(int64_t value, int64_t now_us) {
 }
 
 void ClusterClock::SetMembers(std::span<const Member> members) {
-  members_ = members.size();
+  const auto own = std::ranges::find(members, self_, &Member::node);
+  far_.clear();
+  for (const Member& member : members) {
+    if (own != members.end() && member.region != own->region) far_.insert(member.node);
+  }
+  members_ = members.size() - far_.size();
   std::erase_if(clocks_, [&](const auto& clock) {
     return std::ranges::find(members, clock.first, &Member::node) == members.end();
   });
@@ -46,12 +51,16 @@ void ClusterClock::LinkDown(NodeId peer) {
 void ClusterClock::FindMedian() {
   std::vector<int64_t> others;
   others.reserve(clocks_.size());
-  for (const auto& [peer, clock] : clocks_) others.push_back(clock.wall_ms.value());
+  slowest_ = std::numeric_limits<int64_t>::max();
+  for (const auto& [peer, clock] : clocks_) {
+    slowest_ = std::min(slowest_, clock.wall_ms.value());
+    if (!far_.contains(peer)) others.push_back(clock.wall_ms.value());
+  }
+  near_clocks_ = others.size();
   std::ranges::sort(others);
   const size_t middle = others.size() / 2;  // of all, the own one among them; of two the first
   lowest_ = middle == 0 ? std::numeric_limits<int64_t>::min() : others[middle - 1];
   highest_ = middle == others.size() ? std::numeric_limits<int64_t>::max() : others[middle];
-  slowest_ = others.empty() ? std::numeric_limits<int64_t>::max() : others.front();
 }
 
 int64_t ClusterClock::MedianWith(int64_t own) const {

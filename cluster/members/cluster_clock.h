@@ -3,7 +3,8 @@
 // The members tell each other what their clocks show. The median of the wall clocks is the
 // cluster's time: by it keys expire, and writes are stamped. A clock that is wrong then does no
 // harm as long as most are right, and of two the one that is behind counts, as nothing is removed
-// too early by it. A node whose own clock is near the median goes by its own.
+// too early by it. A node whose own clock is near the median goes by its own. Each region has
+// its own median, since a long link makes the clocks at its other end seem to be behind.
 //
 // The monotonic clocks of peers are known too: by them a node tells a peer how old a message is
 // (Forward). What a clock showed when that was said it shows at least when it is heard, so messages
@@ -14,6 +15,7 @@
 #include <limits>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 
 #include "cluster/base/node_id.h"
@@ -49,7 +51,8 @@ class ClusterClock {
   // How long ago the cluster's time was what the slowest clock shows now: whatever has expired so
   // long has expired for every member. kNever: most of their clocks are unknown yet.
   int64_t LagMs(Time own) const;
-  size_t clocks_known() const { return clocks_.size() + 1; }
+  // In this region.
+  size_t clocks_known() const { return near_clocks_ + 1; }
 
   // What a peer's monotonic clock shows now, or a little less; nullopt: it has not been heard.
   std::optional<int64_t> MonotonicOf(NodeId peer, int64_t now_us) const;
@@ -78,7 +81,9 @@ class ClusterClock {
   void FindMedian();
 
   NodeId self_;
-  size_t members_ = 1;
+  size_t members_ = 1;  // of this region
+  size_t near_clocks_ = 0;
+  std::set<NodeId> far_;
   std::map<NodeId, PeerClock> clocks_;
   // The median of all is the own one, unless that is outside of these.
   int64_t lowest_ = std::numeric_limits<int64_t>::min();

@@ -34,7 +34,7 @@ bool CopiesKnown::IsCompleteInAll(NodeId node) const {
 CopiesCount CopiesKnown::Count(const Ring& ring, const std::function<bool(NodeId)>& answers,
                                const Levels& levels) const {
   std::map<NodeId, bool> answering;
-  for (const Member& member : ring.members()) answering[member.node] = answers(member.node);
+  for (const NodeId node : ring.near()) answering[node] = answers(node);
   const auto nodes = static_cast<size_t>(
       std::ranges::count_if(answering, [](const auto& each) { return each.second; }));
   CopiesCount count{.least = SIZE_MAX, .can_serve = true};

@@ -8,6 +8,10 @@
 namespace cartwheel::cluster {
 namespace {
 
+// The bits of the byte that may end a request.
+constexpr uint8_t kJoinsMd5 = 1;
+constexpr uint8_t kRegionFollows = 2;
+
 constexpr uint8_t kJoinFormat = 1;
 constexpr size_t kJoinMacBytes = 16;  // kept of the 32
 constexpr size_t kMaxReasonBytes = 500;
@@ -30,7 +34,11 @@ void Append(const JoinRequest& request, ByteWriter& out) {
       .Bytes(request.zone)
       .Varint(request.weight)
       .Bytes(request.record);
-  if (request.ring_hash == RingHash::kMd5) out.U8(1);
+  const bool names_region = request.region != kDefaultRegion;
+  const uint8_t extras =
+      (request.ring_hash == RingHash::kMd5 ? kJoinsMd5 : 0) | (names_region ? kRegionFollows : 0);
+  if (extras != 0) out.U8(extras);
+  if (names_region) out.Bytes(request.region);
 }
 
 void Append(const JoinReply& reply, ByteWriter& out) {
@@ -79,8 +87,13 @@ JoinRequest TakeRequest(ByteReader& in) {
   request.weight = static_cast<uint32_t>(weight);
   request.record = in.Bytes();
   if (!in.empty()) {
-    in.Require(in.U8() == 1);
-    request.ring_hash = RingHash::kMd5;
+    const uint8_t extras = in.U8();
+    in.Require(extras != 0 && extras <= (kJoinsMd5 | kRegionFollows));
+    if ((extras & kJoinsMd5) != 0) request.ring_hash = RingHash::kMd5;
+    if ((extras & kRegionFollows) != 0) {
+      request.region = in.Bytes();
+      in.Require(IsRegionName(request.region) && request.region != kDefaultRegion);
+    }
   }
   return request;
 }

@@ -44,6 +44,7 @@ struct JoinRequest {
   // The topology that it knows, as a Chosen; empty: none. Who is behind it learns it so.
   std::string record;
   RingHash ring_hash = RingHash::kCrc16;
+  std::string region{kDefaultRegion};
 
   bool operator==(const JoinRequest&) const = default;
 };

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <set>
 #include <span>
 #include <utility>
@@ -124,7 +125,22 @@ TopologyMember MemberOf(const JoinRequest& request) {
   return {.node = request.node,
           .address = request.address,
           .zone = request.zone,
-          .weight = request.weight};
+          .weight = request.weight,
+          .region = request.region};
+}
+
+// Whether a member of the region other than `without` has a share, and is going to keep one.
+bool KeepsOwnerIn(const Topology& topology, std::string_view region, NodeId without = kNoNode) {
+  return std::ranges::any_of(topology.members, [&](const TopologyMember& member) {
+    return member.region == region && member.node != without && member.weight > 0 &&
+           member.weight_to_be() > 0;
+  });
+}
+
+bool HasSeveralRegions(const Topology& topology) {
+  return std::ranges::any_of(topology.members, [&](const TopologyMember& member) {
+    return member.region != topology.members.front().region;
+  });
 }
 
 // "A", "A and B", "A, B and C".
@@ -544,7 +560,8 @@ void Membership::Create() {
   topology = With(topology, {{.node = options_.self,
                               .address = address,
                               .zone = options_.zone,
-                              .weight = options_.weight}});
+                              .weight = options_.weight,
+                              .region = options_.region}});
   Record record{.epoch = 1, .voters = {options_.self}, .bytes = EncodeTopology(topology)};
   register_.emplace(
       options_.self,
@@ -797,6 +814,13 @@ std::string Membership::WhyNot(const JoinRequest& request) const {
            ", and the cluster was created with " + std::string(NameOf(topology.ring_hash));
   }
   if (topology.members.size() >= Ring::kMaxMembers) return "the cluster is full";
+  if (request.region != kDefaultRegion && !allows_regions_)
+    return "it has a cluster-region, and a member runs an earlier release; upgrade that first";
+  std::set<std::string_view> regions = {request.region};
+  for (const TopologyMember& member : topology.members) regions.insert(member.region);
+  for (const auto& [node, pending] : pending_) regions.insert(pending.member.region);
+  if (regions.size() > kMaxRegions)
+    return "the cluster has " + std::to_string(kMaxRegions) + " other regions, which is the most";
   for (const TopologyMember& member : topology.members) {
     const bool is_there = member.node == options_.self || IsLinked(member.node);
     if (!member.gone && member.address == request.address && is_there) {
@@ -823,7 +847,8 @@ TopologyMember Membership::LetIn(const TopologyMember& asks, bool empty) const {
     return member;
   }
   const TopologyMember* const place = WhoseAddressItHas(asks);
-  if (place != nullptr && (place->weight > 0 || place->planned_weight)) {
+  if (place != nullptr && place->region == asks.region &&
+      (place->weight > 0 || place->planned_weight)) {
     // The same machine with another disk.
     member.weight = place->weight;
     member.planned_weight = place->planned_weight;
@@ -1139,6 +1164,9 @@ std::string Membership::WhyNotLeave(NodeId node) const {
   if (member->weight_to_be() == 0) return {};  // it leaves already
   if (!IsReached(node)) return "it cannot be reached; CLUSTER FORGET takes out who is dead";
   if (!OthersAreToOwn(*topology, node)) return "nobody else would own anything";
+  if (member->region == topology->home && member->weight > 0 && HasSeveralRegions(*topology) &&
+      !KeepsOwnerIn(*topology, topology->home, node))
+    return "it is the last owner in the home region; CLUSTER HOME moves the home first";
   return ReachesMajority() ? std::string() : WhyNoMajority();
 }
 
@@ -1162,12 +1190,37 @@ std::string Membership::WhyNotReplace(NodeId node, NodeId by) const {
   if (member == nullptr) return kNoMember;
   if (other == nullptr) return "who comes in its place is no member; it joins first";
   if (node == by) return "a member does not come in its own place";
+  if (member->region != other->region) return "who comes in its place is in another region";
   if (member->weight == 0) return "it has no share that another could take";
   if (other->weight > 0 || !other->planned_weight) {
     return "who comes in its place has a share already; one that has joined and is planned takes "
            "it";
   }
   return ReachesMajority() ? std::string() : WhyNoMajority();
+}
+
+std::string Membership::WhyNotHome(const Wanted& wanted) const {
+  const Topology* const topology = this->topology();
+  if (topology == nullptr) return kInNone;
+  if (!KeepsOwnerIn(*topology, wanted.region))
+    return "no member of the region " + wanted.region + " has a share that it keeps";
+  const auto holds_all = [&](Partition partition) {
+    return std::ranges::any_of(RowOf(topology->owners, partition), [&](NodeId owner) {
+      return FindMember(*topology, owner)->region == wanted.region;
+    });
+  };
+  if (!std::ranges::all_of(std::views::iota(Partition{0}, Partition{kPartitions}), holds_all))
+    return "the region " + wanted.region + " does not have all partitions yet";
+  if (wanted.is_forced || wanted.region == topology->home) return {};
+  constexpr std::string_view kOrForce =
+      "; with FORCE the home moves without the decisions that have not arrived";
+  if (!topology->former_home.empty()) return "the home is moving already" + std::string(kOrForce);
+  for (const TopologyMember& member : topology->members) {
+    if (member.region == topology->home && !member.gone && IsOwner(*topology, member.node) &&
+        !(IsReached(member.node) && Answering().contains(member.node)))
+      return "the member at " + Text(member.address) + " does not answer" + std::string(kOrForce);
+  }
+  return topology->moves.empty() ? "" : "partitions are moving; try again after CLUSTER WAIT";
 }
 
 std::string Membership::WhyNot(const Wanted& wanted) const {
@@ -1178,6 +1231,9 @@ std::string Membership::WhyNot(const Wanted& wanted) const {
     case Kind::kLeave: return WhyNotLeave(wanted.node);
     case Kind::kReweight: return WhyNotReweight(wanted.node, wanted.weight);
     case Kind::kReplace: return WhyNotReplace(wanted.node, wanted.by);
+    case Kind::kHome:
+      if (std::string reason = WhyNotHome(wanted); !reason.empty()) return reason;
+      break;
     case Kind::kCopies:
     case Kind::kHalt: break;
     case Kind::kDropPlan:
@@ -1229,6 +1285,23 @@ std::string Membership::SetCopies(uint8_t n, int64_t now_us) {
   return Change({.kind = Wanted::Kind::kCopies, .n = n}, now_us);
 }
 
+std::string Membership::SetHome(std::string_view region, bool force, int64_t now_us) {
+  const Wanted wanted{
+      .kind = Wanted::Kind::kHome, .region = std::string(region), .is_forced = force};
+  if (!force || !MissesMajority()) return Change(wanted, now_us);
+  if (std::string reason = WhyNotHome(wanted); !reason.empty()) return reason;
+  if (const auto losses = LossesOfRecovery(now_us); !losses) return losses.error();
+  const Recovery recovery = RecoveryAtHand();
+  const Topology next = recovery.Next(Recovery::GivesUp::kAllThatDoNotAnswer);
+  if (!HasOwnerIn(next, region)) return "no member of the region " + wanted.region + " answers";
+  CarryOut(recovery, Changed(next, wanted), now_us);
+  return {};
+}
+
+void Membership::SetLongestRoundTrip(int64_t round_trip_us) {
+  if (register_) register_->SetRoundTrip(round_trip_us);
+}
+
 bool Membership::is_changing() const {
   return wanted_change_ || (is_formed() && committed_->record != register_->chosen());
 }
@@ -1261,6 +1334,9 @@ Topology Membership::Changed(const Topology& topology, const Wanted& wanted) con
     return moves ? Halted(topology, std::string(kCancelled)) : topology;
   }
   Topology changed = topology;
+  if (wanted.kind == Kind::kHome && wanted.region != topology.home)
+    changed.former_home = std::exchange(changed.home, wanted.region);
+  if (wanted.is_forced) changed.former_home.clear();
   if (wanted.kind == Kind::kCopies || wanted.kind == Kind::kDropPlan) changed.planned_n.reset();
   if (wanted.kind == Kind::kCopies && wanted.n != topology.n) changed.planned_n = wanted.n;
   for (TopologyMember& it : changed.members) {
@@ -1428,6 +1504,7 @@ bool Membership::HasMovesToMake() const {
       const bool lacks_copies =
           topology.halt == kCancelled && std::ranges::count(PartitionsBelowN(topology), true) > 0;
       has_moves_to_make_ = lacks_copies || !topology.moves.empty() ||
+                           !topology.former_home.empty() ||
                            std::ranges::any_of(topology.members, has_left);
     }
   }
@@ -1702,7 +1779,8 @@ JoinRequest Membership::RequestTo(const NodeAddress& to, uint64_t nonce) const {
           .weight = options_.weight,
           .record = topology() == nullptr ? std::string()
                                           : EncodeRegisterMessage(Chosen{committed_->record}),
-          .ring_hash = options_.ring_hash};
+          .ring_hash = options_.ring_hash,
+          .region = options_.region};
 }
 
 // ---- the others

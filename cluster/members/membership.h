@@ -65,6 +65,7 @@ class Membership {
     NodeAddress address;             // where others reach this node; an empty host: found out
     std::string listens_at;          // the host that it listens at; empty: at any
     std::string zone;
+    std::string region{kDefaultRegion};
     uint32_t weight = 1;
     uint8_t n = 3;  // copies of a key, of a cluster that it creates
     AutoCommit auto_commit = AutoCommit::kWhenEmpty;
@@ -192,6 +193,9 @@ class Membership {
   std::string Replace(NodeId node, NodeId by, int64_t now_us);
   // ... that each partition has so many owners, 1..kMaxCopies.
   std::string SetCopies(uint8_t n, int64_t now_us);
+  // With `force` the region decides without waiting for the decisions of the former home. If most
+  // voters do not answer, that is a recovery.
+  std::string SetHome(std::string_view region, bool force, int64_t now_us);
   // That the moves under way are given up, as far as they can be, and no more begin until a Commit;
   // without moves, that the plan is dropped, except for those who own nothing without it.
   std::string Cancel(int64_t now_us);
@@ -209,6 +213,9 @@ class Membership {
   // Members that are linked and do not answer: a process that is stopped keeps its links.
   void SetSilent(std::set<NodeId> silent) { silent_ = std::move(silent); }
   void SetLevels(const Levels& levels) { options_.levels = levels; }
+  void SetLongestRoundTrip(int64_t round_trip_us);
+  // A member that does not know regions could not read a topology that has them.
+  void AllowRegions(bool allows) { allows_regions_ = allows; }
   // Whether this node holds keys, as of the last commit.
   void SetHoldsKeys(bool holds_keys);
   // In every turn, as of the last Adopt that was carried out: what was said of partitions that have
@@ -279,6 +286,7 @@ class Membership {
       kReweight,
       kReplace,
       kCopies,
+      kHome,
       kHalt,
       kDropPlan
     };
@@ -287,6 +295,8 @@ class Membership {
     NodeId by = kNoNode;  // in its place
     uint32_t weight = 0;  // to be, of the one or the other
     uint8_t n = 0;
+    std::string region{};  // that is to be the home
+    bool is_forced = false;
   };
 
   // As the proposer sees to them: a move, since when it has stood where it stands, ...
@@ -389,6 +399,7 @@ class Membership {
   std::string WhyNotLeave(NodeId node) const;
   std::string WhyNotReweight(NodeId node, uint32_t weight) const;
   std::string WhyNotReplace(NodeId node, NodeId by) const;
+  std::string WhyNotHome(const Wanted& wanted) const;
   std::string WhyNot(const Wanted& wanted) const;
   bool IsReached(NodeId node) const;
   bool ReachesMajority() const;
@@ -448,6 +459,7 @@ class Membership {
   std::map<NodeId, Pending> pending_;
   std::map<NodeId, Peer> peers_;
   std::set<NodeId> silent_;
+  bool allows_regions_ = true;
   MajorityWatch majority_watch_;
   FormerMembers former_;
   int64_t next_news_us_ = 0;

@@ -21,8 +21,10 @@ Peers::Peers(NodeId self, std::span<const Member> members, const Options& option
 }
 
 void Peers::SetMembers(std::span<const Member> members) {
+  const auto own = std::ranges::find(members, self_, &Member::node);
   for (const Member& member : members) {
-    if (member.node != self_) peers_.try_emplace(member.node);
+    if (member.node != self_)
+      peers_[member.node].is_far = own != members.end() && member.region != own->region;
   }
   std::erase_if(peers_, [&](const auto& peer) {
     const bool gone = std::ranges::find(members, peer.first, &Member::node) == members.end();
@@ -62,9 +64,11 @@ bool Peers::LinkUp(NodeId node, int64_t now_us, uint64_t capabilities) {
   peer->phase = Phase::kServes;
   peer->capabilities = capabilities;
   peer->questions = {};
+  peer->shortest_trip_us = 0;
   peer->told_actors.reset();
   NoteCapabilities();
   WaitForAgain(node);
+  if (peer->is_far) Nudge(node, now_us);  // for the round trip
   return true;
 }
 
@@ -173,7 +177,8 @@ void Peers::JudgeAccused(int64_t now_us) {
   next_accused_us_ = INT64_MAX;
   for (auto& [node, peer] : peers_) {
     if (peer.accused_us == 0) continue;
-    const int64_t due_us = peer.accused_us + options_.accused_answers_within_us;
+    const int64_t due_us =
+        peer.accused_us + options_.accused_answers_within_us + peer.round_trip_us;
     if (now_us >= due_us) {
       Silence(node, peer);
     } else {
@@ -228,8 +233,10 @@ std::optional<int64_t> Peers::WorkedAt(NodeId node) const {
 
 int64_t Peers::OwesAnswerSince(NodeId node, int64_t asked_us) const {
   const Peer* const peer = Find(node);
-  if (peer == nullptr || !peer->worked_at_us) return asked_us;
-  return std::clamp(*peer->worked_at_us + peer->unheard_us, asked_us, asked_us + kLongestWorkUs);
+  if (peer == nullptr) return asked_us;
+  if (!peer->worked_at_us) return asked_us + peer->round_trip_us;
+  return std::clamp(*peer->worked_at_us + peer->unheard_us, asked_us, asked_us + kLongestWorkUs) +
+         peer->round_trip_us;
 }
 
 void Peers::Postpone(int64_t by_us) {
@@ -255,6 +262,38 @@ void Peers::NoteAnswer(NodeId node, int64_t took_us) {
   if (peer == nullptr) return;
   peer->answer_us =
       peer->answer_us == 0 ? took_us : peer->answer_us + (took_us - peer->answer_us) / kSmoothing;
+}
+
+bool Peers::IsFar(NodeId node) const {
+  const Peer* const peer = Find(node);
+  return peer != nullptr && peer->is_far;
+}
+
+// A ping that has waited for a link to heal says nothing about its length.
+void Peers::NoteRoundTrip(NodeId node, int64_t took_us) {
+  constexpr int64_t kLongestUs = 5'000'000;
+  Peer* const peer = Find(node);
+  if (peer == nullptr || !peer->is_far || took_us < 0 || took_us > kLongestUs) return;
+  if (peer->shortest_trip_us == 0 || took_us < peer->shortest_trip_us)
+    peer->shortest_trip_us = took_us;
+  int64_t& smoothed_us = peer->round_trip_us;
+  smoothed_us += (took_us - smoothed_us) / (smoothed_us == 0 ? 1 : kSmoothing / 2);
+}
+
+int64_t Peers::RoundTripTo(NodeId node) const {
+  const Peer* const peer = Find(node);
+  return peer == nullptr ? 0 : peer->round_trip_us;
+}
+
+int64_t Peers::ShortestRoundTripTo(NodeId node) const {
+  const Peer* const peer = Find(node);
+  return peer == nullptr ? 0 : peer->shortest_trip_us;
+}
+
+int64_t Peers::LongestRoundTrip() const {
+  int64_t longest_us = 0;
+  for (const auto& [node, peer] : peers_) longest_us = std::max(longest_us, peer.round_trip_us);
+  return longest_us;
 }
 
 int64_t Peers::TypicalAnswer(NodeId node) const {

@@ -92,7 +92,7 @@ class Peers {
   // Returns the time of the last NoteWork, or nullopt if there was none since the link came up.
   std::optional<int64_t> WorkedAt(NodeId node) const;
   // Returns the time from which a timeout counts for a question to the peer: `asked_us`, or the end
-  // of the peer's long work since then.
+  // of the peer's long work since then, and then the round trip.
   int64_t OwesAnswerSince(NodeId node, int64_t asked_us) const;
   // This node could not listen for so long, so that time is no silence of its peers.
   void Postpone(int64_t by_us);
@@ -108,6 +108,15 @@ class Peers {
   void WaitForAgain(NodeId node) { passed_over_.erase(node); }
   // How long it took to answer a request.
   void NoteAnswer(NodeId node, int64_t took_us);
+  // Whether the peer is in another region.
+  bool IsFar(NodeId node) const;
+  void NoteRoundTrip(NodeId node, int64_t took_us);
+  // Returns what timeouts allow for the way to another region and back. It is 0 for a peer of this
+  // region, where the options say how long to wait.
+  int64_t RoundTripTo(NodeId node) const;
+  int64_t LongestRoundTrip() const;
+  // The same without the time in queues: the least since the link came up.
+  int64_t ShortestRoundTripTo(NodeId node) const;
   // Smoothed; 0: no answer yet.
   int64_t TypicalAnswer(NodeId node) const;
 
@@ -197,6 +206,9 @@ class Peers {
     std::optional<int64_t> worked_at_us;
     int64_t nudged_us = 0;
     int64_t answer_us = 0;
+    bool is_far = false;
+    int64_t round_trip_us = 0;
+    int64_t shortest_trip_us = 0;
     size_t backlog = 0;
     size_t large_backlog = 0;  // in `backlog` and `output`
     bool full = false;

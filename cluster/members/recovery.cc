@@ -98,11 +98,11 @@ std::vector<std::string> Recovery::Losses(const Topology& next, const Levels& le
   size_t at_risk = 0;
   for (Partition partition = 0; partition < kPartitions; ++partition) {
     const auto owners = ring.OwnersOf(partition);
-    const auto gone = static_cast<size_t>(
-        std::ranges::count_if(owners, [&ring](NodeId owner) { return ring.IsGone(owner); }));
-    if (gone == owners.size()) {
+    const auto is_gone = [&ring](NodeId owner) { return ring.IsGone(owner); };
+    const auto gone = static_cast<size_t>(std::ranges::count_if(owners, is_gone));
+    if (gone == owners.size()) {  // then they are gone in all regions
       ++emptied;
-    } else if (gone >= levels.w) {
+    } else if (gone >= levels.w || std::ranges::any_of(ring.FarHoldersOf(partition), is_gone)) {
       ++at_risk;
     }
   }

@@ -61,7 +61,7 @@ void Register::BeginAttempt(int64_t now_us) {
   proposal.record = proposal.own;
   proposal.granted.clear();
   proposal.begins_us = 0;
-  proposal.attempt_until_us = now_us + options_.attempt_us;
+  proposal.attempt_until_us = now_us + options_.attempt_us + 2 * round_trip_us_;
   ++proposal.attempts;
   const Prepare prepare{.epoch = NextEpoch(), .ballot = proposal.ballot};
   const std::vector<NodeId> voters = state_.chosen.voters;  // it may be over with the last answer

@@ -132,6 +132,8 @@ class Register {
   // another proposal of this node's is under way.
   bool Propose(Record next, int64_t now_us);
   bool is_proposing() const { return proposal_.has_value(); }
+  // An attempt gets time for two of these more.
+  void SetRoundTrip(int64_t round_trip_us) { round_trip_us_ = round_trip_us; }
 
   void On(NodeId from, const RegisterMessage& message, int64_t now_us);
   // Somebody is said to know a later record.
@@ -182,6 +184,7 @@ class Register {
   const NodeId self_;
   State state_;
   const Options options_;
+  int64_t round_trip_us_ = 0;
   uint64_t random_state_;
   bool changed_ = false;
   uint64_t highest_round_ = 0;  // heard of, for the epoch at hand

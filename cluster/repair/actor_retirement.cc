@@ -37,7 +37,7 @@ bool ActorRetirement::OnTime(int64_t now_us) {
 std::optional<std::vector<const OwnerWord*>> ActorRetirement::WordsOfOthers(
     Partition partition) const {
   std::vector<const OwnerWord*> words;
-  for (const NodeId owner : ring_.OwnersOf(partition)) {
+  for (const NodeId owner : ring_.OwnersEverywhereOf(partition)) {
     if (owner == self_) continue;
     const OwnerWord* const word = collector_.LastWordOf(partition, owner);
     if (word == nullptr || word->rebuilding) return std::nullopt;
@@ -49,8 +49,8 @@ std::optional<std::vector<const OwnerWord*>> ActorRetirement::WordsOfOthers(
 // Of a partition whose first owner this node is.
 ActorRetirement::Actors ActorRetirement::FindIn(Partition partition) const {
   const auto owners = ring_.OwnersOf(partition);
-  const bool asks = !owners.empty() && owners.front() == self_ && !ring_.IsMoving(partition) &&
-                    store_.IsComplete(partition);
+  const bool asks = !owners.empty() && owners.front() == self_ &&
+                    !ring_.IsMovingAnywhere(partition) && store_.IsComplete(partition);
   const auto words = asks ? WordsOfOthers(partition) : std::nullopt;
   if (!words) return {};
   const Vnode& vnode = store_.VnodeOf(partition);

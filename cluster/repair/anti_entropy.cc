@@ -324,7 +324,7 @@ void AntiEntropy::TakeOwners(Partition partition, int64_t now_us) {
     store_.reader().DropTree(partition);
     to_build_.erase(partition);
   }
-  const auto owners = ring_.OwnersOf(partition);
+  const auto owners = ring_.OwnersEverywhereOf(partition);
   for (auto at = due_us_.lower_bound({partition, kNoNode});
        at != due_us_.end() && at->first.first == partition;) {
     const Pair pair = at->first;
@@ -632,8 +632,8 @@ bool AntiEntropy::IsFree(const Pair& pair) const {
 bool AntiEntropy::MayBegin(const Pair& pair) const {
   const auto& [partition, peer] = pair;
   const bool is_mine = self_ < peer || asked_for_.contains(pair);
-  return is_mine && IsFree(pair) && !asked_same_.contains(pair) && !ring_.IsMoving(partition) &&
-         store_.IsComplete(partition) && peers_.HasRoom(peer);
+  return is_mine && IsFree(pair) && !asked_same_.contains(pair) &&
+         !ring_.IsMovingAnywhere(partition) && store_.IsComplete(partition) && peers_.HasRoom(peer);
 }
 
 // Told before the comparison begins, so that what it had done by then is seen in it.
@@ -801,7 +801,7 @@ AntiEntropy::Told AntiEntropy::Tell(const AskDigests& message, int64_t now_us) {
 Refusal AntiEntropy::MayAnswer(NodeId from, Partition partition, uint64_t epoch,
                                RequestId id) const {
   if (epoch != ring_.EpochOf(partition)) return Refusal::kStale;
-  if (!ring_.Owns(self_, partition) || !ring_.Owns(from, partition)) return Refusal::kWrongActor;
+  if (!ring_.Owns(self_, partition) || !ring_.Keeps(from, partition)) return Refusal::kWrongActor;
   if (IsOfRefill(id)) return Refusal::kNone;
   if (ring_.IsMoving(partition)) return Refusal::kStale;
   return store_.IsComplete(partition) ? Refusal::kNone : Refusal::kRebuilding;

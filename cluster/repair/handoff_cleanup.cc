@@ -126,8 +126,8 @@ bool HandoffCleanup::RedirectHintsOf(NodeId target, Time now) {
   after = hints.back().store_key;
   for (const Hint& hint : hints) {
     const auto parts = DecodeStoreKey(hint.store_key);
-    if (!parts || ring_.Owns(target, PartitionOf(parts->slot))) continue;
-    for (const NodeId owner : ring_.OwnersOf(PartitionOf(parts->slot))) {
+    if (!parts || ring_.Keeps(target, PartitionOf(parts->slot))) continue;
+    for (const NodeId owner : ring_.OwnersEverywhereOf(PartitionOf(parts->slot))) {
       if (owner != self_) store_.hints().Add(owner, hint.store_key, hint.dots, now.unix_ms);
     }
     store_.hints().Drop(target, hint.store_key);

@@ -39,7 +39,7 @@ void HintDelivery::SendTo(NodeId node, Target& target, int64_t now_us) {
   }
   if (now_us < target.not_before_us) return Wake(target.not_before_us);
   const Peers::Whole whole(peers_);  // what a step wrote comes as a whole, mostly
-  while (target.under_way < options_.max_under_way && target.bytes < options_.max_bytes_under_way) {
+  while (HasRoom(node, target)) {
     const std::vector<Hint> hints = store_.hints().Next(node, target.after, kHintsPerLook);
     if (hints.empty()) break;
     if (target.under_way == 0) target.last_answer_us = now_us;
@@ -53,7 +53,7 @@ void HintDelivery::SendTo(NodeId node, Target& target, int64_t now_us) {
         continue;
       }
       if (IsPlanted(Mutation::kDropsHintsWhenSent)) store_.HintDelivered(hint);
-      under_way_.emplace(id, UnderWay{node, hint, *bytes, false});
+      under_way_.emplace(id, UnderWay{node, hint, *bytes, false, now_us});
       ++target.under_way;
       target.bytes += *bytes;
     }
@@ -62,6 +62,20 @@ void HintDelivery::SendTo(NodeId node, Target& target, int64_t now_us) {
   // All that there was has been gone through; what was refused, or came since, is next.
   target.after.clear();
   if (store_.hints().waiting().contains(node)) Wake(now_us + options_.retry_us);
+}
+
+bool HintDelivery::HasRoom(NodeId node, const Target& target) const {
+  if (peers_.IsFar(node)) return target.bytes < target.window;
+  return target.under_way < options_.max_under_way && target.bytes < options_.max_bytes_under_way;
+}
+
+void HintDelivery::FollowLink(Target& target, const UnderWay& answered, int64_t now_us) const {
+  constexpr int64_t kMostQueuedUs = 200'000;
+  const bool has_queued =
+      now_us - answered.sent_us > peers_.ShortestRoundTripTo(answered.target) + kMostQueuedUs;
+  target.window = has_queued ? target.window - std::min(target.window, answered.bytes / 2)
+                             : target.window + answered.bytes;
+  target.window = std::clamp(target.window, kLeastWindow, kMostWindow);
 }
 
 // Such a hint stays, and is looked at again in the next round.
@@ -91,7 +105,8 @@ std::optional<size_t> HintDelivery::Send(NodeId node, const Hint& hint, RequestI
                        .epoch = ring_.EpochOf(partition),
                        .target = peers_.ActorAt(node, partition),
                        .dots = dots,
-                       .container = *container});
+                       .container = *container,
+                       .passes_on = ring_.Keeps(node, partition) && !ring_.Owns(node, partition)});
   return kCopyOverhead + BytesOf(*container);
 }
 
@@ -100,6 +115,7 @@ void HintDelivery::PeerDown(NodeId peer) {
   Target& target = targets_[peer];
   target.under_way = 0;
   target.bytes = 0;
+  target.window = kLeastWindow;
   target.after.clear();
 }
 
@@ -120,6 +136,7 @@ bool HintDelivery::Answered(NodeId from, const ReplicateReply& reply, int64_t no
   under_way_.erase(found);
   --target.under_way;
   target.bytes -= over.bytes;
+  FollowLink(target, over, now_us);
   if (reply.refusal == Refusal::kNone) {
     store_.HintDelivered(over.hint);
   } else if (reply.refusal != Refusal::kWrongActor) {

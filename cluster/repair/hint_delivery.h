@@ -2,6 +2,10 @@
 // a bounded number under way, and strikes off what the peer has acknowledged.
 //
 // What is sent is the record as it is now, which includes all that it was when the hint was made.
+//
+// A peer in another region passes it on there. Towards such a peer the window follows the link, as
+// TCP's does: it grows while answers come within about a round trip, and shrinks when they queue
+// up.
 #pragma once
 
 #include <cstdint>
@@ -49,11 +53,15 @@ class HintDelivery {
   void Wake(int64_t now_us) { next_us_ = now_us < next_us_ ? now_us : next_us_; }
 
  private:
+  static constexpr size_t kLeastWindow = 16UL << 10;
+  static constexpr size_t kMostWindow = 4UL << 20;
+
   struct UnderWay {
     NodeId target;
     Hint hint;
     size_t bytes;
     bool sent_again;  // to the actor that the first answer named
+    int64_t sent_us;
   };
   struct Target {
     std::string after;  // the last store key sent
@@ -61,9 +69,12 @@ class HintDelivery {
     size_t bytes = 0;
     int64_t not_before_us = 0;
     int64_t last_answer_us = 0;
+    size_t window = kLeastWindow;  // in bytes, if it is in another region
   };
 
   void SendTo(NodeId node, Target& target, int64_t now_us);
+  bool HasRoom(NodeId node, const Target& target) const;
+  void FollowLink(Target& target, const UnderWay& answered, int64_t now_us) const;
   bool IsInDoubt(const Hint& hint) const;
   std::optional<size_t> Send(NodeId node, const Hint& hint, RequestId id);
 

@@ -11,6 +11,9 @@
 namespace cartwheel::cluster {
 namespace {
 
+// So many passes over a long link count as one stream, since they mostly wait.
+constexpr size_t kFarPassesInStream = 16;
+
 // 0: there is no limit.
 int64_t CostUs(uint64_t bytes, uint64_t bytes_per_second) {
   if (bytes_per_second == 0) return 0;
@@ -38,7 +41,8 @@ bool PartitionFetcher::FindJobs(int64_t now_us) {
       jobs_.erase(partition);
       continue;
     }
-    if (!ring_.IsMoving(partition) && SourcesOf(partition).empty()) {
+    if (!ring_.IsMoving(partition) && SourcesOf(partition).empty() &&
+        ring_.FarHoldersOf(partition).empty()) {
       store_.MarkComplete(partition);  // nobody else has anything
       changed = true;
       continue;
@@ -89,6 +93,25 @@ std::vector<NodeId> PartitionFetcher::SourcesOf(Partition partition) const {
   return sources;
 }
 
+// Returns the owners in other regions that are still to be gone through, once all sources of this
+// region have been, and none was complete. If no such owner can be reached, the first one that
+// comes back is waited for.
+std::vector<NodeId> PartitionFetcher::FarSourcesOf(Partition partition, const Job& job) const {
+  if (!job.passed.empty() || ring_.IsMoving(partition)) return {};
+  std::vector<NodeId> sources;
+  bool has_passed_any = false;
+  for (const NodeId node : ring_.FarHoldersOf(partition)) {
+    has_passed_any |= job.doubted.contains(node);
+    if (!job.doubted.contains(node) && !ring_.IsGone(node)) sources.push_back(node);
+  }
+  if (has_passed_any) std::erase_if(sources, [this](NodeId it) { return !peers_.IsHealthy(it); });
+  return sources;
+}
+
+size_t PartitionFetcher::LoadOf(NodeId source) const {
+  return peers_.IsFar(source) ? 1 : kFarPassesInStream;
+}
+
 // A replica that has lost records meanwhile may lack what the sources have brought or left out.
 bool PartitionFetcher::BeginsAgainAfterLoss(Partition partition, Job& job) {
   const ActorId actor = store_.ActorOf(partition);
@@ -106,7 +129,7 @@ bool PartitionFetcher::HasEnough(Partition partition, const Job& job) const {
   // What those alone had who are gone is not waited for, neither here nor below.
   const bool is_all_there_is = std::ranges::all_of(
       sources, [&](NodeId node) { return has_passed(node) || ring_.IsGone(node); });
-  if (is_all_there_is) return true;
+  if (is_all_there_is) return FarSourcesOf(partition, job).empty();
   for (const NodeId node : ring_.DeparturesOf(partition)) {
     if (node != self_ && !ring_.IsGone(node) && !has_passed(node)) return false;
   }
@@ -189,39 +212,40 @@ void PartitionFetcher::EndPass(Partition partition, Job& job) {
 }
 
 void PartitionFetcher::AskNext(int64_t now_us) {
-  size_t streams = 0;
+  const size_t most_load = options_.streams * kFarPassesInStream;
+  size_t load = 0;
   const std::vector<Partition> begun(begun_.begin(), begun_.end());
   for (const Partition partition : begun) {
     Job& job = jobs_.at(partition);
     if (job.pass->id == RequestId{}) continue;
     const int64_t since_us = peers_.OwesAnswerSince(job.pass->source, job.pass->asked_us);
     if (now_us - since_us < options_.timeout_us) {
-      ++streams;
+      load += LoadOf(job.pass->source);
       Wake(since_us + options_.timeout_us);
     } else {
       Fail(partition, "the member " + Text(job.pass->source) + " does not answer", job, now_us);
     }
   }
-  if (streams >= options_.streams || jobs_.empty()) return;
+  if (load >= most_load || jobs_.empty()) return;
   const bool must_wait = store_.engine().WritesMustWait();
   const int64_t allowed_us = must_wait ? now_us + options_.retry_us / 10 : WhenAllowed(now_us);
   if (allowed_us > now_us) return Wake(allowed_us);
   // With a limit one after the other, as it allows: answers that come together are taken in, and
   // given, in one turn, which clients wait for.
-  const auto may_ask = [&] { return streams < options_.streams && WhenAllowed(now_us) <= now_us; };
+  const auto may_ask = [&] { return load < most_load && WhenAllowed(now_us) <= now_us; };
   // Those that have begun first, so that what was moved is soon complete.
   for (const Partition partition : begun) {
     Job& job = jobs_.at(partition);
     const bool waits = job.pass && job.pass->id == RequestId{} && !job.pass->last;
-    if (waits && may_ask()) streams += BeginDue(partition, job, now_us);
+    if (waits && may_ask()) load += BeginDue(partition, job, now_us);
   }
   for (auto at = jobs_.begin(); at != jobs_.end() && may_ask(); ++at) {
-    if (!at->second.pass) streams += BeginDue(at->first, at->second, now_us);
+    if (!at->second.pass) load += BeginDue(at->first, at->second, now_us);
   }
   if (WhenAllowed(now_us) > now_us) Wake(WhenAllowed(now_us));
 }
 
-// 1: a stream more.
+// Returns the load that it adds.
 size_t PartitionFetcher::BeginDue(Partition partition, Job& job, int64_t now_us) {
   const int64_t patience_us = ring_.IsMoving(partition) ? 0 : options_.patience_us;
   const int64_t due_us = std::max(job.not_before_us, job.since_us + patience_us);
@@ -231,7 +255,7 @@ size_t PartitionFetcher::BeginDue(Partition partition, Job& job, int64_t now_us)
   }
   if (!Begin(partition, job, now_us)) return 0;
   Wake(now_us + options_.timeout_us);
-  return 1;
+  return LoadOf(job.pass->source);
 }
 
 bool PartitionFetcher::Begin(Partition partition, Job& job, int64_t now_us) {
@@ -241,7 +265,13 @@ bool PartitionFetcher::Begin(Partition partition, Job& job, int64_t now_us) {
     return false;
   }
   NodeId away = kNoNode;
-  for (const NodeId source : SourcesOf(partition)) {
+  std::vector<NodeId> sources = SourcesOf(partition);
+  const auto is_done = [&](NodeId node) {
+    return job.doubted.contains(node) || ring_.IsGone(node);
+  };
+  if (std::ranges::all_of(sources, is_done))
+    std::ranges::copy(FarSourcesOf(partition, job), std::back_inserter(sources));
+  for (const NodeId source : sources) {
     if (job.passed.contains(source) || job.doubted.contains(source)) continue;
     if (!peers_.HasRoom(source)) {
       away = source;

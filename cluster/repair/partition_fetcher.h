@@ -12,6 +12,8 @@
 // here, it compares itself with it (anti_entropy.h), and only then has gone through it. The records
 // of a source that rebuilds too may be as old.
 //
+// If no other owner of this region is complete, it also goes through owners in other regions.
+//
 // A part is asked for when the one before it is here, so the sender keeps nothing but its link's
 // output. After a broken link a pass goes on where it was; after a restart the sources leave out
 // what has arrived.
@@ -126,6 +128,8 @@ class PartitionFetcher {
   bool FindJobs(int64_t now_us);
   std::vector<NodeId> SourcesOf(Partition partition) const;
   bool BeginsAgainAfterLoss(Partition partition, Job& job);
+  std::vector<NodeId> FarSourcesOf(Partition partition, const Job& job) const;
+  size_t LoadOf(NodeId source) const;
   bool HasEnough(Partition partition, const Job& job) const;
   bool FinishPasses();
   bool MustCompare(Partition partition, const FetchPass& pass);

@@ -201,6 +201,10 @@ void SharedEviction::TellOwners(Evict& evict, NodeId asker, RequestId id) {
     told_asker = told_asker || owner == asker;
     if (peers_.HasRoom(owner)) peers_.Send(owner, evict);
   }
+  evict.id = {};
+  for (const NodeId owner : ring_.FarHoldersOf(evict.partition)) {
+    if (!evict.items.empty() && peers_.HasRoom(owner)) peers_.Send(owner, evict);
+  }
   if (told_asker) return;
   // It owns nothing of that one.
   peers_.Send(asker,
@@ -228,7 +232,7 @@ size_t SharedEviction::DecideAlone(Time now) {
 void SharedEviction::On(NodeId from, const Evict& message, Time now) {
   asked_.erase(message.id);
   if (!evicts()) return;  // whoever runs this node has said that nothing goes
-  if (!ring_.Owns(from, message.partition)) return;
+  if (!ring_.Keeps(from, message.partition)) return;
   if (!ring_.Owns(self_, message.partition)) return;
   if (ring_.EpochOf(message.partition) != message.epoch) return;
   if (message.id != RequestId{}) found_none_ = message.items.empty();
@@ -311,8 +315,14 @@ void SharedEviction::NoteUse(const KeyRef& ref, Time now) {
   // From some thirty uses on all owners are told, so that OBJECT FREQ finds a hot key at any node.
   constexpr uint8_t kHotLevel = 8;
   const NodeId chooser = ChooserOf(partition);
-  for (const NodeId owner : ring_.OwnersOf(partition)) {
-    if (owner == self_ || (owner != chooser && level < kHotLevel)) continue;
+  const auto chooses = [&](NodeId owner) {  // each region evicts for all
+    if (!peers_.IsFar(owner)) return owner == chooser;
+    return std::ranges::any_of(ring_.regions(), [&](const Ring::Region& region) {
+      return !region.holders[partition].empty() && region.holders[partition].front() == owner;
+    });
+  };
+  for (const NodeId owner : ring_.OwnersEverywhereOf(partition)) {
+    if (owner == self_ || (level < kHotLevel && !chooses(owner))) continue;
     auto& waiting = uses_[owner];
     if (waiting.size() >= options_.most_uses) {
       ++totals_.uses_dropped;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cluster/base/time.h"
+#include "storage/mutation.h"
 
 namespace cartwheel::cluster {
 
@@ -55,7 +56,7 @@ void TombstoneCollector::TakeAhead(Partition partition) {
   if (ahead == ahead_.end()) return;
   const uint64_t epoch = ring_.EpochOf(partition);
   for (auto& [node, said] : ahead->second) {
-    const bool counts = ring_.Owns(self_, partition) && ring_.Owns(node, partition);
+    const bool counts = ring_.Owns(self_, partition) && ring_.Keeps(node, partition);
     if (said.epoch != epoch || !counts) continue;
     bases_[partition].Heard(node, std::move(said.word), store_.VnodeOf(partition).received);
   }
@@ -68,6 +69,8 @@ std::vector<NodeId> TombstoneCollector::OtherOwnersOf(Partition partition) const
   for (const NodeId node : ring_.HoldersOf(partition)) {
     if (node != self_) others.push_back(node);
   }
+  const auto far = ring_.FarHoldersOf(partition);
+  others.insert(others.end(), far.begin(), far.end());
   return others;
 }
 
@@ -91,7 +94,7 @@ void TombstoneCollector::TellNext() {
 
 // Of a partition that both own.
 void TombstoneCollector::Tell(Partition partition, NodeId node, Messages& messages) {
-  const bool both = ring_.Owns(self_, partition) && ring_.Owns(node, partition);
+  const bool both = ring_.Owns(self_, partition) && ring_.Keeps(node, partition);
   if (!both || !peers_.IsLinked(node)) return;
   OwnerWord word = store_.WordOn(partition, peers_.Takes(node, kTakesTerms));
   OwnerWord& told = told_[node][partition];
@@ -103,7 +106,7 @@ void TombstoneCollector::Tell(Partition partition, NodeId node, Messages& messag
 bool TombstoneCollector::Heard(NodeId from, const TellReceived& message) {
   bool changed = false;
   for (const auto& [partition, epoch, told] : message.partitions) {
-    const bool both_own = ring_.Owns(self_, partition) && ring_.Owns(from, partition);
+    const bool both_own = ring_.Owns(self_, partition) && ring_.Keeps(from, partition);
     const uint64_t own = ring_.EpochOf(partition);
     ForgetAhead(partition, from);
     if (epoch > own) {
@@ -112,6 +115,7 @@ bool TombstoneCollector::Heard(NodeId from, const TellReceived& message) {
     }
     // Under the owners before, others may have had writes acknowledged that it has not received.
     if (epoch < own || !both_own) continue;
+    if (ring_.has_regions()) peers_.LearnActor(from, partition, told.actor);
     changed = store_.RotateIfBehind(partition, told.received) || changed;
     bases_[partition].Heard(from, told, store_.VnodeOf(partition).received);
   }
@@ -126,7 +130,10 @@ const OwnerWord* TombstoneCollector::LastWordOf(Partition partition, NodeId owne
 Floor TombstoneCollector::FloorOf(Partition partition) {
   const auto heard = bases_.find(partition);
   if (heard == bases_.end()) return {};
-  return heard->second.FloorOf(OtherOwnersOf(partition), store_.VnodeOf(partition));
+  std::vector<NodeId> others = OtherOwnersOf(partition);
+  if (IsPlanted(Mutation::kForgetsBeforeRegions))
+    std::erase_if(others, [this](NodeId node) { return peers_.IsFar(node); });
+  return heard->second.FloorOf(others, store_.VnodeOf(partition));
 }
 
 // Returns whether it is worth going on soon.

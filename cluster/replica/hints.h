@@ -63,6 +63,8 @@ class Hints {
   // Whether the key is owed to anybody.
   bool IsOwed(std::string_view store_key);
 
+  bool HasAnyFor(NodeId target) const { return minutes_.contains(target); }
+
   // None is owed any more. Costs nothing when none was.
   void Clear();
 

@@ -257,7 +257,7 @@ DecisionNumber Replica::TokenFor(const KeyRef& ref, Decision decision, int64_t n
 }
 
 const Container* Replica::LoadIfDecided(const KeyRef& ref, Partition partition, Loaded& out) {
-  if (promises_->promised(partition) == kNoTerm) return nullptr;
+  if (promises_->promised(partition) == kNoTerm || !is_in_home_) return nullptr;
   LoadPacked(ref, out.record);
   return out.packed() == nullptr && out.container().IsDecided() ? &out.container() : nullptr;
 }
@@ -386,6 +386,12 @@ void Replica::SetOwnership(const Ownership& now) {
     vnodes().Renew(partition);
     records_->NoteEarlierRecords(partition);
   }
+}
+
+// A term from before the change may be that of decisions in another region.
+void Replica::SetInHome(bool is_in_home) {
+  if (std::exchange(is_in_home_, is_in_home) == is_in_home) return;
+  for (Partition partition = 0; partition < kPartitions; ++partition) promises_->Resign(partition);
 }
 
 bool Replica::RotateIfBehind(Partition partition, const ReceivedDots& received) {
@@ -782,6 +788,14 @@ bool Replica::AddHint(NodeId target, const KeyRef& ref, std::span<const Dot> dot
     for (const Page& page : copy->paging->pages) OwePages(target, *large, page.range, now_ms);
   }
   return true;
+}
+
+bool Replica::AddHint(NodeId target, const KeyRef& ref, std::span<const Dot> dots, int64_t now_ms,
+                      const PageRanges& pages) {
+  Container copy;
+  copy.paging.emplace();
+  for (const PageRange range : pages) copy.paging->pages.push_back({range, {}});
+  return AddHint(target, ref, dots, now_ms, &copy);
 }
 
 void Replica::OwePages(NodeId target, const LargeCollection& large, PageRange range,

@@ -155,6 +155,8 @@ class Replica {
   bool IsDecided(const KeyRef& ref, Partition partition) {
     return LoadIfDecided(ref, partition, loaded_) != nullptr;
   }
+  // Outside of the home region no key counts as decided, so plain writes need no term.
+  void SetInHome(bool is_in_home);
   Promises& promises() const { return *promises_; }
   Doubts& doubts() const { return *doubts_; }
   // Erases the keys of the partition that are in doubt, as if the disk had lost them. The partition
@@ -274,6 +276,9 @@ class Replica {
   // `copy`: the root that brings the writes, or nullptr if they may be in any page.
   bool AddHint(NodeId target, const KeyRef& ref, std::span<const Dot> dots, int64_t now_ms,
                const Container* copy = nullptr);
+  // The same for writes to the root, and to the pages in these ranges.
+  bool AddHint(NodeId target, const KeyRef& ref, std::span<const Dot> dots, int64_t now_ms,
+               const PageRanges& pages);
   // Returns what the hint brings, or nullptr if that is gone.
   const Container* LoadHinted(const Hint& hint, Loaded& out);
   // The target has stored the record as it was when `hint` was read, or there is no record. What
@@ -423,6 +428,7 @@ class Replica {
   bool ownership_due_ = false;         // to be stored
   bool syncs_next_commit_ = false;
   bool refuses_values_ = false;
+  bool is_in_home_ = true;
   bool keeps_borrowed_ = false;
   Loaded loaded_;                  // scratch, reused: the record at hand
   std::string text_;               // scratch, reused

@@ -1,24 +1,41 @@
 #include "cluster/ring/enough_owners.h"
 
 #include <algorithm>
+#include <map>
+#include <string_view>
 #include <vector>
 
+#include "cluster/ring/region_filter.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
+namespace {
+
+std::map<std::string_view, size_t> MissingOwnersByRegion(const Topology& topology) {
+  if (IsPlanted(Mutation::kLeavesCopiesMissing)) return {};
+  std::map<std::string_view, size_t> missing = {{topology.home, topology.n}};
+  for (const TopologyMember& member : topology.members) {
+    if (member.weight == 0 || member.gone) continue;
+    size_t& of_region = missing.try_emplace(member.region, topology.n).first->second;
+    if (of_region > 0) --of_region;
+  }
+  return missing;
+}
+
+}  // namespace
 
 size_t MissingOwners(const Topology& topology) {
-  if (IsPlanted(Mutation::kLeavesCopiesMissing)) return 0;
-  const auto owners = static_cast<size_t>(std::ranges::count_if(
-      topology.members, [](const TopologyMember& it) { return it.weight > 0 && !it.gone; }));
-  return topology.n - std::min<size_t>(topology.n, owners);
+  size_t missing = 0;
+  for (const auto& [region, count] : MissingOwnersByRegion(topology)) missing += count;
+  return missing;
 }
 
 Topology WithEnoughOwners(const Topology& before, const std::set<NodeId>& away, Placing placing) {
-  size_t missing = MissingOwners(before);
+  auto by_region = MissingOwnersByRegion(before);
   std::vector<TopologyMember> owners;
   for (const TopologyMember& member : before.members) {
-    if (missing == 0) break;
+    size_t& missing = by_region[member.region];
+    if (missing == 0) continue;
     const bool waits = member.weight == 0 && member.weight_to_be() > 0;
     if (!waits || away.contains(member.node)) continue;
     owners.push_back(member);
@@ -30,16 +47,20 @@ Topology WithEnoughOwners(const Topology& before, const std::set<NodeId>& away, 
 }
 
 std::vector<bool> PartitionsBelowN(const Topology& topology) {
-  const size_t most = std::min<size_t>(topology.n, OwningMembers(topology).size());
-  std::vector<bool> below;
-  below.reserve(kPartitions);
-  for (size_t partition = 0; partition < kPartitions; ++partition) {
-    const auto row = RowOf(topology.owners, static_cast<Partition>(partition));
-    const auto owners = std::ranges::count_if(row, [&](NodeId owner) {
-      const TopologyMember* const member = FindMember(topology, owner);
-      return member != nullptr && !member->gone;
-    });
-    below.push_back(static_cast<size_t>(owners) < most);
+  std::vector<bool> below(kPartitions);
+  for (const std::vector<Member>& region : MembersByRegion(OwningMembers(topology))) {
+    const size_t most = std::min<size_t>(topology.n, region.size());
+    for (Partition partition = 0; partition < kPartitions; ++partition) {
+      size_t listed = 0;
+      size_t alive = 0;
+      for (const NodeId owner : RowOf(topology.owners, partition)) {
+        const TopologyMember* const member = FindMember(topology, owner);
+        if (member != nullptr && member->region != region.front().region) continue;
+        ++listed;
+        if (member != nullptr && !member->gone) ++alive;
+      }
+      if (listed > 0 && alive < most) below[partition] = true;
+    }
   }
   return below;
 }

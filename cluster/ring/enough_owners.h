@@ -1,6 +1,9 @@
 // No partition is to have fewer copies than N while there are members that could hold one more: a
 // member that waits for its share gets it at once where too few own something. What an operator
 // decides about is mere rebalancing.
+//
+// This holds in each region that has owners. A new region waits for the operator, since it is going
+// to get a copy of everything.
 #pragma once
 
 #include <cstddef>

@@ -6,6 +6,7 @@
 
 #include "cluster/ring/enough_owners.h"
 #include "cluster/ring/placement.h"
+#include "cluster/ring/region_filter.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -45,7 +46,19 @@ struct Round {
   const Topology& topology;
   const MemberStates& states;
   const MoveOptions& options;
+  const RegionFilter regions{RingMembers(topology), topology.home};
 
+  // Whether it holds for each region whose owners change. `holds` gets the region and the owners
+  // that it uses before and after.
+  bool InEachRegion(Row from, Row to, auto&& holds) const {
+    if (regions.size() == 1) return holds(0, from, to);
+    for (size_t region = 0; region < regions.size(); ++region) {
+      if (!AreSame(regions.In(region, from), regions.In(region, to)) &&
+          !holds(region, regions.UsedBy(region, from), regions.UsedBy(region, to)))
+        return false;
+    }
+    return true;
+  }
   bool IsLinked(NodeId node) const {
     const auto state = states.find(node);
     return state != states.end() && state->second.linked;
@@ -79,9 +92,11 @@ struct Round {
   }
   // Those who have to know of a move: who comes, who goes, and enough of all.
   bool TheyAre(Row from, Row to, bool departures_too, auto&& are) const {
-    return AllAre(Difference(to, from), are) &&
-           (!departures_too || AllAre(Difference(from, to), are)) && EnoughAre(from, are) &&
-           EnoughAre(to, are);
+    return InEachRegion(from, to, [&](size_t, Row before, Row after) {
+      return AllAre(Difference(after, before), are) &&
+             (!departures_too || AllAre(Difference(before, after), are)) &&
+             EnoughAre(before, are) && EnoughAre(after, are);
+    });
   }
 };
 
@@ -142,12 +157,15 @@ std::vector<NodeId> WhoCount(Row from, Row to) {
 // and another change of owners would take them to have it. That can be so while there are fewer
 // than N of them, or more.
 bool IsHandedOn(const Round& round, Partition partition, Row from, Row to) {
-  if (from.size() == round.topology.n) return true;
-  return std::ranges::all_of(round.topology.members, [&](const TopologyMember& member) {
-    if (member.gone || HasOwner(from, member.node) || HasOwner(to, member.node)) return true;
-    const auto state = round.states.find(member.node);
-    return state != round.states.end() && state->second.drained &&
-           state->second.epoch >= round.topology.epochs[partition];
+  return round.InEachRegion(from, to, [&](size_t region, Row before, Row) {
+    if (before.size() == round.topology.n) return true;
+    return std::ranges::all_of(round.topology.members, [&](const TopologyMember& member) {
+      if (member.gone || HasOwner(from, member.node) || HasOwner(to, member.node)) return true;
+      if (round.regions.RegionOf(member.node) != region) return true;
+      const auto state = round.states.find(member.node);
+      return state != round.states.end() && state->second.drained &&
+             state->second.epoch >= round.topology.epochs[partition];
+    });
   });
 }
 
@@ -194,6 +212,30 @@ std::vector<NodeId> TowardsTarget(const Round& round, Row from, Row target) {
   return to;
 }
 
+std::vector<NodeId> TowardsTargetInEachRegion(const Round& round, Row from, Row target) {
+  std::vector<NodeId> to;
+  for (size_t region = 0; region < round.regions.size(); ++region) {
+    const std::vector<NodeId> before = round.regions.In(region, from);
+    std::vector<NodeId> after = round.regions.In(region, target);
+    if (!before.empty() && !after.empty()) after = TowardsTarget(round, before, after);
+    to.insert(to.end(), after.begin(), after.end());
+  }
+  return to;
+}
+
+// Each decision of the former home is at a majority of the owners in the new one (home_arrival.h).
+bool HasHomeArrived(const Round& round) {
+  for (Partition partition = 0; partition < kPartitions; ++partition) {
+    const auto owners =
+        round.regions.In(round.regions.home(), RowOf(round.topology.owners, partition));
+    const auto have = std::ranges::count_if(owners, [&](NodeId owner) {
+      return round.HasArrived(owner, {.partition = partition, .to = {}});
+    });
+    if (static_cast<size_t>(have) < MajorityOf(owners.size())) return false;
+  }
+  return true;
+}
+
 bool Begin(const Round& round, const OwnerTable& target, Topology& next) {
   OnTheirWay on_their_way;
   std::vector<bool> moves(kPartitions);
@@ -218,7 +260,7 @@ bool Begin(const Round& round, const OwnerTable& target, Topology& next) {
   for (const Partition partition : order) {
     const Row from = RowOf(round.topology.owners, partition);
     if (moves[partition] || AreSame(from, RowOf(target, partition))) continue;
-    std::vector<NodeId> to = TowardsTarget(round, from, RowOf(target, partition));
+    std::vector<NodeId> to = TowardsTargetInEachRegion(round, from, RowOf(target, partition));
     if (!MayBegin(round, from, to, on_their_way)) continue;
     if (!IsHandedOn(round, partition, from, to)) continue;
     for (const NodeId node : WhoCount(from, to)) ++on_their_way[node];
@@ -262,7 +304,8 @@ bool HasLeft(const Topology& topology, const TopologyMember& member) {
 bool IsSettled(const Topology& topology) {
   const bool somebody_leaves = std::ranges::any_of(
       topology.members, [&](const TopologyMember& member) { return HasLeft(topology, member); });
-  return topology.moves.empty() && !somebody_leaves && TargetOf(topology) == topology.owners;
+  return topology.moves.empty() && !somebody_leaves && topology.former_home.empty() &&
+         TargetOf(topology) == topology.owners;
 }
 
 OwnerTable TargetOf(const Topology& topology) {
@@ -288,6 +331,8 @@ std::optional<Topology> NextMoves(const Topology& topology, const OwnerTable& ta
   const Round round{.topology = topology, .states = states, .options = options};
   const bool somebody_owns = !OwningMembers(topology).empty();
   Topology next = topology;
+  if (!std::exchange(next.former_home, {}).empty())
+    return HasHomeArrived(round) ? std::optional(next) : std::nullopt;
   bool changes = GoOn(round, next);
   const bool may_begin = topology.halt.empty() || topology.halt == kCancelled;
   if (may_begin && somebody_owns) changes = Begin(round, target, next) || changes;

@@ -21,6 +21,9 @@
 //
 // Partitions with too few copies come first, and an operator who cancels moves cancels none of
 // those.
+//
+// With regions, the rules hold for the owners that each region uses (region_filter.h). A region
+// whose owners stay is not waited for. No move begins while the home moves.
 #pragma once
 
 #include <cstdint>
@@ -53,8 +56,8 @@ struct MoveOptions {
   Levels levels;
 };
 
-// Nothing is to be moved: the owners are those that the weights ask for, and nobody is to be taken
-// out.
+// Nothing is to be moved, not even the home: the owners are those that the weights ask for, and
+// nobody is to be taken out.
 bool IsSettled(const Topology& topology);
 
 // It is to own nothing, and owns nothing any more: what it still keeps for others is waited for.

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "cluster/base/rendezvous.h"
+#include "cluster/ring/region_filter.h"
 #include "storage/check.h"
 
 namespace cartwheel::cluster {
@@ -427,22 +428,38 @@ class Placer {
 }  // namespace
 
 std::vector<double> FairShares(std::span<const Member> members, size_t n) {
-  std::vector<double> shares;
-  for (const Fixed share : ShapeOf(members, n).shares) {
-    shares.push_back(static_cast<double>(share) / static_cast<double>(kOne));
+  std::map<NodeId, Fixed> by_node;
+  for (const std::vector<Member>& region : MembersByRegion(members)) {
+    const Shape shape = ShapeOf(region, n);
+    for (size_t i = 0; i < region.size(); ++i) by_node[region[i].node] = shape.shares[i];
   }
+  std::vector<double> shares;
+  for (const Member& member : members)
+    shares.push_back(static_cast<double>(by_node[member.node]) / static_cast<double>(kOne));
   return shares;
 }
 
 size_t MostPerZone(std::span<const Member> members, size_t n) {
-  return ShapeOf(members, n).per_zone;
+  size_t most = 0;
+  for (const std::vector<Member>& region : MembersByRegion(members))
+    most = std::max(most, ShapeOf(region, n).per_zone);
+  return most;
 }
 
 OwnerTable Place(const OwnerTable& before, std::span<const Member> members, size_t n) {
   storage::Check(!members.empty() && n > 0, "somebody owns something");
   std::vector<Member> sorted(members.begin(), members.end());
   std::ranges::sort(sorted, {}, &Member::node);
-  return Placer(before, sorted, n).Run();
+  std::vector<OwnerTable> tables;
+  for (const std::vector<Member>& region : MembersByRegion(sorted))
+    tables.push_back(Placer(before, region, n).Run());
+  OwnerTable joined;
+  for (const OwnerTable& table : tables) joined.copies += table.copies;
+  for (Partition partition = 0; partition < kPartitions; ++partition) {
+    for (const OwnerTable& table : tables)
+      std::ranges::copy(RowOf(table, partition), std::back_inserter(joined.nodes));
+  }
+  return joined;
 }
 
 }  // namespace cartwheel::cluster

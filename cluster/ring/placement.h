@@ -6,6 +6,8 @@
 // table: there is no walk over neighbouring tokens, and no rule that every version of the program
 // has to follow alike for ever. It still depends on nothing but its arguments: whole numbers and
 // hashes, so any machine comes to the same.
+//
+// Each region is placed by itself, with n copies of its own.
 #pragma once
 
 #include <cstddef>

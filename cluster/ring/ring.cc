@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string_view>
 
 #include "cluster/base/rendezvous.h"
+#include "cluster/ring/region_filter.h"
 #include "storage/check.h"
 
 namespace cartwheel::cluster {
@@ -71,7 +73,7 @@ void Tighten(OwnerTable& table) {
 // ---- the ring
 
 Ring::Ring(std::vector<Member> members, const OwnerTable& owners, std::span<const Move> moves,
-           std::span<const uint64_t> epochs, const Ring* before)
+           std::span<const uint64_t> epochs, const Ring* before, const Viewpoint& viewpoint)
     : members_(std::move(members)), copies_(owners.copies), rows_(kPartitions) {
   std::ranges::sort(members_, {}, &Member::node);
   storage::Check(!members_.empty() && members_.size() <= kMaxMembers,
@@ -79,40 +81,105 @@ Ring::Ring(std::vector<Member> members, const OwnerTable& owners, std::span<cons
   storage::Check(members_.front().node != kNoNode &&
                      std::ranges::adjacent_find(members_, {}, &Member::node) == members_.end(),
                  "members are distinct");
-  storage::Check(copies_ > 0 && copies_ <= kMaxCopies &&
+  storage::Check(copies_ > 0 && copies_ <= kMaxOwners &&
                      owners.nodes.size() == copies_ * kPartitions &&
                      (epochs.empty() || epochs.size() == kPartitions),
                  "the table has the same number of places for every partition");
+  const RegionFilter filter(members_, viewpoint.home);
+  TakeRegions(filter, viewpoint);
+  if (has_regions()) copies_ = 0;
   std::vector<const Move*> move_of(kPartitions);
   for (const Move& move : moves) move_of[move.partition] = &move;
   lists_.reserve(kPartitions * members_.size());
-  const bool same_members = before != nullptr && before->members_ == members_;
+  const bool same_members =
+      before != nullptr && before->members_ == members_ && before->own_ == own_;
   for (size_t i = 0; i < kPartitions; ++i) {
     const auto partition = static_cast<Partition>(i);
     if (!epochs.empty()) rows_[i].epoch = epochs[i];
     const auto row = RowOf(owners, partition);
     storage::Check(!row.empty(), "every partition has owners");
-    const std::vector<NodeId> holders = SetHolders(rows_[i], row, move_of[i]);
+    const std::vector<NodeId> holders =
+        has_regions() ? SetHoldersOfRegions(partition, row, move_of[i], filter)
+                      : SetHolders(rows_[i], row, move_of[i]);
+    rows_[i].moving_anywhere = move_of[i] != nullptr;
     if (same_members && std::ranges::equal(before->HoldersOf(partition), holders)) {
       const auto list = before->PreferenceList(partition);
       lists_.insert(lists_.end(), list.begin(), list.end());
     } else {
       ListPartition(partition, holders);
     }
-    if (move_of[i] != nullptr) copies_ = std::max(copies_, move_of[i]->to.size());
+    rows_[i].listed = static_cast<uint16_t>(lists_.size() - i * members_.size());
+    lists_.resize((i + 1) * members_.size(), kNoNode);
+    if (move_of[i] != nullptr && !has_regions()) copies_ = std::max(copies_, move_of[i]->to.size());
   }
-  if (members_.size() > copies_ + 1) return;
-  for (const Member& member : members_) owners_of_all_.push_back(member.node);
+  std::set<NodeId> near(own_region().members.begin(), own_region().members.end());
+  for (Partition partition = 0; partition < kPartitions && has_regions(); ++partition)
+    near.insert(HoldersOf(partition).begin(), HoldersOf(partition).end());
+  near_.assign(near.begin(), near.end());
+  FindOwnersOfAll();
+}
+
+void Ring::TakeRegions(const RegionFilter& filter, const Viewpoint& viewpoint) {
+  own_ = filter.RegionOf(viewpoint.self);
+  former_ = home_ = filter.home();
+  for (size_t region = 0; region < filter.size(); ++region) {
+    regions_.push_back({.name = filter.NameOf(region)});
+    if (filter.NameOf(region) == viewpoint.former_home) former_ = region;
+  }
+  for (const Member& member : members_)
+    regions_[filter.RegionOf(member.node)].members.push_back(member.node);
+  if (!has_regions()) return;
+  far_.resize(kPartitions);
+  for (Region& region : regions_) {
+    region.holders.resize(kPartitions);
+    region.owners_of_all = region.members;
+  }
+}
+
+void Ring::FindOwnersOfAll() {
+  for (Region& region : regions_) {
+    size_t copies = 0;
+    for (const auto& holders : region.holders) copies = std::max(copies, holders.size());
+    if (region.members.size() > copies + 1) region.owners_of_all.clear();
+  }
+  if (near_.size() > copies_ + 1) return;
+  owners_of_all_ = near_;
   for (Partition partition = 0; partition < kPartitions; ++partition) {
     std::erase_if(owners_of_all_,
                   [&](NodeId node) { return std::ranges::count(OwnersOf(partition), node) == 0; });
   }
 }
 
+// Returns the holders that this node uses, as SetHolders does. A move in another region is none
+// here.
+std::vector<NodeId> Ring::SetHoldersOfRegions(Partition partition, std::span<const NodeId> owners,
+                                              const Move* move, const RegionFilter& filter) {
+  const std::span<const NodeId> after = move == nullptr ? owners : std::span(move->to);
+  const MoveStep step = move == nullptr ? MoveStep::kPrepare : move->step;
+  const std::vector<NodeId> from = filter.UsedBy(own_, owners);
+  const Move used{partition, step, filter.UsedBy(own_, after)};
+  copies_ = std::max({copies_, from.size(), used.to.size()});
+  std::vector<NodeId> holders = SetHolders(
+      rows_[partition], from, std::ranges::is_permutation(from, used.to) ? nullptr : &used);
+  for (size_t i = 0; i < regions_.size(); ++i) {
+    Region& region = regions_[i];
+    Row row;
+    const Move of_region{partition, step, filter.In(i, after)};
+    const auto& its = region.holders[partition] = SetHolders(row, filter.In(i, owners), &of_region);
+    const auto read = std::span(its).first(row.owners);
+    std::erase_if(region.owners_of_all,
+                  [read](NodeId node) { return std::ranges::count(read, node) == 0; });
+    std::ranges::copy_if(its, std::back_inserter(far_[partition]),
+                         [&](NodeId node) { return std::ranges::count(holders, node) == 0; });
+  }
+  return holders;
+}
+
 // Returns the holders: whom reads ask, then the others.
 std::vector<NodeId> Ring::SetHolders(Row& row, std::span<const NodeId> owners, const Move* move) {
   const std::span<const NodeId> after = move == nullptr ? owners : std::span(move->to);
-  storage::Check(after.size() <= kMaxCopies, "a partition has at most seven owners");
+  storage::Check(owners.size() <= kMaxCopies && after.size() <= kMaxCopies,
+                 "a partition has at most seven owners in a region");
   const auto is_in = [](std::span<const NodeId> nodes, NodeId node) {
     return std::ranges::find(nodes, node) != nodes.end();
   };
@@ -138,17 +205,20 @@ void Ring::ListPartition(Partition partition, std::span<const NodeId> owners) {
   std::map<std::string_view, size_t> zones;
   std::vector<bool> used;
   std::vector<Fallback> fallbacks;
+  size_t elsewhere = 0;
   for (const Member& member : members_) {
     const size_t zone = zones.try_emplace(member.zone, zones.size()).first->second;
     used.resize(zones.size());
     if (std::ranges::find(owners, member.node) != owners.end()) {
       used[zone] = true;
+    } else if (member.region != own_region().name) {
+      ++elsewhere;
     } else {
       const bool last = member.weight == 0 || member.gone;
       fallbacks.push_back({last, Rendezvous(partition, member.node), member.node, zone});
     }
   }
-  storage::Check(fallbacks.size() + owners.size() == members_.size(),
+  storage::Check(fallbacks.size() + owners.size() + elsewhere == members_.size(),
                  "a partition's owners are distinct members");
   std::ranges::sort(fallbacks, [](const Fallback& a, const Fallback& b) {
     if (a.last != b.last) return b.last;
@@ -178,6 +248,22 @@ uint8_t Ring::QuorumsOf(Partition partition, size_t holder) const {
 bool Ring::Owns(NodeId node, Partition partition) const {
   const auto holders = HoldersOf(partition);
   return std::ranges::find(holders, node) != holders.end();
+}
+
+bool Ring::IsNear(NodeId node) const {
+  return std::ranges::binary_search(near_, node);
+}
+
+Ring::Nodes Ring::OwnersEverywhereOf(Partition partition) const {
+  const auto near = OwnersOf(partition);
+  const auto far = FarHoldersOf(partition);
+  Nodes owners(near.begin(), near.end());
+  owners.insert(owners.end(), far.begin(), far.end());
+  return owners;
+}
+
+bool Ring::Keeps(NodeId node, Partition partition) const {
+  return Owns(node, partition) || std::ranges::count(FarHoldersOf(partition), node) > 0;
 }
 
 std::vector<NodeId> Ring::DeparturesOf(Partition partition) const {

@@ -8,9 +8,13 @@
 // While a partition moves (moves.h) it has two sets of owners, before and after: writes go to both,
 // reads to one of them. Each change of a partition's owners or of its step has a number, the epoch
 // of the partition, and what is asked of a replica under another one is not done.
+//
+// In a cluster with regions a ring is that of one node. Owners, holders and the preference list are
+// those of its region (region_filter.h), unless a name says otherwise.
 #pragma once
 
 #include <array>
+#include <boost/container/small_vector.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -19,6 +23,7 @@
 
 #include "cluster/base/levels.h"
 #include "cluster/base/node_id.h"
+#include "cluster/base/region_name.h"
 #include "cluster/base/slot.h"
 
 namespace cartwheel::cluster {
@@ -30,11 +35,15 @@ struct Member {
   std::string zone;     // what fails together; may be empty
   uint32_t weight = 1;  // of what it holds, beside others; 0..kMaxWeight
   bool gone = false;    // it is dead, says an operator: nothing is waited for that it alone holds
+  std::string region{kDefaultRegion};
 
   bool operator==(const Member&) const = default;
 };
 
-// Of every partition the owners, first coordinator first.
+// The most owners that a partition has in all regions together.
+inline constexpr size_t kMaxOwners = kMaxCopies * kMaxRegions;
+
+// Of every partition the owners, region by region, and in each the first coordinator first.
 struct OwnerTable {
   size_t copies = 0;  // the most owners that a partition has: min(N, members), or on its way
   std::vector<NodeId> nodes;  // partition by partition, each filled up with kNoNode
@@ -71,8 +80,26 @@ OwnerTable RotatedTable(std::span<const Member> members, size_t n);
 inline constexpr uint8_t kOfOwners = 1;  // of a partition that does not move the only one
 inline constexpr uint8_t kOfOwnersAfter = 2;
 
+// Whose ring it is, and where the cluster decides.
+struct Viewpoint {
+  NodeId self = kNoNode;  // kNoNode: a node of the home
+  std::string home{kDefaultRegion};
+  std::string former_home{};  // empty unless the home is moving
+};
+
+class RegionFilter;
+
 class Ring {
  public:
+  struct Region {
+    std::string name;
+    std::vector<NodeId> members{};  // by id
+    // The next two are empty in a cluster of one region.
+    std::vector<std::vector<NodeId>> holders{};  // by partition, in the order of HoldersOf
+    std::vector<NodeId> owners_of_all{};
+  };
+  using Nodes = boost::container::small_vector<NodeId, size_t{2} * kMaxCopies>;
+
   // The preference lists of all partitions are kept: 8 KiB a member.
   static constexpr size_t kMaxMembers = 512;
 
@@ -80,9 +107,10 @@ class Ring {
   // and after a move. Moves are of distinct partitions. `epochs`: of each partition; empty: 0.
   // `before`: what stays as it is there costs less.
   Ring(std::vector<Member> members, const OwnerTable& owners, std::span<const Move> moves = {},
-       std::span<const uint64_t> epochs = {}, const Ring* before = nullptr);
+       std::span<const uint64_t> epochs = {}, const Ring* before = nullptr,
+       const Viewpoint& viewpoint = {});
 
-  // By id.
+  // Of all regions, by id.
   std::span<const Member> members() const { return members_; }
   // The most owners that a partition has.
   size_t copies() const { return copies_; }
@@ -106,12 +134,12 @@ class Ring {
   uint64_t EpochOf(Partition partition) const { return rows_[partition].epoch; }
   // Whose holders, step or epoch are others than there; all, where the members are others.
   PartitionSet DifferentFrom(const Ring& before) const;
-  // Every member once: the holders, then the fallbacks by rendezvous hash (Thaler and Ravishankar,
-  // 1998) of partition and node, so that what a lost node held is spread over all others. The
-  // first fallbacks are one of each zone that has neither a holder nor an earlier fallback; the
-  // last are those with no weight, which are on their way in or out.
+  // Every member of the region once: the holders, then the fallbacks by rendezvous hash (Thaler and
+  // Ravishankar, 1998) of partition and node, so that what a lost node held is spread over all
+  // others. The first fallbacks are one of each zone that has neither a holder nor an earlier
+  // fallback; the last are those with no weight, which are on their way in or out.
   std::span<const NodeId> PreferenceList(Partition partition) const {
-    return std::span(lists_).subspan(partition * members_.size(), members_.size());
+    return std::span(lists_).subspan(partition * members_.size(), rows_[partition].listed);
   }
   // The members that are among OwnersOf every partition, by id. It is empty if there are two or
   // more members beyond the copies: one more is how a cluster looks while a node is being replaced.
@@ -119,12 +147,38 @@ class Ring {
 
   bool IsGone(NodeId node) const;
 
+  // --- Regions
+
+  bool has_regions() const { return regions_.size() > 1; }
+  // By name.
+  std::span<const Region> regions() const { return regions_; }
+  const Region& own_region() const { return regions_[own_]; }
+  const Region& home_region() const { return regions_[home_]; }
+  // Returns nullptr unless the home is moving.
+  const Region* former_home() const { return former_ == home_ ? nullptr : &regions_[former_]; }
+  // Whether the nodes of this region decide for the whole cluster now.
+  bool is_home() const { return own_ == home_ && former_ == home_; }
+  // The members that are in some preference list, by id.
+  std::span<const NodeId> near() const { return near_; }
+  bool IsNear(NodeId node) const;
+  // The holders in all regions that are not among HoldersOf.
+  std::span<const NodeId> FarHoldersOf(Partition partition) const {
+    return far_.empty() ? std::span<const NodeId>() : far_[partition];
+  }
+  // OwnersOf, then FarHoldersOf.
+  Nodes OwnersEverywhereOf(Partition partition) const;
+  // Whether the node is a holder in any region.
+  bool Keeps(NodeId node, Partition partition) const;
+  bool IsMovingAnywhere(Partition partition) const { return rows_[partition].moving_anywhere; }
+
  private:
   struct Row {
     uint8_t owners = 0;
     uint8_t holders = 0;
     bool moving = false;
     bool switched = false;
+    bool moving_anywhere = false;
+    uint16_t listed = 0;
     std::array<uint8_t, size_t{2} * kMaxCopies> quorums{};  // by holder
     uint64_t epoch = 0;
 
@@ -132,13 +186,23 @@ class Ring {
   };
 
   static std::vector<NodeId> SetHolders(Row& row, std::span<const NodeId> owners, const Move* move);
+  std::vector<NodeId> SetHoldersOfRegions(Partition partition, std::span<const NodeId> owners,
+                                          const Move* move, const RegionFilter& filter);
+  void TakeRegions(const RegionFilter& filter, const Viewpoint& viewpoint);
   void ListPartition(Partition partition, std::span<const NodeId> holders);
+  void FindOwnersOfAll();
 
   std::vector<Member> members_;
   size_t copies_;
   std::vector<Row> rows_;  // by partition
   std::vector<NodeId> owners_of_all_;
   std::vector<NodeId> lists_;  // partition by partition, members_.size() of each
+  std::vector<Region> regions_;
+  size_t own_ = 0;
+  size_t home_ = 0;
+  size_t former_ = 0;  // home_ unless the home is moving
+  std::vector<NodeId> near_;
+  std::vector<std::vector<NodeId>> far_;  // by partition; empty with one region
 };
 
 }  // namespace cartwheel::cluster

@@ -1,6 +1,7 @@
 #include "cluster/ring/topology.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <unordered_map>
 #include <utility>
@@ -18,6 +19,7 @@ constexpr uint8_t kTopologyFormat = 3;
 constexpr uint8_t kTopologyFormatOfMd5 = 4;
 // Is added to either. Without a plan, earlier releases can read the record again.
 constexpr uint8_t kFormatWithPlannedN = 2;
+constexpr uint8_t kFormatWithRegions = 4;  // likewise
 constexpr uint64_t kNoPlace = 0xffff;
 // No cluster has seen so many changes; what is added to one of them still fits.
 constexpr uint64_t kMaxEpoch = uint64_t{1} << 62;
@@ -41,6 +43,12 @@ void Append(const Move& move, const Places& places, ByteWriter& out) {
   out.Little<2>(move.partition).U8(static_cast<uint8_t>(move.step));
   out.U8(static_cast<uint8_t>(move.to.size()));
   for (const NodeId owner : move.to) out.Little<2>(places.at(static_cast<uint64_t>(owner)));
+}
+
+bool NamesRegions(const Topology& topology) {
+  const auto is_named = [](const TopologyMember& it) { return it.region != kDefaultRegion; };
+  return topology.home != kDefaultRegion || !topology.former_home.empty() ||
+         std::ranges::any_of(topology.members, is_named);
 }
 
 // ---- decoding
@@ -79,6 +87,20 @@ std::vector<TopologyMember> TakeMembers(ByteReader& in) {
   return members;
 }
 
+void TakeRegions(Topology& topology, ByteReader& in) {
+  std::set<std::string_view> regions;
+  for (TopologyMember& member : topology.members) {
+    member.region = in.Bytes();
+    in.Require(IsRegionName(member.region));
+    regions.insert(member.region);
+  }
+  topology.home = in.Bytes();
+  topology.former_home = in.Bytes();
+  in.Require(regions.size() <= kMaxRegions && NamesRegions(topology));
+  in.Require(IsRegionName(topology.home) && topology.former_home != topology.home);
+  in.Require(topology.former_home.empty() || IsRegionName(topology.former_home));
+}
+
 NodeId TakeOwner(const Topology& topology, ByteReader& in) {
   const uint64_t place = in.Little<2>();
   in.Require(place < topology.members.size());
@@ -88,18 +110,21 @@ NodeId TakeOwner(const Topology& topology, ByteReader& in) {
 // Distinct ones, at least one.
 std::vector<NodeId> TakeDistinct(uint64_t count, const Topology& topology, ByteReader& in) {
   std::vector<NodeId> owners;
-  in.Require(count >= 1 && count <= kMaxCopies);
+  in.Require(count >= 1 && count <= kMaxOwners);
   for (uint64_t i = 0; i < count && in.ok(); ++i) {
     const NodeId owner = TakeOwner(topology, in);
     in.Require(std::ranges::find(owners, owner) == owners.end());
     owners.push_back(owner);
   }
+  std::map<std::string_view, size_t> in_region;
+  for (size_t i = 0; i < owners.size() && count > kMaxCopies && in.ok(); ++i)
+    in.Require(++in_region[FindMember(topology, owners[i])->region] <= kMaxCopies);
   return owners;
 }
 
 OwnerTable TakeRows(const Topology& topology, ByteReader& in) {
   OwnerTable owners{.copies = in.U8(), .nodes = {}};
-  in.Require(owners.copies >= 1 && owners.copies <= kMaxCopies);
+  in.Require(owners.copies >= 1 && owners.copies <= kMaxOwners);
   size_t longest = 0;
   for (size_t row = 0; row < kPartitions && in.ok(); ++row) {
     ByteReader bytes(in.Take(2 * owners.copies));
@@ -177,7 +202,40 @@ void EraseGoneThatOwnNothing(Topology& topology) {
   });
 }
 
+// A home whose members are all gone has nothing to hand over.
+void KeepHome(Topology& topology) {
+  if (HasOwnerIn(topology, topology.home)) return;
+  for (const TopologyMember& member : topology.members) {
+    if (member.gone || member.weight == 0) continue;
+    topology.home =
+        HasOwnerIn(topology, topology.former_home) ? topology.former_home : member.region;
+    topology.former_home.clear();
+    return;
+  }
+}
+
+// Returns the voters that regions with owners get in turn, or `before` if there is one such region.
+std::vector<NodeId> VotersOfRegions(const Topology& topology, const std::vector<NodeId>& before) {
+  std::map<std::pair<bool, std::string_view>, std::vector<NodeId>> regions;
+  for (const bool has_voted : {true, false}) {
+    for (const TopologyMember& member : topology.members) {
+      const bool is_voter = std::ranges::count(before, member.node) > 0;
+      if (!member.gone && member.weight > 0 && is_voter == has_voted)
+        regions[{member.region != topology.home, member.region}].push_back(member.node);
+    }
+  }
+  if (regions.size() < 2) return before;
+  std::vector<NodeId> voters;
+  for (size_t turn = 0; turn < kMaxVoters; ++turn) {
+    for (const auto& [name, members] : regions) {
+      if (turn < members.size() && voters.size() < kMaxVoters) voters.push_back(members[turn]);
+    }
+  }
+  return voters;
+}
+
 void PlaceOwners(const Topology& before, Topology& after, Placing placing) {
+  KeepHome(after);
   if (placing == Placing::kAtOnce) {
     PlaceAnew(before, after);
   } else {
@@ -216,8 +274,11 @@ std::vector<Member> RingMembers(const Topology& topology) {
   std::vector<Member> members;
   members.reserve(topology.members.size());
   for (const TopologyMember& member : topology.members) {
-    members.push_back(
-        {.node = member.node, .zone = member.zone, .weight = member.weight, .gone = member.gone});
+    members.push_back({.node = member.node,
+                       .zone = member.zone,
+                       .weight = member.weight,
+                       .gone = member.gone,
+                       .region = member.region});
   }
   return members;
 }
@@ -230,7 +291,18 @@ std::vector<Member> OwningMembers(const Topology& topology) {
 }
 
 Ring RingOf(const Topology& topology) {
-  return {RingMembers(topology), topology.owners, topology.moves, topology.epochs};
+  return {RingMembers(topology),
+          topology.owners,
+          topology.moves,
+          topology.epochs,
+          nullptr,
+          {.home = topology.home, .former_home = topology.former_home}};
+}
+
+bool HasOwnerIn(const Topology& topology, std::string_view region) {
+  return std::ranges::any_of(topology.members, [region](const TopologyMember& member) {
+    return member.region == region && member.weight > 0 && !member.gone;
+  });
 }
 
 bool IsOwner(const Topology& topology, NodeId node) {
@@ -305,7 +377,7 @@ void StampEpochs(const Topology& before, Topology& next, uint64_t epoch) {
     const bool stopped = moves[i] != nullptr;
     const bool others = !std::ranges::is_permutation(RowOf(before.owners, partition),
                                                      RowOf(next.owners, partition));
-    if (changes[i] || stopped || others) next.epochs[i] = epoch;
+    if (changes[i] || stopped || others || before.home != next.home) next.epochs[i] = epoch;
   }
 }
 
@@ -315,7 +387,9 @@ std::string EncodeTopology(const Topology& topology) {
   ByteWriter out(bytes);
   const uint8_t format =
       topology.ring_hash == RingHash::kMd5 ? kTopologyFormatOfMd5 : kTopologyFormat;
-  out.U8(topology.planned_n ? format + kFormatWithPlannedN : format);
+  const bool names_regions = NamesRegions(topology);
+  out.U8(format + (topology.planned_n ? kFormatWithPlannedN : 0) +
+         (names_regions ? kFormatWithRegions : 0));
   out.U64(topology.cluster_id).U8(topology.n);
   if (topology.planned_n) out.U8(*topology.planned_n);
   out.Varint(topology.members.size());
@@ -323,6 +397,10 @@ std::string EncodeTopology(const Topology& topology) {
   for (const TopologyMember& member : topology.members) {
     places.emplace(static_cast<uint64_t>(member.node), places.size());
     Append(member, out);
+  }
+  if (names_regions) {
+    for (const TopologyMember& member : topology.members) out.Bytes(member.region);
+    out.Bytes(topology.home).Bytes(topology.former_home);
   }
   out.U8(static_cast<uint8_t>(topology.owners.copies));
   for (const NodeId owner : topology.owners.nodes) {
@@ -338,10 +416,12 @@ std::string EncodeTopology(const Topology& topology) {
 std::expected<Topology, std::string> DecodeTopology(std::string_view bytes) {
   ByteReader in(bytes);
   uint8_t format = in.U8();
-  if (in.ok() && format > kTopologyFormatOfMd5 + kFormatWithPlannedN) {
+  if (in.ok() && format > kTopologyFormatOfMd5 + kFormatWithPlannedN + kFormatWithRegions) {
     return std::unexpected("a topology of a later version, format " + std::to_string(format));
   }
   in.Require(format >= kTopologyFormat);
+  const bool names_regions = format > kTopologyFormatOfMd5 + kFormatWithPlannedN;
+  if (names_regions) format -= kFormatWithRegions;
   const bool plans_n = format > kTopologyFormatOfMd5;
   if (plans_n) format -= kFormatWithPlannedN;
   Topology topology;
@@ -355,6 +435,7 @@ std::expected<Topology, std::string> DecodeTopology(std::string_view bytes) {
     topology.planned_n = planned;
   }
   topology.members = TakeMembers(in);
+  if (names_regions) TakeRegions(topology, in);
   topology.owners = TakeRows(topology, in);
   topology.epochs = TakeEpochs(in);
   topology.moves = TakeMoves(topology, in);
@@ -370,7 +451,7 @@ std::vector<NodeId> VotersOf(const Topology& topology, const std::vector<NodeId>
     return member.weight == 0 && !member.planned_weight;
   };
   std::vector<NodeId> voters;
-  for (const NodeId voter : before) {
+  for (const NodeId voter : VotersOfRegions(topology, before)) {
     const TopologyMember* const member = FindMember(topology, voter);
     if (member != nullptr && !member->gone && !leaves(*member)) voters.push_back(voter);
   }

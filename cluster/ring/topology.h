@@ -1,10 +1,12 @@
 // What the members of a cluster agree on: who they are, where they listen for each other, and which
 // of them own which partition. The register (register.h) holds it, one record for each epoch.
 //
-//   u8  format: 3, or 4 with a ring of MD5, and 2 more while another N is planned
+//   u8  format: 3, or 4 with a ring of MD5, 2 more while another N is planned, and 4 more with
+//       regions
 //   u64 cluster id, u8 N, u8 planned N if there is one
 //   varint number of members, by ascending id; of each: u64 id, varint + bytes host, u16 port,
 //       varint + bytes zone, varint weight, varint planned weight + 1, 0: none; u8 gone
+//   with regions: varint + bytes of each member's region, of the home, and of the former home
 //   u8  most owners of a partition; of every partition so many u16: places in the list of members,
 //       0xffff where there are fewer
 //   of every partition varint epoch
@@ -52,6 +54,7 @@ struct TopologyMember {
   std::optional<uint32_t> planned_weight{};
   // It is dead, says an operator: what it alone holds is given up. Its weight is, or is to be, 0.
   bool gone = false;
+  std::string region{kDefaultRegion};
 
   uint32_t weight_to_be() const { return planned_weight.value_or(weight); }
   bool operator==(const TopologyMember&) const = default;
@@ -59,7 +62,7 @@ struct TopologyMember {
 
 struct Topology {
   uint64_t cluster_id = 0;              // drawn by who created it, never 0
-  uint8_t n = 0;                        // copies of a key, where there are as many members
+  uint8_t n = 0;                        // copies of a key in each region that has as many members
   std::vector<TopologyMember> members;  // by id, at least one
   OwnerTable owners;
   std::vector<uint64_t> epochs = std::vector<uint64_t>(kPartitions);  // of each partition (ring.h)
@@ -69,6 +72,9 @@ struct Topology {
   std::string halt{};
   RingHash ring_hash = RingHash::kCrc16;
   std::optional<uint8_t> planned_n{};  // differs from `n`
+  std::string home{kDefaultRegion};    // the region that decides for the cluster
+  // While it is not empty, the home is getting this region's decisions, and makes none.
+  std::string former_home{};
 
   bool operator==(const Topology&) const = default;
 };
@@ -80,6 +86,8 @@ std::vector<Member> RingMembers(const Topology& topology);
 // Of those, who own something: as a placement takes them.
 std::vector<Member> OwningMembers(const Topology& topology);
 Ring RingOf(const Topology& topology);
+// Whether a member of the region has a weight, and is not gone.
+bool HasOwnerIn(const Topology& topology, std::string_view region);
 // It owns something, or will after a move that is under way.
 bool IsOwner(const Topology& topology, NodeId node);
 
@@ -105,7 +113,7 @@ bool HasPlan(const Topology& topology);
 Topology Planned(const Topology& before, Placing placing = Placing::kAtOnce);
 
 // What is to follow `before` has this epoch: that of each partition whose owners, in whatever
-// order, or whose move are others there.
+// order, or whose move are others there. With another home that is every partition.
 void StampEpochs(const Topology& before, Topology& next, uint64_t epoch);
 
 // Of Topology::halt, printable ASCII.
@@ -119,7 +127,8 @@ std::expected<Topology, std::string> DecodeTopology(std::string_view bytes);
 // Who decide what follows a record: of the voters before, those who are still members, and more of
 // the members, up to five. A majority of five outlives two, and more would only make it slower. Of
 // two members one decides, the one that did before. Who is on its way out gives way to others, and
-// who is gone decides nothing.
+// who is gone decides nothing. Regions take turns, the home first: so of two regions the home has
+// the majority, and of three any two have it.
 inline constexpr size_t kMaxVoters = 5;
 std::vector<NodeId> VotersOf(const Topology& topology, const std::vector<NodeId>& before);
 

@@ -50,11 +50,12 @@ inline constexpr uint64_t kTakesLongWork = 16384;  // work_notice.h, and kMaxLon
 inline constexpr uint64_t kTakesStreams = 32768;
 inline constexpr uint64_t kTakesKeyNews = 65536;
 inline constexpr uint64_t kTakesReports = 131072;
+inline constexpr uint64_t kTakesRegions = 262144;
 // Of this program.
 inline constexpr uint64_t kCapabilities =
     kTakesSteps | kTakesElements | kTakesPages | kTakesTerms | kTakesUsers | kTakesPhases |
     kTakesDrafts | kTakesStatus | kTakesAnyKeys | kTakesPipelines | kTakesEffects | kTakesAudience |
-    kTakesLongWork | kTakesStreams | kTakesKeyNews | kTakesReports;
+    kTakesLongWork | kTakesStreams | kTakesKeyNews | kTakesReports | kTakesRegions;
 // The node places keys by MD5. Both ends of a link have this bit, or neither.
 inline constexpr uint64_t kRingOfMd5 = 32;
 

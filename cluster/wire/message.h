@@ -59,6 +59,7 @@ struct Replicate {
   // An earlier decision on the key that is still in doubt, and that the receiver has to have.
   std::optional<Dot> after{};
   bool is_in_place = false;  // the delta is one to be made in the stored bytes (delta.h)
+  bool passes_on = false;    // the receiver sends it to the other owners of its region
 
   bool operator==(const Replicate&) const = default;
 };

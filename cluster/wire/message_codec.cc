@@ -23,7 +23,8 @@ bool AppendReplicate(const Replicate& head, const Container& container, std::str
   Writer writer(out);
   writer.Name(head.id).Key(head.ref).Varint(head.epoch).Name(head.target).Name(head.hint_for);
   writer.U8((head.wants_durable ? 1 : 0) | (head.term == kNoTerm ? 0 : kTermFollows) |
-            (head.after ? kAfterFollows : 0) | (head.is_in_place ? kInPlace : 0));
+            (head.after ? kAfterFollows : 0) | (head.is_in_place ? kInPlace : 0) |
+            (head.passes_on ? kPassesOn : 0));
   if (head.term != kNoTerm) writer.Varint(head.term);
   if (head.after) writer.Name(head.after->actor).Varint(head.after->number);
   return writer.Dots(head.dots).Value(container).End(MessageType::kReplicate);
@@ -108,9 +109,11 @@ bool AppendFrame(const Forward& message, std::string& out) {
         .U64(static_cast<uint64_t>(message.within_us));
   }
   writer.U64(message.sequence).U8(message.database).U8(message.resp);
-  for (const uint8_t level : {levels.n, levels.r, levels.w, levels.pr, levels.pw, levels.dw}) {
+  const bool is_of_regions = levels.regions != 1 || levels.decides_locally;
+  writer.U8(levels.n | (is_of_regions ? kLevelsOfRegionsFollow : 0));
+  for (const uint8_t level : {levels.r, levels.w, levels.pr, levels.pw, levels.dw})
     writer.U8(level);
-  }
+  if (is_of_regions) writer.U8(levels.regions).U8(levels.decides_locally ? 1 : 0);
   writer.Value(message.session).Varint(message.arguments.size());
   for (const std::string_view argument : message.arguments) writer.Bytes(argument);
   if (message.user) writer.U8(1).Bytes(*message.user);

@@ -33,7 +33,8 @@ void TakeReplicate(FieldsIn& in, Replicate& copy) {
   copy.target = in.Name<ActorId>();
   copy.hint_for = in.Name<NodeId>();
   const uint8_t bits = in.U8();
-  in.Require(bits < 2 * kInPlace);
+  in.Require(bits < 2 * kPassesOn);
+  copy.passes_on = (bits & kPassesOn) != 0;
   copy.wants_durable = (bits & 1) != 0;
   copy.is_in_place = (bits & kInPlace) != 0;
   if ((bits & kTermFollows) != 0) {
@@ -82,8 +83,14 @@ ReadReply TakeReadReply(FieldsIn& in) {
 }
 
 Levels TakeLevels(FieldsIn& in) {
-  const Levels levels{
+  Levels levels{
       .n = in.U8(), .r = in.U8(), .w = in.U8(), .pr = in.U8(), .pw = in.U8(), .dw = in.U8()};
+  if ((levels.n & kLevelsOfRegionsFollow) != 0) {
+    levels.n ^= kLevelsOfRegionsFollow;
+    levels.regions = in.U8();
+    levels.decides_locally = in.Flag();
+    in.Require(levels.regions != 1 || levels.decides_locally);
+  }
   in.Require(Validate(levels).has_value());
   return levels;
 }

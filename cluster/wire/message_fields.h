@@ -100,6 +100,9 @@ inline constexpr uint8_t kTermFollows = 2;
 // Further bits of that byte in a Replicate.
 inline constexpr uint8_t kAfterFollows = 4;
 inline constexpr uint8_t kInPlace = 8;
+inline constexpr uint8_t kPassesOn = 16;
+// In the N of a Forward: REGIONS and where to decide follow the other levels.
+inline constexpr uint8_t kLevelsOfRegionsFollow = 128;
 
 // Appends a payload, field by field.
 class MessageWriter : public FieldWriter<MessageWriter> {

@@ -364,9 +364,7 @@ void ClusterCalls::DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt e
   const cluster::Time time = driver_.TimeOf(now);
   CallOptions options{.database = ref.database, .levels = driver_.options().levels};
   if (time.unix_ms - expire_at < kWaitsForAllMs) {
-    for (const cluster::NodeId owner : node.ring().OwnersOf(cluster::PartitionOfKey(ref.key))) {
-      if (owner != node.self() && !node.peers().IsHealthy(owner)) return;
-    }
+    if (!node.HearsAllOwners(cluster::PartitionOfKey(ref.key))) return;
     options.levels.r = options.levels.pr = options.levels.n;
   }
   const std::array<std::string_view, 2> args = {kDeleteExpired.name, ref.key};
@@ -447,7 +445,8 @@ void ClusterCalls::Tick(Now now) {
 
 int64_t ClusterCalls::NextDeadline() const {
   if (!results_.empty()) return 0;
-  return std::min({router_.NextDeadline(), blocking_.NextDeadline(), forwarded_.NextDeadline()});
+  return std::min({router_.NextDeadline(), blocking_.NextDeadline(), forwarded_.NextDeadline(),
+                   coordinator_.NextDeadline()});
 }
 
 void ClusterCalls::Committed(bool committed, Now now) {

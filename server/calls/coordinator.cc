@@ -699,7 +699,7 @@ void Coordinator::OnReadsDone(Call& call, cluster::Time now) {
   if (call.found_none_without_owner && !config_.cluster_allow_reads_when_down) {
     return Fail(call, kNoOwner);
   }
-  if (!KnowsSession(call, now)) return;
+  if (AwaitsCopy(call, now) || !KnowsSession(call, now)) return;
   bool runs_here = call.access != Access::kRead;
   for (size_t i = 0; i < call.request.keys.size(); ++i) {
     const cluster::KeyRef& ref = call.request.keys[i];
@@ -730,6 +730,45 @@ void Coordinator::OnReadsDone(Call& call, cluster::Time now) {
     return BeginWrites(call, now);
   }
   Answer(call, now);
+}
+
+// What the client has seen in another region is on its way here: the decision that it got from the
+// home, or at the home its earlier writes. Returns true if the call is going to read again.
+bool Coordinator::AwaitsCopy(Call& call, cluster::Time now) {
+  if (call.missed == Call::Missed::kNothing || !node_.ring().has_regions() ||
+      !node_.ReachesOtherRegion(call.PartitionOf(0)))
+    return false;
+  // A write that merges is right without the copy, and only its reply is better with it.
+  constexpr int64_t kPatienceOfWriteUs = 20'000;
+  if (call.awaits_copy_until_us == 0) {
+    call.awaits_copy_until_us = call.access == Access::kRead || call.needs_knowledge
+                                    ? EndOfWaitForTerms(now)
+                                    : now.monotonic_us + kPatienceOfWriteUs;
+  }
+  if (now.monotonic_us >= call.awaits_copy_until_us) return false;
+  call.only = nullptr;
+  awaiting_copies_.push_back(call.id);
+  return true;
+}
+
+int64_t Coordinator::NextDeadline() const {
+  int64_t next_us = INT64_MAX;
+  for (const CallId id : awaiting_copies_)
+    next_us = std::min(next_us, calls_.at(id)->awaits_copy_until_us);
+  return next_us;
+}
+
+bool Coordinator::ResumeAfterCopies(cluster::Time now) {
+  const uint64_t applied = node_.statistics().copies_applied;
+  const bool has_news = std::exchange(copies_applied_, applied) != applied;
+  bool any = false;
+  for (const CallId id : std::exchange(awaiting_copies_, {})) {
+    Call& call = *calls_.at(id);
+    const bool goes_on = has_news || now.monotonic_us >= call.awaits_copy_until_us;
+    goes_on ? ReadAgain(call, now) : awaiting_copies_.push_back(id);
+    any |= goes_on;
+  }
+  return any;
 }
 
 // Returns false if the call has failed, or reads again. A hint may pass from a stand-in to an owner
@@ -836,6 +875,11 @@ int64_t Coordinator::EndOfWaitForTerms(cluster::Time now) const {
   return now.monotonic_us + config_.dyn_deadline * 1000 * 2 / 5;
 }
 
+bool Coordinator::MayDecideHere(const Call& call) const {
+  return node_.ring().is_home() || call.options.levels.decides_locally ||
+         IsPlanted(Mutation::kDecidesOutsideHome);
+}
+
 void Coordinator::AskForTerms(Call& call, cluster::Time now) {
   LeaveTerms(call);
   call.failed_read.reset();
@@ -853,6 +897,11 @@ void Coordinator::AskForTerms(Call& call, cluster::Time now) {
     }
   }
   const bool is_plain = call.ordering != Ordering::kLinearizable;
+  if (!is_plain && !MayDecideHere(call)) {
+    const bool is_lost = node_.ring().former_home() == nullptr &&
+                         !std::holds_alternative<ForPeer>(call.result.origin);
+    return GoOnUndecided(call, is_lost ? kNoHome : kHomeMoves, now);
+  }
   if (!ReachesMajorities(call) || (is_plain && node_.is_full()))
     return GoOnUndecided(call, kNoMajority, now);
   // The gateway knows other owners than this node does.
@@ -1055,7 +1104,8 @@ cluster::Term Coordinator::TermOf(const Call& call, size_t key) {
 }
 
 cluster::Decision Coordinator::DrawDecision(const Call& call, size_t key) {
-  if (TermOf(call, key) == kNoTerm) return {};
+  // A number from outside the home would depose the home's decider, and outdate its decisions.
+  if (TermOf(call, key) == kNoTerm || !node_.ring().is_home()) return {};
   const cluster::Partition partition = call.PartitionOf(key);
   return {partition, store_.promises().Draw(partition)};
 }
@@ -1102,7 +1152,9 @@ bool Coordinator::MayUse(CallId id, const cluster::KeyRef& ref, cluster::Time no
   const bool is_of_first = !call.request.keys.empty() && call.PartitionOf(0) == partition;
   if (needs_term && !is_of_first) node_.PrepareAllPartitions(now);
   // A decision has to read one key from a majority. With R=1 no lease stands for the other reads.
-  if (needs_term && (call.request.keys.empty() || call.options.levels.r == 1)) return false;
+  if (needs_term &&
+      (call.request.keys.empty() || call.options.levels.r == 1 || !MayDecideHere(call)))
+    return false;
   if (!node_.lone_reads().AllowsSoon(partition, call.options.levels, now.monotonic_us) ||
       store_.page_work().IsHeld(ref) || !store_.LoadContainer(ref, loaded_))
     return false;
@@ -1223,6 +1275,7 @@ bool Coordinator::ParkBehindCatchUp(Call& call, cluster::Time now) {
 }
 
 bool Coordinator::Resume(cluster::Time now) {
+  if (!awaiting_copies_.empty() && ResumeAfterCopies(now)) return true;
   if (!std::exchange(resumes_, false) || parked_.empty()) return false;
   for (const CallId id : std::exchange(parked_, {})) {
     Call& call = *calls_.at(id);

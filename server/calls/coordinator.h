@@ -108,6 +108,8 @@ class Coordinator {
   // Work on pages has ended, so parked calls may go on. Resume returns whether it looked at any.
   void OnPagesReady() { resumes_ = true; }
   bool Resume(cluster::Time now);
+  // When Resume has a call whose wait is over.
+  int64_t NextDeadline() const;
 
   void OnCommit(bool committed);
   // Lets the decisions go on that have waited for a term. Returns whether there were any.
@@ -164,10 +166,11 @@ class Coordinator {
     // What its connection has seen of a key is known to no node that answered.
     enum class Missed : uint8_t { kNothing, kByAllNodes, kBySomeNodes };
     Missed missed = Missed::kNothing;
-    uint64_t dropped_before = 0;     // DoubtResolver::dropped when its reads began
-    bool has_asked_twice = false;    // for that reason
-    bool was_read_sloppily = false;  // fewer than R owners answered
-    bool needs_knowledge = false;    // its changes rest on what it reads (docs/versions.md: R14)
+    uint64_t dropped_before = 0;       // DoubtResolver::dropped when its reads began
+    int64_t awaits_copy_until_us = 0;  // from another region
+    bool has_asked_twice = false;      // for that reason
+    bool was_read_sloppily = false;    // fewer than R owners answered
+    bool needs_knowledge = false;      // its changes rest on what it reads (docs/versions.md: R14)
     bool is_too_large = false;
     std::unique_ptr<SlicedCopy> copy;
     std::unique_ptr<cluster::Seen> seen;  // by a client of another node, if it has seen anything
@@ -221,6 +224,7 @@ class Coordinator {
   // ---- decisions
   bool BeginDecision(Call& call, cluster::Time now);
   int64_t EndOfWaitForTerms(cluster::Time now) const;
+  bool MayDecideHere(const Call& call) const;
   void AskForTerms(Call& call, cluster::Time now);
   void ReadOrRun(Call& call, cluster::Time now);
   void LeaveTerms(Call& call);
@@ -248,6 +252,8 @@ class Coordinator {
   void BeginWrites(Call& call, cluster::Time now);
   bool MayAnswerUnchanged(const Call& call, const Outcome& outcome) const;
   bool NeedsKnowledge(const Call& call) const;
+  bool AwaitsCopy(Call& call, cluster::Time now);
+  bool ResumeAfterCopies(cluster::Time now);
   bool KnowsSession(Call& call, cluster::Time now);
   void Borrow(const cluster::KeyRef& ref, const cluster::Container& merged);
   bool ReadOwnValues(Call& call, cluster::Time now);
@@ -281,6 +287,8 @@ class Coordinator {
   std::deque<CallId> ready_;              // blocks that can run
   std::vector<CallId> read_uncommitted_;  // calls, of the turn
   std::set<CallId> parked_;
+  std::vector<CallId> awaiting_copies_;
+  uint64_t copies_applied_ = 0;  // when those calls last read
   // Reads and blind writes that have not met their data yet, though their clients go on.
   std::set<CallId> in_order_;
   KeyLines lines_;

@@ -38,8 +38,12 @@ void Forwarder::Forward(cluster::NodeId to, const Origin& origin, const Command&
   Tracked tracked{.call = MakeCall(to, origin, command, args, options),
                   .number = next_number_++,
                   .began_us = now_us};
-  const auto way_us = static_cast<int64_t>(tracked.call.args.bytes() / kForwardedBytesPerUs);
+  // A write may leave when half of its window is over, and this node's idea of the coordinator's
+  // clock is late by half a round trip.
+  const auto way_us = static_cast<int64_t>(tracked.call.args.bytes() / kForwardedBytesPerUs) +
+                      2 * node_.peers().RoundTripTo(to);
   tracked.patient_until_us = now_us + patience_us() + way_us;
+  if (options.levels.regions > 1) tracked.patient_until_us += 2 * node_.peers().LongestRoundTrip();
   if (command.HasFlag(kReadOnly)) {
     tracked.needs_us = cluster_.deadline_us + way_us;
     const Window window = OpenWindow(to, tracked.needs_us, now_us);
@@ -120,6 +124,10 @@ bool Forwarder::Transmit(uint64_t sequence, const Call& call, const Window& wind
   message_.database = options.database;
   message_.resp = static_cast<uint8_t>(options.protocol);
   message_.levels = options.levels;
+  if (!node_.ring().has_regions()) {  // the coordinator may be of an earlier release
+    message_.levels.regions = 1;
+    message_.levels.decides_locally = false;
+  }
   call.args.List(message_.arguments);
   message_.sent_us = window.their_start_us;
   message_.within_us = window.length_us;
@@ -317,7 +325,8 @@ void Forwarder::AskForSignOfLife(cluster::NodeId peer, int64_t now_us) {
   if (IsSilent(peer, now_us)) return node_.peers().Missed(peer);
   Probe& probe = probes_[peer];
   if (now_us < probe.answer_by_us) return;
-  probe = {.asked_us = now_us, .answer_by_us = now_us + cluster_.rpc_timeout_us / 2};
+  const int64_t patience_us = cluster_.rpc_timeout_us / 2 + 2 * node_.peers().RoundTripTo(peer);
+  probe = {.asked_us = now_us, .answer_by_us = now_us + patience_us};
   node_.peers().Nudge(peer, now_us);
 }
 

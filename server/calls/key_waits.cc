@@ -233,7 +233,8 @@ KeyWaits::Tell KeyWaits::TellOf(WaitId id, const Wait& wait, size_t key, bool is
           .key = wait.keys[key],
           .since_ms = wait.since_ms,
           .is_over = is_over,
-          .wanted = wait.wanted[key]};
+          .wanted = wait.wanted[key],
+          .levels = wait.options.levels};
 }
 
 void KeyWaits::TellAll(WaitId id, const Wait& wait, bool is_over) {

@@ -50,6 +50,7 @@ class KeyWaits {
     int64_t since_ms;
     bool is_over;
     Wanted wanted;
+    cluster::Levels levels{};
   };
   // ... and the reply to the client.
   struct Ended {

@@ -38,7 +38,10 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
         ordering == Ordering::kLinearizable && IsBlock(command) && node_.HasOneCoordinator();
     return {decides ? Route::Kind::kDecision : Route::Kind::kAtNode, cluster_.self};
   }
-  const cluster::NodeId first = CoordinatorOf(command, ordering, {options.database, args[keys[0]]});
+  const cluster::KeyRef first_key{options.database, args[keys[0]]};
+  const cluster::NodeId first = ordering == Ordering::kLinearizable
+                                    ? DeciderOf(command, first_key, options.levels)
+                                    : CoordinatorOf(command, ordering, first_key);
   const bool keeps_order = writes && first != cluster_.self &&
                            Coordinator::StandsInLine(command, ordering, keys.size()) &&
                            node_.peers().Takes(first, cluster::kTakesPipelines);
@@ -93,11 +96,18 @@ cluster::NodeId Router::CoordinatorOf(const Command& command, Ordering ordering,
       ordering == Ordering::kLikeKey && command.HasTrait(kOverwrites) &&
               !coordinator_.tells_events()
           ? store_.IsDecided(ref, cluster::PartitionOfKey(ref.key))
-          : ordering > Ordering::kMerges &&
-                (ordering == Ordering::kLinearizable || !IsPlanted(Mutation::kWritesAtAnyOwner));
-  const cluster::NodeId node =
-      at_decider ? node_.DeciderOf(ref) : node_.CoordinatorOf(ref, !command.HasFlag(kReadOnly));
-  // A node of an earlier version runs no blocks, or knows no users: this one does it instead.
+          : ordering > Ordering::kMerges && !IsPlanted(Mutation::kWritesAtAnyOwner);
+  return OrSelf(command, at_decider ? node_.DeciderOf(ref)
+                                    : node_.CoordinatorOf(ref, !command.HasFlag(kReadOnly)));
+}
+
+cluster::NodeId Router::DeciderOf(const Command& command, const cluster::KeyRef& ref,
+                                  const cluster::Levels& levels) const {
+  return OrSelf(command, node_.DeciderOf(ref, levels));
+}
+
+// A node of an earlier version runs no blocks, or knows no users: this one does it instead.
+cluster::NodeId Router::OrSelf(const Command& command, cluster::NodeId node) const {
   return IsBlock(command) && !node_.peers().Takes(node, cluster::kTakesUsers) ? cluster_.self
                                                                               : node;
 }
@@ -121,8 +131,9 @@ bool Router::BeginAt(cluster::NodeId coordinator, const Origin& origin, const Co
 // A decision that has written nothing may be refused still, and then runs again.
 bool Router::BeginDecision(const Origin& client, const Command& command, Args args,
                            const CallOptions& options, cluster::Time now) {
-  const uint64_t decision =
-      attempts_.Add(client, command, args, options, now.monotonic_us + cluster_.deadline_us);
+  const int64_t way_us = node_.ring().has_regions() ? node_.peers().LongestRoundTrip() : 0;
+  const uint64_t decision = attempts_.Add(client, command, args, options,
+                                          now.monotonic_us + cluster_.deadline_us + way_us);
   return Attempt(decision, command, args, options, now) != Coordinator::Begun::kHasWritten;
 }
 
@@ -130,8 +141,8 @@ Coordinator::Begun Router::Attempt(uint64_t decision, const Command& command, Ar
                                    const CallOptions& options, cluster::Time now) {
   KeyIndexesOf(command, args, key_indexes_);
   const cluster::KeyRef ref{options.database, key_indexes_.empty() ? "" : args[key_indexes_[0]]};
-  return Send(CoordinatorOf(command, Ordering::kLinearizable, ref), ForDecision{decision}, command,
-              args, options, now);
+  return Send(DeciderOf(command, ref, options.levels), ForDecision{decision}, command, args,
+              options, now);
 }
 
 Coordinator::Begun Router::Send(cluster::NodeId coordinator, const Origin& origin,

@@ -144,6 +144,7 @@ class Session {
   ReplyMode reply_mode = ReplyMode::kOn;
   cluster::Levels levels;  // the connection's quorums (R, W, ...), set by DYN.QUORUM
   std::optional<cluster::Levels> command_levels;  // overrides `levels` for the current command
+  bool has_chosen_where_to_decide = false;        // by DYN.QUORUM DECIDE
   ClientSettings settings;
 
   // The client's requests and replies.

@@ -1,5 +1,5 @@
-// CLUSTER MEET, JOIN, LEAVE, REPLACE, REWEIGHT, COPIES, PLAN, COMMIT, WAIT, CANCEL, FORGET and
-// RECOVER: which nodes are to hold what.
+// CLUSTER MEET, JOIN, LEAVE, REPLACE, REWEIGHT, COPIES, HOME, PLAN, COMMIT, WAIT, CANCEL, FORGET
+// and RECOVER: which nodes are to hold what.
 #include <optional>
 #include <string>
 #include <string_view>
@@ -118,6 +118,20 @@ void ClusterCopies(CommandContext& context, const Member& member) {
   if (member.node().peers().AnyLacks(cluster::kTakesReports))
     return context.reply.Error("ERR a member runs an earlier release; upgrade it first");
   ReplyUnless(context, members->SetCopies(static_cast<uint8_t>(*n), context.now));
+}
+
+void ClusterHome(CommandContext& context, const Member& member) {
+  if (context.args.size() == 2) {
+    if (InCluster(context, member)) context.reply.Bulk(member.node().ring().home_region().name);
+    return;
+  }
+  MembershipDriver* const members = TakeMembers(context, member);
+  if (members == nullptr) return;
+  const bool is_forced = context.args.size() > 3;
+  if (context.args.size() > 4 || (is_forced && !EqualsIgnoreCase(context.args[3], "force")) ||
+      !cluster::IsRegionName(context.args[2]))
+    return context.reply.Error("ERR CLUSTER HOME takes the name of a region, and FORCE or nothing");
+  ReplyUnless(context, members->SetHome(context.args[2], is_forced, context.now));
 }
 
 void ClusterWait(CommandContext& context, const Member& member, Oversight& oversight) {

@@ -93,8 +93,9 @@ void ReplyOwnerIds(CommandContext& context, const Member& member, const cluster:
   for (const cluster::NodeId owner : owners) context.reply.Bulk(cluster::Text(owner));
 }
 
-void ReplyLevels(resp::ReplyWriter& reply, const cluster::Levels& levels, size_t owners) {
-  reply.Map(7);
+void ReplyLevels(resp::ReplyWriter& reply, const cluster::Levels& levels, size_t owners,
+                 bool has_regions) {
+  reply.Map(has_regions ? 9 : 7);
   AddInteger(reply, "n", levels.n);
   AddInteger(reply, "r", levels.r);
   AddInteger(reply, "w", levels.w);
@@ -102,6 +103,9 @@ void ReplyLevels(resp::ReplyWriter& reply, const cluster::Levels& levels, size_t
   AddInteger(reply, "pw", levels.pw);
   AddInteger(reply, "dw", levels.dw);
   AddText(reply, "in_force", InForce(levels.Over(owners)));
+  if (!has_regions) return;
+  AddInteger(reply, "regions", levels.regions);
+  AddText(reply, "decide", levels.decides_locally ? "local" : "home");
 }
 
 }  // namespace
@@ -188,9 +192,12 @@ void DynQuorum(CommandContext& context, const Member& member) {
   if (!request) return context.reply.Error(request.error());
   if (!request->reset && !request->given) {
     const size_t owners = !member.has_peers() ? 1 : member.node().ring().copies();
-    return ReplyLevels(context.reply, session.levels, owners);
+    return ReplyLevels(context.reply, session.levels, owners,
+                       member.has_peers() && member.node().ring().has_regions());
   }
   session.levels = request->reset ? member.default_levels() : request->levels;
+  if (request->reset || request->says_where_to_decide)
+    session.has_chosen_where_to_decide = !request->reset;
   context.reply.Ok();
 }
 

@@ -22,6 +22,7 @@
 #include "server/core/upkeep.h"
 #include "server/peers/member.h"
 #include "server/peers/node_driver.h"
+#include "server/peers/region_facts.h"
 #include "server/table/parts.h"
 #include "server/text/info_text.h"
 #include "server/text/process_usage.h"
@@ -353,7 +354,7 @@ void AddStorage(InfoContext& info) {
 void AddMoves(InfoText& text, const cluster::Node& node) {
   size_t moving = 0;
   for (cluster::Partition i = 0; i < cluster::kPartitions; ++i) {
-    moving += node.ring().IsMoving(i) ? 1 : 0;
+    moving += node.ring().IsMovingAnywhere(i) ? 1 : 0;
   }
   const cluster::PartitionFetcher::Progress progress = node.fetcher().progress();
   text.Add("moving_partitions", moving);
@@ -421,6 +422,26 @@ void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   }
   for (const auto& [target, waiting] : node.hints().waiting()) {
     text.Add("hints_for_" + cluster::Text(target), waiting.hints);
+  }
+}
+
+void AddRegions(InfoContext& info) {
+  const Member& member = info.parts.member;
+  if (!member.has_peers() || !member.node().ring().has_regions()) return;
+  const cluster::Ring& ring = member.node().ring();
+  InfoText& text = info.text;
+  text.Section("Regions");
+  text.Add("region", ring.own_region().name);
+  text.Add("home_region", ring.home_region().name);
+  text.Add("home_is_moving", ring.former_home() == nullptr ? 0 : 1);
+  text.Add("bytes_to_regions", member.node().region_stream().bytes_sent());
+  size_t number = 0;
+  for (const RegionFacts& region : FactsOfOtherRegions(member, info.now)) {
+    text.Add(fmt::format("region{}", number++),
+             fmt::format("name={},nodes={},up={},round_trip_ms={:.1f},lag_seconds={:.3f},"
+                         "lag_bytes={},hints={}",
+                         region.name, region.nodes, region.nodes_up, region.round_trip_s * 1000,
+                         region.lag_s, region.lag_bytes, region.hints));
   }
 }
 
@@ -503,6 +524,7 @@ constexpr Section kSections[] = {
     {"keyspace", AddKeyspace, true},
     {"storage", AddStorage, true},
     {"dynamo", AddDynamo, true},
+    {"regions", AddRegions, true},
     {"antientropy", AddAntiEntropy, true},
     {"eviction", AddEviction, true},
     {"import", [](InfoContext& info) { AddImportInfo(info.parts, info.text); }, true},

@@ -114,6 +114,13 @@ std::string BindForPeers(std::vector<std::string> bind,
 std::expected<void, std::string> TakeForming(const Config& config, ClusterConfig& cluster) {
   auto join = ParseAddresses(config.cluster_join);
   if (!join) return std::unexpected("cluster-join: " + join.error());
+  if (!cluster::IsRegionName(config.cluster_region)) {
+    return std::unexpected(
+        fmt::format("cluster-region: a name has 1 to {} letters, digits, '-', '_' or '.'",
+                    cluster::kMaxRegionBytes));
+  }
+  if (!cluster.members.empty() && config.cluster_region != cluster::kDefaultRegion)
+    return std::unexpected("cluster-region: needs cluster-join instead of cluster-nodes");
   if (!config.cluster_enabled && join->empty()) return {};
   if (!cluster.members.empty()) {
     return std::unexpected(
@@ -123,6 +130,7 @@ std::expected<void, std::string> TakeForming(const Config& config, ClusterConfig
   cluster.forms = true;
   cluster.join = *std::move(join);
   cluster.zone = config.cluster_zone;
+  cluster.region = config.cluster_region;
   cluster.weight = static_cast<uint32_t>(config.cluster_weight);
   cluster.announced_host = config.cluster_announce_bus_ip;
   cluster.announced_port = config.cluster_announce_bus_port;

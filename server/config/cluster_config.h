@@ -48,6 +48,7 @@ struct ClusterConfig {
   bool forms = false;                        // members come and go
   std::vector<cluster::NodeAddress> join{};  // if so: whom to ask for a cluster
   std::string zone{};
+  std::string region{cluster::kDefaultRegion};
   uint32_t weight = 1;
   cluster::AutoCommit auto_commit = cluster::AutoCommit::kWhenEmpty;
   // Where the others reach it, as far as that is given; 0: at `port`.

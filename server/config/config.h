@@ -19,6 +19,7 @@
 
 #include "cluster/base/auto_commit.h"
 #include "cluster/base/eviction_policy.h"
+#include "cluster/base/region_name.h"
 #include "cluster/base/ring_hash.h"
 #include "server/text/log.h"
 #include "server/text/notify.h"
@@ -130,6 +131,7 @@ struct Config {
   std::vector<std::string> cluster_join;   // HOST:PORT each: whom to ask for a cluster
   int cluster_port = 0;                    // 0: `port` and 10000
   std::string cluster_zone;
+  std::string cluster_region{cluster::kDefaultRegion};
   int cluster_weight = 100;
   cluster::AutoCommit cluster_auto_commit = cluster::AutoCommit::kWhenEmpty;
   int64_t cluster_repair_interval = 3600;          // seconds; 0: only when asked to
@@ -156,6 +158,7 @@ struct Config {
   bool dyn_lone_reads = true;
   bool dyn_one_coordinator = true;
   bool dyn_undecided = false;
+  bool dyn_decide_locally = false;
   bool dyn_read_only = false;
   std::string sentinel_master_names = "mymaster";
   int64_t dyn_rpc_timeout = 250;  // milliseconds

@@ -286,8 +286,11 @@ constexpr Option kOptions[] = {
      "10000 more than `port`. Who reaches it can read and write everything: keep it in a private "
      "network."},
     {"cluster-zone", kCluster, kAtStart, TextField{&Config::cluster_zone, kAddress},
-     "What this node fails together with, as a rack or a data centre: the copies of a key are put "
+     "What this node fails together with, as a rack or a building: the copies of a key are put "
      "into different zones as far as there are enough. Counts when the node joins."},
+    {"cluster-region", kCluster, kAtStart, TextField{&Config::cluster_region, kAddress},
+     "The nodes that are near this one. Each region keeps dyn-n copies of every key, and its "
+     "clients wait for no other region. Counts when the node joins."},
     {"cluster-weight", kCluster, kAtStart, Int{&Config::cluster_weight, 1, cluster::kMaxWeight},
      "How much this node is to hold, in proportion to the others. Counts when the node joins."},
     {"cluster-auto-commit", kCluster, kAtStart,
@@ -398,6 +401,10 @@ constexpr Option kOptions[] = {
     {"dyn-undecided", kCluster, kAnyTime, BoolField{&Config::dyn_undecided},
      "SET NX, pops, transactions and scripts go on without a majority of the key's owners. Two "
      "clients can then get the same lock or item. With no, the reply is NOREPLICAS."},
+    {"dyn-decide-locally", kCluster, kAnyTime, BoolField{&Config::dyn_decide_locally},
+     "SET NX, pops, transactions and scripts are decided in the client's region, not in the home "
+     "region. Clients in two regions can then get the same lock or item. All members of a cluster "
+     "take it over."},
     {"dyn-read-only", kCluster, kAnyTime, BoolField{&Config::dyn_read_only},
      "Refuse all writes with READONLY, as after DYN.EXPORT CUTOVER. All members of a cluster take "
      "the value that was set last."},

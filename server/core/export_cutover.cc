@@ -114,9 +114,12 @@ std::string ExportCutover::Remark() const {
   if (const size_t silent = SilentMembers(member_); silent > 0)
     return std::to_string(silent) +
            " of the members do not answer. If they run, they may still take writes";
-  return lacks_leases_ ? "this node could not make sure that it has all earlier writes; run "
-                         "DYN.IMPORT COMPARE"
-                       : "";
+  // A lease says nothing about the writes that are still on their way from another region.
+  const bool has_regions = member_.has_peers() && member_.node().ring().has_regions();
+  return lacks_leases_ || has_regions
+             ? "this node could not make sure that it has all earlier writes; run "
+               "DYN.IMPORT COMPARE"
+             : "";
 }
 
 }  // namespace cartwheel::server

@@ -30,7 +30,7 @@ void KeyNews::Committed(bool committed) {
 void KeyNews::Publish(const Notice& notice) {
   const bool is_of_all_owners = (notice.event.of & (kExpiredEvents | kEvictedEvents)) != 0;
   if (is_of_all_owners && member_.has_peers() &&
-      member_.node().DeciderOf({notice.database, notice.key}) != member_.node().self())
+      !member_.node().SpeaksForAllOwners({notice.database, notice.key}))
     return;
   const auto publish = [&](std::string_view kind, std::string_view name, std::string_view message) {
     const std::string channel =
@@ -51,6 +51,7 @@ void KeyNews::PassFeedOn() {
   if (from == position_ || !audience_.has_tracking_peers()) return;
   cluster::Node& node = member_.node();
   for (const cluster::NodeId peer : audience_.PeersThatTrack()) {
+    if (node.peers().IsFar(peer)) continue;  // the owners in its region tell it
     cluster::KeysChanged changed;
     const auto send = [&] { node.peers().SendAnyway(peer, std::exchange(changed, {})); };
     cluster::ChangeFeed::Position position = from;
@@ -77,6 +78,7 @@ void KeyNews::NoteGap() {
 void KeyNews::Inspect(Now now) {
   if (!member_.has_peers()) return;
   std::vector<cluster::NodeId> healthy = member_.node().peers().Healthy();
+  std::erase_if(healthy, [this](cluster::NodeId it) { return !member_.node().ring().IsNear(it); });
   bool has_changed = std::exchange(healthy_, healthy) != healthy;
   // Two nodes learn of new owners at different times, and disagree meanwhile on which node to tell.
   const uint64_t epoch = LatestEpochOf(member_.node().ring());
@@ -93,9 +95,9 @@ bool KeyNews::MayMissChanges() const {
   cluster::Node& node = member_.node();
   if (node.ring().owners_of_all().empty() && node.peers().AnyLacks(cluster::kTakesKeyNews))
     return true;
-  return std::ranges::any_of(node.ring().members(), [&](const cluster::Member& each) {
-    return each.node != node.self() && !node.peers().IsHealthy(each.node) &&
-           node.gossip().swim().HealthOf(each.node) != cluster::Health::kDead;
+  return std::ranges::any_of(node.ring().near(), [&](cluster::NodeId each) {
+    return each != node.self() && !node.peers().IsHealthy(each) &&
+           node.gossip().swim().HealthOf(each) != cluster::Health::kDead;
   });
 }
 

@@ -36,6 +36,8 @@ MoveWaits::Obstacle MoveWaits::FindObstacle() const {
       return {"nothing is moved: " + topology.halt,
               topology.halt == cluster::kCancelled && !membership.is_moving()};
     }
+    if (!topology.former_home.empty())
+      return {"the home is getting the decisions of the region " + topology.former_home};
     if (membership.is_moving())
       return {fmt::format("{} partitions are on their way now", topology.moves.size())};
   }

@@ -50,6 +50,7 @@ std::string_view Readiness::WhyBehind(Now now) const {
   if (is_new_ && member_.driver()->membership().is_moving()) return "the node gets its share";
   for (const cluster::Member& each : node.ring().members()) {
     if (each.node == node.self() || each.gone || owe_nothing_.contains(each.node)) continue;
+    if (!node.ring().IsNear(each.node)) continue;
     if (!node.peers().IsHealthy(each.node)) {
       if (now.monotonic_us < patient_until_us_) return "the node does not reach all members yet";
     } else if (node.peers().Takes(each.node, cluster::kTakesReports)) {

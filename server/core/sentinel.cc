@@ -27,8 +27,8 @@ std::vector<ClusterMap::Node> Sentinel::NodesFor(const Session& session) const {
   }
   std::vector<ClusterMap::Node> nodes = {member_.NodeFor(member_.node().self(), session)};
   const cluster::NodeId primary = PrimaryNow();
-  for (const cluster::Member& member : member_.node().ring().members()) {
-    const ClusterMap::Node node = member_.NodeFor(member.node, session);
+  for (const cluster::NodeId member : member_.node().ring().near()) {
+    const ClusterMap::Node node = member_.NodeFor(member, session);
     if (!node.is_self && node.address.port != 0)
       nodes.insert(node.id == primary ? nodes.begin() : nodes.end(), node);
   }

@@ -10,7 +10,8 @@ namespace cartwheel::server {
 namespace {
 
 // They decide what a command does, which should not depend on the node that runs it.
-constexpr std::string_view kSharedOptions[] = {"dyn-r",
+constexpr std::string_view kSharedOptions[] = {"dyn-decide-locally",
+                                               "dyn-r",
                                                "dyn-w",
                                                "dyn-read-only",
                                                "rdb-format",

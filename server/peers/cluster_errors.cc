@@ -9,7 +9,7 @@ namespace {
 
 std::string Reached(cluster::Level level, int reached, int needed) {
   return std::string(cluster::NameOf(level)) + "=" + std::to_string(needed) + " was asked for, " +
-         std::to_string(reached) + " replicas ";
+         std::to_string(reached) + (level == cluster::Level::kRegions ? " regions " : " replicas ");
 }
 
 }  // namespace

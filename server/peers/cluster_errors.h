@@ -57,6 +57,13 @@ inline constexpr Failure kNoDecider = {
     "NOREPLICAS the key's owners have not agreed on a decider in time: too few of them answer, or "
     "they rebuild their data; nothing was done",
     Status::kRetry};
+inline constexpr Failure kNoHome = {
+    "NOREPLICAS this command is decided in the home region, which cannot be reached; nothing was "
+    "done. See DYN.QUORUM DECIDE LOCAL and CLUSTER HOME",
+    Status::kError};
+inline constexpr Failure kHomeMoves = {
+    "NOREPLICAS this command is decided in the home region, which is moving; nothing was done",
+    Status::kRetry};
 inline constexpr std::string_view kDeposed =
     "NOREPLICAS the key's decider lost its majority while the command ran; nothing was done";
 inline constexpr std::string_view kNoOwner =

@@ -6,7 +6,8 @@ namespace cartwheel::server {
 
 cluster::Ring RingOf(const ClusterOptions& options, const cluster::Ring* before) {
   if (!options.owners.nodes.empty()) {
-    return {options.members, options.owners, options.moves, options.epochs, before};
+    return {options.members, options.owners, options.moves,
+            options.epochs,  before,         {options.self, options.home, options.former_home}};
   }
   return {options.members, cluster::RotatedTable(options.members, options.levels.n)};
 }
@@ -24,6 +25,7 @@ void TakeTopology(const cluster::Topology* topology, ClusterOptions& options) {
     options.owners = {};
     options.moves.clear();
     options.epochs.clear();
+    options.former_home.clear();
     return;
   }
   options.cluster_id = topology->cluster_id;
@@ -31,6 +33,8 @@ void TakeTopology(const cluster::Topology* topology, ClusterOptions& options) {
   options.owners = topology->owners;
   options.moves = topology->moves;
   options.epochs = topology->epochs;
+  options.home = topology->home;
+  options.former_home = topology->former_home;
   for (const cluster::TopologyMember& member : topology->members) {
     if (member.gone) continue;  // another may be at its address
     options.listed[member.node] = {.host = member.address.host, .port = member.address.port};

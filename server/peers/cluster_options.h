@@ -24,6 +24,8 @@ struct ClusterOptions {
   cluster::OwnerTable owners;  // empty: as RotatedTable says
   std::vector<cluster::Move> moves;
   std::vector<uint64_t> epochs;  // of each partition; empty: 0
+  std::string home{cluster::kDefaultRegion};
+  std::string former_home;
   // Where they listen for each other, and where clients reach this node.
   std::map<cluster::NodeId, ClientAddress> listed;
   ClientAddress client_address;

@@ -23,6 +23,11 @@ std::vector<std::string> IgnoredOptions(const ClusterConfig& config,
         "cluster-zone {} has no effect: it counts when a node joins, and this one did with {}",
         config.zone, member->zone.empty() ? "none" : member->zone));
   }
+  if (config.region != cluster::kDefaultRegion && config.region != member->region) {
+    lines.push_back(fmt::format(
+        "cluster-region {} has no effect: it counts when a node joins, and this one did with {}",
+        config.region, member->region));
+  }
   // Who does not set it leaves it to the record.
   const bool is_set = config.weight != static_cast<uint32_t>(Config().cluster_weight);
   if (is_set && config.weight != member->weight_to_be()) {

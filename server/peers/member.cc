@@ -32,6 +32,7 @@ Member::Member(const Options& options, const Config& config, ClusterKeys& keys,
       identity_(options.identity) {
   if (options.cluster) {
     wanted_levels_ = levels_ = options.cluster->levels;
+    wanted_levels_.decides_locally = config.dyn_decide_locally;
     if (config.dyn_n == 1) {  // the levels are cut down to N, which may grow
       wanted_levels_.r = static_cast<uint8_t>(config.dyn_r);
       wanted_levels_.w = static_cast<uint8_t>(config.dyn_w);
@@ -77,13 +78,20 @@ void Member::SetQuorums(uint8_t r, uint8_t w) {
   FollowLevels();
 }
 
+void Member::SetDecidesLocally(bool decides_locally) {
+  wanted_levels_.decides_locally = decides_locally;
+  FollowLevels();
+}
+
 // While N is being lowered, the partitions that still have more owners keep their quorums.
 void Member::FollowLevels() {
   const auto* const topology = driver_ == nullptr ? nullptr : driver_->membership().topology();
   uint8_t n = wanted_levels_.n;
   if (topology != nullptr) {
     // A move can give a partition an owner more than N for a while, which does not raise N.
-    n = std::max(topology->n, std::min(static_cast<uint8_t>(topology->owners.copies), levels_.n));
+    const size_t owners =
+        node().ring().has_regions() ? node().ring().copies() : topology->owners.copies;
+    n = std::max(topology->n, std::min(static_cast<uint8_t>(owners), levels_.n));
   }
   const auto with_n = [n](cluster::Levels levels) {
     levels.n = n;
@@ -94,6 +102,8 @@ void Member::FollowLevels() {
   for (const auto& [id, session] : clients_.all()) {
     if (session->levels.r == before.r) session->levels.r = levels_.r;
     if (session->levels.w == before.w) session->levels.w = levels_.w;
+    if (!session->has_chosen_where_to_decide)
+      session->levels.decides_locally = levels_.decides_locally;
     session->levels = with_n(session->levels);
   }
   if (!has_peers()) return;
@@ -136,8 +146,8 @@ void Member::EndAwaitingPeers(Now now) {
 }
 
 bool Member::AllAreLinked() const {
-  return std::ranges::all_of(node_->node().ring().members(), [this](const auto& member) {
-    return member.node == node_->options().self || links_.contains(member.node);
+  return std::ranges::all_of(node_->node().ring().near(), [this](cluster::NodeId member) {
+    return member == node_->options().self || links_.contains(member);
   });
 }
 

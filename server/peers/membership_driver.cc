@@ -39,6 +39,7 @@ Membership::Options MembershipOptionsOf(const ClusterConfig& config, cluster::No
   if (!known) options.address.host = config.bind;
   if (!anywhere) options.listens_at = config.bind;
   options.zone = config.zone;
+  options.region = config.region;
   options.weight = config.weight;
   options.n = config.levels.n;
   options.auto_commit = config.auto_commit;
@@ -119,6 +120,11 @@ std::string MembershipDriver::Replace(cluster::NodeId old, cluster::NodeId by, N
   return membership_.Replace(old, by, now.monotonic_us);
 }
 
+std::string MembershipDriver::SetHome(std::string_view region, bool force, Now now) {
+  TellWhoIsSilent();
+  return membership_.SetHome(region, force, now.monotonic_us);
+}
+
 std::string MembershipDriver::Cancel(Now now) {
   return membership_.Cancel(now.monotonic_us);
 }
@@ -149,6 +155,7 @@ cluster::JoinReply MembershipDriver::OnRequest(const cluster::JoinRequest& reque
             .record = {}};
   }
   membership_.SetHoldsKeys(HoldsKeys());
+  membership_.AllowRegions(!node_.node().peers().AnyLacks(cluster::kTakesRegions));
   return membership_.OnRequest(request, from_host, now.monotonic_us);
 }
 
@@ -189,6 +196,7 @@ void MembershipDriver::OnMessage(cluster::NodeId from, const cluster::Message& m
 
 void MembershipDriver::OnTime(Now now) {
   TellWhoIsSilent();
+  membership_.SetLongestRoundTrip(node_.node().peers().LongestRoundTrip());
   membership_.OnTime(now.monotonic_us);
 }
 
@@ -211,11 +219,13 @@ void MembershipDriver::Stage(Now now) {
 }
 
 cluster::Membership::Report MembershipDriver::ReportOf(Now now) {
-  const cluster::Node& node = node_.node();
+  cluster::Node& node = node_.node();
   Membership::Report report{.drained = node.cleanup().IsDrained(),
                             .keys = 0,
                             .bytes = 0,
-                            .arrived = node.fetcher().Arrived(),
+                            .arrived = node.ring().former_home() == nullptr
+                                           ? node.fetcher().Arrived()
+                                           : node.home_arrival().Arrived(),
                             .trouble = node.fetcher().Trouble(now.monotonic_us)};
   for (cluster::Database database = 0; database < cluster::kMaxDatabases; ++database) {
     report.keys += store_.counts(database).keys;

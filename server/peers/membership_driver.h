@@ -44,6 +44,7 @@ class MembershipDriver {
   std::string Reweight(cluster::NodeId node, uint32_t weight, Now now);
   std::string Replace(cluster::NodeId old, cluster::NodeId by, Now now);
   std::string SetCopies(uint8_t n, Now now) { return membership_.SetCopies(n, now.monotonic_us); }
+  std::string SetHome(std::string_view region, bool force, Now now);
   void SetLevels(const cluster::Levels& levels) { membership_.SetLevels(levels); }
   std::string Cancel(Now now);
   std::expected<std::vector<std::string>, std::string> LossesOfRecovery(Now now);

@@ -14,6 +14,7 @@
 #include "cluster/base/slot.h"
 #include "cluster/ring/moves.h"
 #include "cluster/ring/placement.h"
+#include "cluster/ring/region_filter.h"
 #include "server/peers/ring_report.h"
 #include "server/text/json.h"
 #include "storage/check.h"
@@ -63,9 +64,10 @@ size_t ZoneViolations(const cluster::Topology& topology) {
   const size_t most = cluster::MostPerZone(cluster::OwningMembers(topology), topology.n);
   size_t violations = 0;
   for (size_t partition = 0; partition < cluster::kPartitions; ++partition) {
-    std::map<std::string_view, size_t> copies;
+    std::map<std::pair<std::string_view, std::string_view>, size_t> copies;
     for (const NodeId owner : RowOf(topology.owners, static_cast<cluster::Partition>(partition))) {
-      ++copies[FindMember(topology, owner)->zone];
+      const TopologyMember& member = *FindMember(topology, owner);
+      ++copies[{member.region, member.zone}];
     }
     if (std::ranges::any_of(copies, [most](const auto& zone) { return zone.second > most; })) {
       ++violations;
@@ -129,9 +131,20 @@ std::string Members(const cluster::Topology& topology, const OwnerTable& after,
         FromTo(member.weight, member.weight_to_be()),
         FromTo(partitions_before[member.node], partitions_after[member.node]), ChangeOf(member));
     line.erase(line.find_last_not_of(' ') + 1);
+    if (member.region != cluster::kDefaultRegion) line += "  (region " + member.region + ')';
     text += line + '\n';
   }
   return text;
+}
+
+// Returns the owners in the home region, which is where scripts run.
+OwnerTable OwnersInHome(const cluster::Topology& topology) {
+  const cluster::RegionFilter regions(RingMembers(topology), topology.home);
+  if (regions.size() == 1) return topology.owners;
+  OwnerTable table;
+  for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition)
+    SetRow(table, partition, regions.UsedBy(regions.home(), RowOf(topology.owners, partition)));
+  return table;
 }
 
 bool HasOwnerOfAll(const OwnerTable& table) {
@@ -163,7 +176,7 @@ std::string WhatNext(const cluster::Topology& topology, const PlanFacts& facts, 
 }  // namespace
 
 bool EndsOneCoordinator(const cluster::Topology& topology) {
-  return LosesOwnerOfAll(topology.owners, AfterPlan(topology).owners);
+  return LosesOwnerOfAll(OwnersInHome(topology), OwnersInHome(AfterPlan(topology)));
 }
 
 std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,
@@ -191,12 +204,12 @@ std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,
                       FromTo(topology.owners.copies, after.owners.copies));
   text += fmt::format("partitions with more copies in one zone than need be: {}\n",
                       FromTo(ZoneViolations(topology), ZoneViolations(after)));
-  if (const size_t copies_after = after.owners.copies;
+  if (const size_t copies_after = OwnersInHome(after).copies;
       topology.planned_n && std::cmp_less_equal(facts.levels.r + facts.levels.w, copies_after)) {
     text += fmt::format("with dyn-r {} and dyn-w {}, a read can miss an acknowledged write\n",
                         facts.levels.r, facts.levels.w);
   }
-  const bool ends_one_coordinator = LosesOwnerOfAll(topology.owners, after.owners);
+  const bool ends_one_coordinator = LosesOwnerOfAll(OwnersInHome(topology), OwnersInHome(after));
   if (ends_one_coordinator) {
     text +=
         "no node will own all keys any more: a script on keys of several slots will get "

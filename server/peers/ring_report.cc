@@ -60,7 +60,7 @@ std::vector<Share> SharesOf(const cluster::Ring& ring, const ClusterMap& map, Lo
   for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
     size_t lost_copies = 0;
     bool first = true;
-    const auto owners = ring.OwnersOf(partition);
+    const auto owners = ring.OwnersEverywhereOf(partition);
     for (const cluster::NodeId owner : owners) {
       const auto at = static_cast<size_t>(
           std::ranges::lower_bound(members, owner, {}, &cluster::Member::node) - members.begin());
@@ -77,16 +77,23 @@ std::vector<Share> SharesOf(const cluster::Ring& ring, const ClusterMap& map, Lo
   return shares;
 }
 
+std::string NameOfZone(const cluster::Ring& ring, std::string_view region, std::string_view zone) {
+  if (!ring.has_regions()) return zone.empty() ? "no zone" : fmt::format("zone {}", zone);
+  return fmt::format("region {}{}{}{}", region, region == ring.home_region().name ? " (home)" : "",
+                     zone.empty() ? "" : ", zone ", zone);
+}
+
 // Each zone, then its nodes; all together last.
 std::vector<Row> RowsOf(const cluster::Ring& ring, const ClusterMap& map,
                         const std::vector<Share>& shares) {
-  std::map<std::string_view, std::vector<size_t>> zones;
-  for (size_t i = 0; i < shares.size(); ++i) zones[ring.members()[i].zone].push_back(i);
+  std::map<std::pair<std::string_view, std::string_view>, std::vector<size_t>> zones;
+  for (size_t i = 0; i < shares.size(); ++i)
+    zones[{ring.members()[i].region, ring.members()[i].zone}].push_back(i);
   std::vector<Row> rows;
   Row total{.name = "total", .address = {}, .share = {}, .state = {}};
-  for (const auto& [zone, places] : zones) {
+  for (const auto& [names, places] : zones) {
     const size_t heading = rows.size();
-    rows.push_back({.name = zone.empty() ? "no zone" : fmt::format("zone {}", zone),
+    rows.push_back({.name = NameOfZone(ring, names.first, names.second),
                     .address = Count(places.size(), "node"),
                     .share = {},
                     .state = {}});
@@ -109,7 +116,8 @@ std::vector<Row> RowsOf(const cluster::Ring& ring, const ClusterMap& map,
 
 size_t MovingPartitions(const cluster::Ring& ring) {
   size_t moving = 0;
-  for (cluster::Partition i = 0; i < cluster::kPartitions; ++i) moving += ring.IsMoving(i) ? 1 : 0;
+  for (cluster::Partition i = 0; i < cluster::kPartitions; ++i)
+    moving += ring.IsMovingAnywhere(i) ? 1 : 0;
   return moving;
 }
 
@@ -126,9 +134,11 @@ std::string RingJson(const cluster::Ring& ring, const ClusterMap& map) {
   const std::vector<Share> shares = SharesOf(ring, map, lost);
   const auto json_of = [&](const ClusterMap::Node& node) {
     const auto at = static_cast<size_t>(&node - map.nodes.data());
-    return fmt::format(R"({{{},"zone":{},"weight":{},"partitions":{},"first":{},"up":{}}})",
-                       JsonNames(node), JsonText(ring.members()[at].zone), shares[at].weight,
-                       shares[at].partitions, shares[at].first, node.healthy);
+    return fmt::format(
+        R"({{{},"zone":{},"weight":{},"partitions":{},"first":{},"up":{}{}}})", JsonNames(node),
+        JsonText(ring.members()[at].zone), shares[at].weight, shares[at].partitions,
+        shares[at].first, node.healthy,
+        ring.has_regions() ? R"(,"region":)" + JsonText(ring.members()[at].region) : "");
   };
   return fmt::format(R"({{"nodes":{},"copies":{},"partitions":{},"moving":{},)"
                      R"("all_copies_lost":{},"some_copies_lost":{}}})",
@@ -163,9 +173,9 @@ std::string RingReport(const cluster::Ring& ring, const ClusterMap& map) {
     line.erase(line.find_last_not_of(' ') + 1);
     text += line + '\n';
   }
-  text += fmt::format("\n{} partitions, {} of each, {} in all\n", cluster::kPartitions,
+  text += fmt::format("\n{} partitions, {} of each{}, {} in all\n", cluster::kPartitions,
                       ring.copies() == 1 ? "1 copy" : fmt::format("{} copies", ring.copies()),
-                      all_copies);
+                      ring.has_regions() ? " in this region" : "", all_copies);
   text += fmt::format("on lost nodes: all copies of {}, some copies of {}\n",
                       Count(lost.all, "partition"), Count(lost.some, "partition"));
   if (const size_t moving = MovingPartitions(ring); moving > 0)

@@ -113,6 +113,18 @@ inline constexpr Command kClusterRows[] = {
      .group = "cluster",
      .since = "5.0.0",
      .summary = "Prints this help."},
+    {.name = "cluster|home",
+     .arity = -2,
+     .flags = kAdmin | kStale | kNoAsyncLoading,
+     .handler = With<ClusterHome>,
+     .group = "cluster",
+     .complexity = "O(N), N being the number of nodes",
+     .syntax = "[region [FORCE]]",
+     .summary = "Returns the region that makes the cluster's decisions, or moves them to another.",
+     .note = "CLUSTER WAIT waits until the new home decides. FORCE is for a home that is lost: "
+             "its last decisions are not waited for. Without a majority of the members that "
+             "decide, FORCE also gives up all members that do not answer, as CLUSTER RECOVER YES "
+             "does."},
     {.name = "cluster|info",
      .arity = 2,
      .flags = kStale,

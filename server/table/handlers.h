@@ -50,6 +50,7 @@ void ClusterLeave(CommandContext& context, const Member& member);
 void ClusterReweight(CommandContext& context, const Member& member);
 void ClusterReplace(CommandContext& context, const Member& member);
 void ClusterCopies(CommandContext& context, const Member& member);
+void ClusterHome(CommandContext& context, const Member& member);
 void ClusterWait(CommandContext& context, const Member& member, Oversight& oversight);
 void ClusterCancel(CommandContext& context, const Member& member);
 void ClusterVerify(CommandContext& context, const Member& member, ClusterCalls* cluster_calls);

@@ -15,9 +15,12 @@ struct LevelWord {
 };
 
 constexpr LevelWord kLevelWords[] = {
-    {cluster::Level::kR, &cluster::Levels::r},   {cluster::Level::kW, &cluster::Levels::w},
-    {cluster::Level::kPR, &cluster::Levels::pr}, {cluster::Level::kPW, &cluster::Levels::pw},
+    {cluster::Level::kR, &cluster::Levels::r},
+    {cluster::Level::kW, &cluster::Levels::w},
+    {cluster::Level::kPR, &cluster::Levels::pr},
+    {cluster::Level::kPW, &cluster::Levels::pw},
     {cluster::Level::kDW, &cluster::Levels::dw},
+    {cluster::Level::kRegions, &cluster::Levels::regions},
 };
 
 const LevelWord* FindLevel(std::string_view word) {
@@ -39,14 +42,21 @@ std::expected<QuorumRequest, std::string> ParseQuorumRequest(Args args,
   size_t at = 1;
   for (; at < args.size(); at += 2) {
     const LevelWord* word = FindLevel(args[at]);
-    if (word == nullptr) break;
+    if (word == nullptr && !EqualsIgnoreCase(args[at], "decide")) break;
     if (at + 1 == args.size()) return std::unexpected(std::string(kSyntaxError));
+    request.given = true;
+    if (word == nullptr) {
+      request.levels.decides_locally = EqualsIgnoreCase(args[at + 1], "local");
+      if (!request.levels.decides_locally && !EqualsIgnoreCase(args[at + 1], "home"))
+        return std::unexpected("ERR DECIDE takes HOME or LOCAL");
+      request.says_where_to_decide = true;
+      continue;
+    }
     const auto number = ParseInteger(args[at + 1]);
     if (!number || *number < 0 || *number > std::numeric_limits<uint8_t>::max()) {
       return std::unexpected(std::string(kNotInteger));
     }
     request.levels.*word->member = static_cast<uint8_t>(*number);
-    request.given = true;
   }
   if (const auto valid = cluster::Validate(request.levels); !valid) {
     return std::unexpected("ERR " + valid.error());

@@ -1,4 +1,5 @@
-// DYN.QUORUM [R n] [W n] [PR n] [PW n] [DW n] [command ...]: how many replicas requests wait for.
+// DYN.QUORUM [R n] [W n] [PR n] [PW n] [DW n] [REGIONS n] [DECIDE HOME|LOCAL] [command ...]: how
+// many replicas and regions requests wait for, and where decisions are made.
 #pragma once
 
 #include <expected>
@@ -13,7 +14,8 @@ struct QuorumRequest {
   cluster::Levels levels;
   bool reset = false;  // DYN.QUORUM RESET: the levels of a new connection again
   bool given = false;  // a level was given
-  Args command = {};   // the one that runs with them, its name first; empty: none
+  bool says_where_to_decide = false;
+  Args command = {};  // the one that runs with them, its name first; empty: none
 };
 
 // `current` are the levels of the connection, of which the request changes some. On an error, the

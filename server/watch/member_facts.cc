@@ -29,7 +29,7 @@ std::vector<MemberFacts> FactsOfMembers(const Parts& parts) {
   auto hints = node.hints().waiting();
   std::map<cluster::NodeId, uint64_t> partitions;
   for (cluster::Partition i = 0; i < cluster::kPartitions; ++i) {
-    for (const cluster::NodeId owner : node.ring().OwnersOf(i)) ++partitions[owner];
+    for (const cluster::NodeId owner : node.ring().OwnersEverywhereOf(i)) ++partitions[owner];
   }
   std::vector<MemberFacts> all;
   for (const cluster::Member& member : node.ring().members()) {
@@ -41,6 +41,7 @@ std::vector<MemberFacts> FactsOfMembers(const Parts& parts) {
                                   : Text(cluster::NodeAddress{
                                         at->second.host, static_cast<uint16_t>(at->second.port)}),
                    .zone = member.zone,
+                   .region = node.ring().has_regions() ? member.region : "",
                    .is_self = id == node.self(),
                    .is_up = id == node.self() || node.peers().IsHealthy(id),
                    .partitions = partitions[id],

@@ -15,6 +15,7 @@ struct MemberFacts {
   std::string id;
   std::string address;  // for other nodes
   std::string zone;
+  std::string region;  // empty in a cluster of one region
   bool is_self = false;
   bool is_up = false;
   uint64_t partitions = 0;

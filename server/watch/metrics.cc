@@ -14,6 +14,7 @@
 #include "server/core/transfers.h"
 #include "server/peers/member.h"
 #include "server/peers/node_driver.h"
+#include "server/peers/region_facts.h"
 #include "server/table/parts.h"
 #include "server/text/info_text.h"
 #include "server/text/process_usage.h"
@@ -174,6 +175,26 @@ void AddClusterMetrics(const Parts& parts, MetricsWriter& out) {
   add("member_hints", "Writes that this node keeps for the member.", &MemberFacts::hints);
 }
 
+void AddRegionMetrics(const Member& member, Now now, MetricsWriter& out) {
+  const std::vector<RegionFacts> regions = FactsOfOtherRegions(member, now);
+  if (regions.empty()) return;
+  const cluster::Ring& ring = member.node().ring();
+  out.Begin("region_info", "This node's region and the home, as labels.")
+      .Add(1, MetricLabel("region", ring.own_region().name) + ',' +
+                  MetricLabel("home", ring.home_region().name));
+  const auto add = [&](std::string_view name, std::string_view help, auto field) {
+    out.Begin(name, help);
+    for (const RegionFacts& region : regions)
+      out.Add(region.*field, MetricLabel("to", region.name));
+  };
+  add("region_nodes_up", "Nodes of the region that this node reaches.", &RegionFacts::nodes_up);
+  add("region_round_trip_seconds", "The way to the region and back.", &RegionFacts::round_trip_s);
+  add("region_lag_seconds", "Age of this node's oldest write that the region lacks.",
+      &RegionFacts::lag_s);
+  add("region_lag_bytes", "About how much of this node's writes the region lacks.",
+      &RegionFacts::lag_bytes);
+}
+
 }  // namespace
 
 std::string MetricsText(const Parts& parts, const LongWork& work, Now now) {
@@ -202,6 +223,7 @@ std::string MetricsText(const Parts& parts, const LongWork& work, Now now) {
     out.Add(each->share(), MetricLabel("work", each->what()));
   AddCommandMetrics(parts.telemetry.statistics(), out);
   if (parts.member.has_peers()) AddClusterMetrics(parts, out);
+  AddRegionMetrics(parts.member, now, out);
   return out.Take();
 }
 

@@ -1,6 +1,6 @@
 // The console. It asks the node once a second for the cluster's state, its new samples and its activity.
 import { chart } from "./chart.js";
-import { $, bytes, clock, count, html, micros, percent, rate, say, scaled, several, show, sum, svg } from "./show.js";
+import { $, bytes, clock, count, html, micros, percent, rate, say, scaled, seconds, several, show, sum, svg } from "./show.js";
 
 const HOUR_MS = 3600000;
 const state = { status: null, activity: null, history: new Map(), sampledAt: 0, chosen: null, paused: false };
@@ -24,7 +24,16 @@ function showVerdict(level, text) {
   document.title = `${sign} Cartwheel`;
 }
 
-function verdictOf({ trouble, members, copies, info }) {
+// Returns what is wrong between this node and other regions, or "".
+function troubleOfRegions({ regions, info }) {
+  const cutOff = regions.find((region) => region.up === 0);
+  const isHome = cutOff?.name === info.home_region;
+  if (cutOff) return `The region ${cutOff.name} cannot be reached. ${isHome ? "It is the home, so locks, pops and scripts fail here. " : ""}`;
+  const behind = regions.find((region) => region.lag > 10);
+  return behind ? `The region ${behind.name} is ${seconds(behind.lag)} behind. ` : "";
+}
+
+function verdictOf({ trouble, members, copies, info, regions }) {
   const down = members.filter((member) => !member.up && member.change !== "gone").length;
   const areDown = down > 0 ? `${several(down, "node is", "nodes are")} down. ` : "";
   if (trouble) return ["outage", areDown + trouble];
@@ -32,6 +41,8 @@ function verdictOf({ trouble, members, copies, info }) {
   if (info.partitions_without_owner > 0)
     return ["outage", `${areDown}The keys of ${several(info.partitions_without_owner, "partition")} cannot be read.`];
   const least = members.length > 0 ? `Every key is served, and has at least ${several(info.min_copies, "copy", "copies")}.` : "";
+  const ofRegions = troubleOfRegions({ regions, info });
+  if (ofRegions) return ["bad", ofRegions + least];
   if (down > 0) return ["bad", areDown + least];
   if (info.storage_full === "1" && info.maxmemory_policy === "noeviction")
     return ["outage", "This node has reached maxstorage, and refuses writes."];
@@ -51,13 +62,17 @@ function verdictOf({ trouble, members, copies, info }) {
 function numbered(members) {
   const order = new Intl.Collator("en", { numeric: true }).compare;
   const all = sum(members, "partitions");
-  return members.sort((a, b) => order(a.zone, b.zone) || order(a.name, b.name))
+  return members.sort((a, b) => order(a.region, b.region) || order(a.zone, b.zone) || order(a.name, b.name))
     .map((member, i) => ({ ...member, number: i + 1, share: member.partitions / all }));
 }
 
+// With regions, the page groups the nodes by these instead.
 function zonesOf(members) {
   const zones = new Map();
-  for (const member of members) zones.set(member.zone, [...(zones.get(member.zone) ?? []), member]);
+  for (const member of members) {
+    const name = member.region || member.zone;
+    zones.set(name, [...(zones.get(name) ?? []), member]);
+  }
   return zones;
 }
 
@@ -111,7 +126,11 @@ function stateOf(member) {
   return ["good", changes[member.change] ?? (member.coordinator ? "✓ up, coordinator" : "✓ up")];
 }
 
-function showNodes(zones) {
+function showNodes(zones, home) {
+  const headingOf = (name, { region }) => {
+    if (region) return `Region ${name}${name === home ? ", the home" : ""}`;
+    return name ? `Zone ${name}` : "No zone";
+  };
   const rowOf = (member) => html("tr", {},
     html("td", {}, html("button", { "data-id": member.id, "aria-pressed": member.id === state.chosen },
       `${member.number} · ${nameOf(member.id)}${member.self ? " (this node)" : ""}`)),
@@ -121,16 +140,28 @@ function showNodes(zones) {
     html("td", { class: "wide" }, bytes(member.bytes)),
     html("td", { class: "wide" }, count(member.hints)));
   show($("#nodes"), [...zones].flatMap(([name, members]) => [
-    html("tr", {}, html("th", { colspan: 2 }, name ? `Zone ${name}` : "No zone"),
+    html("tr", {}, html("th", { colspan: 2 }, headingOf(name, members[0])),
       html("th", {}, percent(sum(members, "share"))), html("th", { colspan: 3, class: "wide" })),
     ...members.map(rowOf),
   ]));
 }
 
-function showCluster({ members, copies }) {
+function showRegions(regions) {
+  $("#regions").hidden = regions.length === 0;
+  show($("#regions tbody"), regions.map((region) => html("tr", {},
+    html("td", {}, region.name),
+    html("td", { class: region.up < region.nodes ? "bad" : "" }, `${region.up} of ${region.nodes}`),
+    html("td", {}, region.up > 0 ? seconds(region.round_trip) : "–"),
+    html("td", {}, seconds(region.lag)),
+    html("td", { class: "wide" }, bytes(region.lag_bytes)))));
+}
+
+function showCluster({ members, copies, regions, info }) {
   $("#cluster").hidden = members.length === 0;
   showRing(zonesOf(members), copies);
-  showNodes(zonesOf(members));
+  showNodes(zonesOf(members), info.home_region);
+  showRegions(regions);
+  say("#ring-title", regions.length > 0 ? "Ring by region" : "Ring by zone");
   const chosen = memberOf(state.chosen);
   if (!chosen) return say("#chosen", "Hints are writes that this node keeps for another one. Choose a node to see more.");
   const data = chosen.keys === null ? "" : `, with ${several(chosen.keys, "key")} in ${bytes(chosen.bytes)}`;

@@ -31,6 +31,7 @@ export function scaled(value, step, units) {
 export const bytes = (value) => scaled(value, 1024, ["B", "KiB", "MiB", "GiB", "TiB"]);
 export const micros = (value) => scaled(value, 1000, ["µs", "ms", "s"]);
 export const count = (value) => (value === null ? "–" : Math.round(value).toLocaleString("en"));
+export const seconds = (value) => micros(value * 1e6);
 export const several = (number, one, many = `${one}s`) => `${count(number)} ${Number(number) === 1 ? one : many}`;
 export const sum = (items, field) => items.reduce((total, item) => total + item[field], 0);
 export const rate = (value) => scaled(value, 1000, ["", "k", "M"]).trim();

@@ -11,6 +11,7 @@
 #include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
 #include "server/peers/node_driver.h"
+#include "server/peers/region_facts.h"
 #include "server/table/parts.h"
 #include "server/text/info_text.h"
 #include "server/text/json.h"
@@ -20,13 +21,19 @@ namespace cartwheel::server {
 namespace {
 
 std::string JsonOfMember(const MemberFacts& member) {
-  return fmt::format(R"({{"id":"{}","address":{},"zone":{},"self":{},"up":{},)"
+  return fmt::format(R"({{"id":"{}","address":{},"zone":{},"region":"{}","self":{},"up":{},)"
                      R"("partitions":{},"hints":{},"keys":{},"bytes":{},)"
                      R"("name":{},"change":"{}","coordinator":{},"down_since":{}}})",
-                     member.id, JsonText(member.address), JsonText(member.zone), member.is_self,
-                     member.is_up, member.partitions, member.hints, JsonNumber(member.keys),
-                     JsonNumber(member.bytes), JsonText(member.name), member.change,
-                     member.is_coordinator, JsonNumber(member.down_since_ms));
+                     member.id, JsonText(member.address), JsonText(member.zone), member.region,
+                     member.is_self, member.is_up, member.partitions, member.hints,
+                     JsonNumber(member.keys), JsonNumber(member.bytes), JsonText(member.name),
+                     member.change, member.is_coordinator, JsonNumber(member.down_since_ms));
+}
+
+std::string JsonOfRegion(const RegionFacts& region) {
+  return fmt::format(
+      R"({{"name":"{}","nodes":{},"up":{},"round_trip":{},"lag":{},"lag_bytes":{}}})", region.name,
+      region.nodes, region.nodes_up, region.round_trip_s, region.lag_s, region.lag_bytes);
 }
 
 std::string JsonOfWork(const Progress* work) {
@@ -80,14 +87,15 @@ std::string StatusJson(const Parts& parts, const LongWork& work, bool with_keys,
     return '[' + JsonText(field.first) + ',' + JsonText(field.second) + ']';
   };
   return fmt::format(R"({{"info":{},"members":{},"copies":{},"trouble":{},"plan":{},)"
-                     R"("work":{},"conflicts":{},"latency":[{}]}})",
+                     R"("work":{},"conflicts":{},"latency":[{}],"regions":{}}})",
                      JsonList(FieldsOfInfo(info), json_of_field),
                      JsonList(FactsOfMembers(parts), JsonOfMember),
                      !parts.member.has_peers() ? 1 : parts.member.node().ring().copies(),
                      JsonText(WhyNotServing(parts)), JsonText(WhyNotMoving(parts.member.driver())),
                      JsonList(work.UnderWay(), JsonOfWork),
                      with_keys ? JsonOfConflicts(parts.telemetry.conflicts().entries()) : "null",
-                     fmt::join(LatencyCounts(parts.telemetry.statistics()), ","));
+                     fmt::join(LatencyCounts(parts.telemetry.statistics()), ","),
+                     JsonList(FactsOfOtherRegions(parts.member, now), JsonOfRegion));
 }
 
 }  // namespace cartwheel::server

@@ -42,7 +42,7 @@ Cluster::Cluster(const ClusterSetup& setup)
       ring_(Members(setup.nodes), cluster::RotatedTable(Members(setup.nodes), setup.levels.n)),
       moves_(setup.moves) {
   std::optional<cluster::Topology> topology;
-  if (moves_) topology = FirstTopology(setup);
+  if (moves_) topology = setup.topology ? *setup.topology : FirstTopology(setup);
   for (Host host = 0; host < setup.nodes; ++host) {
     nodes_.push_back(std::make_unique<Node>(NodeOptions{.host = host,
                                                         .members = Members(setup.nodes),

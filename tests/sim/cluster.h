@@ -31,7 +31,8 @@ struct ClusterSetup {
   // Members and owners change; of the members the last one holds nothing at first.
   bool moves = false;
   size_t moves_at_once = 64;
-  bool contexts = false;        // the server has the commands for them
+  std::optional<cluster::Topology> topology;  // to begin with instead; it needs `moves`
+  bool contexts = false;                      // the server has the commands for them
   bool replays = false;         // messages between nodes come twice, late and out of order
   bool tells_messages = false;  // for the story; slow
   bool checks_feed = false;     // slow too
@@ -51,6 +52,7 @@ class Cluster {
   Network& network() { return network_; }
   // As the node has it that knows most.
   const cluster::Ring& ring() const;
+  static cluster::NodeAddress AddressOf(Host host);
   bool moves() const { return moves_; }
   // Nothing is on its way any more, and all who run know that.
   bool IsSettled() const { return WhyUnsettled().empty(); }

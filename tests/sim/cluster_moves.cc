@@ -12,11 +12,11 @@ namespace {
 
 constexpr uint32_t kWeight = 100;
 
-cluster::NodeAddress AddressOf(Host host) {
+}  // namespace
+
+cluster::NodeAddress Cluster::AddressOf(Host host) {
   return {.host = "node-" + std::to_string(host), .port = 1};
 }
-
-}  // namespace
 
 cluster::Topology Cluster::FirstTopology(const ClusterSetup& setup) {
   cluster::Topology topology{.cluster_id = 1, .n = setup.levels.n, .members = {}, .owners = {}};

@@ -9,6 +9,7 @@
 //   simulate --pages ...             the same on large ones (page_world.h)
 //   simulate --locks ...             deciders and lone reads (lock_world.h)
 //   simulate --model ...             a cluster beside a lone node, in episodes (model_world.h)
+//   simulate --regions ...           two and three regions (region_world.h)
 //   simulate --md5 ...               any of these on a ring of MD5
 //   simulate --seed S [--messages] [--key KEY] ...
 //                                    --messages: the story has what nodes said about the key, too
@@ -35,6 +36,7 @@
 #include "tests/sim/model_world.h"
 #include "tests/sim/move_world.h"
 #include "tests/sim/page_world.h"
+#include "tests/sim/region_world.h"
 #include "tests/sim/world.h"
 
 namespace cartwheel::sim {
@@ -166,6 +168,8 @@ bool Parse(const std::vector<std::string>& words, Plan& plan) {
       cluster::UseRingHash(cluster::RingHash::kMd5);
     } else if (words[i] == "--locks") {
       plan.run = RunLockWorld;
+    } else if (words[i] == "--regions") {
+      plan.run = RunRegionWorld;
     } else if (words[i] == "--model") {
       plan.run = RunModelWorld;
     } else if (words[i] == "--until-broken") {
@@ -200,7 +204,7 @@ int Main(const std::vector<std::string>& words) {
     std::cerr << "usage: simulate [--seeds N] [--first S] [--nodes N] [--steps N] [--jobs N] "
                  "[--memory] [--no-faults] [--feed] [--moves | --small-moves | --birth | --items | "
                  "--pages "
-                 "| --locks | --model] [--md5] "
+                 "| --locks | --model | --regions] [--md5] "
                  "[--until-broken] | --seed S [--messages] [--key KEY] ... | --list-mutations\n";
     return 2;
   }

@@ -35,6 +35,8 @@ for mutation in $("$simulate" --list-mutations); do
     shows-doubts | resolves-key-by-key | forgets-doubts | keeps-dropped-received | runs-before-caught-up | \
       writes-at-any-owner)
       runs=('--model --nodes 3 --seeds 500') ;;
+    passes-nothing-on | owes-regions-nothing | waits-for-no-region | forgets-before-regions | decides-outside-home | \
+      moves-home-at-once) runs=('--regions --seeds 500') ;;
     applies-any-effect) runs=('--nodes 3 --seeds 250') ;;
     keeps-repairs-secret) runs=('--feed --nodes 5 --seeds 100') ;;
     creates-alone | serves-alone | leaves-copies-missing | stays-halted) runs=('--birth --seeds 400') ;;

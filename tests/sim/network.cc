@@ -24,6 +24,8 @@ constexpr uint64_t kRepeatedPercent = 1;
 int64_t Network::Delay(Host from, Host to) {
   int64_t delay_us = kDelayUs + static_cast<int64_t>(random_.Below(kJitterUs));
   if (random_.Percent(kResentPercent)) delay_us += static_cast<int64_t>(random_.Below(resent_us_));
+  if (std::max(from, to) < regions_.size() && regions_[from] != regions_[to])
+    delay_us += between_regions_us_;
   for (const Host host : {from, to}) {
     if (const auto slow = slowness_.find(host); slow != slowness_.end()) delay_us *= slow->second;
   }

@@ -71,6 +71,11 @@ class Network {
   bool Reaches(Host from, Host to) const { return !blocked_.contains({from, to}); }
   // Everything that this host sends and receives takes so many times as long.
   void SetSlowness(Host host, uint32_t times) { slowness_[host] = times; }
+  // What a packet between hosts of different regions takes more. `regions` has one for each node.
+  void SetRegions(std::vector<size_t> regions, int64_t one_way_us) {
+    regions_ = std::move(regions);
+    between_regions_us_ = one_way_us;
+  }
   // The longest time after which a lost packet is sent again.
   void SetResentAfter(uint64_t microseconds) { resent_us_ = microseconds; }
   void Heal();
@@ -90,6 +95,8 @@ class Network {
   uint64_t resent_us_ = 200'000;
   std::set<std::pair<Host, Host>> blocked_;
   std::map<Host, uint32_t> slowness_;
+  std::vector<size_t> regions_;
+  int64_t between_regions_us_ = 0;
 };
 
 }  // namespace cartwheel::sim

@@ -180,9 +180,9 @@ TEST(Topology, RefusesBytesThatAreNotOne) {
   }
   EXPECT_FALSE(DecodeTopology(bytes + "x").has_value());
   std::string later = bytes;
-  later[0] = 7;
+  later[0] = 11;
   ASSERT_FALSE(DecodeTopology(later).has_value());
-  EXPECT_EQ(DecodeTopology(later).error(), "a topology of a later version, format 7");
+  EXPECT_EQ(DecodeTopology(later).error(), "a topology of a later version, format 11");
   later[0] = 0;
   EXPECT_EQ(DecodeTopology(later).error(), "an ill-formed topology");
 }

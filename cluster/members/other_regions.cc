@@ -1,0 +1,46 @@
+#include "cluster/members/other_regions.h"
+
+#include <algorithm>
+
+namespace cartwheel::cluster {
+
+NodeId OtherRegions::DeciderIn(const Ring::Region& region, Partition partition) const {
+  const auto serves = [this](NodeId node) {
+    return peers_.IsWell(node) && peers_.PhaseOf(node) == Peers::Phase::kServes;
+  };
+  if (allows_one_coordinator_ && !ring_.home_region().owners_of_all.empty()) {
+    for (const NodeId node : region.owners_of_all) {
+      if (serves(node) && copies_.IsCompleteInAll(node)) return node;
+    }
+  }
+  const std::vector<NodeId>& holders = region.holders[partition];
+  for (const NodeId node : holders) {
+    if (serves(node) && copies_.IsComplete(node, partition)) return node;
+  }
+  const auto healthy =
+      std::ranges::find_if(holders, [this](NodeId node) { return peers_.IsHealthy(node); });
+  return healthy == holders.end() ? kNoNode : *healthy;
+}
+
+NodeId OtherRegions::ReceiverIn(const Ring::Region& region, Partition partition) const {
+  const std::vector<NodeId>& holders = region.holders[partition];
+  const auto is_in_quorum = [&](NodeId node) { return ring_.Owns(node, partition); };
+  if (std::ranges::any_of(holders, is_in_quorum)) return kNoNode;
+  if (const NodeId decider = DeciderIn(region, partition); decider != kNoNode) return decider;
+  const auto alive =
+      std::ranges::find_if(holders, [this](NodeId node) { return !ring_.IsGone(node); });
+  return alive == holders.end() ? kNoNode : *alive;
+}
+
+OtherRegions::Count OtherRegions::CountOf(Partition partition) const {
+  Count count;
+  for (const Ring::Region& region : ring_.regions()) {
+    const NodeId receiver = ReceiverIn(region, partition);
+    if (receiver == kNoNode) continue;
+    ++count.keeping;
+    if (peers_.IsHealthy(receiver)) ++count.reached;
+  }
+  return count;
+}
+
+}  // namespace cartwheel::cluster
