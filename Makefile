@@ -29,7 +29,7 @@ drop_warned = touch build/warned && xargs -rd '\n' rm -f < build/warned && rm -f
 # One apt at a time; the builds themselves are parallel.
 .NOTPARALLEL:
 .PHONY: help packages run-packages test-packages clang-packages build server optimized run install uninstall package package-test cluster cluster-stop test nightly asan asan-unit \
-  tsan headers crash locks upgrade-test watch-test moves sim sim-mutations tidy lint format format-check fuzz fuzz-seeds compat compat-quick bench bench-node bench-threads bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction bench-migration bench-dynamo soak loss docs docs-check \
+  tsan headers crash locks upgrade-test watch-test moves sim sim-mutations tidy lint format format-check fuzz fuzz-seeds compat compat-quick bench bench-node bench-threads bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction bench-migration bench-regions bench-dynamo soak loss docs docs-check \
   docker docker-up docker-down docker-test docker-upgrade-test kubernetes-test clean
 
 help: ## this list
@@ -142,7 +142,7 @@ NODES ?= 5
 STEPS ?= 300
 # --moves: owners change meanwhile; --small-moves: those of one partition alone, in a small world; --birth: new
 # clusters; --items: concurrent commands on collections; --pages: on large ones; --locks: terms and leases;
-# --feed: every visible change of a key must be in its node's feed;
+# --regions: two and three regions that are cut apart, added and destroyed;
 # --model: keys of several slots, damaged disks and cuts that heal link by link, beside a lone node as the model.
 # --feed: after every turn, each key that shows something new must be in the feed of its replica.
 SIM ?=
@@ -238,6 +238,10 @@ bench-migration: server ## a million keys from a Redis under load into three nod
 	@.ci/install-packages redis-tools python3-redis
 	@/usr/bin/python3 -B tests/bench/migration.py $(BENCH)
 
+bench-regions: server ## two regions over a long link: latency, a cut, a thin link, a lost region; takes root
+	@.ci/install-packages iproute2 python3-redis
+	@/usr/bin/python3 -B tests/bench/regions.py $(BENCH)
+
 bench-dynamo: server ## the measurements of the Dynamo paper, beside its figures
 	@.ci/install-packages python3-redis
 	@/usr/bin/python3 -B tests/bench/dynamo.py
@@ -267,7 +271,7 @@ docker: ## the image of one node; see docker/README.md
 	@docker build $(DOCKER_BUILD_ARGS) -f docker/Dockerfile -t $(DOCKER_IMAGE) \
 	  --build-arg VERSION="$$(sed -n 's/.*kVersion = "\(.*\)".*/\1/p' server/text/version.h)" \
 	  --build-arg REVISION="$$(git rev-parse HEAD 2> /dev/null || echo unknown)" .
-docker-up: docker ## a cluster of three in containers, on ports 7001 to 7003; five with FILES=compose.five.yaml
+docker-up: docker ## a cluster of three in containers, on ports 7001 to 7003; more with FILES=compose.five.yaml or compose.regions.yaml
 	@docker/cluster up $(FILES)
 docker-down: ## ends it; its data stay for the next time
 	@docker/cluster down

@@ -94,11 +94,12 @@ class Lab(contextlib.ExitStack):
         loads = ["--dir", file.parent, "--dbfilename", file.name] if file else []
         return Node(self, REDIS, "redis-server", ["--save", "", "--repl-diskless-sync-delay", 0, *loads, *options])
 
-    def cluster(self, count, *options, each=lambda _: (), copies=3):
+    def cluster(self, count, *options, each=lambda _: (), copies=3, linked=b" connected "):
+        """`linked` stands in each line of CLUSTER NODES once the cluster is ready. The default needs slots behind it."""
         ports = [free_port() for _ in range(count)]
         join = ",".join(f"127.0.0.1:{port}" for port in ports)
         nodes = [self.cartwheel("--cluster-join", join, "--cluster-port", port, *options, *each(i))
                  for i, port in enumerate(ports)]
-        until(lambda: all(node.info("min_copies") == min(count, copies) and node("CLUSTER NODES").count(b" connected ") == count
+        until(lambda: all(node.info("min_copies") == min(count, copies) and node("CLUSTER NODES").count(linked) == count
                           for node in nodes))
         return nodes
