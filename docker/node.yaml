@@ -1,4 +1,4 @@
-# What the nodes of compose.yaml and compose.five.yaml have in common. By itself it starts nothing.
+# What the nodes of the compose files have in common. By itself it starts nothing.
 services:
   node:
     image: cartwheel
