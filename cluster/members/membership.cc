@@ -1288,12 +1288,16 @@ std::string Membership::SetCopies(uint8_t n, int64_t now_us) {
 std::string Membership::SetHome(std::string_view region, bool force, int64_t now_us) {
   const Wanted wanted{
       .kind = Wanted::Kind::kHome, .region = std::string(region), .is_forced = force};
-  if (!force || !MissesMajority()) return Change(wanted, now_us);
+  return force && MissesMajority() ? RecoverWithHome(wanted, now_us) : Change(wanted, now_us);
+}
+
+std::string Membership::RecoverWithHome(const Wanted& wanted, int64_t now_us) {
   if (std::string reason = WhyNotHome(wanted); !reason.empty()) return reason;
   if (const auto losses = LossesOfRecovery(now_us); !losses) return losses.error();
   const Recovery recovery = RecoveryAtHand();
   const Topology next = recovery.Next(Recovery::GivesUp::kAllThatDoNotAnswer);
-  if (!HasOwnerIn(next, region)) return "no member of the region " + wanted.region + " answers";
+  if (!HasOwnerIn(next, wanted.region))
+    return "no member of the region " + wanted.region + " answers";
   CarryOut(recovery, Changed(next, wanted), now_us);
   return {};
 }
@@ -1365,6 +1369,10 @@ std::string Membership::Change(const Wanted& wanted, int64_t now_us) {
 
 // Until it is so: somebody else's change may get the epoch that was meant for it.
 void Membership::ProposeWanted(int64_t now_us) {
+  // The home may have been lost just before the operator's command, and be missed only now.
+  if (wanted_change_ && wanted_change_->is_forced && MissesMajority() &&
+      RecoverWithHome(Wanted(*wanted_change_), now_us).empty())
+    return;
   if (!wanted_change_ || !IsReadyToPropose()) return;
   Topology next = Changed(known_->topology, *wanted_change_);
   if (next == known_->topology) return wanted_change_.reset();

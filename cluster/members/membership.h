@@ -400,6 +400,7 @@ class Membership {
   std::string WhyNotReweight(NodeId node, uint32_t weight) const;
   std::string WhyNotReplace(NodeId node, NodeId by) const;
   std::string WhyNotHome(const Wanted& wanted) const;
+  std::string RecoverWithHome(const Wanted& wanted, int64_t now_us);
   std::string WhyNot(const Wanted& wanted) const;
   bool IsReached(NodeId node) const;
   bool ReachesMajority() const;

@@ -401,6 +401,7 @@ class RegionWorld {
     // Regions that are left may have got different parts of the last decisions.
     AwaitAllWrites(kLongestRepairUs);
     Operate(FirstIn(home_), {"CLUSTER", "HOME", NameOf(home_), "FORCE"});
+    Pass(10 * kSecondUs, false);
     for (Host host = 0; host < region_of_.size(); ++host) {
       const cluster::TopologyMember* const member =
           FindMember(*cluster_.node(FirstIn(home_)).topology(), NodeIdOf(host));
