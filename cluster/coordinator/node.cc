@@ -67,7 +67,6 @@ Node::Node(Replica& store, Ring ring, const Options& options)
                   head.wants_durable |= write->wants_durable();
                 }) {
   gossip_.SetMembers(ring_.members());
-  store_.SetInHome(ring_.is_home());
   const Ownership ownership = OwnershipOf(ring_, options_.self);
   owns_nothing_ = !ownership.alone && ownership.owned.none();
 }
@@ -161,19 +160,14 @@ void Node::SeeOwnWrites(const KeyRef& ref, Partition partition, Context& seen) {
 
 std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrite(
     const KeyRef& ref, const Levels& levels, Time now, bool deletes, Term term) {
-  if (levels.regions == 1 || !ring_.has_regions())
-    return BeginWriteInRegion(ref, levels, now, deletes, term);
-  const auto [keeping, reached] = other_regions_.CountOf(PartitionOfKey(ref.key));
-  const size_t needed = std::min<size_t>(levels.regions, keeping);
-  if (reached < needed) {
+  if (!regions_.AreAwaited(levels)) return BeginWriteInRegion(ref, levels, now, deletes, term);
+  const Partition partition = PartitionOfKey(ref.key);
+  if (const auto refusal = regions_.RefusalOf(partition, levels)) {
     ++statistics_.refused_writes;
-    return std::unexpected(WriteOutcome{WriteOutcome::Kind::kNoReplicas, Level::kRegions,
-                                        static_cast<int>(reached), static_cast<int>(needed)});
+    return std::unexpected(*refusal);
   }
   const auto begun = BeginWriteInRegion(ref, levels, now, deletes, term);
-  // A copy that is sent again as a whole takes two round trips.
-  const int64_t patience_us = options_.write.deadline_us + 2 * peers_.LongestRoundTrip();
-  if (begun) region_waits_.Begin(*begun, needed, keeping, now.monotonic_us + patience_us);
+  if (begun) regions_.Await(*begun, partition, levels, options_.write.deadline_us, now);
   return begun;
 }
 
@@ -252,11 +246,10 @@ void Node::Written(RequestId id, const Effect& effect, Block block, Time now) {
   const std::string_view delta = sends_delta ? std::string_view(effect.delta) : std::string_view();
   WrittenInRegion(id, effect, delta, block, now);
   if (!ring_.has_regions()) return;
-  if (effect.dots.empty() || effect.is_confirmation) return region_waits_.Abandon(id);
   if (const Stream::Write* const write = stream_.Find(id)) {
-    region_stream_.Send(id, {write->database, stream_.BytesOf(write->key)}, effect, delta, now);
+    regions_.Written(id, {write->database, stream_.BytesOf(write->key)}, effect, delta, now);
   } else if (const Request* const request = Find(id)) {
-    region_stream_.Send(id, request->ref(), effect, delta, now);
+    regions_.Written(id, request->ref(), effect, delta, now);
   }
 }
 
@@ -332,7 +325,7 @@ void Node::DropRefusedDoubts(Time now) {
 }
 
 void Node::Abandon(RequestId id) {
-  region_waits_.Abandon(id);
+  regions_.waits().Abandon(id);
   if (Stream::Write* const write = stream_.Find(id)) return stream_.Remove(*write);
   by_id_.erase(id);
 }
@@ -382,11 +375,11 @@ void Node::AskForList(Request& request, Time now) {
 }
 
 std::optional<Node::Event> Node::NextEvent() {
-  while (!region_waits_.empty()) {
-    if (const auto done = region_waits_.TakeDone()) return WriteDone{done->first, done->second};
+  while (!regions_.waits().empty()) {
+    if (const auto done = regions_.waits().TakeDone()) return WriteDone{done->first, done->second};
     std::optional<Event> event = NextEventOfRegion();
     const auto* const write = event ? std::get_if<WriteDone>(&*event) : nullptr;
-    if (write == nullptr || !region_waits_.Holds(write->id, write->outcome)) return event;
+    if (write == nullptr || !regions_.waits().Holds(write->id, write->outcome)) return event;
   }
   return NextEventOfRegion();
 }
@@ -532,8 +525,7 @@ void Node::PeerDown(NodeId peer, Time now) {
   lone_reads_.Forget(PartitionSet().set());
   deciders_.PeerDown(peer);
   delivery_.PeerDown(peer);
-  region_stream_.PeerDown(peer, now);
-  staged_ |= ring_.has_regions();
+  if (regions_.PeerDown(peer, now)) staged_ = true;
   fetcher_.PeerDown(peer, now.monotonic_us);
   anti_entropy_.PeerDown(peer, now.monotonic_us);
   retirement_.PeerDown(peer);
@@ -559,11 +551,7 @@ void Node::OnTime(Time now) {
   lone_reads_.OnTime(now.monotonic_us);
   if (resolver_.OnTime(now.monotonic_us)) staged_ = true;
   if (now.monotonic_us >= deciders_.NextDeadline()) deciders_.OnTime(now);
-  region_waits_.OnTime(now.monotonic_us);
-  if (now.monotonic_us >= region_stream_.NextDeadline()) {
-    staged_ = true;
-    region_stream_.OnTime(now);
-  }
+  if (regions_.OnTime(now)) staged_ = true;
   if (now.monotonic_us >= delivery_.NextDeadline()) {
     staged_ = true;
     delivery_.OnTime(now.monotonic_us);
@@ -636,7 +624,7 @@ int64_t Node::NextDeadline() const {
                    eviction_.NextDeadline(), retirement_.NextDeadline(),
                    deadlines_.Next().value_or(INT64_MAX), look_at_disk_us_,
                    lone_reads_.NextDeadline(), deciders_.NextDeadline(), resolver_.NextDeadline(),
-                   region_stream_.NextDeadline(), region_waits_.NextDeadline()});
+                   regions_.NextDeadline()});
 }
 
 // What was answered here with what has not been kept. Reads that are reported already are the
@@ -683,7 +671,7 @@ void Node::Committed(bool committed, bool durable, Time now) {
     ReadAgain(read_of_turn, now);
   }
   gate_.Committed(committed);
-  region_stream_.Committed(committed);
+  regions_.stream().Committed(committed);
   fetcher_.Committed(committed, now.monotonic_us);
   anti_entropy_.Committed(committed, now.monotonic_us);
   SendAnswers(committed, durable);
@@ -855,25 +843,9 @@ NodeId Node::DeciderOf(const KeyRef& ref) const {
 }
 
 NodeId Node::DeciderOf(const KeyRef& ref, const Levels& levels) const {
-  const Ring::Region& home = ring_.home_region();
-  if (levels.decides_locally || &home == &ring_.own_region() ||
-      IsPlanted(Mutation::kDecidesOutsideHome))
-    return DeciderOf(ref);
-  const NodeId decider = other_regions_.DeciderIn(home, PartitionOfKey(ref.key));
-  return decider == kNoNode ? options_.self : decider;
-}
-
-bool Node::SpeaksForAllOwners(const KeyRef& ref) const {
-  return DeciderOf(ref) == options_.self && DeciderOf(ref, Levels()) == options_.self;
-}
-
-bool Node::HearsAllOwners(Partition partition) const {
-  const auto has_arrived = [&](const Ring::Region& region) {
-    return &region == &ring_.own_region() || home_arrival_.HasAllOf(region, partition);
-  };
-  return std::ranges::all_of(ring_.OwnersEverywhereOf(partition),
-                             [this](NodeId owner) { return IsHealthy(owner); }) &&
-         std::ranges::all_of(ring_.regions(), has_arrived);
+  const auto far =
+      ring_.has_regions() ? regions_.FarDeciderOf(PartitionOfKey(ref.key), levels) : std::nullopt;
+  return far ? *far : DeciderOf(ref);
 }
 
 // ---- quorums: requests, read repair and hints
@@ -1187,7 +1159,7 @@ void Node::On(NodeId from, const Replicate& message, Time now) {
   const Refusal refusal =
       fence == Fence::kStale ? Refusal::kStale : ApplyCopy(message, partition, now);
   if (message.passes_on && refusal == Refusal::kNone)
-    region_stream_.PassOn(message, partition, now);
+    regions_.stream().PassOn(message, partition, now);
   AnswerCopy(from, message.id, partition, refusal);
 }
 
@@ -1286,7 +1258,7 @@ void Node::On(NodeId from, const ReplicateReply& message, Time now) {
   if (RegionStream::IsItsId(message.id)) {
     staged_ |= message.refusal != Refusal::kNone;
     if (message.refusal == Refusal::kStale) KnowsMore(from);
-    return region_stream_.Answered(from, message, now);
+    return regions_.stream().Answered(from, message, now);
   }
   if (HintDelivery::IsDelivery(message.id)) {
     staged_ = true;
@@ -1687,8 +1659,7 @@ void Node::SetRing(Ring ring, const Ownership& ownership, Time now) {
   peers_.SetMembers(ring_.members());
   gossip_.SetMembers(ring_.members());
   store_.SetOwnership(ownership);
-  store_.SetInHome(ring_.is_home());
-  home_arrival_.RingChanged(changed);
+  regions_.RingChanged(changed);
   staged_ = true;
   collector_.RingChanged(changed);
   lone_reads_.Forget(changed);

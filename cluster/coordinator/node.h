@@ -41,21 +41,18 @@
 #include "cluster/coordinator/old_hints.h"
 #include "cluster/coordinator/page_catch_up.h"
 #include "cluster/coordinator/read_quorum.h"
-#include "cluster/coordinator/region_stream.h"
-#include "cluster/coordinator/region_waits.h"
+#include "cluster/coordinator/regions.h"
 #include "cluster/coordinator/stream.h"
 #include "cluster/coordinator/verifier.h"
 #include "cluster/coordinator/write_quorum.h"
 #include "cluster/members/copies_known.h"
 #include "cluster/members/gossip.h"
-#include "cluster/members/other_regions.h"
 #include "cluster/members/peers.h"
 #include "cluster/record/own_writes.h"
 #include "cluster/repair/actor_retirement.h"
 #include "cluster/repair/anti_entropy.h"
 #include "cluster/repair/handoff_cleanup.h"
 #include "cluster/repair/hint_delivery.h"
-#include "cluster/repair/home_arrival.h"
 #include "cluster/repair/partition_fetcher.h"
 #include "cluster/repair/shared_eviction.h"
 #include "cluster/repair/tombstone_collector.h"
@@ -149,14 +146,6 @@ class Node {
   // The same in the home region, unless the levels ask for this one. Returns this node if the home
   // cannot be reached.
   NodeId DeciderOf(const KeyRef& ref, const Levels& levels) const;
-  bool ReachesOtherRegion(Partition partition) const {
-    return other_regions_.CountOf(partition).reached > 1;
-  }
-  // Whether this node is the one in the whole cluster to tell what happens at all owners of a key.
-  bool SpeaksForAllOwners(const KeyRef& ref) const;
-  // Whether the owners in all regions answer, and this replica has what those in other regions have
-  // told of.
-  bool HearsAllOwners(Partition partition) const;
   // Whether the node is a good choice as a coordinator.
   bool Serves(NodeId node) const {
     return IsHealthy(node) && peers_.PhaseOf(node) == Peers::Phase::kServes;
@@ -196,8 +185,7 @@ class Node {
   SharedEviction& eviction() { return eviction_; }
   const SharedEviction& eviction() const { return eviction_; }
   Verifier& verifier() { return verifier_; }
-  const RegionStream& region_stream() const { return region_stream_; }
-  HomeArrival& home_arrival() { return home_arrival_; }
+  Regions& regions() { return regions_; }
 
   // --- What a client wants of a key
 
@@ -502,13 +490,10 @@ class Node {
   Deciders deciders_{store_, ring_, collector_, peers_, options_.self, options_.deciders};
   DoubtResolver resolver_;
   Stream stream_{ring_, peers_, lone_reads_, options_.self, options_.write};
-  OtherRegions other_regions_{ring_, peers_, copies_, allows_one_coordinator_};
-  RegionWaits region_waits_;
-  RegionStream region_stream_{
-      {store_, ring_, peers_, other_regions_, collector_, gate_, delivery_, region_waits_},
+  Regions regions_{
+      {store_, ring_, peers_, copies_, collector_, gate_, delivery_, allows_one_coordinator_},
       options_.self,
       options_.regions};
-  HomeArrival home_arrival_{store_, ring_, collector_};
   bool keeps_doubts_ = true;
   int64_t lone_writes_until_us_ = 0;  // a write with W=1 may be on its way to the other owners
   // Copies of the turn that have to travel with the doubts of their group.

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <ranges>
 #include <set>
 #include <span>
 #include <utility>
@@ -11,6 +10,7 @@
 #include "cluster/base/cluster_text.h"
 #include "cluster/base/node_name.h"
 #include "cluster/base/rendezvous.h"
+#include "cluster/members/home_rules.h"
 #include "cluster/members/recovery.h"
 #include "cluster/members/register_codec.h"
 #include "cluster/ring/enough_owners.h"
@@ -127,20 +127,6 @@ TopologyMember MemberOf(const JoinRequest& request) {
           .zone = request.zone,
           .weight = request.weight,
           .region = request.region};
-}
-
-// Whether a member of the region other than `without` has a share, and is going to keep one.
-bool KeepsOwnerIn(const Topology& topology, std::string_view region, NodeId without = kNoNode) {
-  return std::ranges::any_of(topology.members, [&](const TopologyMember& member) {
-    return member.region == region && member.node != without && member.weight > 0 &&
-           member.weight_to_be() > 0;
-  });
-}
-
-bool HasSeveralRegions(const Topology& topology) {
-  return std::ranges::any_of(topology.members, [&](const TopologyMember& member) {
-    return member.region != topology.members.front().region;
-  });
 }
 
 // "A", "A and B", "A, B and C".
@@ -816,11 +802,9 @@ std::string Membership::WhyNot(const JoinRequest& request) const {
   if (topology.members.size() >= Ring::kMaxMembers) return "the cluster is full";
   if (request.region != kDefaultRegion && !allows_regions_)
     return "it has a cluster-region, and a member runs an earlier release; upgrade that first";
-  std::set<std::string_view> regions = {request.region};
-  for (const TopologyMember& member : topology.members) regions.insert(member.region);
-  for (const auto& [node, pending] : pending_) regions.insert(pending.member.region);
-  if (regions.size() > kMaxRegions)
-    return "the cluster has " + std::to_string(kMaxRegions) + " other regions, which is the most";
+  std::vector<std::string_view> regions = {request.region};
+  for (const auto& [node, pending] : pending_) regions.push_back(pending.member.region);
+  if (std::string reason = WhyNotRegions(topology, regions); !reason.empty()) return reason;
   for (const TopologyMember& member : topology.members) {
     const bool is_there = member.node == options_.self || IsLinked(member.node);
     if (!member.gone && member.address == request.address && is_there) {
@@ -1164,9 +1148,7 @@ std::string Membership::WhyNotLeave(NodeId node) const {
   if (member->weight_to_be() == 0) return {};  // it leaves already
   if (!IsReached(node)) return "it cannot be reached; CLUSTER FORGET takes out who is dead";
   if (!OthersAreToOwn(*topology, node)) return "nobody else would own anything";
-  if (member->region == topology->home && member->weight > 0 && HasSeveralRegions(*topology) &&
-      !KeepsOwnerIn(*topology, topology->home, node))
-    return "it is the last owner in the home region; CLUSTER HOME moves the home first";
+  if (std::string reason = WhyNotLeaveHome(*topology, *member); !reason.empty()) return reason;
   return ReachesMajority() ? std::string() : WhyNoMajority();
 }
 
@@ -1202,25 +1184,9 @@ std::string Membership::WhyNotReplace(NodeId node, NodeId by) const {
 std::string Membership::WhyNotHome(const Wanted& wanted) const {
   const Topology* const topology = this->topology();
   if (topology == nullptr) return kInNone;
-  if (!KeepsOwnerIn(*topology, wanted.region))
-    return "no member of the region " + wanted.region + " has a share that it keeps";
-  const auto holds_all = [&](Partition partition) {
-    return std::ranges::any_of(RowOf(topology->owners, partition), [&](NodeId owner) {
-      return FindMember(*topology, owner)->region == wanted.region;
-    });
-  };
-  if (!std::ranges::all_of(std::views::iota(Partition{0}, Partition{kPartitions}), holds_all))
-    return "the region " + wanted.region + " does not have all partitions yet";
-  if (wanted.is_forced || wanted.region == topology->home) return {};
-  constexpr std::string_view kOrForce =
-      "; with FORCE the home moves without the decisions that have not arrived";
-  if (!topology->former_home.empty()) return "the home is moving already" + std::string(kOrForce);
-  for (const TopologyMember& member : topology->members) {
-    if (member.region == topology->home && !member.gone && IsOwner(*topology, member.node) &&
-        !(IsReached(member.node) && Answering().contains(member.node)))
-      return "the member at " + Text(member.address) + " does not answer" + std::string(kOrForce);
-  }
-  return topology->moves.empty() ? "" : "partitions are moving; try again after CLUSTER WAIT";
+  return WhyNotMoveHome(*topology, wanted.region, wanted.is_forced, [this](NodeId node) {
+    return IsReached(node) && Answering().contains(node);
+  });
 }
 
 std::string Membership::WhyNot(const Wanted& wanted) const {
@@ -1337,10 +1303,8 @@ Topology Membership::Changed(const Topology& topology, const Wanted& wanted) con
     const bool moves = topology.halt.empty() && IsUnderWay(topology);
     return moves ? Halted(topology, std::string(kCancelled)) : topology;
   }
+  if (wanted.kind == Kind::kHome) return WithHome(topology, wanted.region, wanted.is_forced);
   Topology changed = topology;
-  if (wanted.kind == Kind::kHome && wanted.region != topology.home)
-    changed.former_home = std::exchange(changed.home, wanted.region);
-  if (wanted.is_forced) changed.former_home.clear();
   if (wanted.kind == Kind::kCopies || wanted.kind == Kind::kDropPlan) changed.planned_n.reset();
   if (wanted.kind == Kind::kCopies && wanted.n != topology.n) changed.planned_n = wanted.n;
   for (TopologyMember& it : changed.members) {

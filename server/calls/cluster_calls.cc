@@ -359,12 +359,12 @@ void ClusterCalls::Verify(Session& session, bool with_keys, Now now) {
 // that a node that stays away does not fill the disks of the others.
 void ClusterCalls::DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt expire_at, Now now) {
   constexpr int64_t kWaitsForAllMs = 3'600'000;
-  const cluster::Node& node = driver_.node();
+  cluster::Node& node = driver_.node();
   if (node.DeciderOf(ref) != node.self()) return;
   const cluster::Time time = driver_.TimeOf(now);
   CallOptions options{.database = ref.database, .levels = driver_.options().levels};
   if (time.unix_ms - expire_at < kWaitsForAllMs) {
-    if (!node.HearsAllOwners(cluster::PartitionOfKey(ref.key))) return;
+    if (!node.regions().HearsAllOwners(cluster::PartitionOfKey(ref.key))) return;
     options.levels.r = options.levels.pr = options.levels.n;
   }
   const std::array<std::string_view, 2> args = {kDeleteExpired.name, ref.key};

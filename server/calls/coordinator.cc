@@ -736,7 +736,7 @@ void Coordinator::OnReadsDone(Call& call, cluster::Time now) {
 // home, or at the home its earlier writes. Returns true if the call is going to read again.
 bool Coordinator::AwaitsCopy(Call& call, cluster::Time now) {
   if (call.missed == Call::Missed::kNothing || !node_.ring().has_regions() ||
-      !node_.ReachesOtherRegion(call.PartitionOf(0)))
+      !node_.regions().ReachesAnother(call.PartitionOf(0)))
     return false;
   // A write that merges is right without the copy, and only its reply is better with it.
   constexpr int64_t kPatienceOfWriteUs = 20'000;

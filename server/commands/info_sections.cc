@@ -434,7 +434,7 @@ void AddRegions(InfoContext& info) {
   text.Add("region", ring.own_region().name);
   text.Add("home_region", ring.home_region().name);
   text.Add("home_is_moving", ring.former_home() == nullptr ? 0 : 1);
-  text.Add("bytes_to_regions", member.node().region_stream().bytes_sent());
+  text.Add("bytes_to_regions", member.node().regions().stream().bytes_sent());
   size_t number = 0;
   for (const RegionFacts& region : FactsOfOtherRegions(member, info.now)) {
     text.Add(fmt::format("region{}", number++),

@@ -56,11 +56,11 @@ class Member {
   // Returns the object that changes the membership, or nullptr if the members are fixed.
   MembershipDriver* driver() const { return driver_.get(); }
   // Returns the quorums (R, W, ...) for a client that has not set its own with DYN.QUORUM.
-  // For new connections, and those that have not chosen otherwise.
-  void SetDecidesLocally(bool decides_locally);
   cluster::Levels default_levels() const { return levels_; }
   // Sets R and W, also for the connections that have not chosen their own. Neither exceeds N.
   void SetQuorums(uint8_t r, uint8_t w);
+  // For new connections, and those that have not chosen otherwise.
+  void SetDecidesLocally(bool decides_locally);
   // Returns the cluster's agreed time, by which keys expire. Without peers, that is `now`.
   Now ClusterTime(Now now) const;
   const ClusterKeys& keys() const { return keys_; }

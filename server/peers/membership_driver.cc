@@ -225,7 +225,7 @@ cluster::Membership::Report MembershipDriver::ReportOf(Now now) {
                             .bytes = 0,
                             .arrived = node.ring().former_home() == nullptr
                                            ? node.fetcher().Arrived()
-                                           : node.home_arrival().Arrived(),
+                                           : node.regions().home_arrival().Arrived(),
                             .trouble = node.fetcher().Trouble(now.monotonic_us)};
   for (cluster::Database database = 0; database < cluster::kMaxDatabases; ++database) {
     report.keys += store_.counts(database).keys;

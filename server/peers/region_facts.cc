@@ -8,11 +8,11 @@ namespace cartwheel::server {
 
 std::vector<RegionFacts> FactsOfOtherRegions(const Member& member, Now now) {
   if (!member.has_peers()) return {};
-  const cluster::Node& node = member.node();
+  cluster::Node& node = member.node();
   std::vector<RegionFacts> all;
   for (const cluster::Ring::Region& region : node.ring().regions()) {
     if (&region == &node.ring().own_region()) continue;
-    const auto lag = node.region_stream().LagOf(region, member.node_driver().TimeOf(now));
+    const auto lag = node.regions().stream().LagOf(region, member.node_driver().TimeOf(now));
     RegionFacts facts{.name = region.name,
                       .nodes = region.members.size(),
                       .lag_s = static_cast<double>(lag.ms) / 1e3,

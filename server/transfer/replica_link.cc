@@ -86,11 +86,11 @@ void ReplicaLink::OnSync(const std::string& line) {
     trouble_.clear();
     return LogNotice("the import follows its source again");
   }
-  const auto offset = words.size() == 3 ? ParseInteger(words[2]) : std::nullopt;
+  const int64_t offset = words.size() == 3 ? ParseInteger(words[2]).value_or(-1) : -1;
   if (words[0] != "+FULLRESYNC" || offset < 0)
     return loader_.queue().Fail("the source answers PSYNC with " + Quoted(line));
   offered_ = words[1];
-  offered_offset_ = static_cast<uint64_t>(*offset);
+  offered_offset_ = static_cast<uint64_t>(offset);
   stage_ = Stage::kOffer;
   if (history_.empty()) TakeOffered();
 }

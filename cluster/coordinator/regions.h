@@ -1,0 +1,76 @@
+// What a node does about the other regions (docs/regions.md): it takes its writes there, lets
+// clients wait for that, and knows which node decides for the whole cluster.
+//
+// Node tells it of writes, messages, links and time, in the same turns as its other parts.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "cluster/base/levels.h"
+#include "cluster/coordinator/region_stream.h"
+#include "cluster/coordinator/region_waits.h"
+#include "cluster/members/other_regions.h"
+#include "cluster/repair/home_arrival.h"
+
+namespace cartwheel::cluster {
+
+class Regions {
+ public:
+  struct Parts {
+    Replica& store;
+    const Ring& ring;
+    Peers& peers;
+    const CopiesKnown& copies;
+    const TombstoneCollector& collector;
+    DoubtGate& gate;
+    HintDelivery& delivery;
+    const bool& allows_one_coordinator;
+  };
+
+  // The parts outlive it.
+  Regions(const Parts& parts, NodeId self, const RegionStream::Options& options);
+
+  // Returns the node of the home that decides about the partition, or this node if the home cannot
+  // be reached. nullopt: the decision is for this region.
+  std::optional<NodeId> FarDeciderOf(Partition partition, const Levels& levels) const;
+  bool ReachesAnother(Partition partition) const { return others_.CountOf(partition).reached > 1; }
+  // Whether the owners in all regions answer, and this replica has what those in other regions have
+  // told of.
+  bool HearsAllOwners(Partition partition) const;
+
+  // --- A write of this node, in this order
+
+  bool AreAwaited(const Levels& levels) const { return levels.regions > 1 && ring_.has_regions(); }
+  // Returns the refusal of an awaited write, if too few regions can be reached.
+  std::optional<WriteOutcome> RefusalOf(Partition partition, const Levels& levels) const;
+  // `deadline_us` is the time that the write may take in one region.
+  void Await(RequestId write, Partition partition, const Levels& levels, int64_t deadline_us,
+             Time now);
+  void Written(RequestId write, const KeyRef& ref, const Effect& effect, std::string_view delta,
+               Time now);
+  RegionWaits& waits() { return waits_; }
+
+  // --- What comes from elsewhere. Those that return true may have changed the store.
+
+  bool PeerDown(NodeId peer, Time now);
+  bool OnTime(Time now);
+  int64_t NextDeadline() const;
+  void RingChanged(const PartitionSet& changed);
+
+  RegionStream& stream() { return stream_; }
+  HomeArrival& home_arrival() { return home_arrival_; }
+
+ private:
+  Replica& store_;
+  const Ring& ring_;
+  const Peers& peers_;
+  NodeId self_;
+  OtherRegions others_;
+  RegionWaits waits_;
+  RegionStream stream_;
+  HomeArrival home_arrival_;
+};
+
+}  // namespace cartwheel::cluster
