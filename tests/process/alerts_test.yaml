@@ -15,3 +15,9 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="CartwheelCertificateEnds"})', eval_time: 2m, exp_samples: [{value: 2}]}
       - {expr: 'count(ALERTS{alertname="CartwheelCertificateEndsNow"})', eval_time: 2m, exp_samples: [{value: 1}]}
+  - name: a region that stays behind warns, and one that has caught up does not
+    input_series:
+      - {series: 'cartwheel_region_lag_seconds{instance="a", to="west"}', values: 0+60x10}
+      - {series: 'cartwheel_region_lag_seconds{instance="b", to="west"}', values: 0 60 120 0x7}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="CartwheelRegionLags", alertstate="firing"})', eval_time: 8m, exp_samples: [{value: 1}]}

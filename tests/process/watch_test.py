@@ -168,11 +168,28 @@ class Watch(unittest.TestCase):
         subprocess.run(["promtool", "check", "config", ROOT / "docker/prometheus.yaml"], check=True)
         subprocess.run(["promtool", "check", "metrics"], input=get(f"http://{address_of(node)}/metrics"), check=True)
         queries = re.findall(r"cartwheel_\w+", (ROOT / "docker/alerts.yaml").read_text())
-        queries = [query for query in queries if "certificate" not in query]  # the test of HTTPS has that one
+        queries = [query for query in queries if not re.search("certificate|region", query)]  # other tests have these
         subprocess.run(["promtool", "test", "rules", ROOT / "tests/process/alerts_test.yaml"], check=True)
         queries += [panel["targets"][0]["expr"] for panel in json.loads((ROOT / "docker/grafana.json").read_text())["panels"]]
         for query in queries:
             self.assertTrue(prometheus.query(query.replace("$job", "cartwheel").replace("$__rate_interval", "1m")), query)
+
+    def test_a_region_is_lost(self):
+        nodes = self.lab.cluster(6, linked=b" connected", each=lambda i: [
+            "--metrics-port", free_port(), "--cluster-region", ["east", "west"][i // 3]])
+        prometheus, page = Prometheus(self.lab, nodes), Page(self.lab, f"http://{address_of(nodes[3])}/")
+        page.shows("#verdict", "6 nodes are up")
+        page.shows("#nodes", "Region east, the home")
+        page.shows("#regions", "east 3 of 3")
+        page.shoot("6-regions")
+        for node in nodes[:3]:
+            node.kill()
+        nodes[3]("SET", "only in the west", 1)
+        page.shows("#verdict", "The region east cannot be reached. It is the home")
+        until(lambda: prometheus.query('cartwheel_region_lag_seconds{to="east"} > 1'))
+        page.shoot("6-region-lost")
+        page.shoot("6-region-lost-phone", width=360)
+        self.assertEqual(page.browser.get_log("browser"), [])
 
     def test_a_node_alone_with_a_password(self):
         node = self.lab.cartwheel("--metrics-port", free_port())

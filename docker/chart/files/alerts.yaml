@@ -52,13 +52,6 @@ groups:
         annotations:
           summary: "The region {{ $labels.to }} is {{ $value | humanizeDuration }} behind {{ $labels.instance }}."
           description: Those writes are in one region only. Look at the link between the regions, and at INFO regions.
-      - alert: CartwheelRegionLags
-        expr: cartwheel_region_lag_seconds > 30
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "The region {{ $labels.to }} is {{ $value | humanizeDuration }} behind {{ $labels.instance }}."
-          description: Those writes are in one region only. Look at the link between the regions, and at INFO regions.
       - alert: CartwheelWritesFail
         expr: rate(cartwheel_errors_total{code=~"NOREPLICAS|UNCERTAIN|CLUSTERDOWN|MISCONF|OOM"}[1m]) > 0
         for: 2m
