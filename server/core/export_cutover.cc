@@ -10,6 +10,7 @@ namespace cartwheel::server {
 namespace {
 
 constexpr int64_t kExportCutoverUs = 30'000'000;  // before the fence, and once more behind it
+constexpr int64_t kLeasesComeWithinUs = 300'000;  // if no write is missing
 
 size_t SilentMembers(const Member& member) {
   if (!member.has_peers()) return 0;
@@ -48,7 +49,8 @@ bool ExportCutover::Work(Now now) {
     return true;
   }
   // The leases are wanted from the beginning, so that they do not prolong the pause.
-  const bool has_leases = HasLeases(now);
+  const std::vector<cluster::Partition> without_lease = WithoutLease(now);
+  const bool has_leases = without_lease.empty();
   if (stage_ == Stage::kCatchingUp) {
     if (!AreAcknowledged(/*needs_all_keys=*/false)) return false;
     LogNotice("the cluster is told to refuse writes; CONFIG SET dyn-read-only no undoes that");
@@ -60,7 +62,12 @@ bool ExportCutover::Work(Now now) {
   }
   if (stage_ != Stage::kDraining) {
     stage_ = Stage::kAwaitingLeases;
-    // A lease can take until the owners have compared (anti_entropy.h). Silent ones never do.
+    if (now.monotonic_us >= fenced_us_ + kLeasesComeWithinUs &&
+        !std::exchange(has_asked_to_compare_, true)) {
+      for (const cluster::Partition partition : without_lease)
+        member_.node().anti_entropy().CompareNow(partition, now.monotonic_us);
+    }
+    // Silent owners neither compare nor give a lease.
     const int64_t patience_us = SilentMembers(member_) > 0 ? 2'000'000 : kExportCutoverUs / 2;
     if (!has_leases && now.monotonic_us < fenced_us_ + patience_us) return false;
     stage_ = Stage::kDraining;
@@ -84,16 +91,16 @@ std::string ExportCutover::WhyGiveUp(Now now) const {
   return now.monotonic_us > until_us_ ? "the replicas do not catch up" : "";
 }
 
-bool ExportCutover::HasLeases(Now now) const {
-  if (!member_.has_peers() || !config_.dyn_lone_reads) return true;
+std::vector<cluster::Partition> ExportCutover::WithoutLease(Now now) const {
+  if (!member_.has_peers() || !config_.dyn_lone_reads) return {};
   cluster::Node& node = member_.node();
-  bool has_all = true;
+  std::vector<cluster::Partition> partitions;
   for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
     if (node.ring().Owns(node.self(), partition) &&
         !node.lone_reads().AllowsSoon(partition, member_.default_levels(), now.monotonic_us))
-      has_all = false;
+      partitions.push_back(partition);
   }
-  return has_all;
+  return partitions;
 }
 
 // Keys go on expiring behind the fence, which need not be waited for.

@@ -5,7 +5,8 @@
 // 2. It sets dyn-read-only, whose reply comes when the peers have it. Their last writes, and their
 // news of these, have come over the same links before.
 // 3. It waits for the leases of this node's partitions, which show that no earlier write is missing
-// here (docs/terms-and-leases.md: L1).
+// here (docs/terms-and-leases.md: L1). Where a lease does not come, a write is missing that no node
+// is going to send, so it has the owners compare those partitions.
 // 4. It waits until the replicas have acknowledged all keys that changed.
 //
 // A cutover that fails lets the cluster take writes again.
@@ -15,6 +16,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "server/core/redis_replicas.h"
 #include "server/transfer/source_client.h"
@@ -35,7 +37,7 @@ class ExportCutover {
   enum class Stage : uint8_t { kCatchingUp, kFencing, kAwaitingLeases, kDraining, kUnfencing };
 
   std::string WhyGiveUp(Now now) const;
-  bool HasLeases(Now now) const;
+  std::vector<cluster::Partition> WithoutLease(Now now) const;
   bool AreAcknowledged(bool needs_all_keys);
   std::string Remark() const;
 
@@ -51,6 +53,7 @@ class ExportCutover {
   std::map<SessionId, std::optional<uint64_t>> awaited_;
   int64_t until_us_;
   int64_t fenced_us_ = 0;
+  bool has_asked_to_compare_ = false;
   bool lacks_leases_ = false;
   std::string error_;
 };

@@ -101,6 +101,23 @@ class Cluster(WithReplica):
     def test_no_write_of_keys_that_the_node_does_not_own_is_lost(self):
         self.go_back(5)
 
+    def test_a_cutover_fetches_writes_that_no_node_was_going_to_send(self):
+        nodes = self.lab.cluster(3, "--dyn-deadline", 60_000, "--dyn-rpc-timeout", 30_000, "--cluster-repair-interval", 0)
+        until(lambda: all(node.info("rebuilding_partitions") == 0 for node in nodes))
+        writer, _, behind = sorted(nodes, key=lambda node: node("CLUSTER MYID"))
+        replica = self.replica_of(behind)
+        behind.process.send_signal(signal.SIGSTOP)
+        # More than the sockets hold, so the last copies die with the writer.
+        for i in range(300):
+            writer("SET", f"key{i}", b"x" * 100_000)
+        writer.kill()
+        behind.process.send_signal(signal.SIGCONT)
+        writer.start()
+        until(lambda: all(node.info("min_copies") == 3 and node("CLUSTER NODES").count(b" connected ") == 3
+                          for node in nodes))
+        self.hand_over(behind, replica)
+        self.assertEqual(replica("DBSIZE"), 300)
+
     def test_a_node_that_may_have_missed_changes_sends_a_new_snapshot(self):
         nodes = self.lab.cluster(5)
         replica = self.replica_of(nodes[1])
