@@ -45,11 +45,14 @@ cluster::Replica::Shown KeyView::Load(const cluster::KeyRef& ref, int64_t now_ms
 
 cluster::SmallCollection* KeyView::Grown(const cluster::KeyRef& ref) {
   constexpr size_t kManyItems = 128;
+  constexpr size_t kManyCounters = 4;  // each is summed up whenever a collection is opened
   const auto found = entries_.find(ref);
   if (found == entries_.end() || found->second.collection == nullptr) return nullptr;
   const Entry& entry = found->second;
   Changing& collection = *entry.collection;
-  if (collection.grown == nullptr && collection.container.elements.size() > kManyItems &&
+  const bool has_many = collection.container.elements.size() > kManyItems ||
+                        collection.container.element_counters.size() > kManyCounters;
+  if (collection.grown == nullptr && has_many &&
       std::ranges::count(entry.changes, Change::Kind::kElements, &Change::kind) > 0) {
     collection.grown = std::make_unique<cluster::SmallCollection>(
         &collection.container, entry.value->type,

@@ -386,6 +386,7 @@ Loader::Write Loader::WriteOf(const Command& command, Args args) {
   std::vector<size_t> indexes;
   KeyIndexesOf(command, args, indexes);
   OperationRequest request;
+  write.keys.reserve(indexes.size());
   for (const size_t index : indexes) request.keys.push_back({database_, args[index]});
   // The parsers of MOVE and COPY know the database of the destination.
   if (command.HasTrait(kMovesKey | kCopiesKey))

@@ -14,6 +14,7 @@ using ReplayedCommands = std::vector<ReplayedCommand>;
 // Returns Unix ms, or nullopt unless `unit` is EX, PX, EXAT or PXAT with a good number.
 std::optional<std::string> ReplayedExpiry(std::string_view unit, std::string_view number,
                                           int64_t now_ms) {
+  if (unit.empty()) return std::nullopt;
   const std::string name = ToLower(unit);
   auto ms = ParseInteger(number);
   if (!ms || (name != "ex" && name != "px" && name != "exat" && name != "pxat"))
@@ -120,6 +121,8 @@ void FindExpiryOfFields(ReplayedCommand& command) {
 // Takes out the options that have had their effect at the source: conditions, and the LIMIT that
 // stays behind when the source has made a trim exact.
 void DropSpentOptions(std::vector<std::string>& args) {
+  const std::string_view name = args[0];
+  if (name != "hpexpireat" && name != "hsetex" && name != "xadd" && name != "xtrim") return;
   const auto is = [&args](size_t i, std::string_view word) {
     return i < args.size() && EqualsIgnoreCase(args[i], word);
   };
@@ -145,7 +148,8 @@ void DropSpentOptions(std::vector<std::string>& args) {
 }  // namespace
 
 ReplayedCommands ToReplay(Args args, int64_t now_ms) {
-  const std::string name = ToLower(args[0]);
+  const std::string lower = ToLower(args[0]);
+  const std::string_view name = lower;
   if (args.size() >= 3) {
     if (auto sets = ReplayedSets(name, args, now_ms); !sets.empty()) return sets;
     if (const auto at = ReplayedExpiry(UnitOfExpire(name), args[2], now_ms))
@@ -167,8 +171,9 @@ ReplayedCommands ToReplay(Args args, int64_t now_ms) {
 // The options of ZADD stand before its only score and member.
 void WriteSumOfScore(ReplayedCommand& command) {
   std::vector<std::string>& args = command.args;
-  if (args.size() < 4 || (args[0] != "zincrby" && args[0] != "zadd")) return;
-  bool is_increment = args[0] == "zincrby";
+  const std::string_view name = args[0];
+  if (args.size() < 4 || (name != "zincrby" && name != "zadd")) return;
+  bool is_increment = name == "zincrby";
   for (size_t i = 2; i + 2 < args.size() && !ParseDouble(args[i]); ++i)
     is_increment = is_increment || EqualsIgnoreCase(args[i], "incr");
   if (!is_increment) return;

@@ -271,6 +271,40 @@ TEST(BlocksProperty, ManyChangesOfACollectionDoWhatTheyDoOneByOne) {
   }
 }
 
+// A few counted items keep it open too.
+TEST(BlocksProperty, ChangesOfCountedItemsDoWhatTheyDoOneByOne) {
+  const std::vector<std::vector<std::string>> kinds = {
+      {"HINCRBY k # 2", "HINCRBY k # -1", "HINCRBY k # 7", "HSET k # 5", "HDEL k #", "HGET k #",
+       "HLEN k", "EXPIRE k 1000"},
+      {"ZINCRBY k 2 #", "ZINCRBY k -1 #", "ZINCRBY k 7 #", "ZADD k 5 #", "ZREM k #", "ZRANK k #",
+       "ZPOPMIN k", "ZRANGE k 0 -1 WITHSCORES"}};
+  Random random(1);
+  for (const auto& patterns : kinds) {
+    ServerTester model;
+    ClusterTester cluster(3);
+    const auto draw = [&](size_t of_first) {
+      std::string line = patterns[random.Below(of_first)];
+      if (const size_t at = line.find('#'); at != std::string::npos)
+        line.replace(at, 1, std::to_string(random.Below(12)));
+      return line;
+    };
+    for (int round = 0; round < 60; ++round) {
+      for (int i = 0; i < 8; ++i) {
+        const std::string increment = draw(3);
+        ASSERT_EQ(cluster.Run(1, increment), model.Run("client", increment)) << round;
+      }
+      resp::Reply expected{.type = resp::Reply::Type::kArray};
+      cluster.Run(1, "MULTI");
+      for (int i = 0; i < 30; ++i) {
+        const std::string line = draw(patterns.size());
+        expected.elements.push_back(model.Send("client", line));
+        cluster.Run(1, line);
+      }
+      ASSERT_TRUE(cluster.Ask(1, "client", "EXEC") == expected) << patterns[0] << ' ' << round;
+    }
+  }
+}
+
 TEST(BlocksInCluster, AScriptRunsAtAnyNodeOnWhatAllKnow) {
   ClusterTester cluster(5);
   cluster.Run(0, "SET lock mine");
