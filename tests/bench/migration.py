@@ -115,9 +115,11 @@ def compare_speed(source, repetitions):
         print(f"{name:28} {statistics.median(each):5.1f} s")
 
 
-def follow_busy_keys(lab):
+def follow_busy_keys(lab, at_coordinator):
     """The rate at which three nodes follow commands that depend on each other, while they are behind."""
     source, nodes, dice = lab.redis(), lab.cluster(3), random.Random(1)
+    nodes.sort(key=lambda node: node("CLUSTER MYID"), reverse=not at_coordinator)
+    print("the import runs at", "the coordinator" if at_coordinator else "another node")
     fill(source, 10)
     seconds_to_follow(nodes[0], source)
     loads = {"a queue": lambda i: ("RPOP", "key:7") if i % 2 else ("LPUSH", "key:7", i),
@@ -144,9 +146,9 @@ def main():
     parser.add_argument("--seconds", type=int, default=60, help="of load before the way back")
     parser.add_argument("-n", type=int, default=3, help="interleaved repetitions of the speed")
     options = parser.parse_args()
-    if options.only in (None, "busy"):
+    for at_coordinator in (True, False) if options.only in (None, "busy") else ():
         with Lab() as lab:
-            follow_busy_keys(lab)
+            follow_busy_keys(lab, at_coordinator)
     for forbids in (False, True) if options.only in (None, "cluster") else ():
         with Lab() as lab:
             move_cluster(lab, options.keys, forbids)
