@@ -336,6 +336,18 @@ TEST(ClusterLeave, IsRefusedWithTheReason) {
             "(error) ERR it cannot be reached; CLUSTER FORGET takes out who is dead");
 }
 
+TEST(ClusterReweight, ReachesTheMembersThatDoNotVoteAtOnce) {
+  Formed cluster(7);
+  for (int weight = 2; weight < 8; ++weight) {
+    const std::string change = fmt::format("1 -> {}", weight);
+    ASSERT_EQ(cluster.Run(0, fmt::format("CLUSTER REWEIGHT {} {}", IdOf(cluster, 1), weight)),
+              "OK");
+    cluster.Advance(kSecond / 10);
+    for (size_t node = 0; node < 7; ++node)
+      EXPECT_THAT(cluster.Run(node, "CLUSTER PLAN"), HasSubstr(change)) << node;
+  }
+}
+
 TEST(ClusterReweight, IsPlannedAndThenCarriedOut) {
   Formed cluster(4, Formed::LastComesLate{});
   ASSERT_EQ(cluster.Run(0, "CLUSTER COMMIT"), "OK");
