@@ -2,12 +2,14 @@
 rule_files: [../../docker/alerts.yaml]
 tests:
   - name: without any target, or with only dead ones, one critical alert fires
+    interval: 1m
     input_series: [{series: 'up{job="cartwheel", instance="a"}', values: 1x5 0x5}]
     promql_expr_test:
       - {expr: 'count(ALERTS{severity="critical"})', eval_time: 4m, exp_samples: []}
       - {expr: 'count(ALERTS{severity="critical", alertstate="firing"})', eval_time: 9m, exp_samples: [{value: 1}]}
       - {expr: 'count(ALERTS{severity="critical", alertstate="firing"})', eval_time: 30m, exp_samples: [{value: 1}]}
   - name: a certificate warns three weeks before its end, and is critical two days before it
+    interval: 1m
     input_series:
       - {series: 'cartwheel_certificate_end_timestamp_seconds{instance="a"}', values: 2592000x5}
       - {series: 'cartwheel_certificate_end_timestamp_seconds{instance="b"}', values: 864000x5}
@@ -16,6 +18,7 @@ tests:
       - {expr: 'count(ALERTS{alertname="CartwheelCertificateEnds"})', eval_time: 2m, exp_samples: [{value: 2}]}
       - {expr: 'count(ALERTS{alertname="CartwheelCertificateEndsNow"})', eval_time: 2m, exp_samples: [{value: 1}]}
   - name: a region that stays behind warns, and one that has caught up does not
+    interval: 1m
     input_series:
       - {series: 'cartwheel_region_lag_seconds{instance="a", to="west"}', values: 0+60x10}
       - {series: 'cartwheel_region_lag_seconds{instance="b", to="west"}', values: 0 60 120 0x7}
