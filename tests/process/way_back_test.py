@@ -102,7 +102,8 @@ class Cluster(WithReplica):
         self.go_back(5)
 
     def test_a_cutover_fetches_writes_that_no_node_was_going_to_send(self):
-        nodes = self.lab.cluster(3, "--dyn-deadline", 60_000, "--dyn-rpc-timeout", 30_000, "--cluster-repair-interval", 0)
+        nodes = self.lab.cluster(3, "--dyn-deadline", 60_000, "--dyn-rpc-timeout", 30_000,
+                                 "--cluster-repair-interval", 0)
         until(lambda: all(node.info("rebuilding_partitions") == 0 for node in nodes))
         writer, _, behind = sorted(nodes, key=lambda node: node("CLUSTER MYID"))
         replica = self.replica_of(behind)
