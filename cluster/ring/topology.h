@@ -124,11 +124,11 @@ std::string EncodeTopology(const Topology& topology);
 // Never trusts the bytes. The error says what is wrong with them, as a part of one line.
 std::expected<Topology, std::string> DecodeTopology(std::string_view bytes);
 
-// Who decide what follows a record: of the voters before, those who are still members, and more of
-// the members, up to five. A majority of five outlives two, and more would only make it slower. Of
-// two members one decides, the one that did before. Who is on its way out gives way to others, and
-// who is gone decides nothing. Regions take turns, the home first: so of two regions the home has
-// the majority, and of three any two have it.
+// Returns the voters on the next record: those before that are still members, and more members, up
+// to five. A majority of five outlives two, and more would only make it slower. Of two members, the
+// earlier voter stays the only one. A member that is leaving gives way to others, and one that is
+// gone has no vote. Regions get voters in turn, the home first. So of two regions the home has the
+// majority, and of three any two have it.
 inline constexpr size_t kMaxVoters = 5;
 std::vector<NodeId> VotersOf(const Topology& topology, const std::vector<NodeId>& before);
 
