@@ -903,14 +903,17 @@ void Membership::TakeBackReport(const Topology& adopted, uint64_t known_epoch) {
   own_news_.trouble.clear();
 }
 
-void Membership::OnNews(NodeId from, const MemberNews& news) {
+void Membership::OnNews(NodeId from, const MemberNews& news, int64_t now_us) {
   if (!register_) return;
   peers_[from].news = news;
   register_->HeardOf(from, news.epoch);
+  DrainRegister(now_us);
 }
 
-void Membership::KnowsMore(NodeId node) {
-  if (register_) register_->HeardOf(node, register_->chosen().epoch + 1);
+void Membership::KnowsMore(NodeId node, int64_t now_us) {
+  if (!register_) return;
+  register_->HeardOf(node, register_->chosen().epoch + 1);
+  DrainRegister(now_us);
 }
 
 void Membership::OnRegister(NodeId from, const RegisterMessage& message, int64_t now_us) {

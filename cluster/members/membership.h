@@ -229,9 +229,10 @@ class Membership {
   void NotAnswered(const NodeAddress& to, int64_t now_us);
   void PeerUp(NodeId peer);
   void PeerDown(NodeId peer);
-  void OnNews(NodeId from, const MemberNews& news);
-  // Its messages show that it has a later record than this node.
-  void KnowsMore(NodeId node);
+  // Only voters are sent a new record. The others ask for it as soon as they hear of it: from news,
+  // or from KnowsMore, which says that the node's messages show a later record than this node has.
+  void OnNews(NodeId from, const MemberNews& news, int64_t now_us);
+  void KnowsMore(NodeId node, int64_t now_us);
   void OnRegister(NodeId from, const RegisterMessage& message, int64_t now_us);
   void OnTime(int64_t now_us);
   int64_t NextDeadline() const;

@@ -179,9 +179,7 @@ void MembershipDriver::NotAnswered(const cluster::NodeAddress& to, Now now) {
 
 void MembershipDriver::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {
   if (const auto* news = std::get_if<cluster::MemberNews>(&message)) {
-    membership_.OnNews(from, *news);
-    // Only voters are sent a new record. OnTime lets this node's question for it go out.
-    if (news->epoch > membership_.epoch()) OnTime(now);
+    membership_.OnNews(from, *news, now.monotonic_us);
   } else if (const auto* talk = std::get_if<cluster::RegisterTalk>(&message)) {
     const auto decoded = cluster::DecodeRegisterMessage(talk->bytes);
     if (decoded) membership_.OnRegister(from, *decoded, now.monotonic_us);
@@ -248,10 +246,8 @@ bool MembershipDriver::Committed(bool committed, Now now) {
   if (!committed) report.arrived = arrived_;
   arrived_ = report.arrived;
   membership_.SetReport(report);
-  for (const cluster::NodeId node : node_.node().TakeAhead()) {
-    membership_.KnowsMore(node);
-    wants_turn_ = true;  // as for news of a later record
-  }
+  for (const cluster::NodeId node : node_.node().TakeAhead())
+    membership_.KnowsMore(node, now.monotonic_us);
   constexpr int64_t kStageAgainUs = 1'000'000;
   if (!committed) stage_not_before_us_ = now.monotonic_us + kStageAgainUs;
   membership_.Committed(committed && !held_back_);

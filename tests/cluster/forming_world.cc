@@ -261,7 +261,7 @@ void FormingWorld::Handle(const Event& event) {
     case Event::Kind::kTalk:
       node.membership->OnRegister(from, *DecodeRegisterMessage(event.bytes), now_us_);
       break;
-    case Event::Kind::kTell: node.membership->OnNews(from, event.news); break;
+    case Event::Kind::kTell: node.membership->OnNews(from, event.news, now_us_); break;
     case Event::Kind::kPassOn:
       node.membership->OnPassedOn(std::get<JoinRequest>(*DecodeJoin(event.bytes, kKey)), now_us_);
       break;
