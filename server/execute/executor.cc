@@ -112,20 +112,22 @@ void Executor::MakeNotices(const Pass& pass, KeyView* view) {
   const std::span<const cluster::KeyRef> keys = pass.request.keys;
   const uint32_t wanted = notifications_->wanted();
   const bool needs_before =
-      values_.empty() && (wanted & (kNewKeyEvents | kOverwrittenEvents | kTypeChangedEvents)) != 0;
+      (wanted & (kNewKeyEvents | kOverwrittenEvents | kTypeChangedEvents)) != 0;
   std::vector<std::optional<cluster::Type>> before(keys.size());
   for (size_t i = 0; i < keys.size(); ++i) {
-    cluster::Replica::Shown value = values_.empty() ? std::nullopt : values_[i];
-    if (needs_before || (values_.empty() && i < changes_.size() &&
-                         changes_[i].kind() == cluster::Change::Kind::kDelete)) {
+    if (!values_.empty()) {
+      if (values_[i]) before[i] = values_[i]->type;
+    } else if (needs_before ||
+               (i < changes_.size() && changes_[i].kind() == cluster::Change::Kind::kDelete)) {
       cluster::Loaded loaded;
       KeyView::Found found;
       const int64_t now_ms = pass.options.now.unix_ms;
-      value = view != nullptr
-                  ? view->Load(keys[i], now_ms, loaded, cluster::Items::kMayStayPacked, found)
-                  : replica_.Load(keys[i], now_ms, loaded, cluster::Items::kMayStayPacked);
+      const cluster::Replica::Shown value =
+          view != nullptr
+              ? view->Load(keys[i], now_ms, loaded, cluster::Items::kMayStayPacked, found)
+              : replica_.Load(keys[i], now_ms, loaded, cluster::Items::kMayStayPacked);
+      if (value && *value) before[i] = (*value)->type;
     }
-    if (value && *value) before[i] = (*value)->type;
   }
   Outcome& outcome = pass.outcome;
   Notices& notices = view != nullptr           ? view->notices()
