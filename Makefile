@@ -101,9 +101,12 @@ asan-unit: clang-packages ## the same without the tests that start servers
 	$(call compile,asan,unit_tests)
 	@ctest --test-dir build-asan -j $(JOBS) -LE '^(process|docs)$$' --output-on-failure --no-tests=error
 
+# An import has no threads, and under ThreadSanitizer it is too slow for the sources of these suites.
+TOO_SLOW_FOR_TSAN := transfer.Live|sources.(WholeCluster|WithoutReplication|Inspections)
 tsan: test-packages ## the tests that have threads under ThreadSanitizer: those of the storage and of real servers
 	$(call compile,tsan,storage_tests process_tests)
-	@ctest --test-dir build-tsan -j $(JOBS) -L '^(storage|process)$$' --output-on-failure --no-tests=error
+	@ctest --test-dir build-tsan -j $(JOBS) -L '^(storage|process)$$' -E '$(TOO_SLOW_FOR_TSAN)' \
+	  --output-on-failure --no-tests=error
 
 headers: clang-packages ## parses each source alone, which finds missing includes
 	@.ci/install-packages python3
