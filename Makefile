@@ -101,7 +101,7 @@ asan-unit: clang-packages ## the same without the tests that start servers
 	$(call compile,asan,unit_tests)
 	@ctest --test-dir build-asan -j $(JOBS) -LE '^(process|docs)$$' --output-on-failure --no-tests=error
 
-# An import has no threads, and under ThreadSanitizer it is too slow for the sources of these suites.
+# Under ThreadSanitizer, the imports of these suites run into their time limits. An import has no threads.
 TOO_SLOW_FOR_TSAN := transfer.Live|sources.(WholeCluster|WithoutReplication|Inspections)
 tsan: test-packages ## the tests that have threads under ThreadSanitizer: those of the storage and of real servers
 	$(call compile,tsan,storage_tests process_tests)

@@ -229,9 +229,9 @@ class Membership {
   void NotAnswered(const NodeAddress& to, int64_t now_us);
   void PeerUp(NodeId peer);
   void PeerDown(NodeId peer);
-  // Only voters are sent a new record. The others ask for it as soon as they hear of it: from news,
-  // or from KnowsMore, which says that the node's messages show a later record than this node has.
+  // If the news names a later record, asks the sender for it: only voters are sent one unasked.
   void OnNews(NodeId from, const MemberNews& news, int64_t now_us);
+  // The messages of `node` show that it has a later record. Asks it for that record.
   void KnowsMore(NodeId node, int64_t now_us);
   void OnRegister(NodeId from, const RegisterMessage& message, int64_t now_us);
   void OnTime(int64_t now_us);
