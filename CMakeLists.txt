@@ -3,7 +3,7 @@
 # Folder = namespace = target; the link lines below are the architecture diagram:
 #   resp <- server,  storage <- cluster <- server,  and nothing else.
 cmake_minimum_required(VERSION 3.25)
-project(cartwheel VERSION 0.3.0 LANGUAGES C CXX)
+project(cartwheel VERSION 0.4.0 LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -19,7 +19,8 @@ option(CARTWHEEL_TESTS "Build the tests (GoogleTest, hiredis)" ON)
 option(CARTWHEEL_WERROR "Treat warnings as errors, as all presets do" OFF)
 option(CARTWHEEL_FUZZ "Build the libFuzzer targets (clang only)" OFF)
 option(CARTWHEEL_MUTATIONS "Compile the faults that the simulator plants; never for a server that is used" OFF)
-option(CARTWHEEL_UNITY "Compile sources twelve at a time, as one" ON)
+option(CARTWHEEL_UNITY "Compile the sources of a folder as one, or as a few units" ON)
+option(CARTWHEEL_PRECOMPILE "Precompile the headers of the standard library, Boost and GoogleTest" ON)
 set(CARTWHEEL_PROFILE "" CACHE STRING "record: count what runs; use: optimise by those counts, and at link time")
 set(CARTWHEEL_SANITIZE "" CACHE STRING "Sanitizers, for example address,undefined or thread")
 
@@ -28,15 +29,12 @@ set(CARTWHEEL_SANITIZE "" CACHE STRING "Sanitizers, for example address,undefine
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CARTWHEEL_PROFILE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros
-    CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
+    CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 ${CCACHE})
 endif()
 # It lets warnings pass in what the Makefile builds for users.
 list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER ${PROJECT_SOURCE_DIR}/.ci/compile)
 
-# Most of a source's compile time is its headers', so that twelve sources cost little more than one. Names of one folder
-# must not clash, then, also in unnamed namespaces. Without, a missing include shows: `make nightly` builds so.
-set(CMAKE_UNITY_BUILD ${CARTWHEEL_UNITY})
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 12)
+include(.ci/units.cmake)
 
 add_compile_options(-Wall -Wextra -Wpedantic $<$<BOOL:${CARTWHEEL_WERROR}>:-Werror> -fno-omit-frame-pointer)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
@@ -47,6 +45,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   endif()
 endif()
 include_directories(${PROJECT_SOURCE_DIR})
+# The libraries are never installed, so an archive only names its objects. That saves seconds of each small change.
+set(CMAKE_CXX_ARCHIVE_CREATE "<CMAKE_AR> qcT <TARGET> <LINK_FLAGS> <OBJECTS>")
 if(CARTWHEEL_MUTATIONS)
   add_compile_definitions(CARTWHEEL_MUTATIONS)
 endif()
@@ -96,23 +96,25 @@ foreach(file page.html page.css page.js chart.js show.js)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS server/watch/${file})
 endforeach()
 configure_file(server/watch/page_files.cc.in page_files.cc @ONLY)
-list(APPEND SERVER_SOURCES ${PROJECT_BINARY_DIR}/page_files.cc)
-set_source_files_properties(${PROJECT_BINARY_DIR}/page_files.cc server/watch/http.cc  # Beast is slow to compile
-  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
-add_library(resp STATIC ${RESP_SOURCES})
+add_library(resp STATIC)
+cartwheel_sources(resp ${RESP_SOURCES})
 
-add_library(storage STATIC ${STORAGE_SOURCES})
-set_source_files_properties(storage/checksum.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # its macros
+add_library(storage STATIC)
+cartwheel_sources(storage ${STORAGE_SOURCES})
 target_link_libraries(storage PRIVATE ${LMDB_LIBRARY} PkgConfig::XXHASH)
 target_compile_definitions(storage PRIVATE XXH_INLINE_ALL)  # most of its inputs are keys
 
-add_library(cluster STATIC ${CLUSTER_SOURCES})
+add_library(cluster STATIC)
+cartwheel_sources(cluster ${CLUSTER_SOURCES})
+cartwheel_precompile(cluster)
 target_link_libraries(cluster PUBLIC storage PRIVATE PkgConfig::XXHASH PkgConfig::CRYPTO ${ROARING_LIBRARY})
 target_compile_definitions(cluster PRIVATE XXH_INLINE_ALL)  # most of its inputs are a few words
 target_include_directories(cluster SYSTEM PUBLIC ${BOOST_INCLUDE})
 
-add_library(server STATIC ${SERVER_SOURCES})
+add_library(server STATIC ${PROJECT_BINARY_DIR}/page_files.cc)
+cartwheel_sources(server ${SERVER_SOURCES})
+cartwheel_precompile(server <fmt/format.h>)
 target_link_libraries(server PUBLIC cluster resp spdlog::spdlog PkgConfig::LIBUV
   PRIVATE ${LZF_LIBRARY} PkgConfig::XXHASH PkgConfig::SSL PkgConfig::CRYPTO ${CJSON_LIBRARY} PkgConfig::LUAJIT)
 

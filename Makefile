@@ -28,12 +28,16 @@ drop_warned = touch build/warned && xargs -rd '\n' rm -f < build/warned && rm -f
 
 # One apt at a time; the builds themselves are parallel.
 .NOTPARALLEL:
-.PHONY: help packages run-packages test-packages clang-packages build server optimized run install uninstall package package-test cluster cluster-stop test nightly asan asan-unit \
-  tsan headers crash locks upgrade-test watch-test moves sim sim-mutations tidy lint format format-check fuzz fuzz-seeds compat compat-quick bench bench-node bench-threads bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction bench-migration bench-regions bench-dynamo soak loss docs docs-check \
-  docker docker-up docker-down docker-test docker-upgrade-test kubernetes-test clean
+.PHONY: help packages run-packages test-packages clang-packages run cluster cluster-stop server optimized install \
+  uninstall package docker docker-up docker-down clean test build format format-check lint tidy headers docs \
+  docs-check nightly asan asan-unit tsan fuzz fuzz-seeds sim sim-mutations compat compat-quick crash locks moves soak \
+  loss upgrade-test watch-test package-test docker-test docker-upgrade-test kubernetes-test bench bench-applications \
+  bench-node bench-threads bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction \
+  bench-migration bench-regions bench-dynamo
 
-help: ## this list
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*##/\t/' | expand -t 16
+help:
+	@sed -nE 's/^##@ (.*)/\n\1/p; s/^bench-([a-z]+):.*## /    WHAT=\1\t/p; s/^([a-z-]+):.*## /  \1\t/p' Makefile | \
+	  expand -t 24 | tail -n +2
 
 # Each names all it needs, so that whoever may not install packages is told once.
 packages:
@@ -45,16 +49,21 @@ test-packages:
 clang-packages:
 	@.ci/install-packages $(BUILD_PACKAGES) $(TEST_PACKAGES) $(CLANG_PACKAGES)
 
-build: test-packages ## build/cartwheel-server and the tests
-	$(call compile,release)
+##@ Run and install
+run: run-packages server ## installs what is missing, builds, starts a node on 127.0.0.1:6379
+	@exec build/cartwheel-server $(ARGS)
+
+N ?= 3
+cluster: run-packages server ## a cluster of N nodes (3) on this machine, ports 7001 and on
+	@.ci/local-cluster start $(N) $(ARGS)
+
+cluster-stop: ## ends it; its data stay for the next time
+	@.ci/local-cluster stop
 
 # More of CMake's own for the server alone.
 CMAKE_OPTIONS ?=
 server: packages ## build/cartwheel-server alone
 	$(call compile,release,cartwheel-server,-DCARTWHEEL_TESTS=OFF $(CMAKE_OPTIONS))
-
-run: run-packages server ## installs what is missing, builds, starts a node on 127.0.0.1:6379
-	@exec build/cartwheel-server $(ARGS)
 
 optimized: run-packages ## build-optimized/cartwheel-server: faster by a training run, and slower to build
 	$(call compile,optimized,cartwheel-server,-DCARTWHEEL_PROFILE=record $(CMAKE_OPTIONS))
@@ -69,6 +78,7 @@ install: packages ## the server, its manual, configuration and service, below PR
 	$(call compile,release,installable,-DCARTWHEEL_TESTS=OFF -DCMAKE_INSTALL_PREFIX=$(abspath $(PREFIX)))
 	@DESTDIR=$(abspath $(DESTDIR)) cmake --install build --strip
 	@cp build/install_manifest.txt build/installed  # the tests write another manifest
+
 uninstall: ## removes what the last `make install` installed, but for configuration and data
 	@grep -v 'etc/cartwheel/cartwheel.conf$$' build/installed | sed 's,^,$(abspath $(DESTDIR)),' | xargs -rd '\n' rm -fv
 
@@ -77,22 +87,70 @@ package: optimized ## build/cartwheel_*.deb for `apt install`
 	$(call compile,optimized,installable,-DCMAKE_INSTALL_PREFIX=/usr)
 	@server/install/package build-optimized build
 
-package-test: package ## installs the package in containers, with systemd and without; upgrades and removes it
-	@DOCKER_BUILD_ARGS="$(DOCKER_BUILD_ARGS)" tests/install/run build/cartwheel_*.deb
+docker: ## the image of one node; see docker/README.md
+	@docker version > /dev/null 2>&1 || { echo "make $(or $(MAKECMDGOALS),docker): no Docker engine answers" >&2; exit 1; }
+	@docker build $(DOCKER_BUILD_ARGS) -f docker/Dockerfile -t $(DOCKER_IMAGE) \
+	  --build-arg VERSION="$$(sed -n 's/.*kVersion = "\(.*\)".*/\1/p' server/text/version.h)" \
+	  --build-arg REVISION="$$(git rev-parse HEAD 2> /dev/null || echo unknown)" .
 
-N ?= 3
-cluster: run-packages server ## a cluster of N nodes (3) on this machine, ports 7001 and on
-	@.ci/local-cluster start $(N) $(ARGS)
-cluster-stop: ## ends it; its data stay for the next time
-	@.ci/local-cluster stop
+docker-up: docker ## a cluster of three in containers, on ports 7001 to 7003; more with FILES=compose.five.yaml or compose.regions.yaml
+	@docker/cluster up $(FILES)
 
-test: test-packages ## installs what is missing, builds, runs every test
+docker-down: ## ends it; its data stay for the next time
+	@docker/cluster down
+
+clean: ## removes every build directory
+	@rm -rf build build-*
+
+##@ Develop
+# A file with tests or the source that it mirrors, a folder, a suite or one test (tests/only.py).
+ONLY ?=
+test: test-packages ## installs what is missing, builds, runs every test; or ONLY=name
+ifeq ($(ONLY),)
 	$(call compile,release)
-	@ctest --test-dir build -j $(JOBS) --output-on-failure --no-tests=error
+	@.ci/ctest build $(JOBS)
+else
+	$(call compile,release,$(or $(shell tests/only.py --targets '$(ONLY)'),$(error ONLY chooses no test)))
+	@tests/only.py '$(ONLY)'
+endif
 
-nightly: ## everything that checks the project, for hours; goes on after a failure or a cut, ends with a table
+build: test-packages ## build/cartwheel-server and the tests
+	$(call compile,release)
+
+format: clang-packages ## rewrites all sources as .clang-format says
+	@git ls-files -co --exclude-standard '*.h' '*.cc' | xargs clang-format-19 -i
+
+format-check: clang-packages
+	@git ls-files -co --exclude-standard '*.h' '*.cc' | xargs clang-format-19 --dry-run -Werror
+
+lint: ## shellcheck, flake8 and mypy on scripts, but for those of tests/older_scripts.txt
+	@.ci/install-packages git shellcheck flake8 mypy
+	@tests/lint.sh --self-test && tests/lint.sh
+
+SINCE ?=
+tidy: clang-packages ## layering, house rules and clang-tidy; of what changed since the commit SINCE, if given
+	@tests/tidy.sh --self-test && tests/tidy.sh
+	@tests/clang-tidy.sh --self-test && tests/clang-tidy.sh $(JOBS) $(SINCE)
+
+headers: clang-packages ## parses each source alone, which finds missing includes
+	@.ci/install-packages python3
+	@tests/headers.py --self-test && tests/headers.py $(JOBS)
+
+docs: test-packages ## regenerates docs/commands.md and docs/configuration.md from their tables
+	$(call compile,release,generate_docs)
+	@build/tests/docs/generate_docs commands > docs/commands.md
+	@build/tests/docs/generate_docs configuration > docs/configuration.md
+
+docs-check: test-packages
+	$(call compile,release,generate_docs)
+	@diff <(build/tests/docs/generate_docs commands) docs/commands.md && \
+	  diff <(build/tests/docs/generate_docs configuration) docs/configuration.md || \
+	  { echo "docs/ differ from the tables: run 'make docs'"; exit 1; }
+
+nightly: ## everything that checks the project, for hours, and ends with a table; or ONLY="tsan soak"
 	@.ci/nightly $(ONLY)
 
+##@ Look for faults
 asan: clang-packages ## every test under AddressSanitizer and UndefinedBehaviorSanitizer (clang 19)
 	$(call compile,asan)
 	@ctest --test-dir build-asan -j $(JOBS) --output-on-failure --no-tests=error
@@ -108,34 +166,14 @@ tsan: test-packages ## the tests that have threads under ThreadSanitizer: those 
 	@ctest --test-dir build-tsan -j $(JOBS) -L '^(storage|process)$$' -E '$(TOO_SLOW_FOR_TSAN)' \
 	  --output-on-failure --no-tests=error
 
-headers: clang-packages ## parses each source alone, which finds missing includes
-	@.ci/install-packages python3
-	@tests/headers.py --self-test && tests/headers.py $(JOBS)
+fuzz: clang-packages ## every fuzzer for FUZZ_SECONDS (60), and the canaries they must find
+	$(call compile,asan,fuzzers)
+	@tests/fuzz/run.sh $(FUZZ_SECONDS) build-asan
+	@tests/fuzz/run.sh --canary build-asan
 
-crash: build ## kill -9 under load, a hundred times for each appendfsync
-	@CARTWHEEL_CRASHES=100 build/tests/process_tests --gtest_filter='*Kill*'
-
-locks: build ## 10,000 races for a lock; linearizable histories while real nodes die, pause, are cut off and have wrong clocks
-	@CARTWHEEL_LOCKS=1 build/tests/process_tests --gtest_filter='Locks.*'
-
-# The name of a release, or a commit.
-RELEASE ?= 0.2
-COMMIT_OF_0.1 := 9bccf38
-COMMIT_OF_0.2 := 8d011cc
-EARLIER = $(or $(COMMIT_OF_$(RELEASE)),$(RELEASE))
-upgrade-test: server ## three nodes of RELEASE (0.2, or 0.1) become nodes of this tree and go back, under load
-	@.ci/install-packages git python3
-	@mkdir -p build/of-$(EARLIER) && git archive $(EARLIER) | tar -xC build/of-$(EARLIER)
-	@$(MAKE) -C build/of-$(EARLIER) server
-	@python3 tests/bench/upgrade.py build/of-$(EARLIER)/build/cartwheel-server
-
-watch-test: server ## the console in Chromium and the alerts in Prometheus, while nodes die and join
-	@.ci/install-packages chromium chromium-driver prometheus python3-selenium python3-redis redis-tools openssl
-	@/usr/bin/python3 -B tests/process/watch_test.py
-
-MB ?= 1000
-moves: build ## nodes come and go under load; how long clients wait, how fast MB (1000) are moved
-	@CARTWHEEL_MOVES=1 CARTWHEEL_MOVES_MB=$(MB) build/tests/process_tests --gtest_filter='Moves.*'
+fuzz-seeds: clang-packages ## every fuzzer once over its seeds
+	$(call compile,asan,fuzzers)
+	@tests/fuzz/run.sh 0 build-asan
 
 # 0: SEEDS seeds from FIRST on; another number: that seed's story.
 SEED ?= 0
@@ -159,29 +197,7 @@ sim-mutations: test-packages ## faults planted in the sources, each of which the
 	$(call compile,mutations,simulate)
 	@tests/sim/mutations.sh build-mutations/tests/simulate $(SIM_OPTIONS)
 
-SINCE ?=
-tidy: clang-packages ## layering, house rules and clang-tidy; of what changed since the commit SINCE, if given
-	@tests/tidy.sh --self-test && tests/tidy.sh
-	@tests/clang-tidy.sh --self-test && tests/clang-tidy.sh $(JOBS) $(SINCE)
-
-lint: ## shellcheck, flake8 and mypy on scripts, but for those of tests/older_scripts.txt
-	@.ci/install-packages git shellcheck flake8 mypy
-	@tests/lint.sh --self-test && tests/lint.sh
-
-format: clang-packages ## rewrites all sources as .clang-format says
-	@git ls-files -co --exclude-standard '*.h' '*.cc' | xargs clang-format-19 -i
-format-check: clang-packages
-	@git ls-files -co --exclude-standard '*.h' '*.cc' | xargs clang-format-19 --dry-run -Werror
-
-fuzz: clang-packages ## every fuzzer for FUZZ_SECONDS (60), and the canaries they must find
-	$(call compile,asan,fuzzers)
-	@tests/fuzz/run.sh $(FUZZ_SECONDS) build-asan
-	@tests/fuzz/run.sh --canary build-asan
-
-fuzz-seeds: clang-packages ## every fuzzer once over its seeds
-	$(call compile,asan,fuzzers)
-	@tests/fuzz/run.sh 0 build-asan
-
+##@ Test real servers
 compat: server ## real Redis clients, then random requests compared with redis-server
 	@redis-compat/setup
 	@redis-compat/run
@@ -196,7 +212,69 @@ compat-quick: server ## redis-cli, hiredis and redis-py alone
 	@.ci/install-packages redis-tools g++ libhiredis-dev openssl python3 python3-redis
 	@redis-compat/run --only redis-cli --only hiredis --only redis-py --only redis-cli-tls --only redis-py-tls
 
-bench: server ## CPU for the work of applications, on one node and three, beside each installed peer
+crash: build ## kill -9 under load, a hundred times for each appendfsync
+	@CARTWHEEL_CRASHES=100 build/tests/process_tests --gtest_filter='*Kill*'
+
+locks: build ## 10,000 races for a lock; linearizable histories while real nodes die, pause, are cut off and have wrong clocks
+	@CARTWHEEL_LOCKS=1 build/tests/process_tests --gtest_filter='Locks.*'
+
+MB ?= 1000
+moves: build ## nodes come and go under load; how long clients wait, how fast MB (1000) are moved
+	@CARTWHEEL_MOVES=1 CARTWHEEL_MOVES_MB=$(MB) build/tests/process_tests --gtest_filter='Moves.*'
+
+soak: server ## a data set four times the memory for a minute: replies right, memory, log and disk bounded
+	@.ci/install-packages python3
+	@python3 tests/soak/soak.py --canary --seconds 6 --maxmemory 16mb
+	@python3 tests/soak/soak.py $(SOAK)
+
+loss: server ## the set test of Jepsen: networks cut, nodes killed, what is lost; beside Redis Cluster; needs root
+	@.ci/install-packages $(LOSS_PACKAGES)
+	@python3 tests/loss/loss.py --canary
+	@python3 tests/loss/loss.py $(LOSS)
+
+# The name of a release, or a commit.
+RELEASE ?= 0.3
+COMMIT_OF_0.1 := 9bccf38
+COMMIT_OF_0.2 := 8d011cc
+COMMIT_OF_0.3 := 363c7676
+EARLIER = $(or $(COMMIT_OF_$(RELEASE)),$(RELEASE))
+upgrade-test: server ## three nodes of RELEASE (0.3, 0.2 or 0.1) become nodes of this tree and go back, under load
+	@.ci/install-packages git python3
+	@mkdir -p build/of-$(EARLIER) && git archive $(EARLIER) | tar -xC build/of-$(EARLIER)
+	@$(MAKE) -C build/of-$(EARLIER) server
+	@python3 tests/bench/upgrade.py build/of-$(EARLIER)/build/cartwheel-server
+
+watch-test: server ## the console in Chromium and the alerts in Prometheus, while nodes die and join
+	@.ci/install-packages chromium chromium-driver prometheus python3-selenium python3-redis redis-tools openssl
+	@/usr/bin/python3 -B tests/process/watch_test.py
+
+package-test: package ## installs the package in containers, with systemd and without; upgrades and removes it
+	@DOCKER_BUILD_ARGS="$(DOCKER_BUILD_ARGS)" tests/install/run build/cartwheel_*.deb
+
+docker-test: docker ## containers alone and in a cluster: faults under load, clients outside and inside
+	@.ci/install-packages python3
+	@docker/test $(DOCKER_IMAGE)
+	@tests/docker/run.py --image $(DOCKER_IMAGE)
+
+OLD ?= HEAD~1
+docker-upgrade-test: docker ## a cluster of OLD (HEAD~1) becomes one of this tree, node after node, under load
+	@git archive $(OLD) | docker build $(DOCKER_BUILD_ARGS) -f docker/Dockerfile -t $(DOCKER_IMAGE):old -
+	@tests/docker/run.py --image $(DOCKER_IMAGE) --from $(DOCKER_IMAGE):old
+
+# A context of kubectl, and the image of `make docker` under a name that the nodes of that Kubernetes can pull.
+KUBE_CONTEXT ?=
+kubernetes-test: ## the chart under load in KUBE_CONTEXT: upgraded, scaled, with lost pods and volumes; needs python3, kubectl and helm
+	@[ -n "$(KUBE_CONTEXT)" ] || { echo "make kubernetes-test: say which Kubernetes may be used, as KUBE_CONTEXT=name" >&2; exit 1; }
+	@tests/kubernetes/run.py --context "$(KUBE_CONTEXT)" --image "$(DOCKER_IMAGE)" $(KUBERNETES)
+
+##@ Measure
+# BENCH has options for the script, for example BENCH="-n 3".
+WHAT ?= applications
+bench: bench-$(WHAT) ## one benchmark of those below; without WHAT, the first
+bench-%:
+	@echo "make bench: there is no benchmark '$*'; make help lists them" >&2; exit 1
+
+bench-applications: server ## CPU for the work of applications, on one node and three, beside each installed peer
 	@.ci/install-packages $(BENCH_PACKAGES) $(TEST_PACKAGES)
 	$(call compile,release,bench_load)
 	@python3 tests/bench/applications.py $(BENCH)
@@ -248,50 +326,3 @@ bench-regions: server ## two regions over a long link: latency, a cut, a thin li
 bench-dynamo: server ## the measurements of the Dynamo paper, beside its figures
 	@.ci/install-packages python3-redis
 	@/usr/bin/python3 -B tests/bench/dynamo.py
-
-soak: server ## a data set four times the memory for a minute: replies right, memory, log and disk bounded
-	@.ci/install-packages python3
-	@python3 tests/soak/soak.py --canary --seconds 6 --maxmemory 16mb
-	@python3 tests/soak/soak.py $(SOAK)
-
-loss: server ## the set test of Jepsen: networks cut, nodes killed, what is lost; beside Redis Cluster; needs root
-	@.ci/install-packages $(LOSS_PACKAGES)
-	@python3 tests/loss/loss.py --canary
-	@python3 tests/loss/loss.py $(LOSS)
-
-docs: test-packages ## regenerates docs/commands.md and docs/configuration.md from their tables
-	$(call compile,release,generate_docs)
-	@build/tests/docs/generate_docs commands > docs/commands.md
-	@build/tests/docs/generate_docs configuration > docs/configuration.md
-docs-check: test-packages
-	$(call compile,release,generate_docs)
-	@diff <(build/tests/docs/generate_docs commands) docs/commands.md && \
-	  diff <(build/tests/docs/generate_docs configuration) docs/configuration.md || \
-	  { echo "docs/ differ from the tables: run 'make docs'"; exit 1; }
-
-docker: ## the image of one node; see docker/README.md
-	@docker version > /dev/null 2>&1 || { echo "make $(or $(MAKECMDGOALS),docker): no Docker engine answers" >&2; exit 1; }
-	@docker build $(DOCKER_BUILD_ARGS) -f docker/Dockerfile -t $(DOCKER_IMAGE) \
-	  --build-arg VERSION="$$(sed -n 's/.*kVersion = "\(.*\)".*/\1/p' server/text/version.h)" \
-	  --build-arg REVISION="$$(git rev-parse HEAD 2> /dev/null || echo unknown)" .
-docker-up: docker ## a cluster of three in containers, on ports 7001 to 7003; more with FILES=compose.five.yaml or compose.regions.yaml
-	@docker/cluster up $(FILES)
-docker-down: ## ends it; its data stay for the next time
-	@docker/cluster down
-docker-test: docker ## containers alone and in a cluster: faults under load, clients outside and inside
-	@.ci/install-packages python3
-	@docker/test $(DOCKER_IMAGE)
-	@tests/docker/run.py --image $(DOCKER_IMAGE)
-OLD ?= HEAD~1
-docker-upgrade-test: docker ## a cluster of OLD (HEAD~1) becomes one of this tree, node after node, under load
-	@git archive $(OLD) | docker build $(DOCKER_BUILD_ARGS) -f docker/Dockerfile -t $(DOCKER_IMAGE):old -
-	@tests/docker/run.py --image $(DOCKER_IMAGE) --from $(DOCKER_IMAGE):old
-
-# A context of kubectl, and the image of `make docker` under a name that the nodes of that Kubernetes can pull.
-KUBE_CONTEXT ?=
-kubernetes-test: ## the chart under load in KUBE_CONTEXT: upgraded, scaled, with lost pods and volumes; needs python3, kubectl and helm
-	@[ -n "$(KUBE_CONTEXT)" ] || { echo "make kubernetes-test: say which Kubernetes may be used, as KUBE_CONTEXT=name" >&2; exit 1; }
-	@tests/kubernetes/run.py --context "$(KUBE_CONTEXT)" --image "$(DOCKER_IMAGE)" $(KUBERNETES)
-
-clean: ## removes every build directory
-	@rm -rf build build-*

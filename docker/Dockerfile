@@ -13,7 +13,7 @@ COPY Makefile ./
 COPY .ci/install-packages .ci/
 RUN make run-packages
 COPY CMakeLists.txt CMakePresets.json ./
-COPY .ci/compile .ci/
+COPY .ci/compile .ci/units.cmake .ci/
 COPY resp resp
 COPY storage storage
 COPY cluster cluster

@@ -2,15 +2,15 @@ find_package(GTest REQUIRED)
 include(GoogleTest)
 
 # The tests' own code is not optimised: that halves their compile time (6.8 s to 3.1 s for a file of 350 lines), and
-# what they test is.
-add_compile_options(-O0 -g1)
+# what they test is. It has line numbers only under sanitizers, since an assertion names its own line.
+add_compile_options(-O0 $<IF:$<BOOL:${CARTWHEEL_SANITIZE}>,-g1,-g0>)
 # Every assertion holds the name of its file. With the checkout's path in it, the compiler cache would serve no other.
 add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 
-# A process of its own for every test, so that each fails alone; under sanitizers, where starting one costs more than
-# most tests, for every sixteenth of a program's.
+# Starting a program costs more than most unit tests do, so its tests run in a few shards. A test that starts servers has
+# a process of its own.
 function(cartwheel_register target name)
-  if(NOT CARTWHEEL_SANITIZE)
+  if(name STREQUAL process AND NOT CARTWHEEL_SANITIZE)
     gtest_discover_tests(${target} TEST_PREFIX ${name}. PROPERTIES LABELS ${name} DISCOVERY_TIMEOUT 60)
     return()
   endif()
@@ -23,7 +23,8 @@ endfunction()
 
 # What only tests use in the place of something real: disks, stores, and a client's end of the protocol.
 file(GLOB DOUBLES CONFIGURE_DEPENDS doubles/*.cc)
-add_library(doubles STATIC ${DOUBLES})
+add_library(doubles STATIC)
+cartwheel_sources(doubles ${DOUBLES})
 target_compile_options(doubles PRIVATE -O2)  # every write of the simulator goes through them
 target_link_libraries(doubles PUBLIC storage resp PkgConfig::CRYPTO)
 
@@ -32,14 +33,32 @@ add_library(paths STATIC paths.cc)
 target_compile_definitions(paths PRIVATE CARTWHEEL_TESTS_DIR="${CMAKE_CURRENT_SOURCE_DIR}"
   CARTWHEEL_SERVER="$<TARGET_FILE:cartwheel-server>")
 
+# The main function of all test programs, with the precompiled headers that they share.
+add_library(test_main STATIC main.cc)
+target_link_libraries(test_main PUBLIC GTest::gmock)
+cartwheel_precompile(test_main <gmock/gmock.h> <gtest/gtest.h>)
+
+function(cartwheel_test_program name)
+  add_executable(${name}_tests)
+  cartwheel_sources(${name}_tests ${ARGN})
+  target_link_libraries(${name}_tests PRIVATE test_main doubles paths)
+  cartwheel_precompile_as(${name}_tests test_main)
+  cartwheel_register(${name}_tests ${name})
+endfunction()
+
+# Half a minute of random worlds; optimised it is a few seconds.
+file(GLOB CAUSALITY CONFIGURE_DEPENDS cluster/record/causality_world.cc cluster/record/causality_oracle.cc)
+add_library(causality STATIC)
+cartwheel_sources(causality ${CAUSALITY})
+target_compile_options(causality PRIVATE -O2)
+target_link_libraries(causality PUBLIC cluster)
+
 # One test program a folder; every *_test.cc in it mirrors a source file.
 function(cartwheel_tests name)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${name}/*.cc)
-  if(sources)
-    add_executable(${name}_tests ${sources})
-    target_link_libraries(${name}_tests PRIVATE doubles paths ${ARGN} GTest::gmock GTest::gtest_main)
-    cartwheel_register(${name}_tests ${name})
-  endif()
+  list(REMOVE_ITEM sources ${CAUSALITY})
+  cartwheel_test_program(${name} ${sources})
+  target_link_libraries(${name}_tests PRIVATE ${ARGN})
 endfunction()
 
 # A checker with a planted fault (canary.h), which it must find: the test passes when the program fails.
@@ -48,13 +67,9 @@ function(cartwheel_canary name program filter)
   set_tests_properties(canary.${name} PROPERTIES WILL_FAIL TRUE LABELS canary ENVIRONMENT CARTWHEEL_CANARY=1)
 endfunction()
 
-# Half a minute of random worlds; optimised it is a few seconds.
-set_source_files_properties(cluster/record/causality_world.cc cluster/record/causality_oracle.cc PROPERTIES
-  COMPILE_OPTIONS -O2)
-
 cartwheel_tests(resp resp)
 cartwheel_tests(storage storage)
-cartwheel_tests(cluster cluster)
+cartwheel_tests(cluster causality cluster)
 cartwheel_tests(server server)
 cartwheel_tests(property server)
 
@@ -62,7 +77,8 @@ cartwheel_tests(property server)
 # program that runs seeds are two.
 file(GLOB SIM_SOURCES CONFIGURE_DEPENDS sim/*.cc)
 list(FILTER SIM_SOURCES EXCLUDE REGEX "(_test|/main)\\.cc$")
-add_library(sim STATIC ${SIM_SOURCES})
+add_library(sim STATIC)
+cartwheel_sources(sim ${SIM_SOURCES})
 target_compile_options(sim PRIVATE -O2)
 target_link_libraries(sim PUBLIC server doubles)
 add_executable(simulate sim/main.cc)
@@ -73,9 +89,8 @@ if(NOT CARTWHEEL_SANITIZE)  # as the server
   target_link_libraries(simulate PRIVATE mimalloc)
 endif()
 file(GLOB SIM_TESTS CONFIGURE_DEPENDS sim/*_test.cc)
-add_executable(sim_tests ${SIM_TESTS})
-target_link_libraries(sim_tests PRIVATE sim GTest::gmock GTest::gtest_main)
-cartwheel_register(sim_tests sim)
+cartwheel_test_program(sim ${SIM_TESTS})
+target_link_libraries(sim_tests PRIVATE sim)
 
 # All that start no servers.
 add_custom_target(unit_tests DEPENDS resp_tests storage_tests cluster_tests server_tests property_tests sim_tests)
@@ -105,7 +120,7 @@ endif()
 # Debian's own Python, which has its python3-redis.
 foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipeline.Order dynamo.Page dynamo.RingOfMd5
     nothing_lost.Damage nothing_lost.Rename slow.Work slow.Kill
-    recovery.Cache recovery.LostDisks stored.Release02
+    recovery.Cache recovery.LostDisks stored.Release02 stored.Release03
     connections.Gone connections.Pipelines results.Commands results.Scripts round_trip.Data round_trip.Files sources.Single sources.Cluster
     sources.WholeCluster sources.Sentinel sources.WithoutReplication sources.Inspections replay.Replay way_back.Alone way_back.Cluster
     io_threads.Moves operating.Copies operating.HotKeys regions.Members regions.Clients)
@@ -150,6 +165,7 @@ if(NOT CARTWHEEL_SANITIZE)
   add_test(NAME tutorial COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/docs/tutorial.py
     $<TARGET_FILE:cartwheel-server>)
   set_tests_properties(checklist three_machines tutorial PROPERTIES SKIP_RETURN_CODE 77)
+  add_test(NAME only COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/only.py --self-test)
   add_test(NAME warnings COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/warnings.sh ${CMAKE_CXX_COMPILER})
 endif()
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Parses each source alone, which finds includes that are missing.
 
-The build compiles twelve sources as one, so a source can live on the includes of its neighbour. Most of a source's
+The build compiles several sources as one, so a source can live on the includes of its neighbour. Most of a source's
 time is that of its headers. So similar sources share a precompiled header here. It holds only what each of them
 includes anyway, and so hides nothing.
 

@@ -74,6 +74,12 @@ constexpr std::string_view kAsksForEver =
 
 }  // namespace
 
+Coordinator::Coordinator(cluster::Node& node, cluster::Replica& store, Executor& executor,
+                         const Config& config, CallResults& results)
+    : node_(node), store_(store), executor_(executor), config_(config), results_(results) {}
+
+Coordinator::~Coordinator() = default;
+
 // ---- beginning
 
 bool Coordinator::StandsInLine(const Command& command, Ordering ordering, size_t keys) {

@@ -64,8 +64,8 @@ class Coordinator {
 
   // All outlive it.
   Coordinator(cluster::Node& node, cluster::Replica& store, Executor& executor,
-              const Config& config, CallResults& results)
-      : node_(node), store_(store), executor_(executor), config_(config), results_(results) {}
+              const Config& config, CallResults& results);
+  ~Coordinator();
 
   // Begins the operation of a command whose arity fits. An ill-formed one is finished at once.
   // `seen` stands for options.session if the client is at another node.

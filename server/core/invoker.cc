@@ -11,6 +11,10 @@
 
 namespace cartwheel::server {
 
+Invoker::Invoker(const Parts& parts, Executor& executor) : parts_(parts), executor_(executor) {}
+
+Invoker::~Invoker() = default;
+
 void Invoker::Call(Session& session, const Command& command, Args args, Now now) {
   Telemetry& telemetry = parts_.telemetry;
   ReplyQueue& replies = session.replies;

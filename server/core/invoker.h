@@ -12,7 +12,8 @@ namespace cartwheel::server {
 class Invoker {
  public:
   // Both arguments must outlive this object. The objects in `parts` need not be constructed yet.
-  Invoker(const Parts& parts, Executor& executor) : parts_(parts), executor_(executor) {}
+  Invoker(const Parts& parts, Executor& executor);
+  ~Invoker();
 
   // Runs the command, which writes its reply to the session's output or reserves a pending reply.
   void Call(Session& session, const Command& command, Args args, Now now);

@@ -179,7 +179,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("-n", type=int, default=5, help="repetitions (default 5)")
     parser.add_argument("--milliseconds", type=int, default=1000, help="of each run (default 1000)")
-    parser.add_argument("--only", default="", help="workloads whose name starts so; else those of make bench-node")
+    parser.add_argument("--only", default="", help="workloads whose name starts so; else those of make bench WHAT=node")
     parser.add_argument("--server", default=CARTWHEEL)
     parser.add_argument("--beside", action="append", help="a peer's program; repeatable (default: those on the PATH)")
     parser.add_argument("--redis-options", default="--appendonly yes --appendfsync everysec --save ''",

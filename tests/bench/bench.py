@@ -5,8 +5,8 @@ Each repetition runs every workload against both servers in turn, the order swap
 whose speed drifts is unfair to both alike. Printed are medians, the spread of Cartwheel's throughput and the
 ratios; on a shared machine CPU per operation is the figure to trust.
 
-    make bench-node                           everything, 5 repetitions
-    make bench-node BENCH="-n 3 --only get"   some of it; the rows after the table are called always, memory, large, restart
+    make bench WHAT=node                           everything, 5 repetitions
+    make bench WHAT=node BENCH="-n 3 --only get"   some of it; the later rows are always, memory, large, restart
 """
 import argparse
 import csv

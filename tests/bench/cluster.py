@@ -6,8 +6,8 @@ appendonly everysec on each, with WAIT 1 after every write; and a single server,
 all processes of a system together. A latency is that of a batch: as many requests as the pipeline is deep.
 "3 redis" are three servers that know nothing of each other. They show what it costs to wake three processes.
 
-    make bench-cluster                      5 repetitions
-    make bench-cluster BENCH="-n 2 --only set"
+    make bench WHAT=cluster                      5 repetitions
+    make bench WHAT=cluster BENCH="-n 2 --only set"
 """
 import argparse
 import os

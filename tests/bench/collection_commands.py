@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Commands on collections and HyperLogLogs: server CPU per operation beside other servers, in one interleaved run.
 
-    make bench-collections                                          beside redis-server, 5 repetitions
-    make bench-collections BENCH="-n 3 --only z --beside valkey-server"
+    make bench WHAT=collections                                          beside redis-server, 5 repetitions
+    make bench WHAT=collections BENCH="-n 3 --only z --beside valkey-server"
 
 Hashes have 10 fields, sets and sorted sets 100 members. Printed are medians, and the ratio to the server beside.
 """

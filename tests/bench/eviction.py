@@ -3,8 +3,8 @@
 all of them need. Redis with maxmemory beside Cartwheel with the same bytes of disk or of memory, one node and three;
 the same keys in the same order for each. A hit rate is that of the second half, when all are full.
 
-    make bench-eviction                                   some minutes
-    make bench-eviction BENCH="--mib 16 --keys 250000 --requests 800000 --only 'redis|one node'"
+    make bench WHAT=eviction                                   some minutes
+    make bench WHAT=eviction BENCH="--mib 16 --keys 250000 --requests 800000 --only 'redis|one node'"
 
 Systems hold different numbers of keys in the same bytes. So each is also measured against a redis-server with as much
 memory as makes it hold as many keys: that tells how well the victims are chosen, rather than how much fits.

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Collections of millions.
 
-    make bench-large                                       all three parts
-    make bench-large BENCH="commands --beside valkey-server"
+    make bench WHAT=large                                       all three parts
+    make bench WHAT=large BENCH="commands --beside valkey-server"
 
 commands  a million members of 12 bytes: CPU per operation at pipeline 16 and memory beside other servers, in one
           interleaved run, and bytes of log per change. Lists have 100,000 items.

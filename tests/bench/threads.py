@@ -3,8 +3,8 @@
 
 A node without I/O threads and one with them take turns, and the table has the medians.
 
-    make bench-threads
-    make bench-threads BENCH="--io-threads 8"
+    make bench WHAT=threads
+    make bench WHAT=threads BENCH="--io-threads 8"
 """
 import argparse
 import contextlib

@@ -1,0 +1,79 @@
+# How sources are compiled: in units of a folder, behind precompiled headers.
+#
+# Most of a source's compile time is that of its headers, so a unit of twenty sources costs little more than one source.
+# A new or changed source makes only its own unit compile again. Names in a folder must not clash, also in unnamed
+# namespaces. A missing include can go unnoticed until `make headers` parses each source alone.
+
+# A folder is one unit, but for these: the next unit begins with the first source at or behind each name. Add a name when
+# a unit takes more than 25 s (build/.ninja_log), since a change of one line waits that long for its test.
+set(UNIT_STARTS
+  cluster/coordinator/node cluster/coordinator/o
+  cluster/members/membership_store
+  cluster/replica/page_m
+  server/calls/coordinator server/calls/forwarder server/calls/l
+  server/commands/d
+  server/core/i server/core/room
+  server/ops/l server/ops/stream
+  server/shell/uv_p
+  server/transfer/n
+  tests/server/core/i tests/server/core/p
+  tests/server/ops/l
+  tests/sim/i tests/sim/n
+  tests/storage/l)
+set(SOURCES_ALONE
+  server/watch/http.cc  # Beast is slow to compile
+  storage/checksum.cc)  # its macros
+
+# Adds sources, given by absolute paths, to a target.
+function(cartwheel_sources target)
+  set(units)
+  foreach(source ${ARGN})
+    file(RELATIVE_PATH path ${PROJECT_SOURCE_DIR} ${source})
+    if(NOT CARTWHEEL_UNITY OR path IN_LIST SOURCES_ALONE)
+      target_sources(${target} PRIVATE ${source})
+      continue()
+    endif()
+    cmake_path(GET path PARENT_PATH folder)
+    set(unit ${folder}/_)
+    foreach(start ${UNIT_STARTS})
+      if(start MATCHES "^${folder}/[^/]*$" AND start STRLESS_EQUAL path)
+        set(unit ${start}_)
+      endif()
+    endforeach()
+    list(APPEND units ${unit})
+    # The path is relative, so that the compiler cache serves the unit in any checkout.
+    string(APPEND text_of_${unit} "#include \"${path}\"\n")
+  endforeach()
+  list(REMOVE_DUPLICATES units)
+  foreach(unit ${units})
+    set(file ${PROJECT_BINARY_DIR}/units/${unit}${target}.cc)
+    file(CONFIGURE OUTPUT ${file} CONTENT "${text_of_${unit}}")
+    target_sources(${target} PRIVATE ${file})
+  endforeach()
+endfunction()
+
+# Precompiles the headers of the standard library and of Boost that most units include, and those that are named.
+function(cartwheel_precompile target)
+  if(NOT CARTWHEEL_PRECOMPILE)
+    return()
+  endif()
+  # g++ before 14 forgets the pragmas of a precompiled header (GCC bug 64117), with which those libraries turn off two
+  # false warnings. The preset `mutations` precompiles nothing, so `make nightly` still gives these warnings.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 14)
+    target_compile_options(${target} PRIVATE -Wno-array-bounds -Wno-stringop-overflow)
+  endif()
+  target_precompile_headers(${target} PRIVATE <algorithm> <array> <bit> <bitset> <charconv> <cmath> <deque> <expected>
+    <functional> <list> <map> <memory> <optional> <ranges> <set> <span> <string> <tuple> <variant> <vector>
+    <boost/container/flat_map.hpp> <boost/container/small_vector.hpp> <boost/unordered/unordered_flat_map.hpp> ${ARGN})
+endfunction()
+
+# Uses the precompiled headers of another target, which has the same compiler options.
+function(cartwheel_precompile_as target other)
+  if(CARTWHEEL_PRECOMPILE)
+    target_precompile_headers(${target} REUSE_FROM ${other})
+  endif()
+endfunction()
+
+if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
+  add_compile_options("SHELL:-Xclang -fno-pch-timestamp")  # for the compiler cache
+endif()
