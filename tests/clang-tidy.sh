@@ -2,7 +2,7 @@
 # clang-tidy over the sources that users run. A file's verdict is kept by a hash of everything it includes, so
 # that only what changed is looked at again. With SINCE, a commit, only files that changed since then are looked at.
 #
-# Most of a run's time is its headers', so sources are looked at ten at a time, as one, as they are compiled.
+# Most of a run's time is its headers', so up to ten sources of a folder are looked at as one.
 #   tests/clang-tidy.sh JOBS [SINCE]
 #   tests/clang-tidy.sh --self-test      whether a planted fault is found in the midst of others
 set -euo pipefail
@@ -81,21 +81,13 @@ candidates() {
   fi
 }
 
-# Files of one folder include the same. main.cc is a program of its own.
-part_of() {
-  if [[ $1 == main ]]; then grep -x 'server/main\.cc'; else grep "^$1/" | grep -vx 'server/main\.cc'; fi
-}
+# Files of one folder include the same, and their names do not clash.
 looked_at=0
-candidates > "$scratch/candidates"
-for part in resp storage cluster server main; do
-  rm -f "$scratch/todo"
-  while read -r file; do
-    [[ -e $cache/$(key_of "$file") ]] || echo "$file" >> "$scratch/todo"
-  done < <(part_of "$part" < "$scratch/candidates")
-  [[ -e $scratch/todo ]] || continue
-  looked_at=$((looked_at + $(wc -l < "$scratch/todo")))
-  split -l "$most" "$scratch/todo" "$scratch/batch-"
-  find "$scratch" -name 'batch-??' | sort | xargs -P "$jobs" -I{} bash -c 'check_batch "$@"' _ {} "$cache"
-  rm -f "$scratch"/batch-*
-done
+while read -r file; do
+  [[ ! -e $cache/$(key_of "$file") ]] || continue
+  echo "$file" >> "$scratch/todo-$(dirname "$file" | tr / -)"
+  looked_at=$((looked_at + 1))
+done < <(candidates)
+find "$scratch" -name 'todo-*' -exec split -l "$most" {} {}.batch- \;
+find "$scratch" -name '*.batch-??' | sort | xargs -r -P "$jobs" -I{} bash -c 'check_batch "$@"' _ {} "$cache"
 echo "clang-tidy: nothing found in $looked_at files"
