@@ -237,12 +237,14 @@ RELEASE ?= 0.3
 COMMIT_OF_0.1 := 9bccf38
 COMMIT_OF_0.2 := 8d011cc
 COMMIT_OF_0.3 := 363c7676
-EARLIER = $(or $(COMMIT_OF_$(RELEASE)),$(RELEASE))
+# Releases 0.1 and 0.2 upgrade through 0.3.
+EARLIER = $(or $(COMMIT_OF_$(RELEASE)),$(RELEASE)) $(if $(filter 0.1 0.2 $(COMMIT_OF_0.1) $(COMMIT_OF_0.2),$(RELEASE)),$(COMMIT_OF_0.3))
 upgrade-test: server ## three nodes of RELEASE (0.3, 0.2 or 0.1) become nodes of this tree and go back, under load
 	@.ci/install-packages git python3
-	@mkdir -p build/of-$(EARLIER) && git archive $(EARLIER) | tar -xC build/of-$(EARLIER)
-	@$(MAKE) -C build/of-$(EARLIER) server
-	@python3 tests/bench/upgrade.py build/of-$(EARLIER)/build/cartwheel-server
+	@for commit in $(EARLIER); do \
+	  mkdir -p build/of-$$commit && git archive $$commit | tar -xC build/of-$$commit && $(MAKE) -C build/of-$$commit server || exit; \
+	done
+	@python3 tests/bench/upgrade.py $(EARLIER:%=build/of-%/build/cartwheel-server)
 
 watch-test: server ## the console in Chromium and the alerts in Prometheus, while nodes die and join
 	@.ci/install-packages chromium chromium-driver prometheus python3-selenium python3-redis redis-tools openssl

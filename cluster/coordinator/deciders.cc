@@ -6,11 +6,6 @@
 
 namespace cartwheel::cluster {
 
-bool Deciders::AreInUse(Partition partition) const {
-  const auto is_older = [this](NodeId owner) { return peers_.Lacks(owner, kTakesTerms); };
-  return !store_.is_alone() && std::ranges::none_of(ring_.HoldersOf(partition), is_older);
-}
-
 // During a move, of the owners before it and of those after it.
 bool Deciders::IsMajority(Partition partition, const auto& counts) const {
   const auto holders = ring_.HoldersOf(partition);
@@ -85,7 +80,7 @@ Term Deciders::CaughtUpTerm(Partition partition, Time now) {
   const Term term = store_.promises().held(partition);
   if (!Holds(partition, term) || !store_.promises().HasNumbersLeft(partition)) return kNoTerm;
   Office& office = offices_[partition];
-  if (!office.knows_all_promises && !peers_.AnyLacks(kTakesAnyKeys)) {
+  if (!office.knows_all_promises) {
     TakeOver(partition, now.monotonic_us + 2 * options_.timeout_us, now);
     return kNoTerm;
   }
@@ -241,8 +236,7 @@ void Deciders::Answer(NodeId to, Partition partition, Term asked) {
                                                  : Fence(partition, asked);
   TellPromise answer{partition, asked, promises.promised(partition), refusal};
   const bool has_promised = asked != kNoTerm && refusal == Refusal::kNone;
-  if (has_promised && peers_.Takes(to, kTakesAnyKeys))
-    answer.received = store_.ReceivedWithTurn(partition);
+  if (has_promised) answer.received = store_.ReceivedWithTurn(partition);
   peers_.Send(to, answer);
   if (!has_promised) return;
   for (const NodeId owner : ring_.HoldersOf(partition)) {

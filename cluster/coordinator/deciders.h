@@ -50,8 +50,6 @@ class Deciders {
         self_(self),
         options_(options) {}
 
-  // Returns false on a node alone, and while an owner runs a version without terms.
-  bool AreInUse(Partition partition) const;
   // Whether a majority of the owners is healthy. With `has_room` it has to take values too.
   bool ReachesMajority(Partition partition, bool has_room) const;
 
@@ -106,8 +104,7 @@ class Deciders {
     std::map<NodeId, bool> answers;  // true: it counts
     // What the owners had when they promised the term, unless this replica has it too.
     std::vector<ReceivedDots> to_receive;
-    // False if an owner of an earlier version has not told that, or if a link has been down since:
-    // this node may then have missed the news of a later term.
+    // False if a link has been down since: this node may then have missed a later term.
     bool knows_all_promises = false;
     size_t deciding = 0;
     std::vector<Waiting> waiting;

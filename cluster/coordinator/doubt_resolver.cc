@@ -138,7 +138,7 @@ void DoubtResolver::Send(NodeId owner, Partition partition, std::span<Doubt* con
     }
     AddOnce(doubt->sent_again, owner);
     head.dots.clear();
-    if (peers_.Takes(owner, kTakesEffects)) head.after = first.dots.back();
+    head.after = first.dots.back();
   }
 }
 

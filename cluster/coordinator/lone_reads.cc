@@ -66,7 +66,7 @@ bool LoneReads::Awaits(NodeId owner, Partition partition, const Levels& levels) 
 void LoneReads::PassOver(NodeId owner) {
   if (!peers_.PassOver(owner)) return;
   ++passed_over_;
-  if (peers_.Takes(owner, kTakesTerms)) peers_.SendAnyway(owner, TellNews{.passes_over = true});
+  peers_.SendAnyway(owner, TellNews{.passes_over = true});
 }
 
 // ---- questions and answers
@@ -106,7 +106,6 @@ uint64_t LoneReads::DigestOfReceived(Partition partition) {
 }
 
 void LoneReads::Ask(std::vector<Partition>& partitions, int64_t now_us) {
-  if (peers_.AnyLacks(kTakesTerms)) return;  // the writes of an earlier version wait for no owner
   Round& round = rounds_.emplace_back(Round{++last_round_, now_us, {}, {}});
   std::map<NodeId, AskNews> messages;
   if (!std::ranges::is_sorted(partitions)) std::ranges::sort(partitions);

@@ -205,7 +205,7 @@ std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrit
   if (doubt != nullptr && !is_decision) term = doubt->term;
   const bool is_doubt = is_decision && keeps_doubts_;
   std::optional<Dot> after;
-  if (doubt != nullptr && !peers_.AnyLacks(kTakesEffects)) after = doubt->dots.back();
+  if (doubt != nullptr) after = doubt->dots.back();
   if (const auto goal = stream_.GoalOf(partition, levels, term)) {
     ++statistics_.writes;
     Stream::Write& write = stream_.Add(RequestId{next_id_++}, ref);
@@ -241,8 +241,7 @@ void Node::Written(RequestId id, const Effect& effect, Block block, Time now) {
   staged_ = true;
   written_.push_back(id);
   // A delta that is refused would leave a part of a block behind.
-  const bool sends_delta = effect.is_in_place || (!effect.delta.empty() && !block.writes_several &&
-                                                  peers_.AllTakeElements());
+  const bool sends_delta = effect.is_in_place || (!effect.delta.empty() && !block.writes_several);
   const std::string_view delta = sends_delta ? std::string_view(effect.delta) : std::string_view();
   WrittenInRegion(id, effect, delta, block, now);
   if (!ring_.has_regions()) return;
@@ -503,8 +502,8 @@ void Node::TakeAllFromStream() {
 
 // ---- links, time and the end of a turn
 
-void Node::PeerUp(NodeId peer, Time now, uint64_t capabilities) {
-  if (!peers_.LinkUp(peer, now.monotonic_us, capabilities)) return;
+void Node::PeerUp(NodeId peer, Time now) {
+  if (!peers_.LinkUp(peer, now.monotonic_us)) return;
   copies_.PeerUp(peer);
   deciders_.PeerUp();
   resolver_.Wake();
@@ -648,7 +647,7 @@ void Node::LookAtDisk(Time now) {
   if (!full && !is_full()) return;
   look_at_disk_us_ = full ? now.monotonic_us + kEveryUs : INT64_MAX;
   store_.RefuseValues(full);
-  // An answer to no request, which earlier versions pass over.
+  // An answer to no request.
   peers_.SendToAll(ReplicateReply{.refusal = full ? Refusal::kFull : Refusal::kNone});
 }
 
@@ -795,12 +794,10 @@ Node::Candidates Node::CandidatesForRead(Partition partition) const {
   return candidates;
 }
 
-// Nodes of earlier versions choose a coordinator for each partition, and would take its term away.
-// Decisions go to the home, so that needs one too.
+// Decisions go to the home, so the home needs one coordinator too.
 bool Node::HasOneCoordinator() const {
   return allows_one_coordinator_ && !ring_.owners_of_all().empty() &&
-         !(ring_.has_regions() && ring_.home_region().owners_of_all.empty()) &&
-         !peers_.AnyLacks(kTakesAnyKeys);
+         !(ring_.has_regions() && ring_.home_region().owners_of_all.empty());
 }
 
 NodeId Node::OneCoordinator() const {
@@ -826,7 +823,7 @@ void Node::PrepareAllPartitions(Time now) {
   if (now.monotonic_us < next_preparation_us_ || OneCoordinator() != options_.self) return;
   next_preparation_us_ = now.monotonic_us + kAtMostEveryUs;
   for (Partition partition = 0; partition < kPartitions; ++partition) {
-    if (!deciders_.AreInUse(partition) || !deciders_.ReachesMajority(partition, false)) continue;
+    if (store_.is_alone() || !deciders_.ReachesMajority(partition, false)) continue;
     deciders_.TakeOver(partition, next_preparation_us_, now);
     lone_reads_.AllowsSoon(partition, options_.lone_reads.levels, now.monotonic_us);
   }
@@ -912,7 +909,6 @@ void Node::AskForRead(Request& request, ReadQuorum& quorum, NodeId node, Time no
   if (const auto& hints = request.old_hints)
     dots.insert(dots.end(), hints->dots().begin(), hints->dots().end());
   const bool sent =
-      (term == kNoTerm || peers_.Takes(node, kTakesTerms)) &&
       peers_.SendAnyway(node, Read{.id = request.wire_id(),
                                    .ref = request.ref(),
                                    .epoch = request.epoch,
@@ -1089,7 +1085,6 @@ Replicate Node::HeadOf(const Request& request, const WriteQuorum::Send& send) co
 // by then, so it may show decisions in doubt, and needs those that it builds on.
 bool Node::SendCopy(const Request& request, const WriteQuorum::Send& send) {
   Replicate message = HeadOf(request, send);
-  if (message.term != kNoTerm && !peers_.Takes(send.node, kTakesTerms)) return false;
   if (!request.is_sent && send.hint_for == kNoNode) {
     message.after = request.after;
     message.is_in_place = request.is_in_place;
@@ -1183,7 +1178,7 @@ void Node::SendAnswers(bool committed, bool durable) {
   for (auto at = answers_.begin(); at != answers_.end();) {
     const NodeId to = at->to;
     const bool has_more = at + 1 != answers_.end() && at[1].to == to;
-    if (committed && has_more && peers_.Takes(to, kTakesTerms)) {
+    if (committed && has_more) {
       Stored stored{.durable = durable};
       stored.ids.reserve(static_cast<size_t>(answers_.end() - at));
       for (; at != answers_.end() && at->to == to; ++at)
@@ -1838,7 +1833,7 @@ void Node::On(NodeId from, const Fetch& message, Time now) {
   const auto part =
       store_.reader().ReadPart(message.partition, message.after, message.known,
                                std::min(message.max_bytes, kMostPartBytes), kRecordsPerPart);
-  reply.word = store_.WordOn(message.partition, peers_.Takes(from, kTakesTerms));
+  reply.word = store_.WordOn(message.partition);
   reply.next = part.next;
   reply.last = part.last;
   staged_ = true;  // its commit makes sure of what is sent
@@ -1857,7 +1852,7 @@ void Node::On(NodeId from, const AskWord& message, Time now) {
   } else if (!ring_.Owns(options_.self, message.partition)) {
     reply.refusal = Refusal::kWrongActor;
   } else {
-    reply.word = store_.WordOn(message.partition, peers_.Takes(from, kTakesTerms));
+    reply.word = store_.WordOn(message.partition);
     staged_ = true;
   }
   peers_.Send(from, reply);
@@ -1900,8 +1895,7 @@ void Node::PumpWait(Request& request, CopiesWait& wait, Time now) {
           .id = request.id, .writes = wait.WritesAt(node), .on_disk = wait.on_disk()};
       if (node == options_.self) {
         wait.Answered(node, AnswerTo(question), now.monotonic_us);
-      } else if ((question.on_disk && !peers_.Takes(node, kTakesKeyNews)) ||
-                 !peers_.Send(node, question)) {
+      } else if (!peers_.Send(node, question)) {
         wait.Lost(node, now.monotonic_us);
       }
     }

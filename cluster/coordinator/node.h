@@ -221,8 +221,7 @@ class Node {
   // Whether a decision may run on this replica without a read first. If it is dropped later, that
   // takes the whole record, so no acknowledged write may be here alone.
   bool MayDecideUnread(Time now) const {
-    return keeps_doubts_ && now.monotonic_us >= lone_writes_until_us_ &&
-           !peers_.AnyLacks(kTakesEffects);
+    return keeps_doubts_ && now.monotonic_us >= lone_writes_until_us_;
   }
   // It turned out that there is nothing to write.
   void Abandon(RequestId id);
@@ -242,8 +241,7 @@ class Node {
 
   // --- What comes from elsewhere
 
-  // `capabilities`: as its Hello has them.
-  void PeerUp(NodeId peer, Time now, uint64_t capabilities = kCapabilities);
+  void PeerUp(NodeId peer, Time now);
   void PeerDown(NodeId peer, Time now);
   // Not for Forward, ForwardReply, Published, Clocks and what membership.h is about, which are the
   // caller's.

@@ -23,7 +23,7 @@ std::optional<Stream::Goal> Stream::GoalOf(Partition partition, const Levels& le
     goal.missing |= 1U << i;
     if (lone_reads_.Awaits(owners[i], partition, levels)) goal.awaited |= 1U << i;
   }
-  if (!owns || (term != kNoTerm && peers_.AnyLacks(kTakesTerms))) return std::nullopt;
+  if (!owns) return std::nullopt;
   const Levels over =
       term == kNoTerm ? levels.Over(owners.size()) : levels.OverMajority(owners.size());
   goal.needed = std::max(over.w, over.pw) - 1;

@@ -53,7 +53,7 @@ void Gossip::TakeNotice(const WorkNotice& notice) {
 }
 
 void Gossip::TellOfWork(NodeId peer, int64_t worked_us, int64_t now_us) {
-  if (!peers_.Takes(peer, kTakesLongWork)) return;
+  if (!peers_.IsLinked(peer)) return;
   WorkNotice notice = OwnNotice();
   notice.at_us = now_us;
   notice.worked_us = worked_us;

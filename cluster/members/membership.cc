@@ -800,8 +800,6 @@ std::string Membership::WhyNot(const JoinRequest& request) const {
            ", and the cluster was created with " + std::string(NameOf(topology.ring_hash));
   }
   if (topology.members.size() >= Ring::kMaxMembers) return "the cluster is full";
-  if (request.region != kDefaultRegion && !allows_regions_)
-    return "it has a cluster-region, and a member runs an earlier release; upgrade that first";
   std::vector<std::string_view> regions = {request.region};
   for (const auto& [node, pending] : pending_) regions.push_back(pending.member.region);
   if (std::string reason = WhyNotRegions(topology, regions); !reason.empty()) return reason;

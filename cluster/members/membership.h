@@ -214,8 +214,6 @@ class Membership {
   void SetSilent(std::set<NodeId> silent) { silent_ = std::move(silent); }
   void SetLevels(const Levels& levels) { options_.levels = levels; }
   void SetLongestRoundTrip(int64_t round_trip_us);
-  // A member that does not know regions could not read a topology that has them.
-  void AllowRegions(bool allows) { allows_regions_ = allows; }
   // Whether this node holds keys, as of the last commit.
   void SetHoldsKeys(bool holds_keys);
   // In every turn, as of the last Adopt that was carried out: what was said of partitions that have
@@ -461,7 +459,6 @@ class Membership {
   std::map<NodeId, Pending> pending_;
   std::map<NodeId, Peer> peers_;
   std::set<NodeId> silent_;
-  bool allows_regions_ = true;
   MajorityWatch majority_watch_;
   FormerMembers former_;
   int64_t next_news_us_ = 0;

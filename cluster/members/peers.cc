@@ -31,12 +31,6 @@ void Peers::SetMembers(std::span<const Member> members) {
     if (gone) std::erase(touched_, peer.first);
     return gone;
   });
-  NoteCapabilities();
-}
-
-void Peers::NoteCapabilities() {
-  lacked_ = 0;
-  for (const auto& [node, peer] : peers_) lacked_ |= ~peer.capabilities.value_or(UINT64_MAX);
 }
 
 Peers::Peer* Peers::Find(NodeId node) {
@@ -49,7 +43,7 @@ const Peers::Peer* Peers::Find(NodeId node) const {
   return found == peers_.end() ? nullptr : &found->second;
 }
 
-bool Peers::LinkUp(NodeId node, int64_t now_us, uint64_t capabilities) {
+bool Peers::LinkUp(NodeId node, int64_t now_us) {
   Peer* const peer = Find(node);
   if (peer == nullptr) return false;
   peer->linked = true;
@@ -62,11 +56,9 @@ bool Peers::LinkUp(NodeId node, int64_t now_us, uint64_t capabilities) {
   peer->large_backlog = 0;
   peer->full = false;
   peer->phase = Phase::kServes;
-  peer->capabilities = capabilities;
   peer->questions = {};
   peer->shortest_trip_us = 0;
   peer->told_actors.reset();
-  NoteCapabilities();
   WaitForAgain(node);
   if (peer->is_far) Nudge(node, now_us);  // for the round trip
   return true;
@@ -137,22 +129,6 @@ void Peers::SetPhase(NodeId node, Phase phase) {
 bool Peers::IsFull(NodeId node) const {
   const Peer* const peer = Find(node);
   return peer != nullptr && peer->full;
-}
-
-bool Peers::Takes(NodeId node, uint64_t capability) const {
-  const Peer* const peer = Find(node);
-  return peer != nullptr && (peer->capabilities.value_or(0) & capability) != 0;
-}
-
-bool Peers::Lacks(NodeId node, uint64_t capability) const {
-  const Peer* const peer = Find(node);
-  return peer != nullptr && (peer->capabilities.value_or(capability) & capability) == 0;
-}
-
-bool Peers::AllTakeElements() const {
-  return std::ranges::none_of(peers_, [](const auto& each) {
-    return each.second.linked && (*each.second.capabilities & kTakesPages) == 0;
-  });
 }
 
 void Peers::SetFull(NodeId node, bool full) {
@@ -346,7 +322,7 @@ void Peers::EndWhole() {
   in_whole_ = false;
   if (IsPlanted(Mutation::kSplitsSteps)) return;
   for (auto& [node, peer] : peers_) {
-    if (Takes(node, kTakesSteps) && peer.output.size() > peer.whole_from) PutTogether(peer);
+    if (peer.output.size() > peer.whole_from) PutTogether(peer);
   }
 }
 
@@ -355,7 +331,7 @@ void Peers::PutTogether(Peer& peer) {
   const std::string frames = peer.output.substr(peer.whole_from);
   const auto first = PeekFrame(frames);
   const bool is_one = first && kFrameHead + first->payload.size() == frames.size();
-  if (is_one || frames.size() + 2 * kFrameHead > MostFrameBytes(peer)) return;
+  if (is_one || frames.size() + 2 * kFrameHead > kMaxFrameBytes) return;
   const auto stands = std::ranges::lower_bound(peer.standing, peer.whole_from, {},
                                                &std::pair<size_t, size_t>::first);
   size_t standing = 0;
@@ -405,22 +381,6 @@ void Peers::SetBacklog(NodeId node, size_t bytes) {
 size_t Peers::LargeBacklog(NodeId node) const {
   const Peer* const peer = Find(node);
   return peer == nullptr ? 0 : peer->large_backlog;
-}
-
-size_t Peers::MostFrameBytes(const Peer& peer) {
-  const bool takes_long = (peer.capabilities.value_or(0) & kTakesLongWork) != 0;
-  return takes_long ? kMaxLongFrameBytes : kMaxFrameBytes;
-}
-
-// The frame at the end of the output begins at `begin`. It is taken back if it is too long.
-bool Peers::AdmitLarge(Peer& peer, size_t begin) {
-  const size_t bytes = peer.output.size() - begin;
-  if (bytes > MostFrameBytes(peer)) {
-    peer.output.resize(begin);
-    return false;
-  }
-  peer.large_backlog = std::min(peer.large_backlog + bytes, kMostLargeBacklog);
-  return true;
 }
 
 size_t Peers::Backlog(NodeId node) const {

@@ -48,8 +48,7 @@ class Peers {
   void SetMembers(std::span<const Member> members);
 
   // No link is there until LinkUp. Both false: the node is no other member.
-  // `capabilities`: as its Hello has them.
-  bool LinkUp(NodeId node, int64_t now_us, uint64_t capabilities = kCapabilities);
+  bool LinkUp(NodeId node, int64_t now_us);
   bool LinkDown(NodeId node);
   bool IsLinked(NodeId node) const;
   bool IsHealthy(NodeId node) const;
@@ -72,12 +71,6 @@ class Peers {
   // Linked, and what waits for it is not too much already.
   bool HasRoom(NodeId node) const;
   bool IsMember(NodeId node) const { return peers_.contains(node); }
-  // Whether its version has a capability (hello.h), and whether it is known not to have it.
-  bool Takes(NodeId node, uint64_t capability) const;
-  bool Lacks(NodeId node, uint64_t capability) const;
-  bool AnyLacks(uint64_t capability) const { return (lacked_ & capability) != 0; }
-  // Whether no linked node lacks kTakesPages.
-  bool AllTakeElements() const;
 
   // Sends pings that are due and looks at who did not answer.
   void OnTime(int64_t now_us);
@@ -127,7 +120,7 @@ class Peers {
   void LearnActor(NodeId node, Partition partition, ActorId actor);
 
   // Appends the message to what the peer is sent after the turn. False: there is no link, or the
-  // message is too long for a frame that the peer takes.
+  // message is too long for a frame.
   template <typename M>
   bool Send(NodeId node, const M& message) {
     Peer* const peer = Find(node);
@@ -135,7 +128,8 @@ class Peers {
     if (peer->output.empty()) peer->output.reserve(peer->last_output);
     const size_t begin = peer->output.size();
     if (!AppendFrame(message, peer->output)) return false;
-    if (peer->output.size() - begin >= kLargeFrameBytes && !AdmitLarge(*peer, begin)) return false;
+    if (const size_t bytes = peer->output.size() - begin; bytes >= kLargeFrameBytes)
+      peer->large_backlog = std::min(peer->large_backlog + bytes, kMostLargeBacklog);
     Touch(node, *peer);
     return true;
   }
@@ -149,8 +143,7 @@ class Peers {
     return true;
   }
   // While there is one, what is sent to a peer gathers, and the peer takes it in as a whole
-  // (Together). One within another does nothing. What is too long for a frame, and what goes to
-  // nodes of earlier versions, stays as it is.
+  // (Together). One within another does nothing. What is too long for a frame stays as it is.
   class Whole {
    public:
     explicit Whole(Peers& peers) : peers_(peers), begins_(peers.BeginWhole()) {}
@@ -194,7 +187,7 @@ class Peers {
 
  private:
   static constexpr size_t kLargeFrameBytes = 4UL << 20;
-  static constexpr size_t kMostLargeBacklog = 2 * kMaxLongFrameBytes;
+  static constexpr size_t kMostLargeBacklog = 2 * kMaxFrameBytes;
 
   struct Peer {
     bool linked = false;
@@ -213,8 +206,7 @@ class Peers {
     size_t large_backlog = 0;  // in `backlog` and `output`
     bool full = false;
     Phase phase = Phase::kServes;
-    std::optional<uint64_t> capabilities;  // as it told last
-    size_t whole_from = 0;                 // in `output`, while there is a Whole
+    size_t whole_from = 0;  // in `output`, while there is a Whole
     size_t mark = 0;
     size_t last_output = 0;                           // its bytes
     std::vector<std::pair<size_t, size_t>> standing;  // since the mark: from and to in `output`
@@ -227,11 +219,8 @@ class Peers {
   Peer* Find(NodeId node);
   const Peer* Find(NodeId node) const;
   bool HasRoom(const Peer& peer) const;
-  static bool AdmitLarge(Peer& peer, size_t begin);
-  static size_t MostFrameBytes(const Peer& peer);
   void Touch(NodeId node, Peer& peer);
   void Silence(NodeId node, Peer& peer);
-  void NoteCapabilities();
   void JudgeAccused(int64_t now_us);
   bool BeginWhole();
   void EndWhole();
@@ -240,7 +229,6 @@ class Peers {
   NodeId self_;
   Options options_;
   bool in_whole_ = false;
-  uint64_t lacked_ = 0;  // the capabilities that some peer is known not to have
   std::map<NodeId, Peer> peers_;
   std::vector<NodeId> touched_;
   std::vector<NodeId> silenced_;

@@ -5,7 +5,7 @@
 //   u64 cluster, u64 from, u64 incarnation, u64 at_us, u64 worked_us
 //   16  first bytes of HMAC-SHA-256 over all that
 //
-// Integers are little endian. Only nodes with kTakesLongWork get it.
+// Integers are little endian.
 #pragma once
 
 #include <cstdint>

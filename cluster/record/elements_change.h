@@ -91,11 +91,6 @@ struct ElementsChange {
   // Of one step: what the next command does after this one. Both own their bytes.
   void Follow(ElementsChange next);
 
-  // Whether nodes without kTakesStreams could not read it.
-  bool needs_later_format() const {
-    return type == Type::kStream ||
-           std::ranges::any_of(puts, [](const Put& put) { return put.expire_at != kNoExpiry; });
-  }
   bool is_unseen() const { return draft == Draft::kBegins || draft == Draft::kGoesOn; }
   bool empty() const {
     return !replaces && dropped.empty() && puts.empty() && added.empty() && reset.empty();

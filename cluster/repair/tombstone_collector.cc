@@ -96,7 +96,7 @@ void TombstoneCollector::TellNext() {
 void TombstoneCollector::Tell(Partition partition, NodeId node, Messages& messages) {
   const bool both = ring_.Owns(self_, partition) && ring_.Keeps(node, partition);
   if (!both || !peers_.IsLinked(node)) return;
-  OwnerWord word = store_.WordOn(partition, peers_.Takes(node, kTakesTerms));
+  OwnerWord word = store_.WordOn(partition);
   OwnerWord& told = told_[node][partition];
   if (told == word) return;
   told = word;

@@ -414,10 +414,10 @@ bool Replica::RotateIfPast(const Run& told) {
   return true;
 }
 
-OwnerWord Replica::WordOn(Partition partition, bool with_promise) {
+OwnerWord Replica::WordOn(Partition partition) {
   ActorOf(partition);  // an owner that has received nothing says so, too
   OwnerWord word = WordOf(VnodeOf(partition));
-  if (with_promise) word.promised = promises_->promised(partition);
+  word.promised = promises_->promised(partition);
   return word;
 }
 

@@ -268,8 +268,8 @@ class Replica {
   // All that is known of the partition's replica here. Valid until the next call of anything else.
   const Vnode& VnodeOf(Partition partition) { return records_->vnodes().Of(partition); }
 
-  // What this owner tells another one. Nodes without kTakesTerms are told no promise.
-  OwnerWord WordOn(Partition partition, bool with_promise);
+  // What this owner tells another one.
+  OwnerWord WordOn(Partition partition);
 
   // The target lacks these writes of the key, whose record is here: true. False: there is none (it
   // was delivered to somebody else and went), so that the copy has to be applied first.

@@ -86,7 +86,7 @@ struct TellUsers {
   bool operator==(const TellUsers&) const = default;
 };
 
-// ---- the remaining messages go only to nodes with kTakesAudience
+// ---- subscribers, monitors and scripts at other nodes
 
 // What a name of publish/subscribe stands for. The numbers are part of the protocol.
 enum class ChannelKind : uint8_t { kChannel = 0, kPattern = 1, kShard = 2 };
@@ -144,7 +144,7 @@ struct SpanningScript {
   bool operator==(const SpanningScript&) const = default;
 };
 
-// ---- these go only to nodes with kTakesKeyNews
+// ---- changed keys, shared options and long scripts
 
 // Keys that have changed in the sender's replica, and that the receiver does not own. Without
 // keys it says that a database is being flushed.
@@ -189,7 +189,7 @@ struct KillScript {
   bool operator==(const KillScript&) const = default;
 };
 
-// ---- this goes only to nodes with kTakesReports
+// ---- reports
 
 // What a node tells or asks for the sake of operators, as the server encodes it.
 struct ReportTalk {

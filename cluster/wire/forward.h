@@ -65,15 +65,15 @@ struct ReplySummary {
 
 struct ForwardReply {
   uint64_t sequence = 0;
-  std::string_view reply{};               // RESP, as the client gets it
-  Seen seen{};                            // what the client has seen of the key with that
-  std::vector<WriteRange> writes{};       // that were made for it, as OwnWrites::Ranges has them
-  std::optional<ReplySummary> summary{};  // only between nodes with kTakesStatus
+  std::string_view reply{};          // RESP, as the client gets it
+  Seen seen{};                       // what the client has seen of the key with that
+  std::vector<WriteRange> writes{};  // that were made for it, as OwnWrites::Ranges has them
+  std::optional<ReplySummary> summary{};
 
   bool operator==(const ForwardReply&) const = default;
 };
 
-// The sender has waited for its links, and takes commands (kTakesPhases).
+// The sender has waited for its links, and takes commands.
 struct Started {
   bool operator==(const Started&) const = default;
 };

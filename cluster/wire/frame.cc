@@ -25,7 +25,7 @@ size_t BeginFrame(std::string& out) {
 
 bool EndFrame(uint8_t type, size_t payload_begin, std::string& out) {
   const size_t begin = payload_begin - kFrameHead;
-  if (out.size() - begin > kMaxLongFrameBytes) {
+  if (out.size() - begin > kMaxFrameBytes) {
     out.resize(begin);
     return false;
   }

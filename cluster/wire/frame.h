@@ -18,11 +18,9 @@
 namespace cartwheel::cluster {
 
 inline constexpr size_t kFrameHead = 4 + 1 + 4;
-// The longest frame that a node of any release takes, the head included.
-inline constexpr size_t kMaxFrameBytes = 64UL << 20;
-// The same for nodes with kTakesLongWork. It bounds what a peer can make this node hold for it, and
+// The longest frame, the head included. It bounds what a peer can make this node hold for it, and
 // has room for a key and a value of 512 MiB each.
-inline constexpr size_t kMaxLongFrameBytes = (1UL << 30) + kMaxFrameBytes;
+inline constexpr size_t kMaxFrameBytes = (1UL << 30) + (64UL << 20);
 
 struct Frame {
   uint8_t type = 0;
@@ -46,7 +44,7 @@ class FrameReader {
   // Reads one frame from `input`, which must start at its first byte: after kComplete, drop
   // consumed() bytes before the next call; after kIncomplete, call again with the same bytes and
   // more behind them (they may have moved). `max_frame_bytes`: the head included.
-  Status Parse(std::string_view input, size_t max_frame_bytes = kMaxLongFrameBytes);
+  Status Parse(std::string_view input, size_t max_frame_bytes = kMaxFrameBytes);
 
   // After kComplete, as long as `input` lives.
   const Frame& frame() const { return frame_; }

@@ -24,7 +24,7 @@ bool AppendFrame(const Hello& message, std::string& out) {
       .Name(message.node)
       .U64(message.boot_nonce)
       .U64(message.epoch)
-      .U64(message.capabilities)
+      .U64(message.flags)
       .Little<2>(message.client_port)
       .Bytes(message.client_host)
       .Value(message.challenge)
@@ -46,7 +46,7 @@ Hello TakeHello(MessageReader& in) {
   hello.node = in.Name<NodeId>();
   hello.boot_nonce = in.U64();
   hello.epoch = in.U64();
-  hello.capabilities = in.U64();
+  hello.flags = in.U64();
   if (in.ok() && !in.empty()) {  // not of the first nodes
     hello.client_port = static_cast<uint16_t>(in.Little<2>());
     hello.client_host = in.Bytes();
@@ -64,7 +64,7 @@ Hello TakeHello(MessageReader& in) {
     hello.known.at = in.Bytes();
     in.Require(std::ranges::all_of(hello.known.at, IsOfHost));
   }
-  if ((hello.capabilities & kTakesUsers) != 0 && in.ok() && !in.empty())
+  if (!IsBeforeRelease03(hello) && in.ok() && !in.empty())
     hello.client_tls_port = static_cast<uint16_t>(in.Little<2>());
   in.Require(hello.oldest_protocol <= hello.newest_protocol && hello.node != kNoNode);
   return hello;

@@ -1,4 +1,4 @@
-// The first two messages of a link: which node speaks, what it can do, and the proof of that.
+// The first two messages of a link: which node speaks, in which protocol, and the proof of that.
 #pragma once
 
 #include <array>
@@ -12,52 +12,15 @@
 
 namespace cartwheel::cluster {
 
-// The versions of the protocol that this program speaks. Version 1 had no proof, so a peer could
-// use it to avoid one. Version 2 could not move partitions.
+// The versions of the protocol that this program speaks: 3 with release 0.3, and 4 with later ones.
 inline constexpr uint16_t kOldestProtocol = 3;
-inline constexpr uint16_t kNewestProtocol = 3;
+inline constexpr uint16_t kNewestProtocol = 4;
 
-// What a node can do that others of the same protocol cannot: a bit each, for Hello::capabilities.
-// kTakesSteps: transactions and scripts that are passed on, Together, and what tells of scripts.
-// kTakesElements: containers with the elements of collections.
-// kTakesPages: roots and pages, reads of them, and deltas.
-// kTakesTerms: terms and owner_talk.h. Its writes wait for owners that read alone.
-// kTakesUsers: TellUsers, the user of a Forward, and the TLS port at the end of a Hello.
-// kTakesPhases: Started, Stopping and Released.
-// kTakesDrafts: roots that name drafts (docs/versions.md: R15).
-// kTakesStatus: the ReplySummary at the end of a ForwardReply.
-// kTakesAnyKeys: blocks on keys of several slots or none, and the received dots in a TellPromise.
-// kTakesPipelines: Forward::follows, of plain writes and of decisions.
-// kTakesEffects: Replicate::after and is_in_place. It takes the decisions of a Together all or
-// none.
-// kTakesAudience: TellAudience and the messages behind it in client_news.h.
-// kTakesStreams: streams and fields that expire, and AwaitKey for a stream.
-// kTakesKeyNews: KeysChanged, TellOption, LongScript, KillScript, and AskReceived::on_disk.
-// kTakesReports: ReportTalk, and a topology that plans another N.
-inline constexpr uint64_t kTakesSteps = 1;
-inline constexpr uint64_t kTakesElements = 2;
-inline constexpr uint64_t kTakesPages = 4;
-inline constexpr uint64_t kTakesTerms = 8;
-inline constexpr uint64_t kTakesUsers = 16;
-inline constexpr uint64_t kTakesPhases = 64;
-inline constexpr uint64_t kTakesDrafts = 256;
-inline constexpr uint64_t kTakesStatus = 512;
-inline constexpr uint64_t kTakesAnyKeys = 1024;
-inline constexpr uint64_t kTakesPipelines = 2048;
-inline constexpr uint64_t kTakesEffects = 4096;
-inline constexpr uint64_t kTakesAudience = 8192;
-inline constexpr uint64_t kTakesLongWork = 16384;  // work_notice.h, and kMaxLongFrameBytes
-inline constexpr uint64_t kTakesStreams = 32768;
-inline constexpr uint64_t kTakesKeyNews = 65536;
-inline constexpr uint64_t kTakesReports = 131072;
-inline constexpr uint64_t kTakesRegions = 262144;
-// Of this program.
-inline constexpr uint64_t kCapabilities =
-    kTakesSteps | kTakesElements | kTakesPages | kTakesTerms | kTakesUsers | kTakesPhases |
-    kTakesDrafts | kTakesStatus | kTakesAnyKeys | kTakesPipelines | kTakesEffects | kTakesAudience |
-    kTakesLongWork | kTakesStreams | kTakesKeyNews | kTakesReports | kTakesRegions;
+// The bits of Hello::flags. Releases 0.1 and 0.2 speak version 3 too, but lack some of the first
+// bits. Release 0.3 sends a kind of message only to a node that has the bit for it.
+inline constexpr uint64_t kFlagsOfRelease03 = 0x7FF5F;
 // The node places keys by MD5. Both ends of a link have this bit, or neither.
-inline constexpr uint64_t kRingOfMd5 = 32;
+inline constexpr uint64_t kRingOfMd5 = 0x20;
 
 // What a node makes the other end of a connection prove its knowledge on. Random, so that no two
 // connections have the same: what was heard on one is of no use on another.
@@ -72,8 +35,8 @@ struct Hello {
   NodeId node = kNoNode;
   // New with every start. Two that live at the same time are a cloned data directory.
   uint64_t boot_nonce = 0;
-  uint64_t epoch = 0;         // of the topology
-  uint64_t capabilities = 0;  // a bit each, for what is not a version of everything
+  uint64_t epoch = 0;  // of the topology
+  uint64_t flags = kFlagsOfRelease03;
   // Where clients reach the node. An empty host: where the other nodes do; port 0: nowhere.
   uint16_t client_port = 0;
   std::string client_host{};
@@ -90,6 +53,11 @@ struct Proof {
   Mac mac{};
   bool operator==(const Proof&) const = default;
 };
+
+// Whether the sender runs release 0.1 or 0.2.
+inline bool IsBeforeRelease03(const Hello& hello) {
+  return (hello.flags & kFlagsOfRelease03) != kFlagsOfRelease03;
+}
 
 // The newest version that both speak; nullopt: none.
 std::optional<uint16_t> CommonProtocol(const Hello& a, const Hello& b);

@@ -25,11 +25,13 @@ std::optional<std::string> WhyNotTalk(const Hello& own, const Hello& peer) {
   if (!CommonProtocol(own, peer)) {
     return Name(peer.node) + " speaks protocol " + Range(peer) + ", this node " + Range(own);
   }
+  if (IsBeforeRelease03(peer))
+    return Name(peer.node) + " runs release 0.1 or 0.2; upgrade all members to 0.3 first";
   if (peer.cluster_id == 0 || own.cluster_id == 0) {
     return Name(peer.cluster_id == 0 ? peer.node : own.node) + " is not yet in a cluster";
   }
-  if (((peer.capabilities ^ own.capabilities) & kRingOfMd5) != 0) {
-    const bool is_peers = (peer.capabilities & kRingOfMd5) != 0;
+  if (((peer.flags ^ own.flags) & kRingOfMd5) != 0) {
+    const bool is_peers = (peer.flags & kRingOfMd5) != 0;
     return Name(peer.node) + " has ring-hash " +
            (is_peers ? "md5, this node crc16" : "crc16, this node md5");
   }
@@ -74,7 +76,7 @@ void Link::Feed(std::string_view bytes) {
 
 std::optional<LinkEvent> Link::Next() {
   while (state_ != State::kFailed) {
-    const size_t limit = established() ? kMaxLongFrameBytes : kMaxFirstBytes;
+    const size_t limit = established() ? kMaxFrameBytes : kMaxFirstBytes;
     switch (frames_.Next(limit)) {
       case FrameReader::Status::kIncomplete: return std::nullopt;
       case FrameReader::Status::kError: return Fail("it sent " + frames_.error());
@@ -114,8 +116,9 @@ std::optional<LinkEvent> Link::OnHello(const Hello& peer) {
     own_frame_ = FrameOf(own_);
   }
   if (auto reason = WhyNotTalk(own_, peer)) {
-    // The other end is to see the reason as well.
-    if (incoming()) output_ = own_frame_;
+    // The other end is to see the reason as well. Releases before 0.3 see it only in the protocol.
+    if (IsBeforeRelease03(peer)) own_.oldest_protocol = own_.newest_protocol;
+    if (incoming()) output_ = FrameOf(own_);
     return Fail(std::move(*reason));
   }
   if (auto reason = WhyNotMember(peer.node)) return Fail(std::move(*reason));

@@ -55,7 +55,6 @@ struct Replicate {
   Container container{};
   std::optional<Delta> delta{};  // the container has only what has changed
   Term term = kNoTerm;           // of the decision that it brings
-  // The last two only go to nodes with kTakesEffects.
   // An earlier decision on the key that is still in doubt, and that the receiver has to have.
   std::optional<Dot> after{};
   bool is_in_place = false;  // the delta is one to be made in the stored bytes (delta.h)
@@ -438,8 +437,7 @@ struct RebuildingReplicas {
   bool operator==(const RebuildingReplicas&) const = default;
 };
 
-// Several messages that the receiver takes in as one: nobody sees it with a part of them done. Only
-// to nodes with kTakesSteps.
+// Several messages that the receiver takes in as one: nobody sees it with a part of them done.
 struct Together {
   std::string_view frames{};  // whole ones, of messages that are allowed here: FramesOf
 

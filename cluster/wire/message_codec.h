@@ -2,7 +2,7 @@
 // exactly that is refused; only a Hello may end with what a later version added.
 //
 //   Hello           1  u16 oldest, u16 newest, u64 cluster, u64 node, u64 nonce, u64 epoch,
-//                      u64 capabilities, u16 client port, bytes client host,
+//                      u64 flags, u16 client port, bytes client host,
 //                      16 bytes challenge, u64 number of the run, of who is spoken to: u64 number,
 //                      u64 nonce of its run, u8 goes on, u64 linked for ms, bytes address; ...
 //   Replicate       2  u64 id, key, varint epoch, u64 actor, u64 hint_for, u8 wants_durable, dots,
@@ -16,7 +16,7 @@
 //   Forward         6  u64 sequence, u8 database, u8 resp, u8 n, r, w, pr, pw, dw, seen,
 //                      varint number of arguments, of each: bytes; [u8 1, bytes user] or, if it
 //                      follows, [u8 2]
-//   ForwardReply    7  u64 sequence, seen, bytes; with kTakesStatus: u8 status, varint integer
+//   ForwardReply    7  u64 sequence, seen, bytes; [u8 status, varint integer]
 //   Ping, Pong    8 9  u64 nonce
 //   TellReceived   10  varint number of partitions, of each: u16 partition, varint epoch, word
 //   ListKeys       11  u64 id, varint epoch, u8 database, u64 from, u64 until, varint count
@@ -57,10 +57,9 @@
 //   AskFormer      39  u64 id, varint number, of each: u16 partition, varint epoch, u64 actor
 //   FormerReply    40  as ReceivedReply
 //   Clocks         50  u64 monotonic time, u64 Unix time, in microseconds
-//   Forward        51  u64 sent, u64 within, then as 6. Only to nodes that have said Clocks: older
-//                      ones do not know it
+//   Forward        51  u64 sent, u64 within, then as 6. Only to nodes that have said Clocks
 //   RebuildingReplicas  45  varint number of partitions, of each: u16
-//   Together       52  bytes: frames. This and the next only to nodes whose Hello says kTakesSteps
+//   Together       52  bytes: frames
 //   AskScript      53  bytes name
 //   TellScript     54  bytes name, u8 known, bytes body
 //   ForgetScripts  55  nothing

@@ -1,13 +1,12 @@
 // What the owners of a partition say to each other in order to read alone (lone_reads.h), to choose
-// their decider (deciders.h), and to acknowledge many copies at once. Only nodes with kTakesTerms
-// are sent these messages.
+// their decider (deciders.h), and to acknowledge many copies at once.
 //
 //   AskNews      59  u64 round, varint number, of each: u16 partition, varint epoch, u64 digest
 //   TellNews     60  u64 round, u8 passes over, varint number, of each: u16 partition, u8 differs,
 //                    [received]
 //   AskPromise   61  u16 partition, varint epoch, varint term
 //   TellPromise  62  u16 partition, varint term asked for, varint term promised, u8 refusal;
-//                    with kTakesAnyKeys: [received]
+//                    [received]
 //   Stored       63  u8 durable, varint number, of each: u64 id
 #pragma once
 

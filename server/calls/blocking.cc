@@ -32,9 +32,7 @@ void Blocking::Do(KeyWaits::Tell& output, cluster::Time now) {
   const cluster::NodeId coordinator = node_.DeciderOf(message.ref, output.levels);
   if (coordinator == cluster_.self)
     return awaited_keys_.Hear(coordinator, message, now.monotonic_us);
-  if (message.type != cluster::Type::kStream ||
-      node_.peers().Takes(coordinator, cluster::kTakesStreams))
-    node_.peers().SendAnyway(coordinator, message);
+  node_.peers().SendAnyway(coordinator, message);
 }
 
 void Blocking::Do(KeyWaits::Ended& output, cluster::Time /*now*/) {

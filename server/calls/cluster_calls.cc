@@ -309,9 +309,7 @@ void ClusterCalls::Walk(Session& session, const Command& command, KeyspaceReques
 void ClusterCalls::VoidCaches() {
   clients_.tracking().VoidAll();
   cluster::Peers& peers = driver_.node().peers();
-  for (const cluster::NodeId peer : peers.Healthy()) {
-    if (peers.Takes(peer, cluster::kTakesKeyNews)) peers.SendAnyway(peer, cluster::KeysChanged{});
-  }
+  for (const cluster::NodeId peer : peers.Healthy()) peers.SendAnyway(peer, cluster::KeysChanged{});
 }
 
 // Asks the owners for each key's current state, which EXEC will compare to detect a change.

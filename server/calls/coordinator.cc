@@ -58,10 +58,6 @@ bool IsAheadOfQuorum(const cluster::LargeCollection* own, const cluster::Contain
               .Includes(own->cleared);
 }
 
-bool NeedsLaterFormat(const Change& change) {
-  return change.kind() == Change::Kind::kElements && change.elements().needs_later_format();
-}
-
 void AddTo(OperationRequest& request, std::span<const StoredKey> keys) {
   for (const auto& [database, key] : keys)
     request.keys.push_back({database, request.more_keys.emplace_back(key)});
@@ -270,8 +266,7 @@ void Coordinator::BeginWrites(Call& call, cluster::Time now) {
   if (IsTooLate(call, now) || !MayDecide(call, now)) return;
   const RunOptions options{.now = now,
                            .only_decides = true,
-                           .may_slice = store_.pages().has_any() && !store_.is_alone() &&
-                                        !node_.peers().AnyLacks(cluster::kTakesDrafts),
+                           .may_slice = store_.pages().has_any() && !store_.is_alone(),
                            .decision = DrawDecision(call, 0)};
   resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);
   Outcome outcome = executor_.Run(call.request, {}, options, reply);
@@ -341,26 +336,10 @@ bool Coordinator::BeginQuorums(Call& call, const Plan& plan, cluster::Time now, 
     return planned.is_probe ||
            (planned.changes.size() == 1 && planned.changes[0].kind() == Change::Kind::kDelete);
   });
-  const bool has_elements = std::ranges::any_of(plan, [](const Planned& planned) {
-    return std::ranges::any_of(planned.changes, [](const Change& change) {
-      return change.kind() == Change::Kind::kElements;
-    });
-  });
   // The call may have begun before the option was set, or at a node that did not know it yet.
   if (config_.dyn_read_only &&
       std::ranges::any_of(plan, [](const Planned& planned) { return !planned.changes.empty(); })) {
     Fail(call, kOnlyReads);
-    return false;
-  }
-  if (has_elements && !node_.peers().AllTakeElements()) {
-    Fail(call, kOldMembers);
-    return false;
-  }
-  if (has_elements && node_.peers().AnyLacks(cluster::kTakesStreams) &&
-      std::ranges::any_of(plan, [](const Planned& planned) {
-        return std::ranges::any_of(planned.changes, NeedsLaterFormat);
-      })) {
-    Fail(call, kMembersWithoutStreams);
     return false;
   }
   for (const Planned& planned : plan) {
@@ -387,11 +366,9 @@ bool Coordinator::WriteChanges(Call& call, const Plan& plan, cluster::Decision d
   const auto writes = [](const Planned& planned) { return !planned.is_probe; };
   const cluster::Node::Block block{.id = plan.size() > 1 ? call.id : 0,
                                    .writes_several = std::ranges::count_if(plan, writes) > 1};
-  const bool takes_effects = !node_.peers().AnyLacks(cluster::kTakesEffects);
   PendingWrites::Call* pending = nullptr;
   for (size_t i = 0; i < ids.size(); ++i) {
-    options.may_be_in_place = takes_effects && !block.writes_several &&
-                              plan[i].changes.size() == 1 &&
+    options.may_be_in_place = !block.writes_several && plan[i].changes.size() == 1 &&
                               store_.Owns(call.request.keys[plan[i].key]);
     // Each partition numbers its own decisions.
     const bool is_of_first =
@@ -869,8 +846,7 @@ bool Coordinator::BeginDecision(Call& call, cluster::Time now) {
   if (call.ordering != Ordering::kLinearizable &&
       std::ranges::none_of(looks_at_all ? keys : keys.first(1), is_decided))
     return false;
-  if (!node_.deciders().AreInUse(cluster::PartitionOfKey(keys[0].key)) || !node_.in_cluster())
-    return false;
+  if (store_.is_alone() || !node_.in_cluster()) return false;
   call.decision = Decision{.until_us = EndOfWaitForTerms(now)};
   AskForTerms(call, now);
   return true;
@@ -957,10 +933,9 @@ void Coordinator::LeaveTerms(Call& call) {
 // Extends a block's decision to the keys that MayUse has allowed. Returns false if this node has
 // lost one of their terms since.
 bool Coordinator::JoinTerms(Call& call, std::span<const StoredKey> keys) {
-  if (call.ordering != Ordering::kLinearizable) return true;
+  if (call.ordering != Ordering::kLinearizable || store_.is_alone()) return true;
   return std::ranges::all_of(keys, [&](const StoredKey& key) {
     const cluster::Partition partition = cluster::PartitionOfKey(key.second);
-    if (!node_.deciders().AreInUse(partition)) return true;
     if (!call.decision) call.decision = Decision{};
     cluster::Term& term = call.decision->terms[partition];
     if (term == kNoTerm) term = node_.deciders().Join(partition);
@@ -1100,7 +1075,7 @@ bool Coordinator::IsSettled(const Call& call, size_t key, cluster::Term term) {
   if (cluster::TermOf(record->decision) != term) return false;
   const auto agreed = call.decision->agreed.find(key);
   if (agreed != call.decision->agreed.end()) return agreed->second == record->context;
-  return node_.keeps_doubts() && !node_.peers().AnyLacks(cluster::kTakesEffects);
+  return node_.keeps_doubts();
 }
 
 cluster::Term Coordinator::TermOf(const Call& call, size_t key) {
@@ -1153,8 +1128,7 @@ std::optional<Coordinator::Block> Coordinator::NextBlock(cluster::Time now) {
 bool Coordinator::MayUse(CallId id, const cluster::KeyRef& ref, cluster::Time now) {
   const Call& call = *calls_.at(id);
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  const bool needs_term =
-      call.ordering == Ordering::kLinearizable && node_.deciders().AreInUse(partition);
+  const bool needs_term = call.ordering == Ordering::kLinearizable && !store_.is_alone();
   const bool is_of_first = !call.request.keys.empty() && call.PartitionOf(0) == partition;
   if (needs_term && !is_of_first) node_.PrepareAllPartitions(now);
   // A decision has to read one key from a majority. With R=1 no lease stands for the other reads.

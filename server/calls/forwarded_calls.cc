@@ -23,7 +23,7 @@ void ForwardedCalls::On(cluster::NodeId from, const cluster::Forward& message, c
   if (!remembered.Begin(message.sequence)) {
     if (const auto* const answer = remembered.Find(message.sequence)) {
       node_.peers().Send(
-          from, MessageOf(from, message.sequence, answer->reply, answer->writes, /*seen=*/nullptr));
+          from, MessageOf(message.sequence, answer->reply, answer->writes, /*seen=*/nullptr));
     }
     return;
   }
@@ -60,14 +60,13 @@ void ForwardedCalls::Answer(CallResult& result) {
     result.writes.assign(ranges.begin(), ranges.end());
   }
   const cluster::ForwardReply& message =
-      MessageOf(peer.gateway, peer.sequence, reply, result.writes, result.seen.get());
+      MessageOf(peer.sequence, reply, result.writes, result.seen.get());
   reply.uncommitted ? node_.peers().Send(peer.gateway, message)
                     : node_.peers().SendAnyway(peer.gateway, message);
   remembered_[peer.gateway].Finish(peer.sequence, std::move(reply), std::move(result.writes));
 }
 
-const cluster::ForwardReply& ForwardedCalls::MessageOf(cluster::NodeId to, uint64_t sequence,
-                                                       const Reply& reply,
+const cluster::ForwardReply& ForwardedCalls::MessageOf(uint64_t sequence, const Reply& reply,
                                                        const WriteRanges& writes,
                                                        const cluster::Seen* seen) {
   message_.sequence = sequence;
@@ -75,8 +74,7 @@ const cluster::ForwardReply& ForwardedCalls::MessageOf(cluster::NodeId to, uint6
   message_.writes.assign(writes.begin(), writes.end());
   if (seen != nullptr || !message_.seen.empty())
     message_.seen = seen != nullptr ? *seen : cluster::Seen();
-  message_.summary.reset();
-  if (node_.peers().Takes(to, cluster::kTakesStatus)) message_.summary = reply.summary;
+  message_.summary = reply.summary;
   return message_;
 }
 

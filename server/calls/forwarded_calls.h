@@ -37,7 +37,7 @@ class ForwardedCalls {
   void Committed(bool committed) { long_sender_.Committed(committed); }
 
  private:
-  const cluster::ForwardReply& MessageOf(cluster::NodeId to, uint64_t sequence, const Reply& reply,
+  const cluster::ForwardReply& MessageOf(uint64_t sequence, const Reply& reply,
                                          const WriteRanges& writes, const cluster::Seen* seen);
 
   const ClusterOptions& cluster_;

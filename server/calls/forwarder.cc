@@ -124,10 +124,6 @@ bool Forwarder::Transmit(uint64_t sequence, const Call& call, const Window& wind
   message_.database = options.database;
   message_.resp = static_cast<uint8_t>(options.protocol);
   message_.levels = options.levels;
-  if (!node_.ring().has_regions()) {  // the coordinator may be of an earlier release
-    message_.levels.regions = 1;
-    message_.levels.decides_locally = false;
-  }
   call.args.List(message_.arguments);
   message_.sent_us = window.their_start_us;
   message_.within_us = window.length_us;

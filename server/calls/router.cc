@@ -40,11 +40,10 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
   }
   const cluster::KeyRef first_key{options.database, args[keys[0]]};
   const cluster::NodeId first = ordering == Ordering::kLinearizable
-                                    ? DeciderOf(command, first_key, options.levels)
+                                    ? node_.DeciderOf(first_key, options.levels)
                                     : CoordinatorOf(command, ordering, first_key);
-  const bool keeps_order = writes && first != cluster_.self &&
-                           Coordinator::StandsInLine(command, ordering, keys.size()) &&
-                           node_.peers().Takes(first, cluster::kTakesPipelines);
+  const bool keeps_order =
+      writes && first != cluster_.self && Coordinator::StandsInLine(command, ordering, keys.size());
   if (ordering == Ordering::kLinearizable) return {Route::Kind::kDecision, first, keeps_order};
   const auto goes_with_first = [&](size_t index) {
     const cluster::KeyRef ref{options.database, args[index]};
@@ -97,19 +96,7 @@ cluster::NodeId Router::CoordinatorOf(const Command& command, Ordering ordering,
               !coordinator_.tells_events()
           ? store_.IsDecided(ref, cluster::PartitionOfKey(ref.key))
           : ordering > Ordering::kMerges && !IsPlanted(Mutation::kWritesAtAnyOwner);
-  return OrSelf(command, at_decider ? node_.DeciderOf(ref)
-                                    : node_.CoordinatorOf(ref, !command.HasFlag(kReadOnly)));
-}
-
-cluster::NodeId Router::DeciderOf(const Command& command, const cluster::KeyRef& ref,
-                                  const cluster::Levels& levels) const {
-  return OrSelf(command, node_.DeciderOf(ref, levels));
-}
-
-// A node of an earlier version runs no blocks, or knows no users: this one does it instead.
-cluster::NodeId Router::OrSelf(const Command& command, cluster::NodeId node) const {
-  return IsBlock(command) && !node_.peers().Takes(node, cluster::kTakesUsers) ? cluster_.self
-                                                                              : node;
+  return at_decider ? node_.DeciderOf(ref) : node_.CoordinatorOf(ref, !command.HasFlag(kReadOnly));
 }
 
 // ---- beginning a call
@@ -141,8 +128,8 @@ Coordinator::Begun Router::Attempt(uint64_t decision, const Command& command, Ar
                                    const CallOptions& options, cluster::Time now) {
   KeyIndexesOf(command, args, key_indexes_);
   const cluster::KeyRef ref{options.database, key_indexes_.empty() ? "" : args[key_indexes_[0]]};
-  return Send(DeciderOf(command, ref, options.levels), ForDecision{decision}, command, args,
-              options, now);
+  return Send(node_.DeciderOf(ref, options.levels), ForDecision{decision}, command, args, options,
+              now);
 }
 
 Coordinator::Begun Router::Send(cluster::NodeId coordinator, const Origin& origin,
@@ -166,8 +153,6 @@ std::string_view Router::WhyNotSend(Args args) const {
   if (cluster_.cluster_id == 0) return kTakenOut;  // while the command waited for another node
   size_t bytes = 0;
   for (const std::string_view arg : args) bytes += arg.size();
-  if (bytes <= kMaxReplicatedBytes) return "";
-  if (node_.peers().AnyLacks(cluster::kTakesLongWork)) return kTooLongForOldMembers;
   return bytes > kMaxLongReplicatedBytes ? kTooLongForLongFrames : "";
 }
 

@@ -80,9 +80,6 @@ class Router {
   const Hops& hops() const { return hops_; }
 
  private:
-  cluster::NodeId DeciderOf(const Command& command, const cluster::KeyRef& ref,
-                            const cluster::Levels& levels) const;
-  cluster::NodeId OrSelf(const Command& command, cluster::NodeId node) const;
   bool NeedsSessionHere(Args args, std::span<const size_t> keys, const CallOptions& options);
   Coordinator::Begun Send(cluster::NodeId coordinator, const Origin& origin, const Command& command,
                           Args args, const CallOptions& options, cluster::Time now,

@@ -115,8 +115,6 @@ void ClusterCopies(CommandContext& context, const Member& member) {
     return context.reply.Error("ERR the number of copies is from 1 to " +
                                std::to_string(cluster::kMaxCopies));
   }
-  if (member.node().peers().AnyLacks(cluster::kTakesReports))
-    return context.reply.Error("ERR a member runs an earlier release; upgrade it first");
   ReplyUnless(context, members->SetCopies(static_cast<uint8_t>(*n), context.now));
 }
 

@@ -17,8 +17,8 @@ void WalkKeyspace(CommandContext& context, Calls& calls) {
   calls.Walk(context.session, context.command, *std::move(request), context.now);
 }
 
-void SwapDb(CommandContext& context, const Config& config, const Member& member,
-            BlockRunner& blocks, ClusterCalls* cluster_calls) {
+void SwapDb(CommandContext& context, const Config& config, BlockRunner& blocks,
+            ClusterCalls* cluster_calls) {
   Session& session = context.session;
   const auto pair = ParseDatabasePair(context.args.subspan(1), config.databases);
   if (!pair) return context.reply.Error(pair.error());
@@ -34,10 +34,8 @@ void SwapDb(CommandContext& context, const Config& config, const Member& member,
     context.reply.Raw(blocks.Run(kSwapBlock, args, options, context.now)->reply.bytes);
     return blocks.WriteAlone(context.now);
   }
-  if (!cluster_calls->has_one_coordinator() ||
-      member.node().peers().AnyLacks(cluster::kTakesStreams))
-    return context.reply.Error(
-        "ERR SWAPDB needs a cluster in which every node has all keys, and runs this version");
+  if (!cluster_calls->has_one_coordinator())
+    return context.reply.Error("ERR SWAPDB needs a cluster in which every node has all keys");
   cluster_calls->RunBlock(session, kSwapBlock, args, &context.command, context.now);
   cluster_calls->AwaitAll(session);
 }

@@ -137,8 +137,6 @@ void DynExportCutover(CommandContext& context, const Config& config, const Membe
     return context.reply.Error(
         "ERR a cutover needs a Redis that is a replica of this node, with state=online in INFO "
         "replication");
-  if (member.has_peers() && member.node().peers().AnyLacks(cluster::kTakesKeyNews))
-    return context.reply.Error("ERR a member runs an earlier version, which cannot be fenced");
   transfers.export_cutover.emplace(config, member, clients, transfers.replicas, transfers.dialer,
                                    context.session, context.now);
   transfers.Wake();

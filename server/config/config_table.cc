@@ -10,7 +10,6 @@
 
 #include "cluster/base/levels.h"
 #include "cluster/ring/ring.h"
-#include "cluster/wire/frame.h"
 #include "server/config/eviction_policies.h"
 #include "server/text/text.h"
 
@@ -376,7 +375,7 @@ constexpr Option kOptions[] = {
      BoolField{&Config::cluster_allow_reads_when_down},
      "A key whose owners are all lost reads as missing; no: CLUSTERDOWN."},
     {"cluster-link-sendbuf-limit", kCluster, kAtStart,
-     MemoryField{&Config::cluster_link_sendbuf_limit, cluster::kMaxFrameBytes, kMaxSize},
+     MemoryField{&Config::cluster_link_sendbuf_limit, 64UL << 20, kMaxSize},
      "Bytes that wait to be sent to one member. Over it they are dropped with the connection, "
      "which is then made anew. Up to 2 GiB in messages of 4 MiB or more do not count."},
     {"ring-hash", kCluster, kAtStart,

@@ -233,14 +233,12 @@ void AccessControl::Announce(std::string_view records, cluster::NodeId but) {
   replica_.SyncNextCommit();
   for (const auto& [peer, since] : member_.links()) {
     cluster::Peers& peers = member_.node().peers();
-    if (peer != but && peers.Takes(peer, cluster::kTakesUsers))
-      peers.SendAnyway(peer, cluster::TellUsers{records});
+    if (peer != but) peers.SendAnyway(peer, cluster::TellUsers{records});
   }
 }
 
 void AccessControl::PeerUp(cluster::NodeId peer) {
   cluster::Peers& peers = member_.node().peers();
-  if (!peers.Takes(peer, cluster::kTakesUsers)) return;
   peers.SendAnyway(peer, cluster::TellUsers{register_->Encode(register_->Names())});
   if (!was_told_) awaited_.insert(peer);
 }

@@ -51,8 +51,6 @@ size_t Audience::ReceiversElsewhere(Kind kind, std::string_view channel) const {
 // nodes. So the coordinator counts all subscribers, and the other nodes none.
 Audience::Share Audience::ShareOf(const Session& session) const {
   if (cluster_ == nullptr || member_.AddsUp(session)) return Share::kThisNode;
-  // A node of an earlier release counts only its own subscribers. Sums stay right if all do that.
-  if (links().AnyLacks(cluster::kTakesAudience)) return Share::kThisNode;
   if (!session.settings.reads_anywhere) return Share::kAllNodes;
   const cluster::Node& node = member_.node();
   if (!node.HasOneCoordinator()) return Share::kThisNode;
@@ -132,7 +130,7 @@ bool Audience::IsFull(cluster::NodeId peer) const {
 // ---- what the peers tell
 
 void Audience::PeerUp(cluster::NodeId peer) {
-  if (!links().Takes(peer, cluster::kTakesAudience)) return;
+  if (!links().IsLinked(peer)) return;
   peers_.insert_or_assign(peer, Peer{.known_round = round_});
   std::vector<cluster::TellAudience::Count> counts;
   for (const Kind kind : {Kind::kChannel, Kind::kPattern, Kind::kShard}) {

@@ -83,7 +83,7 @@ class Audience {
   using Counts = std::span<const cluster::TellAudience::Count>;
   // Whose subscribers a client is told.
   enum class Share : uint8_t { kNone, kThisNode, kAllNodes };
-  // A linked peer with kTakesAudience.
+  // A linked peer.
   struct Peer {
     SubscriberCounts counts{};
     bool monitors = false;

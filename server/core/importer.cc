@@ -93,11 +93,7 @@ void Importer::Work(Now now) {
 bool Importer::Exchange(Now now) {
   using enum Loader::Target;
   const Now time = member_.ClusterTime(now);
-  import_->TakeReplies(time.unix_ms(),
-                       !member_.has_peers() ? kAlone
-                       : member_.node().peers().AnyLacks(cluster::kTakesKeyNews)
-                           ? kClusterWithOldMembers
-                           : kCluster,
+  import_->TakeReplies(time.unix_ms(), member_.has_peers() ? kCluster : kAlone,
                        replica_.pages().open());
   const bool more = import_->Work(time, status_);
   status_.counts = import_->counts();

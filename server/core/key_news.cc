@@ -99,8 +99,6 @@ void KeyNews::Inspect(Now now) {
 // writes of a member that no node reaches.
 bool KeyNews::MayMissChanges() const {
   cluster::Node& node = member_.node();
-  if (node.ring().owners_of_all().empty() && node.peers().AnyLacks(cluster::kTakesKeyNews))
-    return true;
   return std::ranges::any_of(node.ring().near(), [&](cluster::NodeId each) {
     return each != node.self() && !node.peers().IsHealthy(each) &&
            node.gossip().swim().HealthOf(each) != cluster::Health::kDead;

@@ -57,7 +57,6 @@ void LongScripts::EndTurn() {
 
 void LongScripts::Tell(cluster::NodeId peer) const {
   cluster::Peers& peers = member_.node().peers();
-  if (!peers.Takes(peer, cluster::kTakesKeyNews)) return;
   cluster::LongScript message = told_;
   if (const BlockRunner::Paused& script = blocks_.paused_block();
       told_.runs && peer == script.gateway)

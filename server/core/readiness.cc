@@ -35,8 +35,7 @@ void Readiness::Inspect(Now now) {
   cluster::Node& node = member_.node();
   const auto hints = node.hints().waiting();
   std::erase_if(to_tell_, [&](cluster::NodeId peer) {
-    if (!member_.links().contains(peer) || !node.peers().Takes(peer, cluster::kTakesReports))
-      return true;
+    if (!member_.links().contains(peer)) return true;
     return node.peers().IsHealthy(peer) && !hints.contains(peer) &&
            member_.Tell(peer, EncodeTalk(NothingOwed{}));
   });
@@ -51,11 +50,8 @@ std::string_view Readiness::WhyBehind(Now now) const {
   for (const cluster::Member& each : node.ring().members()) {
     if (each.node == node.self() || each.gone || owe_nothing_.contains(each.node)) continue;
     if (!node.ring().IsNear(each.node)) continue;
-    if (!node.peers().IsHealthy(each.node)) {
-      if (now.monotonic_us < patient_until_us_) return "the node does not reach all members yet";
-    } else if (node.peers().Takes(each.node, cluster::kTakesReports)) {
-      return "the node gets the writes that it has missed";
-    }
+    if (node.peers().IsHealthy(each.node)) return "the node gets the writes that it has missed";
+    if (now.monotonic_us < patient_until_us_) return "the node does not reach all members yet";
   }
   return "";
 }

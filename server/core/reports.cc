@@ -46,9 +46,7 @@ void Reports::Begin(Round round, ReportRequest request, Now now) {
     const std::string talk = EncodeTalk(request);
     for (const cluster::Member& each : node.ring().members()) {
       if (each.node == node.self() || each.gone) continue;
-      const bool is_earlier = member_.links().contains(each.node) &&
-                              !node.peers().Takes(each.node, cluster::kTakesReports);
-      round.reports[each.node].error = is_earlier ? "runs an earlier release" : kNoAnswer;
+      round.reports[each.node].error = kNoAnswer;
       if (node.peers().IsHealthy(each.node) && member_.Tell(each.node, talk)) ++round.awaited;
     }
   }

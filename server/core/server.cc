@@ -126,9 +126,9 @@ void Server::TakeReplies(Now now) {
 
 // ---- other members
 
-void Server::PeerUp(cluster::NodeId peer, Now now, uint64_t capabilities) {
+void Server::PeerUp(cluster::NodeId peer, Now now) {
   if (!member_.has_peers()) return;
-  member_.PeerUp(peer, capabilities, now);
+  member_.PeerUp(peer, now);
   cluster_calls_->PeerUp(now);
   functions_.PeerUp(peer);
   access_.PeerUp(peer);

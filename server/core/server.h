@@ -75,7 +75,7 @@ class Server {
   // ---- inputs from other members; a node without peers ignores them
 
   // This node's link to the peer is up. PeerDown: that link or the peer's own has broken.
-  void PeerUp(cluster::NodeId peer, Now now, uint64_t capabilities = cluster::kCapabilities);
+  void PeerUp(cluster::NodeId peer, Now now);
   void PeerDown(cluster::NodeId peer, Now now);
   void ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& message, Now now);
   // A hint of the messages that come next. Returns how many it has looked at, at least 1.

@@ -60,7 +60,6 @@ void SharedOptions::PeerUp(cluster::NodeId peer) const {
 
 void SharedOptions::Tell(cluster::NodeId peer, std::string_view name, Version version) const {
   cluster::Peers& peers = member_.node().peers();
-  if (!peers.Takes(peer, cluster::kTakesKeyNews)) return;
   const std::string value = FormatField(FindOption(name)->field, config_);
   peers.SendAnyway(peer, cluster::TellOption{name, version.first, version.second, value});
 }

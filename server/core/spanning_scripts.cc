@@ -19,7 +19,7 @@ void SpanningScripts::Note(cluster::Peers& peers, int64_t now_us) {
 
 // The age is rounded up, so that nodes which tell each other do not keep the news alive.
 void SpanningScripts::PeerUp(cluster::NodeId peer, cluster::Peers& peers, int64_t now_us) const {
-  if (!AreInUse(now_us) || !peers.Takes(peer, cluster::kTakesAudience)) return;
+  if (!AreInUse(now_us)) return;
   const int64_t ago_us = now_us + kRememberedUs - until_us_;
   const auto seconds = static_cast<uint32_t>((ago_us + kUsOfSecond - 1) / kUsOfSecond);
   peers.SendAnyway(peer, cluster::SpanningScript{.seconds_ago = seconds});

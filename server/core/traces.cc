@@ -9,7 +9,7 @@ namespace cartwheel::server {
 static_assert(SlowLog::kMaxArgs <= cluster::SlowCall::kMostArguments &&
               2 * SlowLog::kMaxArgBytes <= cluster::SlowCall::kMostArgumentBytes);
 
-// A gateway of an earlier release takes no SlowCall, so this node logs the calls for it.
+// This node logs the slow calls itself if the gateway has not told its threshold.
 void Traces::BeginBlock(cluster::NodeId gateway) {
   const auto slow_us = audience_.SlowUsOf(gateway);
   logs_block_ = slow_us ? gateway : cluster::kNoNode;
@@ -25,7 +25,7 @@ void Traces::EndBlock(bool runs_again, Now now) {
   for (Telemetry::ScriptCall& call : calls) {
     if (logs_block_ == cluster::kNoNode) {
       telemetry_.LogSlowCall(std::move(call), now);
-    } else if (peers.HasRoom(logs_block_) && peers.Takes(logs_block_, cluster::kTakesAudience)) {
+    } else if (peers.HasRoom(logs_block_)) {
       peers.SendAnyway(logs_block_,
                        cluster::SlowCall{.took_us = call.took_us,
                                          .arguments = {call.args.begin(), call.args.end()}});

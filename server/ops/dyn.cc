@@ -256,8 +256,7 @@ ParseResult ParseDynToken(Args args, const ParseContext&, OperationRequest& requ
 
 void Apply(const DynTokenOp& op, const OpInput& in, OpOutput& out) {
   if (in.token == 0)
-    return out.reply.Error(
-        "NOREPLICAS a token needs a majority of the key's owners, and none of an earlier version");
+    return out.reply.Error("NOREPLICAS a token needs a majority of the key's owners");
   const auto& value = in.values[0];
   if (value && value->type != cluster::Type::kString) return out.ReplyWrongType();
   value && value->bytes == op.holder ? out.reply.Integer(static_cast<int64_t>(in.token))

@@ -7,7 +7,7 @@ namespace cartwheel::server {
 using PeerPhase = cluster::Peers::Phase;
 
 void Availability::PeerUp(cluster::NodeId peer) {
-  if (peers_.Takes(peer, cluster::kTakesPhases)) peers_.SetPhase(peer, PeerPhase::kStarts);
+  peers_.SetPhase(peer, PeerPhase::kStarts);
   Tell(peer);
 }
 
@@ -26,7 +26,7 @@ void Availability::OnMessage(cluster::NodeId from, const cluster::Message& messa
 }
 
 void Availability::Tell(cluster::NodeId peer) {
-  if (!peers_.Takes(peer, cluster::kTakesPhases)) return;
+  if (!peers_.IsLinked(peer)) return;
   if (drains_until_us_) {
     peers_.SendAnyway(peer, cluster::Stopping{});
     awaited_.insert(peer);

@@ -20,17 +20,13 @@ namespace cartwheel::server {
 inline constexpr std::string_view kTooManyRequests =
     "BUSY this node has too many requests under way that wait for other nodes; nothing was done";
 // A copy is one frame; beside the arguments it carries what the key's record says already. The
-// first limit suits nodes of any release. The second holds for commands on keys if all members take
-// long frames.
+// first limit holds for PUBLISH, and the second for commands on keys.
 inline constexpr size_t kMaxReplicatedBytes = 60UL << 20;
 inline constexpr std::string_view kTooLongToReplicate =
     "ERR the arguments are longer than the 60 MiB that one message between nodes can hold";
 inline constexpr size_t kMaxLongReplicatedBytes = 1UL << 30;
 inline constexpr std::string_view kTooLongForLongFrames =
     "ERR the arguments are longer than the 1 GiB that one message between nodes can hold";
-inline constexpr std::string_view kTooLongForOldMembers =
-    "ERR the arguments are longer than the 60 MiB that a member of an earlier version takes; "
-    "upgrade all members first";
 
 inline constexpr std::string_view kUnformed =
     "CLUSTERDOWN this node is not yet a member of a cluster; nothing was done. Try again soon";
@@ -74,14 +70,6 @@ inline constexpr std::string_view kBehindSession =
     "read of the key; nothing was changed";
 inline constexpr std::string_view kNotForwardable =
     "ERR another node passed on what this one cannot run; are all of the same version?";
-
-inline constexpr std::string_view kOldMembers =
-    "ERR a member of this cluster runs an earlier version, which knows strings alone; upgrade it "
-    "before you write hashes, sets, sorted sets or lists";
-
-inline constexpr std::string_view kMembersWithoutStreams =
-    "ERR a member of this cluster runs an earlier version; upgrade it before you write streams or "
-    "let fields expire";
 
 inline constexpr Failure kTooLargeToBorrow = {
     "CROSSSLOT the keys are on different nodes, and one holds a collection of more than 16 MiB; "

@@ -245,10 +245,10 @@ std::optional<std::string> Member::HearOfSelf(cluster::NodeId peer,
   return std::nullopt;
 }
 
-void Member::PeerUp(cluster::NodeId peer, uint64_t capabilities, Now now) {
+void Member::PeerUp(cluster::NodeId peer, Now now) {
   links_[peer] = now.unix_ms();
   twin_.SetLinked(true, now.monotonic_us);
-  node_->PeerUp(peer, now, capabilities);
+  node_->PeerUp(peer, now);
   if (driver_ != nullptr) driver_->PeerUp(peer);
 }
 
@@ -265,8 +265,8 @@ void Member::PeerDown(cluster::NodeId peer, Now now) {
 
 bool Member::Tell(cluster::NodeId peer, std::string_view talk) const {
   cluster::Peers& peers = node().peers();
-  return links_.contains(peer) && peers.Takes(peer, cluster::kTakesReports) &&
-         peers.HasRoom(peer) && peers.SendAnyway(peer, cluster::ReportTalk{talk});
+  return links_.contains(peer) && peers.HasRoom(peer) &&
+         peers.SendAnyway(peer, cluster::ReportTalk{talk});
 }
 
 bool Member::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {

@@ -105,12 +105,12 @@ class Member {
   // reason to refuse the link, or nullopt to accept it.
   std::optional<std::string> HearOfSelf(cluster::NodeId peer, const cluster::Acquaintance& told,
                                         Now now);
-  void PeerUp(cluster::NodeId peer, uint64_t capabilities, Now now);
+  void PeerUp(cluster::NodeId peer, Now now);
   // Call after PeerUp, once the peer has been sent the functions and users that it needs. Ends the
   // wait for peers if all links are now up.
   void AfterPeerUp(Now now);
   void PeerDown(cluster::NodeId peer, Now now);
-  // Does nothing unless the peer is linked and takes such messages. Returns whether it was sent.
+  // Does nothing unless the peer is linked and has room. Returns whether it was sent.
   bool Tell(cluster::NodeId peer, std::string_view talk) const;
   // Handles a message. Returns false if the sender is no member; the caller must then ignore it.
   bool OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);

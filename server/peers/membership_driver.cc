@@ -155,7 +155,6 @@ cluster::JoinReply MembershipDriver::OnRequest(const cluster::JoinRequest& reque
             .record = {}};
   }
   membership_.SetHoldsKeys(HoldsKeys());
-  membership_.AllowRegions(!node_.node().peers().AnyLacks(cluster::kTakesRegions));
   return membership_.OnRequest(request, from_host, now.monotonic_us);
 }
 

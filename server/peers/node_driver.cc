@@ -37,8 +37,8 @@ void NodeDriver::SetTopology(const cluster::Topology* topology, Now now) {
   node_.SetRing(std::move(ring), ownership, TimeOf(now));
 }
 
-void NodeDriver::PeerUp(cluster::NodeId peer, Now now, uint64_t capabilities) {
-  node_.PeerUp(peer, TimeOf(now), capabilities);
+void NodeDriver::PeerUp(cluster::NodeId peer, Now now) {
+  node_.PeerUp(peer, TimeOf(now));
   TellClocks(peer, now);
   availability_.PeerUp(peer);
 }

@@ -33,7 +33,7 @@ class NodeDriver {
 
   // With nullptr this node is in no cluster any more.
   void SetTopology(const cluster::Topology* topology, Now now);
-  void PeerUp(cluster::NodeId peer, Now now, uint64_t capabilities);
+  void PeerUp(cluster::NodeId peer, Now now);
   void PeerDown(cluster::NodeId peer, Now now);
   // The sender is a member.
   void OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);

@@ -22,10 +22,7 @@ ScriptSearch::State ScriptSearch::Look(const std::string& name, cluster::Peers& 
   if (searches_.size() >= kMostSearches) return State::kNowhere;
   Search search{.until_us = now_us + kAnswersWithinUs, .awaited = {}};
   for (const cluster::NodeId node : peers.Healthy()) {
-    if (peers.Takes(node, cluster::kTakesSteps) &&
-        peers.SendAnyway(node, cluster::AskScript{.name = name})) {
-      search.awaited.insert(node);
-    }
+    if (peers.SendAnyway(node, cluster::AskScript{.name = name})) search.awaited.insert(node);
   }
   const bool asks = !search.awaited.empty();
   searches_.insert_or_assign(name, std::move(search));

@@ -47,9 +47,8 @@ UvPeers::UvPeers(UvLoop& loop, ClusterConfig config, uint64_t boot_nonce, uint64
   own_ = {.cluster_id = config_.cluster_id,
           .node = config_.self,
           .boot_nonce = boot_nonce,
-          .capabilities =
-              cluster::kCapabilities |
-              (cluster::RingHashInUse() == cluster::RingHash::kMd5 ? cluster::kRingOfMd5 : 0),
+          .flags = cluster::kFlagsOfRelease03 |
+                   (cluster::RingHashInUse() == cluster::RingHash::kMd5 ? cluster::kRingOfMd5 : 0),
           .client_port = static_cast<uint16_t>(config_.client_port),
           .client_host = config_.client_host,
           .client_tls_port = static_cast<uint16_t>(config_.client_tls_port)};
@@ -276,8 +275,7 @@ void UvPeers::PrepareForLongWork() {
     const auto worked_at_us = node.peers().WorkedAt(peer.member.id);
     peer.link->SetPeerAtWork(worked_at_us && now_us < *worked_at_us + kStillAtWorkUs);
     const auto& address = peer.link->reached();
-    if (peer.told_up && address && (peer.capabilities & cluster::kTakesLongWork) != 0)
-      audience.addresses.push_back(*address);
+    if (peer.told_up && address) audience.addresses.push_back(*address);
   }
   watchdog_->SetAudience(std::move(audience));
 }
@@ -347,7 +345,6 @@ std::optional<std::string> UvPeers::OnOutgoing(UvPeerLink& link, const cluster::
   const Verdict verdict = peer.links.OnOutgoing(hello.boot_nonce, loop_.now().monotonic_us);
   if (verdict == Verdict::kCloned) return RunsTwice(hello.node);
   if (verdict == Verdict::kReplacesOther) std::exchange(peer.incoming, nullptr)->Close();
-  peer.capabilities = hello.capabilities;
   loop_.server().parts().member.LearnClientAddress(
       hello.node, {hello.client_host, hello.client_port, hello.client_tls_port});
   loop_.server().parts().replica.runs().Learn(hello.node, {hello.run_number, hello.boot_nonce});
@@ -425,7 +422,7 @@ void UvPeers::Update(Peer& peer, std::string_view reason) {
   if (up) {
     LogNotice(NameOf(peer.member) + " is linked");
     peer.link->OnPeerUp();
-    server.PeerUp(peer.member.id, loop_.now(), peer.capabilities);
+    server.PeerUp(peer.member.id, loop_.now());
   } else {
     LogWarning(fmt::format("{} is not linked any more: {}", NameOf(peer.member), reason));
     server.PeerDown(peer.member.id, loop_.now());

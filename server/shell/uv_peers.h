@@ -86,7 +86,6 @@ class UvPeers {
     std::unique_ptr<UvPeerLink> link;
     UvPeerIncoming* incoming = nullptr;
     cluster::LinkPair links{};
-    uint64_t capabilities = 0;  // as it last said
     int64_t held_since_us = 0;  // as UvLoop::MayHold keeps it
     bool told_up = false;       // to the server
   };

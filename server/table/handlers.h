@@ -165,8 +165,8 @@ void LatencyDoctor(CommandContext& context, const Config& config, Telemetry& tel
 
 // commands/keyspace.cc
 void WalkKeyspace(CommandContext& context, Calls& calls);
-void SwapDb(CommandContext& context, const Config& config, const Member& member,
-            BlockRunner& blocks, ClusterCalls* cluster_calls);
+void SwapDb(CommandContext& context, const Config& config, BlockRunner& blocks,
+            ClusterCalls* cluster_calls);
 
 // commands/transactions.cc
 void Multi(CommandContext& context);

@@ -35,7 +35,7 @@ class Loader {
     kCopies,    // whole keys from a running source
   };
   // The nodes that get the writes.
-  enum class Target : uint8_t { kAlone, kCluster, kClusterWithOldMembers };
+  enum class Target : uint8_t { kAlone, kCluster };
   // Takes the keys whose writes the loader must leave alone.
   class Detour {
    public:

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Three nodes of an earlier build become nodes of this one and go back, one at a time, under load.
 
+With several earlier builds they pass through each of them, in both directions.
 It does so for a fixed list of members, and for members that have joined each other. The load has strings and a counter,
 and also collections if the earlier build knows them. It fails if an acknowledged write is lost, if an item is popped
 twice, or if a node that is not restarting gives an error.
@@ -116,7 +117,8 @@ def upgrade_and_go_back(system, options):
         time.sleep(3)
         load = Load(system.servers, "unknown command" not in system.servers[0].call("HLEN", "hash"))
         load.start()
-        for binary, server in itertools.product((options.server, options.earlier), system.servers):
+        way = [*options.earlier[1:], options.server, *reversed(options.earlier)]
+        for binary, server in itertools.product(way, system.servers):
             time.sleep(2)
             load.restarting = server
             server.process.terminate()
@@ -135,13 +137,13 @@ def upgrade_and_go_back(system, options):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("earlier", help="the earlier cartwheel-server")
+    parser.add_argument("earlier", nargs="+", help="the earlier cartwheel-servers, the oldest first")
     parser.add_argument("--server", default=CARTWHEEL)
     options = parser.parse_args()
     passed = True
     for name, start in (("cluster-nodes", cartwheel_cluster), ("cluster-join", joined_cluster)):
         print(f"{name}: ", end="", flush=True)
-        passed &= upgrade_and_go_back(start(options.earlier), options)
+        passed &= upgrade_and_go_back(start(options.earlier[0]), options)
     return not passed
 
 

@@ -356,13 +356,5 @@ TEST(Gossip, AWorkNoticeCountsOnceAndOnlyWithTheKey) {
   EXPECT_THAT(receiver.TakeNotices(), testing::ElementsAre(sent));
 }
 
-TEST(Gossip, AMemberOfAnEarlierReleaseGetsNoWorkNotice) {
-  GossipWorld world(2);
-  world.at(1).peers.LinkUp(GossipWorld::IdOf(0), world.now_us(), kCapabilities & ~kTakesLongWork);
-  world.at(1).gossip.TakeDatagrams();
-  world.at(1).gossip.TellOfWork(GossipWorld::IdOf(0), 70'000, world.now_us());
-  EXPECT_THAT(world.at(1).gossip.TakeDatagrams(), testing::IsEmpty());
-}
-
 }  // namespace
 }  // namespace cartwheel::cluster::gossip_test

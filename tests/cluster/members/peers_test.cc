@@ -166,17 +166,6 @@ TEST(Peers, WhatIsSentWithinAWholeIsOneMessage) {
               ElementsAre(ElementsAre(1), ElementsAre(2, 3), ElementsAre(4)));
 }
 
-TEST(Peers, ANodeOfAnEarlierVersionGetsEachMessageByItself) {
-  Peers peers(kSelf, Members(2), {});
-  peers.LinkUp(kPeer, 0, 0);
-  {
-    const Peers::Whole whole(peers);
-    peers.Send(kPeer, Pong{.nonce = 1});
-    peers.Send(kPeer, Pong{.nonce = 2});
-  }
-  EXPECT_THAT(Nonces(peers.TakeOutput(kPeer)), ElementsAre(ElementsAre(1), ElementsAre(2)));
-}
-
 TEST(Peers, AWholeStandsOrIsTakenBackAsOne) {
   for (const bool stands : {false, true}) {
     Peers peers(kSelf, Members(2), {});
@@ -204,19 +193,16 @@ TEST(Peers, WorkIsCountedOnce) {
   EXPECT_EQ(peers.OwesAnswerSince(kPeer, 2'500'000), 2'500'000);
 }
 
-TEST(Peers, ALongFrameGoesOnlyToAPeerThatTakesItAndIsNoBacklog) {
-  constexpr NodeId kOlder{3};
-  Peers peers(kSelf, Members(3), {});
+TEST(Peers, ALongFrameIsNoBacklog) {
+  const Peers::Options options{.max_backlog_bytes = 8UL << 20};
+  Peers peers(kSelf, Members(2), options);
   peers.LinkUp(kPeer, 0);
-  peers.LinkUp(kOlder, 0, kCapabilities & ~kTakesLongWork);
-  const std::string value(kMaxFrameBytes, 'x');
-  EXPECT_FALSE(peers.Send(kOlder, ForwardReply{.reply = value}));
-  EXPECT_EQ(peers.TakeOutput(kOlder), "");
+  const std::string value(options.max_backlog_bytes, 'x');
   ASSERT_TRUE(peers.Send(kPeer, ForwardReply{.reply = value}));
   peers.SetBacklog(kPeer, peers.TakeOutput(kPeer).size());
   EXPECT_TRUE(peers.IsHealthy(kPeer));
   peers.SetBacklog(kPeer, 0);
-  peers.SetBacklog(kPeer, kMaxFrameBytes + 1);
+  peers.SetBacklog(kPeer, options.max_backlog_bytes + 1);
   EXPECT_FALSE(peers.IsHealthy(kPeer));
 }
 

@@ -55,7 +55,7 @@ TEST(Frame, AFrameOverTheLimitIsAnErrorFromItsLengthOn) {
 
 TEST(Frame, AnErrorIsFinal) {
   FrameReader reader;
-  ASSERT_EQ(reader.Parse("GET / HTTP/1.1\r\n", kMaxFrameBytes), Status::kError);
+  ASSERT_EQ(reader.Parse("GET / HTTP/1.1\r\n", 64UL << 20), Status::kError);
   const std::string error = reader.error();
   EXPECT_EQ(reader.Parse(FrameOf(7, "payload")), Status::kError);
   EXPECT_EQ(reader.error(), error);
@@ -81,7 +81,7 @@ TEST(Frame, ATooLongPayloadIsNotAppended) {
   std::string out = "before";
   const size_t begin = BeginFrame(out);
   // The bytes are never touched, so they take no memory.
-  constexpr size_t kBytes = 6 + kMaxLongFrameBytes + 1;
+  constexpr size_t kBytes = 6 + kMaxFrameBytes + 1;
   out.resize_and_overwrite(kBytes, [](char*, size_t) { return kBytes; });
   EXPECT_FALSE(EndFrame(7, begin, out));
   EXPECT_EQ(out, "before");

@@ -349,12 +349,41 @@ TEST(Link, AProtocolThatIsNotSpokenIsRefusedWithAnAnswer) {
   later.newest_protocol = kNewestProtocol + 4;
   later.cluster_id = 6;  // which means what it means in that version
   EXPECT_THAT(OnIncoming(FrameOf(later)),
-              ElementsAre("failed: node 2 speaks protocol 4 to 7, this node 3 to 3"));
+              ElementsAre("failed: node 2 speaks protocol 5 to 8, this node 3 to 4"));
   later = HelloOf(kPeer);
   later.newest_protocol = kNewestProtocol + 4;
   EXPECT_THAT(OnIncoming(FrameOf(later) +
                          ProofFrame(LinkEnd::kDialler, FrameOf(later), FrameOf(HelloOf(kSelf)))),
               ElementsAre("established with 2"));
+}
+
+// The flags are those that the releases send.
+Hello HelloOfRelease(uint64_t flags) {
+  Hello hello = HelloOf(kPeer);
+  hello.newest_protocol = 3;
+  hello.flags = flags;
+  return hello;
+}
+
+TEST(Link, ANodeOfRelease03IsLinked) {
+  const std::string hello = FrameOf(HelloOfRelease(524'127));
+  EXPECT_THAT(OnIncoming(hello + ProofFrame(LinkEnd::kDialler, hello, FrameOf(HelloOf(kSelf)))),
+              ElementsAre("established with 2"));
+}
+
+TEST(Link, AnOlderNodeIsToldToUpgradeThroughRelease03) {
+  const std::string reason =
+      "failed: node 2 runs release 0.1 or 0.2; upgrade all members to 0.3 first";
+  Hello answer = HelloOf(kSelf);
+  answer.oldest_protocol = kNewestProtocol;
+  for (const uint64_t flags : {0, 95}) {
+    const Hello old = HelloOfRelease(flags);
+    EXPECT_THAT(OnIncoming(FrameOf(old)), ElementsAre(reason));
+    EXPECT_THAT(OnOutgoing(FrameOf(old)), ElementsAre(reason));
+    IncomingLink link(HelloOf(kSelf), {kKey}, {kSelf, kPeer}, kDeadlineUs);
+    EXPECT_EQ(AnswerTo(link, FrameOf(old)), FrameOf(answer));
+    EXPECT_EQ(CommonProtocol(old, answer), std::nullopt) << "so its own log has a reason too";
+  }
 }
 
 TEST(Link, ANodeThatIsNoMemberIsRefusedWithoutAnAnswer) {

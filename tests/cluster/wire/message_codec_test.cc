@@ -136,7 +136,7 @@ TEST(MessageCodec, AnUnknownTypeIsToldFromAnIllFormedMessage) {
 }
 
 TEST(MessageCodec, WhatALaterVersionAddedToHelloIsPassedOver) {
-  const Hello hello{.newest_protocol = 4, .cluster_id = 7, .node = NodeId{9}};
+  const Hello hello{.newest_protocol = 5, .cluster_id = 7, .node = NodeId{9}, .client_tls_port = 1};
   const std::string bytes = Encoded(hello);
   const std::string longer = FrameOf(1, bytes.substr(kFrameHead) + "more");
   EXPECT_EQ(*Decoded(longer), Message(hello));
@@ -150,7 +150,7 @@ TEST(MessageCodec, TheFormOfHelloNeverChanges) {
               .node = NodeId{4},
               .boot_nonce = 5,
               .epoch = 6,
-              .capabilities = 7,
+              .flags = 7,
               .challenge = {}};
   std::string payload("\x01\0\x02\0", 4);
   for (char i = 3; i <= 7; ++i) payload += i + std::string(7, '\0');

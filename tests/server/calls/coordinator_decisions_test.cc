@@ -141,12 +141,6 @@ TEST_F(Decisions, ALockExpiresOnTimeAtItsDeciderAndHalfASecondLateAtTheNext) {
   EXPECT_GE(time_of_taking(), 495'000);
 }
 
-TEST_F(Decisions, RunWithoutTermWhileAnOwnerHasAnEarlierVersion) {
-  nodes_.at(first_).server().PeerUp(ClusterTester::IdOf(third_), nodes_.at(first_).now(), 0);
-  EXPECT_EQ(nodes_.Run(first_, "SET k a NX"), "OK");
-  EXPECT_EQ(CountAt(first_, &Coordinator::Counts::decisions), 0U);
-}
-
 TEST(Token, OfANodeAloneGrowsAndIsOnlyForTheHolder) {
   ServerTester redis;
   redis.Run("a", "SET k a NX");

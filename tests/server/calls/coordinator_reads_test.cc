@@ -89,12 +89,6 @@ TEST_F(LoneRead, EndsWhenAnyOwnerTurnsItOff) {
   EXPECT_TRUE(ReadsAlone());
 }
 
-TEST_F(LoneRead, EndsWhileAMemberRunsAnEarlierVersion) {
-  nodes_.at(third_).server().PeerUp(ClusterTester::IdOf(other_), nodes_.at(third_).now(), 0);
-  nodes_.Advance(400'000);
-  EXPECT_FALSE(ReadsAlone());
-}
-
 TEST_F(LoneRead, ASilentOwnerDelaysWritesOnceAndIsTold) {
   nodes_.Stall(third_);
   EXPECT_EQ(TimeOfWrite("DYN.QUORUM W 1 SET k a"), 0);

@@ -198,14 +198,5 @@ TEST_F(Forwards, AGatewayThatWasBusyTooStillWaitsForItsBusyCoordinator) {
   EXPECT_EQ(Replies(), ":2\r\n");
 }
 
-TEST_F(Forwards, ALongCommandIsRefusedWhileAMemberIsOfAnEarlierRelease) {
-  ServerTester& node = cluster_.at(1);
-  node.server().PeerDown(ClusterTester::IdOf(2), node.now());
-  node.server().PeerUp(ClusterTester::IdOf(2), node.now(),
-                       cluster::kCapabilities & ~cluster::kTakesLongWork);
-  const auto reply = node.SendArgs("c", {"APPEND", "k", std::string(kMaxReplicatedBytes, 'x')});
-  EXPECT_THAT(reply.text, HasSubstr("upgrade all members"));
-}
-
 }  // namespace
 }  // namespace cartwheel::server::forwarder_test

@@ -137,32 +137,5 @@ TEST_F(AudienceOfThree, AddsUpForClientsThatAskEveryNode) {
   EXPECT_EQ(NumSub(1, "reader"), 1);
 }
 
-TEST_F(AudienceOfThree, IsEachNodesOwnWhileOneIsOfAnEarlierRelease) {
-  for (size_t node = 0; node < 3; ++node) Send(node, "a", "SUBSCRIBE news");
-  cluster_.Cut(0, 1);
-  cluster_.at(0).server().PeerUp(ClusterTester::IdOf(1), cluster_.at(0).now(),
-                                 cluster::kCapabilities & ~cluster::kTakesAudience);
-  EXPECT_EQ(NumSub(0), 1);
-}
-
-TEST_F(AudienceOfThree, IsNotToldToANodeOfAnEarlierRelease) {
-  ServerTester& node = cluster_.at(0);
-  cluster_.Run(0, "EVAL \"return 1\" 2 a b");
-  Send(0, "a", "SUBSCRIBE before");
-  cluster_.CutOff(0);
-  node.server().PeerUp(ClusterTester::IdOf(1), node.now(),
-                       cluster::kCapabilities & ~cluster::kTakesAudience);
-  EXPECT_EQ(node.Exchange("b", "SUBSCRIBE news\r\n"), kConfirmed);
-  EXPECT_EQ(node.Exchange("c", "MONITOR\r\n"), "+OK\r\n");
-  const std::string output = node.TakePeerOutput()[ClusterTester::IdOf(1)];
-  const auto frames = cluster::FramesOf({.frames = output});
-  EXPECT_THAT(frames, Not(testing::IsEmpty()));
-  for (const cluster::Frame& frame : frames) {
-    const cluster::Message message = *cluster::DecodeMessage(frame);
-    EXPECT_FALSE(std::holds_alternative<cluster::TellAudience>(message));
-    EXPECT_FALSE(std::holds_alternative<cluster::SpanningScript>(message));
-  }
-}
-
 }  // namespace
 }  // namespace cartwheel::server::audience_test

@@ -235,14 +235,6 @@ TEST_F(OneCoordinator, CanBeTurnedOff) {
   EXPECT_EQ(Count(2, "one_coordinator:"), 1U);
 }
 
-TEST_F(OneCoordinator, WaitsUntilAllNodesAreOfAVersionThatHasIt) {
-  cluster_.Cut(1, 2);
-  ServerTester& node = cluster_.at(1);
-  node.server().PeerUp(ClusterTester::IdOf(2), node.now(),
-                       cluster::kCapabilities & ~cluster::kTakesAnyKeys);
-  EXPECT_THAT(Run(1, kAddJob), StartsWith("(error) CROSSSLOT"));
-}
-
 // ---- updates of one key
 
 class Updates : public Nodes, public testing::WithParamInterface<size_t> {

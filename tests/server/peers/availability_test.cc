@@ -58,12 +58,6 @@ TEST_F(Starting, APeerThatMissedStartedHearsItAgain) {
   EXPECT_EQ(Coordinator(), ClusterTester::IdOf(starts_));
 }
 
-TEST_F(Starting, ANodeOfAnEarlierVersionIsChosenAtOnce) {
-  cluster_.at(gateway_).server().PeerUp(ClusterTester::IdOf(starts_), cluster_.at(gateway_).now(),
-                                        cluster::kCapabilities & ~cluster::kTakesPhases);
-  EXPECT_EQ(Coordinator(), ClusterTester::IdOf(starts_));
-}
-
 // Five nodes. The one that stops is the first owner of "k".
 class Stopping : public testing::Test {
  protected:
@@ -192,14 +186,6 @@ TEST_F(Stopping, APeerThatIsLinkedMeanwhileIsToldToo) {
   cluster_.HealAll();
   const cluster::Peers& peers = cluster_.at(gateway_).server().parts().member.node().peers();
   EXPECT_EQ(peers.PhaseOf(ClusterTester::IdOf(stops_)), cluster::Peers::Phase::kStops);
-}
-
-TEST_F(Stopping, APeerOfAnEarlierVersionIsNotWaitedFor) {
-  server().PeerUp(ClusterTester::IdOf(gateway_), cluster_.at(stops_).now(),
-                  cluster::kCapabilities & ~cluster::kTakesPhases);
-  cluster_.Freeze(gateway_);
-  Terminate();
-  EXPECT_TRUE(server().parts().lifecycle.may_stop());
 }
 
 TEST_F(Stopping, AllNodesCanStopAtOnce) {
