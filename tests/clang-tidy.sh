@@ -72,12 +72,22 @@ changed() {
     done
 }
 
-# The sources that are to be looked at. Of a header that changed, its own source is.
+# A header is looked at with its own source, or else with the first source that includes it.
+source_of() {
+  local own=${1%.*}.cc
+  [[ $1 == *.cc || $1 == *.h ]] && [[ -e $1 ]] || return 0
+  if [[ -e $own ]]; then echo "$own"; return; fi
+  local includer
+  includer=$(git grep -lF "#include \"$1\"" -- 'resp/*.cc' 'storage/*.cc' 'cluster/*.cc' 'server/*.cc' ||
+    git grep -lF "#include \"$1\"" -- resp storage cluster server || true)
+  source_of "${includer%%$'\n'*}"
+}
+
+# The sources that are to be looked at.
 candidates() {
   if [[ -z $since ]]; then git ls-files 'resp/*.cc' 'storage/*.cc' 'cluster/*.cc' 'server/*.cc'
   else
-    changed | sed -E 's/\.h$/.cc/' | sort -u |
-      while read -r file; do [[ $file != *.cc || ! -e $file ]] || echo "$file"; done
+    changed | while read -r file; do source_of "$file"; done | sort -u
   fi
 }
 
