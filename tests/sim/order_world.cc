@@ -1,0 +1,369 @@
+#include "tests/sim/order_world.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tests/random.h"
+#include "tests/sim/caller.h"
+#include "tests/sim/cluster.h"
+#include "tests/sim/order_ledger.h"
+
+namespace cartwheel::sim {
+namespace order_world {
+namespace {
+
+using cluster::kSecondUs;
+
+constexpr uint64_t kLongestResendUs = 1000;
+// For links to come back after their pauses between attempts, and for one take-over.
+constexpr int64_t kLongestTakeOverUs = 8 * kSecondUs;
+constexpr int64_t kLongestRepairUs = 120 * kSecondUs;
+
+struct Shape {
+  enum class Kind : uint8_t { kFixed, kGrows, kRegions };
+  size_t nodes;
+  uint8_t copies;
+  Kind kind;
+
+  // The first `copies` nodes are the home, or own all data at first.
+  static Shape Draw(size_t nodes, Random& random) {
+    const uint8_t copies = nodes >= 5 && random.Percent(40) ? 5 : 3;
+    const auto kind = static_cast<Kind>(nodes > copies ? random.Below(3) : 0);
+    return {nodes, copies, kind};
+  }
+};
+
+ClusterSetup SetupOf(const Shape& shape, Random& random) {
+  ClusterSetup setup;
+  setup.seed = random.Next();
+  setup.nodes = shape.nodes;
+  setup.clients = 0;
+  setup.skews_us.resize(shape.nodes);
+  setup.levels.n = shape.copies;
+  setup.levels.r = setup.levels.w = static_cast<uint8_t>(cluster::MajorityOf(shape.copies));
+  setup.config.protected_mode = false;
+  setup.config.cluster_move_bandwidth = 0;
+  setup.config.checkpoint_interval = 0;
+  if (random.Percent(70)) setup.config.collection_page_bytes = 256;
+  if (shape.kind == Shape::Kind::kFixed) return setup;
+  setup.moves = true;
+  setup.moves_at_once = cluster::kPartitions;
+  std::vector<cluster::TopologyMember> members;
+  for (Host host = 0; host < shape.nodes; ++host) {
+    cluster::TopologyMember& member = members.emplace_back(cluster::TopologyMember{
+        .node = NodeIdOf(host), .address = Cluster::AddressOf(host), .weight = 1});
+    if (shape.kind == Shape::Kind::kRegions) {
+      member.region = host < shape.copies ? "east" : "west";
+    } else if (host >= shape.copies) {
+      member.planned_weight = std::exchange(member.weight, 0);
+    }
+  }
+  setup.topology = With({.cluster_id = 1, .n = shape.copies, .members = {}, .owners = {}}, members);
+  return setup;
+}
+
+class World {
+ public:
+  explicit World(const WorldOptions& options) : options_(options), random_(options.seed) {}
+
+  WorldResult Run() {
+    cluster_.network().SetResentAfter(kLongestResendUs);
+    cluster_.Tell("there are " + std::to_string(shape_.copies) + " copies");
+    AwaitHealth();
+    if (shape_.kind != Shape::Kind::kRegions && random_.Percent(30)) Calm();
+    for (int i = 0; i < 2 && options_.faults; ++i) Storm();
+    Note(cluster_.violations());
+    result_.trace = cluster_.trace().hash();
+    result_.virtual_us = cluster_.now_us();
+    if (options_.tells_messages) {
+      for (const auto& [at_us, line] : cluster_.told())
+        result_.story += std::to_string(at_us / 1000) + " ms: " + line + '\n';
+    }
+    return std::move(result_);
+  }
+
+ private:
+  enum class Load : uint8_t { kNone, kMixed, kOnPair };
+  struct Worker {
+    std::unique_ptr<Caller> caller;
+    std::optional<OrderLedger::Command> command;
+    int64_t next_us = 0;
+  };
+
+  Host AnyNode() { return random_.Below(shape_.nodes); }
+  int64_t Upto(int64_t most) {
+    return static_cast<int64_t>(random_.Below(static_cast<uint64_t>(most)));
+  }
+  // Keeps the first breach of each rule. The run goes on, since one fault may hide another.
+  void Note(const Violations& found) {
+    for (const Violation& each : found) {
+      if (std::ranges::count(result_.violations, each.rule, &Violation::rule) == 0)
+        result_.violations.push_back(each);
+    }
+  }
+  void Fail(const std::string& rule, const std::string& text) { Note({{rule, "", text}}); }
+
+  // Those of the keys, in the home.
+  std::vector<Host> Owners() {
+    std::vector<Host> owners;
+    for (Host host = 0; host < shape_.nodes && owners.empty(); ++host) {
+      if (!cluster_.node(host).running() || !cluster_.node(host).ring().is_home()) continue;
+      for (const cluster::NodeId owner :
+           cluster_.node(host).ring().OwnersOf(cluster::PartitionOfKey(prefix_)))
+        owners.push_back(HostOf(owner));
+    }
+    return owners;
+  }
+  // Mostly an owner, since they matter more.
+  Host AnyVictim() {
+    const std::vector<Host> owners = Owners();
+    return owners.empty() || random_.Percent(15) ? AnyNode() : owners[random_.Below(owners.size())];
+  }
+
+  // ---- clients
+
+  void Pass(int64_t microseconds, Load load = Load::kMixed) {
+    const int64_t look_every_us = load == Load::kOnPair ? 200 : 1000;
+    for (const int64_t end_us = cluster_.now_us() + microseconds; cluster_.now_us() < end_us;) {
+      cluster_.RunUntil(cluster_.now_us() + look_every_us);
+      for (Host host = 0; host < workers_.size(); ++host) Work(host, load);
+    }
+    Note(ledger_.violations());
+  }
+
+  void Work(Host host, Load load) {
+    Worker& worker = workers_[host];
+    if (worker.command) {
+      if (const auto reply = worker.caller->TakeReply()) Finish(host, *reply);
+      return;
+    }
+    const bool is_due = load == Load::kOnPair || cluster_.now_us() >= worker.next_us;
+    if (load == Load::kNone || !is_due || !cluster_.node(host).running()) return;
+    if (worker.caller == nullptr) worker.caller = std::make_unique<Caller>(cluster_, host);
+    worker.command = load == Load::kOnPair ? ledger_.NextOnPair(pairs_) : ledger_.Next();
+    worker.caller->Send(worker.command->words);
+  }
+
+  void Finish(Host host, const resp::Reply& reply) {
+    workers_[host].next_us = cluster_.now_us() + Upto(pause_us_);
+    Record(host, *std::exchange(workers_[host].command, std::nullopt), reply);
+  }
+
+  // Returns whether the command has succeeded.
+  bool Record(Host host, const OrderLedger::Command& command, const resp::Reply& reply) {
+    const bool has_failed = reply.type == resp::Reply::Type::kError;
+    ++result_.operations;
+    ++(!has_failed                           ? result_.acknowledged
+       : reply.text.starts_with("UNCERTAIN") ? result_.uncertain
+                                             : result_.failed);
+    command.on_reply(reply);
+    if (!options_.tells_messages) return !has_failed;
+    std::string line = "node " + std::to_string(host) + ":";
+    for (const std::string& word : command.words) line += ' ' + word.substr(0, 24);
+    line = line.substr(0, 120) + " -> " + ToString(reply);
+    std::ranges::replace(line, '\n', ' ');
+    cluster_.Tell(line);
+    return !has_failed;
+  }
+
+  bool RunsBlock(Host host) {
+    const OrderLedger::Command command = ledger_.NextBlock();
+    return Record(host, command, Caller(cluster_, host).Call(command.words));
+  }
+
+  void Drain() {
+    const auto is_idle = [](const Worker& worker) { return !worker.command; };
+    for (int i = 0; i < 1000 && !std::ranges::all_of(workers_, is_idle); ++i)
+      Pass(10'000, Load::kNone);
+    if (!std::ranges::all_of(workers_, is_idle)) Fail("every command gets a reply", "");
+  }
+
+  // ---- episodes; each begins and ends with a healthy cluster
+
+  void Calm() {
+    const uint64_t errors = result_.uncertain + result_.failed;
+    for (int i = 0; i < 10; ++i, ++pairs_) Pass(10'000, Load::kOnPair);
+    Drain();
+    if (result_.uncertain + result_.failed != errors) Fail("a healthy cluster answers", "");
+  }
+
+  void Storm() {
+    Pass(kSecondUs);
+    const auto kind =
+        std::array{&World::CutInTurn, &World::ChangeLinks, &World::BreakAnything}[random_.Below(3)];
+    for (uint64_t left = 3 + random_.Below(6); left > 0; --left) {
+      if (shape_.kind != Shape::Kind::kFixed && random_.Percent(25)) ChangeOwners();
+      ++result_.faults;
+      for (Worker& worker : workers_) worker.next_us = 0;
+      Pass(Upto(3000));
+      (this->*kind)();
+      Pass(Upto(random_.Percent(60) ? kSecondUs : 4 * kSecondUs));
+    }
+    if (random_.Percent(50)) CheckMajorityDecides();
+    Heal();
+    Pass(Upto(kSecondUs));
+    Drain();
+    AwaitHealth();
+    for (Host host = 0; host < shape_.nodes; ++host) {
+      Caller caller(cluster_, host);
+      Note(ledger_.CheckKeys(caller));
+    }
+    for (Host host = 0; host < shape_.nodes; ++host) {
+      if (!RunsBlock(host)) Fail("D5 all keys are served", "at node " + std::to_string(host));
+    }
+  }
+
+  // ---- faults
+
+  // The owners that were cut off come back, and others are cut off before they have caught up.
+  void CutInTurn() {
+    Heal();
+    const bool takes_two = shape_.copies == 5 && random_.Percent(60);
+    CutOff(takes_two ? std::set{AnyVictim(), AnyVictim()} : std::set{AnyVictim()});
+  }
+
+  // One link comes back, and one breaks.
+  void ChangeLinks() {
+    const Host host = AnyVictim();
+    const Host other = AnyVictim();
+    cluster_.Tell("node " + std::to_string(host) + " reaches " + std::to_string(other));
+    cluster_.network().Heal(host, other);
+    const Host from = AnyVictim();
+    Host to = from;
+    while (to == from) to = AnyVictim();
+    Cut(from, to, /*is_one_way=*/random_.Percent(30));
+  }
+
+  void BreakAnything() {
+    const Host host = AnyVictim();
+    switch (random_.Below(8)) {
+      case 0: return Kill(host);
+      case 1:
+        cluster_.Tell("node " + std::to_string(host) + " is paused");
+        return cluster_.Pause(host);
+      case 2: return CutOff({host});
+      default: return random_.Percent(50) ? CutInTurn() : ChangeLinks();
+    }
+  }
+
+  void Cut(Host from, Host to, bool is_one_way) {
+    if (from == to) return;
+    cluster_.Tell("node " + std::to_string(from) + (is_one_way ? " is not heard by " : " loses ") +
+                  std::to_string(to));
+    cluster_.network().Block(from, to);
+    if (!is_one_way) cluster_.network().Block(to, from);
+  }
+
+  void CutOff(const std::set<Host>& side) {
+    for (const Host in : side) {
+      for (Host out = 0; out < shape_.nodes; ++out) {
+        if (!side.contains(out)) Cut(in, out, /*is_one_way=*/false);
+      }
+    }
+  }
+
+  void Kill(Host host) {
+    if (workers_[host].command)
+      Finish(host, {.type = resp::Reply::Type::kError, .text = "UNCERTAIN the node has died"});
+    workers_[host].caller.reset();
+    cluster_.Kill(host);
+  }
+
+  void Heal() {
+    cluster_.Tell("all nodes and links are up");
+    cluster_.network().Heal();
+    for (Host host = 0; host < shape_.nodes; ++host) {
+      cluster_.Resume(host);
+      cluster_.Start(host);
+    }
+  }
+
+  void ChangeOwners() {
+    const Host at = AnyNode();
+    if (!cluster_.node(at).running() || cluster_.paused(at)) return;
+    const Caller::Words words =
+        shape_.kind == Shape::Kind::kGrows
+            ? Caller::Words{"CLUSTER", "COMMIT"}
+            : Caller::Words{"CLUSTER", "HOME", random_.Percent(50) ? "east" : "west"};
+    cluster_.Tell("CLUSTER " + words.back() + ": " + Caller(cluster_, at).Call(words).text);
+    Pass(Upto(kSecondUs / 4));
+  }
+
+  // ---- checks
+
+  // A move needs a majority of the members too, so this looks only while none is under way.
+  void CheckMajorityDecides() {
+    Heal();
+    if (!OwnersStay()) return;
+    std::vector<Host> owners = Owners();
+    for (const size_t majority = cluster::MajorityOf(owners.size()); owners.size() > majority;)
+      owners.erase(owners.begin() + static_cast<std::ptrdiff_t>(random_.Below(owners.size())));
+    CutOff({owners.begin(), owners.end()});
+    const Host host = owners[random_.Below(owners.size())];
+    for (const int64_t end_us = cluster_.now_us() + kLongestTakeOverUs; !RunsBlock(host);) {
+      if (cluster_.now_us() >= end_us && OwnersStay())
+        return Fail("D3 any majority decides again", "at node " + std::to_string(host));
+      if (cluster_.now_us() >= end_us) return;
+      Pass(kSecondUs / 2);
+    }
+  }
+
+  bool OwnersStay() {
+    for (Host host = 0; host < shape_.nodes; ++host) {
+      const cluster::Topology* const topology = cluster_.node(host).topology();
+      if (topology != nullptr && !topology->former_home.empty()) return false;
+    }
+    return cluster_.IsSettled();
+  }
+
+  std::string WhyUnhealthy() {
+    if (!OwnersStay()) return "owners still change: " + cluster_.WhyUnsettled();
+    for (Host host = 0; host < shape_.nodes; ++host) {
+      const std::string info = Caller(cluster_, host).Call({"INFO", "dynamo"}).text;
+      if (info.contains(":down") || !info.contains("rebuilding_partitions:0"))
+        return "node " + std::to_string(host) + " misses a peer, or rebuilds";
+    }
+    const std::string report = Caller(cluster_, 0).Call({"CLUSTER", "VERIFY", "KEYS"}).text;
+    return report.starts_with("all owners of each") ? "" : report;
+  }
+
+  void AwaitHealth() {
+    const int64_t end_us = cluster_.now_us() + kLongestRepairUs;
+    for (int64_t pause_us = kSecondUs;; pause_us += kSecondUs) {
+      cluster_.RunUntil(cluster_.now_us() + pause_us);
+      const std::string why = WhyUnhealthy();
+      if (why.empty()) return cluster_.Tell("all is well");
+      if (cluster_.now_us() >= end_us)
+        return Fail("D5 all owners become equal without an operator", why);
+    }
+  }
+
+  const WorldOptions options_;
+  Random random_;
+  const Shape shape_ = Shape::Draw(options_.nodes, random_);
+  // If all nodes are one team, the keys are of different partitions. Otherwise they share a slot.
+  const std::string prefix_ = shape_.nodes <= shape_.copies
+                                  ? std::to_string(options_.seed)
+                                  : '{' + std::to_string(options_.seed) + '}';
+  const int64_t pause_us_ = random_.Percent(30) ? 100'000 : 400'000;  // of a client, at most
+  OrderLedger ledger_{random_.Next(), prefix_};
+  Cluster cluster_{SetupOf(shape_, random_)};
+  std::vector<Worker> workers_{shape_.nodes};
+  size_t pairs_ = 0;
+  WorldResult result_;
+};
+
+}  // namespace
+}  // namespace order_world
+
+WorldResult RunOrderWorld(const WorldOptions& options) {
+  return order_world::World(options).Run();
+}
+
+}  // namespace cartwheel::sim
