@@ -111,6 +111,20 @@ enum class Mutation : uint8_t {
   kForgetsBeforeRegions,   // a deletion is forgotten once this region's owners have it
   kDecidesOutsideHome,     // every region decides for the whole cluster
   kMovesHomeAtOnce,        // a new home decides before it has the decisions of the former one
+  kLogAppliesUnchosen,     // D2: a coordinator applies an entry before it is chosen
+  kLogAppliesAtArrival,    // D2: a follower of five applies an entry at once
+  kLogRetiresWhenChosen,   // D1: an entry leaves the log before a majority applied it
+  kLogAdoptsLongest,       // D1: a candidate adopts the longest log, whatever its term
+  kLogAdoptsOwn,           // D1: a candidate keeps its own log
+  kLogSkipsCatchUp,        // D1: a new coordinator lacks what its voters have applied
+  kLogFollowsOldTerm,      // D2: a follower stores entries against its promise
+  kLogSendsUnstored,       // D2: a coordinator sends an entry that it has not stored
+  kLogCountsLostOwner,     // D1: an owner that has lost data votes at once
+  kLogFollowsAfterLoss,    // D2: an owner that has lost data follows any term
+  kLogIgnoresSeal,         // D2: a candidate need not know of a move that is sealed
+  kLogHandsOverUnsealed,   // D1: a partition is handed over before its seal is chosen
+  kLogKeepsTermAfterMove,  // D1: the new team decides without catching up
+  kLogInheritsNoTerm,      // L6: the new team's terms may be below the old team's
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -212,6 +226,20 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "forgets-before-regions",
     "decides-outside-home",
     "moves-home-at-once",
+    "log-applies-unchosen",
+    "log-applies-at-arrival",
+    "log-retires-when-chosen",
+    "log-adopts-longest",
+    "log-adopts-own",
+    "log-skips-catch-up",
+    "log-follows-old-term",
+    "log-sends-unstored",
+    "log-counts-lost-owner",
+    "log-follows-after-loss",
+    "log-ignores-seal",
+    "log-hands-over-unsealed",
+    "log-keeps-term-after-move",
+    "log-inherits-no-term",
 });
 
 #ifdef CARTWHEEL_MUTATIONS

@@ -10,6 +10,8 @@
 //   simulate --locks ...             deciders and lone reads (lock_world.h)
 //   simulate --model ...             a cluster beside a lone node, in episodes (model_world.h)
 //   simulate --regions ...           two and three regions (region_world.h)
+//   simulate --log ...               the log of a team, without servers (log_world.h)
+//   simulate --order ...             blocks under faults that follow each other (order_world.h)
 //   simulate --md5 ...               any of these on a ring of MD5
 //   simulate --seed S [--messages] [--key KEY] ...
 //                                    --messages: the story has what nodes said about the key, too
@@ -33,8 +35,10 @@
 #include "tests/sim/birth_world.h"
 #include "tests/sim/item_world.h"
 #include "tests/sim/lock_world.h"
+#include "tests/sim/log_world.h"
 #include "tests/sim/model_world.h"
 #include "tests/sim/move_world.h"
+#include "tests/sim/order_world.h"
 #include "tests/sim/page_world.h"
 #include "tests/sim/region_world.h"
 #include "tests/sim/world.h"
@@ -146,6 +150,10 @@ bool Parse(const std::vector<std::string>& words, Plan& plan) {
                                                     {"--nodes", &plan.world.nodes},
                                                     {"--steps", &plan.world.operations},
                                                     {"--jobs", &plan.jobs}};
+  const std::map<std::string, decltype(plan.run)> worlds = {
+      {"--small-moves", RunMoveWorld}, {"--birth", RunBirthWorld}, {"--items", RunItemWorld},
+      {"--pages", RunPageWorld},       {"--locks", RunLockWorld},  {"--model", RunModelWorld},
+      {"--regions", RunRegionWorld},   {"--log", RunLogWorld},     {"--order", RunOrderWorld}};
   for (size_t i = 0; i < words.size(); ++i) {
     if (!numbers.contains(words[i])) plan.flags += " " + words[i];
     if (words[i] == "--memory") {
@@ -156,22 +164,10 @@ bool Parse(const std::vector<std::string>& words, Plan& plan) {
       plan.world.checks_feed = true;
     } else if (words[i] == "--moves") {
       plan.world.moves = true;
-    } else if (words[i] == "--small-moves") {
-      plan.run = RunMoveWorld;
-    } else if (words[i] == "--birth") {
-      plan.run = RunBirthWorld;
-    } else if (words[i] == "--items") {
-      plan.run = RunItemWorld;
-    } else if (words[i] == "--pages") {
-      plan.run = RunPageWorld;
+    } else if (const auto world = worlds.find(words[i]); world != worlds.end()) {
+      plan.run = world->second;
     } else if (words[i] == "--md5") {
       cluster::UseRingHash(cluster::RingHash::kMd5);
-    } else if (words[i] == "--locks") {
-      plan.run = RunLockWorld;
-    } else if (words[i] == "--regions") {
-      plan.run = RunRegionWorld;
-    } else if (words[i] == "--model") {
-      plan.run = RunModelWorld;
     } else if (words[i] == "--until-broken") {
       plan.until_broken = true;
     } else if (words[i] == "--messages") {
@@ -203,8 +199,7 @@ int Main(const std::vector<std::string>& words) {
   if (!Parse(words, plan)) {
     std::cerr << "usage: simulate [--seeds N] [--first S] [--nodes N] [--steps N] [--jobs N] "
                  "[--memory] [--no-faults] [--feed] [--moves | --small-moves | --birth | --items | "
-                 "--pages "
-                 "| --locks | --model | --regions] [--md5] "
+                 "--pages | --locks | --model | --regions | --log | --order] [--md5] "
                  "[--until-broken] | --seed S [--messages] [--key KEY] ... | --list-mutations\n";
     return 2;
   }

@@ -23,6 +23,7 @@ for mutation in $("$simulate" --list-mutations); do
     dials-record-only | records-unreached | two-decide) continue ;;
     # The next client looks at its keys after five seconds anyway: tests/server/core/waiting_test.cc sees the delay.
     waits-for-silent) continue ;;
+    log-*) runs=('--log --seeds 20000') ;;
     splits-without-* | merges-into-coarser | shares-removal-dots | tests-last-number | takes-any-delta | \
       clears-only-received | forgets-sweeps | tells-only-live-pages | skips-changes) runs=('--pages --seeds 3000') ;;
     # 400 seeds met none of these. LoneReadRule and DecisionRule in tests/server/calls/ plant them.
