@@ -7,7 +7,7 @@
 # A folder is one unit, but for these: the next unit begins with the first source at or behind each name. Add a name when
 # a unit takes more than 25 s (build/.ninja_log), since a change of one line waits that long for its test.
 set(UNIT_STARTS
-  cluster/coordinator/node cluster/coordinator/o
+  cluster/coordinator/node cluster/coordinator/re cluster/coordinator/s
   cluster/members/membership_store
   cluster/replica/page_m
   server/calls/coordinator server/calls/forwarder server/calls/l

@@ -51,6 +51,10 @@ struct ReadOutcome {
   bool operator==(const ReadOutcome&) const = default;
 };
 
+// The outcome of a read whose answer at this node has not been kept.
+inline constexpr ReadOutcome kNothingRead{
+    .kind = ReadOutcome::Kind::kTooFew, .level = Level::kR, .reached = 0, .needed = 1};
+
 class ReadQuorum {
  public:
   struct Options {

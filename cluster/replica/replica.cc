@@ -414,6 +414,14 @@ bool Replica::RotateIfPast(const Run& told) {
   return true;
 }
 
+DotList Replica::ReceivedOf(Partition partition, const DotList& dots) {
+  DotList received;
+  for (const Dot dot : dots) {
+    if (HasReceived(partition, dot)) received.push_back(dot);
+  }
+  return received;
+}
+
 OwnerWord Replica::WordOn(Partition partition) {
   ActorOf(partition);  // an owner that has received nothing says so, too
   OwnerWord word = WordOf(VnodeOf(partition));

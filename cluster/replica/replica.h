@@ -232,6 +232,8 @@ class Replica {
   ActorId ActorOf(Partition partition) { return records_->vnodes().ActorOf(partition); }
   // Whether a write has arrived here, wherever it was made. Not owners know their own alone.
   bool HasReceived(Partition partition, Dot dot) { return VnodeOf(partition).received.Has(dot); }
+  // Returns those of the dots for which HasReceived holds.
+  DotList ReceivedOf(Partition partition, const DotList& dots);
   // The same with the writes of this turn, which are not committed yet.
   bool HasReceivedInTurn(Partition partition, Dot dot) {
     return HasReceived(partition, dot) || vnodes().IsOfTurn(partition, dot);

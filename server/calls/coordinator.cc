@@ -88,7 +88,7 @@ bool Coordinator::StandsInLine(const Command& command, Ordering ordering, size_t
 Coordinator::Begun Coordinator::Begin(const Origin& origin, const Command& command, Args args,
                                       const CallOptions& options, const cluster::Seen* seen,
                                       cluster::Time now) {
-  node_.KeepDoubts(!config_.dyn_undecided);
+  node_.writes().KeepDoubts(!config_.dyn_undecided);
   Call& call = Add(origin, command, args, options);
   const CallId id = call.id;
   if (seen != nullptr && !seen->empty()) call.seen = std::make_unique<cluster::Seen>(*seen);
@@ -113,7 +113,7 @@ Coordinator::Begun Coordinator::Begin(const Origin& origin, const Command& comma
 // SET. That keeps their order, unless the coordinator refuses the copy as meant for another actor.
 bool Coordinator::MayBeOvertaken(const Call& call) const {
   return std::ranges::any_of(call.request.keys, [this](const cluster::KeyRef& ref) {
-    const cluster::NodeId decider = node_.DeciderOf(ref);
+    const cluster::NodeId decider = node_.routing().DeciderOf(ref);
     return decider != node_.self() &&
            !node_.peers().HasToldActor(decider, cluster::PartitionOfKey(ref.key));
   });
@@ -316,7 +316,8 @@ void Coordinator::BeginWrites(Call& call, cluster::Time now) {
 // record is damaged, other owners may have a sound copy.
 bool Coordinator::MayAnswerUnchanged(const Call& call, const Outcome& outcome) const {
   return !outcome.is_unreadable && !outcome.wants_more_keys && outcome.copy == nullptr &&
-         !outcome.summary.is_error() && node_.Streams(call.PartitionOf(0), call.options.levels);
+         !outcome.summary.is_error() &&
+         node_.writes().Streams(call.PartitionOf(0), call.options.levels);
 }
 
 // Its client has been told that it failed.
@@ -349,7 +350,7 @@ bool Coordinator::BeginQuorums(Call& call, const Plan& plan, cluster::Time now, 
       ids.push_back(*begun);
       continue;
     }
-    for (const cluster::RequestId id : ids) node_.Abandon(id);
+    for (const cluster::RequestId id : ids) node_.writes().Abandon(id);
     Fail(call, RefusedReply(begun.error()));
     return false;
   }
@@ -364,8 +365,8 @@ bool Coordinator::WriteChanges(Call& call, const Plan& plan, cluster::Decision d
   cluster::WriteOptions options{
       .now_ms = now.unix_ms, .time = store_.NextTime(now.unix_ms), .decision = decision};
   const auto writes = [](const Planned& planned) { return !planned.is_probe; };
-  const cluster::Node::Block block{.id = plan.size() > 1 ? call.id : 0,
-                                   .writes_several = std::ranges::count_if(plan, writes) > 1};
+  const cluster::Writes::Block block{.id = plan.size() > 1 ? call.id : 0,
+                                     .writes_several = std::ranges::count_if(plan, writes) > 1};
   PendingWrites::Call* pending = nullptr;
   for (size_t i = 0; i < ids.size(); ++i) {
     options.may_be_in_place = !block.writes_several && plan[i].changes.size() == 1 &&
@@ -377,12 +378,12 @@ bool Coordinator::WriteChanges(Call& call, const Plan& plan, cluster::Decision d
     Make(call, plan[i], options);
     if (effect_.dots.empty() && !plan[i].changes.empty()) {  // there was nothing to delete
       if (TermOf(call, plan[i].key) == kNoTerm || call.decision->has_read) {
-        node_.Abandon(ids[i]);
+        node_.writes().Abandon(ids[i]);
         continue;
       }
       Make(call, {.key = plan[i].key, .changes = {}, .is_probe = true}, options);
     }
-    node_.Written(ids[i], effect_, block, now);
+    node_.writes().Written(ids[i], effect_, block, now);
     if (pending == nullptr) pending = &pending_.Add(call.options);
     PendingWrites::AddWrite(*pending, ids[i], call.request.keys[plan[i].key], effect_);
   }
@@ -460,7 +461,7 @@ const cluster::Seen* Coordinator::SeenBy(const Call& call, size_t key) const {
 // ---- what became of it
 
 // The writes were committed here before any other node was asked.
-void Coordinator::On(const cluster::Node::WriteDone& done, cluster::Time now) {
+void Coordinator::On(const cluster::WriteDone& done, cluster::Time now) {
   PendingWrites::Call* const pending = pending_.On(done);
   if (pending == nullptr) return;
   for (const cluster::Partition partition : pending->terms) node_.deciders().Leave(partition);
@@ -476,7 +477,7 @@ void Coordinator::On(const cluster::Node::WriteDone& done, cluster::Time now) {
   pending->failure ? Finish(call, false) : OnWritesDone(call, false, now);
 }
 
-void Coordinator::On(const cluster::Node::ReadDone& done, cluster::Time now) {
+void Coordinator::On(const cluster::ReadDone& done, cluster::Time now) {
   const auto found = parts_.find(done.id);
   if (found == parts_.end()) return;
   const Part part = found->second;
@@ -608,7 +609,7 @@ bool Coordinator::NeedsKnowledge(const Call& call) const {
 
 void Coordinator::BeginReads(Call& call, cluster::Time now) {
   if (call.decision) call.decision->has_read = true;
-  call.dropped_before = node_.doubt_resolver().dropped();
+  call.dropped_before = node_.writes().doubt_resolver().dropped();
   call.needs_knowledge = NeedsKnowledge(call);
   call.missed = Call::Missed::kNothing;
   const CallId id = call.id;
@@ -636,15 +637,14 @@ void Coordinator::BeginReads(Call& call, cluster::Time now) {
       boost::unordered::erase_if(parts_, [id](const auto& part) { return part.second.call == id; });
       return Fail(call, kTooManyRequests);
     }
-    if (has_pages && call.access == Access::kRead && node_.ReadsPages(*request))
+    if (has_pages && call.access == Access::kRead && node_.reads().ReadsPages(*request))
       in_order_.insert(id);
     parts_.emplace(*request, Part{id, i});
     ++call.waiting;
   }
 }
 
-void Coordinator::OnRead(Call& call, size_t key, const cluster::Node::ReadDone& done,
-                         cluster::Time now) {
+void Coordinator::OnRead(Call& call, size_t key, const cluster::ReadDone& done, cluster::Time now) {
   // Nodes that stand in know what was written since the owners were lost, and nothing from before.
   if (done.outcome.without_owner && done.merged->IsDeleted()) call.found_none_without_owner = true;
   const bool may_look_missing = config_.cluster_allow_reads_when_down && done.outcome.without_owner;
@@ -673,7 +673,7 @@ void Coordinator::OnReadsDone(Call& call, cluster::Time now) {
   if (call.is_too_large) return Fail(call, ErrorReply(kTooLargeToBorrow));
   if (call.decision && !HasMajority(call, now)) return;
   // What this replica answered for one of the keys may have been dropped since.
-  if (call.dropped_before != node_.doubt_resolver().dropped()) return ReadAgain(call, now);
+  if (call.dropped_before != node_.writes().doubt_resolver().dropped()) return ReadAgain(call, now);
   if (call.failed_read) {
     // A key that a copy has begun to hold takes no pages from the other owners.
     if (ParkForWork(call)) return;
@@ -804,7 +804,8 @@ void Coordinator::OnCommit(bool committed) {
 // Records from the time when this node was an owner stay until HandoffCleanup has seen to them.
 void Coordinator::Borrow(const cluster::KeyRef& ref, const cluster::Container& merged) {
   const bool is_left_over =
-      node_.cleanup().IsReleasing(cluster::PartitionOfKey(ref.key)) && store_.RecordBytes(ref) > 0;
+      node_.repair().cleanup().IsReleasing(cluster::PartitionOfKey(ref.key)) &&
+      store_.RecordBytes(ref) > 0;
   if (!is_left_over && (merged.paging || !IsPlanted(Mutation::kKeepsBorrowed))) store_.Borrow(ref);
 }
 
@@ -842,7 +843,7 @@ bool Coordinator::BeginDecision(Call& call, cluster::Time now) {
     return store_.IsDecided(ref, cluster::PartitionOfKey(ref.key));
   };
   const std::span<const cluster::KeyRef> keys = call.request.keys;
-  const bool looks_at_all = keys.size() > 1 && node_.HasOneCoordinator();
+  const bool looks_at_all = keys.size() > 1 && node_.routing().HasOneCoordinator();
   if (call.ordering != Ordering::kLinearizable &&
       std::ranges::none_of(looks_at_all ? keys : keys.first(1), is_decided))
     return false;
@@ -872,7 +873,7 @@ void Coordinator::AskForTerms(Call& call, cluster::Time now) {
   // A gateway may count on one coordinator though this node does not.
   const bool may_be_of_one = !node_.ring().owners_of_all().empty() &&
                              (IsBlock(*call.command) || call.command->HasFlag(kBlocking));
-  if (call.request.keys.size() > 1 && (may_be_of_one || node_.HasOneCoordinator())) {
+  if (call.request.keys.size() > 1 && (may_be_of_one || node_.routing().HasOneCoordinator())) {
     for (const cluster::KeyRef& ref : call.request.keys) {
       const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
       if (store_.Owns(partition)) decision.terms.emplace(partition, kNoTerm);
@@ -900,7 +901,7 @@ void Coordinator::AskForTerms(Call& call, cluster::Time now) {
 void Coordinator::ReadOrRun(Call& call, cluster::Time now) {
   constexpr size_t kMostProbes = 8;
   bool runs = call.access != Access::kRead && call.decision->terms.size() <= kMostProbes &&
-              node_.MayDecideUnread(now);
+              node_.writes().MayDecideUnread(now);
   for (size_t key = 0; runs && key < call.request.keys.size(); ++key)
     runs = NeedsNoRead(call, key, now);
   if (!runs) return ReadAgain(call, now);
@@ -960,7 +961,8 @@ bool Coordinator::ReachesMajorities(const Call& call) const {
 bool Coordinator::IsPausedBlockInTheWay(const Call& call) const {
   if (running_ == 0 || IsBlock(*call.command)) return false;
   const Call& paused = *calls_.at(running_);
-  if (paused.ordering == Ordering::kLinearizable && node_.HasOneCoordinator()) return true;
+  if (paused.ordering == Ordering::kLinearizable && node_.routing().HasOneCoordinator())
+    return true;
   return paused.decision && std::ranges::any_of(call.decision->terms, [&](const auto& each) {
            return paused.decision->terms.contains(each.first);
          });
@@ -1075,7 +1077,7 @@ bool Coordinator::IsSettled(const Call& call, size_t key, cluster::Term term) {
   if (cluster::TermOf(record->decision) != term) return false;
   const auto agreed = call.decision->agreed.find(key);
   if (agreed != call.decision->agreed.end()) return agreed->second == record->context;
-  return node_.keeps_doubts();
+  return node_.writes().keeps_doubts();
 }
 
 cluster::Term Coordinator::TermOf(const Call& call, size_t key) {

@@ -78,8 +78,8 @@ class Coordinator {
   // The session is gone. Its calls go on, for no client.
   void Forget(const cluster::SessionContext& session);
 
-  void On(const cluster::Node::ReadDone& done, cluster::Time now);
-  void On(const cluster::Node::WriteDone& done, cluster::Time now);
+  void On(const cluster::ReadDone& done, cluster::Time now);
+  void On(const cluster::WriteDone& done, cluster::Time now);
 
   // One that can run now. Its views are valid until it is ended or asks for keys.
   struct Block {
@@ -265,7 +265,7 @@ class Coordinator {
   bool BeginQuorums(Call& call, const Plan& plan, cluster::Time now, RequestIds& ids);
   void Make(Call& call, const Planned& planned, cluster::WriteOptions options);
   bool IsTooLate(Call& call, cluster::Time now);
-  void OnRead(Call& call, size_t key, const cluster::Node::ReadDone& done, cluster::Time now);
+  void OnRead(Call& call, size_t key, const cluster::ReadDone& done, cluster::Time now);
   void OnReadsDone(Call& call, cluster::Time now);
   static const cluster::Container& MergedOf(const Call& call, size_t key) {
     return call.only == nullptr ? call.merged[key].get() : *call.only;

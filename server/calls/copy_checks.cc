@@ -34,7 +34,7 @@ bool CopyChecks::EndWait(SessionId session, std::string_view error) {
   const auto wait = std::ranges::find_if(
       waits_, [session](const auto& each) { return each.second.place.session == session; });
   if (wait == waits_.end()) return false;
-  const size_t replicas = node_.EndWait(wait->first);
+  const size_t replicas = node_.waits().End(wait->first);
   results_.push_back({wait->second.place,
                       error.empty() ? CopiesReply(wait->second.is_on_disk, replicas > 0, replicas)
                                     : ErrorReply(error)});
@@ -42,7 +42,7 @@ bool CopyChecks::EndWait(SessionId session, std::string_view error) {
   return true;
 }
 
-void CopyChecks::On(const cluster::Node::WaitDone& done) {
+void CopyChecks::On(const cluster::WaitDone& done) {
   const auto wait = waits_.extract(done.id);
   if (wait.empty()) return;
   results_.push_back(
@@ -52,7 +52,7 @@ void CopyChecks::On(const cluster::Node::WaitDone& done) {
 void CopyChecks::Forget(const cluster::SessionContext& session) {
   std::erase_if(waits_, [&](const auto& wait) {
     if (wait.second.session != &session) return false;
-    node_.EndWait(wait.first);
+    node_.waits().End(wait.first);
     return true;
   });
 }
@@ -64,7 +64,7 @@ void CopyChecks::BeginVerify(ReplyPlace place, resp::Protocol protocol, bool wit
   verifying_.emplace(node_.verifier().Begin(with_keys, now), Verifying{place, protocol});
 }
 
-void CopyChecks::On(const cluster::Node::VerifyDone& done) {
+void CopyChecks::On(const cluster::Verifier::Done& done) {
   const auto verifying = verifying_.extract(done.id);
   if (verifying.empty()) return;
   Reply reply;

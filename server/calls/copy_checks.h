@@ -25,8 +25,8 @@ class CopyChecks {
   void BeginVerify(ReplyPlace place, resp::Protocol protocol, bool with_keys, cluster::Time now);
   void Forget(const cluster::SessionContext& session);
 
-  void On(const cluster::Node::WaitDone& done);
-  void On(const cluster::Node::VerifyDone& done);
+  void On(const cluster::WaitDone& done);
+  void On(const cluster::Verifier::Done& done);
 
  private:
   struct Wait {

@@ -78,7 +78,7 @@ void FanOut::Go(uint64_t id, KeyspaceWalk::Step step, cluster::Time now) {
   listings_.emplace(*request, id);
 }
 
-void FanOut::On(const cluster::Node::ListDone& done, cluster::Time now) {
+void FanOut::On(const cluster::ListDone& done, cluster::Time now) {
   const auto listing = listings_.extract(done.id);
   if (listing.empty()) return;
   const uint64_t id = listing.mapped();
@@ -103,8 +103,8 @@ void FanOut::Ask(uint64_t id, const KeyspaceWalk::Ask& ask, cluster::Time now) {
   for (size_t i = 0; i < ask.keys.size(); ++i) {
     const std::array<std::string_view, 2> args = {command.name, ask.keys[i]};
     const cluster::KeyRef ref{ask.database, ask.keys[i]};
-    router_.BeginAt(node_.CoordinatorOf(ref, command.HasFlag(kWrite)), ForWalk{id, i}, command,
-                    args, walk.options, now);
+    router_.BeginAt(node_.routing().CoordinatorOf(ref, command.HasFlag(kWrite)), ForWalk{id, i},
+                    command, args, walk.options, now);
   }
 }
 

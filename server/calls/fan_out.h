@@ -28,7 +28,7 @@ class FanOut {
 
   void On(const ForGatherer& part, Reply reply);
   void On(const ForWalk& key, Reply reply, cluster::Time now);
-  void On(const cluster::Node::ListDone& done, cluster::Time now);
+  void On(const cluster::ListDone& done, cluster::Time now);
 
  private:
   // The replies about keys, as they come in.

@@ -111,7 +111,7 @@ void Forwarder::Send(Tracked tracked, const Window& window, int64_t now_us) {
   tracked.is_cut_off = false;
   // The client's SET of this turn was made here, and its copy must reach the coordinator first.
   // Committed also ends a call that cannot be sent.
-  if (node_.has_unsent_copies() || !behind_copies_.empty() ||
+  if (node_.writes().has_unsent_copies() || !behind_copies_.empty() ||
       !Transmit(sequence, tracked.call, window))
     behind_copies_.push_back(sequence);
   sent_.emplace(sequence, std::move(tracked));

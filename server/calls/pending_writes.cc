@@ -32,7 +32,7 @@ void PendingWrites::AddWrite(Call& call, cluster::RequestId id, const cluster::K
   }
 }
 
-PendingWrites::Call* PendingWrites::On(const cluster::Node::WriteDone& done) {
+PendingWrites::Call* PendingWrites::On(const cluster::WriteDone& done) {
   using Kind = cluster::WriteOutcome::Kind;
   Call* const call = calls_.From(done.id);
   if (call == nullptr) return nullptr;

@@ -54,7 +54,7 @@ class PendingWrites {
                        cluster::Effect& effect);
   // Returns the call if that was its last open write, or nullptr. The call is valid until the next
   // Add or Trim.
-  Call* On(const cluster::Node::WriteDone& done);
+  Call* On(const cluster::WriteDone& done);
   void Forget(const cluster::SessionContext& session);
   void Trim() { calls_.Compact(); }
 

@@ -34,13 +34,13 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
   const Ordering ordering = OrderingOf(command, args);
   if (keys.empty()) {
     // A script may use keys that it has not declared.
-    const bool decides =
-        ordering == Ordering::kLinearizable && IsBlock(command) && node_.HasOneCoordinator();
+    const bool decides = ordering == Ordering::kLinearizable && IsBlock(command) &&
+                         node_.routing().HasOneCoordinator();
     return {decides ? Route::Kind::kDecision : Route::Kind::kAtNode, cluster_.self};
   }
   const cluster::KeyRef first_key{options.database, args[keys[0]]};
   const cluster::NodeId first = ordering == Ordering::kLinearizable
-                                    ? node_.DeciderOf(first_key, options.levels)
+                                    ? node_.routing().DeciderOf(first_key, options.levels)
                                     : CoordinatorOf(command, ordering, first_key);
   const bool keeps_order =
       writes && first != cluster_.self && Coordinator::StandsInLine(command, ordering, keys.size());
@@ -49,7 +49,8 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
     const cluster::KeyRef ref{options.database, args[index]};
     const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
     if (partition == cluster::PartitionOfKey(args[keys[0]])) return true;
-    const bool needs_own_term = ordering == Ordering::kLikeKey && !node_.HasOneCoordinator() &&
+    const bool needs_own_term = ordering == Ordering::kLikeKey &&
+                                !node_.routing().HasOneCoordinator() &&
                                 store_.IsDecided(ref, partition);
     return !needs_own_term && CoordinatorOf(command, ordering, ref) == first;
   };
@@ -82,8 +83,8 @@ cluster::NodeId Router::OwnerWithIndex(const Command& command, const cluster::Ke
   if (command.needs != cluster::Needs::kOrder || !store_.pages().has_any() || !store_.Owns(ref) ||
       store_.page_work().Prepare(ref, command.needs))
     return cluster::kNoNode;
-  for (const cluster::NodeId owner : node_.OwnersInOrder(ref)) {
-    if (owner != cluster_.self && node_.Serves(owner)) return owner;
+  for (const cluster::NodeId owner : node_.routing().OwnersInOrder(ref)) {
+    if (owner != cluster_.self && node_.routing().Serves(owner)) return owner;
   }
   return cluster::kNoNode;
 }
@@ -96,7 +97,8 @@ cluster::NodeId Router::CoordinatorOf(const Command& command, Ordering ordering,
               !coordinator_.tells_events()
           ? store_.IsDecided(ref, cluster::PartitionOfKey(ref.key))
           : ordering > Ordering::kMerges && !IsPlanted(Mutation::kWritesAtAnyOwner);
-  return at_decider ? node_.DeciderOf(ref) : node_.CoordinatorOf(ref, !command.HasFlag(kReadOnly));
+  return at_decider ? node_.routing().DeciderOf(ref)
+                    : node_.routing().CoordinatorOf(ref, !command.HasFlag(kReadOnly));
 }
 
 // ---- beginning a call
@@ -128,8 +130,8 @@ Coordinator::Begun Router::Attempt(uint64_t decision, const Command& command, Ar
                                    const CallOptions& options, cluster::Time now) {
   KeyIndexesOf(command, args, key_indexes_);
   const cluster::KeyRef ref{options.database, key_indexes_.empty() ? "" : args[key_indexes_[0]]};
-  return Send(node_.DeciderOf(ref, options.levels), ForDecision{decision}, command, args, options,
-              now);
+  return Send(node_.routing().DeciderOf(ref, options.levels), ForDecision{decision}, command, args,
+              options, now);
 }
 
 Coordinator::Begun Router::Send(cluster::NodeId coordinator, const Origin& origin,
@@ -197,7 +199,7 @@ void Router::TakeLost(cluster::Time now) {
     }
     std::vector<std::string_view> args;
     call.args.List(args);
-    const cluster::NodeId next = node_.CoordinatorOf(call.ref());
+    const cluster::NodeId next = node_.routing().CoordinatorOf(call.ref());
     Send(next == call.to ? cluster_.self : next, call.origin, *call.command, args, call.options,
          now);
   }

@@ -102,7 +102,7 @@ bool SeesOnePrimary(const Session& session, const Config& config, const Member& 
   const bool adds_up = session.settings.name.starts_with("ioredis") ||
                        session.settings.library_name.starts_with("node-redis");
   return adds_up && config.cluster_client_port == 0 && member.is_formed() &&
-         member.node().HasOneCoordinator();
+         member.node().routing().HasOneCoordinator();
 }
 
 // Keys of this node's replica, `count` at most. On a ring of MD5 they can lie anywhere.
@@ -167,7 +167,7 @@ void ClusterSlots(CommandContext& context, const Config& config, const Member& m
   const ClusterMap map = member.MapFor(context.session);
   if (SeesOnePrimary(context.session, config, member)) {
     const cluster::Node& self = member.node();
-    const auto nodes = PrimaryAndReplicas(self.ring(), map, self.DeciderOf({}));
+    const auto nodes = PrimaryAndReplicas(self.ring(), map, self.routing().DeciderOf({}));
     if (!nodes.empty()) {
       context.reply.Array(1);
       return ReplySlotRange(context, member, {.first = 0, .last = cluster::kSlotCount - 1}, nodes);

@@ -62,7 +62,8 @@ void ReplyUnless(CommandContext& context, const std::string& reason) {
 }
 
 bool HasSpanningScripts(const Member& member, const Scripts& scripts, Now now) {
-  return member.node().HasOneCoordinator() && scripts.spanning().AreInUse(now.monotonic_us);
+  return member.node().routing().HasOneCoordinator() &&
+         scripts.spanning().AreInUse(now.monotonic_us);
 }
 
 }  // namespace
@@ -222,7 +223,7 @@ void ClusterRepair(CommandContext& context, const Member& member) {
     }
     partition = static_cast<cluster::Partition>(*number);
   }
-  member.node().anti_entropy().CompareNow(partition, context.now.monotonic_us);
+  member.node().repair().anti_entropy().CompareNow(partition, context.now.monotonic_us);
   context.reply.Ok();
 }
 

@@ -76,7 +76,7 @@ void ReplyOwners(CommandContext& context, const Member& member, const cluster::K
     return context.reply.Bulk("this node");
   }
   const cluster::Node& node = member.node();
-  const auto owners = node.OwnersInOrder(ref);
+  const auto owners = node.routing().OwnersInOrder(ref);
   context.reply.Array(owners.size());
   for (const cluster::NodeId owner : owners) {
     const bool self = owner == node.self();
@@ -88,7 +88,7 @@ void ReplyOwners(CommandContext& context, const Member& member, const cluster::K
 void ReplyOwnerIds(CommandContext& context, const Member& member, const cluster::KeyRef& ref) {
   context.reply.Bulk("owner_ids");
   if (!member.has_peers()) return context.reply.Array(0);
-  const auto owners = member.node().OwnersInOrder(ref);
+  const auto owners = member.node().routing().OwnersInOrder(ref);
   context.reply.Array(owners.size());
   for (const cluster::NodeId owner : owners) context.reply.Bulk(cluster::Text(owner));
 }

@@ -356,10 +356,10 @@ void AddMoves(InfoText& text, const cluster::Node& node) {
   for (cluster::Partition i = 0; i < cluster::kPartitions; ++i) {
     moving += node.ring().IsMovingAnywhere(i) ? 1 : 0;
   }
-  const cluster::PartitionFetcher::Progress progress = node.fetcher().progress();
+  const cluster::PartitionFetcher::Progress progress = node.repair().fetcher().progress();
   text.Add("moving_partitions", moving);
   text.Add("partitions_coming", progress.partitions);
-  text.Add("partitions_leaving", node.cleanup().partitions_left());
+  text.Add("partitions_leaving", node.repair().cleanup().partitions_left());
   text.Add("moved_records", progress.records);
   text.Add("moved_bytes", progress.bytes);
   text.Add("requests_restarted", node.statistics().restarted);
@@ -371,7 +371,7 @@ void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   const cluster::CopiesCount copies = node.CountCopies(self.default_levels());
   text.Add("min_copies", copies.least);
   text.Add("partitions_without_owner", copies.without_owner);
-  const cluster::Node::Statistics& of_node = node.statistics();
+  const cluster::NodeStatistics& of_node = node.statistics();
   text.Add("quorum_reads", of_node.reads);
   text.Add("quorum_writes", of_node.writes);
   text.Add("writes_beside_stream", of_node.writes_beside_stream);
@@ -380,10 +380,10 @@ void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   text.Add("asked_reads", counts.asked_reads);
   text.Add("updates_without_read", counts.updates_without_read);
   text.Add("passed_over", node.lone_reads().passed_over());
-  text.Add("one_coordinator", node.HasOneCoordinator() ? 1 : 0);
+  text.Add("one_coordinator", node.routing().HasOneCoordinator() ? 1 : 0);
   text.Add("decisions", counts.decisions);
   text.Add("undecided_writes", counts.undecided_writes);
-  text.Add("dropped_doubts", node.doubt_resolver().dropped());
+  text.Add("dropped_doubts", node.writes().doubt_resolver().dropped());
   text.Add("take_overs", node.deciders().take_overs());
   text.Add("sloppy_writes", of_node.sloppy_writes);
   text.Add("refused_writes", of_node.refused_writes);
@@ -391,7 +391,7 @@ void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   text.Add("failed_reads", of_node.failed_reads);
   text.Add("degraded_reads", of_node.degraded_reads);
   text.Add("reads_without_owner", of_node.reads_without_owner);
-  text.Add("rebuilding_partitions", node.RebuildingPartitions());
+  text.Add("rebuilding_partitions", node.repair().RebuildingPartitions());
   text.Add("divergent_reads", of_node.divergent_reads);
   text.Add("read_repairs", of_node.repairs);
   text.Add("ryw_misses", of_node.ryw_misses);
@@ -449,7 +449,7 @@ void AddAntiEntropy(InfoContext& info) {
   if (!info.parts.member.has_peers()) return;
   InfoText& text = info.text;
   const cluster::Node& node = info.parts.member.node();
-  const cluster::AntiEntropy& comparisons = node.anti_entropy();
+  const cluster::AntiEntropy& comparisons = node.repair().anti_entropy();
   const cluster::AntiEntropy::Totals& totals = comparisons.totals();
   constexpr int64_t kSecondUs = 1'000'000;
   const auto oldest_us = comparisons.OldestAgreement(info.now.monotonic_us);
@@ -464,14 +464,15 @@ void AddAntiEntropy(InfoContext& info) {
   text.Add("damaged_records_found", info.parts.replica.lost_records());
   text.Add("partitions_scrubbed", totals.scrubbed);
   text.Add("compared_bytes", totals.bytes);
-  text.Add("former_actors_closed", node.retirement().closed());
+  text.Add("former_actors_closed", node.repair().retirement().closed());
   text.Add("oldest_agreement_seconds", oldest_us ? *oldest_us / kSecondUs : -1);
 }
 
 // How owners make room together: nothing of a node alone, whose evicted_keys say it all.
 void AddEviction(InfoContext& info) {
   if (!info.parts.member.has_peers()) return;
-  const cluster::SharedEviction::Totals& totals = info.parts.member.node().eviction().totals();
+  const cluster::SharedEviction::Totals& totals =
+      info.parts.member.node().repair().eviction().totals();
   InfoText& text = info.text;
   text.Section("Eviction");
   text.Add("eviction_bytes_needed", std::max<int64_t>(info.parts.room.needed(), 0));

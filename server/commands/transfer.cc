@@ -117,7 +117,8 @@ void DynImportCheck(CommandContext& context, const Config& config, const Member&
   const auto source = TakeSource(context, member, /*inspects=*/true);
   if (!source) return;
   auto check = std::make_unique<SourceCheck>(
-      transfers.dialer, *source, config, !member.has_peers() || member.node().HasOneCoordinator());
+      transfers.dialer, *source, config,
+      !member.has_peers() || member.node().routing().HasOneCoordinator());
   ReplyIfRefused(context, transfers.inspector.Begin(std::move(check), context.session));
 }
 

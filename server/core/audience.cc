@@ -53,8 +53,8 @@ Audience::Share Audience::ShareOf(const Session& session) const {
   if (cluster_ == nullptr || member_.AddsUp(session)) return Share::kThisNode;
   if (!session.settings.reads_anywhere) return Share::kAllNodes;
   const cluster::Node& node = member_.node();
-  if (!node.HasOneCoordinator()) return Share::kThisNode;
-  return node.DeciderOf({}) == node.self() ? Share::kAllNodes : Share::kNone;
+  if (!node.routing().HasOneCoordinator()) return Share::kThisNode;
+  return node.routing().DeciderOf({}) == node.self() ? Share::kAllNodes : Share::kNone;
 }
 
 size_t Audience::SubscriberCount(const Session& session, Kind kind, std::string_view name) const {

@@ -65,7 +65,7 @@ bool ExportCutover::Work(Now now) {
     if (now.monotonic_us >= fenced_us_ + kLeasesComeWithinUs &&
         !std::exchange(has_asked_to_compare_, true)) {
       for (const cluster::Partition partition : without_lease)
-        member_.node().anti_entropy().CompareNow(partition, now.monotonic_us);
+        member_.node().repair().anti_entropy().CompareNow(partition, now.monotonic_us);
     }
     // Silent owners neither compare nor give a lease.
     const int64_t patience_us = SilentMembers(member_) > 0 ? 2'000'000 : kExportCutoverUs / 2;

@@ -44,7 +44,7 @@ void Readiness::Inspect(Now now) {
 std::string_view Readiness::WhyBehind(Now now) const {
   if (!member_.is_formed() || member_.awaits_peers()) return "the node has just started";
   cluster::Node& node = member_.node();
-  if (node.RebuildingPartitions() > 0) return "the node's partitions are being filled";
+  if (node.repair().RebuildingPartitions() > 0) return "the node's partitions are being filled";
   // Members that restart during a long move do not wait for it, as all of them may have restarted.
   if (is_new_ && member_.driver()->membership().is_moving()) return "the node gets its share";
   for (const cluster::Member& each : node.ring().members()) {

@@ -85,7 +85,7 @@ bool Room::OutOfMemoryFor(const Session& session, const Command& command, Now no
   const bool needs_memory = grows_queue || session.HasFlagOf(command, kDenyOom);
   if (!needs_memory) return false;
   if (!evicts()) return IsOutOfMemory();
-  if (makes_room_together()) return member_.node().eviction().is_stuck();
+  if (makes_room_together()) return member_.node().repair().eviction().is_stuck();
   const int64_t too_much = replica_.volume() - AllowedInMemory(config_, replica_, volume_share_);
   if (too_much <= 0) return false;
   if (grows_queue || pauses_.Postpones(session, command)) return false;
@@ -100,7 +100,7 @@ bool Room::OutOfStorageFor(const Session& session, const Command& command, Args 
   if (!needs_room || !replica_.engine().IsFull() || pauses_.Postpones(session, command))
     return false;
   if (!evicts()) return true;
-  if (makes_room_together()) return member_.node().eviction().is_stuck();
+  if (makes_room_together()) return member_.node().repair().eviction().is_stuck();
   const bool queued = session.transaction.is_open && !command.HasTrait(kRunsQueue);
   if (queued) return false;
   const int64_t written = BytesToWrite(session, command, args);
@@ -160,7 +160,7 @@ void Room::TakeOptions() {
   usage.lfu_log_factor = static_cast<uint64_t>(config_.lfu_log_factor);
   usage.lfu_decay_minutes = static_cast<uint64_t>(config_.lfu_decay_time);
   replica_.evictor().usage().Configure(usage);
-  if (member_.has_peers()) member_.node().eviction().SetTerms(victim_terms());
+  if (member_.has_peers()) member_.node().repair().eviction().SetTerms(victim_terms());
 }
 
 // Updates the eviction budget and volume_share_ after the turn's commit. With peers, also tells
@@ -174,7 +174,7 @@ void Room::EndTurn(Now now) {
                                          static_cast<double>(usage.bytes_in_use) * kWhole);
   }
   if (!makes_room_together()) return;
-  cluster::SharedEviction& eviction = member_.node().eviction();
+  cluster::SharedEviction& eviction = member_.node().repair().eviction();
   NoteEvicted(eviction.TakeEvicted());
   cluster::SharedEviction::Need need;
   if (config_.memory_only() && config_.max_memory() != 0) {

@@ -94,8 +94,8 @@ bool Scripts::RunCoordinated(Now now) {
             [&coordinator, id = block->id, time](const cluster::KeyRef& ref) {
               return coordinator.MayUse(id, ref, time);
             },
-        .takes_any_slot = member_.node().HasOneCoordinator(),
-        .has_all_keys = member_.node().IsOneCoordinator(),
+        .takes_any_slot = member_.node().routing().HasOneCoordinator(),
+        .has_all_keys = member_.node().routing().IsOneCoordinator(),
         .user = block->user,
         .gateway = block->gateway};
     traces_.BeginBlock(block->gateway);

@@ -38,7 +38,7 @@ Member::Member(const Options& options, const Config& config, ClusterKeys& keys,
       wanted_levels_.w = static_cast<uint8_t>(config.dyn_w);
     }
     node_ = std::make_unique<NodeDriver>(replica, config, *options.cluster);
-    executor.TellUses(node().eviction());
+    executor.TellUses(node().repair().eviction());
     AwaitPeers(now);
   }
   TakeSecret();
@@ -108,7 +108,7 @@ void Member::FollowLevels() {
   }
   if (!has_peers()) return;
   node().lone_reads().SetLevels(levels_);
-  node().fetcher().SetLevels(levels_);
+  node().repair().fetcher().SetLevels(levels_);
   if (driver_ != nullptr) driver_->SetLevels(levels_);
 }
 

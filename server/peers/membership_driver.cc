@@ -219,13 +219,13 @@ void MembershipDriver::Stage(Now now) {
 
 cluster::Membership::Report MembershipDriver::ReportOf(Now now) {
   cluster::Node& node = node_.node();
-  Membership::Report report{.drained = node.cleanup().IsDrained(),
+  Membership::Report report{.drained = node.repair().cleanup().IsDrained(),
                             .keys = 0,
                             .bytes = 0,
                             .arrived = node.ring().former_home() == nullptr
-                                           ? node.fetcher().Arrived()
+                                           ? node.repair().fetcher().Arrived()
                                            : node.regions().home_arrival().Arrived(),
-                            .trouble = node.fetcher().Trouble(now.monotonic_us)};
+                            .trouble = node.repair().fetcher().Trouble(now.monotonic_us)};
   for (cluster::Database database = 0; database < cluster::kMaxDatabases; ++database) {
     report.keys += store_.counts(database).keys;
   }

@@ -28,17 +28,17 @@ cluster::Node::Options NodeOptions(const ClusterOptions& options, const Config& 
   node.write.rpc_timeout_us = node.read.rpc_timeout_us = options.rpc_timeout_us;
   node.write.deadline_us = node.read.deadline_us = options.deadline_us;
   node.deciders.timeout_us = options.rpc_timeout_us;
-  node.fetcher.levels = node.lone_reads.levels = options.levels;
-  node.fetcher.max_bytes_per_second = config.cluster_move_bandwidth;
-  node.anti_entropy.every_us = config.cluster_repair_interval * cluster::kSecondUs;
-  node.anti_entropy.scrub_every_us = config.cluster_scrub_interval * cluster::kSecondUs;
-  node.anti_entropy.first_after_us =
-      std::min(node.anti_entropy.first_after_us, node.anti_entropy.every_us);
-  node.anti_entropy.max_bytes_per_second = config.cluster_repair_bandwidth;
-  node.anti_entropy.eviction_policy = PolicyOf(config);
-  node.retirement.every_us = ClosesEvery(config);
+  node.repair.fetcher.levels = node.lone_reads.levels = options.levels;
+  node.repair.fetcher.max_bytes_per_second = config.cluster_move_bandwidth;
+  node.repair.anti_entropy.every_us = config.cluster_repair_interval * cluster::kSecondUs;
+  node.repair.anti_entropy.scrub_every_us = config.cluster_scrub_interval * cluster::kSecondUs;
+  node.repair.anti_entropy.first_after_us =
+      std::min(node.repair.anti_entropy.first_after_us, node.repair.anti_entropy.every_us);
+  node.repair.anti_entropy.max_bytes_per_second = config.cluster_repair_bandwidth;
+  node.repair.anti_entropy.eviction_policy = PolicyOf(config);
+  node.repair.retirement.every_us = ClosesEvery(config);
   node.gossip.boot_nonce = options.boot_nonce;
-  node.eviction.seed = options.boot_nonce ^ static_cast<uint64_t>(options.self);
+  node.repair.eviction.seed = options.boot_nonce ^ static_cast<uint64_t>(options.self);
   node.gossip.seed = options.boot_nonce ^ static_cast<uint64_t>(options.self);
   node.gossip.incarnation = options.incarnation;
   return node;
@@ -47,12 +47,14 @@ cluster::Node::Options NodeOptions(const ClusterOptions& options, const Config& 
 void Reconfigure(cluster::Node& node, const Config& config, int64_t now_us) {
   node.lone_reads().SetEnabled(config.dyn_lone_reads);
   node.AllowOneCoordinator(config.dyn_one_coordinator);
-  node.fetcher().SetMaxBytesPerSecond(config.cluster_move_bandwidth);
-  node.anti_entropy().SetEvery(config.cluster_repair_interval * cluster::kSecondUs, now_us);
-  node.retirement().SetEvery(ClosesEvery(config));
-  node.anti_entropy().SetScrubEvery(config.cluster_scrub_interval * cluster::kSecondUs, now_us);
-  node.anti_entropy().SetMaxBytesPerSecond(config.cluster_repair_bandwidth);
-  node.anti_entropy().SetEvictionPolicy(PolicyOf(config));
+  node.repair().fetcher().SetMaxBytesPerSecond(config.cluster_move_bandwidth);
+  node.repair().anti_entropy().SetEvery(config.cluster_repair_interval * cluster::kSecondUs,
+                                        now_us);
+  node.repair().retirement().SetEvery(ClosesEvery(config));
+  node.repair().anti_entropy().SetScrubEvery(config.cluster_scrub_interval * cluster::kSecondUs,
+                                             now_us);
+  node.repair().anti_entropy().SetMaxBytesPerSecond(config.cluster_repair_bandwidth);
+  node.repair().anti_entropy().SetEvictionPolicy(PolicyOf(config));
 }
 
 }  // namespace cartwheel::server

@@ -38,7 +38,8 @@ void LongWork::Look(int64_t now_us) {
   moves_.Update("moving partitions", topology == nullptr ? 0 : CopiesToMove(*topology), now_us);
   const bool fills = !moves_.progress && !parts_.member.links().empty();
   filling_.Update("filling partitions",
-                  fills ? parts_.member.node().fetcher().progress().partitions : 0, now_us);
+                  fills ? parts_.member.node().repair().fetcher().progress().partitions : 0,
+                  now_us);
 }
 
 // Counts, not places: another member chooses which partitions move.

@@ -35,21 +35,22 @@ std::vector<MemberFacts> FactsOfMembers(const Parts& parts) {
   for (const cluster::Member& member : node.ring().members()) {
     const cluster::NodeId id = member.node;
     const auto at = listed.find(id);
-    all.push_back({.id = cluster::Text(id),
-                   .address = at == listed.end()
-                                  ? ""
-                                  : Text(cluster::NodeAddress{
-                                        at->second.host, static_cast<uint16_t>(at->second.port)}),
-                   .zone = member.zone,
-                   .region = node.ring().has_regions() ? member.region : "",
-                   .is_self = id == node.self(),
-                   .is_up = id == node.self() || node.peers().IsHealthy(id),
-                   .partitions = partitions[id],
-                   .hints = hints[id].hints,
-                   .name = parts.member.AddressOf(id),
-                   .change = ChangeOfMember(parts, id),
-                   .is_coordinator = node.HasOneCoordinator() && node.DeciderOf({}) == id,
-                   .down_since_ms = parts.oversight.members.Of(id).down_since_ms});
+    all.push_back(
+        {.id = cluster::Text(id),
+         .address = at == listed.end()
+                        ? ""
+                        : Text(cluster::NodeAddress{at->second.host,
+                                                    static_cast<uint16_t>(at->second.port)}),
+         .zone = member.zone,
+         .region = node.ring().has_regions() ? member.region : "",
+         .is_self = id == node.self(),
+         .is_up = id == node.self() || node.peers().IsHealthy(id),
+         .partitions = partitions[id],
+         .hints = hints[id].hints,
+         .name = parts.member.AddressOf(id),
+         .change = ChangeOfMember(parts, id),
+         .is_coordinator = node.routing().HasOneCoordinator() && node.routing().DeciderOf({}) == id,
+         .down_since_ms = parts.oversight.members.Of(id).down_since_ms});
     const auto* const news =
         parts.member.driver() == nullptr ? nullptr : parts.member.driver()->membership().NewsOf(id);
     if (news == nullptr) continue;

@@ -154,7 +154,7 @@ class TwoOwners {
   Cost Compare(std::optional<Partition> partition, uint64_t count) {
     cost_ = {};
     const int64_t began_us = now_us_;
-    AntiEntropy& asks = sides_[0]->node.anti_entropy();
+    AntiEntropy& asks = sides_[0]->node.repair().anti_entropy();
     const uint64_t compared = asks.totals().compared;
     asks.CompareNow(partition, now_us_);
     while (asks.asked_for() > 0) Advance();
@@ -176,7 +176,7 @@ class TwoOwners {
     static Node::Options OptionsOf(NodeId self) {
       Node::Options options;
       options.self = self;
-      options.anti_entropy.every_us = 0;
+      options.repair.anti_entropy.every_us = 0;
       return options;
     }
     void Build(Partition partition = kCompared) {

@@ -81,7 +81,7 @@ class ClusterTester {
     for (const cluster::NodeId node : first.ring().PreferenceList(cluster::PartitionOfKey(key))) {
       nodes.push_back(static_cast<size_t>(node) - 1);
     }
-    if (first.HasOneCoordinator() && first.ring().owners_of_all().size() == nodes.size())
+    if (first.routing().HasOneCoordinator() && first.ring().owners_of_all().size() == nodes.size())
       std::ranges::sort(nodes);
     return nodes;
   }

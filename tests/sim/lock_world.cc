@@ -245,7 +245,7 @@ class LockWorld {
         cluster_.clock(at).SetDrift(cluster_.now_us(), Upto(200'000) - 100'000);
         break;
       case 5:
-        cluster_.driver(at).node().anti_entropy().CompareNow(SmallCluster::partition(), 0);
+        cluster_.driver(at).node().repair().anti_entropy().CompareNow(SmallCluster::partition(), 0);
         break;
       default: Stall(at, other, Upto(900'000));
     }

@@ -149,7 +149,7 @@ class MoveWorld {
     if (!id) return;
     machine.store->Write({0, key}, cluster::Change::Put("v", cluster::kNoExpiry), now().unix_ms);
     machine.writes[*id] = number;
-    machine.node->Written(*id, machine.store->effect, {}, now());
+    machine.node->writes().Written(*id, machine.store->effect, {}, now());
     if (key == key_) Tell(at, "writes it");
     ++result_.operations;
     Turn(at);
@@ -190,9 +190,9 @@ class MoveWorld {
     const auto id = machine.node->BeginWrite(ref, kLevels, now(), true);
     if (!id) return;
     machine.store->Write(ref, cluster::Change::Delete(), now().unix_ms);
-    if (machine.store->effect.dots.empty()) return machine.node->Abandon(*id);
+    if (machine.store->effect.dots.empty()) return machine.node->writes().Abandon(*id);
     machine.writes[*id] = number;
-    machine.node->Written(*id, machine.store->effect, {}, now());
+    machine.node->writes().Written(*id, machine.store->effect, {}, now());
     if (key == key_) Tell(at, "deletes it");
   }
 
@@ -214,8 +214,9 @@ class MoveWorld {
       cluster::MemberState& state = states[IdOf(at)];
       state.epoch = machines_[at].epoch;
       state.linked = runs(at);
-      if (runs(at)) state.arrived = machines_[at].node->fetcher().Arrived();
-      state.drained = !changes_copies_ || (runs(at) && machines_[at].node->cleanup().IsDrained());
+      if (runs(at)) state.arrived = machines_[at].node->repair().fetcher().Arrived();
+      state.drained =
+          !changes_copies_ || (runs(at) && machines_[at].node->repair().cleanup().IsDrained());
     }
     if (changes_copies_ && Chosen().moves.empty() && random_.Percent(40)) ChangeCopies();
     const Topology& chosen = Chosen();
@@ -289,9 +290,9 @@ class MoveWorld {
         *machine.engine, {.actor_seed = random_.Next(), .ownership = OwnershipOf(ring, IdOf(at))}));
     cluster::Node::Options options;
     options.self = IdOf(at);
-    options.fetcher.levels = kLevels;
-    options.fetcher.part_bytes = 50'000;
-    options.fetcher.retry_us = 50'000;
+    options.repair.fetcher.levels = kLevels;
+    options.repair.fetcher.part_bytes = 50'000;
+    options.repair.fetcher.retry_us = 50'000;
     machine.node = std::make_unique<cluster::Node>(*machine.store, ring, options);
     for (size_t other = 0; other < kNodes; ++other) {
       if (other != at && runs(other)) LinkUp(at, other);
@@ -346,9 +347,9 @@ class MoveWorld {
       Tell(at, machine.complete ? "is complete" : "rebuilds");
     }
     while (const auto event = machine.node->NextEvent()) {
-      if (const auto* written = std::get_if<cluster::Node::WriteDone>(&*event)) {
+      if (const auto* written = std::get_if<cluster::WriteDone>(&*event)) {
         OnWritten(machine, *written);
-      } else if (const auto* read = std::get_if<cluster::Node::ReadDone>(&*event)) {
+      } else if (const auto* read = std::get_if<cluster::ReadDone>(&*event)) {
         OnRead(machine, at, *read);
       }
     }
@@ -436,7 +437,7 @@ class MoveWorld {
 
   // ---- what was promised
 
-  void OnWritten(Machine& machine, const cluster::Node::WriteDone& done) {
+  void OnWritten(Machine& machine, const cluster::WriteDone& done) {
     const auto found = machine.writes.find(done.id);
     if (found == machine.writes.end()) return;
     const uint64_t number = found->second;
@@ -451,7 +452,7 @@ class MoveWorld {
     }
     machine.writes.erase(found);
   }
-  void OnRead(Machine& machine, size_t at, const cluster::Node::ReadDone& done) {
+  void OnRead(Machine& machine, size_t at, const cluster::ReadDone& done) {
     const auto found = machine.reads.find(done.id);
     if (found == machine.reads.end()) return;
     const Reading read = found->second;

@@ -175,7 +175,7 @@ void Node::Handle(const Datagram& input, server::Now now) {
 void Node::Handle(const Operate& input, server::Now now) {
   if (input.what == Operate::What::kRepair) {
     if (!server_->parts().member.has_peers()) return;
-    cluster::AntiEntropy& comparisons = server_->parts().member.node().anti_entropy();
+    cluster::AntiEntropy& comparisons = server_->parts().member.node().repair().anti_entropy();
     return comparisons.CompareNow(input.partition, now.monotonic_us);
   }
   server::MembershipDriver* const members = server_->parts().member.driver();
@@ -210,10 +210,10 @@ void Node::Take(const cluster::NodeAddress& from, const cluster::JoinReply* repl
 
 std::string Node::Report() const {
   const cluster::Node& node = server_->parts().member.node();
-  return std::to_string(node.fetcher().progress().partitions) + " come, " +
-         std::to_string(node.fetcher().Arrived().size()) + " have arrived, " +
-         std::to_string(node.cleanup().partitions_left()) + " go" +
-         (node.cleanup().IsDrained() ? ", drained" : "") +
+  return std::to_string(node.repair().fetcher().progress().partitions) + " come, " +
+         std::to_string(node.repair().fetcher().Arrived().size()) + " have arrived, " +
+         std::to_string(node.repair().cleanup().partitions_left()) + " go" +
+         (node.repair().cleanup().IsDrained() ? ", drained" : "") +
          (server_->parts().member.driver()->membership().Proposer() == NodeIdOf(options_.host)
               ? ", proposes"
               : "");

@@ -134,7 +134,9 @@ class Node {
   // What is on its way to it, and from it.
   std::string Report() const;
   // Whether some of what an operator has repaired is still to be done.
-  bool compares() const { return server_->parts().member.node().anti_entropy().asked_for() > 0; }
+  bool compares() const {
+    return server_->parts().member.node().repair().anti_entropy().asked_for() > 0;
+  }
   // Hints that wait for somebody, and each of their writes.
   uint64_t hints();
   std::vector<OwedRegister::Debt> Owed();

@@ -79,7 +79,7 @@ TEST_F(MovingData, TheSecondSourceSendsOnlyWhatTheFirstDidNotHave) {
   Fill();
   SetRing(State::kPrepare);
   Run(kSecondUs);
-  EXPECT_EQ(machines_[kB].node->fetcher().progress().records, kKeys);
+  EXPECT_EQ(machines_[kB].node->repair().fetcher().progress().records, kKeys);
 }
 
 TEST_F(MovingData, AWriteThatWhoGoesMissedComesFromTheOthers) {
@@ -166,27 +166,27 @@ TEST_F(MovingData, WritesMeanwhileReachWhoComes) {
 TEST_F(MovingData, ABrokenLinkSendsNothingTwice) {
   BeginToMove();
   Cut(kA, kB);
-  const uint64_t before = machines_[kB].node->fetcher().progress().records;
+  const uint64_t before = machines_[kB].node->repair().fetcher().progress().records;
   Run(kSecondUs);
   Mend(kA, kB);
   Run(5 * kSecondUs);
   ASSERT_TRUE(HasArrived());
   ExpectAll(kB);
   EXPECT_GT(before, 0U);
-  EXPECT_EQ(machines_[kB].node->fetcher().progress().records, kKeys);
+  EXPECT_EQ(machines_[kB].node->repair().fetcher().progress().records, kKeys);
 }
 
 TEST_F(MovingData, ARestartIsNotSentWhatHasArrived) {
   BeginToMove();
   Turn(kB);
-  const uint64_t before = machines_[kB].node->fetcher().progress().records;
+  const uint64_t before = machines_[kB].node->repair().fetcher().progress().records;
   Stop(kB);
   Start(kB, State::kPrepare);
   Run(5 * kSecondUs);
   ASSERT_TRUE(HasArrived());
   ExpectAll(kB);
   EXPECT_GT(before, 0U);
-  EXPECT_EQ(before + machines_[kB].node->fetcher().progress().records, kKeys);
+  EXPECT_EQ(before + machines_[kB].node->repair().fetcher().progress().records, kKeys);
 }
 
 TEST_F(MovingData, AFullDiskIsToldAndNothingIsLost) {
@@ -194,16 +194,17 @@ TEST_F(MovingData, AFullDiskIsToldAndNothingIsLost) {
   machines_[kB].engine->FailCommits(storage::Error::Kind::kNoSpace, 1'000'000);
   SetRing(State::kPrepare);
   Run(5 * kSecondUs);
-  EXPECT_EQ(machines_[kB].node->fetcher().Trouble(now().monotonic_us), "") << "it may pass";
+  EXPECT_EQ(machines_[kB].node->repair().fetcher().Trouble(now().monotonic_us), "")
+      << "it may pass";
   Run(10 * kSecondUs);
   EXPECT_FALSE(HasArrived());
-  EXPECT_EQ(machines_[kB].node->fetcher().Trouble(now().monotonic_us),
+  EXPECT_EQ(machines_[kB].node->repair().fetcher().Trouble(now().monotonic_us),
             "its disk is full, or fails");
   ExpectAll(kA);
   machines_[kB].engine->FailCommits(storage::Error::Kind::kNoSpace, 0);
   Run(2 * kSecondUs);
   EXPECT_TRUE(HasArrived());
-  EXPECT_EQ(machines_[kB].node->fetcher().Trouble(now().monotonic_us), "");
+  EXPECT_EQ(machines_[kB].node->repair().fetcher().Trouble(now().monotonic_us), "");
   ExpectAll(kB);
 }
 
@@ -216,7 +217,7 @@ TEST_F(MovingData, ComesNoFasterThanTheLimit) {
   Fill(100, std::string(3'000, 'v'));  // 300 KB
   SetRing(State::kPrepare);
   Run(3 * kSecondUs);
-  EXPECT_LT(machines_[kB].node->fetcher().progress().bytes, 210'000U);
+  EXPECT_LT(machines_[kB].node->repair().fetcher().progress().bytes, 210'000U);
   EXPECT_FALSE(HasArrived());
   Run(5 * kSecondUs);
   EXPECT_TRUE(HasArrived());
@@ -374,12 +375,12 @@ TEST_F(MovingData, WhoGoesDeletesWhatAllOwnersHave) {
     Run(2 * kSecondUs);
     ExpectAll(kA);
   }
-  EXPECT_FALSE(machines_[kA].node->cleanup().IsDrained() &&
-               machines_[kA].node->cleanup().partitions_left() > 0);
+  EXPECT_FALSE(machines_[kA].node->repair().cleanup().IsDrained() &&
+               machines_[kA].node->repair().cleanup().partitions_left() > 0);
   SetRing(State::kAfter);
   Run(2 * kSecondUs);
   for (size_t i = 0; i < kKeys; ++i) EXPECT_FALSE(HasRecord(kA, i)) << i;
-  EXPECT_TRUE(machines_[kA].node->cleanup().IsDrained());
+  EXPECT_TRUE(machines_[kA].node->repair().cleanup().IsDrained());
   for (const size_t owner : {kB, kX, kY}) ExpectAll(owner);
 }
 
@@ -392,7 +393,7 @@ TEST_F(MovingData, NothingIsDeletedWhileAnOwnerHasNotSaidThatItHasIt) {
   SetRing(State::kAfter);
   Run(5 * kSecondUs);
   ExpectAll(kA, 10);
-  EXPECT_FALSE(machines_[kA].node->cleanup().IsDrained());
+  EXPECT_FALSE(machines_[kA].node->repair().cleanup().IsDrained());
   Mend(kA, kY);
   Run(5 * kSecondUs);
   for (size_t i = 0; i < 10; ++i) EXPECT_FALSE(HasRecord(kA, i)) << i;

@@ -81,8 +81,8 @@ class MovingNodes : public testing::Test {
                                              .ownership = OwnershipOf(ring, IdOf(at))}));
     Node::Options options;
     options.self = IdOf(at);
-    options.fetcher = fetcher;
-    options.anti_entropy = anti_entropy;
+    options.repair.fetcher = fetcher;
+    options.repair.anti_entropy = anti_entropy;
     machine.node = std::make_unique<Node>(*machine.store, ring, options);
     for (size_t other = 0; other < kCount; ++other) {
       if (other == at || machines_[other].node == nullptr || IsCut(at, other)) continue;
@@ -132,7 +132,7 @@ class MovingNodes : public testing::Test {
     if (!id) return std::nullopt;
     const Change change = value.empty() ? Change::Delete() : Change::Put(value, kNoExpiry);
     machine.store->Write({0, key}, change, now().unix_ms);
-    machine.node->Written(*id, machine.store->effect, {}, now());
+    machine.node->writes().Written(*id, machine.store->effect, {}, now());
     return *id;
   }
   std::optional<WriteOutcome> OutcomeOf(RequestId id) const {
@@ -163,7 +163,9 @@ class MovingNodes : public testing::Test {
     const std::string key = Key(number);
     return machines_[at].store->RecordBytes({0, key}) > 0;
   }
-  bool HasArrived() { return machines_[kB].node->fetcher().Arrived() == std::vector{Moving()}; }
+  bool HasArrived() {
+    return machines_[kB].node->repair().fetcher().Arrived() == std::vector{Moving()};
+  }
 
   // A turn at each, until nobody has anything to say.
   void Settle() {
@@ -208,9 +210,9 @@ class MovingNodes : public testing::Test {
     const bool committed = machine.store->Commit().has_value();
     machine.node->Committed(committed, false, now());
     while (const auto event = machine.node->NextEvent()) {
-      if (const auto* done = std::get_if<Node::WriteDone>(&*event)) {
+      if (const auto* done = std::get_if<WriteDone>(&*event)) {
         written_[done->id] = done->outcome;
-      } else if (const auto* read = std::get_if<Node::ReadDone>(&*event)) {
+      } else if (const auto* read = std::get_if<ReadDone>(&*event)) {
         read_[{at, read->id}] = read->outcome.kind;
       }
     }

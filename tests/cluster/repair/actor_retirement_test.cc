@@ -23,7 +23,7 @@ class ActorRetirementTest : public MovingNodes {
   const ReceivedDots& ReceivedAt(size_t at) {
     return machines_[at].store->VnodeOf(Moving()).received;
   }
-  uint64_t ClosedAt(size_t at) { return machines_[at].node->retirement().closed(); }
+  uint64_t ClosedAt(size_t at) { return machines_[at].node->repair().retirement().closed(); }
 
   // The write is at X alone, and nobody is owed it, unless B is reached, which keeps it for A.
   void WriteAtXAlone(bool b_is_reached = false) {

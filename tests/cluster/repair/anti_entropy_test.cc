@@ -85,11 +85,11 @@ class AntiEntropyTest : public MovingNodes {
   }
   void CompareAll() {
     for (const size_t at : {kA, kX, kY})
-      machines_[at].node->anti_entropy().CompareNow(Moving(), now().monotonic_us);
+      machines_[at].node->repair().anti_entropy().CompareNow(Moving(), now().monotonic_us);
     Run(20 * kSecondUs);
   }
   const AntiEntropy::Totals& TotalsOf(size_t at) {
-    return machines_[at].node->anti_entropy().totals();
+    return machines_[at].node->repair().anti_entropy().totals();
   }
   uint64_t Sum(uint64_t AntiEntropy::Totals::* field) {
     return TotalsOf(kA).*field + TotalsOf(kX).*field + TotalsOf(kY).*field;
@@ -121,7 +121,7 @@ TEST_F(AntiEntropyTest, OwnersThatAreEqualSaySo) {
   EXPECT_EQ(Sum(&AntiEntropy::Totals::differed), 0U);
   EXPECT_EQ(Sum(&AntiEntropy::Totals::changed), 0U);
   EXPECT_EQ(Sum(&AntiEntropy::Totals::bytes), 0U) << "roots alone";
-  EXPECT_EQ(machines_[kA].node->anti_entropy().asked_for(), 0U);
+  EXPECT_EQ(machines_[kA].node->repair().anti_entropy().asked_for(), 0U);
 }
 
 TEST_F(AntiEntropyTest, RootsOfManyPartitionsTakeOneQuestion) {
@@ -131,9 +131,9 @@ TEST_F(AntiEntropyTest, RootsOfManyPartitionsTakeOneQuestion) {
   Run(5 * kSecondUs);
   const size_t otherwise = bytes - before;
   before = bytes;
-  machines_[kA].node->anti_entropy().CompareNow({}, now().monotonic_us);
+  machines_[kA].node->repair().anti_entropy().CompareNow({}, now().monotonic_us);
   Run(5 * kSecondUs);
-  EXPECT_EQ(machines_[kA].node->anti_entropy().asked_for(), 0U);
+  EXPECT_EQ(machines_[kA].node->repair().anti_entropy().asked_for(), 0U);
   EXPECT_EQ(TotalsOf(kA).compared, 2U * kPartitions);
   const size_t compared = bytes - before - otherwise;
   EXPECT_GT(compared, 2U * kPartitions * sizeof(uint64_t));
@@ -195,7 +195,7 @@ TEST_F(AntiEntropyTest, AScrubShowsWhatADiskLostBehindATree) {
   Damage(kX, 11);
   CompareAll();
   EXPECT_EQ(Sum(&AntiEntropy::Totals::restored), 0U) << "no tree has seen it";
-  AntiEntropy& scrubbed = machines_[kX].node->anti_entropy();
+  AntiEntropy& scrubbed = machines_[kX].node->repair().anti_entropy();
   scrubbed.SetScrubEvery(2 * kSecondUs * kPartitions / 1'000, now().monotonic_us);
   Run(3 * kSecondUs);
   EXPECT_GT(scrubbed.totals().scrubbed, 0U);
@@ -382,7 +382,7 @@ TEST_F(AntiEntropyTest, WhateverInterruptsItTheNextOneEndsIt) {
     }
     const uint64_t failed = Sum(&AntiEntropy::Totals::failed);
     for (const size_t at : {kA, kX})
-      machines_[at].node->anti_entropy().CompareNow(Moving(), now().monotonic_us);
+      machines_[at].node->repair().anti_entropy().CompareNow(Moving(), now().monotonic_us);
     messages_ = 0;
     cuts_at_message = at_message;
     Run(2 * kSecondUs);
@@ -420,14 +420,15 @@ TEST_F(AntiEntropyTest, ItComesByItselfFromTimeToTime) {
   anti_entropy.first_after_us = 5 * kSecondUs;
   RestartAll();
   Fill();
-  EXPECT_FALSE(machines_[kA].node->anti_entropy().OldestAgreement(now().monotonic_us));
+  EXPECT_FALSE(machines_[kA].node->repair().anti_entropy().OldestAgreement(now().monotonic_us));
   WriteAtOneAlone(kX, 9, "of X");
   Lose(kX, 10);
   Run(100 * kSecondUs);
   EXPECT_EQ(ValueAt(kA, 9), "of X");
   EXPECT_EQ(ValueAt(kX, 10), "v10");
   EXPECT_EQ(TotalsOf(kX).restored, 1U);
-  const auto oldest_us = machines_[kA].node->anti_entropy().OldestAgreement(now().monotonic_us);
+  const auto oldest_us =
+      machines_[kA].node->repair().anti_entropy().OldestAgreement(now().monotonic_us);
   ASSERT_TRUE(oldest_us);
   EXPECT_LT(*oldest_us, 70 * kSecondUs);
 }
@@ -450,10 +451,10 @@ TEST_F(AntiEntropyTest, NothingIsForgottenWhileRecordsAreCompared) {
   Fill(10);
   CompareAll();
   WriteAtOneAlone(kA, 1, "of A");
-  machines_[kA].node->anti_entropy().CompareNow(Moving(), now().monotonic_us);
+  machines_[kA].node->repair().anti_entropy().CompareNow(Moving(), now().monotonic_us);
   // Until it waits to look again.
   for (int i = 0; i < 20; ++i) Run(20'000);
-  ASSERT_GT(machines_[kA].node->anti_entropy().under_way(), 0U);
+  ASSERT_GT(machines_[kA].node->repair().anti_entropy().under_way(), 0U);
   Write(kA, 2, "");
   Floor all;
   for (const size_t at : {kA, kX, kY}) all.Set(machines_[at].store->ActorOf(Moving()), 1'000'000);
@@ -475,15 +476,15 @@ TEST_F(AntiEntropyTest, WhatMovesIsNotCompared) {
   Fill();
   SetRing(State::kPrepare);
   Lose(kX, 1);
-  machines_[kX].node->anti_entropy().CompareNow(Moving(), now().monotonic_us);
+  machines_[kX].node->repair().anti_entropy().CompareNow(Moving(), now().monotonic_us);
   Run(3 * kSecondUs);
   EXPECT_EQ(TotalsOf(kX).compared, 0U);
-  EXPECT_EQ(machines_[kX].node->anti_entropy().under_way(), 0U);
+  EXPECT_EQ(machines_[kX].node->repair().anti_entropy().under_way(), 0U);
 }
 
 TEST_F(AntiEntropyTest, RootsAreOfWhatIsOwned) {
   Fill();
-  EXPECT_THAT(machines_[kB].node->anti_entropy().totals(), AntiEntropy::Totals{});
+  EXPECT_THAT(machines_[kB].node->repair().anti_entropy().totals(), AntiEntropy::Totals{});
   CompareAll();
   const MerkleTree* const a = machines_[kA].store->reader().TreeOf(Moving());
   ASSERT_NE(a, nullptr);

@@ -27,7 +27,7 @@ class SharedEvictionTest : public MovingNodes {
         {.tracks = GoesByFrequency(policy) ? UsageSketch::Tracks::kFrequency
                                            : UsageSketch::Tracks::kRecency,
          .cells = 1 << 16});
-    machines_[at].node->eviction().SetTerms({.policy = policy, .samples = 5});
+    machines_[at].node->repair().eviction().SetTerms({.policy = policy, .samples = 5});
   }
   void SetPolicy(EvictionPolicy policy) {
     for (const size_t at : kOwners) SetPolicy(at, policy);
@@ -38,7 +38,7 @@ class SharedEvictionTest : public MovingNodes {
     const auto id = machine.node->BeginWrite({0, key}, {}, now());
     ASSERT_TRUE(id.has_value());
     machine.store->Write({0, key}, change, now().unix_ms);
-    machine.node->Written(*id, machine.store->effect, {}, now());
+    machine.node->writes().Written(*id, machine.store->effect, {}, now());
     Settle();
   }
   void Put(size_t at, const std::string& key, ExpireAt expire_at = kNoExpiry) {
@@ -64,13 +64,13 @@ class SharedEvictionTest : public MovingNodes {
     return keys;
   }
   void Need(size_t at, int64_t bytes, bool is_full = false) {
-    machines_[at].node->eviction().SetNeed({.bytes = bytes, .is_full = is_full},
-                                           now().monotonic_us);
+    machines_[at].node->repair().eviction().SetNeed({.bytes = bytes, .is_full = is_full},
+                                                    now().monotonic_us);
   }
   const SharedEviction::Totals& TotalsOf(size_t at) {
-    return machines_[at].node->eviction().totals();
+    return machines_[at].node->repair().eviction().totals();
   }
-  uint64_t LeftAt(size_t at) { return machines_[at].node->eviction().left_bytes(); }
+  uint64_t LeftAt(size_t at) { return machines_[at].node->repair().eviction().left_bytes(); }
   void ExpectAllEqual() {
     EXPECT_EQ(KeysAt(kX), KeysAt(kA));
     EXPECT_EQ(KeysAt(kY), KeysAt(kA));
@@ -96,7 +96,7 @@ TEST_F(SharedEvictionTest, WithoutNeedNothingIsSaidOrGoes) {
   Need(kY, -5000, true);
   const size_t before = bytes;
   for (const size_t at : kOwners) {
-    EXPECT_EQ(machines_[at].node->eviction().NextDeadline(), INT64_MAX);
+    EXPECT_EQ(machines_[at].node->repair().eviction().NextDeadline(), INT64_MAX);
   }
   Settle();
   EXPECT_EQ(bytes, before);
@@ -118,8 +118,8 @@ TEST_F(SharedEvictionTest, AllOwnersLetGoOfTheSameOnceOneNeedsRoom) {
   EXPECT_EQ(TotalsOf(kA).by_self, kKeys - left);
   EXPECT_EQ(TotalsOf(kX).by_others, kKeys - left);
   EXPECT_EQ(TotalsOf(kY).by_others, kKeys - left);
-  EXPECT_EQ(machines_[kX].node->eviction().TakeEvicted().size(), kKeys - left);
-  EXPECT_THAT(machines_[kX].node->eviction().TakeEvicted(), testing::IsEmpty());
+  EXPECT_EQ(machines_[kX].node->repair().eviction().TakeEvicted().size(), kKeys - left);
+  EXPECT_THAT(machines_[kX].node->repair().eviction().TakeEvicted(), testing::IsEmpty());
 }
 
 TEST_F(SharedEvictionTest, ThreeThatNeedRoomAtOnceDoNotMakeItThrice) {
@@ -261,7 +261,8 @@ TEST_F(SharedEvictionTest, ReadsAtOneNodeKeepAKeyEverywhere) {
   SetPolicy(EvictionPolicy::kAllKeysLru);
   Fill();
   for (int round = 0; round < 3; ++round) {
-    for (size_t i = 0; i < 20; ++i) machines_[kY].node->eviction().NoteUse({0, Name(i)}, now());
+    for (size_t i = 0; i < 20; ++i)
+      machines_[kY].node->repair().eviction().NoteUse({0, Name(i)}, now());
     Run(2 * kSecondUs);
   }
   EXPECT_EQ(TotalsOf(kY).uses_told, 60U);
@@ -311,7 +312,7 @@ TEST_F(SharedEvictionTest, WhoStaysFullThoughItAsksChoosesForItself) {
   EXPECT_LT(KeysAt(kX).size(), kKeys - 20);
   EXPECT_GT(TotalsOf(kX).alone, 0U);
   EXPECT_GT(TotalsOf(kX).unanswered, 0U);
-  EXPECT_FALSE(machines_[kX].node->eviction().is_stuck());
+  EXPECT_FALSE(machines_[kX].node->repair().eviction().is_stuck());
   EXPECT_EQ(KeysAt(kA).size(), kKeys);
   EXPECT_EQ(KeysAt(kY).size(), kKeys);
 }
@@ -321,9 +322,9 @@ TEST_F(SharedEvictionTest, WhoIsFullOfWhatMayNotGoSaysSo) {
   Fill();
   Need(kX, 60 * kBytesOfKey, true);
   Run(5 * kSecondUs);
-  EXPECT_TRUE(machines_[kX].node->eviction().is_stuck());
+  EXPECT_TRUE(machines_[kX].node->repair().eviction().is_stuck());
   Need(kX, 0);
-  EXPECT_FALSE(machines_[kX].node->eviction().is_stuck());
+  EXPECT_FALSE(machines_[kX].node->repair().eviction().is_stuck());
 }
 
 TEST_F(SharedEvictionTest, NothingIsDecidedUnderAnotherEpochOrByWhoIsNoOwner) {

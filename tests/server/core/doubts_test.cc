@@ -63,15 +63,15 @@ TEST_P(Doubts, AreDroppedWholeIfAnotherOwnerHasDecidedSince) {
   EXPECT_EQ(Run(1, std::string(kPay) + "{t}a {t}c 10"), "(integer) 110");
   Heal();
   ExpectEverywhere("MGET {t}a {t}b {t}c", "1) \"90\"\n2) \"100\"\n3) \"110\"");
-  EXPECT_EQ(NodeOf(0).doubt_resolver().dropped(), 2U);
-  EXPECT_EQ(NodeOf(0).RebuildingPartitions(), 0U);
+  EXPECT_EQ(NodeOf(0).writes().doubt_resolver().dropped(), 2U);
+  EXPECT_EQ(NodeOf(0).repair().RebuildingPartitions(), 0U);
 }
 
 TEST_P(Doubts, LastWholeIfNoOtherOwnerHasDecided) {
   RunAndLoseLinks(std::string(kPay) + "{t}a {t}b 50");
   Heal();
   ExpectEverywhere("MGET {t}a {t}b", "1) \"50\"\n2) \"150\"");
-  EXPECT_EQ(NodeOf(0).doubt_resolver().dropped(), 0U);
+  EXPECT_EQ(NodeOf(0).writes().doubt_resolver().dropped(), 0U);
 }
 
 TEST_P(Doubts, NeedOnlyOneOtherOwnerToEnd) {

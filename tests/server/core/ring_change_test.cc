@@ -54,7 +54,7 @@ class RingChange : public testing::Test {
     return hints;
   }
   size_t Rebuilding(size_t node) {
-    return nodes_.at(node).server().parts().member.node().RebuildingPartitions();
+    return nodes_.at(node).server().parts().member.node().repair().RebuildingPartitions();
   }
 
   ClusterTester nodes_{kNodes, {.n = 3, .r = 1, .w = 1}};

@@ -312,7 +312,7 @@ TEST(Scenarios, ANodeWithAnEmptyDiskHidesNothing) {
   cluster.at(1).server().parts().replica.hints().Clear();
   cluster.HealAll();
   for (const size_t node : {0U, 2U, 1U}) EXPECT_EQ(cluster.Run(node, "GET k"), "\"v\"") << node;
-  EXPECT_GT(cluster.at(0).server().parts().member.node().RebuildingPartitions(), 0U);
+  EXPECT_GT(cluster.at(0).server().parts().member.node().repair().RebuildingPartitions(), 0U);
 }
 
 }  // namespace

@@ -46,7 +46,8 @@ TEST(MembershipDriver, ThreeServersFormAClusterAndServe) {
     EXPECT_EQ(cluster.Run(i, "DYN.QUORUM R 3 GET k"), "\"v\"") << i;
     EXPECT_THAT(cluster.Run(i, "CLUSTER INFO"), HasSubstr("cluster_known_nodes:3\\r")) << i;
     EXPECT_THAT(cluster.Run(i, "CLUSTER INFO"), HasSubstr("cluster_current_epoch:2\\r")) << i;
-    EXPECT_EQ(cluster.at(i).server().parts().member.node().RebuildingPartitions(), 0U) << i;
+    EXPECT_EQ(cluster.at(i).server().parts().member.node().repair().RebuildingPartitions(), 0U)
+        << i;
     EXPECT_THAT(cluster.Run(i, "CLUSTER RING"), HasSubstr("\\n  0000000000000066  node-2:"));
   }
 }

@@ -1,0 +1,37 @@
+// Tells the peers while this node's disk is full. Such a node costs them no more than one that is
+// away: they ask it last for copies of values, and other nodes coordinate the writes.
+#pragma once
+
+#include <cstdint>
+
+#include "cluster/base/time.h"
+#include "cluster/members/peers.h"
+#include "cluster/replica/replica.h"
+
+namespace cartwheel::cluster {
+
+class DiskWatch {
+ public:
+  // Both outlive it.
+  DiskWatch(Replica& store, Peers& peers) : store_(store), peers_(peers) {}
+
+  // The node keeps to reads and deletions.
+  bool is_full() const { return next_look_us_ != INT64_MAX; }
+
+  void OnFailedCommit(Time now) {
+    if (!is_full()) Look(now);
+  }
+  void OnTime(Time now) {
+    if (now.monotonic_us >= next_look_us_) Look(now);
+  }
+  int64_t NextDeadline() const { return next_look_us_; }
+
+ private:
+  void Look(Time now);
+
+  Replica& store_;
+  Peers& peers_;
+  int64_t next_look_us_ = INT64_MAX;
+};
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,61 @@
+// Owners change while requests are under way (ring.h), so a question to a replica carries the epoch
+// of its partition. A node that knows a later epoch refuses the question. A node that does not know
+// the epoch yet keeps the message until it does.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cluster/base/time.h"
+#include "cluster/coordinator/node_statistics.h"
+#include "cluster/wire/message_codec.h"
+
+namespace cartwheel::cluster {
+
+class EpochGate {
+ public:
+  enum class Verdict : uint8_t { kServe, kStale, kParked };
+  struct Parked {
+    NodeId from;
+    int64_t since_us;
+    std::string frame;
+  };
+
+  explicit EpochGate(NodeStatistics& statistics) : statistics_(statistics) {}
+
+  template <typename M>
+  Verdict Admit(NodeId from, const M& message, uint64_t own_epoch, Time now) {
+    if (message.epoch == own_epoch) return Verdict::kServe;
+    if (message.epoch < own_epoch) return RefuseStale();
+    Park(from, message, now);
+    return Verdict::kParked;
+  }
+  template <typename M>
+  void Park(NodeId from, const M& message, Time now) {
+    Parked parked{.from = from, .since_us = now.monotonic_us, .frame = {}};
+    AppendFrame(message, parked.frame);
+    Keep(std::move(parked));
+  }
+  // Call after the ring has changed. The caller handles these messages as if they came now.
+  std::deque<Parked> TakeParked(Time now);
+  void PeerDown(NodeId peer);
+
+  // The node knows of a later change of the owners than this one.
+  void NoteAhead(NodeId node);
+  std::vector<NodeId> TakeAhead() { return std::exchange(ahead_, {}); }
+
+ private:
+  Verdict RefuseStale();
+  void Keep(Parked parked);
+
+  NodeStatistics& statistics_;
+  std::deque<Parked> parked_;
+  size_t parked_bytes_ = 0;
+  std::vector<NodeId> ahead_;
+};
+
+}  // namespace cartwheel::cluster

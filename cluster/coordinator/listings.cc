@@ -1,0 +1,154 @@
+#include "cluster/coordinator/listings.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "cluster/base/slot.h"
+
+namespace cartwheel::cluster {
+
+RequestId Listings::Begin(Database database, ScanPlace from, ScanPlace until, size_t count,
+                          const Levels& levels, Time now) {
+  const RequestId id = context_.numbers.Take();
+  const ListKeys question{.database = database,
+                          .from = from,
+                          .until = until,
+                          .count = ShareOfPage(context_.ring, count)};
+  ListQuorum quorum(context_.ring, HealthyNear(), levels, from, until, options_, now.monotonic_us);
+  Request& request = table_.Add(id, std::make_unique<Request>(std::move(quorum), question));
+  request.epoch = EpochOf(question);
+  Ask(request, now);
+  return id;
+}
+
+std::optional<ListDone> Listings::TakeDone() {
+  if (const Request* const last = table_.TakeLastReported()) table_.Erase(last->id);
+  const Request* const request = table_.TakeDone();
+  if (request == nullptr) return std::nullopt;
+  return ListDone{request->id, request->failed ? kNothingRead : *request->quorum.outcome(),
+                  &request->quorum};
+}
+
+std::vector<NodeId> Listings::HealthyNear() const {
+  std::vector<NodeId> healthy = routing_.Healthy();
+  std::erase_if(healthy, [this](NodeId node) { return !context_.ring.IsNear(node); });
+  return healthy;
+}
+
+// The largest epoch of the partitions that are listed.
+uint64_t Listings::EpochOf(const ListKeys& question) const {
+  uint64_t epoch = 0;
+  const Partition last = PartitionOf(SlotAt(question.until - 1));
+  for (Partition at = PartitionOf(SlotAt(question.from)); at <= last; ++at)
+    epoch = std::max(epoch, context_.ring.EpochOf(at));
+  return epoch;
+}
+
+void Listings::Ask(Request& request, Time now) {
+  request.question.id = request.wire_id();
+  request.question.epoch = request.epoch;
+  for (const NodeId node : HealthyNear()) {
+    if (node == context_.self) {
+      if (context_.turn.has_staged()) listed_in_turn_.push_back(request.id);
+      request.quorum.Answered(node, Answer(request.question, now), now.monotonic_us);
+    } else if (!context_.peers.Send(node, request.question)) {
+      request.quorum.Lost(node, now.monotonic_us);
+    }
+  }
+  Pump(request);
+}
+
+ListQuorum::Answer Listings::Answer(const ListKeys& asked, Time now) const {
+  constexpr uint64_t kMostKeys = 65'536;
+  Replica& store = context_.store;
+  ListQuorum::Answer answer;
+  answer.page = store.List(asked.database, asked.from, asked.until,
+                           std::min(asked.count, kMostKeys), now.unix_ms);
+  answer.database_keys = store.counts(asked.database).keys;
+  // Expired keys stay for a second here, and a flush does not see them.
+  if (asked.count == 0)
+    answer.database_keys -= store.reaper().CountExpired(asked.database, now.unix_ms);
+  const Partition last = PartitionOf(SlotAt(std::max(answer.page.next, asked.from + 1) - 1));
+  for (Partition at = PartitionOf(SlotAt(asked.from)); at <= last; ++at) {
+    const bool rebuilds = context_.ring.Owns(context_.self, at) && !store.IsComplete(at);
+    answer.complete = answer.complete && !rebuilds;
+  }
+  return answer;
+}
+
+void Listings::Pump(Request& request) {
+  request.quorum.IsOver() ? table_.NoteDone(request) : table_.Schedule(request);
+}
+
+// A listing with a stale epoch is answered too. The answer names this node's epoch.
+void Listings::On(NodeId from, const ListKeys& message, Time now) {
+  const uint64_t own = EpochOf(message);
+  if (epochs_.Admit(from, message, own, now) == EpochGate::Verdict::kParked) return;
+  const ListQuorum::Answer answer = Answer(message, now);
+  const auto& keys = answer.page.keys;
+  context_.peers.Send(from, KeyList{.id = message.id,
+                                    .epoch = own,
+                                    .complete = answer.complete,
+                                    .database_keys = answer.database_keys,
+                                    .next = answer.page.next,
+                                    .keys = {keys.begin(), keys.end()}});
+}
+
+void Listings::On(NodeId from, const KeyList& message, Time now) {
+  Request* const request = table_.FindByWire(message.id);
+  if (request == nullptr) return;
+  if (message.epoch > request->epoch) return epochs_.NoteAhead(from);
+  request->quorum.Answered(
+      from,
+      {.page = {.next = message.next, .keys = {message.keys.begin(), message.keys.end()}},
+       .complete = message.complete,
+       .database_keys = message.database_keys},
+      now.monotonic_us);
+  Pump(*request);
+}
+
+void Listings::PeerDown(NodeId peer, Time now) {
+  table_.ForEach([&](Request& request) {
+    request.quorum.Lost(peer, now.monotonic_us);
+    Pump(request);
+  });
+}
+
+void Listings::RingChanged(Time now) {
+  table_.ForEach([&](Request& request) {
+    if (!context_.status.in_cluster || EpochOf(request.question) != request.epoch)
+      Restart(request, now);
+  });
+}
+
+void Listings::Restart(Request& request, Time now) {
+  if (request.IsOver()) return;
+  if (!context_.status.in_cluster) {
+    request.failed = true;
+    return table_.NoteDone(request);
+  }
+  ++context_.statistics.restarted;
+  request.BeginAttempt(EpochOf(request.question));
+  request.quorum.Restart(HealthyNear());
+  Ask(request, now);
+}
+
+void Listings::OnTime(Time now) {
+  while (Request* const request = table_.TakeDue(now.monotonic_us)) {
+    request->quorum.OnTime(now.monotonic_us);
+    Pump(*request);
+  }
+}
+
+// A listing that is reported already is the caller's.
+void Listings::Committed(bool committed, Time now) {
+  table_.DropNeedlessDeadlines();
+  for (const RequestId id : std::exchange(listed_in_turn_, {})) {
+    Request* const request = committed ? nullptr : table_.Find(id);
+    if (request == nullptr || request->stage == RequestHead::Stage::kReported) continue;
+    request->quorum.IsOver() ? void(request->failed = true) : Restart(*request, now);
+  }
+}
+
+}  // namespace cartwheel::cluster

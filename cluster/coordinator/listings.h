@@ -1,0 +1,71 @@
+// Lists of keys, for SCAN, KEYS and DBSIZE: those that this node gathers from the members of its
+// region, and its own share of those that other nodes gather.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "cluster/coordinator/epoch_gate.h"
+#include "cluster/coordinator/list_quorum.h"
+#include "cluster/coordinator/node_context.h"
+#include "cluster/coordinator/request_table.h"
+#include "cluster/coordinator/routing.h"
+
+namespace cartwheel::cluster {
+
+struct ListDone {
+  RequestId id{};
+  ReadOutcome outcome;
+  const ListQuorum* list = nullptr;  // valid until the next event is taken
+};
+
+class Listings {
+ public:
+  // All references outlive it.
+  Listings(const NodeContext& context, const Routing& routing, EpochGate& epochs,
+           const ReadQuorum::Options& options)
+      : context_(context), routing_(routing), epochs_(epochs), options_(options) {}
+
+  // As Node::BeginList.
+  RequestId Begin(Database database, ScanPlace from, ScanPlace until, size_t count,
+                  const Levels& levels, Time now);
+  std::optional<ListDone> TakeDone();
+  size_t size() const { return table_.size(); }
+
+  void On(NodeId from, const ListKeys& message, Time now);
+  void On(NodeId from, const KeyList& message, Time now);
+  void PeerDown(NodeId peer, Time now);
+  void RingChanged(Time now);
+  void OnTime(Time now);
+  void Postpone(int64_t by_us, NodeId node) { table_.Postpone(by_us, node); }
+  int64_t NextDeadline() const { return table_.NextDeadline(); }
+  void Committed(bool committed, Time now);
+
+ private:
+  struct Request : RequestHead {
+    Request(ListQuorum its_quorum, const ListKeys& its_question)
+        : quorum(std::move(its_quorum)), question(its_question) {}
+    bool IsOver() const { return failed || quorum.IsOver(); }
+
+    ListQuorum quorum;
+    ListKeys question;
+    bool failed = false;  // this node's answer has not been kept, or it is in no cluster
+  };
+
+  std::vector<NodeId> HealthyNear() const;
+  uint64_t EpochOf(const ListKeys& question) const;
+  void Ask(Request& request, Time now);
+  ListQuorum::Answer Answer(const ListKeys& asked, Time now) const;
+  void Pump(Request& request);
+  void Restart(Request& request, Time now);
+
+  NodeContext context_;
+  const Routing& routing_;
+  EpochGate& epochs_;
+  ReadQuorum::Options options_;
+  RequestTable<Request> table_;
+  std::vector<RequestId> listed_in_turn_;  // answered here with what the turn has staged
+};
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,461 @@
+#include "cluster/coordinator/reads.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "cluster/base/slot.h"
+#include "cluster/record/pages.h"
+#include "cluster/record/shown_dots.h"
+#include "cluster/replica/page_answers.h"
+#include "storage/check.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::cluster {
+namespace {
+
+// The answer that lacks a replacement of the items may be older than the pages that belong to it
+// (R15). If it lacks that once more, its replica is stale.
+constexpr uint64_t kMostAttemptsForCleared = 2;
+bool DiffersInCleared(const Container* answer, const Container& others) {
+  return answer != nullptr && answer->paging && others.paging &&
+         DecodeCleared(answer->paging->cleared) != DecodeCleared(others.paging->cleared);
+}
+
+}  // namespace
+
+Reads::Reads(const NodeContext& context, EpochGate& epochs, Deciders& deciders,
+             const ReadQuorum::Options& options)
+    : self_(context.self),
+      store_(context.store),
+      ring_(context.ring),
+      peers_(context.peers),
+      status_(context.status),
+      turn_(context.turn),
+      numbers_(context.numbers),
+      statistics_(context.statistics),
+      epochs_(epochs),
+      deciders_(deciders),
+      options_(options) {}
+
+// ---- beginning and end
+
+RequestId Reads::Begin(const KeyRef& ref, const Levels& levels, const Context* session, Time now,
+                       std::vector<ItemPlace> places, Term term, bool needs_knowledge) {
+  ++statistics_.reads;
+  if (!status_.in_cluster) return FailedRead(ref, levels, now);
+  const Partition partition = PartitionOfKey(ref.key);
+  const Candidates candidates = CandidatesFor(partition);
+  Context seen = session == nullptr ? Context() : *session;
+  if (!store_.IsComplete(partition)) SeeOwnWrites(ref, partition, seen);
+  ReadQuorum::Options options = options_;
+  options.needs_majority = term != kNoTerm;
+  options.needs_knowledge = needs_knowledge;
+  if (options.needs_majority) options.deadline_us /= 2;  // a plain write may go on without
+  Request& request =
+      Add(std::make_unique<Request>(candidates, levels, seen, options, now.monotonic_us), ref,
+          partition);
+  request.term = term;
+  request.pages = {.failures = catch_up_.failures(), .places = std::move(places)};
+  if (!ring_.Owns(self_, partition)) NoteOwnHint(request, candidates);
+  Pump(request, now);
+  return request.id;
+}
+
+Reads::Request& Reads::Add(std::unique_ptr<Request> request, const KeyRef& ref,
+                           Partition partition) {
+  request->epoch = ring_.EpochOf(partition);
+  request->database = ref.database;
+  request->key = spare_keys_.Take();
+  request->key = ref.key;
+  request->partition = partition;
+  return table_.Add(numbers_.Take(), std::move(request));
+}
+
+// A node in no cluster has no replica to ask.
+RequestId Reads::FailedRead(const KeyRef& ref, const Levels& levels, Time now) {
+  const Candidates self = {Candidate{.node = self_, .owner = true}};
+  Request& request =
+      Add(std::make_unique<Request>(self, levels, Context(), options_, now.monotonic_us), ref,
+          PartitionOfKey(ref.key));
+  request.failed = true;
+  table_.NoteDone(request);
+  return request.id;
+}
+
+// Healthy nodes come first. Among owners this node leads, since its answer costs nothing, and the
+// others follow by how fast they usually answer.
+Reads::Candidates Reads::CandidatesFor(Partition partition) const {
+  Candidates candidates;
+  const size_t owners = ring_.OwnersOf(partition).size();
+  for (const NodeId node : ring_.PreferenceList(partition)) {
+    candidates.push_back({.node = node,
+                          .owner = candidates.size() < owners,
+                          .healthy = node == self_ || peers_.IsHealthy(node)});
+  }
+  const auto rank = [this](const Candidate& candidate) {
+    const int64_t answer = candidate.node == self_ ? -1 : peers_.TypicalAnswer(candidate.node);
+    return std::tuple(!candidate.healthy, !candidate.owner, candidate.owner ? answer : 0);
+  };
+  const auto before = [&](const Candidate& a, const Candidate& b) { return rank(a) < rank(b); };
+  // Insertion: few, mostly in order, and equal ones stay so.
+  for (auto at = candidates.begin(); at != candidates.end(); ++at) {
+    std::rotate(std::upper_bound(candidates.begin(), at, *at, before), at, at + 1);
+  }
+  return candidates;
+}
+
+// While it rebuilds its replica is not to be believed, but for what it has written since: copies of
+// that may still be on their way to the others, which the read overtakes.
+void Reads::SeeOwnWrites(const KeyRef& ref, Partition partition, Context& seen) {
+  const auto own = store_.LoadContainer(ref, loaded_);
+  if (!own) return;
+  const ActorId self = store_.ActorOf(partition);
+  for (const Context::Interval& interval : (*own)->context.intervals()) {
+    if (interval.actor != self) continue;
+    Context written;
+    written.AppendInterval(interval);
+    seen.Join(written);
+  }
+}
+
+// A command meets what this stand-in holds of the key, whichever nodes answer the read. Its pages
+// are loaded only if there is an owner to ask about them.
+void Reads::NoteOwnHint(Request& request, const Candidates& candidates) {
+  const auto own = store_.LoadContainer(request.ref(), loaded_);
+  if (!own) return;
+  const auto can_judge = [](const Candidate& each) { return each.owner && each.healthy; };
+  const LargeCollection* const large = (*own)->paging && std::ranges::any_of(candidates, can_judge)
+                                           ? store_.pages().Find(request.ref())
+                                           : nullptr;
+  NoteOldHint(request, **own);
+  if (large == nullptr) return;
+  const auto told = TellPages(store_.pages(), *large, {.at_once = true});
+  if (told) NoteOldHint(request, told->pages);
+  request.pages.is_too_large = !told && told.error() == Refusal::kTooLarge;
+}
+
+// Returns whether the owners have to be asked about more dots.
+bool Reads::NoteOldHint(Request& request, const Container& record) {
+  if ((record.IsDeleted() && !record.paging) || IsPlanted(Mutation::kBelievesOldHints))
+    return false;
+  if (request.old_hints == nullptr) request.old_hints = std::make_unique<OldHints>();
+  return request.old_hints->Add(record);
+}
+
+std::optional<ReadDone> Reads::TakeDone() {
+  if (Request* const last = table_.TakeLastReported()) RemoveIfOver(*last);
+  const Request* const request = table_.TakeDone();
+  if (request == nullptr) return std::nullopt;
+  const ReadQuorum& quorum = request->quorum;
+  if (request->failed) return ReadDone{request->id, kNothingRead, &quorum.merged()};
+  storage::Check(quorum.outcome().has_value(), "a read that is done has an outcome");
+  return ReadDone{.id = request->id,
+                  .outcome = *quorum.outcome(),
+                  .merged = &quorum.merged(),
+                  .uncommitted = request->shows_turn == turn_.number(),
+                  .is_too_large = request->pages.is_too_large,
+                  .is_agreed = request->term != kNoTerm && !ring_.IsMoving(request->partition) &&
+                               quorum.IsAgreed(),
+                  .have_all_answered = quorum.outcome()->session_missed && quorum.HaveAllAnswered(),
+                  .is_sloppy = quorum.IsSloppy()};
+}
+
+void Reads::RemoveIfOver(Request& request) {
+  if (!table_.MayErase(request)) return;
+  spare_keys_.Keep(std::move(request.key));
+  table_.Erase(request.id);
+}
+
+// ---- what the quorum asks for
+
+// The request may be gone afterwards.
+void Reads::Pump(Request& request, Time now) {
+  while (request.quorum.HasOutputs()) {
+    for (const ReadQuorum::Output& output : request.quorum.TakeOutputs()) {
+      if (const auto* send = std::get_if<ReadQuorum::Send>(&output)) {
+        Ask(request, send->node, now);
+      } else if (const auto* repair = std::get_if<ReadQuorum::Repair>(&output)) {
+        RepairReplica(request, repair->node, repair->actor, now);
+      } else {
+        NoteOutcome(request, std::get<ReadOutcome>(output), now);
+      }
+    }
+  }
+  table_.Schedule(request);
+  RemoveIfOver(request);
+}
+
+// A node that is taken out loses its links a moment before it learns why. So it waits for that word
+// before it reports a failure.
+void Reads::NoteOutcome(Request& request, const ReadOutcome& outcome, Time now) {
+  constexpr int64_t kWordComesWithinUs = 1'000'000;
+  statistics_.degraded_reads += outcome.degraded ? 1 : 0;
+  statistics_.ryw_misses += outcome.session_missed ? 1 : 0;
+  statistics_.reads_without_owner += outcome.without_owner ? 1 : 0;
+  const bool too_few = outcome.kind == ReadOutcome::Kind::kTooFew;
+  statistics_.failed_reads += too_few ? 1 : 0;
+  if (!too_few || !status_.owns_nothing) return table_.NoteDone(request);
+  request.told_at_us = now.monotonic_us + kWordComesWithinUs;
+  table_.WakeAt(request, request.told_at_us);
+}
+
+void Reads::Ask(Request& request, NodeId node, Time now) {
+  ReadQuorum& quorum = request.quorum;
+  if (node == self_) return AnswerOwn(request, now);
+  auto pages = catch_up_.Question(node, request.ref(), request.pages);
+  const bool wants_root = pages && pages->at_once;
+  const Term term = ring_.Owns(node, request.partition) ? request.term : kNoTerm;
+  DotList dots = quorum.session_dots();
+  if (const auto& hints = request.old_hints)
+    dots.insert(dots.end(), hints->dots().begin(), hints->dots().end());
+  const bool sent =
+      peers_.SendAnyway(node, Read{.id = request.wire_id(),
+                                   .ref = request.ref(),
+                                   .epoch = request.epoch,
+                                   .session_dots = std::move(dots),
+                                   .known = wants_root ? std::nullopt : Known(request),
+                                   .pages = std::move(pages),
+                                   .term = term});
+  if (!sent) quorum.Lost(node, now.monotonic_us);
+}
+
+// Replicas mostly agree: then nobody has to send what is here already.
+const std::optional<ContainerDigest>& Reads::Known(Request& request) {
+  const ReadQuorum& quorum = request.quorum;
+  if (!request.known && quorum.Knows(self_)) {
+    request.known = DigestOf(quorum.merged(), encoded_);
+  }
+  return request.known;
+}
+
+void Reads::AnswerOwn(Request& request, Time now) {
+  ReadQuorum& quorum = request.quorum;
+  const auto container = store_.LoadContainer(request.ref(), loaded_);
+  if (!container) return quorum.Lost(self_, now.monotonic_us);
+  if ((*container)->paging) request.pages.is_paged = true;
+  request.shows_doubt |= store_.doubts().LastOf(request.partition, request.ref()) != nullptr;
+  const DotList received = store_.ReceivedOf(request.partition, quorum.session_dots());
+  if (turn_.has_staged()) {
+    read_of_turn_.push_back(request.id);
+    request.shows_turn = turn_.number();
+  }
+  quorum.Answered(self_,
+                  {.container = *container,
+                   .complete = store_.IsComplete(request.partition),
+                   .actor = store_.ActorOf(request.partition),
+                   .received = received},
+                  now.monotonic_us);
+}
+
+void Reads::RepairReplica(Request& request, NodeId node, ActorId actor, Time now) {
+  const ReadQuorum& quorum = request.quorum;
+  // Hints and comparisons bring pages. A node that borrows them has just come to know all.
+  const OptionalPaging& paging = quorum.merged().paging;
+  if (paging && paging->pages.size() > 1) return;
+  if (request.shows_doubt && !IsPlanted(Mutation::kShowsDoubts)) return;
+  if (!std::exchange(request.has_repaired, true)) ++statistics_.divergent_reads;
+  ++statistics_.repairs;
+  const DotList dots = DotsOfVersions(quorum.merged());
+  if (node == self_) {
+    std::ignore =
+        store_.MergeCopy(request.ref(), quorum.merged(), dots, now.unix_ms, Cause::kRepair);
+    turn_.Stage();
+    return;
+  }
+  peers_.Send(node, Replicate{.ref = request.ref(),
+                              .epoch = request.epoch,
+                              .target = actor,
+                              .dots = dots,
+                              .container = quorum.merged()});
+}
+
+// ---- answers
+
+void Reads::On(NodeId from, const ReadReply& message, Time now) {
+  Request* const request = table_.FindByWire(message.id);
+  if (request == nullptr || request->failed) {
+    if (message.pages) WakePageReads(from, nullptr, now);
+    return;
+  }
+  if (message.refusal == Refusal::kStale) {
+    epochs_.NoteAhead(from);
+    if (!request->quorum.outcome()) return;  // it begins again when this node knows the epoch too
+  }
+  if (message.refusal == Refusal::kLaterTerm) deciders_.Deposed(request->partition, request->term);
+  const bool is_paged = request->pages.is_paged || (message.container && message.container->paging);
+  if (is_paged && !CatchUp(*request, from, message, now)) return;
+  peers_.NoteAnswer(from, now.monotonic_us - request->began_us);
+  // A replica may claim to match a digest only if it was sent one, and does not rebuild.
+  const bool in_vain = message.as_known && !(message.complete && request->known);
+  if (message.refusal != Refusal::kNone || in_vain) {
+    request->quorum.Lost(from, now.monotonic_us);
+  } else if (!TakeAnswer(*request, from, message, now)) {
+    return Restart(*request, now);
+  }
+  Pump(*request, now);
+}
+
+// Returns false if the read has to begin again instead.
+bool Reads::TakeAnswer(Request& request, NodeId from, const ReadReply& message, Time now) {
+  ReadQuorum& quorum = request.quorum;
+  const bool is_owner = ring_.Owns(from, request.partition);
+  const bool owns = ring_.Owns(self_, request.partition);
+  if (is_owner) peers_.LearnActor(from, request.partition, message.actor);
+  const Container* container = message.container ? &*message.container : nullptr;
+  std::optional<Container> with_pages;
+  if (message.pages && container != nullptr && !owns)
+    container = &with_pages.emplace(Sync(*container, message.pages->pages));
+  // A stand-in, and an owner that rebuilds, may hold what was deleted and forgotten (R14).
+  const bool may_be_old = container != nullptr &&
+                          (is_owner ? !message.complete : !IsPlanted(Mutation::kBelievesOldHints));
+  // An owner is told only the pages that it lacks. A root alone shows no item as deleted.
+  const bool has_all_items = container == nullptr || !container->paging || with_pages;
+  std::optional<Container> kept;
+  if (may_be_old && owns && store_.IsComplete(request.partition)) {
+    kept = store_.WithoutForgotten(request.ref(), *container, now.unix_ms);
+  } else if (may_be_old && !is_owner && !quorum.outcome() && NoteOldHint(request, *container)) {
+    return false;
+  } else if (is_owner && message.complete && !message.as_known && request.old_hints &&
+             has_all_items) {
+    kept = request.old_hints->WithDeletions(container == nullptr ? Container() : *container,
+                                            message.received);
+  }
+  if (kept) container = &*kept;
+  if (!quorum.outcome() && request.attempt < kMostAttemptsForCleared &&
+      DiffersInCleared(container, quorum.merged()))
+    return false;
+  quorum.Answered(from,
+                  {.container = container,
+                   .complete = message.complete,
+                   .actor = message.actor,
+                   .received = message.received,
+                   .same_as = message.as_known ? self_ : kNoNode},
+                  now.monotonic_us);
+  return true;
+}
+
+// Returns whether the answer is one for the quorum. If not, the request may be gone.
+bool Reads::CatchUp(Request& request, NodeId from, const ReadReply& message, Time now) {
+  using Next = PageCatchUp::Next;
+  ReadQuorum& quorum = request.quorum;
+  if (request.pages.failures != catch_up_.failures() ||
+      request.epoch != ring_.EpochOf(request.partition)) {
+    WakePageReads(from, &request, now);
+    Restart(request, now);
+    return false;
+  }
+  request.pages.is_too_large |= message.refusal == Refusal::kTooLarge;
+  if (message.refusal != Refusal::kNone) {
+    WakePageReads(from, &request, now);
+    return true;
+  }
+  const PageCatchUp::Taken taken =
+      catch_up_.Take(from, request.ref(), request.pages, message, now.unix_ms);
+  turn_.Stage(taken.merged);
+  if (turn_.has_staged() && std::exchange(request.shows_turn, turn_.number()) != turn_.number())
+    read_of_turn_.push_back(request.id);
+  const bool is_over = taken.next == Next::kCounts || taken.next == Next::kFailed;
+  if (is_over && request.pages.places.empty()) WakePageReads(from, &request, now);
+  std::erase_if(catch_up_.waiting(), [&](const auto& each) {
+    Request* const other = table_.FindByWire(each.second);
+    if (other == nullptr || (other == &request && each.first == from)) return true;
+    if (each.first == from && other->ref() == request.ref() && request.pages.places.empty())
+      other->quorum.Prolong(from, now.monotonic_us);
+    return false;
+  });
+  if (taken.next == Next::kCounts) return true;
+  taken.next == Next::kFailed ? quorum.Lost(from, now.monotonic_us)
+                              : quorum.Prolong(from, now.monotonic_us);
+  if (taken.next == Next::kAsksAgain) Ask(request, from, now);
+  if (taken.next == Next::kWaits) catch_up_.waiting().emplace_back(from, request.wire_id());
+  Pump(request, now);
+  return false;
+}
+
+// The read that has asked the peer for pages asks no more, so the reads of its key that have waited
+// ask themselves. If that read is gone, `leader` is nullptr, and the reads of all keys ask.
+void Reads::WakePageReads(NodeId peer, const Request* leader, Time now) {
+  for (const auto& [asked, id] : std::exchange(catch_up_.waiting(), {})) {
+    Request* const other = table_.FindByWire(id);
+    if (other == nullptr) continue;
+    if (asked != peer || other == leader || (leader != nullptr && other->ref() != leader->ref())) {
+      catch_up_.waiting().emplace_back(asked, id);
+      continue;
+    }
+    other->quorum.Prolong(peer, now.monotonic_us);
+    Ask(*other, peer, now);
+    Pump(*other, now);
+  }
+}
+
+// ---- links, owners, time and the end of a turn
+
+void Reads::PeerDown(NodeId peer, Time now) {
+  table_.ForEach([&](Request& request) {
+    request.quorum.Lost(peer, now.monotonic_us);
+    Pump(request, now);
+  });
+}
+
+void Reads::RingChanged(Time now) {
+  table_.ForEach([&](Request& request) {
+    if (!status_.in_cluster || ring_.EpochOf(request.partition) != request.epoch)
+      Restart(request, now);
+  });
+}
+
+void Reads::OnDroppedRecords(std::span<const Partition> partitions, Time now) {
+  table_.ForEach([&](Request& request) {
+    if (request.shows_doubt && std::ranges::binary_search(partitions, request.partition))
+      ReadAgain(request, now);
+  });
+}
+
+// This node has answered with what it has not kept. A read that is reported is the caller's.
+void Reads::ReadAgain(Request& request, Time now) {
+  if (request.stage == RequestHead::Stage::kReported) return;
+  request.quorum.outcome() ? void(request.failed = true) : Restart(request, now);
+}
+
+// A read that has its outcome ends under the owners that it began with.
+void Reads::Restart(Request& request, Time now) {
+  if (std::exchange(request.told_at_us, 0) != 0) return table_.NoteDone(request);
+  if (request.quorum.outcome() || request.failed) return;
+  if (!status_.in_cluster) {
+    request.failed = true;
+    return table_.NoteDone(request);
+  }
+  ++statistics_.restarted;
+  request.BeginAttempt(ring_.EpochOf(request.partition));
+  request.known.reset();
+  request.pages.failures = catch_up_.failures();
+  request.quorum.Restart(CandidatesFor(request.partition), now.monotonic_us);
+  Pump(request, now);
+}
+
+void Reads::OnTime(Time now) {
+  while (Request* const request = table_.TakeDue(now.monotonic_us)) {
+    if (request->told_at_us != 0 && now.monotonic_us >= request->told_at_us) {
+      request->told_at_us = 0;
+      table_.NoteDone(*request);
+    }
+    request->quorum.OnTime(now.monotonic_us);
+    Pump(*request, now);
+  }
+}
+
+void Reads::Committed(bool committed, Time now) {
+  constexpr size_t kScratchKept = 1 << 20;
+  if (encoded_.capacity() > kScratchKept) std::string().swap(encoded_);
+  loaded_.Trim();
+  table_.DropNeedlessDeadlines();
+  if (committed) return read_of_turn_.clear();
+  catch_up_.OnFailedCommit();
+  const Peers::Whole whole(peers_);
+  for (const RequestId id : std::exchange(read_of_turn_, {})) {
+    if (Request* const request = table_.Find(id)) ReadAgain(*request, now);
+  }
+}
+
+}  // namespace cartwheel::cluster

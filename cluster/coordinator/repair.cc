@@ -1,0 +1,119 @@
+#include "cluster/coordinator/repair.h"
+
+#include <algorithm>
+
+namespace cartwheel::cluster {
+
+Repair::Repair(const NodeContext& context, const Options& options)
+    : store_(context.store),
+      peers_(context.peers),
+      status_(context.status),
+      turn_(context.turn),
+      statistics_(context.statistics),
+      gate_(store_.doubts(), peers_),
+      delivery_(store_, context.ring, peers_, gate_, options.hints),
+      collector_(store_, context.ring, peers_, context.self, options.collector),
+      fetcher_(store_, context.ring, peers_, context.self, options.fetcher),
+      cleanup_(store_, context.ring, peers_, context.self, options.cleanup),
+      retirement_(store_, context.ring, collector_, cleanup_, peers_, context.self,
+                  options.retirement),
+      anti_entropy_(store_, context.ring, collector_, peers_, gate_, context.self,
+                    options.anti_entropy),
+      eviction_(store_, context.ring, collector_, peers_, context.self, options.eviction),
+      copies_(context.self) {}
+
+void Repair::PeerUp(NodeId peer, Time now) {
+  copies_.PeerUp(peer);
+  TellRebuilding(now);
+  if (const auto news = copies_.ForNewLink()) peers_.Send(peer, *news);
+  collector_.PeerUp(peer);
+  fetcher_.Wake(now.monotonic_us);
+  delivery_.Wake(now.monotonic_us);
+}
+
+void Repair::PeerDown(NodeId peer, Time now) {
+  gate_.PeerDown(peer);
+  delivery_.PeerDown(peer);
+  fetcher_.PeerDown(peer, now.monotonic_us);
+  anti_entropy_.PeerDown(peer, now.monotonic_us);
+  retirement_.PeerDown(peer);
+}
+
+void Repair::RingChanged(const PartitionSet& changed, Time now) {
+  collector_.RingChanged(changed);
+  fetcher_.RingChanged(now.monotonic_us);
+  cleanup_.SetInCluster(status_.in_cluster);
+  cleanup_.RingChanged(now.monotonic_us);
+  anti_entropy_.RingChanged(changed, now.monotonic_us);
+  eviction_.RingChanged(changed);
+  retirement_.RingChanged(changed);
+  delivery_.Wake(now.monotonic_us);
+  TellRebuilding(now);
+}
+
+void Repair::OnDroppedRecords(Time now) {
+  fetcher_.Wake(now.monotonic_us);
+  TellRebuilding(now);
+}
+
+void Repair::OnTime(Time now) {
+  if (now.monotonic_us >= delivery_.NextDeadline()) {
+    turn_.Stage();
+    delivery_.OnTime(now.monotonic_us);
+  }
+  const TombstoneCollector::Step step = collector_.OnTime(now.monotonic_us);
+  statistics_.deletions_forgotten += step.forgotten;
+  turn_.Stage(step.forgotten + step.completed > 0);
+  turn_.Stage(fetcher_.OnTime(now.monotonic_us));
+  anti_entropy_.SetSources(fetcher_.ToCompareWith(), now.monotonic_us);
+  turn_.Stage(anti_entropy_.OnTime(now));
+  for (const auto& [partition, source] : anti_entropy_.TakeCompared())
+    fetcher_.Compared(partition, source, now.monotonic_us);
+  turn_.Stage(eviction_.OnTime(now));
+  turn_.Stage(retirement_.OnTime(now.monotonic_us));
+  if (copies_.IsDue(now.monotonic_us)) TellRebuilding(now);
+  if (cleanup_.OnTime(now)) {
+    turn_.Stage();
+    delivery_.Wake(now.monotonic_us);
+  }
+}
+
+int64_t Repair::NextDeadline() const {
+  return std::min({delivery_.NextDeadline(), collector_.NextDeadline(), fetcher_.NextDeadline(),
+                   cleanup_.NextDeadline(), anti_entropy_.NextDeadline(), eviction_.NextDeadline(),
+                   retirement_.NextDeadline()});
+}
+
+void Repair::Committed(bool committed, Time now) {
+  if (!committed) collector_.Unsend();
+  gate_.Committed(committed);
+  fetcher_.Committed(committed, now.monotonic_us);
+  anti_entropy_.Committed(committed, now.monotonic_us);
+}
+
+void Repair::On(NodeId from, const ReplicateReply& message, Time now) {
+  turn_.Stage();
+  if (delivery_.Answered(from, message, now.monotonic_us) && message.refusal == Refusal::kNone)
+    ++statistics_.hints_delivered;
+}
+
+void Repair::On(NodeId from, const Fetched& message, Time now) {
+  if (HandoffCleanup::IsCleanup(message.id)) return cleanup_.On(from, message, now.monotonic_us);
+  if (!PartitionFetcher::IsFetch(message.id)) return;
+  turn_.Stage();
+  fetcher_.On(from, message, now);
+}
+
+std::vector<Partition> Repair::Rebuilding() const {
+  std::vector<Partition> rebuilding;
+  for (Partition i = 0; i < kPartitions; ++i) {
+    if (!store_.IsComplete(i)) rebuilding.push_back(i);
+  }
+  return rebuilding;
+}
+
+void Repair::TellRebuilding(Time now) {
+  if (const auto news = copies_.SetOwn(Rebuilding(), now.monotonic_us)) peers_.SendToAll(*news);
+}
+
+}  // namespace cartwheel::cluster

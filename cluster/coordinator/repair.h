@@ -1,0 +1,111 @@
+// The work in the background that makes replicas equal (cluster/repair/). This class owns those
+// jobs, and hands each of them its share of the messages, links, time and commits.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "cluster/base/time.h"
+#include "cluster/coordinator/node_context.h"
+#include "cluster/members/copies_known.h"
+#include "cluster/repair/actor_retirement.h"
+#include "cluster/repair/anti_entropy.h"
+#include "cluster/repair/doubt_gate.h"
+#include "cluster/repair/handoff_cleanup.h"
+#include "cluster/repair/hint_delivery.h"
+#include "cluster/repair/partition_fetcher.h"
+#include "cluster/repair/shared_eviction.h"
+#include "cluster/repair/tombstone_collector.h"
+
+namespace cartwheel::cluster {
+
+class Repair {
+ public:
+  struct Options {
+    HintDelivery::Options hints;
+    TombstoneCollector::Options collector;
+    PartitionFetcher::Options fetcher;
+    HandoffCleanup::Options cleanup;
+    ActorRetirement::Options retirement;
+    AntiEntropy::Options anti_entropy;
+    SharedEviction::Options eviction;
+  };
+
+  Repair(const NodeContext& context, const Options& options);
+
+  DoubtGate& gate() { return gate_; }
+  HintDelivery& delivery() { return delivery_; }
+  TombstoneCollector& collector() { return collector_; }
+  PartitionFetcher& fetcher() { return fetcher_; }
+  const PartitionFetcher& fetcher() const { return fetcher_; }
+  const HandoffCleanup& cleanup() const { return cleanup_; }
+  ActorRetirement& retirement() { return retirement_; }
+  const ActorRetirement& retirement() const { return retirement_; }
+  AntiEntropy& anti_entropy() { return anti_entropy_; }
+  const AntiEntropy& anti_entropy() const { return anti_entropy_; }
+  SharedEviction& eviction() { return eviction_; }
+  const SharedEviction& eviction() const { return eviction_; }
+  const CopiesKnown& copies() const { return copies_; }
+  // The partitions whose replica here may lack what others know. They do not count to R.
+  size_t RebuildingPartitions() const { return Rebuilding().size(); }
+
+  void PeerUp(NodeId peer, Time now);
+  void PeerDown(NodeId peer, Time now);
+  void RingChanged(const PartitionSet& changed, Time now);
+  // This node has dropped records, so their partitions rebuild.
+  void OnDroppedRecords(Time now);
+  void OnTime(Time now);
+  int64_t NextDeadline() const;
+  void Committed(bool committed, Time now);
+
+  // The answer to the delivery of a hint.
+  void On(NodeId from, const ReplicateReply& message, Time now);
+  void On(NodeId from, const Fetched& message, Time now);
+  void On(NodeId from, const TellReceived& message, Time /*now*/) {
+    turn_.Stage(collector_.Heard(from, message));
+  }
+  void On(NodeId from, const RebuildingReplicas& message, Time /*now*/) {
+    copies_.On(from, message);
+  }
+  template <typename M>
+    requires kIsAmong<M, AskTree, TreeReply, AskKeys, KeysReply, Swap, Swapped, SameRoots,
+                      OtherRoots>
+  void On(NodeId from, const M& message, Time now) {
+    turn_.Stage();
+    anti_entropy_.On(from, message, now);
+    if (store_.pages().has_any()) delivery_.Wake(now.monotonic_us);  // pages may be owed now
+  }
+  template <typename M>
+    requires kIsAmong<M, EvictRequest, Evict, Used>
+  void On(NodeId from, const M& message, Time now) {
+    turn_.Stage(!kIsAmong<M, Used>);
+    eviction_.On(from, message, now);
+  }
+  template <typename M>
+    requires kIsAmong<M, AskFormer, FormerReply>
+  void On(NodeId from, const M& message, Time /*now*/) {
+    turn_.Stage(retirement_.On(from, message));
+  }
+
+ private:
+  std::vector<Partition> Rebuilding() const;
+  void TellRebuilding(Time now);
+
+  Replica& store_;
+  Peers& peers_;
+  const SelfStatus& status_;
+  TurnState& turn_;
+  NodeStatistics& statistics_;
+  DoubtGate gate_;
+  HintDelivery delivery_;
+  TombstoneCollector collector_;
+  PartitionFetcher fetcher_;
+  HandoffCleanup cleanup_;
+  ActorRetirement retirement_;
+  AntiEntropy anti_entropy_;
+  SharedEviction eviction_;
+  CopiesKnown copies_;
+};
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,88 @@
+#include "cluster/coordinator/routing.h"
+
+#include <algorithm>
+
+#include "cluster/base/slot.h"
+
+namespace cartwheel::cluster {
+
+// One that rebuilds does not know what it lacks, and may hold what was deleted: what it decided, or
+// superseded, would be wrong. So others do it for it, if one is complete. Before they have told
+// whether they are, one that holds such records takes it that they are. A full disk takes no write.
+NodeId Routing::CoordinatorOf(const KeyRef& ref, bool writes) const {
+  const Partition partition = PartitionOfKey(ref.key);
+  const auto owners = ring_.OwnersOf(partition);
+  const auto can = [&](NodeId node) { return TakesCommands(node) && !(writes && IsFull(node)); };
+  const auto is_complete = [&](NodeId node) {
+    const OwnerWord* const word = parts_.collector.LastWordOf(partition, node);
+    const bool complete =
+        word == nullptr ? store_.HoldsEarlierRecords(partition) : !word->rebuilding;
+    return complete && node != self_ && can(node);
+  };
+  const bool owns = std::ranges::find(owners, self_) != owners.end();
+  if (owns) {
+    if (store_.IsComplete(partition) && can(self_)) return self_;
+    auto complete = std::ranges::find_if(
+        owners, [&](NodeId node) { return is_complete(node) && Serves(node); });
+    if (complete == owners.end()) complete = std::ranges::find_if(owners, is_complete);
+    if (complete != owners.end()) return *complete;
+  }
+  // One whose disk is full may not know yet who owns what.
+  const auto is_fit = [this](NodeId node) { return Serves(node) && !IsFull(node); };
+  if (owns && is_fit(self_)) return self_;
+  const auto fit = std::ranges::find_if(owners, is_fit);
+  if (fit != owners.end()) return *fit;
+  const auto healthy = std::ranges::find_if(owners, [this](NodeId n) { return TakesCommands(n); });
+  return owns || healthy == owners.end() ? self_ : *healthy;
+}
+
+// Decisions go to the home, so the home needs one coordinator too.
+bool Routing::HasOneCoordinator() const {
+  return parts_.allows_one_coordinator && !ring_.owners_of_all().empty() &&
+         !(ring_.has_regions() && ring_.home_region().owners_of_all.empty());
+}
+
+NodeId Routing::OneCoordinator() const {
+  if (!HasOneCoordinator()) return kNoNode;
+  const auto owners = ring_.owners_of_all();
+  const auto first = std::ranges::find_if(owners, [this](NodeId node) {
+    return Serves(node) && !IsFull(node) && parts_.copies.IsCompleteInAll(node);
+  });
+  return first == owners.end() ? kNoNode : *first;
+}
+
+std::vector<NodeId> Routing::OwnersInOrder(const KeyRef& ref) const {
+  const auto owners = ring_.OwnersOf(PartitionOfKey(ref.key));
+  std::vector<NodeId> in_order(owners.begin(), owners.end());
+  if (HasOneCoordinator()) std::ranges::sort(in_order);
+  const auto decider = std::ranges::find(in_order, DeciderOf(ref));
+  if (decider != in_order.end()) std::rotate(in_order.begin(), decider, decider + 1);
+  return in_order;
+}
+
+NodeId Routing::DeciderOf(const KeyRef& ref) const {
+  if (const NodeId one = OneCoordinator(); one != kNoNode) return one;
+  const Partition partition = PartitionOfKey(ref.key);
+  const auto owners = ring_.OwnersOf(partition);
+  const auto decides = std::ranges::find_if(owners, [&](NodeId node) {
+    return Serves(node) && !IsFull(node) && parts_.copies.IsComplete(node, partition);
+  });
+  return decides == owners.end() ? CoordinatorOf(ref, true) : *decides;
+}
+
+NodeId Routing::DeciderOf(const KeyRef& ref, const Levels& levels) const {
+  const auto far = ring_.has_regions()
+                       ? parts_.regions.FarDeciderOf(PartitionOfKey(ref.key), levels)
+                       : std::nullopt;
+  return far ? *far : DeciderOf(ref);
+}
+
+std::vector<NodeId> Routing::Healthy() const {
+  std::vector<NodeId> healthy;
+  for (const Member& member : ring_.members()) {
+    if (IsHealthy(member.node)) healthy.push_back(member.node);
+  }
+  return healthy;
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,76 @@
+// Chooses the node that coordinates a command, from the ring and from what this node knows of its
+// peers. It changes nothing.
+#pragma once
+
+#include <vector>
+
+#include "cluster/base/levels.h"
+#include "cluster/coordinator/disk_watch.h"
+#include "cluster/coordinator/node_context.h"
+#include "cluster/coordinator/regions.h"
+#include "cluster/members/copies_known.h"
+#include "cluster/repair/tombstone_collector.h"
+
+namespace cartwheel::cluster {
+
+class Routing {
+ public:
+  struct Parts {
+    const DiskWatch& disk;
+    const CopiesKnown& copies;
+    const TombstoneCollector& collector;
+    const Regions& regions;
+    const bool& allows_one_coordinator;
+  };
+
+  // All references outlive it.
+  Routing(const NodeContext& context, const Parts& parts)
+      : self_(context.self),
+        store_(context.store),
+        ring_(context.ring),
+        peers_(context.peers),
+        parts_(parts) {}
+
+  // Returns the first healthy owner of the key, this node before others. If no owner can be
+  // reached, this node stands in for one. For a write it prefers an owner whose disk is not full.
+  // A peer that stops is never chosen, and one that starts only for want of a better one.
+  NodeId CoordinatorOf(const KeyRef& ref, bool writes = false) const;
+  // The coordinator of what decides on a value before it changes it: the first owner that can be
+  // one. All nodes that see the same choose the same, so that two clients that want one lock are
+  // answered one after the other, whichever nodes they ask.
+  NodeId DeciderOf(const KeyRef& ref) const;
+  // The same in the home region, unless the levels ask for this one. Returns this node if the home
+  // cannot be reached.
+  NodeId DeciderOf(const KeyRef& ref, const Levels& levels) const;
+  // Returns the owners of the key, DeciderOf first if that is one of them.
+  std::vector<NodeId> OwnersInOrder(const KeyRef& ref) const;
+  // Whether all partitions rank their owners alike, so that one node coordinates all of them.
+  bool HasOneCoordinator() const;
+  bool IsOneCoordinator() const { return OneCoordinator() == self_; }
+
+  bool IsHealthy(NodeId node) const { return node == self_ || peers_.IsHealthy(node); }
+  bool IsFull(NodeId node) const {
+    return node == self_ ? parts_.disk.is_full() : peers_.IsFull(node);
+  }
+  // Whether the node is a good choice as a coordinator.
+  bool Serves(NodeId node) const {
+    return IsHealthy(node) && peers_.PhaseOf(node) == Peers::Phase::kServes;
+  }
+  // The healthy members, this node too, ascending.
+  std::vector<NodeId> Healthy() const;
+
+ private:
+  bool TakesCommands(NodeId node) const {
+    return IsHealthy(node) && peers_.PhaseOf(node) != Peers::Phase::kStops;
+  }
+  // Returns the first owner of all partitions that can coordinate them all, or kNoNode.
+  NodeId OneCoordinator() const;
+
+  NodeId self_;
+  Replica& store_;
+  const Ring& ring_;
+  const Peers& peers_;
+  Parts parts_;
+};
+
+}  // namespace cartwheel::cluster
