@@ -10,7 +10,7 @@ set(UNIT_STARTS
   cluster/coordinator/node cluster/coordinator/re cluster/coordinator/s
   cluster/members/membership_store
   cluster/replica/page_m
-  server/calls/coordinator server/calls/forwarder server/calls/l
+  server/calls/coordinated server/calls/forwarder server/calls/k server/calls/re
   server/commands/d
   server/core/i server/core/room
   server/ops/l server/ops/stream

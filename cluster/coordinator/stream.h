@@ -57,7 +57,7 @@ class Stream {
     Term term = kNoTerm;
     int64_t sent_us = 0;
     int64_t reached_us = 0;      // when the levels were reached
-    uint64_t block = 0;          // as Node::Block::id
+    uint64_t block = 0;          // as Writes::Block::id
     std::optional<Dot> after{};  // as in Replicate
     Bytes key;
     Bytes copy;

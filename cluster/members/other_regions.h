@@ -19,8 +19,8 @@ class OtherRegions {
         copies_(copies),
         allows_one_coordinator_(allows_one_coordinator) {}
 
-  // Returns the owner that the nodes of that region choose for decisions, as Node::DeciderOf does,
-  // or kNoNode if none of its owners can be reached.
+  // Returns the owner that the nodes of that region choose for decisions, as Routing::DeciderOf
+  // does, or kNoNode if none of its owners can be reached.
   NodeId DeciderIn(const Ring::Region& region, Partition partition) const;
   // Returns the owner that gets this node's copies or hints for the region. It is kNoNode if the
   // region keeps nothing of the partition, or if this node's quorums reach its owners anyway.

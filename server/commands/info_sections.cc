@@ -375,7 +375,7 @@ void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   text.Add("quorum_reads", of_node.reads);
   text.Add("quorum_writes", of_node.writes);
   text.Add("writes_beside_stream", of_node.writes_beside_stream);
-  const Coordinator::Counts& counts = calls.coordinator().counts();
+  const CallCounts& counts = calls.coordinator().counts();
   text.Add("lone_reads", counts.lone_reads);
   text.Add("asked_reads", counts.asked_reads);
   text.Add("updates_without_read", counts.updates_without_read);
@@ -413,7 +413,7 @@ void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   text.Add("coordinated_here", calls.hops().coordinated_here);
   text.Add("passed_on", calls.hops().passed_on);
   text.Add("requests_under_way", calls.under_way());
-  text.Add("late_commands_refused", calls.coordinator().late_commands());
+  text.Add("late_commands_refused", calls.coordinator().counts().late_commands);
   text.Add("clock_ahead_ms", self.node_driver().clock_watch().ahead_ms());
   for (const cluster::Member& member : node.ring().members()) {
     if (member.node == node.self()) continue;

@@ -23,7 +23,7 @@ class Decisions : public testing::Test {
     nodes_.HealAll();
     nodes_.Advance(2'000'000);
   }
-  uint64_t CountAt(size_t node, uint64_t Coordinator::Counts::* count) {
+  uint64_t CountAt(size_t node, uint64_t CallCounts::* count) {
     return nodes_.at(node).server().parts().cluster_calls->coordinator().counts().*count;
   }
 
@@ -48,16 +48,16 @@ TEST_F(Decisions, NeedAMajorityOfOwnersButPlainWritesDoNot) {
   EXPECT_EQ(nodes_.Run(other_, "DEL k"), "(integer) 1");
   nodes_.Run(first_, "CONFIG SET dyn-undecided yes");
   EXPECT_EQ(nodes_.Run(other_, "SET k b NX"), "OK");
-  EXPECT_EQ(CountAt(first_, &Coordinator::Counts::undecided_writes), 3U);
+  EXPECT_EQ(CountAt(first_, &CallCounts::undecided_writes), 3U);
   EXPECT_THAT(nodes_.Run(other_, "DYN.TOKEN k b"), testing::StartsWith("(error) NOREPLICAS"));
 }
 
 TEST_F(Decisions, APlainWriteOfALockGoesToTheDecider) {
   nodes_.Run(third_, "SET k plain");
-  EXPECT_EQ(CountAt(first_, &Coordinator::Counts::decisions), 0U);
+  EXPECT_EQ(CountAt(first_, &CallCounts::decisions), 0U);
   for (const char* command : {"SET k a XX", "PEXPIRE k 9000", "SET k b", "DEL other k"})
     nodes_.Run(third_, command);
-  EXPECT_EQ(CountAt(first_, &Coordinator::Counts::decisions), 4U);
+  EXPECT_EQ(CountAt(first_, &CallCounts::decisions), 4U);
 }
 
 TEST_F(Decisions, AnUnacknowledgedOneDoesNotOutliveALaterTerm) {

@@ -24,7 +24,7 @@ class LoneRead : public testing::Test {
     EXPECT_EQ(nodes_.Run(first_, command), "OK");
     return nodes_.at(first_).now().monotonic_us - began_us;
   }
-  uint64_t CountAt(size_t node, uint64_t Coordinator::Counts::* count) {
+  uint64_t CountAt(size_t node, uint64_t CallCounts::* count) {
     return nodes_.at(node).server().parts().cluster_calls->coordinator().counts().*count;
   }
 
@@ -55,10 +55,25 @@ TEST_F(LoneRead, OfSeveralKeysRemembersEachThatAnOwnerMayLack) {
 }
 
 TEST_F(LoneRead, OfSeveralKeysNeedsTheLeaseOfEach) {
-  const uint64_t before = CountAt(third_, &Coordinator::Counts::lone_reads);
+  const uint64_t before = CountAt(third_, &CallCounts::lone_reads);
   EXPECT_EQ(nodes_.Run(third_, "EXISTS k {k}none k"), "(integer) 2");
-  EXPECT_EQ(CountAt(third_, &Coordinator::Counts::lone_reads), before + 3);
+  EXPECT_EQ(CountAt(third_, &CallCounts::lone_reads), before + 3);
   EXPECT_FALSE(ReadsAlone("EXISTS k other k"));
+}
+
+// The block commits between this owner's answers and those of the owner that it asks.
+TEST(ReadOfSeveralKeys, SeesABlockWholeThoughOnlyOneKeyHasALease) {
+  ClusterTester nodes(3);
+  nodes.Run(0, "MSET often old seldom old");
+  nodes.Run(0, "EVAL \"return 1\" 2 often seldom");
+  nodes.Run(1, "GET often");
+  nodes.Advance(100'000);
+  nodes.at(0).Receive("writer", "MSET often new seldom new\r\n");
+  nodes.at(1).Receive("reader", "MGET often seldom\r\n");
+  nodes.Advance(1000);
+  EXPECT_THAT(nodes.at(1).Take("reader"), testing::AnyOf("*2\r\n$3\r\nold\r\n$3\r\nold\r\n",
+                                                         "*2\r\n$3\r\nnew\r\n$3\r\nnew\r\n"));
+  EXPECT_EQ(nodes.at(1).server().parts().cluster_calls->coordinator().counts().lone_reads, 0U);
 }
 
 TEST_F(LoneRead, AnIdleOwnerKeepsFewLeases) {
@@ -107,11 +122,11 @@ TEST_F(LoneRead, IsOverAfterAPauseThoughNoTimerHasRun) {
 }
 
 TEST_F(LoneRead, DoesNotOvertakeAReadOfItsPipelineThatAsks) {
-  const uint64_t before = CountAt(third_, &Coordinator::Counts::lone_reads);
+  const uint64_t before = CountAt(third_, &CallCounts::lone_reads);
   nodes_.at(third_).Receive("client", "DYN.QUORUM PR 2 GET k\r\nGET k\r\nGET k\r\n");
-  EXPECT_EQ(CountAt(third_, &Coordinator::Counts::lone_reads), before);
+  EXPECT_EQ(CountAt(third_, &CallCounts::lone_reads), before);
   nodes_.Advance(10'000);
-  EXPECT_EQ(CountAt(third_, &Coordinator::Counts::lone_reads), before + 1);
+  EXPECT_EQ(CountAt(third_, &CallCounts::lone_reads), before + 1);
   EXPECT_EQ(nodes_.at(third_).TakeReplies("client").size(), 3U);
 }
 

@@ -1,0 +1,62 @@
+// The stages of a call at its coordinator, and the order in which they may follow each other.
+//
+// A call waits in some stages, and passes through the others at once. Each phase (ReadPhase,
+// TermPhase, WritePhase) does the work of a stage and returns the next one. Only
+// Coordinator::Advance acts on that, so no phase calls back into an earlier one.
+#pragma once
+
+#include <cstdint>
+
+namespace cartwheel::server {
+
+enum class CallStage : uint8_t {
+  kNew,
+  kFollows,  // waits behind an earlier write of its client's pipeline
+  kParked,   // waits for work on pages, or behind a call that does
+  kStart,    // chooses its way: with terms, with a read, or at once
+  kAskForTerms,
+  kAwaitsTerms,
+  kHasTerms,
+  kRead,
+  kAwaitsReads,
+  kHasRead,
+  kAwaitsCopy,  // of what its client has seen in another region
+  kRun,         // its operation meets this node's replica
+  kBlockIsReady,
+  kBlockRuns,
+  kWriteSlice,  // of the copy of a large collection
+  kAwaitsSlice,
+  kHasWritten,  // it ends, and its reply waits in PendingWrites
+  kHasReply,    // it ends, and its reply leaves
+};
+
+constexpr bool MayFollow(CallStage stage, CallStage next) {
+  using enum CallStage;
+  const auto is = [next](auto... stages) { return ((next == stages) || ...); };
+  // A decision that has lost its terms asks again, or starts again as a plain write.
+  const bool has_lost_terms = is(kAskForTerms, kStart);
+  switch (stage) {
+    case kNew: return is(kFollows, kStart, kBlockIsReady, kHasReply);
+    case kFollows: return is(kParked);
+    case kParked: return is(kStart, kWriteSlice);
+    case kStart: return is(kParked, kAskForTerms, kRead, kRun);
+    case kAskForTerms: return is(kAwaitsTerms, kHasTerms, kStart, kHasReply);
+    case kAwaitsTerms: return is(kHasTerms, kStart, kHasReply);
+    case kHasTerms: return is(kParked, kRead, kRun, kBlockIsReady);
+    case kRead: return is(kAwaitsReads, kHasReply);
+    case kAwaitsReads: return is(kHasRead);
+    case kHasRead:
+      return has_lost_terms || is(kParked, kRead, kAwaitsCopy, kRun, kBlockIsReady, kHasReply);
+    case kAwaitsCopy: return is(kRead);
+    case kRun: return has_lost_terms || is(kRead, kWriteSlice, kHasWritten, kHasReply);
+    case kBlockIsReady: return has_lost_terms || is(kBlockRuns, kHasReply);
+    case kBlockRuns: return is(kAskForTerms, kRead, kHasWritten, kHasReply);
+    case kWriteSlice: return is(kParked, kWriteSlice, kAwaitsSlice, kHasReply);
+    case kAwaitsSlice: return is(kWriteSlice, kHasReply);
+    case kHasWritten:
+    case kHasReply: return false;
+  }
+  return false;
+}
+
+}  // namespace cartwheel::server

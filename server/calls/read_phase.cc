@@ -1,0 +1,345 @@
+#include "server/calls/read_phase.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "cluster/record/pages.h"
+#include "cluster/record/shown_dots.h"
+#include "server/execute/block.h"
+#include "server/execute/stored_items.h"
+#include "server/peers/cluster_errors.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::server {
+namespace {
+
+bool KnowsAll(const cluster::Container& own, const cluster::Container& merged) {
+  if (!own.context.Includes(merged.context) || own.decision < merged.decision) return false;
+  if (!merged.paging) return !own.paging || merged.context.empty();
+  return own.paging && merged.paging->pages.empty() &&
+         own.paging->cleared == merged.paging->cleared;
+}
+
+// A peer that has told only a part of its pages has brought a root that replaces the items. The
+// answers that count may be older than that root, and lack pages that belong to it (R15).
+bool IsAheadOfQuorum(const cluster::LargeCollection* own, const cluster::Container& merged) {
+  const auto is_partial = [](const auto& told) { return told.second.began != 0; };
+  return own != nullptr && std::ranges::any_of(own->told, is_partial) &&
+         !cluster::DecodeCleared(merged.paging ? merged.paging->cleared : "")
+              .Includes(own->cleared);
+}
+
+}  // namespace
+
+// ---- reads under the lease
+
+bool ReadPhase::ReadLocally(const Command& command, Args args, const CallOptions& options,
+                            cluster::Time now, resp::ReplyWriter& reply) {
+  const KeyPositions& keys = command.keys;
+  const bool has_one_key = keys.first == 1 && (keys.last == 1 || args.size() == 2);
+  const bool has_only_keys = command.gather == Gather::kElements || command.gather == Gather::kSum;
+  if (!(has_one_key || has_only_keys) || keys.by_patterns || parts_.queue.keeps_any_order())
+    return false;
+  const Args names = args.subspan(1, has_one_key ? 1 : args.size() - 1);
+  for (const std::string_view name : names) {
+    if (!parts_.freshness.MayReadLocally({options.database, name}, command.needs, options, now))
+      return false;
+  }
+  if (!executor_.Parse(command, args, options.database, local_request_)) return false;
+  const auto learn = [this, &options](const cluster::KeyRef& ref, const cluster::Container& read) {
+    if (!node_.lone_reads().IsEverywhere(cluster::PartitionOfKey(ref.key), read.context))
+      options.session->Learn(ref, cluster::SeenOf(read));
+  };
+  const RunOptions::OnLoad on_load = learn;
+  const size_t reply_began = reply.size();
+  const Outcome outcome = executor_.Run(
+      local_request_, {},
+      {.now = now, .only_decides = true, .on_load = has_one_key ? nullptr : &on_load}, reply);
+  // Other owners may have a sound record or page.
+  if (outcome.is_unreadable || (outcome.summary.is_error() && outcome.last_read->paging)) {
+    reply.TakeBack(reply_began, reply.size());
+    return false;
+  }
+  parts_.counts.lone_reads += names.size();
+  if (has_one_key) learn({options.database, args[1]}, *outcome.last_read);
+  return true;
+}
+
+// ---- asking the replicas
+
+// With dyn-undecided the operator has chosen to let decisions go on with whatever nodes there are.
+bool ReadPhase::NeedsKnowledge(const CoordinatedCall& call) const {
+  if (call.access == Access::kRead || IsPlanted(Mutation::kCountsBlankStandIns)) return false;
+  if (config_.dyn_undecided && OrderingOf(*call.command, call.args) == Ordering::kLinearizable)
+    return false;
+  return call.reads.needs_knowledge || IsBlock(*call.command) ||
+         !MergesWithUnread(call.request.operation);
+}
+
+// Either the leases serve all keys of a read or none. A key that is read here alone could show the
+// time before a block, and a key that other owners answer for the time after it.
+bool ReadPhase::ReadsAlone(const CoordinatedCall& call, cluster::Time now) {
+  if (call.access != Access::kRead) return false;
+  cluster::SessionContext* const session = call.options.session;
+  const size_t keys = call.request.keys.size();
+  bool has_leases = true;
+  bool is_asking = false;
+  for (size_t key = 0; key < keys; ++key) {
+    const cluster::Partition partition = call.PartitionOf(key);
+    has_leases &= node_.lone_reads().Allows(partition, call.options.levels, now.monotonic_us);
+    is_asking |= session != nullptr && session->IsAsking(partition);
+  }
+  if (has_leases && !is_asking) {
+    parts_.counts.lone_reads += keys;
+    return true;
+  }
+  parts_.counts.asked_reads += keys;
+  NoteAsking(call);
+  if (session != nullptr) session->asking()->keeps_from_reading_alone |= has_leases;
+  return false;
+}
+
+void ReadPhase::NoteAsking(const CoordinatedCall& call) {
+  if (call.options.session == nullptr) return;
+  auto& asking = call.options.session->asking();
+  if (!asking) asking = cluster::SessionContext::Asking{};
+  for (size_t key = 0; key < call.request.keys.size(); ++key)
+    asking->partitions.set(call.PartitionOf(key));
+}
+
+CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
+  CallReads& reads = call.reads;
+  storage::Check(reads.awaited == 0, "a call has one round of reads under way");
+  if (call.decision) call.decision->has_read = true;
+  reads.only = nullptr;
+  reads.merged.clear();
+  reads.dropped_before = node_.writes().doubt_resolver().dropped();
+  reads.needs_knowledge = NeedsKnowledge(call);
+  reads.missed = CallReads::Missed::kNothing;
+  const size_t keys = call.request.keys.size();
+  if (keys > 1) reads.merged.resize(keys);
+  // A quorum of one begins with this replica, and asks on only if the session has seen more.
+  cluster::Levels levels = call.options.levels;
+  if (ReadsAlone(call, now)) levels.r = 1;
+  // Each replica answers for all keys from one state of its own.
+  const cluster::Peers::Whole whole(node_.peers());
+  for (size_t i = 0; i < keys; ++i) {
+    // The read of the first key shows that a majority still follows this node.
+    if (i > 0 && parts_.freshness.NeedsNoRead(call, i, now)) continue;
+    const cluster::Seen* const seen = call.SeenOf(i);
+    const cluster::Context* session = seen == nullptr ? nullptr : &seen->context;
+    cluster::Context with_pages;
+    if (seen != nullptr && seen->in_pages.value_or(cluster::Dot{}) != cluster::Dot{}) {
+      with_pages.Append(*seen->in_pages);
+      with_pages.Join(*std::exchange(session, &with_pages));
+    }
+    const bool has_pages = store_.pages().has_any();
+    const auto request = node_.BeginRead(
+        call.request.keys[i], levels, session, now,
+        has_pages ? PlacesOf(call.request.operation) : std::vector<cluster::ItemPlace>(),
+        call.TermOf(i), reads.needs_knowledge);
+    if (!request) {
+      boost::unordered::erase_if(awaited_,
+                                 [&](const auto& part) { return part.second.call == call.id; });
+      return call.Fail(kTooManyRequests);
+    }
+    if (has_pages && call.access == Access::kRead && node_.reads().ReadsPages(*request))
+      parts_.queue.KeepOrderBehind(call);
+    awaited_.emplace(*request, Part{call.id, i});
+    ++reads.awaited;
+  }
+  return CallStage::kAwaitsReads;
+}
+
+CoordinatedCall* ReadPhase::On(const cluster::ReadDone& done) {
+  const auto found = awaited_.find(done.id);
+  if (found == awaited_.end()) return nullptr;
+  const auto [id, key] = found->second;
+  awaited_.erase(found);
+  CoordinatedCall& call = parts_.calls.at(id);
+  storage::Check(call.stage == CallStage::kAwaitsReads, "a read ends for a call that waits for it");
+  CallReads& reads = call.reads;
+  // Nodes that stand in know what was written since the owners were lost, and nothing from before.
+  reads.found_none_without_owner |= done.outcome.without_owner && done.merged->IsDeleted();
+  const bool may_look_missing = config_.cluster_allow_reads_when_down && done.outcome.without_owner;
+  if (done.outcome.session_missed && !may_look_missing) {
+    reads.missed = std::max(reads.missed, done.have_all_answered ? CallReads::Missed::kByAllNodes
+                                                                 : CallReads::Missed::kBySomeNodes);
+  }
+  reads.is_sloppy |= done.is_sloppy;
+  reads.is_too_large |= done.is_too_large;
+  if (call.decision)
+    call.decision->agreed[key] = done.is_agreed ? done.merged->context : cluster::Context();
+  if (done.uncommitted) NoteUncommitted(call);
+  if (done.outcome.kind == cluster::ReadOutcome::Kind::kTooFew) {
+    reads.failure = done.outcome;
+  } else if (call.request.keys.size() == 1) {
+    reads.only = done.merged;
+  } else {
+    reads.merged[key] = cluster::OwnedContainer(*done.merged);
+  }
+  return --reads.awaited == 0 ? &call : nullptr;
+}
+
+void ReadPhase::NoteUncommitted(CoordinatedCall& call) {
+  if (!std::exchange(call.reads.is_uncommitted, true)) read_uncommitted_.push_back(call.id);
+}
+
+// After a failed commit, what a call that still waits was told of the turn is not so.
+void ReadPhase::OnCommit(bool committed) {
+  loaded_.Trim();
+  for (const CallId id : std::exchange(read_uncommitted_, {})) {
+    CoordinatedCall* const call = parts_.calls.Find(id);
+    if (call == nullptr) continue;
+    call->reads.is_uncommitted = false;
+    if (!committed) call->reads.failure = cluster::kNothingRead;
+  }
+}
+
+// ---- what the replicas have answered
+
+CallStage ReadPhase::OnHasRead(CoordinatedCall& call, cluster::Time now) {
+  if (const auto next = CheckOutcome(call, now)) return *next;
+  bool runs_here = call.access != Access::kRead;
+  for (size_t i = 0; i < call.request.keys.size(); ++i) {
+    const cluster::KeyRef& ref = call.request.keys[i];
+    const cluster::Container& merged = call.reads.MergedOf(i);
+    if (store_.pages().has_any() && store_.Owns(ref) && store_.IsComplete(call.PartitionOf(i)) &&
+        IsAheadOfQuorum(store_.pages().Find(ref), merged))
+      return CallStage::kRead;
+    const cluster::Seen seen = cluster::SeenOf(merged);
+    NoteSeen(ref, seen, call.options.session, call.request.keys.size() == 1, call.result);
+    if (call.result.seen != nullptr) {
+      if (call.seen == nullptr) call.seen = std::make_unique<cluster::Seen>();
+      call.seen->Join(seen);
+    }
+    runs_here = runs_here || (merged.paging && cluster::ShowsPages(merged, now.unix_ms));
+  }
+  if (runs_here) {
+    if (parts_.queue.MustWaitForWork(call)) return CallStage::kParked;
+    if (const auto next = TakeIntoReplica(call, now)) return *next;
+    if (call.access == Access::kRead && (executor_.uncommitted() || node_.has_staged()))
+      NoteUncommitted(call);
+  }
+  if (call.access == Access::kRead) return Answer(call, now);
+  call.reads.only = nullptr;
+  // Perhaps only other owners knew that the key is decided.
+  if (parts_.terms.BeginDecision(call, now)) return CallStage::kAskForTerms;
+  return IsBlock(*call.command) ? CallStage::kBlockIsReady : CallStage::kRun;
+}
+
+// Returns nullopt if the call can rest on its reads, and otherwise its next stage.
+std::optional<CallStage> ReadPhase::CheckOutcome(CoordinatedCall& call, cluster::Time now) {
+  const CallReads& reads = call.reads;
+  if (reads.is_too_large) return call.Fail(ErrorReply(kTooLargeToBorrow));
+  if (const auto next = call.decision ? parts_.terms.CheckMajority(call) : std::nullopt)
+    return next;
+  // What this replica answered for one of the keys may have been dropped since.
+  if (reads.dropped_before != node_.writes().doubt_resolver().dropped()) return CallStage::kRead;
+  if (reads.failure) {
+    // A key that a copy has begun to hold takes no pages from the other owners.
+    if (parts_.queue.MustWaitForWork(call)) return CallStage::kParked;
+    return call.Fail(DescribeFailedRead(*reads.failure, node_.in_cluster()));
+  }
+  if (reads.found_none_without_owner && !config_.cluster_allow_reads_when_down)
+    return call.Fail(kNoOwner);
+  if (AwaitsCopy(call, now)) return CallStage::kAwaitsCopy;
+  return CheckSession(call);
+}
+
+// What the client has seen in another region is on its way here: the decision that it got from the
+// home, or at the home its earlier writes.
+bool ReadPhase::AwaitsCopy(CoordinatedCall& call, cluster::Time now) {
+  CallReads& reads = call.reads;
+  if (reads.missed == CallReads::Missed::kNothing || !node_.ring().has_regions() ||
+      !node_.regions().ReachesAnother(call.PartitionOf(0)))
+    return false;
+  // A write that merges is right without the copy, and only its reply is better with it.
+  constexpr int64_t kPatienceOfWriteUs = 20'000;
+  if (reads.awaits_copy_until_us == 0) {
+    reads.awaits_copy_until_us = call.access == Access::kRead || reads.needs_knowledge
+                                     ? parts_.terms.EndOfWait(now)
+                                     : now.monotonic_us + kPatienceOfWriteUs;
+  }
+  return now.monotonic_us < reads.awaits_copy_until_us;
+}
+
+std::vector<CallId> ReadPhase::TakeAfterCopies(cluster::Time now) {
+  std::vector<CallId> due;
+  if (awaiting_copies_.empty()) return due;
+  const uint64_t applied = node_.statistics().copies_applied;
+  const bool has_news = std::exchange(copies_applied_, applied) != applied;
+  for (const CallId id : std::exchange(awaiting_copies_, {})) {
+    const bool is_due =
+        has_news || now.monotonic_us >= parts_.calls.at(id).reads.awaits_copy_until_us;
+    (is_due ? due : awaiting_copies_).push_back(id);
+  }
+  return due;
+}
+
+int64_t ReadPhase::NextDeadline() const {
+  int64_t next_us = INT64_MAX;
+  for (const CallId id : awaiting_copies_)
+    next_us = std::min(next_us, parts_.calls.at(id).reads.awaits_copy_until_us);
+  return next_us;
+}
+
+// A hint may pass from a stand-in to an owner between their answers. A write that all nodes lack
+// twice is lost, and no waiting brings it back.
+std::optional<CallStage> ReadPhase::CheckSession(CoordinatedCall& call) {
+  CallReads& reads = call.reads;
+  const bool rests_on_read = call.access == Access::kRead || reads.needs_knowledge;
+  if (reads.missed == CallReads::Missed::kNothing || !rests_on_read ||
+      IsPlanted(Mutation::kAnswersWithoutSession))
+    return std::nullopt;
+  if (reads.missed == CallReads::Missed::kBySomeNodes) return call.Fail(kBehindSession);
+  if (std::exchange(reads.has_asked_twice, true)) return std::nullopt;
+  return CallStage::kRead;
+}
+
+CallStage ReadPhase::Answer(CoordinatedCall& call, cluster::Time now) {
+  known_.clear();
+  for (size_t i = 0; i < call.request.keys.size(); ++i) known_.push_back(&call.reads.MergedOf(i));
+  resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);
+  const Outcome outcome =
+      executor_.Run(call.request, {.merged = known_}, {.now = now, .only_decides = true}, reply);
+  if (outcome.wants_more_keys) return CallStage::kRead;
+  call.result.reply.summary = outcome.summary;
+  return call.Finish(call.reads.is_uncommitted);
+}
+
+// Records from the time when this node was an owner stay until HandoffCleanup has seen to them.
+void ReadPhase::Borrow(const cluster::KeyRef& ref, const cluster::Container& merged) {
+  const bool is_left_over =
+      node_.repair().cleanup().IsReleasing(cluster::PartitionOfKey(ref.key)) &&
+      store_.RecordBytes(ref) > 0;
+  if (!is_left_over && (merged.paging || !IsPlanted(Mutation::kKeepsBorrowed))) store_.Borrow(ref);
+}
+
+// What the quorum knows becomes part of this node's replica, where the update is decided. Returns
+// nullopt unless the call has failed.
+std::optional<CallStage> ReadPhase::TakeIntoReplica(CoordinatedCall& call, cluster::Time now) {
+  for (size_t i = 0; i < call.request.keys.size(); ++i) {
+    const cluster::Container& merged = call.reads.MergedOf(i);
+    if (call.access == Access::kRead && !cluster::ShowsPages(merged, now.unix_ms)) continue;
+    if (!store_.Owns(call.request.keys[i])) Borrow(call.request.keys[i], merged);
+    const auto own = store_.LoadContainer(call.request.keys[i], loaded_);
+    // What a node that is no owner has may be deleted without any dot that it lacks (R14).
+    const bool may_be_old = own && !store_.Owns(call.request.keys[i]) && !(*own)->IsDeleted();
+    if (own && KnowsAll(**own, merged) && !may_be_old) continue;
+    executor_.NoteChange();
+    node_.Stage();
+    const auto applied = store_.MergeCopy(
+        call.request.keys[i], merged, cluster::DotsOfVersions(merged), now.unix_ms,
+        store_.Owns(call.request.keys[i]) ? cluster::Cause::kRepair : cluster::Cause::kMove);
+    if (!applied) {
+      return call.Fail(std::string("CLUSTERDOWN this node cannot take what the others know: ")
+                           .append(cluster::Describe(applied.error())));
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace cartwheel::server

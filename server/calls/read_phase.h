@@ -1,0 +1,86 @@
+// Reads the keys of a call from their replicas. A read is answered from what they know together. An
+// update first takes that into this node's replica, where it is going to run. So does the read of a
+// large collection.
+#pragma once
+
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "cluster/coordinator/node.h"
+#include "resp/reply_writer.h"
+#include "server/calls/coordinated_call.h"
+#include "server/calls/freshness.h"
+#include "server/calls/key_queue.h"
+#include "server/calls/term_phase.h"
+#include "server/config/config.h"
+#include "server/execute/executor.h"
+
+namespace cartwheel::server {
+
+class ReadPhase {
+ public:
+  struct Parts {
+    const CallTable& calls;
+    Freshness& freshness;
+    KeyQueue& queue;
+    TermPhase& terms;
+    CallCounts& counts;
+  };
+
+  // All references outlive it.
+  ReadPhase(cluster::Node& node, cluster::Replica& store, Executor& executor, const Config& config,
+            const Parts& parts)
+      : node_(node), store_(store), executor_(executor), config_(config), parts_(parts) {}
+
+  // As Coordinator's.
+  bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
+                   resp::ReplyWriter& reply);
+  // The client's later writes of the call's partitions wait for its read, also at other nodes.
+  static void NoteAsking(const CoordinatedCall& call);
+
+  CallStage Begin(CoordinatedCall& call, cluster::Time now);
+  // Returns the call if that was the last of its reads, or else nullptr.
+  CoordinatedCall* On(const cluster::ReadDone& done);
+  CallStage OnHasRead(CoordinatedCall& call, cluster::Time now);
+
+  void AwaitCopy(const CoordinatedCall& call) { awaiting_copies_.push_back(call.id); }
+  // Returns the calls in kAwaitsCopy that read again now.
+  std::vector<CallId> TakeAfterCopies(cluster::Time now);
+  int64_t NextDeadline() const;
+  void OnCommit(bool committed);
+
+ private:
+  // One of the reads that a call waits for.
+  struct Part {
+    CallId call;
+    size_t key;
+  };
+
+  bool NeedsKnowledge(const CoordinatedCall& call) const;
+  bool ReadsAlone(const CoordinatedCall& call, cluster::Time now);
+  std::optional<CallStage> CheckOutcome(CoordinatedCall& call, cluster::Time now);
+  bool AwaitsCopy(CoordinatedCall& call, cluster::Time now);
+  static std::optional<CallStage> CheckSession(CoordinatedCall& call);
+  void NoteUncommitted(CoordinatedCall& call);
+  void Borrow(const cluster::KeyRef& ref, const cluster::Container& merged);
+  std::optional<CallStage> TakeIntoReplica(CoordinatedCall& call, cluster::Time now);
+  CallStage Answer(CoordinatedCall& call, cluster::Time now);
+
+  cluster::Node& node_;
+  cluster::Replica& store_;
+  Executor& executor_;
+  const Config& config_;
+  Parts parts_;
+  boost::unordered_flat_map<cluster::RequestId, Part> awaited_;
+  std::vector<CallId> read_uncommitted_;  // of the turn
+  std::vector<CallId> awaiting_copies_;
+  uint64_t copies_applied_ = 0;                   // when those calls last read
+  cluster::Loaded loaded_;                        // scratch, reused
+  OperationRequest local_request_;                // scratch, reused
+  std::vector<const cluster::Container*> known_;  // scratch, reused
+};
+
+}  // namespace cartwheel::server

@@ -1,0 +1,284 @@
+#include "server/calls/write_phase.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+#include <variant>
+
+#include "server/client/key_map.h"
+#include "server/execute/block.h"
+#include "server/peers/cluster_errors.h"
+#include "server/text/damaged_record.h"
+#include "server/text/errors.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::server {
+
+// ---- running
+
+std::optional<CallStage> WritePhase::CheckBeforeRun(CoordinatedCall& call, cluster::Time now) {
+  if (now.monotonic_us < call.options.until_us || IsPlanted(Mutation::kRunsLateCommands))
+    return parts_.terms.CheckBeforeRun(call, now);
+  ++parts_.counts.late_commands;  // its client has been told that it failed
+  return call.Fail(ErrorReply(kTooLate));
+}
+
+CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
+  if (const auto next = CheckBeforeRun(call, now)) return *next;
+  const RunOptions options{.now = now,
+                           .only_decides = true,
+                           .may_slice = store_.pages().has_any() && !store_.is_alone(),
+                           .decision = parts_.terms.DrawDecision(call, 0)};
+  resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);
+  Outcome outcome = executor_.Run(call.request, {}, options, reply);
+  call.result.reply.summary = outcome.summary;
+  Plan plan;
+  const auto changes = outcome.changes;
+  for (size_t i = 0; i < changes.size(); ++i) {
+    if (changes[i].kind() != cluster::Change::Kind::kNone)
+      plan.push_back({.key = i, .changes = changes.subspan(i, 1), .is_loaded = outcome.is_loaded});
+  }
+  if (std::exchange(call.skips_read, false)) {
+    if (plan.empty() && !MayAnswerUnchanged(call, outcome)) {
+      call.result.reply = {};
+      return CallStage::kRead;
+    }
+    ++parts_.counts.updates_without_read;
+    if (plan.empty())
+      return Write(call, {{.key = 0, .changes = {}, .is_probe = true}}, {},
+                   std::move(outcome.notices), now);
+  }
+  if (outcome.is_unreadable) return call.Finish(false);
+  if (outcome.wants_more_keys) return CallStage::kRead;
+  call.copy = std::move(outcome.copy);
+  // An SADD that finds its member writes nothing, so its effect rests on what it has read.
+  if (call.copy == nullptr && plan.empty() && call.reads.is_sloppy &&
+      call.command->HasFlag(kDenyOom) && !std::exchange(call.reads.needs_knowledge, true)) {
+    call.result.reply = {};
+    return CallStage::kRead;
+  }
+  parts_.queue.NoteHasRun(call);
+  if (call.copy != nullptr) return CallStage::kWriteSlice;
+  call.has_changed_keys = !plan.empty();
+  AddConfirmations(call, plan);
+  return Write(call, plan, options.decision, std::move(outcome.notices), now);
+}
+
+// An update under the lease has changed nothing, as SADD of a member. Its reply may rest on a write
+// that only this node has so far, so it waits for a probe behind that write in the stream. If the
+// record is damaged, other owners may have a sound copy.
+bool WritePhase::MayAnswerUnchanged(const CoordinatedCall& call, const Outcome& outcome) const {
+  return !outcome.is_unreadable && !outcome.wants_more_keys && outcome.copy == nullptr &&
+         !outcome.summary.is_error() &&
+         node_.writes().Streams(call.PartitionOf(0), call.options.levels);
+}
+
+CallStage WritePhase::WriteBlock(CoordinatedCall& call, const KeyView& view, cluster::Time now) {
+  const cluster::Decision decision = parts_.terms.DrawDecision(call, 0);
+  Plan plan;
+  if (view.has_changes()) {
+    std::map<cluster::KeyRef, size_t, KeyBefore> keys;
+    for (size_t i = 0; i < call.request.keys.size(); ++i) keys.emplace(call.request.keys[i], i);
+    for (const KeyView::Changed& changed : view.changes()) {
+      const auto key = keys.emplace(changed.ref, call.request.keys.size());
+      if (key.second) {  // COPY to another database
+        call.request.keys.push_back(
+            {changed.ref.database, call.request.more_keys.emplace_back(changed.ref.key)});
+      }
+      plan.push_back({key.first->second, changed.changes, changed.seen});
+    }
+  }
+  call.has_changed_keys = !plan.empty();
+  AddConfirmations(call, plan);
+  return Write(call, plan, decision, view.notices(), now);
+}
+
+CallStage WritePhase::WriteSlice(CoordinatedCall& call, cluster::Time now) {
+  if (call.copy->MustWait()) return CallStage::kParked;
+  const SlicedCopy::Slice slice = call.copy->Next(now.unix_ms);
+  Plan plan;
+  for (const auto& [key, change] : slice) plan.push_back({key, std::span(&change, 1)});
+  const bool is_done = call.copy->is_over() && !call.copy->has_failed();
+  call.has_changed_keys = true;
+  return Write(call, plan, {}, is_done ? call.copy->notices() : Notices(), now);
+}
+
+CallStage WritePhase::OnWritesDone(CoordinatedCall& call, bool uncommitted) {
+  if (call.copy != nullptr && call.copy->has_failed()) return call.Fail(kCopyFailed);
+  return call.copy == nullptr || call.copy->is_over() ? call.Finish(uncommitted)
+                                                      : CallStage::kWriteSlice;
+}
+
+// A reply also rests on the keys that stay as they are. Their last decision may be in doubt still,
+// or of an earlier term. And without a read, nothing has shown yet that their terms still hold.
+void WritePhase::AddConfirmations(CoordinatedCall& call, Plan& plan) {
+  if (!call.decision) return;
+  const CallTerms& decision = *call.decision;
+  if (!decision.has_read) ++parts_.counts.updates_without_read;
+  if (plan.size() == call.request.keys.size() || IsPlanted(Mutation::kSaysNoAtOnce)) return;
+  std::set<cluster::KeyRef, KeyBefore> planned;
+  cluster::PartitionSet fenced;
+  for (const Planned& each : plan) {
+    planned.insert(call.request.keys[each.key]);
+    fenced.set(call.PartitionOf(each.key));
+  }
+  for (size_t key = 0; key < call.request.keys.size(); ++key) {
+    const cluster::KeyRef& ref = call.request.keys[key];
+    const cluster::Term term = call.TermOf(key);
+    if (term == cluster::kNoTerm || !planned.insert(ref).second) continue;
+    const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+    if (!IsSettled(call, key, term)) {
+      plan.push_back({key, {}});
+    } else if ((!decision.has_read && !fenced[partition]) ||
+               store_.doubts().LastOf(partition, ref) != nullptr) {
+      plan.push_back({.key = key, .changes = {}, .is_probe = true});
+    } else {
+      continue;
+    }
+    fenced.set(partition);
+  }
+}
+
+// Whether the last decision on a string need not be stored by a majority once more.
+bool WritePhase::IsSettled(const CoordinatedCall& call, size_t key, cluster::Term term) {
+  const cluster::KeyRef& ref = call.request.keys[key];
+  const auto* const record = store_.LoadIfDecided(ref, cluster::PartitionOfKey(ref.key), loaded_);
+  if (record == nullptr) return true;
+  if (cluster::TermOf(record->decision) != term) return false;
+  const auto agreed = call.decision->agreed.find(key);
+  if (agreed != call.decision->agreed.end()) return agreed->second == record->context;
+  return node_.writes().keeps_doubts();
+}
+
+// ---- writing
+
+// It writes all keys of the plan or none: a refusal comes before anything is done.
+CallStage WritePhase::Write(CoordinatedCall& call, const Plan& plan, cluster::Decision decision,
+                            Notices notices, cluster::Time now) {
+  RequestIds ids;
+  if (auto refusal = BeginQuorums(call, plan, now, ids)) return call.Fail(*std::move(refusal));
+  const CallStage next = MakeAll(call, plan, ids, decision, now);
+  executor_.Announce(std::move(notices));
+  return next;
+}
+
+// Returns the error if a key cannot be written.
+std::optional<Reply> WritePhase::BeginQuorums(const CoordinatedCall& call, const Plan& plan,
+                                              cluster::Time now, RequestIds& ids) {
+  // A full disk takes deletions, but no block of which they are only a part.
+  const bool deletes = std::ranges::all_of(plan, [](const Planned& planned) {
+    return planned.is_probe || (planned.changes.size() == 1 &&
+                                planned.changes[0].kind() == cluster::Change::Kind::kDelete);
+  });
+  // The call may have begun before the option was set, or at a node that did not know it yet.
+  if (config_.dyn_read_only &&
+      std::ranges::any_of(plan, [](const Planned& planned) { return !planned.changes.empty(); }))
+    return ErrorReply(kOnlyReads);
+  for (const Planned& planned : plan) {
+    const auto begun = node_.BeginWrite(call.request.keys[planned.key], call.options.levels, now,
+                                        deletes, call.TermOf(planned.key));
+    if (begun) {
+      ids.push_back(*begun);
+      continue;
+    }
+    for (const cluster::RequestId id : ids) node_.writes().Abandon(id);
+    const auto* const outcome = std::get_if<cluster::WriteOutcome>(&begun.error());
+    return outcome == nullptr ? ErrorReply(kTooManyRequests) : FailedWriteReply(*outcome);
+  }
+  return std::nullopt;
+}
+
+CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const RequestIds& ids,
+                              cluster::Decision decision, cluster::Time now) {
+  cluster::WriteOptions options{
+      .now_ms = now.unix_ms, .time = store_.NextTime(now.unix_ms), .decision = decision};
+  const auto writes = [](const Planned& planned) { return !planned.is_probe; };
+  const cluster::Writes::Block block{.id = plan.size() > 1 ? call.id : 0,
+                                     .writes_several = std::ranges::count_if(plan, writes) > 1};
+  PendingWrites::Call* pending = nullptr;
+  for (size_t i = 0; i < ids.size(); ++i) {
+    options.may_be_in_place = !block.writes_several && plan[i].changes.size() == 1 &&
+                              store_.Owns(call.request.keys[plan[i].key]);
+    // Each partition numbers its own decisions.
+    const bool is_of_first =
+        decision.number == 0 || call.PartitionOf(plan[i].key) == decision.partition;
+    options.decision = is_of_first ? decision : parts_.terms.DrawDecision(call, plan[i].key);
+    Make(call, plan[i], options);
+    if (effect_.dots.empty() && !plan[i].changes.empty()) {  // there was nothing to delete
+      if (call.TermOf(plan[i].key) == cluster::kNoTerm || call.decision->has_read) {
+        node_.writes().Abandon(ids[i]);
+        continue;
+      }
+      Make(call, {.key = plan[i].key, .changes = {}, .is_probe = true}, options);
+    }
+    node_.writes().Written(ids[i], effect_, block, now);
+    if (pending == nullptr) pending = &parts_.pending.Add(call.options);
+    PendingWrites::AddWrite(*pending, ids[i], call.request.keys[plan[i].key], effect_);
+  }
+  if (pending != nullptr) return AwaitWrites(call, *pending);
+  return OnWritesDone(call, executor_.uncommitted() || node_.has_staged());
+}
+
+CallStage WritePhase::AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pending) {
+  pending.has_one_key = call.request.keys.size() == 1;
+  pending.is_block = IsBlock(*call.command);
+  pending.changes = call.has_changed_keys;
+  pending.result = std::move(call.result);
+  if (call.copy != nullptr) {
+    pending.goes_on = call.id;
+    return CallStage::kAwaitsSlice;
+  }
+  if (!call.decision) return CallStage::kHasWritten;
+  for (const auto& [partition, term] : call.decision->terms) {
+    if (term != cluster::kNoTerm) pending.terms.push_back(partition);
+  }
+  return CallStage::kHasWritten;
+}
+
+// Fills effect_.
+void WritePhase::Make(CoordinatedCall& call, const Planned& planned,
+                      cluster::WriteOptions options) {
+  const cluster::KeyRef& ref = call.request.keys[planned.key];
+  if (planned.is_probe) {
+    effect_ = {};
+    effect_.is_confirmation = true;
+    // Without a read, the client has not learnt yet what the reply rests on.
+    if (!call.decision && store_.Load(ref, options.now_ms, loaded_, cluster::Items::kMayStayPacked))
+      effect_.seen = cluster::SeenOf(loaded_.container());
+    return;
+  }
+  if (planned.changes.empty()) return store_.Confirm(ref, options, effect_);
+  if (IsBlock(*call.command) || call.copy != nullptr) {
+    options.seen = planned.seen;
+    return executor_.Write(ref, planned.changes, options, effect_);
+  }
+  const auto seen = SeenElsewhere(call, planned);
+  options.seen = seen ? &*seen : nullptr;
+  options.is_loaded = planned.is_loaded;
+  resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);
+  executor_.WriteDecided(call.request, planned.key, options, effect_, reply);
+}
+
+// What the write of a key replaces besides all that is here. An update has read what is here, and
+// replaces nothing else. A plain SET or DEL is the client's own decision: it also replaces what the
+// client has seen elsewhere.
+std::optional<cluster::Seen> WritePhase::SeenElsewhere(const CoordinatedCall& call,
+                                                       const Planned& planned) {
+  const size_t key = planned.key;
+  const Operation& operation = call.request.operation;
+  if (KnowsSiblings(operation)) return std::nullopt;  // its context says what
+  const bool is_clients = call.access == Access::kBlindWrite ||
+                          std::holds_alternative<DelOp>(operation) ||
+                          IsPlanted(Mutation::kSupersedesUnread);
+  const cluster::Seen* const seen = is_clients ? call.SeenOf(key) : nullptr;
+  if (seen == nullptr || planned.changes[0].kind() == cluster::Change::Kind::kAdd)
+    return std::nullopt;
+  const auto own = store_.LoadContainer(call.request.keys[key], loaded_);
+  if (!own || (*own)->context.Includes(seen->context)) return std::nullopt;
+  cluster::Seen both = cluster::SeenOf(**own);
+  both.Join(*seen);
+  return both;
+}
+
+}  // namespace cartwheel::server
