@@ -3,7 +3,11 @@ include(GoogleTest)
 
 # The tests' own code is not optimised: that halves their compile time (6.8 s to 3.1 s for a file of 350 lines), and
 # what they test is. It has line numbers only under sanitizers, since an assertion names its own line.
-add_compile_options(-O0 $<IF:$<BOOL:${CARTWHEEL_SANITIZE}>,-g1,-g0>)
+if(CARTWHEEL_SANITIZE)
+  add_compile_options(-O0 -g1)
+else()
+  add_compile_options(-O0 -g0)
+endif()
 # Every assertion holds the name of its file. With the checkout's path in it, the compiler cache would serve no other.
 add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 
