@@ -126,10 +126,9 @@ class Node {
 
   // --- What comes from elsewhere
 
-  // Other members, or other owners of some partitions, from now on; self is one of them. What it
-  // comes to own it rebuilds from those who own it, and what it owns no more it lets go once they
-  // have it. `ownership`: this node's share of it, or none while it is in no cluster. Changes the
-  // store.
+  // Sets the members and the owners; self is a member. This node rebuilds a new partition from its
+  // other owners, and lets a former one go once its owners have it. `ownership` is this node's
+  // share, and is empty while it is in no cluster. Changes the store.
   void SetRing(Ring ring, const Ownership& ownership, Time now);
   // Returns the nodes whose messages since the last call have shown a later change of the owners.
   std::vector<NodeId> TakeAhead() { return epochs_.TakeAhead(); }

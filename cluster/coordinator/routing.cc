@@ -27,7 +27,7 @@ NodeId Routing::CoordinatorOf(const KeyRef& ref, bool writes) const {
     if (complete == owners.end()) complete = std::ranges::find_if(owners, is_complete);
     if (complete != owners.end()) return *complete;
   }
-  // One whose disk is full may not know yet who owns what.
+  // A node whose disk is full may not know the latest owners yet.
   const auto is_fit = [this](NodeId node) { return Serves(node) && !IsFull(node); };
   if (owns && is_fit(self_)) return self_;
   const auto fit = std::ranges::find_if(owners, is_fit);

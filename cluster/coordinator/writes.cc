@@ -494,7 +494,7 @@ bool Writes::SendRecord(const Request& request, Replicate message, NodeId node) 
          send(ReplicateEncoded{message, copy});
 }
 
-// Who is no owner any more needs nothing: those who are, do.
+// If the node is no owner any more, the hint is for the present owners instead.
 void Writes::Owe(NodeId owner, const Request& request, Time now) {
   if (request.dots.empty()) return;
   turn_.Stage();
