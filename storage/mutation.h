@@ -81,11 +81,10 @@ enum class Mutation : uint8_t {
   kConfirmsAnyEpoch,      // L1: answers of other epochs count
   kSkipsLeaver,           // L1: a move ends before the departing owner has heard of it
   kDecidesUnread,         // L5: the decider may lack writes that the other owners know
-  kForgetsPromises,       // L5: owners do not keep their promises
-  kTakesEarlierTerms,     // L5: owners accept copies of earlier terms
+  kLogFencesNoRelease03,  // L5: a coordinator of 0.3 goes on beside the log
   kCountsOneSide,         // L5: one of a move's two majorities is enough
   kSaysNoAtOnce,          // L5: a "no" may rest on what only the decider has
-  kCarriesNothingOver,    // L5: a first decision that changes nothing writes nothing
+  kHandsOverNoTerm,       // L6: a new team's terms may be below those of the former one
   kKeepsForks,            // L5: versions of earlier terms stay
   kIgnoresLaterTerms,     // L5: a decider that finds a later term in a record goes on
   kVotesAfterLoss,        // L5: an owner that lost its disk counts at once
@@ -98,31 +97,35 @@ enum class Mutation : uint8_t {
   kAnswersWithoutSession,  // P10: a read may lack what its connection has seen
   kShowsDrafts,            // R15: the items of a copy are shown before it has ended
   kKeepsRepairsSecret,     // what read repair and comparisons change is not in the feed
-  kShowsDoubts,            // hints, reads and comparisons hand on a decision that is in doubt
-  kResolvesKeyByKey,       // decisions in doubt are sent again one key at a time
-  kForgetsDoubts,          // after a restart a decision in doubt counts as ordinary data
-  kKeepsDroppedReceived,   // the dots of a record that was dropped still count as received
-  kAppliesAnyEffect,       // a change is made in place whatever items the record has
-  kRunsBeforeCaughtUp,     // a coordinator skips its read before it has caught up in its term
-  kWritesAtAnyOwner,       // a write runs at the owner that is nearest, not at the coordinator
-  kPassesNothingOn,        // a copy from another region stays at the owner that gets it
-  kOwesRegionsNothing,     // a copy that cannot go to another region becomes no hint
-  kWaitsForNoRegion,       // REGIONS is taken for 1
-  kForgetsBeforeRegions,   // a deletion is forgotten once this region's owners have it
-  kDecidesOutsideHome,     // every region decides for the whole cluster
-  kMovesHomeAtOnce,        // a new home decides before it has the decisions of the former one
-  kLogAppliesUnchosen,     // D2: a coordinator applies an entry before it is chosen
-  kLogAppliesAtArrival,    // D2: a follower of five applies an entry at once
-  kLogRetiresWhenChosen,   // D1: an entry leaves the log before a majority applied it
-  kLogAdoptsLongest,       // D1: a candidate adopts the longest log, whatever its term
-  kLogAdoptsOwn,           // D1: a candidate keeps its own log
-  kLogSkipsCatchUp,        // D1: a new coordinator lacks what its voters have applied
-  kLogFollowsOldTerm,      // D2: a follower stores entries against its promise
-  kLogSendsUnstored,       // D2: a coordinator sends an entry that it has not stored
-  kLogCountsLostOwner,     // D1: an owner that has lost data votes at once
-  kLogFollowsAfterLoss,    // D2: an owner that has lost data follows any term
-  kLogIgnoresSeal,         // D2: a candidate need not know of a move that is sealed
-  kLogHandsOverUnsealed,   // D1: a partition is handed over before its seal is chosen
+  kShowsOpenKeys,          // D2: repair and reads hand on a decision that is not chosen
+  kKeepsPartOfEntry,       // D2: a follower keeps the writes before a delta that does not fit
+  kForgetsBeforeImages,    // D2: after a restart an open entry counts as chosen
+  kKeepsUndoneReceived,    // D1: the dots of an entry that was taken back still count as received
+  kTakesNothingBack,       // D2: a former coordinator keeps the effects of its open entries
+  kMovesWithoutHandOver,   // D1: a move ends before the former team has handed over
+  kKeepsForeignWritesSecret,  // a follower does not tell of the writes of other coordinators
+  kKeepsFirstAttempt,     // P5: a SET that the gateway makes again may stay at the lost coordinator
+  kAppliesAnyEffect,      // a change is made in place whatever items the record has
+  kRunsBeforeCaughtUp,    // a coordinator skips its read before it has caught up in its term
+  kWritesAtAnyOwner,      // a write runs at the owner that is nearest, not at the coordinator
+  kPassesNothingOn,       // a copy from another region stays at the owner that gets it
+  kOwesRegionsNothing,    // a copy that cannot go to another region becomes no hint
+  kWaitsForNoRegion,      // REGIONS is taken for 1
+  kForgetsBeforeRegions,  // a deletion is forgotten once this region's owners have it
+  kDecidesOutsideHome,    // every region decides for the whole cluster
+  kMovesHomeAtOnce,       // a new home decides before it has the decisions of the former one
+  kLogAppliesUnchosen,    // D2: a coordinator applies an entry before it is chosen
+  kLogAppliesAtArrival,   // D2: a follower of five applies an entry at once
+  kLogRetiresWhenChosen,  // D1: an entry leaves the log before a majority applied it
+  kLogAdoptsLongest,      // D1: a candidate adopts the longest log, whatever its term
+  kLogAdoptsOwn,          // D1: a candidate keeps its own log
+  kLogSkipsCatchUp,       // D1: a new coordinator lacks what its voters have applied
+  kLogFollowsOldTerm,     // D2: a follower stores entries against its promise
+  kLogSendsUnstored,      // D2: a coordinator sends an entry that it has not stored
+  kLogCountsLostOwner,    // D1: an owner that has lost data votes at once
+  kLogFollowsAfterLoss,   // D2: an owner that has lost data follows any term
+  kLogIgnoresSeal,        // D2: a candidate need not know of a move that is sealed
+  kLogHandsOverUnsealed,  // D1: a partition is handed over before its seal is chosen
   kLogKeepsTermAfterMove,  // D1: the new team decides without catching up
   kLogInheritsNoTerm,      // L6: the new team's terms may be below the old team's
 };
@@ -196,11 +199,10 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "anyepoch",
     "leaver",
     "unread",
-    "nopromise",
-    "nofence",
+    "log-fences-no-0.3",
     "oneside",
     "unconfirmed",
-    "unwritten",
+    "hands-over-no-term",
     "forks",
     "later",
     "amnesia",
@@ -213,10 +215,14 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "answers-without-session",
     "shows-drafts",
     "keeps-repairs-secret",
-    "shows-doubts",
-    "resolves-key-by-key",
-    "forgets-doubts",
-    "keeps-dropped-received",
+    "shows-open-keys",
+    "keeps-part-of-entry",
+    "forgets-before-images",
+    "keeps-undone-received",
+    "takes-nothing-back",
+    "moves-without-hand-over",
+    "keeps-foreign-writes-secret",
+    "keeps-first-attempt",
     "applies-any-effect",
     "runs-before-caught-up",
     "writes-at-any-owner",

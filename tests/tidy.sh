@@ -41,7 +41,7 @@ RULES
 # The sub-folders of a top folder, from the lowest to the highest: a file includes nothing of a folder behind its own.
 rooms() {
   cat <<'ROOMS'
-cluster base record ring team wire replica members repair coordinator
+cluster base record ring team wire replica members repair decision coordinator
 server text script config tls stats ops table acl client execute peers calls transfer core commands watch shell
 ROOMS
 }

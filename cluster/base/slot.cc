@@ -82,4 +82,14 @@ void UseRingHash(RingHash hash) {
   ring_hash_in_use = hash;
 }
 
+std::vector<Partition> ListOf(const PartitionSet& partitions) {
+  std::vector<Partition> list;
+  const size_t count = partitions.count();
+  list.reserve(count);
+  for (Partition partition = 0; list.size() < count; ++partition) {
+    if (partitions[partition]) list.push_back(partition);
+  }
+  return list;
+}
+
 }  // namespace cartwheel::cluster

@@ -7,6 +7,7 @@
 #include <bitset>
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 namespace cartwheel::cluster {
 
@@ -28,6 +29,9 @@ Slot SlotOf(std::string_view key);
 using Partition = uint16_t;
 inline constexpr int kPartitions = 1024;
 using PartitionSet = std::bitset<kPartitions>;
+
+// Returns the partitions in ascending order.
+std::vector<Partition> ListOf(const PartitionSet& partitions);
 inline constexpr int kSlotsPerPartition = kSlotCount / kPartitions;
 
 constexpr Partition PartitionOf(Slot slot) {

@@ -8,6 +8,7 @@ void DiskWatch::Look(Time now) {
   if (!full && !is_full()) return;
   next_look_us_ = full ? now.monotonic_us + kEveryUs : INT64_MAX;
   store_.RefuseValues(full);
+  peers_.SetFull(self_, full);
   // An answer to no request.
   peers_.SendToAll(ReplicateReply{.refusal = full ? Refusal::kFull : Refusal::kNone});
 }

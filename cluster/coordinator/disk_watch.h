@@ -13,7 +13,8 @@ namespace cartwheel::cluster {
 class DiskWatch {
  public:
   // Both outlive it.
-  DiskWatch(Replica& store, Peers& peers) : store_(store), peers_(peers) {}
+  DiskWatch(NodeId self, Replica& store, Peers& peers)
+      : self_(self), store_(store), peers_(peers) {}
 
   // The node keeps to reads and deletions.
   bool is_full() const { return next_look_us_ != INT64_MAX; }
@@ -29,6 +30,7 @@ class DiskWatch {
  private:
   void Look(Time now);
 
+  NodeId self_;
   Replica& store_;
   Peers& peers_;
   int64_t next_look_us_ = INT64_MAX;

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/base/node_statistics.h"
 #include "cluster/base/time.h"
-#include "cluster/coordinator/node_statistics.h"
 #include "cluster/wire/message_codec.h"
 
 namespace cartwheel::cluster {

@@ -16,7 +16,7 @@ void LoneReads::SetEnabled(bool enabled) {
 void LoneReads::SetLevels(const Levels& levels) {
   const Levels before = std::exchange(options_.levels, levels);
   if (before.r == levels.r && before.w == levels.w) return;
-  Forget(PartitionSet().set());
+  Forget();
   peers_.SendToAll(TellNews{.passes_over = true});
 }
 
@@ -27,18 +27,21 @@ bool LoneReads::Allows(Partition partition, const Levels& levels, int64_t now_us
   if (levels.r == 1 || store_.is_alone()) return IsRead(partition);
   if (!enabled_ || !store_.Owns(partition)) return false;
   __builtin_prefetch(&everywhere_[partition]);  // the caller looks at it after the record
-  State& state = states_[partition];
-  if (state.wanted_until_us == 0) wanted_.push_back(partition);
-  state.wanted_until_us = now_us + options_.wanted_for_us;
+  const size_t team = ring_.teams().IndexOf(partition);
+  Lease& lease = leases_[team];
+  if (lease.wanted_until_us == 0) wanted_.push_back(team);
+  lease.wanted_until_us = now_us + options_.wanted_for_us;
   if (IsPlanted(Mutation::kReadsClockEarly)) now_us = std::min(now_us, next_round_us_);
-  return now_us < state.alone_until_us && now_us >= not_before_us_ && store_.IsComplete(partition);
+  return now_us < lease.alone_until_us && now_us >= not_before_us_ && store_.IsComplete(partition);
 }
 
-bool LoneReads::AllowsSoon(Partition partition, const Levels& levels, int64_t now_us) {
-  const size_t wanted = wanted_.size();
-  const bool allows = Allows(partition, levels, now_us);
-  if (wanted_.size() > wanted) wanted_soon_.push_back(partition);
-  return allows;
+std::vector<Partition> LoneReads::Unconfirmed() const {
+  std::vector<Partition> partitions;
+  if (rounds_.empty()) return partitions;
+  for (const Question& question : rounds_.front().questions) {
+    if (question.confirmations_missing > 0) partitions.push_back(question.partition);
+  }
+  return partitions;
 }
 
 bool LoneReads::IsEverywhere(Partition partition, const Context& context) const {
@@ -72,21 +75,16 @@ void LoneReads::PassOver(NodeId owner) {
 // ---- questions and answers
 
 void LoneReads::OnTime(int64_t now_us) {
-  if (now_us < NextDeadline()) return;
-  now_us >= next_round_us_ ? BeginRound(now_us) : Ask(wanted_soon_, now_us);
-  wanted_soon_.clear();
+  if (now_us >= NextDeadline()) BeginRound(now_us);
 }
 
 void LoneReads::BeginRound(int64_t now_us) {
   int64_t last_read_us = INT64_MIN;
-  for (const Partition partition : wanted_)
-    last_read_us =
-        std::max(last_read_us, states_[partition].wanted_until_us - options_.wanted_for_us);
-  const bool gives_all_up =
-      last_read_us + 4 * options_.holds_for_us < now_us && wanted_.size() > options_.most_kept_idle;
-  std::erase_if(wanted_, [&](Partition partition) {
-    int64_t& until_us = states_[partition].wanted_until_us;
-    if (until_us <= now_us || gives_all_up) until_us = 0;
+  for (const size_t team : wanted_)
+    last_read_us = std::max(last_read_us, leases_[team].wanted_until_us - options_.wanted_for_us);
+  std::erase_if(wanted_, [&](size_t team) {
+    int64_t& until_us = leases_[team].wanted_until_us;
+    if (until_us <= now_us) until_us = 0;
     return until_us == 0;
   });
   // While no client reads, the leases need no reserve for answers that are late.
@@ -96,7 +94,7 @@ void LoneReads::BeginRound(int64_t now_us) {
     return round.asked_us + options_.holds_for_us <= now_us;
   });
   for (Round& round : rounds_) ConfirmArrived(round);
-  Ask(wanted_, now_us);
+  if (!wanted_.empty()) Ask(now_us);
 }
 
 uint64_t LoneReads::DigestOfReceived(Partition partition) {
@@ -105,10 +103,16 @@ uint64_t LoneReads::DigestOfReceived(Partition partition) {
   return storage::ChecksumOf(encoded_, 0);
 }
 
-void LoneReads::Ask(std::vector<Partition>& partitions, int64_t now_us) {
-  Round& round = rounds_.emplace_back(Round{++last_round_, now_us, {}, {}});
+void LoneReads::Ask(int64_t now_us) {
+  Round& round = rounds_.emplace_back(Round{++last_round_, now_us, {}, {}, {}});
   std::map<NodeId, AskNews> messages;
-  if (!std::ranges::is_sorted(partitions)) std::ranges::sort(partitions);
+  PartitionSet wanted;
+  for (const size_t team : wanted_) {
+    const PartitionSet& its = ring_.teams().all()[team].partitions;
+    round.unconfirmed[team] = its.count();
+    wanted |= its;
+  }
+  const std::vector<Partition> partitions = ListOf(wanted);
   round.questions.reserve(partitions.size());
   for (const Partition partition : partitions) {
     if (!IsRead(partition)) continue;
@@ -117,7 +121,7 @@ void LoneReads::Ask(std::vector<Partition>& partitions, int64_t now_us) {
     Question& question = round.questions.emplace_back(
         Question{partition, options_.levels.Over(owners.size()).r, others, {}, {}});
     store_.VnodeOf(partition).received.AppendBases(question.common);
-    Confirm(question, now_us);  // this owner is one of R
+    Confirm(round, question, now_us);  // this owner is one of R
     const AskNews::OfPartition asked{partition, ring_.EpochOf(partition),
                                      DigestOfReceived(partition)};
     for (const NodeId owner : owners) {
@@ -163,7 +167,7 @@ void LoneReads::On(NodeId from, const TellNews& message, int64_t now_us) {
     if (question->confirmations_missing <= 0) continue;
     if (!received || store_.VnodeOf(partition).received.Includes(*received) ||
         IsPlanted(Mutation::kReadsWithoutNews)) {
-      Confirm(*question, IsPlanted(Mutation::kAgesFromAnswer) ? now_us : round->asked_us);
+      Confirm(*round, *question, IsPlanted(Mutation::kAgesFromAnswer) ? now_us : round->asked_us);
     } else {
       question->not_here.push_back(*received);
     }
@@ -175,27 +179,29 @@ void LoneReads::ConfirmArrived(Round& round) {
     size_t arrived = std::erase_if(question.not_here, [&](const ReceivedDots& named) {
       return store_.VnodeOf(question.partition).received.Includes(named);
     });
-    for (; arrived > 0; --arrived) Confirm(question, round.asked_us);
+    for (; arrived > 0; --arrived) Confirm(round, question, round.asked_us);
   }
 }
 
-void LoneReads::Confirm(Question& question, int64_t asked_us) {
-  if (--question.confirmations_missing != 0) return;
-  int64_t& until_us = states_[question.partition].alone_until_us;
+void LoneReads::Confirm(Round& round, Question& question, int64_t asked_us) {
+  const size_t team = ring_.teams().IndexOf(question.partition);
+  if (--question.confirmations_missing != 0 || --round.unconfirmed.at(team) != 0) return;
+  int64_t& until_us = leases_[team].alone_until_us;
   until_us = std::max(until_us, asked_us + options_.holds_for_us);
   if (IsPlanted(Mutation::kReadsAloneForEver)) until_us = INT64_MAX;
 }
 
-void LoneReads::Forget(const PartitionSet& partitions) {
-  for (Round& round : rounds_) {
-    std::erase_if(round.questions,
-                  [&](const Question& each) { return partitions[each.partition]; });
-  }
-  for (Partition partition = 0; partition < kPartitions; ++partition) {
-    if (!partitions[partition]) continue;
-    states_[partition].alone_until_us = 0;
-    everywhere_[partition].clear();
-  }
+void LoneReads::Forget() {
+  rounds_.clear();
+  for (Lease& lease : leases_) lease.alone_until_us = 0;
+  for (Bases& bases : everywhere_) bases.clear();
+}
+
+// The teams have other numbers now.
+void LoneReads::RingChanged() {
+  Forget();
+  for (const size_t team : std::exchange(wanted_, {})) leases_[team] = {};
+  next_round_us_ = 0;
 }
 
 }  // namespace cartwheel::cluster

@@ -1,6 +1,6 @@
 // When an owner may answer reads from its own replica (docs/terms-and-leases.md: L1 to L4).
 //
-// The owner asks the other owners what they have received, for each partition that clients read. If
+// The owner asks the other owners what they have received, for each team that clients read. If
 // it has all that R-1 of them name, their answers are the rest of a quorum read, asked in advance.
 // Later writes wait for this owner (write_quorum.h), or their coordinator says that they do not.
 //
@@ -10,6 +10,7 @@
 #include <boost/container/small_vector.hpp>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -27,9 +28,7 @@ class LoneReads {
     Levels levels;  // of the cluster
     int64_t holds_for_us = 250'000;
     int64_t ask_every_us = 80'000;      // so two answers in a row may be of no use
-    int64_t wanted_for_us = 5'000'000;  // after the last read of a partition
-    // While no client reads, more leases than this cost more than the quorum reads that they save.
-    size_t most_kept_idle = 64;
+    int64_t wanted_for_us = 1'000'000;  // after the last read of a team
   };
 
   // All outlive it.
@@ -43,11 +42,12 @@ class LoneReads {
   void SetLevels(const Levels& levels);
 
   // Whether this replica answers a read with these levels. The caller has read the clock after the
-  // request. The other owners are asked about the partition from now on.
+  // request. The other owners are asked about its team from now on.
   bool Allows(Partition partition, const Levels& levels, int64_t now_us);
-  // The same for a caller that is going to ask again soon. If nobody has wanted this lease lately,
-  // the other owners are asked at once.
-  bool AllowsSoon(Partition partition, const Levels& levels, int64_t now_us);
+
+  // Returns the partitions that keep this owner from a lease that it has asked for.
+  std::vector<Partition> Unconfirmed() const;
+
   // Whether all owners are known to have these writes, so that no later read can show less.
   bool IsEverywhere(Partition partition, const Context& context) const;
 
@@ -60,19 +60,16 @@ class LoneReads {
   void On(NodeId from, const AskNews& message, int64_t now_us);
   void On(NodeId from, const TellNews& message, int64_t now_us);
   void OnTime(int64_t now_us);
-  int64_t NextDeadline() const {
-    if (!wanted_soon_.empty()) return 0;
-    return wanted_.empty() ? INT64_MAX : next_round_us_;
-  }
-  // The answers about these partitions count no more: they have other owners, or a link has
-  // changed.
-  void Forget(const PartitionSet& partitions);
+  int64_t NextDeadline() const { return wanted_.empty() ? INT64_MAX : next_round_us_; }
+  // The answers count no more: a link has changed, or this node has taken writes back.
+  void Forget();
+  void RingChanged();
 
  private:
   // For each actor, the number up to which writes are received.
   using Bases = boost::container::small_vector<Dot, 3>;
 
-  struct State {
+  struct Lease {
     int64_t alone_until_us = 0;
     int64_t wanted_until_us = 0;  // 0: it is not in `wanted_`
   };
@@ -87,14 +84,15 @@ class LoneReads {
     uint64_t number;
     int64_t asked_us;
     std::vector<NodeId> awaited;
-    std::vector<Question> questions;  // by partition
+    std::vector<Question> questions;       // by partition
+    std::map<size_t, size_t> unconfirmed;  // how many of them, by team
   };
 
   bool IsRead(Partition partition) const;
   uint64_t DigestOfReceived(Partition partition);
   void BeginRound(int64_t now_us);
-  void Ask(std::vector<Partition>& partitions, int64_t now_us);
-  void Confirm(Question& question, int64_t asked_us);
+  void Ask(int64_t now_us);
+  void Confirm(Round& round, Question& question, int64_t asked_us);
   void ConfirmArrived(Round& round);
 
   Replica& store_;
@@ -103,11 +101,10 @@ class LoneReads {
   NodeId self_;
   Options options_;
   bool enabled_ = true;
-  std::vector<State> states_{kPartitions};
+  std::vector<Lease> leases_{kPartitions};      // by team
   std::vector<Bases> everywhere_{kPartitions};  // what all owners have
-  std::vector<Partition> wanted_;
-  std::vector<Partition> wanted_soon_;  // of these, asked about ahead of the next round
-  std::deque<Round> rounds_;            // whose answers would still count
+  std::vector<size_t> wanted_;                  // teams
+  std::deque<Round> rounds_;                    // whose answers would still count
   uint64_t last_round_ = 0;
   int64_t next_round_us_ = 0;
   int64_t not_before_us_ = 0;  // this owner was passed over

@@ -45,31 +45,30 @@ CopiesCount Node::CountCopies(const Levels& levels) const {
       ring_, [this](NodeId node) { return routing_.IsHealthy(node); }, levels);
 }
 
-void Node::PrepareAllPartitions(Time now) {
-  constexpr int64_t kAtMostEveryUs = 500'000;
-  if (now.monotonic_us < next_preparation_us_ || !routing_.IsOneCoordinator()) return;
-  next_preparation_us_ = now.monotonic_us + kAtMostEveryUs;
-  for (Partition partition = 0; partition < kPartitions; ++partition) {
-    if (store_.is_alone() || !deciders_.ReachesMajority(partition, false)) continue;
-    deciders_.TakeOver(partition, next_preparation_us_, now);
-    lone_reads_.AllowsSoon(partition, options_.lone_reads.levels, now.monotonic_us);
-  }
+std::vector<Partition> Node::Arrived() const {
+  std::vector<Partition> arrived = repair_.fetcher().Arrived();
+  const PartitionSet handed_over = teams_.Arrived();
+  if (handed_over.none()) return arrived;
+  std::vector<Partition> all;
+  std::ranges::set_union(arrived, ListOf(handed_over), std::back_inserter(all));
+  return all;
 }
 
 // ---- requests
 
 std::optional<RequestId> Node::BeginRead(const KeyRef& ref, const Levels& levels,
                                          const Context* session, Time now,
-                                         std::vector<ItemPlace> places, Term term,
+                                         std::vector<ItemPlace> places, bool needs_majority,
                                          bool needs_knowledge) {
   if (is_busy()) return std::nullopt;
-  return reads_.Begin(ref, levels, session, now, std::move(places), term, needs_knowledge);
+  return reads_.Begin(ref, levels, session, now, std::move(places), needs_majority,
+                      needs_knowledge);
 }
 
 std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrite(
-    const KeyRef& ref, const Levels& levels, Time now, bool deletes, Term term) {
+    const KeyRef& ref, const Levels& levels, Time now, bool deletes, bool is_logged) {
   if (is_busy()) return std::unexpected(Busy{});
-  const auto begun = writes_.Begin(ref, levels, now, deletes, term);
+  const auto begun = writes_.Begin(ref, levels, now, deletes, is_logged);
   if (!begun) return std::unexpected(begun.error());
   return *begun;
 }
@@ -98,9 +97,8 @@ std::optional<Node::Event> Node::NextEvent() {
 
 void Node::PeerUp(NodeId peer, Time now) {
   if (!peers_.LinkUp(peer, now.monotonic_us)) return;
-  deciders_.PeerUp();
-  writes_.doubt_resolver().Wake();
-  lone_reads_.Forget(PartitionSet().set());
+  standings_.PeerUp(peer, store_.hints());
+  lone_reads_.Forget();
   repair_.PeerUp(peer, now);
   gossip_.PeerUp(peer, now.monotonic_us);
 }
@@ -109,8 +107,11 @@ void Node::PeerDown(NodeId peer, Time now) {
   if (!peers_.LinkDown(peer)) return;
   writes_.LeaveStream();
   epochs_.PeerDown(peer);
-  lone_reads_.Forget(PartitionSet().set());
-  deciders_.PeerDown(peer);
+  lone_reads_.Forget();
+  deferred_.PeerDown(peer);
+  standings_.Look(store_.hints());
+  teams_.PeerDown(peer, now);
+  FollowTeams(now);
   repair_.PeerDown(peer, now);
   turn_.Stage(regions_.PeerDown(peer, now));
   verifier_.PeerDown(peer, now);
@@ -135,10 +136,13 @@ void Node::SetRing(Ring ring, const Ownership& ownership, Time now) {
   NoteStatus(ownership.alone || ownership.owned.any() || ring_.members().size() > 1, ownership);
   peers_.SetMembers(ring_.members());
   gossip_.SetMembers(ring_.members());
+  teams_.BeforeOwnership(ownership);
   store_.SetOwnership(ownership);
   turn_.Stage();
-  regions_.RingChanged(changed);
-  lone_reads_.Forget(changed);
+  regions_.RingChanged();
+  teams_.RingChanged(status_.in_cluster, now);
+  FollowTeams(now);
+  if (changed.any()) lone_reads_.RingChanged();
   repair_.RingChanged(changed, now);
   RestartMoved(now);
   for (const EpochGate::Parked& parked : epochs_.TakeParked(now)) {
@@ -162,10 +166,13 @@ void Node::OnTime(Time now) {
   for (const NodeId silent : peers_.TakeSilenced()) gossip_.Doubt(silent, now.monotonic_us);
   gossip_.OnTime(now.monotonic_us);
   lone_reads_.OnTime(now.monotonic_us);
-  turn_.Stage(writes_.doubt_resolver().OnTime(now.monotonic_us));
-  if (now.monotonic_us >= deciders_.NextDeadline()) deciders_.OnTime(now);
+  standings_.Look(store_.hints());
+  teams_.OnTime(now);
+  FollowTeams(now);
   turn_.Stage(regions_.OnTime(now));
-  repair_.OnTime(now);
+  const bool has_quiet_work =
+      now.monotonic_us >= repair_.NextDeadline() || regions_.stream().has_refused();
+  if (quiet_.is_now() || (has_quiet_work && quiet_.Allows())) WorkInQuiet(now);
   disk_.OnTime(now);
   verifier_.OnTime(now);
   const Peers::Whole whole(peers_);
@@ -175,19 +182,58 @@ void Node::OnTime(Time now) {
   waits_.OnTime(now);
 }
 
+// The messages go first, since their senders wait.
+void Node::WorkInQuiet(Time now) {
+  quiet_.NoteServed();
+  for (const auto& [from, frame] : deferred_.Take()) {
+    const auto message = DecodeMessage(PeekFrame(frame).value());
+    storage::Check(message.has_value(), "what was understood once is so again");
+    OnMessage(from, *message, now);
+  }
+  writes_.OnQuiet(now);
+  turn_.Stage(regions_.stream().has_refused());
+  regions_.stream().SendRefusedAgain(now);
+  if (now.monotonic_us >= repair_.retirement().NextDeadline())
+    repair_.retirement().SetLogged(teams_.WithUnappliedWrites());
+  repair_.OnTime(now);
+}
+
+// Hands on what the last input has set off in the teams.
+void Node::FollowTeams(Time now) {
+  std::vector<LogNews::Outcome>& outcomes = teams_.news().outcomes;
+  for (const LogNews::Outcome& outcome : outcomes) writes_.On(outcome, now);
+  outcomes.clear();
+  if (std::exchange(taken_back_, statistics_.writes_taken_back) != taken_back_)
+    lone_reads_.Forget();
+  turn_.Stage(teams_.has_work());
+}
+
 void Node::Postpone(int64_t by_us, NodeId node) {
+  teams_.Postpone(by_us);
   writes_.Postpone(by_us, node);
   reads_.Postpone(by_us, node);
   listings_.Postpone(by_us, node);
 }
 
 int64_t Node::NextDeadline() const {
+  if (quiet_.is_wanted() && quiet_.is_now()) return 0;
+  const int64_t quiet_work_us = regions_.stream().has_refused() ? 0 : repair_.NextDeadline();
   return std::min({peers_.NextDeadline(), gossip_.NextDeadline(), lone_reads_.NextDeadline(),
-                   deciders_.NextDeadline(), regions_.NextDeadline(), repair_.NextDeadline(),
-                   disk_.NextDeadline(), verifier_.NextDeadline(), writes_.NextDeadline(),
-                   reads_.NextDeadline(), listings_.NextDeadline(), waits_.NextDeadline()});
+                   teams_.NextDeadline(), regions_.NextDeadline(),
+                   quiet_.is_wanted() ? INT64_MAX : quiet_work_us, disk_.NextDeadline(),
+                   verifier_.NextDeadline(), writes_.NextDeadline(), reads_.NextDeadline(),
+                   listings_.NextDeadline(), waits_.NextDeadline()});
 }
 
+void Node::BeforeCommit(Time now) {
+  teams_.BeforeCommit(now);
+  FollowTeams(now);
+  const uint64_t completed = repair_.collector().completed();
+  if (std::exchange(completed_, completed) != completed) repair_.TellRebuilding(now);
+  standings_.Look(store_.hints());
+}
+
+// The entries of the logs leave behind the copies of the turn, on which their deltas may build.
 void Node::Committed(bool committed, bool durable, Time now) {
   turn_.BeginNext();
   if (!committed) {
@@ -201,11 +247,15 @@ void Node::Committed(bool committed, bool durable, Time now) {
   regions_.stream().Committed(committed);
   service_.Committed(committed, durable);
   writes_.Committed(committed, durable, now);
+  teams_.Committed(committed, now);
+  FollowTeams(now);
+  std::vector<LogNews::Receipt>& receipts = teams_.news().receipts;
+  if (!receipts.empty()) {
+    const Peers::Whole whole(peers_);
+    for (const LogNews::Receipt& receipt : receipts) writes_.On(receipt, now);
+    receipts.clear();
+  }
   peers_.Mark();
-  const std::vector<Partition> dropped = writes_.DropRefusedDoubts();
-  if (dropped.empty()) return;
-  reads_.OnDroppedRecords(dropped, now);
-  repair_.OnDroppedRecords(now);
 }
 
 // ---- messages from other nodes
@@ -216,9 +266,31 @@ void Node::OnMessage(NodeId from, const Message& message, Time now) {
   std::visit([&](const auto& each) { Route(from, each, now); }, message);
 }
 
+template <typename M>
+bool Node::MustWaitForQuiet(const M& message) {
+  if constexpr (kIsAmong<M, Replicate, Read>) {
+    return !quiet_.Allows(message.ref);
+  } else if constexpr (kIsAmong<M, ReadReply>) {
+    const std::optional<KeyRef> ref = reads_.KeyOf(message);
+    return ref && (message.pages || (message.container && message.container->paging)) &&
+           !quiet_.Allows(*ref);
+  } else if constexpr (kIsAmong<M, ReplicateReply>) {
+    return HintDelivery::IsDelivery(message.id) && !RegionStream::IsItsId(message.id) &&
+           !quiet_.Allows();
+  } else if constexpr (kIsAmong<M, Fetch, Fetched, AskWord, AskTree, TreeReply, AskKeys, KeysReply,
+                                Swap, Swapped, SameRoots, OtherRoots, EvictRequest, Evict>) {
+    return !quiet_.Allows();
+  } else {
+    return false;
+  }
+}
+
 // Each kind of message has one taker. A kind without one does not compile.
 template <typename M>
 void Node::Route(NodeId from, const M& message, Time now) {
+  if constexpr (!kIsForCaller<M> && !kIsAmong<M, UnknownMessage>) {
+    if (!quiet_.is_now() && MustWaitForQuiet(message)) return deferred_.Add(from, message);
+  }
   if constexpr (kIsAmong<M, Replicate, Read, Fetch, AskWord>) {
     service_.On(from, message, now);
   } else if constexpr (kIsAmong<M, ReadReply>) {
@@ -227,6 +299,17 @@ void Node::Route(NodeId from, const M& message, Time now) {
     listings_.On(from, message, now);
   } else if constexpr (kIsAmong<M, AskReceived>) {
     waits_.On(from, message);
+  } else if constexpr (kIsAmong<M, ReceivedReply>) {
+    waits_.On(from, message, now);
+  } else if constexpr (kIsAmong<M, Standing>) {
+    standings_.On(from, message);
+    teams_.LookAtAll();
+  } else if constexpr (kIsAmong<M, RebuildingReplicas>) {
+    repair_.On(from, message, now);
+    teams_.AskAgain(from);
+  } else if constexpr (kIsAmong<M, AskFormer>) {
+    repair_.retirement().SetLogged(teams_.WithUnappliedWrites());
+    repair_.On(from, message, now);
   } else if constexpr (kIsAmong<M, AskNews, TellNews>) {
     lone_reads_.On(from, message, now.monotonic_us);
   } else if constexpr (kIsAmong<M, AskRoots, RootsReply, AskDigests, Digests>) {
@@ -235,8 +318,10 @@ void Node::Route(NodeId from, const M& message, Time now) {
     gossip_.OnTalk(from, message.bytes, now.monotonic_us);
   } else if constexpr (kIsAmong<M, UnknownMessage>) {
     ++statistics_.unknown_messages;
-  } else if constexpr (kIsAmong<M, ReplicateReply, Stored, ReceivedReply, Together, AskPromise,
-                                TellPromise, Ping, Pong>) {
+  } else if constexpr (kIsAmong<M, TellPromise>) {
+    // Release 0.3 tells of its promises. The log learns of them when it is refused.
+  } else if constexpr (kIsAmong<M, ReplicateReply, Stored, Together, AskPromise, TeamTalk, Ping,
+                                Pong>) {
     On(from, message, now);
   } else if constexpr (!kIsForCaller<M>) {
     repair_.On(from, message, now);
@@ -268,16 +353,17 @@ void Node::On(NodeId from, const Stored& message, Time now) {
   if (last_sent_us) peers_.NoteAnswer(from, now.monotonic_us - *last_sent_us);
 }
 
-void Node::On(NodeId from, const ReceivedReply& message, Time now) {
-  if (!waits_.On(from, message, now)) writes_.doubt_resolver().On(from, message);
-}
-
 // What the messages set off goes back as a whole, too: requests that begin again, say.
 void Node::On(NodeId from, const Together& message, Time now) {
   const Peers::Whole whole(peers_);
   std::vector<Message> messages;
   for (const Frame& frame : FramesOf(message)) messages.push_back(*DecodeMessage(frame));
-  if (service_.AreAhead(messages)) return epochs_.Park(from, message, now);
+  if (release_03_.AreAhead(messages)) return epochs_.Park(from, message, now);
+  const auto must_wait = [this](const Message& each) {
+    return std::visit([this](const auto& its) { return MustWaitForQuiet(its); }, each);
+  };
+  if (!quiet_.is_now() && std::ranges::any_of(messages, must_wait))
+    return deferred_.Add(from, message);
   const ReplicaService::Block block = service_.BeginBlock(messages);
   for (const Message& each : messages) {
     if (!service_.Refuses(from, each, block)) OnMessage(from, each, now);
@@ -287,14 +373,15 @@ void Node::On(NodeId from, const Together& message, Time now) {
 
 void Node::On(NodeId from, const AskPromise& message, Time now) {
   const auto verdict = epochs_.Admit(from, message, ring_.EpochOf(message.partition), now);
-  if (verdict == EpochGate::Verdict::kServe) deciders_.On(from, message, now);
+  if (verdict == EpochGate::Verdict::kServe) release_03_.On(from, message);
   if (verdict == EpochGate::Verdict::kStale)
     peers_.Send(from, TellPromise{message.partition, message.term, kNoTerm, Refusal::kStale});
 }
 
-void Node::On(NodeId from, const TellPromise& message, Time now) {
-  if (message.refusal == Refusal::kStale) epochs_.NoteAhead(from);
-  deciders_.On(from, message, now);
+void Node::On(NodeId from, const TeamTalk& message, Time now) {
+  if (teams_.On(from, message, now) > ring_.epoch()) epochs_.NoteAhead(from);
+  FollowTeams(now);
+  if (quiet_.is_wanted() && quiet_.is_now()) WorkInQuiet(now);
 }
 
 void Node::On(NodeId from, const Ping& message, Time) {

@@ -3,9 +3,9 @@
 // sections 4.3 to 4.6). Its parts do that work. It hands them messages, links, time and the commit.
 //
 // It knows keys, containers and peers; what a client asked for and how it is answered is its
-// caller's. A turn is: inputs (messages, links, time, requests); the caller's commit of the store;
-// Committed; then the peers' output may be sent and events are final. So no copy is sent, and none
-// acknowledged, that is not stored here.
+// caller's. A turn is: inputs (messages, links, time, requests); BeforeCommit; the caller's commit
+// of the store; Committed; then the peers' output may be sent and events are final. So no copy is
+// sent, and none acknowledged, that is not stored here.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "cluster/coordinator/copies_waits.h"
-#include "cluster/coordinator/deciders.h"
+#include "cluster/coordinator/deferred_messages.h"
 #include "cluster/coordinator/disk_watch.h"
 #include "cluster/coordinator/epoch_gate.h"
 #include "cluster/coordinator/listings.h"
@@ -29,6 +29,8 @@
 #include "cluster/coordinator/routing.h"
 #include "cluster/coordinator/verifier.h"
 #include "cluster/coordinator/writes.h"
+#include "cluster/decision/release_03.h"
+#include "cluster/decision/teams.h"
 #include "cluster/members/gossip.h"
 
 namespace cartwheel::cluster {
@@ -48,7 +50,7 @@ class Node {
     Repair::Options repair;
     Verifier::Options verifier;
     LoneReads::Options lone_reads;
-    Deciders::Options deciders;
+    TeamOptions teams;
     RegionStream::Options regions;
     // Under way at one time, for the clients of all gateways. Past it no request begins.
     size_t max_requests = 65'536;
@@ -87,30 +89,33 @@ class Node {
   const Repair& repair() const { return repair_; }
   LoneReads& lone_reads() { return lone_reads_; }
   const LoneReads& lone_reads() const { return lone_reads_; }
-  Deciders& deciders() { return deciders_; }
-  const Deciders& deciders() const { return deciders_; }
+  Teams& teams() { return teams_; }
+  Quiet& quiet() { return quiet_; }
   Verifier& verifier() { return verifier_; }
   Regions& regions() { return regions_; }
 
   void AllowOneCoordinator(bool allows) { allows_one_coordinator_ = allows; }
-  // If this node is the one coordinator, it gets the terms and leases of all partitions. Then a
-  // script can use any key without asking other nodes about it.
-  void PrepareAllPartitions(Time now);
+  // The partitions that were on their way to this node, or handed over to it, and are here.
+  std::vector<Partition> Arrived() const;
 
   // --- What a client wants. Each returns nullopt, or Busy, if too many requests are under way.
 
   // Merges what R replicas know. `session` is what the client has seen of the key, or nullptr. Of a
-  // large collection: page_catch_up.h. With a term, here and in BeginWrite, it needs a majority of
-  // owners that have promised no later one. `needs_knowledge`: as in ReadQuorum::Options.
+  // large collection: page_catch_up.h. The key is not open. The last two are as in
+  // ReadQuorum::Options.
   std::optional<RequestId> BeginRead(const KeyRef& ref, const Levels& levels,
                                      const Context* session, Time now,
-                                     std::vector<ItemPlace> places = {}, Term term = kNoTerm,
-                                     bool needs_knowledge = false);
+                                     std::vector<ItemPlace> places = {},
+                                     bool needs_majority = false, bool needs_knowledge = false);
   // Whether a write can be begun: the caller then makes it in the store and calls Writes::Written,
-  // all in one turn. After an error nothing may be done. `deletes`: full disks take it too.
+  // all in one turn. After an error nothing may be done. `deletes`: full disks take it too. A write
+  // that `is_logged` is of a decision, and this node holds the term of its team.
   struct Busy {};
-  std::expected<RequestId, std::variant<WriteOutcome, Busy>> BeginWrite(
-      const KeyRef& ref, const Levels& levels, Time now, bool deletes = false, Term term = kNoTerm);
+  std::expected<RequestId, std::variant<WriteOutcome, Busy>> BeginWrite(const KeyRef& ref,
+                                                                        const Levels& levels,
+                                                                        Time now,
+                                                                        bool deletes = false,
+                                                                        bool is_logged = false);
   // Lists about `count` keys of a database from one place to before another, and the keys that the
   // database has.
   std::optional<RequestId> BeginList(Database database, ScanPlace from, ScanPlace until,
@@ -145,11 +150,12 @@ class Node {
 
   // --- The end of a turn
 
+  void BeforeCommit(Time now);
   // What became of the turn's commit. `durable`: it is on disk, as it is whenever a write or a copy
   // of the turn wanted it (Replica::synced), if there is a disk.
   void Committed(bool committed, bool durable, Time now);
   // The store's batch has something of it: at the end of a turn, it waits for another one.
-  bool has_staged() const { return turn_.has_staged(); }
+  bool has_staged() const { return turn_.has_staged() || teams_.has_work(); }
   // The caller has changed the store for a request.
   void Stage() { turn_.Stage(); }
 
@@ -158,13 +164,17 @@ class Node {
   void NoteStatus(bool in_cluster, const Ownership& ownership);
   void RestartMoved(Time now);
   template <typename M>
+  bool MustWaitForQuiet(const M& message);
+  void WorkInQuiet(Time now);
+  void FollowTeams(Time now);
+  template <typename M>
   void Route(NodeId from, const M& message, Time now);
   void On(NodeId from, const ReplicateReply& message, Time now);
   void On(NodeId from, const Stored& message, Time now);
-  void On(NodeId from, const ReceivedReply& message, Time now);
+
   void On(NodeId from, const Together& message, Time now);
   void On(NodeId from, const AskPromise& message, Time now);
-  void On(NodeId from, const TellPromise& message, Time now);
+  void On(NodeId from, const TeamTalk& message, Time now);
   void On(NodeId from, const Ping& message, Time now);
   void On(NodeId from, const Pong& message, Time now);
 
@@ -175,33 +185,42 @@ class Node {
   Gossip gossip_;
   SelfStatus status_;
   TurnState turn_;
-  RequestNumbers numbers_{store_.doubts().first_free_id()};
+  Quiet quiet_{store_.open_keys()};
+  DeferredMessages deferred_;
+  RequestNumbers numbers_;
   NodeStatistics statistics_;
   std::optional<bool> was_alone_;  // as the ring was given last
   bool allows_one_coordinator_ = true;
-  int64_t next_preparation_us_ = 0;
-  const NodeContext context_{options_.self, store_, ring_,    peers_,
-                             status_,       turn_,  numbers_, statistics_};
+  uint64_t taken_back_ = 0;  // as the leases know it
+  uint64_t completed_ = 0;   // partitions, as the peers know them
+  const NodeContext context_{options_.self, store_, ring_,    peers_,     status_,
+                             turn_,         quiet_, numbers_, statistics_};
 
   // Each part uses only those before it.
   EpochGate epochs_{statistics_};
-  DiskWatch disk_{store_, peers_};
+  DiskWatch disk_{options_.self, store_, peers_};
   Repair repair_{context_, options_.repair};
   Verifier verifier_{ring_, peers_, repair_.anti_entropy(), options_.self, options_.verifier};
   LoneReads lone_reads_{store_, ring_, peers_, options_.self, options_.lone_reads};
-  Deciders deciders_{store_, ring_, repair_.collector(), peers_, options_.self, options_.deciders};
-  Regions regions_{{store_, ring_, peers_, repair_.copies(), repair_.collector(), repair_.gate(),
-                    repair_.delivery(), allows_one_coordinator_},
+  Standings standings_{options_.self, ring_, peers_};
+  CoordinatorChoice choice_{options_.self, peers_, repair_.copies(), standings_};
+  Teams teams_{
+      {options_.self, store_, ring_, peers_, repair_.copies(), standings_, choice_,
+       repair_.collector(), repair_.anti_entropy(), repair_.delivery(), quiet_, statistics_},
+      options_.teams};
+  Release03 release_03_{options_.self, store_, ring_, peers_, repair_.collector(), teams_};
+  Regions regions_{{store_, ring_, peers_, choice_, repair_.collector(), repair_.delivery()},
                    options_.self,
                    options_.regions};
   Routing routing_{
-      context_, {disk_, repair_.copies(), repair_.collector(), regions_, allows_one_coordinator_}};
-  Reads reads_{context_, epochs_, deciders_, options_.read};
+      context_,
+      {repair_.copies(), choice_, repair_.collector(), regions_, allows_one_coordinator_}};
+  Reads reads_{context_, epochs_, options_.read};
   Writes writes_{
-      context_, {routing_, epochs_, repair_, lone_reads_, deciders_, regions_}, options_.write};
+      context_, {routing_, epochs_, repair_, lone_reads_, teams_, regions_}, options_.write};
   Listings listings_{context_, routing_, epochs_, options_.read};
   CopiesWaits waits_{context_, routing_, options_.wait, options_.has_disk};
-  ReplicaService service_{context_, {disk_, epochs_, repair_, deciders_, regions_}};
+  ReplicaService service_{context_, {disk_, epochs_, repair_, teams_, release_03_, regions_}};
 };
 
 }  // namespace cartwheel::cluster

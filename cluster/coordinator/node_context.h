@@ -4,7 +4,8 @@
 #include <cstdint>
 
 #include "cluster/base/node_id.h"
-#include "cluster/coordinator/node_statistics.h"
+#include "cluster/base/node_statistics.h"
+#include "cluster/decision/quiet.h"
 #include "cluster/members/peers.h"
 #include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
@@ -40,11 +41,10 @@ struct SelfStatus {
 // Gives each request of a node, of whatever kind, an id of its own.
 class RequestNumbers {
  public:
-  explicit RequestNumbers(uint64_t first) : next_(first) {}
   RequestId Take() { return RequestId{next_++}; }
 
  private:
-  uint64_t next_;
+  uint64_t next_ = 1;
 };
 
 struct NodeContext {
@@ -54,6 +54,7 @@ struct NodeContext {
   Peers& peers;
   const SelfStatus& status;
   TurnState& turn;
+  Quiet& quiet;
   RequestNumbers& numbers;
   NodeStatistics& statistics;
 };

@@ -146,11 +146,6 @@ bool ReadQuorum::HaveAllAnswered() const {
          });
 }
 
-bool ReadQuorum::IsAgreed() const {
-  const auto agrees = [this](const Asked& asked) { return asked.owner && Knows(asked.node); };
-  return std::ranges::count_if(asked_, agrees) >= levels_.pr;
-}
-
 // Containers only grow as they merge: who was equal to the merge before and is not any more, or
 // never was, will not be again, so a number tells who lacks something in the end.
 uint64_t ReadQuorum::Merge(const Container& container) {

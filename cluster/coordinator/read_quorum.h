@@ -130,8 +130,6 @@ class ReadQuorum {
   bool HaveAllAnswered() const;
   // Whether fewer than R owners have answered.
   bool IsSloppy() const { return Count(&Asked::Answered).owners < levels_.r; }
-  // Whether PR owners have answered all of it.
-  bool IsAgreed() const;
   // Valid until the next call that is not const.
   const Container& merged() const { return merged_.get(); }
 

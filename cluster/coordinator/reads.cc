@@ -24,8 +24,7 @@ bool DiffersInCleared(const Container* answer, const Container& others) {
 
 }  // namespace
 
-Reads::Reads(const NodeContext& context, EpochGate& epochs, Deciders& deciders,
-             const ReadQuorum::Options& options)
+Reads::Reads(const NodeContext& context, EpochGate& epochs, const ReadQuorum::Options& options)
     : self_(context.self),
       store_(context.store),
       ring_(context.ring),
@@ -35,13 +34,13 @@ Reads::Reads(const NodeContext& context, EpochGate& epochs, Deciders& deciders,
       numbers_(context.numbers),
       statistics_(context.statistics),
       epochs_(epochs),
-      deciders_(deciders),
+
       options_(options) {}
 
 // ---- beginning and end
 
 RequestId Reads::Begin(const KeyRef& ref, const Levels& levels, const Context* session, Time now,
-                       std::vector<ItemPlace> places, Term term, bool needs_knowledge) {
+                       std::vector<ItemPlace> places, bool needs_majority, bool needs_knowledge) {
   ++statistics_.reads;
   if (!status_.in_cluster) return FailedRead(ref, levels, now);
   const Partition partition = PartitionOfKey(ref.key);
@@ -49,13 +48,13 @@ RequestId Reads::Begin(const KeyRef& ref, const Levels& levels, const Context* s
   Context seen = session == nullptr ? Context() : *session;
   if (!store_.IsComplete(partition)) SeeOwnWrites(ref, partition, seen);
   ReadQuorum::Options options = options_;
-  options.needs_majority = term != kNoTerm;
+  options.needs_majority = needs_majority;
   options.needs_knowledge = needs_knowledge;
   if (options.needs_majority) options.deadline_us /= 2;  // a plain write may go on without
   Request& request =
       Add(std::make_unique<Request>(candidates, levels, seen, options, now.monotonic_us), ref,
           partition);
-  request.term = term;
+
   request.pages = {.failures = catch_up_.failures(), .places = std::move(places)};
   if (!ring_.Owns(self_, partition)) NoteOwnHint(request, candidates);
   Pump(request, now);
@@ -93,9 +92,13 @@ Reads::Candidates Reads::CandidatesFor(Partition partition) const {
                           .owner = candidates.size() < owners,
                           .healthy = node == self_ || peers_.IsHealthy(node)});
   }
-  const auto rank = [this](const Candidate& candidate) {
+  // The order is the same for all keys of a team, so that a read of several sees a block whole.
+  const TeamId& team = ring_.teams().Of(partition).ranked;
+  const auto rank = [&](const Candidate& candidate) {
     const int64_t answer = candidate.node == self_ ? -1 : peers_.TypicalAnswer(candidate.node);
-    return std::tuple(!candidate.healthy, !candidate.owner, candidate.owner ? answer : 0);
+    const ptrdiff_t place = std::ranges::find(team, candidate.node) - team.begin();
+    return std::tuple(!candidate.healthy, !candidate.owner, candidate.owner ? answer : 0,
+                      candidate.owner ? place : 0);
   };
   const auto before = [&](const Candidate& a, const Candidate& b) { return rank(a) < rank(b); };
   // Insertion: few, mostly in order, and equal ones stay so.
@@ -155,8 +158,7 @@ std::optional<ReadDone> Reads::TakeDone() {
                   .merged = &quorum.merged(),
                   .uncommitted = request->shows_turn == turn_.number(),
                   .is_too_large = request->pages.is_too_large,
-                  .is_agreed = request->term != kNoTerm && !ring_.IsMoving(request->partition) &&
-                               quorum.IsAgreed(),
+
                   .have_all_answered = quorum.outcome()->session_missed && quorum.HaveAllAnswered(),
                   .is_sloppy = quorum.IsSloppy()};
 }
@@ -205,7 +207,7 @@ void Reads::Ask(Request& request, NodeId node, Time now) {
   if (node == self_) return AnswerOwn(request, now);
   auto pages = catch_up_.Question(node, request.ref(), request.pages);
   const bool wants_root = pages && pages->at_once;
-  const Term term = ring_.Owns(node, request.partition) ? request.term : kNoTerm;
+
   DotList dots = quorum.session_dots();
   if (const auto& hints = request.old_hints)
     dots.insert(dots.end(), hints->dots().begin(), hints->dots().end());
@@ -215,8 +217,7 @@ void Reads::Ask(Request& request, NodeId node, Time now) {
                                    .epoch = request.epoch,
                                    .session_dots = std::move(dots),
                                    .known = wants_root ? std::nullopt : Known(request),
-                                   .pages = std::move(pages),
-                                   .term = term});
+                                   .pages = std::move(pages)});
   if (!sent) quorum.Lost(node, now.monotonic_us);
 }
 
@@ -232,9 +233,11 @@ const std::optional<ContainerDigest>& Reads::Known(Request& request) {
 void Reads::AnswerOwn(Request& request, Time now) {
   ReadQuorum& quorum = request.quorum;
   const auto container = store_.LoadContainer(request.ref(), loaded_);
-  if (!container) return quorum.Lost(self_, now.monotonic_us);
+  const bool is_open =
+      store_.open_keys().Has(request.ref()) && !IsPlanted(Mutation::kShowsOpenKeys);
+  if (!container || is_open) return quorum.Lost(self_, now.monotonic_us);
   if ((*container)->paging) request.pages.is_paged = true;
-  request.shows_doubt |= store_.doubts().LastOf(request.partition, request.ref()) != nullptr;
+
   const DotList received = store_.ReceivedOf(request.partition, quorum.session_dots());
   if (turn_.has_staged()) {
     read_of_turn_.push_back(request.id);
@@ -253,7 +256,7 @@ void Reads::RepairReplica(Request& request, NodeId node, ActorId actor, Time now
   // Hints and comparisons bring pages. A node that borrows them has just come to know all.
   const OptionalPaging& paging = quorum.merged().paging;
   if (paging && paging->pages.size() > 1) return;
-  if (request.shows_doubt && !IsPlanted(Mutation::kShowsDoubts)) return;
+
   if (!std::exchange(request.has_repaired, true)) ++statistics_.divergent_reads;
   ++statistics_.repairs;
   const DotList dots = DotsOfVersions(quorum.merged());
@@ -282,7 +285,7 @@ void Reads::On(NodeId from, const ReadReply& message, Time now) {
     epochs_.NoteAhead(from);
     if (!request->quorum.outcome()) return;  // it begins again when this node knows the epoch too
   }
-  if (message.refusal == Refusal::kLaterTerm) deciders_.Deposed(request->partition, request->term);
+
   const bool is_paged = request->pages.is_paged || (message.container && message.container->paging);
   if (is_paged && !CatchUp(*request, from, message, now)) return;
   peers_.NoteAnswer(from, now.monotonic_us - request->began_us);
@@ -405,11 +408,9 @@ void Reads::RingChanged(Time now) {
   });
 }
 
-void Reads::OnDroppedRecords(std::span<const Partition> partitions, Time now) {
-  table_.ForEach([&](Request& request) {
-    if (request.shows_doubt && std::ranges::binary_search(partitions, request.partition))
-      ReadAgain(request, now);
-  });
+std::optional<KeyRef> Reads::KeyOf(const ReadReply& message) {
+  const Request* const request = table_.FindByWire(message.id);
+  return request == nullptr ? std::nullopt : std::optional(request->ref());
 }
 
 // This node has answered with what it has not kept. A read that is reported is the caller's.

@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "cluster/base/spares.h"
-#include "cluster/coordinator/deciders.h"
 #include "cluster/coordinator/epoch_gate.h"
 #include "cluster/coordinator/node_context.h"
 #include "cluster/coordinator/old_hints.h"
@@ -28,7 +27,6 @@ struct ReadDone {
   const Container* merged = nullptr;  // valid until the next event is taken
   bool uncommitted = false;           // it shows what only the turn's commit makes last
   bool is_too_large = false;          // a collection, for this node, which is no owner
-  bool is_agreed = false;             // a majority had all of it; only with a term
   bool have_all_answered = false;     // every member has; only where the session was missed
   bool is_sloppy = false;             // a stand-in had to be counted
 };
@@ -36,12 +34,11 @@ struct ReadDone {
 class Reads {
  public:
   // All references outlive it.
-  Reads(const NodeContext& context, EpochGate& epochs, Deciders& deciders,
-        const ReadQuorum::Options& options);
+  Reads(const NodeContext& context, EpochGate& epochs, const ReadQuorum::Options& options);
 
   // As Node::BeginRead.
   RequestId Begin(const KeyRef& ref, const Levels& levels, const Context* session, Time now,
-                  std::vector<ItemPlace> places, Term term, bool needs_knowledge);
+                  std::vector<ItemPlace> places, bool needs_majority, bool needs_knowledge);
   bool ReadsPages(RequestId id) { return table_.Find(id)->pages.is_paged; }
   std::optional<ReadDone> TakeDone();
   size_t size() const { return table_.size(); }
@@ -49,8 +46,8 @@ class Reads {
   void On(NodeId from, const ReadReply& message, Time now);
   void PeerDown(NodeId peer, Time now);
   void RingChanged(Time now);
-  // This node has dropped decisions in doubt of these partitions, which are ascending.
-  void OnDroppedRecords(std::span<const Partition> partitions, Time now);
+  // Returns the key of the read that an answer is for, or nullopt if that read is over.
+  std::optional<KeyRef> KeyOf(const ReadReply& message);
   void OnTime(Time now);
   void Postpone(int64_t by_us, NodeId node) { table_.Postpone(by_us, node); }
   int64_t NextDeadline() const { return table_.NextDeadline(); }
@@ -70,13 +67,12 @@ class Reads {
     Database database = 0;
     std::string key;
     Partition partition = 0;
-    Term term = kNoTerm;
+
     PageCatchUp::Wanted pages;
     std::optional<ContainerDigest> known;  // of this node's answer, which others may share
     std::unique_ptr<OldHints> old_hints;   // nullptr if no stand-in has anything
     uint64_t shows_turn = 0;               // this node answered with what that turn had staged
     int64_t told_at_us = 0;                // when it reports that it found too few; 0 for at once
-    bool shows_doubt = false;              // this node's answer was in doubt
     bool failed = false;                   // this node's answer has not been kept
     bool has_repaired = false;
   };
@@ -109,7 +105,7 @@ class Reads {
   RequestNumbers& numbers_;
   NodeStatistics& statistics_;
   EpochGate& epochs_;
-  Deciders& deciders_;
+
   ReadQuorum::Options options_;
   RequestTable<Request> table_;
   PageCatchUp catch_up_{store_};

@@ -58,8 +58,8 @@ void RegionStream::Send(RequestId write, const KeyRef& ref, const Effect& effect
     if (!owns) parts_.store.AddHint(peer, ref, effect.dots, now.unix_ms, copy.pages);
     Replicate head = HeadOf(copy, parts_.peers.ActorAt(peer, partition));
     head.is_in_place = effect.is_in_place;
-    const bool is_sent = Admits(peer, now.monotonic_us) &&
-                         parts_.gate.Send(peer, ref, ReplicateEncoded{head, encoded});
+    const bool is_sent =
+        Admits(peer, now.monotonic_us) && parts_.peers.Send(peer, ReplicateEncoded{head, encoded});
     Track(peer, std::move(copy), is_sent, now);
     if (!owns) parts_.delivery.Wake(now.monotonic_us);
   }
@@ -130,8 +130,7 @@ void RegionStream::SendRecord(NodeId peer, Copy copy, Time now) {
   copy.is_record = true;
   copy.bytes = kRegionCopyOverhead + copy.key.size() + encoded.size();
   const Replicate head = HeadOf(copy, parts_.peers.ActorAt(peer, PartitionOfKey(copy.key)));
-  const bool is_sent =
-      is_there && parts_.gate.Send(peer, copy.ref(), ReplicateEncoded{head, encoded});
+  const bool is_sent = is_there && parts_.peers.Send(peer, ReplicateEncoded{head, encoded});
   Track(peer, std::move(copy), is_sent, now);
 }
 
@@ -213,7 +212,6 @@ void RegionStream::PeerDown(NodeId peer, Time now) {
 }
 
 void RegionStream::OnTime(Time now) {
-  SendRefusedAgain(now);
   if (now.monotonic_us < next_look_us_) return;
   next_look_us_ = INT64_MAX;
   for (auto& [peer, line] : lines_) {

@@ -22,7 +22,6 @@
 #include "cluster/coordinator/region_waits.h"
 #include "cluster/members/other_regions.h"
 #include "cluster/members/peers.h"
-#include "cluster/repair/doubt_gate.h"
 #include "cluster/repair/hint_delivery.h"
 #include "cluster/repair/tombstone_collector.h"
 #include "cluster/replica/replica.h"
@@ -51,7 +50,7 @@ class RegionStream {
     Peers& peers;
     const OtherRegions& regions;
     const TombstoneCollector& collector;
-    DoubtGate& gate;
+
     HintDelivery& delivery;
     RegionWaits& waits;
   };
@@ -70,7 +69,10 @@ class RegionStream {
   void Answered(NodeId from, const ReplicateReply& reply, Time now);
   void PeerDown(NodeId peer, Time now);
   void OnTime(Time now);
-  int64_t NextDeadline() const { return refused_.empty() ? next_look_us_ : 0; }
+  int64_t NextDeadline() const { return next_look_us_; }
+  // Call in a quiet moment, since it sends records as they are now.
+  void SendRefusedAgain(Time now);
+  bool has_refused() const { return !refused_.empty(); }
   void Committed(bool committed);
 
   Lag LagOf(const Ring::Region& region, Time now) const;
@@ -106,7 +108,6 @@ class RegionStream {
   bool Admits(NodeId peer, int64_t now_us);
   Replicate HeadOf(Copy& copy, ActorId target);
   void Track(NodeId peer, Copy copy, bool is_sent, Time now);
-  void SendRefusedAgain(Time now);
   void SendRecord(NodeId peer, Copy copy, Time now);
   void Owe(NodeId peer, const Copy& copy, Time now);
   static void DropAnswered(Line& line);

@@ -10,12 +10,11 @@ Regions::Regions(const Parts& parts, NodeId self, const RegionStream::Options& o
     : store_(parts.store),
       ring_(parts.ring),
       peers_(parts.peers),
+      collector_(parts.collector),
       self_(self),
-      others_(ring_, peers_, parts.copies, parts.allows_one_coordinator),
-      stream_({store_, ring_, parts.peers, others_, parts.collector, parts.gate, parts.delivery,
-               waits_},
-              self, options),
-      home_arrival_(store_, ring_, parts.collector) {
+      others_(ring_, peers_, parts.choice),
+      stream_({store_, ring_, parts.peers, others_, parts.collector, parts.delivery, waits_}, self,
+              options) {
   store_.SetInHome(ring_.is_home());
 }
 
@@ -30,11 +29,17 @@ std::optional<NodeId> Regions::FarDeciderOf(Partition partition, const Levels& l
 
 bool Regions::HearsAllOwners(Partition partition) const {
   const auto answers = [this](NodeId owner) { return owner == self_ || peers_.IsHealthy(owner); };
-  const auto has_arrived = [&](const Ring::Region& region) {
-    return &region == &ring_.own_region() || home_arrival_.HasAllOf(region, partition);
+  const auto has_arrived = [&](NodeId owner) {
+    if (ring_.IsGone(owner)) return true;
+    const OwnerWord* const word = collector_.LastWordOf(partition, owner);
+    return word != nullptr && store_.VnodeOf(partition).received.Includes(word->received);
+  };
+  const auto has_all_of = [&](const Ring::Region& region) {
+    return &region == &ring_.own_region() ||
+           std::ranges::all_of(region.holders[partition], has_arrived);
   };
   return std::ranges::all_of(ring_.OwnersEverywhereOf(partition), answers) &&
-         std::ranges::all_of(ring_.regions(), has_arrived);
+         std::ranges::all_of(ring_.regions(), has_all_of);
 }
 
 std::optional<WriteOutcome> Regions::RefusalOf(Partition partition, const Levels& levels) const {
@@ -55,7 +60,7 @@ void Regions::Await(RequestId write, Partition partition, const Levels& levels, 
 
 void Regions::Written(RequestId write, const KeyRef& ref, const Effect& effect,
                       std::string_view delta, Time now) {
-  if (effect.dots.empty() || effect.is_confirmation) return waits_.Abandon(write);
+  if (effect.dots.empty()) return waits_.Abandon(write);
   stream_.Send(write, ref, effect, delta, now);
 }
 
@@ -73,11 +78,6 @@ bool Regions::OnTime(Time now) {
 
 int64_t Regions::NextDeadline() const {
   return std::min(stream_.NextDeadline(), waits_.NextDeadline());
-}
-
-void Regions::RingChanged(const PartitionSet& changed) {
-  store_.SetInHome(ring_.is_home());
-  home_arrival_.RingChanged(changed);
 }
 
 }  // namespace cartwheel::cluster

@@ -12,7 +12,6 @@
 #include "cluster/coordinator/region_stream.h"
 #include "cluster/coordinator/region_waits.h"
 #include "cluster/members/other_regions.h"
-#include "cluster/repair/home_arrival.h"
 
 namespace cartwheel::cluster {
 
@@ -22,11 +21,10 @@ class Regions {
     Replica& store;
     const Ring& ring;
     Peers& peers;
-    const CopiesKnown& copies;
+    const CoordinatorChoice& choice;
     const TombstoneCollector& collector;
-    DoubtGate& gate;
+
     HintDelivery& delivery;
-    const bool& allows_one_coordinator;
   };
 
   // The parts outlive it.
@@ -57,20 +55,20 @@ class Regions {
   bool PeerDown(NodeId peer, Time now);
   bool OnTime(Time now);
   int64_t NextDeadline() const;
-  void RingChanged(const PartitionSet& changed);
+  void RingChanged() { store_.SetInHome(ring_.is_home()); }
 
   RegionStream& stream() { return stream_; }
-  HomeArrival& home_arrival() { return home_arrival_; }
+  const RegionStream& stream() const { return stream_; }
 
  private:
   Replica& store_;
   const Ring& ring_;
   const Peers& peers_;
+  const TombstoneCollector& collector_;
   NodeId self_;
   OtherRegions others_;
   RegionWaits waits_;
   RegionStream stream_;
-  HomeArrival home_arrival_;
 };
 
 }  // namespace cartwheel::cluster

@@ -10,15 +10,14 @@ Repair::Repair(const NodeContext& context, const Options& options)
       status_(context.status),
       turn_(context.turn),
       statistics_(context.statistics),
-      gate_(store_.doubts(), peers_),
-      delivery_(store_, context.ring, peers_, gate_, options.hints),
+
+      delivery_(store_, context.ring, peers_, options.hints),
       collector_(store_, context.ring, peers_, context.self, options.collector),
       fetcher_(store_, context.ring, peers_, context.self, options.fetcher),
       cleanup_(store_, context.ring, peers_, context.self, options.cleanup),
       retirement_(store_, context.ring, collector_, cleanup_, peers_, context.self,
                   options.retirement),
-      anti_entropy_(store_, context.ring, collector_, peers_, gate_, context.self,
-                    options.anti_entropy),
+      anti_entropy_(store_, context.ring, collector_, peers_, context.self, options.anti_entropy),
       eviction_(store_, context.ring, collector_, peers_, context.self, options.eviction),
       copies_(context.self) {}
 
@@ -32,7 +31,6 @@ void Repair::PeerUp(NodeId peer, Time now) {
 }
 
 void Repair::PeerDown(NodeId peer, Time now) {
-  gate_.PeerDown(peer);
   delivery_.PeerDown(peer);
   fetcher_.PeerDown(peer, now.monotonic_us);
   anti_entropy_.PeerDown(peer, now.monotonic_us);
@@ -48,11 +46,6 @@ void Repair::RingChanged(const PartitionSet& changed, Time now) {
   eviction_.RingChanged(changed);
   retirement_.RingChanged(changed);
   delivery_.Wake(now.monotonic_us);
-  TellRebuilding(now);
-}
-
-void Repair::OnDroppedRecords(Time now) {
-  fetcher_.Wake(now.monotonic_us);
   TellRebuilding(now);
 }
 
@@ -86,7 +79,7 @@ int64_t Repair::NextDeadline() const {
 
 void Repair::Committed(bool committed, Time now) {
   if (!committed) collector_.Unsend();
-  gate_.Committed(committed);
+
   fetcher_.Committed(committed, now.monotonic_us);
   anti_entropy_.Committed(committed, now.monotonic_us);
 }

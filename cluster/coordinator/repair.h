@@ -1,5 +1,7 @@
 // The work in the background that makes replicas equal (cluster/repair/). This class owns those
 // jobs, and hands each of them its share of the messages, links, time and commits.
+//
+// The jobs know nothing of logs. The Node calls OnTime and On only in a quiet moment.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +13,6 @@
 #include "cluster/members/copies_known.h"
 #include "cluster/repair/actor_retirement.h"
 #include "cluster/repair/anti_entropy.h"
-#include "cluster/repair/doubt_gate.h"
 #include "cluster/repair/handoff_cleanup.h"
 #include "cluster/repair/hint_delivery.h"
 #include "cluster/repair/partition_fetcher.h"
@@ -34,7 +35,6 @@ class Repair {
 
   Repair(const NodeContext& context, const Options& options);
 
-  DoubtGate& gate() { return gate_; }
   HintDelivery& delivery() { return delivery_; }
   TombstoneCollector& collector() { return collector_; }
   PartitionFetcher& fetcher() { return fetcher_; }
@@ -53,8 +53,8 @@ class Repair {
   void PeerUp(NodeId peer, Time now);
   void PeerDown(NodeId peer, Time now);
   void RingChanged(const PartitionSet& changed, Time now);
-  // This node has dropped records, so their partitions rebuild.
-  void OnDroppedRecords(Time now);
+  // Tells the peers if other partitions are complete than before.
+  void TellRebuilding(Time now);
   void OnTime(Time now);
   int64_t NextDeadline() const;
   void Committed(bool committed, Time now);
@@ -90,14 +90,13 @@ class Repair {
 
  private:
   std::vector<Partition> Rebuilding() const;
-  void TellRebuilding(Time now);
 
   Replica& store_;
   Peers& peers_;
   const SelfStatus& status_;
   TurnState& turn_;
   NodeStatistics& statistics_;
-  DoubtGate gate_;
+
   HintDelivery delivery_;
   TombstoneCollector collector_;
   PartitionFetcher fetcher_;

@@ -6,10 +6,20 @@
 
 #include "cluster/base/slot.h"
 #include "cluster/replica/page_answers.h"
+#include "cluster/replica/take_copy.h"
 #include "cluster/wire/message_codec.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
+
+namespace {
+
+// Not of a read repair, which nobody waits for, nor of a hint that is handed on.
+bool IsOfWrite(const Replicate& copy) {
+  return copy.id != RequestId{} && !HintDelivery::IsDelivery(copy.id);
+}
+
+}  // namespace
 
 ReplicaService::ReplicaService(const NodeContext& context, const Parts& parts)
     : self_(context.self),
@@ -27,18 +37,16 @@ void ReplicaService::On(NodeId from, const Replicate& message, Time now) {
   const Partition partition = PartitionOfKey(message.ref.key);
   const auto verdict = parts_.epochs.Admit(from, message, ring_.EpochOf(partition), now);
   if (verdict == EpochGate::Verdict::kParked) return;
-  const Refusal refusal =
-      verdict == EpochGate::Verdict::kStale ? Refusal::kStale : ApplyCopy(message, partition, now);
+  const Refusal refusal = verdict == EpochGate::Verdict::kStale
+                              ? Refusal::kStale
+                              : ApplyCopy(from, message, partition, now);
   if (message.passes_on && refusal == Refusal::kNone)
     parts_.regions.stream().PassOn(message, partition, now);
   AnswerCopy(from, message.id, partition, refusal);
 }
 
-bool ReplicaService::LacksEarlier(const Replicate& message, Partition partition) {
-  return message.after && !store_.HasReceivedInTurn(partition, *message.after);
-}
-
-Refusal ReplicaService::ApplyCopy(const Replicate& message, Partition partition, Time now) {
+Refusal ReplicaService::ApplyCopy(NodeId from, const Replicate& message, Partition partition,
+                                  Time now) {
   const bool owner = ring_.Owns(self_, partition);
   if (message.hint_for == kNoNode) {
     // The fence keeps a decision from an incarnation that must not have it.
@@ -49,45 +57,34 @@ Refusal ReplicaService::ApplyCopy(const Replicate& message, Partition partition,
   } else if (status_.is_leaving) {
     return Refusal::kBusy;
   }
-  if (message.term != kNoTerm && !IsPlanted(Mutation::kTakesEarlierTerms)) {
-    const Refusal refusal = parts_.deciders.Fence(partition, message.term);
-    if (refusal != Refusal::kNone) return refusal;
-  }
-  if (LacksEarlier(message, partition)) return Refusal::kNeedsWhole;
+  if (const Refusal refusal = parts_.release_03.Fence(partition, message.term);
+      refusal != Refusal::kNone)
+    return refusal;
+  if (parts_.release_03.LacksEarlier(message, partition)) return Refusal::kNeedsWhole;
   turn_.Stage();
   if (message.wants_durable) store_.SyncNextCommit();
   if (message.dots.empty() && message.container == Container()) return Refusal::kNone;
-  if (message.is_in_place) {
-    if (message.hint_for != kNoNode ||
-        !store_.MakeInPlace(message.ref, message.container, *message.delta, message.dots,
-                            now.unix_ms))
-      return Refusal::kNeedsWhole;
-    ++statistics_.changes_in_place;
-    store_.evictor().NoteCopy(message.ref, now.unix_ms);
-    return Refusal::kNone;
-  }
-  std::optional<OwnedContainer> whole;
-  if (message.delta) whole = store_.WholeCopyOf(message.ref, message.container, *message.delta);
-  if (message.delta && !whole) return Refusal::kNeedsWhole;
-  const Container& copy = whole ? whole->get() : message.container;
-  const Cause cause = message.id == RequestId{} ? Cause::kRepair : Cause::kCopy;
-  const auto applied = store_.MergeCopy(message.ref, copy, message.dots, now.unix_ms, cause);
-  if (!applied) return applied.error();
-  // Read repairs, which nobody waits for, and hints that are handed on tell of no use.
-  const bool is_write = message.id != RequestId{} && !HintDelivery::IsDelivery(message.id);
-  if (is_write) store_.evictor().NoteCopy(message.ref, now.unix_ms);
-  if (message.hint_for != kNoNode) {
-    store_.AddHint(message.hint_for, message.ref, message.dots, now.unix_ms, &copy);
-    parts_.repair.delivery().Wake(now.monotonic_us);
-  }
+  const Refusal refusal =
+      TakeCopy(store_,
+               {.ref = message.ref,
+                .dots = {message.dots.data(), message.dots.size()},
+                .container = message.container,
+                .delta = message.delta,
+                .is_in_place = message.is_in_place,
+                .hint_for = message.hint_for,
+                .cause = message.id == RequestId{} ? Cause::kRepair : Cause::kCopy},
+               now.unix_ms);
+  if (refusal != Refusal::kNone) return refusal;
+  statistics_.changes_in_place += message.is_in_place ? 1 : 0;
+  parts_.teams.NoteWrite(partition, from);
+  if (IsOfWrite(message)) store_.evictor().NoteCopy(message.ref, now.unix_ms);
+  if (message.hint_for != kNoNode) parts_.repair.delivery().Wake(now.monotonic_us);
   return Refusal::kNone;
 }
 
 // One that is taken is acknowledged once it is committed.
 void ReplicaService::AnswerCopy(NodeId from, RequestId id, Partition partition, Refusal refusal) {
-  ++(refusal == Refusal::kNone         ? statistics_.copies_applied
-     : refusal == Refusal::kNeedsWhole ? statistics_.deltas_refused
-                                       : statistics_.copies_refused);
+  statistics_.NoteCopy(refusal);
   if (id == RequestId{}) return;
   const ActorId actor = store_.ActorOf(partition);
   if (refusal == Refusal::kNone) {
@@ -138,50 +135,37 @@ void ReplicaService::SendAnswers(bool committed, bool durable) {
 
 // ---- the copies of a block
 
-bool ReplicaService::AreAhead(std::span<const Message> messages) const {
-  return std::ranges::any_of(messages, [this](const Message& each) {
-    const auto* const copy = std::get_if<Replicate>(&each);
-    return copy != nullptr && copy->term != kNoTerm &&
-           copy->epoch > ring_.EpochOf(PartitionOfKey(copy->ref.key));
-  });
-}
-
 ReplicaService::Block ReplicaService::BeginBlock(std::span<const Message> messages) {
   return {.refusal = WhyNotBlock(messages), .first_answer = answers_.size()};
 }
 
-// Returns why this replica takes none of the copies of a block. With a full disk it would take the
-// deletions without the values. And it takes decisions only if it takes all of them.
+// With a full disk this replica would take the deletions of a block without its values. If one copy
+// is meant for another incarnation, all are sent again.
 Refusal ReplicaService::WhyNotBlock(std::span<const Message> messages) {
-  Refusal worst = Refusal::kNone;
-  std::set<Dot> brought;
-  for (const Message& each : messages) {
+  const auto needs_room = [](const Message& each) {
     const auto* const copy = std::get_if<Replicate>(&each);
-    if (copy == nullptr) continue;
-    if (parts_.disk.is_full() && (copy->is_in_place || !copy->container.IsDeleted()))
-      return Refusal::kFull;
-    const Partition partition = PartitionOfKey(copy->ref.key);
-    if (copy->term == kNoTerm || IsPlanted(Mutation::kTakesEarlierTerms)) continue;
-    const Refusal refusal = parts_.deciders.WhyNotServe(partition, copy->term);
-    if (refusal == Refusal::kLaterTerm) return refusal;
-    if (refusal != Refusal::kNone || store_.page_work().IsHeld(copy->ref)) worst = Refusal::kBusy;
-    const bool lacks_earlier = LacksEarlier(*copy, partition) && !brought.contains(*copy->after);
-    if (worst == Refusal::kNone && (lacks_earlier || copy->epoch < ring_.EpochOf(partition)))
-      worst = Refusal::kNeedsWhole;
-    brought.insert(copy->dots.begin(), copy->dots.end());
-  }
-  return worst;
+    return copy != nullptr && (copy->is_in_place || !copy->container.IsDeleted());
+  };
+  if (parts_.disk.is_full() && std::ranges::any_of(messages, needs_room)) return Refusal::kFull;
+  const auto is_for_another = [this](const Message& each) {
+    const auto* const copy = std::get_if<Replicate>(&each);
+    return copy != nullptr && IsOfWrite(*copy) && copy->term == kNoTerm &&
+           copy->hint_for == kNoNode &&
+           copy->target != store_.ActorOf(PartitionOfKey(copy->ref.key));
+  };
+  if (std::ranges::any_of(messages, is_for_another)) return Refusal::kWrongActor;
+  return parts_.release_03.WhyNotBlock(messages);
 }
 
 bool ReplicaService::Refuses(NodeId from, const Message& message, const Block& block) {
   const auto* const copy = std::get_if<Replicate>(&message);
   if (copy == nullptr || block.refusal == Refusal::kNone) return false;
-  const Partition partition = PartitionOfKey(copy->ref.key);
-  const bool is_judged_alone = copy->term == kNoTerm || copy->epoch < ring_.EpochOf(partition);
-  if (block.refusal != Refusal::kFull && is_judged_alone) return false;
-  const Refusal own = parts_.deciders.WhyNotServe(partition, copy->term);
-  AnswerCopy(from, copy->id, partition,
-             block.refusal == Refusal::kBusy && own != Refusal::kNone ? own : block.refusal);
+  Refusal refusal = block.refusal;
+  if (refusal == Refusal::kWrongActor && !IsOfWrite(*copy)) return false;
+  if (refusal != Refusal::kFull && refusal != Refusal::kWrongActor)
+    refusal = parts_.release_03.RefusalInBlock(*copy, refusal);
+  if (refusal == Refusal::kNone) return false;
+  AnswerCopy(from, copy->id, PartitionOfKey(copy->ref.key), refusal);
   return true;
 }
 
@@ -199,7 +183,7 @@ void ReplicaService::On(NodeId from, const Read& message, Time now) {
     peers_.Send(from, ReadReply{.id = message.id, .refusal = Refusal::kStale});
     return;
   }
-  if (const Refusal refusal = parts_.deciders.Fence(partition, message.term);
+  if (const Refusal refusal = parts_.release_03.Fence(partition, message.term);
       refusal != Refusal::kNone) {
     peers_.SendAnyway(from, ReadReply{.id = message.id, .refusal = refusal});
     return;
@@ -221,10 +205,7 @@ void ReplicaService::On(NodeId from, const Read& message, Time now) {
       told ? void(reply.pages = *std::move(told)) : void(reply.refusal = told.error());
     }
   }
-  if (store_.doubts().LastOf(partition, message.ref) != nullptr) {
-    if (!parts_.repair.gate().Send(from, message.ref, reply))
-      peers_.SendAnyway(from, ReadReply{.id = message.id, .refusal = Refusal::kBusy});
-  } else if (!turn_.has_staged()) {
+  if (!turn_.has_staged()) {
     peers_.SendAnyway(from, reply);
   } else if (peers_.Send(from, reply)) {
     shown_.emplace_back(from, message.id);
@@ -258,8 +239,7 @@ void ReplicaService::On(NodeId from, const Fetch& message, Time now) {
   reply.next = part.next;
   reply.last = part.last;
   turn_.Stage();  // its commit makes sure of what is sent
-  if (!parts_.repair.gate().Send(from, message.partition,
-                                 FetchedEncoded{reply, part.count, part.records})) {
+  if (!peers_.Send(from, FetchedEncoded{reply, part.count, part.records})) {
     peers_.Send(from, Fetched{.id = message.id, .refusal = Refusal::kFailed});
   }
 }

@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "cluster/base/time.h"
-#include "cluster/coordinator/deciders.h"
 #include "cluster/coordinator/disk_watch.h"
 #include "cluster/coordinator/epoch_gate.h"
 #include "cluster/coordinator/node_context.h"
 #include "cluster/coordinator/regions.h"
 #include "cluster/coordinator/repair.h"
+#include "cluster/decision/release_03.h"
 
 namespace cartwheel::cluster {
 
@@ -24,12 +24,13 @@ class ReplicaService {
     const DiskWatch& disk;
     EpochGate& epochs;
     Repair& repair;
-    Deciders& deciders;
+    Teams& teams;
+    Release03& release_03;
     Regions& regions;
   };
   // The copies among messages that came as a whole.
   struct Block {
-    Refusal refusal;  // why this replica takes none of its decisions
+    Refusal refusal;  // why this replica takes none of them
     size_t first_answer;
   };
 
@@ -44,8 +45,6 @@ class ReplicaService {
 
   // ---- messages that came as a whole, in this order
 
-  // Whether they have a decision under an epoch that this node does not know yet.
-  bool AreAhead(std::span<const Message> messages) const;
   Block BeginBlock(std::span<const Message> messages);
   // Returns true if the message is a copy that has been refused with its block. Otherwise the
   // caller handles it like any message.
@@ -61,8 +60,8 @@ class ReplicaService {
     bool follows = false;  // the one before it: their copies came as a whole
   };
 
-  Refusal ApplyCopy(const Replicate& message, Partition partition, Time now);
-  bool LacksEarlier(const Replicate& message, Partition partition);
+  Refusal ApplyCopy(NodeId from, const Replicate& message, Partition partition, Time now);
+
   void AnswerCopy(NodeId from, RequestId id, Partition partition, Refusal refusal);
   void SendAnswers(bool committed, bool durable);
   Refusal WhyNotBlock(std::span<const Message> messages);

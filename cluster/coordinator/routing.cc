@@ -39,35 +39,29 @@ NodeId Routing::CoordinatorOf(const KeyRef& ref, bool writes) const {
 // Decisions go to the home, so the home needs one coordinator too.
 bool Routing::HasOneCoordinator() const {
   return parts_.allows_one_coordinator && !ring_.owners_of_all().empty() &&
-         !(ring_.has_regions() && ring_.home_region().owners_of_all.empty());
-}
-
-NodeId Routing::OneCoordinator() const {
-  if (!HasOneCoordinator()) return kNoNode;
-  const auto owners = ring_.owners_of_all();
-  const auto first = std::ranges::find_if(owners, [this](NodeId node) {
-    return Serves(node) && !IsFull(node) && parts_.copies.IsCompleteInAll(node);
-  });
-  return first == owners.end() ? kNoNode : *first;
+         (!ring_.has_regions() || ring_.home_region().teams.all().size() <= 1);
 }
 
 std::vector<NodeId> Routing::OwnersInOrder(const KeyRef& ref) const {
-  const auto owners = ring_.OwnersOf(PartitionOfKey(ref.key));
-  std::vector<NodeId> in_order(owners.begin(), owners.end());
-  if (HasOneCoordinator()) std::ranges::sort(in_order);
+  const TeamId& ranked = ring_.teams().Of(PartitionOfKey(ref.key)).ranked;
+  std::vector<NodeId> in_order(ranked.begin(), ranked.end());
   const auto decider = std::ranges::find(in_order, DeciderOf(ref));
   if (decider != in_order.end()) std::rotate(in_order.begin(), decider, decider + 1);
   return in_order;
 }
 
 NodeId Routing::DeciderOf(const KeyRef& ref) const {
-  if (const NodeId one = OneCoordinator(); one != kNoNode) return one;
   const Partition partition = PartitionOfKey(ref.key);
-  const auto owners = ring_.OwnersOf(partition);
-  const auto decides = std::ranges::find_if(owners, [&](NodeId node) {
-    return Serves(node) && !IsFull(node) && parts_.copies.IsComplete(node, partition);
-  });
-  return decides == owners.end() ? CoordinatorOf(ref, true) : *decides;
+  const NodeId chosen = parts_.choice.Of(ring_.teams().Of(partition), ring_.HoldersOf(partition));
+  if (chosen == kNoNode) return CoordinatorOf(ref, true);
+  const auto is_complete = [&](NodeId node) {
+    return TakesCommands(node) && parts_.copies.IsComplete(node, partition);
+  };
+  const bool is_best =
+      is_complete(chosen) || std::ranges::none_of(ring_.OwnersOf(partition), is_complete);
+  const bool may_be_old =
+      chosen == self_ && !store_.IsComplete(partition) && store_.HoldsEarlierRecords(partition);
+  return is_best && !may_be_old ? chosen : CoordinatorOf(ref, true);
 }
 
 NodeId Routing::DeciderOf(const KeyRef& ref, const Levels& levels) const {

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "cluster/base/levels.h"
-#include "cluster/coordinator/disk_watch.h"
 #include "cluster/coordinator/node_context.h"
 #include "cluster/coordinator/regions.h"
 #include "cluster/members/copies_known.h"
@@ -16,8 +15,8 @@ namespace cartwheel::cluster {
 class Routing {
  public:
   struct Parts {
-    const DiskWatch& disk;
     const CopiesKnown& copies;
+    const CoordinatorChoice& choice;
     const TombstoneCollector& collector;
     const Regions& regions;
     const bool& allows_one_coordinator;
@@ -35,23 +34,19 @@ class Routing {
   // reached, this node stands in for one. For a write it prefers an owner whose disk is not full.
   // A peer that stops is never chosen, and one that starts only for want of a better one.
   NodeId CoordinatorOf(const KeyRef& ref, bool writes = false) const;
-  // The coordinator of what decides on a value before it changes it: the first owner that can be
-  // one. All nodes that see the same choose the same, so that two clients that want one lock are
-  // answered one after the other, whichever nodes they ask.
+  // The coordinator of all writes of the key: that of its team. All nodes that know the same choose
+  // the same, so a key has one order, whichever nodes its clients ask.
   NodeId DeciderOf(const KeyRef& ref) const;
   // The same in the home region, unless the levels ask for this one. Returns this node if the home
   // cannot be reached.
   NodeId DeciderOf(const KeyRef& ref, const Levels& levels) const;
   // Returns the owners of the key, DeciderOf first if that is one of them.
   std::vector<NodeId> OwnersInOrder(const KeyRef& ref) const;
-  // Whether all partitions rank their owners alike, so that one node coordinates all of them.
+  // Whether the cluster is one team, so that a block may have any keys.
   bool HasOneCoordinator() const;
-  bool IsOneCoordinator() const { return OneCoordinator() == self_; }
 
   bool IsHealthy(NodeId node) const { return node == self_ || peers_.IsHealthy(node); }
-  bool IsFull(NodeId node) const {
-    return node == self_ ? parts_.disk.is_full() : peers_.IsFull(node);
-  }
+  bool IsFull(NodeId node) const { return peers_.IsFull(node); }
   // Whether the node is a good choice as a coordinator.
   bool Serves(NodeId node) const {
     return IsHealthy(node) && peers_.PhaseOf(node) == Peers::Phase::kServes;
@@ -63,8 +58,6 @@ class Routing {
   bool TakesCommands(NodeId node) const {
     return IsHealthy(node) && peers_.PhaseOf(node) != Peers::Phase::kStops;
   }
-  // Returns the first owner of all partitions that can coordinate them all, or kNoNode.
-  NodeId OneCoordinator() const;
 
   NodeId self_;
   Replica& store_;

@@ -9,7 +9,7 @@
 namespace cartwheel::cluster {
 
 std::optional<Stream::Goal> Stream::GoalOf(Partition partition, const Levels& levels,
-                                           Term term) const {
+                                           bool is_logged) const {
   const auto owners = ring_.OwnersOf(partition);
   if (levels.dw > 0 || ring_.IsMoving(partition)) return std::nullopt;
   Goal goal;
@@ -24,8 +24,7 @@ std::optional<Stream::Goal> Stream::GoalOf(Partition partition, const Levels& le
     if (lone_reads_.Awaits(owners[i], partition, levels)) goal.awaited |= 1U << i;
   }
   if (!owns) return std::nullopt;
-  const Levels over =
-      term == kNoTerm ? levels.Over(owners.size()) : levels.OverMajority(owners.size());
+  const Levels over = is_logged ? levels.OverMajority(owners.size()) : levels.Over(owners.size());
   goal.needed = std::max(over.w, over.pw) - 1;
   return goal;
 }
@@ -52,13 +51,11 @@ Stream::Bytes Stream::Keep(std::string_view bytes) {
 
 // ---- copies and answers
 
-Stream::Owners Stream::Send(Write& write, int64_t now_us) {
+Stream::Owners Stream::SendCopies(const Write& write) {
   head_.id = write.id;
   head_.ref = {write.database, BytesOf(write.key)};
   head_.epoch = ring_.EpochOf(write.partition);
   head_.dots = write.dots;
-  head_.term = write.term;
-  head_.after = write.after;
   head_.is_in_place = write.is_in_place;
   const std::string_view encoded = BytesOf(write.delta.size == 0 ? write.copy : write.delta);
   const auto owners = ring_.OwnersOf(write.partition);
@@ -70,6 +67,11 @@ Stream::Owners Stream::Send(Write& write, int64_t now_us) {
                                          : peers_.Send(owners[i], ReplicateEncoded{head_, encoded});
     is_sent ? peers_.NoteQuestion(owners[i]) : void(unsent |= 1U << i);
   }
+  return unsent;
+}
+
+Stream::Owners Stream::Send(Write& write, int64_t now_us) {
+  const Owners unsent = write.is_logged ? 0 : SendCopies(write);
   write.is_sent = true;
   write.sent_us = write.reached_us = now_us;
   next_look_us_ = std::min(next_look_us_, now_us + options_.patience_us);

@@ -47,18 +47,17 @@ class Stream {
     bool has_ended = false;
     bool is_sent = false;
     bool is_acknowledged = false;
-    bool is_doubt = false;
+    bool is_logged = false;  // the log of its team takes it to the other owners
     bool is_in_place = false;
     bool deletes = false;
     Goal goal;
     Database database = 0;
     Partition partition = 0;
     Levels levels;
-    Term term = kNoTerm;
+
     int64_t sent_us = 0;
-    int64_t reached_us = 0;      // when the levels were reached
-    uint64_t block = 0;          // as Writes::Block::id
-    std::optional<Dot> after{};  // as in Replicate
+    int64_t reached_us = 0;  // when the levels were reached
+    uint64_t block = 0;      // as Writes::Block::id
     Bytes key;
     Bytes copy;
     Bytes delta;
@@ -79,11 +78,12 @@ class Stream {
       : ring_(ring), peers_(peers), lone_reads_(lone_reads), self_(self), options_(options) {}
 
   // Returns what a write waits for, or nullopt if it cannot be a write of the stream.
-  std::optional<Goal> GoalOf(Partition partition, const Levels& levels, Term term) const;
+  std::optional<Goal> GoalOf(Partition partition, const Levels& levels, bool is_logged) const;
   // The caller fills in the other fields. A Write is valid until the next Add or Trim.
   Write& Add(RequestId id, const KeyRef& ref);
   void SetCopy(Write& write, std::string_view copy, std::string_view delta);
-  // Sends the committed write to the other owners. Returns those to which it cannot be sent.
+  // Sends the committed write to the other owners, unless it is logged. Returns those to which it
+  // cannot be sent.
   Owners Send(Write& write, int64_t now_us);
   // A node has stored the write. This may come twice.
   void Stored(Write& write, NodeId node, int64_t now_us);
@@ -112,6 +112,7 @@ class Stream {
 
  private:
   Bytes Keep(std::string_view bytes);
+  Owners SendCopies(const Write& write);
   void Advance(Write& write);
 
   const Ring& ring_;

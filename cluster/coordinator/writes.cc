@@ -13,6 +13,16 @@
 
 namespace cartwheel::cluster {
 
+namespace {
+
+// A majority of the owners may then be more than are left. The log knows how many it needs.
+bool HasGoneOwner(const Ring& ring, Partition partition) {
+  return std::ranges::any_of(ring.HoldersOf(partition),
+                             [&ring](NodeId node) { return ring.IsGone(node); });
+}
+
+}  // namespace
+
 Writes::Writes(const NodeContext& context, const Parts& parts, const WriteQuorum::Options& options)
     : self_(context.self),
       store_(context.store),
@@ -20,42 +30,36 @@ Writes::Writes(const NodeContext& context, const Parts& parts, const WriteQuorum
       peers_(context.peers),
       status_(context.status),
       turn_(context.turn),
+      quiet_(context.quiet),
       numbers_(context.numbers),
       statistics_(context.statistics),
       routing_(parts.routing),
       epochs_(parts.epochs),
       repair_(parts.repair),
       lone_reads_(parts.lone_reads),
-      deciders_(parts.deciders),
+      teams_(parts.teams),
       regions_(parts.regions),
       options_(options),
-      stream_(ring_, peers_, lone_reads_, self_, options_),
-      resolver_(store_, ring_, peers_, repair_.gate(), deciders_, self_,
-                [this](uint64_t doubt, Replicate& head) {
-                  const Request* const request = table_.Find(RequestId{doubt});
-                  if (request == nullptr) return;
-                  head.id = request->wire_id();
-                  head.wants_durable |= request->quorum.wants_durable();
-                }) {}
+      stream_(ring_, peers_, lone_reads_, self_, options_) {}
 
 // ---- beginning and end
 
 std::expected<RequestId, WriteOutcome> Writes::Begin(const KeyRef& ref, const Levels& levels,
-                                                     Time now, bool deletes, Term term) {
-  if (!regions_.AreAwaited(levels)) return BeginInRegion(ref, levels, now, deletes, term);
+                                                     Time now, bool deletes, bool is_logged) {
+  if (!regions_.AreAwaited(levels)) return BeginInRegion(ref, levels, now, deletes, is_logged);
   const Partition partition = PartitionOfKey(ref.key);
   if (const auto refusal = regions_.RefusalOf(partition, levels)) {
     ++statistics_.refused_writes;
     return std::unexpected(*refusal);
   }
-  const auto begun = BeginInRegion(ref, levels, now, deletes, term);
+  const auto begun = BeginInRegion(ref, levels, now, deletes, is_logged);
   if (begun) regions_.Await(*begun, partition, levels, options_.deadline_us, now);
   return begun;
 }
 
 std::expected<RequestId, WriteOutcome> Writes::BeginInRegion(const KeyRef& ref,
                                                              const Levels& levels, Time now,
-                                                             bool deletes, Term term) {
+                                                             bool deletes, bool is_logged) {
   // Nobody else could coordinate it either, or it would not be here.
   if (routing_.IsFull(self_) && !deletes) {
     return std::unexpected(WriteOutcome{.kind = WriteOutcome::Kind::kNotStored});
@@ -68,45 +72,23 @@ std::expected<RequestId, WriteOutcome> Writes::BeginInRegion(const KeyRef& ref,
                                         .needed = levels.w});
   }
   const Partition partition = PartitionOfKey(ref.key);
-  // A write on top of a decision in doubt lasts only if that decision does.
-  const Doubt* const doubt = store_.doubts().LastOf(partition, ref);
-  if (doubt != nullptr && store_.doubts().IsOverdue(partition)) {
-    ++statistics_.refused_writes;
-    return std::unexpected(
-        WriteOutcome{.kind = WriteOutcome::Kind::kNoReplicas,
-                     .level = Level::kPW,
-                     .reached = 1,
-                     .needed = static_cast<int>(MajorityOf(ring_.OwnersOf(partition).size()))});
-  }
-  const bool is_decision = term != kNoTerm;
-  if (levels.w == 1 && !is_decision) {
-    lone_writes_until_us_ = now.monotonic_us + options_.deadline_us;
-    store_.doubts().StoreSoon();  // a crash must not bring back a doubt on this key
-  }
-  if (doubt != nullptr && !is_decision) term = doubt->term;
-  const bool is_doubt = is_decision && keeps_doubts_;
-  std::optional<Dot> after;
-  if (doubt != nullptr) after = doubt->dots.back();
-  if (const auto goal = stream_.GoalOf(partition, levels, term)) {
+
+  if (const auto goal = stream_.GoalOf(partition, levels, is_logged)) {
     ++statistics_.writes;
     Stream::Write& write = stream_.Add(numbers_.Take(), ref);
     write.goal = *goal;
     write.partition = partition;
     write.levels = levels;
-    write.term = term;
-    write.after = after;
-    write.is_doubt = is_doubt;
+    write.is_logged = is_logged;
     write.deletes = deletes;
     write.sent_us = now.monotonic_us;
     return write.id;
   }
   const Candidates candidates = CandidatesFor(partition, levels, deletes);
   WriteQuorum::Options options = options_;
-  options.needs_majority = term != kNoTerm;
+  options.needs_majority = is_logged && !HasGoneOwner(ring_, partition);
   auto request = std::make_unique<Request>(self_, candidates, levels, options, now.monotonic_us);
-  request->term = term;
-  request->is_doubt = is_doubt;
-  request->after = after;
+  request->is_logged = is_logged;
   if (const auto& outcome = request->quorum.outcome()) {
     ++statistics_.refused_writes;
     return std::unexpected(*outcome);
@@ -145,32 +127,37 @@ Writes::Candidates Writes::CandidatesFor(Partition partition, const Levels& leve
 
 void Writes::Written(RequestId id, const Effect& effect, Block block, Time now) {
   turn_.Stage();
-  written_.push_back(id);
-  // A delta that is refused would leave a part of a block behind.
-  const bool sends_delta = effect.is_in_place || (!effect.delta.empty() && !block.writes_several);
+  const Stream::Write* const write = stream_.Find(id);
+  const Request* const request = write == nullptr ? table_.Find(id) : nullptr;
+  storage::Check(write != nullptr || request != nullptr,
+                 "a write is made in the turn of its beginning");
+  const bool is_logged = write != nullptr ? write->is_logged : request->is_logged;
+  const Partition partition = write != nullptr ? write->partition : request->partition;
+  const KeyRef ref =
+      write != nullptr ? KeyRef{write->database, stream_.BytesOf(write->key)} : request->ref();
+  // Outside of a log, a delta that is refused would leave a part of a block behind.
+  const bool sends_delta = effect.is_in_place || is_logged || !block.writes_several;
   const std::string_view delta = sends_delta ? std::string_view(effect.delta) : std::string_view();
-  WrittenInRegion(id, effect, delta, block, now);
-  if (!ring_.has_regions()) return;
-  if (const Stream::Write* const write = stream_.Find(id)) {
-    regions_.Written(id, {write->database, stream_.BytesOf(write->key)}, effect, delta, now);
-  } else if (const Request* const request = table_.Find(id)) {
-    regions_.Written(id, request->ref(), effect, delta, now);
+  if (is_logged) {
+    teams_.Add(partition, id, ref, effect, delta, now);
+  } else {
+    written_.push_back(id);
+    if (!effect.dots.empty()) teams_.NoteWrite(partition, self_);
+    if (ring_.has_regions()) regions_.Written(id, ref, effect, delta, now);
   }
+  WrittenInRegion(id, effect, delta, block, now);
 }
 
 void Writes::WrittenInRegion(RequestId id, const Effect& effect, std::string_view delta,
                              Block block, Time now) {
   if (Stream::Write* const write = stream_.Find(id)) {
-    write->is_doubt &= !effect.is_confirmation;
     if (effect.copy.size() + delta.size() <= Stream::kMostCopyBytes) {
       stream_.SetCopy(*write, effect.copy, delta);
       write->dots = effect.dots;
       write->pages = effect.pages;
       write->block = block.id;
       write->is_in_place = effect.is_in_place;
-      if (!write->is_doubt) return;
-      const KeyRef ref{write->database, stream_.BytesOf(write->key)};
-      return NoteDoubt(id, ref, write->partition, write->term, effect, block);
+      return;
     }
     TakeFromStream(*write);
   }
@@ -183,9 +170,7 @@ void Writes::WrittenInRegion(RequestId id, const Effect& effect, std::string_vie
   request->written_pages = effect.pages;
   request->block = block.id;
   request->is_in_place = effect.is_in_place;
-  request->is_doubt &= !effect.is_confirmation;
-  if (request->is_doubt)
-    NoteDoubt(id, request->ref(), request->partition, request->term, effect, block);
+
   const WriteQuorum& quorum = request->quorum;
   if (quorum.wants_durable()) store_.SyncNextCommit();
   const NodeId owner = quorum.local_hint_for();
@@ -196,15 +181,51 @@ void Writes::WrittenInRegion(RequestId id, const Effect& effect, std::string_vie
   repair_.delivery().Wake(now.monotonic_us);
 }
 
-void Writes::NoteDoubt(RequestId id, const KeyRef& ref, Partition partition, Term term,
-                       const Effect& effect, Block block) {
-  store_.doubts().Add(partition, {.id = static_cast<uint64_t>(id),
-                                  .database = ref.database,
-                                  .key = std::string(ref.key),
-                                  .term = term,
-                                  .is_of_block = block.writes_several,
-                                  .dots = effect.dots,
-                                  .pages = effect.pages});
+// ---- logged writes
+
+void Writes::On(const LogNews::Outcome& outcome, Time now) {
+  using Kind = LogNews::Outcome::Kind;
+  Stream::Write* const write = stream_.Find(outcome.write);
+  Request* request = write == nullptr ? table_.Find(outcome.write) : nullptr;
+  if (write == nullptr && (request == nullptr || request->quorum.outcome())) return;
+  if (outcome.kind == Kind::kChosen) {
+    turn_.Stage();
+    written_.push_back(outcome.write);
+    if (request != nullptr && request->quorum.wants_durable()) store_.SyncNextCommit();
+    if (ring_.has_regions()) SendToRegions(outcome.write, now);
+    return;
+  }
+  if (write != nullptr) request = &TakeFromStream(*write);
+  if (outcome.kind == Kind::kTakenBack) return GiveUp(*request);
+  request->quorum.LocalFailed();
+  Pump(*request, now);
+}
+
+void Writes::SendToRegions(RequestId id, Time now) {
+  Effect effect;
+  if (const Stream::Write* const write = stream_.Find(id)) {
+    effect.dots = write->dots;
+    effect.copy = stream_.BytesOf(write->copy);
+    effect.is_in_place = write->is_in_place;
+    effect.pages = write->pages;
+    return regions_.Written(id, {write->database, stream_.BytesOf(write->key)}, effect,
+                            stream_.BytesOf(write->delta), now);
+  }
+  const Request& request = *table_.Find(id);
+  effect.dots = request.dots;
+  effect.copy = request.copy;
+  effect.is_in_place = request.is_in_place;
+  effect.pages = request.written_pages;
+  regions_.Written(id, request.ref(), effect, request.delta, now);
+}
+
+void Writes::On(const LogNews::Receipt& receipt, Time now) {
+  if (receipt.is_applied && OnStoredInStream(receipt.follower, receipt.write, now)) return;
+  const Request* const request = table_.Find(receipt.write);
+  if (request != nullptr && !request->is_sent) return;  // it has been given up
+  On(receipt.follower,
+     {.id = receipt.write, .refusal = receipt.is_applied ? Refusal::kNone : Refusal::kNeedsWhole},
+     now);
 }
 
 void Writes::Abandon(RequestId id) {
@@ -259,7 +280,6 @@ void Writes::Committed(bool committed, bool durable, Time now) {
   }
   written_.clear();
   stream_.Trim();
-  SendGroups();
   table_.DropNeedlessDeadlines();
 }
 
@@ -275,7 +295,11 @@ void Writes::SendCopies(std::span<const RequestId> written, bool committed, bool
       continue;
     }
     Request* const request = write != nullptr ? &TakeFromStream(*write) : table_.Find(id);
-    if (request == nullptr) continue;
+    if (request == nullptr || request->quorum.outcome()) continue;
+    if (!committed && request->is_logged) {  // its keys are open again on the disk
+      GiveUp(*request);
+      continue;
+    }
     WriteQuorum& quorum = request->quorum;
     committed ? quorum.LocalStored(durable, now.monotonic_us) : quorum.LocalFailed();
     PerformOutputs(*request, now);
@@ -292,26 +316,11 @@ void Writes::SendCopies(std::span<const RequestId> written, bool committed, bool
   }
 }
 
-// Writes that are under way may rest on what is gone now.
-std::vector<Partition> Writes::DropRefusedDoubts() {
-  std::vector<Partition> dropped = resolver_.DropRefused();
-  if (dropped.empty()) return dropped;
-  turn_.Stage();
-  LeaveStream();
-  table_.ForEach([&](Request& request) {
-    if (request.term != kNoTerm && !request.quorum.outcome() &&
-        std::ranges::binary_search(dropped, request.partition))
-      GiveUp(request);
-  });
-  return dropped;
-}
-
 // ---- the stream
 
 void Writes::SendStreamed(Stream::Write& write, Time now) {
   const Stream::Owners unsent = stream_.Send(write, now.monotonic_us);
-  if (write.is_doubt && write.is_acknowledged)
-    resolver_.End(write.partition, static_cast<uint64_t>(write.id));
+
   if (unsent == 0 || write.has_ended) return;
   Request& request = TakeFromStream(write);
   const auto owners = ring_.OwnersOf(request.partition);
@@ -330,8 +339,6 @@ std::optional<int64_t> Writes::OnStoredInStream(NodeId from, RequestId id, Time 
 }
 
 void Writes::StoredStreamed(Stream::Write& write, NodeId node, Time now) {
-  if (write.is_doubt)
-    resolver_.Answered(node, write.partition, static_cast<uint64_t>(write.id), {});
   if (stream_.IsInTime(write, now.monotonic_us)) peers_.WaitForAgain(node);
   stream_.Stored(write, node, now.monotonic_us);
 }
@@ -347,17 +354,17 @@ Writes::Request& Writes::TakeFromStream(Stream::Write& write) {
     candidates[i].awaited = is_in(write.goal.awaited, i);
   }
   WriteQuorum::Options options = options_;
-  options.needs_majority = write.term != kNoTerm;
+  options.needs_majority = write.is_logged;
   Request& request = Add(
       write.id, std::make_unique<Request>(self_, candidates, write.levels, options, write.sent_us),
       {write.database, stream_.BytesOf(write.key)}, write.partition);
-  request.term = write.term;
+  request.is_logged = write.is_logged;
   request.dots = write.dots;
   request.copy = stream_.BytesOf(write.copy);
   request.written_pages = write.pages;
-  request.after = write.after;
+
   request.is_in_place = write.is_in_place;
-  request.is_doubt = write.is_doubt;
+
   request.is_sent = write.is_sent;
   request.block = write.block;
   request.deletes = write.deletes;
@@ -411,12 +418,7 @@ void Writes::PerformOutputs(Request& request, Time now) {
       } else {
         const auto& outcome = std::get<WriteOutcome>(output);
         if (outcome.kind == WriteOutcome::Kind::kUncertain) ++statistics_.uncertain_writes;
-        if (request.is_doubt) {
-          const auto id = static_cast<uint64_t>(request.id);
-          outcome.kind == WriteOutcome::Kind::kUncertain
-              ? resolver_.MakeOverdue(request.partition, id)
-              : resolver_.End(request.partition, id);
-        }
+
         table_.NoteDone(request);
       }
     }
@@ -432,55 +434,46 @@ Replicate Writes::HeadOf(const Request& request, const WriteQuorum::Send& send) 
           .hint_for = hint_for,
           .wants_durable = request.quorum.wants_durable(),
           .dots = request.dots,
-          .container = {},
-          .term = hint_for == kNoNode ? request.term : kNoTerm};
+          .container = {}};
 }
 
-// An owner is first sent what the write has made. A copy that goes out later is the record as it is
-// by then, so it may show decisions in doubt, and needs those that it builds on.
+// An owner is first sent what the write has made, unless the log has brought it there. A copy that
+// goes out later is the record as it is by then.
 bool Writes::SendCopy(const Request& request, const WriteQuorum::Send& send) {
+  if (request.is_sent || send.hint_for != kNoNode) return SendRecord(request, send);
+  if (request.is_logged && request.attempt == 0 && !request.quorum.wants_durable() &&
+      teams_.Carries(request.partition, send.node))
+    return true;
   Replicate message = HeadOf(request, send);
-  if (!request.is_sent && send.hint_for == kNoNode) {
-    message.after = request.after;
-    message.is_in_place = request.is_in_place;
-    const std::string& encoded = request.delta.empty() ? request.copy : request.delta;
-    return encoded.empty() ? peers_.Send(send.node, message)
-                           : peers_.Send(send.node, ReplicateEncoded{message, encoded});
-  }
-  // A decision's probe asks only about the term. The record of its one key would take a part of an
-  // earlier block to the stand-in, and from there to the owner.
-  if (request.term != kNoTerm && request.dots.empty() && send.hint_for != kNoNode)
-    return peers_.Send(send.node, message);
-  if (message.term == kNoTerm || (!request.after && !resolver_.HasBlock(request.partition)))
-    return SendRecord(request, std::move(message), send.node);
-  with_group_[send.node].push_back(request.id);
-  return peers_.IsLinked(send.node);
+  message.is_in_place = request.is_in_place;
+  const std::string& encoded = request.delta.empty() ? request.copy : request.delta;
+  return encoded.empty() ? peers_.Send(send.node, message)
+                         : peers_.Send(send.node, ReplicateEncoded{message, encoded});
 }
 
-void Writes::SendGroups() {
-  for (const auto& [node, ids] : std::exchange(with_group_, {})) {
-    const Peers::Whole whole(peers_);
-    std::set<Partition> groups;
-    for (const RequestId id : ids) {
-      const Request* const request = table_.Find(id);
-      if (request == nullptr) continue;
-      if (groups.insert(ring_.owners_of_all().empty() ? request->partition : 0).second)
-        resolver_.SendGroup(request->partition, node);
-      if (store_.doubts().Find(request->partition, static_cast<uint64_t>(id)) == nullptr)
-        SendRecord(*request, HeadOf(*request, {node, kNoNode}), node);
-    }
+void Writes::OnQuiet(Time now) {
+  const Peers::Whole whole(peers_);
+  for (const auto& [id, send] : std::exchange(deferred_, {})) {
+    Request* const request = table_.FindByWire(id);
+    if (request == nullptr || SendRecord(*request, send)) continue;
+    request->quorum.Lost(send.node, now.monotonic_us);
+    Pump(*request, now);
   }
 }
 
 // A node that stands in may have handed the write on to all it was for, and forgotten it. Then
 // there is nothing to send, least of all a claim that the write is in what is left.
-bool Writes::SendRecord(const Request& request, Replicate message, NodeId node) {
-  const bool is_fenced = message.term != kNoTerm;
-  const auto send = [&](const auto& copy) {
-    return is_fenced ? peers_.Send(node, copy) : repair_.gate().Send(node, request.ref(), copy);
-  };
+bool Writes::SendRecord(const Request& request, const WriteQuorum::Send& to) {
+  Replicate message = HeadOf(request, to);
+  const auto send = [&](const auto& copy) { return peers_.Send(to.node, copy); };
+  // The probe of a decision rests on no record: the log has chosen all that it has read.
+  if (request.is_logged && request.dots.empty()) return send(message);
   if ((!request.is_sent && !request.copy.empty()) || PeekIsRoot(request.copy))
     return send(ReplicateEncoded{message, request.copy});
+  if (!quiet_.Allows(request.ref())) {
+    deferred_.emplace_back(message.id, to);
+    return peers_.IsLinked(to.node);
+  }
   const auto container = store_.LoadContainer(request.ref(), loaded_);
   if (!container) return false;
   if (!(*container)->paging) {
@@ -501,7 +494,7 @@ void Writes::Owe(NodeId owner, const Request& request, Time now) {
   repair_.delivery().Wake(now.monotonic_us);
   // A node that stands in drops the record with its last hint, which may have been delivered. A
   // record that is here all the same may be that of an earlier write, which has put it back.
-  if (!ring_.Owns(self_, request.partition) && request.term == kNoTerm) {
+  if (!ring_.Owns(self_, request.partition) && !request.is_logged) {
     Container copy;
     std::string_view encoded = request.copy;
     if (TakeFromMessage(encoded, copy))
@@ -540,19 +533,14 @@ void Writes::On(NodeId from, const ReplicateReply& message, Time now) {
     }
     TakeFromStream(*write);
   }
-  const auto id = static_cast<uint64_t>(RequestHead::IdIn(message.id));
+
   Request* const request = table_.FindByWire(message.id);
   if (request == nullptr) {
     if (message.refusal == Refusal::kStale) epochs_.NoteAhead(from);
-    return resolver_.Answered(from, id, message);
+    return;
   }
   WriteQuorum& quorum = request->quorum;
-  if (request->is_doubt) {
-    const Doubt* const doubt = store_.doubts().Find(request->partition, id);
-    const bool is_on_its_way = doubt != nullptr && std::ranges::count(doubt->sent_again, from) > 0;
-    if (message.refusal == Refusal::kNeedsWhole && is_on_its_way) return;
-    resolver_.Answered(from, request->partition, id, message);
-  }
+
   if (message.refusal == Refusal::kStale) {
     epochs_.NoteAhead(from);
     // It begins again when this node knows of them too.
@@ -561,7 +549,7 @@ void Writes::On(NodeId from, const ReplicateReply& message, Time now) {
   if (message.actor != ActorId{} && ring_.Owns(from, request->partition)) {
     peers_.LearnActor(from, request->partition, message.actor);
   }
-  if (message.refusal == Refusal::kLaterTerm) deciders_.Deposed(request->partition, request->term);
+
   if (message.refusal == Refusal::kNone) {
     if (quorum.IsInTime(now.monotonic_us)) peers_.WaitForAgain(from);
     peers_.NoteAnswer(from, now.monotonic_us - request->began_us);
@@ -580,7 +568,6 @@ void Writes::PeerDown(NodeId peer, Time now) {
 }
 
 void Writes::RingChanged(Time now) {
-  resolver_.Wake();
   table_.ForEach([&](Request& request) {
     if (!status_.in_cluster || ring_.EpochOf(request.partition) != request.epoch)
       Restart(request, now);
@@ -597,13 +584,14 @@ void Writes::Restart(Request& request, Time now) {
   request.BeginAttempt(ring_.EpochOf(request.partition));
   quorum.Restart(self_, CandidatesFor(request.partition, quorum.levels(), request.deletes),
                  now.monotonic_us);
+  if (request.is_logged && !request.is_sent) return;  // it waits to be chosen
   if (const NodeId owner = quorum.local_hint_for(); owner != kNoNode) Owe(owner, request, now);
   Pump(request, now);
 }
 
 void Writes::GiveUp(Request& request) {
   request.quorum.GiveUp();
-  resolver_.MakeOverdue(request.partition, static_cast<uint64_t>(request.id));
+  ++statistics_.uncertain_writes;
   table_.NoteDone(request);
 }
 
@@ -621,7 +609,7 @@ void Writes::Postpone(int64_t by_us, NodeId node) {
 }
 
 int64_t Writes::NextDeadline() const {
-  return std::min({stream_.NextDeadline(), table_.NextDeadline(), resolver_.NextDeadline()});
+  return std::min(stream_.NextDeadline(), table_.NextDeadline());
 }
 
 }  // namespace cartwheel::cluster

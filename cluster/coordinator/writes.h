@@ -2,7 +2,9 @@
 // Otherwise, and as soon as it is late there, a WriteQuorum finds it stand-ins and leaves hints. A
 // write whose partition gets other owners begins again, with none of the answers that it had.
 //
-// A copy leaves only after the turn's commit has stored the write here.
+// A copy leaves only after the turn's commit has stored the write here. The write of a decision is
+// *logged*: the log of its team takes it to the other owners. Once it is chosen it goes on like any
+// write, for its levels, for the owners that the log has not reached, and for other regions.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -16,8 +18,6 @@
 #include <vector>
 
 #include "cluster/base/spares.h"
-#include "cluster/coordinator/deciders.h"
-#include "cluster/coordinator/doubt_resolver.h"
 #include "cluster/coordinator/epoch_gate.h"
 #include "cluster/coordinator/lone_reads.h"
 #include "cluster/coordinator/node_context.h"
@@ -27,6 +27,7 @@
 #include "cluster/coordinator/routing.h"
 #include "cluster/coordinator/stream.h"
 #include "cluster/coordinator/write_quorum.h"
+#include "cluster/decision/teams.h"
 
 namespace cartwheel::cluster {
 
@@ -43,7 +44,7 @@ class Writes {
     EpochGate& epochs;
     Repair& repair;
     LoneReads& lone_reads;
-    Deciders& deciders;
+    Teams& teams;
     Regions& regions;
   };
   struct Block {
@@ -56,9 +57,9 @@ class Writes {
 
   // As Node::BeginWrite.
   std::expected<RequestId, WriteOutcome> Begin(const KeyRef& ref, const Levels& levels, Time now,
-                                               bool deletes, Term term);
+                                               bool deletes, bool is_logged);
   // The caller has made the write in the store. The effect has neither a copy nor dots if the write
-  // only asks whether its term still holds.
+  // is a probe: its reply only has to wait for the earlier writes.
   void Written(RequestId id, const Effect& effect, Block block, Time now);
   // It turned out that there is nothing to write.
   void Abandon(RequestId id);
@@ -67,22 +68,16 @@ class Writes {
 
   // Whether all owners are well, so that a write would go by the stream.
   bool Streams(Partition partition, const Levels& levels) const {
-    return status_.in_cluster && stream_.GoalOf(partition, levels, kNoTerm).has_value();
+    return status_.in_cluster && stream_.GoalOf(partition, levels, /*is_logged=*/false).has_value();
   }
   // Writes of this turn have copies that Committed is going to send.
   bool has_unsent_copies() const { return !written_.empty(); }
-  // If not, a decision that misses its majority stays like a plain write.
-  void KeepDoubts(bool keeps) { keeps_doubts_ = keeps; }
-  bool keeps_doubts() const { return keeps_doubts_; }
-  // Whether a decision may run on this replica without a read first. If it is dropped later, that
-  // takes the whole record, so no acknowledged write may be here alone.
-  bool MayDecideUnread(Time now) const {
-    return keeps_doubts_ && now.monotonic_us >= lone_writes_until_us_;
-  }
-  DoubtResolver& doubt_resolver() { return resolver_; }
-  const DoubtResolver& doubt_resolver() const { return resolver_; }
 
   void On(NodeId from, const ReplicateReply& message, Time now);
+  void On(const LogNews::Outcome& outcome, Time now);
+  void On(const LogNews::Receipt& receipt, Time now);
+  // Sends the records that had to wait for a quiet moment.
+  void OnQuiet(Time now);
   // The node has stored a copy. Returns when that was sent, or nullopt if it is not in the stream.
   std::optional<int64_t> OnStoredInStream(NodeId from, RequestId id, Time now);
   // Call before the owners or their links change, since the stream counts on both.
@@ -93,8 +88,6 @@ class Writes {
   void Postpone(int64_t by_us, NodeId node);
   int64_t NextDeadline() const;
   void Committed(bool committed, bool durable, Time now);
-  // Call between two turns. Returns the partitions that have lost records, ascending.
-  std::vector<Partition> DropRefusedDoubts();
 
  private:
   using Candidates = boost::container::small_vector<Candidate, 8>;
@@ -110,29 +103,27 @@ class Writes {
     Database database = 0;
     std::string key;
     Partition partition = 0;
-    Term term = kNoTerm;
+
     uint64_t block = 0;  // as Written says
     DotList dots;
     std::string copy;   // in its form in a message
     std::string delta;  // the short form of the copy, until it has been sent
     PageRanges written_pages;
-    std::optional<Dot> after;  // as in Replicate
     bool is_in_place = false;  // so `copy` is empty
-    bool is_doubt = false;     // the write was a decision in doubt, and may still be one
+    bool is_logged = false;
     bool is_sent = false;
     bool deletes = false;  // so a full disk takes it
     bool sloppy = false;   // other nodes stand in for owners
   };
 
   std::expected<RequestId, WriteOutcome> BeginInRegion(const KeyRef& ref, const Levels& levels,
-                                                       Time now, bool deletes, Term term);
+                                                       Time now, bool deletes, bool is_logged);
   Request& Add(RequestId id, std::unique_ptr<Request> request, const KeyRef& ref,
                Partition partition);
   Candidates CandidatesFor(Partition partition, const Levels& levels, bool deletes) const;
   void WrittenInRegion(RequestId id, const Effect& effect, std::string_view delta, Block block,
                        Time now);
-  void NoteDoubt(RequestId id, const KeyRef& ref, Partition partition, Term term,
-                 const Effect& effect, Block block);
+  void SendToRegions(RequestId id, Time now);
   std::optional<WriteDone> TakeDoneInRegion();
   void SendCopies(std::span<const RequestId> written, bool committed, bool durable, Time now);
   void SendStreamed(Stream::Write& write, Time now);
@@ -142,8 +133,8 @@ class Writes {
   void PerformOutputs(Request& request, Time now);
   Replicate HeadOf(const Request& request, const WriteQuorum::Send& send) const;
   bool SendCopy(const Request& request, const WriteQuorum::Send& send);
-  bool SendRecord(const Request& request, Replicate message, NodeId node);
-  void SendGroups();
+  bool SendRecord(const Request& request, const WriteQuorum::Send& send);
+
   void Owe(NodeId owner, const Request& request, Time now);
   void AddHint(NodeId owner, const Request& request, Time now);
   void Restart(Request& request, Time now);
@@ -156,23 +147,20 @@ class Writes {
   Peers& peers_;
   const SelfStatus& status_;
   TurnState& turn_;
+  Quiet& quiet_;
   RequestNumbers& numbers_;
   NodeStatistics& statistics_;
   const Routing& routing_;
   EpochGate& epochs_;
   Repair& repair_;
   LoneReads& lone_reads_;
-  Deciders& deciders_;
+  Teams& teams_;
   Regions& regions_;
   WriteQuorum::Options options_;
   Stream stream_;
   RequestTable<Request> table_;
-  std::vector<RequestId> written_;  // of the turn
-  DoubtResolver resolver_;
-  bool keeps_doubts_ = true;
-  int64_t lone_writes_until_us_ = 0;  // a write with W=1 may be on its way to the other owners
-  // Copies of the turn that have to travel with the doubts of their group.
-  std::map<NodeId, std::vector<RequestId>> with_group_;
+  std::vector<RequestId> written_;                                 // of the turn
+  std::vector<std::pair<RequestId, WriteQuorum::Send>> deferred_;  // by their ids on the wire
   Spares<std::string> spare_keys_;
   Spares<std::string> spare_copies_;
   Loaded loaded_;  // scratch, reused

@@ -11,7 +11,9 @@ std::optional<RebuildingReplicas> CopiesKnown::SetOwn(std::vector<Partition> reb
   next_us_ = now_us + kLookEveryUs;
   if (rebuilding == own_) return std::nullopt;
   own_ = std::move(rebuilding);
-  return RebuildingReplicas{.partitions = own_};
+  RebuildingReplicas news{.partitions = own_};
+  On(self_, news);
+  return news;
 }
 
 std::optional<RebuildingReplicas> CopiesKnown::ForNewLink() const {
@@ -19,16 +21,19 @@ std::optional<RebuildingReplicas> CopiesKnown::ForNewLink() const {
   return RebuildingReplicas{.partitions = own_};
 }
 
-bool CopiesKnown::IsComplete(NodeId node, Partition partition) const {
-  if (node == self_) return !std::ranges::binary_search(own_, partition);
-  const auto theirs = theirs_.find(node);
-  return theirs == theirs_.end() || !std::ranges::binary_search(theirs->second, partition);
+void CopiesKnown::On(NodeId from, const RebuildingReplicas& message) {
+  rebuilding_.erase(from);
+  for (const Partition partition : message.partitions) rebuilding_[from].set(partition);
 }
 
-bool CopiesKnown::IsCompleteInAll(NodeId node) const {
-  if (node == self_) return own_.empty();
-  const auto theirs = theirs_.find(node);
-  return theirs == theirs_.end() || theirs->second.empty();
+bool CopiesKnown::IsComplete(NodeId node, Partition partition) const {
+  const auto its = rebuilding_.find(node);
+  return its == rebuilding_.end() || !its->second[partition];
+}
+
+bool CopiesKnown::IsCompleteIn(NodeId node, const PartitionSet& partitions) const {
+  const auto its = rebuilding_.find(node);
+  return its == rebuilding_.end() || (its->second & partitions).none();
 }
 
 CopiesCount CopiesKnown::Count(const Ring& ring, const std::function<bool(NodeId)>& answers,

@@ -35,21 +35,21 @@ class CopiesKnown {
   std::optional<RebuildingReplicas> SetOwn(std::vector<Partition> rebuilding, int64_t now_us);
   // What a member is told when its link is up; nullopt: nothing.
   std::optional<RebuildingReplicas> ForNewLink() const;
-  void On(NodeId from, const RebuildingReplicas& message) { theirs_[from] = message.partitions; }
+  void On(NodeId from, const RebuildingReplicas& message);
   // What a member said before its restart holds no more; it tells anew.
-  void PeerUp(NodeId peer) { theirs_.erase(peer); }
+  void PeerUp(NodeId peer) { rebuilding_.erase(peer); }
 
   // `answers`: the node does; `levels`: what clients ask for.
   CopiesCount Count(const Ring& ring, const std::function<bool(NodeId)>& answers,
                     const Levels& levels) const;
   // As the node last told.
   bool IsComplete(NodeId node, Partition partition) const;
-  bool IsCompleteInAll(NodeId node) const;
+  bool IsCompleteIn(NodeId node, const PartitionSet& partitions) const;
 
  private:
   const NodeId self_;
-  std::vector<Partition> own_;  // ascending
-  std::map<NodeId, std::vector<Partition>> theirs_;
+  std::vector<Partition> own_;                 // ascending
+  std::map<NodeId, PartitionSet> rebuilding_;  // of this node too; none is empty
   int64_t next_us_ = 0;
 };
 

@@ -1489,11 +1489,14 @@ MemberStates Membership::StatesOfMembers() const {
   for (const TopologyMember& member : known_->topology.members) {
     const MemberNews* const news = NewsOf(member.node);
     if (news == nullptr) continue;
-    states[member.node] = {.linked = IsReached(member.node),
-                           .epoch = news->epoch,
-                           .drained = news->drained,
-                           .arrived = news->arrived,
-                           .trouble = news->trouble};
+    const auto peer = peers_.find(member.node);
+    states[member.node] = {
+        .linked = IsReached(member.node),
+        .epoch = news->epoch,
+        .drained = news->drained,
+        .arrived = news->arrived,
+        .trouble = news->trouble,
+        .is_of_release_03 = peer != peers_.end() && peer->second.is_of_release_03};
   }
   return states;
 }

@@ -212,6 +212,7 @@ class Membership {
   std::string Recover(int64_t now_us);
   // Members that are linked and do not answer: a process that is stopped keeps its links.
   void SetSilent(std::set<NodeId> silent) { silent_ = std::move(silent); }
+  void SetOfRelease03(NodeId node, bool is_of_it) { peers_[node].is_of_release_03 = is_of_it; }
   void SetLevels(const Levels& levels) { options_.levels = levels; }
   void SetLongestRoundTrip(int64_t round_trip_us);
   // Whether this node holds keys, as of the last commit.
@@ -270,6 +271,7 @@ class Membership {
   struct Peer {
     bool linked = false;
     std::optional<MemberNews> news;
+    bool is_of_release_03 = false;
   };
   struct Known {
     Record record;

@@ -5,18 +5,9 @@
 namespace cartwheel::cluster {
 
 NodeId OtherRegions::DeciderIn(const Ring::Region& region, Partition partition) const {
-  const auto serves = [this](NodeId node) {
-    return peers_.IsWell(node) && peers_.PhaseOf(node) == Peers::Phase::kServes;
-  };
-  if (allows_one_coordinator_ && !ring_.home_region().owners_of_all.empty()) {
-    for (const NodeId node : region.owners_of_all) {
-      if (serves(node) && copies_.IsCompleteInAll(node)) return node;
-    }
-  }
   const std::vector<NodeId>& holders = region.holders[partition];
-  for (const NodeId node : holders) {
-    if (serves(node) && copies_.IsComplete(node, partition)) return node;
-  }
+  if (const NodeId chosen = choice_.Of(region.teams.Of(partition), holders); chosen != kNoNode)
+    return chosen;
   const auto healthy =
       std::ranges::find_if(holders, [this](NodeId node) { return peers_.IsHealthy(node); });
   return healthy == holders.end() ? kNoNode : *healthy;

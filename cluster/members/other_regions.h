@@ -3,7 +3,7 @@
 
 #include <cstddef>
 
-#include "cluster/members/copies_known.h"
+#include "cluster/members/coordinator_choice.h"
 #include "cluster/members/peers.h"
 #include "cluster/ring/ring.h"
 
@@ -12,12 +12,8 @@ namespace cartwheel::cluster {
 class OtherRegions {
  public:
   // All outlive it.
-  OtherRegions(const Ring& ring, const Peers& peers, const CopiesKnown& copies,
-               const bool& allows_one_coordinator)
-      : ring_(ring),
-        peers_(peers),
-        copies_(copies),
-        allows_one_coordinator_(allows_one_coordinator) {}
+  OtherRegions(const Ring& ring, const Peers& peers, const CoordinatorChoice& choice)
+      : ring_(ring), peers_(peers), choice_(choice) {}
 
   // Returns the owner that the nodes of that region choose for decisions, as Routing::DeciderOf
   // does, or kNoNode if none of its owners can be reached.
@@ -36,8 +32,7 @@ class OtherRegions {
  private:
   const Ring& ring_;
   const Peers& peers_;
-  const CopiesKnown& copies_;
-  const bool& allows_one_coordinator_;
+  const CoordinatorChoice& choice_;
 };
 
 }  // namespace cartwheel::cluster

@@ -29,8 +29,10 @@ void Peers::SetMembers(std::span<const Member> members) {
   std::erase_if(peers_, [&](const auto& peer) {
     const bool gone = std::ranges::find(members, peer.first, &Member::node) == members.end();
     if (gone) std::erase(touched_, peer.first);
+    if (gone) of_release_03_.erase(peer.first);
     return gone;
   });
+  ++changes_;
 }
 
 Peers::Peer* Peers::Find(NodeId node) {
@@ -46,6 +48,7 @@ const Peers::Peer* Peers::Find(NodeId node) const {
 bool Peers::LinkUp(NodeId node, int64_t now_us) {
   Peer* const peer = Find(node);
   if (peer == nullptr) return false;
+  ++changes_;
   peer->linked = true;
   peer->silent = false;
   peer->accused_us = 0;
@@ -58,7 +61,7 @@ bool Peers::LinkUp(NodeId node, int64_t now_us) {
   peer->phase = Phase::kServes;
   peer->questions = {};
   peer->shortest_trip_us = 0;
-  peer->told_actors.reset();
+
   WaitForAgain(node);
   if (peer->is_far) Nudge(node, now_us);  // for the round trip
   return true;
@@ -67,6 +70,7 @@ bool Peers::LinkUp(NodeId node, int64_t now_us) {
 bool Peers::LinkDown(NodeId node) {
   Peer* const peer = Find(node);
   if (peer == nullptr) return false;
+  ++changes_;
   peer->linked = false;
   peer->accused_us = 0;
   peer->output.clear();
@@ -89,6 +93,16 @@ bool Peers::HasRoom(const Peer& peer) const {
 bool Peers::HasRoom(NodeId node) const {
   const Peer* const peer = Find(node);
   return peer != nullptr && HasRoom(*peer);
+}
+
+bool Peers::Answers(NodeId node) const {
+  const Peer* const peer = Find(node);
+  return peer != nullptr && peer->linked && !peer->silent;
+}
+
+void Peers::SetOfRelease03(NodeId node, bool is_of_it) {
+  is_of_it ? void(of_release_03_.insert(node)) : void(of_release_03_.erase(node));
+  ++changes_;
 }
 
 bool Peers::IsHealthy(NodeId node) const {
@@ -128,11 +142,12 @@ void Peers::SetPhase(NodeId node, Phase phase) {
 
 bool Peers::IsFull(NodeId node) const {
   const Peer* const peer = Find(node);
-  return peer != nullptr && peer->full;
+  return peer == nullptr ? node == self_ && is_full_ : peer->full;
 }
 
 void Peers::SetFull(NodeId node, bool full) {
   if (Peer* const peer = Find(node)) peer->full = full;
+  if (node == self_) is_full_ = full;
 }
 
 void Peers::Accuse(NodeId node, int64_t now_us) {
@@ -145,7 +160,9 @@ void Peers::Accuse(NodeId node, int64_t now_us) {
 
 void Peers::Silence(NodeId node, Peer& peer) {
   peer.accused_us = 0;
-  if (!std::exchange(peer.silent, true)) silenced_.push_back(node);
+  if (std::exchange(peer.silent, true)) return;
+  silenced_.push_back(node);
+  ++changes_;
 }
 
 void Peers::JudgeAccused(int64_t now_us) {
@@ -185,7 +202,7 @@ void Peers::Heard(NodeId node, int64_t now_us) {
   peer->heard_us = now_us;
   peer->questions.Heard();
   peer->unheard_us = 0;
-  peer->silent = false;
+  changes_ += std::exchange(peer->silent, false) ? 1 : 0;
   peer->accused_us = 0;
 }
 
@@ -282,16 +299,10 @@ ActorId Peers::ActorAt(NodeId node, Partition partition) const {
   return peer == nullptr ? ActorId{} : peer->actors[partition];
 }
 
-bool Peers::HasToldActor(NodeId node, Partition partition) const {
-  const Peer* const peer = Find(node);
-  return peer != nullptr && peer->told_actors[partition];
-}
-
 void Peers::LearnActor(NodeId node, Partition partition, ActorId actor) {
   Peer* const peer = Find(node);
   if (peer == nullptr || actor == ActorId{}) return;
   peer->actors[partition] = actor;
-  peer->told_actors.set(partition);
 }
 
 void Peers::Mark() {

@@ -51,6 +51,10 @@ class Peers {
   bool LinkUp(NodeId node, int64_t now_us);
   bool LinkDown(NodeId node);
   bool IsLinked(NodeId node) const;
+  // Linked, and not silent. `changes` grows whenever that changes for any peer.
+  bool Answers(NodeId node) const;
+  uint64_t changes() const { return changes_; }
+  // It answers, and has room.
   bool IsHealthy(NodeId node) const;
   // Healthy, and its disk is not full.
   bool IsWell(NodeId node) const;
@@ -61,7 +65,17 @@ class Peers {
   enum class Phase : uint8_t { kStarts, kServes, kStops };
   Phase PhaseOf(NodeId node) const;
   void SetPhase(NodeId node, Phase phase);
-  // It has said that its disk takes nothing: what is written goes to others first.
+  // The phase that this node has told its peers.
+  Phase own_phase() const { return own_phase_; }
+  void SetOwnPhase(Phase phase) { own_phase_ = phase; }
+  // As the node's last Hello has said.
+  void SetOfRelease03(NodeId node, bool is_of_it);
+  bool IsOfRelease03(NodeId node) const {
+    return has_release_03() && of_release_03_.contains(node);
+  }
+  bool has_release_03() const { return !of_release_03_.empty(); }
+  // It has said that its disk takes nothing: what is written goes to others first. These two are
+  // for this node too.
   bool IsFull(NodeId node) const;
   void SetFull(NodeId node, bool full);
   // Others say that it does not answer: it has to, soon, or is silent.
@@ -115,8 +129,7 @@ class Peers {
 
   // The incarnation of the peer's replica, as it last told; none: it has not.
   ActorId ActorAt(NodeId node, Partition partition) const;
-  // Whether it has told that since its link came up. Otherwise it may refuse the next copy.
-  bool HasToldActor(NodeId node, Partition partition) const;
+
   void LearnActor(NodeId node, Partition partition, ActorId actor);
 
   // Appends the message to what the peer is sent after the turn. False: there is no link, or the
@@ -213,7 +226,6 @@ class Peers {
     std::string output;
     OpenQuestions questions;
     std::array<ActorId, kPartitions> actors{};
-    PartitionSet told_actors;
   };
 
   Peer* Find(NodeId node);
@@ -229,6 +241,10 @@ class Peers {
   NodeId self_;
   Options options_;
   bool in_whole_ = false;
+  bool is_full_ = false;
+  Phase own_phase_ = Phase::kServes;
+  uint64_t changes_ = 0;
+  boost::container::flat_set<NodeId> of_release_03_;
   std::map<NodeId, Peer> peers_;
   std::vector<NodeId> touched_;
   std::vector<NodeId> silenced_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/record/pages.h"
+#include "cluster/record/retraction.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -240,6 +241,11 @@ Container Sync(const Container& a, const Container& b) {
   both.context.Join(b.context);
   both.own_contiguous = a.own_contiguous || b.own_contiguous;
   NoteDecision(both, std::max(a.decision, b.decision));
+  const auto is_retracted = [&both](const Version& each) {
+    return both.context.Covers(RetractionOf(each.hlc));
+  };
+  both.versions.erase(std::remove_if(both.versions.begin(), both.versions.end(), is_retracted),
+                      both.versions.end());
   return both;
 }
 

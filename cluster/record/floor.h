@@ -17,7 +17,7 @@
 #include <map>
 #include <set>
 
-#include "cluster/record/dot.h"
+#include "cluster/record/retraction.h"
 
 namespace cartwheel::cluster {
 
@@ -26,7 +26,8 @@ class Floor {
   // Up to which number every owner has received the actor's writes. Not set: 0.
   uint64_t operator()(ActorId actor) const {
     const auto found = of_actor_.find(actor);
-    return found == of_actor_.end() ? 0 : found->second;
+    if (found != of_actor_.end()) return found->second;
+    return actor == kRetractions ? kMaxDotNumber : 0;
   }
   void Set(ActorId actor, uint64_t number) { of_actor_[actor] = number; }
 

@@ -9,6 +9,7 @@
 // is split at their end.
 #pragma once
 
+#include <boost/container/small_vector.hpp>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -30,6 +31,8 @@ struct PageRange {
   bool Has(ItemPlace place) const { return first <= place && place <= last; }
   auto operator<=>(const PageRange&) const = default;
 };
+
+using PageRanges = boost::container::small_vector<PageRange, 1>;
 
 inline constexpr int kPlaceBitsOfStream = 59;
 inline constexpr ItemPlace kLastStreamPlace = (ItemPlace{1} << kPlaceBitsOfStream) - 1;

@@ -10,6 +10,7 @@
 
 #include "cluster/base/encoding.h"
 #include "cluster/base/varint.h"
+#include "cluster/record/retraction.h"
 #include "storage/check.h"
 #include "storage/mutation.h"
 
@@ -174,7 +175,7 @@ ReceivedDots& ReceivedDots::operator=(const ReceivedDots& other) {
 
 bool ReceivedDots::Has(Dot dot) const {
   const auto found = of_actor_.find(dot.actor);
-  if (found == of_actor_.end()) return false;
+  if (found == of_actor_.end()) return dot.actor == kRetractions;
   const OfActor& of_actor = found->second;
   return dot.number <= of_actor.base || (of_actor.above && of_actor.above->Has(dot.number));
 }
@@ -182,7 +183,7 @@ bool ReceivedDots::Has(Dot dot) const {
 bool ReceivedDots::HasAll(ActorId actor, uint64_t first, uint64_t last) const {
   if (IsPlanted(Mutation::kCountsHighestAsAll)) return HighestOf(actor) >= last;
   const auto found = of_actor_.find(actor);
-  if (found == of_actor_.end()) return false;
+  if (found == of_actor_.end()) return actor == kRetractions;
   const OfActor& of_actor = found->second;
   if (last <= of_actor.base) return true;
   return of_actor.above && of_actor.above->HasAll({std::max(first, of_actor.base + 1), last});
@@ -258,7 +259,8 @@ bool ReceivedDots::Includes(const ReceivedDots& other) const {
 
 uint64_t ReceivedDots::BaseOf(ActorId actor) const {
   const auto found = of_actor_.find(actor);
-  return found == of_actor_.end() ? 0 : found->second.base;
+  if (found != of_actor_.end()) return found->second.base;
+  return actor == kRetractions ? kMaxDotNumber : 0;
 }
 
 uint64_t ReceivedDots::HighestOf(ActorId actor) const {

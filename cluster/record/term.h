@@ -1,6 +1,6 @@
 // Terms, and the numbers of the decisions that are made under them (docs/terms-and-leases.md).
 //
-// A majority of a partition's owners promises each term to one decider at most. The number of a
+// A majority of a team promises each term to one coordinator at most. The number of a
 // decision begins with its term, so later decisions have larger numbers whatever the clocks say.
 #pragma once
 
@@ -25,15 +25,6 @@ inline constexpr ActorId kDeciders{UINT64_MAX};
 
 constexpr Term TermOf(DecisionNumber number) {
   return number >> kDecisionBits;
-}
-
-// Decisions have even numbers. The odd number behind one marks a value that the decision has only
-// carried over from an earlier term.
-constexpr DecisionNumber CarriedOverBy(DecisionNumber number) {
-  return number | 1;
-}
-constexpr bool IsMadeIn(Term term, DecisionNumber number) {
-  return TermOf(number) == term && number % 2 == 0;
 }
 
 // A term is at least the Unix time in seconds. So tokens mostly grow even if all data are lost.

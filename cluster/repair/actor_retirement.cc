@@ -143,7 +143,7 @@ void ActorRetirement::Close(Partition partition, const Actors& actors) {
 bool ActorRetirement::IsKept(const AskFormer::Actor& asked) const {
   if (IsPlanted(Mutation::kClosesUnasked)) return false;
   return asked.epoch != ring_.EpochOf(asked.partition) || !cleanup_.IsDrained() ||
-         store_.VnodeOf(asked.partition).actor == asked.actor;
+         logged_[asked.partition] || store_.VnodeOf(asked.partition).actor == asked.actor;
 }
 
 bool ActorRetirement::On(NodeId from, const AskFormer& message) {

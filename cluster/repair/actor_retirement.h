@@ -59,6 +59,8 @@ class ActorRetirement {
   int64_t NextDeadline() const { return next_us_; }
   void SetEvery(int64_t every_us) { options_.every_us = every_us; }
   void RingChanged(const PartitionSet& changed);
+  // Logs have writes of these partitions that may still be chosen, so this node keeps their actors.
+  void SetLogged(const PartitionSet& partitions) { logged_ = partitions; }
   // A round ends without a result when somebody cannot be asked.
   void PeerDown(NodeId peer);
 
@@ -89,6 +91,7 @@ class ActorRetirement {
   RequestId round_{};
   std::set<NodeId> waiting_;  // whose answers have not come
   Found passed_;              // in the round before
+  PartitionSet logged_;
   uint64_t closed_ = 0;
 };
 

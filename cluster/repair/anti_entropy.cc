@@ -93,8 +93,7 @@ template <typename M>
 void AntiEntropy::Ask(Comparison& comparison, Step step, const M& message, int64_t now_us) {
   comparison.step = step;
   comparison.deadline_us = now_us + options_.timeout_us;
-  const auto [partition, peer] = comparison.pair;
-  step == Step::kSwap ? gate_.Send(peer, partition, message) : peers_.Send(peer, message);
+  peers_.Send(comparison.pair.second, message);
   Wake(comparison.deadline_us);
 }
 
@@ -159,7 +158,8 @@ void AntiEntropy::OnLeaves(Comparison& comparison, const TreeReply& message, int
   comparison.differing = again ? Common(comparison.differing, differing) : differing;
   if (comparison.differing.empty()) return Finish(comparison, End::kEqual, now_us);
   // What is on its way does no harm to one that rebuilds.
-  if (again || comparison.of_refill) return AskForKeys(comparison, now_us);
+  if (again || comparison.of_refill || urgent_.contains(comparison.pair))
+    return AskForKeys(comparison, now_us);
   comparison.step = Step::kConfirm;
   comparison.deadline_us = now_us + options_.confirm_after_us;
   Wake(comparison.deadline_us);
@@ -260,6 +260,7 @@ void AntiEntropy::Finish(const Comparison& ended, End end, int64_t now_us) {
   const Pair pair = comparison.pair;
   std::erase_if(under_way_, [&](const Comparison& other) { return other.id == comparison.id; });
   KeepDeletionsOf(pair.first);
+  urgent_.erase(pair);
   const bool agrees = end == End::kEqual || end == End::kMadeEqual;
   const bool equal = agrees && comparison.equal;
   if (comparison.of_refill) {
@@ -336,6 +337,7 @@ void AntiEntropy::TakeOwners(Partition partition, int64_t now_us) {
     agreed_us_.erase(pair);
     asked_for_.erase(pair);
     singly_.erase(pair);
+    urgent_.erase(pair);
   }
   if (!owns) return;
   const int64_t due_us = FirstDue(partition, now_us);
@@ -391,6 +393,14 @@ void AntiEntropy::CompareNow(std::optional<Partition> partition, int64_t now_us)
   }
   look_us_ = now_us;
   Wake(now_us);
+}
+
+void AntiEntropy::CatchUp(Partition partition, NodeId peer, const OwnerWord& word, int64_t now_us) {
+  if (!ring_.Owns(self_, partition) || !ring_.Keeps(peer, partition) || peer == self_) return;
+  const Pair pair{partition, peer};
+  if (!urgent_.try_emplace(pair, word).second) return;
+  due_us_.try_emplace(pair, now_us);
+  CompareAt(pair, now_us);
 }
 
 void AntiEntropy::SetSources(std::span<const PartitionFetcher::ToCompare> sources, int64_t now_us) {
@@ -632,13 +642,18 @@ bool AntiEntropy::IsFree(const Pair& pair) const {
 bool AntiEntropy::MayBegin(const Pair& pair) const {
   const auto& [partition, peer] = pair;
   const bool is_mine = self_ < peer || asked_for_.contains(pair);
-  return is_mine && IsFree(pair) && !asked_same_.contains(pair) &&
-         !ring_.IsMovingAnywhere(partition) && store_.IsComplete(partition) && peers_.HasRoom(peer);
+  const bool is_arriving = urgent_.contains(pair)
+                               ? ring_.IsMoving(partition) && !ring_.IsSwitched(partition)
+                               : ring_.IsMovingAnywhere(partition);
+  return is_mine && IsFree(pair) && !asked_same_.contains(pair) && !is_arriving &&
+         store_.IsComplete(partition) && peers_.HasRoom(peer);
 }
 
 // Told before the comparison begins, so that what it had done by then is seen in it.
 std::optional<OwnerWord> AntiEntropy::NewsOf(const Pair& pair) {
-  const OwnerWord* const word = collector_.LastWordOf(pair.first, pair.second);
+  const auto urgent = urgent_.find(pair);
+  const OwnerWord* const word =
+      urgent != urgent_.end() ? &urgent->second : collector_.LastWordOf(pair.first, pair.second);
   if (word == nullptr || word->rebuilding) return std::nullopt;
   if (store_.VnodeOf(pair.first).received.Includes(word->received)) return std::nullopt;
   return *word;
@@ -724,6 +739,7 @@ void AntiEntropy::NoteAgreed(const Pair& pair, int64_t now_us) {
   due_us_.at(pair) = options_.every_us == 0 ? INT64_MAX : now_us + options_.every_us;
   agreed_us_[pair] = now_us;
   asked_for_.erase(pair);
+  urgent_.erase(pair);
 }
 
 // ---- who answers
@@ -803,7 +819,7 @@ Refusal AntiEntropy::MayAnswer(NodeId from, Partition partition, uint64_t epoch,
   if (epoch != ring_.EpochOf(partition)) return Refusal::kStale;
   if (!ring_.Owns(self_, partition) || !ring_.Keeps(from, partition)) return Refusal::kWrongActor;
   if (IsOfRefill(id)) return Refusal::kNone;
-  if (ring_.IsMoving(partition)) return Refusal::kStale;
+  if (ring_.IsMoving(partition) && !ring_.IsSwitched(partition)) return Refusal::kStale;
   return store_.IsComplete(partition) ? Refusal::kNone : Refusal::kRebuilding;
 }
 
@@ -913,7 +929,7 @@ void AntiEntropy::On(NodeId from, const Swap& message, Time now) {
     part = store_.reader().ReadKeys(message.partition, message.wanted, kMostSwappedBytes);
   }
   Spend(part.records.size(), now.monotonic_us);
-  gate_.Send(from, message.partition, SwappedEncoded{reply, part.count, part.records});
+  peers_.Send(from, SwappedEncoded{reply, part.count, part.records});
 }
 
 // ---- both

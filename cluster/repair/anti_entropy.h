@@ -38,7 +38,6 @@
 #include "cluster/base/node_id.h"
 #include "cluster/base/time.h"
 #include "cluster/members/peers.h"
-#include "cluster/repair/doubt_gate.h"
 #include "cluster/repair/partition_fetcher.h"
 #include "cluster/repair/tombstone_collector.h"
 #include "cluster/replica/replica.h"
@@ -91,12 +90,12 @@ class AntiEntropy {
 
   // All outlive it.
   AntiEntropy(Replica& store, const Ring& ring, const TombstoneCollector& collector, Peers& peers,
-              DoubtGate& gate, NodeId self, const Options& options)
+              NodeId self, const Options& options)
       : store_(store),
         ring_(ring),
         collector_(collector),
         peers_(peers),
-        gate_(gate),
+
         self_(self),
         options_(options) {}
 
@@ -107,6 +106,10 @@ class AntiEntropy {
   void PeerDown(NodeId peer, int64_t now_us);
   // Compares with all other owners of the partition, or of all that this node owns.
   void CompareNow(std::optional<Partition> partition, int64_t now_us);
+  // Compares with one holder at once, also while the partition is handed over, and then counts the
+  // dots of its word as received. The caller asks again until it has them.
+  void CatchUp(Partition partition, NodeId peer, const OwnerWord& word, int64_t now_us);
+  bool is_on() const { return options_.every_us != 0; }
   // 0: they do so only when an operator asks.
   void SetEvery(int64_t every_us, int64_t now_us);
   void SetScrubEvery(int64_t every_us, int64_t now_us);
@@ -261,12 +264,13 @@ class AntiEntropy {
   const Ring& ring_;
   const TombstoneCollector& collector_;
   Peers& peers_;
-  DoubtGate& gate_;
+
   NodeId self_;
   Options options_;
   std::map<Pair, int64_t> due_us_;     // of the other owners of this node's partitions
   std::map<Pair, int64_t> agreed_us_;  // when they were last equal
   std::set<Pair> asked_for_;
+  std::map<Pair, OwnerWord> urgent_;  // of CatchUp, until a comparison ends
   Pair last_begun_{};
   std::vector<Comparison> under_way_;  // begun here
   std::map<RequestId, Question> questions_;

@@ -45,7 +45,7 @@ void HintDelivery::SendTo(NodeId node, Target& target, int64_t now_us) {
     if (target.under_way == 0) target.last_answer_us = now_us;
     for (const Hint& hint : hints) {
       target.after = hint.store_key;
-      if (IsInDoubt(hint)) continue;
+
       const RequestId id{kIdBit | next_id_++};
       const auto bytes = Send(node, hint, id);
       if (!bytes) {
@@ -78,14 +78,6 @@ void HintDelivery::FollowLink(Target& target, const UnderWay& answered, int64_t 
   target.window = std::clamp(target.window, kLeastWindow, kMostWindow);
 }
 
-// Such a hint stays, and is looked at again in the next round.
-bool HintDelivery::IsInDoubt(const Hint& hint) const {
-  if (store_.doubts().empty() || IsPlanted(Mutation::kShowsDoubts)) return false;
-  const auto parts = DecodeStoreKey(hint.store_key);
-  return parts &&
-         store_.doubts().IsOverdue(PartitionOf(parts->slot), {parts->database, parts->key});
-}
-
 // nullopt: there is nothing to bring.
 std::optional<size_t> HintDelivery::Send(NodeId node, const Hint& hint, RequestId id) {
   const auto parts = DecodeStoreKey(hint.store_key);
@@ -99,14 +91,14 @@ std::optional<size_t> HintDelivery::Send(NodeId node, const Hint& hint, RequestI
   // A root or a page may be only a part of a write (docs/versions.md: R8).
   const auto gone = [&](Dot dot) { return container->paging || !container->context.Covers(dot); };
   dots.erase(std::remove_if(dots.begin(), dots.end(), gone), dots.end());
-  gate_.Send(node, ref,
-             Replicate{.id = id,
-                       .ref = ref,
-                       .epoch = ring_.EpochOf(partition),
-                       .target = peers_.ActorAt(node, partition),
-                       .dots = dots,
-                       .container = *container,
-                       .passes_on = ring_.Keeps(node, partition) && !ring_.Owns(node, partition)});
+  peers_.Send(node,
+              Replicate{.id = id,
+                        .ref = ref,
+                        .epoch = ring_.EpochOf(partition),
+                        .target = peers_.ActorAt(node, partition),
+                        .dots = dots,
+                        .container = *container,
+                        .passes_on = ring_.Keeps(node, partition) && !ring_.Owns(node, partition)});
   return kCopyOverhead + BytesOf(*container);
 }
 

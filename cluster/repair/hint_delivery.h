@@ -16,7 +16,6 @@
 #include "cluster/base/node_id.h"
 #include "cluster/base/time.h"
 #include "cluster/members/peers.h"
-#include "cluster/repair/doubt_gate.h"
 #include "cluster/replica/hints.h"
 #include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
@@ -37,9 +36,8 @@ class HintDelivery {
   static bool IsDelivery(RequestId id) { return (static_cast<uint64_t>(id) & kIdBit) != 0; }
 
   // All outlive it.
-  HintDelivery(Replica& store, const Ring& ring, Peers& peers, DoubtGate& gate,
-               const Options& options)
-      : store_(store), ring_(ring), peers_(peers), gate_(gate), options_(options) {}
+  HintDelivery(Replica& store, const Ring& ring, Peers& peers, const Options& options)
+      : store_(store), ring_(ring), peers_(peers), options_(options) {}
 
   // Sends what there is room for. Changes the store, for hints that have nothing to bring.
   void OnTime(int64_t now_us);
@@ -75,13 +73,13 @@ class HintDelivery {
   void SendTo(NodeId node, Target& target, int64_t now_us);
   bool HasRoom(NodeId node, const Target& target) const;
   void FollowLink(Target& target, const UnderWay& answered, int64_t now_us) const;
-  bool IsInDoubt(const Hint& hint) const;
+
   std::optional<size_t> Send(NodeId node, const Hint& hint, RequestId id);
 
   Replica& store_;
   const Ring& ring_;
   Peers& peers_;
-  DoubtGate& gate_;
+
   Options options_;
   std::map<NodeId, Target> targets_;
   std::map<RequestId, UnderWay> under_way_;

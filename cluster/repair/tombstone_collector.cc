@@ -190,6 +190,7 @@ bool TombstoneCollector::CompleteIfAllIsHere(Partition partition) {
   for (const NodeId node : others)
     store_.promises().Promise(partition, heard->second.LastOf(node)->promised);
   store_.MarkComplete(partition);
+  ++completed_;
   return true;
 }
 

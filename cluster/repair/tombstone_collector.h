@@ -64,6 +64,7 @@ class TombstoneCollector {
   // Ends the rebuilding of a replica that has all that the other owners told of. Returns whether
   // it did, which changes the store.
   bool CompleteIfAllIsHere(Partition partition);
+  uint64_t completed() const { return completed_; }  // how often it did
   // The others are told of this partition at the next step.
   void TellSoon(Partition partition) { soon_.insert(partition); }
 
@@ -87,6 +88,7 @@ class TombstoneCollector {
   Peers& peers_;
   NodeId self_;
   Options options_;
+  uint64_t completed_ = 0;
   int64_t next_us_ = 0;
   int64_t next_walk_us_ = 0;
   uint64_t notes_seen_ = 0;  // Tombstones::notes after the last step

@@ -40,8 +40,6 @@ struct WriteOptions {
   bool may_be_in_place = false;
 };
 
-using PageRanges = boost::container::small_vector<PageRange, 1>;
-
 // What a write has done. The caller owns this struct, and reuses it for the next write.
 struct Effect {
   bool is_visible = false;  // the write changed what a client reads of the key
@@ -54,9 +52,8 @@ struct Effect {
   std::string delta;  // a shorter form of the copy (delta.h), if there is one
   // The delta is one to be made in place, and `copy` is empty: Replica::EncodeCopy can make one.
   bool is_in_place = false;
-  bool is_confirmation = false;  // nothing was written, and the dots are those of earlier writes
-  PageRanges pages;              // where the items that have changed stand
-  Seen seen;                     // what the writer has seen of the key now
+  PageRanges pages;  // where the items that have changed stand
+  Seen seen;         // what the writer has seen of the key now
 
   // Frees the buffers if a huge write has made them large.
   void Trim() {

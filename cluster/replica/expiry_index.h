@@ -36,7 +36,8 @@ class ExpiryIndex {
 
   explicit ExpiryIndex(storage::Engine& engine, Of of = Of::kKeys);
 
-  void Add(ExpireAt expire_at, std::string_view store_key);
+  // `comes_back`: the entry was there before, so a full disk takes it.
+  void Add(ExpireAt expire_at, std::string_view store_key, bool comes_back = false);
   void Remove(ExpireAt expire_at, std::string_view store_key);
   bool Contains(ExpireAt expire_at, std::string_view store_key);
 

@@ -26,7 +26,7 @@ KeyWriter::KeyWriter(PageStore& pages, ItemWriter& items, HybridClock& clock, St
   effect.replaced.clear();
   effect.copy.clear();
   effect.delta.clear();
-  effect.is_in_place = effect.is_confirmation = false;
+  effect.is_in_place = false;
   effect.pages.clear();
 }
 
@@ -90,7 +90,7 @@ void KeyWriter::WriteRecord(const Change& change, std::optional<Type> shown) {
     case Change::Kind::kElements: return ChangeElements(change.elements());
     case Change::Kind::kNone: return;
   }
-  if (options_.decision.number != 0) CarryOver();
+
   Copy();
   if (replaced && !is_alone()) MakeDelta(*replaced);
   records_.Save(record_, options_.now_ms);
@@ -210,42 +210,6 @@ void KeyWriter::ChangeElements(const ElementsChange& change) {
     if (!is_alone()) MakeDelta(container, change);
   }
   records_.Save(record_, options_.now_ms);
-}
-
-// ---- decisions
-
-// If a decision of an earlier term set or deleted the key, writes that result again under the
-// current term. Otherwise an unacknowledged decision of a term between the two could still replace
-// it. The value of a plain write is never written again, since that would undo a concurrent DEL.
-void KeyWriter::CarryOver() {
-  Container& container = record_.container;
-  const DecisionNumber number = CarriedOverBy(decision());
-  if (!container.IsDecided() || TermOf(container.decision) >= TermOf(number)) return;
-  if (IsPlanted(Mutation::kCarriesNothingOver)) return;
-  if (const Version* const winner = Winner(container, options_.now_ms); winner == nullptr) {
-    if (!container.versions.empty()) container.counter.ResetAll();  // the counter expired with them
-    NoteDeletion(container, Mint());
-  } else if (winner->is_decided()) {
-    Version carried = *winner;
-    container.versions.erase(container.versions.begin() + (winner - container.versions.data()));
-    carried.dot = Mint();
-    carried.value_dot.number = number;
-    Put(container, carried);
-  } else {
-    return;
-  }
-  NoteDecision(container, number);
-}
-
-void KeyWriter::Confirm() {
-  items_.Begin(/*follows=*/false);
-  CarryOver();
-  EncodeToMessage(record_.container, effect_.copy);
-  effect_.is_confirmation = minted().empty();
-  effect_.dots = minted().empty() ? DotsOfVersions(record_.container) : minted();
-  if (!minted().empty()) records_.Save(record_, options_.now_ms);
-  effect_.seen = SeenOf(record_.container);
-  if (effect_.seen.in_pages && !minted().empty()) effect_.seen.in_pages = minted().back();
 }
 
 // ---- a root and its pages

@@ -25,8 +25,6 @@ class KeyWriter {
   // Applies one change to the record, which the caller has loaded for changing. Several calls in a
   // row produce a single copy for other nodes.
   void Make(const Change& change, const Before& before);
-  // For a decision that does not change its key: builds the copy for other nodes all the same.
-  void Confirm();
 
  private:
   void WriteRecord(const Change& change, std::optional<Type> shown);
@@ -37,7 +35,7 @@ class KeyWriter {
   void MoveExpiryOfAll(ExpireAt expire_at);
   void MoveExpiryOfCollection(ExpireAt expire_at);
   void ChangeElements(const ElementsChange& change);
-  void CarryOver();
+
   void WritePaged(const Change& change, std::optional<Type> shown);
   void WriteDraft(const ElementsChange& items);
   bool SendsInPlace(const ElementsChange& change);

@@ -157,6 +157,22 @@ void PageStore::Settle(LargeCollection& large, const Context& strays) {
   Drop(large);
 }
 
+LargeCollection* PageStore::FollowRoot(const StoredRecord& record) {
+  const OptionalPaging& paging = record.container.paging;
+  if (!paging) {
+    if (LargeCollection* const large = open_.Find(record.store_key)) Drop(*large);
+    return nullptr;
+  }
+  LargeCollection& large = Open(record);
+  ReceivedDots cleared = DecodeCleared(paging->cleared);
+  if (large.cleared != cleared) DropSurveys(large);
+  large.cleared = std::move(cleared);
+  large.drafts = DecodeDrafts(paging->cleared);
+  large.strays = paging->strays;
+  NoteChange(large);
+  return &large;
+}
+
 void PageStore::Drop(LargeCollection& large) {
   large.directory.Erase(records_.engine(), large.store_key);
   open_.Close(large);

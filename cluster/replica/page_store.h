@@ -68,6 +68,9 @@ class PageStore {
   void Settle(LargeCollection& large, const Context& strays = {});
   // The same with the type of a write, which may come before a sweep has ended.
   void SetType(LargeCollection& large, Type type);
+  // An undo has saved or erased the key's record. Returns the collection as that record has it, or
+  // nullptr if the record is no root.
+  LargeCollection* FollowRoot(const StoredRecord& record);
   // Erases a record of any kind that was loaded to be changed. A root with pages is only emptied.
   void EraseRecord(StoredRecord& record);
   // Forgets all about a database, or about all, whose records were erased.

@@ -47,17 +47,21 @@ void Promises::Promise(Partition partition, Term term) {
   if (term <= promised(partition)) return;
   has_any_ = true;
   promised_[partition] = term;
-  Resign(partition);
+
   unstored_.insert(partition);
 }
 
-bool Promises::HasNumbersLeft(Partition partition) const {
+bool Promises::HasNumbersLeft(Partition partition, Term term) const {
   constexpr DecisionNumber kHalf = DecisionNumber{1} << (kDecisionBits - 1);
-  return held(partition) != kNoTerm && (next_[partition] & kHalf) == 0;
+  return term >= promised(partition) &&
+         (drawn(partition) != term || (next_[partition] & kHalf) == 0);
 }
 
-DecisionNumber Promises::Draw(Partition partition) {
-  storage::Check(held(partition) != kNoTerm, "only a decider numbers decisions");
+// Release 0.3 gives odd numbers another meaning.
+DecisionNumber Promises::Draw(Partition partition, Term term) {
+  storage::Check(term != kNoTerm && term >= promised(partition), "numbers grow");
+  Promise(partition, term);
+  if (drawn(partition) != term) next_[partition] = term << kDecisionBits;
   return std::exchange(next_[partition], next_[partition] + 2);
 }
 

@@ -1,8 +1,8 @@
-// For each partition, the largest term that this node has promised, and whether it decides under
-// that term itself.
+// For each partition, the largest term that this node knows a decision or a promise of, and the
+// numbers of its own decisions. A team's next term is above the terms of all its partitions. So
+// tokens grow, whichever team a partition has had.
 //
-// A promise holds at once, and is stored with the next commit that succeeds. A node never decides
-// under a term from before its start.
+// A term holds at once, and is stored with the next commit that succeeds.
 //
 //   "term" u16 partition    u64 term, u32 checksum seeded with the key
 #pragma once
@@ -25,20 +25,15 @@ class Promises {
   std::vector<Partition> Load();
 
   Term promised(Partition partition) const { return has_any_ ? promised_[partition] : kNoTerm; }
-  // This node takes no decision of an earlier term any more, not even its own.
+  // This node numbers no decision of an earlier term any more.
   void Promise(Partition partition, Term term);
 
-  // A majority has promised this node the term that it has promised itself.
-  void Hold(Partition partition) { next_[partition] = promised_[partition] << kDecisionBits; }
-  void Resign(Partition partition) { next_[partition] = 0; }
-  // Returns the term under which this node decides, or kNoTerm.
-  Term held(Partition partition) const {
-    return TermOf(next_[partition]) == promised_[partition] ? promised_[partition] : kNoTerm;
-  }
-  // Whether more decisions may begin under it. Half of its numbers are for those under way.
-  bool HasNumbersLeft(Partition partition) const;
-  // Returns the next number of the term that is held.
-  DecisionNumber Draw(Partition partition);
+  // Whether more decisions may begin under the term. Half of its numbers are for those under way.
+  bool HasNumbersLeft(Partition partition, Term term) const;
+  // Returns the next number of a term that this node has got since its start.
+  DecisionNumber Draw(Partition partition, Term term);
+  // Returns the term of the last Draw, or kNoTerm.
+  Term drawn(Partition partition) const { return TermOf(next_[partition]); }
 
   bool has_unstored() const { return !unstored_.empty(); }
   void Stage();

@@ -173,6 +173,7 @@ bool RecordStore::EditItems(StoredRecord& record, std::span<const Dot> dropped,
 
 // Encodes before it writes: the versions' bytes may be views into the engine.
 size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
+  open_keys_.BeforeChange(*engine_, record.store_key);
   DropExpired(record.container, now_ms);
   const Partition partition = record.partition();
   if (trees_.Follows(partition)) NoteChange(record, DigestNow(record));
@@ -211,7 +212,8 @@ void RecordStore::Put(const StoredRecord& record, bool is_live) {
   constexpr size_t kBeforeValue = 64;  // at most, in a record with one version
   const bool is_hyperloglog = has_string && record.bytes >= kEditedHyperLogLog &&
                               std::string_view(bytes_).substr(0, kBeforeValue).contains("HYLL");
-  if (!is_live || (record.container.paging && !has_string)) {  // a full disk has to take a clearing
+  const bool is_clearing = record.container.paging && !has_string;
+  if (!is_live || is_clearing || is_restoring_) {  // a full disk has to take these
     engine_->PutRemains(Keyspace::kData, record.store_key, bytes_);
   } else if (record.is_page() || is_hyperloglog ||
              record.bytes >= (has_string ? kEditedString : kEditedCollection)) {
@@ -235,7 +237,7 @@ void RecordStore::PutEdited(const StoredRecord& record) {
 
 void RecordStore::Erase(const StoredRecord& record) {
   if (record.state == StoredRecord::State::kAbsent) return;
-
+  open_keys_.BeforeChange(*engine_, record.store_key);
   NoteChange(record, 0);
   MoveExpiry(record, kNoExpiry);
   MoveFieldsDue(record, kNoExpiry);
@@ -246,6 +248,7 @@ void RecordStore::Erase(const StoredRecord& record) {
 }
 
 void RecordStore::EraseContext(std::string_view store_key, size_t bytes) {
+  open_keys_.BeforeChange(*engine_, store_key);
   engine_->Delete(Keyspace::kData, store_key);
   volume_ -= static_cast<int64_t>(bytes);
 }
@@ -271,7 +274,7 @@ void RecordStore::MoveExpiry(const StoredRecord& record, ExpireAt to) {
       record.state == StoredRecord::State::kDamaged && expiries_.Contains(to, record.store_key);
   if (is_known) return;
   expiries_.LookAgainFrom(to);
-  expiries_.Add(to, record.store_key);
+  expiries_.Add(to, record.store_key, is_restoring_);
   ++counts.expires;
 }
 
@@ -280,7 +283,7 @@ void RecordStore::MoveFieldsDue(const StoredRecord& record, ExpireAt to) {
   if (record.fields_due != kNoExpiry) field_expiries_.Remove(record.fields_due, record.store_key);
   if (to == kNoExpiry) return;
   field_expiries_.LookAgainFrom(to);
-  field_expiries_.Add(to, record.store_key);
+  field_expiries_.Add(to, record.store_key, is_restoring_);
 }
 
 int64_t RecordStore::ExpiredForAll(int64_t now_ms) const {

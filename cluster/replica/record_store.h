@@ -22,6 +22,7 @@
 #include "cluster/replica/counts.h"
 #include "cluster/replica/expiry_index.h"
 #include "cluster/replica/losses.h"
+#include "cluster/replica/open_keys.h"
 #include "cluster/replica/ownership.h"
 #include "cluster/replica/tombstones.h"
 #include "cluster/replica/trees.h"
@@ -165,6 +166,9 @@ class RecordStore {
   const Trees& trees() const { return trees_; }
   Tombstones& tombstones() { return tombstones_; }
   ChangeFeed& feed() { return feed_; }
+  OpenKeys& open_keys() { return open_keys_; }
+  // While it is set, a full disk takes what is saved: it was stored before.
+  void SetRestoring(bool is_restoring) { is_restoring_ = is_restoring; }
   ExpiryIndex& expiries() { return expiries_; }
   ExpiryIndex& field_expiries() { return field_expiries_; }
   storage::Engine& engine() const { return *engine_; }
@@ -197,6 +201,8 @@ class RecordStore {
   Tombstones tombstones_;
   Ownership ownership_;
   ChangeFeed feed_;
+  OpenKeys open_keys_;
+  bool is_restoring_ = false;
   PartitionSet keeps_deletions_;
   PartitionSet holds_earlier_;
   DatabaseCounts counts_;

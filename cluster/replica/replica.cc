@@ -51,7 +51,7 @@ Replica::Replica(storage::Engine& engine, const std::optional<DatabaseCounts>& c
                                              options.actor_seed, options.ownership, damage_)),
       hints_(std::make_unique<Hints>(engine)),
       promises_(std::make_unique<Promises>(engine)),
-      doubts_(std::make_unique<Doubts>(engine)),
+
       pages_(std::make_unique<PageStore>(*records_, *hints_, options.actor_seed << 1 | 1)),
       page_work_(std::make_unique<PageWork>(*pages_)),
       evictor_(*pages_),
@@ -65,6 +65,7 @@ Replica::Replica(storage::Engine& engine, const std::optional<DatabaseCounts>& c
   if (options.may_have_lost_writes || !damage_.empty()) Salvage(*pages_);
   const bool lost = options.may_have_lost_writes || (is_new && !ownership().alone);
   if (options.may_have_lost_writes && !ownership().alone) {
+    vnodes().NoteLossOfAll();
     for (Partition partition = 0; partition < kPartitions; ++partition)
       records_->losses().NoteAll(partition);
   } else if (lost || runs_.past() == Past::kMayLack) {
@@ -76,7 +77,8 @@ Replica::Replica(storage::Engine& engine, const std::optional<DatabaseCounts>& c
     damage_.push_back("partition " + std::to_string(partition) + ": the term that it promised");
     vnodes().Rotate(partition);
   }
-  if (!doubts_->Load()) damage_.emplace_back("the list of decisions in doubt: they count as made");
+  // Release 0.3 lists its decisions in doubt there. They have no before-images, and count as made.
+  if (engine.Get(Keyspace::kMeta, "doubts")) engine.Delete(Keyspace::kMeta, "doubts");
   for (Partition partition = 0; partition < kPartitions; ++partition)
     records_->NoteEarlierRecords(partition);
   TakeOwnership(options.ownership, is_new);
@@ -238,22 +240,15 @@ void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const Wr
   if (out.is_visible) records_->feed().Note(ref, Cause::kWrite, {out.dots.data(), out.dots.size()});
 }
 
-void Replica::Confirm(const KeyRef& ref, const WriteOptions& options, Effect& out) {
-  EncodeStoreKey(ref, loaded_.record.store_key);
-  records_->LoadToChange(loaded_.record);
-  KeyWriter(*pages_, items_, clock_, loaded_.record, options, out).Confirm();
-}
-
 // A node without peers is its own majority.
 DecisionNumber Replica::TokenFor(const KeyRef& ref, Decision decision, int64_t now_ms) {
   if (IsPlanted(Mutation::kTakesTokensFromClock)) return clock_.Next(now_ms).bits;
   if (!is_alone()) return decision.number;
   const Partition partition = PartitionOfKey(ref.key);
-  if (!promises_->HasNumbersLeft(partition)) {
-    promises_->Promise(partition, TermAfter(promises_->promised(partition), now_ms));
-    promises_->Hold(partition);
-  }
-  return promises_->Draw(partition);
+  const Term last = promises_->drawn(partition);
+  const bool goes_on = last != kNoTerm && promises_->HasNumbersLeft(partition, last);
+  return promises_->Draw(partition,
+                         goes_on ? last : TermAfter(promises_->promised(partition), now_ms));
 }
 
 const Container* Replica::LoadIfDecided(const KeyRef& ref, Partition partition, Loaded& out) {
@@ -321,7 +316,7 @@ storage::Result<Replica::Committed> Replica::Commit() {
   }
   pages_->Stage();
   promises_->Stage();
-  doubts_->Stage();
+
   records_->StageCounts();
   const bool mark_run = runs_.Stage();
   if (ownership_due_) engine().Put(Keyspace::kMeta, kOwnershipKey, EncodeOwnership(ownership()));
@@ -338,8 +333,6 @@ storage::Result<Replica::Committed> Replica::Commit() {
     ownership_due_ = false;
     runs_.Committed();
     promises_->Committed();
-    doubts_->Committed();
-    dropped_.clear();
   }
   if (committed && mark_run) {
     committed = engine().Sync();
@@ -350,13 +343,12 @@ storage::Result<Replica::Committed> Replica::Commit() {
   reaper_.OnCommit();
   if (!committed) records_->feed().Note({}, Cause::kCommitFailed);
   const std::span<const KeyEvent> feed = records_->feed().EndTurn();
-  for (const std::string& store_key : dropped_) EraseKey(store_key, /*keeps_owed=*/false);
+
   if (!committed) return std::unexpected(std::move(committed).error());
   return Committed{.feed = feed, .was_synced = was_synced};
 }
 
 storage::Result<void> Replica::MarkEnd() {
-  doubts_->StoreSoon();
   if (const auto committed = Commit(); !committed) return std::unexpected(committed.error());
   if (!runs_.StageEnd()) return {};
   if (auto committed = engine().Commit(); !committed) return committed;
@@ -386,12 +378,6 @@ void Replica::SetOwnership(const Ownership& now) {
     vnodes().Renew(partition);
     records_->NoteEarlierRecords(partition);
   }
-}
-
-// A term from before the change may be that of decisions in another region.
-void Replica::SetInHome(bool is_in_home) {
-  if (std::exchange(is_in_home_, is_in_home) == is_in_home) return;
-  for (Partition partition = 0; partition < kPartitions; ++partition) promises_->Resign(partition);
 }
 
 bool Replica::RotateIfBehind(Partition partition, const ReceivedDots& received) {
@@ -435,9 +421,10 @@ std::expected<bool, Refusal> Replica::MergeCopy(const KeyRef& ref, const Contain
                                                 std::span<const Dot> dots, int64_t now_ms,
                                                 Cause cause, const Floor& floor) {
   if (refuses_values_ && !copy.IsDeleted()) return std::unexpected(Refusal::kFull);
-  if (page_work_->IsHeld(ref)) return std::unexpected(Refusal::kBusy);
+  if (TakesNoCopy(ref)) return std::unexpected(Refusal::kBusy);
   ObserveClocks(copy, now_ms);
   EncodeStoreKey(ref, loaded_.record.store_key);
+  awaited_versions_.Note(loaded_.record.store_key, copy);
   records_->LoadToChange(loaded_.record);
   if (loaded_.record.state == StoredRecord::State::kDamaged) DropDamaged();
   const Shown shown_before = Look(loaded_, now_ms);
@@ -565,7 +552,7 @@ void Replica::ObserveClocks(const Container& copy, int64_t now_ms) {
   for (const Page& page : copy.paging->pages) ObserveClocks(page.container, now_ms);
 }
 
-// A decider that meets a later term in a record stops deciding.
+// A coordinator that meets a later term in a record needs a new one.
 void Replica::ObserveTerm(Partition partition, const Container& copy) {
   if (copy.decision == 0 || IsPlanted(Mutation::kIgnoresLaterTerms)) return;
   promises_->Promise(partition, TermOf(copy.decision));
@@ -609,7 +596,7 @@ std::optional<OwnedContainer> Replica::WholeCopyOf(const KeyRef& ref, const Cont
 
 bool Replica::MakeInPlace(const KeyRef& ref, const Container& changed, const Delta& delta,
                           std::span<const Dot> dots, int64_t now_ms) {
-  if (refuses_values_ || is_alone() || page_work_->IsHeld(ref) || dots.empty()) return false;
+  if (refuses_values_ || is_alone() || TakesNoCopy(ref) || dots.empty()) return false;
   StoredRecord& record = loaded_.record;
   EncodeStoreKey(ref, record.store_key);
   const Partition partition = record.partition();
@@ -649,19 +636,6 @@ bool Replica::EncodeCopy(const KeyRef& ref, const PageRanges& pages, std::string
     EncodeToMessage(loaded_.container(), out);
   }
   return true;
-}
-
-// ---- decisions in doubt
-
-void Replica::DropDoubts(Partition partition) {
-  while (const Doubt* const doubt = doubts_->LastOf(partition)) {
-    EncodeStoreKey(doubt->ref(), dropped_.emplace_back());
-    EraseKey(dropped_.back(), /*keeps_owed=*/false);
-    doubts_->Remove(partition, doubt->id);
-  }
-  doubts_->StoreSoon();
-  if (!Owns(partition)) return vnodes().Renew(partition);
-  if (!IsPlanted(Mutation::kKeepsDroppedReceived)) records_->losses().NoteAll(partition);
 }
 
 // ---- large collections
@@ -713,17 +687,14 @@ void Replica::Borrow(const KeyRef& ref) {
   DropBorrowed(borrowed_.emplace_back(std::move(store_key)));
 }
 
+// Erases the key's record and its pages without a trace, but for those that are owed.
 void Replica::DropBorrowed(const std::string& store_key) {
-  if (!Owns(PartitionOf(SlotIn(store_key)))) EraseKey(store_key, /*keeps_owed=*/true);
-}
-
-// Erases the key's record and its pages without a trace.
-void Replica::EraseKey(const std::string& store_key, bool keeps_owed) {
+  if (Owns(PartitionOf(SlotIn(store_key)))) return;
   const LargeCollection* const large = pages_->Find(store_key);
   StoredRecord record;
   const auto drop = [&] {
     records_->LoadToChange(record);
-    if (!keeps_owed || !hints_->IsOwed(record.store_key)) EraseMoved(record);
+    if (!hints_->IsOwed(record.store_key)) EraseMoved(record);
   };
   for (const PageDirectory::Entry* page = large == nullptr ? nullptr : large->directory.From(0);
        page != nullptr;) {
@@ -742,9 +713,10 @@ std::expected<Replica::Reconciled, Refusal> Replica::Reconcile(const KeyRef& ref
                                                                const Container& theirs,
                                                                std::span<const Dot> dots, Gone gone,
                                                                int64_t now_ms, NodeId from) {
-  if (page_work_->IsHeld(ref)) return std::unexpected(Refusal::kBusy);
+  if (TakesNoCopy(ref)) return std::unexpected(Refusal::kBusy);
   ObserveClocks(theirs, now_ms);
   EncodeStoreKey(ref, loaded_.record.store_key);
+  awaited_versions_.Note(loaded_.record.store_key, theirs);
   const Partition partition = loaded_.record.partition();
   if (vnodes().IsBehind(partition, theirs.context)) {
     records_->RotateAll();

@@ -34,9 +34,9 @@
 #include "cluster/record/owned_container.h"
 #include "cluster/record/siblings.h"
 #include "cluster/record/value.h"
+#include "cluster/replica/awaited_versions.h"
 #include "cluster/replica/counts.h"
 #include "cluster/replica/delta_applier.h"
-#include "cluster/replica/doubts.h"
 #include "cluster/replica/effect.h"
 #include "cluster/replica/evictor.h"
 #include "cluster/replica/field_reaper.h"
@@ -144,8 +144,6 @@ class Replica {
   // Returns a time that is later than that of every version which this replica has met.
   Hlc NextTime(int64_t now_ms) { return clock_.Next(now_ms); }
 
-  // Builds the copy of a key that a decision leaves as it is. The dots are those that it brings.
-  void Confirm(const KeyRef& ref, const WriteOptions& options, Effect& out);
   // Returns a number above all that were returned for the key, or 0 on a node with peers that is
   // making no decision.
   DecisionNumber TokenFor(const KeyRef& ref, Decision decision, int64_t now_ms);
@@ -156,12 +154,9 @@ class Replica {
     return LoadIfDecided(ref, partition, loaded_) != nullptr;
   }
   // Outside of the home region no key counts as decided, so plain writes need no term.
-  void SetInHome(bool is_in_home);
+  void SetInHome(bool is_in_home) { is_in_home_ = is_in_home; }
   Promises& promises() const { return *promises_; }
-  Doubts& doubts() const { return *doubts_; }
-  // Erases the keys of the partition that are in doubt, as if the disk had lost them. The partition
-  // rebuilds.
-  void DropDoubts(Partition partition);
+  OpenKeys& open_keys() const { return records_->open_keys(); }
 
   // Deletes every key of one database. At once when no other database holds any; else two seeks and
   // one range per slot that it has keys in (16384 at most), and, when keys of it expire, a reading
@@ -200,7 +195,7 @@ class Replica {
   // gets the `cause`. Refuses
   //   kFailed      the record here is damaged, and no rebuild is going to mend it (losses.h);
   //   kFull        together they are larger than a record can be, or RefuseValues holds.
-  //   kBusy        a command holds the key (page_work.h).
+  //   kBusy        a command holds the key (page_work.h), or it is open (open_keys.h).
   // A copy that knows writes of this vnode's own that it never made shows that its data went back
   // in time: all go on as other incarnations, which rebuild. A copy that brings nothing new of a
   // key that has no record here changes nothing: what was received and is gone was removed, or was
@@ -226,6 +221,7 @@ class Replica {
   void Borrow(const KeyRef& ref);
   // ... unless that command has not ended yet.
   void KeepBorrowed(bool keep) { keeps_borrowed_ = keep; }
+  bool refuses_values() const { return refuses_values_; }
   void RefuseValues(bool refuse) { refuses_values_ = refuse; }  // of copies; deletions are taken
 
   // The vnode's present incarnation; the first call makes it, and it is stored with the turn.
@@ -250,6 +246,8 @@ class Replica {
   }
   // From now on HoldsEarlierRecords is true if the partition has records at this moment.
   void NoteEarlierRecords(Partition partition) { records_->NoteEarlierRecords(partition); }
+  // As Vnodes::losses.
+  uint64_t losses_of_disk() const { return records_->vnodes().losses(); }
   // Damaged records that this owner has found since the start.
   uint64_t lost_records() const { return records_->losses().count(); }
   // Another owner has received this. Writes of this vnode's own among it that it never made show
@@ -288,6 +286,7 @@ class Replica {
   // record with it.
   void HintDelivered(const Hint& hint);
   Hints& hints() { return *hints_; }
+  AwaitedVersions& awaited_versions() { return awaited_versions_; }
 
   struct Walked {
     size_t looked_at = 0;
@@ -397,7 +396,9 @@ class Replica {
                                                 NodeId from, Cause cause);
   void OwePages(NodeId target, const LargeCollection& large, PageRange range, int64_t now_ms);
   void DropBorrowed(const std::string& store_key);
-  void EraseKey(const std::string& store_key, bool keeps_owed);
+  bool TakesNoCopy(const KeyRef& ref) const {
+    return page_work_->IsHeld(ref) || open_keys().Has(ref);
+  }
   bool ForgetIn(std::string_view store_key, const Floor& floor);
   bool ForgetPaged(std::string_view store_key, const Floor& floor);
 
@@ -413,7 +414,7 @@ class Replica {
   std::unique_ptr<RecordStore> records_;  // where the others find them when this moves
   std::unique_ptr<Hints> hints_;
   std::unique_ptr<Promises> promises_;
-  std::unique_ptr<Doubts> doubts_;
+
   std::unique_ptr<PageStore> pages_;
   std::unique_ptr<PageWork> page_work_;
   Evictor evictor_;
@@ -424,9 +425,9 @@ class Replica {
   DeltaApplier deltas_;
   Runs runs_;
   HybridClock clock_;
+  AwaitedVersions awaited_versions_;
   std::vector<Partition> doubted_;
   std::vector<std::string> borrowed_;  // store keys, of the turn
-  std::vector<std::string> dropped_;   // store keys of doubts, until their erasure is committed
   bool ownership_due_ = false;         // to be stored
   bool syncs_next_commit_ = false;
   bool refuses_values_ = false;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/base/byte_fields.h"
 #include "cluster/base/encoding.h"
 #include "cluster/base/rendezvous.h"
 #include "cluster/base/varint.h"
@@ -19,6 +20,7 @@ using storage::Keyspace;
 constexpr std::string_view kActorsPrefix = "actors";
 constexpr std::string_view kDotsPrefix = "dots";
 constexpr std::string_view kDotsEnd = "dott";
+constexpr std::string_view kLossesKey = "losses";
 constexpr std::string_view kVnodePrefix = "vnode";
 
 // The vnodes are stored when the journal has grown by this much: at six bytes a write that is one
@@ -62,6 +64,8 @@ std::string NameOf(Partition partition) {
 Vnodes Vnodes::Load(storage::Engine& engine, uint64_t actor_seed,
                     std::vector<std::string>& damage) {
   Vnodes vnodes(engine, actor_seed);
+  vnodes.losses_ = vnodes.stored_losses_ =
+      ByteReader(engine.Get(Keyspace::kMeta, kLossesKey).value_or("")).U64();
   const std::vector<Partition> damaged = vnodes.LoadVnodes(damage);
   vnodes.LoadActors(damage);
   const bool journal_is_good = vnodes.LoadJournal();
@@ -194,8 +198,11 @@ Dot Vnodes::Mint(Partition partition) {
 }
 
 void Vnodes::Receive(Partition partition, Dot dot) {
-  received_.push_back({partition, dot});
-  Note(partition, dot, 0);
+  received_.push_back({partition, dot, receipts_++});
+}
+
+void Vnodes::ForgetReceiptsSince(uint64_t receipts) {
+  while (!received_.empty() && received_.back().receipt >= receipts) received_.pop_back();
 }
 
 bool Vnodes::IsOfTurn(Partition partition, Dot dot) const {
@@ -255,13 +262,27 @@ void Vnodes::Renew(Partition partition) {
   held.vnode.received = {};
   held.period = period_;
   vnodes_due_ = true;
-  ForgetTurnOf(partition);
+  std::erase_if(received_, [&](const Received& each) { return each.partition == partition; });
+  ForgetOwnOfTurn(partition);
   Rotate(partition);
 }
 
+void Vnodes::Withdraw(Partition partition, std::span<const Dot> dots) {
+  Held& held = At(partition);
+  ForgetOwnOfTurn(partition);
+  TakeNewActor(partition);
+  ReceivedDots& received = held.vnode.received;
+  for (const Dot dot : dots) {
+    if (received.Has(dot) && !received.IsClosed(dot.actor) &&
+        !IsPlanted(Mutation::kKeepsUndoneReceived))
+      received.RemoveAll(dot.actor, dot.number, dot.number);
+  }
+  held.period = period_;
+  vnodes_due_ = true;
+}
+
 // A start would take an own write of the turn's entry as proof that all writes before it are here.
-void Vnodes::ForgetTurnOf(Partition partition) {
-  std::erase_if(received_, [&](const Received& each) { return each.partition == partition; });
+void Vnodes::ForgetOwnOfTurn(Partition partition) {
   std::string kept;
   const char* const end = entry_.data() + entry_.size();
   for (const char* at = entry_.data(); at != end;) {
@@ -283,7 +304,12 @@ void Vnodes::JoinReceived(Partition partition, const ReceivedDots& received) {
 
 void Vnodes::RotateAll() {
   if (IsPlanted(Mutation::kKeepsActorsAfterLoss)) return;
+  NoteLossOfAll();
   for (Partition partition = 0; partition < kPartitions; ++partition) Rotate(partition);
+}
+
+void Vnodes::NoteLossOfAll() {
+  if (!IsPlanted(Mutation::kVotesAfterLoss)) ++losses_;
 }
 
 void Vnodes::MarkComplete(Partition partition) {
@@ -318,6 +344,12 @@ bool Vnodes::IsBehind(Partition partition, const Context& context) const {
 // ---- its end
 
 void Vnodes::Stage() {
+  if (losses_ != stored_losses_) {
+    scratch_.clear();
+    ByteWriter(scratch_).U64(losses_);
+    engine_->Put(Keyspace::kMeta, kLossesKey, scratch_);
+  }
+  for (const Received& each : received_) Note(each.partition, each.dot, 0);
   // Behind the turn's writes, since the last word on a vnode holds.
   for (const Partition partition : restated_) NoteOwn(partition);
   StageActors();
@@ -354,6 +386,7 @@ void Vnodes::StageVnodes() {
 
 void Vnodes::Settle(bool committed) {
   if (committed) {
+    stored_losses_ = losses_;
     restated_.clear();  // after a failure they are noted with the next commit
     if (vnodes_staged_) {
       vnodes_due_ = false;

@@ -7,6 +7,7 @@
 //
 //   "vnode" u16 partition    vnode_codec.h
 //   "actors" u16 partition   vnode_codec.h
+//   "losses"                 u64 how often the whole disk has lost writes
 //   "dots" u64 number        of each write: u16 partition (top bit: by the vnode itself; the next:
 //                            which rebuilds), varint actor number, varint number; u32 checksum
 //                            seeded with the key. Of an own one the vnode is known as it was then:
@@ -17,6 +18,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -39,8 +41,14 @@ class Vnodes {
   // A new incarnation, which rebuilds: when committed writes may have been lost, their dots must
   // not be given again. It holds from here on, and is stored with the next commit that succeeds.
   void Rotate(Partition partition);
-  // Those that never wrote too: what was lost may be all that they had.
+  // Those that never wrote too: what was lost may be all that they had. It calls NoteLossOfAll.
   void RotateAll();
+  // The disk may have lost anything, promises too. `losses` counts how often, over all runs.
+  void NoteLossOfAll();
+  uint64_t losses() const { return losses_; }
+  // The writes with these dots of the vnode's own are undone, and may come back as copies. So they
+  // are not received, and the vnode goes on as another actor, whose contexts do not cover them.
+  void Withdraw(Partition partition, std::span<const Dot> dots);
   // From here on all write as other actors, and have all that they had: the numbers that their
   // present ones would give next may have been given already.
   void TakeNewActors();
@@ -75,6 +83,9 @@ class Vnodes {
   // A write of another actor is in the batch. It counts as received once that is committed.
   void Receive(Partition partition, Dot dot);
   bool IsOfTurn(Partition partition, Dot dot) const;
+  // The writes that Receive has been told of since `receipts` returned that number are undone.
+  uint64_t receipts() const { return receipts_; }
+  void ForgetReceiptsSince(uint64_t receipts);
   // What will count as received once the batch is committed.
   ReceivedDots ReceivedWithTurn(Partition partition);
 
@@ -103,6 +114,7 @@ class Vnodes {
   struct Received {
     Partition partition;
     Dot dot;
+    uint64_t receipt;
   };
 
   explicit Vnodes(storage::Engine& engine, uint64_t actor_seed)
@@ -117,7 +129,7 @@ class Vnodes {
   void Restate(Partition partition) { restated_.push_back(partition); }
   void Note(Partition partition, Dot dot, uint64_t flags);
   void NoteOwn(Partition partition);
-  void ForgetTurnOf(Partition partition);
+  void ForgetOwnOfTurn(Partition partition);
   void StageActors();
   void StageVnodes();
   void LoadActors(std::vector<std::string>& damage);
@@ -133,6 +145,9 @@ class Vnodes {
   std::vector<Received> received_;   // of the turn
   std::string entry_;                // of the turn
   std::string scratch_;
+  uint64_t receipts_ = 0;
+  uint64_t losses_ = 0;
+  uint64_t stored_losses_ = 0;
   uint64_t next_entry_ = 0;
   uint64_t journal_bytes_ = 0;
   uint64_t period_ = kFirstPeriod;  // grows when the vnodes take the journal's place

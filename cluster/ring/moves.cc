@@ -1,6 +1,7 @@
 #include "cluster/ring/moves.h"
 
 #include <algorithm>
+#include <ranges>
 #include <span>
 #include <utility>
 
@@ -78,6 +79,24 @@ struct Round {
   size_t Enough(size_t owners) const {
     return owners - std::min({W(owners), R(owners), MajorityOf(owners)}) + 1;
   }
+  // Whether a majority of the owners has what the former team has decided. Where too few are left
+  // alive, all of them have to.
+  bool HasTakenOver(Row owners, Partition partition) const {
+    const auto is_alive = [this](NodeId owner) { return !IsGone(topology, owner); };
+    const auto have = std::ranges::count_if(owners, [&](NodeId owner) {
+      return is_alive(owner) && HasArrived(owner, {.partition = partition, .to = {}});
+    });
+    return have >= std::min<ptrdiff_t>(static_cast<ptrdiff_t>(MajorityOf(owners.size())),
+                                       std::ranges::count_if(owners, is_alive));
+  }
+  // Release 0.3 has no teams. It decides with a majority of the owners before and of those after.
+  bool HasRelease03(Row nodes) const {
+    return std::ranges::any_of(nodes, [this](NodeId node) {
+      const auto state = states.find(node);
+      return state != states.end() && state->second.is_of_release_03 && !IsGone(topology, node);
+    });
+  }
+
   // Of whom enough are as `is` asks for; where too few are left alive, all who are.
   bool EnoughAre(Row owners, auto&& is) const {
     const auto alive = static_cast<size_t>(
@@ -115,6 +134,38 @@ bool HaveAllArrived(const Round& round, const Move& move) {
                              [&](NodeId node) { return round.HasArrived(node, move); });
 }
 
+bool IsHandedOver(const Round& round, const Move& move) {
+  const Row from = RowOf(round.topology.owners, move.partition);
+  if (IsPlanted(Mutation::kMovesWithoutHandOver) || round.HasRelease03(from) ||
+      round.HasRelease03(move.to))
+    return true;
+  for (size_t region = 0; region < round.regions.size(); ++region) {
+    const std::vector<NodeId> before = round.regions.In(region, from);
+    const std::vector<NodeId> after = round.regions.In(region, move.to);
+    const bool has_team =
+        std::ranges::any_of(before, [&](NodeId node) { return !IsGone(round.topology, node); });
+    if (has_team && !AreSame(before, after) && !round.HasTakenOver(after, move.partition))
+      return false;
+  }
+  return true;
+}
+
+bool IsOneTeam(const OwnerTable& table) {
+  return std::ranges::all_of(
+      std::views::iota(Partition{1}, Partition{kPartitions}),
+      [&](Partition partition) { return AreSame(RowOf(table, partition), RowOf(table, 0)); });
+}
+
+// So the cluster stays one team, and a block may have any keys throughout.
+bool MoveAsOne(const Topology& topology, const OwnerTable& target) {
+  return IsOneTeam(topology.owners) && IsOneTeam(target) &&
+         !AreSame(RowOf(topology.owners, 0), RowOf(target, 0));
+}
+
+bool MaySwitch(const Round& round, const Move& move) {
+  return move.step == MoveStep::kSwitch || (IsAdopted(round, move) && HaveAllArrived(round, move));
+}
+
 // Nobody is to wait for who will not come.
 bool IsInVain(const Topology& topology, const Move& move) {
   if (move.step != MoveStep::kPrepare) return false;
@@ -123,17 +174,23 @@ bool IsInVain(const Topology& topology, const Move& move) {
 }
 
 // Takes each move as far as one step leads. False: none goes on.
-bool GoOn(const Round& round, Topology& next) {
+bool GoOn(const Round& round, bool moves_as_one, Topology& next) {
+  const std::vector<Move>& moves = round.topology.moves;
+  const auto for_all = [&](auto holds) {
+    return std::ranges::all_of(moves, [&](const Move& move) { return holds(round, move); });
+  };
+  const auto may_end = [](const Round& of, const Move& move) {
+    return move.step == MoveStep::kSwitch && IsAdopted(of, move) && IsHandedOver(of, move);
+  };
+  const bool all_wait = moves_as_one && (moves.size() < kPartitions || !for_all(MaySwitch));
+  const bool none_ends = moves_as_one && !all_wait && !for_all(may_end);
   next.moves.clear();
-  for (Move move : round.topology.moves) {
+  for (Move move : moves) {
     if (IsInVain(round.topology, move)) continue;
-    bool ends = false;
-    if (IsAdopted(round, move)) {
-      ends = move.step == MoveStep::kSwitch;
-      if (move.step == MoveStep::kPrepare && HaveAllArrived(round, move)) {
-        move.step = MoveStep::kSwitch;
-        ends = IsPlanted(Mutation::kSkipsSwitch);
-      }
+    bool ends = !none_ends && may_end(round, move);
+    if (move.step == MoveStep::kPrepare && !all_wait && MaySwitch(round, move)) {
+      move.step = MoveStep::kSwitch;
+      ends = IsPlanted(Mutation::kSkipsSwitch);
     }
     if (ends) {
       SetRow(next.owners, move.partition, move.to);
@@ -141,7 +198,7 @@ bool GoOn(const Round& round, Topology& next) {
       next.moves.push_back(std::move(move));
     }
   }
-  return next.moves != round.topology.moves;
+  return next.moves != moves;
 }
 
 // How many partitions are on their way to each member; those that only become fewer go to kNoNode.
@@ -223,20 +280,16 @@ std::vector<NodeId> TowardsTargetInEachRegion(const Round& round, Row from, Row 
   return to;
 }
 
-// Each decision of the former home is at a majority of the owners in the new one (home_arrival.h).
+// Each decision of the former home is at a majority of the owners in the new one.
 bool HasHomeArrived(const Round& round) {
-  for (Partition partition = 0; partition < kPartitions; ++partition) {
-    const auto owners =
-        round.regions.In(round.regions.home(), RowOf(round.topology.owners, partition));
-    const auto have = std::ranges::count_if(owners, [&](NodeId owner) {
-      return round.HasArrived(owner, {.partition = partition, .to = {}});
-    });
-    if (static_cast<size_t>(have) < MajorityOf(owners.size())) return false;
-  }
-  return true;
+  return std::ranges::all_of(
+      std::views::iota(Partition{0}, Partition{kPartitions}), [&](Partition partition) {
+        const Row owners = RowOf(round.topology.owners, partition);
+        return round.HasTakenOver(round.regions.In(round.regions.home(), owners), partition);
+      });
 }
 
-bool Begin(const Round& round, const OwnerTable& target, Topology& next) {
+bool Begin(const Round& round, const OwnerTable& target, bool moves_as_one, Topology& next) {
   OnTheirWay on_their_way;
   std::vector<bool> moves(kPartitions);
   for (const Move& move : round.topology.moves) {
@@ -261,6 +314,8 @@ bool Begin(const Round& round, const OwnerTable& target, Topology& next) {
     const Row from = RowOf(round.topology.owners, partition);
     if (moves[partition] || AreSame(from, RowOf(target, partition))) continue;
     std::vector<NodeId> to = TowardsTargetInEachRegion(round, from, RowOf(target, partition));
+    if (moves_as_one && !next.moves.empty() && !AreSame(to, next.moves[0].to))
+      to = next.moves[0].to;
     if (!MayBegin(round, from, to, on_their_way)) continue;
     if (!IsHandedOn(round, partition, from, to)) continue;
     for (const NodeId node : WhoCount(from, to)) ++on_their_way[node];
@@ -333,9 +388,10 @@ std::optional<Topology> NextMoves(const Topology& topology, const OwnerTable& ta
   Topology next = topology;
   if (!std::exchange(next.former_home, {}).empty())
     return HasHomeArrived(round) ? std::optional(next) : std::nullopt;
-  bool changes = GoOn(round, next);
   const bool may_begin = topology.halt.empty() || topology.halt == kCancelled;
-  if (may_begin && somebody_owns) changes = Begin(round, target, next) || changes;
+  const bool moves_as_one = may_begin && somebody_owns && MoveAsOne(topology, target);
+  bool changes = GoOn(round, moves_as_one, next);
+  if (may_begin && somebody_owns) changes = Begin(round, target, moves_as_one, next) || changes;
   changes = TakeOut(round, next) || changes;
   if (!changes && topology.halt.empty() && somebody_owns) changes = PutInOrder(target, next);
   if (!changes) return std::nullopt;

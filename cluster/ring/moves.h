@@ -5,8 +5,8 @@
 //   (stable)   W of the owners          R of those   the weights ask for other owners
 //   kPrepare   W of them and W of       R of those   each new owner has all of the partition, and
 //              those after              before       the step is adopted
-//   kSwitch    the same                 R of those   the step is adopted
-//                                       after
+//   kSwitch    the same                 R of those   the step is adopted, and the team before has
+//                                       after        handed over to a majority of those after
 //   (stable)   W of those after         R of those
 //
 // A step is adopted when all who come and all who go, unless they are gone, have told of its epoch
@@ -17,7 +17,9 @@
 // one may know of the new owners and the other not. The rules were checked by a model; each of them
 // is needed, and the simulator finds it when one is taken away (storage/mutation.h).
 //
-// Until kSwitch a move can be given up: its owners before have missed nothing.
+// Until kSwitch a move can be given up: its owners before have missed nothing. During kSwitch no
+// team decides on the partition (decision/hand_over.h). If all partitions go from one team to one
+// other, they switch together.
 //
 // Partitions with too few copies come first, and an operator who cancels moves cancels none of
 // those.
@@ -46,6 +48,7 @@ struct MemberState {
   bool drained = false;
   std::vector<Partition> arrived;  // ascending
   std::string trouble;
+  bool is_of_release_03 = false;  // so it takes no part in a hand-over
 };
 using MemberStates = std::map<NodeId, MemberState>;
 

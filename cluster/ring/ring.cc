@@ -96,6 +96,7 @@ Ring::Ring(std::vector<Member> members, const OwnerTable& owners, std::span<cons
   for (size_t i = 0; i < kPartitions; ++i) {
     const auto partition = static_cast<Partition>(i);
     if (!epochs.empty()) rows_[i].epoch = epochs[i];
+    epoch_ = std::max(epoch_, rows_[i].epoch);
     const auto row = RowOf(owners, partition);
     storage::Check(!row.empty(), "every partition has owners");
     const std::vector<NodeId> holders =
@@ -116,7 +117,7 @@ Ring::Ring(std::vector<Member> members, const OwnerTable& owners, std::span<cons
   for (Partition partition = 0; partition < kPartitions && has_regions(); ++partition)
     near.insert(HoldersOf(partition).begin(), HoldersOf(partition).end());
   near_.assign(near.begin(), near.end());
-  FindOwnersOfAll();
+  FindTeams(owners, move_of, filter);
 }
 
 void Ring::TakeRegions(const RegionFilter& filter, const Viewpoint& viewpoint) {
@@ -130,23 +131,23 @@ void Ring::TakeRegions(const RegionFilter& filter, const Viewpoint& viewpoint) {
     regions_[filter.RegionOf(member.node)].members.push_back(member.node);
   if (!has_regions()) return;
   far_.resize(kPartitions);
-  for (Region& region : regions_) {
-    region.holders.resize(kPartitions);
-    region.owners_of_all = region.members;
-  }
+  for (Region& region : regions_) region.holders.resize(kPartitions);
 }
 
-void Ring::FindOwnersOfAll() {
-  for (Region& region : regions_) {
-    size_t copies = 0;
-    for (const auto& holders : region.holders) copies = std::max(copies, holders.size());
-    if (region.members.size() > copies + 1) region.owners_of_all.clear();
-  }
-  if (near_.size() > copies_ + 1) return;
-  owners_of_all_ = near_;
-  for (Partition partition = 0; partition < kPartitions; ++partition) {
-    std::erase_if(owners_of_all_,
-                  [&](NodeId node) { return std::ranges::count(OwnersOf(partition), node) == 0; });
+void Ring::FindTeams(const OwnerTable& owners, std::span<const Move* const> move_of,
+                     const RegionFilter& filter) {
+  std::vector<TeamId> ids(kPartitions);
+  for (Partition partition = 0; partition < kPartitions; ++partition)
+    ids[partition] = TeamIdOf(OwnersOf(partition));
+  teams_ = TeamTable(ids);
+  for (size_t region = 0; region < regions_.size() && has_regions(); ++region) {
+    for (Partition partition = 0; partition < kPartitions; ++partition) {
+      const Move* const move = move_of[partition];
+      const bool is_switched = move != nullptr && move->step == MoveStep::kSwitch;
+      ids[partition] =
+          TeamIdOf(filter.In(region, is_switched ? std::span(move->to) : RowOf(owners, partition)));
+    }
+    regions_[region].teams = TeamTable(ids);
   }
 }
 
@@ -166,9 +167,7 @@ std::vector<NodeId> Ring::SetHoldersOfRegions(Partition partition, std::span<con
     Row row;
     const Move of_region{partition, step, filter.In(i, after)};
     const auto& its = region.holders[partition] = SetHolders(row, filter.In(i, owners), &of_region);
-    const auto read = std::span(its).first(row.owners);
-    std::erase_if(region.owners_of_all,
-                  [read](NodeId node) { return std::ranges::count(read, node) == 0; });
+
     std::ranges::copy_if(its, std::back_inserter(far_[partition]),
                          [&](NodeId node) { return std::ranges::count(holders, node) == 0; });
   }
@@ -298,6 +297,21 @@ PartitionSet Ring::DifferentFrom(const Ring& before) const {
 bool Ring::IsGone(NodeId node) const {
   const auto member = std::ranges::lower_bound(members_, node, {}, &Member::node);
   return member != members_.end() && member->node == node && member->gone;
+}
+
+std::span<const NodeId> Ring::owners_of_all() const {
+  const TeamId& first = teams_.all().front().owners;
+  return {first.data(), teams_.all().size() == 1 ? first.size() : 0};
+}
+
+TeamId Ring::TeamIn(Partition partition, uint8_t quorum) const {
+  TeamId team;
+  const auto holders = HoldersOf(partition);
+  for (size_t i = 0; i < holders.size(); ++i) {
+    if ((QuorumsOf(partition, i) & quorum) != 0) team.push_back(holders[i]);
+  }
+  std::ranges::sort(team);
+  return team;
 }
 
 }  // namespace cartwheel::cluster

@@ -25,6 +25,7 @@
 #include "cluster/base/node_id.h"
 #include "cluster/base/region_name.h"
 #include "cluster/base/slot.h"
+#include "cluster/ring/team_table.h"
 
 namespace cartwheel::cluster {
 
@@ -96,7 +97,7 @@ class Ring {
     std::vector<NodeId> members{};  // by id
     // The next two are empty in a cluster of one region.
     std::vector<std::vector<NodeId>> holders{};  // by partition, in the order of HoldersOf
-    std::vector<NodeId> owners_of_all{};
+    TeamTable teams{};
   };
   using Nodes = boost::container::small_vector<NodeId, size_t{2} * kMaxCopies>;
 
@@ -141,9 +142,17 @@ class Ring {
   std::span<const NodeId> PreferenceList(Partition partition) const {
     return std::span(lists_).subspan(partition * members_.size(), rows_[partition].listed);
   }
-  // The members that are among OwnersOf every partition, by id. It is empty if there are two or
-  // more members beyond the copies: one more is how a cluster looks while a node is being replaced.
-  std::span<const NodeId> owners_of_all() const { return owners_of_all_; }
+  // The largest epoch of any partition.
+  uint64_t epoch() const { return epoch_; }
+
+  // The partitions by OwnersOf.
+  const TeamTable& teams() const { return teams_; }
+  // Returns the owners if all partitions have the same ones, and otherwise none.
+  std::span<const NodeId> owners_of_all() const;
+  // Whether the partition is at MoveStep::kSwitch, where its former team hands it over.
+  bool IsSwitched(Partition partition) const { return rows_[partition].switched; }
+  // Returns the holders that count to kOfOwners, or to kOfOwnersAfter.
+  TeamId TeamIn(Partition partition, uint8_t quorum) const;
 
   bool IsGone(NodeId node) const;
 
@@ -190,12 +199,14 @@ class Ring {
                                           const Move* move, const RegionFilter& filter);
   void TakeRegions(const RegionFilter& filter, const Viewpoint& viewpoint);
   void ListPartition(Partition partition, std::span<const NodeId> holders);
-  void FindOwnersOfAll();
+  void FindTeams(const OwnerTable& owners, std::span<const Move* const> move_of,
+                 const RegionFilter& filter);
 
   std::vector<Member> members_;
   size_t copies_;
   std::vector<Row> rows_;  // by partition
-  std::vector<NodeId> owners_of_all_;
+  uint64_t epoch_ = 0;
+  TeamTable teams_;
   std::vector<NodeId> lists_;  // partition by partition, members_.size() of each
   std::vector<Region> regions_;
   size_t own_ = 0;

@@ -51,6 +51,7 @@ struct LogAck {
   Term term = kNoTerm;
   LogIndex stored = 0;
   LogIndex applied = 0;
+  LogIndex skipped = 0;  // it may never have got the entries up to here
 
   bool operator==(const LogAck&) const = default;
 };

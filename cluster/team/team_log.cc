@@ -13,13 +13,18 @@ namespace cartwheel::cluster {
 
 using storage::Check;
 
-TeamLog::TeamLog(NodeId self, std::span<const NodeId> owners, LogState state)
+TeamLog::TeamLog(NodeId self, std::span<const NodeId> owners, LogState state,
+                 std::span<const NodeId> gone)
     : others_(owners.begin(), owners.end()),
-      majority_(MajorityOf(owners.size())),
+      owners_(owners.size()),
+      majority_(MajorityOf(owners_)),
       state_(std::move(state)),
       role_(Follower{}),
-      chosen_(state_.applied) {
-  Check(std::erase(others_, self) == 1 && owners.size() <= kMaxCopies, "a team has this owner");
+      chosen_(state_.applied),
+      skipped_(state_.applied) {
+  Check(std::erase(others_, self) == 1 && owners_ <= kMaxCopies, "a team has this owner");
+  for (const NodeId node : gone) std::erase(others_, node);
+  majority_ = std::min(majority_, others_.size() + 1);
   Check(state_.log.start <= state_.applied && state_.applied <= state_.log.end(),
         "an entry is applied after it is stored, and before it leaves the log");
   Check(state_.log.term <= state_.promised, "an owner has promised the term of its log");
@@ -106,7 +111,40 @@ void TeamLog::On(NodeId from, const LogAppend& message) {
 
 void TeamLog::Promise(Term term) {
   if (term <= state_.promised) return;
+  state_.promised = state_.promised_to_log = term;
+  is_unsaved_ = true;
+}
+
+std::span<const std::string_view> TeamLog::NewEntriesOf(NodeId from,
+                                                        const LogAppend& message) const {
+  const bool is_too_old =
+      message.term < state_.promised && !IsPlanted(Mutation::kLogFollowsOldTerm);
+  if (!linked_.contains(from) || is_too_old || WhyNotFollow(message)) return {};
+  const LogEntries& log = state_.log;
+  const std::span<const std::string_view> all = message.entries;
+  if (message.term != log.term || message.after > log.end())
+    return message.after == message.start ? all : all.first(0);
+  return all.subspan(std::min<size_t>(log.end() - message.after, all.size()));
+}
+
+void TeamLog::Decline(NodeId from, const LogAppend& message) {
+  Check(!NewEntriesOf(from, message).empty(), "an owner declines only what it could store");
+  Refuse(from, message.term, LogRefusal::Reason::kGap, message.after);
+}
+
+// The empty log of the later term wins over every log that was made before.
+void TeamLog::Yield(Term term) {
+  Check(state_.applied == state_.log.end() && term > state_.promised_to_log,
+        "an owner yields to a later term, with all its entries applied");
+  if (state_.log.term > state_.promised_to_log) return;
   state_.promised = term;
+  role_ = Follower{};
+  ReplaceLog({term, state_.log.end(), {}});
+}
+
+void TeamLog::Rewrite(LogIndex index, std::string entry) {
+  state_.log.entries.at(index - state_.log.start - 1) = std::move(entry);
+  ++rewrites_;
   is_unsaved_ = true;
 }
 
@@ -140,12 +178,13 @@ bool TeamLog::Store(const LogAppend& message) {
 // An entry that is dropped here was never chosen, or a majority has applied it.
 void TeamLog::ReplaceLog(LogEntries log) {
   state_.log = std::move(log);
-  state_.applied = chosen_ = applied_by_majority_ = state_.log.start;
+  state_.applied = chosen_ = skipped_ = applied_by_majority_ = state_.log.start;
+  ++rewrites_;
   is_unsaved_ = true;
 }
 
 bool TeamLog::is_chosen_at_arrival() const {
-  return majority_ <= 2 || IsPlanted(Mutation::kLogAppliesAtArrival);
+  return MajorityOf(owners_) <= 2 || IsPlanted(Mutation::kLogAppliesAtArrival);
 }
 
 // ---- taking over
@@ -284,9 +323,7 @@ void TeamLog::Heartbeat() {
 }
 
 void TeamLog::On(NodeId from, const LogAck& message) {
-  if (!coordinates() || message.term != term()) return;
-  Check(message.applied <= message.stored && message.stored <= state_.log.end(),
-        "a follower has only entries that its coordinator has sent");
+  if (!coordinates() || message.term != term() || message.stored > state_.log.end()) return;
   Progress& progress = coordinator().followers.at(from);
   if (progress.stage == Progress::Stage::kExcluded)
     progress.stage = Progress::Stage::kNeedsWholeLog;
@@ -308,21 +345,27 @@ LogIndex TeamLog::ReachedByMajority(LogIndex Progress::* position, LogIndex own)
 
 // ---- outputs
 
-std::optional<std::string_view> TeamLog::NextChosen() {
+std::optional<std::string_view> TeamLog::PeekChosen() const {
   if (state_.applied == chosen_) return std::nullopt;
+  return state_.log.entries.at(state_.applied - state_.log.start);
+}
+
+std::optional<std::string_view> TeamLog::NextChosen() {
+  const std::optional<std::string_view> entry = PeekChosen();
+  if (!entry) return entry;
+  ++state_.applied;
   is_unsaved_ = true;
-  return state_.log.entries.at(state_.applied++ - state_.log.start);
+  return entry;
 }
 
 const LogState* TeamLog::TakeUnsaved() {
-  Check(state_.applied == chosen_, "the caller has applied all chosen entries");
   if (coordinates()) {
     applied_by_majority_ = IsPlanted(Mutation::kLogRetiresWhenChosen)
                                ? state_.applied
                                : ReachedByMajority(&Progress::applied, state_.applied);
   }
-  for (LogEntries& log = state_.log; log.start < applied_by_majority_; ++log.start) {
-    Check(log.start < state_.applied, "an entry is applied here before it leaves the log");
+  const LogIndex retired = std::min(applied_by_majority_, state_.applied);
+  for (LogEntries& log = state_.log; log.start < retired; ++log.start) {
     log.entries.pop_front();
     is_unsaved_ = true;
   }
@@ -349,10 +392,12 @@ void TeamLog::AddAnswer(Follower& follower, std::vector<Send>& out) const {
   const LogEntries& log = state_.log;
   const Follower::Answer owed = std::exchange(follower.owed, Follower::Answer::kNone);
   if (owed == Follower::Answer::kPromise) {
-    out.push_back({follower.coordinator, LogPromise{state_.promised, state_.has_lost_data, log.term,
-                                                    log.start, EntriesAfter(log.start)}});
+    out.push_back({follower.coordinator,
+                   LogPromise{state_.promised, state_.has_lost_data, log.term, log.start,
+                              EntriesAfter(log.start)},
+                   true});
   } else if (owed == Follower::Answer::kAck) {
-    out.push_back({follower.coordinator, LogAck{log.term, log.end(), state_.applied}});
+    out.push_back({follower.coordinator, LogAck{log.term, log.end(), state_.applied, skipped_}});
   }
 }
 
@@ -366,13 +411,15 @@ void TeamLog::AddAppends(Coordinator& coordinator, std::vector<Send>& out) const
         progress.sent < log.end() || (!is_chosen_at_arrival() && progress.told_chosen < chosen_);
     if (!needs_whole_log && !has_news && !is_heartbeat_due) continue;
     const LogIndex after = needs_whole_log ? log.start : std::max(progress.sent, log.start);
-    out.push_back({node, LogAppend{.term = log.term,
-                                   .epoch = state_.sealed_epoch,
-                                   .is_unanimous = IsUnanimous(coordinator.promises.size()),
-                                   .start = log.start,
-                                   .chosen = chosen_,
-                                   .after = after,
-                                   .entries = EntriesAfter(after)}});
+    out.push_back({node,
+                   LogAppend{.term = log.term,
+                             .epoch = state_.sealed_epoch,
+                             .is_unanimous = IsUnanimous(coordinator.promises.size()),
+                             .start = log.start,
+                             .chosen = chosen_,
+                             .after = after,
+                             .entries = EntriesAfter(after)},
+                   needs_whole_log});
     progress.stage = Progress::Stage::kInStep;
     progress.sent = log.end();
     progress.told_chosen = chosen_;

@@ -40,9 +40,10 @@ struct LogEntries {
 // What an owner keeps on its disk.
 struct LogState {
   Term promised = kNoTerm;
-  Term inherited_term = kNoTerm;  // the largest term of a team that has handed partitions over
-  uint64_t sealed_epoch = 0;      // a candidate has to know this epoch of the topology
-  bool has_lost_data = false;     // so it may have forgotten promises and entries
+  Term promised_to_log = kNoTerm;  // the same without Yield
+  Term inherited_term = kNoTerm;   // the largest term of a team that has handed partitions over
+  uint64_t sealed_epoch = 0;       // a candidate has to know this epoch of the topology
+  bool has_lost_data = false;      // so it may have forgotten promises and entries
   LogEntries log{};
   LogIndex applied = 0;
 
@@ -54,18 +55,30 @@ class TeamLog {
   struct Send {
     NodeId to = kNoNode;
     LogMessage message;
+    bool is_whole_log = false;  // its receiver may lack what came before the entries
 
     bool operator==(const Send&) const = default;
   };
 
-  // `owners` includes `self`. No link is up, and this owner follows.
-  TeamLog(NodeId self, std::span<const NodeId> owners, LogState state);
+  // `owners` includes `self`. Those that are `gone` never come back, so no majority needs them. No
+  // link is up, and this owner follows.
+  TeamLog(NodeId self, std::span<const NodeId> owners, LogState state,
+          std::span<const NodeId> gone = {});
 
   // ---- inputs
 
   void PeerUp(NodeId peer);
   void PeerDown(NodeId peer);
   void On(NodeId from, const LogMessage& message);
+  // Returns the entries that On is going to store.
+  std::span<const std::string_view> NewEntriesOf(NodeId from, const LogAppend& message) const;
+  // Stands for On if the caller cannot take those. The coordinator then sends its whole log.
+  void Decline(NodeId from, const LogAppend& message);
+  // A coordinator without a log has this owner's promise of a later term. No entry that was made
+  // before is chosen afterwards with this owner's vote. All entries here are applied.
+  void Yield(Term term);
+  // Gives an entry other bytes with the same effects.
+  void Rewrite(LogIndex index, std::string entry);
   // This owner has adopted an epoch of the topology. A coordinator adds the seal of that epoch to
   // the log, and must not decide on the partitions that leave the team with it.
   void SetEpoch(uint64_t epoch);
@@ -115,12 +128,19 @@ class TeamLog {
   // Returns the next entry to apply, or nullopt if there is none. The replica may have its effects
   // already. The view is valid until the next input or TakeUnsaved.
   std::optional<std::string_view> NextChosen();
+  // The same, but the entry does not count as applied.
+  std::optional<std::string_view> PeekChosen() const;
   // Returns the state if it has changed since the last call, or else nullptr.
   const LogState* TakeUnsaved();
   // The messages are valid until the next input.
   std::vector<Send> TakeMessages();
 
   const LogState& state() const { return state_; }
+  // Grows whenever an entry is replaced by another one at its index.
+  uint64_t rewrites() const { return rewrites_; }
+  size_t majority() const { return majority_; }
+  // The coordinator and one follower are a majority, so a follower knows that an entry is chosen.
+  bool is_chosen_at_arrival() const;
 
  private:
   // What a coordinator knows of a linked owner.
@@ -172,10 +192,9 @@ class TeamLog {
   Coordinator& coordinator();
   const Coordinator& coordinator() const;
   bool IsUnanimous(size_t promises) const { return promises == others_.size(); }
-  // The coordinator and one follower are a majority, so a follower knows that an entry is chosen.
-  bool is_chosen_at_arrival() const;
 
   std::vector<NodeId> others_;
+  size_t owners_;
   size_t majority_;
   LogState state_;
   bool is_unsaved_ = false;
@@ -183,6 +202,8 @@ class TeamLog {
   std::set<NodeId> linked_;
   uint64_t epoch_ = 0;
   LogIndex chosen_;
+  LogIndex skipped_;
+  uint64_t rewrites_ = 0;
   LogIndex applied_by_majority_ = 0;
   Term heard_term_ = kNoTerm;
   Term promised_in_this_run_ = kNoTerm;

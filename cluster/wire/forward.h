@@ -36,6 +36,9 @@ struct Forward {
   // Its client has an earlier write of the key under way, which has to run first. Never with a
   // user.
   bool follows = false;
+  // The time that the versions of a plain SET get, by which the gateway can retract them
+  // (record/retraction.h). Never with a user, nor to release 0.3.
+  Hlc stamp{};
 
   bool operator==(const Forward&) const = default;
 };
@@ -68,7 +71,7 @@ struct ForwardReply {
   std::string_view reply{};          // RESP, as the client gets it
   Seen seen{};                       // what the client has seen of the key with that
   std::vector<WriteRange> writes{};  // that were made for it, as OwnWrites::Ranges has them
-  std::optional<ReplySummary> summary{};
+  ReplySummary summary{};
 
   bool operator==(const ForwardReply&) const = default;
 };

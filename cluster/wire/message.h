@@ -54,7 +54,7 @@ struct Replicate {
   DotList dots{};  // of the writes that the copy brings, for the received dots
   Container container{};
   std::optional<Delta> delta{};  // the container has only what has changed
-  Term term = kNoTerm;           // of the decision that it brings
+  Term term = kNoTerm;           // of a decision of release 0.3, as the next
   // An earlier decision on the key that is still in doubt, and that the receiver has to have.
   std::optional<Dot> after{};
   bool is_in_place = false;  // the delta is one to be made in the stored bytes (delta.h)
@@ -80,7 +80,7 @@ struct Read {
   // Of what is known already: who has the very same says so instead of sending it.
   std::optional<ContainerDigest> known{};
   std::optional<PagesAsked> pages{};
-  Term term = kNoTerm;  // of the decision that it is for
+  Term term = kNoTerm;  // of the decision of release 0.3 that it is for
 
   bool operator==(const Read&) const = default;
 };
@@ -460,7 +460,7 @@ using Message =
                  ForgetScripts, TellLibrary, AwaitKey, KeyReady, AskNews, TellNews, AskPromise,
                  TellPromise, Stored, TellUsers, Started, Stopping, Released, TellAudience,
                  AudienceKnown, Monitored, SlowCall, SpanningScript, KeysChanged, TellOption,
-                 LongScript, KillScript, ReportTalk, UnknownMessage>;
+                 LongScript, KillScript, ReportTalk, TeamTalk, Standing, UnknownMessage>;
 
 template <typename M, typename... Some>
 inline constexpr bool kIsAmong = (std::is_same_v<M, Some> || ...);

@@ -116,17 +116,21 @@ bool AppendFrame(const Forward& message, std::string& out) {
   if (is_of_regions) writer.U8(levels.regions).U8(levels.decides_locally ? 1 : 0);
   writer.Value(message.session).Varint(message.arguments.size());
   for (const std::string_view argument : message.arguments) writer.Bytes(argument);
-  if (message.user) writer.U8(1).Bytes(*message.user);
-  if (!message.user && message.follows) writer.U8(2);
+  const bool has_stamp = message.stamp != Hlc{};
+  if (message.user) {
+    writer.U8(kUserFollows).Bytes(*message.user);
+  } else if (message.follows || has_stamp) {
+    writer.U8((message.follows ? kFollowsEarlier : 0) | (has_stamp ? kStampFollows : 0));
+    if (has_stamp) writer.U64(message.stamp.bits);
+  }
   return writer.End(is_timed ? MessageType::kTimedForward : MessageType::kForward);
 }
 
 bool AppendFrame(const ForwardReply& message, std::string& out) {
   Writer writer(out);
   writer.U64(message.sequence).Value(message.seen).Writes(message.writes).Bytes(message.reply);
-  if (const auto& summary = message.summary)
-    writer.U8(static_cast<uint8_t>(summary->status))
-        .Varint(static_cast<uint64_t>(summary->integer));
+  writer.U8(static_cast<uint8_t>(message.summary.status))
+      .Varint(static_cast<uint64_t>(message.summary.integer));
   return writer.End(MessageType::kForwardReply);
 }
 

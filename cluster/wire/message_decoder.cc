@@ -109,12 +109,16 @@ void TakeForward(FieldsIn& in, Forward& forward) {
   uint64_t left = in.Varint();
   in.Require(left > 0);
   for (; left > 0 && in.ok(); --left) forward.arguments.push_back(in.Bytes());
-  if (!in.empty()) {
-    const uint8_t ending = in.U8();
-    in.Require(ending == 1 || ending == 2);
-    forward.follows = ending == 2;
-    if (!forward.follows) forward.user = in.Bytes();
-  }
+  forward.stamp = {};
+  if (in.empty()) return;
+  const uint8_t ending = in.U8();
+  in.Require(ending > 0 && ending < 2 * kStampFollows &&
+             ((ending & kUserFollows) == 0 || ending == kUserFollows));
+  forward.follows = (ending & kFollowsEarlier) != 0;
+  if (ending == kUserFollows) forward.user = in.Bytes();
+  if ((ending & kStampFollows) == 0) return;
+  forward.stamp = {in.U64()};
+  in.Require(forward.stamp != Hlc{} && forward.stamp.bits <= kMaxDotNumber);
 }
 
 // What no clock shows is ill-formed, as sums of such times would overflow.
@@ -150,7 +154,6 @@ ForwardReply TakeForwardReply(FieldsIn& in) {
                      .reply = in.Bytes(),
                      .seen = std::move(seen),
                      .writes = std::move(writes)};
-  if (in.empty()) return reply;
   const auto status = static_cast<Status>(in.U8());
   in.Require(status <= kLastStatus);
   reply.summary = {.status = status, .integer = static_cast<int64_t>(in.Varint())};
@@ -547,6 +550,8 @@ void Take(MessageType type, uint8_t raw_type, FieldsIn& in, Message& out) {
     case MessageType::kLongScript: out.emplace<LongScript>(TakeLongScript(in)); return;
     case MessageType::kKillScript: out.emplace<KillScript>(KillScript{in.Flag()}); return;
     case MessageType::kReportTalk: out.emplace<ReportTalk>(ReportTalk{in.Bytes()}); return;
+    case MessageType::kTeamTalk: out.emplace<TeamTalk>(TeamTalk{in.Flag(), in.Bytes()}); return;
+    case MessageType::kStanding: out.emplace<Standing>(TakeStanding(in)); return;
     case MessageType::kKeyReady:
       out.emplace<KeyReady>(KeyReady{.wait = in.U64(), .ref = in.Key()});
       return;

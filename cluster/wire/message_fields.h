@@ -88,6 +88,8 @@ enum class MessageType : uint8_t {
   kLongScript = 77,
   kKillScript = 78,
   kReportTalk = 79,
+  kTeamTalk = 80,
+  kStanding = 81,
 };
 // For people.
 std::string_view NameOf(MessageType type);
@@ -101,6 +103,11 @@ inline constexpr uint8_t kTermFollows = 2;
 inline constexpr uint8_t kAfterFollows = 4;
 inline constexpr uint8_t kInPlace = 8;
 inline constexpr uint8_t kPassesOn = 16;
+// The bits of the byte behind the arguments of a Forward.
+inline constexpr uint8_t kUserFollows = 1;
+inline constexpr uint8_t kFollowsEarlier = 2;
+inline constexpr uint8_t kStampFollows = 4;
+
 // In the N of a Forward: REGIONS and where to decide follow the other levels.
 inline constexpr uint8_t kLevelsOfRegionsFollow = 128;
 
@@ -366,6 +373,7 @@ AskNews TakeAskNews(MessageReader& in);
 TellNews TakeTellNews(MessageReader& in);
 AskPromise TakeAskPromise(MessageReader& in);
 TellPromise TakeTellPromise(MessageReader& in);
+Standing TakeStanding(MessageReader& in);
 Stored TakeStored(MessageReader& in);
 
 // hello.cc

@@ -73,6 +73,8 @@ std::string_view NameOf(MessageType type) {
     case MessageType::kLongScript: return "LongScript";
     case MessageType::kKillScript: return "KillScript";
     case MessageType::kReportTalk: return "ReportTalk";
+    case MessageType::kTeamTalk: return "TeamTalk";
+    case MessageType::kStanding: return "Standing";
   }
   return "unknown message";
 }

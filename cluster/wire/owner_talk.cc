@@ -82,4 +82,33 @@ Stored TakeStored(MessageReader& in) {
   return {in.Flag(), in.Digests()};
 }
 
+bool AppendFrame(const TeamTalk& message, std::string& out) {
+  return MessageWriter(out)
+      .U8(message.is_last ? 1 : 0)
+      .Bytes(message.bytes)
+      .End(MessageType::kTeamTalk);
+}
+
+bool AppendFrame(const Standing& message, std::string& out) {
+  MessageWriter writer(out);
+  for (const std::vector<NodeId>* const nodes : {&message.unreached, &message.behind}) {
+    writer.Varint(nodes->size());
+    for (const NodeId node : *nodes) writer.Name(node);
+  }
+  return writer.Partitions(message.without_vote).End(MessageType::kStanding);
+}
+
+Standing TakeStanding(MessageReader& in) {
+  Standing message;
+  for (std::vector<NodeId>* const nodes : {&message.unreached, &message.behind}) {
+    for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
+      const auto node = in.Name<NodeId>();
+      in.Require(nodes->empty() || nodes->back() < node);
+      nodes->push_back(node);
+    }
+  }
+  message.without_vote = in.Partitions();
+  return message;
+}
+
 }  // namespace cartwheel::cluster

@@ -1,5 +1,5 @@
-// What the owners of a partition say to each other in order to read alone (lone_reads.h), to choose
-// their decider (deciders.h), and to acknowledge many copies at once.
+// What the owners of a partition say to each other in order to read alone (lone_reads.h), to decide
+// (decision/), and to acknowledge many copies at once. Only release 0.3 asks for promises.
 //
 //   AskNews      59  u64 round, varint number, of each: u16 partition, varint epoch, u64 digest
 //   TellNews     60  u64 round, u8 passes over, varint number, of each: u16 partition, u8 differs,
@@ -8,13 +8,17 @@
 //   TellPromise  62  u16 partition, varint term asked for, varint term promised, u8 refusal;
 //                    [received]
 //   Stored       63  u8 durable, varint number, of each: u64 id
+//   TeamTalk     80  u8 is last, bytes
+//   Standing     81  twice: varint number, of each: u64 node; varint number, of each: u16 partition
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "cluster/base/node_id.h"
 #include "cluster/base/refusal.h"
 #include "cluster/base/slot.h"
 #include "cluster/record/received_dots.h"
@@ -81,7 +85,26 @@ struct Stored {
   bool operator==(const Stored&) const = default;
 };
 
+// A message about a team, or a part of it (decision/team_talk.h).
+struct TeamTalk {
+  bool is_last = true;
+  std::string_view bytes{};
+
+  bool operator==(const TeamTalk&) const = default;
+};
+
+// What bears on the choice of coordinators (members/standings.h). Each list ascends.
+struct Standing {
+  std::vector<NodeId> unreached{};  // the members of the sender's region that do not answer it
+  std::vector<NodeId> behind{};     // they are back, and the sender still has hints for them
+  std::vector<Partition> without_vote{};  // the sender has lost its part in the log of their teams
+
+  bool operator==(const Standing&) const = default;
+};
+
 // As in message_codec.h.
+bool AppendFrame(const TeamTalk& message, std::string& out);
+bool AppendFrame(const Standing& message, std::string& out);
 bool AppendFrame(const AskNews& message, std::string& out);
 bool AppendFrame(const TellNews& message, std::string& out);
 bool AppendFrame(const AskPromise& message, std::string& out);

@@ -6,6 +6,8 @@
 #include <string>
 
 #include "cluster/base/levels.h"
+#include "cluster/base/node_id.h"
+#include "cluster/record/hlc.h"
 #include "cluster/record/session_context.h"
 #include "resp/reply_writer.h"
 
@@ -21,8 +23,12 @@ struct CallOptions {
   cluster::OwnWrites* writes = nullptr;
   // The monotonic time from which on the call changes nothing, because no client waits any more.
   int64_t until_us = INT64_MAX;
-  std::optional<std::string> user{};  // as in cluster::Forward, like the next
+  std::optional<std::string> user{};  // as in cluster::Forward, like the next two
   bool follows = false;
+  cluster::Hlc stamp{};
+  // The coordinator of the first attempt, if this is the second one of a plain SET
+  // (second_attempt.h).
+  cluster::NodeId lost_at = cluster::kNoNode;
 
   // The connection is gone. The call goes on, for no client.
   void Forget(const cluster::SessionContext& gone) {

@@ -11,12 +11,13 @@ namespace cartwheel::server {
 
 enum class CallStage : uint8_t {
   kNew,
-  kFollows,  // waits behind an earlier write of its client's pipeline
-  kParked,   // waits for work on pages, or behind a call that does
-  kStart,    // chooses its way: with terms, with a read, or at once
-  kAskForTerms,
-  kAwaitsTerms,
-  kHasTerms,
+  kFollows,      // waits behind an earlier write of its client's pipeline
+  kParked,       // waits for work on pages, or behind a call that does
+  kStart,        // chooses its way: with a term, with a read, or at once
+  kAwaitsQuiet,  // waits until no key is open (quiet_queue.h)
+  kAskForTerm,
+  kAwaitsTerm,
+  kHasTerm,
   kRead,
   kAwaitsReads,
   kHasRead,
@@ -33,24 +34,27 @@ enum class CallStage : uint8_t {
 constexpr bool MayFollow(CallStage stage, CallStage next) {
   using enum CallStage;
   const auto is = [next](auto... stages) { return ((next == stages) || ...); };
-  // A decision that has lost its terms asks again, or starts again as a plain write.
-  const bool has_lost_terms = is(kAskForTerms, kStart);
+  // A decision that has lost its term asks again, or starts again as a plain write.
+  const bool has_lost_term = is(kAskForTerm, kStart);
   switch (stage) {
     case kNew: return is(kFollows, kStart, kBlockIsReady, kHasReply);
     case kFollows: return is(kParked);
     case kParked: return is(kStart, kWriteSlice);
-    case kStart: return is(kParked, kAskForTerms, kRead, kRun);
-    case kAskForTerms: return is(kAwaitsTerms, kHasTerms, kStart, kHasReply);
-    case kAwaitsTerms: return is(kHasTerms, kStart, kHasReply);
-    case kHasTerms: return is(kParked, kRead, kRun, kBlockIsReady);
-    case kRead: return is(kAwaitsReads, kHasReply);
+    case kStart: return is(kParked, kAskForTerm, kRead, kRun);
+    case kAwaitsQuiet: return is(kStart, kHasRead);
+    case kAskForTerm: return is(kAwaitsTerm, kHasTerm, kStart, kHasReply);
+    case kAwaitsTerm: return is(kHasTerm, kStart, kHasReply);
+    case kHasTerm:
+      return has_lost_term || is(kParked, kAwaitsQuiet, kRead, kRun, kBlockIsReady, kHasReply);
+    case kRead: return is(kAwaitsQuiet, kAwaitsReads, kHasReply);
     case kAwaitsReads: return is(kHasRead);
     case kHasRead:
-      return has_lost_terms || is(kParked, kRead, kAwaitsCopy, kRun, kBlockIsReady, kHasReply);
+      return has_lost_term ||
+             is(kParked, kAwaitsQuiet, kRead, kAwaitsCopy, kRun, kBlockIsReady, kHasReply);
     case kAwaitsCopy: return is(kRead);
-    case kRun: return has_lost_terms || is(kRead, kWriteSlice, kHasWritten, kHasReply);
-    case kBlockIsReady: return has_lost_terms || is(kBlockRuns, kHasReply);
-    case kBlockRuns: return is(kAskForTerms, kRead, kHasWritten, kHasReply);
+    case kRun: return has_lost_term || is(kAwaitsQuiet, kRead, kWriteSlice, kHasWritten, kHasReply);
+    case kBlockIsReady: return has_lost_term || is(kAwaitsQuiet, kBlockRuns, kHasReply);
+    case kBlockRuns: return is(kAskForTerm, kRead, kHasWritten, kHasReply);
     case kWriteSlice: return is(kParked, kWriteSlice, kAwaitsSlice, kHasReply);
     case kAwaitsSlice: return is(kWriteSlice, kHasReply);
     case kHasWritten:

@@ -2,12 +2,6 @@
 
 namespace cartwheel::server {
 
-cluster::Term CoordinatedCall::TermOf(size_t key) const {
-  if (!decision) return cluster::kNoTerm;
-  const auto found = decision->terms.find(PartitionOf(key));
-  return found == decision->terms.end() ? cluster::kNoTerm : found->second;
-}
-
 const cluster::Seen* CoordinatedCall::SeenOf(size_t key) const {
   if (options.session != nullptr) return options.session->Find(request.keys[key]);
   return request.keys.size() == 1 ? seen.get() : nullptr;

@@ -30,14 +30,10 @@ constexpr bool IsPlainWrite(Ordering ordering) {
   return ordering == Ordering::kAtCoordinator || ordering == Ordering::kLikeKey;
 }
 
-// The terms of a call that is a decision.
-struct CallTerms {
-  int64_t until_us = 0;  // it waits for terms no longer
-  // With one coordinator it has the term of each key's partition, and otherwise of the first key's.
-  // Keys of other partitions are read and written without a term.
-  boost::container::small_flat_map<cluster::Partition, cluster::Term, 2> terms{};
-  size_t awaited_terms = 0;
-  std::map<size_t, cluster::Context> agreed{};  // by key that was read: what a majority had
+// What a call has that is a decision.
+struct CallTerm {
+  int64_t until_us = 0;                   // it waits for a term no longer
+  cluster::Term term = cluster::kNoTerm;  // of the team of its first key
   bool has_read = true;
 };
 
@@ -55,7 +51,6 @@ struct CallReads {
   const cluster::Container* only = nullptr;     // of the one key, while its event is handled
   std::optional<cluster::ReadOutcome> failure;
   Missed missed = Missed::kNothing;
-  uint64_t dropped_before = 0;            // DoubtResolver::dropped when they began
   int64_t awaits_copy_until_us = 0;       // from another region
   bool has_asked_twice = false;           // because the session was missed
   bool needs_knowledge = false;           // the call's changes rest on them (docs/versions.md: R14)
@@ -74,13 +69,13 @@ struct CallProgress {
   Access access = Access::kRead;
   Ordering ordering = Ordering::kMerges;
   std::unique_ptr<cluster::Seen> seen;  // by a client of another node, if it has seen anything
-  std::optional<CallTerms> decision;
+  std::optional<CallTerm> decision;
   CallReads reads;
   std::unique_ptr<SlicedCopy> copy;
   CallResult result;
-  bool has_run = false;            // its operation has met the data
-  bool has_changed_keys = false;   // and not only confirmed them
-  bool skips_read = false;         // an update that runs under the lease
+  bool has_run = false;  // its operation has met the data
+  bool has_changed_keys = false;
+  bool skips_read = false;         // a plain update at a coordinator that is current
   bool has_followed_read = false;  // it was parked behind a read that catches up
   uint8_t line_keys = 0;           // it stands in the lines of so many of its first keys
   int rounds = 0;                  // of a block: how often it has asked for keys
@@ -109,7 +104,7 @@ struct CoordinatedCall : CallProgress {
     if (!first_partition) first_partition = cluster::PartitionOfKey(request.keys[0].key);
     return *first_partition;
   }
-  cluster::Term TermOf(size_t key) const;
+
   // Returns what the client has seen of the key, or nullptr if it has seen nothing.
   const cluster::Seen* SeenOf(size_t key) const;
 

@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "server/calls/second_attempt.h"
 #include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
 
@@ -43,20 +44,19 @@ bool Coordinator::StandsInLine(const Command& command, Ordering ordering, size_t
 Coordinator::Begun Coordinator::Begin(const Origin& origin, const Command& command, Args args,
                                       const CallOptions& options, const cluster::Seen* seen,
                                       cluster::Time now) {
-  node_.writes().KeepDoubts(!config_.dyn_undecided);
   CoordinatedCall& call = calls_.Add(origin, command, args, options);
   const CallId id = call.id;
   if (seen != nullptr && !seen->empty()) call.seen = std::make_unique<cluster::Seen>(*seen);
   call.ordering = OrderingOf(command, args);
   const CallStage first = Parse(call);
   const bool starts = first == CallStage::kStart;
-  const bool may_be_overtaken = starts && command.HasTrait(kOverwrites) && MayBeOvertaken(call);
+
   // The parser may have added a key, as that of MOVE does.
   const size_t keys = IsPlainWrite(call.ordering) ? 1 : call.request.keys.size();
   const bool stands_in_line =
       starts && seen != nullptr && StandsInLine(command, call.ordering, keys);
   Advance(call, stands_in_line && queue_.MustFollow(call) ? CallStage::kFollows : first, now);
-  if (last_written_ == id) return may_be_overtaken ? Begun::kUpdatesLater : Begun::kHasWritten;
+  if (last_written_ == id) return Begun::kHasWritten;
   if (calls_.Find(id) == nullptr || call.has_run) return Begun::kOther;
   if (stands_in_line) queue_.JoinLines(call);
   return call.decision || call.access != Access::kRead ? Begun::kUpdatesLater : Begun::kOther;
@@ -79,16 +79,6 @@ CallStage Coordinator::Parse(CoordinatedCall& call) {
   return CallStage::kStart;
 }
 
-// The client's next command on the key leaves for its coordinator behind the copy of this plain
-// SET. That keeps their order, unless the coordinator refuses the copy as meant for another actor.
-bool Coordinator::MayBeOvertaken(const CoordinatedCall& call) const {
-  return std::ranges::any_of(call.request.keys, [this](const cluster::KeyRef& ref) {
-    const cluster::NodeId decider = node_.routing().DeciderOf(ref);
-    return decider != node_.self() &&
-           !node_.peers().HasToldActor(decider, cluster::PartitionOfKey(ref.key));
-  });
-}
-
 // ---- from stage to stage
 
 // Takes the call on until it waits or ends. It may be gone afterwards.
@@ -98,8 +88,8 @@ void Coordinator::Advance(CoordinatedCall& call, CallStage next, cluster::Time n
     switch (next) {
       using enum CallStage;
       case kStart: next = Start(call, now); break;
-      case kAskForTerms: next = terms_.AskForTerms(call, now); break;
-      case kHasTerms: next = terms_.OnHasTerms(call, now); break;
+      case kAskForTerm: next = terms_.AskForTerm(call, now); break;
+      case kHasTerm: next = terms_.OnHasTerm(call, now); break;
       case kRead: next = reads_.Begin(call, now); break;
       case kHasRead: next = reads_.OnHasRead(call, now); break;
       case kRun: next = writes_.Run(call, now); break;
@@ -110,7 +100,8 @@ void Coordinator::Advance(CoordinatedCall& call, CallStage next, cluster::Time n
       case kBlockIsReady: return ready_.push_back(call.id);
       case kNew:
       case kFollows:
-      case kAwaitsTerms:
+      case kAwaitsQuiet:
+      case kAwaitsTerm:
       case kAwaitsReads:
       case kBlockRuns:
       case kAwaitsSlice: return;
@@ -128,18 +119,18 @@ CallStage Coordinator::Start(CoordinatedCall& call, cluster::Time now) {
     if (call.access == Access::kRead) ReadPhase::NoteAsking(call);
     return CallStage::kParked;
   }
-  if (terms_.BeginDecision(call, now)) return CallStage::kAskForTerms;
-  if (call.decision) return CallStage::kRead;  // it has its terms, and was parked since
+  if (IsSecondAttempt(call)) return CallStage::kRead;
+  if (call.decision || terms_.BeginDecision(call, now)) return CallStage::kAskForTerm;
   if (call.access == Access::kBlindWrite || freshness_.CountsLocally(call)) return CallStage::kRun;
-  call.skips_read = freshness_.MaySkipRead(call, now);
+  call.skips_read = freshness_.MaySkipRead(call);
   return call.skips_read ? CallStage::kRun : CallStage::kRead;
 }
 
-// The terms of a call that has written end with its entry in PendingWrites.
 void Coordinator::End(CoordinatedCall& call) {
+  terms_.LeaveTerm(call);
+  if (IsSecondAttempt(call)) EndSecondAttempt(call, store_);
   if (call.stage == CallStage::kHasReply) {
     results_.push_back(std::move(call.result));
-    if (call.decision) terms_.LeaveTerms(call);
   } else if (call.has_changed_keys) {
     last_written_ = call.id;
   }
@@ -157,9 +148,9 @@ void Coordinator::On(const cluster::ReadDone& done, cluster::Time now) {
 void Coordinator::On(const cluster::WriteDone& done, cluster::Time now) {
   PendingWrites::Call* const pending = pending_.On(done);
   if (pending == nullptr) return;
-  for (const cluster::Partition partition : pending->terms) node_.deciders().Leave(partition);
+
   Reply& reply = pending->result.reply;
-  if (pending->failure && (pending->changes || pending->terms.empty())) {
+  if (pending->failure && (pending->changes || !pending->is_decision)) {
     reply = FailedWriteReply(*pending->failure);
   } else if (pending->failure) {  // a script may have published, and must not run twice
     reply = pending->is_block ? ErrorReply(kDeposed) : ErrorReply(kNoDecider);
@@ -171,10 +162,10 @@ void Coordinator::On(const cluster::WriteDone& done, cluster::Time now) {
 }
 
 bool Coordinator::TakeAdmitted(cluster::Time now) {
-  const auto admitted = node_.deciders().TakeAdmitted();
-  for (const auto& [id, partition, term] : admitted) {
+  const auto admitted = node_.teams().TakeAdmitted();
+  for (const auto& [id, term] : admitted) {
     CoordinatedCall& call = calls_.at(id);
-    if (const auto next = terms_.OnAdmitted(call, partition, term)) Advance(call, *next, now);
+    Advance(call, terms_.OnAdmitted(call, term), now);
   }
   return !admitted.empty();
 }
@@ -182,7 +173,13 @@ bool Coordinator::TakeAdmitted(cluster::Time now) {
 bool Coordinator::Resume(cluster::Time now) {
   const std::vector<CallId> after_copies = reads_.TakeAfterCopies(now);
   for (const CallId id : after_copies) Advance(calls_.at(id), CallStage::kRead, now);
-  if (!after_copies.empty()) return true;
+  const std::vector<QuietQueue::Waiting> after_quiet = quiet_.TakeDue(now);
+  for (const auto& [id, next] : after_quiet) {
+    CoordinatedCall& call = calls_.at(id);
+    if (call.decision) call.decision->until_us = terms_.EndOfWait(now);
+    Advance(call, next, now);
+  }
+  if (!after_copies.empty() || !after_quiet.empty()) return true;
   const std::set<CallId> resumed = queue_.TakeResumed();
   for (const CallId id : resumed) {
     CoordinatedCall& call = calls_.at(id);
@@ -245,21 +242,21 @@ void Coordinator::EndBlock(CallId id, Reply reply, const KeyView& view,
   CoordinatedCall& call = calls_.at(id);
   calls_.SetRunningBlock(nullptr);
   AddTo(call.request, undeclared);
-  if (!terms_.JoinTerms(call, undeclared)) return Advance(call, call.Fail(kDeposed), now);
+  if (!terms_.HoldsTerm(call)) return Advance(call, call.Fail(kDeposed), now);
   call.result.reply = std::move(reply);
   Advance(call, writes_.WriteBlock(call, view, now), now);
 }
 
-void Coordinator::FailBlock(CallId id, std::string_view error) {
+void Coordinator::FailBlock(CallId id, Reply error) {
   CoordinatedCall& call = calls_.at(id);
-  call.Enter(call.Fail(error));
+  call.Enter(call.Fail(std::move(error)));
   End(call);
 }
 
 void Coordinator::AddKeys(CallId id, std::span<const StoredKey> keys, cluster::Time now) {
   CoordinatedCall& call = calls_.at(id);
   calls_.SetRunningBlock(nullptr);
-  if (++call.rounds > kMostRounds) return FailBlock(id, kAsksForEver);
+  if (++call.rounds > kMostRounds) return FailBlock(id, ErrorReply(kAsksForEver));
   const bool has_no_key = call.request.keys.empty();
   AddTo(call.request, keys);
   // A script that has declared no key runs where its client is, and only an owner can decide.
@@ -269,7 +266,7 @@ void Coordinator::AddKeys(CallId id, std::span<const StoredKey> keys, cluster::T
   }
   if (call.decision) call.decision->until_us = terms_.EndOfWait(now);
   const bool decides = call.decision || terms_.BeginDecision(call, now);
-  Advance(call, decides ? CallStage::kAskForTerms : CallStage::kRead, now);
+  Advance(call, decides ? CallStage::kAskForTerm : CallStage::kRead, now);
 }
 
 }  // namespace cartwheel::server

@@ -3,8 +3,8 @@
 //
 // A read asks R replicas of each key (ReadPhase). A blind write changes this node's replica at once
 // and waits for W copies (WritePhase). An update reads first, unless this replica is known to be
-// current (Freshness). A decision is an update under a term (TermPhase): a majority stores what it
-// wrote, or what its reply rests on.
+// current (Freshness). A decision is an update under a term (TermPhase): its writes go into the
+// log of its team, and its reply waits until they are chosen.
 //
 // An atomic block (block.h) is an update of all its keys at once. Once what others know of them is
 // here, it is given out by NextBlock, and the server that runs it says what it changes. All of that
@@ -86,12 +86,14 @@ class Coordinator {
   bool MayUse(CallId id, const cluster::KeyRef& ref, cluster::Time now) {
     return terms_.MayUse(calls_.at(id), ref, now);
   }
+  // Whether this replica has every acknowledged key, so that the block may list them.
+  bool MayUseAll(CallId id) { return terms_.MayUseAll(calls_.at(id)); }
   // The block has run, and MayUse has allowed the `undeclared` keys. Its changes are made, and its
   // reply is given when W nodes have them.
   void EndBlock(CallId id, Reply reply, const KeyView& view, std::span<const StoredKey> undeclared,
                 cluster::Time now);
   // Nothing of it happens.
-  void FailBlock(CallId id, std::string_view error);
+  void FailBlock(CallId id, Reply error);
   // It runs again, once these keys are here too.
   void AddKeys(CallId id, std::span<const StoredKey> keys, cluster::Time now);
 
@@ -110,11 +112,9 @@ class Coordinator {
   // Whether a call is under way that the node forwarded by that time.
   bool HasCallOf(cluster::NodeId gateway, int64_t arrived_by_us) const;
 
-  bool tells_events() const { return executor_.tells_events(); }
-
  private:
   CallStage Parse(CoordinatedCall& call);
-  bool MayBeOvertaken(const CoordinatedCall& call) const;
+
   void Advance(CoordinatedCall& call, CallStage next, cluster::Time now);
   CallStage Start(CoordinatedCall& call, cluster::Time now);
   void End(CoordinatedCall& call);
@@ -133,10 +133,12 @@ class Coordinator {
   // Each part uses only those before it.
   Freshness freshness_{node_, store_};
   KeyQueue queue_{node_, store_, calls_};
-  TermPhase terms_{node_, store_, config_, {calls_, freshness_, queue_, counts_}};
+  QuietQueue quiet_{node_};
+  TermPhase terms_{node_, store_, config_, {calls_, freshness_, queue_, quiet_, counts_}};
   ReadPhase reads_{
-      node_, store_, executor_, config_, {calls_, freshness_, queue_, terms_, counts_}};
-  WritePhase writes_{node_, store_, executor_, config_, {queue_, terms_, pending_, counts_}};
+      node_, store_, executor_, config_, {calls_, freshness_, queue_, quiet_, terms_, counts_}};
+  WritePhase writes_{
+      node_, store_, executor_, config_, {queue_, quiet_, terms_, pending_, counts_}};
 };
 
 }  // namespace cartwheel::server

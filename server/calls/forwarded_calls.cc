@@ -39,6 +39,7 @@ void ForwardedCalls::On(cluster::NodeId from, const cluster::Forward& message, c
       .levels = message.levels};
   options.user = message.user;
   options.follows = message.follows;
+  options.stamp = message.stamp;
   if (message.within_us != 0) options.until_us = UntilOf(message, now);
   router_.BeginAt(cluster_.self, origin, *command, args, options, now, &message.session);
 }

@@ -24,9 +24,10 @@ Reply UnsentReply() {
 
 }  // namespace
 
-Forwarder::Forwarder(cluster::Node& node, const cluster::ClusterClock& clock,
-                     const ClusterOptions& cluster)
+Forwarder::Forwarder(cluster::Node& node, cluster::Replica& store,
+                     const cluster::ClusterClock& clock, const ClusterOptions& cluster)
     : node_(node),
+      store_(store),
       clock_(clock),
       cluster_(cluster),
       next_sequence_(RememberedReplies::FirstSequence(cluster.boot_nonce)) {}
@@ -51,6 +52,8 @@ void Forwarder::Forward(cluster::NodeId to, const Origin& origin, const Command&
   }
   // An operator who raises either option makes the node wait longer for a silent coordinator.
   tracked.needs_us = std::max(cluster_.rpc_timeout_us, cluster_.deadline_us / 4) + way_us;
+  if (options.stamp != cluster::Hlc{})
+    store_.awaited_versions().Await(tracked.call.ref(), options.stamp);
   JoinLine(std::move(tracked), now_us);
 }
 
@@ -109,8 +112,8 @@ void Forwarder::Send(Tracked tracked, const Window& window, int64_t now_us) {
   tracked.window = window;
   tracked.sent_us = now_us;
   tracked.is_cut_off = false;
-  // The client's SET of this turn was made here, and its copy must reach the coordinator first.
-  // Committed also ends a call that cannot be sent.
+  // A write of the client may have been made here in this turn, and its copy must reach the
+  // coordinator first. Committed also ends a call that cannot be sent.
   if (node_.writes().has_unsent_copies() || !behind_copies_.empty() ||
       !Transmit(sequence, tracked.call, window))
     behind_copies_.push_back(sequence);
@@ -129,6 +132,7 @@ bool Forwarder::Transmit(uint64_t sequence, const Call& call, const Window& wind
   message_.within_us = window.length_us;
   message_.user = options.user;
   message_.follows = options.follows;
+  message_.stamp = options.stamp;
   const cluster::Seen* const seen =
       options.session == nullptr ? nullptr : options.session->Find(call.ref());
   if (seen != nullptr || !message_.session.empty())
@@ -171,6 +175,8 @@ std::optional<Origin> Forwarder::OnReply(cluster::NodeId from, const cluster::Fo
     if (call.options.writes != nullptr) {
       for (const cluster::WriteRange& range : message.writes) call.options.writes->Note(range);
     }
+    if (call.options.stamp != cluster::Hlc{})
+      store_.awaited_versions().Forget(call.ref(), call.options.stamp);
     origin = call.origin;
     sent_.erase(found);
   }

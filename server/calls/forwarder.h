@@ -45,14 +45,16 @@ class Forwarder {
       return {options.database, key_index == 0 ? "" : args.at(key_index)};
     }
   };
-  // A call that its coordinator is not going to answer.
+  // A call that its coordinator is not going to answer. The version of one with a stamp is still
+  // awaited (awaited_versions.h).
   struct Lost {
     Call call;
     std::optional<Reply> reply;  // nullopt: it is a read, and another node can serve it
   };
 
   // All outlive it.
-  Forwarder(cluster::Node& node, const cluster::ClusterClock& clock, const ClusterOptions& cluster);
+  Forwarder(cluster::Node& node, cluster::Replica& store, const cluster::ClusterClock& clock,
+            const ClusterOptions& cluster);
 
   void Forward(cluster::NodeId to, const Origin& origin, const Command& command, Args args,
                const CallOptions& options, int64_t now_us);
@@ -129,6 +131,7 @@ class Forwarder {
   int64_t patience_us() const { return cluster_.deadline_us + cluster_.rpc_timeout_us; }
 
   cluster::Node& node_;
+  cluster::Replica& store_;
   const cluster::ClusterClock& clock_;
   const ClusterOptions& cluster_;
   uint64_t next_sequence_;

@@ -12,6 +12,7 @@ bool Freshness::MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs,
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
   return node_.lone_reads().Allows(partition, options.levels, now.monotonic_us) &&
          !options.session->IsAsking(partition) &&
+         (!store_.open_keys().Has(ref) || IsPlanted(Mutation::kShowsOpenKeys)) &&
          (!store_.pages().has_any() || store_.page_work().Prepare(ref, needs)) &&
          HasReceived(options.session->Find(ref), partition);
 }
@@ -22,25 +23,25 @@ bool Freshness::CountsLocally(const CoordinatedCall& call) {
   return store_.IsComplete(partition) && HasReceived(call.SeenOf(0), partition);
 }
 
-bool Freshness::MaySkipRead(const CoordinatedCall& call, cluster::Time now) {
-  if (!IsPlainWrite(call.ordering) || call.request.keys.size() != 1) return false;
-  const cluster::Partition partition = call.PartitionOf(0);
-  return node_.lone_reads().Allows(partition, call.options.levels, now.monotonic_us) &&
-         HasReceived(call.SeenOf(0), partition) && IsTrusted(call.request.keys[0], partition);
+// With R=1 a read would ask no other replica either.
+bool Freshness::IsCurrent(const CoordinatedCall& call, cluster::Partition partition) {
+  const cluster::Levels& levels = call.options.levels;
+  if (!call.decision && (levels.r == 1 || store_.is_alone()))
+    return node_.lone_reads().Allows(partition, levels, 0);
+  return node_.teams().IsCurrent(partition, levels);
 }
 
-// With the lease this replica has every acknowledged plain write, and once it has caught up in its
-// term every acknowledged decision. So a read would bring nothing.
+bool Freshness::MaySkipRead(const CoordinatedCall& call) {
+  if (!IsPlainWrite(call.ordering) || call.request.keys.size() != 1) return false;
+  const cluster::Partition partition = call.PartitionOf(0);
+  return IsCurrent(call, partition) && HasReceived(call.SeenOf(0), partition) &&
+         IsTrusted(call.request.keys[0], partition);
+}
+
 bool Freshness::NeedsNoRead(const CoordinatedCall& call, size_t key, cluster::Time now) {
-  const cluster::Term term = call.TermOf(key);
-  if (term == cluster::kNoTerm || call.options.levels.r == 1) return false;
   const cluster::KeyRef& ref = call.request.keys[key];
-  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  const bool is_current =
-      node_.lone_reads().AllowsSoon(partition, call.options.levels, now.monotonic_us) &&
-      node_.deciders().CaughtUpTerm(partition, now) == term;
-  if (!(is_current || IsPlanted(Mutation::kRunsBeforeCaughtUp)) ||
-      !HasReceived(call.SeenOf(key), partition) ||
+  const cluster::Partition partition = call.PartitionOf(key);
+  if (!IsCurrent(call, partition) || !HasReceived(call.SeenOf(key), partition) ||
       !store_.Load(ref, now.unix_ms, loaded_, cluster::Items::kMayStayPacked))
     return false;
   // A pop changes no key that seems to be missing.
@@ -48,11 +49,10 @@ bool Freshness::NeedsNoRead(const CoordinatedCall& call, size_t key, cluster::Ti
   return only_pops || IsTrusted(ref, partition);
 }
 
-bool Freshness::MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef& ref,
-                             cluster::Time now) {
+bool Freshness::MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef& ref) {
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  if (!node_.lone_reads().AllowsSoon(partition, call.options.levels, now.monotonic_us) ||
-      store_.page_work().IsHeld(ref) || !store_.LoadContainer(ref, loaded_))
+  if (!IsCurrent(call, partition) || store_.page_work().IsHeld(ref) ||
+      !store_.LoadContainer(ref, loaded_))
     return false;
   // Only the first run doubts a missing record, or a script that makes new keys might never end.
   return call.rounds > 0 || loaded_.record.bytes > 0 ||

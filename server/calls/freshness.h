@@ -1,5 +1,5 @@
 // Says whether this node's replica is current enough for a command to do without a read quorum.
-// Asking also asks for the leases that are missing, so the answer may soon be another one.
+// A read needs the lease. A write needs no clock, but a coordinator that is current (catch_up.h).
 #pragma once
 
 #include <cstddef>
@@ -19,16 +19,17 @@ class Freshness {
                       cluster::Time now);
   // For an increment. Increments are added up, so a complete replica need not read those it lacks.
   bool CountsLocally(const CoordinatedCall& call);
-  // For a plain update of one key. With the lease this replica has all that a quorum would bring.
-  bool MaySkipRead(const CoordinatedCall& call, cluster::Time now);
+  // For a plain update of one key.
+  bool MaySkipRead(const CoordinatedCall& call);
   // For one key of a decision.
   bool NeedsNoRead(const CoordinatedCall& call, size_t key, cluster::Time now);
   // For a key that a block has not declared. The caller looks at its term.
-  bool MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef& ref, cluster::Time now);
+  bool MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef& ref);
 
   void Trim() { loaded_.Trim(); }
 
  private:
+  bool IsCurrent(const CoordinatedCall& call, cluster::Partition partition);
   bool HasReceived(const cluster::Seen* seen, cluster::Partition partition);
   bool IsTrusted(const cluster::KeyRef& ref, cluster::Partition partition);
 

@@ -33,13 +33,13 @@ class PendingWrites {
     bool has_ended = false;
     bool has_one_key = false;
     bool is_block = false;
-    bool changes = true;  // false if the writes only confirm what the reply rests on
+    bool is_decision = false;
+    bool changes = true;  // false if it has only a probe
     uint32_t waiting = 0;
     CallId goes_on = 0;  // a call that has more to write afterwards, or 0
     cluster::SessionContext* session = nullptr;
     cluster::OwnWrites* own_writes = nullptr;
     std::optional<cluster::WriteOutcome> failure{};
-    boost::container::small_vector<cluster::Partition, 4> terms{};  // that the call has entered
     CallResult result{};
     boost::container::small_vector<Write, 1> writes{};
   };

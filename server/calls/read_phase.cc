@@ -7,6 +7,7 @@
 
 #include "cluster/record/pages.h"
 #include "cluster/record/shown_dots.h"
+#include "server/calls/second_attempt.h"
 #include "server/execute/block.h"
 #include "server/execute/stored_items.h"
 #include "server/peers/cluster_errors.h"
@@ -112,22 +113,36 @@ void ReadPhase::NoteAsking(const CoordinatedCall& call) {
 CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
   CallReads& reads = call.reads;
   storage::Check(reads.awaited == 0, "a call has one round of reads under way");
+  const size_t keys = call.request.keys.size();
+  // A decision reads the keys in which this replica may not be current, and at least one.
+  boost::container::small_vector<size_t, 4> wanted;
+  for (size_t key = 0; key < keys; ++key) {
+    if (call.access == Access::kRead || !parts_.terms.IsLogged(call, key) ||
+        !parts_.freshness.NeedsNoRead(call, key, now))
+      wanted.push_back(key);
+  }
+  if (wanted.empty()) wanted.push_back(0);
+  if (!std::ranges::all_of(
+          wanted, [&](size_t key) { return node_.quiet().Allows(call.request.keys[key]); })) {
+    if (call.access == Access::kRead) {
+      NoteAsking(call);
+      parts_.queue.KeepOrderBehind(call);
+    }
+    return parts_.quiet.Await(call, CallStage::kStart);
+  }
   if (call.decision) call.decision->has_read = true;
   reads.only = nullptr;
   reads.merged.clear();
-  reads.dropped_before = node_.writes().doubt_resolver().dropped();
+
   reads.needs_knowledge = NeedsKnowledge(call);
   reads.missed = CallReads::Missed::kNothing;
-  const size_t keys = call.request.keys.size();
   if (keys > 1) reads.merged.resize(keys);
   // A quorum of one begins with this replica, and asks on only if the session has seen more.
   cluster::Levels levels = call.options.levels;
   if (ReadsAlone(call, now)) levels.r = 1;
   // Each replica answers for all keys from one state of its own.
   const cluster::Peers::Whole whole(node_.peers());
-  for (size_t i = 0; i < keys; ++i) {
-    // The read of the first key shows that a majority still follows this node.
-    if (i > 0 && parts_.freshness.NeedsNoRead(call, i, now)) continue;
+  for (const size_t i : wanted) {
     const cluster::Seen* const seen = call.SeenOf(i);
     const cluster::Context* session = seen == nullptr ? nullptr : &seen->context;
     cluster::Context with_pages;
@@ -139,7 +154,7 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
     const auto request = node_.BeginRead(
         call.request.keys[i], levels, session, now,
         has_pages ? PlacesOf(call.request.operation) : std::vector<cluster::ItemPlace>(),
-        call.TermOf(i), reads.needs_knowledge);
+        parts_.terms.IsLogged(call, i) || IsSecondAttempt(call), reads.needs_knowledge);
     if (!request) {
       boost::unordered::erase_if(awaited_,
                                  [&](const auto& part) { return part.second.call == call.id; });
@@ -170,8 +185,7 @@ CoordinatedCall* ReadPhase::On(const cluster::ReadDone& done) {
   }
   reads.is_sloppy |= done.is_sloppy;
   reads.is_too_large |= done.is_too_large;
-  if (call.decision)
-    call.decision->agreed[key] = done.is_agreed ? done.merged->context : cluster::Context();
+
   if (done.uncommitted) NoteUncommitted(call);
   if (done.outcome.kind == cluster::ReadOutcome::Kind::kTooFew) {
     reads.failure = done.outcome;
@@ -219,14 +233,20 @@ CallStage ReadPhase::OnHasRead(CoordinatedCall& call, cluster::Time now) {
   }
   if (runs_here) {
     if (parts_.queue.MustWaitForWork(call)) return CallStage::kParked;
+    if (MeetsOpenKey(call, now)) {
+      if (const cluster::Container* const only = std::exchange(call.reads.only, nullptr))
+        call.reads.merged.emplace_back(*only);
+      return parts_.quiet.Await(call, CallStage::kHasRead);
+    }
     if (const auto next = TakeIntoReplica(call, now)) return *next;
     if (call.access == Access::kRead && (executor_.uncommitted() || node_.has_staged()))
       NoteUncommitted(call);
   }
   if (call.access == Access::kRead) return Answer(call, now);
   call.reads.only = nullptr;
+  if (IsSecondAttempt(call)) return JudgeSecondAttempt(call, node_, store_);
   // Perhaps only other owners knew that the key is decided.
-  if (parts_.terms.BeginDecision(call, now)) return CallStage::kAskForTerms;
+  if (parts_.terms.BeginDecision(call, now)) return CallStage::kAskForTerm;
   return IsBlock(*call.command) ? CallStage::kBlockIsReady : CallStage::kRun;
 }
 
@@ -236,8 +256,7 @@ std::optional<CallStage> ReadPhase::CheckOutcome(CoordinatedCall& call, cluster:
   if (reads.is_too_large) return call.Fail(ErrorReply(kTooLargeToBorrow));
   if (const auto next = call.decision ? parts_.terms.CheckMajority(call) : std::nullopt)
     return next;
-  // What this replica answered for one of the keys may have been dropped since.
-  if (reads.dropped_before != node_.writes().doubt_resolver().dropped()) return CallStage::kRead;
+
   if (reads.failure) {
     // A key that a copy has begun to hold takes no pages from the other owners.
     if (parts_.queue.MustWaitForWork(call)) return CallStage::kParked;
@@ -318,6 +337,26 @@ void ReadPhase::Borrow(const cluster::KeyRef& ref, const cluster::Container& mer
   if (!is_left_over && (merged.paging || !IsPlanted(Mutation::kKeepsBorrowed))) store_.Borrow(ref);
 }
 
+// What a node that is no owner has may be deleted without any dot that it lacks (R14).
+bool ReadPhase::NeedsMerge(const CoordinatedCall& call, size_t key) {
+  const cluster::KeyRef& ref = call.request.keys[key];
+  const auto own = store_.LoadContainer(ref, loaded_);
+  return !own || !KnowsAll(**own, call.reads.MergedOf(key)) ||
+         (!store_.Owns(ref) && !(*own)->IsDeleted());
+}
+
+// Whether a decision has opened a key since the reads began, which the call is going to merge into
+// or to show.
+bool ReadPhase::MeetsOpenKey(const CoordinatedCall& call, cluster::Time now) {
+  for (size_t key = 0; key < call.request.keys.size(); ++key) {
+    if (!store_.open_keys().Has(call.request.keys[key])) continue;
+    if (call.access == Access::kRead ? cluster::ShowsPages(call.reads.MergedOf(key), now.unix_ms)
+                                     : NeedsMerge(call, key))
+      return true;
+  }
+  return false;
+}
+
 // What the quorum knows becomes part of this node's replica, where the update is decided. Returns
 // nullopt unless the call has failed.
 std::optional<CallStage> ReadPhase::TakeIntoReplica(CoordinatedCall& call, cluster::Time now) {
@@ -325,10 +364,7 @@ std::optional<CallStage> ReadPhase::TakeIntoReplica(CoordinatedCall& call, clust
     const cluster::Container& merged = call.reads.MergedOf(i);
     if (call.access == Access::kRead && !cluster::ShowsPages(merged, now.unix_ms)) continue;
     if (!store_.Owns(call.request.keys[i])) Borrow(call.request.keys[i], merged);
-    const auto own = store_.LoadContainer(call.request.keys[i], loaded_);
-    // What a node that is no owner has may be deleted without any dot that it lacks (R14).
-    const bool may_be_old = own && !store_.Owns(call.request.keys[i]) && !(*own)->IsDeleted();
-    if (own && KnowsAll(**own, merged) && !may_be_old) continue;
+    if (!NeedsMerge(call, i)) continue;
     executor_.NoteChange();
     node_.Stage();
     const auto applied = store_.MergeCopy(

@@ -26,6 +26,7 @@ class ReadPhase {
     const CallTable& calls;
     Freshness& freshness;
     KeyQueue& queue;
+    QuietQueue& quiet;
     TermPhase& terms;
     CallCounts& counts;
   };
@@ -66,6 +67,8 @@ class ReadPhase {
   static std::optional<CallStage> CheckSession(CoordinatedCall& call);
   void NoteUncommitted(CoordinatedCall& call);
   void Borrow(const cluster::KeyRef& ref, const cluster::Container& merged);
+  bool NeedsMerge(const CoordinatedCall& call, size_t key);
+  bool MeetsOpenKey(const CoordinatedCall& call, cluster::Time now);
   std::optional<CallStage> TakeIntoReplica(CoordinatedCall& call, cluster::Time now);
   CallStage Answer(CoordinatedCall& call, cluster::Time now);
 

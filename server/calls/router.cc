@@ -4,18 +4,12 @@
 #include <string>
 #include <utility>
 
+#include "server/calls/second_attempt.h"
 #include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
-namespace {
-
-ReplySummary SummaryIn(const cluster::ForwardReply& message) {
-  return message.summary ? *message.summary : SummaryOfOldNode(message.reply);
-}
-
-}  // namespace
 
 Router::Router(NodeDriver& driver, cluster::Replica& store, Coordinator& coordinator,
                CallResults& results)
@@ -24,7 +18,7 @@ Router::Router(NodeDriver& driver, cluster::Replica& store, Coordinator& coordin
       store_(store),
       coordinator_(coordinator),
       results_(results),
-      forwarder_(node_, driver.clock(), cluster_) {}
+      forwarder_(node_, store, driver.clock(), cluster_) {}
 
 // ---- where a command runs
 
@@ -49,9 +43,10 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
     const cluster::KeyRef ref{options.database, args[index]};
     const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
     if (partition == cluster::PartitionOfKey(args[keys[0]])) return true;
-    const bool needs_own_term = ordering == Ordering::kLikeKey &&
-                                !node_.routing().HasOneCoordinator() &&
-                                store_.IsDecided(ref, partition);
+    const bool needs_own_term =
+        ordering == Ordering::kLikeKey &&
+        !node_.ring().teams().AreOfOne(partition, cluster::PartitionOfKey(first_key.key)) &&
+        store_.IsDecided(ref, partition);
     return !needs_own_term && CoordinatorOf(command, ordering, ref) == first;
   };
   if (std::ranges::all_of(keys.subspan(1), goes_with_first)) {
@@ -91,12 +86,7 @@ cluster::NodeId Router::OwnerWithIndex(const Command& command, const cluster::Ke
 
 cluster::NodeId Router::CoordinatorOf(const Command& command, Ordering ordering,
                                       const cluster::KeyRef& ref) {
-  // The keyspace events of a key are in order if one node makes all of its writes.
-  const bool at_decider =
-      ordering == Ordering::kLikeKey && command.HasTrait(kOverwrites) &&
-              !coordinator_.tells_events()
-          ? store_.IsDecided(ref, cluster::PartitionOfKey(ref.key))
-          : ordering > Ordering::kMerges && !IsPlanted(Mutation::kWritesAtAnyOwner);
+  const bool at_decider = ordering > Ordering::kMerges && !IsPlanted(Mutation::kWritesAtAnyOwner);
   return at_decider ? node_.routing().DeciderOf(ref)
                     : node_.routing().CoordinatorOf(ref, !command.HasFlag(kReadOnly));
 }
@@ -168,6 +158,11 @@ void Router::Forget(const cluster::SessionContext& session) {
 void Router::Forward(cluster::NodeId coordinator, const Origin& origin, const Command& command,
                      Args args, const CallOptions& options, cluster::Time now) {
   ++hops_.passed_on;
+  if (MayHaveSecondAttempt(command, args, options.database, coordinator, node_, store_)) {
+    CallOptions stamped = options;
+    stamped.stamp = store_.NextTime(now.unix_ms);
+    return forwarder_.Forward(coordinator, origin, command, args, stamped, now.monotonic_us);
+  }
   const auto* const place = std::get_if<ReplyPlace>(&origin);
   if (place == nullptr || !command.HasTrait(kLongReply))
     return forwarder_.Forward(coordinator, origin, command, args, options, now.monotonic_us);
@@ -181,10 +176,10 @@ void Router::On(cluster::NodeId from, const cluster::ForwardReply& message, clus
   if (auto whole = long_receiver_.Take(message.sequence, from, message.reply, now.monotonic_us)) {
     // A reply that came in parts is a value, and has no summary.
     const bool is_short = whole->bytes.size() < kLongReplyPart;
-    const ReplySummary summary = is_short ? SummaryIn(message) : ReplySummary{};
+    const ReplySummary summary = is_short ? message.summary : ReplySummary{};
     return results_.push_back({whole->place, {std::move(whole->bytes), summary}});
   }
-  const ReplySummary summary = SummaryIn(message);
+  const ReplySummary summary = message.summary;
   if (const auto origin = forwarder_.OnReply(from, message, summary, now.monotonic_us))
     results_.push_back({*origin, {std::string(message.reply), summary}});
   TakeLost(now);
@@ -193,12 +188,23 @@ void Router::On(cluster::NodeId from, const cluster::ForwardReply& message, clus
 // A node that was lost or silent is not chosen again, so in the end this node is left.
 void Router::TakeLost(cluster::Time now) {
   for (auto& [call, reply] : forwarder_.TakeLost()) {
-    if (reply) {
+    if (reply && call.options.stamp == cluster::Hlc{}) {
       results_.push_back({call.origin, *std::move(reply)});
       continue;
     }
     std::vector<std::string_view> args;
     call.args.List(args);
+    if (reply) {
+      const cluster::Seen nothing;  // so that the SETs of a pipeline keep their order
+      if (reply->summary.status == Status::kUncertain) {
+        call.options.lost_at = call.to;
+      } else {  // it has never left
+        store_.awaited_versions().Forget(call.ref(), std::exchange(call.options.stamp, {}));
+      }
+      call.options.follows = true;
+      Send(cluster_.self, call.origin, *call.command, args, call.options, now, &nothing);
+      continue;
+    }
     const cluster::NodeId next = node_.routing().CoordinatorOf(call.ref());
     Send(next == call.to ? cluster_.self : next, call.origin, *call.command, args, call.options,
          now);

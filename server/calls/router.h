@@ -2,7 +2,8 @@
 // through the Forwarder to another node ("Dynamo", section 4.5: any node takes any request).
 //
 // A read goes on to the next node if its coordinator is lost or silent. A write does not, because
-// that coordinator may have made it. A decision that was refused is tried again.
+// that coordinator may have made it, but for a plain SET (second_attempt.h). A decision that was
+// refused is tried again.
 #pragma once
 
 #include <cstdint>

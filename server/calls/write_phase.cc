@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "server/calls/second_attempt.h"
 #include "server/client/key_map.h"
 #include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
@@ -39,6 +40,12 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
     if (changes[i].kind() != cluster::Change::Kind::kNone)
       plan.push_back({.key = i, .changes = changes.subspan(i, 1), .is_loaded = outcome.is_loaded});
   }
+  // Each slice of a copy is a plain write, which must not build on an open entry.
+  const auto is_open = [this](const cluster::KeyRef& ref) { return store_.open_keys().Has(ref); };
+  if (outcome.copy != nullptr && std::ranges::any_of(call.request.keys, is_open)) {
+    call.result.reply = {};
+    return parts_.quiet.Await(call, CallStage::kStart);
+  }
   if (std::exchange(call.skips_read, false)) {
     if (plan.empty() && !MayAnswerUnchanged(call, outcome)) {
       call.result.reply = {};
@@ -46,8 +53,7 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
     }
     ++parts_.counts.updates_without_read;
     if (plan.empty())
-      return Write(call, {{.key = 0, .changes = {}, .is_probe = true}}, {},
-                   std::move(outcome.notices), now);
+      return Write(call, {{.key = 0, .changes = {}}}, {}, std::move(outcome.notices), now);
   }
   if (outcome.is_unreadable) return call.Finish(false);
   if (outcome.wants_more_keys) return CallStage::kRead;
@@ -59,13 +65,17 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
     return CallStage::kRead;
   }
   parts_.queue.NoteHasRun(call);
-  if (call.copy != nullptr) return CallStage::kWriteSlice;
+  if (call.copy != nullptr) {
+    parts_.terms.LeaveTerm(call);
+    call.decision.reset();
+    return CallStage::kWriteSlice;
+  }
   call.has_changed_keys = !plan.empty();
-  AddConfirmations(call, plan);
+  AddProbe(call, plan);
   return Write(call, plan, options.decision, std::move(outcome.notices), now);
 }
 
-// An update under the lease has changed nothing, as SADD of a member. Its reply may rest on a write
+// An update without a read has changed nothing, as SADD of a member. Its reply may rest on a write
 // that only this node has so far, so it waits for a probe behind that write in the stream. If the
 // record is damaged, other owners may have a sound copy.
 bool WritePhase::MayAnswerUnchanged(const CoordinatedCall& call, const Outcome& outcome) const {
@@ -90,7 +100,7 @@ CallStage WritePhase::WriteBlock(CoordinatedCall& call, const KeyView& view, clu
     }
   }
   call.has_changed_keys = !plan.empty();
-  AddConfirmations(call, plan);
+  AddProbe(call, plan);
   return Write(call, plan, decision, view.notices(), now);
 }
 
@@ -110,45 +120,13 @@ CallStage WritePhase::OnWritesDone(CoordinatedCall& call, bool uncommitted) {
                                                       : CallStage::kWriteSlice;
 }
 
-// A reply also rests on the keys that stay as they are. Their last decision may be in doubt still,
-// or of an earlier term. And without a read, nothing has shown yet that their terms still hold.
-void WritePhase::AddConfirmations(CoordinatedCall& call, Plan& plan) {
+// The reply of a decision rests on its term and on the open entries, even if it changes nothing.
+void WritePhase::AddProbe(const CoordinatedCall& call, Plan& plan) {
   if (!call.decision) return;
-  const CallTerms& decision = *call.decision;
-  if (!decision.has_read) ++parts_.counts.updates_without_read;
-  if (plan.size() == call.request.keys.size() || IsPlanted(Mutation::kSaysNoAtOnce)) return;
-  std::set<cluster::KeyRef, KeyBefore> planned;
-  cluster::PartitionSet fenced;
-  for (const Planned& each : plan) {
-    planned.insert(call.request.keys[each.key]);
-    fenced.set(call.PartitionOf(each.key));
-  }
-  for (size_t key = 0; key < call.request.keys.size(); ++key) {
-    const cluster::KeyRef& ref = call.request.keys[key];
-    const cluster::Term term = call.TermOf(key);
-    if (term == cluster::kNoTerm || !planned.insert(ref).second) continue;
-    const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-    if (!IsSettled(call, key, term)) {
-      plan.push_back({key, {}});
-    } else if ((!decision.has_read && !fenced[partition]) ||
-               store_.doubts().LastOf(partition, ref) != nullptr) {
-      plan.push_back({.key = key, .changes = {}, .is_probe = true});
-    } else {
-      continue;
-    }
-    fenced.set(partition);
-  }
-}
-
-// Whether the last decision on a string need not be stored by a majority once more.
-bool WritePhase::IsSettled(const CoordinatedCall& call, size_t key, cluster::Term term) {
-  const cluster::KeyRef& ref = call.request.keys[key];
-  const auto* const record = store_.LoadIfDecided(ref, cluster::PartitionOfKey(ref.key), loaded_);
-  if (record == nullptr) return true;
-  if (cluster::TermOf(record->decision) != term) return false;
-  const auto agreed = call.decision->agreed.find(key);
-  if (agreed != call.decision->agreed.end()) return agreed->second == record->context;
-  return node_.writes().keeps_doubts();
+  if (!call.decision->has_read) ++parts_.counts.updates_without_read;
+  const auto is_logged = [&](const Planned& each) { return parts_.terms.IsLogged(call, each.key); };
+  if (std::ranges::none_of(plan, is_logged) && !IsPlanted(Mutation::kSaysNoAtOnce))
+    plan.push_back({0, {}});
 }
 
 // ---- writing
@@ -168,16 +146,21 @@ std::optional<Reply> WritePhase::BeginQuorums(const CoordinatedCall& call, const
                                               cluster::Time now, RequestIds& ids) {
   // A full disk takes deletions, but no block of which they are only a part.
   const bool deletes = std::ranges::all_of(plan, [](const Planned& planned) {
-    return planned.is_probe || (planned.changes.size() == 1 &&
-                                planned.changes[0].kind() == cluster::Change::Kind::kDelete);
+    return planned.changes.empty() || (planned.changes.size() == 1 &&
+                                       planned.changes[0].kind() == cluster::Change::Kind::kDelete);
   });
   // The call may have begun before the option was set, or at a node that did not know it yet.
   if (config_.dyn_read_only &&
       std::ranges::any_of(plan, [](const Planned& planned) { return !planned.changes.empty(); }))
     return ErrorReply(kOnlyReads);
+  // A block may have come to the key by a COPY to another database, or have been paused.
+  const auto is_open = [&](const Planned& each) {
+    return parts_.terms.IsOpenBeside(call, call.request.keys[each.key]);
+  };
+  if (std::ranges::any_of(plan, is_open)) return ErrorReply(kDeposed);
   for (const Planned& planned : plan) {
     const auto begun = node_.BeginWrite(call.request.keys[planned.key], call.options.levels, now,
-                                        deletes, call.TermOf(planned.key));
+                                        deletes, parts_.terms.IsLogged(call, planned.key));
     if (begun) {
       ids.push_back(*begun);
       continue;
@@ -191,26 +174,32 @@ std::optional<Reply> WritePhase::BeginQuorums(const CoordinatedCall& call, const
 
 CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const RequestIds& ids,
                               cluster::Decision decision, cluster::Time now) {
+  const bool has_stamp = call.options.stamp != cluster::Hlc{} && !IsSecondAttempt(call);
   cluster::WriteOptions options{
-      .now_ms = now.unix_ms, .time = store_.NextTime(now.unix_ms), .decision = decision};
-  const auto writes = [](const Planned& planned) { return !planned.is_probe; };
+      .now_ms = now.unix_ms,
+      .time = has_stamp ? call.options.stamp : store_.NextTime(now.unix_ms),
+      .decision = decision};
   const cluster::Writes::Block block{.id = plan.size() > 1 ? call.id : 0,
-                                     .writes_several = std::ranges::count_if(plan, writes) > 1};
+                                     .writes_several = plan.size() > 1};
   PendingWrites::Call* pending = nullptr;
   for (size_t i = 0; i < ids.size(); ++i) {
-    options.may_be_in_place = !block.writes_several && plan[i].changes.size() == 1 &&
-                              store_.Owns(call.request.keys[plan[i].key]);
+    const cluster::Partition partition = call.PartitionOf(plan[i].key);
+    const bool is_logged = parts_.terms.IsLogged(call, plan[i].key);
+    const bool takes_delta =
+        is_logged ? node_.teams().TakesDeltas(partition) : !block.writes_several;
+    options.may_be_in_place = takes_delta && plan[i].changes.size() == 1 && store_.Owns(partition);
     // Each partition numbers its own decisions.
-    const bool is_of_first =
-        decision.number == 0 || call.PartitionOf(plan[i].key) == decision.partition;
+    const bool is_of_first = decision.number == 0 || partition == decision.partition;
     options.decision = is_of_first ? decision : parts_.terms.DrawDecision(call, plan[i].key);
-    Make(call, plan[i], options);
-    if (effect_.dots.empty() && !plan[i].changes.empty()) {  // there was nothing to delete
-      if (call.TermOf(plan[i].key) == cluster::kNoTerm || call.decision->has_read) {
-        node_.writes().Abandon(ids[i]);
-        continue;
-      }
-      Make(call, {.key = plan[i].key, .changes = {}, .is_probe = true}, options);
+    if (is_logged) {
+      const cluster::OpenKeys::Capture capture = node_.teams().Capture(partition);
+      Make(call, plan[i], options);
+    } else {
+      Make(call, plan[i], options);
+    }
+    if (!is_logged && effect_.dots.empty() && !plan[i].changes.empty()) {  // nothing to delete
+      node_.writes().Abandon(ids[i]);
+      continue;
     }
     node_.writes().Written(ids[i], effect_, block, now);
     if (pending == nullptr) pending = &parts_.pending.Add(call.options);
@@ -229,10 +218,7 @@ CallStage WritePhase::AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pe
     pending.goes_on = call.id;
     return CallStage::kAwaitsSlice;
   }
-  if (!call.decision) return CallStage::kHasWritten;
-  for (const auto& [partition, term] : call.decision->terms) {
-    if (term != cluster::kNoTerm) pending.terms.push_back(partition);
-  }
+  pending.is_decision = call.decision.has_value();
   return CallStage::kHasWritten;
 }
 
@@ -240,20 +226,20 @@ CallStage WritePhase::AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pe
 void WritePhase::Make(CoordinatedCall& call, const Planned& planned,
                       cluster::WriteOptions options) {
   const cluster::KeyRef& ref = call.request.keys[planned.key];
-  if (planned.is_probe) {
+  if (planned.changes.empty()) {
     effect_ = {};
-    effect_.is_confirmation = true;
     // Without a read, the client has not learnt yet what the reply rests on.
     if (!call.decision && store_.Load(ref, options.now_ms, loaded_, cluster::Items::kMayStayPacked))
       effect_.seen = cluster::SeenOf(loaded_.container());
     return;
   }
-  if (planned.changes.empty()) return store_.Confirm(ref, options, effect_);
+
   if (IsBlock(*call.command) || call.copy != nullptr) {
     options.seen = planned.seen;
     return executor_.Write(ref, planned.changes, options, effect_);
   }
-  const auto seen = SeenElsewhere(call, planned);
+  const auto seen = IsSecondAttempt(call) ? SeenWithFirstAttempt(call, ref, store_)
+                                          : SeenElsewhere(call, planned);
   options.seen = seen ? &*seen : nullptr;
   options.is_loaded = planned.is_loaded;
   resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);

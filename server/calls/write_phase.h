@@ -23,6 +23,7 @@ class WritePhase {
  public:
   struct Parts {
     KeyQueue& queue;
+    QuietQueue& quiet;
     TermPhase& terms;
     PendingWrites& pending;
     CallCounts& counts;
@@ -52,17 +53,16 @@ class WritePhase {
   // What is to be made of one of a call's keys.
   struct Planned {
     size_t key;
-    std::span<const cluster::Change> changes;  // none: a decision confirms the key
-    const cluster::Seen* seen = nullptr;       // of a block
-    bool is_probe = false;   // no record is sent: the owners only say whether the term holds
-    bool is_loaded = false;  // as in Outcome
+    // Without changes it is a probe: the reply only waits for the earlier writes of the key.
+    std::span<const cluster::Change> changes;
+    const cluster::Seen* seen = nullptr;  // of a block
+    bool is_loaded = false;               // as in Outcome
   };
   using Plan = boost::container::small_vector<Planned, 2>;
   using RequestIds = boost::container::small_vector<cluster::RequestId, 2>;
 
   bool MayAnswerUnchanged(const CoordinatedCall& call, const Outcome& outcome) const;
-  void AddConfirmations(CoordinatedCall& call, Plan& plan);
-  bool IsSettled(const CoordinatedCall& call, size_t key, cluster::Term term);
+  void AddProbe(const CoordinatedCall& call, Plan& plan);
   CallStage Write(CoordinatedCall& call, const Plan& plan, cluster::Decision decision,
                   Notices notices, cluster::Time now);
   std::optional<Reply> BeginQuorums(const CoordinatedCall& call, const Plan& plan,

@@ -383,8 +383,8 @@ void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   text.Add("one_coordinator", node.routing().HasOneCoordinator() ? 1 : 0);
   text.Add("decisions", counts.decisions);
   text.Add("undecided_writes", counts.undecided_writes);
-  text.Add("dropped_doubts", node.writes().doubt_resolver().dropped());
-  text.Add("take_overs", node.deciders().take_overs());
+  text.Add("dropped_doubts", node.statistics().writes_taken_back);
+  text.Add("take_overs", node.statistics().take_overs);
   text.Add("sloppy_writes", of_node.sloppy_writes);
   text.Add("refused_writes", of_node.refused_writes);
   text.Add("uncertain_writes", of_node.uncertain_writes);

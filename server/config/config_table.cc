@@ -396,7 +396,7 @@ constexpr Option kOptions[] = {
      "owners. With no, every read asks R replicas, and writes wait for W copies only."},
     {"dyn-one-coordinator", kCluster, kAnyTime, BoolField{&Config::dyn_one_coordinator},
      "While every node owns every key, one node coordinates all keys, and scripts and transactions "
-     "may use any keys. With no, all nodes share that work, and a script needs keys of one slot."},
+     "may use any keys. With no, a script needs keys of one slot, as in a larger cluster."},
     {"dyn-undecided", kCluster, kAnyTime, BoolField{&Config::dyn_undecided},
      "SET NX, pops, transactions and scripts go on without a majority of the key's owners. Two "
      "clients can then get the same lock or item. With no, the reply is NOREPLICAS."},

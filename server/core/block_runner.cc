@@ -17,8 +17,8 @@ constexpr int64_t kSliceUs = 10'000;
 constexpr std::string_view kTooLongInTransaction =
     "ERR the script ran for longer than lua-time-limit, which none may in a transaction";
 constexpr std::string_view kLacksKeys =
-    "TRYAGAIN this request needs a node with all keys, and its coordinator has just changed; "
-    "nothing was done";
+    "TRYAGAIN this request needs all keys, and its coordinator may still lack some; nothing was "
+    "done";
 
 bool NeedsAllKeys(const std::vector<std::string_view>& args) {
   const Command* const command = FindByArgs(args);
@@ -334,10 +334,11 @@ std::string BlockRunner::WhyNotCall(const Command* command, Args args) {
   }
   if (!options_.keys) return {};
   const bool needs_all_keys = command->HasTrait(kListsKeys);
-  if (command->HasTrait(kNeedsReplica) || (needs_all_keys && !options_.has_all_keys)) {
+  if (command->HasTrait(kNeedsReplica) || (needs_all_keys && !options_.takes_any_slot)) {
     return "ERR '" + std::string(command->name) + "' is not allowed from a script in a cluster" +
            (needs_all_keys ? " unless one node has all keys" : "");
   }
+  if (needs_all_keys && !TakeAllKeys()) return std::string(kLacksKeys);
   if (ReadsByPattern(*command, args) && !options_.takes_any_slot) {
     return "ERR a pattern in BY or GET of SORT is not allowed from a script in a cluster unless "
            "one node has all keys";
@@ -376,6 +377,13 @@ bool BlockRunner::TakeKey(const cluster::KeyRef& ref) {
   return true;
 }
 
+// Returns false if the block may not list the keys of this replica. A block without a key has no
+// term yet, so it runs again with one.
+bool BlockRunner::TakeAllKeys() {
+  if (!options_.takes_any_slot) return false;
+  return options_.keys->empty() ? TakeKey({session_.database, ""}) : options_.has_all_keys();
+}
+
 void BlockRunner::NoteSlotOf(std::string_view key) {
   if (!options_.takes_any_slot || ended_.spans_slots) return;
   const cluster::Slot slot = cluster::SlotOf(key);
@@ -405,7 +413,7 @@ void BlockRunner::Publish(Now now) {
 // ---- SWAPDB
 
 BlockRunner::State BlockRunner::RunSwap(Args args) {
-  if (options_.keys && !options_.has_all_keys) return Abandon(kLacksKeys);
+  if (options_.keys && !TakeAllKeys()) return Abandon(kLacksKeys);
   const auto pair = ParseDatabasePair(args.last(2), config_.databases);
   if (!pair) return Abandon(pair.error());
   if (const auto swapped = Swap(*pair); !swapped) return Abandon(swapped.error());
@@ -453,9 +461,9 @@ BlockRunner::State BlockRunner::RunTransaction(Args args) {
 bool BlockRunner::TakeOtherKeys(const ForwardedTransaction& transaction) {
   for (const ForwardedTransaction::Watched& watched : transaction.watched) {
     if (watched.ref.database == options_.database) continue;
-    if (!options_.has_all_keys || !TakeKey(watched.ref)) return false;
+    if (!options_.takes_any_slot || !TakeKey(watched.ref)) return false;
   }
-  return options_.has_all_keys || std::ranges::none_of(transaction.commands, NeedsAllKeys);
+  return std::ranges::none_of(transaction.commands, NeedsAllKeys) || TakeAllKeys();
 }
 
 // Nothing of the transaction happens: what came before the error would be half of it.

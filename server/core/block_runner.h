@@ -50,7 +50,7 @@ class BlockRunner final : ScriptHost {
     // In a cluster: whether a further key is up to date too, and whether it may be of any slot.
     std::function<bool(const cluster::KeyRef&)> is_up_to_date{};
     bool takes_any_slot = false;
-    bool has_all_keys = false;          // this replica has them, so a script may list them
+    std::function<bool()> has_all_keys{};  // all are up to date, so the block may list them
     bool may_pause = true;              // otherwise a script that runs too long ends with an error
     std::optional<std::string> user{};  // nullopt for a user that may do everything
     SessionId caller = 0;
@@ -139,6 +139,7 @@ class BlockRunner final : ScriptHost {
   std::string WhyNotCall(const Command* command, Args args);
   std::string WhyNotKeys(const Command& command, Args args);
   bool TakeKey(const cluster::KeyRef& ref);
+  bool TakeAllKeys();
   void NoteSlotOf(std::string_view key);
   bool IsUnchanged(const ForwardedTransaction::Watched& watched);
   void Defer(Args args, resp::Protocol protocol, std::string& reply);

@@ -49,8 +49,7 @@ bool ExportCutover::Work(Now now) {
     return true;
   }
   // The leases are wanted from the beginning, so that they do not prolong the pause.
-  const std::vector<cluster::Partition> without_lease = WithoutLease(now);
-  const bool has_leases = without_lease.empty();
+  const bool has_leases = HasLeases(now);
   if (stage_ == Stage::kCatchingUp) {
     if (!AreAcknowledged(/*needs_all_keys=*/false)) return false;
     LogNotice("the cluster is told to refuse writes; CONFIG SET dyn-read-only no undoes that");
@@ -62,9 +61,9 @@ bool ExportCutover::Work(Now now) {
   }
   if (stage_ != Stage::kDraining) {
     stage_ = Stage::kAwaitingLeases;
-    if (now.monotonic_us >= fenced_us_ + kLeasesComeWithinUs &&
+    if (!has_leases && now.monotonic_us >= fenced_us_ + kLeasesComeWithinUs &&
         !std::exchange(has_asked_to_compare_, true)) {
-      for (const cluster::Partition partition : without_lease)
+      for (const cluster::Partition partition : member_.node().lone_reads().Unconfirmed())
         member_.node().repair().anti_entropy().CompareNow(partition, now.monotonic_us);
     }
     // Silent owners neither compare nor give a lease.
@@ -91,16 +90,15 @@ std::string ExportCutover::WhyGiveUp(Now now) const {
   return now.monotonic_us > until_us_ ? "the replicas do not catch up" : "";
 }
 
-std::vector<cluster::Partition> ExportCutover::WithoutLease(Now now) const {
-  if (!member_.has_peers() || !config_.dyn_lone_reads) return {};
+bool ExportCutover::HasLeases(Now now) const {
+  if (!member_.has_peers() || !config_.dyn_lone_reads) return true;
   cluster::Node& node = member_.node();
-  std::vector<cluster::Partition> partitions;
+  bool has_all = true;  // each one is asked for
   for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
-    if (node.ring().Owns(node.self(), partition) &&
-        !node.lone_reads().AllowsSoon(partition, member_.default_levels(), now.monotonic_us))
-      partitions.push_back(partition);
+    if (node.ring().Owns(node.self(), partition))
+      has_all &= node.lone_reads().Allows(partition, member_.default_levels(), now.monotonic_us);
   }
-  return partitions;
+  return has_all;
 }
 
 // Keys go on expiring behind the fence, which need not be waited for.

@@ -37,7 +37,7 @@ class ExportCutover {
   enum class Stage : uint8_t { kCatchingUp, kFencing, kAwaitingLeases, kDraining, kUnfencing };
 
   std::string WhyGiveUp(Now now) const;
-  std::vector<cluster::Partition> WithoutLease(Now now) const;
+  bool HasLeases(Now now) const;
   bool AreAcknowledged(bool needs_all_keys);
   std::string Remark() const;
 

@@ -54,8 +54,8 @@ void Scripts::RunHere(CommandContext& context) {
   context.reply.Raw(ended->reply.bytes);
 }
 
-// Sends the command to the coordinator of its keys. A script's text is sent along (EVALSHA becomes
-// EVAL). A function's text is not, because all nodes know the functions.
+// Sends the command to the coordinator of its keys. One that lacks a script asks for it, but not if
+// it is of release 0.3. All nodes know the functions.
 void Scripts::Forward(CommandContext& context) {
   Session& session = context.session;
   const auto parts = ParseBlockArgs(context.command, context.args);
@@ -66,9 +66,10 @@ void Scripts::Forward(CommandContext& context) {
   if (context.command.program == Program::kText) {
     const auto loaded = blocks_.MakeEngine().Load(args[1]);
     if (!loaded) return context.reply.Error("ERR " + loaded.error());
-  } else if (!NameAsText(context.command, args)) {
+  } else if (IsUnknown(context.command, args)) {
     return context.reply.Error(kNoMatchingScript);
   }
+  if (member_.node().peers().has_release_03()) NameAsText(context.command, args);
   cluster_->RunBlock(session, *FindCommand(args[0]), args, &context.command, context.now);
   // What the script publishes to its own client comes behind its reply.
   if (session.subscribed() && session.replies.has_pending()) session.replies.MakeLastBarrier();
@@ -83,7 +84,12 @@ bool Scripts::RunCoordinated(Now now) {
   while (const auto block = coordinator.NextBlock(time)) {
     has_run = true;
     if (blocks_.paused()) {
-      coordinator.FailBlock(block->id, BusyError(blocks_.paused_block().is_function));
+      coordinator.FailBlock(block->id, ErrorReply(BusyError(blocks_.paused_block().is_function)));
+      continue;
+    }
+    if (block->gateway != member_.node().self() && IsUnknown(*block->command, block->args)) {
+      member_.node().peers().SendAnyway(block->gateway, cluster::AskScript{block->args[1]});
+      coordinator.FailBlock(block->id, ErrorReply(kNoMatchingScript, Status::kRetry));
       continue;
     }
     const BlockRunner::Options options{
@@ -95,7 +101,7 @@ bool Scripts::RunCoordinated(Now now) {
               return coordinator.MayUse(id, ref, time);
             },
         .takes_any_slot = member_.node().routing().HasOneCoordinator(),
-        .has_all_keys = member_.node().routing().IsOneCoordinator(),
+        .has_all_keys = [&coordinator, id = block->id] { return coordinator.MayUseAll(id); },
         .user = block->user,
         .gateway = block->gateway};
     traces_.BeginBlock(block->gateway);
@@ -151,6 +157,10 @@ void Scripts::EndHere(const Paused& paused, BlockRunner::Ended ended, Now now) {
 }
 
 // ---- which scripts are known
+
+bool Scripts::IsUnknown(const Command& command, Args args) {
+  return command.program == Program::kSha && blocks_.MakeEngine().Find(args[1]) == nullptr;
+}
 
 bool Scripts::NameAsText(const Command& command, std::vector<std::string_view>& args) {
   if (command.program != Program::kSha) return true;

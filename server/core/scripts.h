@@ -74,6 +74,7 @@ class Scripts {
 
   void RunHere(CommandContext& context);
   void Forward(CommandContext& context);
+  bool IsUnknown(const Command& command, Args args);
   void EndHere(const Paused& paused, BlockRunner::Ended ended, Now now);
   void EndCoordinated(uint64_t call, BlockRunner::Ended ended, Now now);
   void Forget();

@@ -25,12 +25,14 @@ void Availability::OnMessage(cluster::NodeId from, const cluster::Message& messa
   }
 }
 
+// A node of release 0.3 is never told Started, so it chooses a coordinator of its own release
+// (cluster/decision/release_03.h).
 void Availability::Tell(cluster::NodeId peer) {
   if (!peers_.IsLinked(peer)) return;
   if (drains_until_us_) {
     peers_.SendAnyway(peer, cluster::Stopping{});
     awaited_.insert(peer);
-  } else if (!is_starting_) {
+  } else if (!is_starting_ && !peers_.IsOfRelease03(peer)) {
     peers_.SendAnyway(peer, cluster::Started{});
   }
 }
@@ -38,12 +40,14 @@ void Availability::Tell(cluster::NodeId peer) {
 void Availability::SetStarting(bool is_starting) {
   is_starting_ = is_starting;
   if (drains_until_us_) return;
+  peers_.SetOwnPhase(is_starting ? PeerPhase::kStarts : PeerPhase::kServes);
   for (const cluster::NodeId peer : peers_.Linked()) Tell(peer);
 }
 
 void Availability::BeginDrain(int64_t now_us) {
   if (drains_until_us_) return;
   drains_until_us_ = now_us + kLongestDrainUs;
+  peers_.SetOwnPhase(PeerPhase::kStops);
   for (const cluster::NodeId peer : peers_.Linked()) Tell(peer);
 }
 

@@ -43,21 +43,6 @@ Reply PartlyDoneReply(size_t done, size_t needed, const Reply& failed) {
                     Status::kUncertain);
 }
 
-ReplySummary SummaryOfOldNode(std::string_view reply) {
-  if (reply == "*-1\r\n" || reply == "$-1\r\n" || reply == "_\r\n")
-    return {.status = Status::kEmpty};
-  if (reply.starts_with(':'))
-    return {.integer = ParseInteger(reply.substr(1, reply.find('\r') - 1)).value_or(0)};
-  if (!reply.starts_with('-')) return {};
-  const std::string_view text = ErrorTextOf(reply);
-  if (text.starts_with("WRONGTYPE ")) return {.status = Status::kWrongType};
-  if (text.starts_with("UNCERTAIN ")) return {.status = Status::kUncertain};
-  for (const Failure& failure : {kNoDecider, kTooLate, kTooLargeToBorrow}) {
-    if (text == failure.text) return {.status = failure.status};
-  }
-  return {.status = Status::kError};
-}
-
 std::string DescribeFailedRead(const cluster::ReadOutcome& outcome, bool in_cluster) {
   if (!in_cluster) return std::string(kTakenOut);
   return "CLUSTERDOWN " + Reached(outcome.level, outcome.reached, outcome.needed) + "answered";

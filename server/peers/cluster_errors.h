@@ -88,8 +88,6 @@ std::string DescribeTwin(std::string_view at);
 // The reply to a command that is made of `needed` writes, some of which may have happened. `failed`
 // is the reply to one that has not.
 Reply PartlyDoneReply(size_t done, size_t needed, const Reply& failed);
-// Nodes of releases 0.1 and 0.2 send no summary beside a reply, so it is read from the bytes.
-ReplySummary SummaryOfOldNode(std::string_view reply);
 
 // `in_cluster`: whether the node that read still is.
 std::string DescribeFailedRead(const cluster::ReadOutcome& outcome, bool in_cluster);

@@ -37,7 +37,12 @@ std::string RedisId(uint64_t cluster_id, uint32_t kind, cluster::NodeId node) {
 
 void AssignSlots(const cluster::Ring& ring, ClusterMap& map) {
   for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
-    for (const cluster::NodeId id : ring.PreferenceList(partition)) {
+    // The clients of one team spread their reads over all of its owners.
+    const cluster::Team& team = ring.teams().Of(partition);
+    const auto list = ring.PreferenceList(partition);
+    std::vector<cluster::NodeId> nodes(list.begin(), list.end());
+    if (ring.owners_of_all().empty()) std::ranges::copy(team.ranked, nodes.begin());
+    for (const cluster::NodeId id : nodes) {
       ClusterMap::Node* const node = FindListed(map, id);
       if (node == nullptr) continue;
       const auto first = static_cast<cluster::Slot>(partition * cluster::kSlotsPerPartition);

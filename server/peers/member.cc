@@ -212,6 +212,12 @@ void Member::LearnClientAddress(cluster::NodeId peer, ClientAddress address) {
   client_addresses_[peer] = std::move(address);
 }
 
+void Member::LearnProtocol(cluster::NodeId peer, uint16_t newest) {
+  const bool is_of_release_03 = newest == cluster::kOldestProtocol;
+  node().peers().SetOfRelease03(peer, is_of_release_03);
+  if (driver_ != nullptr) driver_->SetOfRelease03(peer, is_of_release_03);
+}
+
 cluster::Acquaintance Member::WhatIsKnownOf(cluster::NodeId peer) const {
   cluster::Acquaintance known{.run = replica_.runs().Of(peer)};
   const auto address = client_addresses_.find(peer);
@@ -315,6 +321,7 @@ bool Member::HasStaged() const {
 }
 
 void Member::Stage(Now now) {
+  if (has_peers()) node().BeforeCommit(node_->TimeOf(now));
   if (driver_ != nullptr) driver_->Stage(now);
 }
 

@@ -222,9 +222,7 @@ cluster::Membership::Report MembershipDriver::ReportOf(Now now) {
   Membership::Report report{.drained = node.repair().cleanup().IsDrained(),
                             .keys = 0,
                             .bytes = 0,
-                            .arrived = node.ring().former_home() == nullptr
-                                           ? node.repair().fetcher().Arrived()
-                                           : node.regions().home_arrival().Arrived(),
+                            .arrived = node.Arrived(),
                             .trouble = node.repair().fetcher().Trouble(now.monotonic_us)};
   for (cluster::Database database = 0; database < cluster::kMaxDatabases; ++database) {
     report.keys += store_.counts(database).keys;

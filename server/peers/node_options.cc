@@ -27,7 +27,8 @@ cluster::Node::Options NodeOptions(const ClusterOptions& options, const Config& 
   node.has_disk = !config.memory_only();
   node.write.rpc_timeout_us = node.read.rpc_timeout_us = options.rpc_timeout_us;
   node.write.deadline_us = node.read.deadline_us = options.deadline_us;
-  node.deciders.timeout_us = options.rpc_timeout_us;
+  node.teams.timeout_us = options.rpc_timeout_us;
+  node.teams.deadline_us = options.deadline_us;
   node.repair.fetcher.levels = node.lone_reads.levels = options.levels;
   node.repair.fetcher.max_bytes_per_second = config.cluster_move_bandwidth;
   node.repair.anti_entropy.every_us = config.cluster_repair_interval * cluster::kSecondUs;

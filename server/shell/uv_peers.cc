@@ -345,6 +345,7 @@ std::optional<std::string> UvPeers::OnOutgoing(UvPeerLink& link, const cluster::
   const Verdict verdict = peer.links.OnOutgoing(hello.boot_nonce, loop_.now().monotonic_us);
   if (verdict == Verdict::kCloned) return RunsTwice(hello.node);
   if (verdict == Verdict::kReplacesOther) std::exchange(peer.incoming, nullptr)->Close();
+  loop_.server().parts().member.LearnProtocol(hello.node, hello.newest_protocol);
   loop_.server().parts().member.LearnClientAddress(
       hello.node, {hello.client_host, hello.client_port, hello.client_tls_port});
   loop_.server().parts().replica.runs().Learn(hello.node, {hello.run_number, hello.boot_nonce});

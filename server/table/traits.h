@@ -62,7 +62,7 @@ enum Trait : uint32_t {
   kDropsExpiry = 1U << 19,
   // For SLOWLOG.
   kMaySleep = 1U << 20,  // DEBUG SLEEP: the time asleep counts as the command's duration
-  // Without a term any owner runs it, since it replaces its keys without reading them.
+  // It replaces its keys and answers OK, so its gateway can make it a second time.
   kOverwrites = 1U << 21,
   kListsKeys = 1U << 22,  // it reads which keys a database has
   kSelects = 1U << 23,    // SELECT: the commands behind it use another database

@@ -242,6 +242,7 @@ class TwoOwners {
     Side& side = *sides_[at];
     const int64_t began_ns = ThreadCpuNs();
     turn();
+    side.node.BeforeCommit(now());
     Commit(side);
     side.node.Committed(true, false, now());
     while (side.node.NextEvent()) {

@@ -98,9 +98,10 @@ void FormingWorld::ChooseArrivals(size_t at) {
   std::map<Partition, std::pair<uint64_t, int64_t>> arrives;
   for (const Move& move : topology.moves) {
     const auto before = RowOf(topology.owners, move.partition);
-    const bool comes = std::ranges::find(move.to, node.id) != move.to.end() &&
-                       std::ranges::find(before, node.id) == before.end();
-    if (!comes || move.step != MoveStep::kPrepare) continue;
+    // At the switch, the former team hands over to each new owner.
+    const bool gets = std::ranges::count(move.to, node.id) != 0 &&
+                      (move.step == MoveStep::kSwitch || std::ranges::count(before, node.id) == 0);
+    if (!gets) continue;
     const uint64_t epoch = topology.epochs[move.partition];
     const auto was = node.arrives.find(move.partition);
     const bool same = was != node.arrives.end() && was->second.first == epoch;

@@ -86,8 +86,7 @@ class Clients(WithRegions):
         west[1]("CONFIG", "SET", "dyn-decide-locally", "yes")
         self.assertIsNone(west[0]("SET", "local", 2, "NX"))
         west[1]("CONFIG", "SET", "dyn-decide-locally", "no")
-        west[0]("SET", "coordinated here", 1)
-        self.assertGreater(west[0].info("region0")["lag_bytes"], 0)
+        self.assertGreater(sum(node.info("region0")["lag_bytes"] for node in west), 0)
         with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics") as metrics:
             self.assertIn(b'cartwheel_region_nodes_up{to="east"} 0', metrics.read())
         with urllib.request.urlopen(f"http://127.0.0.1:{port}/status.json") as status:

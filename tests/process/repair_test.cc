@@ -102,10 +102,11 @@ TEST_F(Repair, WhatADiskLostSilentlyIsRestoredAndReported) {
   nodes_.Start(2);
   ASSERT_TRUE(nodes_.AwaitOneOf(3));
   ASSERT_TRUE(Eventually([&] { return Verify(1).contains("different: "); }, kPatience));
-  // What is read is shown, wherever, and reading takes nothing away.
+  // What a quorum reads is shown, wherever, and reading takes nothing away.
   for (const int node : {1, 2}) {
     Client client = nodes_.Connect(node);
-    for (size_t i = 0; i < kLost; i += 10) ASSERT_EQ(client.Call({"GET", Name(i)}), "v") << i;
+    for (size_t i = 0; i < kLost; i += 10)
+      ASSERT_EQ(client.Call({"DYN.QUORUM", "PR", "2", "GET", Name(i)}), "v") << i;
   }
   for (const int node : {1, 2, 3}) {
     EXPECT_EQ(nodes_.Connect(node).Call({"CONFIG", "SET", "cluster-repair-interval", "5"}), "OK");

@@ -81,8 +81,8 @@ class ClusterTester {
     for (const cluster::NodeId node : first.ring().PreferenceList(cluster::PartitionOfKey(key))) {
       nodes.push_back(static_cast<size_t>(node) - 1);
     }
-    if (first.routing().HasOneCoordinator() && first.ring().owners_of_all().size() == nodes.size())
-      std::ranges::sort(nodes);
+    const cluster::TeamId& ranked = first.ring().teams().Of(cluster::PartitionOfKey(key)).ranked;
+    for (size_t i = 0; i < ranked.size(); ++i) nodes[i] = static_cast<size_t>(ranked[i]) - 1;
     return nodes;
   }
   void HealAll() {

@@ -234,7 +234,7 @@ class World {
         judge_.Acknowledge(each.decision);
         return ++result_.acknowledged > 0;
       });
-      for (auto& [to, message] : log.TakeMessages()) {
+      for (auto& [to, message, is_whole_log] : log.TakeMessages()) {
         Packet packet{at, PlaceOf(to), node.links.at(PlaceOf(to)), team, message, {}, node.replica};
         if (const auto* const entries = EntriesOf(message))
           packet.entries.assign(entries->begin(), entries->end());

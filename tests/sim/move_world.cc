@@ -214,7 +214,7 @@ class MoveWorld {
       cluster::MemberState& state = states[IdOf(at)];
       state.epoch = machines_[at].epoch;
       state.linked = runs(at);
-      if (runs(at)) state.arrived = machines_[at].node->repair().fetcher().Arrived();
+      if (runs(at)) state.arrived = machines_[at].node->Arrived();
       state.drained =
           !changes_copies_ || (runs(at) && machines_[at].node->repair().cleanup().IsDrained());
     }
@@ -341,6 +341,7 @@ class MoveWorld {
 
   void Turn(size_t at) {
     Machine& machine = machines_[at];
+    machine.node->BeforeCommit(now());
     machine.node->Committed(machine.store->Commit().has_value(), false, now());
     if (machine.complete != machine.store->IsComplete(Moving())) {
       machine.complete = !machine.complete;

@@ -312,10 +312,4 @@ bool Node::Has(const std::string& key, cluster::Dot dot, bool may_be_forgotten) 
   return may_be_forgotten || (container && container->context.Covers(dot));
 }
 
-bool Node::HasOverruled(const std::string& key, cluster::Dot dot) {
-  const auto container = FlatRecord(server_->parts().replica, key);
-  return container && container->IsDecided() &&
-         std::ranges::count(container->versions, dot, &cluster::Version::dot) == 0;
-}
-
 }  // namespace cartwheel::sim

@@ -142,8 +142,6 @@ class Node {
   std::vector<OwedRegister::Debt> Owed();
   // Whether a write has come, in the record too unless that may have been forgotten.
   bool Has(const std::string& key, cluster::Dot dot, bool may_be_forgotten);
-  // Whether a decision has written the string, and the write is none of its versions.
-  bool HasOverruled(const std::string& key, cluster::Dot dot);
 
  private:
   struct Client {

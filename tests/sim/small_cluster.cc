@@ -149,7 +149,7 @@ void SmallCluster::Move(size_t place) {
     cluster::MemberState& state = states[IdOf(at)];
     state.epoch = members_[at].epoch;
     state.linked = state.drained = true;
-    state.arrived = driver(at).node().repair().fetcher().Arrived();
+    state.arrived = driver(at).node().Arrived();
   }
   if (!IsMoving()) SetRow(target_ = chosen.owners, partition(), owners);
   auto next = NextMoves(chosen, target_, states, {.at_once = 1, .levels = {}});

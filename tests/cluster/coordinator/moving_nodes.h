@@ -196,7 +196,8 @@ class MovingNodes : public testing::Test {
   std::optional<size_t> gone;
   std::optional<size_t> leaves;
   bool may_have_lost_writes = false;  // who starts
-  // The link breaks instead of carrying what is said then, counted from now on.
+  // The link breaks instead of carrying what is said then, counted from now on. The talk of teams
+  // does not count.
   std::optional<size_t> cuts_at_message;
   size_t messages_ = 0;
   // What nobody understands.
@@ -207,6 +208,7 @@ class MovingNodes : public testing::Test {
 
   bool Turn(size_t at) {
     Machine& machine = machines_[at];
+    machine.node->BeforeCommit(now());
     const bool committed = machine.store->Commit().has_value();
     machine.node->Committed(committed, false, now());
     while (const auto event = machine.node->NextEvent()) {
@@ -224,7 +226,7 @@ class MovingNodes : public testing::Test {
       if (output.empty() || !node_runs(other) || IsCut(at, other)) continue;
       said = true;
       bytes += output.size();
-      if (cuts_at_message && messages_++ == *cuts_at_message) {
+      if (cuts_at_message && !IsOfTeams(output) && messages_++ == *cuts_at_message) {
         Cut(at, other);
         continue;
       }
@@ -236,6 +238,12 @@ class MovingNodes : public testing::Test {
  private:
   bool node_runs(size_t at) const { return machines_[at].node != nullptr; }
   bool IsCut(size_t a, size_t b) const { return cuts_.contains(std::minmax(a, b)); }
+  static bool IsOfTeams(std::string_view output) {
+    FrameReader reader;
+    if (reader.Parse(output) != FrameReader::Status::kComplete) return false;
+    const auto message = DecodeMessage(reader.frame());
+    return std::holds_alternative<TeamTalk>(*message) || std::holds_alternative<Standing>(*message);
+  }
   void Deliver(size_t from, size_t to, std::string_view output) {
     while (!output.empty()) {
       FrameReader reader;

@@ -12,13 +12,13 @@ TEST(Promises, OutliveTheProcessButTheTermIsNotHeldAgain) {
   Promises before(*engine);
   before.Promise(7, 40);
   before.Promise(7, 39);
-  before.Hold(7);
+  before.Draw(7, 40);
   before.Stage();
   ASSERT_TRUE(engine->Commit());
   Promises after(*engine);
   EXPECT_TRUE(after.Load().empty());
   EXPECT_EQ(after.promised(7), 40U);
-  EXPECT_EQ(after.held(7), kNoTerm);
+  EXPECT_EQ(after.drawn(7), kNoTerm);
 }
 
 TEST(Promises, ADamagedOneIsNamed) {
@@ -31,15 +31,11 @@ TEST(Promises, ADamagedOneIsNamed) {
 TEST(Promises, ATermEndsBeforeItsNumbersReachTheNextOne) {
   const auto engine = storage::NewMemoryEngine();
   Promises promises(*engine);
-  promises.Promise(7, 40);
-  promises.Hold(7);
-  while (promises.HasNumbersLeft(7)) promises.Draw(7);
-  EXPECT_EQ(promises.held(7), 40U);
-  DecisionNumber last = 0;
-  while (promises.held(7) != kNoTerm) last = promises.Draw(7);
-  EXPECT_EQ(TermOf(CarriedOverBy(last)), 40U);
-  promises.Promise(7, 41);
-  EXPECT_EQ(promises.held(7), kNoTerm);
+  while (promises.HasNumbersLeft(7, 40)) promises.Draw(7, 40);
+  EXPECT_EQ(TermOf(promises.Draw(7, 40)), 40U) << "for a decision that is under way";
+  EXPECT_TRUE(promises.HasNumbersLeft(7, 41));
+  promises.Promise(7, 42);
+  EXPECT_FALSE(promises.HasNumbersLeft(7, 41));
 }
 
 }  // namespace

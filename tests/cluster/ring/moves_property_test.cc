@@ -158,12 +158,14 @@ class World {
   // What a node fetches it fetches from enough of the owners before, under the same epoch.
   void Arrive() {
     for (const Move& move : topology_.moves) {
-      if (move.step != MoveStep::kPrepare || random_.Percent(60)) continue;
+      if (random_.Percent(60)) continue;
       const Row before = RowOf(topology_.owners, move.partition);
       const uint64_t epoch = topology_.epochs[move.partition];
       for (const NodeId node : move.to) {
-        if (std::ranges::find(before, node) != before.end() || !known_.contains(node)) continue;
-        if (KnownTo(node).epochs[move.partition] != epoch) continue;
+        if (!known_.contains(node) || KnownTo(node).epochs[move.partition] != epoch) continue;
+        // The hand-over of the team's log brings no plain writes.
+        if (move.step == MoveStep::kSwitch) arrived_[node][move.partition] = epoch;
+        if (move.step == MoveStep::kSwitch || std::ranges::count(before, node) != 0) continue;
         const std::vector<NodeId> sources = WhoServe(before, move.partition, epoch);
         size_t alive = 0;
         for (const NodeId owner : before) alive += FindMember(topology_, owner)->gone ? 0 : 1;

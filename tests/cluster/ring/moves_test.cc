@@ -128,8 +128,35 @@ TEST_F(Moves, AdoptionCountsOfThoseWhoAreAwayToo) {
   EXPECT_TRUE(Next());
 }
 
+TEST_F(Moves, EndsWhenAMajorityOfTheNewTeamHasWhatTheFormerOneHasDecided) {
+  BeginWithOneMove(MoveStep::kSwitch);
+  Arrive(kA, 5);
+  Arrive(kD, 5);
+  EXPECT_FALSE(Next());
+  states_[kC].is_of_release_03 = true;
+  EXPECT_TRUE(Next()) << "that release hands nothing over";
+  states_[kC].is_of_release_03 = false;
+  Arrive(kB, 5);
+  EXPECT_TRUE(Next());
+}
+
+TEST_F(Moves, OneTeamStaysOneTeamWhileANodeIsReplaced) {
+  BeginWithOneMove();
+  for (Partition p = 0; p < kPartitions; ++p) SetRow(target_, p, std::array{kB, kC, kD});
+  do {
+    EXPECT_EQ(RingOf(topology_).teams().all().size(), 1U);
+    for (auto& [node, state] : states_) {
+      state = {.linked = true, .epoch = epoch_, .arrived = {}, .trouble = {}};
+      for (const Move& move : topology_.moves) Arrive(node, move.partition);
+    }
+  } while (Go());
+  EXPECT_EQ(topology_.owners, target_);
+}
+
 TEST_F(Moves, FromSwitchToTheNewOwnersWhenItIsAdopted) {
   BeginWithOneMove(MoveStep::kSwitch);
+  Arrive(kB, 5);
+  Arrive(kC, 5);
   for (const NodeId node : {kA, kD}) {
     states_[node].epoch = 9;
     EXPECT_FALSE(Next()) << static_cast<uint64_t>(node);
@@ -235,6 +262,7 @@ TEST_F(Moves, WhileHaltedNoneBeginButSwitchesGoOn) {
   EXPECT_TRUE(topology_.halt.starts_with("the disk?"));
   EXPECT_TRUE(DecodeTopology(EncodeTopology(topology_)).has_value());
   for (auto& [node, state] : states_) state.epoch = epoch_;
+  for (const NodeId node : switched.to) Arrive(node, switched.partition);
   ASSERT_TRUE(Go());
   EXPECT_THAT(topology_.moves, IsEmpty());
   EXPECT_FALSE(Next());

@@ -71,7 +71,8 @@ TEST(Regions, ANodeHasOnlyItsOwnRegionInThePreferenceList) {
   EXPECT_EQ(RegionsOf(topology, ring.FarHoldersOf(7)), "aaa");
   EXPECT_EQ(ring.copies(), 3);
   EXPECT_FALSE(ring.is_home());
-  EXPECT_EQ(RegionsOf(topology, ring.home_region().owners_of_all), "aaa");
+  const TeamId& home = ring.home_region().teams.Of(7).owners;
+  EXPECT_EQ(RegionsOf(topology, std::span(home.data(), home.size())), "aaa");
 }
 
 TEST(Regions, ANewOneSeesAMoveFromTheHomeWhichSeesNone) {

@@ -48,7 +48,7 @@ class Team {
     }
     if (const LogState* const state = (*this)[at].TakeUnsaved()) owner.stored = *state;
     size_t arrived = 0;
-    for (const auto& [to, message] : (*this)[at].TakeMessages()) {
+    for (const auto& [to, message, is_whole_log] : (*this)[at].TakeMessages()) {
       const size_t place = static_cast<size_t>(to) - 1;
       if (std::ranges::count(hearers, place) == 0) continue;
       (*this)[place].On(ids_[at], message);

@@ -75,6 +75,10 @@ Message WithoutItsEnd(Message message) {
   if (auto* const read = std::get_if<Read>(&message)) read->pages.reset();
   if (auto* const reply = std::get_if<ReadReply>(&message)) reply->pages.reset();
   if (auto* const promise = std::get_if<TellPromise>(&message)) promise->received.reset();
+  if (auto* const forward = std::get_if<Forward>(&message)) {
+    forward->follows = false;
+    forward->stamp = {};
+  }
   return message;
 }
 

@@ -13,8 +13,6 @@ class Decisions : public testing::Test {
   void DecideUnheard(const std::string& command) {
     ServerTester& decider = nodes_.at(first_);
     decider.Exchange("unheard", command + "\r\n");
-    nodes_.Carry(first_, decider.TakePeerOutput());
-    decider.EndTurn();
     decider.TakePeerOutput();
     nodes_.CutOff(first_);
     EXPECT_THAT(decider.Take("unheard"), testing::StartsWith("-UNCERTAIN"));
@@ -68,30 +66,32 @@ TEST_F(Decisions, AnUnacknowledgedOneDoesNotOutliveALaterTerm) {
   EXPECT_EQ(nodes_.Run(first_, "DYN.QUORUM R 3 GET k"), "(nil)");
 }
 
-// Each runs without and with its mutation, which random faults seldom find.
-class DecisionRule : public Decisions, public testing::WithParamInterface<bool> {};
-INSTANTIATE_TEST_SUITE_P(IsMutated, DecisionRule, testing::ValuesIn(WithoutAndWithFault()));
-
 // As scylladb#6299.
-TEST_P(DecisionRule, ANoKeepsTheValueThatItRestsOn) {
-  const Planted planted(GetParam() ? Mutation::kCarriesNothingOver : Mutation::kNone);
-  nodes_.Run(first_, "CONFIG SET dyn-undecided yes");  // so it does not drop the uncertain write
+TEST_F(Decisions, ANoKeepsTheValueThatItRestsOn) {
   nodes_.Run(first_, "SET k a NX");
   DecideUnheard("GETDEL k");
   EXPECT_EQ(nodes_.Run(third_, "SET k b NX"), "(nil)");
   HealAndWait();
-  EXPECT_EQ(nodes_.Run(first_, "DYN.QUORUM R 3 GET k"), GetParam() ? "(nil)" : "\"a\"");
+  EXPECT_EQ(nodes_.Run(first_, "DYN.QUORUM R 3 GET k"), "\"a\"");
 }
 
-TEST_P(DecisionRule, ADeciderResignsWhenARepairBringsALaterTerm) {
+// It runs without and with its mutation, which random faults seldom find.
+class DecisionRule : public Decisions, public testing::WithParamInterface<bool> {};
+INSTANTIATE_TEST_SUITE_P(IsMutated, DecisionRule, testing::ValuesIn(WithoutAndWithFault()));
+
+// The home was moved by force, say, and its terms are ahead.
+TEST_P(DecisionRule, TokensGrowAfterARecordHasBroughtALaterTerm) {
   const Planted planted(GetParam() ? Mutation::kIgnoresLaterTerms : Mutation::kNone);
   nodes_.Run(first_, "SET k a NX");
-  nodes_.CutOff(first_);
-  EXPECT_EQ(nodes_.Run(third_, "SET k b XX"), "OK");
-  HealAndWait();
-  const cluster::Term held =
-      nodes_.at(first_).server().parts().replica.promises().held(cluster::PartitionOfKey("k"));
-  EXPECT_EQ(held != cluster::kNoTerm, GetParam());
+  const int64_t ahead = nodes_.Ask(first_, "client", "DYN.TOKEN k a").integer +
+                        (int64_t{100} << cluster::kDecisionBits);
+  cluster::Container deleted;
+  deleted.context.Append({cluster::ActorId{7}, 1});
+  deleted.decision = static_cast<uint64_t>(ahead);
+  ASSERT_TRUE(
+      nodes_.at(first_).server().parts().replica.MergeCopy({0, "{k}other"}, deleted, {}, 0));
+  nodes_.Run(first_, "SET k b XX");
+  EXPECT_EQ(nodes_.Ask(first_, "client", "DYN.TOKEN k b").integer > ahead, !GetParam());
 }
 
 TEST_F(Decisions, ANoDoesNotUndoTheDeletionOfAPlainValue) {

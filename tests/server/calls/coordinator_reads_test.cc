@@ -61,28 +61,20 @@ TEST_F(LoneRead, OfSeveralKeysNeedsTheLeaseOfEach) {
   EXPECT_FALSE(ReadsAlone("EXISTS k other k"));
 }
 
-// The block commits between this owner's answers and those of the owner that it asks.
-TEST(ReadOfSeveralKeys, SeesABlockWholeThoughOnlyOneKeyHasALease) {
+TEST(ReadOfSeveralKeys, HasOneLeaseForAllKeysOfATeam) {
   ClusterTester nodes(3);
   nodes.Run(0, "MSET often old seldom old");
-  nodes.Run(0, "EVAL \"return 1\" 2 often seldom");
   nodes.Run(1, "GET often");
   nodes.Advance(100'000);
   nodes.at(0).Receive("writer", "MSET often new seldom new\r\n");
-  nodes.at(1).Receive("reader", "MGET often seldom\r\n");
-  nodes.Advance(1000);
-  EXPECT_THAT(nodes.at(1).Take("reader"), testing::AnyOf("*2\r\n$3\r\nold\r\n$3\r\nold\r\n",
-                                                         "*2\r\n$3\r\nnew\r\n$3\r\nnew\r\n"));
-  EXPECT_EQ(nodes.at(1).server().parts().cluster_calls->coordinator().counts().lone_reads, 0U);
+  EXPECT_EQ(nodes.at(1).Exchange("reader", "MGET often seldom\r\n"),
+            "*2\r\n$3\r\nold\r\n$3\r\nold\r\n");
+  nodes.Settle();
+  EXPECT_EQ(nodes.at(1).Exchange("reader", "MGET often seldom\r\n"),
+            "*2\r\n$3\r\nnew\r\n$3\r\nnew\r\n");
 }
 
-TEST_F(LoneRead, AnIdleOwnerKeepsFewLeases) {
-  nodes_.Advance(3'000'000);
-  EXPECT_TRUE(ReadsAlone());
-}
-
-TEST_F(LoneRead, AnIdleOwnerGivesManyLeasesUp) {
-  for (int i = 0; i < 200; ++i) nodes_.Run(third_, "GET other" + std::to_string(i));
+TEST_F(LoneRead, AnIdleOwnerGivesItsLeaseUp) {
   nodes_.Advance(500'000);
   EXPECT_TRUE(ReadsAlone());
   nodes_.Advance(2'000'000);

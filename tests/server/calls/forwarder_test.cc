@@ -66,17 +66,12 @@ class Forwards : public testing::Test {
   std::map<size_t, int64_t> worked_us_;
 };
 
-TEST_F(Forwards, NoneOvertakesASetWhoseCopyTheCoordinatorMayRefuse) {
-  const auto passed_on_at_once = [this] {
-    const uint64_t before = PartsOf(1).cluster_calls->hops().passed_on;
-    cluster_.at(1).Receive("c", "SET fresh v\r\nDEL fresh\r\n");
-    const uint64_t passed = PartsOf(1).cluster_calls->hops().passed_on - before;
-    cluster_.Advance(10 * kMs);
-    EXPECT_EQ(Replies(), "+OK\r\n:1\r\n");
-    return passed;
-  };
-  EXPECT_EQ(passed_on_at_once(), 0U);
-  EXPECT_EQ(passed_on_at_once(), 1U);
+TEST_F(Forwards, ASetAndTheWriteBehindItLeaveTogetherAndKeepTheirOrder) {
+  const uint64_t before = PartsOf(1).cluster_calls->hops().passed_on;
+  cluster_.at(1).Receive("c", "SET fresh v\r\nDEL fresh\r\n");
+  EXPECT_EQ(PartsOf(1).cluster_calls->hops().passed_on, before + 2);
+  cluster_.Advance(10 * kMs);
+  EXPECT_EQ(Replies(), "+OK\r\n:1\r\n");
 }
 
 TEST_F(Forwards, AWriteAtAProcessThatIsGoneIsUncertainAtOnce) {

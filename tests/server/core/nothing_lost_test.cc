@@ -41,13 +41,19 @@ class Nodes : public testing::Test {
     while (cluster_.NodesFor(key)[0] != nodes_[owner]) key += "+";
     return key;
   }
-  // Returns a key that these nodes do not own.
-  std::string KeyNotAt(std::string key, size_t a, size_t b) {
-    const auto is_avoided = [&](size_t node) { return node == nodes_[a] || node == nodes_[b]; };
-    for (;; key += "+") {
-      const std::vector<size_t> nodes = cluster_.NodesFor(key);
-      if (std::none_of(nodes.begin(), nodes.begin() + 3, is_avoided)) return key;
+  // Returns a key that neither node 0 nor node 1 owns. For that, nodes 1 and 2 may swap their
+  // numbers.
+  std::string KeyOfOthers(const std::string& stem) {
+    for (int i = 0; i < 2; ++i, std::swap(nodes_[1], nodes_[2])) {
+      for (std::string key = stem; key.size() < 200; key += "+") {
+        const std::vector<size_t> owners = cluster_.NodesFor(key);
+        if (std::none_of(owners.begin(), owners.begin() + 3,
+                         [&](size_t node) { return node == nodes_[0] || node == nodes_[1]; }))
+          return key;
+      }
     }
+    ADD_FAILURE() << "there is no such team";
+    return stem;
   }
   std::string Exec(size_t node, const std::vector<std::string>& lines) {
     Run(node, "MULTI");
@@ -56,7 +62,7 @@ class Nodes : public testing::Test {
   }
 
   ClusterTester cluster_;
-  const std::vector<size_t> nodes_ = cluster_.NodesFor("k");
+  std::vector<size_t> nodes_ = cluster_.NodesFor("k");
 };
 
 // ---- a damaged disk
@@ -311,8 +317,8 @@ TEST_F(StandIns, AnOldHintIsNotShown) {
 }
 
 TEST_F(StandIns, AnOldHintIsNotCopiedByItsNodeNorByAnotherThatOwnsNothing) {
+  const std::string destination = KeyOfOthers("destination");
   LeaveOldHint();
-  const std::string destination = KeyNotAt("destination", 0, 1);
   cluster_.Stall(nodes_[1]);
   EXPECT_EQ(Run(4, "COPY k " + destination), "(integer) 0");
   cluster_.Resume(nodes_[1]);
@@ -322,8 +328,8 @@ TEST_F(StandIns, AnOldHintIsNotCopiedByItsNodeNorByAnotherThatOwnsNothing) {
 TEST_F(StandIns, AnOldHintOfALargeCollectionIsNotCopiedEither) {
   std::string push = "RPUSH k";
   for (int i = 0; i < 40; ++i) push += " " + std::string(100, 'x');
+  const std::string destination = KeyOfOthers("destination");
   LeaveOldHint(push);
-  const std::string destination = KeyNotAt("destination", 0, 1);
   cluster_.Stall(nodes_[1]);
   EXPECT_EQ(Run(4, "COPY k " + destination), "(integer) 0");
   EXPECT_EQ(Run(3, "COPY k " + destination), "(integer) 0");
@@ -401,7 +407,7 @@ class NothingWasDone : public Nodes {
 };
 
 TEST_F(NothingWasDone, IsNotSaidOfAnMsetThatMayHaveWrittenAKey) {
-  const std::string other = KeyNotAt("other", 0, 1);
+  const std::string other = KeyOfOthers("other");
   for (const size_t node : {0, 2}) CutOff(node);
   cluster_.Freeze(nodes_[4]);
   const std::string reply = Run(3, "DYN.QUORUM PW 2 MSET k 1 " + other + " 1");
@@ -410,7 +416,7 @@ TEST_F(NothingWasDone, IsNotSaidOfAnMsetThatMayHaveWrittenAKey) {
 }
 
 TEST_F(NothingWasDone, IsNotSaidOfAFlushThatHasDeletedKeys) {
-  const std::string other = KeyNotAt("other", 0, 1);
+  const std::string other = KeyOfOthers("other");
   Run(2, "MSET k 1 " + other + " 1");
   CutOff(0);
   EXPECT_THAT(Run(2, "DYN.QUORUM PW 3 FLUSHALL"), StartsWith("(error) UNCERTAIN"));

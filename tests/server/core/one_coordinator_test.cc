@@ -210,7 +210,7 @@ TEST_F(OneCoordinator, ThatIsDeposedUnawaresAnswersNoScriptFromItsLease) {
   EXPECT_THAT(Run(0, look), StartsWith("(error)"));
 }
 
-TEST_F(OneCoordinator, PopsFromManyListsWithOneRead) {
+TEST_F(OneCoordinator, PopsFromManyListsWithoutARead) {
   std::string pop = "BRPOP";
   for (int i = 0; i < 100; ++i) pop += " q" + std::to_string(i);
   Run(1, "RPUSH q99 a b");
@@ -218,7 +218,7 @@ TEST_F(OneCoordinator, PopsFromManyListsWithOneRead) {
   cluster_.Advance(100'000);
   const uint64_t before = Count(0, "quorum_reads:");
   EXPECT_EQ(Run(1, pop + " 0"), "1) \"q99\"\n2) \"a\"");
-  EXPECT_EQ(Count(0, "quorum_reads:"), before + 1);
+  EXPECT_EQ(Count(0, "quorum_reads:"), before);
 }
 
 TEST_F(OneCoordinator, ServesABlockedClientFromTheKeyThatWasFilledFirst) {

@@ -427,27 +427,17 @@ TEST(BlocksInCluster, WhatATransactionWroteReachesEachReplicaInOneMessage) {
     EXPECT_EQ(cluster.Run(owners[0], command), "QUEUED");
   }
   node.Receive("client", "EXEC\r\n");
-  // Until the answers about the keys are there: then the copies go out.
   std::map<cluster::NodeId, std::string> said;
-  for (int turn = 0; turn < 10; ++turn) {
+  for (int turn = 0; turn < 10 && Count<cluster::TeamTalk>(said).empty(); ++turn) {
+    cluster.Carry(owners[0], said);
     node.EndTurn();
     said = node.TakePeerOutput();
-    if (!Count<cluster::Replicate>(said).empty()) break;
-    cluster.Carry(owners[0], said);
   }
-  EXPECT_THAT(Count<cluster::Replicate>(said), testing::ElementsAre(2, 2));
-
-  // Were one answer to come without the other, only one of the keys would go to another node.
-  ServerTester& replica = cluster.at(owners[1]);
-  cluster::FrameReader reader;
-  std::string_view rest = said[ClusterTester::IdOf(owners[1])];
-  for (; reader.Parse(rest) == cluster::FrameReader::Status::kComplete;
-       rest.remove_prefix(reader.consumed())) {
-    replica.server().ReceiveFromPeer(ClusterTester::IdOf(owners[0]),
-                                     *cluster::DecodeMessage(reader.frame()), replica.now());
-  }
-  replica.EndTurn();
-  EXPECT_THAT(Count<cluster::Stored>(replica.TakePeerOutput()), testing::ElementsAre(2));
+  EXPECT_THAT(Count<cluster::TeamTalk>(said), testing::ElementsAre(1, 1));
+  EXPECT_THAT(Count<cluster::Replicate>(said), testing::IsEmpty());
+  cluster.Carry(owners[0], said);
+  EXPECT_EQ(cluster.at(owners[1]).Exchange("reader", "DYN.QUORUM R 1 MGET {t}a {t}b\r\n"),
+            "*2\r\n$1\r\n2\r\n$1\r\n2\r\n");
 }
 
 TEST(BlocksInCluster, ATransactionOfOneSlotIsAnsweredAsByOneNode) {

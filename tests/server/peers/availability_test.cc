@@ -24,6 +24,10 @@ class Starting : public testing::Test {
     return cluster_.at(gateway_).server().parts().member.node().routing().CoordinatorOf({0, "k"});
   }
 
+  testing::Matcher<cluster::NodeId> IsAnotherOwner() const {
+    return testing::AnyOf(ClusterTester::IdOf(nodes_[1]), ClusterTester::IdOf(nodes_[2]));
+  }
+
   ClusterTester cluster_{5};
   const std::vector<size_t> nodes_ = cluster_.NodesFor("k");
   const size_t starts_ = nodes_[0];
@@ -31,7 +35,7 @@ class Starting : public testing::Test {
 };
 
 TEST_F(Starting, CommandsGoToOtherOwnersUntilTheNodeHasAllItsLinks) {
-  EXPECT_EQ(Coordinator(), ClusterTester::IdOf(nodes_[1]));
+  EXPECT_THAT(Coordinator(), IsAnotherOwner());
   EXPECT_EQ(cluster_.Run(gateway_, "GET k"), "\"v\"");
   cluster_.HealAll();
   EXPECT_EQ(Coordinator(), ClusterTester::IdOf(starts_));
@@ -39,7 +43,7 @@ TEST_F(Starting, CommandsGoToOtherOwnersUntilTheNodeHasAllItsLinks) {
 
 TEST_F(Starting, AMemberThatIsAwayHoldsItUpForOneSecond) {
   cluster_.Advance(900 * kMillisecond);
-  EXPECT_EQ(Coordinator(), ClusterTester::IdOf(nodes_[1]));
+  EXPECT_THAT(Coordinator(), IsAnotherOwner());
   cluster_.Advance(200 * kMillisecond);
   EXPECT_EQ(Coordinator(), ClusterTester::IdOf(starts_));
 }
@@ -53,7 +57,7 @@ TEST_F(Starting, TheNodeIsChosenIfNoOtherOwnerAnswers) {
 TEST_F(Starting, APeerThatMissedStartedHearsItAgain) {
   cluster_.HealAll();
   cluster_.at(gateway_).server().PeerUp(ClusterTester::IdOf(starts_), cluster_.at(gateway_).now());
-  EXPECT_EQ(Coordinator(), ClusterTester::IdOf(nodes_[1]));
+  EXPECT_THAT(Coordinator(), IsAnotherOwner());
   cluster_.Advance(600 * kMillisecond);
   EXPECT_EQ(Coordinator(), ClusterTester::IdOf(starts_));
 }

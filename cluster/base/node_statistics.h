@@ -3,6 +3,8 @@
 
 #include <cstdint>
 
+#include "cluster/base/refusal.h"
+
 namespace cartwheel::cluster {
 
 struct NodeStatistics {
@@ -27,6 +29,14 @@ struct NodeStatistics {
   uint64_t refused_stale = 0;
   uint64_t deltas_refused = 0;
   uint64_t changes_in_place = 0;  // of other nodes, made in the stored bytes here
+  uint64_t take_overs = 0;
+  uint64_t writes_taken_back = 0;
+
+  void NoteCopy(Refusal refusal) {
+    ++(refusal == Refusal::kNone         ? copies_applied
+       : refusal == Refusal::kNeedsWhole ? deltas_refused
+                                         : copies_refused);
+  }
 };
 
 }  // namespace cartwheel::cluster

@@ -1,0 +1,58 @@
+#include "cluster/decision/catch_up.h"
+
+#include "storage/mutation.h"
+
+namespace cartwheel::cluster {
+
+bool CatchUp::Has(Partition partition, const OwnerWord& word) const {
+  return context_.store.VnodeOf(partition).received.Includes(word.received);
+}
+
+void CatchUp::On(NodeId from, const Holdings& message, int64_t now_us) {
+  if (!message.is_of_all && !HasHeard(from)) return;
+  Follower& follower = followers_[from];
+  for (const auto& [partition, epoch, word] : message.words.partitions) {
+    if (!context_.store.Owns(partition)) continue;
+    context_.store.promises().Promise(partition, word.promised);
+    follower.complete[partition] = !word.rebuilding;
+    if (word.rebuilding || Has(partition, word)) {
+      follower.missing.erase(partition);
+    } else {
+      follower.missing.try_emplace(partition, Missing{{}, now_us}).first->second.word = word;
+    }
+  }
+}
+
+bool CatchUp::IsCurrent(Partition partition, size_t owners) {
+  if (IsPlanted(Mutation::kRunsBeforeCaughtUp)) return true;
+  size_t vouching = 1;
+  for (auto& [node, follower] : followers_) {
+    if (const auto missing = follower.missing.find(partition); missing != follower.missing.end()) {
+      if (!Has(partition, missing->second.word)) return false;
+      follower.missing.erase(missing);
+    }
+    vouching += follower.complete[partition] ? 1 : 0;
+  }
+  return vouching >= owners && context_.store.IsComplete(partition);
+}
+
+// Copies and hints that are on their way mostly bring the dots, and cost less than a comparison.
+bool CatchUp::FetchMissing(const PartitionSet& leaving, int64_t now_us) {
+  constexpr int64_t kOnTheirWayUs = 500'000;
+  bool misses_any = false;
+  for (auto& [node, follower] : followers_) {
+    std::erase_if(follower.missing, [this](const auto& each) {
+      return !context_.store.Owns(each.first) || Has(each.first, each.second.word);
+    });
+    for (const auto& [partition, missing] : follower.missing) {
+      const bool is_due =
+          context_.anti_entropy.is_on() && now_us >= missing.since_us + kOnTheirWayUs;
+      if (leaving[partition] || is_due)
+        context_.anti_entropy.CatchUp(partition, node, missing.word, now_us);
+    }
+    misses_any |= !follower.missing.empty();
+  }
+  return misses_any;
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,66 @@
+#include "cluster/decision/hand_over.h"
+
+#include "storage/mutation.h"
+
+namespace cartwheel::cluster {
+
+std::span<const NodeId> HeirsOf(const Ring& ring, Partition partition) {
+  if (ring.IsSwitched(partition)) return ring.OwnersOf(partition);
+  if (ring.former_home() == &ring.own_region()) return ring.home_region().holders[partition];
+  return {};
+}
+
+// A later word names plain writes that may be on their way, so the first one stays for a while.
+void Arrivals::On(NodeId from, const HandOver& message, int64_t now_us) {
+  for (const auto& [partition, epoch, word] : message.words.partitions) {
+    if (epoch < context_.ring.EpochOf(partition)) continue;
+    const auto [at, is_new] = awaited_.try_emplace(partition);
+    Awaited& awaited = at->second;
+    if (is_new || awaited.from != from || awaited.epoch != epoch ||
+        now_us >= awaited.since_us + context_.options.deadline_us)
+      awaited = {from, epoch, word, now_us};
+  }
+  next_us_ = now_us;
+}
+
+void Arrivals::RingChanged() {
+  const Ring& ring = context_.ring;
+  std::erase_if(awaited_,
+                [&](const auto& each) { return each.second.epoch < ring.EpochOf(each.first); });
+  std::erase_if(arrived_,
+                [&](const auto& each) { return each.second.first != ring.EpochOf(each.first); });
+  next_us_ = 0;
+}
+
+bool Arrivals::OnTime(int64_t now_us) {
+  if (now_us < NextDeadline()) return false;
+  next_us_ = now_us + context_.options.retry_us;
+  Replica& store = context_.store;
+  return std::erase_if(awaited_, [&](const auto& each) {
+           const auto& [partition, awaited] = each;
+           if (awaited.epoch != context_.ring.EpochOf(partition)) return false;
+           if (!store.Owns(partition)) return true;
+           if (!store.IsComplete(partition)) return false;
+           if (!store.VnodeOf(partition).received.Includes(awaited.word.received) &&
+               !IsPlanted(Mutation::kMovesHomeAtOnce)) {
+             if (now_us >= awaited.since_us + context_.options.retry_us)
+               context_.anti_entropy.CatchUp(partition, awaited.from, awaited.word, now_us);
+             return false;
+           }
+           store.promises().Promise(partition, awaited.word.promised);
+           arrived_[partition] = {awaited.epoch, store.ActorOf(partition)};
+           return true;
+         }) > 0;
+}
+
+// A vnode that has lost data since has another actor.
+PartitionSet Arrivals::Arrived() const {
+  PartitionSet arrived;
+  for (const auto& [partition, at] : arrived_) {
+    const Vnode& vnode = context_.store.VnodeOf(partition);
+    arrived[partition] = !vnode.rebuilding && vnode.actor == at.second;
+  }
+  return arrived;
+}
+
+}  // namespace cartwheel::cluster

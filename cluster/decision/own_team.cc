@@ -1,0 +1,411 @@
+#include "cluster/decision/own_team.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/decision/hand_over.h"
+#include "storage/check.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::cluster {
+
+OwnTeam::OwnTeam(const TeamContext& context, Duties duties, bool has_lost_data)
+    : context_(context),
+      duties_(std::move(duties)),
+      id_(duties_.team.owners),
+      replica_(context, id_, has_lost_data) {
+  Load();
+  replica_.TakeBack();
+}
+
+void OwnTeam::Load() {
+  storage::Check(!office_, "a coordinator has resigned before its log is loaded");
+  replica_.Load(duties_.gone);
+  replica_.log().SetEpoch(context_.ring.epoch());
+  committed_end_ = replica_.log().state().log.end();
+  others_.clear();
+  for (const NodeId owner : id_) {
+    if (owner != context_.self && !std::ranges::binary_search(duties_.gone, owner))
+      others_.push_back(owner);
+  }
+  linked_.clear();
+  peer_changes_ = UINT64_MAX;
+}
+
+void OwnTeam::SetDuties(Duties duties, Time now) {
+  const bool has_other_majority = duties.gone != duties_.gone;
+  const bool has_new_epoch = duties.epoch != duties_.epoch;
+  duties_ = std::move(duties);
+  if (has_other_majority) StartAnew(now);
+  replica_.log().SetEpoch(context_.ring.epoch());
+  if (has_new_epoch) election_.Hasten();
+}
+
+void OwnTeam::StartAnew(Time now) {
+  Resign();
+  election_.GiveUp(now.monotonic_us);
+  replica_.Stage(now);
+  Load();
+}
+
+// ---- decisions
+
+bool OwnTeam::IsOutdated() const {
+  return office_->needs_new_term || !replica_.log().MayDecideSince(duties_.epoch);
+}
+
+bool OwnTeam::MayDecide(Partition partition) const {
+  return office_ && duties_.serving[partition] && replica_.is_established() &&
+         replica_.log().MayDecideSince(duties_.epoch) && context_.store.IsComplete(partition) &&
+         context_.store.promises().promised(partition) <= office_->term;
+}
+
+bool OwnTeam::Enter(Partition partition) {
+  if (office_) {
+    const bool has_numbers = context_.store.promises().HasNumbersLeft(partition, office_->term);
+    office_->needs_new_term |= !has_numbers && duties_.serving[partition];
+    if (!IsOutdated() && MayDecide(partition) && (successors_.empty() || !office_->has_had_turn)) {
+      ++office_->deciding;
+      return true;
+    }
+  }
+  is_awaited_ |= duties_.serving[partition] && (context_.store.IsComplete(partition) ||
+                                                context_.collector.CompleteIfAllIsHere(partition));
+  return false;
+}
+
+void OwnTeam::Leave() {
+  if (office_ && office_->deciding > 0) --office_->deciding;
+}
+
+bool OwnTeam::IsCurrent(Partition partition, size_t owners) {
+  return office_ && replica_.is_established() && replica_.log().MayDecideSince(duties_.epoch) &&
+         catch_up_.IsCurrent(partition, std::max(owners, replica_.log().majority()));
+}
+
+void OwnTeam::Add(RequestId write, const KeyRef& ref, const Effect& effect, std::string_view delta,
+                  Time now) {
+  storage::Check(office_.has_value(), "only a coordinator decides");
+  carried_.Add(replica_.Add(ref, effect, delta), write, now.monotonic_us);
+}
+
+bool OwnTeam::Carries(NodeId node) const {
+  return office_ && std::ranges::binary_search(linked_, node) && context_.peers.IsWell(node);
+}
+
+bool OwnTeam::IsStalled(int64_t now_us) const {
+  if (!replica_.has_open_keys()) return false;
+  return !office_ || (office_->waits_since_us != 0 &&
+                      now_us >= office_->waits_since_us + context_.options.timeout_us);
+}
+
+bool OwnTeam::NoteWrite(Partition partition, NodeId by) {
+  if (!watcher_ || watcher_->node == by || IsPlanted(Mutation::kKeepsForeignWritesSecret))
+    return false;
+  watcher_->news.set(partition);
+  return true;
+}
+
+// ---- inputs
+
+void OwnTeam::On(NodeId from, TeamMessage message, Time now) {
+  FollowLinks();
+  if (!std::ranges::binary_search(linked_, from)) return;
+  std::visit(
+      [&]<typename Word>(Word& word) {
+        if constexpr (std::is_same_v<Word, Sounding>) {
+          successors_[from] = word.round;
+        } else if constexpr (std::is_same_v<Word, Sounded>) {
+          election_.On(from, word);
+        } else if constexpr (std::is_same_v<Word, AskHoldings>) {
+          if (word.term >= replica_.log().state().promised) watcher_ = {from, word.term};
+        } else if constexpr (std::is_same_v<Word, Holdings>) {
+          if (word.term != term()) return;
+          catch_up_.On(from, word, now.monotonic_us);
+          office_->fetch_us =
+              std::min(office_->fetch_us, now.monotonic_us + context_.options.retry_us);
+        } else if constexpr (!std::is_same_v<Word, HandOver>) {
+          if constexpr (std::is_same_v<Word, LogAck>) {
+            if (word.term == term()) carried_.On(from, word, message.epoch);
+          } else if (std::is_same_v<Word, LogPrepare> || replica_.log().state().has_lost_data) {
+            OwnAnswer(0);
+          }
+          replica_.On(from, std::move(word), now);
+        }
+      },
+      message.word);
+}
+
+// A peer that is silent gets no plain writes either, so the deltas of the log would not fit there.
+void OwnTeam::FollowLinks() {
+  const Peers& peers = context_.peers;
+  if (std::exchange(peer_changes_, peers.changes()) == peers.changes()) return;
+  for (const NodeId other : others_) {
+    const bool follows = peers.Answers(other) && !peers.IsOfRelease03(other);
+    const auto at = std::ranges::lower_bound(linked_, other);
+    if (follows == (at != linked_.end() && *at == other)) continue;
+    if (!follows) {
+      PeerDown(other);
+      continue;
+    }
+    linked_.insert(at, other);
+    replica_.log().PeerUp(other);
+    election_.Hasten();
+    if (!office_) continue;
+    carried_.PeerUp(other);
+    office_->ask_us = 0;
+  }
+}
+
+void OwnTeam::PeerDown(NodeId peer) {
+  if (!context_.peers.IsLinked(peer) && watcher_ && watcher_->node == peer) watcher_.reset();
+  const auto at = std::ranges::find(linked_, peer);
+  if (at == linked_.end()) return;
+  linked_.erase(at);
+  replica_.log().PeerDown(peer);
+  election_.PeerDown(peer);
+  election_.Hasten();
+  catch_up_.Forget(peer);
+  carried_.PeerDown(peer);
+  successors_.erase(peer);
+}
+
+void OwnTeam::AskAgain(NodeId node) {
+  if (office_ && std::ranges::binary_search(linked_, node))
+    context_.Send(node, id_, AskHoldings{office_->term});
+}
+
+void OwnTeam::Postpone(int64_t by_us) {
+  election_.Postpone(by_us);
+  if (office_ && office_->waits_since_us != 0) office_->waits_since_us += by_us;
+}
+
+void OwnTeam::Resign() {
+  replica_.Resign();
+  EndOffice(UINT64_MAX);
+}
+
+void OwnTeam::EndOffice(LogIndex stored) {
+  if (!office_) return;
+  office_.reset();
+  carried_.End(stored, context_.ring.epoch());
+  catch_up_.ForgetAll();
+}
+
+// ---- what follows from the inputs
+
+void OwnTeam::Advance(Time now) {
+  next_us_ = INT64_MAX;
+  FollowLinks();
+  FollowRole(now);
+  if (office_) Coordinate(*office_, now);
+  if (!office_) {
+    Follow(now);
+    FollowRole(now);
+    if (office_) WakeAt(now.monotonic_us);
+  }
+  is_awaited_ = false;
+}
+
+void OwnTeam::FollowRole(Time now) {
+  if (!replica_.ApplyChosen(now)) WakeAt(now.monotonic_us + context_.options.retry_us);
+  const TeamLog& log = replica_.log();
+  if (office_ && (!log.coordinates() || log.term() != office_->term)) EndOffice(UINT64_MAX);
+  if (!office_ && log.coordinates()) {
+    office_ = Office{.term = log.term()};
+    watcher_.reset();
+    for (const NodeId follower : linked_) carried_.PeerUp(follower);
+    election_.Advance({replica_.log(), others_, {}}, now);
+    ++context_.statistics.take_overs;
+  }
+  if (office_) carried_.Choose(log.state().applied);
+}
+
+// ---- a coordinator
+
+void OwnTeam::Coordinate(Office& office, Time now) {
+  const int64_t now_us = now.monotonic_us;
+  const LogIndex applied = replica_.log().state().applied;
+  const bool has_gone_on = std::exchange(office.applied, applied) != applied;
+  if (has_gone_on || office.waits_since_us == 0) office.waits_since_us = now_us;
+  if (!replica_.has_unchosen()) office.waits_since_us = 0;
+  if (MustResign(office, now_us)) {
+    if (IsOutdated()) election_.Hasten();
+    return Resign();
+  }
+  KeepFollowersInStep(office, now_us);
+  if (duties_.leaving.any() && !IsOutdated() && replica_.log().IsSealed(duties_.epoch))
+    HandOverLeaving(office, now_us);
+}
+
+bool OwnTeam::MustResign(Office& office, int64_t now_us) {
+  const TeamLog& log = replica_.log();
+  if (office.waits_since_us != 0) {
+    const int64_t due_us = office.waits_since_us + context_.options.deadline_us;
+    if (now_us >= due_us || linked_.size() + 1 < log.majority()) return true;
+    WakeAt(due_us);
+  }
+  if (successors_.empty() && !IsOutdated()) {
+    office.leaves_by_us = 0;
+    return false;
+  }
+  if (office.leaves_by_us == 0) office.leaves_by_us = now_us + context_.options.patience_us;
+  WakeAt(now_us + context_.options.retry_us / 10);
+  const bool is_idle = office.deciding == 0 && (office.has_had_turn || IsOutdated());
+  return !replica_.has_unchosen() && (is_idle || now_us >= office.leaves_by_us);
+}
+
+void OwnTeam::KeepFollowersInStep(Office& office, int64_t now_us) {
+  TeamLog& log = replica_.log();
+  const int64_t heartbeat_us = context_.options.heartbeat_us;
+  const bool has_entries = replica_.has_unchosen() || !log.state().log.entries.empty();
+  if (office.heartbeat_us != 0 && now_us >= office.heartbeat_us) {
+    log.Heartbeat();
+    office.heartbeat_us = 0;
+  }
+  if (office.heartbeat_us == 0 && has_entries) office.heartbeat_us = now_us + heartbeat_us;
+  if (office.heartbeat_us != 0) WakeAt(office.heartbeat_us);
+
+  if (now_us >= office.ask_us) {
+    office.ask_us = now_us + context_.options.timeout_us;
+    for (const NodeId follower : linked_) {
+      if (!catch_up_.HasHeard(follower)) AskAgain(follower);
+    }
+    // Only a term that all owners promise takes in one that has lost data.
+    const auto is_complete = [this](NodeId node) {
+      return context_.copies.IsCompleteIn(node, duties_.team.partitions);
+    };
+    office.needs_new_term |= linked_ == others_ && std::ranges::any_of(log.Excluded(), is_complete);
+  }
+  if (now_us >= office.fetch_us)
+    office.fetch_us =
+        catch_up_.FetchMissing(duties_.leaving, now_us) ? now_us + heartbeat_us : INT64_MAX;
+  WakeAt(office.fetch_us);
+}
+
+// Each time with the partitions in which this node is current by then, until the ring has changed.
+void OwnTeam::HandOverLeaving(Office& office, int64_t now_us) {
+  if (now_us < office.hand_over_us) return WakeAt(office.hand_over_us);
+  const TeamOptions& options = context_.options;
+  const bool may_be_open = (duties_.leaving & duties_.serving).any() && replica_.has_open_keys();
+  if (may_be_open && !context_.quiet.Allows()) return WakeAt(now_us + options.retry_us);
+  office.hand_over_pause_us =
+      std::clamp(2 * office.hand_over_pause_us, options.retry_us, options.deadline_us / 2);
+  WakeAt(office.hand_over_us = now_us + office.hand_over_pause_us);
+  std::map<NodeId, HandOver> messages;
+  for (const Partition partition : ListOf(duties_.leaving)) {
+    if (!catch_up_.IsCurrent(partition, replica_.log().majority())) continue;
+    OwnerWord word = context_.store.WordOn(partition);
+    if (!IsPlanted(Mutation::kHandsOverNoTerm))
+      word.promised = std::max(word.promised, office.term);
+    for (const NodeId heir : HeirsOf(context_.ring, partition))
+      messages[heir].words.partitions.push_back(
+          {partition, context_.ring.EpochOf(partition), word});
+  }
+  for (auto& [heir, message] : messages) {
+    heir == context_.self ? context_.arrivals.On(heir, message, now_us)
+                          : context_.Send(heir, id_, std::move(message));
+  }
+}
+
+// ---- any other owner
+
+void OwnTeam::Follow(Time now) {
+  const int64_t now_us = now.monotonic_us;
+  if (replica_.has_open_keys()) {
+    if (now_us < take_back_us_) return WakeAt(take_back_us_);
+    replica_.TakeBack();
+  }
+  const auto advance = [&] {
+    if (election_.is_under_way()) election_.Advance({replica_.log(), others_, OwnAnswer(0)}, now);
+  };
+  advance();
+  if (replica_.log().coordinates()) return;
+  std::erase_if(successors_, [this](const auto& each) {
+    if (!election_.GivesWayTo(each.first)) return false;
+    context_.Send(each.first, id_, OwnAnswer(each.second));
+    return true;
+  });
+  const bool reaches_majority = linked_.size() + 1 >= replica_.log().majority();
+  const bool wants_term =
+      !election_.is_under_way() && reaches_majority && (is_awaited_ || IsChosenToCoordinate());
+  if (wants_term && election_.MayBegin(is_awaited_, now_us)) {
+    election_.Begin(now_us);
+    advance();
+  }
+  if (wants_term || election_.is_under_way()) WakeAt(now_us + context_.options.retry_us);
+}
+
+// An owner of release 0.3 finishes neither the entries of a log nor a hand-over.
+bool OwnTeam::IsChosenToCoordinate() const {
+  if (duties_.team.partitions.none()) return false;
+  const NodeId chosen = context_.choice.Of(duties_.team, {id_.data(), id_.size()});
+  return chosen == context_.self ||
+         (context_.peers.IsOfRelease03(chosen) && replica_.has_unchosen());
+}
+
+// It also tells the log of the terms of its partitions, and whether they are complete. The members
+// of a new cluster begin by rebuilding, and clients should not wait for that.
+Sounded OwnTeam::OwnAnswer(uint64_t round) {
+  TeamLog& log = replica_.log();
+  Replica& store = context_.store;
+  Term highest = kNoTerm;
+  bool is_complete = log.state().has_lost_data;
+  for (Partition partition = 0; partition < kPartitions; ++partition) {
+    if (!duties_.team.partitions[partition]) continue;
+    is_complete = is_complete && (store.IsComplete(partition) ||
+                                  context_.collector.CompleteIfAllIsHere(partition));
+    highest = std::max(highest, store.promises().promised(partition));
+  }
+  if (is_complete) log.NoteComplete();
+  if (highest > log.state().promised) log.Inherit(highest);
+  using Vote = Sounded::Vote;
+  return {round, log.highest_term(),
+          !log.state().has_lost_data ? Vote::kCounts
+          : is_complete              ? Vote::kNeedsAll
+                                     : Vote::kRebuilds};
+}
+
+void OwnTeam::TellHoldings() {
+  if (!watcher_ || (!watcher_->wants_all && watcher_->news.none())) return;
+  if (watcher_->term < replica_.log().state().promised) return watcher_.reset();
+  Holdings holdings{.term = watcher_->term, .is_of_all = std::exchange(watcher_->wants_all, false)};
+  const PartitionSet news = std::exchange(watcher_->news, {});
+  for (const Partition partition : ListOf(holdings.is_of_all ? duties_.team.partitions : news)) {
+    if (context_.store.Owns(partition))
+      holdings.words.partitions.push_back(
+          {partition, context_.ring.EpochOf(partition), context_.store.WordOn(partition)});
+  }
+  context_.Send(watcher_->node, id_, std::move(holdings));
+}
+
+// ---- the end of a turn
+
+bool OwnTeam::Stage(Time now) {
+  const bool has_changed = replica_.Stage(now);
+  if (!office_) return has_changed;
+  office_->has_had_turn |= replica_.is_established();
+  carried_.Choose(replica_.log().state().applied);
+  return has_changed;
+}
+
+// The holdings go first, so the coordinator has them when it learns that its term is established.
+// A disk that fails for good is not asked to take the open entries back in every turn.
+void OwnTeam::Committed(bool committed, Time now) {
+  if (committed) {
+    failed_commits_ = 0;
+    committed_end_ = replica_.log().state().log.end();
+    TellHoldings();
+    replica_.SendMessages();
+    if (office_)
+      carried_.TellReceipts(context_.ring.epoch(), now.monotonic_us - context_.options.deadline_us);
+    return;
+  }
+  EndOffice(committed_end_);
+  election_.GiveUp(now.monotonic_us);
+  Load();
+  take_back_us_ = now.monotonic_us + (failed_commits_++ == 0 ? 0 : context_.options.deadline_us);
+  WakeAt(take_back_us_);
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,350 @@
+#include "cluster/decision/team_replica.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "cluster/replica/take_copy.h"
+#include "cluster/replica/undo.h"
+#include "cluster/wire/message_fields.h"
+#include "storage/check.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::cluster {
+namespace {
+
+std::span<const NodeId> SpanOf(const TeamId& nodes) {
+  return {nodes.data(), nodes.size()};
+}
+
+std::vector<std::string_view> UnappliedOf(const LogState& state) {
+  const std::deque<std::string>& entries = state.log.entries;
+  return {entries.begin() + static_cast<ptrdiff_t>(state.applied - state.log.start), entries.end()};
+}
+
+bool OnlyDeletes(const LoggedWrite& write) {
+  MessageReader in(write.body);
+  return in.Value().IsDeleted();
+}
+
+}  // namespace
+
+TeamReplica::TeamReplica(const TeamContext& context, const TeamId& team, bool has_lost_data)
+    : context_(context),
+      team_(team),
+      has_lost_unstored_(has_lost_data),
+      disk_(context.store.engine(), team) {}
+
+TeamReplica::~TeamReplica() {
+  CloseKeys(UINT64_MAX);
+}
+
+// ---- the disk
+
+void TeamReplica::Load(const TeamId& gone) {
+  CloseKeys(UINT64_MAX);
+  entry_ = {};
+  has_writes_ = false;
+  own_after_ = UINT64_MAX;
+  stored_rewrites_ = 0;
+  const uint64_t losses = context_.store.losses_of_disk();
+  std::optional<TeamStore::Loaded> stored = disk_.Load();
+  is_unstored_ = !stored || stored->losses != losses;
+  if (!stored) stored = {.log = {.has_lost_data = has_lost_unstored_}, .losses = losses};
+  stored->log.has_lost_data |= stored->losses != losses;
+  images_ = std::move(stored->images);
+  if (IsPlanted(Mutation::kForgetsBeforeImages)) images_.clear();
+  for (EntryImages& images : images_) context_.store.open_keys().Reopen(images.taken, gathering_);
+  log_.emplace(context_.self, SpanOf(team_), std::move(stored->log), SpanOf(gone));
+}
+
+// A node that has missed the end of the team may have an earlier log, which must lose against
+// this one if the team comes to be again.
+void TeamReplica::Dissolve(bool keeps_terms) {
+  Resign();
+  if (!keeps_terms) return disk_.Erase();
+  LogState state = log_->state();
+  state.applied = state.log.start = state.log.end();
+  state.log.entries.clear();
+  disk_.ForgetEntries();
+  Store(state);
+}
+
+bool TeamReplica::Stage(Time now) {
+  CloseEntry();
+  ApplyChosen(now);
+  is_unstored_ |= log_->TakeUnsaved() != nullptr;
+  if (!is_unstored_) return false;
+  Store(log_->state());
+  return true;
+}
+
+void TeamReplica::Store(const LogState& state) {
+  if (std::exchange(stored_rewrites_, log_->rewrites()) != log_->rewrites()) disk_.ForgetEntries();
+  for (LogIndex last = disk_.KeepEntriesAfter(state.log.start); last < state.log.end(); ++last) {
+    const std::string_view entry = state.log.entries[last - state.log.start];
+    const bool is_in_replica = last < state.applied || !images_.empty();
+    disk_.AddEntry(is_in_replica && log_->is_chosen_at_arrival() ? NamesOfEntry(entry) : entry);
+  }
+  disk_.Stage(state, context_.store.losses_of_disk(), images_);
+  is_unstored_ = false;
+}
+
+// ---- open entries
+
+LogIndex TeamReplica::Add(const KeyRef& ref, const Effect& effect, std::string_view delta) {
+  using Form = LoggedWrite::Form;
+  storage::Check(is_established(), "a decision runs on all that earlier terms have left");
+  const bool takes_deltas = log_->is_chosen_at_arrival();
+  storage::Check(takes_deltas || !effect.is_in_place, "an entry that waits in a log is whole");
+  const Form form = effect.is_in_place               ? Form::kDeltaInPlace
+                    : takes_deltas && !delta.empty() ? Form::kDelta
+                                                     : Form::kCopy;
+  const std::string_view body = form == Form::kCopy ? std::string_view(effect.copy) : delta;
+  // Only a failed read leaves dots without a copy, and the commit fails with it.
+  if (!effect.dots.empty() && !body.empty()) entry_.Add(ref, effect.dots, effect.pages, form, body);
+  has_writes_ = true;
+  return log_->state().log.end() + 1;
+}
+
+void TeamReplica::CloseEntry() {
+  if (std::exchange(has_writes_, false)) log_->Add(entry_.Take());
+  if (gathering_.empty()) return;
+  images_.push_back({log_->state().log.end(), gathering_.Take()});
+  is_unstored_ = true;
+}
+
+void TeamReplica::CloseKeys(LogIndex up_to) {
+  OpenKeys& keys = context_.store.open_keys();
+  for (; !images_.empty() && images_.front().index <= up_to; images_.pop_front()) {
+    keys.Close(images_.front().taken);
+    is_unstored_ = true;
+  }
+  if (up_to == UINT64_MAX) keys.Close(gathering_.Take());
+}
+
+void TeamReplica::Resign() {
+  CloseEntry();
+  log_->Resign();
+  TakeBack();
+}
+
+void TeamReplica::TakeBack() {
+  storage::Check(!log_->coordinates() && !has_writes_, "only a former coordinator takes back");
+  own_after_ = UINT64_MAX;
+  CloseEntry();
+  if (images_.empty()) return;
+  std::vector<std::string_view> open = UnappliedOf(log_->state());
+  writes_.clear();
+  for (const std::string_view entry : open) ParseEntry(entry, writes_);
+  std::map<Partition, DotList> withdrawn;
+  for (const LoggedWrite& write : writes_) {
+    DotList& dots = withdrawn[PartitionOfKey(write.ref.key)];
+    dots.insert(dots.end(), write.dots.begin(), write.dots.end());
+  }
+  context_.statistics.writes_taken_back += writes_.size();
+
+  std::string whole;
+  MakeWhole(open, whole);
+  for (size_t i = 0; i < open.size(); ++i)
+    log_->Rewrite(log_->state().applied + 1 + i, std::string(open[i]));
+
+  const std::deque<EntryImages> undone = std::exchange(images_, {});
+  std::vector<BeforeImage> images;
+  for (const EntryImages& each : undone) {
+    context_.store.open_keys().Close(each.taken);
+    ParseBeforeImages(each.taken.bytes, images);
+  }
+  disk_.ForgetImages();
+  is_unstored_ = true;
+  if (IsPlanted(Mutation::kTakesNothingBack)) return;
+  Undo(context_.store.pages(), images);
+  for (const auto& [partition, dots] : withdrawn)
+    context_.store.pages().records().vnodes().Withdraw(partition, {dots.data(), dots.size()});
+}
+
+// ---- whole entries
+
+// Returns one entry with the keys of these as they are now. A record that is gone was deleted for
+// all owners, or is lost here.
+std::string TeamReplica::WholeEntryOf(std::span<const std::string_view> entries) {
+  writes_.clear();
+  for (const std::string_view entry : entries) ParseEntry(entry, writes_);
+  std::map<std::pair<Database, std::string_view>, LoggedWrite> by_key;
+  for (const LoggedWrite& write : writes_) {
+    LoggedWrite& all = by_key[{write.ref.database, write.ref.key}];
+    all.ref = write.ref;
+    all.dots.insert(all.dots.end(), write.dots.begin(), write.dots.end());
+    all.pages.insert(all.pages.end(), write.pages.begin(), write.pages.end());
+  }
+  EntryWriter whole;
+  std::string copy;
+  for (const auto& [name, write] : by_key) {
+    copy.clear();
+    if (context_.store.RecordBytes(write.ref) > 0 &&
+        context_.store.EncodeCopy(write.ref, write.pages, copy))
+      whole.Add(write.ref, write.dots, write.pages, LoggedWrite::Form::kCopy, copy);
+  }
+  return whole.Take();
+}
+
+// The last entry that is not whole gets the effects of all such. The entries travel, and are
+// chosen, all at once from then on.
+void TeamReplica::MakeWhole(std::vector<std::string_view>& entries, std::string& bytes) {
+  std::vector<std::string_view> parts;
+  std::string_view* last = nullptr;
+  for (std::string_view& entry : entries) {
+    if (IsWholeEntry(entry)) continue;
+    parts.push_back(std::exchange(entry, {}));
+    last = &entry;
+  }
+  if (last != nullptr) *last = bytes = WholeEntryOf(parts);
+}
+
+void TeamReplica::SendMessages() {
+  std::string whole;
+  for (TeamLog::Send& send : log_->TakeMessages()) {
+    std::visit(
+        [&](auto& message) {
+          if constexpr (requires { message.entries; }) {
+            if (send.is_whole_log) MakeWhole(message.entries, whole);
+            if (!message.entries.empty()) context_.peers.NoteQuestion(send.to);
+          }
+          context_.Send(send.to, team_, std::move(message));
+        },
+        send.message);
+  }
+}
+
+// ---- the entries of other owners
+
+void TeamReplica::On(NodeId from, LogMessage message, Time now) {
+  if (!std::holds_alternative<LogAck>(message)) CloseEntry();
+  if (auto* const append = std::get_if<LogAppend>(&message)) {
+    if (append->term >= log_->state().promised && (log_->coordinates() || has_open_keys()))
+      Resign();
+    const std::span<const std::string_view> entries = log_->NewEntriesOf(from, *append);
+    if (!TakeEntries(entries, now)) return log_->Decline(from, *append);
+    if (log_->is_chosen_at_arrival()) {
+      for (std::string_view& entry : std::span(append->entries).last(entries.size()))
+        entry = NamesOfEntry(entry);
+    }
+  }
+  log_->On(from, message);
+  if (!log_->coordinates()) TakeBack();
+  ApplyChosen(now);
+}
+
+// Returns false if this owner cannot store the entries now.
+bool TeamReplica::TakeEntries(std::span<const std::string_view> entries, Time now) {
+  writes_.clear();
+  for (const std::string_view entry : entries) {
+    if (!ParseEntry(entry, writes_)) return false;
+    if (!log_->is_chosen_at_arrival() && !IsWholeEntry(entry)) return false;
+  }
+  if (log_->is_chosen_at_arrival()) return ApplyAllOrNone(now);
+  return !context_.store.refuses_values() || std::ranges::all_of(writes_, OnlyDeletes);
+}
+
+bool TeamReplica::ApplyAllOrNone(Time now) {
+  const auto applies = [&](const LoggedWrite& write) { return Apply(write, now) == Applied::kYes; };
+  if (writes_.size() <= 1 || IsPlanted(Mutation::kKeepsPartOfEntry))
+    return std::ranges::all_of(writes_, applies);
+  Replica& store = context_.store;
+  Vnodes& vnodes = store.pages().records().vnodes();
+  const uint64_t receipts = vnodes.receipts();
+  BeforeImages trial;
+  {
+    const OpenKeys::Capture capture(store.open_keys(), trial, OpenKeys::Capture::Kind::kTrial);
+    constexpr size_t kKeysAhead = 16;
+    boost::container::small_vector<KeyRef, kKeysAhead> ahead;
+    size_t applied = 0;
+    for (; applied < writes_.size(); ++applied) {
+      if (applied % kKeysAhead == 0) {
+        ahead.clear();
+        for (size_t i = applied; i < std::min(applied + kKeysAhead, writes_.size()); ++i)
+          ahead.push_back(writes_[i].ref);
+        store.Prefetch({ahead.data(), ahead.size()});
+      }
+      if (!applies(writes_[applied])) break;
+    }
+    if (applied == writes_.size()) return true;
+  }
+  const BeforeImages::Taken taken = trial.Take();
+  std::vector<BeforeImage> images;
+  ParseBeforeImages(taken.bytes, images);
+  Undo(store.pages(), images);
+  vnodes.ForgetReceiptsSince(receipts);
+  return false;
+}
+
+// A record that is damaged here comes back when its partition rebuilds.
+TeamReplica::Applied TeamReplica::Apply(const LoggedWrite& write, Time now) {
+  Replica& store = context_.store;
+  if (!store.Owns(write.ref)) return Applied::kYes;
+  const bool is_in_place = write.form == LoggedWrite::Form::kDeltaInPlace;
+  MessageReader in(write.body);
+  in.Value(container_);
+  const std::optional<Delta> delta = in.TakeDelta(is_in_place);
+  if (!in.ok() || !in.empty() || delta.has_value() == (write.form == LoggedWrite::Form::kCopy))
+    return Applied::kNever;
+  const Refusal refusal = TakeCopy(
+      store, {write.ref, {write.dots.data(), write.dots.size()}, container_, delta, is_in_place},
+      now.unix_ms);
+  NodeStatistics& statistics = context_.statistics;
+  statistics.NoteCopy(refusal);
+  if (refusal == Refusal::kNone) {
+    statistics.changes_in_place += is_in_place ? 1 : 0;
+    store.evictor().NoteCopy(write.ref, now.unix_ms);
+  }
+  if (refusal == Refusal::kNeedsWhole) return Applied::kNever;
+  const bool has_no_room = refusal == Refusal::kFull && store.refuses_values();
+  return refusal == Refusal::kBusy || has_no_room ? Applied::kNotNow : Applied::kYes;
+}
+
+bool TeamReplica::ApplyChosen(Time now) {
+  if (log_->coordinates() && own_after_ == UINT64_MAX) own_after_ = log_->state().log.end();
+  while (const auto entry = log_->PeekChosen()) {
+    const bool is_own = log_->state().applied >= own_after_;
+    const bool is_missing = !is_own && IsWholeEntry(*entry);
+    const bool is_adopted = !is_own && log_->coordinates();
+    writes_.clear();
+    if (is_missing || is_adopted) ParseEntry(*entry, writes_);
+    const auto waits = [&](const LoggedWrite& each) {
+      return Apply(each, now) == Applied::kNotNow;
+    };
+    if (is_missing && std::ranges::any_of(writes_, waits)) return false;
+    if (is_adopted) OweAdopted(now);
+    log_->NextChosen();
+  }
+  CloseKeys(log_->state().applied);
+  return true;
+}
+
+// The coordinator of an earlier term may not have sent its writes to the holders that the log does
+// not reach.
+void TeamReplica::OweAdopted(Time now) {
+  const Ring& ring = context_.ring;
+  for (const LoggedWrite& write : writes_) {
+    const Partition partition = PartitionOfKey(write.ref.key);
+    for (const auto holders : {ring.HoldersOf(partition), ring.FarHoldersOf(partition)}) {
+      for (const NodeId holder : holders) {
+        const bool follows = std::ranges::binary_search(team_, holder) &&
+                             context_.peers.Answers(holder) &&
+                             !context_.peers.IsOfRelease03(holder);
+        if (holder == context_.self || follows || ring.IsGone(holder)) continue;
+        context_.store.AddHint(holder, write.ref, {write.dots.data(), write.dots.size()},
+                               now.unix_ms, write.pages);
+        context_.delivery.Wake(now.monotonic_us);
+      }
+    }
+  }
+}
+
+void TeamReplica::AddUnapplied(PartitionSet& partitions) const {
+  std::vector<LoggedWrite> writes;
+  for (const std::string_view entry : UnappliedOf(log_->state())) ParseEntry(entry, writes);
+  for (const LoggedWrite& write : writes) partitions.set(PartitionOfKey(write.ref.key));
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,347 @@
+#include "cluster/decision/teams.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/check.h"
+
+namespace cartwheel::cluster {
+
+Teams::Teams(const Parts& parts, const TeamOptions& options)
+    : options_(options),
+      standings_(parts.standings),
+      wire_(parts.peers),
+      context_{parts.self,     parts.store,     parts.ring,
+               parts.peers,    parts.copies,    parts.standings,
+               parts.choice,   parts.collector, parts.anti_entropy,
+               parts.delivery, parts.quiet,     arrivals_,
+               wire_,          news_,           parts.statistics,
+               options_},
+      losses_(parts.store.losses_of_disk()) {
+  const std::map<TeamId, Duties> duties = DutiesByTeam();
+  for (const TeamId& id : TeamStore::List(context_.store.engine())) {
+    if (duties.contains(id) || !std::ranges::binary_search(id, context_.self)) continue;
+    const auto stored = TeamStore(context_.store.engine(), id).Load();
+    if (stored->log.log.entries.empty()) continue;
+    auto team = std::make_unique<OwnTeam>(context_, Duties{{id, id, {}}, {}, {}}, false);
+    dissolved_[id] = {std::move(team), true};
+  }
+  RingChanged(/*in_cluster=*/true, {});
+}
+
+Teams::~Teams() = default;
+
+// ---- which teams there are
+
+std::map<TeamId, Duties> Teams::DutiesByTeam() const {
+  const Ring& ring = context_.ring;
+  std::map<TeamId, Duties> all;
+  if (context_.store.is_alone()) return all;
+  const auto duties_of = [&](const TeamId& id) -> Duties* {
+    if (!std::ranges::binary_search(id, context_.self)) return nullptr;
+    const auto [at, is_new] = all.try_emplace(id);
+    if (!is_new) return &at->second;
+    const Team* const listed = ring.teams().Find(id);
+    at->second.team = {id, listed == nullptr ? id : listed->ranked, {}};
+    for (const NodeId owner : id) {
+      if (ring.IsGone(owner) && owner != context_.self) at->second.gone.push_back(owner);
+    }
+    return &at->second;
+  };
+  for (Partition partition = 0; partition < kPartitions; ++partition) {
+    if (!context_.store.Owns(partition)) continue;
+    if (ring.IsMoving(partition)) duties_of(ring.TeamIn(partition, kOfOwnersAfter));
+    Duties* const duties = duties_of(ring.TeamIn(partition, kOfOwners));
+    if (duties == nullptr) continue;
+    duties->team.partitions.set(partition);
+    duties->serving[partition] = !ring.IsSwitched(partition);
+    duties->leaving[partition] = !HeirsOf(ring, partition).empty();
+    duties->epoch = std::max(duties->epoch, ring.EpochOf(partition));
+  }
+  return all;
+}
+
+// An owner stores the log of a team as soon as a move to that team begins. So if it has none of a
+// team that serves, it comes from release 0.3, or has lost its disk.
+bool Teams::MayHaveLostLog(const Duties& duties) const {
+  return !IsPlanted(Mutation::kVotesAfterLoss) &&
+         std::ranges::any_of(ListOf(duties.team.partitions), [this](Partition partition) {
+           return losses_ > 0 || !context_.store.IsComplete(partition);
+         });
+}
+
+void Teams::BeforeOwnership(const Ownership& ownership) {
+  const auto is_lost = [&](Partition partition) {
+    return !ownership.Owns(partition) || ownership.arriving.contains(partition);
+  };
+  for (const auto& [id, team] : teams_) {
+    if (team->replica().has_open_keys() &&
+        std::ranges::any_of(ListOf(team->duties().serving), is_lost))
+      team->Resign();
+  }
+}
+
+void Teams::RingChanged(bool in_cluster, Time now) {
+  std::map<TeamId, Duties> duties = in_cluster ? DutiesByTeam() : std::map<TeamId, Duties>();
+  const auto may_come_again = [&](const TeamId& id) {
+    return in_cluster && !context_.store.is_alone() &&
+           std::ranges::all_of(id, [this](NodeId owner) {
+             return owner == context_.self || context_.peers.IsMember(owner);
+           });
+  };
+  touched_.clear();
+  open_.clear();
+
+  for (auto at = teams_.begin(); at != teams_.end();) {
+    if (duties.contains(at->first)) {
+      ++at;
+      continue;
+    }
+    at->second->Resign();
+    dissolved_[at->first] = {std::move(at->second), may_come_again(at->first)};
+    at = teams_.erase(at);
+  }
+  of_partition_.fill(nullptr);
+  for (auto& [id, its] : duties) {
+    std::unique_ptr<OwnTeam>& team = teams_[id];
+    if (const auto ended = dissolved_.extract(id)) ended.mapped().first->replica().Dissolve(true);
+    const bool has_lost_data = team == nullptr && MayHaveLostLog(its);
+    team == nullptr
+        ? void(team = std::make_unique<OwnTeam>(context_, std::move(its), has_lost_data))
+        : team->SetDuties(std::move(its), now);
+    for (const Partition partition : ListOf(team->duties().team.partitions))
+      of_partition_[partition] = team.get();
+    Touch(*team);
+  }
+  // Where the cluster is another one now, its epochs have begun anew.
+  for (const TeamId& id : TeamStore::List(context_.store.engine())) {
+    const bool is_known = teams_.contains(id) || dissolved_.contains(id);
+    if (now.monotonic_us != 0 && !is_known && !may_come_again(id))
+      TeamStore(context_.store.engine(), id).Erase();
+  }
+  arrivals_.RingChanged();
+  has_changed_store_ |= !dissolved_.empty();
+  LookAtAll();
+}
+
+// ---- decisions
+
+OwnTeam& Teams::At(Partition partition) {
+  storage::Check(of_partition_[partition] != nullptr, "a node decides only in its own teams");
+  return *of_partition_[partition];
+}
+
+bool Teams::ReachesMajority(Partition partition, bool has_room) const {
+  size_t alive = 0;
+  size_t reached = 0;
+  const auto owners = context_.ring.OwnersOf(partition);
+  for (const NodeId owner : owners) {
+    const bool is_reached = owner == context_.self || (has_room ? context_.peers.IsWell(owner)
+                                                                : context_.peers.IsHealthy(owner));
+    reached += is_reached ? 1 : 0;
+    alive += is_reached || !context_.ring.IsGone(owner) ? 1 : 0;
+  }
+  return reached >= std::min(MajorityOf(owners.size()), alive);
+}
+
+Term Teams::Enter(Partition partition, uint64_t ticket, int64_t until_us, Time now) {
+  OwnTeam* const team = of_partition_[partition];
+  if (team != nullptr && team->Enter(partition)) return team->term();
+  waiting_.push_back({ticket, partition, until_us});
+  next_us_ = std::min(next_us_, now.monotonic_us + options_.retry_us);
+  if (team != nullptr) Advance(*team, now);
+  return kNoTerm;
+}
+
+void Teams::Admit(Time now) {
+  if (waiting_.empty()) return;
+  std::vector<OwnTeam*> awaited;
+  std::erase_if(waiting_, [&](const Waiting& each) {
+    OwnTeam* const team = of_partition_[each.partition];
+    const bool is_over = now.monotonic_us >= each.until_us || !context_.store.Owns(each.partition);
+    if (is_over || (team != nullptr && team->Enter(each.partition))) {
+      admitted_.push_back({each.ticket, is_over ? kNoTerm : team->term()});
+      return true;
+    }
+    if (team != nullptr && std::ranges::count(awaited, team) == 0) awaited.push_back(team);
+    return false;
+  });
+  for (OwnTeam* const team : awaited) Advance(*team, now);
+  if (!waiting_.empty()) next_us_ = std::min(next_us_, now.monotonic_us + options_.retry_us);
+}
+
+void Teams::Leave(Partition partition, Term term) {
+  OwnTeam* const team = of_partition_[partition];
+  if (team != nullptr && team->term() == term) team->Leave();
+}
+
+bool Teams::Holds(Partition partition, Term term) const {
+  const OwnTeam* const team = of_partition_[partition];
+  return team != nullptr && team->term() == term && team->MayDecide(partition) &&
+         context_.store.losses_of_disk() == losses_;
+}
+
+bool Teams::IsCurrent(Partition partition, const Levels& levels) {
+  OwnTeam* const team = of_partition_[partition];
+  const size_t owners = std::min<size_t>(levels.r, context_.ring.OwnersOf(partition).size());
+  return team != nullptr && levels.pr == 0 && team->duties().serving[partition] &&
+         team->IsCurrent(partition, owners);
+}
+
+bool Teams::IsOpenElsewhere(const KeyRef& ref, Partition partition) const {
+  const OwnTeam* const team = of_partition_[partition];
+  return context_.store.open_keys().Has(ref) &&
+         (team == nullptr || !team->replica().HasOpened(ref));
+}
+
+bool Teams::IsStalled(int64_t now_us) const {
+  return std::ranges::any_of(open_,
+                             [now_us](const OwnTeam* team) { return team->IsStalled(now_us); });
+}
+
+void Teams::Add(Partition partition, RequestId write, const KeyRef& ref, const Effect& effect,
+                std::string_view delta, Time now) {
+  OwnTeam& team = At(partition);
+  team.Add(write, ref, effect, delta, now);
+  Touch(team);
+}
+
+bool Teams::Carries(Partition partition, NodeId node) const {
+  return of_partition_[partition] != nullptr && of_partition_[partition]->Carries(node);
+}
+
+void Teams::NoteWrite(Partition partition, NodeId by) {
+  OwnTeam* const team = of_partition_[partition];
+  if (team != nullptr && team->NoteWrite(partition, by)) Touch(*team);
+}
+
+OwnTeam* Teams::Touch(Partition partition) {
+  if (of_partition_[partition] != nullptr) Touch(*of_partition_[partition]);
+  return of_partition_[partition];
+}
+
+PartitionSet Teams::WithUnappliedWrites() const {
+  PartitionSet partitions;
+  for (const auto& [id, team] : teams_) team->replica().AddUnapplied(partitions);
+  return partitions;
+}
+
+// ---- inputs
+
+void Teams::Touch(OwnTeam& team) {
+  if (std::ranges::find(touched_, &team) == touched_.end()) touched_.push_back(&team);
+}
+
+void Teams::Advance(OwnTeam& team, Time now) {
+  team.Advance(now);
+  next_us_ = std::min(next_us_, team.next_us());
+  Touch(team);
+}
+
+void Teams::FollowLosses(Time now) {
+  if (std::exchange(losses_, context_.store.losses_of_disk()) == losses_) return;
+  for (const auto& [id, team] : teams_) {
+    team->StartAnew(now);
+    Touch(*team);
+  }
+}
+
+uint64_t Teams::On(NodeId from, const TeamTalk& part, Time now) {
+  std::optional<TeamMessage> message = wire_.Take(from, part);
+  if (!message) {
+    context_.statistics.unknown_messages += part.is_last ? 1 : 0;
+    return 0;
+  }
+  const uint64_t epoch = message->epoch;
+  FollowLosses(now);
+  if (const auto* const hand_over = std::get_if<HandOver>(&message->word)) {
+    arrivals_.On(from, *hand_over, now.monotonic_us);
+  } else if (const auto team = teams_.find(message->team); team != teams_.end()) {
+    team->second->On(from, *std::move(message), now);
+    Advance(*team->second, now);
+    Admit(now);
+  }
+  return epoch;
+}
+
+void Teams::PeerDown(NodeId peer, Time now) {
+  wire_.PeerDown(peer);
+  for (const auto& [id, team] : teams_) {
+    if (!std::ranges::binary_search(id, peer)) continue;
+    team->PeerDown(peer);
+    Advance(*team, now);
+  }
+}
+
+void Teams::AskAgain(NodeId node) {
+  for (const auto& [id, team] : teams_) team->AskAgain(node);
+  LookAtAll();
+}
+
+void Teams::Postpone(int64_t by_us) {
+  for (const auto& [id, team] : teams_) team->Postpone(by_us);
+}
+
+void Teams::OnTime(Time now) {
+  constexpr int64_t kLookEveryUs = 250'000;
+  const int64_t now_us = now.monotonic_us;
+  if (now_us < NextDeadline()) return;
+  has_changed_store_ |= arrivals_.OnTime(now_us);
+  FollowLosses(now);
+  const bool has_other_links =
+      std::exchange(peer_changes_, context_.peers.changes()) != peer_changes_;
+  const bool looks_at_all = has_other_links || now_us >= look_us_;
+  if (looks_at_all) look_us_ = NextBeat(now_us, kLookEveryUs);
+  next_us_ = INT64_MAX;
+  for (const auto& [id, team] : teams_) {
+    if (looks_at_all || now_us >= team->next_us()) Advance(*team, now);
+    next_us_ = std::min(next_us_, team->next_us());
+  }
+  Admit(now);
+}
+
+int64_t Teams::NextDeadline() const {
+  if (peer_changes_ != context_.peers.changes()) return 0;
+  return std::min({next_us_, look_us_, arrivals_.NextDeadline()});
+}
+
+// ---- the end of a turn
+
+void Teams::BeforeCommit(Time now) {
+  FollowLosses(now);
+  for (OwnTeam* const team : open_) Touch(*team);
+  for (const auto& [id, ended] : dissolved_) ended.first->replica().Dissolve(ended.second);
+  bool may_have_other_votes = false;
+  for (OwnTeam* const team : touched_) {
+    if (team->term() != kNoTerm) team->Advance(now);
+    team->Stage(now);
+    next_us_ = std::min(next_us_, team->next_us());
+    may_have_other_votes |= team->replica().log().state().has_lost_data;
+  }
+  if (may_have_other_votes || without_vote_.any()) TellVotes();
+}
+
+void Teams::TellVotes() {
+  PartitionSet without_vote;
+  for (const auto& [id, team] : teams_) {
+    if (team->replica().log().state().has_lost_data) without_vote |= team->duties().team.partitions;
+  }
+  if (std::exchange(without_vote_, without_vote) != without_vote)
+    standings_.SetWithoutVote(without_vote);
+}
+
+void Teams::Committed(bool committed, Time now) {
+  open_.clear();
+  for (OwnTeam* const team : touched_) {
+    team->Committed(committed, now);
+    next_us_ = std::min(next_us_, team->next_us());
+    if (team->replica().has_open_keys()) open_.push_back(team);
+  }
+  touched_.clear();
+  if (committed) dissolved_.clear();
+  for (const auto& [id, ended] : dissolved_) ended.first->Committed(false, now);
+  has_changed_store_ = false;
+  wire_.Trim();
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,76 @@
+#include "cluster/members/standings.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace cartwheel::cluster {
+
+void Standings::Look(const Hints& hints) {
+  const auto is_owed = [&hints](NodeId node) { return hints.HasAnyFor(node); };
+  if (std::exchange(peer_changes_, peers_.changes()) == peers_.changes() &&
+      std::ranges::all_of(own_.behind, is_owed))
+    return;
+  Standing now{.without_vote = without_vote_};
+  for (const NodeId node : ring_.near()) {
+    if (node == self_ || ring_.IsGone(node)) continue;
+    if (!peers_.Answers(node)) {
+      caught_up_.erase(node);
+      now.unreached.push_back(node);
+    } else if (!caught_up_.contains(node)) {
+      is_owed(node) ? now.behind.push_back(node) : void(caught_up_.insert(node));
+    }
+  }
+  if (now == own_) return;
+  own_ = std::move(now);
+  On(self_, own_);
+  for (const NodeId peer : peers_.Linked()) Tell(peer);
+}
+
+void Standings::SetWithoutVote(const PartitionSet& partitions) {
+  without_vote_ = ListOf(partitions);
+  peer_changes_ = UINT64_MAX;
+}
+
+void Standings::PeerUp(NodeId peer, const Hints& hints) {
+  said_.erase(peer);
+  caught_up_.erase(peer);
+  const Standing before = own_;
+  Look(hints);
+  if (own_ == before) Tell(peer);
+}
+
+void Standings::Tell(NodeId peer) {
+  if (!peers_.IsOfRelease03(peer)) peers_.SendAnyway(peer, own_);
+}
+
+void Standings::On(NodeId from, const Standing& message) {
+  said_.erase(from);
+  if (message == Standing()) return;
+  Said& said = said_[from] = {message, {}};
+  for (const Partition partition : message.without_vote) said.without_vote.set(partition);
+}
+
+const Standings::Said* Standings::SaidBy(NodeId node) const {
+  const auto found = said_.find(node);
+  return found != said_.end() && (node == self_ || peers_.Answers(node)) ? &found->second : nullptr;
+}
+
+bool Standings::Misses(NodeId node, NodeId other) const {
+  const Said* const said = SaidBy(node);
+  return said != nullptr && std::ranges::binary_search(said->standing.unreached, other);
+}
+
+bool Standings::IsBehind(NodeId node) const {
+  return std::ranges::any_of(said_, [&](const auto& each) {
+    return std::ranges::binary_search(each.second.standing.behind, node) &&
+           SaidBy(each.first) != nullptr;
+  });
+}
+
+bool Standings::HasVote(NodeId node, const PartitionSet& partitions) const {
+  const Said* const said = SaidBy(node);
+  return said == nullptr || said->standing.without_vote.empty() ||
+         (said->without_vote & partitions).none();
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,60 @@
+// What the members say about each other, so that all of them choose the same coordinators also
+// while a single link is broken, or while an owner that is back catches up.
+//
+// Each node tells its Standing to all peers when it changes, and when a link comes up. What a node
+// has said counts only while it answers.
+#pragma once
+
+#include <boost/container/flat_map.hpp>
+#include <cstdint>
+#include <set>
+
+#include "cluster/members/peers.h"
+#include "cluster/replica/hints.h"
+#include "cluster/ring/ring.h"
+#include "cluster/wire/owner_talk.h"
+
+namespace cartwheel::cluster {
+
+class Standings {
+ public:
+  // Both outlive it.
+  Standings(NodeId self, const Ring& ring, Peers& peers)
+      : self_(self), ring_(ring), peers_(peers) {}
+
+  // Works out this node's own standing, and tells it if it is another one.
+  void Look(const Hints& hints);
+  // The partitions in whose teams this node's vote does not count.
+  void SetWithoutVote(const PartitionSet& partitions);
+  void PeerUp(NodeId peer, const Hints& hints);
+  void On(NodeId from, const Standing& message);
+
+  bool has_nothing_to_say() const { return said_.empty(); }
+  // Whether one of the two says that it does not reach the other.
+  bool IsBroken(NodeId a, NodeId b) const { return Misses(a, b) || Misses(b, a); }
+  // Whether a node still has hints for it from the time when it was away.
+  bool IsBehind(NodeId node) const;
+  bool HasVote(NodeId node, const PartitionSet& partitions) const;
+
+ private:
+  struct Said {
+    Standing standing;
+    PartitionSet without_vote;
+  };
+
+  // Returns nullptr if the node says nothing that counts.
+  const Said* SaidBy(NodeId node) const;
+  bool Misses(NodeId node, NodeId other) const;
+  void Tell(NodeId peer);
+
+  NodeId self_;
+  const Ring& ring_;
+  Peers& peers_;
+  boost::container::flat_map<NodeId, Said> said_;  // without those that are empty
+  Standing own_;
+  std::vector<Partition> without_vote_;
+  std::set<NodeId> caught_up_;          // they have had all their hints since they were last away
+  uint64_t peer_changes_ = UINT64_MAX;  // at the last look
+};
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,89 @@
+#include "cluster/replica/open_keys.h"
+
+#include <utility>
+
+#include "cluster/base/byte_fields.h"
+#include "cluster/record/store_key.h"
+#include "storage/check.h"
+
+namespace cartwheel::cluster {
+namespace {
+
+// The root of a large collection and its pages have the same one.
+uint64_t HashOfKeyIn(std::string_view store_key) {
+  const auto parts = IsPageKey(store_key) ? DecodeStoreKey(store_key) : std::nullopt;
+  return parts ? UseHashOf(KeyRef{parts->database, parts->key}) : UseHashOf(store_key);
+}
+
+}  // namespace
+
+bool ParseBeforeImages(std::string_view bytes, std::vector<BeforeImage>& images) {
+  ByteReader in(bytes);
+  while (!in.empty()) {
+    const BeforeImage image{in.Bytes(), in.Bytes()};
+    if (in.ok() && DecodeStoreKey(image.store_key)) images.push_back(image);
+  }
+  return in.ok();
+}
+
+bool BeforeImages::Add(storage::Engine& engine, std::string_view store_key) {
+  std::string& bytes = taken_.bytes;
+  const auto [first, is_new] = offsets_.try_emplace(UseHashOf(store_key), bytes.size());
+  if (!is_new && ByteReader(std::string_view(bytes).substr(first->second)).Bytes() == store_key)
+    return false;
+  first->second = bytes.size();
+  ByteWriter(bytes).Bytes(store_key).Bytes(
+      engine.Get(storage::Keyspace::kData, store_key).value_or(""));
+  return true;
+}
+
+BeforeImages::Taken BeforeImages::Take() {
+  constexpr size_t kKeptOffsets = 1024;
+  offsets_.size() > kKeptOffsets ? void(offsets_ = decltype(offsets_)()) : offsets_.clear();
+  return std::exchange(taken_, {});
+}
+
+OpenKeys::Capture::Capture(OpenKeys& keys, BeforeImages& images, Kind kind) : keys_(keys) {
+  storage::Check(keys.capturing_ == nullptr, "a change has its image in one place");
+  keys.capturing_ = &images;
+  keys.kind_ = kind;
+}
+
+const BeforeImages* OpenKeys::ImagesOf(const KeyRef& ref) const {
+  const auto found = open_.find(UseHashOf(ref));
+  return found == open_.end() ? nullptr : found->second.images;
+}
+
+void OpenKeys::Keep(storage::Engine& engine, std::string_view store_key) {
+  if (capturing_ != nullptr && kind_ == Capture::Kind::kTrial) {
+    capturing_->Add(engine, store_key);
+    return;
+  }
+  const uint64_t key = HashOfKeyIn(store_key);
+  if (capturing_ == nullptr && !open_.contains(key)) return;
+  Open& open = open_[key];
+  if (capturing_ != nullptr) open.images = capturing_;
+  if (!open.images->Add(engine, store_key)) return;
+  open.images->taken_.keys.push_back(key);
+  ++open.count;
+}
+
+void OpenKeys::Reopen(BeforeImages::Taken& stored, BeforeImages& images) {
+  std::vector<BeforeImage> parsed;
+  ParseBeforeImages(stored.bytes, parsed);
+  for (const BeforeImage& image : parsed) {
+    Open& open = open_[stored.keys.emplace_back(HashOfKeyIn(image.store_key))];
+    open.images = &images;
+    ++open.count;
+  }
+}
+
+void OpenKeys::Close(const BeforeImages::Taken& taken) {
+  for (const uint64_t key : taken.keys) {
+    const auto found = open_.find(key);
+    storage::Check(found != open_.end(), "a key is closed as often as it was opened");
+    if (--found->second.count == 0) open_.erase(found);
+  }
+}
+
+}  // namespace cartwheel::cluster

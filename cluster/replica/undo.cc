@@ -1,0 +1,104 @@
+#include "cluster/replica/undo.h"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "cluster/record/container_codec.h"
+#include "cluster/record/pages.h"
+#include "cluster/record/store_key.h"
+#include "storage/check.h"
+
+namespace cartwheel::cluster {
+namespace {
+
+struct ImagesOfKey {
+  std::optional<BeforeImage> root;
+  std::map<PageRange, BeforeImage> pages;
+};
+
+// Returns nullopt if there was no record, or a damaged one. Its partition rebuilds then.
+std::optional<Container> ContainerIn(RecordStore& records, const BeforeImage& image) {
+  Container container;
+  const ActorTable& actors = records.ActorsOf(PartitionOf(SlotIn(image.store_key)));
+  if (image.record.empty() || !DecodeStored(image.store_key, image.record, actors, container))
+    return std::nullopt;
+  return container;
+}
+
+// What was owed of a page that goes is owed of the records that come back.
+void ErasePages(PageStore& pages, LargeCollection& large, const ImagesOfKey& images) {
+  StoredRecord page;
+  for (const auto& [range, image] : images.pages) {
+    const PageDirectory::Entry listed = large.directory.At(range.first);
+    if (listed.stamp == 0 || listed.range != range) continue;
+    pages.LoadToChange(large, range, page);
+    pages.Erase(large, range, page);
+    if (!image.record.empty() || !pages.hints().IsOwed(image.store_key)) continue;
+    pages.hints().PassOn(image.store_key, large.store_key);
+    for (const auto& [other, earlier] : images.pages) {
+      if (!earlier.record.empty() && other.first <= range.last && range.first <= other.last)
+        pages.hints().PassOn(image.store_key, earlier.store_key);
+    }
+  }
+}
+
+// A sweep may have passed the page since, so the items that are cleared do not come back.
+void SavePages(PageStore& pages, LargeCollection& large, const ImagesOfKey& images) {
+  StoredRecord page;
+  for (const auto& [range, image] : images.pages) {
+    std::optional<Container> before = ContainerIn(pages.records(), image);
+    if (!before) continue;
+    pages.LoadToChange(large, range, page);
+    page.container = *std::move(before);
+    DropCleared(page.container, large.cleared);
+    pages.Save(large, range, page);
+  }
+}
+
+void UndoKey(PageStore& pages, const std::string& store_key, const ImagesOfKey& images) {
+  RecordStore& records = pages.records();
+  LargeCollection* large = pages.Find(store_key);
+  if (large != nullptr) ErasePages(pages, *large, images);
+  StoredRecord root;
+  root.store_key = store_key;
+  if (images.root) {
+    records.LoadToChange(root);
+    std::optional<Container> before = ContainerIn(records, *images.root);
+    if (before) {
+      root.container = *std::move(before);
+      records.Save(root, 0);
+    } else {
+      root.container = {};
+      records.Erase(root);
+    }
+    large = pages.FollowRoot(root);
+  }
+  if (large != nullptr) {
+    SavePages(pages, *large, images);
+    pages.Settle(*large);
+  }
+  records.feed().Note(root.ref(), Cause::kRepair);
+}
+
+}  // namespace
+
+void Undo(PageStore& pages, std::span<const BeforeImage> images) {
+  std::map<std::string, ImagesOfKey> by_key;
+  std::string store_key;
+  for (const BeforeImage& image : images) {
+    const StoreKeyParts parts = *DecodeStoreKey(image.store_key);
+    const KeyRef ref{parts.database, parts.key};
+    storage::Check(!pages.records().open_keys().Has(ref), "a key is closed before its undo");
+    EncodeStoreKey(ref, store_key);
+    ImagesOfKey& of_key = by_key[store_key];
+    if (parts.page) of_key.pages.try_emplace(*parts.page, image);
+    if (!parts.page && !of_key.root) of_key.root = image;
+  }
+  pages.records().SetRestoring(true);
+  for (const auto& [root, of_key] : by_key) UndoKey(pages, root, of_key);
+  pages.records().SetRestoring(false);
+}
+
+}  // namespace cartwheel::cluster

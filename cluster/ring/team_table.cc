@@ -1,0 +1,50 @@
+#include "cluster/ring/team_table.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace cartwheel::cluster {
+
+TeamId TeamIdOf(std::span<const NodeId> owners) {
+  TeamId id(owners.begin(), owners.end());
+  std::ranges::sort(id);
+  return id;
+}
+
+TeamTable::TeamTable(std::span<const TeamId> owners) : index_of_(owners.size()) {
+  std::map<TeamId, PartitionSet> partitions;
+  for (size_t partition = 0; partition < owners.size(); ++partition)
+    partitions[owners[partition]].set(partition);
+  for (const auto& [id, its] : partitions) teams_.push_back({id, id, its});
+  for (size_t partition = 0; partition < owners.size(); ++partition)
+    index_of_[partition] = static_cast<uint16_t>(Find(owners[partition]) - teams_.data());
+  Rank();
+}
+
+const Team* TeamTable::Find(const TeamId& owners) const {
+  const auto found = std::ranges::lower_bound(teams_, owners, std::less(), &Team::owners);
+  return found == teams_.end() || found->owners != owners ? nullptr : &*found;
+}
+
+// The largest team chooses first, and takes the owner that has the fewest partitions so far.
+void TeamTable::Rank() {
+  std::vector<std::pair<size_t, Team*>> by_size;
+  by_size.reserve(teams_.size());
+  for (Team& team : teams_) by_size.emplace_back(team.partitions.count(), &team);
+  std::ranges::stable_sort(by_size, std::greater(), &std::pair<size_t, Team*>::first);
+  // By a node and the one that it follows in the ranks. The first rank follows kNoNode.
+  std::map<std::pair<NodeId, NodeId>, size_t> load;
+  for (const auto& [size, team] : by_size) {
+    NodeId before = kNoNode;
+    for (auto rank = team->ranked.begin(); rank != team->ranked.end(); ++rank) {
+      const auto least = std::ranges::min_element(
+          rank, team->ranked.end(), {}, [&](NodeId node) { return load[{node, before}]; });
+      std::rotate(rank, least, least + 1);
+      load[{*rank, before}] += size;
+      before = *rank;
+    }
+  }
+}
+
+}  // namespace cartwheel::cluster

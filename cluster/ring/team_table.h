@@ -1,0 +1,50 @@
+// The teams of a ring. A team is a set of owners: all partitions with the same owners share one
+// coordinator, one term, one lease and one log.
+//
+// Every node computes the same table from the same owners. Health has no part in it.
+#pragma once
+
+#include <boost/container/small_vector.hpp>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "cluster/base/node_id.h"
+#include "cluster/base/slot.h"
+
+namespace cartwheel::cluster {
+
+// The owners of a team, ascending.
+using TeamId = boost::container::small_vector<NodeId, 5>;
+
+TeamId TeamIdOf(std::span<const NodeId> owners);
+
+struct Team {
+  TeamId owners;
+  TeamId ranked;  // the same nodes, in the order in which they coordinate
+  PartitionSet partitions;
+};
+
+class TeamTable {
+ public:
+  TeamTable() = default;
+  // `owners` has the team of each partition. The first ranks share the partitions about evenly, and
+  // so do those that stand in for one node. A single team ranks its owners by id.
+  explicit TeamTable(std::span<const TeamId> owners);
+
+  // By their owners.
+  std::span<const Team> all() const { return teams_; }
+  const Team& Of(Partition partition) const { return teams_[index_of_[partition]]; }
+  size_t IndexOf(Partition partition) const { return index_of_[partition]; }
+  bool AreOfOne(Partition a, Partition b) const { return index_of_[a] == index_of_[b]; }
+  // Returns nullptr if no partition has these owners.
+  const Team* Find(const TeamId& owners) const;
+
+ private:
+  void Rank();
+
+  std::vector<Team> teams_;
+  std::vector<uint16_t> index_of_;  // by partition
+};
+
+}  // namespace cartwheel::cluster

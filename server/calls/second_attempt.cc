@@ -1,0 +1,81 @@
+#include "server/calls/second_attempt.h"
+
+#include <algorithm>
+
+#include "cluster/record/retraction.h"
+#include "server/peers/cluster_errors.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::server {
+namespace {
+
+// Whether the record knows a write of the lost coordinator that this replica has never seen alive.
+bool MayHaveBeenReplaced(const cluster::KeyRef& ref, cluster::NodeId coordinator,
+                         cluster::Node& node, cluster::Replica& store) {
+  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+  cluster::Loaded loaded;
+  const auto record = store.LoadContainer(ref, loaded);
+  if (!record || (*record)->IsDecided()) return true;
+  const cluster::OwnerWord* const word =
+      node.repair().collector().LastWordOf(partition, coordinator);
+  const cluster::ReceivedDots received = store.ReceivedWithTurn(partition);
+  return std::ranges::any_of((*record)->context.intervals(), [&](const auto& each) {
+    return (word == nullptr || each.actor == word->actor) &&
+           !received.HasAll(each.actor, each.first, each.last);
+  });
+}
+
+}  // namespace
+
+bool MayHaveSecondAttempt(const Command& command, Args args, cluster::Database database,
+                          cluster::NodeId coordinator, const cluster::Node& node,
+                          const cluster::Replica& store) {
+  if (!command.HasTrait(kOverwrites) || OrderingOf(command, args) != Ordering::kLikeKey ||
+      node.peers().IsOfRelease03(coordinator))
+    return false;
+  const size_t end = command.keys.last == 1 ? 2 : args.size();
+  for (size_t key = 1; key < end; key += 2) {
+    if (!store.Owns(cluster::KeyRef{database, args[key]})) return false;
+  }
+  return true;
+}
+
+// A first attempt that has come is stored by the lost coordinator and by this node.
+CallStage JudgeSecondAttempt(CoordinatedCall& call, cluster::Node& node, cluster::Replica& store) {
+  const std::vector<cluster::KeyRef>& keys = call.request.keys;
+  const cluster::Levels& levels = call.options.levels;
+  if (store.awaited_versions().HasCome(keys[0], call.options.stamp)) {
+    const bool is_enough =
+        std::max(levels.w, levels.pw) <= 2 && levels.dw == 0 && levels.regions == 1;
+    if (!is_enough) return call.Fail(ErrorReply(kWriteOfLostCoordinator));
+    call.result.reply = OkReply();
+    return call.Finish(/*uncommitted=*/true);
+  }
+  const bool is_unclear = std::ranges::any_of(keys, [&](const cluster::KeyRef& ref) {
+    return !store.Owns(ref) || MayHaveBeenReplaced(ref, call.options.lost_at, node, store);
+  });
+  return is_unclear ? call.Fail(ErrorReply(kWriteOfLostCoordinator)) : CallStage::kRun;
+}
+
+std::optional<cluster::Seen> SeenWithFirstAttempt(const CoordinatedCall& call,
+                                                  const cluster::KeyRef& ref,
+                                                  cluster::Replica& store) {
+  cluster::Loaded loaded;
+  const auto record = store.LoadContainer(ref, loaded);
+  if (!record || IsPlanted(Mutation::kKeepsFirstAttempt)) return std::nullopt;
+  cluster::Seen seen = cluster::SeenOf(**record);
+  cluster::Context retraction;
+  retraction.Append(cluster::RetractionOf(call.options.stamp));
+  seen.context.Join(retraction);
+  return seen;
+}
+
+void EndSecondAttempt(CoordinatedCall& call, cluster::Replica& store) {
+  const std::vector<std::string_view>& args = call.args;
+  store.awaited_versions().Forget({call.options.database, args[1]}, call.options.stamp);
+  const bool is_ill_formed = call.request.keys.empty();
+  if (call.stage == CallStage::kHasReply && call.result.reply.summary.is_error() && !is_ill_formed)
+    call.result.reply = ErrorReply(kWriteOfLostCoordinator);
+}
+
+}  // namespace cartwheel::server

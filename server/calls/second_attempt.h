@@ -1,0 +1,38 @@
+// If a coordinator is lost with a plain SET on its way, the gateway makes that SET itself, as
+// Dynamo does. The client gets no UNCERTAIN, and the SET still takes effect once:
+//
+//   - The gateway reads a majority of the owners. If the first attempt has come here, by then or
+//     earlier, it is the one that counts.
+//   - Otherwise the second attempt retracts the first one (cluster/record/retraction.h).
+//
+// The client does get UNCERTAIN if the first attempt may have come and been replaced since, if no
+// majority answers, or if the key is decided.
+#pragma once
+
+#include <optional>
+
+#include "cluster/coordinator/node.h"
+#include "server/calls/coordinated_call.h"
+
+namespace cartwheel::server {
+
+// Whether a command that is forwarded to `coordinator` gets a stamp. Only an owner can tell whether
+// the first attempt has come.
+bool MayHaveSecondAttempt(const Command& command, Args args, cluster::Database database,
+                          cluster::NodeId coordinator, const cluster::Node& node,
+                          const cluster::Replica& store);
+
+inline bool IsSecondAttempt(const CoordinatedCall& call) {
+  return call.options.lost_at != cluster::kNoNode;
+}
+
+// The replica has all that the call has read. Returns the call's next stage.
+CallStage JudgeSecondAttempt(CoordinatedCall& call, cluster::Node& node, cluster::Replica& store);
+// Returns what its write of the key replaces.
+std::optional<cluster::Seen> SeenWithFirstAttempt(const CoordinatedCall& call,
+                                                  const cluster::KeyRef& ref,
+                                                  cluster::Replica& store);
+// The call ends. No error may say that nothing was done.
+void EndSecondAttempt(CoordinatedCall& call, cluster::Replica& store);
+
+}  // namespace cartwheel::server

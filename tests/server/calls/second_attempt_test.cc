@@ -1,0 +1,96 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/planted.h"
+#include "tests/server/cluster_tester.h"
+
+namespace cartwheel::server::second_attempt_test {
+namespace {
+
+constexpr size_t kCoordinator = 0;
+constexpr size_t kOther = 1;
+constexpr size_t kGateway = 2;
+
+class SecondAttempt : public testing::Test {
+ protected:
+  SecondAttempt() { nodes_.Run(kGateway, "MSET k old j old"); }
+
+  // The coordinator runs the commands, and only these nodes hear of it.
+  void RunHeardBy(const std::string& commands, const std::set<size_t>& hearers) {
+    nodes_.at(kGateway).Exchange("client", commands + "\r\n");
+    Pass(kGateway, {kCoordinator});
+    Pass(kCoordinator, hearers);
+  }
+  void Pass(size_t from, const std::set<size_t>& hearers) {
+    for (const auto& [to, bytes] : nodes_.at(from).TakePeerOutput()) {
+      const size_t node = static_cast<size_t>(to) - 1;
+      if (!hearers.contains(node)) continue;
+      for (const cluster::Frame& frame : cluster::FramesOf({bytes})) {
+        nodes_.at(node).server().ReceiveFromPeer(
+            ClusterTester::IdOf(from), *cluster::DecodeMessage(frame), nodes_.at(node).now());
+      }
+      nodes_.at(node).EndTurn();
+    }
+  }
+  void LoseCoordinator() {
+    nodes_.Freeze(kCoordinator);
+    nodes_.CutOff(kCoordinator);
+    nodes_.Thaw(kCoordinator);
+  }
+  std::string Replies() {
+    nodes_.Advance(500'000);
+    return nodes_.at(kGateway).Take("client");
+  }
+  std::string AfterHealing(const std::string& read) {
+    nodes_.HealAll();
+    nodes_.Advance(2'000'000);
+    return nodes_.Run(kCoordinator, "DYN.QUORUM R 3 " + read);
+  }
+
+  ClusterTester nodes_{3};
+};
+
+TEST_F(SecondAttempt, MakesTheSetsOfAPipelineInTheirOrder) {
+  RunHeardBy("SET k a\r\nSET k b\r\nSETEX j 100 c", {});
+  LoseCoordinator();
+  EXPECT_EQ(Replies(), "+OK\r\n+OK\r\n+OK\r\n");
+  EXPECT_EQ(AfterHealing("MGET k j"), "1) \"b\"\n2) \"c\"");
+}
+
+class SecondAttemptRule : public SecondAttempt, public testing::WithParamInterface<bool> {};
+INSTANTIATE_TEST_SUITE_P(IsMutated, SecondAttemptRule, testing::ValuesIn(WithoutAndWithFault()));
+
+TEST_P(SecondAttemptRule, RetractsAFirstOneThatOnlyTheCoordinatorHas) {
+  const Planted planted(GetParam() ? Mutation::kKeepsFirstAttempt : Mutation::kNone);
+  RunHeardBy("MSET k new j new", {});
+  LoseCoordinator();
+  EXPECT_EQ(Replies(), "+OK\r\n");
+  EXPECT_EQ(nodes_.Run(kOther, "DEL k j"), "(integer) 2");
+  EXPECT_EQ(AfterHealing("EXISTS k j"), GetParam() ? "(integer) 2" : "(integer) 0");
+}
+
+TEST_F(SecondAttempt, DoesNotBringBackAValueThatHasComeAndWasDeleted) {
+  RunHeardBy("SET k new", {kOther, kGateway});
+  LoseCoordinator();
+  EXPECT_EQ(nodes_.Run(kOther, "DEL k"), "(integer) 1");
+  EXPECT_EQ(Replies(), "+OK\r\n");
+  EXPECT_EQ(AfterHealing("GET k"), "(nil)");
+}
+
+TEST_F(SecondAttempt, IsUncertainIfAnotherOwnerMayHaveReplacedTheFirstOne) {
+  RunHeardBy("SET k new", {kOther});
+  nodes_.at(kCoordinator).Exchange("deleter", "DEL k\r\n");
+  Pass(kCoordinator, {kOther});
+  LoseCoordinator();
+  EXPECT_THAT(Replies(), testing::StartsWith("-UNCERTAIN"));
+  EXPECT_EQ(AfterHealing("GET k"), "(nil)");
+}
+
+TEST_F(SecondAttempt, IsNotForOtherWrites) {
+  RunHeardBy("INCR n\r\nSET j new GET", {});
+  LoseCoordinator();
+  EXPECT_THAT(Replies(), testing::MatchesRegex("-UNCERTAIN[^\n]*\n-UNCERTAIN[^\n]*\n"));
+}
+
+}  // namespace
+}  // namespace cartwheel::server::second_attempt_test
