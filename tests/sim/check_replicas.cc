@@ -70,6 +70,10 @@ void DotRegister::NoteStore(std::string_view key, const Container& container, Ho
   for (const Version& version : container.versions) dots[version.dot].insert(node);
 }
 
+void DotRegister::NoteOpenKey(std::string_view key, const Container& container, Host node) {
+  Note(key, container, "in an open key of node " + std::to_string(node));
+}
+
 void DotRegister::LoseStore(Host node) {
   for (auto& [key, dots] : stored_at_) {
     for (auto& [dot, nodes] : dots) nodes.erase(node);

@@ -20,6 +20,7 @@ class DotRegister {
  public:
   void NoteMessage(std::string_view key, const cluster::Container& container, Host from);
   void NoteStore(std::string_view key, const cluster::Container& container, Host node);
+  void NoteOpenKey(std::string_view key, const cluster::Container& container, Host node);
   // What it stored is gone, or some of it.
   void LoseStore(Host node);
 
@@ -60,7 +61,6 @@ class OwedRegister {
   // What is owed at least by one that has kept all it stored, to targets that never lost any: of
   // others an acknowledgement from before the loss may come long after it.
   std::vector<Debt> All() const;
-  bool WasOwedBy(const Debt& debt, Host node) const { return holders_.at(debt).contains(node); }
 
  private:
   std::set<Host> losers_;

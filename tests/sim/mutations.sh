@@ -23,19 +23,22 @@ for mutation in $("$simulate" --list-mutations); do
     dials-record-only | records-unreached | two-decide) continue ;;
     # The next client looks at its keys after five seconds anyway: tests/server/core/waiting_test.cc sees the delay.
     waits-for-silent) continue ;;
+    # tests/server/peers/release_03_test.cc and tests/server/calls/second_attempt_test.cc plant these.
+    log-fences-no-0.3 | keeps-first-attempt) continue ;;
     log-*) runs=('--log --seeds 20000') ;;
     splits-without-* | merges-into-coarser | shares-removal-dots | tests-last-number | takes-any-delta | \
       clears-only-received | forgets-sweeps | tells-only-live-pages | skips-changes) runs=('--pages --seeds 3000') ;;
     # 400 seeds met none of these. LoneReadRule and DecisionRule in tests/server/calls/ plant them.
-    replytime | rebuilding | unwritten | later) continue ;;
-    nowait | forever | turnclock | unread* | anyepoch | leaver | nopromise | nofence | \
+    replytime | rebuilding | later) continue ;;
+    nowait | forever | turnclock | unread* | anyepoch | leaver | hands-over-no-term | \
       oneside | unconfirmed | forks | amnesia | clocks) runs=('--locks --seeds 3000') ;;
+    shows-open-keys | keeps-part-of-entry | forgets-before-images | keeps-undone-received | takes-nothing-back | \
+      moves-without-hand-over | keeps-foreign-writes-secret)
+      runs=('--order --nodes 3 --seeds 300' '--order --nodes 5 --seeds 300' '--locks --seeds 3000') ;;
     serves-previous-epoch | skips-* | answers-the-dead) runs=('--small-moves --jobs 2 --seeds 4000') ;;
     keeps-received-of-lost | keeps-borrowed | ignores-watch | believes-old-hints | counts-blank-stand-ins | \
       answers-without-session | shows-drafts) runs=('--model --seeds 500') ;;
-    shows-doubts | resolves-key-by-key | forgets-doubts | keeps-dropped-received | runs-before-caught-up | \
-      writes-at-any-owner)
-      runs=('--model --nodes 3 --seeds 500') ;;
+    runs-before-caught-up | writes-at-any-owner) runs=('--model --nodes 3 --seeds 500') ;;
     passes-nothing-on | owes-regions-nothing | waits-for-no-region | forgets-before-regions | decides-outside-home | \
       moves-home-at-once) runs=('--regions --seeds 500') ;;
     applies-any-effect) runs=('--nodes 3 --seeds 250') ;;

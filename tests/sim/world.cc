@@ -23,25 +23,6 @@
 namespace cartwheel::sim {
 namespace {
 
-// Whether an operation on the key's slot was uncertain. A decision of that kind may be dropped
-// (S4). So may the value that a reading script has carried over into a term that was then lost.
-bool HasUncertain(const History& history, const std::string& key) {
-  return std::ranges::any_of(history, [&](const Operation& operation) {
-    const bool was_deposed = operation.reply.contains("decider lost its majority");
-    return (operation.outcome == Outcome::kUncertain || was_deposed) &&
-           (cluster::SlotOf(operation.key) == cluster::SlotOf(key) || operation.other_key == key);
-  });
-}
-
-// Whether a write of the key may have been such a decision.
-bool MayHaveDropped(const History& history, const std::string& key,
-                    const std::vector<OwnerRecord>& owners) {
-  const auto is_decided = [](const OwnerRecord& owner) {
-    return owner.container.decision != 0 || owner.container.versions.empty();
-  };
-  return std::ranges::any_of(owners, is_decided) && HasUncertain(history, key);
-}
-
 // A run that does not come to its operations (all nodes stand still) heals after so long.
 constexpr int64_t kLongestUs = 120'000'000;
 constexpr int64_t kAuditUs = 1'000'000;
@@ -282,7 +263,13 @@ void World::Audit() {
     if (!node.running()) continue;
     for (const std::string& key : keys_) {
       const auto container = FlatRecord(node.store(), key);
-      if (container) cluster_.dots().NoteStore(key, *container, host);
+      if (!container) continue;
+      // A decision that is not chosen yet may be taken back.
+      if (node.store().open_keys().Has({0, key})) {
+        cluster_.dots().NoteOpenKey(key, *container, host);
+      } else {
+        cluster_.dots().NoteStore(key, *container, host);
+      }
     }
     for (const OwedRegister::Debt& debt : node.Owed()) {
       // A hint may outlast the damage that has destroyed its write.
@@ -355,22 +342,11 @@ Evidence World::Gather() {
 
 // Before anything is read, as reads repair: what nodes owed has reached its target.
 void World::CheckDelivered() {
-  // A decision that is dropped takes its hints along. Then no node has it, or only one that did not
-  // owe it, and where a later decision has replaced it.
-  const auto is_dropped = [this](const OwedRegister::Debt& debt) {
-    for (Host host = 0; host < cluster_.node_count(); ++host) {
-      Node& node = cluster_.node(host);
-      if (!node.running() || !node.Has(debt.key, debt.dot, false)) continue;
-      if (cluster_.owed().WasOwedBy(debt, host) || !node.HasOverruled(debt.key, debt.dot))
-        return false;
-    }
-    return HasUncertain(cluster_.history(), debt.key);
-  };
   for (const OwedRegister::Debt& debt : cluster_.owed().All()) {
     const auto& [key, target, dot] = debt;
     Node& node = cluster_.node(target);
     if (!cluster_.ring().Owns(NodeIdOf(target), cluster::PartitionOfKey(key))) continue;
-    if (!node.running() || node.Has(key, dot, MayBeForgotten(key)) || is_dropped(debt)) continue;
+    if (!node.running() || node.Has(key, dot, MayBeForgotten(key))) continue;
     undelivered_.push_back({"P11 no hint is dropped unseen", key,
                             "node " + std::to_string(target) + " was owed a write that it lacks"});
   }
@@ -393,9 +369,7 @@ void World::Judge(WorldResult& result) {
     const std::vector<OwnerRecord> owners = OwnersOf(key);
     add(CheckConvergence(key, owners));
     if (faults_.excuses().empty() && !MayBeForgotten(key)) {
-      add(MayHaveDropped(cluster_.history(), key, owners)
-              ? Violations()
-              : CheckAllArrived(key, owners, cluster_.dots().StoredDotsOf(key)));
+      add(CheckAllArrived(key, owners, cluster_.dots().StoredDotsOf(key)));
     }
     ReadEnd(key, owners, evidence);
   }
