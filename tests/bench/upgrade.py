@@ -3,8 +3,8 @@
 
 With several earlier builds they pass through each of them, in both directions.
 It does so for a fixed list of members, and for members that have joined each other. The load has strings and a counter,
-and also collections if the earlier build knows them. It fails if an acknowledged write is lost, if an item is popped
-twice, or if a node that is not restarting gives an error.
+and also collections and scripts if the earlier build knows them. It fails if an acknowledged write is lost, if an item is popped
+twice, or if a node that is not restarting gives an error. During a restart, a write may be uncertain at any node.
 """
 import argparse
 import itertools
@@ -25,6 +25,7 @@ COLLECTIONS = [
     lambda item: (("ZADD", "zset", "1", item), ("ZSCORE", "zset", item)),
 ]
 NIL = "-1"
+PAY = "redis.call('decr', KEYS[1]) return redis.call('incr', KEYS[2])"
 
 
 def joined_cluster(command):
@@ -51,9 +52,12 @@ class Load(threading.Thread):
     def __init__(self, servers, with_collections):
         super().__init__(daemon=True)
         self.servers, self.with_collections, self.restarting, self.ends = servers, with_collections, None, False
-        self.errors, self.counted, self.counts_in_doubt = [], 0, 0
+        self.errors, self.uncertain, self.counted, self.counts_in_doubt = [], 0, 0, 0
         self.keys, self.items = [], []  # (a command, its reply) for each acknowledged write
         self.pushed, self.popped, self.pops_in_doubt = set(), [], 0
+        self.paid, self.payments_in_doubt = 0, 0
+        has_one_coordinator = "one_coordinator:1" in servers[0].call("INFO", "dynamo")
+        self.accounts = ("payer", "payee") if has_one_coordinator else ("{t}payer", "{t}payee")
 
     def call(self, server, *command):
         """Returns the reply, or None after an error."""
@@ -63,7 +67,9 @@ class Load(threading.Thread):
             reply = str(error)
         if reply in ("OK", NIL) or reply.removesuffix(PADDING).isdigit():
             return reply
-        if server is not self.restarting:
+        if self.restarting and server is not self.restarting and reply.startswith("UNCERTAIN"):
+            self.uncertain += 1
+        elif server is not self.restarting:
             self.errors.append(f"{server.name}: {command}: {reply}")
         return None
 
@@ -89,12 +95,23 @@ class Load(threading.Thread):
             self.pops_in_doubt += popped is None
             self.popped += [popped] * (popped not in (None, NIL))
 
+    def pay(self, server):
+        is_paid = self.call(server, "EVAL", PAY, "2", *self.accounts) is not None
+        self.paid += is_paid
+        self.payments_in_doubt += not is_paid
+
+    def are_payments_right(self):
+        debt, credit = (int(self.servers[0].call("GET", account)) for account in self.accounts)
+        print(f"{self.paid} scripts have paid {-debt}, and {credit} have come")
+        return -debt == credit and 0 < self.paid <= credit <= self.paid + self.payments_in_doubt
+
     def run(self):
         for i in itertools.takewhile(lambda _: not self.ends, range(20_000)):
             server, other = self.servers[i % 3], self.servers[(i + 1) % 3]
             self.write_string(i, server, other)
             if self.with_collections:
                 self.write_items(i, server, other)
+                self.pay(other)
             time.sleep(0.005)
 
     def judge(self):
@@ -107,7 +124,10 @@ class Load(threading.Thread):
         lost += max(0, len(self.pushed - set(self.popped)) - self.pops_in_doubt)
         doubled = len(self.popped) - len(set(self.popped))
         print(f"{len(self.keys)} keys, {len(self.items) + len(self.pushed)} items, {lost} lost, {doubled} doubled; "
-              f"{count} counted of {self.counted}; {len(self.errors)} errors", *self.errors[:10], sep="\n")
+              f"{count} counted of {self.counted}; {self.uncertain} uncertain at a restart; {len(self.errors)} errors",
+              *self.errors[:10], sep="\n")
+        if self.with_collections and not self.are_payments_right():
+            return False
         return not (lost or doubled or self.errors) and 0 < self.counted <= count <= self.counted + self.counts_in_doubt
 
 

@@ -5,7 +5,7 @@ Five nodes in network namespaces, five clients in namespaces of their own, each 
 adds. In the middle a nemesis; then the end is waited for and everything is read through each node. Beside Cartwheel,
 under the same nemesis at the same time, a Redis Cluster of three primaries and three replicas. Needs root.
 
-    make loss                                      two rounds of everything, about eight minutes, then one table
+    make loss                                      two rounds of everything, about nine minutes, then the tables
     make loss LOSS=--document                      the same, and the figures go into docs/loss.md
     make loss LOSS="--runs 10"                     ten rounds
     make loss LOSS="--modes siblings --nemeses halves,kill --systems cartwheel"
@@ -40,6 +40,7 @@ from systems import CLIENTS, NODE_TIMEOUT_MS, ROOT, SYSTEMS, Broken, Cartwheel, 
 
 PROBE_SECONDS = 0.5
 PROMISED = [mode for mode in Cartwheel.modes if mode != "get-set"]  # what Cartwheel may not lose
+DECIDING = ["queue", "script"]
 REMOVE_EVERY = 3  # of the writes of a client, so that its collection grows
 PAGE = os.path.join(ROOT, "docs", "loss.md")
 COLUMNS = """\
@@ -342,6 +343,27 @@ def table(kinds, sums, options):
     return "\n".join(f"| {' | '.join(row)} |" for row in rows)
 
 
+def short_table(sums, options):
+    """One row for each nemesis, of all clients but get-set."""
+    def of(system, nemesis, modes):
+        return [found for (by, mode, under), found in sums.items() if (by, under) == (system, nemesis) and mode in modes]
+
+    def lost(found):
+        return f"{sum(one.lost for one in found):,} of {sum(one.acknowledged for one in found):,}" if found else ""
+
+    def served(found):
+        return f"{sum(one.served for one in found) / sum(one.runs for one in found):.0%}" if found else ""
+
+    rows = [["nemesis", "Cartwheel lost", "served: plain writes", "pops and scripts", "Redis Cluster lost", "served"],
+            ["---"] * 6]
+    for nemesis in options.nemeses:
+        redis = of(RedisCluster.name, nemesis, PROMISED)
+        rows.append([nemesis, lost(of(Cartwheel.name, nemesis, PROMISED)),
+                     served(of(Cartwheel.name, nemesis, set(PROMISED) - set(DECIDING))),
+                     served(of(Cartwheel.name, nemesis, DECIDING)), lost(redis), served(redis)])
+    return "\n".join(f"| {' | '.join(row)} |" for row in rows)
+
+
 def summary(sums):
     """Of what Cartwheel promises, as one sentence."""
     promised = [found for (system, mode, _), found in sums.items() if system == Cartwheel.name and mode in PROMISED]
@@ -381,11 +403,10 @@ async def main_task(kinds, options, directory):
         return await canary.run(run_one, options, directory)
     head = heading(kinds, options)  # of the commit that is tested, whatever comes meanwhile
     sums, found = await rounds(kinds, options, directory)
-    figures = f"{head}.\n\n{summary(sums)}\n\n{table(kinds, sums, options)}\n"
-    print(figures)
+    figures = f"{head}.\n\n{summary(sums)}\n\n{short_table(sums, options)}\n"
+    print(f"{table(kinds, sums, options)}\n\n{COLUMNS.format(gap=judge.GAP_SECONDS)}\n\n{figures}")
     if options.document:
         document(figures)
-    print(COLUMNS.format(gap=judge.GAP_SECONDS))
     print("\nFAIL: " + "; ".join(found) if found else "\nPASS")
     return 1 if found else 0
 

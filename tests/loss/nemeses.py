@@ -1,5 +1,6 @@
 """What is done to a system in the middle of a run. Every one ends with heal()."""
 import asyncio
+import itertools
 import signal
 
 from systems import CLIENTS, FIRST_CLIENT
@@ -116,15 +117,12 @@ class Pause(Nemesis):
         self.system.signal(self.system.focus, signal.SIGCONT)
 
 
-class Storm(Nemesis):
-    name, does = "storm", "short cuts of any kind, and short kills and pauses of any node, at the same time"
+class Changing(Nemesis):
+    """Goes on by itself, in `lanes`, until it is stopped."""
 
     def __init__(self, system, turn):
         super().__init__(system, turn)
         self.lanes = []
-
-    async def inflict(self):
-        self.lanes = [asyncio.create_task(lane()) for lane in (self.cuts, self.stops)]
 
     async def stop(self):
         lanes, self.lanes = self.lanes, []
@@ -137,6 +135,38 @@ class Storm(Nemesis):
     async def heal(self):
         await self.stop()
         self.sides = [list(range(CLIENTS))]  # they changed too often to have any
+
+
+class InTurn(Changing):
+    name, does = "in-turn", "each node that holds the key is alone for two seconds, with no pause for a repair"
+
+    async def inflict(self):
+        self.lanes = [asyncio.create_task(self.cuts(await self.system.holders_of_key()))]
+
+    def cut(self, node, _):
+        self.split([node], ("in", "out"))
+
+    async def cuts(self, holders):
+        for node, next_node in itertools.pairwise(itertools.cycle(holders)):
+            try:
+                self.cut(node, next_node)
+                await asyncio.sleep(2)
+            finally:
+                self.system.network.heal()
+
+
+class Links(InTurn):
+    name, does = "links", "each link between the nodes that hold the key breaks for two seconds; by turns one way only"
+
+    def cut(self, node, next_node):
+        self.system.network.cut({(node, next_node)} | ({(next_node, node)} if self.turn % 2 == 0 else set()))
+
+
+class Storm(Changing):
+    name, does = "storm", "short cuts of any kind, and short kills and pauses of any node, at the same time"
+
+    async def inflict(self):
+        self.lanes = [asyncio.create_task(lane()) for lane in (self.cuts, self.stops)]
 
     async def for_a_while(self):
         await asyncio.sleep(self.system.rng.uniform(0.5, 2))
@@ -165,4 +195,5 @@ class Storm(Nemesis):
                 system.restart(node) if kill else system.signal(node, signal.SIGCONT)
 
 
-NEMESES = {nemesis.name: nemesis for nemesis in (Healthy, Halves, Ring, Isolated, OneWay, Kill, Pause, Storm)}
+NEMESES = {nemesis.name: nemesis
+           for nemesis in (Healthy, Halves, Ring, Isolated, OneWay, Links, InTurn, Kill, Pause, Storm)}

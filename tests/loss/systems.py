@@ -137,13 +137,17 @@ class System:
                 raise Broken(f"{self.title} did not {what}: {illness}; logs in {self.directory}")
             await asyncio.sleep(0.2)
 
-    async def server_of_key(self):
-        """The node that CLUSTER SLOTS names first for the slot of the keys."""
+    async def holders_of_key(self):
+        """The nodes that CLUSTER SLOTS names for the slot of the keys."""
         slot = slot_of(TAG)
-        for first, last, server, *_ in await self.ask(1, "CLUSTER", "SLOTS"):
+        numbers = {address(n): n for n in self.node_numbers()}
+        for first, last, *holders in await self.ask(1, "CLUSTER", "SLOTS"):
             if first <= slot <= last:
-                return next(n for n in self.node_numbers() if address(n) == server[0].decode())
+                return [numbers[holder[0].decode()] for holder in holders]
         raise Broken("nobody has the slot of the key")
+
+    async def server_of_key(self):
+        return (await self.holders_of_key())[0]
 
     # ---- where to cut
 
@@ -308,6 +312,9 @@ class RedisCluster(Redis):
 class Sentinel(Redis):
     """A primary and four replicas, a sentinel beside each, as in Jepsen's test of it."""
     name, title = "sentinel", "Redis Sentinel"
+
+    async def holders_of_key(self):
+        return [self.focus, *(node for node in self.node_numbers() if node != self.focus)][:3]
 
     async def start(self):
         self.focus = self.rng.choice(list(self.node_numbers()))
