@@ -347,7 +347,7 @@ void Node::On(NodeId from, const Stored& message, Time now) {
     if (const auto sent_us = writes_.OnStoredInStream(from, RequestId{id}, now)) {
       last_sent_us = sent_us;
     } else {
-      On(from, ReplicateReply{.id = RequestId{id}, .durable = message.durable}, now);
+      Route(from, ReplicateReply{.id = RequestId{id}, .durable = message.durable}, now);
     }
   }
   if (last_sent_us) peers_.NoteAnswer(from, now.monotonic_us - *last_sent_us);

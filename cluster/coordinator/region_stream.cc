@@ -5,6 +5,7 @@
 
 #include "cluster/record/container_codec.h"
 #include "cluster/wire/message_codec.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -123,6 +124,8 @@ void RegionStream::Track(NodeId peer, Copy copy, bool is_sent, Time now) {
 }
 
 void RegionStream::SendRecord(NodeId peer, Copy copy, Time now) {
+  storage::Check(!parts_.store.open_keys().Has(copy.ref()) || IsPlanted(Mutation::kShowsOpenKeys),
+                 "another region gets only chosen effects");
   std::string encoded;
   const bool is_there = Admits(peer, now.monotonic_us) &&
                         parts_.store.RecordBytes(copy.ref()) > 0 &&

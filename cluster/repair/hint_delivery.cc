@@ -6,6 +6,7 @@
 
 #include "cluster/record/container_codec.h"
 #include "cluster/record/store_key.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -83,6 +84,8 @@ std::optional<size_t> HintDelivery::Send(NodeId node, const Hint& hint, RequestI
   const auto parts = DecodeStoreKey(hint.store_key);
   if (!parts) return std::nullopt;
   const KeyRef ref{parts->database, parts->key};
+  storage::Check(!store_.open_keys().Has(ref) || IsPlanted(Mutation::kShowsOpenKeys),
+                 "a hint brings only chosen effects");
   Loaded loaded;
   const Container* const container = store_.LoadHinted(hint, loaded);
   if (container == nullptr) return std::nullopt;

@@ -128,6 +128,25 @@ TEST_P(OpenEntries, AreShownToNoReader) {
   EXPECT_EQ(Owner(0).Take("reader"), "$3\r\n100\r\n");
 }
 
+// The answer to one batch of hints would set off the next one.
+TEST_P(OpenEntries, AreShownInNoHint) {
+  const auto set_all = [](const std::string& value) {
+    return "EVAL \"for i = 1, 1000 do redis.call('set', '{t}' .. i, ARGV[1]) end\" 1 {t}a " + value;
+  };
+  cluster_.CutOff(nodes_[2]);
+  Run(0, set_all("chosen"));
+  cluster_.Advance(kSecond);
+  cluster_.Stall(nodes_[2]);
+  cluster_.Heal(nodes_[0], nodes_[2]);
+  cluster_.Advance(150'000);
+  RunUnheard(set_all("open"));
+  cluster_.Freeze(nodes_[1]);
+  cluster_.Resume(nodes_[2]);
+  cluster_.Thaw(nodes_[1]);
+  Heal();
+  EXPECT_THAT(Run(0, "CLUSTER VERIFY"), testing::HasSubstr("all owners of each"));
+}
+
 TEST_P(OpenEntries, AreSentAgainIfTheirMessageIsLost) {
   RunUnheard(kPay + "{t}a {t}b 50");
   cluster_.Advance(kSecond / 2);
