@@ -136,12 +136,14 @@ TEST(Cluster, ADeathUnderLoadCostsClientsOnlyTheirConnectionAndHintsBringBackWha
 
   nodes.Start(3);
   ASSERT_TRUE(nodes.AwaitPeer(3, "up"));
+  bool has_delivered = false;  // the coordinator has
   for (const int survivor : {1, 2}) {
     Client client = nodes.Connect(survivor);
     ASSERT_TRUE(Eventually([&] { return InfoField(client, "dynamo", "hints_for_3").empty(); }))
         << InfoField(client, "dynamo", "hints_for_3");
-    EXPECT_NE(InfoField(client, "dynamo", "hints_delivered"), "0");
+    has_delivered |= InfoField(client, "dynamo", "hints_delivered") != "0";
   }
+  EXPECT_TRUE(has_delivered);
   // Nobody has read since it came back, and now nobody else can answer for it.
   for (const int survivor : {1, 2}) EXPECT_EQ(nodes.Stop(survivor), 0);
   EXPECT_EQ(CountMissing(nodes.Connect(3), "1", workers), 0u) << "of " << acknowledged;

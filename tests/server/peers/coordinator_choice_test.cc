@@ -62,7 +62,8 @@ TEST_F(ChoiceOfCoordinator, LearnsOfAWriteOfAnotherNodeFromItsFollower) {
   nodes_.Run(0, "SET k old");
   const cluster::Partition partition = cluster::PartitionOfKey("k");
   EXPECT_TRUE(NodeAt(0).teams().IsCurrent(partition, {}));
-  const std::string context = nodes_.Ask(1, "client", "DYN.GET k").elements.at(0).text;
+  const std::string context =
+      nodes_.Ask(1, "client", "DYN.QUORUM R 3 DYN.GET k").elements.at(0).text;
   nodes_.at(1).Exchange("writer", "DYN.QUORUM R 1 DYN.SET k new CONTEXT " + context + "\r\n");
   auto copies = nodes_.at(1).TakePeerOutput();
   copies.erase(ClusterTester::IdOf(0));
