@@ -56,10 +56,10 @@ void ExpectExactly(Client& client, int keys) {
   for (int i = 0; i < keys; ++i) ASSERT_EQ(client.Call({"GET", "key" + std::to_string(i)}), kValue);
 }
 
-// `make_room` runs once the disk is full and the server still up.
-void CheckFullDisk(ServerProcess& server, const std::function<void()>& make_room) {
+// The server has `stored` keys already. `make_room` runs once the disk is full.
+void CheckFullDisk(ServerProcess& server, int stored, const std::function<void()>& make_room) {
   Client client(server.port());
-  const int kept = Fill(client, 0);
+  const int kept = Fill(client, stored);
   ASSERT_GT(kept, 5);
   // Again and again: reads and PING are served, writes are refused.
   for (int i = 0; i < 3; ++i) {
@@ -113,7 +113,7 @@ TEST(FullDisk, OfASmallFileSystem) {
   SmallFileSystem disk;
   if (!disk.mounted()) GTEST_SKIP() << "may not mount a file system";
   ServerProcess server({}, disk.data());
-  CheckFullDisk(server, [&] { disk.Grow(); });
+  CheckFullDisk(server, 0, [&] { disk.Grow(); });
 }
 
 TEST(FullDisk, OfASmallFileSystemStillStarts) {
@@ -223,13 +223,19 @@ TEST(FullDisk, WithoutRoomForTheLockFileAStartSaysSo) {
   EXPECT_THAT(start.output + start.errors, HasSubstr("lock.mdb: No space left on device"));
 }
 
+// Each flush begins a new file of the log. So only a limit below one value refuses every write.
 TEST(FullDisk, OfALimitOfTheFileSize) {
+  constexpr int kStored = 10;
   ServerProcess server;
+  Client client(server.port());
+  for (int i = 0; i < kStored; ++i)
+    ASSERT_EQ(client.Call({"SET", "key" + std::to_string(i), kValue}), "OK");
   rlimit before{};
   ASSERT_EQ(prlimit(server.run().pid(), RLIMIT_FSIZE, nullptr, &before), 0);
-  const rlimit small{.rlim_cur = 3 << 20, .rlim_max = before.rlim_max};
+  const rlimit small{.rlim_cur = kValue.size() / 2, .rlim_max = before.rlim_max};
   ASSERT_EQ(prlimit(server.run().pid(), RLIMIT_FSIZE, &small, nullptr), 0);
-  CheckFullDisk(server, [&] { prlimit(server.run().pid(), RLIMIT_FSIZE, &before, nullptr); });
+  CheckFullDisk(server, kStored,
+                [&] { prlimit(server.run().pid(), RLIMIT_FSIZE, &before, nullptr); });
 }
 
 TEST(FullDisk, APipelineIsAcknowledgedOnlyAsFarAsItIsKept) {
