@@ -94,7 +94,8 @@ class Node {
   Verifier& verifier() { return verifier_; }
   Regions& regions() { return regions_; }
 
-  void AllowOneCoordinator(bool allows) { allows_one_coordinator_ = allows; }
+  // Whether a block may have keys of several slots of one team.
+  void JoinSlots(bool joins) { joins_slots_ = joins; }
   // The partitions that were on their way to this node, or handed over to it, and are here.
   std::vector<Partition> Arrived() const;
 
@@ -190,7 +191,7 @@ class Node {
   RequestNumbers numbers_;
   NodeStatistics statistics_;
   std::optional<bool> was_alone_;  // as the ring was given last
-  bool allows_one_coordinator_ = true;
+  bool joins_slots_ = true;
   uint64_t taken_back_ = 0;  // as the leases know it
   uint64_t completed_ = 0;   // partitions, as the peers know them
   const NodeContext context_{options_.self, store_, ring_,    peers_,     status_,
@@ -212,9 +213,8 @@ class Node {
   Regions regions_{{store_, ring_, peers_, choice_, repair_.collector(), repair_.delivery()},
                    options_.self,
                    options_.regions};
-  Routing routing_{
-      context_,
-      {repair_.copies(), choice_, repair_.collector(), regions_, allows_one_coordinator_}};
+  Routing routing_{context_,
+                   {repair_.copies(), choice_, repair_.collector(), regions_, joins_slots_}};
   Reads reads_{context_, epochs_, options_.read};
   Writes writes_{
       context_, {routing_, epochs_, repair_, lone_reads_, teams_, regions_}, options_.write};

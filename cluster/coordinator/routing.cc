@@ -36,9 +36,21 @@ NodeId Routing::CoordinatorOf(const KeyRef& ref, bool writes) const {
   return owns || healthy == owners.end() ? self_ : *healthy;
 }
 
-// Decisions go to the home, so the home needs one coordinator too.
-bool Routing::HasOneCoordinator() const {
-  return parts_.allows_one_coordinator && !ring_.owners_of_all().empty() &&
+bool Routing::AreOfOneTeam(std::string_view key, std::string_view other) const {
+  if (IsOneTeam() || SlotOf(key) == SlotOf(other)) return true;
+  const Partition one = PartitionOfKey(key);
+  const Partition another = PartitionOfKey(other);
+  return parts_.joins_slots && ring_.teams().AreOfOne(one, another) &&
+         (!ring_.has_regions() || ring_.home_region().teams.AreOfOne(one, another));
+}
+
+bool Routing::AreOfOneTeam(std::span<const std::string_view> keys) const {
+  return std::ranges::all_of(keys,
+                             [&](std::string_view key) { return AreOfOneTeam(keys[0], key); });
+}
+
+bool Routing::IsOneTeam() const {
+  return parts_.joins_slots && ring_.teams().all().size() == 1 &&
          (!ring_.has_regions() || ring_.home_region().teams.all().size() <= 1);
 }
 

@@ -2,6 +2,8 @@
 // peers. It changes nothing.
 #pragma once
 
+#include <span>
+#include <string_view>
 #include <vector>
 
 #include "cluster/base/levels.h"
@@ -19,7 +21,7 @@ class Routing {
     const CoordinatorChoice& choice;
     const TombstoneCollector& collector;
     const Regions& regions;
-    const bool& allows_one_coordinator;
+    const bool& joins_slots;  // otherwise each slot counts as a team of its own
   };
 
   // All references outlive it.
@@ -42,8 +44,12 @@ class Routing {
   NodeId DeciderOf(const KeyRef& ref, const Levels& levels) const;
   // Returns the owners of the key, DeciderOf first if that is one of them.
   std::vector<NodeId> OwnersInOrder(const KeyRef& ref) const;
-  // Whether the cluster is one team, so that a block may have any keys.
-  bool HasOneCoordinator() const;
+
+  // Whether one term covers the keys, here and in the home, so that a block on them is whole.
+  bool AreOfOneTeam(std::string_view key, std::string_view other) const;
+  bool AreOfOneTeam(std::span<const std::string_view> keys) const;
+  // Whether that holds for all keys.
+  bool IsOneTeam() const;
 
   bool IsHealthy(NodeId node) const { return node == self_ || peers_.IsHealthy(node); }
   bool IsFull(NodeId node) const { return peers_.IsFull(node); }

@@ -449,7 +449,7 @@ int64_t Membership::NextDeadline() const {
   }
   if (register_) next = std::min(next, register_->NextDeadline());
   if (wanted_change_ && IsReadyToPropose()) next = 0;
-  if (CanPropose() && (HasMovesToMake() || said_that_it_moves_))
+  if (formed() && (HasMovesToMake() || said_that_it_moves_) && CanPropose())
     next = std::min(next, next_move_us_);
   for (const auto& [node, pending] : pending_) {
     const int64_t due_us = std::max(pending.first_us + options_.gather_us, propose_not_before_us_);
@@ -481,7 +481,7 @@ void Membership::Committed(bool committed) {
   }
   changed_ = false;
   const bool same = committed_.has_value() == known_.has_value() &&
-                    (!known_ || committed_->record == known_->record);
+                    (!known_ || committed_->number == known_->number);
   if (!same || adopt_due_) {
     const bool was_in = topology() != nullptr;
     const uint64_t known_epoch = epoch();
@@ -1068,7 +1068,7 @@ bool Membership::Decode() {
     return false;
   }
   if (known_) FollowRecovery(*topology, record.epoch);
-  known_ = Known{.record = record, .topology = *std::move(topology)};
+  known_ = Known{.record = record, .topology = *std::move(topology), .number = ++records_known_};
   has_moves_to_make_.reset();
   return true;
 }

@@ -276,6 +276,7 @@ class Membership {
   struct Known {
     Record record;
     Topology topology;
+    uint64_t number = 0;  // tells two records apart without a look at their bytes
   };
 
   // What an operator wants.
@@ -453,6 +454,7 @@ class Membership {
   std::optional<Register> register_;
   std::optional<Known> known_;      // of the register's record
   std::optional<Known> committed_;  // of what is stored
+  uint64_t records_known_ = 0;
   uint64_t undecodable_epoch_ = 0;  // of a record that a later version wrote
   bool changed_ = false;
   bool adopt_due_ = false;

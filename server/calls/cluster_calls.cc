@@ -44,12 +44,11 @@ constexpr Command kDeleteExpiredFields = {
     .group = "hash",
     .summary = "Deletes fields that have expired."};
 
-// A decision covers the keys of one slot, or all keys while they have one coordinator. An entry of
-// any other stream could go to two consumers.
-bool ReadsGroupsOfSeveralSlots(const Command& command, Args args) {
+// A decision covers the keys of one team. An entry of any other stream could go to two consumers.
+bool ReadsGroupsOfSeveralTeams(const Command& command, Args args, const cluster::Routing& routing) {
   if (command.keys.streams_at == 0 || !command.HasFlag(kWrite)) return false;
   const StreamsClause clause = FindStreamsClause(args);
-  return !AreOfOneSlot(args.subspan(clause.first_key, clause.keys));
+  return !routing.AreOfOneTeam(args.subspan(clause.first_key, clause.keys));
 }
 
 CallOptions OptionsOf(Session& session) {
@@ -192,7 +191,7 @@ void ClusterCalls::AwaitAll(Session& session, ReplyId blocking) {
 // ---- beginning a call
 
 void ClusterCalls::Run(Session& session, const Command& command, Args args, Now now) {
-  if (ReadsGroupsOfSeveralSlots(command, args) && !has_one_coordinator())
+  if (ReadsGroupsOfSeveralTeams(command, args, routing()))
     return session.writer().Error(kCrossSlot);
   Begin(session, command, args, &command, now);
 }
@@ -214,7 +213,7 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
   if (only_reads && router_.ReadLocally(command, args, options, time, session.writer())) return;
   const ReplyPlace place = Reserve(session, counted_as);
   if (MayBlock(command, args) && !session.exec.is_running) {
-    blocking_.waits().Begin(place, command, args, options, has_one_coordinator(), time);
+    blocking_.waits().Begin(place, command, args, options, routing(), time);
     return AwaitAll(session, place.reply);
   }
   PendingCall& call = *session.replies.CallOf(place.reply);

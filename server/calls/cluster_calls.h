@@ -74,8 +74,7 @@ class ClusterCalls final : public Calls {
   int64_t NextDeadline() const override;
   void Committed(bool committed, Now now) override;
 
-  // Whether an atomic block may have keys of several slots.
-  bool has_one_coordinator() const { return driver_.node().routing().HasOneCoordinator(); }
+  const cluster::Routing& routing() const { return driver_.node().routing(); }
   Coordinator& coordinator() { return coordinator_; }
   const Router::Hops& hops() const { return router_.hops(); }
   KeyWaits::Counts CountWaits() { return blocking_.waits().Count(); }

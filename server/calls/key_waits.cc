@@ -43,7 +43,8 @@ bool IsRefusal(const Reply& reply) {
 }  // namespace
 
 void KeyWaits::Begin(ReplyPlace place, const Command& command, Args args,
-                     const CallOptions& options, bool has_one_coordinator, cluster::Time now) {
+                     const CallOptions& options, const cluster::Routing& routing,
+                     cluster::Time now) {
   const WaitId id = next_id_++;
   Wait& wait = waits_[id];
   wait.place = place;
@@ -61,7 +62,11 @@ void KeyWaits::Begin(ReplyPlace place, const Command& command, Args args,
   if (timeout_ms != 0) wait.until_us = now.monotonic_us + timeout_ms * 1000;
   // The first reply to a read of streams has all that have entries.
   const auto* const read = std::get_if<XReadOp>(&request->operation);
-  if (!has_one_coordinator && read == nullptr) return LookAtAll(id, wait, now.monotonic_us);
+  const auto is_of_team = [&](const std::string& key) {
+    return routing.AreOfOneTeam(wait.keys[0], key);
+  };
+  if (read == nullptr && !std::ranges::all_of(wait.keys, is_of_team))
+    return LookAtAll(id, wait, now.monotonic_us);
   Schedule(id, wait, now.monotonic_us);
   if (read != nullptr && NeedsLastIds(*read))
     wait.to_try.push_back({.key = kLastIdsOfAll, .was_woken = false});

@@ -1,7 +1,7 @@
 // Clients of this node that wait for something to take from keys (BLPOP and its kind), wherever
 // those keys are.
 //
-// The command is tried on all its keys, one after the other unless they have one coordinator. If
+// The command is tried on all its keys, one after the other unless they are of one team. If
 // all are empty, the client waits, and the keys' coordinators are told. A coordinator says when
 // there is something (awaited_keys.h), and the command is tried on that key. What it finds gone it
 // leaves to others, and keeps its place. A coordinator may be lost with all that it was told, so
@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "cluster/base/time.h"
+#include "cluster/coordinator/routing.h"
 #include "cluster/record/session_context.h"
 #include "server/calls/call_options.h"
 #include "server/client/reply.h"
@@ -60,7 +61,7 @@ class KeyWaits {
   using Output = std::variant<Try, Tell, Ended>;
 
   void Begin(ReplyPlace place, const Command& command, Args args, const CallOptions& options,
-             bool has_one_coordinator, cluster::Time now);
+             const cluster::Routing& routing, cluster::Time now);
   // `reply`: of the last Try of the wait.
   void Tried(WaitId wait, Reply reply);
   // The key has something.

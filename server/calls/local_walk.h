@@ -1,5 +1,5 @@
 // Runs a walk over the keyspace, such as KEYS or FLUSHDB, on this node's replica alone: for a node
-// without peers, and for a script at the one coordinator of a cluster.
+// without peers, and for a script in a cluster that is one team.
 #pragma once
 
 #include "cluster/replica/replica.h"

@@ -74,7 +74,7 @@ class RememberedReplies {
 
   std::optional<size_t> IndexOf(uint64_t sequence) const {
     if (replies_.empty() || sequence > replies_.back().sequence) return std::nullopt;
-    // A gateway that has one coordinator leaves no gaps.
+    // A gateway that forwards to one node leaves no gaps.
     const uint64_t behind = replies_.back().sequence - sequence;
     auto entry = replies_.end() - 1 - static_cast<ptrdiff_t>(std::min(behind, replies_.size() - 1));
     if (entry->sequence != sequence)

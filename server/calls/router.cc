@@ -28,8 +28,8 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
   const Ordering ordering = OrderingOf(command, args);
   if (keys.empty()) {
     // A script may use keys that it has not declared.
-    const bool decides = ordering == Ordering::kLinearizable && IsBlock(command) &&
-                         node_.routing().HasOneCoordinator();
+    const bool decides =
+        ordering == Ordering::kLinearizable && IsBlock(command) && node_.routing().IsOneTeam();
     return {decides ? Route::Kind::kDecision : Route::Kind::kAtNode, cluster_.self};
   }
   const cluster::KeyRef first_key{options.database, args[keys[0]]};

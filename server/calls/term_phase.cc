@@ -163,9 +163,8 @@ std::optional<CallStage> TermPhase::CheckBeforeRun(CoordinatedCall& call, cluste
 bool TermPhase::IsPausedBlockInTheWay(const CoordinatedCall& call) const {
   if (parts_.calls.running_block() == nullptr || IsBlock(*call.command)) return false;
   const CoordinatedCall& paused = *parts_.calls.running_block();
-  if (paused.ordering == Ordering::kLinearizable && node_.routing().HasOneCoordinator())
-    return true;
-  return paused.decision && paused.PartitionOf(0) == call.PartitionOf(0);
+  return paused.decision &&
+         node_.ring().teams().AreOfOne(paused.PartitionOf(0), call.PartitionOf(0));
 }
 
 bool TermPhase::MayBeHeldStill(const CoordinatedCall& call, cluster::Time now) {
@@ -213,7 +212,7 @@ bool TermPhase::MayUseAll(const CoordinatedCall& call) {
     return node_.teams().Holds(partition, call.decision->term) &&
            node_.teams().IsCurrent(partition, {.n = call.options.levels.n, .r = 1});
   };
-  return call.decision && node_.routing().HasOneCoordinator() &&
+  return call.decision && node_.routing().IsOneTeam() &&
          std::ranges::all_of(
              std::views::iota(cluster::Partition{0}, cluster::Partition{cluster::kPartitions}),
              is_current);

@@ -102,7 +102,7 @@ bool SeesOnePrimary(const Session& session, const Config& config, const Member& 
   const bool adds_up = session.settings.name.starts_with("ioredis") ||
                        session.settings.library_name.starts_with("node-redis");
   return adds_up && config.cluster_client_port == 0 && member.is_formed() &&
-         member.node().routing().HasOneCoordinator();
+         member.node().routing().IsOneTeam();
 }
 
 // Keys of this node's replica, `count` at most. On a ring of MD5 they can lie anywhere.

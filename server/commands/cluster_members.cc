@@ -62,8 +62,7 @@ void ReplyUnless(CommandContext& context, const std::string& reason) {
 }
 
 bool HasSpanningScripts(const Member& member, const Scripts& scripts, Now now) {
-  return member.node().routing().HasOneCoordinator() &&
-         scripts.spanning().AreInUse(now.monotonic_us);
+  return member.node().routing().IsOneTeam() && scripts.spanning().AreInUse(now.monotonic_us);
 }
 
 }  // namespace
@@ -153,7 +152,7 @@ void ClusterCommit(CommandContext& context, const Member& member, const Scripts&
   }
   const cluster::Membership& membership = members->membership();
   if (!is_confirmed && HasSpanningScripts(member, scripts, context.now) &&
-      membership.WhyNotCommit().empty() && EndsOneCoordinator(*membership.topology())) {
+      membership.WhyNotCommit().empty() && EndsOneTeam(*membership.topology())) {
     return context.reply.Error(
         "ERR clients have sent scripts on keys of several slots within the last day. After this "
         "change no node owns all keys, and such scripts get CROSSSLOT. CLUSTER COMMIT YES carries "

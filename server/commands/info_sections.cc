@@ -380,7 +380,7 @@ void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   text.Add("asked_reads", counts.asked_reads);
   text.Add("updates_without_read", counts.updates_without_read);
   text.Add("passed_over", node.lone_reads().passed_over());
-  text.Add("one_coordinator", node.routing().HasOneCoordinator() ? 1 : 0);
+  text.Add("one_coordinator", node.routing().IsOneTeam() ? 1 : 0);
   text.Add("decisions", counts.decisions);
   text.Add("undecided_writes", counts.undecided_writes);
   text.Add("dropped_doubts", node.statistics().writes_taken_back);

@@ -34,7 +34,7 @@ void SwapDb(CommandContext& context, const Config& config, BlockRunner& blocks,
     context.reply.Raw(blocks.Run(kSwapBlock, args, options, context.now)->reply.bytes);
     return blocks.WriteAlone(context.now);
   }
-  if (!cluster_calls->has_one_coordinator())
+  if (!cluster_calls->routing().IsOneTeam())
     return context.reply.Error("ERR SWAPDB needs a cluster in which every node has all keys");
   cluster_calls->RunBlock(session, kSwapBlock, args, &context.command, context.now);
   cluster_calls->AwaitAll(session);

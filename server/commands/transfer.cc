@@ -116,9 +116,9 @@ void DynImportCheck(CommandContext& context, const Config& config, const Member&
                     Transfers& transfers) {
   const auto source = TakeSource(context, member, /*inspects=*/true);
   if (!source) return;
-  auto check = std::make_unique<SourceCheck>(
-      transfers.dialer, *source, config,
-      !member.has_peers() || member.node().routing().HasOneCoordinator());
+  auto check =
+      std::make_unique<SourceCheck>(transfers.dialer, *source, config,
+                                    !member.has_peers() || member.node().routing().IsOneTeam());
   ReplyIfRefused(context, transfers.inspector.Begin(std::move(check), context.session));
 }
 

@@ -53,7 +53,7 @@ Audience::Share Audience::ShareOf(const Session& session) const {
   if (cluster_ == nullptr || member_.AddsUp(session)) return Share::kThisNode;
   if (!session.settings.reads_anywhere) return Share::kAllNodes;
   const cluster::Node& node = member_.node();
-  if (!node.routing().HasOneCoordinator()) return Share::kThisNode;
+  if (!node.routing().IsOneTeam()) return Share::kThisNode;
   return node.routing().DeciderOf({}) == node.self() ? Share::kAllNodes : Share::kNone;
 }
 

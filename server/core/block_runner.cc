@@ -20,6 +20,11 @@ constexpr std::string_view kLacksKeys =
     "TRYAGAIN this request needs all keys, and its coordinator may still lack some; nothing was "
     "done";
 
+bool Selects(const std::vector<std::string_view>& args) {
+  const Command* const command = FindByArgs(args);
+  return command != nullptr && command->HasTrait(kSelects);
+}
+
 bool NeedsAllKeys(const std::vector<std::string_view>& args) {
   const Command* const command = FindByArgs(args);
   return command != nullptr && ArityMatches(*command, args.size()) && FindsKeys(*command, args);
@@ -334,12 +339,13 @@ std::string BlockRunner::WhyNotCall(const Command* command, Args args) {
   }
   if (!options_.keys) return {};
   const bool needs_all_keys = command->HasTrait(kListsKeys);
-  if (command->HasTrait(kNeedsReplica) || (needs_all_keys && !options_.takes_any_slot)) {
+  const bool is_one_team = member_.node().routing().IsOneTeam();
+  if (command->HasTrait(kNeedsReplica) || (needs_all_keys && !is_one_team)) {
     return "ERR '" + std::string(command->name) + "' is not allowed from a script in a cluster" +
            (needs_all_keys ? " unless one node has all keys" : "");
   }
   if (needs_all_keys && !TakeAllKeys()) return std::string(kLacksKeys);
-  if (ReadsByPattern(*command, args) && !options_.takes_any_slot) {
+  if (ReadsByPattern(*command, args) && !is_one_team) {
     return "ERR a pattern in BY or GET of SORT is not allowed from a script in a cluster unless "
            "one node has all keys";
   }
@@ -371,7 +377,7 @@ bool BlockRunner::TakeKey(const cluster::KeyRef& ref) {
                                  : ended_.undeclared.empty()
                                      ? ref.key
                                      : std::string_view(ended_.undeclared[0].second);
-  if (!options_.takes_any_slot && cluster::SlotOf(ref.key) != cluster::SlotOf(first)) return false;
+  if (!member_.node().routing().AreOfOneTeam(first, ref.key)) return false;
   known_keys_.insert(ended_.undeclared.emplace_back(ref.database, ref.key));
   ended_.must_run_again |= !options_.is_up_to_date(ref);
   return true;
@@ -380,12 +386,12 @@ bool BlockRunner::TakeKey(const cluster::KeyRef& ref) {
 // Returns false if the block may not list the keys of this replica. A block without a key has no
 // term yet, so it runs again with one.
 bool BlockRunner::TakeAllKeys() {
-  if (!options_.takes_any_slot) return false;
+  if (!member_.node().routing().IsOneTeam()) return false;
   return options_.keys->empty() ? TakeKey({session_.database, ""}) : options_.has_all_keys();
 }
 
 void BlockRunner::NoteSlotOf(std::string_view key) {
-  if (!options_.takes_any_slot || ended_.spans_slots) return;
+  if (!options_.keys || ended_.spans_slots) return;
   const cluster::Slot slot = cluster::SlotOf(key);
   ended_.spans_slots = script_slot_.value_or(slot) != slot;
   script_slot_ = slot;
@@ -457,12 +463,17 @@ BlockRunner::State BlockRunner::RunTransaction(Args args) {
 }
 
 // Notes the watched keys of other databases. Returns false if the transaction needs keys that it
-// has not declared, and this node does not have all.
+// has not declared, and this node may lack them.
 bool BlockRunner::TakeOtherKeys(const ForwardedTransaction& transaction) {
   for (const ForwardedTransaction::Watched& watched : transaction.watched) {
-    if (watched.ref.database == options_.database) continue;
-    if (!options_.takes_any_slot || !TakeKey(watched.ref)) return false;
+    if (watched.ref.database != options_.database && !TakeKey(watched.ref)) return false;
   }
+  const auto is_of_team = [this](const cluster::KeyRef& ref) {
+    return member_.node().routing().AreOfOneTeam(options_.keys->front().key, ref.key);
+  };
+  if (std::ranges::any_of(transaction.commands, Selects) &&
+      !std::ranges::all_of(*options_.keys, is_of_team))
+    return false;
   return std::ranges::none_of(transaction.commands, NeedsAllKeys) || TakeAllKeys();
 }
 

@@ -47,9 +47,9 @@ class BlockRunner final : ScriptHost {
     resp::Protocol protocol = resp::Protocol::kResp2;
     // In a cluster: the keys that are up to date in this replica. nullopt if all are.
     std::optional<std::span<const cluster::KeyRef>> keys;
-    // In a cluster: whether a further key is up to date too, and whether it may be of any slot.
+    // In a cluster: whether a further key is up to date too.
     std::function<bool(const cluster::KeyRef&)> is_up_to_date{};
-    bool takes_any_slot = false;
+
     std::function<bool()> has_all_keys{};  // all are up to date, so the block may list them
     bool may_pause = true;              // otherwise a script that runs too long ends with an error
     std::optional<std::string> user{};  // nullopt for a user that may do everything
@@ -63,7 +63,7 @@ class BlockRunner final : ScriptHost {
     // One of these keys may be out of date in this replica. So the caller drops the reply and the
     // changes, brings the keys up to date, and runs the block again.
     bool must_run_again = false;
-    // With Options::takes_any_slot: a script has declared or used keys of several slots.
+    // In a cluster: a script has declared or used keys of several slots.
     bool spans_slots = false;
   };
 

@@ -60,8 +60,7 @@ void Scripts::Forward(CommandContext& context) {
   Session& session = context.session;
   const auto parts = ParseBlockArgs(context.command, context.args);
   if (!parts) return context.reply.Error(parts.error());
-  if (!cluster_->has_one_coordinator() && !AreOfOneSlot(parts->keys))
-    return context.reply.Error(kCrossSlot);
+  if (!cluster_->routing().AreOfOneTeam(parts->keys)) return context.reply.Error(kCrossSlot);
   std::vector<std::string_view> args(context.args.begin(), context.args.end());
   if (context.command.program == Program::kText) {
     const auto loaded = blocks_.MakeEngine().Load(args[1]);
@@ -100,7 +99,7 @@ bool Scripts::RunCoordinated(Now now) {
             [&coordinator, id = block->id, time](const cluster::KeyRef& ref) {
               return coordinator.MayUse(id, ref, time);
             },
-        .takes_any_slot = member_.node().routing().HasOneCoordinator(),
+
         .has_all_keys = [&coordinator, id = block->id] { return coordinator.MayUseAll(id); },
         .user = block->user,
         .gateway = block->gateway};

@@ -73,16 +73,17 @@ bool Transactions::AskCoordinators(Session& session, std::vector<QueuedCommand>&
 bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> queue,
                               std::span<const WatchedKey> watched, const Command* counted_as,
                               Now now) {
+  const cluster::Routing& routing = cluster_->routing();
   ForwardedTransaction transaction;
   std::vector<std::string_view> keys;
   transaction.commands.reserve(queue.size());
   keys.reserve(watched.size() + queue.size());
   size_t bytes = 0;
+  bool uses_other_databases = false;
   bool uses_other_keys = false;  // than those that its commands name
   for (const WatchedKey& key : watched) {
     transaction.watched.push_back({.ref = {key.database, key.key}, .state = key.state});
-    if (key.database != session.database && !cluster_->has_one_coordinator()) return false;
-    uses_other_keys |= key.database != session.database;
+    uses_other_databases |= key.database != session.database;
     keys.push_back(key.key);
   }
   // The first watched key picks the coordinator. Sort, so that transactions which watch the same
@@ -91,9 +92,11 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   for (const QueuedCommand& queued : queue) {
     auto& command = transaction.commands.emplace_back(queued.args.begin(), queued.args.end());
     const bool finds_keys = FindsKeys(*queued.command, command);
+    const bool selects = queued.command->HasTrait(kSelects);
     const bool can_travel =
-        finds_keys ? cluster_->has_one_coordinator() : RunsOnAnyNode(*queued.command);
+        finds_keys ? routing.IsOneTeam() : selects || RunsOnAnyNode(*queued.command);
     if (!can_travel || queued.levels) return false;
+    uses_other_databases |= selects;
     uses_other_keys |= finds_keys || IsBlock(*queued.command);
     // If the ACL denies a command, run the commands one by one, so that each gets its own error.
     if (session.user->Check(*queued.command, command) ||
@@ -105,8 +108,9 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
     for (const size_t index : key_indexes_) keys.push_back(command[index]);
   }
   if (keys.empty() || bytes > kMaxReplicatedBytes / 2) return false;
-  const bool takes_any_slot = cluster_->has_one_coordinator() && keys.size() <= kMostKeysOfBlock;
-  if (!takes_any_slot && !AreOfOneSlot(keys) && !MayRunOnSeveralSlots(transaction)) return false;
+  const bool is_whole =
+      keys.size() <= kMostKeysOfBlock ? routing.AreOfOneTeam(keys) : AreOfOneSlot(keys);
+  if (!is_whole && (uses_other_databases || !MayRunOnSeveralTeams(transaction))) return false;
   std::ranges::sort(keys);
   const auto [end, last] = std::ranges::unique(keys);
   keys.erase(end, last);
@@ -131,21 +135,23 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   if (selected != database) call.selects = selected;
   for (size_t i = 0; i < queue.size(); ++i)
     KeepForSlowLog(*queue[i].command, transaction.commands[i], call);
-  if (uses_other_keys) cluster_->AwaitAll(session);  // so that no later command overtakes it
+  // So that no later command overtakes it.
+  if (uses_other_keys || uses_other_databases) cluster_->AwaitAll(session);
   return true;
 }
 
-// Returns whether a transaction on several slots may still run as one block. It may if it watches
-// keys, so that no command comes between their check and its writes. Only the slot of the first
-// watched key then gets a majority, so no command may need a majority for another slot.
-bool Transactions::MayRunOnSeveralSlots(const ForwardedTransaction& transaction) {
+// Returns whether a transaction on several teams may still run as one block. It may if it watches
+// keys, so that no command comes between their check and its writes. Only the team of the first
+// watched key then gets a majority, so no command may need a majority for another team.
+bool Transactions::MayRunOnSeveralTeams(const ForwardedTransaction& transaction) {
   if (transaction.watched.empty() || IsPlanted(Mutation::kIgnoresWatch)) return false;
-  const cluster::Slot decided = cluster::SlotOf(transaction.watched[0].ref.key);
+  const std::string_view first = transaction.watched[0].ref.key;
   return std::ranges::none_of(transaction.commands, [&](const auto& args) {
     const Command& command = *FindByArgs(args);
     KeyIndexesOf(command, args, key_indexes_);
     return OrderingOf(command, args) == Ordering::kLinearizable &&
-           (key_indexes_.empty() || cluster::SlotOf(args[key_indexes_[0]]) != decided);
+           (key_indexes_.empty() ||
+            !cluster_->routing().AreOfOneTeam(first, args[key_indexes_[0]]));
   });
 }
 

@@ -39,7 +39,7 @@ class Transactions {
                        std::vector<WatchedKey> watched, Now now);
   bool BeginBlock(Session& session, std::span<const QueuedCommand> queue,
                   std::span<const WatchedKey> watched, const Command* counted_as, Now now);
-  bool MayRunOnSeveralSlots(const ForwardedTransaction& transaction);
+  bool MayRunOnSeveralTeams(const ForwardedTransaction& transaction);
   void CompareWatched(Session& session, Now now);
   void BeginOneByOne(Session& session, std::vector<QueuedCommand> queue, Now now);
   void RunRest(Session& session, Now now);

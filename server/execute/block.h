@@ -70,10 +70,9 @@ bool AreOfOneSlot(Args keys);
 // Whether the command makes names of keys from a pattern, as SORT does. These keys can be on any
 // node of a cluster, so a block cannot read them there.
 bool ReadsByPattern(const Command& command, Args args);
-// Whether a transaction with this command uses keys that its commands do not name in its database.
+// Whether the command uses keys that it does not name.
 inline bool FindsKeys(const Command& command, Args args) {
-  return command.HasTrait(kListsKeys) || command.HasTrait(kSelects) ||
-         ReadsByPattern(command, args);
+  return command.HasTrait(kListsKeys) || ReadsByPattern(command, args);
 }
 
 // The keys and the other arguments of EVAL, EVALSHA or FCALL.

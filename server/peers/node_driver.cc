@@ -21,7 +21,7 @@ NodeDriver::NodeDriver(cluster::Replica& store, const Config& config, const Clus
       clock_(options.self),
       node_(store, RingOf(options), NodeOptions(options, config)) {
   node_.lone_reads().SetEnabled(config.dyn_lone_reads);
-  node_.AllowOneCoordinator(config.dyn_one_coordinator);
+  node_.JoinSlots(config.dyn_one_coordinator);
   node_.gossip().SetCluster(options_.cluster_id);
   clock_.SetMembers(node_.ring().members());
   store_.SetClockLag(cluster::ClusterClock::kNever);  // until it has heard the others' clocks

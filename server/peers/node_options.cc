@@ -47,7 +47,7 @@ cluster::Node::Options NodeOptions(const ClusterOptions& options, const Config& 
 
 void Reconfigure(cluster::Node& node, const Config& config, int64_t now_us) {
   node.lone_reads().SetEnabled(config.dyn_lone_reads);
-  node.AllowOneCoordinator(config.dyn_one_coordinator);
+  node.JoinSlots(config.dyn_one_coordinator);
   node.repair().fetcher().SetMaxBytesPerSecond(config.cluster_move_bandwidth);
   node.repair().anti_entropy().SetEvery(config.cluster_repair_interval * cluster::kSecondUs,
                                         now_us);

@@ -147,11 +147,8 @@ OwnerTable OwnersInHome(const cluster::Topology& topology) {
   return table;
 }
 
-bool HasOwnerOfAll(const OwnerTable& table) {
-  const auto partitions = PartitionsByNode(table);
-  return partitions.size() <= table.copies + 1 &&
-         std::ranges::any_of(partitions,
-                             [](const auto& node) { return node.second == cluster::kPartitions; });
+bool IsOneTeam(const OwnerTable& table) {
+  return PartitionsByNode(table).size() <= table.copies;
 }
 
 cluster::Topology AfterPlan(const cluster::Topology& topology) {
@@ -161,8 +158,8 @@ cluster::Topology AfterPlan(const cluster::Topology& topology) {
   return after;
 }
 
-bool LosesOwnerOfAll(const OwnerTable& before, const OwnerTable& after) {
-  return before.copies > 1 && HasOwnerOfAll(before) && !HasOwnerOfAll(after);
+bool SplitsOneTeam(const OwnerTable& before, const OwnerTable& after) {
+  return before.copies > 1 && IsOneTeam(before) && !IsOneTeam(after);
 }
 
 std::string WhatNext(const cluster::Topology& topology, const PlanFacts& facts, bool needs_yes) {
@@ -175,8 +172,8 @@ std::string WhatNext(const cluster::Topology& topology, const PlanFacts& facts, 
 
 }  // namespace
 
-bool EndsOneCoordinator(const cluster::Topology& topology) {
-  return LosesOwnerOfAll(OwnersInHome(topology), OwnersInHome(AfterPlan(topology)));
+bool EndsOneTeam(const cluster::Topology& topology) {
+  return SplitsOneTeam(OwnersInHome(topology), OwnersInHome(AfterPlan(topology)));
 }
 
 std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,
@@ -209,13 +206,13 @@ std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,
     text += fmt::format("with dyn-r {} and dyn-w {}, a read can miss an acknowledged write\n",
                         facts.levels.r, facts.levels.w);
   }
-  const bool ends_one_coordinator = LosesOwnerOfAll(OwnersInHome(topology), OwnersInHome(after));
-  if (ends_one_coordinator) {
+  const bool ends_one_team = SplitsOneTeam(OwnersInHome(topology), OwnersInHome(after));
+  if (ends_one_team) {
     text +=
         "no node will own all keys any more: a script on keys of several slots will get "
         "CROSSSLOT\n";
   }
-  return text + WhatNext(topology, facts, ends_one_coordinator && facts.has_spanning_scripts);
+  return text + WhatNext(topology, facts, ends_one_team && facts.has_spanning_scripts);
 }
 
 std::string PlanJson(const cluster::Topology& topology, const ClusterMap& map,

@@ -25,8 +25,8 @@ struct PlanFacts {
   cluster::Levels levels{};           // R and W as the options have them
 };
 
-// Whether one node owns all keys now, and none will once the plan is carried out.
-bool EndsOneCoordinator(const cluster::Topology& topology);
+// Whether the cluster is one team now, and will be several once the plan is carried out.
+bool EndsOneTeam(const cluster::Topology& topology);
 
 // `map.nodes` are the topology's members.
 std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,

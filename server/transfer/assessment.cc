@@ -126,7 +126,7 @@ void SourceFacts::AddKey(const StoredKey& key, const std::string& type, uint64_t
   of_type.largest = key;
 }
 
-std::string Assess(const SourceFacts& source, const Config& config, bool has_one_coordinator) {
+std::string Assess(const SourceFacts& source, const Config& config, bool is_one_team) {
   Findings findings;
   AssessCommands(source, findings);
   AssessKeys(source, config, findings);
@@ -135,7 +135,7 @@ std::string Assess(const SourceFacts& source, const Config& config, bool has_one
     return each.first == "exec" || each.first.starts_with("eval") ||
            each.first.starts_with("fcall");
   });
-  if (uses_blocks && !has_one_coordinator)
+  if (uses_blocks && !is_one_team)
     findings.differences.emplace_back(
         "Scripts or transactions are in use. No node here has all keys, so the keys of each need "
         "one hash tag, as in a Redis Cluster.");

@@ -35,7 +35,7 @@ struct SourceFacts {
   std::map<std::string, OfType> types;         // of a sample
 };
 
-// `has_one_coordinator`: commands on several keys are atomic, whatever their slots.
-std::string Assess(const SourceFacts& source, const Config& config, bool has_one_coordinator);
+// `is_one_team`: commands on several keys are atomic, whatever their slots.
+std::string Assess(const SourceFacts& source, const Config& config, bool is_one_team);
 
 }  // namespace cartwheel::server

@@ -52,7 +52,7 @@ void SourceCheck::OnAnswers(const std::vector<FlatReply>& answers) {
 }
 
 void SourceCheck::Reply(resp::ReplyWriter& reply) const {
-  reply.Verbatim(Assess(facts_, config_, has_one_coordinator_), "txt");
+  reply.Verbatim(Assess(facts_, config_, is_one_team_), "txt");
 }
 
 }  // namespace cartwheel::server

@@ -20,10 +20,10 @@ class SourceCheck final : public Inspection {
   static constexpr uint64_t kSampledKeys = 100'000;  // of each primary
 
   // Both references outlive it.
-  SourceCheck(Dialer& dialer, SourceOptions options, const Config& config, bool has_one_coordinator)
+  SourceCheck(Dialer& dialer, SourceOptions options, const Config& config, bool is_one_team)
       : dialer_(dialer),
         config_(config),
-        has_one_coordinator_(has_one_coordinator),
+        is_one_team_(is_one_team),
         map_(dialer, std::move(options)) {}
 
   std::expected<bool, std::string> Work(Now now) override;
@@ -34,7 +34,7 @@ class SourceCheck final : public Inspection {
 
   Dialer& dialer_;
   const Config& config_;
-  bool has_one_coordinator_;
+  bool is_one_team_;
   SourceMap map_;
   std::optional<std::deque<SourceAddress>> left_;  // primaries
   // Of the present primary.

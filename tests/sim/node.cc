@@ -2,6 +2,7 @@
 
 #include "cluster/base/slot.h"
 #include "cluster/record/store_key.h"
+#include "cluster/replica/team_store.h"
 #include "cluster/wire/frame.h"
 #include "cluster/wire/message_codec.h"
 #include "server/peers/membership_driver.h"
@@ -75,6 +76,7 @@ std::optional<std::string> Node::Boot(int64_t now_us) {
                  .always_durable = options_.config.appendfsync == storage::Durability::kAlways,
                  .ownership = members ? server::OwnershipOf(*members) : cluster::Ownership{}});
   if (!store) return store.error().message;
+  if (!plays_release_03_ && !played_terms_.empty()) ForgetLogs(*store);
   server::ServerOptions options{.config = options_.config,
                                 .run_id = std::string(40, 'a'),
                                 .executable = "cartwheel-server",
@@ -86,7 +88,9 @@ std::optional<std::string> Node::Boot(int64_t now_us) {
                                 .identity = cluster::DeriveIdentity("the cluster's secret")};
   server_ = std::make_unique<server::Server>(std::move(options), *std::move(store),
                                              machine_.clock().At(now_us));
+  if (plays_release_03_) played_.emplace(ring());
   if (options_.checks_feed)
+
     feed_checker_.emplace(server_->parts().replica, machine_.clock().At(now_us).unix_ms());
   return std::nullopt;
 }
@@ -152,10 +156,18 @@ void Node::Handle(const Closed& input, server::Now /*now*/) {
 void Node::Handle(const PeerIsUp& input, server::Now now) {
   std::ignore = server_->parts().member.HearOfSelf(NodeIdOf(input.peer), {.run = input.known}, now);
   server_->parts().replica.runs().Learn(NodeIdOf(input.peer), input.run);
+  if (!played_) {
+    server_->parts().member.LearnProtocol(NodeIdOf(input.peer), input.is_of_release_03
+                                                                    ? cluster::kOldestProtocol
+                                                                    : cluster::kNewestProtocol);
+  } else if (!input.is_of_release_03) {
+    played_->UpgradedPeerUp(NodeIdOf(input.peer));
+  }
   server_->PeerUp(NodeIdOf(input.peer), now);
 }
 
 void Node::Handle(const PeerIsDown& input, server::Now now) {
+  if (played_) played_->PeerDown(NodeIdOf(input.peer));
   server_->PeerDown(NodeIdOf(input.peer), now);
 }
 
@@ -165,6 +177,7 @@ void Node::Handle(const FromPeer& input, server::Now now) {
                  "frames between nodes are whole");
   const auto message = cluster::DecodeMessage(reader.frame());
   storage::Check(message.has_value(), "nodes send each other what they can decode");
+  if (played_ && !input.is_translated) played_->Hear(NodeIdOf(input.peer), *message);
   server_->ReceiveFromPeer(NodeIdOf(input.peer), *message, now);
 }
 
@@ -247,11 +260,42 @@ Node::Output Node::TakeOutput(server::Now now) {
     output.datagrams.push_back({HostOf(peer), std::move(bytes)});
   }
   for (ToPeer& to : output.to_peers) to.bytes = server_->TakePeerOutput(NodeIdOf(to.peer));
+  if (played_) SpeakAsRelease03(output);
   return output;
+}
+
+void Node::SpeakAsRelease03(Output& output) {
+  for (ToPeer& to : output.to_peers) {
+    if (played_->IsUpgraded(NodeIdOf(to.peer)))
+      played_->Say(NodeIdOf(to.peer), std::exchange(to.bytes, {}));
+  }
+  for (auto& [peer, bytes] : played_->TakeOutput())
+    output.to_peers.push_back({HostOf(peer), std::move(bytes)});
+  for (auto& [peer, frame] : played_->TakeAnswers())
+    Give(FromPeer{HostOf(peer), std::move(frame), /*is_translated=*/true});
+}
+
+void Node::NoteTermsOfPartitions() {
+  for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
+    const cluster::OwnTeam* const team = server_->parts().member.node().teams().Touch(partition);
+    if (team != nullptr) played_terms_[partition] = team->replica().log().state().promised;
+  }
+}
+
+void Node::ForgetLogs(cluster::Replica& store) {
+  for (const auto& [partition, term] : std::exchange(played_terms_, {}))
+    store.promises().Promise(partition, term);
+  for (const cluster::TeamId& team : cluster::TeamStore::List(*engine_)) {
+    cluster::TeamStore log(*engine_, team);
+    log.Load();
+    log.Erase();
+  }
 }
 
 Node::Output Node::Stop(int64_t now_us) {
   Output output = RunTurn(now_us);
+  if (played_) NoteTermsOfPartitions();
+
   // Where it fails, the next start takes the writes since the last sync for lost.
   std::ignore = server_->parts().replica.MarkEnd();
   for (const auto& [connection, client] : clients_) {
@@ -274,6 +318,7 @@ void Node::LosePower(int64_t now_us) {
 
 void Node::EndProcess() {
   feed_checker_.reset();
+  played_.reset();
   server_.reset();
   engine_.reset();
   clients_.clear();

@@ -16,6 +16,7 @@
 #include "tests/sim/check_replicas.h"
 #include "tests/sim/feed_checker.h"
 #include "tests/sim/machine.h"
+#include "tests/sim/played_release_03.h"
 
 namespace cartwheel::sim {
 
@@ -30,6 +31,7 @@ struct NodeOptions {
   uint64_t seed = 0;
   int64_t skew_us = 0;
   bool checks_feed = false;
+  bool plays_release_03 = false;  // until Upgrade
 };
 
 constexpr cluster::NodeId NodeIdOf(Host host) {
@@ -55,6 +57,7 @@ class Node {
     Host peer = 0;
     cluster::Run run{};    // of the peer
     cluster::Run known{};  // of this node, as the peer knows it
+    bool is_of_release_03 = false;
   };
   struct PeerIsDown {
     Host peer = 0;
@@ -62,6 +65,7 @@ class Node {
   struct FromPeer {
     Host peer = 0;
     std::string frame;
+    bool is_translated = false;  // by PlayedRelease03
   };
   struct Datagram {
     std::string bytes;
@@ -121,7 +125,15 @@ class Node {
   void Kill();
   void LosePower(int64_t now_us);
 
+  bool plays_release_03() const { return plays_release_03_; }
+  // After Stop. The next process finds the terms of partitions and no log, as release 0.3 leaves
+  // it.
+  void Upgrade() { plays_release_03_ = false; }
+
   // While it runs.
+  bool HasUnappliedEntries() const {
+    return server_->parts().member.node().teams().WithUnappliedWrites().any();
+  }
   cluster::Replica& store() { return server_->parts().replica; }
   const cluster::Ring& ring() const { return server_->parts().member.node().ring(); }
   // nullptr: its members are fixed, or it is not one any more.
@@ -160,6 +172,9 @@ class Node {
   void Handle(const Operate& input, server::Now now);
   void Handle(const Asked& /*input*/, server::Now /*now*/) {}
   Output TakeOutput(server::Now now);
+  void SpeakAsRelease03(Output& output);
+  void NoteTermsOfPartitions();
+  void ForgetLogs(cluster::Replica& store);
   void EndProcess();
 
   const NodeOptions options_;
@@ -168,6 +183,9 @@ class Node {
   std::unique_ptr<storage::Engine> engine_;
   std::unique_ptr<server::Server> server_;
   std::optional<FeedChecker> feed_checker_;
+  bool plays_release_03_ = options_.plays_release_03;
+  std::optional<PlayedRelease03> played_;
+  std::map<cluster::Partition, cluster::Term> played_terms_;  // at the last Stop
   uint64_t life_ = 0;
   // As if it were on a disk of its own that nothing happens to: who loses what it has promised as a
   // voter is another node, with another id.

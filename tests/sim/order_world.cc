@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <numeric>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <string>
 #include <utility>
@@ -30,12 +32,13 @@ struct Shape {
   size_t nodes;
   uint8_t copies;
   Kind kind;
+  bool upgrades;
 
   // The first `copies` nodes are the home, or own all data at first.
   static Shape Draw(size_t nodes, Random& random) {
     const uint8_t copies = nodes >= 5 && random.Percent(40) ? 5 : 3;
     const auto kind = static_cast<Kind>(nodes > copies ? random.Below(3) : 0);
-    return {nodes, copies, kind};
+    return {nodes, copies, kind, random.Percent(25)};
   }
 };
 
@@ -44,6 +47,7 @@ ClusterSetup SetupOf(const Shape& shape, Random& random) {
   setup.seed = random.Next();
   setup.nodes = shape.nodes;
   setup.clients = 0;
+  setup.plays_release_03 = shape.upgrades;
   setup.skews_us.resize(shape.nodes);
   setup.levels.n = shape.copies;
   setup.levels.r = setup.levels.w = static_cast<uint8_t>(cluster::MajorityOf(shape.copies));
@@ -76,8 +80,9 @@ class World {
     cluster_.network().SetResentAfter(kLongestResendUs);
     cluster_.Tell("there are " + std::to_string(shape_.copies) + " copies");
     AwaitHealth();
+    if (shape_.upgrades) Upgrade();
     if (shape_.kind != Shape::Kind::kRegions && random_.Percent(30)) Calm();
-    for (int i = 0; i < 2 && options_.faults; ++i) Storm();
+    for (int i = shape_.upgrades ? 1 : 0; i < 2 && options_.faults; ++i) Storm();
     Note(cluster_.violations());
     result_.trace = cluster_.trace().hash();
     result_.virtual_us = cluster_.now_us();
@@ -94,6 +99,7 @@ class World {
     std::unique_ptr<Caller> caller;
     std::optional<OrderLedger::Command> command;
     int64_t next_us = 0;
+    bool rests = false;
   };
 
   Host AnyNode() { return random_.Below(shape_.nodes); }
@@ -144,7 +150,7 @@ class World {
       return;
     }
     const bool is_due = load == Load::kOnPair || cluster_.now_us() >= worker.next_us;
-    if (load == Load::kNone || !is_due || !cluster_.node(host).running()) return;
+    if (load == Load::kNone || !is_due || worker.rests || !cluster_.node(host).running()) return;
     if (worker.caller == nullptr) worker.caller = std::make_unique<Caller>(cluster_, host);
     worker.command = load == Load::kOnPair ? ledger_.NextOnPair(pairs_) : ledger_.Next();
     worker.caller->Send(worker.command->words);
@@ -208,6 +214,40 @@ class World {
     if (random_.Percent(50)) CheckMajorityDecides();
     Heal();
     Pass(Upto(kSecondUs));
+    CheckAllKeys();
+  }
+
+  // With five copies release 0.3 can tear a block under any fault, so those only upgrade.
+  void Upgrade() {
+    std::vector<Host> hosts(shape_.nodes);
+    std::iota(hosts.begin(), hosts.end(), 0);
+    while (!hosts.empty()) {
+      const auto next = hosts.begin() + static_cast<std::ptrdiff_t>(random_.Below(hosts.size()));
+      Pass(Upto(kSecondUs / 2));
+      const bool is_mixed = hosts.size() < shape_.nodes;
+      while (is_mixed && options_.faults && shape_.copies == 3 && random_.Percent(45))
+        BreakOneThing();
+      RestartUpgraded(*next);
+      hosts.erase(next);
+    }
+    CheckAllKeys();
+  }
+
+  void RestartUpgraded(Host host) {
+    Worker& worker = workers_[host];
+    worker.rests = true;
+    while (worker.command) Pass(1000);
+    worker.caller.reset();
+    cluster_.Stop(host);
+    while (cluster_.node(host).running()) Pass(1000);
+    cluster_.node(host).Upgrade();
+    Pass(Upto(kSecondUs / 2));
+    cluster_.Start(host);
+    worker.rests = false;
+    AwaitLinks();
+  }
+
+  void CheckAllKeys() {
     Drain();
     AwaitHealth();
     for (Host host = 0; host < shape_.nodes; ++host) {
@@ -250,6 +290,25 @@ class World {
       case 2: return CutOff({host});
       default: return random_.Percent(50) ? CutInTurn() : ChangeLinks();
     }
+  }
+
+  // Within the limits of played_release_03.h. It lasts until the other owners have a later term.
+  void BreakOneThing() {
+    const auto has_entries = [this](Host host) {
+      return cluster_.node(host).HasUnappliedEntries();
+    };
+    while (std::ranges::any_of(std::views::iota(Host{0}, shape_.nodes), has_entries)) Pass(1000);
+    ++result_.faults;
+    const Host host = AnyVictim();
+    switch (random_.Below(3)) {
+      case 0: Kill(host); break;
+      case 1: CutOff({host}); break;
+      default: Cut(host, AnyVictim(), /*is_one_way=*/false);
+    }
+    for (Worker& worker : workers_) worker.next_us = 0;
+    Pass(kSecondUs * 3 / 2 + Upto(kSecondUs));
+    Heal();
+    AwaitLinks();
   }
 
   void Cut(Host from, Host to, bool is_one_way) {
@@ -322,13 +381,27 @@ class World {
     return cluster_.IsSettled();
   }
 
-  std::string WhyUnhealthy() {
-    if (!OwnersStay()) return "owners still change: " + cluster_.WhyUnsettled();
+  std::string WhyUnlinked() {
     for (Host host = 0; host < shape_.nodes; ++host) {
       const std::string info = Caller(cluster_, host).Call({"INFO", "dynamo"}).text;
       if (info.contains(":down") || !info.contains("rebuilding_partitions:0"))
         return "node " + std::to_string(host) + " misses a peer, or rebuilds";
     }
+    return {};
+  }
+
+  void AwaitLinks() {
+    const int64_t end_us = cluster_.now_us() + kLongestRepairUs;
+    do {
+      Pass(kSecondUs / 2);
+    } while (!WhyUnlinked().empty() && cluster_.now_us() < end_us);
+    Pass(kSecondUs / 2);
+  }
+
+  std::string WhyUnhealthy() {
+    if (!OwnersStay()) return "owners still change: " + cluster_.WhyUnsettled();
+    if (std::string why = WhyUnlinked(); !why.empty()) return why;
+
     const std::string report = Caller(cluster_, 0).Call({"CLUSTER", "VERIFY", "KEYS"}).text;
     return report.starts_with("all owners of each") ? "" : report;
   }

@@ -11,10 +11,10 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 using ::testing::StartsWith;
 
-std::string Assessed(const std::string& info, bool has_one_coordinator = true) {
+std::string Assessed(const std::string& info, bool is_one_team = true) {
   SourceFacts facts;
   facts.AddInfo("redis_version:8.8.0\r\n" + info);
-  return Assess(facts, {}, has_one_coordinator);
+  return Assess(facts, {}, is_one_team);
 }
 
 TEST(Assessment, CommandsOfModulesAndMissingTypesAreObstacles) {
