@@ -14,8 +14,10 @@ SortedRuns::Run MergeTwo(const SortedRuns::Run& a, const SortedRuns::Run& b,
                          const SortedRuns::Entries& entries) {
   SortedRuns::Run merged;
   merged.reserve(a.size() + b.size());
-  std::ranges::merge(a, b, std::back_inserter(merged),
-                     [&](const auto& x, const auto& y) { return SortedRuns::Less(x, y, entries); });
+  const auto less = [&](const auto& x, const auto& y) { return SortedRuns::Less(x, y, entries); };
+  const auto overlap = std::ranges::upper_bound(a, b.front(), less);
+  merged.assign(a.begin(), overlap);
+  std::merge(overlap, a.end(), b.begin(), b.end(), std::back_inserter(merged), less);
   return merged;
 }
 
@@ -50,7 +52,9 @@ void SortedRuns::RemoveFrom(uint32_t first, size_t count) {
 
 void SortedRuns::SortTail(const Entries& entries) {
   if (tail_.empty()) return;
-  std::ranges::sort(tail_, [&](const Item& a, const Item& b) { return Less(a, b, entries); });
+  // The keys of a journal come in order, and are dear to compare: they share their prefix.
+  const auto less = [&](const Item& a, const Item& b) { return Less(a, b, entries); };
+  if (!std::ranges::is_sorted(tail_, less)) std::ranges::sort(tail_, less);
   runs_.push_back(tail_);
   tail_.clear();
   MergeEquals(entries);

@@ -113,7 +113,7 @@ void Node::PeerDown(NodeId peer, Time now) {
   teams_.PeerDown(peer, now);
   FollowTeams(now);
   repair_.PeerDown(peer, now);
-  turn_.Stage(regions_.PeerDown(peer, now));
+  turn_.NoteUncommitted(regions_.PeerDown(peer, now));
   verifier_.PeerDown(peer, now);
   gossip_.Doubt(peer, now.monotonic_us);
   const Peers::Whole whole(peers_);  // what a block asks other nodes for instead
@@ -138,7 +138,7 @@ void Node::SetRing(Ring ring, const Ownership& ownership, Time now) {
   gossip_.SetMembers(ring_.members());
   teams_.BeforeOwnership(ownership);
   store_.SetOwnership(ownership);
-  turn_.Stage();
+  turn_.NoteUncommitted();
   regions_.RingChanged();
   teams_.RingChanged(status_.in_cluster, now);
   FollowTeams(now);
@@ -169,7 +169,7 @@ void Node::OnTime(Time now) {
   standings_.Look(store_.hints());
   teams_.OnTime(now);
   FollowTeams(now);
-  turn_.Stage(regions_.OnTime(now));
+  turn_.NoteUncommitted(regions_.OnTime(now));
   const bool has_quiet_work =
       now.monotonic_us >= repair_.NextDeadline() || regions_.stream().has_refused();
   if (quiet_.is_now() || (has_quiet_work && quiet_.Allows())) WorkInQuiet(now);
@@ -191,7 +191,7 @@ void Node::WorkInQuiet(Time now) {
     OnMessage(from, *message, now);
   }
   writes_.OnQuiet(now);
-  turn_.Stage(regions_.stream().has_refused());
+  turn_.NoteUncommitted(regions_.stream().has_refused());
   regions_.stream().SendRefusedAgain(now);
   if (now.monotonic_us >= repair_.retirement().NextDeadline())
     repair_.retirement().SetLogged(teams_.WithUnappliedWrites());
@@ -205,7 +205,7 @@ void Node::FollowTeams(Time now) {
   outcomes.clear();
   if (std::exchange(taken_back_, statistics_.writes_taken_back) != taken_back_)
     lone_reads_.Forget();
-  turn_.Stage(teams_.has_work());
+  turn_.NoteUncommitted(teams_.has_work());
 }
 
 void Node::Postpone(int64_t by_us, NodeId node) {
@@ -332,7 +332,7 @@ void Node::Route(NodeId from, const M& message, Time now) {
 void Node::On(NodeId from, const ReplicateReply& message, Time now) {
   if (message.id == RequestId{}) return peers_.SetFull(from, message.refusal == Refusal::kFull);
   if (RegionStream::IsItsId(message.id)) {
-    turn_.Stage(message.refusal != Refusal::kNone);
+    turn_.NoteUncommitted(message.refusal != Refusal::kNone);
     if (message.refusal == Refusal::kStale) epochs_.NoteAhead(from);
     return regions_.stream().Answered(from, message, now);
   }

@@ -80,6 +80,7 @@ class Node {
   Gossip& gossip() { return gossip_; }
   const Gossip& gossip() const { return gossip_; }
   Hints& hints() { return store_.hints(); }
+  const Standings& standings() const { return standings_; }
   const Routing& routing() const { return routing_; }
   Reads& reads() { return reads_; }
   Writes& writes() { return writes_; }
@@ -158,7 +159,7 @@ class Node {
   // The store's batch has something of it: at the end of a turn, it waits for another one.
   bool has_staged() const { return turn_.has_staged() || teams_.has_work(); }
   // The caller has changed the store for a request.
-  void Stage() { turn_.Stage(); }
+  void NoteUncommitted() { turn_.NoteUncommitted(); }
 
  private:
   bool is_busy() const { return requests_under_way() >= options_.max_requests; }

@@ -17,7 +17,7 @@ namespace cartwheel::cluster {
 class TurnState {
  public:
   // The store has a change, or a message leaves only if the commit succeeds.
-  void Stage(bool stages = true) { has_staged_ |= stages; }
+  void NoteUncommitted(bool is_so = true) { has_staged_ |= is_so; }
   bool has_staged() const { return has_staged_; }
   uint64_t number() const { return number_; }
   void BeginNext() {

@@ -263,7 +263,7 @@ void Reads::RepairReplica(Request& request, NodeId node, ActorId actor, Time now
   if (node == self_) {
     std::ignore =
         store_.MergeCopy(request.ref(), quorum.merged(), dots, now.unix_ms, Cause::kRepair);
-    turn_.Stage();
+    turn_.NoteUncommitted();
     return;
   }
   peers_.Send(node, Replicate{.ref = request.ref(),
@@ -355,7 +355,7 @@ bool Reads::CatchUp(Request& request, NodeId from, const ReadReply& message, Tim
   }
   const PageCatchUp::Taken taken =
       catch_up_.Take(from, request.ref(), request.pages, message, now.unix_ms);
-  turn_.Stage(taken.merged);
+  turn_.NoteUncommitted(taken.merged);
   if (turn_.has_staged() && std::exchange(request.shows_turn, turn_.number()) != turn_.number())
     read_of_turn_.push_back(request.id);
   const bool is_over = taken.next == Next::kCounts || taken.next == Next::kFailed;

@@ -18,7 +18,7 @@ Regions::Regions(const Parts& parts, NodeId self, const RegionStream::Options& o
   store_.SetInHome(ring_.is_home());
 }
 
-std::optional<NodeId> Regions::FarDeciderOf(Partition partition, const Levels& levels) const {
+std::optional<NodeId> Regions::FarCoordinatorOf(Partition partition, const Levels& levels) const {
   const Ring::Region& home = ring_.home_region();
   if (levels.decides_locally || &home == &ring_.own_region() ||
       IsPlanted(Mutation::kDecidesOutsideHome))

@@ -32,7 +32,7 @@ class Regions {
 
   // Returns the node of the home that decides about the partition, or this node if the home cannot
   // be reached. nullopt: the decision is for this region.
-  std::optional<NodeId> FarDeciderOf(Partition partition, const Levels& levels) const;
+  std::optional<NodeId> FarCoordinatorOf(Partition partition, const Levels& levels) const;
   bool ReachesAnother(Partition partition) const { return others_.CountOf(partition).reached > 1; }
   // Whether the owners in all regions answer, and this replica has what those in other regions have
   // told of.

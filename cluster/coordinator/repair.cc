@@ -51,22 +51,22 @@ void Repair::RingChanged(const PartitionSet& changed, Time now) {
 
 void Repair::OnTime(Time now) {
   if (now.monotonic_us >= delivery_.NextDeadline()) {
-    turn_.Stage();
+    turn_.NoteUncommitted();
     delivery_.OnTime(now.monotonic_us);
   }
   const TombstoneCollector::Step step = collector_.OnTime(now.monotonic_us);
   statistics_.deletions_forgotten += step.forgotten;
-  turn_.Stage(step.forgotten + step.completed > 0);
-  turn_.Stage(fetcher_.OnTime(now.monotonic_us));
+  turn_.NoteUncommitted(step.forgotten + step.completed > 0);
+  turn_.NoteUncommitted(fetcher_.OnTime(now.monotonic_us));
   anti_entropy_.SetSources(fetcher_.ToCompareWith(), now.monotonic_us);
-  turn_.Stage(anti_entropy_.OnTime(now));
+  turn_.NoteUncommitted(anti_entropy_.OnTime(now));
   for (const auto& [partition, source] : anti_entropy_.TakeCompared())
     fetcher_.Compared(partition, source, now.monotonic_us);
-  turn_.Stage(eviction_.OnTime(now));
-  turn_.Stage(retirement_.OnTime(now.monotonic_us));
+  turn_.NoteUncommitted(eviction_.OnTime(now));
+  turn_.NoteUncommitted(retirement_.OnTime(now.monotonic_us));
   if (copies_.IsDue(now.monotonic_us)) TellRebuilding(now);
   if (cleanup_.OnTime(now)) {
-    turn_.Stage();
+    turn_.NoteUncommitted();
     delivery_.Wake(now.monotonic_us);
   }
 }
@@ -85,7 +85,7 @@ void Repair::Committed(bool committed, Time now) {
 }
 
 void Repair::On(NodeId from, const ReplicateReply& message, Time now) {
-  turn_.Stage();
+  turn_.NoteUncommitted();
   if (delivery_.Answered(from, message, now.monotonic_us) && message.refusal == Refusal::kNone)
     ++statistics_.hints_delivered;
 }
@@ -93,7 +93,7 @@ void Repair::On(NodeId from, const ReplicateReply& message, Time now) {
 void Repair::On(NodeId from, const Fetched& message, Time now) {
   if (HandoffCleanup::IsCleanup(message.id)) return cleanup_.On(from, message, now.monotonic_us);
   if (!PartitionFetcher::IsFetch(message.id)) return;
-  turn_.Stage();
+  turn_.NoteUncommitted();
   fetcher_.On(from, message, now);
 }
 

@@ -63,7 +63,7 @@ class Repair {
   void On(NodeId from, const ReplicateReply& message, Time now);
   void On(NodeId from, const Fetched& message, Time now);
   void On(NodeId from, const TellReceived& message, Time /*now*/) {
-    turn_.Stage(collector_.Heard(from, message));
+    turn_.NoteUncommitted(collector_.Heard(from, message));
   }
   void On(NodeId from, const RebuildingReplicas& message, Time /*now*/) {
     copies_.On(from, message);
@@ -72,20 +72,20 @@ class Repair {
     requires kIsAmong<M, AskTree, TreeReply, AskKeys, KeysReply, Swap, Swapped, SameRoots,
                       OtherRoots>
   void On(NodeId from, const M& message, Time now) {
-    turn_.Stage();
+    turn_.NoteUncommitted();
     anti_entropy_.On(from, message, now);
     if (store_.pages().has_any()) delivery_.Wake(now.monotonic_us);  // pages may be owed now
   }
   template <typename M>
     requires kIsAmong<M, EvictRequest, Evict, Used>
   void On(NodeId from, const M& message, Time now) {
-    turn_.Stage(!kIsAmong<M, Used>);
+    turn_.NoteUncommitted(!kIsAmong<M, Used>);
     eviction_.On(from, message, now);
   }
   template <typename M>
     requires kIsAmong<M, AskFormer, FormerReply>
   void On(NodeId from, const M& message, Time /*now*/) {
-    turn_.Stage(retirement_.On(from, message));
+    turn_.NoteUncommitted(retirement_.On(from, message));
   }
 
  private:

@@ -61,7 +61,7 @@ Refusal ReplicaService::ApplyCopy(NodeId from, const Replicate& message, Partiti
       refusal != Refusal::kNone)
     return refusal;
   if (parts_.release_03.LacksEarlier(message, partition)) return Refusal::kNeedsWhole;
-  turn_.Stage();
+  turn_.NoteUncommitted();
   if (message.wants_durable) store_.SyncNextCommit();
   if (message.dots.empty() && message.container == Container()) return Refusal::kNone;
   const Refusal refusal =
@@ -188,7 +188,7 @@ void ReplicaService::On(NodeId from, const Read& message, Time now) {
     peers_.SendAnyway(from, ReadReply{.id = message.id, .refusal = refusal});
     return;
   }
-  turn_.Stage(message.term != kNoTerm && store_.promises().has_unstored());
+  turn_.NoteUncommitted(message.term != kNoTerm && store_.promises().has_unstored());
   const auto container = store_.LoadContainer(message.ref, loaded_);
   ReadReply reply{.id = message.id, .complete = store_.IsComplete(partition)};
   if (!container) {
@@ -238,7 +238,7 @@ void ReplicaService::On(NodeId from, const Fetch& message, Time now) {
   reply.word = store_.WordOn(message.partition);
   reply.next = part.next;
   reply.last = part.last;
-  turn_.Stage();  // its commit makes sure of what is sent
+  turn_.NoteUncommitted();  // its commit makes sure of what is sent
   if (!peers_.Send(from, FetchedEncoded{reply, part.count, part.records})) {
     peers_.Send(from, Fetched{.id = message.id, .refusal = Refusal::kFailed});
   }
@@ -255,7 +255,7 @@ void ReplicaService::On(NodeId from, const AskWord& message, Time now) {
     reply.refusal = Refusal::kWrongActor;
   } else {
     reply.word = store_.WordOn(message.partition);
-    turn_.Stage();
+    turn_.NoteUncommitted();
   }
   peers_.Send(from, reply);
 }

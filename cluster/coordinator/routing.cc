@@ -9,7 +9,7 @@ namespace cartwheel::cluster {
 // One that rebuilds does not know what it lacks, and may hold what was deleted: what it decided, or
 // superseded, would be wrong. So others do it for it, if one is complete. Before they have told
 // whether they are, one that holds such records takes it that they are. A full disk takes no write.
-NodeId Routing::CoordinatorOf(const KeyRef& ref, bool writes) const {
+NodeId Routing::NearestOwnerOf(const KeyRef& ref, bool writes) const {
   const Partition partition = PartitionOfKey(ref.key);
   const auto owners = ring_.OwnersOf(partition);
   const auto can = [&](NodeId node) { return TakesCommands(node) && !(writes && IsFull(node)); };
@@ -57,15 +57,15 @@ bool Routing::IsOneTeam() const {
 std::vector<NodeId> Routing::OwnersInOrder(const KeyRef& ref) const {
   const TeamId& ranked = ring_.teams().Of(PartitionOfKey(ref.key)).ranked;
   std::vector<NodeId> in_order(ranked.begin(), ranked.end());
-  const auto decider = std::ranges::find(in_order, DeciderOf(ref));
+  const auto decider = std::ranges::find(in_order, CoordinatorOf(ref));
   if (decider != in_order.end()) std::rotate(in_order.begin(), decider, decider + 1);
   return in_order;
 }
 
-NodeId Routing::DeciderOf(const KeyRef& ref) const {
+NodeId Routing::CoordinatorOf(const KeyRef& ref) const {
   const Partition partition = PartitionOfKey(ref.key);
   const NodeId chosen = parts_.choice.Of(ring_.teams().Of(partition), ring_.HoldersOf(partition));
-  if (chosen == kNoNode) return CoordinatorOf(ref, true);
+  if (chosen == kNoNode) return NearestOwnerOf(ref, true);
   const auto is_complete = [&](NodeId node) {
     return TakesCommands(node) && parts_.copies.IsComplete(node, partition);
   };
@@ -73,14 +73,14 @@ NodeId Routing::DeciderOf(const KeyRef& ref) const {
       is_complete(chosen) || std::ranges::none_of(ring_.OwnersOf(partition), is_complete);
   const bool may_be_old =
       chosen == self_ && !store_.IsComplete(partition) && store_.HoldsEarlierRecords(partition);
-  return is_best && !may_be_old ? chosen : CoordinatorOf(ref, true);
+  return is_best && !may_be_old ? chosen : NearestOwnerOf(ref, true);
 }
 
-NodeId Routing::DeciderOf(const KeyRef& ref, const Levels& levels) const {
+NodeId Routing::CoordinatorOf(const KeyRef& ref, const Levels& levels) const {
   const auto far = ring_.has_regions()
-                       ? parts_.regions.FarDeciderOf(PartitionOfKey(ref.key), levels)
+                       ? parts_.regions.FarCoordinatorOf(PartitionOfKey(ref.key), levels)
                        : std::nullopt;
-  return far ? *far : DeciderOf(ref);
+  return far ? *far : CoordinatorOf(ref);
 }
 
 std::vector<NodeId> Routing::Healthy() const {

@@ -35,14 +35,14 @@ class Routing {
   // Returns the first healthy owner of the key, this node before others. If no owner can be
   // reached, this node stands in for one. For a write it prefers an owner whose disk is not full.
   // A peer that stops is never chosen, and one that starts only for want of a better one.
-  NodeId CoordinatorOf(const KeyRef& ref, bool writes = false) const;
+  NodeId NearestOwnerOf(const KeyRef& ref, bool writes = false) const;
   // The coordinator of all writes of the key: that of its team. All nodes that know the same choose
   // the same, so a key has one order, whichever nodes its clients ask.
-  NodeId DeciderOf(const KeyRef& ref) const;
+  NodeId CoordinatorOf(const KeyRef& ref) const;
   // The same in the home region, unless the levels ask for this one. Returns this node if the home
   // cannot be reached.
-  NodeId DeciderOf(const KeyRef& ref, const Levels& levels) const;
-  // Returns the owners of the key, DeciderOf first if that is one of them.
+  NodeId CoordinatorOf(const KeyRef& ref, const Levels& levels) const;
+  // Returns the owners of the key, CoordinatorOf first if that is one of them.
   std::vector<NodeId> OwnersInOrder(const KeyRef& ref) const;
 
   // Whether one term covers the keys, here and in the home, so that a block on them is whole.

@@ -2,9 +2,10 @@
 //
 // Such a write needs no WriteQuorum, no timer and no memory of its own. It takes the next position
 // (its RequestId) in one queue, its copy goes to each owner after the commit, and each owner
-// answers once a turn with the positions that it has stored.
+// answers once a turn with the positions that it has stored. A logged write stands here too, but
+// its team's log carries it, and the answers come as LogNews.
 //
-// If an owner refuses a copy, is lost or is late, the Node takes the write out of the stream and
+// If an owner refuses a copy, is lost or is late, Writes takes the write out of the stream and
 // gives it a WriteQuorum in the state that it has reached. Stand-ins, hints and UNCERTAIN are
 // that quorum's work alone.
 //
@@ -35,7 +36,7 @@ class Stream {
   // What a write waits for.
   struct Goal {
     Owners missing = 0;  // the owners that have not stored it
-    Owners awaited = 0;  // those of them that have a lease (lone_reads.h)
+    Owners awaited = 0;  // those of them that may have a lease (lone_reads.h)
     uint8_t needed = 0;  // how many more of them the levels need
   };
   struct Bytes {

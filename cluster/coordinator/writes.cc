@@ -126,7 +126,7 @@ Writes::Candidates Writes::CandidatesFor(Partition partition, const Levels& leve
 }
 
 void Writes::Written(RequestId id, const Effect& effect, Block block, Time now) {
-  turn_.Stage();
+  turn_.NoteUncommitted();
   const Stream::Write* const write = stream_.Find(id);
   const Request* const request = write == nullptr ? table_.Find(id) : nullptr;
   storage::Check(write != nullptr || request != nullptr,
@@ -189,7 +189,7 @@ void Writes::On(const LogNews::Outcome& outcome, Time now) {
   Request* request = write == nullptr ? table_.Find(outcome.write) : nullptr;
   if (write == nullptr && (request == nullptr || request->quorum.outcome())) return;
   if (outcome.kind == Kind::kChosen) {
-    turn_.Stage();
+    turn_.NoteUncommitted();
     written_.push_back(outcome.write);
     if (request != nullptr && request->quorum.wants_durable()) store_.SyncNextCommit();
     if (ring_.has_regions()) SendToRegions(outcome.write, now);
@@ -413,6 +413,8 @@ void Writes::PerformOutputs(Request& request, Time now) {
       } else if (const auto* hint = std::get_if<WriteQuorum::StoreHint>(&output)) {
         request.sloppy = true;
         Owe(hint->owner, request, now);
+        peers_.MissedIfUnheard(hint->owner, request.began_us, options_.rpc_timeout_us,
+                               now.monotonic_us);
       } else if (const auto* passed = std::get_if<WriteQuorum::PassOver>(&output)) {
         lone_reads_.PassOver(passed->owner);
       } else {
@@ -490,7 +492,7 @@ bool Writes::SendRecord(const Request& request, const WriteQuorum::Send& to) {
 // If the node is no owner any more, the hint is for the present owners instead.
 void Writes::Owe(NodeId owner, const Request& request, Time now) {
   if (request.dots.empty()) return;
-  turn_.Stage();
+  turn_.NoteUncommitted();
   repair_.delivery().Wake(now.monotonic_us);
   // A node that stands in drops the record with its last hint, which may have been delivered. A
   // record that is here all the same may be that of an earlier write, which has put it back.

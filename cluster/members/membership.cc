@@ -193,8 +193,9 @@ void Membership::SetReport(const Report& report) {
   own_news_.bytes = report.bytes;
   own_news_.arrived = report.arrived;
   own_news_.trouble = report.trouble;
+  if (!is_urgent) return;
   const NodeId proposer = Proposer();
-  if (is_urgent && proposer != kNoNode && proposer != options_.self) TellNews(proposer);
+  if (proposer != kNoNode && proposer != options_.self) TellNews(proposer);
 }
 
 // ---- asking
@@ -445,7 +446,7 @@ int64_t Membership::NextDeadline() const {
   int64_t next = std::min(next_news_us_, majority_watch_.NextDeadline());
   const bool looked_for = IsLookedFor();
   for (const auto& [address, target] : targets_) {
-    if (IsAsked(address, looked_for)) next = std::min(next, target.next_us);
+    if (target.next_us < next && IsAsked(address, looked_for)) next = target.next_us;
   }
   if (register_) next = std::min(next, register_->NextDeadline());
   if (wanted_change_ && IsReadyToPropose()) next = 0;
@@ -1710,6 +1711,7 @@ std::optional<NodeAddress> Membership::NewOwnAddress() const {
 
 // It is not where the record has it, and does not know where it is.
 bool Membership::IsLost() const {
+  if (!self_found_.host.empty() || !seen_host_.empty()) return false;  // cheaper than OwnAddress
   if (!formed() || IsSingle() || !OwnAddress().host.empty()) return false;
   const auto target = targets_.find(FindMember(known_->topology, options_.self)->address);
   return target != targets_.end() && target->second.tried;
@@ -1818,7 +1820,7 @@ bool Membership::IsAwaited(const NodeAddress& address) const {
 
 // An operator has said so to a member, and no member is there yet.
 bool Membership::IsInvited(const NodeAddress& address) const {
-  return formed() && !IsSingle() && std::ranges::find(met_, address) != met_.end() &&
+  return std::ranges::find(met_, address) != met_.end() && formed() && !IsSingle() &&
          FindMember(known_->topology, targets_.at(address).node) == nullptr;
 }
 

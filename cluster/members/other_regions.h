@@ -15,7 +15,7 @@ class OtherRegions {
   OtherRegions(const Ring& ring, const Peers& peers, const CoordinatorChoice& choice)
       : ring_(ring), peers_(peers), choice_(choice) {}
 
-  // Returns the owner that the nodes of that region choose for decisions, as Routing::DeciderOf
+  // Returns the owner that the nodes of that region choose for decisions, as Routing::CoordinatorOf
   // does, or kNoNode if none of its owners can be reached.
   NodeId DeciderIn(const Ring::Region& region, Partition partition) const;
   // Returns the owner that gets this node's copies or hints for the region. It is kNoNode if the

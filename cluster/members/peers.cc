@@ -244,6 +244,13 @@ void Peers::Missed(NodeId node) {
   if (peer != nullptr) Silence(node, *peer);
 }
 
+void Peers::MissedIfUnheard(NodeId node, int64_t asked_us, int64_t timeout_us, int64_t now_us) {
+  Peer* const peer = Find(node);
+  if (peer != nullptr && peer->linked && peer->heard_us < asked_us &&
+      now_us >= OwesAnswerSince(node, asked_us) + timeout_us)
+    Silence(node, *peer);
+}
+
 void Peers::Nudge(NodeId node, int64_t now_us) {
   Peer* const peer = Find(node);
   if (peer == nullptr || std::exchange(peer->nudged_us, now_us) == now_us) return;

@@ -106,6 +106,8 @@ class Peers {
   // It has let a request go unanswered and said nothing else meanwhile: it is silent until it is
   // heard again.
   void Missed(NodeId node);
+  // The same if it has said nothing since a question, and has had `timeout_us` for the answer.
+  void MissedIfUnheard(NodeId node, int64_t asked_us, int64_t timeout_us, int64_t now_us);
   // It is asked to say something now, once a turn; so its silence will mean something.
   void Nudge(NodeId node, int64_t now_us);
   // Writes do not wait for a peer that is passed over. That ends when it answers a copy or a ping

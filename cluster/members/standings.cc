@@ -20,10 +20,9 @@ void Standings::Look(const Hints& hints) {
       is_owed(node) ? now.behind.push_back(node) : void(caught_up_.insert(node));
     }
   }
-  if (now == own_) return;
   own_ = std::move(now);
-  On(self_, own_);
-  for (const NodeId peer : peers_.Linked()) Tell(peer);
+  Note(self_, own_);
+  TellAll();
 }
 
 void Standings::SetWithoutVote(const PartitionSet& partitions) {
@@ -34,16 +33,29 @@ void Standings::SetWithoutVote(const PartitionSet& partitions) {
 void Standings::PeerUp(NodeId peer, const Hints& hints) {
   said_.erase(peer);
   caught_up_.erase(peer);
-  const Standing before = own_;
+  told_.erase(peer);
   Look(hints);
-  if (own_ == before) Tell(peer);
 }
 
-void Standings::Tell(NodeId peer) {
-  if (!peers_.IsOfRelease03(peer)) peers_.SendAnyway(peer, own_);
+void Standings::TellAll() {
+  for (const NodeId peer : peers_.Linked()) {
+    if (peers_.IsOfRelease03(peer)) continue;
+    Standing standing = own_;
+    for (const auto& [node, said] : said_) {
+      if (node != self_ && Misses(node, peer)) standing.missing_receiver.push_back(node);
+    }
+    const auto [told, is_first] = told_.try_emplace(peer);
+    if (std::exchange(told->second, standing) != standing || is_first)
+      peers_.SendAnyway(peer, standing);
+  }
 }
 
 void Standings::On(NodeId from, const Standing& message) {
+  Note(from, message);
+  TellAll();
+}
+
+void Standings::Note(NodeId from, const Standing& message) {
   said_.erase(from);
   if (message == Standing()) return;
   Said& said = said_[from] = {message, {}};
@@ -57,7 +69,11 @@ const Standings::Said* Standings::SaidBy(NodeId node) const {
 
 bool Standings::Misses(NodeId node, NodeId other) const {
   const Said* const said = SaidBy(node);
-  return said != nullptr && std::ranges::binary_search(said->standing.unreached, other);
+  if (said != nullptr && std::ranges::binary_search(said->standing.unreached, other)) return true;
+  return other == self_ && std::ranges::any_of(said_, [&](const auto& each) {
+           return std::ranges::binary_search(each.second.standing.missing_receiver, node) &&
+                  SaidBy(each.first) != nullptr;
+         });
 }
 
 bool Standings::IsBehind(NodeId node) const {

@@ -2,11 +2,13 @@
 // while a single link is broken, or while an owner that is back catches up.
 //
 // Each node tells its Standing to all peers when it changes, and when a link comes up. What a node
-// has said counts only while it answers.
+// has said counts only while it answers. The two ends of a broken link cannot tell each other, so
+// the other nodes pass on to each end that it is missed.
 #pragma once
 
 #include <boost/container/flat_map.hpp>
 #include <cstdint>
+#include <map>
 #include <set>
 
 #include "cluster/members/peers.h"
@@ -30,7 +32,9 @@ class Standings {
   void On(NodeId from, const Standing& message);
 
   bool has_nothing_to_say() const { return said_.empty(); }
-  // Whether one of the two says that it does not reach the other.
+  // Whether the node says that it does not reach the other one.
+  bool Misses(NodeId node, NodeId other) const;
+
   bool IsBroken(NodeId a, NodeId b) const { return Misses(a, b) || Misses(b, a); }
   // Whether a node still has hints for it from the time when it was away.
   bool IsBehind(NodeId node) const;
@@ -44,14 +48,15 @@ class Standings {
 
   // Returns nullptr if the node says nothing that counts.
   const Said* SaidBy(NodeId node) const;
-  bool Misses(NodeId node, NodeId other) const;
-  void Tell(NodeId peer);
+  void Note(NodeId from, const Standing& message);
+  void TellAll();
 
   NodeId self_;
   const Ring& ring_;
   Peers& peers_;
   boost::container::flat_map<NodeId, Said> said_;  // without those that are empty
   Standing own_;
+  std::map<NodeId, Standing> told_;  // on the present link
   std::vector<Partition> without_vote_;
   std::set<NodeId> caught_up_;          // they have had all their hints since they were last away
   uint64_t peer_changes_ = UINT64_MAX;  // at the last look

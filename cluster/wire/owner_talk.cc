@@ -91,7 +91,8 @@ bool AppendFrame(const TeamTalk& message, std::string& out) {
 
 bool AppendFrame(const Standing& message, std::string& out) {
   MessageWriter writer(out);
-  for (const std::vector<NodeId>* const nodes : {&message.unreached, &message.behind}) {
+  for (const std::vector<NodeId>* const nodes :
+       {&message.unreached, &message.behind, &message.missing_receiver}) {
     writer.Varint(nodes->size());
     for (const NodeId node : *nodes) writer.Name(node);
   }
@@ -100,7 +101,8 @@ bool AppendFrame(const Standing& message, std::string& out) {
 
 Standing TakeStanding(MessageReader& in) {
   Standing message;
-  for (std::vector<NodeId>* const nodes : {&message.unreached, &message.behind}) {
+  for (std::vector<NodeId>* const nodes :
+       {&message.unreached, &message.behind, &message.missing_receiver}) {
     for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
       const auto node = in.Name<NodeId>();
       in.Require(nodes->empty() || nodes->back() < node);

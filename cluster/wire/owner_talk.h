@@ -9,7 +9,8 @@
 //                    [received]
 //   Stored       63  u8 durable, varint number, of each: u64 id
 //   TeamTalk     80  u8 is last, bytes
-//   Standing     81  twice: varint number, of each: u64 node; varint number, of each: u16 partition
+//   Standing     81  three times: varint number, of each: u64 node; varint number, of each:
+//                    u16 partition
 #pragma once
 
 #include <cstdint>
@@ -97,7 +98,8 @@ struct TeamTalk {
 struct Standing {
   std::vector<NodeId> unreached{};  // the members of the sender's region that do not answer it
   std::vector<NodeId> behind{};     // they are back, and the sender still has hints for them
-  std::vector<Partition> without_vote{};  // the sender has lost its part in the log of their teams
+  std::vector<NodeId> missing_receiver{};  // they have told the sender that they miss the receiver
+  std::vector<Partition> without_vote{};   // the sender has lost its part in the log of their teams
 
   bool operator==(const Standing&) const = default;
 };

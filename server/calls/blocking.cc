@@ -29,7 +29,7 @@ void Blocking::Do(KeyWaits::Tell& output, cluster::Time now) {
                                   .is_over = output.is_over,
                                   .type = output.wanted.type,
                                   .of_stream = output.wanted.of_stream};
-  const cluster::NodeId coordinator = node_.routing().DeciderOf(message.ref, output.levels);
+  const cluster::NodeId coordinator = node_.routing().CoordinatorOf(message.ref, output.levels);
   if (coordinator == cluster_.self)
     return awaited_keys_.Hear(coordinator, message, now.monotonic_us);
   node_.peers().SendAnyway(coordinator, message);

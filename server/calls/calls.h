@@ -40,7 +40,7 @@ class Calls {
   // Ends the session's command that is blocked at other nodes: with `error`, or as if it had timed
   // out if `error` is empty. Returns false if the session has no such command.
   virtual bool Unblock(const Session& session, std::string_view error) = 0;
-  // Call before the session is destroyed. Its unfinished commands go on, but get no reply.
+  // Call before the session is destroyed. Its commands that have begun go on, without a reply.
   virtual void Forget(const Session& session) = 0;
 
   // Whether a COPY, RENAME or MOVE of a large collection is unfinished. Each call of WorkOnCopy

@@ -357,7 +357,7 @@ void ClusterCalls::Verify(Session& session, bool with_keys, Now now) {
 void ClusterCalls::DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt expire_at, Now now) {
   constexpr int64_t kWaitsForAllMs = 3'600'000;
   cluster::Node& node = driver_.node();
-  if (node.routing().DeciderOf(ref) != node.self()) return;
+  if (node.routing().CoordinatorOf(ref) != node.self()) return;
   const cluster::Time time = driver_.TimeOf(now);
   CallOptions options{.database = ref.database, .levels = driver_.options().levels};
   if (time.unix_ms - expire_at < kWaitsForAllMs) {
@@ -371,7 +371,7 @@ void ClusterCalls::DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt e
 // A concurrent write of a field has another dot, and stays. So R owners are enough.
 void ClusterCalls::DeleteExpiredFields(const cluster::KeyRef& ref, Args fields, Now now) {
   const cluster::Node& node = driver_.node();
-  if (node.routing().DeciderOf(ref) != node.self()) return;
+  if (node.routing().CoordinatorOf(ref) != node.self()) return;
   std::vector<std::string_view> args = {kDeleteExpiredFields.name, ref.key};
   args.insert(args.end(), fields.begin(), fields.end());
   router_.BeginAt(node.self(), ReplyPlace{}, kDeleteExpiredFields, args,

@@ -33,10 +33,11 @@ class ClusterCalls final : public Calls {
   void Walk(Session& session, const Command& command, KeyspaceRequest request, Now now) override;
   void Watch(Session& session, const Command& command, Args keys, Now now) override;
   void AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now now) override;
-  // ServeBlocked and WorkOnCopy do nothing here: TakeReplies does both jobs.
+
   void AwaitDisks(Session& session, bool needs_one, size_t replicas, int64_t until_us,
                   Now now) override;
   void DeleteExpiredFields(const cluster::KeyRef& ref, Args fields, Now now) override;
+  // ServeBlocked and WorkOnCopy do nothing here: TakeReplies does both jobs.
   void ServeBlocked(Now /*now*/) override {}
   bool Unblock(const Session& session, std::string_view error) override;
   void Forget(const Session& session) override;

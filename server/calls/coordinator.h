@@ -7,8 +7,8 @@
 // log of its team, and its reply waits until they are chosen.
 //
 // An atomic block (block.h) is an update of all its keys at once. Once what others know of them is
-// here, it is given out by NextBlock, and the server that runs it says what it changes. All of that
-// is one commit here, and one message to each other node.
+// here, it is given out by NextBlock to Scripts::RunCoordinated, which says what it changes. All of
+// that is one commit here, and one message to each other node.
 #pragma once
 
 #include <cstdint>
@@ -89,7 +89,7 @@ class Coordinator {
   // Whether this replica has every acknowledged key, so that the block may list them.
   bool MayUseAll(CallId id) { return terms_.MayUseAll(calls_.at(id)); }
   // The block has run, and MayUse has allowed the `undeclared` keys. Its changes are made, and its
-  // reply is given when W nodes have them.
+  // reply is given when their entry is chosen and the awaited owners have them.
   void EndBlock(CallId id, Reply reply, const KeyView& view, std::span<const StoredKey> undeclared,
                 cluster::Time now);
   // Nothing of it happens.

@@ -103,7 +103,7 @@ void FanOut::Ask(uint64_t id, const KeyspaceWalk::Ask& ask, cluster::Time now) {
   for (size_t i = 0; i < ask.keys.size(); ++i) {
     const std::array<std::string_view, 2> args = {command.name, ask.keys[i]};
     const cluster::KeyRef ref{ask.database, ask.keys[i]};
-    router_.BeginAt(node_.routing().CoordinatorOf(ref, command.HasFlag(kWrite)), ForWalk{id, i},
+    router_.BeginAt(node_.routing().NearestOwnerOf(ref, command.HasFlag(kWrite)), ForWalk{id, i},
                     command, args, walk.options, now);
   }
 }

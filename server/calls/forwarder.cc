@@ -114,9 +114,9 @@ void Forwarder::Send(Tracked tracked, const Window& window, int64_t now_us) {
   tracked.is_cut_off = false;
   // A write of the client may have been made here in this turn, and its copy must reach the
   // coordinator first. Committed also ends a call that cannot be sent.
-  if (node_.writes().has_unsent_copies() || !behind_copies_.empty() ||
-      !Transmit(sequence, tracked.call, window))
-    behind_copies_.push_back(sequence);
+  const bool may_leave = !node_.writes().has_unsent_copies() && behind_copies_.empty();
+  const bool is_sent = may_leave && Transmit(sequence, tracked.call, window);
+  if (!is_sent) behind_copies_.push_back(sequence);
   sent_.emplace(sequence, std::move(tracked));
   in_order_.push_back(sequence);
 }
@@ -313,16 +313,26 @@ void Forwarder::OnTime(int64_t now_us) {
   for (const uint64_t sequence : in_order_) {
     const Tracked& tracked = sent_.at(sequence);
     if (now_us < tracked.sent_us + cluster_.rpc_timeout_us / 2) break;
-    if (!tracked.is_cut_off) AskForSignOfLife(tracked.call.to, now_us);
-    const bool is_in_vain =
-        tracked.is_cut_off || IsSilent(tracked.call.to, now_us) || now_us >= PatientUntil(tracked);
+    if (!tracked.is_cut_off) AskForSignsOfLife(tracked.call, now_us);
+    const bool is_in_vain = tracked.is_cut_off || IsSilent(tracked.call.to, now_us) ||
+                            node_.standings().Misses(tracked.call.to, node_.self()) ||
+                            now_us >= PatientUntil(tracked);
     if (is_in_vain && (tracked.line == 0 || now_us >= tracked.window.safe_us))
       lost.push_back(sequence);
   }
   for (const uint64_t sequence : lost) Lose(sequence, now_us);
 }
 
-// A coordinator that says nothing for another half of an rpc timeout is passed over from then on.
+// The other owners are asked too, or a cut would cost one wait for each of them.
+void Forwarder::AskForSignsOfLife(const Call& call, int64_t now_us) {
+  AskForSignOfLife(call.to, now_us);
+  for (const cluster::NodeId owner :
+       node_.ring().OwnersOf(cluster::PartitionOfKey(call.ref().key))) {
+    if (owner != call.to && node_.peers().Answers(owner)) AskForSignOfLife(owner, now_us);
+  }
+}
+
+// A node that says nothing for another half of an rpc timeout is passed over from then on.
 void Forwarder::AskForSignOfLife(cluster::NodeId peer, int64_t now_us) {
   if (IsSilent(peer, now_us)) return node_.peers().Missed(peer);
   Probe& probe = probes_[peer];

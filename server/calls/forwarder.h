@@ -107,7 +107,7 @@ class Forwarder {
     size_t under_way = 0;   // never 0 for long: then the waiting writes leave, or the line ends
     std::vector<Tracked> waiting{};
   };
-  // The last Ping to a coordinator whose replies are overdue.
+  // The last Ping to an owner of a key whose reply is overdue.
   struct Probe {
     int64_t asked_us = 0;
     int64_t answer_by_us = 0;
@@ -124,6 +124,7 @@ class Forwarder {
   void Lose(uint64_t sequence, int64_t now_us);
   void End(uint64_t sequence, std::optional<Reply> reply, int64_t now_us);
   void DropAnswered();
+  void AskForSignsOfLife(const Call& call, int64_t now_us);
   void AskForSignOfLife(cluster::NodeId peer, int64_t now_us);
   bool IsSilent(cluster::NodeId peer, int64_t now_us) const;
   int64_t PatientUntil(const Tracked& tracked) const;

@@ -57,7 +57,7 @@ bool ReadPhase::ReadLocally(const Command& command, Args args, const CallOptions
   const size_t reply_began = reply.size();
   const Outcome outcome = executor_.Run(
       local_request_, {},
-      {.now = now, .only_decides = true, .on_load = has_one_key ? nullptr : &on_load}, reply);
+      {.now = now, .only_plans = true, .on_load = has_one_key ? nullptr : &on_load}, reply);
   // Other owners may have a sound record or page.
   if (outcome.is_unreadable || (outcome.summary.is_error() && outcome.last_read->paging)) {
     reply.TakeBack(reply_began, reply.size());
@@ -262,7 +262,9 @@ std::optional<CallStage> ReadPhase::CheckOutcome(CoordinatedCall& call, cluster:
     if (parts_.queue.MustWaitForWork(call)) return CallStage::kParked;
     return call.Fail(DescribeFailedRead(*reads.failure, node_.in_cluster()));
   }
-  if (reads.found_none_without_owner && !config_.cluster_allow_reads_when_down)
+  // What a command adds is merged later with whatever the owners have.
+  const bool adds = call.command->HasFlag(kDenyOom) && call.request.keys.size() == 1;
+  if (reads.found_none_without_owner && !adds && !config_.cluster_allow_reads_when_down)
     return call.Fail(kNoOwner);
   if (AwaitsCopy(call, now)) return CallStage::kAwaitsCopy;
   return CheckSession(call);
@@ -323,7 +325,7 @@ CallStage ReadPhase::Answer(CoordinatedCall& call, cluster::Time now) {
   for (size_t i = 0; i < call.request.keys.size(); ++i) known_.push_back(&call.reads.MergedOf(i));
   resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);
   const Outcome outcome =
-      executor_.Run(call.request, {.merged = known_}, {.now = now, .only_decides = true}, reply);
+      executor_.Run(call.request, {.merged = known_}, {.now = now, .only_plans = true}, reply);
   if (outcome.wants_more_keys) return CallStage::kRead;
   call.result.reply.summary = outcome.summary;
   return call.Finish(call.reads.is_uncommitted);
@@ -366,7 +368,7 @@ std::optional<CallStage> ReadPhase::TakeIntoReplica(CoordinatedCall& call, clust
     if (!store_.Owns(call.request.keys[i])) Borrow(call.request.keys[i], merged);
     if (!NeedsMerge(call, i)) continue;
     executor_.NoteChange();
-    node_.Stage();
+    node_.NoteUncommitted();
     const auto applied = store_.MergeCopy(
         call.request.keys[i], merged, cluster::DotsOfVersions(merged), now.unix_ms,
         store_.Owns(call.request.keys[i]) ? cluster::Cause::kRepair : cluster::Cause::kMove);

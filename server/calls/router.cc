@@ -34,7 +34,7 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
   }
   const cluster::KeyRef first_key{options.database, args[keys[0]]};
   const cluster::NodeId first = ordering == Ordering::kLinearizable
-                                    ? node_.routing().DeciderOf(first_key, options.levels)
+                                    ? node_.routing().CoordinatorOf(first_key, options.levels)
                                     : CoordinatorOf(command, ordering, first_key);
   const bool keeps_order =
       writes && first != cluster_.self && Coordinator::StandsInLine(command, ordering, keys.size());
@@ -87,8 +87,8 @@ cluster::NodeId Router::OwnerWithIndex(const Command& command, const cluster::Ke
 cluster::NodeId Router::CoordinatorOf(const Command& command, Ordering ordering,
                                       const cluster::KeyRef& ref) {
   const bool at_decider = ordering > Ordering::kMerges && !IsPlanted(Mutation::kWritesAtAnyOwner);
-  return at_decider ? node_.routing().DeciderOf(ref)
-                    : node_.routing().CoordinatorOf(ref, !command.HasFlag(kReadOnly));
+  return at_decider ? node_.routing().CoordinatorOf(ref)
+                    : node_.routing().NearestOwnerOf(ref, !command.HasFlag(kReadOnly));
 }
 
 // ---- beginning a call
@@ -120,8 +120,8 @@ Coordinator::Begun Router::Attempt(uint64_t decision, const Command& command, Ar
                                    const CallOptions& options, cluster::Time now) {
   KeyIndexesOf(command, args, key_indexes_);
   const cluster::KeyRef ref{options.database, key_indexes_.empty() ? "" : args[key_indexes_[0]]};
-  return Send(node_.routing().DeciderOf(ref, options.levels), ForDecision{decision}, command, args,
-              options, now);
+  return Send(node_.routing().CoordinatorOf(ref, options.levels), ForDecision{decision}, command,
+              args, options, now);
 }
 
 Coordinator::Begun Router::Send(cluster::NodeId coordinator, const Origin& origin,
@@ -205,7 +205,7 @@ void Router::TakeLost(cluster::Time now) {
       Send(cluster_.self, call.origin, *call.command, args, call.options, now, &nothing);
       continue;
     }
-    const cluster::NodeId next = node_.routing().CoordinatorOf(call.ref());
+    const cluster::NodeId next = node_.routing().NearestOwnerOf(call.ref());
     Send(next == call.to ? cluster_.self : next, call.origin, *call.command, args, call.options,
          now);
   }

@@ -28,7 +28,7 @@ std::optional<CallStage> WritePhase::CheckBeforeRun(CoordinatedCall& call, clust
 CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
   if (const auto next = CheckBeforeRun(call, now)) return *next;
   const RunOptions options{.now = now,
-                           .only_decides = true,
+                           .only_plans = true,
                            .may_slice = store_.pages().has_any() && !store_.is_alone(),
                            .decision = parts_.terms.DrawDecision(call, 0)};
   resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);
@@ -243,7 +243,7 @@ void WritePhase::Make(CoordinatedCall& call, const Planned& planned,
   options.seen = seen ? &*seen : nullptr;
   options.is_loaded = planned.is_loaded;
   resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);
-  executor_.WriteDecided(call.request, planned.key, options, effect_, reply);
+  executor_.WritePlanned(call.request, planned.key, options, effect_, reply);
 }
 
 // What the write of a key replaces besides all that is here. An update has read what is here, and

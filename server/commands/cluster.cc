@@ -167,7 +167,7 @@ void ClusterSlots(CommandContext& context, const Config& config, const Member& m
   const ClusterMap map = member.MapFor(context.session);
   if (SeesOnePrimary(context.session, config, member)) {
     const cluster::Node& self = member.node();
-    const auto nodes = PrimaryAndReplicas(self.ring(), map, self.routing().DeciderOf({}));
+    const auto nodes = PrimaryAndReplicas(self.ring(), map, self.routing().CoordinatorOf({}));
     if (!nodes.empty()) {
       context.reply.Array(1);
       return ReplySlotRange(context, member, {.first = 0, .last = cluster::kSlotCount - 1}, nodes);

@@ -395,8 +395,9 @@ constexpr Option kOptions[] = {
      "Local reads: an owner answers reads from its own copy while it has a lease from the other "
      "owners. With no, every read asks R replicas, and writes wait for W copies only."},
     {"dyn-one-coordinator", kCluster, kAnyTime, BoolField{&Config::dyn_one_coordinator},
-     "While every node owns every key, one node coordinates all keys, and scripts and transactions "
-     "may use any keys. With no, a script needs keys of one slot, as in a larger cluster."},
+     "Scripts and transactions may use any keys that have the same owners, as all keys of three "
+     "nodes have. With no, a script needs keys of one slot, which is sure to work in a larger "
+     "cluster too."},
     {"dyn-undecided", kCluster, kAnyTime, BoolField{&Config::dyn_undecided},
      "SET NX, pops, transactions and scripts go on without a majority of the key's owners. Two "
      "clients can then get the same lock or item. With no, the reply is NOREPLICAS."},

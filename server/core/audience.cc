@@ -54,7 +54,7 @@ Audience::Share Audience::ShareOf(const Session& session) const {
   if (!session.settings.reads_anywhere) return Share::kAllNodes;
   const cluster::Node& node = member_.node();
   if (!node.routing().IsOneTeam()) return Share::kThisNode;
-  return node.routing().DeciderOf({}) == node.self() ? Share::kAllNodes : Share::kNone;
+  return node.routing().CoordinatorOf({}) == node.self() ? Share::kAllNodes : Share::kNone;
 }
 
 size_t Audience::SubscriberCount(const Session& session, Kind kind, std::string_view name) const {

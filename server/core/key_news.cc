@@ -18,8 +18,8 @@ uint64_t LatestEpochOf(const cluster::Ring& ring) {
 
 // Whether the node is the one in the whole cluster to tell what happens at all owners of a key.
 bool SpeaksForAllOwners(const cluster::Node& node, const cluster::KeyRef& ref) {
-  return node.routing().DeciderOf(ref) == node.self() &&
-         node.routing().DeciderOf(ref, cluster::Levels()) == node.self();
+  return node.routing().CoordinatorOf(ref) == node.self() &&
+         node.routing().CoordinatorOf(ref, cluster::Levels()) == node.self();
 }
 
 }  // namespace

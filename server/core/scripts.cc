@@ -87,6 +87,7 @@ bool Scripts::RunCoordinated(Now now) {
       continue;
     }
     if (block->gateway != member_.node().self() && IsUnknown(*block->command, block->args)) {
+      // The gateway tells the text, and tries again.
       member_.node().peers().SendAnyway(block->gateway, cluster::AskScript{block->args[1]});
       coordinator.FailBlock(block->id, ErrorReply(kNoMatchingScript, Status::kRetry));
       continue;
@@ -137,6 +138,7 @@ void Scripts::Resume(Now now) {
   const Paused paused = std::exchange(paused_, {});
   paused.call != 0 ? EndCoordinated(paused.call, *std::move(ended), now)
                    : EndHere(paused, *std::move(ended), now);
+  if (is_flush_due_) Forget();
 }
 
 void Scripts::EndHere(const Paused& paused, BlockRunner::Ended ended, Now now) {
@@ -228,7 +230,8 @@ std::expected<std::string, std::string> Scripts::Load(std::string_view body) {
 }
 
 void Scripts::Forget() {
-  if (blocks_.engine() != nullptr && !blocks_.paused()) blocks_.engine()->Flush();
+  is_flush_due_ = blocks_.paused();
+  if (blocks_.engine() != nullptr && !is_flush_due_) blocks_.engine()->Flush();
 }
 
 void Scripts::ForgetEverywhere() {
@@ -270,7 +273,7 @@ void Scripts::Tell(cluster::NodeId peer, std::string_view name) {
   if (name.starts_with(kFunctionPrefix)) {
     answer.is_known = functions_.TellOf(name.substr(kFunctionPrefix.size()), peer);
   } else if (const ScriptEngine* const engine = blocks_.engine(); engine != nullptr) {
-    const Script* const script = engine->Find(name);
+    const Script* const script = is_flush_due_ ? nullptr : engine->Find(name);
     answer.is_known = script != nullptr;
     if (script != nullptr) answer.body = script->body();
   }

@@ -57,8 +57,8 @@ class Scripts {
   bool MustAwait(const Command& command, Args args, Now now);
   // Whether the command, or the queue of EXEC, writes nothing. A script says so with `no-writes`.
   bool OnlyReads(const Session& session, const Command& command, Args args);
-  // Turns EVALSHA into EVAL, so that no other node has to know the script. Returns false if this
-  // node does not know it.
+  // Turns EVALSHA into EVAL, for a transaction or a node of release 0.3. Otherwise the hash
+  // travels. Returns false if this node does not know the script.
   bool NameAsText(const Command& command, std::vector<std::string_view>& args);
   void PeerUp(cluster::NodeId peer, Now now);
   void OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);
@@ -89,6 +89,7 @@ class Scripts {
   Traces& traces_;
   ClusterCalls* cluster_;
   Paused paused_;
+  bool is_flush_due_ = false;  // once the paused block has ended
   ScriptSearch search_;
   SpanningScripts spanning_;
   LongScripts long_scripts_;

@@ -12,7 +12,7 @@
 namespace cartwheel::server {
 
 cluster::NodeId Sentinel::PrimaryNow() const {
-  return member_.is_formed() ? member_.node().routing().DeciderOf({}) : member_.node().self();
+  return member_.is_formed() ? member_.node().routing().CoordinatorOf({}) : member_.node().self();
 }
 
 std::vector<ClusterMap::Node> Sentinel::NodesFor(const Session& session) const {

@@ -106,7 +106,7 @@ void Server::Receive(Session& session, std::string_view bytes, Now now) {
   if (session.closing()) return;
   upkeep_.NoteInput(now);
   dispatcher_.Receive(session, bytes, now);
-  TakeReplies(now);
+  AdvanceCalls(now);
   dispatcher_.LimitInput(session);
   clients_.Touch(session);
 }
@@ -117,7 +117,7 @@ void Server::Disconnect(Session& session) {
 }
 
 // A reply from other nodes may let a block run here, and a block that ends may make a reply known.
-void Server::TakeReplies(Now now) {
+void Server::AdvanceCalls(Now now) {
   if (cluster_calls_ == nullptr) return;
   do {
     cluster_calls_->TakeReplies(now);
@@ -221,10 +221,10 @@ void Server::Tick(Now now) {
   calls_->Tick(now);
   audience_.Tick(now);
   upkeep_.WorkOnPages(blocks_.paused(), now);
-  TakeReplies(now);
+  AdvanceCalls(now);
   if (blocks_.paused()) {
     scripts_.Resume(now);
-    TakeReplies(now);
+    AdvanceCalls(now);
   }
   if (!blocks_.paused()) calls_->ServeBlocked(now);
   dispatcher_.Wake(now);
@@ -251,14 +251,14 @@ int64_t Server::NextDeadline() const {
 // ---- the end of a turn
 
 void Server::EndTurn(Now now) {
-  TakeReplies(now);
+  AdvanceCalls(now);
   const auto committed = Commit(now);
   member_.Committed(committed.has_value(), committed && committed->was_synced, now);
   option_changes_.FollowCopies();
   key_news_.Committed(committed.has_value());
   transfers_.replicas.ReadFeed();
   calls_->Committed(committed.has_value(), now);
-  TakeReplies(now);
+  AdvanceCalls(now);
   saves_.EndTurn(committed ? nullptr : &committed.error(), now);
   lifecycle_.Drain(blocks_.paused(), now);
   room_.EndTurn(now);

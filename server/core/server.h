@@ -105,7 +105,7 @@ class Server {
 
  private:
   std::unique_ptr<Calls> NewCalls();
-  void TakeReplies(Now now);
+  void AdvanceCalls(Now now);
   storage::Result<cluster::Replica::Committed> Commit(Now now);
 
   // A part refers only to those before it. Invoker and Dispatcher reach all through parts_.

@@ -77,15 +77,15 @@ Outcome Executor::Run(OperationRequest& request, const Source& source, const Run
     if (more_keys_.empty()) break;
     reply.TakeBack(reply_began, reply.size());
     AddMoreKeys(request);
-    outcome.wants_more_keys = options.only_decides;
-    if (options.only_decides) return outcome;
+    outcome.wants_more_keys = options.only_plans;
+    if (options.only_plans) return outcome;
   }
   if (outcome.summary.status != Status::kWrongType)
     outcome.summary = SummaryOf(reply.ScalarAt(reply_began));
   if (pass.tells_events) [[unlikely]]
     MakeNotices(pass, source.view);
   const bool is_loaded = values_.size() == 1 && request.keys.size() == 1;
-  if (options.only_decides) {
+  if (options.only_plans) {
     outcome.is_loaded = is_loaded;
     outcome.changes = changes_;
     outcome.last_read = &loaded_.container();
@@ -100,7 +100,7 @@ Outcome Executor::Run(OperationRequest& request, const Source& source, const Run
       source.view->Change(request.keys[key], std::move(changes_[key]), options.now.unix_ms);
       continue;
     }
-    WriteDecided(request, key, {.now_ms = options.now.unix_ms, .is_loaded = is_loaded}, effect_,
+    WritePlanned(request, key, {.now_ms = options.now.unix_ms, .is_loaded = is_loaded}, effect_,
                  reply);
   }
   if (!outcome.notices.empty()) Announce(std::exchange(outcome.notices, {}));
@@ -468,7 +468,7 @@ void Executor::TakeCollectionChanges() {
 
 // ---- writing
 
-void Executor::WriteDecided(const OperationRequest& request, size_t key,
+void Executor::WritePlanned(const OperationRequest& request, size_t key,
                             cluster::WriteOptions options, cluster::Effect& effect,
                             resp::ReplyWriter& reply) {
   const cluster::KeyRef& ref = request.keys[key];

@@ -54,7 +54,7 @@ struct RunOptions {
   cluster::Time now;
   // Set if the caller must ask other nodes between reading and writing. Run then writes nothing and
   // loads no keys beyond the request's. The Outcome names the changes, or asks for more keys.
-  bool only_decides = false;
+  bool only_plans = false;
   bool may_block = false;  // the command may block until there is an item, as BLPOP does
   bool may_slice = false;  // a large collection may be copied over several turns (SlicedCopy)
   cluster::Decision decision{};
@@ -68,7 +68,7 @@ struct Outcome {
   // A copy of a large collection that the caller must run in slices before it sends the reply.
   std::unique_ptr<SlicedCopy> copy{};
 
-  // The remaining fields are set only with `only_decides`, and are valid until the next Run.
+  // The remaining fields are set only with `only_plans`, and are valid until the next Run.
   bool wants_more_keys = false;  // keys were added to the request, so run it again; no reply yet
   // One change for each key, kNone for an unchanged key. Empty for a read.
   std::span<const cluster::Change> changes{};
@@ -108,9 +108,9 @@ class Executor {
   Outcome Run(OperationRequest& request, const Source& source, const RunOptions& options,
               resp::ReplyWriter& reply);
 
-  // Writes the change that Run has decided on for one key of the request. The reply of DYN.SET is
+  // Writes the change that Run has planned for one key of the request. The reply of DYN.SET is
   // written only here, because its context includes the new write.
-  void WriteDecided(const OperationRequest& request, size_t key, cluster::WriteOptions options,
+  void WritePlanned(const OperationRequest& request, size_t key, cluster::WriteOptions options,
                     cluster::Effect& effect, resp::ReplyWriter& reply);
   // Writes the changes of one key that an atomic block or a SlicedCopy has gathered.
   void Write(const cluster::KeyRef& ref, std::span<const cluster::Change> changes,

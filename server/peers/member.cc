@@ -37,36 +37,36 @@ Member::Member(const Options& options, const Config& config, ClusterKeys& keys,
       wanted_levels_.r = static_cast<uint8_t>(config.dyn_r);
       wanted_levels_.w = static_cast<uint8_t>(config.dyn_w);
     }
-    node_ = std::make_unique<NodeDriver>(replica, config, *options.cluster);
+    node_driver_ = std::make_unique<NodeDriver>(replica, config, *options.cluster);
     executor.TellUses(node().repair().eviction());
     AwaitPeers(now);
   }
   TakeSecret();
   if (!has_peers() || !options.membership) return;
   uint64_t random_state = options.seed;
-  driver_ = std::make_unique<MembershipDriver>(*options.membership,
-                                               cluster::NextRandom(random_state), replica, *node_);
+  membership_driver_ = std::make_unique<MembershipDriver>(
+      *options.membership, cluster::NextRandom(random_state), replica, *node_driver_);
   FollowLevels();
 }
 
 Member::~Member() = default;
 
 cluster::Node& Member::node() const {
-  return node_->node();
+  return node_driver_->node();
 }
 
 const ClusterOptions& Member::options() const {
-  return node_->options();
+  return node_driver_->options();
 }
 
 Now Member::ClusterTime(Now now) const {
-  return has_peers() ? node_->ClusterTime(now) : now;
+  return has_peers() ? node_driver_->ClusterTime(now) : now;
 }
 
 void Member::TakeSecret() {
   keys_ = ClusterKeysOf(config_);
   if (has_peers()) {
-    node_->node().gossip().SetKeys(keys_.gossip);
+    node_driver_->node().gossip().SetKeys(keys_.gossip);
   } else if (config_.cluster_secret.empty()) {
     keys_.identities.own = identity_;
   }
@@ -85,7 +85,8 @@ void Member::SetDecidesLocally(bool decides_locally) {
 
 // While N is being lowered, the partitions that still have more owners keep their quorums.
 void Member::FollowLevels() {
-  const auto* const topology = driver_ == nullptr ? nullptr : driver_->membership().topology();
+  const auto* const topology =
+      membership_driver_ == nullptr ? nullptr : membership_driver_->membership().topology();
   uint8_t n = wanted_levels_.n;
   if (topology != nullptr) {
     // A move can give a partition an owner more than N for a while, which does not raise N.
@@ -109,13 +110,13 @@ void Member::FollowLevels() {
   if (!has_peers()) return;
   node().lone_reads().SetLevels(levels_);
   node().repair().fetcher().SetLevels(levels_);
-  if (driver_ != nullptr) driver_->SetLevels(levels_);
+  if (membership_driver_ != nullptr) membership_driver_->SetLevels(levels_);
 }
 
 // ---- whether the node serves keys
 
 bool Member::is_formed() const {
-  return driver_ == nullptr || driver_->formed();
+  return membership_driver_ == nullptr || membership_driver_->formed();
 }
 
 std::string_view Member::WhyNoWrites() const {
@@ -126,7 +127,7 @@ std::string_view Member::WhyNoWrites() const {
 }
 
 std::string Member::WhyNotServing() const {
-  if (!is_formed()) return driver_->WhyUnformed();
+  if (!is_formed()) return membership_driver_->WhyUnformed();
   return keeps_out() ? "CLUSTERDOWN nothing was done: " + DescribeTwin(twin_at_) : "";
 }
 
@@ -136,18 +137,18 @@ void Member::AwaitPeers(Now now) {
   constexpr int64_t kAwaitedUs = 1'000'000;
   if (AllAreLinked()) return;
   awaits_peers_until_us_ = now.monotonic_us + kAwaitedUs;
-  node_->availability().SetStarting(true);
+  node_driver_->availability().SetStarting(true);
 }
 
 void Member::EndAwaitingPeers(Now now) {
   awaits_peers_until_us_ = INT64_MAX;
-  node_->availability().SetStarting(false);
+  node_driver_->availability().SetStarting(false);
   clients_.WakeAt(now.monotonic_us);
 }
 
 bool Member::AllAreLinked() const {
-  return std::ranges::all_of(node_->node().ring().near(), [this](cluster::NodeId member) {
-    return member == node_->options().self || links_.contains(member);
+  return std::ranges::all_of(node_driver_->node().ring().near(), [this](cluster::NodeId member) {
+    return member == node_driver_->options().self || links_.contains(member);
   });
 }
 
@@ -155,10 +156,10 @@ bool Member::AllAreLinked() const {
 
 ClusterMap Member::MapFor(const Session& session) const {
   ClusterMap map;
-  for (const cluster::Member& member : node_->node().ring().members()) {
+  for (const cluster::Member& member : node_driver_->node().ring().members()) {
     map.nodes.push_back(NodeFor(member.node, session));
   }
-  if (is_formed()) AssignSlots(node_->node().ring(), map);
+  if (is_formed()) AssignSlots(node_driver_->node().ring(), map);
   return map;
 }
 
@@ -183,12 +184,12 @@ bool Member::AddsUp(const Session& session) const {
 }
 
 ClusterMap::Node Member::NodeFor(cluster::NodeId id, const Session& session) const {
-  const ClusterOptions& options = node_->options();
+  const ClusterOptions& options = node_driver_->options();
   const bool is_self = id == options.self;
   ClusterMap::Node node{.id = id,
                         .address = {},
                         .is_self = is_self,
-                        .healthy = is_self || node_->node().peers().IsHealthy(id),
+                        .healthy = is_self || node_driver_->node().peers().IsHealthy(id),
                         .slots = {}};
   const auto told = client_addresses_.find(id);
   if (is_self) node.address = options.client_address;
@@ -215,7 +216,7 @@ void Member::LearnClientAddress(cluster::NodeId peer, ClientAddress address) {
 void Member::LearnProtocol(cluster::NodeId peer, uint16_t newest) {
   const bool is_of_release_03 = newest == cluster::kOldestProtocol;
   node().peers().SetOfRelease03(peer, is_of_release_03);
-  if (driver_ != nullptr) driver_->SetOfRelease03(peer, is_of_release_03);
+  if (membership_driver_ != nullptr) membership_driver_->SetOfRelease03(peer, is_of_release_03);
 }
 
 cluster::Acquaintance Member::WhatIsKnownOf(cluster::NodeId peer) const {
@@ -223,8 +224,8 @@ cluster::Acquaintance Member::WhatIsKnownOf(cluster::NodeId peer) const {
   const auto address = client_addresses_.find(peer);
   if (address == client_addresses_.end() || address->second.port == 0) return known;
   std::string host = address->second.host;
-  const auto listed = node_->options().listed.find(peer);
-  if (host.empty() && listed != node_->options().listed.end()) host = listed->second.host;
+  const auto listed = node_driver_->options().listed.find(peer);
+  if (host.empty() && listed != node_driver_->options().listed.end()) host = listed->second.host;
   known.at = host + ":" + std::to_string(address->second.port);
   return known;
 }
@@ -254,8 +255,8 @@ std::optional<std::string> Member::HearOfSelf(cluster::NodeId peer,
 void Member::PeerUp(cluster::NodeId peer, Now now) {
   links_[peer] = now.unix_ms();
   twin_.SetLinked(true, now.monotonic_us);
-  node_->PeerUp(peer, now);
-  if (driver_ != nullptr) driver_->PeerUp(peer);
+  node_driver_->PeerUp(peer, now);
+  if (membership_driver_ != nullptr) membership_driver_->PeerUp(peer);
 }
 
 void Member::AfterPeerUp(Now now) {
@@ -265,8 +266,8 @@ void Member::AfterPeerUp(Now now) {
 void Member::PeerDown(cluster::NodeId peer, Now now) {
   links_.erase(peer);
   twin_.SetLinked(!links_.empty(), now.monotonic_us);
-  node_->PeerDown(peer, now);
-  if (driver_ != nullptr) driver_->PeerDown(peer);
+  node_driver_->PeerDown(peer, now);
+  if (membership_driver_ != nullptr) membership_driver_->PeerDown(peer);
 }
 
 bool Member::Tell(cluster::NodeId peer, std::string_view talk) const {
@@ -278,8 +279,8 @@ bool Member::Tell(cluster::NodeId peer, std::string_view talk) const {
 bool Member::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {
   const cluster::Peers& peers = node().peers();
   if (!peers.IsMember(from)) return false;
-  node_->OnMessage(from, message, now);
-  if (driver_ != nullptr) driver_->OnMessage(from, message, now);
+  node_driver_->OnMessage(from, message, now);
+  if (membership_driver_ != nullptr) membership_driver_->OnMessage(from, message, now);
   return peers.IsMember(from);
 }
 
@@ -288,21 +289,22 @@ bool Member::OnMessage(cluster::NodeId from, const cluster::Message& message, No
 void Member::Tick(Now now) {
   if (!has_peers()) return;
   if (now.monotonic_us >= awaits_peers_until_us_) EndAwaitingPeers(now);
-  if (now.monotonic_us >= node_->NextDeadline()) node_->OnTime(now);
-  if (driver_ != nullptr && now.monotonic_us >= driver_->NextDeadline()) driver_->OnTime(now);
+  if (now.monotonic_us >= node_driver_->NextDeadline()) node_driver_->OnTime(now);
+  if (membership_driver_ != nullptr && now.monotonic_us >= membership_driver_->NextDeadline())
+    membership_driver_->OnTime(now);
 }
 
 int64_t Member::NextDeadline() const {
   if (!has_peers()) return INT64_MAX;
-  return std::min({awaits_peers_until_us_, node_->NextDeadline(),
-                   driver_ == nullptr ? INT64_MAX : driver_->NextDeadline()});
+  return std::min({awaits_peers_until_us_, node_driver_->NextDeadline(),
+                   membership_driver_ == nullptr ? INT64_MAX : membership_driver_->NextDeadline()});
 }
 
 void Member::WatchSilence(Now now) {
   if (!has_peers()) return;
   std::map<cluster::NodeId, bool> answers;
   for (const auto& [peer, since] : links_) {
-    answers[peer] = node_->node().peers().IsHealthy(peer);
+    answers[peer] = node_driver_->node().peers().IsHealthy(peer);
   }
   for (const auto& line : silence_watch_.Observe(answers, now.monotonic_us)) {
     const std::string text =
@@ -313,24 +315,26 @@ void Member::WatchSilence(Now now) {
 
 void Member::NoteChange() {
   executor_.NoteChange();
-  if (has_peers()) node_->node().Stage();
+  if (has_peers()) node_driver_->node().NoteUncommitted();
 }
 
 bool Member::HasStaged() const {
-  return node_->node().has_staged();
+  return node_driver_->node().has_staged();
 }
 
 void Member::Stage(Now now) {
-  if (has_peers()) node().BeforeCommit(node_->TimeOf(now));
-  if (driver_ != nullptr) driver_->Stage(now);
+  if (has_peers()) node().BeforeCommit(node_driver_->TimeOf(now));
+  if (membership_driver_ != nullptr) membership_driver_->Stage(now);
 }
 
 void Member::Committed(bool committed, bool was_synced, Now now) {
   if (!has_peers()) return;
   const bool waited = config_.appendfsync == storage::Durability::kAlways || was_synced;
-  node().Committed(committed, /*durable=*/waited && !config_.memory_only(), node_->TimeOf(now));
+  node().Committed(committed, /*durable=*/waited && !config_.memory_only(),
+                   node_driver_->TimeOf(now));
   const bool was_formed = is_formed();
-  const bool adopted = driver_ != nullptr && driver_->Committed(committed, now);
+  const bool adopted =
+      membership_driver_ != nullptr && membership_driver_->Committed(committed, now);
   if (adopted) FollowLevels();
   if (adopted && !was_formed) AwaitPeers(now);
 }

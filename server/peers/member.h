@@ -46,15 +46,15 @@ class Member {
          Executor& executor, Clients& clients, Now now);
   ~Member();
 
-  bool has_peers() const { return node_ != nullptr; }
+  bool has_peers() const { return node_driver_ != nullptr; }
   // Returns kNoNode on a node without peers.
   cluster::NodeId self() const { return has_peers() ? options().self : cluster::kNoNode; }
   // These three are only for a node with peers.
-  NodeDriver& node_driver() const { return *node_; }
+  NodeDriver& node_driver() const { return *node_driver_; }
   cluster::Node& node() const;
   const ClusterOptions& options() const;
   // Returns the object that changes the membership, or nullptr if the members are fixed.
-  MembershipDriver* driver() const { return driver_.get(); }
+  MembershipDriver* driver() const { return membership_driver_.get(); }
   // Returns the quorums (R, W, ...) for a client that has not set its own with DYN.QUORUM.
   cluster::Levels default_levels() const { return levels_; }
   // Sets R and W, also for the connections that have not chosen their own. Neither exceeds N.
@@ -145,8 +145,8 @@ class Member {
   cluster::Identity identity_;
   cluster::Levels wanted_levels_;  // by the options
   cluster::Levels levels_;         // the same for the N that the cluster has now
-  std::unique_ptr<NodeDriver> node_;
-  std::unique_ptr<MembershipDriver> driver_;
+  std::unique_ptr<NodeDriver> node_driver_;
+  std::unique_ptr<MembershipDriver> membership_driver_;
   std::map<cluster::NodeId, int64_t> links_;
   std::map<cluster::NodeId, ClientAddress> client_addresses_;  // as the peers have told them
   SilenceWatch silence_watch_;

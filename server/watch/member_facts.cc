@@ -49,7 +49,7 @@ std::vector<MemberFacts> FactsOfMembers(const Parts& parts) {
          .hints = hints[id].hints,
          .name = parts.member.AddressOf(id),
          .change = ChangeOfMember(parts, id),
-         .is_coordinator = node.routing().IsOneTeam() && node.routing().DeciderOf({}) == id,
+         .is_coordinator = node.routing().IsOneTeam() && node.routing().CoordinatorOf({}) == id,
          .down_since_ms = parts.oversight.members.Of(id).down_since_ms});
     const auto* const news =
         parts.member.driver() == nullptr ? nullptr : parts.member.driver()->membership().NewsOf(id);

@@ -219,8 +219,10 @@ std::vector<Message> SampleMessages() {
       TellPromise{.partition = 5, .asked = 6, .promised = 6, .received = ReceivedDots()},
       Stored{.durable = true, .ids = {7, 8}},
       TeamTalk{.is_last = false, .bytes = "a part"},
-      Standing{
-          .unreached = {NodeId{2}, NodeId{5}}, .behind = {NodeId{3}}, .without_vote = {0, 1023}},
+      Standing{.unreached = {NodeId{2}, NodeId{5}},
+               .behind = {NodeId{3}},
+               .missing_receiver = {NodeId{4}},
+               .without_vote = {0, 1023}},
       Forward{
           .sequence = 3, .arguments = {"set", "k", "v"}, .follows = true, .stamp = Hlc::At(1000)},
       Read{.id = RequestId{4}, .ref = {0, "lock"}, .term = 300},

@@ -91,6 +91,8 @@ class ClusterTester {
     }
     Settle();
   }
+  // What one node says to the other is lost, and neither is told.
+  void Mute(size_t from, size_t to) { muted_.emplace(from, to); }
   // Whatever the node says is heard twice, as after a lost connection.
   void SayTwice(size_t node) { says_twice_.insert(node); }
   // It keeps its links, says nothing and hears nothing, as a process that is stopped.
@@ -180,14 +182,16 @@ class ClusterTester {
   };
 
   bool StandsStill(size_t node) const { return frozen_.contains(node) || stalled_.contains(node); }
+  bool Reaches(size_t from, size_t to) const {
+    return links_.contains(std::minmax(from, to)) && !muted_.contains({from, to});
+  }
   bool DeliverDatagram(size_t from, size_t to, std::string_view bytes) {
-    if (!links_.contains(std::minmax(from, to)) || StandsStill(to)) return false;
+    if (!Reaches(from, to) || StandsStill(to)) return false;
     at(to).server().ReceiveDatagram(bytes, at(to).now());
     return true;
   }
   bool Deliver(size_t from, size_t to, std::string_view bytes) {
-    if (!links_.contains(std::minmax(from, to))) return false;
-    if (frozen_.contains(to)) return false;
+    if (!Reaches(from, to) || frozen_.contains(to)) return false;
     if (const auto stalled = stalled_.find(to); stalled != stalled_.end()) {
       stalled->second.waiting.emplace_back(from, bytes);
       return false;
@@ -210,6 +214,7 @@ class ClusterTester {
   ClusterOptions options_;
   std::vector<std::unique_ptr<ServerTester>> servers_;
   std::set<std::pair<size_t, size_t>> links_;
+  std::set<std::pair<size_t, size_t>> muted_;
   std::set<size_t> frozen_;
   std::map<size_t, Stalled> stalled_;
   int64_t clock_us_ = 0;  // since the beginning

@@ -41,10 +41,10 @@ struct BareReplica {
     const bool is_one_read_key =
         request.keys.size() == 1 && server::AccessOf(request.operation) == server::Access::kUpdate;
     const auto outcome =
-        executor.Run(request, {}, {.now = {.unix_ms = now_ms}, .only_decides = true}, reply);
+        executor.Run(request, {}, {.now = {.unix_ms = now_ms}, .only_plans = true}, reply);
     for (size_t key = 0; key < outcome.changes.size(); ++key) {
       if (outcome.changes[key].kind() != cluster::Change::Kind::kNone)
-        executor.WriteDecided(request, key, {.now_ms = now_ms, .is_loaded = is_one_read_key},
+        executor.WritePlanned(request, key, {.now_ms = now_ms, .is_loaded = is_one_read_key},
                               store.effect, reply);
     }
     return resp::ReadReplies(bytes)->front();

@@ -182,7 +182,7 @@ class MoveWorld {
   void DeleteRead(Machine& machine, size_t at, uint64_t number, const cluster::Container& merged) {
     const std::string key = KeyOf(number);
     const cluster::KeyRef ref{0, key};
-    machine.node->Stage();
+    machine.node->NoteUncommitted();
     machine.changed = true;
     const auto taken =
         machine.store->MergeCopy(ref, merged, cluster::DotsOfVersions(merged), now().unix_ms);

@@ -69,6 +69,8 @@ std::optional<std::string> Node::Boot(int64_t now_us) {
     membership.moves_at_once = options_.moves_at_once;
     membership.auto_commit = cluster::AutoCommit::kNo;
   }
+  const bool is_upgrade = !plays_release_03_ && !played_terms_.empty();
+  if (is_upgrade) ForgetLogs();
   auto store = cluster::Replica::Open(
       *engine_, {.actor_seed = random_.Next(),
                  .may_have_lost_writes = engine_->persistence().damaged_bytes > 0,
@@ -76,7 +78,10 @@ std::optional<std::string> Node::Boot(int64_t now_us) {
                  .always_durable = options_.config.appendfsync == storage::Durability::kAlways,
                  .ownership = members ? server::OwnershipOf(*members) : cluster::Ownership{}});
   if (!store) return store.error().message;
-  if (!plays_release_03_ && !played_terms_.empty()) ForgetLogs(*store);
+  if (is_upgrade) {
+    for (const auto& [partition, term] : std::exchange(played_terms_, {}))
+      store->promises().Promise(partition, term);
+  }
   server::ServerOptions options{.config = options_.config,
                                 .run_id = std::string(40, 'a'),
                                 .executable = "cartwheel-server",
@@ -282,9 +287,9 @@ void Node::NoteTermsOfPartitions() {
   }
 }
 
-void Node::ForgetLogs(cluster::Replica& store) {
-  for (const auto& [partition, term] : std::exchange(played_terms_, {}))
-    store.promises().Promise(partition, term);
+// Release 0.3 does not count the losses of its disk either.
+void Node::ForgetLogs() {
+  engine_->Delete(storage::Keyspace::kMeta, "losses");
   for (const cluster::TeamId& team : cluster::TeamStore::List(*engine_)) {
     cluster::TeamStore log(*engine_, team);
     log.Load();

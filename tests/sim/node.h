@@ -174,7 +174,7 @@ class Node {
   Output TakeOutput(server::Now now);
   void SpeakAsRelease03(Output& output);
   void NoteTermsOfPartitions();
-  void ForgetLogs(cluster::Replica& store);
+  void ForgetLogs();
   void EndProcess();
 
   const NodeOptions options_;

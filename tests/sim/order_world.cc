@@ -300,13 +300,19 @@ class World {
     while (std::ranges::any_of(std::views::iota(Host{0}, shape_.nodes), has_entries)) Pass(1000);
     ++result_.faults;
     const Host host = AnyVictim();
-    switch (random_.Below(3)) {
-      case 0: Kill(host); break;
-      case 1: CutOff({host}); break;
-      default: Cut(host, AnyVictim(), /*is_one_way=*/false);
+    const bool breaks_link = random_.Percent(35);
+    if (breaks_link) {
+      Cut(host, AnyVictim(), /*is_one_way=*/false);
+    } else {
+      random_.Percent(50) ? Kill(host) : CutOff({host});
     }
     for (Worker& worker : workers_) worker.next_us = 0;
     Pass(kSecondUs * 3 / 2 + Upto(kSecondUs));
+    std::vector<Host> others = Owners();
+    std::erase(others, host);
+    const Host other = others[random_.Below(others.size())];
+    if (!breaks_link && !DecidesInTime(other)) FailToDecide(other);
+
     Heal();
     AwaitLinks();
   }
@@ -365,12 +371,19 @@ class World {
       owners.erase(owners.begin() + static_cast<std::ptrdiff_t>(random_.Below(owners.size())));
     CutOff({owners.begin(), owners.end()});
     const Host host = owners[random_.Below(owners.size())];
+    if (!DecidesInTime(host) && OwnersStay()) FailToDecide(host);
+  }
+
+  bool DecidesInTime(Host host) {
     for (const int64_t end_us = cluster_.now_us() + kLongestTakeOverUs; !RunsBlock(host);) {
-      if (cluster_.now_us() >= end_us && OwnersStay())
-        return Fail("D3 any majority decides again", "at node " + std::to_string(host));
-      if (cluster_.now_us() >= end_us) return;
+      if (cluster_.now_us() >= end_us) return false;
       Pass(kSecondUs / 2);
     }
+    return true;
+  }
+
+  void FailToDecide(Host host) {
+    Fail("D3 any majority decides again", "at node " + std::to_string(host));
   }
 
   bool OwnersStay() {

@@ -172,7 +172,15 @@ TEST(ClusterCommit, WantsAYesToEndTheOneCoordinatorOfScriptsOnSeveralSlots) {
   EXPECT_EQ(cluster.Run(2, "CLUSTER COMMIT yes"), "OK");
 }
 
-TEST(ClusterCommit, NeedsNoYesIfOneNodeStillOwnsAllKeys) {
+TEST(ClusterCommit, WantsAYesThoughOneOfFourNodesWouldOwnAllKeys) {
+  Formed cluster(4, Formed::LastComesLate{});
+  ASSERT_EQ(cluster.Run(1, "EVAL \"return 1\" 2 a b"), "(integer) 1");
+  ASSERT_EQ(cluster.Run(0, "CLUSTER REWEIGHT " + IdOf(cluster, 1) + " 1000"), "OK");
+  cluster.Advance(kSecond);
+  EXPECT_THAT(cluster.Run(0, "CLUSTER COMMIT"), HasSubstr("COMMIT YES"));
+}
+
+TEST(ClusterCommit, NeedsNoYesIfAllNodesStillOwnAllKeys) {
   Formed cluster(3);
   ASSERT_EQ(cluster.Run(1, "EVAL \"return 1\" 2 a b"), "(integer) 1");
   EXPECT_EQ(cluster.Run(0, "CLUSTER COMMIT"), "(error) ERR nothing is planned");

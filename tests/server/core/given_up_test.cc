@@ -109,5 +109,26 @@ TEST(GivenUp, AKeyWhoseOwnersAreAllLostIsNotTakenForMissing) {
       << "no node here can tell whether that is newer than this connection's write";
 }
 
+TEST(GivenUp, ASideWithoutAnOwnerWaitsOnceAndThenTakesWhatIsAdded) {
+  ClusterTester cluster(5);
+  const std::vector<size_t> nodes = cluster.NodesFor("k");
+  for (const char* line : {"INCRBY {k}count 10", "SADD {k}set a", "RPUSH {k}list a"})
+    cluster.Run(nodes[0], line);
+  for (size_t owner = 0; owner < 3; ++owner) cluster.Stall(nodes[owner]);
+  EXPECT_THAT(cluster.Run(nodes[3], "SET k v"), StartsWith("(error) UNCERTAIN"));
+  EXPECT_EQ(cluster.Run(nodes[3], "SET k v"), "OK");
+
+  for (const char* line : {"INCR {k}count", "SADD {k}set b", "RPUSH {k}list b"})
+    EXPECT_EQ(cluster.Run(nodes[3], line), "(integer) 1") << line;
+  for (const char* line : {"RPUSHX {k}other b", "SREM {k}other a"})
+    EXPECT_THAT(cluster.Run(nodes[3], line), StartsWith("(error) CLUSTERDOWN")) << line;
+
+  for (size_t owner = 0; owner < 3; ++owner) cluster.Resume(nodes[owner]);
+  cluster.Advance(3 * kSecond);
+  EXPECT_EQ(cluster.Run(nodes[0], "GET {k}count"), "\"11\"");
+  EXPECT_EQ(cluster.Run(nodes[0], "SCARD {k}set"), "(integer) 2");
+  EXPECT_EQ(cluster.Run(nodes[0], "LLEN {k}list"), "(integer) 2");
+}
+
 }  // namespace
 }  // namespace cartwheel::server::given_up_test

@@ -235,6 +235,47 @@ TEST_F(OneCoordinator, CanBeTurnedOff) {
   EXPECT_EQ(Count(2, "one_coordinator:"), 1U);
 }
 
+// ---- more nodes than copies
+
+class SeveralTeams : public Nodes {
+ protected:
+  SeveralTeams() : Nodes(5) {}
+
+  // Returns a key of another slot than that of "k".
+  std::string KeyWhere(bool has_same_owners) {
+    const cluster::TeamTable& teams = cluster_.at(0).server().parts().member.node().ring().teams();
+    for (int i = 0;; ++i) {
+      std::string key = std::to_string(i);
+      const cluster::Partition partition = cluster::PartitionOfKey(key);
+      if (partition != cluster::PartitionOfKey("k") &&
+          teams.AreOfOne(partition, cluster::PartitionOfKey("k")) == has_same_owners)
+        return key;
+    }
+  }
+};
+
+TEST_F(SeveralTeams, RunAScriptOnTheKeysOfOneOfThem) {
+  const std::string script =
+      "EVAL \"redis.call('incr', KEYS[1]) return redis.call('incr', ARGV[1])\" ";
+  const std::string key = KeyWhere(/*has_same_owners=*/true);
+  for (size_t node = 0; node < 5; ++node) {
+    EXPECT_EQ(Run(node, script + "1 k " + key), "(integer) " + std::to_string(2 * node + 1));
+    EXPECT_EQ(Run(node, script + "2 k " + key + ' ' + key),
+              "(integer) " + std::to_string(2 * node + 2));
+  }
+  const std::string other = KeyWhere(/*has_same_owners=*/false);
+  EXPECT_THAT(Run(0, script + "2 k " + other + ' ' + other), StartsWith("(error) CROSSSLOT"));
+}
+
+TEST_F(SeveralTeams, RunATransactionOnTheKeysOfOneOfThemAsOneDecision) {
+  const std::vector<size_t> nodes = cluster_.NodesFor("k");
+  const uint64_t before = Count(nodes[0], "decisions:");
+  Send(nodes[4],
+       {"MULTI", "INCR k", "SELECT 1", "INCR " + KeyWhere(/*has_same_owners=*/true), "EXEC"});
+  EXPECT_THAT(Replies(nodes[4]), HasSubstr("*3\r\n:1\r\n+OK\r\n:1\r\n"));
+  EXPECT_EQ(Count(nodes[0], "decisions:"), before + 1);
+}
+
 // ---- updates of one key
 
 class Updates : public Nodes, public testing::WithParamInterface<size_t> {

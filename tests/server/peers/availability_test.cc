@@ -21,7 +21,7 @@ class Starting : public testing::Test {
     cluster_.Settle();
   }
   cluster::NodeId Coordinator() {
-    return cluster_.at(gateway_).server().parts().member.node().routing().CoordinatorOf({0, "k"});
+    return cluster_.at(gateway_).server().parts().member.node().routing().NearestOwnerOf({0, "k"});
   }
 
   testing::Matcher<cluster::NodeId> IsAnotherOwner() const {
@@ -114,7 +114,7 @@ TEST_F(Stopping, PeersChooseOtherCoordinatorsBeforeTheLinkEnds) {
 
 TEST_F(Stopping, ANodeThatIsBackIsChosenAgain) {
   const auto decider = [&] {
-    return cluster_.at(gateway_).server().parts().member.node().routing().DeciderOf({0, "k"});
+    return cluster_.at(gateway_).server().parts().member.node().routing().CoordinatorOf({0, "k"});
   };
   Terminate();
   EXPECT_EQ(decider(), ClusterTester::IdOf(nodes_[1]));

@@ -8,6 +8,7 @@ namespace cartwheel::server::coordinator_choice_test {
 namespace {
 
 using testing::Each;
+using testing::StartsWith;
 
 class ChoiceOfCoordinator : public testing::Test {
  protected:
@@ -15,7 +16,7 @@ class ChoiceOfCoordinator : public testing::Test {
   std::vector<size_t> ChosenBy(const std::vector<size_t>& choosers) {
     std::vector<size_t> chosen;
     for (const size_t at : choosers)
-      chosen.push_back(static_cast<size_t>(NodeAt(at).routing().DeciderOf({0, "k"})) - 1);
+      chosen.push_back(static_cast<size_t>(NodeAt(at).routing().CoordinatorOf({0, "k"})) - 1);
     return chosen;
   }
 
@@ -32,6 +33,24 @@ TEST_F(ChoiceOfCoordinator, AvoidsBothEndsOfABrokenLink) {
     nodes_.Advance(300'000);
   }
   EXPECT_LE(NodeAt(2).statistics().take_overs, take_overs + 1);
+}
+
+TEST_F(ChoiceOfCoordinator, LeavesACoordinatorThatOnlyTheOtherEndOfASilentLinkMisses) {
+  nodes_.Mute(0, 1);
+  nodes_.Mute(1, 0);
+  EXPECT_THAT(nodes_.Run(1, "INCR k"), StartsWith("(error) UNCERTAIN"));
+  EXPECT_THAT(ChosenBy({0, 1, 2}), Each(2));
+}
+
+TEST_F(ChoiceOfCoordinator, LeavesACoordinatorThatIsHeardButDoesNotHear) {
+  nodes_.Mute(1, 0);
+  nodes_.at(1).Receive("gateway", "INCR k\r\n");
+  for (int i = 0; i < 32; ++i) {
+    nodes_.at(0).Receive("writer", "SET other v\r\n");
+    nodes_.Advance(10'000);
+  }
+  EXPECT_THAT(nodes_.at(1).Take("gateway"), StartsWith("-UNCERTAIN"));
+  EXPECT_THAT(ChosenBy({0, 1, 2}), Each(2));
 }
 
 TEST_F(ChoiceOfCoordinator, StaysWithTheStandInUntilTheFirstOwnerHasItsHints) {

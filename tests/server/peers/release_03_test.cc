@@ -56,9 +56,9 @@ TEST_F(BesideRelease03, ThatNodeCoordinatesWhileItServes) {
   nodes_.Heal(0, kOld);
   ServerTester& node = nodes_.at(0);
   node.server().ReceiveFromPeer(old_, cluster::Started{}, node.now());
-  EXPECT_EQ(node.server().parts().member.node().routing().DeciderOf({0, "k"}), old_);
+  EXPECT_EQ(node.server().parts().member.node().routing().CoordinatorOf({0, "k"}), old_);
   node.server().ReceiveFromPeer(old_, cluster::Stopping{}, node.now());
-  EXPECT_NE(node.server().parts().member.node().routing().DeciderOf({0, "k"}), old_);
+  EXPECT_NE(node.server().parts().member.node().routing().CoordinatorOf({0, "k"}), old_);
 }
 
 class Release03Rule : public BesideRelease03, public testing::WithParamInterface<bool> {};
