@@ -363,7 +363,7 @@ TEST(BlocksInCluster, AScriptThatOneNodeKnowsRunsAtAll) {
   }
 }
 
-TEST(BlocksInCluster, KeysThatAScriptDoesNotDeclareAreServedIfTheyAreOfItsSlot) {
+TEST(BlocksInCluster, KeysThatAScriptDoesNotDeclareAreServedIfTheyAreOfItsTeam) {
   ClusterTester cluster(5);
   cluster.Run(0, "SET {t}a one");
   cluster.Run(0, "SET {t}b two");
@@ -372,9 +372,11 @@ TEST(BlocksInCluster, KeysThatAScriptDoesNotDeclareAreServedIfTheyAreOfItsSlot) 
         RunScript(cluster, node, "return redis.call('get', '{t}a') .. redis.call('get', '{t}b')"),
         "\"onetwo\"");
   }
-  EXPECT_THAT(RunScript(cluster, 0, "return redis.call('get', 'elsewhere')", "1 {t}a"),
-              AllOf(HasSubstr("do not hash to the same slot"), HasSubstr("'elsewhere'")));
-  EXPECT_THAT(RunScript(cluster, 0, "return 1", "2 a b"), StartsWith("(error) CROSSSLOT"));
+    std::string other = "elsewhere";
+  while (cluster.NodesFor(other)[0] == cluster.NodesFor("t")[0]) other += '0';
+  EXPECT_THAT(RunScript(cluster, 0, "return redis.call('get', '" + other + "')", "1 {t}a"),
+              AllOf(HasSubstr("do not hash to the same slot"), HasSubstr("'" + other + "'")));
+  EXPECT_THAT(RunScript(cluster, 0, "return 1", "2 t " + other), StartsWith("(error) CROSSSLOT"));
   EXPECT_THAT(RunScript(cluster, 0, "return redis.call('keys', '*')"),
               HasSubstr("'keys' is not allowed from a script in a cluster"));
 }
