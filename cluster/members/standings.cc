@@ -34,6 +34,7 @@ void Standings::PeerUp(NodeId peer, const Hints& hints) {
   said_.erase(peer);
   caught_up_.erase(peer);
   told_.erase(peer);
+  heard_sequence_.erase(peer);
   Look(hints);
 }
 
@@ -45,12 +46,17 @@ void Standings::TellAll() {
       if (node != self_ && Misses(node, peer)) standing.missing_receiver.push_back(node);
     }
     const auto [told, is_first] = told_.try_emplace(peer);
-    if (std::exchange(told->second, standing) != standing || is_first)
-      peers_.SendAnyway(peer, standing);
+    if (std::exchange(told->second, standing) == standing && !is_first) continue;
+    standing.sequence = ++sequence_;
+    peers_.SendAnyway(peer, standing);
   }
 }
 
-void Standings::On(NodeId from, const Standing& message) {
+void Standings::On(NodeId from, Standing message) {
+  uint64_t& heard = heard_sequence_[from];
+  if (message.sequence <= heard) return;
+  heard = std::exchange(message.sequence, 0);
+
   Note(from, message);
   TellAll();
 }

@@ -29,7 +29,7 @@ class Standings {
   // The partitions in whose teams this node's vote does not count.
   void SetWithoutVote(const PartitionSet& partitions);
   void PeerUp(NodeId peer, const Hints& hints);
-  void On(NodeId from, const Standing& message);
+  void On(NodeId from, Standing message);
 
   bool has_nothing_to_say() const { return said_.empty(); }
   // Whether the node says that it does not reach the other one.
@@ -56,7 +56,10 @@ class Standings {
   Peers& peers_;
   boost::container::flat_map<NodeId, Said> said_;  // without those that are empty
   Standing own_;
-  std::map<NodeId, Standing> told_;  // on the present link
+  // These two are of the present link. A message that comes late must not replace a later one.
+  std::map<NodeId, Standing> told_;
+  std::map<NodeId, uint64_t> heard_sequence_;
+  uint64_t sequence_ = 0;
   std::vector<Partition> without_vote_;
   std::set<NodeId> caught_up_;          // they have had all their hints since they were last away
   uint64_t peer_changes_ = UINT64_MAX;  // at the last look

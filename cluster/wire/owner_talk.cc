@@ -91,6 +91,7 @@ bool AppendFrame(const TeamTalk& message, std::string& out) {
 
 bool AppendFrame(const Standing& message, std::string& out) {
   MessageWriter writer(out);
+  writer.Varint(message.sequence);
   for (const std::vector<NodeId>* const nodes :
        {&message.unreached, &message.behind, &message.missing_receiver}) {
     writer.Varint(nodes->size());
@@ -100,7 +101,8 @@ bool AppendFrame(const Standing& message, std::string& out) {
 }
 
 Standing TakeStanding(MessageReader& in) {
-  Standing message;
+  Standing message{.sequence = in.Varint()};
+
   for (std::vector<NodeId>* const nodes :
        {&message.unreached, &message.behind, &message.missing_receiver}) {
     for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {

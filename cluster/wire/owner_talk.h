@@ -9,8 +9,8 @@
 //                    [received]
 //   Stored       63  u8 durable, varint number, of each: u64 id
 //   TeamTalk     80  u8 is last, bytes
-//   Standing     81  three times: varint number, of each: u64 node; varint number, of each:
-//                    u16 partition
+//   Standing     81  varint sequence; three times: varint number, of each: u64 node; varint
+//                    number, of each: u16 partition
 #pragma once
 
 #include <cstdint>
@@ -96,6 +96,7 @@ struct TeamTalk {
 
 // What bears on the choice of coordinators (members/standings.h). Each list ascends.
 struct Standing {
+  uint64_t sequence = 0;            // grows with each message of the sender
   std::vector<NodeId> unreached{};  // the members of the sender's region that do not answer it
   std::vector<NodeId> behind{};     // they are back, and the sender still has hints for them
   std::vector<NodeId> missing_receiver{};  // they have told the sender that they miss the receiver

@@ -23,8 +23,9 @@ for mutation in $("$simulate" --list-mutations); do
     dials-record-only | records-unreached | two-decide) continue ;;
     # The next client looks at its keys after five seconds anyway: tests/server/core/waiting_test.cc sees the delay.
     waits-for-silent) continue ;;
-    # tests/server/peers/release_03_test.cc and tests/server/calls/second_attempt_test.cc plant these.
-    log-fences-no-0.3 | keeps-first-attempt) continue ;;
+        # tests/server/calls/second_attempt_test.cc plants this one.
+    keeps-first-attempt) continue ;;
+    log-fences-no-0.3) runs=('--order --nodes 3 --seeds 600') ;;
     log-*) runs=('--log --seeds 20000') ;;
     splits-without-* | merges-into-coarser | shares-removal-dots | tests-last-number | takes-any-delta | \
       clears-only-received | forgets-sweeps | tells-only-live-pages | skips-changes) runs=('--pages --seeds 3000') ;;

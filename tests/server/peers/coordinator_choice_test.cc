@@ -53,6 +53,13 @@ TEST_F(ChoiceOfCoordinator, LeavesACoordinatorThatIsHeardButDoesNotHear) {
   EXPECT_THAT(ChosenBy({0, 1, 2}), Each(2));
 }
 
+TEST_F(ChoiceOfCoordinator, DoesNotFollowAStandingThatComesLate) {
+  const cluster::Standing late{.sequence = 1, .unreached = {ClusterTester::IdOf(0)}};
+  nodes_.at(2).server().ReceiveFromPeer(ClusterTester::IdOf(1), late, nodes_.at(2).now());
+  nodes_.Settle();
+  EXPECT_THAT(ChosenBy({0, 1, 2}), Each(0));
+}
+
 TEST_F(ChoiceOfCoordinator, StaysWithTheStandInUntilTheFirstOwnerHasItsHints) {
   nodes_.CutOff(0);
   EXPECT_EQ(nodes_.Run(2, "INCR k"), "(integer) 1");
