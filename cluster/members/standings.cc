@@ -56,7 +56,6 @@ void Standings::On(NodeId from, Standing message) {
   uint64_t& heard = heard_sequence_[from];
   if (message.sequence <= heard) return;
   heard = std::exchange(message.sequence, 0);
-
   Note(from, message);
   TellAll();
 }

@@ -102,7 +102,6 @@ bool AppendFrame(const Standing& message, std::string& out) {
 
 Standing TakeStanding(MessageReader& in) {
   Standing message{.sequence = in.Varint()};
-
   for (std::vector<NodeId>* const nodes :
        {&message.unreached, &message.behind, &message.missing_receiver}) {
     for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {

@@ -150,6 +150,8 @@ void Server::PeerDown(cluster::NodeId peer, Now now) {
   scripts_.long_scripts().PeerDown(peer);
   key_news_.OnLink();
   traces_.FollowAudience();
+  // At once: ioredis gives up for good if it hears of a new primary while it connects again.
+  sentinel_.Inspect();
 }
 
 // The replies that follow from it are taken at the end of the turn, for all messages at once.

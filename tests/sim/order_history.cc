@@ -88,12 +88,9 @@ class Checker {
 
   // Whether the chains put `a` before `b`.
   bool IsBefore(size_t a, size_t b) const {
-    for (size_t i = 0; i < history_[a].keys.size(); ++i) {
-      for (size_t j = 0; j < history_[b].keys.size(); ++j) {
-        if (history_[a].keys[i] != history_[b].keys[j]) continue;
-        const size_t by_a = Found(a, i).value();
-        const size_t by_b = Found(b, j).value();
-        if (by_a < by_b || (by_a == by_b && history_[b].writes)) return true;
+    for (const auto& [chain, by_a] : found_[a]) {
+      for (const auto& [other, by_b] : found_[b]) {
+        if (chain == other && (by_a < by_b || (by_a == by_b && history_[b].writes))) return true;
       }
     }
     return false;
@@ -102,8 +99,16 @@ class Checker {
   // Sorts the blocks by the chains and by real time. That fails if the two have a cycle.
   void CheckOneOrder() {
     std::vector<size_t> blocks;
+    std::map<std::string, size_t> numbers;
+    found_.resize(history_.size());
     for (size_t i = 0; i < history_.size(); ++i) {
-      if (Found(i, 0)) blocks.push_back(i);
+      if (!Found(i, 0)) continue;
+      blocks.push_back(i);
+      for (size_t key = 0; key < history_[i].keys.size(); ++key) {
+        const size_t chain =
+            numbers.try_emplace(history_[i].keys[key], numbers.size()).first->second;
+        found_[i].emplace_back(chain, Found(i, key).value());
+      }
     }
     std::vector<std::vector<size_t>> later(history_.size());
     std::vector<size_t> earlier(history_.size());
@@ -134,7 +139,11 @@ class Checker {
 
   const std::vector<ChainBlock>& history_;
   const Chains& chains_;
-  std::vector<std::map<std::string, size_t>> places_;  // by block: of its link in each chain
+  std::vector<std::map<std::string, size_t>>
+      places_;  // by block: of its link in each chain
+                // By block, for each of its keys: a number for the chain, and the length that it
+                // has found.
+  std::vector<std::vector<std::pair<size_t, size_t>>> found_;
   Violations violations_;
 };
 

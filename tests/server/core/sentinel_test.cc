@@ -30,8 +30,7 @@ TEST_F(AsSentinels, AllNodesNameTheCoordinatorAndThenItsSuccessor) {
     EXPECT_EQ(Ask(node, "SENTINEL get-master-addr-by-name any"), "*2\r\n$1\r\na\r\n$1\r\n1\r\n");
   nodes_.at(2).Exchange("listener", "SUBSCRIBE +switch-master\r\n");
   nodes_.Advance(200'000);
-  nodes_.CutOff(0);
-  nodes_.Advance(200'000);
+  nodes_.CutOff(0);  // no time passes, so a client hears of it before it connects again
   EXPECT_EQ(Ask(2, "SENTINEL get-master-addr-by-name any"), "*2\r\n$1\r\nb\r\n$1\r\n2\r\n");
   EXPECT_THAT(nodes_.at(2).Take("listener"),
               AllOf(HasSubstr("\nany a 1 b 2\r"), HasSubstr("\nmymaster a 1 b 2\r")));
