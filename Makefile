@@ -193,8 +193,8 @@ sim: test-packages ## whole clusters in virtual time, from SEEDS seeds (1000) or
 	@if [ $(SEED) = 0 ]; then build/tests/simulate --first $(FIRST) --seeds $(SEEDS) --jobs $(JOBS) $(SIM_OPTIONS); \
 	  else build/tests/simulate --seed $(SEED) $(SIM_OPTIONS); fi
 
-sim-mutations: test-packages ## faults planted in the sources, each of which the simulator must find
-	$(call compile,mutations,simulate)
+sim-mutations: test-packages ## faults planted in the sources, each of which the simulator or a test must find
+	$(call compile,mutations,simulate cluster_tests server_tests)
 	@tests/sim/mutations.sh build-mutations/tests/simulate $(SIM_OPTIONS)
 
 ##@ Test real servers

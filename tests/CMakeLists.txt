@@ -40,6 +40,7 @@ target_compile_definitions(paths PRIVATE CARTWHEEL_TESTS_DIR="${CMAKE_CURRENT_SO
 # The main function of all test programs, with the precompiled headers that they share.
 add_library(test_main STATIC main.cc)
 target_link_libraries(test_main PUBLIC GTest::gmock)
+target_include_directories(test_main PRIVATE ${PROJECT_SOURCE_DIR})
 cartwheel_precompile(test_main <gmock/gmock.h> <gtest/gtest.h>)
 
 function(cartwheel_test_program name)

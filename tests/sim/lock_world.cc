@@ -9,12 +9,20 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/decision/team_talk.h"
 #include "tests/random.h"
 #include "tests/sim/lock_history.h"
 #include "tests/sim/small_cluster.h"
 
 namespace cartwheel::sim {
 namespace {
+
+bool HasWritesOfLog(const cluster::Message& message) {
+  const auto* const talk = std::get_if<cluster::TeamTalk>(&message);
+  const auto said = talk == nullptr ? std::nullopt : cluster::DecodeTeamMessage(talk->bytes);
+  const auto* const append = said ? std::get_if<cluster::LogAppend>(&said->word) : nullptr;
+  return append != nullptr && !std::ranges::all_of(append->entries, &std::string_view::empty);
+}
 
 class LockWorld {
  public:
@@ -184,9 +192,8 @@ class LockWorld {
       const size_t to = AnyNode();
       const auto message = cluster_.Peek(from, to);
       if (!message) continue;
-      const auto* const copy = std::get_if<cluster::Replicate>(&*message);
-      if (copy != nullptr && copy->term != cluster::kNoTerm && random_.Percent(aims_)) {
-        CutOff(from);
+      if (HasWritesOfLog(*message) && random_.Percent(aims_)) {
+        random_.Percent(70) ? CutOff(from) : Restart(random_.Percent(50) ? from : AnyNode());
       } else if (std::holds_alternative<cluster::TellNews>(*message) &&
                  random_.Percent(aims_ / 3)) {
         Stall(from, to, Upto(240'000));

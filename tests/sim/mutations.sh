@@ -1,48 +1,48 @@
 #!/bin/bash
-# Plants each fault, one for each core at a time, and prints the first seed that found it; fails when one survives 250 seeds of five nodes,
-# 1,500 of one (five hide what a single one does wrong, and a torn flush is rare) and 250 of five whose owners change.
-# Those of moves are looked for in the small world of one partition that moves. That acknowledgements of two epochs are
-# not added up is a precaution: nothing has found what goes wrong without. Nor has any of some 500 seeds found what comes
-# of actors that are closed unasked, which would take hints that outlive the loss of a disk between members that are all
-# linked: tests/cluster/repair/actor_retirement_test.cc makes that, and fails. That two processes are one node is made with real ones:
-# tests/process/copies_test.cc.
+# Plants each fault of storage/mutation.h, and prints the seed or the test that finds it. Fails if one survives.
+# The test programs lie beside SIMULATE.
 #   [ONLY="MUTATION ..."] tests/sim/mutations.sh SIMULATE [OPTION ...]
 set -uo pipefail
 simulate=$1
 shift
 
-look_for() {  # a mutation, and the options
-  local mutation=$1 runs run options found
+# Prints the program and the suite for a fault that seeds meet too seldom, or never.
+test_of() {
+  case $1 in
+    supersedes-unread) echo server GivenUp ;;
+    subscribes-once | waits-for-silent) echo server WaitingInACluster ;;
+    turnclock) echo server LoneRead ;;
+    keeps-part-of-entry) echo server Clusters/OpenEntries ;;
+    keeps-foreign-writes-secret) echo server ChoiceOfCoordinator ;;
+    hands-over-no-term | moves-home-at-once) echo cluster TeamOfThree ;;
+    skips-source | leaver) echo cluster Moves ;;
+    oneside) echo cluster MovingWrite ;;
+    forks) echo cluster Container ;;
+    keeps-removed) echo cluster AntiEntropyTest ;;
+    closes-unasked) echo cluster ActorRetirementTest ;;
+    trusts-own-clock) echo cluster ClusterClockTest ;;
+    trusts-copies) echo cluster RunMark ;;
+    ignores-later-runs) echo cluster RunsTest ;;
+    waits-for-no-region) echo cluster RegionWaits ;;
+  esac
+}
+
+look_in_seeds() {  # a mutation, and the options
+  local mutation=$1 runs run options
   shift
   case $mutation in
-    mixes-epochs | closes-unasked | lets-twins-in) return 0 ;;
-    # It takes a client that has seen more than the node where its update is decided: 700 seeds of five nodes met none.
-    # tests/server/core/given_up_test.cc makes one. And a disk that went back whole is nearly always found out by its own
-    # writes as well: tests/cluster/replica/runs_test.cc looks at the word of the others alone.
-    supersedes-unread | ignores-later-runs) return 0 ;;
-    # Its nodes have no addresses: tests/cluster/members/membership_places_test.cc looks for these.
-    dials-record-only | records-unreached | two-decide) return 0 ;;
-    # The next client looks at its keys after five seconds anyway: tests/server/core/waiting_test.cc sees the delay.
-    waits-for-silent) return 0 ;;
-        # tests/server/calls/second_attempt_test.cc plants this one.
-    keeps-first-attempt) return 0 ;;
     log-fences-no-0.3) runs=('--order --nodes 3 --seeds 600') ;;
     log-*) runs=('--log --seeds 20000') ;;
     splits-without-* | merges-into-coarser | shares-removal-dots | tests-last-number | takes-any-delta | \
       clears-only-received | forgets-sweeps | tells-only-live-pages | skips-changes) runs=('--pages --seeds 3000') ;;
-    # 400 seeds met none of these. LoneReadRule and DecisionRule in tests/server/calls/ plant them.
-    replytime | rebuilding | later) return 0 ;;
-    nowait | forever | turnclock | unread* | anyepoch | leaver | hands-over-no-term | \
-      oneside | unconfirmed | forks | amnesia | clocks) runs=('--locks --seeds 3000') ;;
-    shows-open-keys | keeps-part-of-entry | forgets-before-images | keeps-undone-received | takes-nothing-back | \
-      moves-without-hand-over | keeps-foreign-writes-secret)
-      runs=('--order --nodes 3 --seeds 300' '--order --nodes 5 --seeds 300' '--locks --seeds 3000') ;;
-    serves-previous-epoch | skips-* | answers-the-dead) runs=('--small-moves --jobs 2 --seeds 4000') ;;
+    nowait | forever | unread* | anyepoch | unconfirmed | amnesia | clocks | skips-adoption | moves-without-hand-over)
+      runs=('--locks --seeds 3000') ;;
+    shows-open-keys | forgets-before-images | keeps-undone-received | takes-nothing-back) runs=('--order --nodes 3 --seeds 1000') ;;
+    serves-previous-epoch | skips-switch | answers-the-dead) runs=('--small-moves --seeds 4000') ;;
     keeps-received-of-lost | keeps-borrowed | ignores-watch | believes-old-hints | counts-blank-stand-ins | \
       answers-without-session | shows-drafts) runs=('--model --seeds 500') ;;
     runs-before-caught-up | writes-at-any-owner) runs=('--model --nodes 3 --seeds 500') ;;
-    passes-nothing-on | owes-regions-nothing | waits-for-no-region | forgets-before-regions | decides-outside-home | \
-      moves-home-at-once) runs=('--regions --seeds 500') ;;
+    passes-nothing-on | owes-regions-nothing | forgets-before-regions | decides-outside-home) runs=('--regions --seeds 500') ;;
     applies-any-effect) runs=('--nodes 3 --seeds 250') ;;
     keeps-repairs-secret) runs=('--feed --nodes 5 --seeds 100') ;;
     creates-alone | serves-alone | leaves-copies-missing | stays-halted) runs=('--birth --seeds 400') ;;
@@ -53,15 +53,33 @@ look_for() {  # a mutation, and the options
   esac
   for run in "${runs[@]}"; do
     read -ra options <<< "$run"
-    found=$("$simulate" --mutation "$mutation" --until-broken "${options[@]}" 2>/dev/null | grep -m1 '^BROKEN')
-    [[ -z $found ]] || break
+    "$simulate" --mutation "$mutation" --until-broken "${options[@]}" 2> /dev/null | grep -m1 '^BROKEN' && return
   done
-  printf '%-26s %s\n' "$mutation" "${found:-SURVIVES}" | cut -c1-160
+}
+
+look_for() {  # the same
+  local program suite found
+  read -r program suite < <(test_of "$1")
+  case $1 in
+    # The tests below plant these themselves.
+    replytime | rebuilding | later | keeps-first-attempt | dials-record-only | records-unreached | two-decide) return ;;
+    # The first is a precaution, and nothing has found what goes wrong without it. tests/process/copies_test.cc has the second.
+    mixes-epochs | lets-twins-in) return ;;
+  esac
+  if [[ -n $suite ]]; then
+    found=$("${simulate%/*}/${program}_tests" --plant="$1" --gtest_filter="$suite.*" 2>&1 | grep -m1 '^\[  FAILED')
+  else
+    found=$(look_in_seeds "$@")
+  fi
+  printf '%-28s %s\n' "$1" "${found:-SURVIVES}" | cut -c1-160
   [[ -n $found ]]
 }
 
 "$simulate" --mutation none --seeds 50 --jobs "$(nproc)" "$@" || { echo "it breaks without any"; exit 1; }
+for program in server cluster; do
+  "${simulate%/*}/${program}_tests" --gtest_brief=1 --gtest_filter='*IsMutated*:*.TheWorldFinds*' || exit
+done
 export simulate
-export -f look_for
+export -f test_of look_in_seeds look_for
 # shellcheck disable=SC2016
 xargs -n 1 <<< "${ONLY:-$("$simulate" --list-mutations)}" | xargs -P "$(nproc)" -I {} bash -c 'look_for "$@"' - {} "$@"

@@ -131,6 +131,10 @@ class Node {
   void Upgrade() { plays_release_03_ = false; }
 
   // While it runs.
+  bool HasLostVote(cluster::Partition partition) {
+    const cluster::OwnTeam* const team = server_->parts().member.node().teams().Touch(partition);
+    return team != nullptr && team->replica().log().state().has_lost_data;
+  }
   bool HasUnappliedEntries() const {
     return server_->parts().member.node().teams().WithUnappliedWrites().any();
   }

@@ -207,7 +207,7 @@ class World {
       if (shape_.kind != Shape::Kind::kFixed && random_.Percent(25)) ChangeOwners();
       ++result_.faults;
       for (Worker& worker : workers_) worker.next_us = 0;
-      Pass(Upto(3000));
+      random_.Percent(50) ? Pass(Upto(3000)) : AwaitOpenEntry();
       (this->*kind)();
       Pass(Upto(random_.Percent(60) ? kSecondUs : 4 * kSecondUs));
     }
@@ -215,6 +215,19 @@ class World {
     Heal();
     Pass(Upto(kSecondUs));
     CheckAllKeys();
+  }
+
+  // Until a moment at which an entry is on its way, or its answer.
+  void AwaitOpenEntry() {
+    Pass(1);
+    for (int i = 0; i < 100 && !AnyHasOpenEntry(); ++i) cluster_.RunUntil(cluster_.now_us() + 30);
+    cluster_.RunUntil(cluster_.now_us() + Upto(300));
+  }
+
+  bool AnyHasOpenEntry() {
+    return std::ranges::any_of(std::views::iota(Host{0}, shape_.nodes), [this](Host host) {
+      return cluster_.node(host).running() && cluster_.node(host).HasUnappliedEntries();
+    });
   }
 
   // With five copies release 0.3 can tear a block under any fault, so those only upgrade.
@@ -283,7 +296,8 @@ class World {
   void BreakAnything() {
     const Host host = AnyVictim();
     switch (random_.Below(8)) {
-      case 0: return Kill(host);
+      case 0:
+      case 3: return Kill(host);
       case 1:
         cluster_.Tell("node " + std::to_string(host) + " is paused");
         return cluster_.Pause(host);
@@ -294,10 +308,7 @@ class World {
 
   // Within the limits of played_release_03.h. It lasts until the other owners have a later term.
   void BreakOneThing() {
-    const auto has_entries = [this](Host host) {
-      return cluster_.node(host).HasUnappliedEntries();
-    };
-    while (std::ranges::any_of(std::views::iota(Host{0}, shape_.nodes), has_entries)) Pass(1000);
+    while (AnyHasOpenEntry()) Pass(1000);
     ++result_.faults;
     const Host host = AnyVictim();
     const bool breaks_link = random_.Percent(35);
@@ -311,7 +322,12 @@ class World {
     std::vector<Host> others = Owners();
     std::erase(others, host);
     const Host other = others[random_.Below(others.size())];
-    if (!breaks_link && !DecidesInTime(other)) FailToDecide(other);
+    // An owner that starts empty gets its vote from all others, so not before they are upgraded.
+    const auto has_lost_vote = [this](Host owner) {
+      return cluster_.node(owner).HasLostVote(cluster::PartitionOfKey(prefix_));
+    };
+    if (!breaks_link && !DecidesInTime(other) && std::ranges::none_of(others, has_lost_vote))
+      FailToDecide(other);
 
     Heal();
     AwaitLinks();

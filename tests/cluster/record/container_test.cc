@@ -37,6 +37,18 @@ TEST(Container, AWriteReplacesWhatItsWriterHasSeen) {
   EXPECT_TRUE(container.IsConsistent());
 }
 
+TEST(Container, ADecisionOfALaterTermLeavesNoSiblingOfAnEarlierOne) {
+  const auto decided = [](Dot dot, Term term) {
+    Container container = With(dot, "holder");
+    container.decision = term << kDecisionBits;
+    container.versions[0].value_dot = {kDeciders, container.decision};
+    return container;
+  };
+  const Container both = Sync(decided({kA, 1}, 7), decided({kB, 1}, 8));
+  ASSERT_EQ(both.versions.size(), 1U);
+  EXPECT_EQ(both.versions[0].dot, (Dot{kB, 1}));
+}
+
 TEST(Container, ADeletionLeavesNothingButItsDot) {
   Container container = With({kA, 1}, "value");
   DiscardAll(container);

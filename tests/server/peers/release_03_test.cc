@@ -2,7 +2,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "tests/planted.h"
 #include "tests/server/cluster_tester.h"
 
 namespace cartwheel::server::release_03_test {
@@ -61,14 +60,10 @@ TEST_F(BesideRelease03, ThatNodeCoordinatesWhileItServes) {
   EXPECT_NE(node.server().parts().member.node().routing().CoordinatorOf({0, "k"}), old_);
 }
 
-class Release03Rule : public BesideRelease03, public testing::WithParamInterface<bool> {};
-INSTANTIATE_TEST_SUITE_P(IsMutated, Release03Rule, testing::ValuesIn(WithoutAndWithFault()));
-
-TEST_P(Release03Rule, ItLearnsTheTermOfTheLog) {
-  const Planted planted(GetParam() ? Mutation::kLogFencesNoRelease03 : Mutation::kNone);
+TEST_F(BesideRelease03, ItLearnsTheTermOfTheLog) {
   nodes_.Run(0, "SET k a NX");
   const auto token = static_cast<uint64_t>(nodes_.Ask(0, "client", "DYN.TOKEN k a").integer);
-  EXPECT_EQ(AskFor(1, cluster::kNoTerm).promised >= cluster::TermOf(token), !GetParam());
+  EXPECT_GE(AskFor(1, cluster::kNoTerm).promised, cluster::TermOf(token));
 }
 
 TEST_F(BesideRelease03, ItsTermsAndThoseOfTheLogFenceEachOther) {

@@ -1,0 +1,79 @@
+// What a team keeps across a restart of its coordinator, and what it hands over in a move.
+#include "cluster/decision/own_team.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/cluster/coordinator/moving_nodes.h"
+
+namespace cartwheel::cluster::own_team_test {
+namespace {
+
+// A coordinates the team of A, X and Y.
+class TeamOfThree : public MovingNodes {
+ protected:
+  Teams& TeamsOf(size_t at) { return machines_[at].node->teams(); }
+  bool IsHandedOverTo(size_t at) { return TeamsOf(at).Arrived()[Moving()]; }
+
+  // Only the talk of teams gets through, and signs of life.
+  void HoldBackRecords() {
+    passes_over = [](const Message& message) {
+      return !std::holds_alternative<TeamTalk>(message) &&
+             !std::holds_alternative<Standing>(message) && !std::holds_alternative<Ping>(message) &&
+             !std::holds_alternative<Pong>(message);
+    };
+  }
+};
+
+TEST_F(TeamOfThree, ARestartTakesAnOpenEntryBack) {
+  Write(kA, 1, "old");
+  ASSERT_NE(TeamsOf(kA).Enter(Moving(), 1, now().monotonic_us, now()), kNoTerm);
+  Machine& machine = machines_[kA];
+  const std::string key = Key(1);
+  const auto id = machine.node->BeginWrite({0, key}, {}, now(), false, /*is_logged=*/true);
+  ASSERT_TRUE(id.has_value());
+  {
+    const OpenKeys::Capture capture = TeamsOf(kA).Capture(Moving());
+    machine.store->Write({0, key}, Change::Put("open", kNoExpiry), now().unix_ms);
+  }
+  machine.node->writes().Written(*id, machine.store->effect, {}, now());
+  passes_over = [](const Message&) { return true; };
+  Settle();
+  ASSERT_EQ(ValueAt(kA, 1), "open");
+
+  Stop(kA);
+  Start(kA, State::kBefore);
+  EXPECT_EQ(ValueAt(kA, 1), "old");
+}
+
+TEST_F(TeamOfThree, HandsOverOnlyToAnOwnerThatHasAllItsWrites) {
+  SetRing(State::kPrepare);
+  Run(kSecondUs);
+  ASSERT_TRUE(HasArrived());
+  for (const size_t other : {kA, kX, kY}) Cut(kB, other);
+  ASSERT_EQ(Write(kA, 1, "late")->kind, WriteOutcome::Kind::kAcknowledged);
+  HoldBackRecords();
+  for (const size_t other : {kA, kX, kY}) Mend(kB, other);
+  SetRing(State::kSwitch);
+  Run(kSecondUs);
+  EXPECT_TRUE(IsHandedOverTo(kX));
+  EXPECT_FALSE(IsHandedOverTo(kB));
+
+  passes_over = nullptr;
+  Run(10 * kSecondUs);
+  EXPECT_TRUE(IsHandedOverTo(kB));
+  EXPECT_EQ(ValueAt(kB, 1), "late");
+}
+
+TEST_F(TeamOfThree, HandsOverItsTermThoughItHasDecidedNothing) {
+  const Term term = TeamsOf(kA).Touch(Moving())->term();
+  ASSERT_NE(term, kNoTerm);
+  SetRing(State::kPrepare);
+  Run(kSecondUs);
+  SetRing(State::kSwitch);
+  Run(kSecondUs);
+  ASSERT_TRUE(IsHandedOverTo(kB));
+  EXPECT_GT(machines_[kB].store->promises().promised(Moving()), term);
+}
+
+}  // namespace
+}  // namespace cartwheel::cluster::own_team_test
