@@ -259,7 +259,7 @@ void Peers::Nudge(NodeId node, int64_t now_us) {
 
 void Peers::NoteAnswer(NodeId node, int64_t took_us) {
   Peer* const peer = Find(node);
-  if (peer == nullptr) return;
+  if (peer == nullptr || took_us < 0) return;  // its request was postponed beyond now
   peer->answer_us =
       peer->answer_us == 0 ? took_us : peer->answer_us + (took_us - peer->answer_us) / kSmoothing;
 }

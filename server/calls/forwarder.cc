@@ -304,11 +304,15 @@ int64_t Forwarder::NextDeadline() const {
   return std::max(sent_.at(in_order_.front()).sent_us + cluster_.rpc_timeout_us / 2, next_look_us_);
 }
 
-// Looks at the calls that have waited for half an rpc timeout, fifty times in such a timeout.
+// Looks at the calls that have waited for half an rpc timeout, fifty times in such a timeout. It
+// does so less often while there are thousands, or it would add to the load that makes them wait.
 void Forwarder::OnTime(int64_t now_us) {
   if (in_order_.empty() || now_us < next_look_us_) return;
   std::erase_if(in_order_, [this](uint64_t sequence) { return !sent_.contains(sequence); });
-  next_look_us_ = now_us + std::max<int64_t>(cluster_.rpc_timeout_us / 50, 1000);
+  constexpr int64_t kUsForEachCall = 10;
+  const int64_t for_calls_us =
+      std::min(kUsForEachCall * std::ssize(in_order_), cluster_.rpc_timeout_us / 5);
+  next_look_us_ = now_us + std::max({cluster_.rpc_timeout_us / 50, for_calls_us, int64_t{1000}});
   std::vector<uint64_t> lost;
   for (const uint64_t sequence : in_order_) {
     const Tracked& tracked = sent_.at(sequence);

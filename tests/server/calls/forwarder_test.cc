@@ -158,6 +158,19 @@ TEST_F(Forwards, AWriteWaitsForBusyOwnersBeyondItsDeadline) {
   EXPECT_EQ(Replies(), ":2\r\n");
 }
 
+TEST_F(Forwards, AWriteStaysInTheStreamWhileItsOwnersAreAtWork) {
+  const cluster::NodeStatistics& statistics = PartsOf(0).member.node().statistics();
+  const uint64_t before = statistics.writes_beside_stream;
+  BeginWork(1);
+  BeginWork(2);
+  cluster_.at(0).Receive("c", "INCR n\r\n");
+  Work(2000 * kMs);
+  EXPECT_EQ(statistics.writes_beside_stream, before);
+  EndWork(1);
+  EndWork(2);
+  EXPECT_EQ(cluster_.at(0).Take("c"), ":2\r\n");
+}
+
 TEST_F(Forwards, AWriteDoesNotWaitForABusyOwnerThatItDoesNotNeed) {
   BeginWork(2);
   Work(100 * kMs);
