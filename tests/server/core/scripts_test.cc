@@ -372,7 +372,7 @@ TEST(BlocksInCluster, KeysThatAScriptDoesNotDeclareAreServedIfTheyAreOfItsTeam) 
         RunScript(cluster, node, "return redis.call('get', '{t}a') .. redis.call('get', '{t}b')"),
         "\"onetwo\"");
   }
-    std::string other = "elsewhere";
+  std::string other = "elsewhere";
   while (cluster.NodesFor(other)[0] == cluster.NodesFor("t")[0]) other += '0';
   EXPECT_THAT(RunScript(cluster, 0, "return redis.call('get', '" + other + "')", "1 {t}a"),
               AllOf(HasSubstr("do not hash to the same slot"), HasSubstr("'" + other + "'")));
