@@ -62,9 +62,9 @@ look_for() {  # the same
   read -r program suite < <(test_of "$1")
   case $1 in
     # The tests below plant these themselves.
-    replytime | rebuilding | later | keeps-first-attempt | dials-record-only | records-unreached | two-decide) return ;;
+    replytime | rebuilding | later | keeps-first-attempt | dials-record-only | records-unreached | two-decide) return 0 ;;
     # The first is a precaution, and nothing has found what goes wrong without it. tests/process/copies_test.cc has the second.
-    mixes-epochs | lets-twins-in) return ;;
+    mixes-epochs | lets-twins-in) return 0 ;;
   esac
   if [[ -n $suite ]]; then
     found=$("${simulate%/*}/${program}_tests" --plant="$1" --gtest_filter="$suite.*" 2>&1 | grep -m1 '^\[  FAILED')
