@@ -146,6 +146,8 @@ def names_of_commands(a, b, _):
 _OWN_CLUSTER = (
     "CLUSTER CANCEL",
     "CLUSTER COMMIT",
+    "CLUSTER COPIES",
+    "CLUSTER HOME",
     "CLUSTER JOIN",
     "CLUSTER LEAVE",
     "CLUSTER PLAN",
@@ -155,13 +157,14 @@ _OWN_CLUSTER = (
     "CLUSTER REWEIGHT",
     "CLUSTER RING",
     "CLUSTER VERIFY",
+    "CLUSTER WAIT",
 )
 
 
 def _only_one_has(name):
-    """DYN.* and some of CLUSTER are commands of our own, which nothing is compared with."""
+    """DYN.*, SENTINEL and some of CLUSTER are commands that the reference lacks."""
     return bool({name, name.split()[0]} &
-                (SUPPORT.missing | SUPPORT.later)) or name.startswith(("DYN.", *_OWN_CLUSTER))
+                (SUPPORT.missing | SUPPORT.later)) or name.startswith(("DYN.", "SENTINEL", *_OWN_CLUSTER))
 
 
 def command_info(a, b, _):
@@ -357,7 +360,10 @@ NOT_SENT = {
     "WAITAOF": "the reference has no log",
     "CLUSTER MYSHARDID": "of Redis 7.2, unknown to the reference",
     **dict.fromkeys(("REPLCONF", "SYNC"), "for redis-cli --rdb alone; tests/process/transfer_test.py runs that"),
+    "PSYNC": "for Redis replicas alone",
     **dict.fromkeys(_OWN_CLUSTER, "our own"),
+    **{name: "the reference is no Sentinel; run-sentinel has clients for it"
+       for name in SUPPORT.here if name.startswith("SENTINEL")},
     **{name: "users.py sends it" for name in SUPPORT.here if name.startswith("ACL")},
     "values out of the bounds of maxclients and proto-max-bulk-len": "our own bounds",
     "sizes without digits": "0 in Redis's configuration, refused here",
