@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/record/merkle_tree.h"
+#include "cluster/record/retraction.h"
 #include "cluster/record/store_key.h"
 
 namespace cartwheel::sim {
@@ -35,6 +36,10 @@ Container Comparable(const OwnerRecord& replica) {
   Container container = replica.container;
   container.own_contiguous = false;
   return container;
+}
+
+bool HasRetraction(const Container& container) {
+  return container.context.Highest(cluster::kRetractions) != 0;
 }
 
 }  // namespace
@@ -93,7 +98,10 @@ void DotRegister::Note(std::string_view key, const Container& container, const s
     const auto [at, is_new] = writes_.try_emplace(version.dot);
     if (is_new) {
       at->second = {std::string(key), ContentOf(version), where};
-      by_bytes_.try_emplace(std::string(version.bytes), version.dot);
+      cluster::Dot& name =
+          by_bytes_.try_emplace(std::string(version.bytes), version.dot).first->second;
+      // The second attempt of a SET has retracted the first one, and is the write from then on.
+      if (version.value_dot == version.dot && HasRetraction(container)) name = version.dot;
       continue;
     }
     const std::string content = ContentOf(version);
