@@ -139,10 +139,9 @@ class Checker {
 
   const std::vector<ChainBlock>& history_;
   const Chains& chains_;
-  std::vector<std::map<std::string, size_t>>
-      places_;  // by block: of its link in each chain
-                // By block, for each of its keys: a number for the chain, and the length that it
-                // has found.
+  // By block: the place of its link in each chain.
+  std::vector<std::map<std::string, size_t>> places_;
+  // By block, for each of its keys: a number for the chain, and the length that it has found.
   std::vector<std::vector<std::pair<size_t, size_t>>> found_;
   Violations violations_;
 };
