@@ -40,21 +40,28 @@ bool MayHaveSecondAttempt(const Command& command, Args args, cluster::Database d
   return true;
 }
 
-// A first attempt that has come is stored by the lost coordinator and by this node.
 CallStage JudgeSecondAttempt(CoordinatedCall& call, cluster::Node& node, cluster::Replica& store) {
-  const std::vector<cluster::KeyRef>& keys = call.request.keys;
-  const cluster::Levels& levels = call.options.levels;
-  if (store.awaited_versions().HasCome(keys[0], call.options.stamp)) {
-    const bool is_enough =
-        std::max(levels.w, levels.pw) <= 2 && levels.dw == 0 && levels.regions == 1;
-    if (!is_enough) return call.Fail(ErrorReply(kWriteOfLostCoordinator));
-    call.result.reply = OkReply();
-    return call.Finish(/*uncommitted=*/true);
-  }
-  const bool is_unclear = std::ranges::any_of(keys, [&](const cluster::KeyRef& ref) {
-    return !store.Owns(ref) || MayHaveBeenReplaced(ref, call.options.lost_at, node, store);
+  const bool has_come = HasFirstAttemptCome(call, store);
+  const bool is_unclear = std::ranges::any_of(call.request.keys, [&](const cluster::KeyRef& ref) {
+    return !store.Owns(ref) ||
+           (!has_come && MayHaveBeenReplaced(ref, call.options.lost_at, node, store));
   });
   return is_unclear ? call.Fail(ErrorReply(kWriteOfLostCoordinator)) : CallStage::kRun;
+}
+
+bool HasFirstAttemptCome(const CoordinatedCall& call, cluster::Replica& store) {
+  return IsSecondAttempt(call) &&
+         store.awaited_versions().HasCome(call.request.keys[0], call.options.stamp);
+}
+
+void PassOnFirstAttempt(const CoordinatedCall& call, const cluster::KeyRef& ref,
+                        cluster::Replica& store, cluster::Effect& effect) {
+  cluster::Loaded loaded;
+  const auto record = store.LoadContainer(ref, loaded);
+  if (!record || !store.EncodeCopy(ref, {}, effect.copy)) return;
+  for (const cluster::Version& version : (*record)->versions) {
+    if (version.hlc == call.options.stamp) effect.dots.push_back(version.dot);
+  }
 }
 
 std::optional<cluster::Seen> SeenWithFirstAttempt(const CoordinatedCall& call,

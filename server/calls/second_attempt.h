@@ -2,7 +2,8 @@
 // Dynamo does. The client gets no UNCERTAIN, and the SET still takes effect once:
 //
 //   - The gateway reads a majority of the owners. If the first attempt has come here, by then or
-//     earlier, it is the one that counts.
+//     earlier, it is the one that counts. The gateway passes it on to the other owners, and waits
+//     for them as for a write of its own: one that lacks it may have a lease.
 //   - Otherwise the second attempt retracts the first one (cluster/record/retraction.h).
 //
 // The client does get UNCERTAIN if the first attempt may have come and been replaced since, if no
@@ -28,6 +29,10 @@ inline bool IsSecondAttempt(const CoordinatedCall& call) {
 
 // The replica has all that the call has read. Returns the call's next stage.
 CallStage JudgeSecondAttempt(CoordinatedCall& call, cluster::Node& node, cluster::Replica& store);
+bool HasFirstAttemptCome(const CoordinatedCall& call, cluster::Replica& store);
+// Fills `effect` with the key's record, and with the first attempt's dot unless that is replaced.
+void PassOnFirstAttempt(const CoordinatedCall& call, const cluster::KeyRef& ref,
+                        cluster::Replica& store, cluster::Effect& effect);
 // Returns what its write of the key replaces.
 std::optional<cluster::Seen> SeenWithFirstAttempt(const CoordinatedCall& call,
                                                   const cluster::KeyRef& ref,

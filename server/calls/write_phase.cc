@@ -27,6 +27,7 @@ std::optional<CallStage> WritePhase::CheckBeforeRun(CoordinatedCall& call, clust
 
 CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
   if (const auto next = CheckBeforeRun(call, now)) return *next;
+  if (HasFirstAttemptCome(call, store_)) return WriteFirstAttempt(call, now);
   const RunOptions options{.now = now,
                            .only_plans = true,
                            .may_slice = store_.pages().has_any() && !store_.is_alone(),
@@ -82,6 +83,15 @@ bool WritePhase::MayAnswerUnchanged(const CoordinatedCall& call, const Outcome& 
   return !outcome.is_unreadable && !outcome.wants_more_keys && outcome.copy == nullptr &&
          !outcome.summary.is_error() &&
          node_.writes().Streams(call.PartitionOf(0), call.options.levels);
+}
+
+CallStage WritePhase::WriteFirstAttempt(CoordinatedCall& call, cluster::Time now) {
+  parts_.queue.NoteHasRun(call);
+  call.result.reply = OkReply();
+  call.has_changed_keys = true;
+  Plan plan;
+  for (size_t key = 0; key < call.request.keys.size(); ++key) plan.push_back({key, {}});
+  return Write(call, plan, {}, {}, now);
 }
 
 CallStage WritePhase::WriteBlock(CoordinatedCall& call, const KeyView& view, cluster::Time now) {
@@ -228,6 +238,7 @@ void WritePhase::Make(CoordinatedCall& call, const Planned& planned,
   const cluster::KeyRef& ref = call.request.keys[planned.key];
   if (planned.changes.empty()) {
     effect_ = {};
+    if (!call.decision && IsSecondAttempt(call)) PassOnFirstAttempt(call, ref, store_, effect_);
     // Without a read, the client has not learnt yet what the reply rests on.
     if (!call.decision && store_.Load(ref, options.now_ms, loaded_, cluster::Items::kMayStayPacked))
       effect_.seen = cluster::SeenOf(loaded_.container());

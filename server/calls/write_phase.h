@@ -62,6 +62,7 @@ class WritePhase {
   using RequestIds = boost::container::small_vector<cluster::RequestId, 2>;
 
   bool MayAnswerUnchanged(const CoordinatedCall& call, const Outcome& outcome) const;
+  CallStage WriteFirstAttempt(CoordinatedCall& call, cluster::Time now);
   void AddProbe(const CoordinatedCall& call, Plan& plan);
   CallStage Write(CoordinatedCall& call, const Plan& plan, cluster::Decision decision,
                   Notices notices, cluster::Time now);

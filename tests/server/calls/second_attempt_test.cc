@@ -77,6 +77,25 @@ TEST_F(SecondAttempt, DoesNotBringBackAValueThatHasComeAndWasDeleted) {
   EXPECT_EQ(AfterHealing("GET k"), "(nil)");
 }
 
+// The other owner may have a lease from the lost coordinator.
+TEST_F(SecondAttempt, PassesAFirstOneThatHasComeToTheOtherOwnerBeforeItsReply) {
+  RunHeardBy("MSET k new j new", {kGateway});
+  LoseCoordinator();
+  std::string reply;
+  for (int step = 0; step < 100 && reply.empty(); ++step) {
+    for (const size_t node : {kGateway, kOther}) nodes_.at(node).Advance(5'000);
+    Pass(kGateway, {kOther});
+    Pass(kOther, {kGateway});
+    reply = nodes_.at(kGateway).Take("client");
+  }
+  EXPECT_EQ(reply, "+OK\r\n");
+  ServerTester& other = nodes_.at(kOther);
+  for (const std::string_view key : {"k", "j"}) {
+    const auto value = other.server().parts().replica.Read({0, key}, other.now().unix_ms());
+    EXPECT_EQ(value.value().value().bytes, "new");
+  }
+}
+
 TEST_F(SecondAttempt, IsUncertainIfAnotherOwnerMayHaveReplacedTheFirstOne) {
   RunHeardBy("SET k new", {kOther});
   nodes_.at(kCoordinator).Exchange("deleter", "DEL k\r\n");
