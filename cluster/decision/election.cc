@@ -38,7 +38,7 @@ void Election::Advance(const Candidate& candidate, Time now) {
   TeamLog& log = candidate.log;
   if (log.coordinates()) {
     stage_ = Stage::kIdle;
-  } else if (!log.is_candidate() || now.monotonic_us >= since_us_ + context_.options.timeout_us) {
+  } else if (!log.AwaitsPromise() || now.monotonic_us >= since_us_ + context_.options.timeout_us) {
     log.Resign();
     GiveUp(now.monotonic_us);
   }
@@ -94,11 +94,13 @@ bool Election::IsAwaited(NodeId other, const TeamId& others, int64_t now_us) con
   const bool is_missed = std::ranges::any_of(others, [&](NodeId third) {
     return context_.peers.Answers(third) && context_.standings.IsBroken(third, other);
   });
-  return now_us < since_us_ + context_.options.patience_us / (is_missed ? kShareOfMissed : 1);
+  return now_us < since_us_ + context_.options.patience_us() / (is_missed ? kShareOfMissed : 1);
 }
 
-bool Election::GivesWayTo(NodeId other) const {
-  return stage_ == Stage::kIdle || (stage_ == Stage::kSounds && other < context_.self);
+bool Election::GiveWayTo(NodeId other) {
+  if (stage_ == Stage::kAsks || (stage_ == Stage::kSounds && context_.self < other)) return false;
+  answers_.erase(other);
+  return true;
 }
 
 void Election::On(NodeId from, const Sounded& message) {

@@ -36,8 +36,8 @@ class Election {
   void Hasten() { pause_us_ = unawaited_from_us_ = 0; }
   void Postpone(int64_t by_us) { since_us_ += by_us; }
 
-  // Whether this owner lets the other one go first.
-  bool GivesWayTo(NodeId other) const;
+  // Returns whether this owner lets the other one go first. If so, it needs a new answer from it.
+  bool GiveWayTo(NodeId other);
   void On(NodeId from, const Sounded& message);
   void PeerDown(NodeId peer) { answers_.erase(peer); }
 

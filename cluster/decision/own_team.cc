@@ -249,7 +249,7 @@ bool OwnTeam::MustResign(Office& office, int64_t now_us) {
     office.leaves_by_us = 0;
     return false;
   }
-  if (office.leaves_by_us == 0) office.leaves_by_us = now_us + context_.options.patience_us;
+  if (office.leaves_by_us == 0) office.leaves_by_us = now_us + context_.options.patience_us();
   WakeAt(now_us + context_.options.retry_us / 10);
   const bool is_idle = office.deciding == 0 && (office.has_had_turn || IsOutdated());
   return !replica_.has_unchosen() && (is_idle || now_us >= office.leaves_by_us);
@@ -322,7 +322,7 @@ void OwnTeam::Follow(Time now) {
   advance();
   if (replica_.log().coordinates()) return;
   std::erase_if(successors_, [this](const auto& each) {
-    if (!election_.GivesWayTo(each.first)) return false;
+    if (!election_.GiveWayTo(each.first)) return false;
     context_.Send(each.first, id_, OwnAnswer(each.second));
     return true;
   });

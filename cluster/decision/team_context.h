@@ -19,9 +19,11 @@ class Arrivals;  // hand_over.h
 struct TeamOptions {
   int64_t timeout_us = 250'000;     // of each of the two questions of a take-over
   int64_t deadline_us = 1'000'000;  // if no entry is chosen for so long, the coordinator resigns
-  int64_t patience_us = 100'000;    // with a coordinator that is to finish its decisions
   int64_t retry_us = 10'000;
   int64_t heartbeat_us = 100'000;
+
+  // With a coordinator that is to finish its decisions.
+  int64_t patience_us() const { return timeout_us * 2 / 5; }
 };
 
 // What has become of the writes in the logs.

@@ -56,6 +56,7 @@ void TeamLog::PeerDown(NodeId peer) {
   if (auto* const follower = std::get_if<Follower>(&role_)) {
     if (follower->coordinator == peer) *follower = {};
   } else if (auto* const candidate = std::get_if<Candidate>(&role_)) {
+    candidate->awaited.erase(peer);
     candidate->promises.erase(peer);
   } else {
     coordinator().followers.erase(peer);
@@ -201,13 +202,18 @@ Term TeamLog::highest_term() const {
 void TeamLog::TakeOver(Term term) {
   Check(MayTakeOver() && term > highest_term(), "a candidate is fit, and asks for a new term");
   Promise(term);
-  role_ = Candidate{.epoch = epoch_, .best = state_.log};
+  role_ = Candidate{.epoch = epoch_, .awaited = linked_, .best = state_.log};
   CoordinateIfElected();
+}
+
+bool TeamLog::AwaitsPromise() const {
+  return is_candidate() && !std::get<Candidate>(role_).awaited.empty();
 }
 
 void TeamLog::On(NodeId from, const LogPromise& message) {
   if (message.term != state_.promised) return;
   if (auto* const candidate = std::get_if<Candidate>(&role_)) {
+    candidate->awaited.erase(from);
     candidate->promises[from] = message.has_lost_data;
     LogEntries& best = candidate->best;
     const LogIndex end = message.start + message.entries.size();
@@ -257,7 +263,10 @@ void TeamLog::On(NodeId from, const LogRefusal& message) {
   heard_term_ = std::max(heard_term_, message.highest_term);
   if (message.term != state_.promised || std::holds_alternative<Follower>(role_)) return;
   if (message.highest_term > state_.promised) return Resign();
-  if (!coordinates()) return;
+  if (auto* const candidate = std::get_if<Candidate>(&role_)) {
+    candidate->awaited.erase(from);
+    return;
+  }
   Progress& progress = coordinator().followers.at(from);
   if (message.reason == LogRefusal::Reason::kLostData) {
     progress.stage = Progress::Stage::kExcluded;

@@ -98,6 +98,8 @@ class TeamLog {
   void TakeOver(Term term);
   void Resign() { role_ = Follower{}; }
   bool is_candidate() const { return std::holds_alternative<Candidate>(role_); }
+  // Whether it is a candidate, and an owner that it has asked may still answer.
+  bool AwaitsPromise() const;
   bool coordinates() const { return std::holds_alternative<Coordinator>(role_); }
 
   // ---- for a coordinator only
@@ -161,6 +163,7 @@ class TeamLog {
   struct Candidate {
     uint64_t epoch = 0;  // when it began
     bool has_asked = false;
+    std::set<NodeId> awaited{};
     std::map<NodeId, bool> promises{};  // whether the owner has lost data
     LogEntries best{};
   };

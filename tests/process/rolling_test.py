@@ -63,7 +63,7 @@ class Restarts(unittest.TestCase):
         gateway, node, *others = self.nodes
         keys = [f"key{i}" for i in range(500)]
         self.stop(node)
-        ask_all(gateway.connect(), (("SET", key, "v") for key in keys))
+        ask_all(gateway.connect(), (("DYN.QUORUM", "PW", 2, "SET", key, "v") for key in keys))
         # The node is linked with the gateway alone. Both together would make a quorum that lacks the writes.
         for late in others:
             late.process.send_signal(signal.SIGSTOP)
@@ -75,8 +75,8 @@ class Restarts(unittest.TestCase):
             time.sleep(0.1)
             for late in others:
                 late.process.send_signal(signal.SIGCONT)
-            if time.monotonic() - began > 0.9:
-                self.skipTest("the machine is too slow: a node waits for its links for one second")
+        if time.monotonic() - began > 0.9:
+            self.skipTest("the machine is too slow: a node waits for its links for one second")
         self.assertEqual(set(values.result()), {b"v"})
 
 

@@ -45,6 +45,23 @@ TEST_F(TeamOfThree, ARestartTakesAnOpenEntryBack) {
   EXPECT_EQ(ValueAt(kA, 1), "old");
 }
 
+// A finishes a decision, so both others sound at once. Y has the answer of X from before.
+TEST_F(TeamOfThree, AnOwnerThatHasGivenWayLetsTheOtherOneFinishItsDecision) {
+  const auto enter = [this](size_t at) {
+    return TeamsOf(at).Enter(Moving(), 1, now().monotonic_us + kSecondUs, now());
+  };
+  const Term first = enter(kA);
+  for (const size_t at : {kY, kX}) {
+    ASSERT_EQ(enter(at), kNoTerm);
+    Settle();
+  }
+  TeamsOf(kA).Leave(Moving(), first);
+  Run(40'000);
+  const std::vector<Teams::Admitted> admitted = TeamsOf(kX).TakeAdmitted();
+  ASSERT_EQ(admitted.size(), 1U);
+  EXPECT_TRUE(TeamsOf(kX).Holds(Moving(), admitted[0].term));
+}
+
 TEST_F(TeamOfThree, HandsOverOnlyToAnOwnerThatHasAllItsWrites) {
   SetRing(State::kPrepare);
   Run(kSecondUs);

@@ -189,6 +189,16 @@ TEST_F(LogOfThree, OfTwoCandidatesForOneTermOneWins) {
   EXPECT_FALSE(team_[2].coordinates() || team_[2].is_candidate());
 }
 
+TEST_F(LogOfThree, ACandidateAwaitsNoOwnerThatHasRefusedOrIsDown) {
+  const Term term = team_[0].highest_term() + 1;
+  team_[1].TakeOver(term);
+  team_[2].TakeOver(term);
+  team_.Talk({1, 2});
+  EXPECT_TRUE(team_[1].AwaitsPromise());
+  team_[1].PeerDown(team_.IdOf(0));
+  EXPECT_FALSE(team_[1].AwaitsPromise());
+}
+
 TEST_F(LogOfThree, AnOwnerThatLostItsDiskMakesNoMajority) {
   team_.LoseDisk(2);
   team_[2].NoteComplete();
