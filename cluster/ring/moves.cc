@@ -150,12 +150,6 @@ bool IsHandedOver(const Round& round, const Move& move) {
   return true;
 }
 
-bool IsOneTeam(const OwnerTable& table) {
-  return std::ranges::all_of(
-      std::views::iota(Partition{1}, Partition{kPartitions}),
-      [&](Partition partition) { return AreSame(RowOf(table, partition), RowOf(table, 0)); });
-}
-
 // So the cluster stays one team, and a block may have any keys throughout.
 bool MoveAsOne(const Topology& topology, const OwnerTable& target) {
   return IsOneTeam(topology.owners) && IsOneTeam(target) &&

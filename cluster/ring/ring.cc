@@ -56,6 +56,13 @@ void SetRow(OwnerTable& table, Partition partition, std::span<const NodeId> owne
   std::ranges::fill(std::ranges::copy(owners, row.begin()).out, row.end(), kNoNode);
 }
 
+bool IsOneTeam(const OwnerTable& table) {
+  for (Partition partition = 1; partition < kPartitions; ++partition) {
+    if (!std::ranges::is_permutation(RowOf(table, partition), RowOf(table, 0))) return false;
+  }
+  return true;
+}
+
 void Tighten(OwnerTable& table) {
   OwnerTable tight;
   for (size_t partition = 0; partition < kPartitions; ++partition) {

@@ -58,6 +58,8 @@ std::span<const NodeId> RowOf(const OwnerTable& table, Partition partition);
 void SetRow(OwnerTable& table, Partition partition, std::span<const NodeId> owners);
 // As narrow as its rows are.
 void Tighten(OwnerTable& table);
+// Whether all partitions have the same owners.
+bool IsOneTeam(const OwnerTable& table);
 
 // How far a partition is on its way to other owners. Afterwards those are its owners, and it is not
 // on its way any more.

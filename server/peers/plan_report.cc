@@ -147,10 +147,6 @@ OwnerTable OwnersInHome(const cluster::Topology& topology) {
   return table;
 }
 
-bool IsOneTeam(const OwnerTable& table) {
-  return PartitionsByNode(table).size() <= table.copies;
-}
-
 cluster::Topology AfterPlan(const cluster::Topology& topology) {
   if (std::ranges::none_of(topology.members, &TopologyMember::weight_to_be)) return topology;
   cluster::Topology after = Planned(topology, cluster::Placing::kByMoves);
@@ -159,7 +155,7 @@ cluster::Topology AfterPlan(const cluster::Topology& topology) {
 }
 
 bool SplitsOneTeam(const OwnerTable& before, const OwnerTable& after) {
-  return before.copies > 1 && IsOneTeam(before) && !IsOneTeam(after);
+  return before.copies > 1 && cluster::IsOneTeam(before) && !cluster::IsOneTeam(after);
 }
 
 std::string WhatNext(const cluster::Topology& topology, const PlanFacts& facts, bool needs_yes) {
