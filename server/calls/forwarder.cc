@@ -1,6 +1,7 @@
 #include "server/calls/forwarder.h"
 
 #include <algorithm>
+#include <boost/container/flat_map.hpp>
 
 #include "cluster/members/work_notice.h"
 #include "server/calls/remembered_replies.h"
@@ -313,18 +314,33 @@ void Forwarder::OnTime(int64_t now_us) {
   const int64_t for_calls_us =
       std::min(kUsForEachCall * std::ssize(in_order_), cluster_.rpc_timeout_us / 5);
   next_look_us_ = now_us + std::max({cluster_.rpc_timeout_us / 50, for_calls_us, int64_t{1000}});
+  for (const uint64_t sequence : LookAtOverdue(now_us)) Lose(sequence, now_us);
+}
+
+// Returns the calls that are lost. The oldest calls at a coordinator stand for all of them.
+std::vector<uint64_t> Forwarder::LookAtOverdue(int64_t now_us) {
+  constexpr size_t kOldest = 32;
+  struct Verdict {
+    size_t calls = 0;
+    bool is_in_vain = false;
+  };
+  boost::container::flat_map<cluster::NodeId, Verdict> verdicts;
   std::vector<uint64_t> lost;
   for (const uint64_t sequence : in_order_) {
     const Tracked& tracked = sent_.at(sequence);
     if (now_us < tracked.sent_us + cluster_.rpc_timeout_us / 2) break;
-    if (!tracked.is_cut_off) AskForSignsOfLife(tracked.call, now_us);
-    const bool is_in_vain = tracked.is_cut_off || IsSilent(tracked.call.to, now_us) ||
-                            node_.standings().Misses(tracked.call.to, node_.self()) ||
-                            now_us >= PatientUntil(tracked);
+    const cluster::NodeId to = tracked.call.to;
+    Verdict& verdict = verdicts[to];
+    if (!tracked.is_cut_off && verdict.calls++ < kOldest) {
+      AskForSignsOfLife(tracked.call, now_us);
+      verdict.is_in_vain = IsSilent(to, now_us) || node_.standings().Misses(to, node_.self());
+    }
+    const bool is_in_vain = tracked.is_cut_off || verdict.is_in_vain ||
+                            (now_us >= tracked.patient_until_us && now_us >= PatientUntil(tracked));
     if (is_in_vain && (tracked.line == 0 || now_us >= tracked.window.safe_us))
       lost.push_back(sequence);
   }
-  for (const uint64_t sequence : lost) Lose(sequence, now_us);
+  return lost;
 }
 
 // The other owners are asked too, or a cut would cost one wait for each of them.

@@ -124,6 +124,7 @@ class Forwarder {
   void Lose(uint64_t sequence, int64_t now_us);
   void End(uint64_t sequence, std::optional<Reply> reply, int64_t now_us);
   void DropAnswered();
+  std::vector<uint64_t> LookAtOverdue(int64_t now_us);
   void AskForSignsOfLife(const Call& call, int64_t now_us);
   void AskForSignOfLife(cluster::NodeId peer, int64_t now_us);
   bool IsSilent(cluster::NodeId peer, int64_t now_us) const;
