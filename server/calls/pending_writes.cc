@@ -14,7 +14,7 @@ PendingWrites::Call& PendingWrites::Add(const CallOptions& options) {
 }
 
 void PendingWrites::AddWrite(Call& call, cluster::RequestId id, const cluster::KeyRef& ref,
-                             cluster::Effect& effect) {
+                             cluster::Partition partition, cluster::Effect& effect) {
   call.id = id;
   ++call.waiting;
   Write& write = call.writes.emplace_back();
@@ -22,7 +22,6 @@ void PendingWrites::AddWrite(Call& call, cluster::RequestId id, const cluster::K
   write.database = ref.database;
   write.key.assign(ref.key.begin(), ref.key.end());
   write.seen = std::exchange(effect.seen, {});
-  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
   for (const cluster::Dot dot : effect.dots) {
     if (write.dots.empty() || write.dots.back().actor != dot.actor)
       write.dots.push_back({partition, dot.actor, dot.number, dot.number});

@@ -51,7 +51,7 @@ class PendingWrites {
   Call& Add(const CallOptions& options);
   // Takes `effect.seen`.
   static void AddWrite(Call& call, cluster::RequestId id, const cluster::KeyRef& ref,
-                       cluster::Effect& effect);
+                       cluster::Partition partition, cluster::Effect& effect);
   // Returns the call if that was its last open write, or nullptr. The call is valid until the next
   // Add or Trim.
   Call* On(const cluster::WriteDone& done);

@@ -213,7 +213,7 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
     }
     node_.writes().Written(ids[i], effect_, block, now);
     if (pending == nullptr) pending = &parts_.pending.Add(call.options);
-    PendingWrites::AddWrite(*pending, ids[i], call.request.keys[plan[i].key], effect_);
+    PendingWrites::AddWrite(*pending, ids[i], call.request.keys[plan[i].key], partition, effect_);
   }
   if (pending != nullptr) return AwaitWrites(call, *pending);
   return OnWritesDone(call, executor_.uncommitted() || node_.has_staged());

@@ -81,8 +81,11 @@ void Telemetry::NoteReply(const Session& session, const PendingCall& call, Now n
   const int64_t took_us = lap_us_ - call.began_us;
   CountReply(*call.command, now, took_us, has_failed);
   if (!IsSlow(took_us, config_.slowlog_log_slower_than)) return;
-  for (SlowLog::ShownArgs& args : call.args.Shown())
+  for (size_t at = 0; at < call.args.end();) {
+    SlowLog::ShownArgs args = slow_log_.TakeSpareArgs();
+    at = call.args.Show(at, args);
     LogSlow(session, std::move(args), took_us, now);
+  }
 }
 
 void Telemetry::CountReply(const Command& command, Now now, int64_t took_us, bool has_failed) {

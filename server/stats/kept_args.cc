@@ -22,20 +22,17 @@ void KeptArgs::Add(Args args) {
   }
 }
 
-std::vector<SlowLog::ShownArgs> KeptArgs::Shown() const {
-  std::vector<SlowLog::ShownArgs> commands;
-  for (size_t at = 0; at < bytes_.size();) {
-    SlowLog::ShownArgs& shown = commands.emplace_back();
-    const size_t count = TakeNumber(at);
-    while (shown.size() < SlowLog::ShownCount(count)) {
-      const size_t size = TakeNumber(at);
-      const std::string_view kept(bytes_.data() + at, std::min(size, SlowLog::kMaxArgBytes));
-      at += kept.size();
-      shown.push_back(SlowLog::Shorten(kept, size));
-    }
-    SlowLog::NoteLeftOut(count, shown);
+size_t KeptArgs::Show(size_t at, SlowLog::ShownArgs& shown) const {
+  const size_t count = TakeNumber(at);
+  shown.resize(SlowLog::ShownCount(count));
+  for (std::string& arg : shown) {
+    const size_t size = TakeNumber(at);
+    const std::string_view kept(bytes_.data() + at, std::min(size, SlowLog::kMaxArgBytes));
+    at += kept.size();
+    SlowLog::Shorten(kept, size, arg);
   }
-  return commands;
+  SlowLog::NoteLeftOut(count, shown);
+  return at;
 }
 
 void KeptArgs::AddNumber(size_t number) {

@@ -6,7 +6,6 @@
 
 #include <boost/container/small_vector.hpp>
 #include <cstddef>
-#include <vector>
 
 #include "server/stats/slow_log.h"
 #include "server/text/args.h"
@@ -17,8 +16,10 @@ class KeptArgs {
  public:
   // Keeps one more command. A transaction has several.
   void Add(Args args);
-  // Returns the commands in the order in which they were added.
-  std::vector<SlowLog::ShownArgs> Shown() const;
+  // The commands stand in the order in which they were added, from position 0 up to this one.
+  size_t end() const { return bytes_.size(); }
+  // Replaces `shown` with the command at that position. Returns the position of the next one.
+  size_t Show(size_t at, SlowLog::ShownArgs& shown) const;
 
  private:
   void AddNumber(size_t number);

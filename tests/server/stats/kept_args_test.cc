@@ -23,7 +23,13 @@ TEST(KeptArgs, ShowsEachCommandAsTheSlowLogDoes) {
     kept.Add(args);
     expected.push_back(SlowLog::Shorten(args));
   }
-  EXPECT_EQ(kept.Shown(), expected);
+  size_t at = 0;
+  SlowLog::ShownArgs shown = {"of", "an", "earlier", "entry"};
+  for (const SlowLog::ShownArgs& command : expected) {
+    at = kept.Show(at, shown);
+    EXPECT_EQ(shown, command);
+  }
+  EXPECT_EQ(at, kept.end());
 }
 
 }  // namespace
