@@ -132,6 +132,20 @@ std::vector<RequestId> Stream::TakeLate(int64_t now_us) {
   return late;
 }
 
+// Under overload all turns are long, and a quorum for each write would make them longer. So a write
+// stays in the stream, as if it were sent later. One that has its levels passes a busy owner over.
+void Stream::Postpone(int64_t by_us, NodeId node) {
+  const auto waits_for_node = [&](const Write& write) {
+    const auto owners = ring_.OwnersOf(write.partition);
+    return ((write.goal.missing >> (std::ranges::find(owners, node) - owners.begin())) & 1) != 0;
+  };
+  for (Write& write : writes_.all()) {
+    if (write.has_ended || !write.is_sent || (node != kNoNode && !waits_for_node(write))) continue;
+    write.sent_us += by_us;
+    if (node == kNoNode) write.reached_us += by_us;
+  }
+}
+
 void Stream::Trim() {
   if (!writes_.Compact()) return;
   const size_t unused = writes_.empty() ? bytes_.size() : writes_.all().front().key.at;

@@ -107,6 +107,8 @@ class Stream {
   std::optional<Acknowledged> TakeAcknowledged();
   // Returns the writes for which a WriteQuorum would have something to do by now.
   std::vector<RequestId> TakeLate(int64_t now_us);
+  // As WriteQuorum::Postpone, for all writes.
+  void Postpone(int64_t by_us, NodeId node);
   int64_t NextDeadline() const { return writes_.empty() ? INT64_MAX : next_look_us_; }
   // Gives back the memory of writes that have ended.
   void Trim();

@@ -605,18 +605,8 @@ void Writes::OnTime(Time now) {
   }
 }
 
-// Under overload all turns are long, and a quorum for each write would make them longer. So a write
-// stays in the stream, as if it were sent later. One that has its levels passes a busy owner over.
 void Writes::Postpone(int64_t by_us, NodeId node) {
-  for (const RequestId id : stream_.All()) {
-    Stream::Write& write = *stream_.Find(id);
-    const auto owners = ring_.OwnersOf(write.partition);
-    const auto place = std::ranges::find(owners, node) - owners.begin();
-    if (!write.is_sent || (node != kNoNode && ((write.goal.missing >> place) & 1) == 0)) continue;
-    write.sent_us += by_us;
-    if (node == kNoNode) write.reached_us += by_us;
-  }
-
+  stream_.Postpone(by_us, node);
   table_.Postpone(by_us, node);
 }
 

@@ -309,10 +309,11 @@ int64_t Forwarder::NextDeadline() const {
 // does so less often while there are thousands, or it would add to the load that makes them wait.
 void Forwarder::OnTime(int64_t now_us) {
   if (in_order_.empty() || now_us < next_look_us_) return;
-  std::erase_if(in_order_, [this](uint64_t sequence) { return !sent_.contains(sequence); });
+  if (in_order_.size() > 2 * sent_.size())
+    std::erase_if(in_order_, [this](uint64_t sequence) { return !sent_.contains(sequence); });
   constexpr int64_t kUsForEachCall = 10;
   const int64_t for_calls_us =
-      std::min(kUsForEachCall * std::ssize(in_order_), cluster_.rpc_timeout_us / 5);
+      std::min(kUsForEachCall * std::ssize(sent_), cluster_.rpc_timeout_us / 5);
   next_look_us_ = now_us + std::max({cluster_.rpc_timeout_us / 50, for_calls_us, int64_t{1000}});
   for (const uint64_t sequence : LookAtOverdue(now_us)) Lose(sequence, now_us);
 }
@@ -327,7 +328,9 @@ std::vector<uint64_t> Forwarder::LookAtOverdue(int64_t now_us) {
   boost::container::flat_map<cluster::NodeId, Verdict> verdicts;
   std::vector<uint64_t> lost;
   for (const uint64_t sequence : in_order_) {
-    const Tracked& tracked = sent_.at(sequence);
+    const auto found = sent_.find(sequence);
+    if (found == sent_.end()) continue;
+    const Tracked& tracked = found->second;
     if (now_us < tracked.sent_us + cluster_.rpc_timeout_us / 2) break;
     const cluster::NodeId to = tracked.call.to;
     Verdict& verdict = verdicts[to];
