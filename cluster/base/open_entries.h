@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/base/slack.h"
+
 namespace cartwheel::cluster {
 
 // `Entry` has the fields `id` and `has_ended`.
@@ -41,14 +43,16 @@ class OpenEntries {
     entry.has_ended = true;
     --open_;
   }
-  // Removes the ended entries if they are most of all, and returns whether it did.
+  // Removes the ended entries if they are most of all, and returns whether it did. Call it in each
+  // turn.
   bool Compact() {
     constexpr size_t kFew = 64;
-    constexpr size_t kKept = 4096;
-    if (entries_.empty() || (open_ > 0 && entries_.size() < kFew + 4 * open_)) return false;
+    const size_t used = entries_.size();
+    const bool is_too_large = slack_.IsTooMuch(used, entries_.capacity());
+    if (open_ > 0 && used < kFew + 4 * open_) return false;
     std::erase_if(entries_, [](const Entry& entry) { return entry.has_ended; });
-    if (entries_.empty() && entries_.capacity() > kKept) entries_.shrink_to_fit();
-    return true;
+    if (entries_.empty() && is_too_large) entries_.shrink_to_fit();
+    return used > 0;
   }
 
   size_t size() const { return open_; }
@@ -60,6 +64,7 @@ class OpenEntries {
  private:
   std::vector<Entry> entries_;
   size_t open_ = 0;
+  Slack slack_;
 };
 
 }  // namespace cartwheel::cluster

@@ -447,6 +447,11 @@ int64_t ClusterCalls::NextDeadline() const {
 }
 
 void ClusterCalls::Committed(bool committed, Now now) {
+  const size_t capacity = std::max(results_.capacity(), delivered_.capacity());
+  if (slack_.IsTooMuch(std::exchange(results_of_turn_, 0), capacity)) {
+    results_.shrink_to_fit();
+    delivered_.shrink_to_fit();
+  }
   coordinator_.OnCommit(committed);
   forwarded_.Committed(committed);
   router_.Committed(driver_.TimeOf(now));
@@ -495,13 +500,12 @@ bool ClusterCalls::TakeEvents(cluster::Time now) {
 }
 
 bool ClusterCalls::TakeResults(Now now, cluster::Time time) {
-  constexpr size_t kKept = 4096;
   if (results_.empty()) return false;
   telemetry_.Lap();
+  results_of_turn_ += results_.size();
   delivered_.swap(results_);
   for (CallResult& result : delivered_) Deliver(result, now, time);
   delivered_.clear();
-  if (delivered_.capacity() > kKept) delivered_.shrink_to_fit();
   return true;
 }
 

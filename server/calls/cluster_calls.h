@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "cluster/base/slack.h"
 #include "cluster/replica/replica.h"
 #include "server/calls/blocking.h"
 #include "server/calls/calls.h"
@@ -114,6 +115,8 @@ class ClusterCalls final : public Calls {
   FanOut fan_out_;
   Blocking blocking_{driver_, replica_, clients_, router_, results_};
   CopyChecks checks_{driver_.node(), results_};
+  size_t results_of_turn_ = 0;
+  cluster::Slack slack_;             // of results_ and delivered_
   CallResults delivered_;            // scratch, reused
   std::vector<size_t> key_indexes_;  // scratch, reused
 };
