@@ -171,6 +171,7 @@ bool Coordinator::TakeAdmitted(cluster::Time now) {
 }
 
 bool Coordinator::Resume(cluster::Time now) {
+  if (calls_.all().empty()) return false;
   const std::vector<CallId> after_copies = reads_.TakeAfterCopies(now);
   for (const CallId id : after_copies) Advance(calls_.at(id), CallStage::kRead, now);
   const std::vector<QuietQueue::Waiting> after_quiet = quiet_.TakeDue(now);
