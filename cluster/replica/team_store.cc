@@ -1,5 +1,6 @@
 #include "cluster/replica/team_store.h"
 
+#include <array>
 #include <utility>
 
 #include "cluster/record/record_checksum.h"
@@ -155,12 +156,16 @@ void TeamStore::Stage(const LogState& log, uint64_t losses, const std::deque<Ent
   for (size_t i = images_.size(); i < images.size(); ++i)
     images_.push_back({images[i].index, Keep(images[i].taken.bytes)});
 
-  head_.clear();
+  const std::array<uint64_t, 8> numbers = {
+      losses,           log.promised, log.promised_to_log, log.inherited_term,
+      log.sealed_epoch, log.log.term, log.log.start,       log.applied};
+  head_.assign(1, static_cast<char>(kTeamFormat));
+  head_.resize_and_overwrite(1 + numbers.size() * kMaxVarintBytes, [&](char* head, size_t) {
+    char* at = head + 1;
+    for (const uint64_t number : numbers) at = PutVarint(number, at);
+    return at - head;
+  });
   ByteWriter out(head_);
-  out.U8(kTeamFormat);
-  for (const uint64_t field : {losses, log.promised, log.promised_to_log, log.inherited_term,
-                               log.sealed_epoch, log.log.term, log.log.start, log.applied})
-    out.Varint(field);
   out.U8(log.has_lost_data ? 1 : 0).Varint(entries_.size());
   for (const Text& entry : entries_) Append(entry, out);
   out.Varint(images_.size());
