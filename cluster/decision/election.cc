@@ -88,11 +88,13 @@ bool Election::MayWin(const Candidate& candidate) const {
           (answers_.size() == candidate.others.size() && following >= majority));
 }
 
-// An owner that another one misses has probably failed.
+// An owner that another one misses has probably failed, unless that one starts or stops.
 bool Election::IsAwaited(NodeId other, const TeamId& others, int64_t now_us) const {
   constexpr int64_t kShareOfMissed = 5;
   const bool is_missed = std::ranges::any_of(others, [&](NodeId third) {
-    return context_.peers.Answers(third) && context_.standings.IsBroken(third, other);
+    return context_.peers.Answers(third) &&
+           context_.peers.PhaseOf(third) == Peers::Phase::kServes &&
+           context_.standings.IsBroken(third, other);
   });
   return now_us < since_us_ + context_.options.patience_us() / (is_missed ? kShareOfMissed : 1);
 }

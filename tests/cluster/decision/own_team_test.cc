@@ -62,6 +62,17 @@ TEST_F(TeamOfThree, AnOwnerThatHasGivenWayLetsTheOtherOneFinishItsDecision) {
   EXPECT_TRUE(TeamsOf(kX).Holds(Moving(), admitted[0].term));
 }
 
+TEST_F(TeamOfThree, ACoordinatorMayFinishThoughAnOwnerThatStartsDoesNotReachItYet) {
+  const Term term = TeamsOf(kA).Enter(Moving(), 1, now().monotonic_us, now());
+  machines_[kX].node->peers().SetPhase(IdOf(kY), Peers::Phase::kStarts);
+  Cut(kA, kY);
+  Run(80'000);
+  EXPECT_TRUE(TeamsOf(kA).Holds(Moving(), term));
+  TeamsOf(kA).Leave(Moving(), term);
+  Run(40'000);
+  EXPECT_NE(TeamsOf(kX).Touch(Moving())->term(), kNoTerm);
+}
+
 TEST_F(TeamOfThree, HandsOverOnlyToAnOwnerThatHasAllItsWrites) {
   SetRing(State::kPrepare);
   Run(kSecondUs);
