@@ -73,6 +73,19 @@ bool BothInCalm(const Evidence& evidence, const Operation& write, const Operatio
          evidence.Calm(read.invoked_us, read.returned_us);
 }
 
+// L2: the write has not waited for an owner, which was told so only after the read had begun.
+bool MayBeUnderRevokedLease(const Evidence& evidence, const Operation& write,
+                            const Operation& read) {
+  constexpr int64_t kLeaseUs = 250'000;
+  constexpr int64_t kLongestWayUs = 500'000;
+  return read.kind == Kind::kGet && read.invoked_us < write.returned_us + kLeaseUs &&
+         std::ranges::any_of(
+             evidence.revocations_us,
+             [&](int64_t told_us) {
+               return read.invoked_us <= told_us && told_us < write.returned_us + kLongestWayUs;
+             });
+}
+
 }  // namespace
 
 Violations CheckSessions(const Evidence& evidence) {
@@ -168,6 +181,7 @@ Violations CheckStrictReads(const Evidence& evidence) {
         });
         if (shown || MayBeDeleted(operations, *write, *read)) continue;
         if (MayHaveGivenWay(known_before, operations, *write)) continue;
+        if (MayBeUnderRevokedLease(evidence, *write, *read)) continue;
         violations.push_back(
             {"P8 a read shows what was acknowledged before it", key,
              Text(*read) + " was read after " + write->value + " had been acknowledged"});

@@ -104,6 +104,7 @@ struct Evidence {
   bool right_clocks = false;    // of all nodes, within the network's delay
   int64_t copies_lost_us = -1;  // last: with its disk, or what was not synced
   int64_t healed_us = kNever;   // from then on nothing is broken, and all hints are delivered
+  std::vector<int64_t> revocations_us{};  // when owners were told that their leases are revoked
 
   // Whether an owner still has what the write stored.
   bool IsLive(const Operation& write) const {
