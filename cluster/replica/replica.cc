@@ -411,6 +411,7 @@ DotList Replica::ReceivedOf(Partition partition, const DotList& dots) {
 OwnerWord Replica::WordOn(Partition partition) {
   ActorOf(partition);  // an owner that has received nothing says so, too
   OwnerWord word = WordOf(VnodeOf(partition));
+  word.counter = std::min(word.counter, word.received.BaseOf(word.actor));  // see Vnodes::Mint
   word.promised = promises_->promised(partition);
   return word;
 }

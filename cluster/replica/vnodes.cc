@@ -172,8 +172,10 @@ Vnodes::Held& Vnodes::Add(Partition partition) {
 
 // That the own writes are received is not noted with each of them.
 const Vnode& Vnodes::Of(Partition partition) {
-  Vnode& vnode = At(partition).vnode;
-  if (vnode.counter > 0) vnode.received.RaiseBase(vnode.actor, vnode.counter);
+  Held& held = At(partition);
+  Vnode& vnode = held.vnode;
+  if (vnode.counter > held.unstored)
+    vnode.received.RaiseBase(vnode.actor, vnode.counter - held.unstored);
   return vnode;
 }
 
@@ -190,9 +192,13 @@ ActorId Vnodes::NewActor() {
 }
 
 Dot Vnodes::Mint(Partition partition) {
-  Vnode& vnode = At(partition).vnode;
+  Held& held = At(partition);
+  Vnode& vnode = held.vnode;
   if (vnode.actor == ActorId{}) vnode.actor = NewActor();
   ++vnode.counter;
+  const Dot first{vnode.actor, vnode.counter - std::exchange(held.unstored, 0)};
+  if (minted_.empty() || minted_.back().first.actor != first.actor)
+    minted_.push_back({partition, first});
   NoteOwn(partition);
   return {vnode.actor, vnode.counter};
 }
@@ -241,10 +247,10 @@ void Vnodes::Rotate(Partition partition) {
 }
 
 void Vnodes::TakeNewActor(Partition partition) {
-  Vnode& vnode = At(partition).vnode;
-  if (vnode.counter > 0) vnode.received.RaiseBase(vnode.actor, vnode.counter);
-  vnode.actor = NewActor();
-  vnode.counter = 0;
+  Of(partition);  // so that the writes of the present actor count as received
+  Held& held = At(partition);
+  held.vnode.actor = NewActor();
+  held.vnode.counter = held.unstored = 0;
   Restate(partition);
 }
 
@@ -384,6 +390,18 @@ void Vnodes::StageVnodes() {
   engine_->DeleteRange(Keyspace::kMeta, kDotsPrefix, kDotsEnd);
 }
 
+void Vnodes::ForgetMinted() {
+  for (const auto& [partition, first] : minted_) {
+    Held& held = At(partition);
+    Vnode& vnode = held.vnode;
+    if (vnode.actor == first.actor)
+      held.unstored = std::max(held.unstored, vnode.counter + 1 - first.number);
+    const uint64_t base = vnode.received.BaseOf(first.actor);
+    if (base >= first.number && !vnode.received.IsClosed(first.actor))
+      vnode.received.RemoveAll(first.actor, first.number, base);
+  }
+}
+
 void Vnodes::Settle(bool committed) {
   if (committed) {
     stored_losses_ = losses_;
@@ -404,7 +422,9 @@ void Vnodes::Settle(bool committed) {
       At(received.partition).vnode.received.Add(received.dot);
     }
   }
+  if (!committed) ForgetMinted();
   vnodes_staged_ = false;
+  minted_.clear();
   received_.clear();
   entry_.clear();
 }

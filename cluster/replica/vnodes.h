@@ -77,8 +77,8 @@ class Vnodes {
   ActorTable& ActorsOf(Partition partition) { return At(partition).vnode.actors; }
   void NoteActors(Partition partition);
 
-  // The next dot of the vnode's own. It counts from here on, even if the turn's commit fails: a
-  // number that nobody has seen is never given again.
+  // The next dot of the vnode's own. If the turn's commit fails, this run does not give the number
+  // again, but the next run may. So it does not count as received until a later one is stored.
   Dot Mint(Partition partition);
   // A write of another actor is in the batch. It counts as received once that is committed.
   void Receive(Partition partition, Dot dot);
@@ -108,6 +108,7 @@ class Vnodes {
     Vnode vnode;
     size_t stored_actors = 0;  // size of the table as it is on disk
     uint64_t period = 0;       // of the journal in which it last changed
+    uint64_t unstored = 0;     // the last so many numbers are of commits that have failed
   };
   // Further from 0 than StageVnodes looks back.
   static constexpr uint64_t kFirstPeriod = 2;
@@ -115,6 +116,10 @@ class Vnodes {
     Partition partition;
     Dot dot;
     uint64_t receipt;
+  };
+  struct Minted {
+    Partition partition;
+    Dot first;  // of those that began to count with it
   };
 
   explicit Vnodes(storage::Engine& engine, uint64_t actor_seed)
@@ -130,6 +135,7 @@ class Vnodes {
   void Note(Partition partition, Dot dot, uint64_t flags);
   void NoteOwn(Partition partition);
   void ForgetOwnOfTurn(Partition partition);
+  void ForgetMinted();
   void StageActors();
   void StageVnodes();
   void LoadActors(std::vector<std::string>& damage);
@@ -143,6 +149,7 @@ class Vnodes {
   std::vector<Partition> restated_;  // changed without a write, and not stored; may repeat
   std::vector<Partition> grown_;     // whose tables have actors that are not stored; may repeat
   std::vector<Received> received_;   // of the turn
+  std::vector<Minted> minted_;       // of the turn
   std::string entry_;                // of the turn
   std::string scratch_;
   uint64_t receipts_ = 0;

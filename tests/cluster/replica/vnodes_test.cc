@@ -117,6 +117,25 @@ TEST_F(VnodesTest, AFailedCommitGivesNoNumberAgainAndReceivesNothing) {
   EXPECT_EQ(vnodes.Mint(5), (Dot{lost.actor, 2}));
 }
 
+// Another owner that took the number for received would take the next run's write for deleted.
+TEST_F(VnodesTest, NumbersOfFailedCommitsAreToldOnlyOnceALaterOneIsStored) {
+  Vnodes vnodes = Load(1);
+  const ActorId actor = vnodes.Mint(5).actor;
+  ASSERT_TRUE(Commit(vnodes));
+  for (int failures = 0; failures < 2; ++failures) {
+    vnodes.Mint(5);
+    const Dot last = vnodes.Mint(5);
+    ASSERT_TRUE(vnodes.Of(5).received.Has(last));
+    engine_.FailCommits(storage::Error::Kind::kNoSpace);
+    ASSERT_FALSE(Commit(vnodes));
+    EXPECT_EQ(vnodes.Of(5).received.HighestOf(actor), 1U);
+  }
+  EXPECT_EQ(Load(2).Mint(5), (Dot{actor, 2}));
+  vnodes.Mint(5);
+  ASSERT_TRUE(Commit(vnodes));
+  EXPECT_EQ(vnodes.Of(5).received.BaseOf(actor), 6U);
+}
+
 TEST_F(VnodesTest, AFailedCommitOfTheVnodesLeavesTheJournal) {
   Dot last;
   {
