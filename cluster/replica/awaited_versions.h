@@ -4,6 +4,7 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
+#include <optional>
 
 #include "cluster/record/container.h"
 #include "cluster/record/store_key.h"
@@ -12,26 +13,27 @@ namespace cartwheel::cluster {
 
 class AwaitedVersions {
  public:
-  void Await(const KeyRef& ref, Hlc time) { has_come_[IdOf(UseHashOf(ref), time)] = false; }
-  void Forget(const KeyRef& ref, Hlc time) { has_come_.erase(IdOf(UseHashOf(ref), time)); }
-  bool HasCome(const KeyRef& ref, Hlc time) const {
-    const auto found = has_come_.find(IdOf(UseHashOf(ref), time));
-    return found != has_come_.end() && found->second;
+  void Await(const KeyRef& ref, Hlc time) { dots_[IdOf(UseHashOf(ref), time)].reset(); }
+  void Forget(const KeyRef& ref, Hlc time) { dots_.erase(IdOf(UseHashOf(ref), time)); }
+  // Returns nullopt unless a copy has brought the version. The replica may have failed to keep it.
+  std::optional<Dot> DotOf(const KeyRef& ref, Hlc time) const {
+    const auto found = dots_.find(IdOf(UseHashOf(ref), time));
+    return found == dots_.end() ? std::nullopt : found->second;
   }
 
   // Call with each copy that another node brings.
   void Note(std::string_view store_key, const Container& copy) {
-    if (has_come_.empty()) return;
+    if (dots_.empty()) return;
     for (const Version& version : copy.versions) {
-      const auto found = has_come_.find(IdOf(UseHashOf(store_key), version.hlc));
-      if (found != has_come_.end()) found->second = true;
+      const auto found = dots_.find(IdOf(UseHashOf(store_key), version.hlc));
+      if (found != dots_.end() && !found->second) found->second = version.dot;
     }
   }
 
  private:
   static uint64_t IdOf(uint64_t hash_of_key, Hlc time) { return hash_of_key ^ time.bits; }
 
-  boost::unordered_flat_map<uint64_t, bool> has_come_;
+  boost::unordered_flat_map<uint64_t, std::optional<Dot>> dots_;
 };
 
 }  // namespace cartwheel::cluster

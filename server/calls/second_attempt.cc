@@ -50,8 +50,14 @@ CallStage JudgeSecondAttempt(CoordinatedCall& call, cluster::Node& node, cluster
 }
 
 bool HasFirstAttemptCome(const CoordinatedCall& call, cluster::Replica& store) {
-  return IsSecondAttempt(call) &&
-         store.awaited_versions().HasCome(call.request.keys[0], call.options.stamp);
+  if (!IsSecondAttempt(call)) return false;
+  const cluster::KeyRef& ref = call.request.keys[0];
+  const auto dot = store.awaited_versions().DotOf(ref, call.options.stamp);
+  if (!dot) return false;
+  cluster::Loaded loaded;
+  const auto record = store.LoadContainer(ref, loaded);
+  return (record && (*record)->context.Covers(*dot)) ||
+         store.HasReceivedInTurn(call.PartitionOf(0), *dot);
 }
 
 void PassOnFirstAttempt(const CoordinatedCall& call, const cluster::KeyRef& ref,

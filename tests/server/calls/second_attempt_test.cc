@@ -96,6 +96,17 @@ TEST_F(SecondAttempt, PassesAFirstOneThatHasComeToTheOtherOwnerBeforeItsReply) {
   }
 }
 
+TEST_F(SecondAttempt, IsMadeIfTheGatewayHasFailedToStoreTheFirstOne) {
+  nodes_.at(kGateway).Exchange("client", "SET k new\r\n");
+  Pass(kGateway, {kCoordinator});
+  nodes_.at(kGateway).engine().FailCommits(storage::Error::Kind::kNoSpace);
+  Pass(kCoordinator, {kGateway});
+  LoseCoordinator();
+  const std::string reply = Replies();
+  EXPECT_THAT(reply, testing::AnyOf("+OK\r\n", testing::StartsWith("-UNCERTAIN")));
+  EXPECT_EQ(nodes_.Run(kOther, "GET k"), reply == "+OK\r\n" ? "\"new\"" : "\"old\"");
+}
+
 TEST_F(SecondAttempt, IsUncertainIfAnotherOwnerMayHaveReplacedTheFirstOne) {
   RunHeardBy("SET k new", {kOther});
   nodes_.at(kCoordinator).Exchange("deleter", "DEL k\r\n");
