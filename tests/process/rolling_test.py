@@ -75,8 +75,8 @@ class Restarts(unittest.TestCase):
             time.sleep(0.1)
             for late in others:
                 late.process.send_signal(signal.SIGCONT)
-        if time.monotonic() - began > 0.9:
-            self.skipTest("the machine is too slow: a node waits for its links for one second")
+            if time.monotonic() - began > 0.9:
+                self.skipTest("the machine is too slow: a node waits for its links for one second")
         self.assertEqual(set(values.result()), {b"v"})
 
 
