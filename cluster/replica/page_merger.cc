@@ -40,6 +40,7 @@ void PageMerger::Split(PageStore& pages, StoredRecord& record, bool cuts) {
 std::expected<PageMerger::Merged, Refusal> PageMerger::Merge(StoredRecord& record,
                                                              const Container& theirs,
                                                              int64_t now_ms) {
+  now_ms_ = now_ms;
   const bool was_absent = record.state == StoredRecord::State::kAbsent;
   if (record.state == StoredRecord::State::kDamaged) rule_ = Rule::kRestores;
   merged_.is_cut_otherwise = !was_absent && (!record.container.paging || !theirs.paging);
@@ -52,7 +53,7 @@ std::expected<PageMerger::Merged, Refusal> PageMerger::Merge(StoredRecord& recor
   ReceivedDots cleared = DecodeCleared(root.paging->cleared);
   const Context drafts = DecodeDrafts(root.paging->cleared);
   root.paging.emplace();
-  MergeRoot(record, std::move(root), now_ms);
+  MergeRoot(record, std::move(root));
   pages_.AddDrafts(*large_, drafts);
   // The key is gone here, with all that was received of it.
   if (was_absent && merged_.was_lost && rule_ == Rule::kRemoves) cleared.Join(received());
@@ -69,10 +70,19 @@ std::expected<PageMerger::Merged, Refusal> PageMerger::Merge(StoredRecord& recor
   return std::move(merged_);
 }
 
-void PageMerger::MergeRoot(StoredRecord& root, Container theirs, int64_t now_ms) {
+// Before the received dots decide that an item was removed, the key's record may turn out to stand
+// under a damaged store key. Then nothing counts as received any more.
+bool PageMerger::IsLost(const Container& theirs, const Container& here) {
+  if (!owns() || !HasLost(theirs, here, received())) return false;
+  if (rule_ == Rule::kRestores || records_.ownership().alone) return true;
+  records_.losses().LookAround(large_->store_key, now_ms_);
+  return HasLost(theirs, here, received());
+}
+
+void PageMerger::MergeRoot(StoredRecord& root, Container theirs) {
   if (theirs.context.empty()) return;
   theirs.own_contiguous = false;
-  merged_.was_lost = owns() && HasLost(theirs, root.container, received());
+  merged_.was_lost = IsLost(theirs, root.container);
   if (owns() && rule_ != Rule::kRestores) DropRemovedAtPeer(theirs, &root.container, received());
   const bool is_doubted = merged_.was_lost && rule_ == Rule::kCopy &&
                           root.container.context.empty() && theirs.IsDeleted() &&
@@ -81,7 +91,7 @@ void PageMerger::MergeRoot(StoredRecord& root, Container theirs, int64_t now_ms)
   Container both = Sync(root.container, theirs);
   if (is_doubted || both == root.container) return;
   root.container = std::move(both);
-  records_.Save(root, now_ms);
+  records_.Save(root, now_ms_);
   merged_.changed = true;
 }
 
@@ -177,7 +187,7 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
   }
   theirs.own_contiguous &= is_own_;
   DropCleared(theirs, large_->cleared);
-  const bool is_lost = owns() && HasLost(theirs, here, received());
+  const bool is_lost = IsLost(theirs, here);
   merged_.was_lost |= is_lost;
   if (is_lost && rule_ != Rule::kRestores && !is_damaged)
     DropRemovedAtPeer(theirs, &here, received());

@@ -41,7 +41,8 @@ class PageMerger {
   static void Split(PageStore& pages, StoredRecord& record, bool cuts);
 
  private:
-  void MergeRoot(StoredRecord& root, Container theirs, int64_t now_ms);
+  bool IsLost(const Container& theirs, const Container& here);
+  void MergeRoot(StoredRecord& root, Container theirs);
   bool MergePage(const Page& theirs);
   std::vector<PageRange> PartsToMerge(const Page& theirs);
   std::optional<std::vector<ItemPlace>> PlacesWithNews(const Page& theirs);
@@ -61,6 +62,7 @@ class PageMerger {
   DotList dots_;         // in order
   bool is_own_ = false;  // of Split, as the next
   bool cuts_ = false;
+  int64_t now_ms_ = 0;
   LargeCollection* large_ = nullptr;
   Context strays_;
   Merged merged_;

@@ -73,8 +73,10 @@ class DamagedDisk : public Nodes {
 
   // The last record of the node, or only its store key, gets another last byte.
   void Damage(size_t node, bool of_store_key) {
+    Damage(node, StoreKeysOf(At(node), Keyspace::kData).back(), of_store_key);
+  }
+  void Damage(size_t node, std::string store_key, bool of_store_key) {
     storage::Engine& engine = At(node).engine();
-    std::string store_key = StoreKeysOf(At(node), Keyspace::kData).back();
     std::string record(*engine.Get(Keyspace::kData, store_key));
     engine.Delete(Keyspace::kData, store_key);
     (of_store_key ? store_key : record).back() ^= 1;
@@ -153,6 +155,41 @@ TEST_F(DamagedDisk, ARecordUnderAWrongKeyIsNotTakenForADeletion) {
   Run(1, "DYN.QUORUM R 3 LLEN k");
   ExpectEverywhere("LLEN k", "(integer) 4");
 }
+
+class WrongKeyAtOwner : public DamagedDisk, public testing::WithParamInterface<size_t> {
+ protected:
+  void ExpectMembersAfterRepair(int count) {
+    Run(GetParam(), "CLUSTER REPAIR");
+    cluster_.Advance(10 * kSecond);
+    for (size_t node = 0; node < 3; ++node) Run(node, "CLUSTER REPAIR");
+    ExpectEverywhere("SCARD k", "(integer) " + std::to_string(count));
+  }
+};
+
+TEST_P(WrongKeyAtOwner, LosesNoItemOfARecordThatOutgrowsIntoPages) {
+  Run(0, "SADD k a b c");
+  Damage(GetParam(), true);
+  Run(0, "SADD k" + NumberedItems(0, 30));
+  ExpectMembersAfterRepair(33);
+}
+
+TEST_P(WrongKeyAtOwner, LosesNoItemInThePagesOfARoot) {
+  Run(0, "SADD k" + NumberedItems(0, 300));
+  Damage(GetParam(), StoreKeysOf(At(GetParam()), Keyspace::kData).front(), true);
+  Run(0, "SADD k a b c");
+  ExpectMembersAfterRepair(303);
+}
+
+TEST_P(WrongKeyAtOwner, LosesNoExpiryOfARoot) {
+  Run(0, "SADD k" + NumberedItems(0, 300));
+  Run(0, "EXPIREAT k 4000000000");
+  Damage(GetParam(), StoreKeysOf(At(GetParam()), Keyspace::kData).front(), true);
+  Run(0, "SADD k a b c");
+  ExpectMembersAfterRepair(303);
+  ExpectEverywhere("EXPIRETIME k", "(integer) 4000000000");
+}
+
+INSTANTIATE_TEST_SUITE_P(CoordinatorAndFollower, WrongKeyAtOwner, testing::Values(0, 1));
 
 // ---- keys that a node has only borrowed
 
