@@ -43,7 +43,8 @@ bool MayHaveSecondAttempt(const Command& command, Args args, cluster::Database d
 CallStage JudgeSecondAttempt(CoordinatedCall& call, cluster::Node& node, cluster::Replica& store) {
   const bool has_come = HasFirstAttemptCome(call, store);
   const bool is_unclear = std::ranges::any_of(call.request.keys, [&](const cluster::KeyRef& ref) {
-    return !store.Owns(ref) ||
+    cluster::Loaded loaded;
+    return !store.Owns(ref) || !store.LoadContainer(ref, loaded) ||
            (!has_come && MayHaveBeenReplaced(ref, call.options.lost_at, node, store));
   });
   return is_unclear ? call.Fail(ErrorReply(kWriteOfLostCoordinator)) : CallStage::kRun;

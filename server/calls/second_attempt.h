@@ -7,7 +7,7 @@
 //   - Otherwise the second attempt retracts the first one (cluster/record/retraction.h).
 //
 // The client does get UNCERTAIN if the first attempt may have come and been replaced since, if no
-// majority answers, or if the key is decided.
+// majority answers, or if the key is decided or its record is damaged.
 #pragma once
 
 #include <optional>

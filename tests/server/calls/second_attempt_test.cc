@@ -96,7 +96,7 @@ TEST_F(SecondAttempt, PassesAFirstOneThatHasComeToTheOtherOwnerBeforeItsReply) {
   }
 }
 
-TEST_F(SecondAttempt, IsMadeIfTheGatewayHasFailedToStoreTheFirstOne) {
+TEST_F(SecondAttempt, SaysOkOnlyOfAValueThatLastsIfTheGatewayHasFailedToStoreIt) {
   nodes_.at(kGateway).Exchange("client", "SET k new\r\n");
   Pass(kGateway, {kCoordinator});
   nodes_.at(kGateway).engine().FailCommits(storage::Error::Kind::kNoSpace);
