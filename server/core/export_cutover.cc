@@ -11,6 +11,7 @@ namespace {
 
 constexpr int64_t kExportCutoverUs = 30'000'000;  // before the fence, and once more behind it
 constexpr int64_t kLeasesComeWithinUs = 300'000;  // if no write is missing
+constexpr int64_t kComparesAgainUs = 2'000'000;   // other partitions may hold up the lease by then
 
 size_t SilentMembers(const Member& member) {
   if (!member.has_peers()) return 0;
@@ -57,12 +58,13 @@ bool ExportCutover::Work(Now now) {
     stage_ = Stage::kFencing;
     until_us_ = now.monotonic_us + kExportCutoverUs;
     fenced_us_ = now.monotonic_us;
+    compares_us_ = fenced_us_ + kLeasesComeWithinUs;
     return false;
   }
   if (stage_ != Stage::kDraining) {
     stage_ = Stage::kAwaitingLeases;
-    if (!has_leases && now.monotonic_us >= fenced_us_ + kLeasesComeWithinUs &&
-        !std::exchange(has_asked_to_compare_, true)) {
+    if (!has_leases && now.monotonic_us >= compares_us_) {
+      compares_us_ = now.monotonic_us + kComparesAgainUs;
       for (const cluster::Partition partition : member_.node().lone_reads().Unconfirmed())
         member_.node().repair().anti_entropy().CompareNow(partition, now.monotonic_us);
     }

@@ -53,7 +53,7 @@ class ExportCutover {
   std::map<SessionId, std::optional<uint64_t>> awaited_;
   int64_t until_us_;
   int64_t fenced_us_ = 0;
-  bool has_asked_to_compare_ = false;
+  int64_t compares_us_ = 0;  // when it next asks the owners to compare
   bool lacks_leases_ = false;
   std::string error_;
 };
