@@ -73,16 +73,19 @@ bool BothInCalm(const Evidence& evidence, const Operation& write, const Operatio
          evidence.Calm(read.invoked_us, read.returned_us);
 }
 
-// L2: the write has not waited for an owner, which was told so only after the read had begun.
+// L2: the write has not waited for an owner, which was told so only after the read had begun. A
+// node that is no owner may have passed the read on to any owner.
 bool MayBeUnderRevokedLease(const Evidence& evidence, const Operation& write,
                             const Operation& read) {
   constexpr int64_t kLeaseUs = 250'000;
   constexpr int64_t kLongestWayUs = 500'000;
   return read.kind == Kind::kGet && read.invoked_us < write.returned_us + kLeaseUs &&
          std::ranges::any_of(
-             evidence.revocations_us,
-             [&](int64_t told_us) {
-               return read.invoked_us <= told_us && told_us < write.returned_us + kLongestWayUs;
+             evidence.revocations,
+             [&](const Revocation& told) {
+               return (told.node == read.node || !evidence.has_only_owners) &&
+                      read.invoked_us <= told.at_us &&
+                      told.at_us < write.returned_us + kLongestWayUs;
              });
 }
 

@@ -355,7 +355,7 @@ void Cluster::Observe(const Connection& connection, const cluster::Message& mess
     if (has_values) dots_.NoteMessage(copy->ref.key, copy->container, connection.dialler);
   }
   const auto* const news = std::get_if<cluster::TellNews>(&message);
-  if (news != nullptr && news->passes_over) revocations_us_.push_back(now_us());
+  if (news != nullptr && news->passes_over) revocations_.push_back({connection.acceptor, now_us()});
   if (!tells_messages_) return;
   messages_.Note(now_us(), connection.dialler, connection.acceptor, message);
 }

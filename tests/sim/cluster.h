@@ -98,8 +98,7 @@ class Cluster {
   void Tell(const std::string& line);
   const std::vector<std::pair<int64_t, std::string>>& told() const { return told_; }
   const MessagesStory& messages() const { return messages_; }
-  // When owners were told that their leases are revoked.
-  const std::vector<int64_t>& revocations_us() const { return revocations_us_; }
+  const std::vector<Revocation>& revocations() const { return revocations_; }
 
  private:
   void Handle(const Arrival& event);
@@ -173,7 +172,7 @@ class Cluster {
   Violations violations_;
   std::vector<std::pair<int64_t, std::string>> told_;
   MessagesStory messages_;
-  std::vector<int64_t> revocations_us_;
+  std::vector<Revocation> revocations_;
 };
 
 }  // namespace cartwheel::sim

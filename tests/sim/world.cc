@@ -328,7 +328,8 @@ Evidence World::Gather() {
                     .right_clocks = right_clocks_ && !faults_.clocks_were_wrong(),
                     .copies_lost_us = faults_.copies_lost_us(),
                     .healed_us = healed_us_,
-                    .revocations_us = cluster_.revocations_us()};
+                    .revocations = cluster_.revocations(),
+                    .has_only_owners = options_.nodes <= levels_.n};
   // Until then a node may take for dead whom it has not met.
   evidence.faults.push_back({0, cluster_.formed_us()});
   for (Operation& operation : evidence.history) {
