@@ -212,6 +212,7 @@ Violations CheckExpiry(const Evidence& evidence) {
     const bool in_time = OverBefore(write, read.invoked_us) && read.returned_us < until_us;
     if (!in_time || !read.values.empty()) continue;
     if (!evidence.Calm(write.invoked_us, read.returned_us, true)) continue;
+    if (MayBeUnderRevokedLease(evidence, write, read)) continue;
     violations.push_back({"a key is there until it has expired", read.key,
                           "nothing was read, though " + write.value + " had time to live"});
   }
