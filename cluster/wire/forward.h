@@ -4,15 +4,39 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "cluster/base/levels.h"
 #include "cluster/record/container.h"
 #include "cluster/record/own_writes.h"
+#include "cluster/record/session_context.h"
 #include "cluster/record/value.h"
 
 namespace cartwheel::cluster {
+
+// What a client's connection has seen of the keys of one command.
+struct SeenOfKeys {
+  struct Named {
+    Database database = 0;
+    std::string key{};
+    Seen seen{};
+
+    bool operator==(const Named&) const = default;
+  };
+  // A connection remembers no more.
+  static constexpr size_t kMostNamed = SessionContext::kMaxKeys;
+
+  Seen of_only_key{};          // if the command has one key
+  std::vector<Named> named{};  // otherwise. Release 0.3 is not sent them
+
+  bool empty() const { return of_only_key.empty() && named.empty(); }
+  // Returns nullptr if the key is not among the named ones.
+  const Seen* Find(const KeyRef& ref) const;
+  void Learn(const KeyRef& ref, const Seen& seen, bool is_only_key);
+  bool operator==(const SeenOfKeys&) const = default;
+};
 
 // From the gateway to the coordinator.
 //
@@ -27,7 +51,7 @@ struct Forward {
   Database database = 0;
   uint8_t resp = 2;  // the protocol in which the client is to be answered: 2 or 3
   Levels levels{};
-  Seen session{};                             // what the client's connection has seen of the key
+  SeenOfKeys session{};
   std::vector<std::string_view> arguments{};  // the command's name first
   int64_t sent_us = 0;
   int64_t within_us = 0;  // 0: the sender has not heard of that clock yet
@@ -69,7 +93,7 @@ struct ReplySummary {
 struct ForwardReply {
   uint64_t sequence = 0;
   std::string_view reply{};          // RESP, as the client gets it
-  Seen seen{};                       // what the client has seen of the key with that
+  SeenOfKeys seen{};                 // with that
   std::vector<WriteRange> writes{};  // that were made for it, as OwnWrites::Ranges has them
   ReplySummary summary{};
 

@@ -100,6 +100,17 @@ bool AppendFrame(const ReadReply& message, std::string& out) {
   return writer.Value(message.pages).End(MessageType::kReadReply);
 }
 
+namespace {
+
+void AppendNamed(const SeenOfKeys& seen, Writer& writer) {
+  if (seen.named.empty()) return;
+  writer.Varint(seen.named.size());
+  for (const SeenOfKeys::Named& each : seen.named)
+    writer.Key({each.database, each.key}).Value(each.seen);
+}
+
+}  // namespace
+
 bool AppendFrame(const Forward& message, std::string& out) {
   const Levels& levels = message.levels;
   Writer writer(out);
@@ -114,23 +125,27 @@ bool AppendFrame(const Forward& message, std::string& out) {
   for (const uint8_t level : {levels.r, levels.w, levels.pr, levels.pw, levels.dw})
     writer.U8(level);
   if (is_of_regions) writer.U8(levels.regions).U8(levels.decides_locally ? 1 : 0);
-  writer.Value(message.session).Varint(message.arguments.size());
+  writer.Value(message.session.of_only_key).Varint(message.arguments.size());
   for (const std::string_view argument : message.arguments) writer.Bytes(argument);
   const bool has_stamp = message.stamp != Hlc{};
+  const uint8_t named = message.session.named.empty() ? 0 : kNamedSeenFollow;
   if (message.user) {
-    writer.U8(kUserFollows).Bytes(*message.user);
-  } else if (message.follows || has_stamp) {
-    writer.U8((message.follows ? kFollowsEarlier : 0) | (has_stamp ? kStampFollows : 0));
+    writer.U8(kUserFollows | named).Bytes(*message.user);
+  } else if (message.follows || has_stamp || named != 0) {
+    writer.U8((message.follows ? kFollowsEarlier : 0) | (has_stamp ? kStampFollows : 0) | named);
     if (has_stamp) writer.U64(message.stamp.bits);
   }
+  AppendNamed(message.session, writer);
   return writer.End(is_timed ? MessageType::kTimedForward : MessageType::kForward);
 }
 
 bool AppendFrame(const ForwardReply& message, std::string& out) {
   Writer writer(out);
-  writer.U64(message.sequence).Value(message.seen).Writes(message.writes).Bytes(message.reply);
-  writer.U8(static_cast<uint8_t>(message.summary.status))
+  writer.U64(message.sequence).Value(message.seen.of_only_key).Writes(message.writes);
+  writer.Bytes(message.reply)
+      .U8(static_cast<uint8_t>(message.summary.status))
       .Varint(static_cast<uint64_t>(message.summary.integer));
+  AppendNamed(message.seen, writer);
   return writer.End(MessageType::kForwardReply);
 }
 

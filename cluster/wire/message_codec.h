@@ -15,8 +15,9 @@
 //                      1 as known, 2: container; [of pages: cursor, u8 all, container]
 //   Forward         6  u64 sequence, u8 database, u8 resp, u8 n, r, w, pr, pw, dw, seen,
 //                      varint number of arguments, of each: bytes; [u8 1, bytes user] or
-//                      [u8 2 if it follows + 4 if it has a stamp, [u64 stamp]]
-//   ForwardReply    7  u64 sequence, seen, bytes, u8 status, varint integer
+//                      [u8 2 if it follows + 4 if it has a stamp, [u64 stamp]]; 8 more in that byte
+//                      if named keys follow: varint number, of each: key, seen
+//   ForwardReply    7  u64 sequence, seen, bytes, u8 status, varint integer; [named keys]
 //   Ping, Pong    8 9  u64 nonce
 //   TellReceived   10  varint number of partitions, of each: u16 partition, varint epoch, word
 //   ListKeys       11  u64 id, varint epoch, u8 database, u64 from, u64 until, varint count

@@ -95,12 +95,22 @@ Levels TakeLevels(FieldsIn& in) {
   return levels;
 }
 
+void TakeNamed(FieldsIn& in, SeenOfKeys& seen) {
+  uint64_t left = in.Varint();
+  in.Require(left > 0 && left <= SeenOfKeys::kMostNamed);
+  for (; left > 0 && in.ok(); --left) {
+    const KeyRef ref = in.Key();
+    seen.named.push_back({ref.database, std::string(ref.key), in.TakeSeen()});
+  }
+}
+
 void TakeForward(FieldsIn& in, Forward& forward) {
   forward.sequence = in.U64();
   forward.database = in.TakeDatabase();
   forward.resp = in.U8();
   forward.levels = TakeLevels(in);
-  forward.session = in.TakeSeen();
+  forward.session.of_only_key = in.TakeSeen();
+  forward.session.named.clear();
   forward.arguments.clear();
   forward.sent_us = forward.within_us = 0;
   forward.user.reset();
@@ -112,13 +122,16 @@ void TakeForward(FieldsIn& in, Forward& forward) {
   forward.stamp = {};
   if (in.empty()) return;
   const uint8_t ending = in.U8();
-  in.Require(ending > 0 && ending < 2 * kStampFollows &&
-             ((ending & kUserFollows) == 0 || ending == kUserFollows));
-  forward.follows = (ending & kFollowsEarlier) != 0;
-  if (ending == kUserFollows) forward.user = in.Bytes();
-  if ((ending & kStampFollows) == 0) return;
-  forward.stamp = {in.U64()};
-  in.Require(forward.stamp != Hlc{} && forward.stamp.bits <= kMaxDotNumber);
+  const auto has = [ending](int bits) { return (ending & bits) != 0; };
+  in.Require(ending > 0 && ending < 2 * kNamedSeenFollow &&
+             !(has(kUserFollows) && has(kFollowsEarlier | kStampFollows)));
+  forward.follows = has(kFollowsEarlier);
+  if (has(kUserFollows)) forward.user = in.Bytes();
+  if (has(kStampFollows)) {
+    forward.stamp = {in.U64()};
+    in.Require(forward.stamp != Hlc{} && forward.stamp.bits <= kMaxDotNumber);
+  }
+  if (has(kNamedSeenFollow)) TakeNamed(in, forward.session);
 }
 
 // What no clock shows is ill-formed, as sums of such times would overflow.
@@ -152,11 +165,12 @@ ForwardReply TakeForwardReply(FieldsIn& in) {
   std::vector<WriteRange> writes = in.Writes();
   ForwardReply reply{.sequence = sequence,
                      .reply = in.Bytes(),
-                     .seen = std::move(seen),
+                     .seen = {std::move(seen)},
                      .writes = std::move(writes)};
   const auto status = static_cast<Status>(in.U8());
   in.Require(status <= kLastStatus);
   reply.summary = {.status = status, .integer = static_cast<int64_t>(in.Varint())};
+  if (!in.empty()) TakeNamed(in, reply.seen);
   return reply;
 }
 

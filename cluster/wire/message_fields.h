@@ -107,6 +107,7 @@ inline constexpr uint8_t kPassesOn = 16;
 inline constexpr uint8_t kUserFollows = 1;
 inline constexpr uint8_t kFollowsEarlier = 2;
 inline constexpr uint8_t kStampFollows = 4;
+inline constexpr uint8_t kNamedSeenFollow = 8;
 
 // In the N of a Forward: REGIONS and where to decide follow the other levels.
 inline constexpr uint8_t kLevelsOfRegionsFollow = 128;

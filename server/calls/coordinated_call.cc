@@ -4,7 +4,9 @@ namespace cartwheel::server {
 
 const cluster::Seen* CoordinatedCall::SeenOf(size_t key) const {
   if (options.session != nullptr) return options.session->Find(request.keys[key]);
-  return request.keys.size() == 1 ? seen.get() : nullptr;
+  if (seen == nullptr) return nullptr;
+  const cluster::Seen* const named = seen->Find(request.keys[key]);
+  return named == nullptr && key == 0 && !seen->of_only_key.empty() ? &seen->of_only_key : named;
 }
 
 CoordinatedCall& CallTable::Add(const Origin& origin, const Command& command, Args args,

@@ -68,7 +68,8 @@ struct CallProgress {
   CallOptions options;
   Access access = Access::kRead;
   Ordering ordering = Ordering::kMerges;
-  std::unique_ptr<cluster::Seen> seen;  // by a client of another node, if it has seen anything
+  std::unique_ptr<cluster::SeenOfKeys>
+      seen;  // by a client of another node, if it has seen anything
   std::optional<CallTerm> decision;
   CallReads reads;
   std::unique_ptr<SlicedCopy> copy;
@@ -105,6 +106,8 @@ struct CoordinatedCall : CallProgress {
     return *first_partition;
   }
 
+  // Whether the command names one key, and has used no other.
+  bool has_one_key() const { return request.keys.size() == 1 && request.more_keys.empty(); }
   // Returns what the client has seen of the key, or nullptr if it has seen nothing.
   const cluster::Seen* SeenOf(size_t key) const;
 

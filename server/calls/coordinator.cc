@@ -42,11 +42,11 @@ bool Coordinator::StandsInLine(const Command& command, Ordering ordering, size_t
 }
 
 Coordinator::Begun Coordinator::Begin(const Origin& origin, const Command& command, Args args,
-                                      const CallOptions& options, const cluster::Seen* seen,
+                                      const CallOptions& options, const cluster::SeenOfKeys* seen,
                                       cluster::Time now) {
   CoordinatedCall& call = calls_.Add(origin, command, args, options);
   const CallId id = call.id;
-  if (seen != nullptr && !seen->empty()) call.seen = std::make_unique<cluster::Seen>(*seen);
+  if (seen != nullptr && !seen->empty()) call.seen = std::make_unique<cluster::SeenOfKeys>(*seen);
   call.ordering = OrderingOf(command, args);
   const CallStage first = Parse(call);
   const bool starts = first == CallStage::kStart;

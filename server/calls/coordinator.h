@@ -56,7 +56,7 @@ class Coordinator {
   // Begins the operation of a command whose arity fits. An ill-formed one is finished at once.
   // `seen` stands for options.session if the client is at another node.
   Begun Begin(const Origin& origin, const Command& command, Args args, const CallOptions& options,
-              const cluster::Seen* seen, cluster::Time now);
+              const cluster::SeenOfKeys* seen, cluster::Time now);
   // Answers the read of one key, or of independent keys as in MGET, as a node without peers does.
   // Returns false if it has to be begun instead. The options have a session.
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,

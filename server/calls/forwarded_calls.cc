@@ -60,6 +60,8 @@ void ForwardedCalls::Answer(CallResult& result) {
     const auto ranges = writes.Ranges();
     result.writes.assign(ranges.begin(), ranges.end());
   }
+  if (result.seen != nullptr && node_.peers().IsOfRelease03(peer.gateway))
+    result.seen->named.clear();
   const cluster::ForwardReply& message =
       MessageOf(peer.sequence, reply, result.writes, result.seen.get());
   reply.uncommitted ? node_.peers().Send(peer.gateway, message)
@@ -69,12 +71,12 @@ void ForwardedCalls::Answer(CallResult& result) {
 
 const cluster::ForwardReply& ForwardedCalls::MessageOf(uint64_t sequence, const Reply& reply,
                                                        const WriteRanges& writes,
-                                                       const cluster::Seen* seen) {
+                                                       const cluster::SeenOfKeys* seen) {
   message_.sequence = sequence;
   message_.reply = reply.bytes;
   message_.writes.assign(writes.begin(), writes.end());
   if (seen != nullptr || !message_.seen.empty())
-    message_.seen = seen != nullptr ? *seen : cluster::Seen();
+    message_.seen = seen != nullptr ? *seen : cluster::SeenOfKeys();
   message_.summary = reply.summary;
   return message_;
 }

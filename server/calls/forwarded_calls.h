@@ -38,7 +38,8 @@ class ForwardedCalls {
 
  private:
   const cluster::ForwardReply& MessageOf(uint64_t sequence, const Reply& reply,
-                                         const WriteRanges& writes, const cluster::Seen* seen);
+                                         const WriteRanges& writes,
+                                         const cluster::SeenOfKeys* seen);
 
   const ClusterOptions& cluster_;
   cluster::Node& node_;

@@ -76,7 +76,7 @@ Forwarder::Call Forwarder::MakeCall(cluster::NodeId to, const Origin& origin,
             .args = KeptCommand(args)};
   KeyIndexesOf(command, args, key_indexes_);
   if (!key_indexes_.empty()) call.key_index = key_indexes_[0];
-  if (key_indexes_.size() != 1) call.options.session = nullptr;
+  call.has_one_key = key_indexes_.size() == 1;
   return call;
 }
 
@@ -134,13 +134,25 @@ bool Forwarder::Transmit(uint64_t sequence, const Call& call, const Window& wind
   message_.user = options.user;
   message_.follows = options.follows;
   message_.stamp = options.stamp;
-  const cluster::Seen* const seen =
-      options.session == nullptr ? nullptr : options.session->Find(call.ref());
-  if (seen != nullptr || !message_.session.empty())
-    message_.session = seen != nullptr ? *seen : cluster::Seen();
+  TellSession(call);
   if (!node_.peers().SendAnyway(call.to, message_)) return false;
   node_.peers().NoteQuestion(call.to);
   return true;
+}
+
+// Fills the session of message_, which has the call's arguments.
+void Forwarder::TellSession(const Call& call) {
+  if (!message_.session.empty()) message_.session = {};
+  cluster::SessionContext* const session = call.options.session;
+  if (session == nullptr || session->size() == 0) return;
+  const auto tell = [&](const cluster::KeyRef& ref) {
+    if (const cluster::Seen* const seen = session->Find(ref))
+      message_.session.Learn(ref, *seen, call.has_one_key);
+  };
+  if (call.has_one_key) return tell(call.ref());
+  if (node_.peers().IsOfRelease03(call.to)) return;
+  KeyIndexesOf(*call.command, message_.arguments, key_indexes_);
+  for (const size_t index : key_indexes_) tell({call.options.database, message_.arguments[index]});
 }
 
 void Forwarder::Committed(int64_t now_us) {
@@ -171,8 +183,12 @@ std::optional<Origin> Forwarder::OnReply(cluster::NodeId from, const cluster::Fo
     SendAgain(std::move(late), now_us);
   } else {
     Call& call = found->second.call;
-    if (call.options.session != nullptr && !message.seen.empty())
-      call.options.session->Learn(call.ref(), message.seen);
+    if (cluster::SessionContext* const session = call.options.session) {
+      if (call.has_one_key && !message.seen.of_only_key.empty())
+        session->Learn(call.ref(), message.seen.of_only_key);
+      for (const auto& [database, key, seen] : message.seen.named)
+        session->Learn({database, key}, seen);
+    }
     if (call.options.writes != nullptr) {
       for (const cluster::WriteRange& range : message.writes) call.options.writes->Note(range);
     }

@@ -37,9 +37,10 @@ class Forwarder {
     Origin origin;
     cluster::NodeId to = cluster::kNoNode;
     const Command* command = nullptr;
-    CallOptions options;  // it has a session only if the command has one key
+    CallOptions options;
     KeptCommand args;
-    size_t key_index = 0;  // 0: the command has no key
+    size_t key_index = 0;  // of the first key; 0: the command has none
+    bool has_one_key = false;
 
     cluster::KeyRef ref() const {
       return {options.database, key_index == 0 ? "" : args.at(key_index)};
@@ -119,6 +120,7 @@ class Forwarder {
   void JoinLine(Tracked write, int64_t now_us);
   void Send(Tracked tracked, const Window& window, int64_t now_us);
   bool Transmit(uint64_t sequence, const Call& call, const Window& window);
+  void TellSession(const Call& call);
   void SendAgain(Tracked tracked, int64_t now_us);
   void LeaveLine(uint64_t id, int64_t now_us);
   void Lose(uint64_t sequence, int64_t now_us);

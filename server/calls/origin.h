@@ -47,9 +47,9 @@ using WriteRanges = boost::container::small_vector<cluster::WriteRange, 1>;
 struct CallResult {
   Origin origin;
   Reply reply;
-  // Only for a client of another node: what it has seen of the key by this call, or nullptr, and
+  // Only for a client of another node: what it has seen of the keys by this call, or nullptr, and
   // the writes that were made for it.
-  std::unique_ptr<cluster::Seen> seen{};
+  std::unique_ptr<cluster::SeenOfKeys> seen{};
   WriteRanges writes{};
 };
 

@@ -67,9 +67,9 @@ void NoteSeen(const cluster::KeyRef& ref, const cluster::Seen& seen,
               cluster::SessionContext* session, bool has_one_key, CallResult& result) {
   if (seen.empty()) return;
   if (session != nullptr) return session->Learn(ref, seen);
-  if (!has_one_key || !std::holds_alternative<ForPeer>(result.origin)) return;
-  if (result.seen == nullptr) result.seen = std::make_unique<cluster::Seen>();
-  result.seen->Join(seen);
+  if (!std::holds_alternative<ForPeer>(result.origin)) return;
+  if (result.seen == nullptr) result.seen = std::make_unique<cluster::SeenOfKeys>();
+  result.seen->Learn(ref, seen, has_one_key);
 }
 
 }  // namespace cartwheel::server

@@ -70,8 +70,7 @@ class PendingWrites {
   cluster::OpenEntries<Call> calls_;
 };
 
-// The client of a call has seen this of a key. A client of another node learns it with the reply,
-// unless the call has several keys.
+// The client of a call has seen this of a key. A client of another node learns it with the reply.
 void NoteSeen(const cluster::KeyRef& ref, const cluster::Seen& seen,
               cluster::SessionContext* session, bool has_one_key, CallResult& result);
 

@@ -224,10 +224,10 @@ CallStage ReadPhase::OnHasRead(CoordinatedCall& call, cluster::Time now) {
         IsAheadOfQuorum(store_.pages().Find(ref), merged))
       return CallStage::kRead;
     const cluster::Seen seen = cluster::SeenOf(merged);
-    NoteSeen(ref, seen, call.options.session, call.request.keys.size() == 1, call.result);
-    if (call.result.seen != nullptr) {
-      if (call.seen == nullptr) call.seen = std::make_unique<cluster::Seen>();
-      call.seen->Join(seen);
+    NoteSeen(ref, seen, call.options.session, call.has_one_key(), call.result);
+    if (call.result.seen != nullptr && call.has_one_key()) {
+      if (call.seen == nullptr) call.seen = std::make_unique<cluster::SeenOfKeys>();
+      call.seen->of_only_key.Join(seen);
     }
     runs_here = runs_here || (merged.paging && cluster::ShowsPages(merged, now.unix_ms));
   }

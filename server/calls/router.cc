@@ -50,28 +50,13 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
     return !needs_own_term && CoordinatorOf(command, ordering, ref) == first;
   };
   if (std::ranges::all_of(keys.subspan(1), goes_with_first)) {
-    const bool stays = !writes && NeedsSessionHere(args, keys, options);
+    // Release 0.3 cannot be told what the connection has seen of several keys.
+    const bool stays = !writes && keys.size() > 1 && node_.peers().IsOfRelease03(first);
     return {Route::Kind::kAtNode, stays ? cluster_.self : first, keeps_order};
   }
   if (command.gather != Gather::kNever) return {Route::Kind::kByKey};
-  // What is taken from the first key is taken at one node.
-  const bool at_first = ordering == Ordering::kAtCoordinator || (writes && node_.is_full());
-  return {Route::Kind::kAtNode, at_first ? first : cluster_.self};
-}
-
-// A forward tells what the connection has seen of one key only. That matters to a read of several
-// keys while an owner is away, as the other owners may lack it.
-bool Router::NeedsSessionHere(Args args, std::span<const size_t> keys, const CallOptions& options) {
-  if (keys.size() < 2 || options.session == nullptr) return false;
-  const auto is_away = [this](cluster::NodeId owner) {
-    return owner != cluster_.self && !node_.peers().IsHealthy(owner);
-  };
-  return std::ranges::any_of(keys, [&](size_t index) {
-    const cluster::Seen* const seen = options.session->Find({options.database, args[index]});
-    return seen != nullptr && !seen->in_pages &&
-           std::ranges::any_of(node_.ring().OwnersOf(cluster::PartitionOfKey(args[index])),
-                               is_away);
-  });
+  // A write may need the term of its first key, which no other node must take for it.
+  return {Route::Kind::kAtNode, writes ? first : cluster_.self};
 }
 
 cluster::NodeId Router::OwnerWithIndex(const Command& command, const cluster::KeyRef& ref) {
@@ -102,7 +87,7 @@ bool Router::ReadLocally(const Command& command, Args args, const CallOptions& o
 
 bool Router::BeginAt(cluster::NodeId coordinator, const Origin& origin, const Command& command,
                      Args args, const CallOptions& options, cluster::Time now,
-                     const cluster::Seen* seen) {
+                     const cluster::SeenOfKeys* seen) {
   return Send(coordinator, origin, command, args, options, now, seen) ==
          Coordinator::Begun::kUpdatesLater;
 }
@@ -126,7 +111,7 @@ Coordinator::Begun Router::Attempt(uint64_t decision, const Command& command, Ar
 
 Coordinator::Begun Router::Send(cluster::NodeId coordinator, const Origin& origin,
                                 const Command& command, Args args, const CallOptions& options,
-                                cluster::Time now, const cluster::Seen* seen) {
+                                cluster::Time now, const cluster::SeenOfKeys* seen) {
   using Begun = Coordinator::Begun;
   if (const std::string_view error = WhyNotSend(args); !error.empty()) {
     results_.push_back({origin, ErrorReply(error)});
@@ -195,7 +180,7 @@ void Router::TakeLost(cluster::Time now) {
     std::vector<std::string_view> args;
     call.args.List(args);
     if (reply) {
-      const cluster::Seen nothing;  // so that the SETs of a pipeline keep their order
+      const cluster::SeenOfKeys nothing;  // so that the SETs of a pipeline keep their order
       if (reply->summary.status == Status::kUncertain) {
         call.options.lost_at = call.to;
       } else {  // it has never left

@@ -57,7 +57,8 @@ class Router {
   // These two return whether the client's later commands on the keys have to wait for the reply.
   // `seen`: by a client of another node.
   bool BeginAt(cluster::NodeId coordinator, const Origin& origin, const Command& command, Args args,
-               const CallOptions& options, cluster::Time now, const cluster::Seen* seen = nullptr);
+               const CallOptions& options, cluster::Time now,
+               const cluster::SeenOfKeys* seen = nullptr);
   bool BeginDecision(const Origin& client, const Command& command, Args args,
                      const CallOptions& options, cluster::Time now);
   // As Coordinator's.
@@ -81,10 +82,9 @@ class Router {
   const Hops& hops() const { return hops_; }
 
  private:
-  bool NeedsSessionHere(Args args, std::span<const size_t> keys, const CallOptions& options);
   Coordinator::Begun Send(cluster::NodeId coordinator, const Origin& origin, const Command& command,
                           Args args, const CallOptions& options, cluster::Time now,
-                          const cluster::Seen* seen = nullptr);
+                          const cluster::SeenOfKeys* seen = nullptr);
   Coordinator::Begun Attempt(uint64_t decision, const Command& command, Args args,
                              const CallOptions& options, cluster::Time now);
   std::string_view WhyNotSend(Args args) const;

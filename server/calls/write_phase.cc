@@ -220,7 +220,7 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
 }
 
 CallStage WritePhase::AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pending) {
-  pending.has_one_key = call.request.keys.size() == 1;
+  pending.has_one_key = call.has_one_key();
   pending.is_block = IsBlock(*call.command);
   pending.changes = call.has_changed_keys;
   pending.result = std::move(call.result);

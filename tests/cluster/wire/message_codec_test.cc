@@ -78,7 +78,10 @@ Message WithoutItsEnd(Message message) {
   if (auto* const forward = std::get_if<Forward>(&message)) {
     forward->follows = false;
     forward->stamp = {};
+    forward->user.reset();
+    forward->session.named.clear();
   }
+  if (auto* const reply = std::get_if<ForwardReply>(&message)) reply->seen.named.clear();
   return message;
 }
 

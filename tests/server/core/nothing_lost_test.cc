@@ -222,6 +222,15 @@ TEST_F(Borrowing, NoCommandFindsAKeyThatWasDeletedSince) {
   }
 }
 
+TEST_F(Borrowing, ACopyToAnotherTeamRunsAtTheCoordinatorOfItsSource) {
+  const auto passed_on = [this] { return At(1).server().parts().cluster_calls->hops().passed_on; };
+  Run(0, "SET k v NX");
+  const uint64_t before = passed_on();
+  EXPECT_EQ(Run(1, "COPY k " + own_), "(integer) 1");
+  EXPECT_EQ(passed_on(), before + 1);
+  EXPECT_EQ(Run(4, "GET " + own_), "\"v\"");
+}
+
 // As release 0.2 left them. A start looks at the store as a change of the members does.
 TEST_F(Borrowing, RecordsThatStayedBehindGoAndBringNothingBack) {
   Run(0, "SET k secret");
@@ -426,6 +435,17 @@ TEST_F(StandIns, AConnectionGetsAnErrorRatherThanLessThanItsOwnWrite) {
   cluster_.HealAll();
   cluster_.Advance(2 * kSecond);
   EXPECT_EQ(Run(4, "GET k"), "\"new\"");
+}
+
+TEST_F(StandIns, AConnectionRemembersWhatItHasWrittenToSeveralKeys) {
+  Run(0, "SET k old");
+  CutOff(2);
+  Run(4, "EVAL \"redis.call('set', KEYS[2], 'new')\" 2 {k}other k");
+  CutOff(4);
+  Heal(2, 4);
+  cluster_.Advance(2 * kSecond);
+  for (const std::string line : {"GET k", "MGET {k}other k", "COPY k {k}other"})
+    EXPECT_THAT(Run(4, line), StartsWith("(error) CLUSTERDOWN")) << line;
 }
 
 TEST_F(StandIns, AConnectionGoesOnOnceNoNodeHasItsWrite) {
