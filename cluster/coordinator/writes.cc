@@ -463,8 +463,8 @@ void Writes::OnQuiet(Time now) {
   }
 }
 
-// A node that stands in may have handed the write on to all it was for, and forgotten it. Then
-// there is nothing to send, least of all a claim that the write is in what is left.
+// A node that is no owner may have dropped the record: it was borrowed, or its hints are delivered.
+// Then only the write's own copy can be sent, and no claim that the write is in what is left.
 bool Writes::SendRecord(const Request& request, const WriteQuorum::Send& to) {
   Replicate message = HeadOf(request, to);
   const auto send = [&](const auto& copy) { return peers_.Send(to.node, copy); };
@@ -480,8 +480,10 @@ bool Writes::SendRecord(const Request& request, const WriteQuorum::Send& to) {
   if (!container) return false;
   if (!(*container)->paging) {
     const auto is_there = [&](Dot dot) { return (*container)->context.Covers(dot); };
+    if (!std::ranges::all_of(request.dots, is_there))
+      return !request.copy.empty() && send(ReplicateEncoded{message, request.copy});
     message.container = **container;
-    return std::ranges::all_of(request.dots, is_there) && send(message);
+    return send(message);
   }
   if (!request.copy.empty()) return send(ReplicateEncoded{message, request.copy});  // split since
   std::string copy;

@@ -191,6 +191,21 @@ TEST_P(WrongKeyAtOwner, LosesNoExpiryOfARoot) {
 
 INSTANTIATE_TEST_SUITE_P(CoordinatorAndFollower, WrongKeyAtOwner, testing::Values(0, 1));
 
+// ---- during an upgrade
+
+class Upgrading : public Nodes {
+ protected:
+  Upgrading() : Nodes(3) {}
+};
+
+TEST_F(Upgrading, NoNodeDeposesACoordinatorOfRelease03ForAGatewayThatMissesIt) {
+  cluster::Node& upgraded = At(1).server().parts().member.node();
+  upgraded.peers().SetOfRelease03(ClusterTester::IdOf(nodes_[0]), true);
+  cluster_.Cut(nodes_[0], nodes_[2]);
+  EXPECT_THAT(Run(2, "SET k v NX"), StartsWith("(error) NOREPLICAS"));
+  EXPECT_EQ(upgraded.statistics().take_overs, 0U);
+}
+
 // ---- keys that a node has only borrowed
 
 class Borrowing : public Nodes {
@@ -229,6 +244,18 @@ TEST_F(Borrowing, ACopyToAnotherTeamRunsAtTheCoordinatorOfItsSource) {
   EXPECT_EQ(Run(1, "COPY k " + own_), "(integer) 1");
   EXPECT_EQ(passed_on(), before + 1);
   EXPECT_EQ(Run(4, "GET " + own_), "\"v\"");
+}
+
+// An owner whose actor the coordinator does not know yet asks for the copy again.
+TEST_F(Borrowing, AWriteIsSentAgainThoughItsRecordHasGone) {
+  Run(4, "SET " + own_ + " v");
+  const size_t slow = cluster_.NodesFor(own_)[1] == nodes_[0] ? 1 : 0;
+  cluster_.Stall(nodes_[slow]);
+  At(4).Receive("client", "DYN.QUORUM W 3 PW 3 COPY " + own_ + " k\r\n");
+  cluster_.Advance(kSecond / 10);
+  cluster_.Resume(nodes_[slow]);
+  cluster_.Advance(kSecond / 10);
+  EXPECT_EQ(At(4).Take("client"), ":1\r\n");
 }
 
 // As release 0.2 left them. A start looks at the store as a change of the members does.
