@@ -58,6 +58,10 @@ CallStage TermPhase::AskForTerm(CoordinatedCall& call, cluster::Time now) {
   }
   if (!ReachesMajority(call) || (is_plain && node_.is_full()))
     return GoOnUndecided(call, kNoMajority);
+  // A coordinator of release 0.3 cannot end its open decisions before it gives way.
+  if (node_.peers().has_release_03() &&
+      node_.peers().IsOfRelease03(node_.routing().CoordinatorOf(call.request.keys[0])))
+    return GoOnUndecided(call, kNoDecider);
   // The gateway knows other owners than this node does.
   const auto is_of_team = [&](size_t key) {
     return node_.ring().teams().AreOfOne(call.PartitionOf(key), first);
