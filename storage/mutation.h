@@ -128,6 +128,11 @@ enum class Mutation : uint8_t {
   kLogHandsOverUnsealed,  // D1: a partition is handed over before its seal is chosen
   kLogKeepsTermAfterMove,  // D1: the new team decides without catching up
   kLogInheritsNoTerm,      // L6: the new team's terms may be below the old team's
+  kReadsPastHorizon,     // R16: an owner that a majority has given up counts for R when it is back
+  kRestoresPastHorizon,  // R16: a comparison restores what an owner behind the horizon still has
+  kRemovesExpiredUnheard,  // an expired collection goes though another region may have lifted that
+  kKnowsNoRivals,  // R17: a write removes what has expired, and retracts nothing, in a cut too
+  kForwardsOneKeysSession,  // P10: a connection forgets what a forwarded block has written
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -246,6 +251,11 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "log-hands-over-unsealed",
     "log-keeps-term-after-move",
     "log-inherits-no-term",
+    "reads-past-horizon",
+    "restores-past-horizon",
+    "removes-expired-unheard",
+    "knows-no-rivals",
+    "forwards-one-keys-session",
 });
 
 #ifdef CARTWHEEL_MUTATIONS

@@ -28,9 +28,10 @@ struct Levels {
   uint8_t pr = 0;  // of R, owners themselves
   uint8_t pw = 0;  // of W, owners themselves
   uint8_t dw = 0;  // of W, stored on disk
-  // The next two matter only in a cluster with regions (docs/regions.md).
+  // The next three matter only in a cluster with regions (docs/regions.md).
   uint8_t regions = 1;           // that have a write before it is acknowledged
   bool decides_locally = false;  // decisions are made in the client's region, not in the home
+  bool writes_in_home = false;   // all writes go to the home, decisions too. Only gateways know it
 
   // In a cluster of fewer than N members every owner there can be is asked for instead: a node
   // alone is a cluster with N=1.

@@ -18,6 +18,8 @@ struct Candidate {
   uint8_t quorums = 1;
   // An owner that may read alone. A write waits for it even when it has W copies.
   bool awaited = false;
+  // An owner that is given up. A fallback takes its copy only if the write needs that for W.
+  bool given_up = false;
 };
 
 }  // namespace cartwheel::cluster

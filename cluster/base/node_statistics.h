@@ -24,6 +24,7 @@ struct NodeStatistics {
   uint64_t copies_refused = 0;
   uint64_t hints_delivered = 0;
   uint64_t deletions_forgotten = 0;
+  uint64_t partitions_left_behind = 0;  // they rebuild, as a majority has gone on without this node
   uint64_t unknown_messages = 0;
   uint64_t restarted = 0;  // requests, as owners changed under them
   uint64_t refused_stale = 0;

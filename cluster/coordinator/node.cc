@@ -61,8 +61,16 @@ std::optional<RequestId> Node::BeginRead(const KeyRef& ref, const Levels& levels
                                          std::vector<ItemPlace> places, bool needs_majority,
                                          bool needs_knowledge) {
   if (is_busy()) return std::nullopt;
-  return reads_.Begin(ref, levels, session, now, std::move(places), needs_majority,
-                      needs_knowledge);
+  const RequestId id =
+      reads_.Begin(ref, levels, session, now, std::move(places), needs_majority, needs_knowledge);
+  if (repair_.horizons().empty()) return id;
+  // The gateway has not heard yet that this replica holds what was deleted.
+  const Partition partition = PartitionOfKey(ref.key);
+  if (store_.Owns(partition) && !store_.IsComplete(partition) &&
+      repair_.horizons().IsBehind(partition, store_.VnodeOf(partition).received) &&
+      routing_.NearestOwnerOf(ref) != options_.self)
+    reads_.FailIn(PartitionSet().set(partition));
+  return id;
 }
 
 std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrite(
@@ -226,6 +234,7 @@ int64_t Node::NextDeadline() const {
 }
 
 void Node::BeforeCommit(Time now) {
+  repair_.BeforeCommit();
   teams_.BeforeCommit(now);
   FollowTeams(now);
   const uint64_t completed = repair_.collector().completed();
@@ -320,8 +329,8 @@ void Node::Route(NodeId from, const M& message, Time now) {
     ++statistics_.unknown_messages;
   } else if constexpr (kIsAmong<M, TellPromise>) {
     // Release 0.3 tells of its promises. The log learns of them when it is refused.
-  } else if constexpr (kIsAmong<M, ReplicateReply, Stored, Together, AskPromise, TeamTalk, Ping,
-                                Pong>) {
+  } else if constexpr (kIsAmong<M, ReplicateReply, Stored, Together, AskPromise, TeamTalk,
+                                TellHorizons, Ping, Pong>) {
     On(from, message, now);
   } else if constexpr (!kIsForCaller<M>) {
     repair_.On(from, message, now);
@@ -382,6 +391,16 @@ void Node::On(NodeId from, const TeamTalk& message, Time now) {
   if (teams_.On(from, message, now) > ring_.epoch()) epochs_.NoteAhead(from);
   FollowTeams(now);
   if (quiet_.is_wanted() && quiet_.is_now()) WorkInQuiet(now);
+}
+
+// A read that is under way may have counted this replica's answer.
+void Node::On(NodeId from, const TellHorizons& message, Time now) {
+  turn_.NoteUncommitted();
+  const PartitionSet rebuilding = repair_.horizons().On(from, message);
+  if (rebuilding.none()) return;
+  statistics_.partitions_left_behind += rebuilding.count();
+  repair_.TellRebuilding(now);
+  reads_.FailIn(rebuilding);
 }
 
 void Node::On(NodeId from, const Ping& message, Time) {

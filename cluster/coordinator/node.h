@@ -177,6 +177,7 @@ class Node {
   void On(NodeId from, const Together& message, Time now);
   void On(NodeId from, const AskPromise& message, Time now);
   void On(NodeId from, const TeamTalk& message, Time now);
+  void On(NodeId from, const TellHorizons& message, Time now);
   void On(NodeId from, const Ping& message, Time now);
   void On(NodeId from, const Pong& message, Time now);
 
@@ -211,9 +212,10 @@ class Node {
        repair_.collector(), repair_.anti_entropy(), repair_.delivery(), quiet_, statistics_},
       options_.teams};
   Release03 release_03_{options_.self, store_, ring_, peers_, repair_.collector(), teams_};
-  Regions regions_{{store_, ring_, peers_, choice_, repair_.collector(), repair_.delivery()},
-                   options_.self,
-                   options_.regions};
+  Regions regions_{
+      {store_, ring_, peers_, choice_, repair_.collector(), repair_.absences(), repair_.delivery()},
+      options_.self,
+      options_.regions};
   Routing routing_{context_,
                    {repair_.copies(), choice_, repair_.collector(), regions_, joins_slots_}};
   Reads reads_{context_, epochs_, options_.read};

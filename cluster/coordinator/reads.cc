@@ -408,6 +408,14 @@ void Reads::RingChanged(Time now) {
   });
 }
 
+void Reads::FailIn(const PartitionSet& partitions) {
+  table_.ForEach([&](Request& request) {
+    if (!partitions[request.partition] || request.quorum.outcome() || request.failed) return;
+    request.failed = true;
+    table_.NoteDone(request);
+  });
+}
+
 std::optional<KeyRef> Reads::KeyOf(const ReadReply& message) {
   const Request* const request = table_.FindByWire(message.id);
   return request == nullptr ? std::nullopt : std::optional(request->ref());

@@ -46,6 +46,9 @@ class Reads {
   void On(NodeId from, const ReadReply& message, Time now);
   void PeerDown(NodeId peer, Time now);
   void RingChanged(Time now);
+  // The reads of these partitions that have no outcome yet get none: this replica is too old to run
+  // their commands on.
+  void FailIn(const PartitionSet& partitions);
   // Returns the key of the read that an answer is for, or nullopt if that read is over.
   std::optional<KeyRef> KeyOf(const ReadReply& message);
   void OnTime(Time now);

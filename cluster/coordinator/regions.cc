@@ -11,6 +11,7 @@ Regions::Regions(const Parts& parts, NodeId self, const RegionStream::Options& o
       ring_(parts.ring),
       peers_(parts.peers),
       collector_(parts.collector),
+      absences_(parts.absences),
       self_(self),
       others_(ring_, peers_, parts.choice),
       stream_({store_, ring_, parts.peers, others_, parts.collector, parts.delivery, waits_}, self,
@@ -20,26 +21,51 @@ Regions::Regions(const Parts& parts, NodeId self, const RegionStream::Options& o
 
 std::optional<NodeId> Regions::FarCoordinatorOf(Partition partition, const Levels& levels) const {
   const Ring::Region& home = ring_.home_region();
-  if (levels.decides_locally || &home == &ring_.own_region() ||
+  if ((levels.decides_locally && !levels.writes_in_home) || &home == &ring_.own_region() ||
       IsPlanted(Mutation::kDecidesOutsideHome))
     return std::nullopt;
   const NodeId decider = others_.DeciderIn(home, partition);
   return decider == kNoNode ? self_ : decider;
 }
 
-bool Regions::HearsAllOwners(Partition partition) const {
-  const auto answers = [this](NodeId owner) { return owner == self_ || peers_.IsHealthy(owner); };
-  const auto has_arrived = [&](NodeId owner) {
-    if (ring_.IsGone(owner)) return true;
-    const OwnerWord* const word = collector_.LastWordOf(partition, owner);
-    return word != nullptr && store_.VnodeOf(partition).received.Includes(word->received);
+bool Regions::IsSilent(NodeId node, const Ring::Region& region) const {
+  return node != self_ && !ring_.IsGone(node) &&
+         !(&region == &ring_.own_region() ? peers_.IsHealthy(node) : absences_.IsSettled(node));
+}
+
+// Fewer than W silent nodes of a region cannot have had a write acknowledged among themselves.
+bool Regions::MissesWriters(Partition partition, size_t w) const {
+  const auto is_missed_in = [&](const Ring::Region& region) {
+    const auto holders = &region == &ring_.own_region() ? ring_.HoldersOf(partition)
+                                                        : std::span(region.holders[partition]);
+    const auto is_silent = [&](NodeId node) { return IsSilent(node, region); };
+    const auto is_missed = [&](NodeId node) {
+      return is_silent(node) && !absences_.IsGivenUp(node);
+    };
+    const auto silent = static_cast<size_t>(std::ranges::count_if(region.members, is_silent));
+    return std::ranges::any_of(holders, is_missed) && silent >= std::min(w, holders.size());
   };
+  return std::ranges::any_of(ring_.regions(), is_missed_in);
+}
+
+bool Regions::HearsAllWriters(Partition partition, size_t w) const {
   const auto has_all_of = [&](const Ring::Region& region) {
+    const auto has_arrived = [&](NodeId owner) {
+      if (IsSilent(owner, region) || ring_.IsGone(owner)) return true;
+      const OwnerWord* const word = collector_.LastWordOf(partition, owner);
+      return word != nullptr && store_.VnodeOf(partition).received.Includes(word->received);
+    };
     return &region == &ring_.own_region() ||
            std::ranges::all_of(region.holders[partition], has_arrived);
   };
-  return std::ranges::all_of(ring_.OwnersEverywhereOf(partition), answers) &&
-         std::ranges::all_of(ring_.regions(), has_all_of);
+  return (!MissesWriters(partition, w) && std::ranges::all_of(ring_.regions(), has_all_of)) ||
+         IsPlanted(Mutation::kRemovesExpiredUnheard);
+}
+
+Rivals Regions::RivalsOf(Partition partition, size_t w) const {
+  if (peers_.has_release_03() || IsPlanted(Mutation::kKnowsNoRivals)) return Rivals::kNone;
+  if (!absences_.are_all_settled() && MissesWriters(partition, w)) return Rivals::kUnheard;
+  return ring_.has_regions() ? Rivals::kFar : Rivals::kNone;
 }
 
 std::optional<WriteOutcome> Regions::RefusalOf(Partition partition, const Levels& levels) const {

@@ -23,7 +23,7 @@ class Regions {
     Peers& peers;
     const CoordinatorChoice& choice;
     const TombstoneCollector& collector;
-
+    const Absences& absences;
     HintDelivery& delivery;
   };
 
@@ -34,9 +34,11 @@ class Regions {
   // be reached. nullopt: the decision is for this region.
   std::optional<NodeId> FarCoordinatorOf(Partition partition, const Levels& levels) const;
   bool ReachesAnother(Partition partition) const { return others_.CountOf(partition).reached > 1; }
-  // Whether the owners in all regions answer, and this replica has what those in other regions have
-  // told of.
-  bool HearsAllOwners(Partition partition) const;
+  // Whether a read of the healthy owners of this region shows all writes that `w` nodes of any
+  // region have stored, but for the latest ones from afar, and those of owners that are given up.
+  bool HearsAllWriters(Partition partition, size_t w) const;
+  // Of a write that this node makes now. Release 0.3 knows neither eras nor retractions.
+  Rivals RivalsOf(Partition partition, size_t w) const;
 
   // --- A write of this node, in this order
 
@@ -61,10 +63,14 @@ class Regions {
   const RegionStream& stream() const { return stream_; }
 
  private:
+  bool IsSilent(NodeId node, const Ring::Region& region) const;
+  bool MissesWriters(Partition partition, size_t w) const;
+
   Replica& store_;
   const Ring& ring_;
   const Peers& peers_;
   const TombstoneCollector& collector_;
+  const Absences& absences_;
   NodeId self_;
   OtherRegions others_;
   RegionWaits waits_;

@@ -10,24 +10,42 @@ Repair::Repair(const NodeContext& context, const Options& options)
       status_(context.status),
       turn_(context.turn),
       statistics_(context.statistics),
-
+      copies_(context.self),
+      absences_(store_, context.ring, peers_, copies_, context.self, options.absences),
+      horizons_(store_, context.ring, peers_, context.self),
       delivery_(store_, context.ring, peers_, options.hints),
-      collector_(store_, context.ring, peers_, context.self, options.collector),
-      fetcher_(store_, context.ring, peers_, context.self, options.fetcher),
+      collector_(store_, context.ring, peers_, absences_, horizons_, context.self,
+                 options.collector),
+      fetcher_(store_, context.ring, peers_, horizons_, context.self, options.fetcher),
       cleanup_(store_, context.ring, peers_, context.self, options.cleanup),
       retirement_(store_, context.ring, collector_, cleanup_, peers_, context.self,
                   options.retirement),
       anti_entropy_(store_, context.ring, collector_, peers_, context.self, options.anti_entropy),
-      eviction_(store_, context.ring, collector_, peers_, context.self, options.eviction),
-      copies_(context.self) {}
+      eviction_(store_, context.ring, collector_, horizons_, peers_, context.self,
+                options.eviction) {}
 
 void Repair::PeerUp(NodeId peer, Time now) {
+  horizons_.TellAll(peer);
+  TakeBackReturned(now);
+  // The last link may have lost evictions, which no hint brings.
+  if (eviction_.totals().chosen > 0) anti_entropy_.CompareWith(peer, now.monotonic_us);
   copies_.PeerUp(peer);
   TellRebuilding(now);
   if (const auto news = copies_.ForNewLink()) peers_.Send(peer, *news);
   collector_.PeerUp(peer);
   fetcher_.Wake(now.monotonic_us);
   delivery_.Wake(now.monotonic_us);
+}
+
+// The horizons come to cover the hints that were dropped, but for the last ones. A comparison
+// brings those, and all writes to an owner that does not rebuild.
+void Repair::TakeBackReturned(Time now) {
+  for (const NodeId member : absences_.Returned()) {
+    for (Partition partition = 0; partition < kPartitions; ++partition)
+      collector_.FloorOf(partition);
+    absences_.TakeBack(member);
+    anti_entropy_.CompareWith(member, now.monotonic_us);
+  }
 }
 
 void Repair::PeerDown(NodeId peer, Time now) {
@@ -50,6 +68,11 @@ void Repair::RingChanged(const PartitionSet& changed, Time now) {
 }
 
 void Repair::OnTime(Time now) {
+  TakeBackReturned(now);
+  if (absences_.OnTime(now)) {
+    turn_.NoteUncommitted();
+    delivery_.Wake(now.monotonic_us);
+  }
   if (now.monotonic_us >= delivery_.NextDeadline()) {
     turn_.NoteUncommitted();
     delivery_.OnTime(now.monotonic_us);
@@ -62,7 +85,10 @@ void Repair::OnTime(Time now) {
   turn_.NoteUncommitted(anti_entropy_.OnTime(now));
   for (const auto& [partition, source] : anti_entropy_.TakeCompared())
     fetcher_.Compared(partition, source, now.monotonic_us);
-  turn_.NoteUncommitted(eviction_.OnTime(now));
+  if (eviction_.OnTime(now)) {
+    turn_.NoteUncommitted();
+    delivery_.Wake(now.monotonic_us);
+  }
   turn_.NoteUncommitted(retirement_.OnTime(now.monotonic_us));
   if (copies_.IsDue(now.monotonic_us)) TellRebuilding(now);
   if (cleanup_.OnTime(now)) {
@@ -72,14 +98,13 @@ void Repair::OnTime(Time now) {
 }
 
 int64_t Repair::NextDeadline() const {
-  return std::min({delivery_.NextDeadline(), collector_.NextDeadline(), fetcher_.NextDeadline(),
-                   cleanup_.NextDeadline(), anti_entropy_.NextDeadline(), eviction_.NextDeadline(),
-                   retirement_.NextDeadline()});
+  return std::min({absences_.NextDeadline(), delivery_.NextDeadline(), collector_.NextDeadline(),
+                   fetcher_.NextDeadline(), cleanup_.NextDeadline(), anti_entropy_.NextDeadline(),
+                   eviction_.NextDeadline(), retirement_.NextDeadline()});
 }
 
 void Repair::Committed(bool committed, Time now) {
-  if (!committed) collector_.Unsend();
-
+  committed ? horizons_.Committed() : collector_.Unsend();
   fetcher_.Committed(committed, now.monotonic_us);
   anti_entropy_.Committed(committed, now.monotonic_us);
 }

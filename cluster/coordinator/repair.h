@@ -11,10 +11,12 @@
 #include "cluster/base/time.h"
 #include "cluster/coordinator/node_context.h"
 #include "cluster/members/copies_known.h"
+#include "cluster/repair/absences.h"
 #include "cluster/repair/actor_retirement.h"
 #include "cluster/repair/anti_entropy.h"
 #include "cluster/repair/handoff_cleanup.h"
 #include "cluster/repair/hint_delivery.h"
+#include "cluster/repair/horizons.h"
 #include "cluster/repair/partition_fetcher.h"
 #include "cluster/repair/shared_eviction.h"
 #include "cluster/repair/tombstone_collector.h"
@@ -24,6 +26,7 @@ namespace cartwheel::cluster {
 class Repair {
  public:
   struct Options {
+    Absences::Options absences;
     HintDelivery::Options hints;
     TombstoneCollector::Options collector;
     PartitionFetcher::Options fetcher;
@@ -35,6 +38,9 @@ class Repair {
 
   Repair(const NodeContext& context, const Options& options);
 
+  Absences& absences() { return absences_; }
+  const Absences& absences() const { return absences_; }
+  Horizons& horizons() { return horizons_; }
   HintDelivery& delivery() { return delivery_; }
   TombstoneCollector& collector() { return collector_; }
   PartitionFetcher& fetcher() { return fetcher_; }
@@ -57,6 +63,7 @@ class Repair {
   void TellRebuilding(Time now);
   void OnTime(Time now);
   int64_t NextDeadline() const;
+  void BeforeCommit() { horizons_.Stage(); }
   void Committed(bool committed, Time now);
 
   // The answer to the delivery of a hint.
@@ -81,6 +88,7 @@ class Repair {
   void On(NodeId from, const M& message, Time now) {
     turn_.NoteUncommitted(!kIsAmong<M, Used>);
     eviction_.On(from, message, now);
+    if (kIsAmong<M, EvictRequest>) delivery_.Wake(now.monotonic_us);  // tombstones may be owed now
   }
   template <typename M>
     requires kIsAmong<M, AskFormer, FormerReply>
@@ -90,6 +98,7 @@ class Repair {
 
  private:
   std::vector<Partition> Rebuilding() const;
+  void TakeBackReturned(Time now);
 
   Replica& store_;
   Peers& peers_;
@@ -97,6 +106,9 @@ class Repair {
   TurnState& turn_;
   NodeStatistics& statistics_;
 
+  CopiesKnown copies_;
+  Absences absences_;
+  Horizons horizons_;
   HintDelivery delivery_;
   TombstoneCollector collector_;
   PartitionFetcher fetcher_;
@@ -104,7 +116,6 @@ class Repair {
   ActorRetirement retirement_;
   AntiEntropy anti_entropy_;
   SharedEviction eviction_;
-  CopiesKnown copies_;
 };
 
 }  // namespace cartwheel::cluster

@@ -232,6 +232,7 @@ void ReplicaService::On(NodeId from, const Fetch& message, Time now) {
     return;
   }
 
+  parts_.repair.horizons().Tell(from, message.partition);
   const auto part =
       store_.reader().ReadPart(message.partition, message.after, message.known,
                                std::min(message.max_bytes, kMostPartBytes), kRecordsPerPart);

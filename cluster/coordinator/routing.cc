@@ -15,8 +15,9 @@ NodeId Routing::NearestOwnerOf(const KeyRef& ref, bool writes) const {
   const auto can = [&](NodeId node) { return TakesCommands(node) && !(writes && IsFull(node)); };
   const auto is_complete = [&](NodeId node) {
     const OwnerWord* const word = parts_.collector.LastWordOf(partition, node);
-    const bool complete =
-        word == nullptr ? store_.HoldsEarlierRecords(partition) : !word->rebuilding;
+    const bool complete = store_.HoldsEarlierRecords(partition)
+                              ? parts_.copies.IsComplete(node, partition)
+                              : word != nullptr && !word->rebuilding;
     return complete && node != self_ && can(node);
   };
   const bool owns = std::ranges::find(owners, self_) != owners.end();
@@ -30,7 +31,10 @@ NodeId Routing::NearestOwnerOf(const KeyRef& ref, bool writes) const {
   // A node whose disk is full may not know the latest owners yet.
   const auto is_fit = [this](NodeId node) { return Serves(node) && !IsFull(node); };
   if (owns && is_fit(self_)) return self_;
-  const auto fit = std::ranges::find_if(owners, is_fit);
+  auto fit = std::ranges::find_if(owners, [&](NodeId node) {
+    return is_fit(node) && parts_.copies.IsComplete(node, partition);
+  });
+  if (fit == owners.end()) fit = std::ranges::find_if(owners, is_fit);
   if (fit != owners.end()) return *fit;
   const auto healthy = std::ranges::find_if(owners, [this](NodeId n) { return TakesCommands(n); });
   return owns || healthy == owners.end() ? self_ : *healthy;
@@ -81,6 +85,17 @@ NodeId Routing::CoordinatorOf(const KeyRef& ref, const Levels& levels) const {
                        ? parts_.regions.FarCoordinatorOf(PartitionOfKey(ref.key), levels)
                        : std::nullopt;
   return far ? *far : CoordinatorOf(ref);
+}
+
+size_t Routing::CountCoordinated() const {
+  size_t count = 0;
+  for (Partition partition = 0; partition < kPartitions; ++partition) {
+    const bool is_chosen =
+        store_.Owns(partition) &&
+        parts_.choice.Of(ring_.teams().Of(partition), ring_.HoldersOf(partition)) == self_;
+    count += is_chosen ? 1 : 0;
+  }
+  return count;
 }
 
 std::vector<NodeId> Routing::Healthy() const {

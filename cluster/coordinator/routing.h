@@ -42,6 +42,13 @@ class Routing {
   // The same in the home region, unless the levels ask for this one. Returns this node if the home
   // cannot be reached.
   NodeId CoordinatorOf(const KeyRef& ref, const Levels& levels) const;
+  // Whether this node is the one in the whole cluster to tell what happens at all owners of a key.
+  // While the home cannot be reached, each other region has such a node too.
+  bool SpeaksForAllOwners(const KeyRef& ref) const {
+    return CoordinatorOf(ref) == self_ && CoordinatorOf(ref, Levels()) == self_;
+  }
+  // Returns how many partitions are of the teams that have chosen this node.
+  size_t CountCoordinated() const;
   // Returns the owners of the key, CoordinatorOf first if that is one of them.
   std::vector<NodeId> OwnersInOrder(const KeyRef& ref) const;
 

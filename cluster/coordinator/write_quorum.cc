@@ -1,6 +1,7 @@
 #include "cluster/coordinator/write_quorum.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "storage/check.h"
@@ -30,7 +31,8 @@ void WriteQuorum::TakeCandidates(NodeId self, std::span<const Candidate> prefere
     copies_.push_back({.owner = candidate.node,
                        .quorums = candidate.quorums,
                        .healthy = candidate.healthy || candidate.node == self,
-                       .awaited = candidate.awaited});
+                       .awaited = candidate.awaited,
+                       .given_up = candidate.given_up});
     for (size_t i = 0; i < kMostQuorums; ++i) sizes[i] += (candidate.quorums >> i) & 1;
   }
   storage::Check(self_is_there && sizes[0] > 0,
@@ -134,9 +136,7 @@ void WriteQuorum::LocalStored(bool durable, int64_t now_us) {
     };
     if (std::ranges::any_of(candidates_, healthy_owner)) Ask(copies_[i].owner, i, now_us);
   }
-  for (size_t i = 0; i < copies_.size(); ++i) {
-    if (!copies_[i].stored() && !IsAwaited(i)) AskNext(i, now_us);
-  }
+  AskForMissing(now_us);
   Advance(now_us);
 }
 
@@ -163,6 +163,19 @@ bool WriteQuorum::AskNext(size_t copy, int64_t now_us) {
   if (best == candidates_.end() || rank(*best) == 3) return false;
   Ask(best->node, copy, now_us);
   return true;
+}
+
+// Of each copy that is neither stored nor under way.
+void WriteQuorum::AskForMissing(int64_t now_us) {
+  const auto is_stored_soon = [this](size_t i) { return copies_[i].stored() || IsAwaited(i); };
+  for (const bool given_up : {false, true}) {
+    for (size_t i = 0; i < copies_.size(); ++i) {
+      if (copies_[i].given_up != given_up || is_stored_soon(i)) continue;
+      const auto soon =
+          std::ranges::count_if(std::views::iota(size_t{0}, copies_.size()), is_stored_soon);
+      if (!given_up || soon < levels_.w || of_quorum_[1]) AskNext(i, now_us);
+    }
+  }
 }
 
 // While PW needs more owners than those who answered or may answer yet: those that were passed
@@ -357,9 +370,7 @@ void WriteQuorum::Advance(int64_t now_us) {
     AwaitOwners(now_us);
   } else if (!outcome_) {
     patient_until_us_ = INT64_MAX;
-    for (size_t i = 0; i < copies_.size(); ++i) {
-      if (!copies_[i].stored() && !IsAwaited(i)) AskNext(i, now_us);
-    }
+    AskForMissing(now_us);
     AskMoreOwners(now_us);
     if (ShortOf(Count(true))) Decide(*ShortOf(Count(false)));
   }

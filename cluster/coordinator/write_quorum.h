@@ -145,6 +145,7 @@ class WriteQuorum {
     uint8_t quorums;
     bool healthy;  // when it was to be asked
     bool awaited;
+    bool given_up;
     bool at_owner = false;
     bool at_fallback = false;
     bool durable = false;
@@ -175,6 +176,7 @@ class WriteQuorum {
   bool IsOwner(const Asked& asked) const { return asked.node == copies_[asked.copy].owner; }
   void Ask(NodeId node, size_t copy, int64_t now_us);
   bool AskNext(size_t copy, int64_t now_us);
+  void AskForMissing(int64_t now_us);
   void AskMoreOwners(int64_t now_us);
   bool IsAwaited(size_t copy) const;
   bool IsOutOfReach(size_t copy) const;

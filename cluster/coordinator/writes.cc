@@ -119,6 +119,7 @@ Writes::Candidates Writes::CandidatesFor(Partition partition, const Levels& leve
     Candidate candidate{.node = node, .owner = at < holders, .healthy = healthy};
     if (candidate.owner) candidate.quorums = ring_.QuorumsOf(partition, at);
     candidate.awaited = candidate.owner && healthy && lone_reads_.Awaits(node, partition, levels);
+    candidate.given_up = candidate.owner && !healthy && repair_.absences().IsGivenUp(node);
     candidates.push_back(candidate);
     ++at;
   }

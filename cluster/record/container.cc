@@ -241,11 +241,7 @@ Container Sync(const Container& a, const Container& b) {
   both.context.Join(b.context);
   both.own_contiguous = a.own_contiguous || b.own_contiguous;
   NoteDecision(both, std::max(a.decision, b.decision));
-  const auto is_retracted = [&both](const Version& each) {
-    return both.context.Covers(RetractionOf(each.hlc));
-  };
-  both.versions.erase(std::remove_if(both.versions.begin(), both.versions.end(), is_retracted),
-                      both.versions.end());
+  DropRetracted(both);
   return both;
 }
 

@@ -17,6 +17,7 @@
 
 #include "cluster/record/container.h"
 #include "cluster/record/dot_list.h"
+#include "cluster/record/eras.h"
 
 namespace cartwheel::cluster {
 
@@ -36,7 +37,7 @@ struct Delta {
 // Whether the container has items and nothing else, so that their digest says all about it.
 inline bool HasOnlyItems(const Container& container) {
   return container.HoldsCollection() && !container.paging && !container.has_siblings &&
-         container.versions.empty() && container.counter.empty();
+         container.versions.empty() && container.counter.empty() && !HasMarks(container);
 }
 
 // `encoded`: a copy in its form in a message.

@@ -30,11 +30,14 @@ class Floor {
     return actor == kRetractions ? kMaxDotNumber : 0;
   }
   void Set(ActorId actor, uint64_t number) { of_actor_[actor] = number; }
+  const std::map<ActorId, uint64_t>& numbers() const { return of_actor_; }
 
   // An actor that an owner had before its present one, until nothing of it can be under way any
   // more: no base vouches for what it knew, so counters that it counted are not forgotten.
   void SetFormer(ActorId actor) { former_.insert(actor); }
   bool IsFormer(ActorId actor) const { return former_.contains(actor); }
+  // For an eviction. A count that comes back after one is what it would have been without it.
+  void ForgetFormer() { former_.clear(); }
 
  private:
   std::map<ActorId, uint64_t> of_actor_;

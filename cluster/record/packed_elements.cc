@@ -5,6 +5,8 @@
 #include <tuple>
 #include <utility>
 
+#include "cluster/record/eras.h"
+
 namespace cartwheel::cluster {
 namespace {
 
@@ -127,7 +129,7 @@ void PeekElements(std::string_view bytes, const ActorTable& actors, PackedElemen
   if (head == (static_cast<uint8_t>(Type::kExpiry) | kTypeFollows)) {
     Elements expiries;
     TakeElementsOfType(in, std::to_underlying(Type::kExpiry), expiries);
-    if (!in.ok()) return;
+    if (!in.ok() || std::ranges::any_of(expiries, IsMark)) return;
     const ItemOrder last = expiries.back().order;
     if (last != kNeverExpires) packed.expire_at = static_cast<ExpireAt>(last);
     packed.expiry_bytes = bytes.substr(0, bytes.size() - in.rest().size());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "cluster/record/eras.h"
 #include "cluster/record/hyperloglog.h"
 
 namespace cartwheel::cluster {
@@ -60,6 +61,8 @@ std::optional<int64_t> IntegerIn(std::string_view bytes) {
 }
 
 std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std::string& text) {
+  if (HasMarks(container)) [[unlikely]]
+    return ShownValue(AsShown(container), now_ms, text);
   const Version* winner = Winner(container, now_ms);
   const bool expired = winner == nullptr && !container.versions.empty();
   const bool counts = container.counter.IsLive();
@@ -84,6 +87,10 @@ std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std:
 }
 
 ExpireAt GoneAt(const Container& container) {
+  if (HasMarks(container)) [[unlikely]] {
+    const Container shown = AsShown(container);
+    return shown.IsDeleted() ? Eras(container).expired_at() : GoneAt(shown);
+  }
   ExpireAt last = kNoExpiry;
   if (container.HoldsCollection()) {
     last = ExpiryOfCollection(container);

@@ -5,6 +5,7 @@
 #include <limits>
 #include <tuple>
 
+#include "cluster/record/eras.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/small_collection.h"
 
@@ -129,6 +130,7 @@ std::vector<Version> SiblingsOf(const Container& container, int64_t now_ms, std:
 // What was counted is added to the first, as the collection shows it.
 std::vector<Version> SiblingsOfItem(const Container& container, std::string_view name,
                                     int64_t now_ms, std::deque<std::string>& texts) {
+  if (HasMarks(container)) return SiblingsOfItem(AsShown(container), name, now_ms, texts);
   std::string unused;
   const auto shown = ShownValue(container, now_ms, unused);
   if (!shown || shown->type == Type::kString || shown->type == Type::kList) return {};

@@ -4,6 +4,7 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <utility>
 
+#include "cluster/record/eras.h"
 #include "cluster/record/shown_value.h"
 
 namespace cartwheel::cluster {
@@ -75,6 +76,10 @@ SmallCollection::SmallCollection(const Container* container, Type type, const Op
     : container_(container), type_(type), options_(options) {
   change_.type = type;
   if (container == nullptr) return;
+  if (HasMarks(*container)) [[unlikely]] {
+    shown_ = std::make_unique<Container>(AsShown(*container));
+    container = container_ = shown_.get();
+  }
   items_ = ElementsOf(*container, type);
   size_ = items_.size();
   if (!items_.empty()) next_order_ = items_.back().order + 1;

@@ -111,7 +111,8 @@ class SmallCollection final : public ChangingCollection {
   void Count(const ElementsChange::Added& added, const Item& sum);
 
   const Container* container_ = nullptr;
-  PackedElements packed_;  // until other commands want the items
+  std::unique_ptr<Container> shown_;  // container_, if the key has eras
+  PackedElements packed_;             // until other commands want the items
   std::vector<Element> unpacked_;
   // The last item that was looked for in what is packed.
   std::optional<std::string_view> looked_for_;

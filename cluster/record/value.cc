@@ -29,6 +29,12 @@ Change Change::Delete() {
   return change;
 }
 
+Change Change::Vanish() {
+  Change change = Delete();
+  change.vanishes_ = true;
+  return change;
+}
+
 Change Change::Expire(ExpireAt expire_at) {
   Change change;
   change.kind_ = Kind::kExpire;

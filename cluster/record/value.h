@@ -50,6 +50,8 @@ class Change {
   static Change Put(std::string_view borrowed, ExpireAt expire_at, Type type = Type::kString);
   static Change PutOwned(std::string bytes, ExpireAt expire_at, Type type = Type::kString);
   static Change Delete();
+  // A deletion that no client has asked for: the last item has gone, or the key has expired.
+  static Change Vanish();
   static Change Expire(ExpireAt expire_at);
   static Change Add(int64_t delta);
   // Nothing if it changes nothing.
@@ -59,6 +61,7 @@ class Change {
   Kind kind() const { return kind_; }
   Type type() const { return type_; }
   ExpireAt expire_at() const { return expire_at_; }
+  bool vanishes() const { return vanishes_; }
   int64_t delta() const { return delta_; }
   const ElementsChange& elements() const { return *elements_; }
   ElementsChange TakeElements() { return std::move(*elements_); }
@@ -68,6 +71,7 @@ class Change {
   Kind kind_ = Kind::kNone;
   Type type_ = Type::kString;
   bool owns_ = false;
+  bool vanishes_ = false;
   ExpireAt expire_at_ = kNoExpiry;
   int64_t delta_ = 0;
   std::string_view borrowed_;

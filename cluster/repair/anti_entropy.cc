@@ -68,6 +68,7 @@ void AntiEntropy::BeginAt(const Pair& pair, const Source* source, int64_t now_us
                         .actor = store_.ActorOf(partition),
                         .of_refill = of_refill,
                         .peer_rebuilds = of_refill && source->rebuilds,
+                        .peer_is_behind = collector_.IsBehindHorizon(partition, peer),
                         .word = of_refill ? std::nullopt : NewsOf(pair),
                         .leaves = tree.leaves()};
   under_way_.push_back(std::move(comparison));
@@ -229,13 +230,21 @@ void AntiEntropy::On(NodeId from, const Swapped& message, Time now) {
   if (!may_join) return Finish(*comparison, End::kFailed, now.monotonic_us);
   const bool of_refill = comparison->of_refill;
   std::optional<Replica::Gone> gone;
-  if (of_refill && comparison->peer_rebuilds) gone = Replica::Gone::kWasRemoved;
-  if (of_refill && !comparison->peer_rebuilds) gone = Replica::Gone::kIsRestored;
+  if (of_refill) gone = Replica::Gone::kIsRestored;
+  if (comparison->peer_rebuilds || comparison->peer_is_behind) gone = Replica::Gone::kWasRemoved;
   const Joined joined = Join(from, gone, message.items, now.unix_ms);
   if (joined.refusal != Refusal::kNone) {
     return Finish(*comparison, End::kFailed, now.monotonic_us);
   }
-  comparison->equal = comparison->equal && joined.equal && AllCame(*comparison, message.items);
+  // The other learns of a removal only from the tombstone that it has left here.
+  const bool was_again = std::exchange(comparison->swaps_again, false);
+  if (joined.has_removed && !was_again) {
+    comparison->swaps_again = true;
+    comparison->next_key -= comparison->wanted.size();
+  } else {
+    comparison->equal = comparison->equal && joined.equal && !joined.has_removed &&
+                        AllCame(*comparison, message.items);
+  }
   SwapNext(*comparison, now.monotonic_us);
 }
 
@@ -393,6 +402,12 @@ void AntiEntropy::CompareNow(std::optional<Partition> partition, int64_t now_us)
   }
   look_us_ = now_us;
   Wake(now_us);
+}
+
+void AntiEntropy::CompareWith(NodeId peer, int64_t now_us) {
+  for (const auto& [pair, due_us] : due_us_) {
+    if (pair.second == peer) CompareAt(pair, now_us);
+  }
 }
 
 void AntiEntropy::CatchUp(Partition partition, NodeId peer, const OwnerWord& word, int64_t now_us) {
@@ -851,6 +866,7 @@ void AntiEntropy::On(NodeId from, const AskTree& message, Time now) {
                      .until_us = until_us,
                      .epoch = message.epoch,
                      .peer_actor = message.actor,
+                     .peer_is_behind = collector_.IsBehindHorizon(message.partition, from),
                      .equal = true,
                      .word = IsOfRefill(message.id) ? std::nullopt : NewsOf(pair)};
     KeepDeletionsOf(message.partition);
@@ -917,11 +933,12 @@ void AntiEntropy::On(NodeId from, const Swap& message, Time now) {
     reply.refusal = Refusal::kBusy;
   }
   if (reply.refusal == Refusal::kNone) {
-    const auto gone =
-        IsOfRefill(message.id) ? std::optional(Replica::Gone::kWasRemoved) : std::nullopt;
+    Opened& opened = opened_[{message.partition, from}];
+    const auto gone = IsOfRefill(message.id) || opened.peer_is_behind
+                          ? std::optional(Replica::Gone::kWasRemoved)
+                          : std::nullopt;
     const Joined joined = Join(from, gone, message.items, now.unix_ms);
     reply.refusal = joined.refusal;
-    Opened& opened = opened_[{message.partition, from}];
     opened.equal = opened.equal && joined.equal && joined.refusal == Refusal::kNone;
   }
   PartitionReader::Part part;
@@ -950,6 +967,7 @@ AntiEntropy::Joined AntiEntropy::Join(NodeId from, std::optional<Replica::Gone> 
                                          gone.value_or(WhatIsGone(container)), now_ms, from);
     if (!joined) return {.refusal = joined.error(), .equal = false};
     all.equal = all.equal && joined->equal;
+    all.has_removed |= joined->removed;
     totals_.changed += joined->changed ? 1 : 0;
     totals_.restored += joined->restored ? 1 : 0;
   }

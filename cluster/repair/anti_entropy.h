@@ -24,6 +24,7 @@
 // same way: not to be given what it lacks, but to be told what of its own was removed while it did
 // not hear of it. While a comparison goes on neither forgets deletions of the partition, or what is
 // just being sent would come back. What a policy may have evicted at one goes at the other too.
+// So does what is gone here, and live at an owner that is behind the horizon (horizons.h).
 #pragma once
 
 #include <cstdint>
@@ -106,6 +107,8 @@ class AntiEntropy {
   void PeerDown(NodeId peer, int64_t now_us);
   // Compares with all other owners of the partition, or of all that this node owns.
   void CompareNow(std::optional<Partition> partition, int64_t now_us);
+  // Compares all partitions with one owner.
+  void CompareWith(NodeId peer, int64_t now_us);
   // Compares with one holder at once, also while the partition is handed over, and then counts the
   // dots of its word as received. The caller asks again until it has them.
   void CatchUp(Partition partition, NodeId peer, const OwnerWord& word, int64_t now_us);
@@ -163,6 +166,7 @@ class AntiEntropy {
     ActorId peer_actor{};             // ... and the other's
     bool of_refill = false;           // this node's replica rebuilds, ...
     bool peer_rebuilds = false;       // ... and the other's too
+    bool peer_is_behind = false;      // the horizon, when it began
     bool equal = true;                // false: something was left as it is
     std::optional<OwnerWord> word{};  // the other's from before, if it has received more
     Step step = Step::kRoot;
@@ -174,6 +178,7 @@ class AntiEntropy {
     std::vector<uint64_t> keys{};         // that differ in it, ascending
     size_t next_key = 0;
     std::vector<uint64_t> wanted{};  // of these, swapped now
+    bool swaps_again = false;        // the same keys as before
     int64_t deadline_us = 0;
 
     // For time to pass; otherwise for an answer.
@@ -184,6 +189,7 @@ class AntiEntropy {
     int64_t until_us = 0;
     uint64_t epoch = 0;
     ActorId peer_actor{};
+    bool peer_is_behind = false;
     bool equal = true;
     std::optional<OwnerWord> word{};
   };
@@ -203,7 +209,8 @@ class AntiEntropy {
   };
   struct Joined {
     Refusal refusal = Refusal::kNone;
-    bool equal = true;  // false: something was left as it is
+    bool equal = true;         // false: something was left as it is
+    bool has_removed = false;  // what the other has live
   };
   // In the id of a comparison of a replica that rebuilds.
   static constexpr uint64_t kOfRefillBit = uint64_t{1} << 60;

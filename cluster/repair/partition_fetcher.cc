@@ -359,7 +359,9 @@ void PartitionFetcher::On(NodeId from, const Fetched& message, Time now) {
     return Fail(partition, who + " has lost data", job, now.monotonic_us);
   }
   const Refusal refusal = Take(message, now);
-  if (message.word.rebuilding && !message.items.empty()) store_.NoteEarlierRecords(partition);
+  const bool may_be_old =
+      message.word.rebuilding || horizons_.IsBehind(partition, message.word.received);
+  if (may_be_old && !message.items.empty()) store_.NoteEarlierRecords(partition);
   if (refusal != Refusal::kNone) {
     return Fail(partition, "a record cannot be taken: " + std::string(Describe(refusal)), job,
                 now.monotonic_us);

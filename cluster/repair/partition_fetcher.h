@@ -10,7 +10,7 @@
 // What is here that the source does not have is not seen so. A replica that had records when it
 // began to rebuild may hold what the others removed and forgot since: once all that a source has is
 // here, it compares itself with it (anti_entropy.h), and only then has gone through it. The records
-// of a source that rebuilds too may be as old.
+// of a source that rebuilds too, or is behind the horizon, may be as old.
 //
 // If no other owner of this region is complete, it also goes through owners in other regions.
 //
@@ -31,6 +31,7 @@
 #include "cluster/base/node_id.h"
 #include "cluster/base/time.h"
 #include "cluster/members/peers.h"
+#include "cluster/repair/horizons.h"
 #include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
@@ -71,9 +72,14 @@ class PartitionFetcher {
   static bool IsFetch(RequestId id) { return (static_cast<uint64_t>(id) >> 61) == 2; }
 
   // All outlive it.
-  PartitionFetcher(Replica& store, const Ring& ring, Peers& peers, NodeId self,
-                   const Options& options)
-      : store_(store), ring_(ring), peers_(peers), self_(self), options_(options) {}
+  PartitionFetcher(Replica& store, const Ring& ring, Peers& peers, const Horizons& horizons,
+                   NodeId self, const Options& options)
+      : store_(store),
+        ring_(ring),
+        peers_(peers),
+        horizons_(horizons),
+        self_(self),
+        options_(options) {}
 
   void SetLevels(const Levels& levels) { options_.levels = levels; }
   void SetMaxBytesPerSecond(uint64_t bytes) { options_.max_bytes_per_second = bytes; }
@@ -146,6 +152,7 @@ class PartitionFetcher {
   Replica& store_;
   const Ring& ring_;
   Peers& peers_;
+  const Horizons& horizons_;
   NodeId self_;
   Options options_;
   std::vector<Partition> coming_;  // to this node, when it last looked; ascending

@@ -23,6 +23,20 @@ uint64_t ColdnessIn(Replica& store, const Evictor::Doomed& doomed, Time now) {
   return store.evictor().usage().ColdnessOf(hash, now.unix_ms);
 }
 
+// An owner that misses an eviction would keep the value when a client deletes the key, since that
+// finds nothing to delete. So the eviction gets a dot, and its tombstone waits for that owner.
+void OweAsWrite(Replica& store, const KeyRef& ref, const Ring::Nodes& owners, int64_t now_ms) {
+  RecordStore& records = store.pages().records();
+  StoredRecord record;
+  EncodeStoreKey(ref, record.store_key);
+  records.LoadToChange(record);
+  if (record.state != StoredRecord::State::kSound) return;
+  const Dot dot = records.vnodes().Mint(record.partition());
+  NoteDeletion(record.container, dot);
+  records.Save(record, now_ms);
+  for (const NodeId owner : owners) store.AddHint(owner, ref, {&dot, 1}, now_ms);
+}
+
 }  // namespace
 
 // At the very limit not even a context has room.
@@ -76,6 +90,7 @@ bool SharedEviction::OnTime(Time now) {
   step_us_ = now_us + options_.step_every_us;
   Wake(step_us_);
   DropLate(now_us);
+  if (LetOldKeysGo(now) > 0) return true;
   changed = Ask(now) || changed;
   const bool alone = need_.is_full && now_us - progress_us_ >= options_.alone_after_us;
   if (alone) {
@@ -186,6 +201,15 @@ size_t SharedEviction::Decide(Partition partition, uint64_t bytes, NodeId asker,
   found_none_ = doomed.empty();
   totals_.chosen += doomed.size();
   Evict evict{.partition = of, .epoch = ring_.EpochOf(of), .items = ItemsOf(doomed)};
+  Ring::Nodes others = ring_.OwnersEverywhereOf(of);
+  others.erase(std::ranges::find(others, self_));
+  const auto misses_it = [&](NodeId owner) {
+    return !(peers_.Answers(owner) && peers_.HasRoom(owner)) &&
+           !(store_.hints().IsGivenUp(owner) && collector_.IsBehindHorizon(evict.partition, owner));
+  };
+  if (std::ranges::any_of(others, misses_it)) {
+    for (const Evict::Item& item : evict.items) OweAsWrite(store_, item.ref, others, now.unix_ms);
+  }
   TellOwners(evict, asker, id);
   const size_t gone = LetGo(of, evict.items, now);
   totals_.by_self += gone;
@@ -218,15 +242,39 @@ size_t SharedEviction::DecideAlone(Time now) {
   for (size_t i = 0; i < kTries && need_.bytes > 0; ++i) {
     const auto partition = NextPartition();
     if (!partition) break;
-    const auto doomed = store_.evictor().Choose(partition, terms_, options_.bytes_a_request,
-                                                options_.most_keys, random_state_, now.unix_ms);
-    found_none_ = doomed.empty();
     const int64_t last_progress_us = progress_us_;
-    gone += LetGo(*partition, ItemsOf(doomed), now);
+    gone += DecideAloneIn(*partition, now);
     progress_us_ = last_progress_us;  // it goes on alone until others answer again
   }
+  return gone;
+}
+
+size_t SharedEviction::DecideAloneIn(Partition partition, Time now) {
+  const auto doomed = store_.evictor().Choose(partition, terms_, options_.bytes_a_request,
+                                              options_.most_keys, random_state_, now.unix_ms);
+  found_none_ = doomed.empty();
+  const size_t gone = LetGo(partition, ItemsOf(doomed), now);
   totals_.alone += gone;
   return gone;
+}
+
+// The other owners would choose keys that this replica does not have yet.
+size_t SharedEviction::LetOldKeysGo(Time now) {
+  if (horizons_.empty()) return 0;
+  size_t gone = 0;
+  for (size_t i = 0; i < options_.requests_a_step && need_.bytes > 0; ++i) {
+    const auto partition = NextPartition();
+    if (partition && !store_.IsComplete(*partition) && store_.HoldsEarlierRecords(*partition) &&
+        horizons_.IsBehind(*partition, store_.VnodeOf(*partition).received))
+      gone += DecideAloneIn(*partition, now);
+  }
+  return gone;
+}
+
+Floor SharedEviction::FloorOf(Partition partition) {
+  Floor floor = collector_.FloorOf(partition);
+  floor.ForgetFormer();
+  return floor;
 }
 
 void SharedEviction::On(NodeId from, const Evict& message, Time now) {
@@ -243,7 +291,7 @@ void SharedEviction::On(NodeId from, const Evict& message, Time now) {
 
 size_t SharedEviction::LetGo(Partition partition, const std::vector<Evict::Item>& items, Time now) {
   if (items.empty()) return 0;
-  const Floor floor = collector_.FloorOf(partition);
+  const Floor floor = FloorOf(partition);
   size_t gone = 0;
   for (const auto& [ref, dots] : items) {
     auto [evicted, context_bytes] = store_.evictor().LetGo(ref, dots, floor, now.unix_ms);
@@ -283,7 +331,7 @@ bool SharedEviction::ForgetLeft(Time now) {
     if (at == left_.end()) at = left_.begin();
     auto& [partition, keys] = *at;
     next_left_ = static_cast<Partition>(partition + 1);
-    const Floor floor = collector_.FloorOf(partition);
+    const Floor floor = FloorOf(partition);
     while (!keys.empty() && looks > 0) {
       --looks;
       const Left& left = keys.front();

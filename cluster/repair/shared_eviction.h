@@ -10,7 +10,8 @@
 // Everybody drops exactly those versions, so whoever has a newer one keeps it, and whom they have
 // not reached yet takes them as gone when they come. A copy of what went brings nothing back: its
 // dots were received (apply.h). A message that is lost on its way leaves a key where it was, until
-// the owners compare (anti_entropy.h). Reads are told to who decides, in batches.
+// the owners compare (anti_entropy.h). An owner that cannot be told gets a hint of the tombstone.
+// Reads are told to who decides, in batches.
 //
 // What not all owners are known to have received leaves its context. As that takes room too, they
 // tell each other soon what they have received, and the context goes at once when all have; until
@@ -20,7 +21,8 @@
 // then looks again: three that are full at once do not evict three times too much.
 //
 // One that stays full though it asked for some time chooses for itself alone. It keeps no cluster
-// waiting for a chooser that does not answer; replicas then differ in what went.
+// waiting for a chooser that does not answer; replicas then differ in what went. A replica that
+// rebuilds behind the horizon does so at once: most of its keys are gone at the other owners.
 #pragma once
 
 #include <cstdint>
@@ -78,11 +80,12 @@ class SharedEviction {
   };
 
   // All outlive it.
-  SharedEviction(Replica& store, const Ring& ring, TombstoneCollector& collector, Peers& peers,
-                 NodeId self, const Options& options)
+  SharedEviction(Replica& store, const Ring& ring, TombstoneCollector& collector,
+                 const Horizons& horizons, Peers& peers, NodeId self, const Options& options)
       : store_(store),
         ring_(ring),
         collector_(collector),
+        horizons_(horizons),
         peers_(peers),
         self_(self),
         options_(options),
@@ -140,6 +143,9 @@ class SharedEviction {
   size_t Decide(Partition partition, uint64_t bytes, NodeId asker, RequestId id, Time now);
   void TellOwners(Evict& evict, NodeId asker, RequestId id);
   size_t DecideAlone(Time now);
+  size_t DecideAloneIn(Partition partition, Time now);
+  size_t LetOldKeysGo(Time now);
+  Floor FloorOf(Partition partition);
   size_t LetGo(Partition partition, const std::vector<Evict::Item>& items, Time now);
   void Remember(Partition partition, const KeyRef& ref, uint64_t bytes, int64_t now_us);
   bool ForgetLeft(Time now);
@@ -149,6 +155,7 @@ class SharedEviction {
   Replica& store_;
   const Ring& ring_;
   TombstoneCollector& collector_;
+  const Horizons& horizons_;
   Peers& peers_;
   NodeId self_;
   Options options_;

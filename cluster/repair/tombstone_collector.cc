@@ -1,5 +1,6 @@
 #include "cluster/repair/tombstone_collector.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "cluster/base/time.h"
@@ -87,9 +88,19 @@ void TombstoneCollector::TellNext() {
   }
   for (Partition i = 0; i < options_.tells_partitions; ++i) {
     for (const NodeId node : OtherOwnersOf(next_told_)) Tell(next_told_, node, messages);
+    TendHorizon(next_told_);
     next_told_ = static_cast<Partition>((next_told_ + 1) % kPartitions);
   }
   for (const auto& [node, message] : messages) peers_.Send(node, message);
+}
+
+// An owner whose hints are dropped falls behind, also where nothing is deleted.
+void TombstoneCollector::TendHorizon(Partition partition) {
+  if (!ring_.Owns(self_, partition)) return horizons_.Drop(partition);
+  if (absences_.goes_on_without_any()) FloorOf(partition);
+  if (!horizons_.Has(partition) || !store_.IsComplete(partition)) return;
+  horizons_.DropIfWithin(
+      partition, bases_[partition].FloorOf(OtherOwnersOf(partition), store_.VnodeOf(partition)));
 }
 
 // Of a partition that both own.
@@ -128,12 +139,30 @@ const OwnerWord* TombstoneCollector::LastWordOf(Partition partition, NodeId owne
 }
 
 Floor TombstoneCollector::FloorOf(Partition partition) {
-  const auto heard = bases_.find(partition);
-  if (heard == bases_.end()) return {};
+  const bool may_go_on = absences_.goes_on_without_any() && ring_.Owns(self_, partition) &&
+                         store_.IsComplete(partition);
+  if (!may_go_on && !bases_.contains(partition)) return {};
   std::vector<NodeId> others = OtherOwnersOf(partition);
   if (IsPlanted(Mutation::kForgetsBeforeRegions))
     std::erase_if(others, [this](NodeId node) { return peers_.IsFar(node); });
-  return heard->second.FloorOf(others, store_.VnodeOf(partition));
+  const auto is_left_out = [&](NodeId node) {
+    return may_go_on && node != self_ && !absences_.IsAwaited(node, partition);
+  };
+  const bool leaves_out_any = std::erase_if(others, is_left_out) > 0;
+  Floor floor = bases_[partition].FloorOf(others, store_.VnodeOf(partition));
+  if (!leaves_out_any) return floor;
+  const auto holders = ring_.HoldersOf(partition);
+  const auto left_out = static_cast<size_t>(std::ranges::count_if(holders, is_left_out));
+  const bool gives_up_holder =
+      std::ranges::any_of(holders, [this](NodeId node) { return absences_.IsGivenUp(node); });
+  horizons_.Raise(partition, floor,
+                  gives_up_holder && holders.size() - left_out >= MajorityOf(holders.size()));
+  return floor;
+}
+
+bool TombstoneCollector::IsBehindHorizon(Partition partition, NodeId owner) const {
+  const OwnerWord* const word = LastWordOf(partition, owner);
+  return horizons_.IsBehind(partition, word != nullptr ? word->received : ReceivedDots());
 }
 
 // Returns whether it is worth going on soon.
@@ -186,7 +215,9 @@ bool TombstoneCollector::CompleteIfAllIsHere(Partition partition) {
   // What the owners have told may be from before the writes that were lost here.
   if (heard == bases_.end() || store_.pages().records().losses().HasAny(partition)) return false;
   const std::vector<NodeId> others = OtherOwnersOf(partition);
-  if (!heard->second.IsAllHere(others, store_.VnodeOf(partition).received)) return false;
+  const ReceivedDots& received = store_.VnodeOf(partition).received;
+  if (!heard->second.IsAllHere(others, received) || horizons_.IsBehind(partition, received))
+    return false;
   for (const NodeId node : others)
     store_.promises().Promise(partition, heard->second.LastOf(node)->promised);
   store_.MarkComplete(partition);

@@ -1,7 +1,8 @@
 // Owners tell each other what they have received, a few partitions at a time and only where it has
 // changed since they last told; all of it when a link comes up, and sooner of partitions where
 // somebody waits for it. From that (bases.h) follow
-//   which deletions can be forgotten: those that every owner has seen (docs/versions.md: R3).
+//   which deletions can be forgotten: those that every owner has seen (docs/versions.md: R3),
+//     but for owners that are given up (absences.h).
 //     Tombstones says where they are. A walk over all records is slow as long as it finds none;
 //   whether this node's data went back in time unnoticed: when others have more of it than it made;
 //   whether a replica that rebuilds is complete: when no other owner has what is not here. So the
@@ -16,6 +17,8 @@
 
 #include "cluster/members/peers.h"
 #include "cluster/record/bases.h"
+#include "cluster/repair/absences.h"
+#include "cluster/repair/horizons.h"
 #include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
@@ -38,9 +41,15 @@ class TombstoneCollector {
   };
 
   // All outlive it.
-  TombstoneCollector(Replica& store, const Ring& ring, Peers& peers, NodeId self,
-                     const Options& options)
-      : store_(store), ring_(ring), peers_(peers), self_(self), options_(options) {}
+  TombstoneCollector(Replica& store, const Ring& ring, Peers& peers, const Absences& absences,
+                     Horizons& horizons, NodeId self, const Options& options)
+      : store_(store),
+        ring_(ring),
+        peers_(peers),
+        absences_(absences),
+        horizons_(horizons),
+        self_(self),
+        options_(options) {}
 
   struct Step {
     size_t forgotten = 0;  // records
@@ -59,8 +68,11 @@ class TombstoneCollector {
   bool Heard(NodeId from, const TellReceived& message);
   // The last of it that was told of a partition by an owner, as one; nullptr: nothing.
   const OwnerWord* LastWordOf(Partition partition, NodeId owner) const;
-  // What every owner is known to have received.
+  // What every owner that is awaited is known to have received. If others are not, this raises the
+  // partition's horizon, so it belongs to the turn's commit.
   Floor FloorOf(Partition partition);
+  // Whether the owner may hold what was deleted here and forgotten.
+  bool IsBehindHorizon(Partition partition, NodeId owner) const;
   // Ends the rebuilding of a replica that has all that the other owners told of. Returns whether
   // it did, which changes the store.
   bool CompleteIfAllIsHere(Partition partition);
@@ -76,6 +88,7 @@ class TombstoneCollector {
   };
 
   void TellNext();
+  void TendHorizon(Partition partition);
   void Tell(Partition partition, NodeId node, Messages& messages);
   void ForgetAhead(Partition partition, NodeId node);
   void TakeAhead(Partition partition);
@@ -86,6 +99,8 @@ class TombstoneCollector {
   Replica& store_;
   const Ring& ring_;
   Peers& peers_;
+  const Absences& absences_;
+  Horizons& horizons_;
   NodeId self_;
   Options options_;
   uint64_t completed_ = 0;

@@ -22,11 +22,12 @@
 namespace cartwheel::cluster {
 
 enum class Cause : uint8_t {
-  kWrite,   // this node made the change
-  kCopy,    // another node made the change, and sent a copy or delivered a hint
-  kRepair,  // read repair or a comparison brought a change that this replica had missed
-  kMove,    // the record arrived or was removed because the key's owners are changing
-  kExpired,
+  kWrite,           // this node made the change
+  kCopy,            // another node made the change, and sent a copy or delivered a hint
+  kRepair,          // read repair or a comparison brought a change that this replica had missed
+  kMove,            // the record arrived or was removed because the key's owners are changing
+  kExpired,         // every owner notes that, as it does kEvicted
+  kExpiredAtWrite,  // this node writes a key that has expired, and no node has noted that before
   kEvicted,
   // Events with the last three causes are not about a single key.
   kDatabaseFlushed,

@@ -36,7 +36,7 @@ DeltaApplier::Made DeltaApplier::MakeInRecord(StoredRecord& record, const Contai
 DeltaApplier::Made DeltaApplier::MakeInPages(LargeCollection& large, std::span<const Page> changed,
                                              const Delta& delta, std::span<const Dot> dots) {
   const auto is_cleared = [&large](Dot dot) { return large.cleared.Has(dot); };
-  if (changed.size() != 1 + delta.of_more_pages.size() || !large.drafts.empty() ||
+  if (changed.size() != 1 + delta.of_more_pages.size() || large.hides_any() ||
       pages_->IsSwept(large.store_key) || std::ranges::any_of(dots, is_cleared))
     return Made::kRefused;
   const auto delta_of = [&](size_t i) -> const Delta& {

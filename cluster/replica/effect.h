@@ -24,6 +24,13 @@ struct Decision {
   DecisionNumber number = 0;
 };
 
+// Who may change the expiry of a key without knowing of a write (docs/versions.md: R17).
+enum class Rivals : uint8_t {
+  kNone,
+  kFar,      // the owners in other regions, until the copy has come
+  kUnheard,  // owners that are cut off, for as long as that lasts
+};
+
 struct WriteOptions {
   int64_t now_ms = 0;
   // What the writer has seen of the key. The write replaces these versions, or all if nullptr.
@@ -38,6 +45,7 @@ struct WriteOptions {
   bool is_loaded = false;
   // Whether the other owners take a delta that is made in place, so that no whole copy is needed.
   bool may_be_in_place = false;
+  Rivals rivals = Rivals::kNone;
 };
 
 // What a write has done. The caller owns this struct, and reuses it for the next write.

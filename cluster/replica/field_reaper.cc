@@ -13,7 +13,11 @@ std::vector<FieldReaper::Expired> FieldReaper::Find(int64_t now_ms, size_t limit
     Expired& expired = found.emplace_back(record_.database(), std::string(record_.key()),
                                           std::vector<std::string>());
     SmallCollection(&record_.container, Type::kHash, {}).ForEach([&](const Item& field) {
-      if (IsExpired(field.expire_at, now_ms)) expired.fields.emplace_back(field.name);
+      if (!IsExpired(field.expire_at, now_ms)) return;
+      expired.fields.emplace_back(field.name);
+      const ElementCounter* const counts =
+          FindCounter(record_.container.element_counters, Type::kHash, field.name);
+      expired.has_counts |= counts != nullptr && counts->counter.IsLive();
     });
     index.PassOver(entry);
     if (!again_at_ms_) again_at_ms_ = now_ms + kAgainAfterMs;

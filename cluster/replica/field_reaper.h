@@ -23,6 +23,7 @@ class FieldReaper {
     Database database;
     std::string key;
     std::vector<std::string> fields;
+    bool has_counts = false;  // HINCRBY has counted in one of them
   };
 
   explicit FieldReaper(RecordStore& records) : records_(&records) {}

@@ -50,6 +50,11 @@ bool TakeDots(const char* at, const char* end, DotList& dots) {
   return at == end;
 }
 
+// With one dot, and what the engine takes beside an entry.
+uint64_t BytesOf(const Hint& hint) {
+  return hint.store_key.size() + 96;
+}
+
 bool Has(const DotList& dots, Dot dot) {
   return std::ranges::find(dots, dot) != dots.end();
 }
@@ -97,7 +102,9 @@ Hints::Hints(storage::Engine& engine) : engine_(&engine) {
     const Hint hint = HintIn(cursor->key(), cursor->value());
     next_revision_ = std::max(next_revision_, hint.revision + 1);
     Adjust({hint.target, hint.since_ms / kMinuteMs, true});
+    bytes_ += BytesOf(hint);
   }
+  committed_bytes_ = bytes_;
 }
 
 // ---- a turn
@@ -128,7 +135,7 @@ void Hints::Add(NodeId target, std::string_view store_key, std::span<const Dot> 
   if (!hint) {
     hint =
         Hint{.target = target, .store_key = std::string(store_key), .since_ms = now_ms, .dots = {}};
-    Count(target, now_ms, true);
+    Count(*hint, true);
   }
   // One command on a collection can bring a hundred thousand.
   for (const Dot& dot : dots.last(std::min(dots.size(), kMaxDots))) {
@@ -160,7 +167,7 @@ bool Hints::Done(const Hint& delivered) {
   if (!hint) return true;
   if (hint->revision == delivered.revision || IsPlanted(Mutation::kDropsNewerHints)) {
     engine_->Delete(Keyspace::kHints, KeyOf(delivered.target, delivered.store_key));
-    Count(delivered.target, hint->since_ms, false);
+    Count(*hint, false);
     return true;
   }
   const auto gone = std::remove_if(hint->dots.begin(), hint->dots.end(),
@@ -175,7 +182,7 @@ void Hints::Drop(NodeId target, std::string_view store_key) {
   const std::optional<Hint> hint = Read(target, store_key);
   if (!hint) return;
   engine_->Delete(Keyspace::kHints, KeyOf(target, store_key));
-  Count(target, hint->since_ms, false);
+  Count(*hint, false);
 }
 
 // Every target's is asked for, as those of former owners count too. They are few.
@@ -201,12 +208,14 @@ void Hints::Clear() {
   }
   changes_.clear();
   minutes_.clear();
+  bytes_ = 0;
 }
 
 // ---- what is counted
 
-void Hints::Count(NodeId target, int64_t since_ms, bool added) {
-  const Change change{target, since_ms / kMinuteMs, added};
+void Hints::Count(const Hint& hint, bool added) {
+  bytes_ = added ? bytes_ + BytesOf(hint) : bytes_ - std::min(bytes_, BytesOf(hint));
+  const Change change{hint.target, hint.since_ms / kMinuteMs, added};
   Adjust(change);
   changes_.push_back(change);
 }
@@ -241,6 +250,7 @@ std::map<NodeId, Hints::Waiting> Hints::waiting() const {
 }
 
 void Hints::Settle(bool committed) {
+  committed ? committed_bytes_ = bytes_ : bytes_ = committed_bytes_;
   if (!committed) {
     if (before_clear_) {
       minutes_ = *std::move(before_clear_);

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -65,6 +66,14 @@ class Hints {
 
   bool HasAnyFor(NodeId target) const { return minutes_.contains(target); }
 
+  // A target that is given up needs no hints of the records that this node owns (absences.h).
+  void SetGivenUp(NodeId target, bool is_given_up) {
+    is_given_up ? void(given_up_.insert(target)) : void(given_up_.erase(target));
+  }
+  bool IsGivenUp(NodeId target) const { return given_up_.contains(target); }
+  // What all hints take, about.
+  uint64_t bytes() const { return bytes_; }
+
   // None is owed any more. Costs nothing when none was.
   void Clear();
 
@@ -91,7 +100,7 @@ class Hints {
   std::string_view KeyOf(NodeId target, std::string_view store_key);
   std::optional<Hint> Read(NodeId target, std::string_view store_key);
   void Put(const Hint& hint);
-  void Count(NodeId target, int64_t since_ms, bool added);
+  void Count(const Hint& hint, bool added);
   void Adjust(const Change& change);
   void UndoChanges();
 
@@ -99,6 +108,9 @@ class Hints {
   std::map<NodeId, Minutes> minutes_;
   std::vector<Change> changes_;                            // of the turn
   std::optional<std::map<NodeId, Minutes>> before_clear_;  // of the turn, before changes_
+  std::set<NodeId> given_up_;
+  uint64_t bytes_ = 0;
+  uint64_t committed_bytes_ = 0;
   uint64_t next_revision_ = 1;
   std::string key_;    // scratch, reused
   std::string value_;  // scratch, reused

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "cluster/record/apply.h"
 #include "cluster/record/pages.h"
+#include "cluster/record/retraction.h"
 #include "cluster/replica/page_merger.h"
 #include "storage/mutation.h"
 
@@ -80,8 +82,11 @@ void ItemWriter::Change(StoredRecord& record, const ElementsChange& change, Hlc 
   const size_t minted_before = minted_.size();
   MakeElements(record.partition(), change, now);
   in_place_.reset();
+  const bool retracts = retracts_at_ms_ && change.type == Type::kHash && !change.dropped.empty();
+  if (retracts) RetractFields(record, change);
   if (record.packed.empty() || !ChangePacked(record, change, is_read))
     ChangeUnpacked(record, change);
+  if (retracts) in_place_.reset();
   const bool removes_others = !records_->ownership().alone &&
                               !(change.dropped.empty() && change.reset.empty()) &&
                               !OnlyPlaceOf(change) && !IsPlanted(Mutation::kSharesRemovalDots);
@@ -102,6 +107,20 @@ void ItemWriter::MakeElements(Partition partition, const ElementsChange& change,
                              .order = put.order,
                              .name = put.name,
                              .value = put.value});
+  }
+}
+
+// A field that has expired, or only gets another expiry, is not deleted by a client.
+void ItemWriter::RetractFields(StoredRecord& record, const ElementsChange& change) {
+  records_->Unpack(record);
+  DotList dropped(change.dropped.begin(), change.dropped.end());
+  std::ranges::sort(dropped);
+  std::set<std::pair<std::string_view, Hlc>> kept;
+  for (const Element& each : new_elements_) kept.emplace(each.name, each.hlc);
+  for (const Element& field : record.container.elements) {
+    if (std::ranges::binary_search(dropped, field.dot) &&
+        !IsExpired(field.expire_at, *retracts_at_ms_) && !kept.contains({field.name, field.hlc}))
+      Retract(record.container.context, field);
   }
 }
 
@@ -196,9 +215,14 @@ const StoredRecord& ItemWriter::ChangePage(LargeCollection& large, PageRange ran
   const auto counted = CountsOneItem(change)
                            ? pages_->BeforeCounting(large, page, change.type, change.added[0].name)
                            : std::nullopt;
+  if (large.eras.hides_any()) {  // no hidden count goes on
+    const ActorId self = records_->vnodes().Of(large.partition()).actor;
+    page.container.own_contiguous &=
+        !large.eras.Hides({self, page.container.context.Highest(self)});
+  }
   Change(page, change, terms.now, terms.is_read);
-  if (terms.is_late) NoteSiblings(page.container);
-  if (terms.is_late || !large.drafts.empty() || pages_->IsSwept(large.store_key)) in_place_.reset();
+  if (terms.is_late || large.eras.hides_any()) NoteSiblings(page.container);
+  if (terms.is_late || large.hides_any() || pages_->IsSwept(large.store_key)) in_place_.reset();
   if (page.packed.bytes.size() > pages_->page_bytes()) records_->Unpack(page);
   const std::vector<ItemPlace> cuts = SavePage(large, range, page, counted);
   const bool has_all_pages = delta_.pages() + 1 == touched_.size();
@@ -233,8 +257,9 @@ void ItemWriter::RemoveAll(LargeCollection& large) {
   if (records_->ownership().alone)
     return pages_->Clear(large, pages_->DotsAround(large), /*is_all=*/true);
   const PageDirectory& directory = large.directory;
-  if (!records_->ownership().Owns(partition) ||
-      std::min(directory.items(), directory.pages()) <= 2 * pages_->slice()) {
+  const uint64_t with_items =
+      large.eras.hides_any() ? directory.pages() : std::min(directory.items(), directory.pages());
+  if (!records_->ownership().Owns(partition) || with_items <= 2 * pages_->slice()) {
     RemoveIf(large, [](Dot) { return true; });
     return pages_->SetType(large, Type::kString);
   }
@@ -253,20 +278,36 @@ void ItemWriter::RemoveAll(LargeCollection& large) {
   pages_->Clear(large, received, /*is_all=*/true);
 }
 
+void ItemWriter::RemoveShown(LargeCollection& large) {
+  RemoveIf(large, [&large](Dot dot) { return !large.eras.Hides(dot); });
+  pages_->SetType(large, Type::kString);
+}
+
 void ItemWriter::RemoveIf(LargeCollection& large, const std::function<bool(Dot)>& is_chosen) {
   const auto goes = [&](Dot dot) { return is_chosen(dot) && !large.drafts.Covers(dot); };
+  const auto has_changed = [&](PageRange range) {
+    pages_->LoadToChange(large, range, page_);
+    if (page_.state != StoredRecord::State::kSound) {
+      pages_->Erase(large, range, page_);
+      return true;
+    }
+    if (!DropIf(page_.container, goes)) return false;
+    NoteDeletion(page_.container, Mint(large.partition()));
+    SavePage(large, range, page_);
+    return true;
+  };
+  if (large.eras.hides_any()) {  // the directory does not count its items
+    for (const PageDirectory::Entry* next = large.directory.From(0); next != nullptr;) {
+      const PageRange range = next->range;
+      has_changed(range);
+      next = large.directory.Behind(range);
+    }
+    return;
+  }
   for (uint64_t rank = 0; rank < large.directory.items();) {
     uint64_t within = rank;
     const PageDirectory::Entry entry = large.directory.OfRank(within);
-    pages_->LoadToChange(large, entry.range, page_);
-    if (page_.state != StoredRecord::State::kSound) {
-      pages_->Erase(large, entry.range, page_);
-    } else if (DropIf(page_.container, goes)) {
-      NoteDeletion(page_.container, Mint(large.partition()));
-      SavePage(large, entry.range, page_);
-    } else {
-      rank += entry.items;
-    }
+    if (!has_changed(entry.range)) rank += entry.items;
   }
 }
 

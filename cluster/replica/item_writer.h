@@ -19,8 +19,10 @@ class ItemWriter {
  public:
   explicit ItemWriter(PageStore& pages) : pages_(&pages), records_(&pages.records()) {}
 
-  // Before each write. `follows`: it has one copy with the last one.
-  void Begin(bool follows) {
+  // Before each write. `follows`: it has one copy with the last one. With `retracts_at_ms`, which
+  // is the present, it retracts the fields that it removes (retraction.h).
+  void Begin(bool follows, std::optional<int64_t> retracts_at_ms) {
+    retracts_at_ms_ = retracts_at_ms;
     minted_.clear();
     in_place_.reset();
     delta_.ClearPages();
@@ -48,9 +50,10 @@ class ItemWriter {
   void ChangePages(LargeCollection& large, const ElementsChange& change, const Terms& terms);
   // The draft begins at the last dot that was minted, or goes on.
   void AddToDraft(LargeCollection& large, const ElementsChange& change, Hlc now);
-  // These two leave drafts.
+  // These three leave drafts, and the last one a hidden era too.
   void RemoveIf(LargeCollection& large, const std::function<bool(Dot)>& is_chosen);
   void RemoveAll(LargeCollection& large);
+  void RemoveShown(LargeCollection& large);
 
   // Returns the pages that the write has changed. They borrow from the engine.
   std::vector<Page> Touched(const LargeCollection& large);
@@ -62,6 +65,7 @@ class ItemWriter {
  private:
   static bool IsShort(const ElementsChange& change);
   void MakeElements(Partition partition, const ElementsChange& change, Hlc now);
+  void RetractFields(StoredRecord& record, const ElementsChange& change);
   bool ChangePacked(StoredRecord& record, const ElementsChange& change, bool is_read);
   void ChangeUnpacked(StoredRecord& record, const ElementsChange& change);
   const StoredRecord& ChangePage(LargeCollection& large, PageRange range,
@@ -72,6 +76,7 @@ class ItemWriter {
   PageStore* pages_;
   RecordStore* records_;
   DotList minted_;
+  std::optional<int64_t> retracts_at_ms_;
   // DigestOfItems before the last change, if other nodes can make that change in place.
   std::optional<uint64_t> in_place_;
   std::vector<PageRange> touched_;

@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "cluster/record/container_codec.h"
+#include "cluster/record/eras.h"
 #include "cluster/record/pages.h"
+#include "cluster/record/retraction.h"
 #include "cluster/record/shown_dots.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/wire/message_codec.h"
@@ -33,7 +35,8 @@ KeyWriter::KeyWriter(PageStore& pages, ItemWriter& items, HybridClock& clock, St
 void KeyWriter::Make(const Change& change, const Before& before) {
   using Kind = Change::Kind;
   const bool follows = !effect_.dots.empty();
-  items_.Begin(follows);
+  const bool is_cut_off = options_.rivals == Rivals::kUnheard;
+  items_.Begin(follows, is_cut_off ? std::optional(options_.now_ms) : std::nullopt);
   wrote_root_ &= follows;
   is_as_read_ = before.is_as_read;
   if (change.kind() == Kind::kExpire && !before.type) return;
@@ -43,9 +46,16 @@ void KeyWriter::Make(const Change& change, const Before& before) {
     WriteDraft(change.elements());
   } else {
     const Seen* const seen = options_.seen;
+    spares_hidden_ = false;
+    const bool has_eras = is_cut_off || HasMarks(record_.container);
+    if (has_eras) FollowEra(change, before);
     const bool is_paged =
         record_.container.paging || (seen != nullptr && seen->in_pages && !is_alone());
     is_paged ? WritePaged(change, before.type) : WriteRecord(change, before.type);
+    if (has_eras && record_.container.paging) {
+      records_.Load(record_);
+      if (record_.container.paging) pages_.FollowEras(pages_.Open(record_), record_.container);
+    }
     const bool leaves_nothing =
         change.kind() == Kind::kDelete ||
         (change.kind() == Kind::kPut && IsExpired(change.expire_at(), options_.now_ms));
@@ -63,6 +73,46 @@ void KeyWriter::Make(const Change& change, const Before& before) {
   if (effect_.seen.in_pages && !minted().empty()) effect_.seen.in_pages = minted().back();
 }
 
+// Decides whether the change leaves an earlier era, and puts this actor's mark if it does.
+void KeyWriter::FollowEra(const Change& change, const Before& before) {
+  using Kind = Change::Kind;
+  const Kind kind = change.kind();
+  const bool creates =
+      !before.type && !before.is_damaged &&
+      (kind == Kind::kAdd ||
+       (kind == Kind::kElements && change.elements().draft == ElementsChange::Draft::kNone));
+  const bool replaces = kind == Kind::kPut || kind == Kind::kDelete || !before.type ||
+                        (kind == Kind::kElements && change.elements().replaces);
+  if (replaces && (options_.rivals != Rivals::kUnheard || !(creates || change.vanishes()))) return;
+  Container& container = record_.container;
+  const Eras eras(container);
+  const bool has_expired = creates && (container.HoldsCollection() || container.counter.IsLive()) &&
+                           IsExpired(GoneAt(container), options_.now_ms);
+  spares_hidden_ = eras.hides_any() || has_expired;
+  const ActorId self = records_.vnodes().Of(record_.partition()).actor;
+  if (!spares_hidden_ || (eras.hides_any() && !eras.Hides({self, kMaxDotNumber}))) return;
+  PutMark(container, Mint(), options_.now_ms);
+  is_as_read_ = false;
+  if (!container.paging) return;
+  records_.Save(record_, options_.now_ms);
+  records_.LoadToChange(record_);
+  wrote_root_ = true;
+  if (container.paging) pages_.FollowEras(pages_.Open(record_), container);
+}
+
+// Of the values that Supersede is going to remove.
+void KeyWriter::RetractAll(const Seen* seen) {
+  Container& container = record_.container;
+  const auto goes = [seen](Dot dot) { return seen == nullptr || seen->context.Covers(dot); };
+  for (const Version& version : container.versions) {
+    if (goes(version.dot)) Retract(container.context, version);
+  }
+  if (options_.rivals != Rivals::kUnheard) return;
+  for (const Element& field : container.elements) {
+    if (field.type == Type::kHash && goes(field.dot)) Retract(container.context, field);
+  }
+}
+
 // ---- the record of the key
 
 void KeyWriter::WriteRecord(const Change& change, std::optional<Type> shown) {
@@ -73,6 +123,7 @@ void KeyWriter::WriteRecord(const Change& change, std::optional<Type> shown) {
     case Change::Kind::kPut:
       if (change.bytes().size() > 4 * pages_.page_bytes() && record_.container.versions.size() == 1)
         replaced = record_.container.versions[0];
+      if (options_.rivals == Rivals::kUnheard) RetractAll(seen);
       Supersede(seen);
       PutValue(change);
       break;
@@ -86,7 +137,9 @@ void KeyWriter::WriteRecord(const Change& change, std::optional<Type> shown) {
       if (!shown) Supersede(nullptr);
       Increment(record_.container, Mint(), change.delta());
       break;
-    case Change::Kind::kDelete: return Delete();
+    case Change::Kind::kDelete:
+      if (options_.rivals != Rivals::kNone && shown && !spares_hidden_) RetractAll(seen);
+      return Delete();
     case Change::Kind::kElements: return ChangeElements(change.elements());
     case Change::Kind::kNone: return;
   }
@@ -123,7 +176,9 @@ Dot KeyWriter::Mint() {
 void KeyWriter::Supersede(const Seen* seen) {
   Container& container = record_.container;
   const bool had_items = container.HoldsCollection() && !container.paging;
-  if (seen == nullptr || IsPlanted(Mutation::kSupersedesUnseen)) {
+  if (spares_hidden_) {
+    DiscardShown(container, seen);
+  } else if (seen == nullptr || IsPlanted(Mutation::kSupersedesUnseen)) {
     DiscardAll(container);
   } else {
     Discard(container, *seen);
@@ -151,7 +206,8 @@ void KeyWriter::MoveExpiryOfWinner(ExpireAt expire_at) {
   if (HasSiblingsThatUnite(container, options_.now_ms)) return MoveExpiryOfAll(expire_at);
   const Dot dot = Mint();
   Version moved;
-  if (const Version* winner = Winner(container, options_.now_ms); winner != nullptr) {
+  const int64_t now_ms = std::max(options_.now_ms, Eras(container).expired_at() + 1);
+  if (const Version* winner = Winner(container, now_ms); winner != nullptr) {
     moved = *winner;
     container.versions.erase(container.versions.begin() + (winner - container.versions.data()));
   } else {  // only increments made this key, so store a "0" to carry the expiry
@@ -180,7 +236,11 @@ void KeyWriter::MoveExpiryOfAll(ExpireAt expire_at) {
 // an element too ("never expires"), so that it wins over a concurrent EXPIRE.
 void KeyWriter::MoveExpiryOfCollection(ExpireAt expire_at) {
   Container& container = record_.container;
-  EraseElements(container.elements, [](const Element& each) { return each.type == Type::kExpiry; });
+  const Eras eras(container);
+  EraseElements(container.elements, [&](const Element& each) {
+    return each.type == Type::kExpiry &&
+           !(eras.hides_any() && (IsMark(each) || eras.Hides(each.dot)));
+  });
   const Dot dot = Mint();
   if (expire_at == kNoExpiry && is_alone()) return NoteDeletion(container, dot);
   const ItemOrder order =
@@ -200,7 +260,7 @@ void KeyWriter::ChangeElements(const ElementsChange& change) {
   items_.Change(record_, change, TimeOfWrite(), is_as_read_);
   if (change.expire_at != kNoExpiry) MoveExpiryOfCollection(change.expire_at);
   // Items that arrived after the writer's read may now have siblings.
-  if (seen != nullptr) NoteSiblings(container);
+  if (seen != nullptr || spares_hidden_) NoteSiblings(container);
   if (pages_.NeedsPages(record_)) {
     items_.Split(record_);
     return CopyPaged(nullptr);
@@ -233,9 +293,12 @@ void KeyWriter::WritePaged(const Change& change, std::optional<Type> shown) {
   const bool replaces =
       items != nullptr ? items->replaces
                        : change.kind() == Kind::kPut || change.kind() == Kind::kDelete || !shown;
-  if (replaces && record_.container.paging && record_.container.paging->type != Type::kString) {
+  if (replaces && record_.container.paging &&
+      (record_.container.paging->type != Type::kString || HasMarks(record_.container))) {
     LargeCollection& all = pages_.Open(record_);
-    if (seen == nullptr || seen->in_pages) {
+    if (spares_hidden_) {
+      items_.RemoveShown(all);
+    } else if (seen == nullptr || seen->in_pages) {
       items_.RemoveAll(all);
     } else {
       items_.RemoveIf(all, [seen](Dot dot) { return seen->context.Covers(dot); });
@@ -325,7 +388,7 @@ void KeyWriter::CopyPaged(const ElementsChange* change) {
 }
 
 void KeyWriter::MakeDelta(Container copy, const ElementsChange& change) {
-  if (change.replaces || effect_.copy.size() < pages_.page_bytes() / 8) return;
+  if (change.replaces || spares_hidden_ || effect_.copy.size() < pages_.page_bytes() / 8) return;
   KeepChanged(copy.paging ? copy.paging->pages[0].container : copy, change, minted().front());
   AppendDelta(copy,
               {.digest = DigestOfCopy(effect_.copy),

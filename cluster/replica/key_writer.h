@@ -27,6 +27,8 @@ class KeyWriter {
   void Make(const Change& change, const Before& before);
 
  private:
+  void FollowEra(const Change& change, const Before& before);
+  void RetractAll(const Seen* seen);
   void WriteRecord(const Change& change, std::optional<Type> shown);
   void Delete();
   void Supersede(const Seen* seen);
@@ -61,7 +63,8 @@ class KeyWriter {
   const WriteOptions& options_;
   Effect& effect_;
   bool is_as_read_ = false;
-  bool wrote_root_ = false;  // if so, the copy for other nodes must include the root
+  bool spares_hidden_ = false;  // the change leaves the key's earlier era (eras.h)
+  bool wrote_root_ = false;     // if so, the copy for other nodes must include the root
 };
 
 }  // namespace cartwheel::cluster

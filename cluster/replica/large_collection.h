@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster/base/node_id.h"
+#include "cluster/record/eras.h"
 #include "cluster/record/order_index.h"
 #include "cluster/record/received_dots.h"
 #include "cluster/replica/page_directory.h"
@@ -36,6 +37,7 @@ struct LargeCollection {
   Type type = Type::kString;
   ReceivedDots cleared;
   Context drafts;
+  Eras eras;
   Context strays;
 
   Survey order_survey;
@@ -46,6 +48,8 @@ struct LargeCollection {
 
   Partition partition() const { return PartitionOf(SlotIn(store_key)); }
   KeyRef ref() const;
+  // Whether pages may hold items that commands are not shown.
+  bool hides_any() const { return !drafts.empty() || eras.hides_any(); }
   // Returns the draft that the actor has begun last, or nullopt if it has none.
   std::optional<Context::Interval> DraftOf(ActorId actor) const;
   // Takes the dots of drafts out of those that a deletion is going to clear.

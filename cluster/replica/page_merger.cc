@@ -92,6 +92,7 @@ void PageMerger::MergeRoot(StoredRecord& root, Container theirs) {
   if (is_doubted || both == root.container) return;
   root.container = std::move(both);
   records_.Save(root, now_ms_);
+  pages_.FollowEras(*large_, root.container);
   merged_.changed = true;
 }
 
@@ -186,6 +187,7 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
     if (!theirs.IsDeleted()) merged_.finer.push_back(range);
   }
   theirs.own_contiguous &= is_own_;
+  const uint64_t their_live = rule_ == Rule::kRemoves ? DigestOfLive(theirs) : 0;
   DropCleared(theirs, large_->cleared);
   const bool is_lost = IsLost(theirs, here);
   merged_.was_lost |= is_lost;
@@ -196,9 +198,11 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
                         IsAllReceived(theirs.context, received());
   if (is_known && (!is_lost || rule_ != Rule::kRemoves)) {
     merged_.may_differ |= is_lost;
+    merged_.was_lost |= their_live != 0;
     return true;
   }
   Container both = Sync(here, theirs);
+  merged_.was_lost |= rule_ == Rule::kRemoves && DigestOfLive(both) != their_live;
   if (exists && both == here) return true;
   // Only this replica may know how much of a count was cleared.
   const bool has_cleared_counts =

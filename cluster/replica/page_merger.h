@@ -25,7 +25,7 @@ class PageMerger {
   };
   struct Merged {
     bool changed = false;
-    bool was_lost = false;          // there was such an item
+    bool was_lost = false;  // there was such an item, or with kRemoves any that is gone here
     bool is_cut_otherwise = false;  // than at the other replica
     bool may_differ = false;        // in a way that no copy will tell
     std::vector<PageRange> finer;   // pages here that the other replica has to be sent

@@ -94,6 +94,7 @@ LargeCollection& PageStore::Open(const StoredRecord& root, bool is_new) {
   large.type = root.container.paging->type;
   large.cleared = DecodeCleared(root.container.paging->cleared);
   large.drafts = DecodeDrafts(root.container.paging->cleared);
+  large.eras = Eras(root.container);
   large.strays = root.container.paging->strays;
   const bool is_stored = large.directory.Load(records_.engine(), large.store_key, large.stamp);
   if (is_new) {
@@ -170,7 +171,17 @@ LargeCollection* PageStore::FollowRoot(const StoredRecord& record) {
   large.drafts = DecodeDrafts(paging->cleared);
   large.strays = paging->strays;
   NoteChange(large);
+  FollowEras(large, record.container);
   return &large;
+}
+
+void PageStore::FollowEras(LargeCollection& large, const Container& root) {
+  Eras eras(root);
+  if (eras == large.eras) return;
+  large.eras = std::move(eras);
+  DropSurveys(large);
+  NoteChange(large);
+  BeginSweep(large.store_key);
 }
 
 void PageStore::Drop(LargeCollection& large) {
@@ -198,6 +209,7 @@ void PageStore::EraseRecord(StoredRecord& record) {
     record.container.clear();
     record.container.paging = std::move(paging);
     records_.Save(record, 0);
+    FollowEras(large, record.container);
   }
 }
 
@@ -226,7 +238,7 @@ void PageStore::Load(const LargeCollection& large, PageRange range, StoredRecord
 
 void PageStore::LoadShown(const LargeCollection& large, PageRange range, StoredRecord& page) {
   Load(large, range, page);
-  HideDrafts(large, page);
+  Hide(large, page);
 }
 
 void PageStore::LoadToChange(const LargeCollection& large, PageRange range, StoredRecord& page,
@@ -254,7 +266,7 @@ void PageStore::PrepareToChange(const LargeCollection& large, PageRange range, S
                                 bool leaves_packed) {
   const bool is_swept = IsSwept(large.store_key);
   const bool has_digest = large.digest_survey.state != Survey::State::kUnwanted;
-  if (!leaves_packed || is_swept || has_digest || !large.drafts.empty()) records_.Unpack(page);
+  if (!leaves_packed || is_swept || has_digest || large.hides_any()) records_.Unpack(page);
   const bool may_know_live = !page.packed.empty() && !records_.ownership().alone;
   records_.PrepareToChange(page, may_know_live ? large.directory.At(range.first).live : 0);
   if (is_swept) DropCleared(page.container, large.cleared);
@@ -293,7 +305,7 @@ std::optional<PageStore::Counted> PageStore::BeforeCounting(const LargeCollectio
                                                             std::string_view name) {
   records_.Unpack(page);
   if (page.state != StoredRecord::State::kSound || page.container.has_siblings ||
-      !large.drafts.empty() || IsSwept(large.store_key) ||
+      large.hides_any() || IsSwept(large.store_key) ||
       large.digest_survey.state != Survey::State::kUnwanted)
     return std::nullopt;
   return Counted{type, name, ShownOrderOf(page.container, type, name)};
@@ -344,9 +356,9 @@ void PageStore::Follow(LargeCollection& large, PageRange range, const StoredReco
   const bool has_digest = large.digest_survey.Follows(range);
   if (!has_order && !has_digest) return;
   LoadShown(large, range, other_);
-  std::optional<StoredRecord> without_drafts;
-  if (!large.drafts.empty()) HideDrafts(large, without_drafts.emplace(page));
-  const StoredRecord& shown = without_drafts ? *without_drafts : page;
+  std::optional<StoredRecord> without_hidden;
+  if (large.hides_any()) Hide(large, without_hidden.emplace(page));
+  const StoredRecord& shown = without_hidden ? *without_hidden : page;
   if (has_order) Reindex(other_, shown, large.order);
   if (!has_digest) return;
   records_.Unpack(other_);
@@ -552,17 +564,18 @@ void PageStore::ForgetDrafted(const std::string& store_key) {
   drafted_.erase(store_key);
 }
 
-void PageStore::HideDrafts(const LargeCollection& large, StoredRecord& page) {
-  if (large.drafts.empty() || IsPlanted(Mutation::kShowsDrafts)) return;
+void PageStore::Hide(const LargeCollection& large, StoredRecord& page) {
+  if (!large.hides_any() || IsPlanted(Mutation::kShowsDrafts)) return;
   records_.Unpack(page);
-  DropIf(page.container, [&large](Dot dot) { return large.drafts.Covers(dot); });
+  DropIf(page.container,
+         [&large](Dot dot) { return large.drafts.Covers(dot) || large.eras.Hides(dot); });
 }
 
 uint32_t PageStore::CountShown(const LargeCollection& large, PageRange range,
                                const StoredRecord& page) {
-  if (large.drafts.empty()) return ItemsIn(page, TypeOfPage(range));
+  if (!large.hides_any()) return ItemsIn(page, TypeOfPage(range));
   StoredRecord shown = page;
-  HideDrafts(large, shown);
+  Hide(large, shown);
   return ItemsIn(shown, TypeOfPage(range));
 }
 

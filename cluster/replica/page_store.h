@@ -6,7 +6,8 @@
 // A collection is deleted by a note in its root: these dots are cleared. A sweep then removes their
 // items in slices, also after a restart. Until it ends, the directory's counts are of no use.
 //
-// A root also names drafts: items that are stored, but neither shown nor counted.
+// A root also names drafts and a hidden era: items that are stored, but neither shown nor
+// counted.
 //
 //   "sweep" store key of the root  (in the keyspace kMeta, without a value)
 //   "draft" store key of the root  (the same, on a node without peers)
@@ -71,6 +72,8 @@ class PageStore {
   // An undo has saved or erased the key's record. Returns the collection as that record has it, or
   // nullptr if the record is no root.
   LargeCollection* FollowRoot(const StoredRecord& record);
+  // The root has changed. If it hides other items than before, a sweep counts them anew.
+  void FollowEras(LargeCollection& large, const Container& root);
   // Erases a record of any kind that was loaded to be changed. A root with pages is only emptied.
   void EraseRecord(StoredRecord& record);
   // Forgets all about a database, or about all, whose records were erased.
@@ -80,7 +83,7 @@ class PageStore {
 
   // Leaves the items packed where it can.
   void Load(const LargeCollection& large, PageRange range, StoredRecord& page);
-  // The same without the drafts: what commands see.
+  // The same without what is hidden: what commands see.
   void LoadShown(const LargeCollection& large, PageRange range, StoredRecord& page);
   void LoadToChange(const LargeCollection& large, PageRange range, StoredRecord& page,
                     bool leaves_packed = false);
@@ -161,7 +164,7 @@ class PageStore {
   void SweepPage(LargeCollection& large, PageRange range);
   void SaveCleared(LargeCollection& large);
   void BeginSweep(const std::string& store_key);
-  void HideDrafts(const LargeCollection& large, StoredRecord& page);
+  void Hide(const LargeCollection& large, StoredRecord& page);
   uint32_t CountShown(const LargeCollection& large, PageRange range, const StoredRecord& page);
   std::set<std::string> LoadMarked(std::string_view prefix);
   void LoadMarks();

@@ -2,9 +2,20 @@
 
 #include <algorithm>
 
+#include "storage/checksum.h"
+
 namespace cartwheel::cluster {
+namespace {
+
+uint64_t IdOfExpiry(const KeyRef& ref, ExpireAt expire_at) {
+  return storage::ChecksumOf(ref.key,
+                             static_cast<uint64_t>(expire_at) * kMaxDatabases + ref.database);
+}
+
+}  // namespace
 
 std::vector<Reaper::Reaped> Reaper::Reap(int64_t now_ms, size_t limit) {
+  if (!started_ms_) started_ms_ = now_ms;
   std::vector<Reaped> reaped;
   if (!is_active_) return reaped;
   ExpiryIndex& expiries = records_->expiries();
@@ -17,7 +28,8 @@ std::vector<Reaper::Reaped> Reaper::Reap(int64_t now_ms, size_t limit) {
     if (!records_->ownership().alone) expiries.PassOver(entry);
   }
   if (entries.size() < limit && again_at_ms_ && now_ms >= *again_at_ms_) {
-    again_at_ms_.reset();
+    kept_before_ = std::exchange(kept_, {});
+    again_at_ms_ = kept_before_.ids.empty() ? std::nullopt : std::optional(now_ms + kAgainAfterMs);
     expiries.LookAgainFrom(0);
   }
   return reaped;
@@ -33,14 +45,31 @@ bool Reaper::Take(int64_t now_ms) {
     return true;
   }
   if (record_.container.HoldsCollection() || record_.container.counter.IsLive()) {
-    expired_collections_.push_back(
-        {record_.database(), std::string(record_.key()), record_.gone_at});
+    const uint64_t in_pages =
+        record_.container.paging ? pages_->Open(record_).directory.bytes() : 0;
+    expired_collections_.push_back({record_.database(), std::string(record_.key()), record_.gone_at,
+                                    record_.bytes + in_pages});
     if (!again_at_ms_) again_at_ms_ = now_ms + kAgainAfterMs;
     return false;
   }
   DiscardAll(record_.container);
   records_->Save(record_, now_ms);
   return true;
+}
+
+void Reaper::Keep(const ExpiredCollection& expired) {
+  const KeyRef ref{expired.database, expired.key};
+  if (!HasTold(ref, expired.expire_at)) records_->feed().Note(ref, Cause::kExpired);
+  // Its entry in the expiry index counts too.
+  if (kept_.ids.insert(IdOfExpiry(ref, expired.expire_at)).second)
+    kept_.bytes += expired.bytes + expired.key.size() + 2 * kEntryOverhead;
+}
+
+bool Reaper::HasTold(const KeyRef& ref, ExpireAt expire_at) const {
+  if (!records_->ownership().alone && expire_at < started_ms_) return true;
+  if (kept_.ids.empty() && kept_before_.ids.empty()) return false;
+  const uint64_t id = IdOfExpiry(ref, expire_at);
+  return kept_.ids.contains(id) || kept_before_.ids.contains(id);
 }
 
 uint64_t Reaper::CountExpired(Database database, int64_t now_ms) {

@@ -1,6 +1,8 @@
 // Removes the records that have expired, which nobody asks for.
 #pragma once
 
+#include <algorithm>
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -38,11 +40,17 @@ class Reaper {
     Database database;
     std::string key;
     ExpireAt expire_at;
+    uint64_t bytes;
   };
   static constexpr int64_t kAgainAfterMs = 10'000;
   std::vector<ExpiredCollection> TakeExpiredCollections() {
     return std::exchange(expired_collections_, {});
   }
+  // No write deletes the collection for now, since an owner is absent. The feed tells of its expiry
+  // all the same, and only once. Other owners have told of what expired before this node started.
+  void Keep(const ExpiredCollection& expired);
+  bool HasTold(const KeyRef& ref, ExpireAt expire_at) const;
+  uint64_t kept_bytes() const { return std::max(kept_.bytes, kept_before_.bytes); }
   // Returns how many keys of the database have expired and are still stored. It looks at the first
   // kMostCounted of all databases.
   static constexpr size_t kMostCounted = 1000;
@@ -56,14 +64,22 @@ class Reaper {
   void OnCommit() { GiveBackLarge(record_.store_key); }
 
  private:
+  struct Kept {
+    boost::unordered_flat_set<uint64_t> ids;  // of key and expiry
+    uint64_t bytes = 0;
+  };
+
   bool Take(int64_t now_ms);
 
   RecordStore* records_;
   PageStore* pages_;
   bool is_active_ = true;
+  std::optional<int64_t> started_ms_;
   std::vector<ExpiredCollection> expired_collections_;
   std::optional<int64_t> again_at_ms_;  // while a collection is passed over
-  StoredRecord record_;                 // scratch, reused: the record at hand
+  Kept kept_;                           // since the collections were last named again
+  Kept kept_before_;
+  StoredRecord record_;  // scratch, reused: the record at hand
 };
 
 }  // namespace cartwheel::cluster

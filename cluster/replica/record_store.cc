@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/record/eras.h"
 #include "cluster/record/hlc.h"
 #include "cluster/record/record_checksum.h"
 #include "cluster/record/shown_value.h"
@@ -80,6 +81,7 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
   record.digest = 0;
   record.base.reset();
   record.items_bytes_before = 0;
+  record.is_tombstone = false;
   record.gone_at = record.fields_due = kNoExpiry;
   if (!stored) {
     record.state = StoredRecord::State::kAbsent;
@@ -102,7 +104,8 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
   }
   if (!stored->is_sound) engine_->NoteSound(Keyspace::kData, record.store_key);
   record.state = StoredRecord::State::kSound;
-  record.counted = !record.is_page() && (!record.packed.empty() || !record.container.IsDeleted());
+  record.is_tombstone = record.packed.empty() && record.container.IsDeleted();
+  record.counted = !record.is_page() && !record.is_tombstone;
   record.gone_at = record.packed.empty() ? GoneAt(record.container) : record.packed.expire_at;
   record.fields_due = FieldsDueOf(record);
 }
@@ -195,11 +198,18 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   losses_.OnReplaced(partition, record.store_key);
   const size_t bytes = record.store_key.size() + bytes_.size();
 
-  volume_ += static_cast<int64_t>(bytes) - static_cast<int64_t>(record.bytes);
+  CountBytes(partition, record.bytes, record.is_tombstone, -1);
+  CountBytes(partition, bytes, !is_live, 1);
   counts_due_ |= !is_live;
   if (counted && !record.counted) ++CountsToChange(record.database()).keys;
   if (!counted && record.counted) Decrement(CountsToChange(record.database()).keys);
   return bytes;
+}
+
+void RecordStore::CountBytes(Partition partition, size_t bytes, bool is_tombstone, int64_t sign) {
+  volume_.all += sign * static_cast<int64_t>(bytes);
+  if (bytes != 0 && (is_tombstone || !ownership_.Owns(partition)))
+    volume_.for_others += sign * static_cast<int64_t>(bytes + kEntryOverhead);
 }
 
 // Of `bytes_`. To find what has changed costs more than to log a short record. A string is mostly
@@ -243,14 +253,14 @@ void RecordStore::Erase(const StoredRecord& record) {
   MoveFieldsDue(record, kNoExpiry);
   engine_->Delete(Keyspace::kData, record.store_key);
   losses_.OnReplaced(record.partition(), record.store_key);
-  volume_ -= static_cast<int64_t>(record.bytes);
+  CountBytes(record.partition(), record.bytes, record.is_tombstone, -1);
   if (record.counted) Decrement(CountsToChange(record.database()).keys);
 }
 
 void RecordStore::EraseContext(std::string_view store_key, size_t bytes) {
   open_keys_.BeforeChange(*engine_, store_key);
   engine_->Delete(Keyspace::kData, store_key);
-  volume_ -= static_cast<int64_t>(bytes);
+  CountBytes(PartitionOf(SlotIn(store_key)), bytes, /*is_tombstone=*/true, -1);
 }
 
 void RecordStore::NoteChange(const StoredRecord& record, RecordDigest after) {
@@ -295,8 +305,9 @@ int64_t RecordStore::ExpiredForAll(int64_t now_ms) const {
 void RecordStore::DropExpired(Container& container, int64_t now_ms) const {
   if (ownership_.alone || container.HoldsCollection()) return;
   // An expiry without items would become that of the key's next collection (docs/versions.md: R12).
-  container.elements.clear();
-  if (container.counter.IsLive()) return;
+  const bool counts = container.counter.IsLive();
+  EraseElements(container.elements, [&](const Element& each) { return !counts || !IsMark(each); });
+  if (counts) return;
   if (IsExpired(GoneAt(container), ExpiredForAll(now_ms))) container.versions.clear();
 }
 
@@ -339,7 +350,7 @@ void RecordStore::EraseAll() {
   trees_.DropAll();
   counts_ = {};
   counts_touched_ = true;
-  volume_ = 0;
+  volume_ = {};
 }
 
 // ---- the commit

@@ -38,6 +38,9 @@ inline void GiveBackLarge(std::string& scratch) {
   if (scratch.capacity() > kKept) std::string().swap(scratch);
 }
 
+// About what an engine takes for an entry, beside its key and value.
+inline constexpr size_t kEntryOverhead = 48;
+
 // A key or a page, and what is stored of it. To change a record, load it, change its container, and
 // save it.
 struct StoredRecord {
@@ -52,10 +55,11 @@ struct StoredRecord {
 
   // The record as it was loaded:
   State state = State::kAbsent;
-  ContainerFault fault{};        // of kDamaged
-  bool counted = false;          // it is one of its database's keys: no page, nor a context alone
-  size_t bytes = 0;              // of store key and record
-  ExpireAt gone_at = kNoExpiry;  // the time in its entry of the expiry index
+  ContainerFault fault{};  // of kDamaged
+  bool counted = false;    // it is one of its database's keys: no page, nor a context alone
+  bool is_tombstone = false;
+  size_t bytes = 0;                 // of store key and record
+  ExpireAt gone_at = kNoExpiry;     // the time in its entry of the expiry index
   ExpireAt fields_due = kNoExpiry;  // the same of the index of fields
   RecordDigest digest = 0;          // if it was loaded to be changed, and its partition has a tree
 
@@ -158,7 +162,10 @@ class RecordStore {
   const DatabaseCounts& counts() const { return counts_; }
   // What keys and records take more than at the start, about: deletions of whole databases are left
   // out. May be below 0.
-  int64_t volume() const { return volume_; }
+  int64_t volume() const { return volume_.all; }
+  // The same of tombstones, and of records that this node does not own, with what the engine takes
+  // beside them.
+  int64_t bytes_for_others() const { return volume_.for_others; }
   Vnodes& vnodes() { return vnodes_; }
   const Vnodes& vnodes() const { return vnodes_; }
   const ActorTable& ActorsOf(Partition partition) { return vnodes_.ActorsOf(partition); }
@@ -179,6 +186,12 @@ class RecordStore {
   void Settle(bool committed);
 
  private:
+  struct Volume {
+    int64_t all = 0;
+    int64_t for_others = 0;
+  };
+
+  void CountBytes(Partition partition, size_t bytes, bool is_tombstone, int64_t sign);
   Counts& CountsToChange(Database database) {
     counts_touched_ = true;
     return counts_[database];
@@ -212,8 +225,8 @@ class RecordStore {
   bool counts_due_ = false;
   int64_t clock_lag_ms_ = 0;
 
-  int64_t volume_ = 0;
-  int64_t committed_volume_ = 0;
+  Volume volume_;
+  Volume committed_volume_;
   std::string bytes_;  // scratch, reused, as the next
   std::string edited_;
 };

@@ -230,8 +230,9 @@ void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const Wr
       out.replaced = buffer.siblings;
     const bool is_unseen =
         kind == Kind::kExpire || (kind == Kind::kElements && change.elements().is_unseen());
-    if (IsExpired(record.gone_at, options.now_ms) && record.counted && !is_unseen)
-      records_->feed().Note(ref, Cause::kExpired);  // the Reaper has not come to it yet
+    if (IsExpired(record.gone_at, options.now_ms) && record.counted && !is_unseen &&
+        !reaper_.HasTold(ref, record.gone_at))
+      records_->feed().Note(ref, Cause::kExpiredAtWrite);
     if (kind != Kind::kDelete) evictor_.NoteWrite(record, options.now_ms);
     writer.Make(change, {.type = shown && *shown ? std::optional((*shown)->type) : std::nullopt,
                          .is_damaged = !shown,
@@ -385,8 +386,7 @@ bool Replica::RotateIfBehind(Partition partition, const ReceivedDots& received) 
   const uint64_t highest = actor == ActorId{} ? 0 : received.HighestOf(actor);
   if (highest == 0 || !vnodes().IsBehind(partition, Dot{actor, highest})) return false;
   if (received.IsClosed(actor)) {  // for an actor that is no longer in use (actor_retirement.h)
-    vnodes().Rotate(partition);
-    records_->NoteEarlierRecords(partition);
+    Rebuild(partition);
   } else {
     records_->RotateAll();
   }
@@ -678,6 +678,7 @@ std::expected<Replica::Reconciled, Refusal> Replica::MergePaged(const Container&
   }
   return Reconciled{.changed = merged->changed,
                     .restored = merged->was_lost && rule == Rule::kRestores,
+                    .removed = merged->was_lost && rule == Rule::kRemoves,
                     .equal = !merged->is_cut_otherwise};
 }
 
@@ -745,17 +746,19 @@ std::expected<Replica::Reconciled, Refusal> Replica::Reconcile(const KeyRef& ref
   const bool is_known = merged.IsDeleted() && IsAllReceived(merged.context, received);
   const bool nothing_new =
       exists ? merged == here && !is_damaged : is_known && !(removes && is_lost);
-  if (nothing_new) return Reconciled{};
+  const bool removed = removes && DigestOfLive(merged) != DigestOfLive(theirs);
+  if (nothing_new) return Reconciled{.removed = removed};
   NoteMerged(merged, {}, Cause::kRepair);
   loaded_.record.container = std::move(merged);
   records_->Save(loaded_.record, now_ms);
-  return Reconciled{.changed = true, .restored = is_lost && !removes};
+  return Reconciled{.changed = true, .restored = is_lost && !removes, .removed = removed};
 }
 
 // ---- hints
 
 bool Replica::AddHint(NodeId target, const KeyRef& ref, std::span<const Dot> dots, int64_t now_ms,
                       const Container* copy) {
+  if (hints_->IsGivenUp(target) && Owns(ref)) return true;
   std::string store_key;
   EncodeStoreKey(ref, store_key);
   const auto stored = engine().Get(storage::Keyspace::kData, store_key);

@@ -180,6 +180,7 @@ class Replica {
   PartitionReader& reader() { return reader_; }
   // As RecordStore's.
   int64_t volume() const { return records_->volume(); }
+  int64_t bytes_for_others() const { return records_->bytes_for_others(); }
   void SetClockLag(int64_t lag_ms) { records_->SetClockLag(lag_ms); }
 
   const Counts& counts(Database database) const { return records_->counts()[database]; }
@@ -258,6 +259,11 @@ class Replica {
   // Another node knows of that run of this one. If the data here are of an earlier time, all
   // partitions go on as other incarnations, which rebuild. True: so it is.
   bool RotateIfPast(const Run& told);
+  // The replica goes on under a new actor and rebuilds. Other owners judge the records that it has.
+  void Rebuild(Partition partition) {
+    vnodes().Rotate(partition);
+    records_->NoteEarlierRecords(partition);
+  }
   // It is no owner's, and keeps no records: from here on it would write as another actor.
   void Renew(Partition partition) { records_->vnodes().Renew(partition); }
   // It has compared all it has with enough other owners.
@@ -344,7 +350,8 @@ class Replica {
   struct Reconciled {
     bool changed = false;
     bool restored = false;
-    bool equal = true;  // false: the two have to compare again
+    bool removed = false;  // under kWasRemoved: the other has yet to learn of a removal
+    bool equal = true;     // false: the two have to compare again
   };
   std::expected<Reconciled, Refusal> Reconcile(const KeyRef& ref, const Container& theirs,
                                                std::span<const Dot> dots, Gone gone, int64_t now_ms,

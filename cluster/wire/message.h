@@ -450,17 +450,16 @@ struct UnknownMessage {
   bool operator==(const UnknownMessage&) const = default;
 };
 
-using Message =
-    std::variant<Hello, Replicate, ReplicateReply, Read, ReadReply, Forward, ForwardReply, Ping,
-                 Pong, TellReceived, ListKeys, KeyList, Published, MemberNews, RegisterTalk,
-                 JoinTalk, Proof, SwimTalk, AskReceived, ReceivedReply, Fetch, Fetched, AskWord,
-                 AskTree, TreeReply, AskKeys, KeysReply, Swap, Swapped, AskRoots, RootsReply,
-                 EvictRequest, Evict, Used, SameRoots, OtherRoots, AskDigests, Digests, AskFormer,
-                 FormerReply, RebuildingReplicas, Clocks, Together, AskScript, TellScript,
-                 ForgetScripts, TellLibrary, AwaitKey, KeyReady, AskNews, TellNews, AskPromise,
-                 TellPromise, Stored, TellUsers, Started, Stopping, Released, TellAudience,
-                 AudienceKnown, Monitored, SlowCall, SpanningScript, KeysChanged, TellOption,
-                 LongScript, KillScript, ReportTalk, TeamTalk, Standing, UnknownMessage>;
+using Message = std::variant<
+    Hello, Replicate, ReplicateReply, Read, ReadReply, Forward, ForwardReply, Ping, Pong,
+    TellReceived, ListKeys, KeyList, Published, MemberNews, RegisterTalk, JoinTalk, Proof, SwimTalk,
+    AskReceived, ReceivedReply, Fetch, Fetched, AskWord, AskTree, TreeReply, AskKeys, KeysReply,
+    Swap, Swapped, AskRoots, RootsReply, EvictRequest, Evict, Used, SameRoots, OtherRoots,
+    AskDigests, Digests, AskFormer, FormerReply, RebuildingReplicas, Clocks, Together, AskScript,
+    TellScript, ForgetScripts, TellLibrary, AwaitKey, KeyReady, AskNews, TellNews, AskPromise,
+    TellPromise, Stored, TellUsers, Started, Stopping, Released, TellAudience, AudienceKnown,
+    Monitored, SlowCall, SpanningScript, KeysChanged, TellOption, LongScript, KillScript,
+    ReportTalk, TeamTalk, Standing, TellHorizons, UnknownMessage>;
 
 template <typename M, typename... Some>
 inline constexpr bool kIsAmong = (std::is_same_v<M, Some> || ...);

@@ -566,6 +566,7 @@ void Take(MessageType type, uint8_t raw_type, FieldsIn& in, Message& out) {
     case MessageType::kReportTalk: out.emplace<ReportTalk>(ReportTalk{in.Bytes()}); return;
     case MessageType::kTeamTalk: out.emplace<TeamTalk>(TeamTalk{in.Flag(), in.Bytes()}); return;
     case MessageType::kStanding: out.emplace<Standing>(TakeStanding(in)); return;
+    case MessageType::kTellHorizons: out.emplace<TellHorizons>(TakeTellHorizons(in)); return;
     case MessageType::kKeyReady:
       out.emplace<KeyReady>(KeyReady{.wait = in.U64(), .ref = in.Key()});
       return;

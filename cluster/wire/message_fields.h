@@ -90,6 +90,7 @@ enum class MessageType : uint8_t {
   kReportTalk = 79,
   kTeamTalk = 80,
   kStanding = 81,
+  kTellHorizons = 82,
 };
 // For people.
 std::string_view NameOf(MessageType type);
@@ -375,6 +376,7 @@ TellNews TakeTellNews(MessageReader& in);
 AskPromise TakeAskPromise(MessageReader& in);
 TellPromise TakeTellPromise(MessageReader& in);
 Standing TakeStanding(MessageReader& in);
+TellHorizons TakeTellHorizons(MessageReader& in);
 Stored TakeStored(MessageReader& in);
 
 // hello.cc

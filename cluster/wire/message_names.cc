@@ -75,6 +75,7 @@ std::string_view NameOf(MessageType type) {
     case MessageType::kReportTalk: return "ReportTalk";
     case MessageType::kTeamTalk: return "TeamTalk";
     case MessageType::kStanding: return "Standing";
+    case MessageType::kTellHorizons: return "TellHorizons";
   }
   return "unknown message";
 }

@@ -114,4 +114,22 @@ Standing TakeStanding(MessageReader& in) {
   return message;
 }
 
+bool AppendFrame(const TellHorizons& message, std::string& out) {
+  MessageWriter writer(out);
+  writer.Varint(message.partitions.size());
+  for (const auto& [partition, horizon] : message.partitions)
+    writer.Little<2>(partition).Value(horizon.of_any).Value(horizon.of_majority);
+  return writer.End(MessageType::kTellHorizons);
+}
+
+TellHorizons TakeTellHorizons(MessageReader& in) {
+  TellHorizons message;
+  for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
+    const Partition partition = in.TakePartition();
+    in.Require(message.partitions.empty() || message.partitions.back().partition < partition);
+    message.partitions.push_back({partition, {in.Received(), in.Received()}});
+  }
+  return message;
+}
+
 }  // namespace cartwheel::cluster

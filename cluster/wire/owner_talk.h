@@ -11,6 +11,7 @@
 //   TeamTalk     80  u8 is last, bytes
 //   Standing     81  varint sequence; three times: varint number, of each: u64 node; varint
 //                    number, of each: u16 partition
+//   TellHorizons 82  varint number, of each: u16 partition, received of any, received of a majority
 #pragma once
 
 #include <cstdint>
@@ -22,6 +23,7 @@
 #include "cluster/base/node_id.h"
 #include "cluster/base/refusal.h"
 #include "cluster/base/slot.h"
+#include "cluster/record/horizon.h"
 #include "cluster/record/received_dots.h"
 #include "cluster/record/term.h"
 
@@ -105,7 +107,22 @@ struct Standing {
   bool operator==(const Standing&) const = default;
 };
 
+// The sender keeps no hints and tombstones within these horizons (repair/horizons.h).
+struct TellHorizons {
+  struct OfPartition {
+    Partition partition = 0;
+    Horizon horizon{};
+
+    bool operator==(const OfPartition&) const = default;
+  };
+
+  std::vector<OfPartition> partitions{};  // ascending
+
+  bool operator==(const TellHorizons&) const = default;
+};
+
 // As in message_codec.h.
+bool AppendFrame(const TellHorizons& message, std::string& out);
 bool AppendFrame(const TeamTalk& message, std::string& out);
 bool AppendFrame(const Standing& message, std::string& out);
 bool AppendFrame(const AskNews& message, std::string& out);

@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "cluster/replica/field_reaper.h"
+#include "cluster/replica/reaper.h"
 #include "server/client/session.h"
 #include "server/peers/keyspace_request.h"
 #include "server/table/command.h"
@@ -51,9 +53,9 @@ class Calls {
   virtual void OnPagesReady() = 0;
   // The Reaper has found a collection that has expired here. If this node coordinates the key, it
   // deletes the collection at all owners, unless one of them knows of a later expiry.
-  virtual void DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt expire_at, Now now) = 0;
+  virtual void DeleteExpired(const cluster::Reaper::ExpiredCollection& expired, Now now) = 0;
   // The FieldReaper has found these fields. If this node coordinates the key, it removes them.
-  virtual void DeleteExpiredFields(const cluster::KeyRef& ref, Args fields, Now now) = 0;
+  virtual void DeleteExpiredFields(const cluster::FieldReaper::Expired& expired, Now now) = 0;
 
   // ---- the turn. Without peers no call has a timer, or outlives the commit.
 

@@ -352,28 +352,33 @@ void ClusterCalls::Verify(Session& session, bool with_keys, Now now) {
   AwaitAll(session);
 }
 
-// Any owner may be the only one that knows of a later expiry. After an hour R owners decide, so
-// that a node that stays away does not fill the disks of the others.
-void ClusterCalls::DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt expire_at, Now now) {
-  constexpr int64_t kWaitsForAllMs = 3'600'000;
+// Any owner may be the only one that knows of a later expiry.
+void ClusterCalls::DeleteExpired(const cluster::Reaper::ExpiredCollection& expired, Now now) {
   cluster::Node& node = driver_.node();
-  if (node.routing().CoordinatorOf(ref) != node.self()) return;
-  const cluster::Time time = driver_.TimeOf(now);
+  const cluster::KeyRef ref{expired.database, expired.key};
+  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
   CallOptions options{.database = ref.database, .levels = driver_.options().levels};
-  if (time.unix_ms - expire_at < kWaitsForAllMs) {
-    if (!node.regions().HearsAllOwners(cluster::PartitionOfKey(ref.key))) return;
-    options.levels.r = options.levels.pr = options.levels.n;
-  }
+  const auto healthy = static_cast<uint8_t>(
+      std::ranges::count_if(node.ring().OwnersOf(partition),
+                            [&](cluster::NodeId owner) { return routing().IsHealthy(owner); }));
+  if (!node.regions().HearsAllWriters(partition, 1)) return replica_.reaper().Keep(expired);
+  if (!routing().SpeaksForAllOwners(ref)) return;
+  options.levels.r = options.levels.pr = std::clamp<uint8_t>(healthy, 1, options.levels.n);
   const std::array<std::string_view, 2> args = {kDeleteExpired.name, ref.key};
-  router_.BeginAt(node.self(), ReplyPlace{}, kDeleteExpired, args, options, time);
+  router_.BeginAt(node.self(), ReplyPlace{}, kDeleteExpired, args, options, driver_.TimeOf(now));
 }
 
-// A concurrent write of a field has another dot, and stays. So R owners are enough.
-void ClusterCalls::DeleteExpiredFields(const cluster::KeyRef& ref, Args fields, Now now) {
-  const cluster::Node& node = driver_.node();
-  if (node.routing().CoordinatorOf(ref) != node.self()) return;
+// A concurrent change of a field's expiry has another dot, and stays. So R owners are enough. But
+// it would lose the field's count.
+void ClusterCalls::DeleteExpiredFields(const cluster::FieldReaper::Expired& expired, Now now) {
+  cluster::Node& node = driver_.node();
+  const cluster::KeyRef ref{expired.database, expired.key};
+  if (!routing().SpeaksForAllOwners(ref)) return;
+  if (expired.has_counts &&
+      !node.regions().HearsAllWriters(cluster::PartitionOfKey(ref.key), member_.default_levels().w))
+    return;
   std::vector<std::string_view> args = {kDeleteExpiredFields.name, ref.key};
-  args.insert(args.end(), fields.begin(), fields.end());
+  args.insert(args.end(), expired.fields.begin(), expired.fields.end());
   router_.BeginAt(node.self(), ReplyPlace{}, kDeleteExpiredFields, args,
                   {.database = ref.database, .levels = driver_.options().levels},
                   driver_.TimeOf(now));

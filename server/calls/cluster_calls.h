@@ -37,7 +37,7 @@ class ClusterCalls final : public Calls {
 
   void AwaitDisks(Session& session, bool needs_one, size_t replicas, int64_t until_us,
                   Now now) override;
-  void DeleteExpiredFields(const cluster::KeyRef& ref, Args fields, Now now) override;
+  void DeleteExpiredFields(const cluster::FieldReaper::Expired& expired, Now now) override;
   // ServeBlocked and WorkOnCopy do nothing here: TakeReplies does both jobs.
   void ServeBlocked(Now /*now*/) override {}
   bool Unblock(const Session& session, std::string_view error) override;
@@ -45,7 +45,7 @@ class ClusterCalls final : public Calls {
   bool has_copies() const override { return false; }
   void WorkOnCopy(Now /*now*/) override {}
   void OnPagesReady() override { coordinator_.OnPagesReady(); }
-  void DeleteExpired(const cluster::KeyRef& ref, cluster::ExpireAt expire_at, Now now) override;
+  void DeleteExpired(const cluster::Reaper::ExpiredCollection& expired, Now now) override;
 
   // Sends an atomic block to the coordinator of its keys. Statistics count it as `counted_as`,
   // unless that is nullptr.

@@ -64,6 +64,10 @@ Coordinator::Begun Coordinator::Begin(const Origin& origin, const Command& comma
 
 // Finds the keys and the operation of a call. Returns its first stage.
 CallStage Coordinator::Parse(CoordinatedCall& call) {
+  const cluster::Ring& ring = node_.ring();
+  if (call.options.levels.writes_in_home && call.ordering != Ordering::kNone &&
+      &ring.own_region() != &ring.home_region())
+    return call.Fail(kNoHomeForWrites);
   if (IsBlock(*call.command)) {
     call.access = Access::kUpdate;
     std::vector<size_t> indexes;
@@ -233,7 +237,8 @@ std::optional<Coordinator::Block> Coordinator::NextBlock(cluster::Time now) {
                  .protocol = call.options.protocol,
                  .keys = call.request.keys,
                  .user = call.options.user,
-                 .gateway = peer == nullptr ? node_.self() : peer->gateway};
+                 .gateway = peer == nullptr ? node_.self() : peer->gateway,
+                 .lane = terms_.LaneOf(call)};
   }
   return std::nullopt;
 }

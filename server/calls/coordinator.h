@@ -79,6 +79,7 @@ class Coordinator {
     std::span<const cluster::KeyRef> keys;
     std::optional<std::string> user;
     cluster::NodeId gateway = cluster::kNoNode;  // the node of its client
+    Lane lane{};
   };
   std::optional<Block> NextBlock(cluster::Time now);
   // Returns whether the block that runs may use a key that it has not declared, as this replica has

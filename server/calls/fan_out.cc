@@ -33,8 +33,8 @@ void FanOut::Scatter(ReplyPlace place, const Command& command, Args args,
   const Ordering ordering = OrderingOf(command, args);
   for (size_t i = 0; i < parts.size(); ++i) {
     const cluster::KeyRef ref{options.database, parts[i][1]};
-    router_.BeginAt(router_.CoordinatorOf(command, ordering, ref), ForGatherer{id, i}, command,
-                    parts[i], options, now);
+    router_.BeginAt(router_.CoordinatorOf(command, ordering, ref, options.levels),
+                    ForGatherer{id, i}, command, parts[i], options, now);
   }
 }
 
@@ -103,8 +103,9 @@ void FanOut::Ask(uint64_t id, const KeyspaceWalk::Ask& ask, cluster::Time now) {
   for (size_t i = 0; i < ask.keys.size(); ++i) {
     const std::array<std::string_view, 2> args = {command.name, ask.keys[i]};
     const cluster::KeyRef ref{ask.database, ask.keys[i]};
-    router_.BeginAt(node_.routing().NearestOwnerOf(ref, command.HasFlag(kWrite)), ForWalk{id, i},
-                    command, args, walk.options, now);
+    const Ordering ordering = command.HasFlag(kWrite) ? Ordering::kMerges : Ordering::kNone;
+    router_.BeginAt(router_.CoordinatorOf(command, ordering, ref, walk.options.levels),
+                    ForWalk{id, i}, command, args, walk.options, now);
   }
 }
 

@@ -7,6 +7,7 @@
 #include "server/calls/remembered_replies.h"
 #include "server/peers/cluster_errors.h"
 #include "server/table/command.h"
+#include "storage/mutation.h"
 
 namespace cartwheel::server {
 namespace {
@@ -187,7 +188,7 @@ std::optional<Origin> Forwarder::OnReply(cluster::NodeId from, const cluster::Fo
       if (call.has_one_key && !message.seen.of_only_key.empty())
         session->Learn(call.ref(), message.seen.of_only_key);
       for (const auto& [database, key, seen] : message.seen.named)
-        session->Learn({database, key}, seen);
+        if (!IsPlanted(Mutation::kForwardsOneKeysSession)) session->Learn({database, key}, seen);
     }
     if (call.options.writes != nullptr) {
       for (const cluster::WriteRange& range : message.writes) call.options.writes->Note(range);

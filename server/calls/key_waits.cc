@@ -16,20 +16,21 @@ bool MovesElement(const Command& command) {
   return command.keys.flags_of_rest != 0;
 }
 
-// The command as if it named this key alone.
+// A read of streams answers with all that have entries.
+bool ReadsAllKeys(const Command& command) {
+  return command.keys.streams_at != 0;
+}
+
+// The command as if it named this key alone, unless it needs the others.
 std::vector<std::string> ForOneKey(const Command& command, const std::vector<std::string>& args,
                                    size_t key) {
-  if (MovesElement(command)) return args;
+  if (MovesElement(command) || ReadsAllKeys(command)) return args;
   std::vector<size_t> keys;
   const std::vector<std::string_view> views(args.begin(), args.end());
   KeyIndexesOf(command, views, keys);
   std::vector<std::string> one(args.begin(), args.begin() + static_cast<ptrdiff_t>(keys.front()));
   if (command.keys.count_at != 0) one[static_cast<size_t>(command.keys.count_at)] = "1";
   one.push_back(args[keys[key]]);
-  if (command.keys.streams_at != 0) {
-    one.push_back(args[keys[key] + keys.size()]);  // its id
-    return one;
-  }
   one.insert(one.end(), args.begin() + static_cast<ptrdiff_t>(keys.back()) + 1, args.end());
   return one;
 }
@@ -128,7 +129,7 @@ void KeyWaits::TryNext(WaitId id, Wait& wait) {
 }
 
 // A client that waits already goes on when its key has become something else. If it was woken to
-// move an item, the wrong type is that of the destination.
+// move an item or to read several streams, the wrong type is that of another key.
 void KeyWaits::Tried(WaitId id, Reply reply) {
   const auto found = waits_.find(id);
   if (found == waits_.end()) return;
@@ -136,8 +137,10 @@ void KeyWaits::Tried(WaitId id, Reply reply) {
   const Attempt attempt = wait.to_try.front();
   wait.to_try.pop_front();
   if (attempt.key == kLastIdsOfAll) return TakeLastIds(found, std::move(reply));
-  const bool ignores_type = wait.is_told && !wait.wanted[0].is_of_group() &&
-                            (!attempt.was_woken || !MovesElement(*wait.command));
+  const bool has_other_keys =
+      MovesElement(*wait.command) || (ReadsAllKeys(*wait.command) && wait.keys.size() > 1);
+  const bool ignores_type =
+      wait.is_told && !wait.wanted[0].is_of_group() && !(attempt.was_woken && has_other_keys);
   const Status status = reply.summary.status;
   const bool is_nothing =
       status == Status::kEmpty || (ignores_type && status == Status::kWrongType);

@@ -81,8 +81,9 @@ void LocalCalls::AwaitDisks(Session& session, bool /*needs_one*/, size_t replica
   clients_.Block(session, until_us, std::move(reply.bytes));
 }
 
-void LocalCalls::DeleteExpiredFields(const cluster::KeyRef& ref, Args fields, Now now) {
-  OperationRequest request{{ref}, DeleteExpiredFieldsOp{fields}};
+void LocalCalls::DeleteExpiredFields(const cluster::FieldReaper::Expired& expired, Now now) {
+  const std::vector<std::string_view> fields(expired.fields.begin(), expired.fields.end());
+  OperationRequest request{{{expired.database, expired.key}}, DeleteExpiredFieldsOp{fields}};
   std::string unsent;
   resp::ReplyWriter reply(unsent, resp::Protocol::kResp2);
   executor_.Run(request, {}, {.now = TimeOf(now)}, reply);

@@ -35,7 +35,7 @@ class LocalCalls final : public Calls {
   void AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now now) override;
   void AwaitDisks(Session& session, bool needs_one, size_t replicas, int64_t until_us,
                   Now now) override;
-  void DeleteExpiredFields(const cluster::KeyRef& ref, Args fields, Now now) override;
+  void DeleteExpiredFields(const cluster::FieldReaper::Expired& expired, Now now) override;
   void ServeBlocked(Now now) override;
   bool Unblock(const Session& /*session*/, std::string_view /*error*/) override { return false; }
   void Forget(const Session& /*session*/) override {}
@@ -43,8 +43,7 @@ class LocalCalls final : public Calls {
   void WorkOnCopy(Now now) override;
   void OnPagesReady() override {}
   // Without peers the Reaper removes a collection itself.
-  void DeleteExpired(const cluster::KeyRef& /*ref*/, cluster::ExpireAt /*expire_at*/,
-                     Now /*now*/) override {}
+  void DeleteExpired(const cluster::Reaper::ExpiredCollection& /*expired*/, Now /*now*/) override {}
 
  private:
   struct CopyUnderWay {

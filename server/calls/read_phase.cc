@@ -277,13 +277,7 @@ bool ReadPhase::AwaitsCopy(CoordinatedCall& call, cluster::Time now) {
   if (reads.missed == CallReads::Missed::kNothing || !node_.ring().has_regions() ||
       !node_.regions().ReachesAnother(call.PartitionOf(0)))
     return false;
-  // A write that merges is right without the copy, and only its reply is better with it.
-  constexpr int64_t kPatienceOfWriteUs = 20'000;
-  if (reads.awaits_copy_until_us == 0) {
-    reads.awaits_copy_until_us = call.access == Access::kRead || reads.needs_knowledge
-                                     ? parts_.terms.EndOfWait(now)
-                                     : now.monotonic_us + kPatienceOfWriteUs;
-  }
+  if (reads.awaits_copy_until_us == 0) reads.awaits_copy_until_us = parts_.terms.EndOfWait(now);
   return now.monotonic_us < reads.awaits_copy_until_us;
 }
 

@@ -33,9 +33,7 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
     return {decides ? Route::Kind::kDecision : Route::Kind::kAtNode, cluster_.self};
   }
   const cluster::KeyRef first_key{options.database, args[keys[0]]};
-  const cluster::NodeId first = ordering == Ordering::kLinearizable
-                                    ? node_.routing().CoordinatorOf(first_key, options.levels)
-                                    : CoordinatorOf(command, ordering, first_key);
+  const cluster::NodeId first = CoordinatorOf(command, ordering, first_key, options.levels);
   const bool keeps_order =
       writes && first != cluster_.self && Coordinator::StandsInLine(command, ordering, keys.size());
   if (ordering == Ordering::kLinearizable) return {Route::Kind::kDecision, first, keeps_order};
@@ -47,7 +45,7 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
         ordering == Ordering::kLikeKey &&
         !node_.ring().teams().AreOfOne(partition, cluster::PartitionOfKey(first_key.key)) &&
         store_.IsDecided(ref, partition);
-    return !needs_own_term && CoordinatorOf(command, ordering, ref) == first;
+    return !needs_own_term && CoordinatorOf(command, ordering, ref, options.levels) == first;
   };
   if (std::ranges::all_of(keys.subspan(1), goes_with_first)) {
     // Release 0.3 cannot be told what the connection has seen of several keys.
@@ -70,7 +68,9 @@ cluster::NodeId Router::OwnerWithIndex(const Command& command, const cluster::Ke
 }
 
 cluster::NodeId Router::CoordinatorOf(const Command& command, Ordering ordering,
-                                      const cluster::KeyRef& ref) {
+                                      const cluster::KeyRef& ref, const cluster::Levels& levels) {
+  if (ordering == Ordering::kLinearizable || (levels.writes_in_home && ordering != Ordering::kNone))
+    return node_.routing().CoordinatorOf(ref, levels);
   const bool at_decider = ordering > Ordering::kMerges && !IsPlanted(Mutation::kWritesAtAnyOwner);
   return at_decider ? node_.routing().CoordinatorOf(ref)
                     : node_.routing().NearestOwnerOf(ref, !command.HasFlag(kReadOnly));

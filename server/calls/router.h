@@ -52,7 +52,7 @@ class Router {
   // set, as after a restart, or kNoNode. The index is built meanwhile.
   cluster::NodeId OwnerWithIndex(const Command& command, const cluster::KeyRef& ref);
   cluster::NodeId CoordinatorOf(const Command& command, Ordering ordering,
-                                const cluster::KeyRef& ref);
+                                const cluster::KeyRef& ref, const cluster::Levels& levels);
 
   // These two return whether the client's later commands on the keys have to wait for the reply.
   // `seen`: by a client of another node.

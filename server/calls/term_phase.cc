@@ -43,6 +43,13 @@ bool TermPhase::MayDecideHere(const CoordinatedCall& call) const {
          IsPlanted(Mutation::kDecidesOutsideHome);
 }
 
+Lane TermPhase::LaneOf(const CoordinatedCall& call) const {
+  if (!call.options.levels.decides_locally) return {};
+  const auto regions = node_.ring().regions();
+  return {.count = static_cast<uint8_t>(regions.size()),
+          .index = static_cast<uint8_t>(&node_.ring().own_region() - regions.data())};
+}
+
 CallStage TermPhase::AskForTerm(CoordinatedCall& call, cluster::Time now) {
   const cluster::Partition first = call.PartitionOf(0);
   CallTerm& decision = *call.decision;

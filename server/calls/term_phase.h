@@ -35,6 +35,7 @@ class TermPhase {
 
   // Returns true if the call has become a decision now. Its next stage is then kAskForTerm.
   bool BeginDecision(CoordinatedCall& call, cluster::Time now);
+  Lane LaneOf(const CoordinatedCall& call) const;
   // When a wait for a term that begins now has to end.
   int64_t EndOfWait(cluster::Time now) const;
 

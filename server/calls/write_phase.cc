@@ -31,7 +31,8 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
   const RunOptions options{.now = now,
                            .only_plans = true,
                            .may_slice = store_.pages().has_any() && !store_.is_alone(),
-                           .decision = parts_.terms.DrawDecision(call, 0)};
+                           .decision = parts_.terms.DrawDecision(call, 0),
+                           .lane = parts_.terms.LaneOf(call)};
   resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);
   Outcome outcome = executor_.Run(call.request, {}, options, reply);
   call.result.reply.summary = outcome.summary;
@@ -198,6 +199,7 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
     const bool takes_delta =
         is_logged ? node_.teams().TakesDeltas(partition) : !block.writes_several;
     options.may_be_in_place = takes_delta && plan[i].changes.size() == 1 && store_.Owns(partition);
+    options.rivals = node_.regions().RivalsOf(partition, call.options.levels.w);
     // Each partition numbers its own decisions.
     const bool is_of_first = decision.number == 0 || partition == decision.partition;
     options.decision = is_of_first ? decision : parts_.terms.DrawDecision(call, plan[i].key);

@@ -17,11 +17,13 @@ void Notifications::ReadFeed() {
     return;
   }
   feed_.ReadFrom(position_, [&](const cluster::KeyEvent& change) {
-    if (change.cause != cluster::Cause::kExpired && change.cause != cluster::Cause::kEvicted)
+    using enum cluster::Cause;
+    if (change.cause != kExpired && change.cause != kExpiredAtWrite && change.cause != kEvicted)
       return;
-    const Event event = change.cause == cluster::Cause::kExpired ? Event{kExpiredEvents, "expired"}
-                                                                 : Event{kEvictedEvents, "evicted"};
-    if ((classes & event.of) != 0) notices_.push_back({event, change.database, change.key});
+    const Event event = change.cause == kEvicted ? Event{kEvictedEvents, "evicted"}
+                                                 : Event{kExpiredEvents, "expired"};
+    if ((classes & event.of) != 0)
+      notices_.push_back({event, change.database, change.key, change.cause != kExpiredAtWrite});
   });
 }
 

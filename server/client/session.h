@@ -145,6 +145,7 @@ class Session {
   cluster::Levels levels;  // the connection's quorums (R, W, ...), set by DYN.QUORUM
   std::optional<cluster::Levels> command_levels;  // overrides `levels` for the current command
   bool has_chosen_where_to_decide = false;        // by DYN.QUORUM DECIDE
+  bool has_chosen_where_to_write = false;         // by DYN.QUORUM WRITE
   ClientSettings settings;
 
   // The client's requests and replies.

@@ -19,6 +19,7 @@ bool Changes(cluster::Cause cause, const WatchedKey& key) {
     case kRepair:
     case kMove: return false;
     // Removing a key that had already expired when it was watched is no change.
+    case kExpiredAtWrite:
     case kExpired: return key.expire_at != cluster::kNoExpiry;
     case kDatabaseFlushed:
     case kAllFlushed: break;

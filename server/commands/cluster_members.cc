@@ -7,6 +7,7 @@
 #include "server/calls/cluster_calls.h"
 #include "server/client/session.h"
 #include "server/commands/cluster_reply.h"
+#include "server/commands/operator_log.h"
 #include "server/config/cluster_config.h"
 #include "server/config/config.h"
 #include "server/core/oversight.h"
@@ -55,6 +56,7 @@ std::optional<cluster::NodeAddress> TakeAddress(CommandContext& context) {
 
 void ReplyUnless(CommandContext& context, const std::string& reason) {
   if (reason.empty()) {
+    LogOperatorsCommand(context);
     context.reply.Ok();
   } else {
     context.reply.Error("ERR " + reason);

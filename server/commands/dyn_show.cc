@@ -95,7 +95,7 @@ void ReplyOwnerIds(CommandContext& context, const Member& member, const cluster:
 
 void ReplyLevels(resp::ReplyWriter& reply, const cluster::Levels& levels, size_t owners,
                  bool has_regions) {
-  reply.Map(has_regions ? 9 : 7);
+  reply.Map(has_regions ? 10 : 7);
   AddInteger(reply, "n", levels.n);
   AddInteger(reply, "r", levels.r);
   AddInteger(reply, "w", levels.w);
@@ -106,6 +106,7 @@ void ReplyLevels(resp::ReplyWriter& reply, const cluster::Levels& levels, size_t
   if (!has_regions) return;
   AddInteger(reply, "regions", levels.regions);
   AddText(reply, "decide", levels.decides_locally ? "local" : "home");
+  AddText(reply, "write", levels.writes_in_home ? "home" : "local");
 }
 
 }  // namespace
@@ -198,6 +199,8 @@ void DynQuorum(CommandContext& context, const Member& member) {
   session.levels = request->reset ? member.default_levels() : request->levels;
   if (request->reset || request->says_where_to_decide)
     session.has_chosen_where_to_decide = !request->reset;
+  if (request->reset || request->says_where_to_write)
+    session.has_chosen_where_to_write = !request->reset;
   context.reply.Ok();
 }
 

@@ -400,6 +400,12 @@ void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   text.Add("deltas_refused", of_node.deltas_refused);
   text.Add("changes_in_place", of_node.changes_in_place);
   text.Add("hints_delivered", of_node.hints_delivered);
+  const cluster::Absences& absences = node.repair().absences();
+  text.Add("hints_dropped", absences.hints_dropped());
+  text.Add("kept_for_absent_bytes", absences.kept_bytes());
+  text.Add("absence_budget_bytes", absences.budget_bytes());
+  text.Add("members_given_up", absences.members_given_up());
+  text.Add("partitions_left_behind", of_node.partitions_left_behind);
   text.Add("deletions_forgotten", of_node.deletions_forgotten);
   text.Add("unknown_messages", of_node.unknown_messages);
   AddMoves(text, node);

@@ -5,6 +5,7 @@
 #include "server/calls/calls.h"
 #include "server/calls/cluster_calls.h"
 #include "server/client/session.h"
+#include "server/commands/operator_log.h"
 #include "server/core/block_runner.h"
 #include "server/peers/member.h"
 #include "server/table/handlers.h"
@@ -14,6 +15,7 @@ namespace cartwheel::server {
 void WalkKeyspace(CommandContext& context, Calls& calls) {
   auto request = ParseKeyspaceRequest(context.command, context.args);
   if (!request) return context.reply.Error(request.error());
+  if (request->Flushes()) LogOperatorsCommand(context);
   calls.Walk(context.session, context.command, *std::move(request), context.now);
 }
 
@@ -22,6 +24,7 @@ void SwapDb(CommandContext& context, const Config& config, BlockRunner& blocks,
   Session& session = context.session;
   const auto pair = ParseDatabasePair(context.args.subspan(1), config.databases);
   if (!pair) return context.reply.Error(pair.error());
+  LogOperatorsCommand(context);
   if (session.view != nullptr) {
     const auto swapped = blocks.Swap(*pair);
     return swapped ? context.reply.Ok() : context.reply.Error(swapped.error());

@@ -159,7 +159,9 @@ struct Config {
   bool dyn_one_coordinator = true;
   bool dyn_undecided = false;
   bool dyn_decide_locally = false;
+  bool dyn_write_in_home = false;
   bool dyn_read_only = false;
+  uint64_t cluster_absence_budget = 0;  // 0: it follows from the limits
   std::string sentinel_master_names = "mymaster";
   int64_t dyn_rpc_timeout = 250;  // milliseconds
   int64_t dyn_deadline = 1000;    // milliseconds

@@ -318,6 +318,11 @@ constexpr Option kOptions[] = {
      MemoryField{&Config::cluster_repair_bandwidth, 0, kMaxSize},
      "Bytes a second, about, that this node sends and receives for such comparisons; 0: as fast as "
      "it goes."},
+    {"cluster-absence-budget", kCluster, kAnyTime,
+     MemoryField{&Config::cluster_absence_budget, 0, kMaxSize},
+     "Bytes, about, of hints, tombstones and expired keys that this node keeps for members that do "
+     "not answer. Past it the node goes on without them, and they rebuild when they are back; 0: a "
+     "sixteenth of what the data may take, and at most 1gb."},
     {"cluster-nodes", kCluster, kAtStart, MembersField{},
      "For a cluster whose members never change, instead of cluster-enabled: every member of the "
      "cluster, this node among them: its id, and the host and port on which it listens for the "
@@ -405,6 +410,10 @@ constexpr Option kOptions[] = {
      "SET NX, pops, transactions and scripts are decided in the client's region, not in the home "
      "region. Clients in two regions can then get the same lock or item. All members of a cluster "
      "take it over."},
+    {"dyn-write-in-home", kCluster, kAnyTime, BoolField{&Config::dyn_write_in_home},
+     "All writes run in the home region, so that they have one order, as on one Redis. Other "
+     "regions then wait a round trip for each, and take none during a cut. All members of a "
+     "cluster take it over."},
     {"dyn-read-only", kCluster, kAnyTime, BoolField{&Config::dyn_read_only},
      "Refuse all writes with READONLY, as after DYN.EXPORT CUTOVER. All members of a cluster take "
      "the value that was set last."},

@@ -81,6 +81,7 @@ std::optional<BlockRunner::Ended> BlockRunner::Run(const Command& command, Args 
   options_ = options;
   now_ = now;
   view_.Clear();
+  view_.SetLane(options.lane);
   published_.clear();
   known_keys_.clear();
   read_only_ = allows_oom_ = has_written_through_ = overdue_ = false;

@@ -55,6 +55,7 @@ class BlockRunner final : ScriptHost {
     std::optional<std::string> user{};  // nullopt for a user that may do everything
     SessionId caller = 0;
     cluster::NodeId gateway = cluster::kNoNode;  // in a cluster: the node of its client
+    Lane lane{};
   };
   struct Ended {
     Reply reply;

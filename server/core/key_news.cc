@@ -16,12 +16,6 @@ uint64_t LatestEpochOf(const cluster::Ring& ring) {
   return latest;
 }
 
-// Whether the node is the one in the whole cluster to tell what happens at all owners of a key.
-bool SpeaksForAllOwners(const cluster::Node& node, const cluster::KeyRef& ref) {
-  return node.routing().CoordinatorOf(ref) == node.self() &&
-         node.routing().CoordinatorOf(ref, cluster::Levels()) == node.self();
-}
-
 }  // namespace
 
 void KeyNews::Committed(bool committed) {
@@ -34,9 +28,8 @@ void KeyNews::Committed(bool committed) {
 // ---- keyspace notifications
 
 void KeyNews::Publish(const Notice& notice) {
-  const bool is_of_all_owners = (notice.event.of & (kExpiredEvents | kEvictedEvents)) != 0;
-  if (is_of_all_owners && member_.has_peers() &&
-      !SpeaksForAllOwners(member_.node(), {notice.database, notice.key}))
+  if (notice.is_of_all_owners && member_.has_peers() &&
+      !member_.node().routing().SpeaksForAllOwners({notice.database, notice.key}))
     return;
   const auto publish = [&](std::string_view kind, std::string_view name, std::string_view message) {
     const std::string channel =

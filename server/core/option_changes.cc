@@ -79,8 +79,7 @@ void OptionChanges::Apply(const Config& before, Now now) {
   room_.TakeOptions();
   member_.TakeSecret();
   if (config_.dyn_r != before.dyn_r || config_.dyn_w != before.dyn_w) TakeQuorums();
-  if (config_.dyn_decide_locally != before.dyn_decide_locally)
-    member_.SetDecidesLocally(config_.dyn_decide_locally);
+  member_.TakeRegionOptions();
   if (member_.has_peers()) Reconfigure(member_.node(), config_, now.monotonic_us);
   agreement_.TellIfChanged();
 }

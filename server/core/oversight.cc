@@ -20,6 +20,8 @@ void Oversight::OnTalk(cluster::NodeId peer, std::string_view bytes, Now now) {
   if (!talk) return;
   if (const auto* const sample = std::get_if<Sample>(&*talk)) {
     pulse.On(peer, *sample, now);
+  } else if (auto* const troubles = std::get_if<Troubles>(&*talk)) {
+    pulse.On(peer, std::move(*troubles));
   } else if (const auto* const options = std::get_if<ToldOptions>(&*talk)) {
     agreement.On(peer, *options);
   } else if (const auto* const request = std::get_if<ReportRequest>(&*talk)) {
@@ -37,6 +39,7 @@ void Oversight::Inspect(Now now) {
   readiness.Inspect(now);
   move_waits.Inspect(now);
   members.Inspect(now);
+  log.Inspect(now);
 }
 
 }  // namespace cartwheel::server

@@ -3,6 +3,7 @@
 
 #include <string_view>
 
+#include "server/core/cluster_log.h"
 #include "server/core/member_watch.h"
 #include "server/core/move_waits.h"
 #include "server/core/option_agreement.h"
@@ -19,6 +20,7 @@ struct Oversight {
   Readiness readiness;
   MoveWaits move_waits;
   MemberWatch members;
+  ClusterLog log;
 
   void PeerUp(cluster::NodeId peer);
   void PeerDown(cluster::NodeId peer);

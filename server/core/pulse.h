@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <string_view>
+#include <utility>
 
 #include "cluster/replica/replica.h"
 #include "server/client/telemetry.h"
@@ -37,11 +39,16 @@ class Pulse {
 
   const History& history() const { return history_; }
 
+  // What all nodes have told with their latest samples, added up. Of a lag it has the longest.
+  Troubles TroublesOfAll(Now now) const;
+
   void Inspect(Now now);
+  void On(cluster::NodeId node, Troubles troubles) { troubles_[node] = std::move(troubles); }
   void On(cluster::NodeId node, const Sample& sample, Now now);
 
  private:
   Sample TakeSample(Now now);
+  Troubles TakeTroubles(Now now);
 
   const Config& config_;
   cluster::Replica& replica_;
@@ -51,6 +58,8 @@ class Pulse {
   Sample totals_;  // at the last sample
   DurationHistogram durations_;
   History history_;
+  std::map<std::string_view, uint64_t> faults_;  // at the last sample
+  std::map<cluster::NodeId, Troubles> troubles_;
 };
 
 }  // namespace cartwheel::server

@@ -39,7 +39,7 @@ void Upkeep::TickEngine(Now now) {
                                                  : cluster::NextBeat(now.monotonic_us, kTickUs);
   for (const auto& line :
        persistence_watch_.Observe(engine.persistence(), engine.WritesMustWait(), now)) {
-    line.warning ? LogWarning(line.text) : LogNotice(line.text);
+    (line.warning ? LogWarning : line.is_routine ? LogProgress : LogNotice)(line.text);
   }
   member_.WatchSilence(now);
   if (freed_memory_.Observe(engine.usage().bytes_in_memory, now.monotonic_us)) ReturnFreedMemory();
@@ -102,15 +102,12 @@ void Upkeep::ReclaimExpired(Now now) {
   const auto reaped = replica_.reaper().Reap(member_.ClusterTime(now).unix_ms(), kReclaimBatch);
   telemetry_.statistics().expired_keys += reaped.size();
   const auto collections = replica_.reaper().TakeExpiredCollections();
-  for (const auto& [database, key, expire_at] : collections)
-    calls_.DeleteExpired({database, key}, expire_at, now);
+  for (const auto& expired : collections) calls_.DeleteExpired(expired, now);
   const auto hashes =
       replica_.reaper().is_active()
           ? replica_.field_reaper().Find(member_.ClusterTime(now).unix_ms(), kHashesInBatch)
           : std::vector<cluster::FieldReaper::Expired>();
-  for (const auto& [database, key, fields] : hashes)
-    calls_.DeleteExpiredFields({database, key},
-                               std::vector<std::string_view>(fields.begin(), fields.end()), now);
+  for (const auto& expired : hashes) calls_.DeleteExpiredFields(expired, now);
   if (reaped.size() + collections.size() == kReclaimBatch || hashes.size() == kHashesInBatch)
     next_reclaim_us_ = now.monotonic_us + kReclaimPauseUs;
   telemetry_.NoteDuration("expire-cycle", telemetry_.stopwatch()() - began_us, now);

@@ -66,7 +66,13 @@ std::expected<void, std::string> Executor::Parse(const Command& command, Args ar
 Outcome Executor::Run(OperationRequest& request, const Source& source, const RunOptions& options,
                       resp::ReplyWriter& reply) {
   Outcome outcome;
-  const Pass pass{request, options, AccessOf(request.operation), reply, outcome, tells_events()};
+  const Pass pass{request,
+                  options,
+                  AccessOf(request.operation),
+                  reply,
+                  outcome,
+                  tells_events(),
+                  source.view != nullptr ? source.view->lane() : options.lane};
   const size_t reply_began = reply.size();
   for (;;) {
     if (!Decide(pass, source)) {
@@ -376,6 +382,7 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
               .collections = seen_collections_,
               .encodings = collections_.empty() ? EncodingLimits{} : EncodingsOf(config_),
               .random = collections_.empty() ? 0 : cluster::NextRandom(random_state_),
+              .lane = pass.lane,
               .may_wait = pass.options.may_block,
               .copies_in_slices = CopiesInSlices(pass),
               .use = asks_for_use ? UseOf(replica_.evictor().usage(), request.keys[0], now.unix_ms)
@@ -456,7 +463,7 @@ void Executor::TakeCollectionChanges() {
                              std::ranges::none_of(small_, is_it);
     if (collection.size() == 0) {
       // As in Redis, removing the last item deletes the key.
-      if (values_[i]) changes_[i] = cluster::Change::Delete();
+      if (values_[i]) changes_[i] = cluster::Change::Vanish();
     } else if (!is_of_block) {
       // std::make_unique would move the change once more, which costs 1.5 % of an HSET.
       std::unique_ptr<cluster::ElementsChange> change(new auto(collection.TakeChange()));

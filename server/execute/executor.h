@@ -58,6 +58,7 @@ struct RunOptions {
   bool may_block = false;  // the command may block until there is an item, as BLPOP does
   bool may_slice = false;  // a large collection may be copied over several turns (SlicedCopy)
   cluster::Decision decision{};
+  Lane lane{};                      // unless the source is a view, which has its own
   const OnLoad* on_load = nullptr;  // is shown the record of each key whose value is read
 };
 
@@ -133,6 +134,7 @@ class Executor {
     resp::ReplyWriter& reply;
     Outcome& outcome;
     bool tells_events;
+    Lane lane;
   };
 
   bool Decide(const Pass& pass, const Source& source);

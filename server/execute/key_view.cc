@@ -137,7 +137,7 @@ void KeyView::Change(const cluster::KeyRef& ref, cluster::Change change, int64_t
       entry.collection.reset();
       entry.paged.reset();
       entry.changes.clear();
-      entry.changes.push_back(Change::Delete());
+      entry.changes.push_back(std::move(change));
       return;
     case Kind::kExpire: return Expire(entry, change.expire_at());
     case Kind::kAdd: return Add(entry, change.delta(), now_ms);

@@ -23,6 +23,7 @@
 #include "cluster/replica/replica.h"
 #include "server/client/key_map.h"
 #include "server/ops/key_event.h"
+#include "server/ops/lane.h"
 
 namespace cartwheel::server {
 
@@ -75,6 +76,10 @@ class KeyView {
     on_load_ = std::move(on_load);
   }
 
+  // Of the ids that the block's commands draw.
+  void SetLane(Lane lane) { lane_ = lane; }
+  Lane lane() const { return lane_; }
+
   // Returns the keys that may differ from those of the replica.
   std::vector<cluster::KeyRef> keys() const;
   bool has_changes() const;
@@ -117,6 +122,7 @@ class KeyView {
   std::vector<const KeyMap<Entry>::value_type*> in_order_;  // the same, the oldest first
   size_t changed_ = 0;
   Notices notices_;
+  Lane lane_;
   std::function<void(const cluster::KeyRef&)> on_load_;
   cluster::Loaded loaded_;  // scratch, reused
 };

@@ -43,6 +43,7 @@ struct Notice {
   Event event;
   cluster::Database database;
   std::string key;
+  bool is_of_all_owners = false;  // each of them has this notice, and one publishes it
 };
 using Notices = std::vector<Notice>;
 

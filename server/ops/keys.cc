@@ -102,7 +102,7 @@ void Apply(const DelOp&, const OpInput& in, OpOutput& out) {
 }
 
 void Apply(const DeleteExpiredOp&, const OpInput& in, OpOutput& out) {
-  if (!in.values[0]) out.changes[0] = Change::Delete();
+  if (!in.values[0]) out.changes[0] = Change::Vanish();
   out.reply.Ok();
 }
 

@@ -22,6 +22,7 @@
 #include "resp/reply_writer.h"
 #include "server/ops/encoding_limits.h"
 #include "server/ops/key_event.h"
+#include "server/ops/lane.h"
 #include "server/text/args.h"
 #include "server/text/errors.h"
 
@@ -53,6 +54,7 @@ struct OpInput {
   std::span<cluster::Collection* const> collections = {};
   EncodingLimits encodings{};
   uint64_t random = 0;    // another one for each operation
+  Lane lane{};            // of the ids that it draws
   bool may_wait = false;  // the client can be made to wait for what a blocking operation wants
   bool copies_in_slices = false;  // the first key is too large to be copied at once
   KeyUse use{};

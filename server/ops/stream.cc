@@ -159,11 +159,12 @@ std::vector<StreamGroup> Stream::Groups() {
 }
 
 // The smallest free number leaves the most bits of a place to the ids of pending entries.
-void Stream::CreateGroup(StreamGroup group) {
+void Stream::CreateGroup(StreamGroup group, Lane lane) {
   std::vector<StreamGroup> groups = Groups();
   std::ranges::sort(groups, {}, &StreamGroup::number);
-  group.number = 0;
-  for (const StreamGroup& each : groups) group.number += each.number == group.number ? 1 : 0;
+  group.number = lane.index;
+  for (const StreamGroup& each : groups)
+    group.number += each.number == group.number ? lane.count : 0;
   EraseOf(group.number);  // what a concurrent DEL has left of an earlier group
   PutGroup(group);
 }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "cluster/record/collection.h"
+#include "server/ops/lane.h"
 #include "server/ops/stream_values.h"
 
 namespace cartwheel::server {
@@ -52,8 +53,8 @@ class Stream {
   // ---- groups
 
   std::optional<StreamGroup> FindGroup(std::string_view name);
-  std::vector<StreamGroup> Groups();    // by name
-  void CreateGroup(StreamGroup group);  // it chooses the number
+  std::vector<StreamGroup> Groups();               // by name
+  void CreateGroup(StreamGroup group, Lane lane);  // it chooses the number
   void PutGroup(const StreamGroup& group) { Put(ItemOf(group)); }
   void DestroyGroup(const StreamGroup& group);
 

@@ -22,7 +22,7 @@ std::optional<StreamGroup> CheckGroup(std::string_view name, Stream& stream, con
 }
 
 // CREATE and SETID.
-void PlaceGroup(const XGroupOp& op, std::optional<StreamGroup> group, Stream& stream,
+void PlaceGroup(const XGroupOp& op, std::optional<StreamGroup> group, Stream& stream, Lane lane,
                 OpOutput& out) {
   const bool creates = op.action == XGroupOp::Action::kCreate;
   const auto id = op.argument == "$" ? stream.head().last_id
@@ -32,7 +32,7 @@ void PlaceGroup(const XGroupOp& op, std::optional<StreamGroup> group, Stream& st
   if (creates && group) return out.reply.Error("BUSYGROUP Consumer Group name already exists");
   const StreamGroup placed{op.group, group ? group->number : 0, *id, op.entries_read};
   stream.Create();
-  creates ? stream.CreateGroup(placed) : stream.PutGroup(placed);
+  creates ? stream.CreateGroup(placed, lane) : stream.PutGroup(placed);
   out.Tell({kStreamEvents, creates ? "xgroup-create" : "xgroup-setid"});
   out.reply.Ok();
 }
@@ -125,7 +125,8 @@ void Apply(const XGroupOp& op, const OpInput& in, OpOutput& out) {
   if (!group && op.action != kCreate && op.action != kDestroy)
     return out.reply.Error(NoSuchGroup(in.keys[0].key, op.group));
   if (!op.error.empty()) return out.reply.Error(op.error);
-  if (op.action == kCreate || op.action == kSetId) return PlaceGroup(op, group, stream, out);
+  if (op.action == kCreate || op.action == kSetId)
+    return PlaceGroup(op, group, stream, in.lane, out);
   if (op.action == kDestroy) {
     if (group) stream.DestroyGroup(*group);
     return out.ReplyCount(group ? 1 : 0, {kStreamEvents, "xgroup-destroy"});

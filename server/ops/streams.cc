@@ -13,7 +13,8 @@ namespace {
 
 constexpr Event kXTrimEvent{kStreamEvents, "xtrim"};
 
-std::expected<StreamId, std::string_view> IdToAdd(const XAddOp& op, StreamId last, int64_t now_ms) {
+std::expected<StreamId, std::string_view> FirstIdToAdd(const XAddOp& op, StreamId last,
+                                                       int64_t now_ms) {
   const std::optional<StreamId> next = IdAfter(last);
   if (!next)
     return std::unexpected(
@@ -24,6 +25,15 @@ std::expected<StreamId, std::string_view> IdToAdd(const XAddOp& op, StreamId las
   if (op.id > last) return op.id;
   return std::unexpected(
       "ERR The ID specified in XADD is equal or smaller than the target stream top item");
+}
+
+// A sequence number that the client leaves open is one of the lane.
+std::expected<StreamId, std::string_view> IdToAdd(const XAddOp& op, StreamId last,
+                                                  const OpInput& in) {
+  auto id = FirstIdToAdd(op, last, in.now_ms);
+  if (id && (op.given == XAddOp::Given::kNothing || op.given == XAddOp::Given::kMs))
+    id->sequence = in.lane.From(id->sequence).value_or(id->sequence);
+  return id;
 }
 
 bool IsReferenced(Stream& stream, std::span<const StreamGroup> groups, StreamId id) {
@@ -124,7 +134,7 @@ void Apply(const XAddOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckType(in.values[0], cluster::Type::kStream, out)) return;
   if (!in.values[0] && !op.creates) return out.reply.Null();
   Stream stream(*in.collections[0]);
-  const auto id = IdToAdd(op, stream.head().last_id, in.now_ms);
+  const auto id = IdToAdd(op, stream.head().last_id, in);
   if (!id) return out.reply.Error(id.error());
   if (!stream.HasRoomAt(*id)) {
     return out.reply.Error("ERR the stream has too many entries with ids close to " +

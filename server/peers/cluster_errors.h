@@ -53,6 +53,10 @@ inline constexpr Failure kNoDecider = {
     "NOREPLICAS the key's owners have not agreed on a decider in time: too few of them answer, or "
     "they rebuild their data; nothing was done",
     Status::kRetry};
+inline constexpr Failure kNoHomeForWrites = {
+    "NOREPLICAS this connection writes in the home region, which cannot be reached; nothing was "
+    "done. See DYN.QUORUM WRITE LOCAL and CLUSTER HOME",
+    Status::kError};
 inline constexpr Failure kNoHome = {
     "NOREPLICAS this command is decided in the home region, which cannot be reached; nothing was "
     "done. See DYN.QUORUM DECIDE LOCAL and CLUSTER HOME",

@@ -33,6 +33,7 @@ Member::Member(const Options& options, const Config& config, ClusterKeys& keys,
   if (options.cluster) {
     wanted_levels_ = levels_ = options.cluster->levels;
     wanted_levels_.decides_locally = config.dyn_decide_locally;
+    wanted_levels_.writes_in_home = config.dyn_write_in_home;
     if (config.dyn_n == 1) {  // the levels are cut down to N, which may grow
       wanted_levels_.r = static_cast<uint8_t>(config.dyn_r);
       wanted_levels_.w = static_cast<uint8_t>(config.dyn_w);
@@ -78,8 +79,9 @@ void Member::SetQuorums(uint8_t r, uint8_t w) {
   FollowLevels();
 }
 
-void Member::SetDecidesLocally(bool decides_locally) {
-  wanted_levels_.decides_locally = decides_locally;
+void Member::TakeRegionOptions() {
+  wanted_levels_.decides_locally = config_.dyn_decide_locally;
+  wanted_levels_.writes_in_home = config_.dyn_write_in_home;
   FollowLevels();
 }
 
@@ -105,6 +107,8 @@ void Member::FollowLevels() {
     if (session->levels.w == before.w) session->levels.w = levels_.w;
     if (!session->has_chosen_where_to_decide)
       session->levels.decides_locally = levels_.decides_locally;
+    if (!session->has_chosen_where_to_write)
+      session->levels.writes_in_home = levels_.writes_in_home;
     session->levels = with_n(session->levels);
   }
   if (!has_peers()) return;

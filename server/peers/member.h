@@ -60,7 +60,7 @@ class Member {
   // Sets R and W, also for the connections that have not chosen their own. Neither exceeds N.
   void SetQuorums(uint8_t r, uint8_t w);
   // For new connections, and those that have not chosen otherwise.
-  void SetDecidesLocally(bool decides_locally);
+  void TakeRegionOptions();  // where connections decide and write, unless they have chosen
   // Returns the cluster's agreed time, by which keys expire. Without peers, that is `now`.
   Now ClusterTime(Now now) const;
   const ClusterKeys& keys() const { return keys_; }

@@ -5,10 +5,20 @@
 namespace cartwheel::server {
 namespace {
 
+// Returns what the data may take, or 0 if they have no limit.
+uint64_t LimitOfData(const Config& config) {
+  return config.memory_only() ? config.max_memory() : config.max_storage();
+}
+
 // As long as there is no limit nothing goes.
 cluster::EvictionPolicy PolicyOf(const Config& config) {
-  const uint64_t limit = config.memory_only() ? config.max_memory() : config.max_storage();
-  return limit != 0 ? config.eviction_policy : cluster::EvictionPolicy::kNoEviction;
+  return LimitOfData(config) != 0 ? config.eviction_policy : cluster::EvictionPolicy::kNoEviction;
+}
+
+uint64_t AbsenceBudgetOf(const Config& config) {
+  constexpr uint64_t kMost = cluster::Absences::Options().budget_bytes;
+  if (config.cluster_absence_budget != 0) return config.cluster_absence_budget;
+  return LimitOfData(config) == 0 ? kMost : std::min(kMost, LimitOfData(config) / 16);
 }
 
 // About as often as owners compare, but never twice within what can be under way between two nodes.
@@ -37,6 +47,7 @@ cluster::Node::Options NodeOptions(const ClusterOptions& options, const Config& 
       std::min(node.repair.anti_entropy.first_after_us, node.repair.anti_entropy.every_us);
   node.repair.anti_entropy.max_bytes_per_second = config.cluster_repair_bandwidth;
   node.repair.anti_entropy.eviction_policy = PolicyOf(config);
+  node.repair.absences.budget_bytes = AbsenceBudgetOf(config);
   node.repair.retirement.every_us = ClosesEvery(config);
   node.gossip.boot_nonce = options.boot_nonce;
   node.repair.eviction.seed = options.boot_nonce ^ static_cast<uint64_t>(options.self);
@@ -47,6 +58,7 @@ cluster::Node::Options NodeOptions(const ClusterOptions& options, const Config& 
 
 void Reconfigure(cluster::Node& node, const Config& config, int64_t now_us) {
   node.lone_reads().SetEnabled(config.dyn_lone_reads);
+  node.repair().absences().SetBudget(AbsenceBudgetOf(config));
   node.JoinSlots(config.dyn_one_coordinator);
   node.repair().fetcher().SetMaxBytesPerSecond(config.cluster_move_bandwidth);
   node.repair().anti_entropy().SetEvery(config.cluster_repair_interval * cluster::kSecondUs,

@@ -51,9 +51,10 @@ void PersistenceWatch::ObserveFlush(const storage::Persistence& state, Now now,
   }
   if (state.flushes > flushes_) {
     log_bytes_after_flush_ = state.log_bytes;
-    lines.push_back(
-        {false, fmt::format("flushed {} changed keys to the data file in {}",
-                            Grouped(state.last_flush_entries), Seconds(state.last_flush_us))});
+    lines.push_back({false,
+                     fmt::format("flushed {} changed keys to the data file in {}",
+                                 Grouped(state.last_flush_entries), Seconds(state.last_flush_us)),
+                     true});
   }
   flushes_ = state.flushes;
   if (state.last_flush_error == flush_error_) return;

@@ -16,6 +16,7 @@ class PersistenceWatch {
   struct Line {
     bool warning;  // else a notice
     std::string text;
+    bool is_routine = false;  // a notice that is no event for the console
   };
 
   // To be called several times a second; returns what is new since the last call.

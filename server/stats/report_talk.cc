@@ -41,6 +41,9 @@ auto TalkFields(Report& it) {
   return std::tie(it.id, it.error, it.options, it.hot_keys, it.slowest, it.commands, it.errors,
                   it.events);
 }
+auto TalkFields(Troubles& it) {
+  return std::tie(it.faults, it.hints, it.lags);
+}
 
 template <typename T>
 void PutTalk(T& value, cluster::ByteWriter& out) {
@@ -83,7 +86,8 @@ std::string EncodeTalk(Talk talk) {
 }
 
 std::optional<Talk> DecodeTalk(std::string_view bytes) {
-  const Talk empty[] = {Sample{}, ToldOptions{}, NothingOwed{}, ReportRequest{}, Report{}};
+  const Talk empty[] = {Sample{},        ToldOptions{}, NothingOwed{},
+                        ReportRequest{}, Report{},      Troubles{}};
   static_assert(sizeof(empty) / sizeof(Talk) == std::variant_size_v<Talk>);
   cluster::ByteReader in(bytes);
   const uint8_t index = in.U8();

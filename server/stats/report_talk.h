@@ -75,7 +75,15 @@ struct Report {
   bool operator==(const Report&) const = default;
 };
 
-using Talk = std::variant<Sample, ToldOptions, NothingOwed, ReportRequest, Report>;
+// What is wrong at a node. It comes with a sample, unless there is nothing.
+struct Troubles {
+  std::vector<Report::Count> faults{};  // Statistics::faults, since the last sample
+  std::vector<Report::Count> hints{};   // by the id of their target
+  std::vector<Report::Count> lags{};    // by region: bytes, and the age of the oldest write
+  bool operator==(const Troubles&) const = default;
+};
+
+using Talk = std::variant<Sample, ToldOptions, NothingOwed, ReportRequest, Report, Troubles>;
 
 std::string EncodeTalk(Talk talk);
 // Returns nullopt if the bytes are ill-formed, or a message of a later release.

@@ -9,6 +9,13 @@ void Statistics::CountError(std::string_view reply) {
   const std::string_view code = reply.substr(0, reply.find_first_of(" \r\n"));
   if (code == "BADCTX") ++dyn_contexts_refused;
   if (code == "SIBLINGSLIMIT") ++siblings_limit_refused;
+  constexpr std::string_view kOfSlots = "CROSSSLOT";
+  if (const auto* const fault = std::ranges::find(kAlarmingErrors, code);
+      fault != std::end(kAlarmingErrors)) {
+    ++faults[*fault];
+  } else if (code == kOfSlots || reply.contains("do not hash to the same slot")) {
+    ++faults[kOfSlots];
+  }
   if (const auto found = errors.find(code); found != errors.end()) {
     ++found->second;
   } else if (errors.size() < kMaxErrorCodes || std::ranges::count(kAlarmingErrors, code) > 0) {

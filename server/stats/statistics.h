@@ -55,6 +55,8 @@ struct Statistics {
   static constexpr size_t kMaxErrorCodes = 128;
   static constexpr std::string_view kAlarmingErrors[] = {"CLUSTERDOWN", "MISCONF", "NOREPLICAS",
                                                          "OOM", "UNCERTAIN"};
+  // The errors that are the cluster's fault and not the client's, by code.
+  std::map<std::string_view, uint64_t> faults;
 
   void CountError(std::string_view reply);  // the text after '-'
   // A read of a key that has `siblings` of them: 0 and 1 are the same, as plain reads see it.

@@ -42,14 +42,18 @@ std::expected<QuorumRequest, std::string> ParseQuorumRequest(Args args,
   size_t at = 1;
   for (; at < args.size(); at += 2) {
     const LevelWord* word = FindLevel(args[at]);
-    if (word == nullptr && !EqualsIgnoreCase(args[at], "decide")) break;
+    const bool is_write = EqualsIgnoreCase(args[at], "write");
+    if (word == nullptr && !is_write && !EqualsIgnoreCase(args[at], "decide")) break;
     if (at + 1 == args.size()) return std::unexpected(std::string(kSyntaxError));
     request.given = true;
     if (word == nullptr) {
-      request.levels.decides_locally = EqualsIgnoreCase(args[at + 1], "local");
-      if (!request.levels.decides_locally && !EqualsIgnoreCase(args[at + 1], "home"))
-        return std::unexpected("ERR DECIDE takes HOME or LOCAL");
-      request.says_where_to_decide = true;
+      const bool is_local = EqualsIgnoreCase(args[at + 1], "local");
+      if (!is_local && !EqualsIgnoreCase(args[at + 1], "home"))
+        return std::unexpected(std::string("ERR ") + (is_write ? "WRITE" : "DECIDE") +
+                               " takes HOME or LOCAL");
+      is_write ? request.levels.writes_in_home = !is_local
+               : request.levels.decides_locally = is_local;
+      (is_write ? request.says_where_to_write : request.says_where_to_decide) = true;
       continue;
     }
     const auto number = ParseInteger(args[at + 1]);

@@ -1,5 +1,6 @@
-// DYN.QUORUM [R n] [W n] [PR n] [PW n] [DW n] [REGIONS n] [DECIDE HOME|LOCAL] [command ...]: how
-// many replicas and regions requests wait for, and where decisions are made.
+// DYN.QUORUM [R n] [W n] [PR n] [PW n] [DW n] [REGIONS n] [DECIDE HOME|LOCAL]
+// [WRITE HOME|LOCAL] [command ...]: how many replicas and regions requests wait for, and in which
+// region decisions and writes run.
 #pragma once
 
 #include <expected>
@@ -15,6 +16,7 @@ struct QuorumRequest {
   bool reset = false;  // DYN.QUORUM RESET: the levels of a new connection again
   bool given = false;  // a level was given
   bool says_where_to_decide = false;
+  bool says_where_to_write = false;
   Args command = {};  // the one that runs with them, its name first; empty: none
 };
 

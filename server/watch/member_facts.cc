@@ -50,7 +50,8 @@ std::vector<MemberFacts> FactsOfMembers(const Parts& parts) {
          .name = parts.member.AddressOf(id),
          .change = ChangeOfMember(parts, id),
          .is_coordinator = node.routing().IsOneTeam() && node.routing().CoordinatorOf({}) == id,
-         .down_since_ms = parts.oversight.members.Of(id).down_since_ms});
+         .down_since_ms = parts.oversight.members.Of(id).down_since_ms,
+         .is_given_up = node.repair().absences().IsGivenUp(id)});
     const auto* const news =
         parts.member.driver() == nullptr ? nullptr : parts.member.driver()->membership().NewsOf(id);
     if (news == nullptr) continue;

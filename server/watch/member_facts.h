@@ -28,6 +28,7 @@ struct MemberFacts {
   std::string_view change{};
   bool is_coordinator = false;  // of all keys
   std::optional<int64_t> down_since_ms{};
+  bool is_given_up = false;  // by this node
 };
 
 // Returns nothing for a node that is in no cluster.

@@ -33,7 +33,15 @@ function troubleOfRegions({ regions, info }) {
   return behind ? `The region ${behind.name} is ${seconds(behind.lag)} behind. ` : "";
 }
 
-function verdictOf({ trouble, members, copies, info, regions }) {
+// Returns the errors that are the cluster's fault as a sentence, and whether they are a large share of all replies.
+function troubleOfCommands(faults, now) {
+  const latest = [...state.history.values()].map((samples) => samples.at(-1)).filter((sample) => sample?.time > now - 10000);
+  const failed = sum(faults, "count");
+  const names = faults.toSorted((a, b) => b.count - a.count).map(({ name }) => name).join(" or ");
+  return [failed >= 0.2 * sum(latest, "commands"), failed > 0 ? `${several(failed, "command has", "commands have")} failed with ${names} in the last seconds. ` : ""];
+}
+
+function verdictOf({ trouble, members, copies, info, regions, of_all: { faults } }) {
   const down = members.filter((member) => !member.up && member.change !== "gone").length;
   const areDown = down > 0 ? `${several(down, "node is", "nodes are")} down. ` : "";
   if (trouble) return ["outage", areDown + trouble];
@@ -42,6 +50,8 @@ function verdictOf({ trouble, members, copies, info, regions }) {
     return ["outage", `${areDown}The keys of ${several(info.partitions_without_owner, "partition")} cannot be read.`];
   const least = members.length > 0 ? `Every key is served, and has at least ${several(info.min_copies, "copy", "copies")}.` : "";
   const ofRegions = troubleOfRegions({ regions, info });
+  const [areMany, haveFailed] = troubleOfCommands(faults, nowOf({ info }));
+  if (haveFailed) return [areMany ? "outage" : "bad", (ofRegions || areDown) + haveFailed];
   if (ofRegions) return ["bad", ofRegions + least];
   if (down > 0) return ["bad", areDown + least];
   if (info.storage_full === "1" && info.maxmemory_policy === "noeviction")
@@ -121,7 +131,8 @@ function showRing(zones, copies) {
 
 function stateOf(member) {
   if (member.change === "gone") return ["bad", "✕ gone; others take its share"];
-  if (!member.up) return ["bad", member.down_since ? `✕ down since ${clock(member.down_since)}` : "✕ down"];
+  const since = member.down_since ? ` since ${clock(member.down_since)}` : "";
+  if (!member.up) return ["bad", `✕ down${since}${member.given_up ? "; given up" : ""}`];
   const changes = { waits: "◷ waits for CLUSTER COMMIT", joins: "↓ joins", leaves: "↑ leaves" };
   return ["good", changes[member.change] ?? (member.coordinator ? "✓ up, coordinator" : "✓ up")];
 }
@@ -163,10 +174,10 @@ function showCluster({ members, copies, regions, info }) {
   showRegions(regions);
   say("#ring-title", regions.length > 0 ? "Ring by region" : "Ring by zone");
   const chosen = memberOf(state.chosen);
-  if (!chosen) return say("#chosen", "Hints are writes that this node keeps for another one. Choose a node to see more.");
+  if (!chosen) return say("#chosen", "Hints are writes that the other nodes keep for a node. Choose a node to see more.");
   const data = chosen.keys === null ? "" : `, with ${several(chosen.keys, "key")} in ${bytes(chosen.bytes)}`;
   say("#chosen", `Node ${chosen.id} at ${chosen.name} owns ${several(chosen.partitions, "partition")}${data}. `
-    + `This node owes it ${several(chosen.hints, "hint")}.`);
+    + `The other nodes owe it ${several(chosen.hints, "hint")}.`);
 }
 
 function showWork({ work, plan, info }) {
@@ -316,6 +327,15 @@ function showAll() {
   showNode(state.status);
 }
 
+// Gives the members and regions the figures of all nodes, in place of this node's own.
+function withFiguresOfAll({ members, regions, of_all: { hints, lags } }) {
+  const of = (counts, wanted) => counts.find(({ name }) => name === wanted) ?? { count: 0, seconds: 0 };
+  return {
+    members: numbered(members.map((member) => ({ ...member, hints: of(hints, member.id).count }))),
+    regions: regions.map((region) => ({ ...region, lag: of(lags, region.name).seconds, lag_bytes: of(lags, region.name).count })),
+  };
+}
+
 async function update() {
   const paths = ["status.json", "activity.json", `history.json?after=${state.sampledAt}`];
   const answers = state.paused ? null : await Promise.all(paths.map(fetchJson)).catch((error) => error);
@@ -325,7 +345,7 @@ async function update() {
   if (answers instanceof Error)
     return showVerdict("outage", `This node does not answer (${answers.message}). The figures are old.`);
   const [status, activity, history] = answers;
-  state.status = { ...status, info: Object.fromEntries(status.info), members: numbered(status.members) };
+  state.status = { ...status, info: Object.fromEntries(status.info), ...withFiguresOfAll(status) };
   state.activity = activity;
   addSamples(history, nowOf(state.status));
   showVerdict(...verdictOf(state.status));

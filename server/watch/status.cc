@@ -7,6 +7,7 @@
 
 #include "server/client/telemetry.h"
 #include "server/commands/info_sections.h"
+#include "server/core/oversight.h"
 #include "server/core/upkeep.h"
 #include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
@@ -23,17 +24,29 @@ namespace {
 std::string JsonOfMember(const MemberFacts& member) {
   return fmt::format(R"({{"id":"{}","address":{},"zone":{},"region":"{}","self":{},"up":{},)"
                      R"("partitions":{},"hints":{},"keys":{},"bytes":{},)"
-                     R"("name":{},"change":"{}","coordinator":{},"down_since":{}}})",
+                     R"("name":{},"change":"{}","coordinator":{},"down_since":{},"given_up":{}}})",
                      member.id, JsonText(member.address), JsonText(member.zone), member.region,
                      member.is_self, member.is_up, member.partitions, member.hints,
                      JsonNumber(member.keys), JsonNumber(member.bytes), JsonText(member.name),
-                     member.change, member.is_coordinator, JsonNumber(member.down_since_ms));
+                     member.change, member.is_coordinator, JsonNumber(member.down_since_ms),
+                     member.is_given_up);
 }
 
 std::string JsonOfRegion(const RegionFacts& region) {
   return fmt::format(
       R"({{"name":"{}","nodes":{},"up":{},"round_trip":{},"lag":{},"lag_bytes":{}}})", region.name,
       region.nodes, region.nodes_up, region.round_trip_s, region.lag_s, region.lag_bytes);
+}
+
+std::string JsonOfCount(const Report::Count& count) {
+  return fmt::format(R"({{"name":{},"count":{},"seconds":{}}})", JsonText(count.name), count.times,
+                     static_cast<double>(count.microseconds) / 1e6);
+}
+
+std::string JsonOfTroubles(const Troubles& troubles) {
+  return fmt::format(R"({{"faults":{},"hints":{},"lags":{}}})",
+                     JsonList(troubles.faults, JsonOfCount), JsonList(troubles.hints, JsonOfCount),
+                     JsonList(troubles.lags, JsonOfCount));
 }
 
 std::string JsonOfWork(const Progress* work) {
@@ -87,7 +100,7 @@ std::string StatusJson(const Parts& parts, const LongWork& work, bool with_keys,
     return '[' + JsonText(field.first) + ',' + JsonText(field.second) + ']';
   };
   return fmt::format(R"({{"info":{},"members":{},"copies":{},"trouble":{},"plan":{},)"
-                     R"("work":{},"conflicts":{},"latency":[{}],"regions":{}}})",
+                     R"("work":{},"conflicts":{},"latency":[{}],"regions":{},"of_all":{}}})",
                      JsonList(FieldsOfInfo(info), json_of_field),
                      JsonList(FactsOfMembers(parts), JsonOfMember),
                      !parts.member.has_peers() ? 1 : parts.member.node().ring().copies(),
@@ -95,7 +108,8 @@ std::string StatusJson(const Parts& parts, const LongWork& work, bool with_keys,
                      JsonList(work.UnderWay(), JsonOfWork),
                      with_keys ? JsonOfConflicts(parts.telemetry.conflicts().entries()) : "null",
                      fmt::join(LatencyCounts(parts.telemetry.statistics()), ","),
-                     JsonList(FactsOfOtherRegions(parts.member, now), JsonOfRegion));
+                     JsonList(FactsOfOtherRegions(parts.member, now), JsonOfRegion),
+                     JsonOfTroubles(parts.oversight.pulse.TroublesOfAll(now)));
 }
 
 }  // namespace cartwheel::server

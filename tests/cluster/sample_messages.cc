@@ -224,6 +224,7 @@ std::vector<Message> SampleMessages() {
                .behind = {NodeId{3}},
                .missing_receiver = {NodeId{4}},
                .without_vote = {0, 1023}},
+      TellHorizons{{{3, {SomeReceived(), {}}}, {1023, {SomeReceived(), SomeReceived()}}}},
       Forward{
           .sequence = 3, .arguments = {"set", "k", "v"}, .follows = true, .stamp = Hlc::At(1000)},
       Forward{.session = {.named = {{0, "a", ASeen()}, {0, "b", ASeen()}}},

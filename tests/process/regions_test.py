@@ -70,6 +70,47 @@ class Clients(WithRegions):
         self.assertIsNone(east[1]("SET", "lock", "east", "NX"))
         self.assertGreater(sum(node.info("decisions") for node in west), 0)
 
+    def test_all_writes_can_go_to_the_home(self):
+        east, west = self.two_regions("--dyn-write-in-home", "yes")
+        before = sum(node.info("coordinated_here") for node in west)
+        for count in range(1, 21):
+            self.assertEqual((west[0], east[1])[count % 2]("INCR", "lock"), count)
+        self.assertEqual(west[0]("MSET", "a", 1, "b", 2), b"OK")
+        self.assertEqual(sum(node.info("coordinated_here") for node in west), before)
+        self.assertEqual(west[0]("MGET", "a", "b"), [b"1", b"2"])
+        for node in east:
+            node.kill()
+        until(lambda: west[0].info("region0")["up"] == 0)
+        self.assertRaisesRegex(redis.ResponseError, "writes in the home", west[0], "SET", "a", 3)
+        self.assertEqual(west[0]("DYN.QUORUM", "WRITE", "LOCAL", "SET", "a", 3), b"OK")
+
+    def test_regions_that_decide_locally_draw_different_ids(self):
+        east, west = self.two_regions()
+        local = ("DYN.QUORUM", "DECIDE", "LOCAL")
+        script = "return redis.call('xadd', KEYS[1], '5-*', 'f', 'v')"
+        for number, node in enumerate((east[0], west[0])):
+            ids = [node(*local, "XADD", f"by command {number}", "5-*", "f", "v") for _ in range(2)]
+            ids += [node(*local, "EVAL", script, 1, f"by script {number}") for _ in range(2)]
+            self.assertEqual(ids, [b"5-%d" % number, b"5-%d" % (number + 2)] * 2)
+        self.assertEqual([west[0]("XADD", "in the home", "5-*", "f", "v") for _ in range(2)], [b"5-0", b"5-1"])
+
+    def test_each_key_that_expires_is_told_once(self):
+        east, west = self.two_regions()
+        east[0]("CONFIG", "SET", "notify-keyspace-events", "Ex")
+        until(lambda: all(node("CONFIG", "GET", "notify-keyspace-events")[1] for node in east + west))
+        listener = east[1].connect().pubsub(ignore_subscribe_messages=True)
+        listener.subscribe("__keyevent@0__:expired")
+        listener.get_message(timeout=10)
+        keys = [b"hash%d" % i for i in range(40)]
+        for key in keys:
+            west[1]("HSET", key, "f", "v")
+            west[1]("PEXPIRE", key, 1)
+        until(lambda: not west[1]("EXISTS", *keys))
+        west[1]("HSET", keys[0], "f", "again")
+        until(lambda: all(node.info("db0")["keys"] == 1 for node in east + west))
+        told = [message["data"] for message in iter(lambda: listener.get_message(timeout=1), None)]
+        self.assertEqual(sorted(told), sorted(keys))
+
     def test_a_region_serves_on_when_the_home_is_lost(self):
         port = free_port()
         east, west = self.two_regions("--metrics-port", port)

@@ -115,7 +115,7 @@ class Watch(unittest.TestCase):
         page.shows("#nodes", r"down since \d\d:")
         self.assertEqual(page.find("#verdict").get_attribute("class"), "bad")
         page.find("tr:has(.bad) button").click()
-        page.shows("#chosen", r"owes it \d+,\d+ hints")
+        page.shows("#chosen", r"owe it \d+,\d+ hints")
         page.shoot("2-down-dark", scheme="dark")
         page.shoot("2-down-phone", width=360)
         page.browser.execute_cdp_cmd("Emulation.setEmulatedVisionDeficiency", {"type": "achromatopsia"})
@@ -136,7 +136,7 @@ class Watch(unittest.TestCase):
         until(lambda: not prometheus.firing(), 120)
         page.shows("#nodes", "down")
         page.find("#pause").click()
-        page.shows("#chosen", "owes it 0 hints")
+        page.shows("#chosen", "owe it 0 hints")
         self.write_markup(nodes[0], page)
 
         self.lab.cartwheel("--cluster-join", nodes[0].option("--cluster-join"), "--cluster-port", free_port(),
@@ -174,6 +174,22 @@ class Watch(unittest.TestCase):
         for query in queries:
             self.assertTrue(prometheus.query(query.replace("$job", "cartwheel").replace("$__rate_interval", "1m")), query)
 
+    def test_jobs_that_fail_and_what_an_operator_did(self):
+        nodes = self.lab.cluster(3, "--dyn-one-coordinator", "no", each=lambda _: ["--metrics-port", free_port()])
+        page = Page(self.lab, f"http://{address_of(nodes[0])}/")
+        page.shows("#verdict", "3 nodes are up")
+        nodes[1]("FLUSHALL")
+        nodes[2]("SET", "key", 1)
+        nodes[2]("SAVE")
+        worker = self.lab.spawn(["redis-cli", "-p", nodes[2].port, "-r", -1, "-i", 0.02, "EVAL", "return 1", 2, "a", "b"], "/dev/null")
+        page.shows("#verdict", "commands have failed with CROSSSLOT")
+        self.assertEqual(page.find("#verdict").get_attribute("class"), "outage")
+        page.shows("#events", r"(?s)FLUSHALL, from 127.*this node is the coordinator of all keys|coordinator of all keys.*FLUSHALL")
+        self.assertNotIn("flushed", page.find("#events").text)
+        page.shoot("7-jobs-fail")
+        worker.kill()
+        page.shows("#verdict", "3 nodes are up")
+
     def test_a_region_is_lost(self):
         nodes = self.lab.cluster(6, linked=b" connected", each=lambda i: [
             "--metrics-port", free_port(), "--cluster-region", ["east", "west"][i // 3]])
@@ -188,6 +204,11 @@ class Watch(unittest.TestCase):
         page.shows("#verdict", "The region east cannot be reached. It is the home")
         until(lambda: prometheus.query('cartwheel_region_lag_seconds{to="east"} > 1'))
         page.shoot("6-region-lost")
+        follower = next(node for node in nodes[3:] if node.info("region0")["lag_bytes"] == 0)
+        page.browser.get(f"http://{address_of(follower)}/")
+        page.shows("#regions", r"east 0 of 3 – [1-9].* [1-9]\d* B")
+        page.shows("#nodes", r"down since.* 1\n")
+        page.shoot("6-region-lost-at-a-follower")
         page.shoot("6-region-lost-phone", width=360)
         self.assertEqual(page.browser.get_log("browser"), [])
 

@@ -22,7 +22,8 @@ void PlayedRelease03::Say(cluster::NodeId to, std::string_view frames) {
     const cluster::Message message = cluster::DecodeMessage(*frame).value();
     if (const auto* const talk = std::get_if<cluster::TeamTalk>(&message)) {
       Translate(peer, cluster::DecodeTeamMessage(talk->bytes).value());
-    } else if (!std::holds_alternative<cluster::Standing>(message)) {
+    } else if (!std::holds_alternative<cluster::Standing>(message) &&
+               !std::holds_alternative<cluster::TellHorizons>(message)) {
       peer.output += bytes;
     }
   }
@@ -118,7 +119,9 @@ void PlayedRelease03::Hear(cluster::NodeId from, const cluster::Message& message
   const auto* const forward = std::get_if<cluster::Forward>(&message);
   storage::Check(!std::holds_alternative<cluster::TeamTalk>(message) &&
                      !std::holds_alternative<cluster::Standing>(message) &&
-                     (forward == nullptr || forward->stamp == cluster::Hlc{}),
+                     !std::holds_alternative<cluster::TellHorizons>(message) &&
+                     (forward == nullptr ||
+                      (forward->stamp == cluster::Hlc{} && forward->session.named.empty())),
                  "release 0.3 gets only messages that it understands");
   if (const auto* const together = std::get_if<cluster::Together>(&message)) {
     for (const cluster::Frame& part : cluster::FramesOf(*together))

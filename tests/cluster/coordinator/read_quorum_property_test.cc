@@ -102,7 +102,7 @@ class ReadRun {
   // Those that somebody may stand in for.
   size_t OwnersOutOfReach() const {
     return static_cast<size_t>(std::ranges::count_if(replicas_, [this](const Replica& replica) {
-      const auto& [node, owner, healthy, quorums, awaited] = replica.candidate;
+      const auto& [node, owner, healthy, quorums, awaited, is_of_home] = replica.candidate;
       if (!owner || answered_.contains(node)) return false;
       return !healthy || lost_.contains(node) || silent_.contains(node);
     }));
@@ -213,7 +213,7 @@ class ReadRun {
             replicas_, [&](const Replica& replica) { return replica.candidate.node == send.node; }),
         replicas_.end());
     for (const Replica& replica : replicas_) {
-      const auto& [node, owner, healthy, quorums, awaited] = replica.candidate;
+      const auto& [node, owner, healthy, quorums, awaited, is_of_home] = replica.candidate;
       if (node == send.node) break;
       ASSERT_TRUE(asked_at_us_.contains(node) || !owner) << "best first, of owners";
     }

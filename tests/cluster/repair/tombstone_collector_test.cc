@@ -46,12 +46,18 @@ class TombstoneCollectorTest : public testing::Test {
     std::unique_ptr<storage::Engine> engine = storage::NewMemoryEngine();
     KeptReplica store;
     Peers peers;
+    CopiesKnown copies;
+    Absences absences;
+    Horizons horizons;
     TombstoneCollector collector;
 
     Node(size_t number, const Ring& ring)
         : store(*KeptReplica::Open(*engine, {.actor_seed = number + 1, .ownership = AllOwned()})),
           peers(IdOf(number), ring.members(), {}),
-          collector(store, ring, peers, IdOf(number),
+          copies(IdOf(number)),
+          absences(store, ring, peers, copies, IdOf(number), {}),
+          horizons(store, ring, peers, IdOf(number)),
+          collector(store, ring, peers, absences, horizons, IdOf(number),
                     {.tells_partitions = kPartitions,
                      .walks_partitions = kPartitions,
                      .completes_partitions = kPartitions}) {}

@@ -138,6 +138,8 @@ const std::map<std::string_view, std::vector<std::string>> kOtherValues = {
     {"dyn-one-coordinator", {"no"}},
     {"dyn-undecided", {"yes"}},
     {"dyn-decide-locally", {"yes"}},
+    {"dyn-write-in-home", {"yes"}},
+    {"cluster-absence-budget", {"1", "1000000", "9223372036854775807"}},
     {"aclfile", {"/u.acl"}},
     {"acl-pubsub-default", {"allchannels"}},
     {"acllog-max-len", {"5"}},

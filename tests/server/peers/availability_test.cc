@@ -24,6 +24,12 @@ class Starting : public testing::Test {
     return cluster_.at(gateway_).server().parts().member.node().routing().NearestOwnerOf({0, "k"});
   }
 
+  // An owner that rebuilds is chosen last even then.
+  bool Serves() {
+    return cluster_.at(gateway_).server().parts().member.node().routing().Serves(
+        ClusterTester::IdOf(starts_));
+  }
+
   testing::Matcher<cluster::NodeId> IsAnotherOwner() const {
     return testing::AnyOf(ClusterTester::IdOf(nodes_[1]), ClusterTester::IdOf(nodes_[2]));
   }
@@ -37,15 +43,18 @@ class Starting : public testing::Test {
 TEST_F(Starting, CommandsGoToOtherOwnersUntilTheNodeHasAllItsLinks) {
   EXPECT_THAT(Coordinator(), IsAnotherOwner());
   EXPECT_EQ(cluster_.Run(gateway_, "GET k"), "\"v\"");
+  EXPECT_FALSE(Serves());
   cluster_.HealAll();
+  EXPECT_TRUE(Serves());
+  cluster_.Advance(10'000 * kMillisecond);
   EXPECT_EQ(Coordinator(), ClusterTester::IdOf(starts_));
 }
 
 TEST_F(Starting, AMemberThatIsAwayHoldsItUpForOneSecond) {
   cluster_.Advance(900 * kMillisecond);
-  EXPECT_THAT(Coordinator(), IsAnotherOwner());
+  EXPECT_FALSE(Serves());
   cluster_.Advance(200 * kMillisecond);
-  EXPECT_EQ(Coordinator(), ClusterTester::IdOf(starts_));
+  EXPECT_TRUE(Serves());
 }
 
 TEST_F(Starting, TheNodeIsChosenIfNoOtherOwnerAnswers) {
@@ -57,9 +66,9 @@ TEST_F(Starting, TheNodeIsChosenIfNoOtherOwnerAnswers) {
 TEST_F(Starting, APeerThatMissedStartedHearsItAgain) {
   cluster_.HealAll();
   cluster_.at(gateway_).server().PeerUp(ClusterTester::IdOf(starts_), cluster_.at(gateway_).now());
-  EXPECT_THAT(Coordinator(), IsAnotherOwner());
+  EXPECT_FALSE(Serves());
   cluster_.Advance(600 * kMillisecond);
-  EXPECT_EQ(Coordinator(), ClusterTester::IdOf(starts_));
+  EXPECT_TRUE(Serves());
 }
 
 // Five nodes. The one that stops is the first owner of "k".

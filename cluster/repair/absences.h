@@ -1,0 +1,104 @@
+// Which members are absent, and which of those this node has *given up* (docs/versions.md: R16).
+//
+// For an absent owner a node keeps hints, tombstones, and collections that have expired. All that
+// has one budget. Past it, or when its disk is full, the node gives up every absent member until
+// that answers again: it drops their hints, and its floors leave them out (horizons.h). A record
+// that it keeps as a stand-in goes to the other owners instead, and stays if none is left.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cluster/base/time.h"
+#include "cluster/members/copies_known.h"
+#include "cluster/members/peers.h"
+#include "cluster/replica/replica.h"
+#include "cluster/ring/ring.h"
+
+namespace cartwheel::cluster {
+
+class Absences {
+ public:
+  struct Options {
+    uint64_t budget_bytes = 1UL << 30;
+    int64_t absent_after_us = 1'000'000;  // without an answer
+    // By then a member that is back has told what it has received, of every partition.
+    int64_t settled_after_us = 6'000'000;
+    int64_t look_every_us = 250'000;
+    int64_t drop_every_us = 5'000;  // while hints are left
+    size_t drops_hints = 500;       // of a step
+  };
+
+  // All outlive it.
+  Absences(Replica& store, const Ring& ring, const Peers& peers, const CopiesKnown& copies,
+           NodeId self, const Options& options)
+      : store_(store),
+        ring_(ring),
+        peers_(peers),
+        copies_(copies),
+        self_(self),
+        options_(options) {}
+
+  void SetBudget(uint64_t bytes) { options_.budget_bytes = bytes; }
+
+  // Returns whether it has changed the store.
+  bool OnTime(Time now);
+  int64_t NextDeadline() const { return next_us_; }
+  // Returns the members that are given up and answer again. They stay given up until TakeBack.
+  std::vector<NodeId> Returned() const;
+  void TakeBack(NodeId member);
+
+  bool IsGivenUp(NodeId member) const { return given_up_.contains(member); }
+  // Whether floors leave any owner out. While the budget is spent they also leave out replicas that
+  // rebuild: no read rests on those.
+  bool goes_on_without_any() const { return !given_up_.empty() || is_spent_; }
+  bool IsAwaited(NodeId member, Partition partition) const {
+    return !IsGivenUp(member) && (!is_spent_ || copies_.IsComplete(member, partition));
+  }
+  // Whether the member answers, and has done so for some time.
+  bool IsSettled(NodeId member) const {
+    return peers_.Answers(member) && !missed_.contains(member);
+  }
+
+  bool are_all_settled() const { return missed_.empty(); }
+
+  // What is kept for members that are absent or rebuild, about.
+  uint64_t kept_bytes() const;
+  uint64_t budget_bytes() const { return options_.budget_bytes; }
+  uint64_t members_given_up() const { return given_up_.size(); }
+  uint64_t hints_dropped() const { return hints_dropped_; }
+
+ private:
+  struct Missed {
+    int64_t since_us = 0;
+    int64_t last_us = 0;
+  };
+  struct Dropping {
+    std::string after;  // the store key of the last hint that was looked at
+    bool has_kept_any = false;
+    int64_t not_before_us = 0;
+  };
+
+  void Look(int64_t now_us);
+  bool DropHints(NodeId member, Dropping& dropping, Time now);
+  bool PassOn(const Hint& hint, Partition partition, int64_t now_ms);
+
+  Replica& store_;
+  const Ring& ring_;
+  const Peers& peers_;
+  const CopiesKnown& copies_;
+  NodeId self_;
+  Options options_;
+  std::map<NodeId, Missed> missed_;  // the members that are not settled
+  std::map<NodeId, Dropping> given_up_;
+  bool is_spent_ = false;
+  int64_t bytes_without_absence_ = 0;  // Replica::bytes_for_others when all were last present
+  uint64_t hints_dropped_ = 0;
+  int64_t look_us_ = 0;
+  int64_t next_us_ = 0;
+};
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,34 @@
+// Logs what an operator has to know of this node's part in the cluster: which node coordinates, and
+// which members go on without which.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <set>
+
+#include "server/peers/member.h"
+
+namespace cartwheel::server {
+
+class ClusterLog {
+ public:
+  // `member` must outlive this object.
+  explicit ClusterLog(const Member& member) : member_(member) {}
+
+  // Looks once a second.
+  void Inspect(Now now);
+
+ private:
+  void LogCoordinator();
+  void LogGivenUp();
+
+  const Member& member_;
+  int64_t next_us_ = 0;
+  cluster::NodeId coordinator_ = cluster::kNoNode;  // of all keys
+  size_t coordinated_ = 0;                          // partitions, if there are several teams
+  std::set<cluster::NodeId> given_up_;
+  uint64_t left_behind_ = 0;
+  bool was_left_behind_ = false;  // at the last look
+};
+
+}  // namespace cartwheel::server

@@ -1,0 +1,177 @@
+// What clients see while an owner is away for long, and when it is back (docs/versions.md: R16).
+#include <string>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/server/cluster_tester.h"
+#include "tests/server/large_collections.h"
+
+namespace cartwheel::server::absence_test {
+namespace {
+
+using storage::Keyspace;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+constexpr int64_t kSecond = 1'000'000;
+constexpr int64_t kForgotten = 12 * kSecond;
+
+Config WithBudget(uint64_t bytes) {
+  Config config = ServerTester::InMemory();
+  config.cluster_absence_budget = bytes;
+  config.notify_keyspace_events = kKeyeventChannels | kExpiredEvents;
+  return config;
+}
+
+// Nodes are numbered by their place for the key k, and node 2 goes away.
+class Absence : public testing::Test {
+ protected:
+  explicit Absence(size_t count = 3, uint64_t budget = 1000)
+      : cluster_(count, {}, WithBudget(budget)) {}
+
+  ServerTester& At(size_t node) { return cluster_.at(nodes_[node]); }
+  std::string Run(size_t node, const std::string& line, std::string_view client = "client") {
+    return cluster_.Run(nodes_[node], client, line);
+  }
+  cluster::Node& NodeAt(size_t node) { return At(node).server().parts().member.node(); }
+  void WriteMany() {
+    for (int i = 0; i < 30; ++i) Run(0, "SET {k}" + std::to_string(i) + " v");
+  }
+  void DeleteMany() {
+    for (int i = 0; i < 30; ++i) Run(0, "DEL {k}" + std::to_string(i));
+  }
+  void DeleteWhileAway() {
+    WriteMany();
+    cluster_.CutOff(nodes_[2]);
+    DeleteMany();
+    cluster_.Advance(kForgotten);
+  }
+
+  ClusterTester cluster_;
+  std::vector<size_t> nodes_ = cluster_.NodesFor("k");
+};
+
+TEST_F(Absence, PastTheBudgetNoHintAndNoTombstoneIsKept) {
+  DeleteWhileAway();
+  for (const size_t node : {0, 1}) {
+    EXPECT_THAT(StoreKeysOf(At(node), Keyspace::kData), IsEmpty());
+    EXPECT_THAT(NodeAt(node).hints().waiting(), IsEmpty());
+    EXPECT_THAT(Run(node, "INFO dynamo"), HasSubstr("members_given_up:1"));
+  }
+}
+
+TEST_F(Absence, TheOwnerRebuildsAndNoDeletedKeyIsEverShown) {
+  DeleteWhileAway();
+  Run(0, "SET k new");
+  cluster_.HealAll();
+  EXPECT_EQ(NodeAt(2).repair().RebuildingPartitions(), 1U);
+  for (int i = 0; i < 30; ++i, cluster_.Advance(kSecond / 2))
+    EXPECT_EQ(Run(2, "GET {k}" + std::to_string(i), "reader"), "(nil)") << i;
+  for (const size_t node : {0, 1, 2}) {
+    EXPECT_EQ(NodeAt(node).repair().RebuildingPartitions(), 0U);
+    EXPECT_EQ(At(node).server().parts().replica.counts(0).keys, 1U);
+  }
+}
+
+TEST_F(Absence, TheHorizonGoesOnceAllOwnersArePastIt) {
+  DeleteWhileAway();
+  EXPECT_FALSE(NodeAt(0).repair().horizons().empty());
+  cluster_.HealAll();
+  cluster_.Advance(2 * kForgotten);
+  for (const size_t node : {0, 1, 2}) EXPECT_TRUE(NodeAt(node).repair().horizons().empty());
+}
+
+// It takes the old keys from the owner that is back, before it hears the one that knows better.
+TEST_F(Absence, AnOwnerThatLosesItsDiskMeanwhileBringsNothingBack) {
+  DeleteWhileAway();
+  cluster_.LoseData(nodes_[1]);
+  cluster_.Heal(nodes_[1], nodes_[2]);
+  cluster_.Advance(kForgotten);
+  ASSERT_EQ(At(1).server().parts().replica.counts(0).keys, 30U);
+  cluster_.HealAll();
+  cluster_.Advance(3 * kForgotten);
+  for (const size_t node : {0, 1, 2})
+    EXPECT_EQ(At(node).server().parts().replica.counts(0).keys, 0U) << node;
+}
+
+class AbsenceWithinBudget : public Absence {
+ protected:
+  AbsenceWithinBudget() : Absence(3, 1 << 20) {}
+};
+
+TEST_F(AbsenceWithinBudget, TheOwnerGetsItsHintsAndDoesNotRebuild) {
+  DeleteWhileAway();
+  EXPECT_EQ(StoreKeysOf(At(1), Keyspace::kData).size(), 30U);
+  cluster_.HealAll();
+  cluster_.Advance(kSecond);
+  EXPECT_EQ(NodeAt(2).statistics().partitions_left_behind, 0U);
+  EXPECT_EQ(At(2).server().parts().replica.counts(0).keys, 0U);
+}
+
+TEST_F(AbsenceWithinBudget, ACollectionIsToldAtOnceAndGoesWhenTheOwnerIsBack) {
+  cluster_.CutOff(nodes_[2]);
+  Run(1, "SUBSCRIBE __keyevent@0__:expired", "listener");
+  Run(0, "HSET k f v");
+  Run(0, "PEXPIRE k 100");
+  cluster_.Advance(2 * kSecond);
+  EXPECT_THAT(At(1).Take("listener"), HasSubstr("\r\nk\r\n"));
+  cluster_.HealAll();
+  cluster_.Advance(kForgotten);
+  EXPECT_EQ(At(1).Take("listener"), "");
+  EXPECT_EQ(At(1).server().parts().replica.counts(0).keys, 0U);
+}
+
+// The two others may have lifted the expiry between them.
+TEST_F(AbsenceWithinBudget, ACollectionThatHasToStayIsToldOnce) {
+  Run(0, "SUBSCRIBE __keyevent@0__:expired", "listener");
+  Run(0, "HSET k f v");
+  Run(0, "PEXPIRE k 100");
+  cluster_.CutOff(nodes_[0]);
+  cluster_.Advance(2 * kSecond);
+  EXPECT_THAT(At(0).Take("listener"), HasSubstr("\r\nk\r\n"));
+  cluster_.Advance(2 * kForgotten);
+  EXPECT_EQ(At(0).server().parts().replica.counts(0).keys, 1U);
+  cluster_.HealAll();
+  cluster_.Advance(kForgotten);
+  EXPECT_EQ(At(0).Take("listener"), "");
+  EXPECT_EQ(At(0).server().parts().replica.counts(0).keys, 0U);
+}
+
+TEST_F(AbsenceWithinBudget, AReaderOfTwoStreamsGetsBothEntriesOfATransaction) {
+  At(1).Receive("reader", "XREAD BLOCK 0 STREAMS orders payments $ $\r\n");
+  cluster_.Advance(kSecond);
+  for (const char* const line : {"MULTI", "XADD orders * id 1", "XADD payments * id 1", "EXEC"})
+    Run(2, line);
+  cluster_.Advance(kSecond);
+  EXPECT_THAT(At(1).Take("reader"), testing::AllOf(HasSubstr("orders"), HasSubstr("payments")));
+}
+
+class AbsenceAmongFive : public Absence {
+ protected:
+  AbsenceAmongFive() : Absence(5) {}
+};
+
+TEST_F(AbsenceAmongFive, AStandInLetsItsRecordsGo) {
+  cluster_.CutOff(nodes_[2]);
+  WriteMany();
+  ASSERT_EQ(StoreKeysOf(At(3), Keyspace::kData).size(), 30U);
+  cluster_.Advance(3 * kSecond);
+  EXPECT_THAT(StoreKeysOf(At(3), Keyspace::kData), IsEmpty());
+  cluster_.HealAll();
+  cluster_.Advance(3 * kForgotten);
+  EXPECT_EQ(At(2).server().parts().replica.counts(0).keys, 30U);
+}
+
+TEST_F(AbsenceAmongFive, StandInsKeepTheOnlyCopies) {
+  for (const size_t owner : {0, 1, 2}) cluster_.CutOff(nodes_[owner]);
+  for (int i = 0; i < 30; ++i) ASSERT_EQ(Run(3, "SET {k}" + std::to_string(i) + " v"), "OK");
+  cluster_.Advance(kForgotten);
+  cluster_.HealAll();
+  cluster_.Advance(3 * kForgotten);
+  for (const size_t owner : {0, 1, 2})
+    EXPECT_EQ(At(owner).server().parts().replica.counts(0).keys, 30U);
+}
+
+}  // namespace
+}  // namespace cartwheel::server::absence_test
