@@ -30,7 +30,7 @@ drop_warned = touch build/warned && xargs -rd '\n' rm -f < build/warned && rm -f
 .NOTPARALLEL:
 .PHONY: help packages run-packages test-packages clang-packages run cluster cluster-stop server optimized install \
   uninstall package docker docker-up docker-down clean test build format format-check lint tidy headers docs \
-  docs-check nightly asan asan-unit tsan fuzz fuzz-seeds sim sim-mutations compat compat-quick crash locks moves soak \
+  docs-check nightly asan asan-unit tsan fuzz fuzz-seeds sim sim-mutations compat compat-quick crash locks moves soak soak-outage \
   loss upgrade-test watch-test package-test docker-test docker-upgrade-test kubernetes-test bench bench-applications \
   bench-node bench-threads bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction \
   bench-migration bench-regions bench-dynamo
@@ -184,6 +184,7 @@ STEPS ?= 300
 # --moves: owners change meanwhile; --small-moves: those of one partition alone, in a small world; --birth: new
 # clusters; --items: concurrent commands on collections; --pages: on large ones; --locks: terms and leases;
 # --regions: two and three regions that are cut apart, added and destroyed;
+# --absence: owners that stay away while keys are deleted, expire and are evicted;
 # --model: keys of several slots, damaged disks and cuts that heal link by link, beside a lone node as the model.
 # --feed: after every turn, each key that shows something new must be in the feed of its replica.
 SIM ?=
@@ -203,6 +204,7 @@ compat: server ## real Redis clients, then random requests compared with redis-s
 	@redis-compat/run
 	@redis-compat/run-cluster --death --coordinator-death
 	@redis-compat/run-cluster --option ring-hash md5
+	@redis-compat/run-cluster --outside-home
 	@redis-compat/run-faults
 	@redis-compat/run-sentinel
 	@redis-compat/compare --commands 5000
@@ -226,6 +228,11 @@ soak: server ## a data set four times the memory for a minute: replies right, me
 	@.ci/install-packages python3
 	@python3 tests/soak/soak.py --canary --seconds 6 --maxmemory 16mb
 	@python3 tests/soak/soak.py $(SOAK)
+	@$(MAKE) --no-print-directory soak-outage
+
+soak-outage: server ## a full cache with a node or a region away for ten minutes each, or OUTAGE="--seconds 60"
+	@.ci/install-packages python3-redis
+	@/usr/bin/python3 -B tests/soak/outage.py $(OUTAGE)
 
 loss: server ## the set test of Jepsen: networks cut, nodes killed, what is lost; beside Redis Cluster; needs root
 	@.ci/install-packages $(LOSS_PACKAGES)

@@ -12,6 +12,7 @@
 //   simulate --regions ...           two and three regions (region_world.h)
 //   simulate --log ...               the log of a team, without servers (log_world.h)
 //   simulate --order ...             blocks under faults that follow each other (order_world.h)
+//   simulate --absence ...           owners that stay away, and are given up (absence_world.h)
 //   simulate --md5 ...               any of these on a ring of MD5
 //   simulate --seed S [--messages] [--key KEY] ...
 //                                    --messages: the story has what nodes said about the key, too
@@ -32,6 +33,7 @@
 #include "cluster/base/ring_hash.h"
 #include "server/text/log.h"
 #include "storage/mutation.h"
+#include "tests/sim/absence_world.h"
 #include "tests/sim/birth_world.h"
 #include "tests/sim/item_world.h"
 #include "tests/sim/lock_world.h"
@@ -153,7 +155,8 @@ bool Parse(const std::vector<std::string>& words, Plan& plan) {
   const std::map<std::string, decltype(plan.run)> worlds = {
       {"--small-moves", RunMoveWorld}, {"--birth", RunBirthWorld}, {"--items", RunItemWorld},
       {"--pages", RunPageWorld},       {"--locks", RunLockWorld},  {"--model", RunModelWorld},
-      {"--regions", RunRegionWorld},   {"--log", RunLogWorld},     {"--order", RunOrderWorld}};
+      {"--regions", RunRegionWorld},   {"--log", RunLogWorld},     {"--order", RunOrderWorld},
+      {"--absence", RunAbsenceWorld}};
   for (size_t i = 0; i < words.size(); ++i) {
     if (!numbers.contains(words[i])) plan.flags += " " + words[i];
     if (words[i] == "--memory") {
@@ -199,7 +202,7 @@ int Main(const std::vector<std::string>& words) {
   if (!Parse(words, plan)) {
     std::cerr << "usage: simulate [--seeds N] [--first S] [--nodes N] [--steps N] [--jobs N] "
                  "[--memory] [--no-faults] [--feed] [--moves | --small-moves | --birth | --items | "
-                 "--pages | --locks | --model | --regions | --log | --order] [--md5] "
+                 "--pages | --locks | --model | --regions | --log | --order | --absence] [--md5] "
                  "[--until-broken] | --seed S [--messages] [--key KEY] ... | --list-mutations\n";
     return 2;
   }
