@@ -397,7 +397,8 @@ class RegionWorld {
     promise_ = Promise::kLocalCommands;
     Pass(kSecondUs);
     Drain();
-    if (region == home_) home_ = OtherRegionThan(region);
+    // FORCE changes nothing at the present home, until that has noticed the loss of most voters.
+    region == home_ ? void(home_ = OtherRegionThan(region)) : Pass(10 * kSecondUs, false);
     // Regions that are left may have got different parts of the last decisions.
     AwaitAllWrites(kLongestRepairUs);
     Operate(FirstIn(home_), {"CLUSTER", "HOME", NameOf(home_), "FORCE"});
