@@ -5,6 +5,7 @@
 
 #include <xxhash.h>
 
+#include "storage/address_space.h"
 #include "storage/check.h"
 
 namespace cartwheel::storage {
@@ -38,7 +39,9 @@ uint64_t HashIndex::HashOf(std::string_view key) {
 }
 
 HashIndex::HashIndex() : low_mask_(kFirstBuckets - 1), bucket_count_(kFirstBuckets) {
-  for (max_buckets_ = kMostBuckets; max_buckets_ >= kFirstBuckets; max_buckets_ /= 2) {
+  const uint64_t fitting = std::bit_floor(MostReservedBytes() / sizeof(Bucket));
+  for (max_buckets_ = std::clamp<uint64_t>(fitting, kFirstBuckets, kMostBuckets);
+       max_buckets_ >= kFirstBuckets; max_buckets_ /= 2) {
     memory_ = std::make_unique<LazyMemory>(max_buckets_ * sizeof(Bucket));
     if (memory_->size() != 0) return;
   }

@@ -1,6 +1,7 @@
 #include "storage/lmdb_store.h"
 
 #include <algorithm>
+#include <bit>
 #include <cerrno>
 #include <charconv>
 #include <cstdio>
@@ -11,6 +12,7 @@
 #include <sys/mman.h>
 #include <utility>
 
+#include "storage/address_space.h"
 #include "storage/lmdb_check.h"
 #include "storage/lmdb_file_check.h"
 #include "storage/lmdb_format.h"
@@ -30,6 +32,10 @@ void ExplainAssert(MDB_env* env, const char* message) {
   const char* path = "";
   mdb_env_get_path(env, &path);
   std::fprintf(stderr, "%s/data.mdb: damaged (%s); restore it from a backup\n", path, message);
+}
+
+uint64_t FirstMapBytes(const LmdbOptions& options) {
+  return std::min(options.initial_map_bytes, std::bit_floor(MostReservedBytes()));
 }
 
 bool HasAddressSpace(uint64_t bytes) {
@@ -52,7 +58,7 @@ Result<LmdbStore> LmdbStore::Open(const std::string& directory, const LmdbOption
   auto ready = MakeLockFile(store.directory() + "/lock.mdb", kMaxReaders);
   if (ready && fresh) ready = MakeLmdbFile(store.data_file());
   if (ready) {
-    ready = fresh ? store.OpenEnv(options, options.initial_map_bytes) : store.OpenExisting(options);
+    ready = fresh ? store.OpenEnv(options, FirstMapBytes(options)) : store.OpenExisting(options);
   }
   if (ready) ready = store.OpenKeyspaces();
   if (ready && store.directory_.NeedsSeal()) ready = store.directory_.Seal();
@@ -127,7 +133,7 @@ Result<void> LmdbStore::OpenExisting(const LmdbOptions& options) {
   if (size->actual < size->expected) {
     return OpenLengthened(options, size->actual, size->expected);
   }
-  return OpenEnv(options, std::max(options.initial_map_bytes, size->expected));
+  return OpenEnv(options, std::max(FirstMapBytes(options), size->expected));
 }
 
 // A file shorter than its pages is either cut off or only lacks pages that are not in use, which a
@@ -144,7 +150,7 @@ Result<void> LmdbStore::OpenLengthened(const LmdbOptions& options, uint64_t actu
   if (::truncate(data_file_.c_str(), static_cast<off_t>(expected)) != 0) {
     return std::unexpected(ErrnoError(errno, data_file_));
   }
-  return OpenEnv(options, std::max(options.initial_map_bytes, expected));
+  return OpenEnv(options, std::max(FirstMapBytes(options), expected));
 }
 
 bool LmdbStore::Grow() {

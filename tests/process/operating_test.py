@@ -4,7 +4,8 @@ import json
 import subprocess
 import unittest
 
-from lab import PATIENT, Lab, until
+import redis
+from lab import CARTWHEEL, PATIENT, Lab, free_port, until
 from moving_in import ask_all
 from rolling_test import repeating
 
@@ -48,6 +49,17 @@ class Copies(unittest.TestCase):
             self.assertEqual(nodes[0]("MGET", *(f"new{at}:{i}" for i in range(1, last + 1))), numbers)
             self.assertEqual(nodes[0]("LRANGE", f"list{at}", 0, -1), numbers)
             self.assertEqual(nodes[0]("GET", f"counter{at}"), numbers[-1])
+
+
+class AddressSpace(unittest.TestCase):
+    def test_a_node_fits_into_a_limit_of_its_address_space(self):
+        lab, port = self.enterContext(Lab()), free_port()
+        command = ["prlimit", f"--as={3 << 30}", CARTWHEEL, "--port", port, "--dir", lab.directory / "data"]
+        lab.spawn(command, lab.directory / "log")
+        client = redis.Redis("127.0.0.1", port)
+        until(client.ping)
+        ask_all(client, (("SET", f"key{i}", b"v" * 100_000) for i in range(2000)))
+        self.assertEqual(client.dbsize(), 2000)
 
 
 class HotKeys(unittest.TestCase):
