@@ -114,7 +114,9 @@ void Cutover::GoOn(Now now) {
     const bool is_fenced = fences_ && is_urgent();
     stage_ = is_fenced ? Stage::kUnfencing : Stage::kOver;
     for (Part& part : parts_) {
-      if (is_fenced) part.client.Ask({"CONFIG", "SET", kFenceOption, part.unfenced});
+      if (!is_fenced) continue;
+      part.shard.ExpectOptionChange();
+      part.client.Ask({"CONFIG", "SET", kFenceOption, part.unfenced});
     }
   } else if (is_copying()) {
     const auto is_idle = [](const Part& part) { return part.shard.is_idle(); };
@@ -143,6 +145,7 @@ void Cutover::OnCaughtUp(Now now) {
       LogNotice(NameOfServer(part.client.address()) +
                 " is told to refuse writes; CONFIG SET min-replicas-to-write " + part.unfenced +
                 " there undoes that");
+      part.shard.ExpectOptionChange();
       part.client.Ask({"CONFIG", "SET", kFenceOption, "1000000"});
     }
     AskForState(part);

@@ -10,9 +10,12 @@ namespace cartwheel::server {
 
 KeyScan::KeyScan(Dialer& dialer, const SourceAddress& address, int databases)
     : client_(dialer, address), databases_(static_cast<uint64_t>(databases)) {
-  if (!address.is_self()) return;
+  if (address.is_self()) TakeAllDatabases();
+}
+
+void KeyScan::TakeAllDatabases() {
   left_.emplace();
-  for (int i = databases - 1; i >= 0; --i) left_->push_back(static_cast<cluster::Database>(i));
+  for (uint64_t i = databases_; i > 0; --i) left_->push_back(static_cast<cluster::Database>(i - 1));
 }
 
 std::expected<std::vector<StoredKey>, std::string> KeyScan::Next(int64_t now_us) {
@@ -42,18 +45,24 @@ std::expected<std::vector<StoredKey>, std::string> KeyScan::Next(int64_t now_us)
 
 std::expected<std::vector<StoredKey>, std::string> KeyScan::OnAnswers(
     std::vector<FlatReply>& answers) {
+  std::vector<StoredKey> keys;
+  if (is_guessing_ && left_->back() != 0 && answers[0].is_error) {  // it has no more databases
+    left_->clear();
+    return keys;
+  }
   for (const FlatReply& answer : answers) {
     if (answer.is_error)
       return std::unexpected(NameOfServer(client_.address()) + " answers " + answer.text);
   }
-  std::vector<StoredKey> keys;
   if (!left_) {
     std::vector<cluster::Database> used;
     for (const auto& [database, count] : ParseSourceInfo(answers[0].text).keys) {
       if (database >= databases_) return std::unexpected(NoSuchDatabase(database, databases_));
       used.insert(used.begin(), static_cast<cluster::Database>(database));
     }
+    is_guessing_ = used.empty();
     left_ = std::move(used);
+    if (is_guessing_) TakeAllDatabases();
     return keys;
   }
   std::vector<std::string>& items = answers.back().items;

@@ -23,11 +23,13 @@ class KeyScan {
   bool is_done() const { return left_ && left_->empty(); }
 
  private:
+  void TakeAllDatabases();
   std::expected<std::vector<StoredKey>, std::string> OnAnswers(std::vector<FlatReply>& answers);
 
   SourceClient client_;
   uint64_t databases_;
   std::optional<std::vector<cluster::Database>> left_;  // the present one last
+  bool is_guessing_ = false;  // INFO lists no database, which a service may hide
   std::string cursor_ = "0";
   std::optional<int64_t> troubled_since_us_;
   int64_t ask_at_us_ = 0;

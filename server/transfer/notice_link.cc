@@ -50,9 +50,9 @@ void NoticeLink::OnReply(const FlatReply& reply, News& news) {
       stage_ = Stage::kOption;
       return AppendRequest({"CONFIG", "GET", "notify-keyspace-events"}, link_->output);
     case Stage::kOption: {
-      const std::string letters = reply.items.size() == 2 ? reply.items[1] : "";
-      channels_ = letters.contains('E') ? 'E' : letters.contains('K') ? 'K' : '\0';
-      if (channels_ != 0 && letters.contains('A')) return Subscribe(Way::kNotifications);
+      letters_ = reply.items.size() == 2 ? reply.items[1] : "";
+      channels_ = letters_.contains('E') ? 'E' : letters_.contains('K') ? 'K' : '\0';
+      if (channels_ != 0 && letters_.contains('A')) return Subscribe(Way::kNotifications);
       stage_ = Stage::kId;
       return AppendRequest({"CLIENT", "ID"}, link_->output);
     }
@@ -96,6 +96,8 @@ void NoticeLink::OnMessage(const FlatReply& message, News& news) {
     const bool names_key = channel.starts_with("__keyspace@");
     const size_t end = channel.find("__:", kDatabaseAt);
     if (end == channel.npos || !(names_key || channel.starts_with("__keyevent@"))) return;
+    // The import's own DUMP of a key that is gone would be news again.
+    if ((names_key ? items[3] : channel.substr(end + 3)) == "keymiss") return;
     news.notices.push_back({NumberInInfo(channel.substr(kDatabaseAt, end - kDatabaseAt)),
                             names_key ? std::string(channel.substr(end + 3)) : items[3]});
   } else {

@@ -42,6 +42,9 @@ class NoticeLink {
   bool is_caught_up() const { return stage_ == Stage::kListening && echoes_ >= awaited_echo_; }
 
   Way way() const { return way_; }
+  // Whether it relies on notifications now, and the source's option when it began to.
+  bool is_notified() const { return stage_ == Stage::kListening && way_ == Way::kNotifications; }
+  const std::string& letters() const { return letters_; }
   // Why the connection is lost; empty while it is not.
   const std::string& trouble() const { return trouble_; }
 
@@ -60,7 +63,8 @@ class NoticeLink {
   IncomingReplies replies_;
   Stage stage_ = Stage::kTime;
   Way way_ = Way::kUnsure;
-  char channels_ = 0;  // 'K' or 'E', if CONFIG GET has told that these are on
+  std::string letters_;  // of notify-keyspace-events
+  char channels_ = 0;    // 'K' or 'E', if CONFIG GET has told that these are on
   uint64_t pings_ = 0;
   uint64_t echoes_ = 0;
   uint64_t awaited_echo_ = 0;

@@ -79,6 +79,7 @@ void Shard::Poll(Now now) {
   if (client_.is_asking() || now.monotonic_us < poll_at_us_) return;
   client_.Ask({"INFO", notices_ ? "all" : "default"});
   if (still_slots_) client_.Ask({"CLUSTER", "NODES"});
+  if (notices_) client_.Try({"CONFIG", "GET", "notify-keyspace-events"});
   if (functions_ != Functions::kWanted) return;
   functions_ = Functions::kAsked;
   client_.Try({"FUNCTION", "DUMP"});
@@ -93,6 +94,10 @@ void Shard::OnPolled(const std::vector<FlatReply>& answers) {
     return loader_.queue().Fail(
         "the source is a Cartwheel node. Take its keys with redis-cli --rdb, and import the file");
   OnInfo(std::move(info));
+  if (notices_ && notices_->is_notified()) {
+    const std::vector<std::string>& option = answers[1].items;
+    if (option.size() != 2 || option[1] != notices_->letters()) ListenAgain();
+  }
   if (functions_ == Functions::kAsked) OnFunctions(answers.back());
   if (replica_ && !replica_->offered().empty()) VetSnapshot();
 }
@@ -101,10 +106,22 @@ void Shard::OnInfo(SourceInfo info) {
   const size_t known = databases_.size();
   for (const auto& [database, keys] : info.keys) databases_.insert(database);
   const bool has_new_database = databases_.size() > known;
-  if (has_listened_ && (info.flushes != info_->flushes ||
+  // Two connections ask, so only a count that has fallen far was reset.
+  const bool was_reset = has_listened_ && info.commands < info_->commands / 2;
+  if (was_reset) option_changes_ = 0;
+  if (has_listened_ && (was_reset || info.flushes != info_->flushes ||
                         (has_new_database && notices_->way() == NoticeLink::Way::kTracking)))
     LoseTrack(home_ | primary_.slots, /*may_have_new_keys=*/true);
+  // The notifications may have been off for a moment.
+  if (info.option_changes > option_changes_ && notices_ && notices_->is_notified()) ListenAgain();
+  option_changes_ = std::max(option_changes_, info.option_changes);
   info_ = std::move(info);
+}
+
+// The link chooses its way anew, and all keys are scanned once it listens.
+void Shard::ListenAgain() {
+  LogWarning("a client has changed the options of " + NameOfServer(primary_.address));
+  notices_->MoveTo(primary_.address);
 }
 
 void Shard::OnFunctions(const FlatReply& dump) {
@@ -197,7 +214,10 @@ bool Shard::Scan(Now now) {
   if (!keys) return false;
   scanned_ += keys->size();
   if (notices_ && !has_scanned_) shared_.tally.counts.keys += keys->size();
-  for (StoredKey& key : *keys) shared_.copier.Note(std::move(key));
+  for (StoredKey& key : *keys) {
+    databases_.insert(key.first);
+    shared_.copier.Note(std::move(key));
+  }
   if (scan_->is_done()) {
     scan_.reset();
     has_scanned_ = true;
@@ -239,12 +259,14 @@ void Shard::BeginLastCopies() {
   functions_ = Functions::kWanted;
   poll_at_us_ = 0;
   shared_.copier.NoteStreams();
-  if (notices_->way() == NoticeLink::Way::kUnsure)
+  // Only INFO tells of a flush, and of a database that gets its first key.
+  if (notices_->way() == NoticeLink::Way::kUnsure || !info_->lists_commands || info_->keys.empty())
     LoseTrack(home_ | primary_.slots, /*may_have_new_keys=*/true);
 }
 
 bool Shard::is_idle() const {
-  return !scan_ && functions_ == Functions::kCurrent && loader_.queue().is_idle();
+  return !scan_ && functions_ == Functions::kCurrent && loader_.queue().is_idle() &&
+         (!notices_ || notices_->is_caught_up());
 }
 
 // ---- the status

@@ -70,6 +70,10 @@ SourceReader::Taken SourceReader::ReadCommand(std::string_view input, Loader* lo
   }
   may_have_end_mark_ = false;
   if (!is_note && input[0] != '*') return std::unexpected("no command begins here");
+  constexpr size_t kLongestCount = 24;
+  const size_t line_end = input.substr(0, kLongestCount).find_first_of("\r\n");
+  if (!is_note && line_end != std::string_view::npos && input[line_end] == '\n')
+    return std::unexpected("a line ends without CR, as after a transfer of the file as text");
   const auto status = commands_.Parse(input, {});
   if (status == kError) return std::unexpected(commands_.error());
   if (status == kIncomplete) return 0;

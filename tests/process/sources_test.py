@@ -14,12 +14,12 @@ from moving_in import Writers, differing_keys, fill
 from redis_cluster import ClusterWriter, RedisCluster, slots_of_writer
 
 
-class OlderVersion(contextlib.AbstractContextManager):
-    """A proxy in front of a Redis, whose INFO it makes tell another version."""
+class OtherInfo(contextlib.AbstractContextManager):
+    """A proxy in front of a Redis that replaces a pattern in its replies, by a text of the same length."""
 
-    def __init__(self, source, version):
+    def __init__(self, source, pattern, replacement):
         self.listener = socket.create_server(("127.0.0.1", 0))
-        self.port, self.source, self.line = self.listener.getsockname()[1], source, b"redis_version:%s\r\n" % version
+        self.port, self.source, self.change = self.listener.getsockname()[1], source, (pattern, replacement)
         threading.Thread(target=self.accept, daemon=True).start()
 
     def __exit__(self, *_):
@@ -34,12 +34,16 @@ class OlderVersion(contextlib.AbstractContextManager):
                     threading.Thread(target=self.carry, args=pair, daemon=True).start()
 
     def carry(self, sender, receiver):
-        """The reply keeps its length, as the new line takes the place of two."""
         with sender, contextlib.suppress(OSError):
             while part := sender.recv(1 << 16):
-                receiver.sendall(re.sub(rb"redis_version:.*\n.*\n",
-                                        lambda old: self.line.ljust(len(old[0]) - 2, b"#") + b"\r\n", part))
+                receiver.sendall(re.sub(*self.change, part))
             receiver.shutdown(socket.SHUT_WR)
+
+
+def older_version(source, version):
+    """The new line takes the place of two."""
+    line = b"redis_version:%s\r\n" % version
+    return OtherInfo(source, rb"redis_version:.*\n.*\n", lambda old: line.ljust(len(old[0]) - 2, b"#") + b"\r\n")
 
 
 class WithLab(unittest.TestCase):
@@ -90,12 +94,12 @@ class Single(WithLab):
     def test_a_redis_whose_scripts_pass_the_fence_needs_nofence(self):
         source = self.lab.redis("--repl-diskless-sync", "no")
         for version in (b"6.0.9", b"6.2.6"):
-            node = self.follow(self.enterContext(OlderVersion(source, version)))
+            node = self.follow(self.enterContext(older_version(source, version)))
             self.assert_refused("before Redis 6.2.7.*NOFENCE", node, "CUTOVER")
             source("SET", "still", version)
             node("DYN.IMPORT", "CUTOVER", "NOFENCE")
             self.assertEqual(node("GET", "still"), version)
-        self.follow(self.enterContext(OlderVersion(source, b"6.2.10")))("DYN.IMPORT", "CUTOVER")
+        self.follow(self.enterContext(older_version(source, b"6.2.10")))("DYN.IMPORT", "CUTOVER")
         self.assertRaisesRegex(redis.ResponseError, "NOREPLICAS", source, "SET", "too", "late")
 
 
@@ -284,6 +288,27 @@ class WithoutReplication(WithLab):
         acknowledged, counted, _ = writers.move()
         self.assertEqual(counted, acknowledged)
         self.assertEqual(differing_keys(source, node), [])
+
+    def test_notifications_that_are_off_for_a_moment_or_for_good_lose_no_write(self):
+        for afterwards in ("KEAm", "Ex"):
+            source = self.source(options=("--notify-keyspace-events", "KEAm"))
+            node = self.follow(source)
+            pipeline = source.connect().pipeline()
+            pipeline.config_set("notify-keyspace-events", "").set("unheard", 1).delete("key:1").get("missing")
+            pipeline.config_set("notify-keyspace-events", afterwards).execute()
+            node("DYN.IMPORT", "CUTOVER")
+            self.assertEqual(differing_keys(source, node), [])
+
+    def test_a_source_whose_info_lists_no_databases_is_scanned_whole(self):
+        source, node = self.source(), self.lab.cartwheel()
+        source.connect(db=3).set("far", 1)
+        with OtherInfo(source, rb"\ndb(\d+):keys=", rb"\nxx\1:xxxx=") as proxy:
+            node("DYN.IMPORT", "FROM", "127.0.0.1", proxy.port, "SCAN")
+            until(lambda: node.info("import_state") == "following")
+            source.connect(db=5).set("late", 1)
+            node("DYN.IMPORT", "CUTOVER")
+        self.assertEqual(differing_keys(source, node), [])
+        self.assertEqual((node.connect(db=3).get("far"), node.connect(db=5).get("late")), (b"1", b"1"))
 
     def test_tracking_stands_in_for_notifications_and_a_flush_is_seen(self):
         source = self.source("-config")

@@ -89,6 +89,14 @@ TEST_F(Importing, AnUnfinishedTransactionAtTheEndIsLeftOut) {
   EXPECT_EQ(Ask("GET n"), "\"1\"");
 }
 
+TEST_F(Importing, CommandsWhoseLinesHaveLostTheirCrAreRefused) {
+  std::string text = Commands({"SET a 1", "SET b 2"});
+  std::erase(text, '\r');
+  EXPECT_THAT(Import(text), HasSubstr("without CR"));
+  EXPECT_THAT(Import(Commands({"SET c 3"}) + text), HasSubstr("without CR"));
+  EXPECT_EQ(Ask("DBSIZE"), "(integer) 0");
+}
+
 TEST_F(Importing, TheMarkThatEndsADisklessTransferMayFollowASnapshot) {
   const std::string mark(40, 'c');
   EXPECT_EQ(Import(FileOf("redis-6.2") + mark), "+OK\r\n");
