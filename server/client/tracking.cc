@@ -72,6 +72,7 @@ void Tracking::ReadFeed(SessionId writer) {
     return;
   }
   feed_.ReadFrom(position_, [&](const cluster::KeyEvent& event) {
+    if (event.cause == cluster::Cause::kCommitFailed) return InvalidateAll();
     if (!event.names_key()) return VoidAll();
     Invalidate(event.key, {event.cause == cluster::Cause::kWrite ? writer : 0, event.write});
   });
@@ -106,6 +107,31 @@ void Tracking::VoidAll() {
   for (const SessionId id : clients_) Tell(*find_(id), {});
   keys_.clear();
   items_ = 0;
+}
+
+// Calls take long in a failure, so a client that waits for one is told at once too.
+void Tracking::InvalidateAll() {
+  constexpr size_t kKeysInMessage = 1024;
+  const auto tell = [this](Session& session, Changes changes) {
+    if (session.replies.IsPending(LatestReplyOf(session)) && !session.exec.is_running)
+      Send(session, changes);
+    Tell(session, std::move(changes));
+  };
+  std::map<SessionId, Changes> gathered;
+  items_ = 0;
+  for (const auto& [key, readers] : std::exchange(keys_, {})) {
+    for (const SessionId id : readers) {
+      if (!clients_.contains(id) || find_(id)->tracking.broadcasts) continue;
+      Changes& changes = gathered[id];
+      changes.push_back({key, {}});
+      if (changes.size() == kKeysInMessage) tell(*find_(id), std::exchange(changes, {}));
+    }
+  }
+  for (const SessionId id : clients_) {
+    Session& session = *find_(id);
+    if (session.tracking.broadcasts) Tell(session, {});
+    if (!gathered[id].empty()) tell(session, std::move(gathered[id]));
+  }
 }
 
 void Tracking::EndTurn() {

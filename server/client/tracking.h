@@ -52,6 +52,8 @@ class Tracking {
   void Invalidate(std::string_view key, const Writer& writer);
   // Tells all clients that their whole caches are void.
   void VoidAll();
+  // Any key may have changed. It names those that it knows: some clients take no VoidAll.
+  void InvalidateAll();
   // Call in every turn, after the commit.
   void EndTurn();
 

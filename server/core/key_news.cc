@@ -64,14 +64,17 @@ void KeyNews::PassFeedOn() {
 }
 
 void KeyNews::On(const cluster::KeysChanged& changed) {
-  if (changed.keys.empty()) NoteGap();
+  if (changed.keys.empty()) {  // a flush
+    ++gaps_;
+    clients_.tracking().VoidAll();
+  }
   for (const auto& key : changed.keys)
     clients_.tracking().Invalidate(key.name, {.write = key.write});
 }
 
 void KeyNews::NoteGap() {
   ++gaps_;
-  clients_.tracking().VoidAll();
+  clients_.tracking().InvalidateAll();
 }
 
 void KeyNews::Inspect(Now now) {

@@ -179,11 +179,11 @@ INSTANTIATE_TEST_SUITE_P(Nodes, News, testing::Values(1, 3, 5), testing::PrintTo
 
 using NewsInAFault = News;
 
-TEST_P(NewsInAFault, ANodeThatLosesItsPeersVoidsTheCachesOfItsClients) {
+TEST_P(NewsInAFault, ANodeThatLosesItsPeersInvalidatesEachKeyByName) {
   Track(1);
   cluster_.Run(1, "cache", "GET k");
   cluster_.CutOff(1);
-  EXPECT_THAT(Pushed(1), HasSubstr(kAllVoid));
+  EXPECT_EQ(Pushed(1), InvalidationOf("k"));
 }
 
 TEST_P(NewsInAFault, ANodeThatWasAwayLearnsTheClassesOfEvents) {
