@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/table/command_names.h"
+#include "server/table/counterparts.h"
 #include "server/table/handlers.h"
 #include "server/text/text.h"
 
@@ -151,7 +152,13 @@ void Selector::Set(const Command& command, bool allows) {
 
 std::optional<Denial> Selector::Check(const Command& command, Args args) const {
   if (!AllowsCommand(command, args)) return Denial{};
+  const Counterpart* const counterpart = CounterpartOf(command);
+  if (counterpart != nullptr && !HasRule('+', command.name) && !AllowsNamed(counterpart->name))
+    return Denial{};
   if (!all_keys_) {
+    if (counterpart != nullptr && counterpart->all_keys != 0 &&
+        !AllowsAllKeys((counterpart->all_keys & kKeyAccess) != 0 ? kReads : kWrites))
+      return Denial{Denial::Reason::kKey};
     std::vector<size_t> keys;
     KeyIndexesOf(command, args, keys);
     for (size_t n = 0; n < keys.size(); ++n) {
@@ -187,10 +194,24 @@ bool Selector::AllowsChannel(std::string_view channel, bool is_pattern) const {
          });
 }
 
-bool Selector::ReadsAllKeys() const {
-  return all_keys_ || std::ranges::any_of(keys_, [](const KeyPattern& each) {
-           return each.pattern == "*" && (each.uses & kReads) != 0;
+bool Selector::AllowsAllKeys(Use use) const {
+  return all_keys_ || std::ranges::any_of(keys_, [use](const KeyPattern& each) {
+           return each.pattern == "*" && (each.uses & use) != 0;
          });
+}
+
+// Whether a rule names the command or its container.
+bool Selector::HasRule(char sign, std::string_view name) const {
+  return std::ranges::any_of(command_rules_, [&](std::string_view rule) {
+    return rule[0] == sign && (rule.substr(1) == name || rule.substr(1) == FirstWordOf(name));
+  });
+}
+
+// REPLICAOF is missing here, so only its rules say whether it was taken away.
+bool Selector::AllowsNamed(std::string_view name) const {
+  const Command* const command = FindByFullName(name);
+  if (command != nullptr) return commands_[IndexOf(*command)];
+  return !HasRule('-', name) && !(name == "replicaof" && HasRule('-', "slaveof"));
 }
 
 // ---- as text

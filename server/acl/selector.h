@@ -40,7 +40,7 @@ class Selector {
   // Returns nullopt if the command is allowed.
   std::optional<Denial> Check(const Command& command, Args args) const;
   bool AllowsChannel(std::string_view channel, bool is_pattern) const;
-  bool ReadsAllKeys() const;
+  bool ReadsAllKeys() const { return AllowsAllKeys(kReads); }
   bool AllowsAll() const {
     return all_keys_ && all_channels_ && from_all_ && command_rules_.empty();
   }
@@ -64,6 +64,9 @@ class Selector {
   RuleResult ChangeNamed(std::string_view name, bool allows);
   void Set(const Command& command, bool allows);
   bool AllowsCommand(const Command& command, Args args) const;
+  bool HasRule(char sign, std::string_view name) const;
+  bool AllowsNamed(std::string_view name) const;
+  bool AllowsAllKeys(Use use) const;
   bool AllowsKey(std::string_view key, uint32_t flags) const;
 
   bool from_all_ = false;  // the rules on commands follow +@all, not -@all
