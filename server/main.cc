@@ -22,6 +22,7 @@
 #include "server/config/cluster_config.h"
 #include "server/config/config.h"
 #include "server/core/cache_mark.h"
+#include "server/core/client_words.h"
 #include "server/core/importer.h"
 #include "server/core/server.h"
 #include "server/peers/ignored_options.h"
@@ -250,6 +251,7 @@ int Serve(CommandLine command_line) {
   const auto cluster_config = ClusterConfigOf(config);
   if (!cluster_config) return Fail(cluster_config.error());
   if (const auto line = WhyOpenToStrangers(config, *cluster_config)) LogWarning(*line);
+  if (const std::string why = WhyNotRename(config.renamed_commands); !why.empty()) return Fail(why);
   auto users = ReadUsers(config);
   if (!users) return Fail(users.error());
   TlsContext tls;
@@ -343,6 +345,7 @@ int Serve(CommandLine command_line) {
 }
 
 int CheckFiles(const Config& config) {
+  if (const std::string why = WhyNotRename(config.renamed_commands); !why.empty()) return Fail(why);
   if (const auto users = ReadUsers(config); !users) return Fail(users.error());
   if (const auto loaded = TlsContext().Load(config); !loaded) return Fail(loaded.error());
   std::cout << "the configuration is good\n";

@@ -67,7 +67,7 @@ CallStage Coordinator::Parse(CoordinatedCall& call) {
   const cluster::Ring& ring = node_.ring();
   if (call.options.levels.writes_in_home && call.ordering != Ordering::kNone &&
       &ring.own_region() != &ring.home_region())
-    return call.Fail(kNoHomeForWrites);
+    return call.Fail(ErrorReply(kNoHomeForWrites));
   if (IsBlock(*call.command)) {
     call.access = Access::kUpdate;
     std::vector<size_t> indexes;

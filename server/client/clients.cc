@@ -111,9 +111,12 @@ void Clients::Inspect(Now now) {
 
 void Clients::CheckOutputLimit(Session& session, Now now) {
   if (session.ending == Ending::kNow || session.is_own) return;
+  // A replica of Redis is sent no more until it has read the last key, however large that is.
+  if (session.settings.is_replica && !session.subscribed() && !session.monitoring) return;
   const size_t unsent = session.unsent_bytes();
   constexpr size_t kMostForStranger = 64UL << 10;
-  if (unsent > kMostForStranger && session.is_stranger && session.must_authenticate())
+  if (unsent > kMostForStranger &&
+      (session.is_of_sentinel || (session.is_stranger && session.must_authenticate())))
     return Close(session, "it sends many requests without a password", false);
   const OutputLimit& limit =
       config_.client_output_buffer_limit[static_cast<size_t>(session.client_class())];

@@ -1,5 +1,7 @@
 #include "server/client/pub_sub.h"
 
+#include <algorithm>
+
 #include "server/text/text.h"
 
 namespace cartwheel::server {
@@ -61,6 +63,7 @@ std::set<std::string, std::less<>>& PubSub::NamesOf(Session& session, Kind kind)
 
 bool PubSub::Subscribe(Session& session, Kind kind, std::string_view name) {
   if (!NamesOf(session, kind).emplace(name).second) return false;
+  if (session.is_of_sentinel) return true;  // it hears only what PublishTo tells it
   DirectoryOf(kind)[std::string(name)].emplace(session.id, &session);
   key_listeners_ += MayHearOfKeys(kind, name) ? 1 : 0;
   if (tracks_changes_) changes_.emplace(kind, name);
@@ -71,6 +74,10 @@ bool PubSub::Unsubscribe(Session& session, Kind kind, std::string_view name) {
   auto& names = NamesOf(session, kind);
   auto own = names.find(name);
   if (own == names.end()) return false;
+  if (session.is_of_sentinel) {
+    names.erase(own);
+    return true;
+  }
   if (tracks_changes_) changes_.emplace(kind, name);
   key_listeners_ -= MayHearOfKeys(kind, name) ? 1 : 0;
   Directory& directory = DirectoryOf(kind);
@@ -88,8 +95,26 @@ void PubSub::UnsubscribeAll(Session& session) {
   }
 }
 
+bool PubSub::IsChannelOfSentinel(std::string_view channel) {
+  constexpr std::string_view kEvents[] = {"switch-master",
+                                          "sdown",
+                                          "odown",
+                                          "slave",
+                                          "replica",
+                                          "sentinel",
+                                          "slave-reconf-done",
+                                          "reboot",
+                                          "failover-end",
+                                          "convert-to-slave",
+                                          "promoted-slave",
+                                          "role-change"};
+  return (channel.starts_with('+') || channel.starts_with('-')) &&
+         std::ranges::find(kEvents, channel.substr(1)) != std::end(kEvents);
+}
+
 size_t PubSub::Publish(std::string_view channel, std::string_view message,
                        const Delivered& delivered) {
+  if (IsChannelOfSentinel(channel)) return 0;  // a node of release 0.3 passes such messages on
   size_t receivers = 0;
   if (auto exact = channels_.find(channel); exact != channels_.end()) {
     for (auto& [id, session] : exact->second) {

@@ -59,6 +59,9 @@ class PubSub {
   bool has_changes() const { return !changes_.empty(); }
   Changes TakeChanges() { return std::exchange(changes_, {}); }
 
+  // Whether clients of Sentinel find their server by it. No client may publish there.
+  static bool IsChannelOfSentinel(std::string_view channel);
+
  private:
   using Subscribers = std::map<SessionId, Session*>;
   using Directory = std::map<std::string, Subscribers, std::less<>>;

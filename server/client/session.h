@@ -58,6 +58,12 @@ inline std::string HostOf(std::string_view address) {
   return std::string(host.starts_with('[') ? host.substr(1, host.size() - 2) : host);
 }
 
+// Whether the client connected to this TCP port. Port 0 means that the listener is turned off.
+inline bool CameInAt(int port, const Endpoint& endpoint) {
+  return port != 0 && !endpoint.unix_socket &&
+         endpoint.local_address.ends_with(':' + std::to_string(port));
+}
+
 // The client's name and its rarely used options, as set by CLIENT, READONLY, ASKING and REPLCONF.
 struct ClientSettings {
   std::string name;
@@ -135,8 +141,9 @@ class Session {
   // Who the client is.
   const User* user = nullptr;  // nullptr only in an atomic block whose client may do everything
   bool authenticated = false;
-  bool is_stranger = true;  // the client has never been authenticated
-  bool is_own = false;      // an internal client without a socket, such as an import
+  bool is_of_sentinel = false;  // it came in at sentinel-port
+  bool is_stranger = true;      // the client has never been authenticated
+  bool is_own = false;          // an internal client without a socket, such as an import
 
   // How the client's commands run.
   resp::Protocol protocol = resp::Protocol::kResp2;
@@ -203,7 +210,9 @@ class Session {
   bool is_script() const { return id == 0; }  // the session that runs atomic blocks
   bool subscribed() const { return !subscriptions.empty(); }
   bool silent() const { return reply_mode == ReplyMode::kOff || reply_mode == ReplyMode::kSkip; }
-  bool must_authenticate() const { return !authenticated && user != nullptr && !user->IsOpen(); }
+  bool must_authenticate() const {
+    return !authenticated && !is_of_sentinel && user != nullptr && !user->IsOpen();
+  }
   const cluster::Levels& present_levels() const {
     return command_levels ? *command_levels : levels;
   }

@@ -12,6 +12,7 @@
 #include "server/core/exporter.h"
 #include "server/core/lifecycle.h"
 #include "server/core/saves.h"
+#include "server/core/sentinel.h"
 #include "server/core/transfers.h"
 #include "server/table/handlers.h"
 #include "server/text/errors.h"
@@ -137,7 +138,15 @@ void Shutdown(CommandContext& context, Lifecycle& lifecycle, Saves& saves) {
   lifecycle.RequestShutdown("SHUTDOWN from " + context.session.endpoint.address, options->now);
 }
 
-void Role(CommandContext& context, Transfers& transfers) {
+void Role(CommandContext& context, Transfers& transfers, Sentinel& sentinel) {
+  if (context.session.is_of_sentinel) {
+    const std::vector<std::string> names = sentinel.names();
+    context.reply.Array(2);
+    context.reply.Bulk("sentinel");
+    context.reply.Array(names.size());
+    for (const std::string& name : names) context.reply.Bulk(name);
+    return;
+  }
   const auto& replicas = transfers.replicas.all();
   context.reply.Array(3);
   context.reply.Bulk("master");

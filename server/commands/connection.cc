@@ -42,7 +42,8 @@ std::string ApplyHelloOptions(CommandContext& context, AccessControl& access, Ar
 
 void DescribeServer(CommandContext& context, const Member& member) {
   resp::ReplyWriter reply = context.session.writer();
-  reply.Map(7);
+  const bool is_sentinel = context.session.is_of_sentinel;
+  reply.Map(is_sentinel ? 6 : 7);
   reply.Bulk("server");
   reply.Bulk("redis");
   reply.Bulk("version");
@@ -52,9 +53,11 @@ void DescribeServer(CommandContext& context, const Member& member) {
   reply.Bulk("id");
   reply.Integer(static_cast<int64_t>(context.session.id));
   reply.Bulk("mode");
-  reply.Bulk(!member.has_peers() ? "standalone" : "cluster");
-  reply.Bulk("role");
-  reply.Bulk("master");
+  reply.Bulk(is_sentinel ? "sentinel" : !member.has_peers() ? "standalone" : "cluster");
+  if (!is_sentinel) {
+    reply.Bulk("role");
+    reply.Bulk("master");
+  }
   reply.Bulk("modules");
   reply.Array(0);
 }

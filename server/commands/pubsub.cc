@@ -67,6 +67,8 @@ void PublishAs(CommandContext& context, Clients& clients, const Member& member,
                const Audience& audience, ChannelKind kind) {
   const std::string_view channel = context.args[1];
   const std::string_view message = context.args[2];
+  if (kind == ChannelKind::kChannel && PubSub::IsChannelOfSentinel(channel))
+    return context.reply.Error("ERR this channel has the events of Sentinel, and takes no others");
   if (member.has_peers()) {
     if (channel.size() + message.size() > kMaxReplicatedBytes)
       return context.reply.Error(kTooLongToReplicate);

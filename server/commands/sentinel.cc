@@ -2,7 +2,6 @@
 #include "server/core/sentinel.h"
 
 #include <algorithm>
-#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,13 +35,15 @@ void ReplyInstance(CommandContext& context, const SentinelFields& fields) {
   }
 }
 
-void ReplyPrimary(CommandContext& context, const Member& member,
-                  const std::vector<ClusterMap::Node>& nodes, std::string_view name) {
-  SentinelFields fields = FieldsOfInstance(member, nodes[0], std::string(name), "master");
+void ReplyPrimary(CommandContext& context, const Member& member, const Sentinel& sentinel,
+                  std::string_view name) {
+  const size_t others = sentinel.OtherSentinelsFor(context.session).size();
+  SentinelFields fields =
+      FieldsOfInstance(member, sentinel.PrimaryFor(context.session), std::string(name), "master");
   fields.insert(fields.end(), {{"role-reported", "master"},
-                               {"num-slaves", std::to_string(nodes.size() - 1)},
-                               {"num-other-sentinels", std::to_string(nodes.size() - 1)},
-                               {"quorum", std::to_string(nodes.size() / 2 + 1)}});
+                               {"num-slaves", "0"},
+                               {"num-other-sentinels", std::to_string(others)},
+                               {"quorum", std::to_string(sentinel.quorum())}});
   ReplyInstance(context, fields);
 }
 
@@ -54,41 +55,31 @@ std::string NameOfInstance(const ClusterMap::Node& node) {
 
 void SentinelGetMasterAddress(CommandContext& context, Sentinel& sentinel) {
   sentinel.NoteName(context.args[2]);
-  const ClientAddress address = sentinel.NodesFor(context.session).front().address;
+  const ClusterMap::Node primary = sentinel.PrimaryFor(context.session);
+  if (!primary.healthy) return context.reply.NullArray();
   context.reply.Array(2);
-  context.reply.Bulk(address.host);
-  context.reply.BulkInteger(address.port);
+  context.reply.Bulk(primary.address.host);
+  context.reply.BulkInteger(primary.address.port);
 }
 
 void SentinelMaster(CommandContext& context, const Member& member, Sentinel& sentinel) {
   sentinel.NoteName(context.args[2]);
-  ReplyPrimary(context, member, sentinel.NodesFor(context.session), context.args[2]);
+  ReplyPrimary(context, member, sentinel, context.args[2]);
 }
 
 void SentinelMasters(CommandContext& context, const Member& member, Sentinel& sentinel) {
   const std::vector<std::string> names = sentinel.names();
-  const std::vector<ClusterMap::Node> nodes = sentinel.NodesFor(context.session);
   context.reply.Array(names.size());
-  for (const std::string& name : names) ReplyPrimary(context, member, nodes, name);
+  for (const std::string& name : names) ReplyPrimary(context, member, sentinel, name);
 }
 
-void SentinelReplicas(CommandContext& context, const Member& member, Sentinel& sentinel) {
-  const std::vector<ClusterMap::Node> nodes = sentinel.NodesFor(context.session);
-  context.reply.Array(nodes.size() - 1);
-  for (const ClusterMap::Node& node : std::span(nodes).subspan(1)) {
-    SentinelFields fields = FieldsOfInstance(member, node, NameOfInstance(node), "slave");
-    fields.insert(fields.end(), {{"role-reported", "slave"},
-                                 {"master-link-status", node.healthy ? "ok" : "err"},
-                                 {"master-host", nodes[0].address.host},
-                                 {"master-port", std::to_string(nodes[0].address.port)},
-                                 {"slave-priority", "100"}});
-    ReplyInstance(context, fields);
-  }
+// Every node answers ROLE with "master", and clients refuse a listed replica that does.
+void SentinelReplicas(CommandContext& context) {
+  context.reply.Array(0);
 }
 
 void SentinelSentinels(CommandContext& context, const Member& member, Sentinel& sentinel) {
-  std::vector<ClusterMap::Node> nodes = sentinel.NodesFor(context.session);
-  std::erase_if(nodes, [](const ClusterMap::Node& node) { return node.is_self; });
+  const std::vector<ClusterMap::Node> nodes = sentinel.OtherSentinelsFor(context.session);
   context.reply.Array(nodes.size());
   for (const ClusterMap::Node& node : nodes)
     ReplyInstance(context, FieldsOfInstance(member, node, NameOfInstance(node), "sentinel"));

@@ -21,6 +21,7 @@
 #include "cluster/base/eviction_policy.h"
 #include "cluster/base/region_name.h"
 #include "cluster/base/ring_hash.h"
+#include "server/config/renamed_commands.h"
 #include "server/text/log.h"
 #include "server/text/notify.h"
 #include "storage/engine.h"
@@ -75,6 +76,7 @@ struct Config {
     std::vector<std::string> words;  // the name, then the rules
   };
   std::vector<UserLine> users;
+  RenamedCommands renamed_commands;
   std::string aclfile;
   bool acl_all_channels = false;  // acl-pubsub-default
   uint64_t acllog_max_len = 128;
@@ -162,6 +164,7 @@ struct Config {
   bool dyn_write_in_home = false;
   bool dyn_read_only = false;
   uint64_t cluster_absence_budget = 0;  // 0: it follows from the limits
+  int sentinel_port = 0;                // 0: none
   std::string sentinel_master_names = "mymaster";
   int64_t dyn_rpc_timeout = 250;  // milliseconds
   int64_t dyn_deadline = 1000;    // milliseconds

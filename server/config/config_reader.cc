@@ -83,6 +83,11 @@ Result ConfigReader::ReadOption(std::span<const std::string> words, std::string_
     config_.users.push_back({std::string(place), {arguments.begin(), arguments.end()}});
     return {};
   }
+  if (name == "rename-command") {
+    if (arguments.size() != 2) return std::unexpected(prefix + "wrong number of arguments");
+    config_.renamed_commands.Add({std::string(place), arguments[0], arguments[1]});
+    return {};
+  }
   const Option* option = FindOption(name);
   const RefusedOption* refused = FindRefusedOption(name);
   const bool ignored = IsIgnoredOption(name);

@@ -417,6 +417,9 @@ constexpr Option kOptions[] = {
     {"dyn-read-only", kCluster, kAnyTime, BoolField{&Config::dyn_read_only},
      "Refuse all writes with READONLY, as after DYN.EXPORT CUTOVER. All members of a cluster take "
      "the value that was set last."},
+    {"sentinel-port", kCluster, kAtStart, Int{&Config::sentinel_port, 0, 65535},
+     "A port that is a Redis Sentinel and nothing else, usually 26379; 0 for none. It tells the "
+     "nodes' addresses without a password, and reaches no key."},
     {"sentinel-master-names", kCluster, kAnyTime,
      TextField{&Config::sentinel_master_names, TextField::Rule::kAny},
      "The names that SENTINEL MASTERS lists, with spaces between them. The other commands of "

@@ -215,9 +215,9 @@ constexpr RefusedOption kRefused[] = {
     {"replicaof", "no one", kNoReplication},
     {"slaveof", "no one", kNoReplication},
     {"tls-auth-clients-user", "off", "a certificate names no user here; clients need AUTH"},
-    {"rename-command", std::nullopt,
-     "commands cannot be renamed, so a command meant to be hidden would stay reachable; take it "
-     "from the users with an ACL rule"},
+    {"sentinel", std::nullopt,
+     "this is a file of Redis Sentinel, and each node answers Sentinel's clients by itself; give "
+     "them the nodes' addresses, and put the primary's name into sentinel-master-names"},
     {"loadmodule", std::nullopt, "there are no modules"},
     {"include", std::nullopt, "only a configuration file includes others"},
     {"active-replica", "no", kNoReplication},

@@ -46,6 +46,7 @@ std::string TextOfDenial(Denial::Reason reason, const Command& command,
 
 // Whether the session still gets something without a request, and may not any more.
 bool HasLostRight(const Session& session) {
+  if (session.is_of_sentinel) return false;
   const User& user = *session.user;
   const auto has_lost = [&user](const auto& channels, bool are_patterns) {
     return std::ranges::any_of(channels, [&](std::string_view channel) {
@@ -104,8 +105,9 @@ const User& AccessControl::UserNamed(std::string_view name) const {
 std::string_view AccessControl::Admit(Session& session) const {
   const Endpoint& endpoint = session.endpoint;
   LogOut(session);
+  session.is_of_sentinel = CameInAt(config_.sentinel_port, endpoint);
   session.socket.shakes_hands = endpoint.tls;
-  session.is_stranger = !session.authenticated || endpoint.tls;
+  session.is_stranger = session.must_authenticate() || endpoint.tls;
   if (clients_.all().size() > static_cast<size_t>(config_.maxclients))
     return "ERR max number of clients reached";
   const bool is_remote = !endpoint.loopback && !endpoint.unix_socket;

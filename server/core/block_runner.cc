@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/base/slot.h"
+#include "server/core/client_words.h"
 #include "server/execute/stored_items.h"
 #include "server/text/log.h"
 
@@ -263,7 +264,10 @@ std::optional<std::string> BlockRunner::Kill(bool function) {
 // ---- what scripts call
 
 void BlockRunner::Call(Args args, resp::Protocol protocol, std::string& reply) {
-  const Command* const command = FindByArgs(args);
+  std::vector<std::string_view> words;
+  if (!config_.renamed_commands.empty())
+    args = InWordsOfTable(config_.renamed_commands, args, words);
+  const Command* const command = args.empty() ? nullptr : FindByArgs(args);
   if (const std::string error = WhyNotCall(command, args); !error.empty()) {
     telemetry_.CountRefused(command, error);
     return resp::ReplyWriter(reply, protocol).Error(error);
@@ -296,7 +300,9 @@ void BlockRunner::Call(Args args, resp::Protocol protocol, std::string& reply) {
 }
 
 std::optional<bool> BlockRunner::MayCall(Args args) {
-  const Command* const command = FindByArgs(args);
+  std::vector<std::string_view> words;
+  args = InWordsOfTable(config_.renamed_commands, args, words);
+  const Command* const command = args.empty() ? nullptr : FindByArgs(args);
   if (command == nullptr) return std::nullopt;
   return session_.user == nullptr || !session_.user->Check(*command, args);
 }

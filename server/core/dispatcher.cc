@@ -8,11 +8,13 @@
 #include "server/client/clients.h"
 #include "server/core/access_control.h"
 #include "server/core/block_runner.h"
+#include "server/core/client_words.h"
 #include "server/core/lifecycle.h"
 #include "server/core/pauses.h"
 #include "server/core/redirect.h"
 #include "server/core/room.h"
 #include "server/core/scripts.h"
+#include "server/core/sentinel.h"
 #include "server/core/transactions.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/member.h"
@@ -161,7 +163,7 @@ size_t Dispatcher::RunRequests(Session& session, std::string_view input, Now now
     // Internal clients have no size limit: an import's payload may exceed proto-max-bulk-len.
     const resp::RequestLimits limits{
         .max_bulk_bytes = session.is_own ? SIZE_MAX : parts_.config.proto_max_bulk_len,
-        .authenticated = !session.must_authenticate()};
+        .authenticated = !session.must_authenticate() && !session.is_of_sentinel};
     const auto status = session.parser.Parse(input.substr(used), limits);
     if (status == resp::RequestParser::Status::kIncomplete) break;
     if (status == resp::RequestParser::Status::kError) {
@@ -213,8 +215,20 @@ Dispatcher::Fate Dispatcher::Dispatch(Session& session, Args args, Now now) {
 }
 
 Dispatcher::Fate Dispatcher::Route(Session& session, Args args, Now now) {
+  if (parts_.config.renamed_commands.empty() || session.is_own) [[likely]]
+    return RouteNamed(session, args, now);
+  std::vector<std::string_view> words;
+  const Args named = InWordsOfTable(parts_.config.renamed_commands, args, words);
+  if (!named.empty()) return RouteNamed(session, named, now);
+  session.last_command = nullptr;
+  Reject(session, nullptr, UnknownCommand(args));
+  return Fate::kConsumed;
+}
+
+Dispatcher::Fate Dispatcher::RouteNamed(Session& session, Args args, Now now) {
   Clients& clients = parts_.clients;
   const Command* command = FindCommand(args[0]);
+  if (session.is_of_sentinel && !IsCommandOfSentinel(args)) command = nullptr;
   if (command != nullptr && command->HasTrait(kWrapsCommand) && !session.command_levels &&
       !session.user->Check(*command, args)) {
     const auto request = ParseQuorumRequest(args, session.levels);
@@ -278,7 +292,7 @@ std::string Dispatcher::WhyNot(Session& session, const Command& command, Args ar
   const bool is_on_keys = command.HasFlag(kWrite | kReadOnly | kMayReplicate);
   if (!runs || !ArityMatches(command, args.size())) return WrongArity(command);
   if (session.must_authenticate() && !command.HasFlag(kNoAuthNeeded)) return std::string(kNoAuth);
-  if (!session.user->MayDoAll()) {
+  if (!session.user->MayDoAll() && !session.is_of_sentinel) {
     std::string error =
         parts_.access.WhyDenied(session, command, args, AccessControl::Place::kRequest, now);
     if (!error.empty()) return error;

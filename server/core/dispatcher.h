@@ -39,6 +39,7 @@ class Dispatcher {
   size_t PrefetchKeys(const Session& session, std::string_view input);
   Fate Dispatch(Session& session, Args args, Now now);
   Fate Route(Session& session, Args args, Now now);
+  Fate RouteNamed(Session& session, Args args, Now now);  // as the command table names it
   Fate RouteWithLevels(Session& session, const QuorumRequest& request, Now now);
   std::string WhyNot(Session& session, const Command& command, Args args, Now now);
   void Enqueue(Session& session, const Command& command, Args args);

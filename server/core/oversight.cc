@@ -15,20 +15,18 @@ void Oversight::PeerDown(cluster::NodeId peer) {
   readiness.PeerDown(peer);
 }
 
-void Oversight::OnTalk(cluster::NodeId peer, std::string_view bytes, Now now) {
-  std::optional<Talk> talk = DecodeTalk(bytes);
-  if (!talk) return;
-  if (const auto* const sample = std::get_if<Sample>(&*talk)) {
+void Oversight::OnTalk(cluster::NodeId peer, Talk talk, Now now) {
+  if (const auto* const sample = std::get_if<Sample>(&talk)) {
     pulse.On(peer, *sample, now);
-  } else if (auto* const troubles = std::get_if<Troubles>(&*talk)) {
+  } else if (auto* const troubles = std::get_if<Troubles>(&talk)) {
     pulse.On(peer, std::move(*troubles));
-  } else if (const auto* const options = std::get_if<ToldOptions>(&*talk)) {
+  } else if (const auto* const options = std::get_if<ToldOptions>(&talk)) {
     agreement.On(peer, *options);
-  } else if (const auto* const request = std::get_if<ReportRequest>(&*talk)) {
+  } else if (const auto* const request = std::get_if<ReportRequest>(&talk)) {
     reports.On(peer, *request, now);
-  } else if (auto* const report = std::get_if<Report>(&*talk)) {
+  } else if (auto* const report = std::get_if<Report>(&talk)) {
     reports.On(peer, std::move(*report), now);
-  } else {
+  } else if (std::holds_alternative<NothingOwed>(talk)) {
     readiness.OwesNothing(peer);
   }
 }

@@ -25,7 +25,7 @@ struct Oversight {
   void PeerUp(cluster::NodeId peer);
   void PeerDown(cluster::NodeId peer);
   // Takes the bytes of a ReportTalk.
-  void OnTalk(cluster::NodeId peer, std::string_view bytes, Now now);
+  void OnTalk(cluster::NodeId peer, Talk talk, Now now);
   // Is called ten times a second.
   void Inspect(Now now);
 };

@@ -1,5 +1,7 @@
 #include "server/core/readiness.h"
 
+#include <algorithm>
+
 #include "server/peers/membership_driver.h"
 #include "server/peers/node_driver.h"
 #include "server/stats/report_talk.h"
@@ -24,8 +26,8 @@ std::string_view Readiness::WhyNot() const {
     return "the data directory has failed";
   if (!member_.is_formed()) return "the node is in no cluster";
   if (member_.keeps_out()) return "another process is this node";
-  if (!member_.node().CountCopies(member_.default_levels()).can_serve)
-    return "too few nodes answer to serve every key";
+  const cluster::Levels levels = member_.default_levels().Over(member_.node().ring().copies());
+  if (member_.CountAnswering() < std::max(levels.r, levels.w)) return "too few nodes answer";
   return why_behind_;
 }
 

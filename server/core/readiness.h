@@ -1,8 +1,9 @@
 // Says whether clients should be sent to this node, and a rolling restart may stop the next one.
 //
 // A node that has started is ready once it has caught up: its partitions are complete, and the
-// other members have handed over their hints. From then on it is ready while it can serve every
-// key. Another node that is down does not make it unready, or one failure would become an outage.
+// other members have handed over their hints. From then on it is ready while it reaches enough
+// nodes for R and W. Keys without an owner do not make it unready: no other node could serve them,
+// and a partial outage would become a total one.
 #pragma once
 
 #include <cstdint>

@@ -1,9 +1,14 @@
-// What clients that are configured for Redis Sentinel are told. Each node is a sentinel too.
+// What clients that are configured for Redis Sentinel are told. Each node is a sentinel too: at
+// sentinel-port, which does nothing else, and at the port of its clients.
 //
 // Any node takes any request, so the primary is only the best node to ask: the coordinator of all
-// keys or, where there is none, one healthy node that all nodes choose alike.
+// keys or, where there is none, one healthy node that all nodes choose alike. Only a node that
+// reaches a majority of its region names one, or it would draw clients away from that majority.
 #pragma once
 
+#include <cstdint>
+#include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -15,30 +20,43 @@
 
 namespace cartwheel::server {
 
+// Whether sentinel-port knows the command.
+bool IsCommandOfSentinel(Args args);
+
 class Sentinel {
  public:
   // All arguments outlive it.
   Sentinel(const Config& config, const Member& member, Clients& clients)
       : config_(config), member_(member), clients_(clients) {}
 
-  // Returns the nodes with the addresses at which this client reaches them, the primary first.
-  std::vector<ClusterMap::Node> NodesFor(const Session& session) const;
+  // These two return nodes with the addresses at which the client reaches them. If this node may
+  // name no primary, it is the last one that it has named, and not healthy.
+  ClusterMap::Node PrimaryFor(const Session& session) const;
+  std::vector<ClusterMap::Node> OtherSentinelsFor(const Session& session) const;
+  size_t quorum() const;
   // Every name stands for the same cluster. These are the ones of sentinel-master-names.
   std::vector<std::string> names() const;
   // A client waits for +switch-master with the name for which it has asked.
   void NoteName(std::string_view name);
+  std::string Info(const Session& session) const;
 
-  // Publishes +switch-master if another node has become the primary. Call ten times a second.
-  void Inspect();
+  void PeerUp(cluster::NodeId peer);
+  void LearnPort(cluster::NodeId peer, int port) { ports_[peer] = port; }
+  // Publishes the events of a failover if another node has become the primary. Call ten times a
+  // second.
+  void Inspect(Now now);
 
  private:
-  cluster::NodeId PrimaryNow() const;
+  std::optional<cluster::NodeId> ChoiceOfMajority() const;
+  void TellFailover(Session& session, const std::string& name, cluster::NodeId before) const;
 
   const Config& config_;
   const Member& member_;
   Clients& clients_;
   std::set<std::string, std::less<>> asked_names_;
+  std::map<cluster::NodeId, int> ports_;  // the sentinel-port of the peers that have one
   cluster::NodeId primary_ = cluster::kNoNode;
+  std::optional<int64_t> chosen_since_us_;  // while this node is the choice, and not yet primary_
 };
 
 }  // namespace cartwheel::server

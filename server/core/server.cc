@@ -137,6 +137,7 @@ void Server::PeerUp(cluster::NodeId peer, Now now) {
   shared_options_.PeerUp(peer);
   audience_.PeerUp(peer);
   oversight_.PeerUp(peer);
+  sentinel_.PeerUp(peer);
   key_news_.OnLink();
   member_.AfterPeerUp(now);
 }
@@ -152,7 +153,7 @@ void Server::PeerDown(cluster::NodeId peer, Now now) {
   key_news_.OnLink();
   traces_.FollowAudience();
   // At once: ioredis gives up for good if it hears of a new primary while it connects again.
-  sentinel_.Inspect();
+  sentinel_.Inspect(now);
 }
 
 // The replies that follow from it are taken at the end of the turn, for all messages at once.
@@ -181,7 +182,10 @@ void Server::ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& messa
   } else if (const auto* const option = std::get_if<cluster::TellOption>(&message)) {
     shared_options_.On(*option, now);
   } else if (const auto* const talk = std::get_if<cluster::ReportTalk>(&message)) {
-    oversight_.OnTalk(peer, talk->bytes, now);
+    std::optional<Talk> told = DecodeTalk(talk->bytes);
+    if (const auto* const port = told ? std::get_if<SentinelPort>(&*told) : nullptr)
+      return sentinel_.LearnPort(peer, static_cast<uint16_t>(port->port));
+    if (told) oversight_.OnTalk(peer, *std::move(told), now);
   }
 }
 
@@ -239,7 +243,7 @@ void Server::Tick(Now now) {
   clients_.Inspect(now);
   EvictLargestClients(options_.config, clients_, telemetry_.statistics());
   key_news_.Inspect(now);
-  sentinel_.Inspect();
+  sentinel_.Inspect(now);
   oversight_.Inspect(now);
 }
 

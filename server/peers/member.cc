@@ -12,15 +12,6 @@
 #include "server/text/log.h"
 
 namespace cartwheel::server {
-namespace {
-
-// Whether the client connected to this TCP port. Port 0 means that the listener is turned off.
-bool CameInAt(int port, const Session& session) {
-  if (port == 0 || session.endpoint.unix_socket) return false;
-  return session.endpoint.local_address.ends_with(':' + std::to_string(port));
-}
-
-}  // namespace
 
 Member::Member(const Options& options, const Config& config, ClusterKeys& keys,
                cluster::Replica& replica, Executor& executor, Clients& clients, Now now)
@@ -123,6 +114,12 @@ bool Member::is_formed() const {
   return membership_driver_ == nullptr || membership_driver_->formed();
 }
 
+size_t Member::CountAnswering() const {
+  return static_cast<size_t>(std::ranges::count_if(node().ring().near(), [&](cluster::NodeId each) {
+    return each == node().self() || node().peers().Answers(each);
+  }));
+}
+
 std::string_view Member::WhyNoWrites() const {
   if (config_.dyn_read_only) return kOnlyReads;
   const auto wanted = static_cast<size_t>(config_.min_replicas_to_write);
@@ -184,7 +181,7 @@ std::string Member::AddressOf(cluster::NodeId id) const {
 }
 
 bool Member::AddsUp(const Session& session) const {
-  return CameInAt(config_.cluster_client_port, session);
+  return CameInAt(config_.cluster_client_port, session.endpoint);
 }
 
 ClusterMap::Node Member::NodeFor(cluster::NodeId id, const Session& session) const {
@@ -206,7 +203,7 @@ ClusterMap::Node Member::NodeFor(cluster::NodeId id, const Session& session) con
   // Clients outside a container network need another host name, and connect to
   // cluster-outside-port. Only the port identifies them, because port forwarding rewrites both
   // addresses of a connection.
-  if (CameInAt(config_.cluster_outside_port, session))
+  if (CameInAt(config_.cluster_outside_port, session.endpoint))
     node.address.host = config_.cluster_outside_ip;
   return node;
 }

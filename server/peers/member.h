@@ -71,6 +71,7 @@ class Member {
 
   // False while this node waits to be admitted to a cluster.
   bool is_formed() const;
+  size_t CountAnswering() const;  // the members in this region, this node too; needs has_peers()
   // True if another process runs with this node's id, for example from a copied data directory, and
   // this process therefore stays out of the cluster.
   bool keeps_out() const { return twin_.keeps_out(); }

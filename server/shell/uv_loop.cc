@@ -95,6 +95,7 @@ std::expected<void, std::string> UvLoop::Listen() {
   if (listeners_.empty()) {
     return std::unexpected("nothing to listen on: set 'port' with 'bind', or 'unixsocket'");
   }
+  if (auto done = ListenAt(config.sentinel_port, "sentinel-port"); !done) return done;
   if (config.metrics_port != 0) {
     auto listener =
         UvListener::ListenTcp(*this, config.metrics_bind, config.metrics_port, "metrics-port",

@@ -127,7 +127,9 @@ void UvQuestion::OnEnd(const std::string& reason) {
   // A name may have several addresses, not each of which leads to a node.
   const bool was_said = frame_.empty();
   if (!was_said && !addresses_.empty()) return Connect();
-  End({}, reason);
+  // A member proves nothing to a stranger, so it refuses without a word.
+  End({}, was_said ? reason + "; a member does that if its cluster-secret or cluster-name differs"
+                   : reason);
 }
 
 void UvQuestion::End(std::string_view answer, const std::string& reason) {

@@ -41,6 +41,9 @@ auto TalkFields(Report& it) {
   return std::tie(it.id, it.error, it.options, it.hot_keys, it.slowest, it.commands, it.errors,
                   it.events);
 }
+auto TalkFields(SentinelPort& it) {
+  return std::tie(it.port);
+}
 auto TalkFields(Troubles& it) {
   return std::tie(it.faults, it.hints, it.lags);
 }
@@ -86,8 +89,8 @@ std::string EncodeTalk(Talk talk) {
 }
 
 std::optional<Talk> DecodeTalk(std::string_view bytes) {
-  const Talk empty[] = {Sample{},        ToldOptions{}, NothingOwed{},
-                        ReportRequest{}, Report{},      Troubles{}};
+  const Talk empty[] = {Sample{}, ToldOptions{}, NothingOwed{}, ReportRequest{},
+                        Report{}, Troubles{},    SentinelPort{}};
   static_assert(sizeof(empty) / sizeof(Talk) == std::variant_size_v<Talk>);
   cluster::ByteReader in(bytes);
   const uint8_t index = in.U8();

@@ -83,7 +83,14 @@ struct Troubles {
   bool operator==(const Troubles&) const = default;
 };
 
-using Talk = std::variant<Sample, ToldOptions, NothingOwed, ReportRequest, Report, Troubles>;
+// The sender's sentinel-port. It says so once on each link.
+struct SentinelPort {
+  uint64_t port = 0;
+  bool operator==(const SentinelPort&) const = default;
+};
+
+using Talk =
+    std::variant<Sample, ToldOptions, NothingOwed, ReportRequest, Report, Troubles, SentinelPort>;
 
 std::string EncodeTalk(Talk talk);
 // Returns nullopt if the bytes are ill-formed, or a message of a later release.

@@ -122,7 +122,7 @@ void BgSave(CommandContext& context, const Config& config, cluster::Replica& rep
 void BgRewriteAof(CommandContext& context, cluster::Replica& replica, Saves& saves);
 void Shutdown(CommandContext& context, Lifecycle& lifecycle, Saves& saves);
 void ModuleList(CommandContext& context);
-void Role(CommandContext& context, Transfers& transfers);
+void Role(CommandContext& context, Transfers& transfers, Sentinel& sentinel);
 void Wait(CommandContext& context, Calls& calls);
 void WaitAof(CommandContext& context, const Config& config, Calls& calls);
 void Monitor(CommandContext& context, Clients& clients, const Member& member, Audience& audience);
@@ -232,7 +232,7 @@ void Sync(CommandContext& context, const Member& member, Transfers& transfers);
 void SentinelGetMasterAddress(CommandContext& context, Sentinel& sentinel);
 void SentinelMaster(CommandContext& context, const Member& member, Sentinel& sentinel);
 void SentinelMasters(CommandContext& context, const Member& member, Sentinel& sentinel);
-void SentinelReplicas(CommandContext& context, const Member& member, Sentinel& sentinel);
+void SentinelReplicas(CommandContext& context);
 void SentinelSentinels(CommandContext& context, const Member& member, Sentinel& sentinel);
 
 // commands/all_nodes.cc

@@ -33,7 +33,7 @@ inline constexpr Command kSentinelRows[] = {
                 /*takes_name=*/false),
     SentinelRow("sentinel|primary", With<SentinelMaster>, "Is Valkey's name of MASTER."),
     SentinelRow("sentinel|replicas", With<SentinelReplicas>,
-                "Lists the nodes but for the best one to ask."),
+                "Lists no node, since each of them takes writes."),
     SentinelRow("sentinel|sentinels", With<SentinelSentinels>, "Lists the nodes but for this one."),
     SentinelRow("sentinel|slaves", With<SentinelReplicas>, "Is the older name of REPLICAS."),
 };

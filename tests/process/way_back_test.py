@@ -1,7 +1,9 @@
 """A real Redis is a replica of a node or a cluster, and takes over. REDIS_SERVER names another version, or a Valkey."""
 import random
+import re
 import signal
 import unittest
+from pathlib import Path
 
 import redis
 from lab import PATIENT, Lab, until
@@ -47,6 +49,28 @@ class Alone(WithReplica):
         self.assertEqual(differing_keys(node, replica), [])
         self.assertEqual(replica("FCALL", "one", 0), 1)
         self.assertRaisesRegex(redis.ReadOnlyError, "dyn-read-only", node, "SET", "too", "late")
+
+    def test_the_source_of_an_import_takes_writes_again_by_the_steps_of_the_manual(self):
+        source, node = self.lab.redis(), self.lab.cartwheel()
+        node("DYN.IMPORT", "FROM", "127.0.0.1", source.port)
+        until(lambda: node.info("import_state") == "following")
+        node("DYN.IMPORT", "CUTOVER")
+        node("SET", "meanwhile", 1)
+        page = (Path(__file__).resolve().parents[2] / "docs/migration.md").read_text()
+        steps = re.findall(r"^   redis-cli -p (\d+) (.*)", page.split("## Back to Redis")[1].split("\n## ")[0], re.M)
+        for port, line in steps:
+            {"6379": source, "7001": node}[port](*line.replace("7001", str(node.port)).split())
+            if line.startswith("REPLICAOF 127"):
+                until(lambda: node("INFO", "replication").get("slave0", {}).get("state") == "online")
+        self.assertEqual(source("INCR", "meanwhile"), 2)
+
+    def test_a_key_above_the_output_limit_reaches_the_replica(self):
+        node = self.lab.cartwheel("--client-output-buffer-limit", "replica 1mb 0 0")
+        node("SET", "in the snapshot", random.randbytes(20 << 20))
+        replica = self.replica_of(node)
+        node("SET", "behind it", random.randbytes(20 << 20))
+        self.hand_over(node, replica)
+        self.assertEqual(differing_keys(node, replica), [])
 
     def test_a_cutover_needs_a_replica_and_one_that_fails_lets_clients_write(self):
         node = self.lab.cartwheel()

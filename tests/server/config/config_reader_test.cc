@@ -102,8 +102,10 @@ TEST(ConfigReader, OptionsWithoutEffectAreListedOnce) {
 
 TEST(ConfigReader, WhatWouldBeSilentlyBrokenIsRefusedWithTheReason) {
   const std::pair<const char*, const char*> cases[] = {
-      {"replicaof 10.0.0.1 6379", "DYN.IMPORT"}, {"slaveof 10.0.0.1 6379", "DYN.IMPORT"},
-      {"rename-command CONFIG \"\"", "renamed"}, {"loadmodule x.so", "modules"},
+      {"replicaof 10.0.0.1 6379", "DYN.IMPORT"},
+      {"slaveof 10.0.0.1 6379", "DYN.IMPORT"},
+      {"sentinel monitor mymaster 10.0.0.1 6379 2", "sentinel-master-names"},
+      {"loadmodule x.so", "modules"},
       {"include other.conf", "include"},
   };
   for (const auto& [text, reason] : cases) {

@@ -82,6 +82,7 @@ const std::map<std::string_view, std::vector<std::string>> kOtherValues = {
     {"rdb-format", {"redis-8.8", "valkey-9.1"}},
     {"dyn-read-only", {"yes"}},
     {"sentinel-master-names", {"cache sessions"}},
+    {"sentinel-port", {"26379"}},
     {"proto-max-bulk-len", {"1048576", "536870911"}},
     {"client-query-buffer-limit", {"1048576", "9223372036854775807"}},
     {"client-output-buffer-limit", {"normal 1 2 3 slave 4 5 6 pubsub 7 8 9"}},

@@ -25,6 +25,15 @@ TEST(Readiness, OneDeadNodeLeavesTheOthersReadyAndTwoDoNot) {
   EXPECT_THAT(WhyNotReady(cluster, 0), HasSubstr("too few nodes"));
 }
 
+TEST(Readiness, KeysWithoutAnOwnerLeaveTheOtherNodesReady) {
+  ClusterTester cluster(5);
+  cluster.Advance(1'000'000);
+  for (const size_t node : {2, 3, 4}) cluster.CutOff(node);
+  cluster.Advance(1'000'000);
+  EXPECT_THAT(cluster.Run(0, "CLUSTER INFO"), HasSubstr("cluster_state:fail"));
+  EXPECT_EQ(WhyNotReady(cluster, 0), "");
+}
+
 TEST(Readiness, ANodeThatHasStartedIsReadyOnlyWithAllItsData) {
   ClusterTester cluster(3);
   cluster.LoseData(2);
