@@ -24,8 +24,9 @@ constexpr std::string_view kLossesKey = "losses";
 constexpr std::string_view kVnodePrefix = "vnode";
 
 // The vnodes are stored when the journal has grown by this much: at six bytes a write that is one
-// vnode for every 170 writes at most.
+// vnode for every 170 writes at most, or for every 13 turns of one write.
 constexpr uint64_t kMostJournalBytes = 1 << 20;
+constexpr uint64_t kBesideEntry = 64;  // what the engine takes for it, about
 
 constexpr uint64_t kOwnBit = 1 << 15;
 constexpr uint64_t kRebuildingBit = 1 << 14;
@@ -124,7 +125,7 @@ bool Vnodes::LoadJournal() {
     if (cursor->key().size() == kDotsPrefix.size() + 8) {
       next_entry_ = LoadBig<8>(cursor->key().data() + kDotsPrefix.size()) + 1;
     }
-    journal_bytes_ += cursor->value().size();
+    journal_bytes_ += cursor->value().size() + kBesideEntry;
     good = Replay(cursor->key(), cursor->value()) && good;
   }
   return good;
@@ -411,7 +412,7 @@ void Vnodes::Settle(bool committed) {
       journal_bytes_ = 0;
       ++period_;
     }
-    journal_bytes_ += entry_.size();
+    journal_bytes_ += entry_.size() + kBesideEntry;
     if (!entry_.empty()) ++next_entry_;
     for (const Partition partition : grown_) {
       Held& held = At(partition);
