@@ -278,7 +278,11 @@ bool ReadPhase::AwaitsCopy(CoordinatedCall& call, cluster::Time now) {
       !node_.regions().ReachesAnother(call.PartitionOf(0)))
     return false;
   if (reads.awaits_copy_until_us == 0) reads.awaits_copy_until_us = parts_.terms.EndOfWait(now);
-  return now.monotonic_us < reads.awaits_copy_until_us;
+  const std::string_view key = call.request.keys[0].key;
+  if (now.monotonic_us < reads.awaits_copy_until_us && !given_up_.Has(key, now.monotonic_us))
+    return true;
+  given_up_.Add(key, now.monotonic_us);
+  return false;
 }
 
 std::vector<CallId> ReadPhase::TakeAfterCopies(cluster::Time now) {

@@ -13,6 +13,7 @@
 #include "resp/reply_writer.h"
 #include "server/calls/coordinated_call.h"
 #include "server/calls/freshness.h"
+#include "server/calls/given_up_copies.h"
 #include "server/calls/key_queue.h"
 #include "server/calls/term_phase.h"
 #include "server/config/config.h"
@@ -80,6 +81,7 @@ class ReadPhase {
   boost::unordered_flat_map<cluster::RequestId, Part> awaited_;
   std::vector<CallId> read_uncommitted_;  // of the turn
   std::vector<CallId> awaiting_copies_;
+  GivenUpCopies given_up_;
   uint64_t copies_applied_ = 0;                   // when those calls last read
   cluster::Loaded loaded_;                        // scratch, reused
   OperationRequest local_request_;                // scratch, reused

@@ -56,6 +56,9 @@ class RegionWorld {
     std::optional<RegionLedger::Command> command;
     int64_t sent_us = 0;
     int64_t next_us = 0;
+    int64_t popped_us = INT64_MIN;   // when it last got an item from the home
+    bool may_miss_pop = false;       // a fault may have held up the copy of such a pop
+    int64_t awaited_us = INT64_MIN;  // when it last waited for that copy
   };
 
   // ---- the cluster
@@ -168,8 +171,25 @@ class RegionWorld {
     if (has_failed && promise_ >= (is_local ? Promise::kLocalCommands : Promise::kAllCommands))
       Fail("G1 a command fails only for want of the regions that it needs", line);
     if (is_local && promise_ != Promise::kNothing && round_trip_us_ > 100'000 &&
-        took_us >= round_trip_us_)
+        took_us >= round_trip_us_ && !AwaitsOwnPop(worker, command))
       Fail("G1 a plain write waits for no other region", line);
+    if (command.words[0] != "LPOP" || reply.type != resp::Reply::Type::kBulk) return;
+    worker.popped_us = cluster_.now_us();
+    worker.may_miss_pop = worker.may_miss_pop || fault_us_ >= worker.sent_us;
+  }
+
+  // The one wait that G1 allows. It must not come with each command.
+  bool AwaitsOwnPop(Worker& worker, const RegionLedger::Command& command) {
+    const int64_t now_us = cluster_.now_us();
+    return worker.may_miss_pop && command.words[1] == "list" &&
+           std::exchange(worker.awaited_us, now_us) < now_us - 5 * kSecondUs;
+  }
+
+  void NoteFault() {
+    ++result_.faults;
+    fault_us_ = cluster_.now_us();
+    for (Worker& worker : workers_)
+      worker.may_miss_pop = worker.may_miss_pop || worker.popped_us > fault_us_ - round_trip_us_;
   }
 
   void Drain() {
@@ -180,7 +200,7 @@ class RegionWorld {
   }
 
   void Kill(Host host) {
-    ++result_.faults;
+    NoteFault();
     if (workers_[host].command)
       Finish(host, {.type = resp::Reply::Type::kError, .text = "UNCERTAIN the node has died"});
     workers_[host].caller.reset();
@@ -248,6 +268,7 @@ class RegionWorld {
       }
       return Violations();
     }));
+    for (Worker& worker : workers_) worker.may_miss_pop = worker.may_miss_pop && lost_;
   }
 
   void AwaitVerified() {
@@ -277,7 +298,7 @@ class RegionWorld {
   }
 
   void CutOff(size_t region, bool is_one_way) {
-    ++result_.faults;
+    NoteFault();
     cluster_.Tell("region " + std::to_string(region) + " is cut off");
     for (Host in = 0; in < region_of_.size(); ++in) {
       for (Host out = 0; out < region_of_.size(); ++out) {
@@ -425,6 +446,7 @@ class RegionWorld {
   std::vector<Worker> workers_{region_of_.size()};
   size_t home_ = 0;
   std::optional<size_t> lost_;  // the region that has left, or is destroyed
+  int64_t fault_us_ = INT64_MIN;
   Promise promise_ = Promise::kNothing;
   WorldResult result_;
 };

@@ -1,0 +1,31 @@
+// The keys for which a copy from another region was awaited in vain. That copy may be lost with its
+// region, and a connection that has seen its write would then wait in every command on the key.
+#pragma once
+
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string_view>
+
+namespace cartwheel::server {
+
+class GivenUpCopies {
+ public:
+  static constexpr int64_t kKeptUs = 10'000'000;
+  static constexpr size_t kMostKeys = 4096;
+
+  void Add(std::string_view key, int64_t now_us) {
+    if (until_us_.size() >= kMostKeys) until_us_.clear();
+    until_us_[std::hash<std::string_view>()(key)] = now_us + kKeptUs;
+  }
+  bool Has(std::string_view key, int64_t now_us) const {
+    const auto found = until_us_.find(std::hash<std::string_view>()(key));
+    return found != until_us_.end() && now_us < found->second;
+  }
+
+ private:
+  boost::unordered_flat_map<size_t, int64_t> until_us_;  // by the hash of the key
+};
+
+}  // namespace cartwheel::server
