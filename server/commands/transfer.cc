@@ -132,6 +132,11 @@ void DynImportCompare(CommandContext& context, const Config& config, const Membe
 
 void DynExportCutover(CommandContext& context, const Config& config, const Member& member,
                       Clients& clients, Transfers& transfers) {
+  const Args options = context.args.subspan(2);
+  if (!options.empty() && (options.size() != 3 || !EqualsIgnoreCase(options[0], "auth")))
+    return context.reply.Error("ERR syntax error; the one option is AUTH username password");
+  std::vector<std::string> auth;
+  if (!options.empty()) auth = {std::string(options[1]), std::string(options[2])};
   const auto& replicas = transfers.replicas.all();
   if (transfers.export_cutover) return context.reply.Error("ERR a cutover runs already");
   if (replicas.empty() || !std::ranges::all_of(replicas, &RedisReplicas::Replica::is_online))
@@ -139,7 +144,7 @@ void DynExportCutover(CommandContext& context, const Config& config, const Membe
         "ERR a cutover needs a Redis that is a replica of this node, with state=online in INFO "
         "replication");
   transfers.export_cutover.emplace(config, member, clients, transfers.replicas, transfers.dialer,
-                                   context.session, context.now);
+                                   std::move(auth), context.session, context.now);
   transfers.Wake();
 }
 

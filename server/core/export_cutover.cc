@@ -22,12 +22,15 @@ size_t SilentMembers(const Member& member) {
 }  // namespace
 
 ExportCutover::ExportCutover(const Config& config, const Member& member, Clients& clients,
-                             RedisReplicas& replicas, Dialer& dialer, Session& caller, Now now)
+                             RedisReplicas& replicas, Dialer& dialer, std::vector<std::string> auth,
+                             Session& caller, Now now)
     : config_(config),
       member_(member),
       clients_(clients),
       replicas_(replicas),
       client_(dialer, SourceAddress::Self("export")),
+      replica_errors_(dialer),
+      auth_(std::move(auth)),
       caller_(clients, caller),
       was_read_only_(config.dyn_read_only),
       until_us_(now.monotonic_us + kExportCutoverUs) {
@@ -49,6 +52,25 @@ bool ExportCutover::Work(Now now) {
     caller_.Answer(clients_, error_, now);
     return true;
   }
+  if (stage_ != Stage::kAsking) {
+    if (!IsDrained(now)) return false;
+    stage_ = Stage::kAsking;
+    until_us_ = now.monotonic_us + kExportCutoverUs;
+    for (const RedisReplicas::Replica& replica : replicas_.all()) {
+      if (awaited_.contains(replica.id))
+        replica_errors_.Ask({replica.host, replica.port, replica.has_tls, auth_});
+    }
+  }
+  if (!replica_errors_.Work(now.monotonic_us)) return false;
+  error_ = replica_errors_.failed();
+  if (!error_.empty()) return false;
+  LogNotice("the Redis replicas have all writes");
+  caller_.Answer(clients_, "", now, Remark());
+  return true;
+}
+
+// Steps 1 to 4.
+bool ExportCutover::IsDrained(Now now) {
   // The leases are wanted from the beginning, so that they do not prolong the pause.
   const bool has_leases = HasLeases(now);
   if (stage_ == Stage::kCatchingUp) {
@@ -76,10 +98,7 @@ bool ExportCutover::Work(Now now) {
     for (RedisReplicas::Replica& replica : replicas_.all()) replica.stream.NoteFunctions();
     for (auto& [id, offset] : awaited_) offset.reset();
   }
-  if (!AreAcknowledged(/*needs_all_keys=*/true)) return false;
-  LogNotice("the Redis replicas have all writes");
-  caller_.Answer(clients_, "", now, Remark());
-  return true;
+  return AreAcknowledged(/*needs_all_keys=*/true);
 }
 
 std::string ExportCutover::WhyGiveUp(Now now) const {
@@ -126,7 +145,7 @@ std::string ExportCutover::Remark() const {
   return lacks_leases_ || has_regions
              ? "this node could not make sure that it has all earlier writes; run "
                "DYN.IMPORT COMPARE"
-             : "";
+             : replica_errors_.unknown();
 }
 
 }  // namespace cartwheel::server

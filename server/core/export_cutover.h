@@ -8,6 +8,7 @@
 // here (docs/terms-and-leases.md: L1). Where a lease does not come, a write is missing that no node
 // is going to send, so it has the owners compare those partitions.
 // 4. It waits until the replicas have acknowledged all keys that changed.
+// 5. It asks each replica whether commands have failed there.
 //
 // A cutover that fails lets the cluster take writes again.
 #pragma once
@@ -19,23 +20,33 @@
 #include <vector>
 
 #include "server/core/redis_replicas.h"
+#include "server/transfer/replica_errors.h"
 #include "server/transfer/source_client.h"
 
 namespace cartwheel::server {
 
 class ExportCutover {
  public:
-  // All references outlive it.
+  // All references outlive it. `auth` has the arguments of AUTH at the replicas.
   ExportCutover(const Config& config, const Member& member, Clients& clients,
-                RedisReplicas& replicas, Dialer& dialer, Session& caller, Now now);
+                RedisReplicas& replicas, Dialer& dialer, std::vector<std::string> auth,
+                Session& caller, Now now);
 
   // Returns true once the caller has its reply.
   bool Work(Now now);
   bool is_urgent() const { return stage_ != Stage::kCatchingUp; }
 
  private:
-  enum class Stage : uint8_t { kCatchingUp, kFencing, kAwaitingLeases, kDraining, kUnfencing };
+  enum class Stage : uint8_t {
+    kCatchingUp,
+    kFencing,
+    kAwaitingLeases,
+    kDraining,
+    kAsking,
+    kUnfencing
+  };
 
+  bool IsDrained(Now now);
   std::string WhyGiveUp(Now now) const;
   bool HasLeases(Now now) const;
   bool AreAcknowledged(bool needs_all_keys);
@@ -46,6 +57,8 @@ class ExportCutover {
   Clients& clients_;
   RedisReplicas& replicas_;
   SourceClient client_;
+  ReplicaErrors replica_errors_;
+  std::vector<std::string> auth_;
   Caller caller_;
   bool was_read_only_;
   Stage stage_ = Stage::kCatchingUp;

@@ -49,7 +49,6 @@ std::string Exporter::SendToReplica(Session& replica, const std::function<void(S
   return "";
 }
 
-// Forty of them.
 std::string Exporter::RandomDigits() {
   const uint64_t first = cluster::NextRandom(random_state_);
   return fmt::format("{:020}{:020}", first, cluster::NextRandom(random_state_));

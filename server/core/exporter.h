@@ -31,6 +31,8 @@ class Exporter {
   // Writes rdb-file. While that runs, it is written once more afterwards. Otherwise `caller`, if
   // given, gets its reply at the end.
   void Save(Session* caller, Now now);
+  // Returns forty of them.
+  std::string RandomDigits();
 
   // The work goes on at the next tick.
   void Wake() { due_us_ = 0; }
@@ -56,7 +58,6 @@ class Exporter {
     int64_t complete_us;  // when each partition last had a complete copy within reach
   };
 
-  std::string RandomDigits();
   Session* ClientOf(const Job& job) const;
   std::optional<std::string> Continue(Job& job, Now now);
   void End(Job& job, const std::string& error, Now now);

@@ -8,11 +8,12 @@
 
 namespace cartwheel::server {
 
-RedisReplicas::Replica::Replica(Dialer& dialer, const Session& session, Now now)
+RedisReplicas::Replica::Replica(Dialer& dialer, KeyMirrors mirrors, const Session& session, Now now)
     : id(session.id),
       host(HostOf(session.endpoint.address)),
       port(session.settings.listening_port),
-      stream(dialer),
+      has_tls(session.endpoint.tls),
+      stream(dialer, std::move(mirrors)),
       heard_us(now.monotonic_us) {}
 
 std::string RedisReplicas::Add(Session& session, Exporter& exporter, Dialer& dialer, Now now) {
@@ -22,10 +23,11 @@ std::string RedisReplicas::Add(Session& session, Exporter& exporter, Dialer& dia
   };
   if (std::string why = exporter.SendToReplica(session, note, now); !why.empty()) return why;
   if (all_.empty()) {
-    position_ = feed_.end();
+    position_ = store_.feed().end();
     gaps_ = news_.gaps();
   }
-  const Replica& replica = all_.emplace_back(dialer, session, now);
+  const Replica& replica =
+      all_.emplace_back(dialer, KeyMirrors(store_, config_, exporter.RandomDigits()), session, now);
   LogNotice("the Redis at " + replica.host + ':' + std::to_string(replica.port) +
             " becomes a replica of this node");
   audience_.SetHasReplicas(true);
@@ -44,7 +46,7 @@ void RedisReplicas::Acknowledge(const Session& session, uint64_t offset, Now now
 }
 
 void RedisReplicas::ReadFeedForAll() {
-  feed_.ReadFrom(position_, [this](const cluster::KeyEvent& event) {
+  store_.feed().ReadFrom(position_, [this](const cluster::KeyEvent& event) {
     for (Replica& replica : all_) replica.stream.Note(event);
   });
 }

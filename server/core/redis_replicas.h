@@ -19,11 +19,12 @@ namespace cartwheel::server {
 class RedisReplicas {
  public:
   struct Replica {
-    Replica(Dialer& dialer, const Session& session, Now now);
+    Replica(Dialer& dialer, KeyMirrors mirrors, const Session& session, Now now);
 
     SessionId id;
     std::string host;
     int port;
+    bool has_tls;
     ReplicaStream stream;
     bool is_online = false;  // it has loaded its snapshot
     uint64_t acknowledged = 0;
@@ -31,9 +32,14 @@ class RedisReplicas {
   };
 
   // All references outlive it.
-  RedisReplicas(const Member& member, Clients& clients, Audience& audience, const KeyNews& news,
-                const cluster::ChangeFeed& feed)
-      : member_(member), clients_(clients), audience_(audience), news_(news), feed_(feed) {}
+  RedisReplicas(const Config& config, cluster::Replica& store, const Member& member,
+                Clients& clients, Audience& audience, const KeyNews& news)
+      : config_(config),
+        store_(store),
+        member_(member),
+        clients_(clients),
+        audience_(audience),
+        news_(news) {}
 
   // The session has sent PSYNC. Returns why it cannot be done, or "". The exporter and the dialer
   // outlive this object.
@@ -67,11 +73,12 @@ class RedisReplicas {
   std::string WhyDrop(const Replica& replica, Now now) const;
   void Send(const Replica& replica, const std::string& bytes);
 
+  const Config& config_;
+  cluster::Replica& store_;
   const Member& member_;
   Clients& clients_;
   Audience& audience_;
   const KeyNews& news_;
-  const cluster::ChangeFeed& feed_;
   cluster::ChangeFeed::Position position_ = 0;
   uint64_t gaps_ = 0;  // of KeyNews, as of the last Work
   int64_t due_us_ = INT64_MAX;

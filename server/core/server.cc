@@ -55,7 +55,7 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
           .importer = {transfers_.dialer, options_.config, replica_, member_, clients_, lifecycle_},
           .inspector = Inspector(clients_),
           .exporter = {*this, options_.config, member_, clients_, options_.seed},
-          .replicas = {member_, clients_, audience_, key_news_, replica_.feed()}},
+          .replicas = {options_.config, replica_, member_, clients_, audience_, key_news_}},
       saves_(options_.config, replica_.engine(), member_, clients_, telemetry_.statistics(),
              lifecycle_, transfers_.exporter, now),
       sentinel_(options_.config, member_, clients_),

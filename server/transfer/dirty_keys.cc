@@ -33,11 +33,14 @@ void DirtyKeys::NoteCopied(std::span<const DumpedKey> keys, int64_t now_us) {
   size_t bytes = 1;
   for (const DumpedKey& each : keys) {
     bytes += each.payload.size();
-    if (each.payload.size() >= kLargeBytes)
-      rest_ends_us_[each.key] = now_us + static_cast<int64_t>(each.payload.size()) * kRestUsPerByte;
+    if (each.payload.size() >= kLargeBytes) Rest(each.key, each.payload.size(), 0, now_us);
   }
   round_ = std::clamp<size_t>(keys.size() * kBytesInRound / bytes, 1,
                               std::min(2 * round_, kMostInRound));
+}
+
+void DirtyKeys::Rest(const StoredKey& key, size_t bytes, int64_t more_us, int64_t now_us) {
+  rest_ends_us_[key] = now_us + static_cast<int64_t>(bytes / bytes_per_us_) + more_us;
   if (rest_ends_us_.size() <= sweep_at_) return;
   boost::unordered::erase_if(rest_ends_us_,
                              [now_us](const auto& each) { return each.second <= now_us; });

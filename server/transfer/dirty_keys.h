@@ -19,18 +19,23 @@ namespace cartwheel::server {
 class DirtyKeys {
  public:
   static constexpr size_t kLargeBytes = 16UL << 10;
-  static constexpr int64_t kRestUsPerByte = 1;
+
+  // A large key rests for a microsecond for so many bytes.
+  explicit DirtyKeys(size_t bytes_per_us = 1) : bytes_per_us_(bytes_per_us) {}
 
   void Add(StoredKey key);
   // Takes the keys of the next round out. With `is_urgent` no key rests.
   std::vector<StoredKey> Take(int64_t now_us, bool is_urgent);
   // Tells what such a round has brought.
   void NoteCopied(std::span<const DumpedKey> keys, int64_t now_us);
+  // The key rests for the bytes that were sent of it, and for `more_us`.
+  void Rest(const StoredKey& key, size_t bytes, int64_t more_us, int64_t now_us);
 
   size_t size() const { return keys_.size(); }
   size_t without_resting() const { return order_.size(); }
 
  private:
+  size_t bytes_per_us_;
   boost::unordered_set<StoredKey> keys_;
   std::deque<const StoredKey*> order_;
   std::multimap<int64_t, const StoredKey*> resting_;  // by the end of their rest

@@ -7,10 +7,11 @@
 
 namespace cartwheel::server {
 
-ReplicaStream::ReplicaStream(Dialer& dialer)
+ReplicaStream::ReplicaStream(Dialer& dialer, KeyMirrors mirrors)
     : map_(dialer, {.address = SourceAddress::Self("export")}),
       reader_(dialer, map_),
-      client_(dialer, map_.options().address) {}
+      client_(dialer, map_.options().address),
+      mirrors_(std::move(mirrors)) {}
 
 // No read has shown the changes of a commit that failed.
 void ReplicaStream::Note(const cluster::KeyEvent& event) {
@@ -19,7 +20,6 @@ void ReplicaStream::Note(const cluster::KeyEvent& event) {
   if (event.cause == cluster::Cause::kAllFlushed) flushed_.emplace(std::nullopt);
 }
 
-// A flush stands between two rounds. A key that was written after it is dirty again.
 std::string ReplicaStream::Work(Now now, bool is_urgent) {
   constexpr int64_t kBeatUs = 1'000'000;
   std::string out;
@@ -29,23 +29,49 @@ std::string ReplicaStream::Work(Now now, bool is_urgent) {
     dirty_.NoteCopied(**round, now.monotonic_us);
     for (const DumpedKey& key : **round) Append(key, out);
   }
-  if (!reader_.is_reading()) {
-    for (const auto& database : std::exchange(flushed_, {})) {
-      if (database) Select(*database, out);
-      AppendRequest({database ? "FLUSHDB" : "FLUSHALL"}, out);
-    }
-    const std::vector<StoredKey> keys = dirty_.Take(now.monotonic_us, is_urgent);
-    reading_ = keys.size();
-    reader_.Begin(keys);
-  }
+  if (!reader_.is_reading()) BeginRound(now, is_urgent, out);
   if (now.monotonic_us >= beat_at_us_) {
     beat_at_us_ = now.monotonic_us + kBeatUs;
     AppendRequest({"PING"}, out);
     NoteFunctions();
+    mirrors_.DropUnused(now.monotonic_us);
   }
   FollowFunctions(now, out);
   offset_ += out.size();
   return out;
+}
+
+// A flush stands between two rounds. A key that was written after it is dirty again.
+void ReplicaStream::BeginRound(Now now, bool is_urgent, std::string& out) {
+  constexpr size_t kBytesInRound = 4UL << 20;
+  for (const auto& database : std::exchange(flushed_, {})) {
+    if (database) Select(*database, out);
+    AppendRequest({database ? "FLUSHDB" : "FLUSHALL"}, out);
+    mirrors_.Clear();
+  }
+  const size_t full = out.size() + kBytesInRound;
+  std::vector<StoredKey> to_read;
+  for (StoredKey& key : dirty_.Take(now.monotonic_us, is_urgent)) {
+    if (out.size() > full) {
+      dirty_.Add(std::move(key));
+    } else if (!AppendFromMirror(key, now, out)) {
+      to_read.push_back(std::move(key));
+    }
+  }
+  reading_ = to_read.size();
+  reader_.Begin(to_read);
+}
+
+bool ReplicaStream::AppendFromMirror(const StoredKey& key, Now now, std::string& out) {
+  constexpr int64_t kRestsForCost = 20;
+  const auto update = mirrors_.Follow(key, now);
+  if (!update) return false;
+  const size_t before = out.size();
+  Select(key.first, out);
+  if (update->whole) Append(*update->whole, out);
+  out += update->commands;
+  dirty_.Rest(key, out.size() - before, kRestsForCost * update->cost_us, now.monotonic_us);
+  return true;
 }
 
 void ReplicaStream::Append(const DumpedKey& key, std::string& out) {

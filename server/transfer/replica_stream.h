@@ -2,7 +2,8 @@
 //
 // A cluster has no single order of writes that could be passed on. So each key that has changed is
 // read again, and sent whole: RESTORE, or DEL. The replica has the key right once it was read after
-// its last change, whatever the snapshot held.
+// its last change, whatever the snapshot held. Of a large collection that this node owns, only the
+// items that have changed are sent (key_mirrors.h).
 #pragma once
 
 #include <cstdint>
@@ -13,13 +14,14 @@
 #include "cluster/replica/change_feed.h"
 #include "server/text/now.h"
 #include "server/transfer/dirty_keys.h"
+#include "server/transfer/key_mirrors.h"
 
 namespace cartwheel::server {
 
 class ReplicaStream {
  public:
   // The dialer outlives it.
-  explicit ReplicaStream(Dialer& dialer);
+  ReplicaStream(Dialer& dialer, KeyMirrors mirrors);
 
   void Note(StoredKey key) { dirty_.Add(std::move(key)); }
   void Note(const cluster::KeyEvent& event);
@@ -38,6 +40,8 @@ class ReplicaStream {
   const std::string& error() const { return error_; }  // it is final
 
  private:
+  void BeginRound(Now now, bool is_urgent, std::string& out);
+  bool AppendFromMirror(const StoredKey& key, Now now, std::string& out);
   void Append(const DumpedKey& key, std::string& out);
   void Select(cluster::Database database, std::string& out);
   void FollowFunctions(Now now, std::string& out);
@@ -45,7 +49,8 @@ class ReplicaStream {
   SourceMap map_;
   KeyReader reader_;
   SourceClient client_;
-  DirtyKeys dirty_;
+  KeyMirrors mirrors_;
+  DirtyKeys dirty_{/*bytes_per_us=*/10};
   size_t reading_ = 0;
   std::set<std::optional<cluster::Database>> flushed_;  // nullopt: all
   std::optional<cluster::Database> selected_;

@@ -56,7 +56,8 @@ SourceClient::Answers SourceClient::GiveUp(const std::string& what) {
 }
 
 std::string NameOfServer(const SourceAddress& address) {
-  return address.is_self() ? "this server" : "the source at " + address.name();
+  if (address.is_self()) return "this server";
+  return "the " + std::string(address.role) + " at " + address.name();
 }
 
 }  // namespace cartwheel::server

@@ -38,6 +38,7 @@ SourceInfo ParseSourceInfo(std::string_view text) {
       .libraries = NumberInInfo(fields["number_of_libraries"]),
       .option_changes = NumberInInfo(PartOfInfoField(fields["cmdstat_config|set"], "calls")),
       .commands = NumberInInfo(fields["total_commands_processed"]),
+      .failed_of_primary = NumberInInfo(fields["unexpected_error_replies"]),
       .lists_commands = text.contains("# Commandstats"),
       .is_replica = fields["role"] != "master",
       .has_own_writes = fields["slave_read_only"] == "0",

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -15,7 +16,8 @@ struct SourceAddress {
   std::string host;
   int port = 0;
   bool tls = false;
-  std::vector<std::string> auth{};  // the arguments of AUTH
+  std::vector<std::string> auth{};   // the arguments of AUTH
+  std::string_view role = "source";  // for messages
 
   // This server. The name stands in its CLIENT LIST.
   static SourceAddress Self(std::string name) { return {.host = std::move(name)}; }

@@ -10,14 +10,39 @@ from lab import PATIENT, Lab, until
 from moving_in import Writers, ask_all, differing_keys, fill, stream_write
 
 LIBRARY = "#!lua name=library\nredis.register_function('one', function() return 1 end)"
+LARGE = 10_000
+
+
+def additions(i):
+    item = f"item {i:20}"
+    return [("HSET", "hash", item, i), ("SADD", "set", item), ("ZADD", "zset", i / 3, item), ("RPUSH", "list", item),
+            ("XADD", "stream", f"{i + 1}-0", "field", item)]
+
+
+def change_of_items(dice):
+    i, group, consumer, few = dice.randrange(LARGE), dice.choice("gh"), dice.choice("abc"), dice.randrange(1, 60)
+    item, other = f"item {i:20}", f"other {dice.randrange(50)}"
+    return dice.choice([
+        ("HSET", "hash", item, other), ("HINCRBY", "hash", other, 3), ("HDEL", "hash", item, other),
+        ("SADD", "set", other), ("SPOP", "set"), ("ZINCRBY", "zset", 0.1, item), ("ZADD", "zset", "-inf", other),
+        ("ZPOPMIN", "zset"), ("LPUSH", "list", other, item), ("RPUSH", "list", item, other), ("LPOP", "list", few),
+        ("RPOP", "list", few), ("LSET", "list", i // 2, other), ("LREM", "list", 0, dice.choice([item, other])),
+        ("LINSERT", "list", dice.choice(["BEFORE", "AFTER"]), item, other),
+        ("XADD", "stream", f"{LARGE + 1}-*", "a", 1, "b", other), ("XDEL", "stream", LARGE // 2 + i // 3),
+        ("XTRIM", "stream", "MINID", few), ("XACK", "stream", group, *range(few, few + 200, 3)),
+        ("XREADGROUP", "GROUP", group, consumer, "COUNT", 5, "STREAMS", "stream", ">"),
+        ("XCLAIM", "stream", group, consumer, 0, 60 + few), ("XGROUP", "DELCONSUMER", "stream", group, consumer),
+        ("XGROUP", "CREATECONSUMER", "stream", group, other), ("XGROUP", "CREATE", "stream", other, "$"),
+        ("EXPIRE", dice.choice(["hash", "list", "stream"]), 9000 + i), ("PERSIST", dice.choice(["hash", "list"])),
+    ])
 
 
 class WithReplica(unittest.TestCase):
     def setUp(self):
         self.lab = self.enterContext(Lab())
 
-    def replica_of(self, node):
-        replica = self.lab.redis("--replicaof", "127.0.0.1", node.port)
+    def replica_of(self, node, *options):
+        replica = self.lab.redis("--replicaof", "127.0.0.1", node.port, *options)
         until(lambda: node("INFO", "replication").get("slave0", {}).get("state") == "online")
         return replica
 
@@ -29,6 +54,32 @@ class WithReplica(unittest.TestCase):
     def hand_over(self, node, replica):
         self.assertEqual(node("DYN.EXPORT", "CUTOVER"), b"OK")
         replica("REPLICAOF", "NO", "ONE")
+
+    def follow_large_collections(self, nodes):
+        writer, node, dice = nodes[0], nodes[-1], random.Random(2)
+        for first in range(0, LARGE, 1000):
+            ask_all(writer.client, (words for i in range(first, first + 1000) for words in additions(i)))
+        ask_all(writer.client, [("XGROUP", "CREATE", "stream", "g", 0), ("XGROUP", "CREATE", "stream", "h", 0)])
+        replica = self.replica_of(node)
+
+        def send(commands):
+            pipeline = writer.client.pipeline(transaction=False)
+            for words in commands:
+                pipeline.execute_command(*words)
+            pipeline.execute(raise_on_error=False)
+            self.assertEqual(node("DYN.EXPORT", "CUTOVER"), b"OK")
+            node("CONFIG", "SET", "dyn-read-only", "no")
+            return replica("INFO", "commandstats")["cmdstat_restore"]["calls"]
+
+        whole = send(additions(LARGE))
+        for _ in range(40):
+            self.assertEqual(send(change_of_items(dice) for _ in range(40)), whole)
+        self.assertEqual(differing_keys(node, replica), [])
+        # Redis has no commands for some of these.
+        send([("XGROUP", "DESTROY", "stream", "h"), ("RENAME", "set", "hash"), ("LTRIM", "list", 0, LARGE // 3),
+              ("XADD", "stream", f"{2 * LARGE}-1", "a", 1), ("XGROUP", "SETID", "stream", "g", 2 * LARGE),
+              ("XREADGROUP", "GROUP", "g", "c", "STREAMS", "stream", ">"), ("XDEL", "stream", f"{2 * LARGE}-1")])
+        self.assertEqual(differing_keys(node, replica), [])
 
 
 class Alone(WithReplica):
@@ -85,15 +136,34 @@ class Alone(WithReplica):
         self.assertRaisesRegex(redis.ResponseError, "replica was lost", operator.read_response)
         self.assertEqual(node("SET", "still", "writable"), b"OK")
 
+    def test_a_cutover_asks_the_replica_whether_commands_have_failed(self):
+        node = self.lab.cartwheel()
+        node("SET", "flushed", 1)
+        replica = self.replica_of(node, "--rename-command", "FLUSHALL", "")
+        node("FLUSHALL")
+        replica("CONFIG", "SET", "requirepass", "word")
+        self.assertRegex(node("DYN.EXPORT", "CUTOVER").decode(), "^OK; see that .* the replica at .* NOAUTH")
+        node("CONFIG", "SET", "dyn-read-only", "no")
+        self.assertRaisesRegex(redis.ResponseError, f"1 commands have failed at the replica at .*:{replica.port}",
+                               node, "DYN.EXPORT", "CUTOVER", "AUTH", "default", "word")
+        self.assertEqual(node("SET", "still", "writable"), b"OK")
+
+    def test_a_replica_gets_only_the_changed_items_of_large_collections(self):
+        self.follow_large_collections([self.lab.cartwheel()])
+
     def test_fields_that_expire_reach_a_replica_of_any_version(self):
         node = self.lab.cartwheel()
         ask_all(node.client, [("HSET", "in the snapshot", "a", 1, "b", 2),
                               ("HPEXPIREAT", "in the snapshot", 2**42, "FIELDS", 1, "a")])
         replica = self.replica_of(node)
         node("COPY", "in the snapshot", "behind it")
+        knows_expiries = replica("COMMAND", "INFO", "HPEXPIREAT")[0]
+        if not knows_expiries:
+            self.assertRaisesRegex(redis.ResponseError, "commands have failed", node, "DYN.EXPORT", "CUTOVER")
+            replica("CONFIG", "RESETSTAT")
         self.hand_over(node, replica)
         self.assertEqual(differing_keys(node, replica), [])
-        for key in ("in the snapshot", "behind it") if replica("COMMAND", "INFO", "HPEXPIREAT")[0] else ():
+        for key in ("in the snapshot", "behind it") if knows_expiries else ():
             self.assertEqual(replica("HPEXPIRETIME", key, "FIELDS", 2, "a", "b"), [2**42, -1])
 
     def test_texts_of_a_size_with_two_forms_load(self):
@@ -124,6 +194,9 @@ class Cluster(WithReplica):
 
     def test_no_write_of_keys_that_the_node_does_not_own_is_lost(self):
         self.go_back(5)
+
+    def test_a_replica_gets_only_the_items_that_another_node_has_changed(self):
+        self.follow_large_collections(self.lab.cluster(3))
 
     def test_a_cutover_fetches_writes_that_no_node_was_going_to_send(self):
         nodes = self.lab.cluster(3, "--dyn-deadline", 60_000, "--dyn-rpc-timeout", 30_000,
