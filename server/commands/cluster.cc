@@ -163,7 +163,7 @@ void ClusterInfo(CommandContext& context, const Member& member) {
 }
 
 void ClusterSlots(CommandContext& context, const Config& config, const Member& member) {
-  if (!InCluster(context, member)) return;
+  if (!ShowsCluster(context, member)) return;
   const ClusterMap map = member.MapFor(context.session);
   if (SeesOnePrimary(context.session, config, member)) {
     const cluster::Node& self = member.node();
@@ -183,7 +183,7 @@ void ClusterSlots(CommandContext& context, const Config& config, const Member& m
 }
 
 void ClusterShards(CommandContext& context, const Member& member) {
-  if (!InCluster(context, member)) return;
+  if (!ShowsCluster(context, member)) return;
   const ClusterMap map = member.MapFor(context.session);
   const auto listed = static_cast<size_t>(std::ranges::count_if(map.nodes, &Node::listed));
   context.reply.Array(listed);
@@ -203,7 +203,7 @@ void ClusterShards(CommandContext& context, const Member& member) {
 }
 
 void ClusterNodes(CommandContext& context, const Member& member) {
-  if (!InCluster(context, member)) return;
+  if (!ShowsCluster(context, member)) return;
   std::string text;
   for (const Node& node : member.MapFor(context.session).nodes) text += LineOf(member, node);
   context.reply.Verbatim(text, "txt");

@@ -46,6 +46,14 @@ bool InCluster(CommandContext& context, const Member& member) {
   return false;
 }
 
+bool ShowsCluster(CommandContext& context, const Member& member) {
+  if (!InCluster(context, member)) return false;
+  if (member.shows_cluster()) return true;
+  context.reply.Error(
+      "ERR This instance has cluster support disabled by cluster-as-standalone; see CLUSTER RING");
+  return false;
+}
+
 std::string IdOf(const Member& member, cluster::NodeId node) {
   return RedisNodeId(member.options().cluster_id, node);
 }

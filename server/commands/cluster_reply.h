@@ -13,6 +13,8 @@ namespace cartwheel::server {
 
 // False after the error reply.
 bool InCluster(CommandContext& context, const Member& member);
+// The same for the commands from which clients learn that this is a Redis Cluster.
+bool ShowsCluster(CommandContext& context, const Member& member);
 
 // A member's id as clients see it.
 std::string IdOf(const Member& member, cluster::NodeId node);

@@ -53,7 +53,7 @@ void DescribeServer(CommandContext& context, const Member& member) {
   reply.Bulk("id");
   reply.Integer(static_cast<int64_t>(context.session.id));
   reply.Bulk("mode");
-  reply.Bulk(is_sentinel ? "sentinel" : !member.has_peers() ? "standalone" : "cluster");
+  reply.Bulk(is_sentinel ? "sentinel" : member.shows_cluster() ? "cluster" : "standalone");
   if (!is_sentinel) {
     reply.Bulk("role");
     reply.Bulk("master");

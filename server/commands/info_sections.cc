@@ -56,7 +56,7 @@ void AddServer(InfoContext& info) {
   text.Section("Server");
   text.Add("redis_version", kRedisVersion);
   text.Add("cartwheel_version", kVersion);
-  text.Add("redis_mode", !info.parts.member.has_peers() ? "standalone" : "cluster");
+  text.Add("redis_mode", info.parts.member.shows_cluster() ? "cluster" : "standalone");
   text.Add("os", OperatingSystem());
   text.Add("arch_bits", 8 * sizeof(void*));
   text.Add("monotonic_clock", "POSIX clock_gettime");
@@ -318,7 +318,7 @@ void AddLatencyStats(InfoContext& info) {
 
 void AddCluster(InfoContext& info) {
   info.text.Section("Cluster");
-  info.text.Add("cluster_enabled", !info.parts.member.has_peers() ? 0 : 1);
+  info.text.Add("cluster_enabled", info.parts.member.shows_cluster() ? 1 : 0);
 }
 
 void AddKeyspace(InfoContext& info) {

@@ -60,6 +60,7 @@ struct Config {
   bool io_threads_always_active = false;
   std::string requirepass;
   std::string requirepass_file;
+  std::string requirepass_also_file;
   std::string requirepass_also;  // good as well while the password changes; "": none
   uint64_t proto_max_bulk_len = 512UL << 20;
   uint64_t client_query_buffer_limit = 1UL << 30;
@@ -149,7 +150,8 @@ struct Config {
   int cluster_client_port = 0;          // 0: none
   int cluster_outside_port = 0;         // 0: none
   std::string cluster_outside_ip;       // told to who comes in there
-  bool cluster_redirect = false;        // keys of other nodes are answered with MOVED
+  bool cluster_as_standalone = false;
+  bool cluster_redirect = false;  // keys of other nodes are answered with MOVED
   uint64_t cluster_link_sendbuf_limit = 256UL << 20;
   // A key whose owners are all lost reads as missing.
   bool cluster_allow_reads_when_down = false;
@@ -169,6 +171,7 @@ struct Config {
   int64_t dyn_rpc_timeout = 250;  // milliseconds
   int64_t dyn_deadline = 1000;    // milliseconds
   std::string cluster_secret_file;
+  std::string cluster_secret_also_file;
   std::string cluster_secret_also;  // good as well while members change theirs; "": none
   std::string cluster_secret;       // "": a secret of this node's own, kept with its data
   uint64_t dyn_conflicts_max_len = 128;

@@ -95,11 +95,13 @@ constexpr Option kOptions[] = {
     {"requirepass", kNetwork, kAnyTime, TextField{&Config::requirepass, kAny},
      "The password of the user `default`; empty for none."},
     {"requirepass-file", kNetwork, kAtStart, TextField{&Config::requirepass_file, kPath},
-     "A file with the `requirepass` on its one line. It is read at each start, and CONFIG REWRITE "
-     "does not write that password."},
+     "A file with the `requirepass` on its one line. It is read at each start and at SIGHUP, and "
+     "CONFIG REWRITE does not write that password."},
     {"requirepass-also", kNetwork, kAnyTime, TextField{&Config::requirepass_also, kAny},
      "A second password that is good too, so that clients can change theirs one after the other; "
      "empty for none. It counts only while there is a `requirepass`."},
+    {"requirepass-also-file", kNetwork, kAtStart, TextField{&Config::requirepass_also_file, kPath},
+     "A file with the `requirepass-also`, like `requirepass-file`. It may be empty or missing."},
     {"proto-max-bulk-len", kNetwork, kAnyTime,
      MemoryField{&Config::proto_max_bulk_len, kMiB, kMaxValue},
      "Largest single argument of a request, and the largest string."},
@@ -109,7 +111,8 @@ constexpr Option kOptions[] = {
      "gather behind a blocking command, and while the client does not read its replies."},
     {"client-output-buffer-limit", kNetwork, kAnyTime, OutputLimitField{},
      "Unsent replies at which a client of that class is disconnected: at once past the hard size, "
-     "after the seconds past the soft one; 0 for no limit."},
+     "after the seconds past the soft one; 0 for no limit. A replica gets keys only as fast as it "
+     "reads them, so its limit has no effect."},
 
     {"maxmemory-clients", kNetwork, kAnyTime, ClientsMemoryField{},
      "What the buffers of all clients may take together, 128kb at least; 0 is no limit. Beyond it "
@@ -368,6 +371,11 @@ constexpr Option kOptions[] = {
     {"min-replicas-to-write", kCluster, kAnyTime, Int{&Config::min_replicas_to_write, 0, kMaxInt},
      "This node refuses writes with NOREPLICAS while fewer other members answer it. A node without "
      "peers refuses all writes unless it is 0."},
+    {"cluster-as-standalone", kCluster, kAnyTime, BoolField{&Config::cluster_as_standalone},
+     "Tell clients that this is one Redis: INFO and HELLO say `standalone`, and CLUSTER NODES, "
+     "SLOTS "
+     "and SHARDS are refused. For clients that detect a Redis Cluster, and then refuse keys of "
+     "several slots and other databases."},
     {"cluster-redirect", kCluster, kAnyTime, BoolField{&Config::cluster_redirect},
      "Answer a command on keys that this node does not hold with MOVED and where CLUSTER SLOTS has "
      "them, and one on keys of several slots with CROSSSLOT, as a Redis Cluster does, rather than "
@@ -441,6 +449,9 @@ constexpr Option kOptions[] = {
     {"cluster-secret-also", kCluster, kAnyTime, TextField{&Config::cluster_secret_also, kAny},
      "A second secret that is good when another member uses it, so that members can change theirs "
      "one after the other; empty for none."},
+    {"cluster-secret-also-file", kCluster, kAtStart,
+     TextField{&Config::cluster_secret_also_file, kPath},
+     "A file with the `cluster-secret-also`, like `requirepass-also-file`."},
     {"dyn-conflicts-max-len", kCluster, kAnyTime,
      UInt64{&Config::dyn_conflicts_max_len, 0, kMaxInt64}, "Entries that DYN.CONFLICTS keeps."},
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -82,6 +83,33 @@ void OptionChanges::Apply(const Config& before, Now now) {
   member_.TakeRegionOptions();
   if (member_.has_peers()) Reconfigure(member_.node(), config_, now.monotonic_us);
   agreement_.TellIfChanged();
+}
+
+void OptionChanges::ReadFilesAgain(Now now) {
+  if (const Result taken = TakeChangedSecrets(now); !taken)
+    LogWarning("the earlier secrets stay in use: " + taken.error());
+  if (!tls_.is_loaded()) return;
+  const auto loaded = tls_.Load(config_);
+  loaded ? LogNotice("the certificates were read again")
+         : LogWarning("the earlier certificates stay in use: " + loaded.error());
+}
+
+// A file that is as it was does not undo a CONFIG SET.
+OptionChanges::Result OptionChanges::TakeChangedSecrets(Now now) {
+  auto secrets = SecretsInFiles(config_);
+  if (!secrets) return std::unexpected(secrets.error());
+  std::vector<std::string_view> names_and_values;
+  std::string names;
+  for (const auto& [option, secret] : *secrets) {
+    if (secret == in_files_[option]) continue;
+    names_and_values.insert(names_and_values.end(), {option, secret});
+    names += (names.empty() ? "" : ", ") + option;
+  }
+  if (names.empty()) return {};
+  if (Result set = Set(names_and_values, now); !set) return set;
+  LogNotice("the files have changed these secrets: " + names);
+  in_files_ = *std::move(secrets);
+  return {};
 }
 
 void OptionChanges::TakeQuorums() {

@@ -6,6 +6,7 @@
 
 #include "cluster/replica/replica.h"
 #include "server/config/config.h"
+#include "server/config/secret_files.h"
 #include "server/core/access_control.h"
 #include "server/core/option_agreement.h"
 #include "server/core/room.h"
@@ -28,11 +29,14 @@ class OptionChanges {
         access_(access),
         tls_(tls),
         room_(room),
-        agreement_(agreement) {}
+        agreement_(agreement),
+        in_files_(SecretsInUse(config)) {}
 
   // Sets all options or none.
   Result Set(Args names_and_values, Now now);
   Result Rewrite();
+  // For SIGHUP. Takes the certificates, and the secrets whose files have changed. The log tells.
+  void ReadFilesAgain(Now now);
   // Makes dyn-n the N that the cluster has. Is called at the end of each turn.
   void FollowCopies() {
     if (member_.driver() != nullptr && member_.default_levels().n != config_.dyn_n) TakeCopies();
@@ -41,6 +45,7 @@ class OptionChanges {
  private:
   Result Check(Args names_and_values, const Config& before);
   void Apply(const Config& before, Now now);
+  Result TakeChangedSecrets(Now now);
   void TakeCopies();
   void TakeQuorums();
 
@@ -51,6 +56,7 @@ class OptionChanges {
   TlsContext& tls_;
   Room& room_;
   OptionAgreement& agreement_;
+  Secrets in_files_;  // as they were read last
 };
 
 }  // namespace cartwheel::server

@@ -24,7 +24,10 @@ std::string_view Readiness::WhyNot() const {
   // A full disk still serves reads and deletions, and all disks of a cluster fill up together.
   if (!upkeep_.commit_error().empty() && !member_.node().is_full())
     return "the data directory has failed";
-  if (!member_.is_formed()) return "the node is in no cluster";
+  if (!member_.is_formed()) {
+    return member_.driver()->membership().is_taken_out() ? "the node was taken out of its cluster"
+                                                         : "the node is in no cluster";
+  }
   if (member_.keeps_out()) return "another process is this node";
   const cluster::Levels levels = member_.default_levels().Over(member_.node().ring().copies());
   if (member_.CountAnswering() < std::max(levels.r, levels.w)) return "too few nodes answer";

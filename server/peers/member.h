@@ -71,6 +71,8 @@ class Member {
 
   // False while this node waits to be admitted to a cluster.
   bool is_formed() const;
+  // Whether clients take this node for one of a Redis Cluster.
+  bool shows_cluster() const { return has_peers() && !config_.cluster_as_standalone; }
   size_t CountAnswering() const;  // the members in this region, this node too; needs has_peers()
   // True if another process runs with this node's id, for example from a copied data directory, and
   // this process therefore stays out of the cluster.

@@ -143,10 +143,7 @@ bool UvLoop::Run() {
 void UvLoop::OnSignal(int number) {
   if (number != SIGHUP)
     return server_.parts().lifecycle.RequestShutdown(number == SIGINT ? "SIGINT" : "SIGTERM");
-  if (!server_.parts().tls.is_loaded()) return;
-  const auto loaded = server_.parts().tls.Load(server_.parts().config);
-  loaded ? LogNotice("the certificates were read again")
-         : LogWarning("the earlier certificates stay in use: " + loaded.error());
+  server_.parts().option_changes.ReadFilesAgain(now());
 }
 
 void UvLoop::WarnOfClient(const std::string& address, const std::string& reason) {

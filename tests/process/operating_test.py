@@ -62,6 +62,17 @@ class AddressSpace(unittest.TestCase):
         self.assertEqual(client.dbsize(), 2000)
 
 
+class AsStandalone(unittest.TestCase):
+    def test_no_reply_tells_a_client_of_a_redis_cluster(self):
+        node = self.enterContext(Lab()).cluster(3)[0]
+        node("CONFIG", "SET", "cluster-as-standalone", "yes")
+        self.assertEqual((node.info("redis_mode"), node.info("cluster_enabled")), ("standalone", 0))
+        self.assertIn(b"standalone", node("HELLO", 2))
+        for listing in ("NODES", "SLOTS", "SHARDS"):
+            self.assertRaisesRegex(redis.ResponseError, "cluster support disabled", node, "CLUSTER", listing)
+        self.assertEqual(node("CLUSTER", "WAIT"), b"OK")
+
+
 class HotKeys(unittest.TestCase):
     def test_redis_cli_finds_a_key_that_is_read_at_another_node(self):
         nodes = self.enterContext(Lab()).cluster(3)

@@ -1,4 +1,6 @@
 // Members that change their secret while they serve.
+#include <csignal>
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -44,7 +46,31 @@ TEST(Secrets, ChangeOnOneNodeAfterTheOther) {
   nodes.Stop(3);
   nodes.Start(3);
   EXPECT_TRUE(Eventually([&] { return nodes.at(3).log().contains("cluster-secret"); }));
+  EXPECT_TRUE(Eventually([&] { return nodes.at(1).log().contains("cluster-secret"); }));
   EXPECT_TRUE(nodes.Connect(3).Call({"SET", "n", "3"}).starts_with("-"));
+}
+
+TEST(Secrets, AreReadFromTheirFilesAgainAtSighup) {
+  const TemporaryDirectory files;
+  const std::string first = files / "first";
+  const std::string second = files / "second";
+  WriteWhole(first, "old");
+  ServerProcess node({"--requirepass-file", first, "--requirepass-also-file", second});
+  const auto accepts = [&node](const std::string& password) {
+    return Client(node.port()).Call({"AUTH", password}) == "OK";
+  };
+  WriteWhole(first, "new");
+  WriteWhole(second, "old");
+  node.run().Signal(SIGHUP);
+  ASSERT_TRUE(Eventually([&] { return accepts("new"); }));
+  EXPECT_TRUE(accepts("old"));
+  std::filesystem::remove(second);
+  node.run().Signal(SIGHUP);
+  ASSERT_TRUE(Eventually([&] { return !accepts("old"); }));
+  WriteWhole(first, "");
+  node.run().Signal(SIGHUP);
+  EXPECT_TRUE(Eventually([&] { return node.log().contains("the earlier secrets stay in use"); }));
+  EXPECT_TRUE(accepts("new"));
 }
 
 }  // namespace
