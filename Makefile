@@ -272,7 +272,7 @@ docker-upgrade-test: docker ## a cluster of OLD (HEAD~1) becomes one of this tre
 
 # A context of kubectl, and the image of `make docker` under a name that the nodes of that Kubernetes can pull.
 KUBE_CONTEXT ?=
-kubernetes-test: ## the chart under load in KUBE_CONTEXT: upgraded, scaled, with lost pods and volumes; needs python3, kubectl and helm
+kubernetes-test: ## the chart under load in KUBE_CONTEXT: upgraded, scaled, with lost pods and volumes; needs python3, openssl, kubectl and helm
 	@[ -n "$(KUBE_CONTEXT)" ] || { echo "make kubernetes-test: say which Kubernetes may be used, as KUBE_CONTEXT=name" >&2; exit 1; }
 	@tests/kubernetes/run.py --context "$(KUBE_CONTEXT)" --image "$(DOCKER_IMAGE)" $(KUBERNETES)
 

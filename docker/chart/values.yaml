@@ -32,7 +32,7 @@ config: ""
 
 # true: a pod asks its Node for the zone, which needs a ClusterRole. For Kubernetes before 1.35.
 zoneFromNode: false
-# The time in which a node that is scaled away has to hand on its keys. A restart takes seconds in any case.
+# How long a pod that is scaled away may take to hand on its keys, and any other may wait for one that is down.
 terminationGracePeriodSeconds: 7200
 
 # A PodMonitor and a PrometheusRule, if the Prometheus operator is installed.

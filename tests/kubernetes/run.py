@@ -1,15 +1,18 @@
 #!/usr/bin/env python3
-"""The chart on a real Kubernetes, under load: install, upgrade, scale up and down, lose a pod's volume, lose all pods.
+"""The chart on a real Kubernetes, under load: upgrades, scaling, new secrets, pods that stay down, lost volumes.
 
 It works in a namespace of its own, which it deletes again, and needs six volumes of the default storage class.
-It fails if an acknowledged write is lost. A cache may lose its keys only when all its pods are deleted.
+It fails if an acknowledged write is lost. A cache may lose its keys only when all its pods are killed.
 """
 import argparse
+import base64
 import collections
+import contextlib
 import json
 import os
 import subprocess
 import sys
+import tempfile
 import time
 from pathlib import Path
 
@@ -63,8 +66,62 @@ class Release:
                 for pod in pods] == [True] * count
         until(are_ready, f"{count} pods are ready")
 
-    def ask(self, *lines):
-        return self.kubectl("exec", "-i", "cartwheel-0", "--", "/etc/cartwheel/cli", input="\n".join(lines) + "\n")
+    def ask(self, *lines, pod=0):
+        return self.kubectl("exec", "-i", f"cartwheel-{pod}", "--", "/etc/cartwheel/cli", input="\n".join(lines) + "\n")
+
+    def nodes(self):
+        return json.loads(self.ask("CLUSTER RING JSON"))["nodes"]
+
+    def ready_pods(self):
+        return [pod["metadata"]["name"] for pod in self.pods()
+                if any(each["ready"] for each in pod["status"].get("containerStatuses", []))]
+
+    def kill(self, *pods):
+        self.kubectl("delete", "pod", "--grace-period=1", *(f"cartwheel-{pod}" for pod in pods))
+
+    @contextlib.contextmanager
+    def down(self, *pods):
+        """New pods ask for more disk than any machine has meanwhile."""
+        self.kubectl("create", "-f", "-", input=json.dumps({
+            "apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "no-room"},
+            "spec": {"limits": [{"type": "Container", "defaultRequest": {"ephemeral-storage": "1Pi"}}]}}))
+        self.kill(*pods)
+        yield
+        self.kubectl("delete", "limitrange", "no-room")
+        time.sleep(2)
+        self.kubectl("delete", "pods", "--field-selector=status.phase=Pending")
+
+    def assert_waits(self, pod, reason):
+        until(lambda: reason in self.kubectl("logs", f"cartwheel-{pod}"), f"the log says '{reason}'")
+        before = self.kubectl("get", "pod", f"cartwheel-{pod}", "-o", "jsonpath={.metadata.uid}")
+        time.sleep(15)
+        assert self.kubectl("get", "pod", f"cartwheel-{pod}", "-o", "jsonpath={.metadata.uid}") == before
+
+    def secret(self, name):
+        data = json.loads(self.kubectl("get", "secret", name, "-o", "json"))["data"]
+        return {key: base64.b64decode(value).decode() for key, value in data.items()}
+
+    def change_secret(self, name, directory, texts):
+        """Returns when all pods have the texts. A pod that changes gets them sooner."""
+        self.kubectl("patch", "secret", name, "--type=merge", "-p", json.dumps({"data": {
+            key: base64.b64encode(text.encode()).decode() if text else None for key, text in texts.items()}}))
+        time.sleep(1)
+        self.kubectl("annotate", "pods", "--all", "--overwrite", f"secrets={time.time()}")
+        paths = [f"{directory}/{key}" for key in texts]
+        for pod in ["load", *(each["metadata"]["name"] for each in self.pods())]:
+            until(lambda: self.kubectl("exec", pod, "--", "cat", *paths, check=False) == "".join(texts.values()),
+                  f"{pod} has the new {name}")
+
+
+def new_certificates(namespace):
+    names = f"DNS:cartwheel,DNS:*.cartwheel-nodes.{namespace}.svc,DNS:localhost,IP:127.0.0.1"
+    signed = ["-CA", "ca.crt", "-CAkey", "ca.key", "-addext", "basicConstraints=CA:FALSE",
+              "-addext", f"subjectAltName={names}"]
+    with tempfile.TemporaryDirectory() as directory:
+        for name, more in (("ca", []), ("tls", signed)):
+            run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-noenc", "-subj", f"/CN={name}",
+                "-keyout", f"{name}.key", "-out", f"{name}.crt", *more, cwd=directory)
+        return {name: Path(directory, name).read_text() for name in ("ca.crt", "tls.crt", "tls.key")}
 
 
 class Load:
@@ -117,7 +174,7 @@ class Trial:
         metrics = f"curl -s --cacert /etc/cartwheel-tls/ca.crt http{'s' if has_tls else ''}://localhost:9121/metrics"
         assert "cartwheel_cluster_ok" not in in_pod(metrics)
         assert "cartwheel_cluster_ok 1" in in_pod(metrics + ' -u "metrics:$(< /etc/cartwheel-secret/metrics-password)"')
-        print("  zones:", *(node["zone"] for node in json.loads(self.release.ask("CLUSTER RING JSON"))["nodes"]))
+        print("  zones:", *(node["zone"] for node in self.release.nodes()))
 
     def fill(self):
         self.release.ask(*("MSET " + " ".join(f"filled:{i} {i}" for i in range(first, first + 500))
@@ -128,6 +185,58 @@ class Trial:
         self.release.apply(config="slowlog-max-len 77")
         self.release.await_pods(3)
         assert self.release.ask("DYN.CONFIG GET slowlog-max-len").split().count("77") == 3
+
+    def upgrade_while_one_is_down(self):
+        with self.release.down(0):
+            self.release.apply(config="slowlog-max-len 78")
+            self.release.kubectl("delete", "pod", "cartwheel-2", "--wait=false")  # as most versions of Kubernetes do
+            self.release.assert_waits(2, "the pod waits")
+            assert self.release.ask("DYN.QUORUM W 2 PR 2 SET majority stays", pod=1).strip() == "OK"
+        self.release.await_pods(3)
+
+    def lose_all_owners_of_some_keys(self):
+        with self.release.down(2, 3, 4):
+            until(lambda: "partitions_without_owner:0" not in self.release.ask("CLUSTER INFO"), "keys have no owner")
+            time.sleep(10)
+            assert self.release.ready_pods() == ["cartwheel-0", "cartwheel-1"]
+        self.release.await_pods(5)
+
+    def rotate_secrets(self):
+        release, has_tls = self.release, "tls" in self.release.values
+        old = {**release.secret("cartwheel"), **(release.secret("cartwheel-tls") if has_tls else {})}
+        new = {**{key: os.urandom(20).hex() for key in old}, **new_certificates(release.namespace)}
+        for first, second in ((old, new), (new, old), (new, collections.defaultdict(str))):
+            release.change_secret("cartwheel", "/etc/cartwheel-secret", {
+                **{key: first[key] for key in ("password", "cluster-secret", "metrics-password")},
+                **{f"{key}-also": second[key] for key in ("password", "cluster-secret")}})
+            if has_tls:
+                release.change_secret("cartwheel-tls", "/etc/cartwheel-tls", {
+                    "ca.crt": first["ca.crt"] + second["ca.crt"], "tls.crt": first["tls.crt"], "tls.key": first["tls.key"]})
+            time.sleep(8)
+        assert "WRONGPASS" in release.ask(f"AUTH {old['password']}")
+        assert new["cluster-secret"] in release.ask("CONFIG GET cluster-secret", pod=4)
+        self.check_access()
+
+    def interrupt_and_scale_up(self):
+        self.release.ask("DYN.CONFIG SET cluster-move-bandwidth 1000")
+        self.release.kubectl("scale", "statefulset", "cartwheel", "--replicas=3")
+        until(lambda: json.loads(self.release.ask("CLUSTER PLAN JSON"))["state"] == "moving", "partitions move")
+        before = {node["id"] for node in self.release.nodes()}
+        self.release.kill(3)
+        self.release.ask("DYN.CONFIG SET cluster-move-bandwidth 1gb")
+        self.release.kubectl("scale", "statefulset", "cartwheel", "--replicas=4")
+        until(lambda: {node["id"] for node in self.release.nodes() if node["partitions"] > 0} - before, "a new node is in")
+        self.release.await_pods(4)
+
+    def interrupt_and_forget(self):
+        self.release.ask("CONFIG SET requirepass unknown", pod=3)
+        self.release.kubectl("scale", "statefulset", "cartwheel", "--replicas=3")
+        self.release.assert_waits(3, "WRONGPASS")
+        self.release.kill(3)
+        until(lambda: not all(node["up"] for node in self.release.nodes()), "the node is down")
+        lost = next(node["id"] for node in self.release.nodes() if not node["up"])
+        assert self.release.ask(f"CLUSTER FORGET {lost}", "CLUSTER WAIT 120").split() == ["OK", "OK"]
+        self.scale_by_hand(4)
 
     def scale(self, count):
         self.release.apply(replicas=count)
@@ -142,8 +251,12 @@ class Trial:
         self.release.kubectl("delete", "pod", "cartwheel-1")
         self.release.await_pods(3)
 
-    def lose_all_pods(self):
+    def delete_all_pods(self):
         self.release.kubectl("delete", "pods", "-l", "app.kubernetes.io/name=cartwheel")
+        self.release.await_pods(3)
+
+    def lose_all_pods(self):
+        self.release.kill(0, 1, 2)
         self.release.await_pods(3)
         if self.release.values.get("cache"):
             self.errors_so_far = self.load.take()
@@ -152,9 +265,11 @@ class Trial:
 
     def count_lost(self):
         numbers = sorted(self.load.acknowledged)
-        values = self.release.ask(*(f"GET load:{n}" if n % 2 else f"HGET load:{n} field" for n in numbers),
-                                  *(f"GET filled:{i}" for i in range(self.filled))).split("\n")
-        wanted = [*numbers, *range(self.filled)]
+        hashes, counters = [n for n in numbers if n % 10 == 0], [n for n in numbers if n % 10]
+        keys = [*(f"load:{n}" for n in counters), *(f"filled:{i}" for i in range(self.filled))]
+        values = self.release.ask(*(f"HGET load:{n} field" for n in hashes),
+                                  *("MGET " + " ".join(keys[i:i + 500]) for i in range(0, len(keys), 500))).split("\n")
+        wanted = [*hashes, *counters, *range(self.filled)]
         return len(wanted) - sum(value == str(n) for value, n in zip(values, wanted))
 
     def step(self, name, nodes, work):
@@ -170,17 +285,24 @@ class Trial:
         sent, acknowledged, errors = (a + b for a, b in zip(self.errors_so_far, self.load.take()))
         lost = self.count_lost()
         self.has_lost |= lost > 0
-        print(f"  {name:28} {took:4.0f} s, {sent:6} writes, {sent - acknowledged:5} failed, {lost} lost  ",
+        print(f"  {name:30} {took:4.0f} s, {sent:6} writes, {sent - acknowledged:5} failed, {lost} lost  ",
               ", ".join(f"{times} {word}" for word, times in errors.most_common()), flush=True)
 
     def run(self):
         self.step("install", 3, self.install)
         self.step("rolling upgrade", 3, self.upgrade)
+        self.step("upgrade while a pod is down", 3, self.upgrade_while_one_is_down)
         self.step("3 to 5", 5, lambda: self.scale(5))
+        if not self.release.values.get("cache"):
+            self.step("3 of 5 pods down", 5, self.lose_all_owners_of_some_keys)
+        self.step("new secrets", 5, self.rotate_secrets)
         self.step("5 to 3", 3, lambda: self.scale(3))
         self.step("a pod and its volume deleted", 3, self.lose_volume)
-        self.step("all pods deleted", 3, self.lose_all_pods)
+        self.step("all pods deleted", 3, self.delete_all_pods)
+        self.step("all pods killed", 3, self.lose_all_pods)
         self.step("kubectl scale, 3 to 4", 4, lambda: self.scale_by_hand(4))
+        self.step("scale-down broken off, undone", 4, self.interrupt_and_scale_up)
+        self.step("scale-down broken off, FORGET", 4, self.interrupt_and_forget)
         self.step("kubectl scale, 4 to 3", 3, lambda: self.scale_by_hand(3))
 
 

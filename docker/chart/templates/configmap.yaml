@@ -8,7 +8,9 @@ data:
     bind * -::*
     dir /data/node
     requirepass-file /etc/cartwheel-secret/password
+    requirepass-also-file /etc/cartwheel-secret/password-also
     cluster-secret-file /etc/cartwheel-secret/cluster-secret
+    cluster-secret-also-file /etc/cartwheel-secret/cluster-secret-also
     cluster-port 16379
     {{- /* The first three nodes only, so that scaling restarts no pod. */}}
     {{- $join := list }}
@@ -34,6 +36,6 @@ data:
     tls-ca-cert-file /etc/cartwheel-tls/ca.crt
     {{- end }}
     {{- .Values.config | nindent 4 }}
-  {{- range list "start" "before-stop" "cli" "ask-kubernetes" }}
+  {{- range list "start" "keep" "before-stop" "cli" "ask-kubernetes" }}
   {{ . }}: | {{- $.Files.Get (printf "files/%s" .) | nindent 4 }}
   {{- end }}
