@@ -1,11 +1,12 @@
 // ioredis with its option `sentinels`, as run-sentinel describes.
 import Redis from 'ioredis';
 
-const sentinels = process.env.COMPAT_SENTINELS.split(' ').map((port) => ({ host: '127.0.0.1', port: Number(port) }));
-const client = new Redis({ sentinels, name: 'any-name', failoverDetector: true });
+const sentinels = process.env.COMPAT_SENTINELS.split(' ').map((address) => address.split(':'))
+  .map(([host, port]) => ({ host, port: Number(port) }));
+const client = new Redis({ sentinels, name: 'any-name' });
 client.on('error', () => {});
-let isKilled = false;
-process.stdin.once('data', () => { isKilled = true; });
+let hasHadFault = false;
+process.stdin.once('data', () => { hasHadFault = true; });
 
 const acknowledged = [];
 let [errors, left, longest, last] = [0, 500, 0, 0];
@@ -14,7 +15,7 @@ for (let number = 1; left > 0; ++number) {
     await client.sadd('numbers', number);
     acknowledged.push(String(number));
     [longest, last] = [last ? Math.max(longest, performance.now() - last) : 0, performance.now()];
-    if (isKilled) --left;
+    if (hasHadFault) --left;
   } catch {
     ++errors;
   }

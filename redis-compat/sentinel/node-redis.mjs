@@ -1,12 +1,13 @@
 // node-redis's createSentinel, as run-sentinel describes.
 import { createSentinel } from 'redis';
 
-const sentinels = process.env.COMPAT_SENTINELS.split(' ').map((port) => ({ host: '127.0.0.1', port: Number(port) }));
+const sentinels = process.env.COMPAT_SENTINELS.split(' ').map((address) => address.split(':'))
+  .map(([host, port]) => ({ host, port: Number(port) }));
 const client = createSentinel({ sentinelRootNodes: sentinels, name: 'mymaster' });
 client.on('error', () => {});
 await client.connect();
-let isKilled = false;
-process.stdin.once('data', () => { isKilled = true; });
+let hasHadFault = false;
+process.stdin.once('data', () => { hasHadFault = true; });
 
 const acknowledged = [];
 let [errors, left, longest, last] = [0, 500, 0, 0];
@@ -15,7 +16,7 @@ for (let number = 1; left > 0; ++number) {
     await client.sAdd('numbers', String(number));
     acknowledged.push(String(number));
     [longest, last] = [last ? Math.max(longest, performance.now() - last) : 0, performance.now()];
-    if (isKilled) --left;
+    if (hasHadFault) --left;
   } catch {
     ++errors;
   }

@@ -2,18 +2,18 @@
 // Predis with its replication 'sentinel', as run-sentinel describes.
 require 'Predis/autoload.php';
 
-$sentinels = array_map(fn ($port) => "tcp://127.0.0.1:$port", explode(' ', getenv('COMPAT_SENTINELS')));
+$sentinels = array_map(fn ($address) => "tcp://$address", explode(' ', getenv('COMPAT_SENTINELS')));
 $client = new Predis\Client($sentinels, ['replication' => 'sentinel', 'service' => 'mymaster']);
 $client->scard('numbers');  // a first read would go to a replica
 stream_set_blocking(STDIN, false);
 
-[$acknowledged, $errors, $left, $isKilled] = [[], 0, 500, false];
+[$acknowledged, $errors, $left, $hasHadFault] = [[], 0, 500, false];
 for ($number = 1; $left > 0; ++$number) {
     try {
         $client->sadd('numbers', [$number]);
         $acknowledged[] = $number;
-        $isKilled = $isKilled || fgets(STDIN) !== false;
-        $left -= (int) $isKilled;
+        $hasHadFault = $hasHadFault || fgets(STDIN) !== false;
+        $left -= (int) $hasHadFault;
     } catch (Predis\PredisException) {
         ++$errors;
         usleep(10000);

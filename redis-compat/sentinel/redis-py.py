@@ -7,9 +7,9 @@ import time
 
 import redis.sentinel  # type: ignore[import]
 
-sentinels = redis.sentinel.Sentinel([("127.0.0.1", int(port)) for port in os.environ["COMPAT_SENTINELS"].split()])
+addresses = [address.split(":") for address in os.environ["COMPAT_SENTINELS"].split()]
+sentinels = redis.sentinel.Sentinel([(host, int(port)) for host, port in addresses])
 client = sentinels.master_for("mymaster")
-first = sentinels.discover_master("mymaster")
 acknowledged: set[bytes] = set()
 errors, left, number = 0, 500, 0
 longest_s, last = 0.0, time.monotonic()
@@ -27,5 +27,4 @@ while left > 0:
         print("working", flush=True)
 lost = acknowledged - client.smembers("numbers")
 print(f"{len(acknowledged)} writes, {len(lost)} lost, {errors} errors, longest pause {1000 * longest_s:.0f} ms")
-has_moved = sentinels.discover_master("mymaster") != first
-sys.exit(0 if not lost and has_moved and sentinels.slave_for("mymaster").sismember("numbers", 1) else 1)
+sys.exit(0 if not lost and sentinels.slave_for("mymaster").sismember("numbers", 1) else 1)

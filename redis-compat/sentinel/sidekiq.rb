@@ -7,7 +7,7 @@ Redis.silence_deprecations = true if Redis.respond_to?(:silence_deprecations=)
 REDIS = {
   url: 'redis://mymaster/0',
   role: :master,
-  sentinels: ENV.fetch('COMPAT_SENTINELS').split.map { |port| { host: '127.0.0.1', port: port.to_i } }
+  sentinels: ENV.fetch('COMPAT_SENTINELS').split.map { _1.split(':') }.map { |host, port| { host: host, port: port.to_i } }
 }.freeze
 Sidekiq.configure_client { |config| config.redis = REDIS }
 Sidekiq.configure_server { |config| config.redis = REDIS }
@@ -39,7 +39,7 @@ begin
     $stdin.gets
     began = Time.now
     perform(201..400)
-    puts "400 jobs, the last 200 within #{((Time.now - began) * 1000).round} ms of the kill"
+    puts "400 jobs, the last 200 within #{((Time.now - began) * 1000).round} ms"
   end
 ensure
   Process.kill('KILL', worker)
