@@ -76,8 +76,15 @@ class Release:
         return [pod["metadata"]["name"] for pod in self.pods()
                 if any(each["ready"] for each in pod["status"].get("containerStatuses", []))]
 
+    def delete(self, *pods, grace_s=-1):
+        """kubectl's own wait can miss a pod that is replaced at once."""
+        names = [f"cartwheel-{pod}" for pod in pods]
+        before = {pod["metadata"]["uid"] for pod in self.pods() if pod["metadata"]["name"] in names}
+        self.kubectl("delete", "pod", "--wait=false", f"--grace-period={grace_s}", *names)
+        until(lambda: not before & {pod["metadata"]["uid"] for pod in self.pods()}, "the pods are gone")
+
     def kill(self, *pods):
-        self.kubectl("delete", "pod", "--grace-period=1", *(f"cartwheel-{pod}" for pod in pods))
+        self.delete(*pods, grace_s=1)
 
     @contextlib.contextmanager
     def down(self, *pods):
@@ -89,7 +96,7 @@ class Release:
         yield
         self.kubectl("delete", "limitrange", "no-room")
         time.sleep(2)
-        self.kubectl("delete", "pods", "--field-selector=status.phase=Pending")
+        self.kubectl("delete", "pods", "--wait=false", "--field-selector=status.phase=Pending")
 
     def assert_waits(self, pod, reason):
         until(lambda: reason in self.kubectl("logs", f"cartwheel-{pod}"), f"the log says '{reason}'")
@@ -248,11 +255,11 @@ class Trial:
 
     def lose_volume(self):
         self.release.kubectl("delete", "pvc", "data-cartwheel-1", "--wait=false", "--ignore-not-found")
-        self.release.kubectl("delete", "pod", "cartwheel-1")
+        self.release.delete(1)
         self.release.await_pods(3)
 
     def delete_all_pods(self):
-        self.release.kubectl("delete", "pods", "-l", "app.kubernetes.io/name=cartwheel")
+        self.release.delete(0, 1, 2)
         self.release.await_pods(3)
 
     def lose_all_pods(self):
