@@ -11,3 +11,6 @@ endfunction()
 
 cartwheel_page(commands)
 cartwheel_page(configuration)
+
+add_test(NAME docs.links COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/links.py ${PROJECT_SOURCE_DIR})
+set_tests_properties(docs.links PROPERTIES LABELS docs)

@@ -31,6 +31,7 @@ import tempfile
 import time
 
 import canary
+import chart
 import judge
 import network
 from clients import Refused, Unknown
@@ -379,6 +380,8 @@ def document(figures):
         before, _, after = re.split(r"(?<=<!-- figures -->\n)|(?=<!-- end of figures -->)", file.read())
     with open(PAGE, "w", encoding="utf-8") as file:
         file.write(f"{before}{figures}\n{after}")
+    with open(os.path.join(os.path.dirname(PAGE), "pictures", "loss.svg"), "w", encoding="utf-8") as file:
+        file.write(chart.svg(figures))
 
 
 def version(command):
