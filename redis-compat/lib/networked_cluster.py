@@ -1,4 +1,4 @@
-"""Three nodes and their clients, each in a network namespace of its own, and the faults that the coordinator can have."""
+"""Three nodes and their clients, each in a network namespace of its own, and faults of the coordinator."""
 
 import contextlib
 import importlib

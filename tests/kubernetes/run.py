@@ -218,7 +218,8 @@ class Trial:
                 **{f"{key}-also": second[key] for key in ("password", "cluster-secret")}})
             if has_tls:
                 release.change_secret("cartwheel-tls", "/etc/cartwheel-tls", {
-                    "ca.crt": first["ca.crt"] + second["ca.crt"], "tls.crt": first["tls.crt"], "tls.key": first["tls.key"]})
+                    "ca.crt": first["ca.crt"] + second["ca.crt"],
+                    "tls.crt": first["tls.crt"], "tls.key": first["tls.key"]})
             time.sleep(8)
         assert "WRONGPASS" in release.ask(f"AUTH {old['password']}")
         assert new["cluster-secret"] in release.ask("CONFIG GET cluster-secret", pod=4)
@@ -232,7 +233,8 @@ class Trial:
         self.release.kill(3)
         self.release.ask("DYN.CONFIG SET cluster-move-bandwidth 1gb")
         self.release.kubectl("scale", "statefulset", "cartwheel", "--replicas=4")
-        until(lambda: {node["id"] for node in self.release.nodes() if node["partitions"] > 0} - before, "a new node is in")
+        until(lambda: {node["id"] for node in self.release.nodes() if node["partitions"] > 0} - before,
+              "a new node is in")
         self.release.await_pods(4)
 
     def interrupt_and_forget(self):
