@@ -1,7 +1,8 @@
 """Draws the table of docs/loss.md: what was served during each nemesis, and what was lost."""
 
 NAMES = {"halves": "cut in two", "ring": "partial cuts", "isolated": "one cut off", "one-way": "one-way cut",
-         "links": "broken links", "in-turn": "cuts in turn", "kill": "killed", "pause": "frozen", "storm": "all at once"}
+         "links": "broken links", "in-turn": "cuts in turn", "kill": "killed", "pause": "frozen",
+         "storm": "all at once"}
 SERIES = [("Cartwheel: plain writes", 2, "#0b5cad"), ("Cartwheel: pops and scripts", 3, "#7db4e6"),
           ("Redis Cluster", 5, "#d9730d")]
 LEFT, STEP, BAR, BASE, FULL = 170, 78, 18, 200, 130

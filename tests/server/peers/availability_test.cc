@@ -71,6 +71,24 @@ TEST_F(Starting, APeerThatMissedStartedHearsItAgain) {
   EXPECT_TRUE(Serves());
 }
 
+TEST(Returning, ANodeShowsNoDeletedKeyWhileOnlyStandInsAreLinkedAgain) {
+  ClusterTester cluster(5);
+  const std::vector<size_t> nodes = cluster.NodesFor("k");
+  EXPECT_EQ(cluster.Run(nodes[0], "SET k v"), "OK");
+  cluster.CutOff(nodes[0]);
+  cluster.Advance(2000 * kMillisecond);
+  EXPECT_EQ(cluster.Run(nodes[1], "DYN.QUORUM PW 2 DEL k"), "(integer) 1");
+  // The other fallback may have stood in for the deletion.
+  const bool has_hint =
+      !cluster.at(nodes[3]).server().parts().member.node().hints().waiting().empty();
+  cluster.Heal(nodes[0], nodes[has_hint ? 4 : 3]);
+  cluster.at(nodes[0]).Receive("client", "EXISTS k\r\n");
+  cluster.Advance(100 * kMillisecond);
+  cluster.HealAll();
+  cluster.Advance(100 * kMillisecond);
+  EXPECT_EQ(cluster.at(nodes[0]).Take("client"), ":0\r\n");
+}
+
 // Five nodes. The one that stops is the first owner of "k".
 class Stopping : public testing::Test {
  protected:
