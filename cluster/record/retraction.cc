@@ -13,20 +13,26 @@ namespace {
 constexpr size_t kMostWithString = 8;
 constexpr size_t kMostWithFields = 256;
 
-Dot RetractionOfHash(uint64_t hash) {
+// The time is among the bytes, and not the seed. XXH3 gives short texts that differ a little the
+// same hash under seeds that differ a little, as neighbouring fields of one turn do.
+Dot RetractionOfBytes(std::string_view bytes) {
   constexpr uint64_t kAboveTimes = uint64_t{1} << 61;
-  return {kRetractions, kAboveTimes | (hash & (kAboveTimes - 1))};
+  return {kRetractions, kAboveTimes | (storage::ChecksumOf(bytes, 0) & (kAboveTimes - 1))};
 }
 
 Dot RetractionOfValue(const Version& version) {
   std::string bytes;
-  ByteWriter(bytes).Name(version.value_dot.actor).Varint(version.value_dot.number);
-  return RetractionOfHash(storage::ChecksumOf(bytes, version.hlc.bits));
+  ByteWriter(bytes)
+      .Name(version.value_dot.actor)
+      .U64(version.value_dot.number)
+      .U64(version.hlc.bits);
+  return RetractionOfBytes(bytes);
 }
 
 Dot RetractionOfValue(const Element& field) {
-  return RetractionOfHash(
-      storage::ChecksumOf(field.value, storage::ChecksumOf(field.name, field.hlc.bits)));
+  std::string bytes;
+  ByteWriter(bytes).U64(field.hlc.bits).U64(storage::ChecksumOf(field.value, 0)).Bytes(field.name);
+  return RetractionOfBytes(bytes);
 }
 
 size_t CountRetractions(const Context& context) {

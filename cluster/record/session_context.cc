@@ -6,7 +6,7 @@ namespace cartwheel::cluster {
 namespace {
 
 uint64_t HashOf(const KeyRef& ref) {
-  return XXH3_64bits_withSeed(ref.key.data(), ref.key.size(), ref.database);
+  return XXH3_64bits(ref.key.data(), ref.key.size()) + ref.database;
 }
 
 }  // namespace

@@ -8,8 +8,8 @@ namespace cartwheel::cluster {
 namespace {
 
 uint64_t IdOfExpiry(const KeyRef& ref, ExpireAt expire_at) {
-  return storage::ChecksumOf(ref.key,
-                             static_cast<uint64_t>(expire_at) * kMaxDatabases + ref.database);
+  const uint64_t number = static_cast<uint64_t>(expire_at) * kMaxDatabases + ref.database;
+  return storage::ChecksumOf(ref.key, 0) + number;
 }
 
 }  // namespace

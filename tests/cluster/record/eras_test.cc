@@ -99,5 +99,14 @@ TEST(Retraction, TakesAValueUnderAnyDotAndNoOtherValueOfItsTime) {
   EXPECT_EQ(both.versions[0].bytes, "w");
 }
 
+TEST(Retraction, NamesNoFieldWithANeighbouringNameAndTime) {
+  Context all;
+  for (uint64_t i = 0; i < 100; ++i) {
+    const std::string name = "i" + std::to_string(i / 10 + 80);
+    Retract(all, Element{.dot = {}, .hlc = {Hlc::At(7).bits + i % 10}, .name = name, .value = "v"});
+  }
+  EXPECT_EQ(all.intervals().size(), 100U);
+}
+
 }  // namespace
 }  // namespace cartwheel::cluster::eras_test
