@@ -145,7 +145,9 @@ TEST_P(LoneReadRule, AnOwnerThatLostItsDiskConfirmsNothing) {
   EXPECT_EQ(nodes_.Run(first_, "SET k new"), "OK");
   nodes_.LoseData(second_);
   nodes_.Heal(second_, third_);
-  nodes_.Advance(800'000);
+  nodes_.Advance(1'100'000);   // both wait for their other links
+  EXPECT_FALSE(ReadsAlone());  // the lease is wanted again
+  nodes_.Advance(400'000);
   EXPECT_EQ(ReadsAlone(), GetParam());
 }
 
