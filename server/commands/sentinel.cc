@@ -56,7 +56,11 @@ std::string NameOfInstance(const ClusterMap::Node& node) {
 void SentinelGetMasterAddress(CommandContext& context, Sentinel& sentinel) {
   sentinel.NoteName(context.args[2]);
   const ClusterMap::Node primary = sentinel.PrimaryFor(context.session);
-  if (!primary.healthy) return context.reply.NullArray();
+  // A successor that does not name itself yet names the former primary, as in Redis's failovers.
+  const auto others = sentinel.OtherSentinelsFor(context.session);
+  const auto answering = std::ranges::count_if(others, &ClusterMap::Node::healthy) + 1;
+  if (!primary.healthy && (primary.is_self || std::cmp_less(answering, sentinel.quorum())))
+    return context.reply.NullArray();
   context.reply.Array(2);
   context.reply.Bulk(primary.address.host);
   context.reply.BulkInteger(primary.address.port);
