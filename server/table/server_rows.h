@@ -142,7 +142,7 @@ inline constexpr Command kServerRows[] = {
      .support = Command::Support::kDifferent,
      .note =
          "The replica gets the whole cluster, always with a new snapshot. Each key that changes "
-         "is sent whole."},
+         "is read again."},
     {.name = "replconf",
      .arity = -1,
      .flags = kAdmin | kNoScript | kLoading | kStale | kAllowBusy,

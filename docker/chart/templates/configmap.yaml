@@ -8,9 +8,13 @@ data:
     bind * -::*
     dir /data/node
     requirepass-file /etc/cartwheel-secret/password
+    {{- if not (contains "requirepass-also" .Values.config) }}
     requirepass-also-file /etc/cartwheel-secret/password-also
+    {{- end }}
     cluster-secret-file /etc/cartwheel-secret/cluster-secret
+    {{- if not (contains "cluster-secret-also" .Values.config) }}
     cluster-secret-also-file /etc/cartwheel-secret/cluster-secret-also
+    {{- end }}
     cluster-port 16379
     {{- /* The first three nodes only, so that scaling restarts no pod. */}}
     {{- $join := list }}
