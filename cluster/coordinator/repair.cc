@@ -21,13 +21,14 @@ Repair::Repair(const NodeContext& context, const Options& options)
       retirement_(store_, context.ring, collector_, cleanup_, peers_, context.self,
                   options.retirement),
       anti_entropy_(store_, context.ring, collector_, peers_, context.self, options.anti_entropy),
-      eviction_(store_, context.ring, collector_, horizons_, peers_, context.self,
+      eviction_(store_, context.ring, collector_, absences_, horizons_, peers_, context.self,
                 options.eviction) {}
 
 void Repair::PeerUp(NodeId peer, Time now) {
   horizons_.TellAll(peer);
   TakeBackReturned(now);
-  // The last link may have lost evictions, which no hint brings.
+  eviction_.PeerUp(peer, now.monotonic_us);
+  // Each of the two may have evicted without the other.
   if (eviction_.totals().chosen > 0) anti_entropy_.CompareWith(peer, now.monotonic_us);
   copies_.PeerUp(peer);
   TellRebuilding(now);

@@ -12,7 +12,7 @@ bool Absences::OnTime(Time now) {
   if (now.monotonic_us >= look_us_) Look(now.monotonic_us);
   next_us_ = look_us_;
   bool changed = false;
-  for (auto& [member, dropping] : given_up_) changed |= DropHints(member, dropping, now);
+  for (auto& [member, given_up] : given_up_) changed |= DropHints(member, given_up.dropping, now);
   return changed;
 }
 
@@ -55,7 +55,7 @@ void Absences::Look(int64_t now_us) {
 
 std::vector<NodeId> Absences::Returned() const {
   std::vector<NodeId> returned;
-  for (const auto& [member, dropping] : given_up_) {
+  for (const auto& [member, given_up] : given_up_) {
     if (peers_.Answers(member) || !peers_.IsMember(member)) returned.push_back(member);
   }
   return returned;
@@ -64,6 +64,18 @@ std::vector<NodeId> Absences::Returned() const {
 void Absences::TakeBack(NodeId member) {
   given_up_.erase(member);
   store_.hints().SetGivenUp(member, false);
+}
+
+void Absences::NoteMissed(NodeId member, Partition partition, Dot dot) {
+  const auto found = given_up_.find(member);
+  if (found != given_up_.end()) found->second.first_missed.try_emplace(partition, dot);
+}
+
+std::optional<Dot> Absences::FirstMissedBy(NodeId member, Partition partition) const {
+  const auto found = given_up_.find(member);
+  if (found == given_up_.end()) return std::nullopt;
+  const auto missed = found->second.first_missed.find(partition);
+  return missed == found->second.first_missed.end() ? std::nullopt : std::optional(missed->second);
 }
 
 // Returns whether it has changed the store.

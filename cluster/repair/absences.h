@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -52,6 +53,10 @@ class Absences {
   void TakeBack(NodeId member);
 
   bool IsGivenUp(NodeId member) const { return given_up_.contains(member); }
+  // The write is not sent to the member, if that is given up.
+  void NoteMissed(NodeId member, Partition partition, Dot dot);
+  // Returns the first write that was noted so, or nullopt if the member is not given up.
+  std::optional<Dot> FirstMissedBy(NodeId member, Partition partition) const;
   // Whether floors leave any owner out. While the budget is spent they also leave out replicas that
   // rebuild: no read rests on those.
   bool goes_on_without_any() const { return !given_up_.empty() || is_spent_; }
@@ -81,6 +86,10 @@ class Absences {
     bool has_kept_any = false;
     int64_t not_before_us = 0;
   };
+  struct GivenUp {
+    Dropping dropping;
+    std::map<Partition, Dot> first_missed;
+  };
 
   void Look(int64_t now_us);
   bool DropHints(NodeId member, Dropping& dropping, Time now);
@@ -93,7 +102,7 @@ class Absences {
   NodeId self_;
   Options options_;
   std::map<NodeId, Missed> missed_;  // the members that are not settled
-  std::map<NodeId, Dropping> given_up_;
+  std::map<NodeId, GivenUp> given_up_;
   bool is_spent_ = false;
   int64_t bytes_without_absence_ = 0;  // Replica::bytes_for_others when all were last present
   uint64_t hints_dropped_ = 0;

@@ -28,6 +28,9 @@ class Horizons {
 
   bool empty() const { return horizons_.empty(); }
   bool Has(Partition partition) const { return horizons_.contains(partition); }
+  bool Covers(Partition partition, Dot dot) const {
+    return Has(partition) && horizons_.at(partition).of_any.Has(dot);
+  }
   // Whether a replica that has received these dots is behind the partition's horizon.
   bool IsBehind(Partition partition, const ReceivedDots& received) const;
 

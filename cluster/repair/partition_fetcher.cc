@@ -181,10 +181,12 @@ bool PartitionFetcher::FinishPasses() {
 
 // Whatever was removed and forgotten since had been received by every owner. So where all that the
 // source has received came here in its own time, with what it did to the records, nothing is stale.
+// That does not hold behind a horizon, where evictions leave no dot.
 bool PartitionFetcher::MustCompare(Partition partition, const FetchPass& pass) {
   if (pass.compared || !store_.HoldsEarlierRecords(partition)) return false;
   if (IsPlanted(Mutation::kKeepsRemoved)) return false;
-  return !store_.VnodeOf(partition).received.Includes(pass.word->received);
+  return horizons_.Has(partition) ||
+         !store_.VnodeOf(partition).received.Includes(pass.word->received);
 }
 
 std::vector<PartitionFetcher::ToCompare> PartitionFetcher::ToCompareWith() {

@@ -25,16 +25,19 @@ uint64_t ColdnessIn(Replica& store, const Evictor::Doomed& doomed, Time now) {
 
 // An owner that misses an eviction would keep the value when a client deletes the key, since that
 // finds nothing to delete. So the eviction gets a dot, and its tombstone waits for that owner.
-void OweAsWrite(Replica& store, const KeyRef& ref, const Ring::Nodes& owners, int64_t now_ms) {
+// Returns the dot, or nullopt if the record is damaged.
+std::optional<Dot> OweAsWrite(Replica& store, const KeyRef& ref, const Ring::Nodes& owners,
+                              int64_t now_ms) {
   RecordStore& records = store.pages().records();
   StoredRecord record;
   EncodeStoreKey(ref, record.store_key);
   records.LoadToChange(record);
-  if (record.state != StoredRecord::State::kSound) return;
+  if (record.state != StoredRecord::State::kSound) return std::nullopt;
   const Dot dot = records.vnodes().Mint(record.partition());
   NoteDeletion(record.container, dot);
   records.Save(record, now_ms);
   for (const NodeId owner : owners) store.AddHint(owner, ref, {&dot, 1}, now_ms);
+  return dot;
 }
 
 }  // namespace
@@ -53,7 +56,15 @@ void SharedEviction::SetNeed(const Need& need, int64_t now_us) {
   Wake(std::max(step_us_, now_us));
 }
 
+void SharedEviction::PeerUp(NodeId peer, int64_t now_us) {
+  for (UnconfirmedEvictions::Eviction& lost : unconfirmed_.Take(peer))
+    Tell(peer, {lost.partition, std::move(lost.keys)}, {}, now_us);
+}
+
 void SharedEviction::RingChanged(const PartitionSet& changed) {
+  for (const NodeId receiver : unconfirmed_.Receivers()) {
+    if (!peers_.IsMember(receiver)) unconfirmed_.Take(receiver);
+  }
   asked_.clear();
   uses_.clear();
   std::erase_if(left_, [&](const auto& of_partition) {
@@ -200,39 +211,53 @@ size_t SharedEviction::Decide(Partition partition, uint64_t bytes, NodeId asker,
   const auto& [of, doomed] = choice;
   found_none_ = doomed.empty();
   totals_.chosen += doomed.size();
-  Evict evict{.partition = of, .epoch = ring_.EpochOf(of), .items = ItemsOf(doomed)};
-  Ring::Nodes others = ring_.OwnersEverywhereOf(of);
-  others.erase(std::ranges::find(others, self_));
-  const auto misses_it = [&](NodeId owner) {
-    return !(peers_.Answers(owner) && peers_.HasRoom(owner)) &&
-           !(store_.hints().IsGivenUp(owner) && collector_.IsBehindHorizon(evict.partition, owner));
-  };
-  if (std::ranges::any_of(others, misses_it)) {
-    for (const Evict::Item& item : evict.items) OweAsWrite(store_, item.ref, others, now.unix_ms);
-  }
-  TellOwners(evict, asker, id);
-  const size_t gone = LetGo(of, evict.items, now);
+  OweIfMissed(choice, now.unix_ms);
+  TellOwners(choice, asker, id, now.monotonic_us);
+  const size_t gone = LetGo(of, ItemsOf(doomed), now);
   totals_.by_self += gone;
   return gone;
 }
 
-// The asker is told even if nothing goes.
-void SharedEviction::TellOwners(Evict& evict, NodeId asker, RequestId id) {
-  bool told_asker = asker == kNoNode;
-  for (const NodeId owner : ring_.HoldersOf(evict.partition)) {
-    if (owner == self_ || (evict.items.empty() && owner != asker)) continue;
-    evict.id = owner == asker ? id : RequestId{};
-    told_asker = told_asker || owner == asker;
-    if (peers_.HasRoom(owner)) peers_.Send(owner, evict);
+void SharedEviction::OweIfMissed(const Choice& choice, int64_t now_ms) {
+  Ring::Nodes others = ring_.OwnersEverywhereOf(choice.partition);
+  others.erase(std::ranges::find(others, self_));
+  const auto misses_it = [&](NodeId owner) {
+    return !peers_.IsHealthy(owner) && !WillCompare(owner, choice.partition);
+  };
+  if (std::ranges::none_of(others, misses_it)) return;
+  for (const Evictor::Doomed& each : choice.doomed) {
+    const auto dot = OweAsWrite(store_, {each.database, each.key}, others, now_ms);
+    if (!dot) continue;
+    for (const NodeId owner : others) absences_.NoteMissed(owner, choice.partition, *dot);
   }
-  evict.id = {};
-  for (const NodeId owner : ring_.FarHoldersOf(evict.partition)) {
-    if (!evict.items.empty() && peers_.HasRoom(owner)) peers_.Send(owner, evict);
-  }
-  if (told_asker) return;
-  // It owns nothing of that one.
-  peers_.Send(asker,
-              Evict{.id = id, .partition = evict.partition, .epoch = evict.epoch, .items = {}});
+}
+
+// An owner that is behind the horizon compares its keys when it is back. Its last word cannot show
+// that, as it may have received more than it has told. A write that it has surely missed can.
+bool SharedEviction::WillCompare(NodeId owner, Partition partition) const {
+  const std::optional<Dot> missed = absences_.FirstMissedBy(owner, partition);
+  return missed && horizons_.Covers(partition, *missed);
+}
+
+// The asker is told even if nothing goes, or if it owns nothing of the partition that was chosen.
+void SharedEviction::TellOwners(const Choice& choice, NodeId asker, RequestId id, int64_t now_us) {
+  const auto tell = [&](NodeId owner) {
+    if (owner != self_ && !choice.doomed.empty() && peers_.HasRoom(owner))
+      Tell(owner, choice, owner == asker ? std::exchange(id, {}) : RequestId{}, now_us);
+  };
+  std::ranges::for_each(ring_.HoldersOf(choice.partition), tell);
+  std::ranges::for_each(ring_.FarHoldersOf(choice.partition), tell);
+  if (id != RequestId{}) Tell(asker, {.partition = choice.partition, .doomed = {}}, id, now_us);
+}
+
+void SharedEviction::Tell(NodeId owner, const Choice& choice, RequestId id, int64_t now_us) {
+  const auto& [partition, doomed] = choice;
+  peers_.Send(owner, Evict{.id = id,
+                           .partition = partition,
+                           .epoch = ring_.EpochOf(partition),
+                           .items = ItemsOf(doomed)});
+  if (!doomed.empty() && peers_.Answers(owner))
+    unconfirmed_.Add(owner, {now_us, partition, doomed});
 }
 
 // Nobody is told: others may not need room, and who decides does not answer.

@@ -9,9 +9,9 @@
 //
 // Everybody drops exactly those versions, so whoever has a newer one keeps it, and whom they have
 // not reached yet takes them as gone when they come. A copy of what went brings nothing back: its
-// dots were received (apply.h). A message that is lost on its way leaves a key where it was, until
-// the owners compare (anti_entropy.h). An owner that cannot be told gets a hint of the tombstone.
-// Reads are told to who decides, in batches.
+// dots were received (apply.h). The next link repeats what a link has lost
+// (unconfirmed_evictions.h). An owner that cannot be told gets a hint of the tombstone. The owners
+// tell the chooser of their reads, in batches.
 //
 // What not all owners are known to have received leaves its context. As that takes room too, they
 // tell each other soon what they have received, and the context goes at once when all have; until
@@ -36,7 +36,9 @@
 #include "cluster/base/node_id.h"
 #include "cluster/base/time.h"
 #include "cluster/members/peers.h"
+#include "cluster/repair/absences.h"
 #include "cluster/repair/tombstone_collector.h"
+#include "cluster/repair/unconfirmed_evictions.h"
 #include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
@@ -81,10 +83,12 @@ class SharedEviction {
 
   // All outlive it.
   SharedEviction(Replica& store, const Ring& ring, TombstoneCollector& collector,
-                 const Horizons& horizons, Peers& peers, NodeId self, const Options& options)
+                 Absences& absences, const Horizons& horizons, Peers& peers, NodeId self,
+                 const Options& options)
       : store_(store),
         ring_(ring),
         collector_(collector),
+        absences_(absences),
         horizons_(horizons),
         peers_(peers),
         self_(self),
@@ -101,6 +105,8 @@ class SharedEviction {
   // True: the store was changed.
   bool OnTime(Time now);
   int64_t NextDeadline() const { return next_us_; }
+  void PeerUp(NodeId peer, int64_t now_us);
+  void PingAnswered(NodeId peer, int64_t pinged_us) { unconfirmed_.Confirm(peer, pinged_us); }
   void RingChanged(const PartitionSet& changed);
   // A client has used the key here: whoever decides about it is told.
   void NoteUse(const KeyRef& ref, Time now);
@@ -141,7 +147,10 @@ class SharedEviction {
   Choice Choose(Partition partition, uint64_t bytes, Time now);
   void LookFurther(Choice& choice, uint64_t bytes, Time now);
   size_t Decide(Partition partition, uint64_t bytes, NodeId asker, RequestId id, Time now);
-  void TellOwners(Evict& evict, NodeId asker, RequestId id);
+  void OweIfMissed(const Choice& choice, int64_t now_ms);
+  bool WillCompare(NodeId owner, Partition partition) const;
+  void TellOwners(const Choice& choice, NodeId asker, RequestId id, int64_t now_us);
+  void Tell(NodeId owner, const Choice& choice, RequestId id, int64_t now_us);
   size_t DecideAlone(Time now);
   size_t DecideAloneIn(Partition partition, Time now);
   size_t LetOldKeysGo(Time now);
@@ -155,6 +164,7 @@ class SharedEviction {
   Replica& store_;
   const Ring& ring_;
   TombstoneCollector& collector_;
+  Absences& absences_;
   const Horizons& horizons_;
   Peers& peers_;
   NodeId self_;
@@ -177,6 +187,7 @@ class SharedEviction {
   uint64_t left_bytes_ = 0;
   int64_t forget_us_ = INT64_MAX;
   std::vector<Evictor::Evicted> evicted_;
+  UnconfirmedEvictions unconfirmed_;
   Totals totals_;
 };
 

@@ -164,15 +164,20 @@ class World {
     Change(host, words);
   }
 
+  // Makes a full cache evict.
+  void Fill(const Hosts& side, int keys) {
+    const std::string filling(kCacheBytes / 200, 'x');
+    for (int i = 0; evicts_ && i < keys; ++i)
+      Call(AnyOf(side), {"SET", "filling" + std::to_string(++numbers_), filling});
+  }
+
   // The side removes and writes its share of the keys, and makes new ones.
   void Work(const Hosts& side, const std::vector<std::string>& share) {
-    const std::string filling(kCacheBytes / 200, 'x');
     for (const std::string& key : share) {
       if (keys_.contains(key) && random_.Percent(70))
         random_.Percent(70) ? Remove(AnyOf(side), key) : Write(AnyOf(side), key);
       if (random_.Percent(30)) Write(AnyOf(side), NewKey());
-      for (int i = 0; evicts_ && i < 3; ++i)
-        Call(AnyOf(side), {"SET", "filling" + std::to_string(++numbers_), filling});
+      Fill(side, 3);
       Wait(20'000);
     }
   }
@@ -217,6 +222,7 @@ class World {
     const bool lifts = how == Away::kRegionCutOff && !gives_up_ && !evicts_;
     if (lifts) SetExpiries(present);
     Leave(how, absent);
+    Fill(present, 40);  // before the absence is noticed
     const bool home_lifts = random_.Percent(50);
     if (lifts) LiftExpiries(home_lifts ? present : absent);
     Wait(3 * kSecondUs);

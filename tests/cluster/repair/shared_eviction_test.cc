@@ -301,6 +301,34 @@ TEST_F(SharedEvictionTest, WhenTheFirstOwnerIsGoneTheNextDecides) {
   EXPECT_GT(TotalsOf(kX).chosen, 0U);
 }
 
+TEST_F(SharedEvictionTest, TheNextLinkBringsTheEvictionsThatALinkHasLost) {
+  SetPolicy(EvictionPolicy::kAllKeysLru);
+  Fill();
+  passes_over = [](const Message& message) {
+    return std::holds_alternative<Evict>(message) || std::holds_alternative<Ping>(message);
+  };
+  Need(kA, 60 * kBytesOfKey);
+  Run(200'000);
+  ASSERT_LT(KeysAt(kA).size(), KeysAt(kX).size());
+  Cut(kA, kX);
+  passes_over = [](const Message& message) { return std::holds_alternative<AskTree>(message); };
+  Mend(kA, kX);
+  Settle();
+  EXPECT_EQ(KeysAt(kX), KeysAt(kA));
+}
+
+TEST_F(SharedEvictionTest, ANewLinkRepeatsNoEvictionThatAPingHasConfirmed) {
+  SetPolicy(EvictionPolicy::kAllKeysLru);
+  Fill();
+  Need(kA, 60 * kBytesOfKey);
+  Run(5 * kSecondUs);
+  ASSERT_GT(TotalsOf(kX).by_others, 0U);
+  Cut(kA, kX);
+  Mend(kA, kX);
+  Settle();
+  EXPECT_EQ(TotalsOf(kX).passed_over, 0U);
+}
+
 TEST_F(SharedEvictionTest, WhoStaysFullThoughItAsksChoosesForItself) {
   SetPolicy(EvictionPolicy::kAllKeysLru);
   Fill();
