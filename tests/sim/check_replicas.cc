@@ -143,6 +143,13 @@ std::optional<Dot> DotRegister::DotOf(const std::string& bytes) const {
   return found == by_bytes_.end() ? std::nullopt : std::optional(found->second);
 }
 
+void OwedRegister::GiveUp(Host holder, Host target) {
+  for (auto& [debt, holders] : holders_) {
+    if (debt.target == target) holders.erase(holder);
+  }
+  std::erase_if(holders_, [](const auto& entry) { return entry.second.empty(); });
+}
+
 void OwedRegister::LoseStore(Host node) {
   losers_.insert(node);
   for (auto& [debt, holders] : holders_) holders.erase(node);

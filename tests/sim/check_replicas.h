@@ -56,6 +56,8 @@ class OwedRegister {
     auto operator<=>(const Debt&) const = default;
   };
   void Note(Host holder, const Debt& debt) { holders_[debt].insert(holder); }
+  // The holder has given the target up (R16), so it owes that node nothing.
+  void GiveUp(Host holder, Host target);
   void LoseStore(Host node);
   bool HasLostStore(Host node) const { return losers_.contains(node); }
   // What is owed at least by one that has kept all it stored, to targets that never lost any: of

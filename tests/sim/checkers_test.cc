@@ -474,6 +474,17 @@ TEST(OwedRegister, KnowsWhatIsOwedByWhoKeptItToWhoKeptEverything) {
   EXPECT_EQ(owed.All().size(), 1U);
 }
 
+TEST(OwedRegister, ReleasesOnlyWhatTheHolderOwedToTheNodeThatItHasGivenUp) {
+  OwedRegister owed;
+  owed.Note(0, {"k", 2, {kActor, 1}});
+  owed.Note(1, {"k", 2, {kActor, 1}});
+  owed.Note(0, {"k", 2, {kActor, 2}});
+  owed.Note(0, {"k", 3, {kActor, 2}});
+  owed.GiveUp(0, 2);
+  EXPECT_EQ(owed.All(),
+            (std::vector<OwedRegister::Debt>{{"k", 2, {kActor, 1}}, {"k", 3, {kActor, 2}}}));
+}
+
 TEST(CheckConvergence, FindsOwnersThatDiffer) {
   OwnerRecord a{.owner = "a", .has_record = true, .container = Holding("a", {kActor, 1})};
   OwnerRecord b = a;

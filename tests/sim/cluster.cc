@@ -204,6 +204,9 @@ void Cluster::RunTurn(Host node) {
   if (output.missing_in_feed)
     Fail("every visible change is in the feed",
          "node " + std::to_string(node) + ", key " + *output.missing_in_feed);
+  for (Host target = 0; target < nodes_.size(); ++target) {
+    if (nodes_[node]->store().hints().IsGivenUp(NodeIdOf(target))) owed_.GiveUp(node, target);
+  }
   Perform(node, std::move(output));
   if (nodes_[node]->may_stop()) return EndStop(node);
   PassQuestions(node);
