@@ -18,6 +18,14 @@ std::vector<Evict::Item> ItemsOf(const std::vector<Evictor::Doomed>& doomed) {
   return items;
 }
 
+std::vector<Evictor::Doomed> DoomedOf(const std::vector<Evict::Item>& items) {
+  std::vector<Evictor::Doomed> doomed;
+  doomed.reserve(items.size());
+  for (const auto& [ref, dots] : items)
+    doomed.push_back({ref.database, std::string(ref.key), dots});
+  return doomed;
+}
+
 uint64_t ColdnessIn(Replica& store, const Evictor::Doomed& doomed, Time now) {
   const uint64_t hash = UseHashOf(KeyRef{doomed.database, doomed.key});
   return store.evictor().usage().ColdnessOf(hash, now.unix_ms);
@@ -309,6 +317,11 @@ void SharedEviction::On(NodeId from, const Evict& message, Time now) {
   if (!ring_.Owns(self_, message.partition)) return;
   if (ring_.EpochOf(message.partition) != message.epoch) return;
   if (message.id != RequestId{}) found_none_ = message.items.empty();
+  // An owner that comes back may read from this node before its link to the chooser is up.
+  for (const NodeId owner : ring_.HoldersOf(message.partition)) {
+    if (owner != from && peers_.Answers(owner) && !message.items.empty())
+      unconfirmed_.Add(owner, {now.monotonic_us, message.partition, DoomedOf(message.items)});
+  }
   const size_t gone = LetGo(message.partition, message.items, now);
   totals_.by_others += gone;
   totals_.passed_over += message.items.size() - gone;

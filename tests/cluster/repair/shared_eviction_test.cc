@@ -317,6 +317,18 @@ TEST_F(SharedEvictionTest, TheNextLinkBringsTheEvictionsThatALinkHasLost) {
   EXPECT_EQ(KeysAt(kX), KeysAt(kA));
 }
 
+TEST_F(SharedEvictionTest, AnyOwnerBringsThemToAnOwnerThatComesBack) {
+  SetPolicy(EvictionPolicy::kAllKeysLru);
+  Fill();
+  const DotList dots = DotsAt(kY, Name(0));
+  Tell(kY, Name(0), dots);
+  Cut(kY, kX);
+  ASSERT_TRUE(Has(kX, Name(0)));
+  Mend(kY, kX);
+  Settle();
+  EXPECT_FALSE(Has(kX, Name(0)));
+}
+
 TEST_F(SharedEvictionTest, ANewLinkRepeatsNoEvictionThatAPingHasConfirmed) {
   SetPolicy(EvictionPolicy::kAllKeysLru);
   Fill();
