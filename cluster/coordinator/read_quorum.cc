@@ -318,10 +318,17 @@ void ReadQuorum::Advance(int64_t now_us) {
   if (outcome_ && !over_ && !IsWaiting()) Finish();
 }
 
-// Nobody is left to wait for but the silent, and for those only while there is no answer to give.
+// No node is left to wait for but the silent ones, and those only while there is no answer to give.
+//
+// An owner that rebuilds may have lost the very decision that an absent owner has. So it counts to
+// the majority of a decision only if no owner is absent.
 void ReadQuorum::AdvanceAtEnd(bool deadline) {
   const auto short_of_complete = ShortOf(Count(&Asked::Counts));
-  const auto short_of_any = ShortOf(Count(&Asked::Answered));
+  const auto is_absent = [](const Asked& asked) { return asked.owner && !asked.Answered(); };
+  const bool needs_complete =
+      options_.needs_majority && (std::ranges::any_of(asked_, is_absent) ||
+                                  std::ranges::any_of(candidates_, &Candidate::owner));
+  const auto short_of_any = needs_complete ? short_of_complete : ShortOf(Count(&Asked::Answered));
   if (short_of_any) {
     // Who was known to be silent was only asked in case it is back.
     const bool may_come = std::ranges::any_of(asked_, [](const Asked& asked) {

@@ -357,6 +357,17 @@ TEST(ReadQuorum, WithTooFewCompleteAnswersARebuildingOnesCountsAndIsToldAsDegrad
   EXPECT_EQ(quorum.merged(), kNew);
 }
 
+// A may have lost a decision that it and C had acknowledged.
+TEST(ReadQuorum, ARebuildingOwnerCountsForADecisionOnlyIfNoOwnerIsAbsent) {
+  for (const bool is_absent : {true, false}) {
+    ReadQuorum quorum(Nodes(3), {}, Context(), {.needs_majority = true}, kStart);
+    quorum.Answered(kA, Rebuilding(kOld), kStart);
+    quorum.Answered(kB, Complete(kOld), kStart);
+    is_absent ? quorum.Lost(kC, kStart) : quorum.Answered(kC, Rebuilding(kOld), kStart);
+    EXPECT_EQ(Outputs(quorum), is_absent ? "A, B, C, TOOFEW R 1/2" : "A, B, C, OK degraded");
+  }
+}
+
 // Those that stand in need not have heard of a key that owners have acknowledged.
 TEST(ReadQuorum, NodesThatStandInDoNotHideWhatARebuildingOwnerKnows) {
   ReadQuorum quorum = Begin(4);
