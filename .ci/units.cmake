@@ -8,7 +8,8 @@
 # a unit takes more than 25 s (build/.ninja_log), since a change of one line waits that long for its test.
 set(UNIT_STARTS
   cluster/coordinator/node cluster/coordinator/re cluster/coordinator/s
-  cluster/members/membership_store
+  cluster/members/membership cluster/members/peer
+  cluster/repair/p
   cluster/replica/page_m
   server/calls/coordinated server/calls/forwarder server/calls/k server/calls/re
   server/commands/d

@@ -30,7 +30,7 @@ no-exceptions%^(resp|storage|cluster|server)/.*\.(cc|h)$%-%(^|[^a-z_])(throw[ ;(
 no-shared-ptr%^(resp|storage|cluster|server)/%^server/text/log\.cc%std::(shared_ptr|make_shared|weak_ptr)
 numbers-by-from-chars%^(resp|storage|cluster|server)/%^server/text/text\.cc%[^_a-z](atoi|atol|atoll|atof|strtol|strtoll|strtoul|strtoull|strtod|stoi|stol|stoll|stoul|stoull|stod|stof|sscanf)\(
 no-unsafe-strings%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%[^_a-z](strcpy|strcat|sprintf|vsprintf|gets)\(
-the-row-knows-the-command%^server/%^server/table/%(\.|->)(handler|parse) [=!]= [A-Z]|[cC]ommand(\.|->)(name|group) [=!]=
+the-row-knows-the-command%^server/%^server/table/%(\.|->)(handler|parse) [=!]= [A-Z]|[cC]ommand(\.|->)(name|group) [=!]=|[cC]ommand [=!]= &k
 no-leftovers%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%(^|[^A-Za-z_])(TODO|FIXME|XXX|HACK)([^A-Za-z_]|$)
 tests-do-not-sleep%^tests/.*\.(cc|h)$%^tests/(process|bench)/%sleep_for|sleep_until|[^_a-z]u?sleep\(|nanosleep
 tests-open-no-ports%^tests/.*\.(cc|h)$%^tests/(process|bench)/%<sys/socket\.h>|<netinet/|<hiredis/

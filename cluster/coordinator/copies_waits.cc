@@ -6,7 +6,7 @@ namespace cartwheel::cluster {
 
 RequestId CopiesWaits::Begin(const OwnWrites& writes, const CopiesWait::Terms& terms, Time now) {
   CopiesWait::Options options = options_;
-  options.rpc_timeout_us += context_.peers.LongestRoundTrip();
+  options.rpc_timeout_us += context_.peers.latency().LongestRoundTrip();
   const RequestId id = context_.numbers.Take();
   Pump(table_.Add(id, std::make_unique<Request>(CopiesWait(context_.ring, writes.Ranges(), terms,
                                                            options, now.monotonic_us))),
@@ -56,7 +56,7 @@ std::vector<Partition> CopiesWaits::AnswerTo(const AskReceived& question) const 
   std::vector<Partition> held;
   for (auto at = question.writes.begin(); at != question.writes.end();) {
     const Partition partition = at->partition;
-    const ReceivedDots& received = store.VnodeOf(partition).received;
+    const ReceivedDots& received = store.vnodes().Of(partition).received;
     bool all = context_.ring.Owns(context_.self, partition) && store.IsComplete(partition);
     for (; at != question.writes.end() && at->partition == partition; ++at)
       all = all && received.HasAll(at->actor, at->first, at->last);
@@ -65,7 +65,7 @@ std::vector<Partition> CopiesWaits::AnswerTo(const AskReceived& question) const 
   return held;
 }
 
-void CopiesWaits::On(NodeId from, const AskReceived& message) {
+void CopiesWaits::On(NodeId from, const AskReceived& message, Time /*now*/) {
   context_.peers.Send(from, ReceivedReply{.id = message.id, .held = AnswerTo(message)});
 }
 

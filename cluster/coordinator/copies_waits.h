@@ -34,7 +34,7 @@ class CopiesWaits {
   std::optional<WaitDone> TakeDone();
   size_t size() const { return table_.size(); }
 
-  void On(NodeId from, const AskReceived& message);
+  void On(NodeId from, const AskReceived& message, Time now);
   // Returns false if the answer is for no wait.
   bool On(NodeId from, const ReceivedReply& message, Time now);
   void PeerDown(NodeId peer, Time now);

@@ -7,10 +7,10 @@ void DiskWatch::Look(Time now) {
   const bool full = !store_.engine().HasRoom();
   if (!full && !is_full()) return;
   next_look_us_ = full ? now.monotonic_us + kEveryUs : INT64_MAX;
-  store_.RefuseValues(full);
-  peers_.SetFull(self_, full);
+  store_.merger().RefuseValues(full);
+  peers_.status().SetFull(self_, full);
   // An answer to no request.
-  peers_.SendToAll(ReplicateReply{.refusal = full ? Refusal::kFull : Refusal::kNone});
+  peers_.outbox().SendToAll(ReplicateReply{.refusal = full ? Refusal::kFull : Refusal::kNone});
 }
 
 }  // namespace cartwheel::cluster

@@ -67,7 +67,7 @@ std::optional<RequestId> Node::BeginRead(const KeyRef& ref, const Levels& levels
   // The gateway has not heard yet that this replica holds what was deleted.
   const Partition partition = PartitionOfKey(ref.key);
   if (store_.Owns(partition) && !store_.IsComplete(partition) &&
-      repair_.horizons().IsBehind(partition, store_.VnodeOf(partition).received) &&
+      repair_.horizons().IsBehind(partition, store_.vnodes().Of(partition).received) &&
       routing_.NearestOwnerOf(ref) != options_.self)
     reads_.FailIn(PartitionSet().set(partition));
   return id;
@@ -106,7 +106,7 @@ std::optional<Node::Event> Node::NextEvent() {
 void Node::PeerUp(NodeId peer, Time now) {
   if (!peers_.LinkUp(peer, now.monotonic_us)) return;
   standings_.PeerUp(peer, store_.hints());
-  lone_reads_.Forget();
+  leases_.Forget();
   repair_.PeerUp(peer, now);
   gossip_.PeerUp(peer, now.monotonic_us);
 }
@@ -115,7 +115,7 @@ void Node::PeerDown(NodeId peer, Time now) {
   if (!peers_.LinkDown(peer)) return;
   writes_.LeaveStream();
   epochs_.PeerDown(peer);
-  lone_reads_.Forget();
+  leases_.Forget();
   deferred_.PeerDown(peer);
   standings_.Look(store_.hints());
   teams_.PeerDown(peer, now);
@@ -124,7 +124,7 @@ void Node::PeerDown(NodeId peer, Time now) {
   turn_.NoteUncommitted(regions_.PeerDown(peer, now));
   verifier_.PeerDown(peer, now);
   gossip_.Doubt(peer, now.monotonic_us);
-  const Peers::Whole whole(peers_);  // what a block asks other nodes for instead
+  const Outbox::Whole whole(peers_.outbox());  // what a block asks other nodes for instead
   writes_.PeerDown(peer, now);
   reads_.PeerDown(peer, now);
   listings_.PeerDown(peer, now);
@@ -145,12 +145,12 @@ void Node::SetRing(Ring ring, const Ownership& ownership, Time now) {
   peers_.SetMembers(ring_.members());
   gossip_.SetMembers(ring_.members());
   teams_.BeforeOwnership(ownership);
-  store_.SetOwnership(ownership);
+  store_.incarnations().SetOwnership(ownership);
   turn_.NoteUncommitted();
   regions_.RingChanged();
   teams_.RingChanged(status_.in_cluster, now);
   FollowTeams(now);
-  if (changed.any()) lone_reads_.RingChanged();
+  if (changed.any()) leases_.RingChanged();
   repair_.RingChanged(changed, now);
   RestartMoved(now);
   for (const EpochGate::Parked& parked : epochs_.TakeParked(now)) {
@@ -161,7 +161,7 @@ void Node::SetRing(Ring ring, const Ownership& ownership, Time now) {
 }
 
 void Node::RestartMoved(Time now) {
-  const Peers::Whole whole(peers_);
+  const Outbox::Whole whole(peers_.outbox());
   writes_.RingChanged(now);
   reads_.RingChanged(now);
   listings_.RingChanged(now);
@@ -171,9 +171,10 @@ void Node::RestartMoved(Time now) {
 
 void Node::OnTime(Time now) {
   peers_.OnTime(now.monotonic_us);
-  for (const NodeId silent : peers_.TakeSilenced()) gossip_.Doubt(silent, now.monotonic_us);
+  for (const NodeId silent : peers_.health().TakeSilenced())
+    gossip_.Doubt(silent, now.monotonic_us);
   gossip_.OnTime(now.monotonic_us);
-  lone_reads_.OnTime(now.monotonic_us);
+  leases_.OnTime(now.monotonic_us);
   standings_.Look(store_.hints());
   teams_.OnTime(now);
   FollowTeams(now);
@@ -183,7 +184,7 @@ void Node::OnTime(Time now) {
   if (quiet_.is_now() || (has_quiet_work && quiet_.Allows())) WorkInQuiet(now);
   disk_.OnTime(now);
   verifier_.OnTime(now);
-  const Peers::Whole whole(peers_);
+  const Outbox::Whole whole(peers_.outbox());
   writes_.OnTime(now);
   reads_.OnTime(now);
   listings_.OnTime(now);
@@ -211,8 +212,7 @@ void Node::FollowTeams(Time now) {
   std::vector<LogNews::Outcome>& outcomes = teams_.news().outcomes;
   for (const LogNews::Outcome& outcome : outcomes) writes_.On(outcome, now);
   outcomes.clear();
-  if (std::exchange(taken_back_, statistics_.writes_taken_back) != taken_back_)
-    lone_reads_.Forget();
+  if (std::exchange(taken_back_, statistics_.writes_taken_back) != taken_back_) leases_.Forget();
   turn_.NoteUncommitted(teams_.has_work());
 }
 
@@ -226,7 +226,7 @@ void Node::Postpone(int64_t by_us, NodeId node) {
 int64_t Node::NextDeadline() const {
   if (quiet_.is_wanted() && quiet_.is_now()) return 0;
   const int64_t quiet_work_us = regions_.stream().has_refused() ? 0 : repair_.NextDeadline();
-  return std::min({peers_.NextDeadline(), gossip_.NextDeadline(), lone_reads_.NextDeadline(),
+  return std::min({peers_.NextDeadline(), gossip_.NextDeadline(), leases_.NextDeadline(),
                    teams_.NextDeadline(), regions_.NextDeadline(),
                    quiet_.is_wanted() ? INT64_MAX : quiet_work_us, disk_.NextDeadline(),
                    verifier_.NextDeadline(), writes_.NextDeadline(), reads_.NextDeadline(),
@@ -246,7 +246,7 @@ void Node::BeforeCommit(Time now) {
 void Node::Committed(bool committed, bool durable, Time now) {
   turn_.BeginNext();
   if (!committed) {
-    peers_.Unsend();
+    peers_.outbox().Unsend();
     disk_.OnFailedCommit(now);
   }
   reads_.Committed(committed, now);
@@ -260,11 +260,11 @@ void Node::Committed(bool committed, bool durable, Time now) {
   FollowTeams(now);
   std::vector<LogNews::Receipt>& receipts = teams_.news().receipts;
   if (!receipts.empty()) {
-    const Peers::Whole whole(peers_);
+    const Outbox::Whole whole(peers_.outbox());
     for (const LogNews::Receipt& receipt : receipts) writes_.On(receipt, now);
     receipts.clear();
   }
-  peers_.Mark();
+  peers_.outbox().Mark();
 }
 
 // ---- messages from other nodes
@@ -294,52 +294,26 @@ bool Node::MustWaitForQuiet(const M& message) {
   }
 }
 
-// Each kind of message has one taker. A kind without one does not compile.
+// The Node's own On comes first. Otherwise exactly one part takes the message.
 template <typename M>
 void Node::Route(NodeId from, const M& message, Time now) {
-  if constexpr (!kIsForCaller<M> && !kIsAmong<M, UnknownMessage>) {
-    if (!quiet_.is_now() && MustWaitForQuiet(message)) return deferred_.Add(from, message);
-  }
-  if constexpr (kIsAmong<M, Replicate, Read, Fetch, AskWord>) {
-    service_.On(from, message, now);
-  } else if constexpr (kIsAmong<M, ReadReply>) {
-    reads_.On(from, message, now);
-  } else if constexpr (kIsAmong<M, ListKeys, KeyList>) {
-    listings_.On(from, message, now);
-  } else if constexpr (kIsAmong<M, AskReceived>) {
-    waits_.On(from, message);
-  } else if constexpr (kIsAmong<M, ReceivedReply>) {
-    waits_.On(from, message, now);
-  } else if constexpr (kIsAmong<M, Standing>) {
-    standings_.On(from, message);
-    teams_.LookAtAll();
-  } else if constexpr (kIsAmong<M, RebuildingReplicas>) {
-    repair_.On(from, message, now);
-    teams_.AskAgain(from);
-  } else if constexpr (kIsAmong<M, AskFormer>) {
-    repair_.retirement().SetLogged(teams_.WithUnappliedWrites());
-    repair_.On(from, message, now);
-  } else if constexpr (kIsAmong<M, AskNews, TellNews>) {
-    lone_reads_.On(from, message, now.monotonic_us);
-  } else if constexpr (kIsAmong<M, AskRoots, RootsReply, AskDigests, Digests>) {
-    verifier_.On(from, message, now);
-  } else if constexpr (kIsAmong<M, SwimTalk>) {
-    gossip_.OnTalk(from, message.bytes, now.monotonic_us);
-  } else if constexpr (kIsAmong<M, UnknownMessage>) {
+  if constexpr (!KnownMessage<M>) {
     ++statistics_.unknown_messages;
-  } else if constexpr (kIsAmong<M, TellPromise>) {
-    // Release 0.3 tells of its promises. The log learns of them when it is refused.
-  } else if constexpr (kIsAmong<M, ReplicateReply, Stored, Together, AskPromise, TeamTalk,
-                                TellHorizons, Ping, Pong>) {
-    On(from, message, now);
-  } else if constexpr (!kIsForCaller<M>) {
-    repair_.On(from, message, now);
+  } else if constexpr (kTakerOf<M> == Taker::kNode) {
+    if (!quiet_.is_now() && MustWaitForQuiet(message)) return deferred_.Add(from, message);
+    if constexpr (requires { On(from, message, now); }) {
+      On(from, message, now);
+    } else {
+      HandToTaker(from, message, now, service_, reads_, listings_, waits_, leases_, verifier_,
+                  repair_);
+    }
   }
 }
 
 // The id says which part has sent the copy.
 void Node::On(NodeId from, const ReplicateReply& message, Time now) {
-  if (message.id == RequestId{}) return peers_.SetFull(from, message.refusal == Refusal::kFull);
+  if (message.id == RequestId{})
+    return peers_.status().SetFull(from, message.refusal == Refusal::kFull);
   if (RegionStream::IsItsId(message.id)) {
     turn_.NoteUncommitted(message.refusal != Refusal::kNone);
     if (message.refusal == Refusal::kStale) epochs_.NoteAhead(from);
@@ -350,7 +324,7 @@ void Node::On(NodeId from, const ReplicateReply& message, Time now) {
 }
 
 void Node::On(NodeId from, const Stored& message, Time now) {
-  const Peers::Whole whole(peers_);
+  const Outbox::Whole whole(peers_.outbox());
   std::optional<int64_t> last_sent_us;
   for (const uint64_t id : message.ids) {
     if (const auto sent_us = writes_.OnStoredInStream(from, RequestId{id}, now)) {
@@ -359,12 +333,12 @@ void Node::On(NodeId from, const Stored& message, Time now) {
       Route(from, ReplicateReply{.id = RequestId{id}, .durable = message.durable}, now);
     }
   }
-  if (last_sent_us) peers_.NoteAnswer(from, now.monotonic_us - *last_sent_us);
+  if (last_sent_us) peers_.latency().NoteAnswer(from, now.monotonic_us - *last_sent_us);
 }
 
 // What the messages set off goes back as a whole, too: requests that begin again, say.
 void Node::On(NodeId from, const Together& message, Time now) {
-  const Peers::Whole whole(peers_);
+  const Outbox::Whole whole(peers_.outbox());
   std::vector<Message> messages;
   for (const Frame& frame : FramesOf(message)) messages.push_back(*DecodeMessage(frame));
   if (release_03_.AreAhead(messages)) return epochs_.Park(from, message, now);
@@ -403,14 +377,33 @@ void Node::On(NodeId from, const TellHorizons& message, Time now) {
   reads_.FailIn(rebuilding);
 }
 
+void Node::On(NodeId from, const Standing& message, Time) {
+  standings_.On(from, message);
+  teams_.LookAtAll();
+}
+
+void Node::On(NodeId from, const RebuildingReplicas& message, Time now) {
+  repair_.On(from, message, now);
+  teams_.AskAgain(from);
+}
+
+void Node::On(NodeId from, const AskFormer& message, Time now) {
+  repair_.retirement().SetLogged(teams_.WithUnappliedWrites());
+  repair_.On(from, message, now);
+}
+
+void Node::On(NodeId from, const SwimTalk& message, Time now) {
+  gossip_.OnTalk(from, message.bytes, now.monotonic_us);
+}
+
 void Node::On(NodeId from, const Ping& message, Time) {
   peers_.SendAnyway(from, Pong{.nonce = message.nonce});
 }
 
 void Node::On(NodeId from, const Pong& message, Time now) {
   const uint64_t took_us = static_cast<uint64_t>(now.monotonic_us) - message.nonce;
-  if (std::cmp_less(took_us, options_.write.patience_us)) peers_.WaitForAgain(from);
-  peers_.NoteRoundTrip(from, static_cast<int64_t>(took_us));
+  if (std::cmp_less(took_us, options_.write.patience_us)) peers_.health().WaitForAgain(from);
+  peers_.latency().NoteRoundTrip(from, static_cast<int64_t>(took_us));
   repair_.eviction().PingAnswered(from, static_cast<int64_t>(message.nonce));
 }
 

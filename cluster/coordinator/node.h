@@ -20,8 +20,8 @@
 #include "cluster/coordinator/disk_watch.h"
 #include "cluster/coordinator/epoch_gate.h"
 #include "cluster/coordinator/listings.h"
-#include "cluster/coordinator/lone_reads.h"
 #include "cluster/coordinator/node_context.h"
+#include "cluster/coordinator/read_leases.h"
 #include "cluster/coordinator/reads.h"
 #include "cluster/coordinator/regions.h"
 #include "cluster/coordinator/repair.h"
@@ -49,7 +49,7 @@ class Node {
     Gossip::Options gossip;
     Repair::Options repair;
     Verifier::Options verifier;
-    LoneReads::Options lone_reads;
+    ReadLeases::Options lone_reads;
     TeamOptions teams;
     RegionStream::Options regions;
     // Under way at one time, for the clients of all gateways. Past it no request begins.
@@ -88,8 +88,8 @@ class Node {
   CopiesWaits& waits() { return waits_; }
   Repair& repair() { return repair_; }
   const Repair& repair() const { return repair_; }
-  LoneReads& lone_reads() { return lone_reads_; }
-  const LoneReads& lone_reads() const { return lone_reads_; }
+  ReadLeases& leases() { return leases_; }
+  const ReadLeases& leases() const { return leases_; }
   Teams& teams() { return teams_; }
   Quiet& quiet() { return quiet_; }
   Verifier& verifier() { return verifier_; }
@@ -141,7 +141,7 @@ class Node {
   std::vector<NodeId> TakeAhead() { return epochs_.TakeAhead(); }
   void PeerUp(NodeId peer, Time now);
   void PeerDown(NodeId peer, Time now);
-  // It passes over the messages that are the caller's (kIsForCaller).
+  // It passes over the messages that the server takes (message_kind.h).
   void OnMessage(NodeId from, const Message& message, Time now);
   void OnTime(Time now);
   // A node has been at work for so long, and could not answer. Every request that waits for it gets
@@ -154,7 +154,7 @@ class Node {
 
   void BeforeCommit(Time now);
   // What became of the turn's commit. `durable`: it is on disk, as it is whenever a write or a copy
-  // of the turn wanted it (Replica::synced), if there is a disk.
+  // of the turn wanted it (Replica::SyncNextCommit), if there is a disk.
   void Committed(bool committed, bool durable, Time now);
   // The store's batch has something of it: at the end of a turn, it waits for another one.
   bool has_staged() const { return turn_.has_staged() || teams_.has_work(); }
@@ -173,11 +173,16 @@ class Node {
   void Route(NodeId from, const M& message, Time now);
   void On(NodeId from, const ReplicateReply& message, Time now);
   void On(NodeId from, const Stored& message, Time now);
-
   void On(NodeId from, const Together& message, Time now);
   void On(NodeId from, const AskPromise& message, Time now);
   void On(NodeId from, const TeamTalk& message, Time now);
   void On(NodeId from, const TellHorizons& message, Time now);
+  // Release 0.3 tells of its promises. The log learns of them when it is refused.
+  void On(NodeId /*from*/, const TellPromise& /*message*/, Time /*now*/) {}
+  void On(NodeId from, const Standing& message, Time now);
+  void On(NodeId from, const RebuildingReplicas& message, Time now);
+  void On(NodeId from, const AskFormer& message, Time now);
+  void On(NodeId from, const SwimTalk& message, Time now);
   void On(NodeId from, const Ping& message, Time now);
   void On(NodeId from, const Pong& message, Time now);
 
@@ -203,8 +208,9 @@ class Node {
   EpochGate epochs_{statistics_};
   DiskWatch disk_{options_.self, store_, peers_};
   Repair repair_{context_, options_.repair};
-  Verifier verifier_{ring_, peers_, repair_.anti_entropy(), options_.self, options_.verifier};
-  LoneReads lone_reads_{store_, ring_, peers_, options_.self, options_.lone_reads};
+  Verifier verifier_{ring_, peers_, repair_.anti_entropy().service(), options_.self,
+                     options_.verifier};
+  ReadLeases leases_{store_, ring_, peers_, options_.self, options_.lone_reads};
   Standings standings_{options_.self, ring_, peers_};
   CoordinatorChoice choice_{options_.self, peers_, repair_.copies(), standings_};
   Teams teams_{
@@ -219,8 +225,7 @@ class Node {
   Routing routing_{context_,
                    {repair_.copies(), choice_, repair_.collector(), regions_, joins_slots_}};
   Reads reads_{context_, epochs_, options_.read};
-  Writes writes_{
-      context_, {routing_, epochs_, repair_, lone_reads_, teams_, regions_}, options_.write};
+  Writes writes_{context_, {routing_, epochs_, repair_, leases_, teams_, regions_}, options_.write};
   Listings listings_{context_, routing_, epochs_, options_.read};
   CopiesWaits waits_{context_, routing_, options_.wait, options_.has_disk};
   ReplicaService service_{context_, {disk_, epochs_, repair_, teams_, release_03_, regions_}};

@@ -24,7 +24,7 @@ std::optional<PagesAsked> PageCatchUp::Question(NodeId peer, const KeyRef& ref, 
   LargeCollection* const large = store_.pages().Find(ref);
   if (!MayAskForPlaces(large, wanted)) wanted.places.clear();
   return PagesAsked{
-      .bases = BasesOf(store_.VnodeOf(PartitionOfKey(ref.key)).received),
+      .bases = BasesOf(store_.vnodes().Of(PartitionOfKey(ref.key)).received),
       .places = wanted.places,
       .cursor = large == nullptr || !wanted.places.empty() ? PageCursor{} : large->told[peer]};
 }
@@ -41,9 +41,10 @@ PageCatchUp::Taken PageCatchUp::Take(NodeId peer, const KeyRef& ref, Wanted& wan
     return {.next = told.is_all && reply.container ? Next::kCounts : Next::kFailed};
   const bool has_pages = !told.pages.paging->pages.empty();
   const bool merged = reply.container || has_pages;
-  if ((reply.container && !store_.MergeCopy(ref, *reply.container, DotsOfVersions(*reply.container),
-                                            now_ms, Cause::kRepair)) ||
-      (has_pages && !store_.MergeCopy(ref, told.pages, {}, now_ms, Cause::kRepair))) {
+  if ((reply.container &&
+       !store_.merger().MergeCopy(ref, *reply.container, DotsOfVersions(*reply.container), now_ms,
+                                  Cause::kRepair)) ||
+      (has_pages && !store_.merger().MergeCopy(ref, told.pages, {}, now_ms, Cause::kRepair))) {
     return {Next::kFailed, merged};
   }
   LargeCollection* const large = store_.pages().Find(ref);

@@ -95,7 +95,8 @@ Reads::Candidates Reads::CandidatesFor(Partition partition) const {
   // The order is the same for all keys of a team, so that a read of several sees a block whole.
   const TeamId& team = ring_.teams().Of(partition).ranked;
   const auto rank = [&](const Candidate& candidate) {
-    const int64_t answer = candidate.node == self_ ? -1 : peers_.TypicalAnswer(candidate.node);
+    const int64_t answer =
+        candidate.node == self_ ? -1 : peers_.latency().TypicalAnswer(candidate.node);
     const ptrdiff_t place = std::ranges::find(team, candidate.node) - team.begin();
     return std::tuple(!candidate.healthy, !candidate.owner, candidate.owner ? answer : 0,
                       candidate.owner ? place : 0);
@@ -113,7 +114,7 @@ Reads::Candidates Reads::CandidatesFor(Partition partition) const {
 void Reads::SeeOwnWrites(const KeyRef& ref, Partition partition, Context& seen) {
   const auto own = store_.LoadContainer(ref, loaded_);
   if (!own) return;
-  const ActorId self = store_.ActorOf(partition);
+  const ActorId self = store_.vnodes().ActorOf(partition);
   for (const Context::Interval& interval : (*own)->context.intervals()) {
     if (interval.actor != self) continue;
     Context written;
@@ -238,7 +239,7 @@ void Reads::AnswerOwn(Request& request, Time now) {
   if (!container || is_open) return quorum.Lost(self_, now.monotonic_us);
   if ((*container)->paging) request.pages.is_paged = true;
 
-  const DotList received = store_.ReceivedOf(request.partition, quorum.session_dots());
+  const DotList received = store_.vnodes().ReceivedOf(request.partition, quorum.session_dots());
   if (turn_.has_staged()) {
     read_of_turn_.push_back(request.id);
     request.shows_turn = turn_.number();
@@ -246,7 +247,7 @@ void Reads::AnswerOwn(Request& request, Time now) {
   quorum.Answered(self_,
                   {.container = *container,
                    .complete = store_.IsComplete(request.partition),
-                   .actor = store_.ActorOf(request.partition),
+                   .actor = store_.vnodes().ActorOf(request.partition),
                    .received = received},
                   now.monotonic_us);
 }
@@ -261,8 +262,8 @@ void Reads::RepairReplica(Request& request, NodeId node, ActorId actor, Time now
   ++statistics_.repairs;
   const DotList dots = DotsOfVersions(quorum.merged());
   if (node == self_) {
-    std::ignore =
-        store_.MergeCopy(request.ref(), quorum.merged(), dots, now.unix_ms, Cause::kRepair);
+    std::ignore = store_.merger().MergeCopy(request.ref(), quorum.merged(), dots, now.unix_ms,
+                                            Cause::kRepair);
     turn_.NoteUncommitted();
     return;
   }
@@ -288,7 +289,7 @@ void Reads::On(NodeId from, const ReadReply& message, Time now) {
 
   const bool is_paged = request->pages.is_paged || (message.container && message.container->paging);
   if (is_paged && !CatchUp(*request, from, message, now)) return;
-  peers_.NoteAnswer(from, now.monotonic_us - request->began_us);
+  peers_.latency().NoteAnswer(from, now.monotonic_us - request->began_us);
   // A replica may claim to match a digest only if it was sent one, and does not rebuild.
   const bool in_vain = message.as_known && !(message.complete && request->known);
   if (message.refusal != Refusal::kNone || in_vain) {
@@ -304,7 +305,7 @@ bool Reads::TakeAnswer(Request& request, NodeId from, const ReadReply& message, 
   ReadQuorum& quorum = request.quorum;
   const bool is_owner = ring_.Owns(from, request.partition);
   const bool owns = ring_.Owns(self_, request.partition);
-  if (is_owner) peers_.LearnActor(from, request.partition, message.actor);
+  if (is_owner) peers_.status().LearnActor(from, request.partition, message.actor);
   const Container* container = message.container ? &*message.container : nullptr;
   std::optional<Container> with_pages;
   if (message.pages && container != nullptr && !owns)
@@ -316,7 +317,7 @@ bool Reads::TakeAnswer(Request& request, NodeId from, const ReadReply& message, 
   const bool has_all_items = container == nullptr || !container->paging || with_pages;
   std::optional<Container> kept;
   if (may_be_old && owns && store_.IsComplete(request.partition)) {
-    kept = store_.WithoutForgotten(request.ref(), *container, now.unix_ms);
+    kept = store_.merger().WithoutForgotten(request.ref(), *container, now.unix_ms);
   } else if (may_be_old && !is_owner && !quorum.outcome() && NoteOldHint(request, *container)) {
     return false;
   } else if (is_owner && message.complete && !message.as_known && request.old_hints &&
@@ -461,7 +462,7 @@ void Reads::Committed(bool committed, Time now) {
   table_.DropNeedlessDeadlines();
   if (committed) return read_of_turn_.clear();
   catch_up_.OnFailedCommit();
-  const Peers::Whole whole(peers_);
+  const Outbox::Whole whole(peers_.outbox());
   for (const RequestId id : std::exchange(read_of_turn_, {})) {
     if (Request* const request = table_.Find(id)) ReadAgain(*request, now);
   }

@@ -56,8 +56,8 @@ void RegionStream::Send(RequestId write, const KeyRef& ref, const Effect& effect
               .passes_on = true};
     // A node that stands in keeps the record only as long as it has a hint.
     const bool owns = parts_.store.Owns(partition);
-    if (!owns) parts_.store.AddHint(peer, ref, effect.dots, now.unix_ms, copy.pages);
-    Replicate head = HeadOf(copy, parts_.peers.ActorAt(peer, partition));
+    if (!owns) parts_.store.foreign().AddHint(peer, ref, effect.dots, now.unix_ms, copy.pages);
+    Replicate head = HeadOf(copy, parts_.peers.status().ActorAt(peer, partition));
     head.is_in_place = effect.is_in_place;
     const bool is_sent =
         Admits(peer, now.monotonic_us) && parts_.peers.Send(peer, ReplicateEncoded{head, encoded});
@@ -71,7 +71,7 @@ void RegionStream::Send(RequestId write, const KeyRef& ref, const Effect& effect
 void RegionStream::PassOn(const Replicate& message, Partition partition, Time now) {
   if (IsPlanted(Mutation::kPassesNothingOn)) return;
   for (const NodeId peer : parts_.ring.HoldersOf(partition)) {
-    if (peer == self_ || parts_.peers.IsFar(peer)) continue;
+    if (peer == self_ || parts_.peers.latency().IsFar(peer)) continue;
     Copy copy{.database = message.ref.database,
               .key = std::string(message.ref.key),
               .dots = message.dots,
@@ -97,7 +97,7 @@ bool RegionStream::Admits(NodeId peer, int64_t now_us) {
   if (!parts_.peers.IsHealthy(peer)) return false;
   const Line& line = lines_[peer];
   const auto oldest = std::ranges::upper_bound(line.under_way, line.last_answered, {}, &Copy::id);
-  const int64_t patience_us = options_.behind_after_us + parts_.peers.RoundTripTo(peer);
+  const int64_t patience_us = options_.behind_after_us + parts_.peers.latency().RoundTripTo(peer);
   return line.bytes < options_.most_bytes_under_way &&
          (oldest == line.under_way.end() || now_us < oldest->sent_us + patience_us);
 }
@@ -132,7 +132,8 @@ void RegionStream::SendRecord(NodeId peer, Copy copy, Time now) {
                         parts_.store.EncodeCopy(copy.ref(), copy.pages, encoded);
   copy.is_record = true;
   copy.bytes = kRegionCopyOverhead + copy.key.size() + encoded.size();
-  const Replicate head = HeadOf(copy, parts_.peers.ActorAt(peer, PartitionOfKey(copy.key)));
+  const Replicate head =
+      HeadOf(copy, parts_.peers.status().ActorAt(peer, PartitionOfKey(copy.key)));
   const bool is_sent = is_there && parts_.peers.Send(peer, ReplicateEncoded{head, encoded});
   Track(peer, std::move(copy), is_sent, now);
 }
@@ -144,13 +145,13 @@ void RegionStream::Owe(NodeId peer, const Copy& copy, Time now) {
   const Partition partition = PartitionOfKey(copy.key);
   const auto owe = [&](NodeId target) {
     if (!parts_.store.hints().HasAnyFor(target)) lines_[target].hinted_since_ms = copy.since_ms;
-    parts_.store.AddHint(target, copy.ref(), copy.dots, copy.since_ms, copy.pages);
+    parts_.store.foreign().AddHint(target, copy.ref(), copy.dots, copy.since_ms, copy.pages);
     const bool can_deliver = parts_.peers.IsHealthy(target);
     parts_.delivery.Wake(now.monotonic_us + (can_deliver ? 0 : kSecondUs));
   };
   if (parts_.ring.Keeps(peer, partition)) return owe(peer);
   for (const NodeId owner : parts_.ring.OwnersEverywhereOf(partition)) {
-    if (owner != self_ && copy.passes_on == parts_.peers.IsFar(owner)) owe(owner);
+    if (owner != self_ && copy.passes_on == parts_.peers.latency().IsFar(owner)) owe(owner);
   }
 }
 
@@ -167,7 +168,7 @@ void RegionStream::Answered(NodeId from, const ReplicateReply& reply, Time now) 
   const bool needs_record = reply.refusal == Refusal::kNeedsWhole ||
                             (reply.refusal == Refusal::kWrongActor && !copy->is_record);
   if (reply.actor != ActorId{})
-    parts_.peers.LearnActor(from, PartitionOfKey(copy->key), reply.actor);
+    parts_.peers.status().LearnActor(from, PartitionOfKey(copy->key), reply.actor);
   if (reply.refusal == Refusal::kNone) {
     for (const RequestId write : copy->writes) parts_.waits.Reached(write);
   } else if (needs_record) {
@@ -219,8 +220,9 @@ void RegionStream::OnTime(Time now) {
   next_look_us_ = INT64_MAX;
   for (auto& [peer, line] : lines_) {
     while (!line.under_way.empty() &&
-           now.monotonic_us >= parts_.peers.OwesAnswerSince(peer, line.under_way.front().sent_us) +
-                                   options_.timeout_us) {
+           now.monotonic_us >=
+               parts_.peers.health().OwesAnswerSince(peer, line.under_way.front().sent_us) +
+                   options_.timeout_us) {
       Owe(peer, line.under_way.front(), now);
       line.under_way.front().is_answered = true;
       DropAnswered(line);

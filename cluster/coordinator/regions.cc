@@ -53,7 +53,7 @@ bool Regions::HearsAllWriters(Partition partition, size_t w) const {
     const auto has_arrived = [&](NodeId owner) {
       if (IsSilent(owner, region) || ring_.IsGone(owner)) return true;
       const OwnerWord* const word = collector_.LastWordOf(partition, owner);
-      return word != nullptr && store_.VnodeOf(partition).received.Includes(word->received);
+      return word != nullptr && store_.vnodes().Of(partition).received.Includes(word->received);
     };
     return &region == &ring_.own_region() ||
            std::ranges::all_of(region.holders[partition], has_arrived);
@@ -63,7 +63,7 @@ bool Regions::HearsAllWriters(Partition partition, size_t w) const {
 }
 
 Rivals Regions::RivalsOf(Partition partition, size_t w) const {
-  if (peers_.has_release_03() || IsPlanted(Mutation::kKnowsNoRivals)) return Rivals::kNone;
+  if (peers_.status().has_release_03() || IsPlanted(Mutation::kKnowsNoRivals)) return Rivals::kNone;
   if (!absences_.are_all_settled() && MissesWriters(partition, w)) return Rivals::kUnheard;
   return ring_.has_regions() ? Rivals::kFar : Rivals::kNone;
 }
@@ -81,7 +81,7 @@ void Regions::Await(RequestId write, Partition partition, const Levels& levels, 
                     Time now) {
   const size_t keeping = others_.CountOf(partition).keeping;
   waits_.Begin(write, std::min<size_t>(levels.regions, keeping), keeping,
-               now.monotonic_us + deadline_us + 2 * peers_.LongestRoundTrip());
+               now.monotonic_us + deadline_us + 2 * peers_.latency().LongestRoundTrip());
 }
 
 void Regions::Written(RequestId write, const KeyRef& ref, const Effect& effect,

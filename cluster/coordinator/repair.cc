@@ -29,7 +29,7 @@ void Repair::PeerUp(NodeId peer, Time now) {
   TakeBackReturned(now);
   eviction_.PeerUp(peer, now.monotonic_us);
   // Each of the two may have evicted without the other.
-  if (eviction_.totals().chosen > 0) anti_entropy_.CompareWith(peer, now.monotonic_us);
+  if (eviction_.totals().chosen > 0) anti_entropy_.schedule().CompareWith(peer, now.monotonic_us);
   copies_.PeerUp(peer);
   TellRebuilding(now);
   if (const auto news = copies_.ForNewLink()) peers_.Send(peer, *news);
@@ -45,7 +45,7 @@ void Repair::TakeBackReturned(Time now) {
     for (Partition partition = 0; partition < kPartitions; ++partition)
       collector_.FloorOf(partition);
     absences_.TakeBack(member);
-    anti_entropy_.CompareWith(member, now.monotonic_us);
+    anti_entropy_.schedule().CompareWith(member, now.monotonic_us);
   }
 }
 
@@ -82,9 +82,9 @@ void Repair::OnTime(Time now) {
   statistics_.deletions_forgotten += step.forgotten;
   turn_.NoteUncommitted(step.forgotten + step.completed > 0);
   turn_.NoteUncommitted(fetcher_.OnTime(now.monotonic_us));
-  anti_entropy_.SetSources(fetcher_.ToCompareWith(), now.monotonic_us);
+  anti_entropy_.comparisons().SetSources(fetcher_.ToCompareWith(), now.monotonic_us);
   turn_.NoteUncommitted(anti_entropy_.OnTime(now));
-  for (const auto& [partition, source] : anti_entropy_.TakeCompared())
+  for (const auto& [partition, source] : anti_entropy_.comparisons().TakeCompared())
     fetcher_.Compared(partition, source, now.monotonic_us);
   if (eviction_.OnTime(now)) {
     turn_.NoteUncommitted();
@@ -132,7 +132,8 @@ std::vector<Partition> Repair::Rebuilding() const {
 }
 
 void Repair::TellRebuilding(Time now) {
-  if (const auto news = copies_.SetOwn(Rebuilding(), now.monotonic_us)) peers_.SendToAll(*news);
+  if (const auto news = copies_.SetOwn(Rebuilding(), now.monotonic_us))
+    peers_.outbox().SendToAll(*news);
 }
 
 }  // namespace cartwheel::cluster

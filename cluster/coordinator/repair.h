@@ -76,15 +76,14 @@ class Repair {
     copies_.On(from, message);
   }
   template <typename M>
-    requires kIsAmong<M, AskTree, TreeReply, AskKeys, KeysReply, Swap, Swapped, SameRoots,
-                      OtherRoots>
+    requires TakerOf<AntiEntropy, M>
   void On(NodeId from, const M& message, Time now) {
     turn_.NoteUncommitted();
     anti_entropy_.On(from, message, now);
     if (store_.pages().has_any()) delivery_.Wake(now.monotonic_us);  // pages may be owed now
   }
   template <typename M>
-    requires kIsAmong<M, EvictRequest, Evict, Used>
+    requires TakerOf<SharedEviction, M>
   void On(NodeId from, const M& message, Time now) {
     turn_.NoteUncommitted(!kIsAmong<M, Used>);
     eviction_.On(from, message, now);

@@ -50,7 +50,8 @@ Refusal ReplicaService::ApplyCopy(NodeId from, const Replicate& message, Partiti
   const bool owner = ring_.Owns(self_, partition);
   if (message.hint_for == kNoNode) {
     // The fence keeps a decision from an incarnation that must not have it.
-    const bool is_meant = message.target == store_.ActorOf(partition) || message.term != kNoTerm;
+    const bool is_meant =
+        message.target == store_.vnodes().ActorOf(partition) || message.term != kNoTerm;
     if (!owner || !is_meant) return Refusal::kWrongActor;
   } else if (owner && !store_.IsComplete(partition)) {
     return Refusal::kRebuilding;
@@ -86,7 +87,7 @@ Refusal ReplicaService::ApplyCopy(NodeId from, const Replicate& message, Partiti
 void ReplicaService::AnswerCopy(NodeId from, RequestId id, Partition partition, Refusal refusal) {
   statistics_.NoteCopy(refusal);
   if (id == RequestId{}) return;
-  const ActorId actor = store_.ActorOf(partition);
+  const ActorId actor = store_.vnodes().ActorOf(partition);
   if (refusal == Refusal::kNone) {
     answers_.push_back({.to = from, .id = id, .actor = actor});
   } else {
@@ -121,8 +122,8 @@ void ReplicaService::SendAnswers(bool committed, bool durable) {
       continue;
     }
     const auto end = std::ranges::find(at + 1, answers_.end(), false, &Answer::follows);
-    std::optional<Peers::Whole> whole;
-    if (end - at > 1) whole.emplace(peers_);
+    std::optional<Outbox::Whole> whole;
+    if (end - at > 1) whole.emplace(peers_.outbox());
     for (; at != end; ++at) {
       peers_.Send(at->to, ReplicateReply{.id = at->id,
                                          .refusal = committed ? Refusal::kNone : Refusal::kFull,
@@ -151,7 +152,7 @@ Refusal ReplicaService::WhyNotBlock(std::span<const Message> messages) {
     const auto* const copy = std::get_if<Replicate>(&each);
     return copy != nullptr && IsOfWrite(*copy) && copy->term == kNoTerm &&
            copy->hint_for == kNoNode &&
-           copy->target != store_.ActorOf(PartitionOfKey(copy->ref.key));
+           copy->target != store_.vnodes().ActorOf(PartitionOfKey(copy->ref.key));
   };
   if (std::ranges::any_of(messages, is_for_another)) return Refusal::kWrongActor;
   return parts_.release_03.WhyNotBlock(messages);
@@ -194,8 +195,8 @@ void ReplicaService::On(NodeId from, const Read& message, Time now) {
   if (!container) {
     reply.refusal = Refusal::kFailed;
   } else {
-    reply.actor = store_.ActorOf(partition);
-    reply.received = store_.ReceivedOf(partition, message.session_dots);
+    reply.actor = store_.vnodes().ActorOf(partition);
+    reply.received = store_.vnodes().ReceivedOf(partition, message.session_dots);
     reply.as_known =
         reply.complete && message.known && *message.known == DigestOf(**container, encoded_);
     const bool tells = !reply.as_known && (!(*container)->context.empty() || (*container)->paging);
@@ -236,11 +237,11 @@ void ReplicaService::On(NodeId from, const Fetch& message, Time now) {
   const auto part =
       store_.reader().ReadPart(message.partition, message.after, message.known,
                                std::min(message.max_bytes, kMostPartBytes), kRecordsPerPart);
-  reply.word = store_.WordOn(message.partition);
+  reply.word = store_.incarnations().WordOn(message.partition);
   reply.next = part.next;
   reply.last = part.last;
   turn_.NoteUncommitted();  // its commit makes sure of what is sent
-  if (!peers_.Send(from, FetchedEncoded{reply, part.count, part.records})) {
+  if (!peers_.Send(from, WithRecords<Fetched>{reply, {part.count, part.records}})) {
     peers_.Send(from, Fetched{.id = message.id, .refusal = Refusal::kFailed});
   }
 }
@@ -255,7 +256,7 @@ void ReplicaService::On(NodeId from, const AskWord& message, Time now) {
   } else if (!ring_.Owns(self_, message.partition)) {
     reply.refusal = Refusal::kWrongActor;
   } else {
-    reply.word = store_.WordOn(message.partition);
+    reply.word = store_.incarnations().WordOn(message.partition);
     turn_.NoteUncommitted();
   }
   peers_.Send(from, reply);

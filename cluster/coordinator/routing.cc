@@ -15,7 +15,7 @@ NodeId Routing::NearestOwnerOf(const KeyRef& ref, bool writes) const {
   const auto can = [&](NodeId node) { return TakesCommands(node) && !(writes && IsFull(node)); };
   const auto is_complete = [&](NodeId node) {
     const OwnerWord* const word = parts_.collector.LastWordOf(partition, node);
-    const bool complete = store_.HoldsEarlierRecords(partition)
+    const bool complete = store_.records().HoldsEarlierRecords(partition)
                               ? parts_.copies.IsComplete(node, partition)
                               : word != nullptr && !word->rebuilding;
     return complete && node != self_ && can(node);
@@ -75,8 +75,8 @@ NodeId Routing::CoordinatorOf(const KeyRef& ref) const {
   };
   const bool is_best =
       is_complete(chosen) || std::ranges::none_of(ring_.OwnersOf(partition), is_complete);
-  const bool may_be_old =
-      chosen == self_ && !store_.IsComplete(partition) && store_.HoldsEarlierRecords(partition);
+  const bool may_be_old = chosen == self_ && !store_.IsComplete(partition) &&
+                          store_.records().HoldsEarlierRecords(partition);
   return is_best && !may_be_old ? chosen : NearestOwnerOf(ref, true);
 }
 

@@ -59,17 +59,17 @@ class Routing {
   bool IsOneTeam() const;
 
   bool IsHealthy(NodeId node) const { return node == self_ || peers_.IsHealthy(node); }
-  bool IsFull(NodeId node) const { return peers_.IsFull(node); }
+  bool IsFull(NodeId node) const { return peers_.status().IsFull(node); }
   // Whether the node is a good choice as a coordinator.
   bool Serves(NodeId node) const {
-    return IsHealthy(node) && peers_.PhaseOf(node) == Peers::Phase::kServes;
+    return IsHealthy(node) && peers_.status().PhaseOf(node) == PeerPhase::kServes;
   }
   // The healthy members, this node too, ascending.
   std::vector<NodeId> Healthy() const;
 
  private:
   bool TakesCommands(NodeId node) const {
-    return IsHealthy(node) && peers_.PhaseOf(node) != Peers::Phase::kStops;
+    return IsHealthy(node) && peers_.status().PhaseOf(node) != PeerPhase::kStops;
   }
 
   NodeId self_;

@@ -21,7 +21,7 @@ std::optional<Stream::Goal> Stream::GoalOf(Partition partition, const Levels& le
     }
     if (!peers_.IsWell(owners[i])) return std::nullopt;
     goal.missing |= 1U << i;
-    if (lone_reads_.Awaits(owners[i], partition, levels)) goal.awaited |= 1U << i;
+    if (leases_.Awaits(owners[i], partition, levels)) goal.awaited |= 1U << i;
   }
   if (!owns) return std::nullopt;
   const Levels over = is_logged ? levels.OverMajority(owners.size()) : levels.Over(owners.size());
@@ -62,10 +62,10 @@ Stream::Owners Stream::SendCopies(const Write& write) {
   Owners unsent = 0;
   for (size_t i = 0; i < owners.size(); ++i) {
     if (owners[i] == self_) continue;
-    head_.target = peers_.ActorAt(owners[i], write.partition);
+    head_.target = peers_.status().ActorAt(owners[i], write.partition);
     const bool is_sent = encoded.empty() ? peers_.Send(owners[i], head_)
                                          : peers_.Send(owners[i], ReplicateEncoded{head_, encoded});
-    is_sent ? peers_.NoteQuestion(owners[i]) : void(unsent |= 1U << i);
+    is_sent ? peers_.outbox().NoteQuestion(owners[i]) : void(unsent |= 1U << i);
   }
   return unsent;
 }

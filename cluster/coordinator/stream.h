@@ -20,7 +20,7 @@
 
 #include "cluster/base/levels.h"
 #include "cluster/base/open_entries.h"
-#include "cluster/coordinator/lone_reads.h"
+#include "cluster/coordinator/read_leases.h"
 #include "cluster/coordinator/write_quorum.h"
 #include "cluster/members/peers.h"
 #include "cluster/replica/effect.h"
@@ -36,7 +36,7 @@ class Stream {
   // What a write waits for.
   struct Goal {
     Owners missing = 0;  // the owners that have not stored it
-    Owners awaited = 0;  // those of them that may have a lease (lone_reads.h)
+    Owners awaited = 0;  // those of them that may have a lease (read_leases.h)
     uint8_t needed = 0;  // how many more of them the levels need
   };
   struct Bytes {
@@ -74,9 +74,9 @@ class Stream {
   static constexpr size_t kMostCopyBytes = 64UL << 10;
 
   // All references outlive it.
-  Stream(const Ring& ring, Peers& peers, const LoneReads& lone_reads, NodeId self,
+  Stream(const Ring& ring, Peers& peers, const ReadLeases& lone_reads, NodeId self,
          const WriteQuorum::Options& options)
-      : ring_(ring), peers_(peers), lone_reads_(lone_reads), self_(self), options_(options) {}
+      : ring_(ring), peers_(peers), leases_(lone_reads), self_(self), options_(options) {}
 
   // Returns what a write waits for, or nullopt if it cannot be a write of the stream.
   std::optional<Goal> GoalOf(Partition partition, const Levels& levels, bool is_logged) const;
@@ -120,7 +120,7 @@ class Stream {
 
   const Ring& ring_;
   Peers& peers_;
-  const LoneReads& lone_reads_;
+  const ReadLeases& leases_;
   NodeId self_;
   const WriteQuorum::Options& options_;
   OpenEntries<Write> writes_;

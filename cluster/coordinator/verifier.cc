@@ -42,7 +42,7 @@ void Verifier::AskForRoots(RequestId id, Verification& verification, Time now) {
   verification.BeginRound(members, now_us);
   for (const NodeId node : members) {
     if (node == self_) {
-      verification.Answered(node, anti_entropy_.Roots(now_us), now_us);
+      verification.Answered(node, trees_.Roots(now_us), now_us);
     } else if (!peers_.Send(node, AskRoots{.id = id})) {
       verification.Lost(node, now_us);
     }
@@ -95,7 +95,7 @@ std::optional<Verifier::Done> Verifier::TakeDone() {
 // `keys` owns the names.
 Digests Verifier::DigestsFor(const AskDigests& message,
                              std::vector<PartitionReader::NamedDigest>& keys, Time now) {
-  AntiEntropy::Told told = anti_entropy_.Tell(message, now.monotonic_us);
+  ComparisonService::Told told = trees_.Tell(message, now.monotonic_us);
   keys = std::move(told.keys);
   Digests digests{.id = message.id, .refusal = told.refusal, .leaves = std::move(told.leaves)};
   for (const auto& [database, key, digest] : keys)
@@ -117,7 +117,7 @@ void Verifier::On(NodeId from, const Digests& message, Time now) {
 }
 
 void Verifier::On(NodeId from, const AskRoots& message, Time now) {
-  peers_.Send(from, RootsReply{.id = message.id, .roots = anti_entropy_.Roots(now.monotonic_us)});
+  peers_.Send(from, RootsReply{.id = message.id, .roots = trees_.Roots(now.monotonic_us)});
 }
 
 void Verifier::On(NodeId from, const RootsReply& message, Time now) {

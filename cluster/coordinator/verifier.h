@@ -12,7 +12,7 @@
 #include "cluster/coordinator/differing_keys.h"
 #include "cluster/coordinator/verification.h"
 #include "cluster/members/peers.h"
-#include "cluster/repair/anti_entropy.h"
+#include "cluster/repair/comparison_service.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
 
@@ -31,9 +31,9 @@ class Verifier {
   };
 
   // All references outlive it.
-  Verifier(const Ring& ring, Peers& peers, AntiEntropy& anti_entropy, NodeId self,
+  Verifier(const Ring& ring, Peers& peers, ComparisonService& trees, NodeId self,
            const Options& options)
-      : ring_(ring), peers_(peers), anti_entropy_(anti_entropy), self_(self), options_(options) {}
+      : ring_(ring), peers_(peers), trees_(trees), self_(self), options_(options) {}
 
   // TakeDone has the result within a minute. `with_keys` may take longer.
   RequestId Begin(bool with_keys, Time now);
@@ -69,7 +69,7 @@ class Verifier {
 
   const Ring& ring_;
   Peers& peers_;
-  AntiEntropy& anti_entropy_;
+  ComparisonService& trees_;
   NodeId self_;
   Options options_;
   std::map<RequestId, Verifying> verifications_;

@@ -36,11 +36,11 @@ Writes::Writes(const NodeContext& context, const Parts& parts, const WriteQuorum
       routing_(parts.routing),
       epochs_(parts.epochs),
       repair_(parts.repair),
-      lone_reads_(parts.lone_reads),
+      leases_(parts.lone_reads),
       teams_(parts.teams),
       regions_(parts.regions),
       options_(options),
-      stream_(ring_, peers_, lone_reads_, self_, options_) {}
+      stream_(ring_, peers_, leases_, self_, options_) {}
 
 // ---- beginning and end
 
@@ -118,7 +118,7 @@ Writes::Candidates Writes::CandidatesFor(Partition partition, const Levels& leve
     const bool healthy = routing_.IsHealthy(node) && (deletes || !routing_.IsFull(node));
     Candidate candidate{.node = node, .owner = at < holders, .healthy = healthy};
     if (candidate.owner) candidate.quorums = ring_.QuorumsOf(partition, at);
-    candidate.awaited = candidate.owner && healthy && lone_reads_.Awaits(node, partition, levels);
+    candidate.awaited = candidate.owner && healthy && leases_.Awaits(node, partition, levels);
     candidate.given_up = candidate.owner && !healthy && repair_.absences().IsGivenUp(node);
     candidates.push_back(candidate);
     ++at;
@@ -287,8 +287,8 @@ void Writes::Committed(bool committed, bool durable, Time now) {
 // The writes of one block, or one alone.
 void Writes::SendCopies(std::span<const RequestId> written, bool committed, bool durable,
                         Time now) {
-  std::optional<Peers::Whole> whole;
-  if (written.size() > 1) whole.emplace(peers_);
+  std::optional<Outbox::Whole> whole;
+  if (written.size() > 1) whole.emplace(peers_.outbox());
   for (const RequestId id : written) {
     Stream::Write* const write = stream_.Find(id);
     if (write != nullptr && committed) {
@@ -340,7 +340,7 @@ std::optional<int64_t> Writes::OnStoredInStream(NodeId from, RequestId id, Time 
 }
 
 void Writes::StoredStreamed(Stream::Write& write, NodeId node, Time now) {
-  if (stream_.IsInTime(write, now.monotonic_us)) peers_.WaitForAgain(node);
+  if (stream_.IsInTime(write, now.monotonic_us)) peers_.health().WaitForAgain(node);
   stream_.Stored(write, node, now.monotonic_us);
 }
 
@@ -414,10 +414,10 @@ void Writes::PerformOutputs(Request& request, Time now) {
       } else if (const auto* hint = std::get_if<WriteQuorum::StoreHint>(&output)) {
         request.sloppy = true;
         Owe(hint->owner, request, now);
-        peers_.MissedIfUnheard(hint->owner, request.began_us, options_.rpc_timeout_us,
-                               now.monotonic_us);
+        peers_.health().MissedIfUnheard(hint->owner, request.began_us, options_.rpc_timeout_us,
+                                        now.monotonic_us);
       } else if (const auto* passed = std::get_if<WriteQuorum::PassOver>(&output)) {
-        lone_reads_.PassOver(passed->owner);
+        leases_.PassOver(passed->owner);
       } else {
         const auto& outcome = std::get<WriteOutcome>(output);
         if (outcome.kind == WriteOutcome::Kind::kUncertain) ++statistics_.uncertain_writes;
@@ -430,14 +430,15 @@ void Writes::PerformOutputs(Request& request, Time now) {
 
 Replicate Writes::HeadOf(const Request& request, const WriteQuorum::Send& send) const {
   const auto [node, hint_for] = send;
-  return {.id = request.wire_id(),
-          .ref = request.ref(),
-          .epoch = request.epoch,
-          .target = hint_for == kNoNode ? peers_.ActorAt(node, request.partition) : ActorId{},
-          .hint_for = hint_for,
-          .wants_durable = request.quorum.wants_durable(),
-          .dots = request.dots,
-          .container = {}};
+  return {
+      .id = request.wire_id(),
+      .ref = request.ref(),
+      .epoch = request.epoch,
+      .target = hint_for == kNoNode ? peers_.status().ActorAt(node, request.partition) : ActorId{},
+      .hint_for = hint_for,
+      .wants_durable = request.quorum.wants_durable(),
+      .dots = request.dots,
+      .container = {}};
 }
 
 // An owner is first sent what the write has made, unless the log has brought it there. A copy that
@@ -455,7 +456,7 @@ bool Writes::SendCopy(const Request& request, const WriteQuorum::Send& send) {
 }
 
 void Writes::OnQuiet(Time now) {
-  const Peers::Whole whole(peers_);
+  const Outbox::Whole whole(peers_.outbox());
   for (const auto& [id, send] : std::exchange(deferred_, {})) {
     Request* const request = table_.FindByWire(id);
     if (request == nullptr || SendRecord(*request, send)) continue;
@@ -475,7 +476,7 @@ bool Writes::SendRecord(const Request& request, const WriteQuorum::Send& to) {
     return send(ReplicateEncoded{message, request.copy});
   if (!quiet_.Allows(request.ref())) {
     deferred_.emplace_back(message.id, to);
-    return peers_.IsLinked(to.node);
+    return peers_.health().IsLinked(to.node);
   }
   const auto container = store_.LoadContainer(request.ref(), loaded_);
   if (!container) return false;
@@ -503,7 +504,8 @@ void Writes::Owe(NodeId owner, const Request& request, Time now) {
     Container copy;
     std::string_view encoded = request.copy;
     if (TakeFromMessage(encoded, copy))
-      std::ignore = store_.MergeCopy(request.ref(), copy, request.dots, now.unix_ms, Cause::kMove);
+      std::ignore =
+          store_.merger().MergeCopy(request.ref(), copy, request.dots, now.unix_ms, Cause::kMove);
   }
   if (ring_.Owns(owner, request.partition)) {
     AddHint(owner, request, now);
@@ -517,13 +519,14 @@ void Writes::Owe(NodeId owner, const Request& request, Time now) {
 
 void Writes::AddHint(NodeId owner, const Request& request, Time now) {
   if (request.is_in_place) {
-    store_.AddHint(owner, request.ref(), request.dots, now.unix_ms, request.written_pages);
+    store_.foreign().AddHint(owner, request.ref(), request.dots, now.unix_ms,
+                             request.written_pages);
     return;
   }
   Container copy;
   std::string_view encoded = request.copy;
   if (PeekIsRoot(encoded)) std::ignore = TakeFromMessage(encoded, copy);
-  store_.AddHint(owner, request.ref(), request.dots, now.unix_ms, &copy);
+  store_.foreign().AddHint(owner, request.ref(), request.dots, now.unix_ms, &copy);
 }
 
 // ---- answers, links, owners and time
@@ -532,8 +535,8 @@ void Writes::On(NodeId from, const ReplicateReply& message, Time now) {
   if (Stream::Write* const write = stream_.Find(message.id)) {
     if (message.refusal == Refusal::kNone) {
       if (ring_.Owns(from, write->partition))
-        peers_.LearnActor(from, write->partition, message.actor);
-      peers_.NoteAnswer(from, now.monotonic_us - write->sent_us);
+        peers_.status().LearnActor(from, write->partition, message.actor);
+      peers_.latency().NoteAnswer(from, now.monotonic_us - write->sent_us);
       return StoredStreamed(*write, from, now);
     }
     TakeFromStream(*write);
@@ -552,12 +555,12 @@ void Writes::On(NodeId from, const ReplicateReply& message, Time now) {
     if (!quorum.outcome()) return;
   }
   if (message.actor != ActorId{} && ring_.Owns(from, request->partition)) {
-    peers_.LearnActor(from, request->partition, message.actor);
+    peers_.status().LearnActor(from, request->partition, message.actor);
   }
 
   if (message.refusal == Refusal::kNone) {
-    if (quorum.IsInTime(now.monotonic_us)) peers_.WaitForAgain(from);
-    peers_.NoteAnswer(from, now.monotonic_us - request->began_us);
+    if (quorum.IsInTime(now.monotonic_us)) peers_.health().WaitForAgain(from);
+    peers_.latency().NoteAnswer(from, now.monotonic_us - request->began_us);
     quorum.Acknowledged(from, message.durable, now.monotonic_us);
   } else if (message.refusal != Refusal::kNeedsWhole || !SendCopy(*request, {from, kNoNode})) {
     quorum.Refused(from, message.refusal, now.monotonic_us);

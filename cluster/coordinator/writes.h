@@ -19,8 +19,8 @@
 
 #include "cluster/base/spares.h"
 #include "cluster/coordinator/epoch_gate.h"
-#include "cluster/coordinator/lone_reads.h"
 #include "cluster/coordinator/node_context.h"
+#include "cluster/coordinator/read_leases.h"
 #include "cluster/coordinator/regions.h"
 #include "cluster/coordinator/repair.h"
 #include "cluster/coordinator/request_table.h"
@@ -43,7 +43,7 @@ class Writes {
     const Routing& routing;
     EpochGate& epochs;
     Repair& repair;
-    LoneReads& lone_reads;
+    ReadLeases& lone_reads;
     Teams& teams;
     Regions& regions;
   };
@@ -153,7 +153,7 @@ class Writes {
   const Routing& routing_;
   EpochGate& epochs_;
   Repair& repair_;
-  LoneReads& lone_reads_;
+  ReadLeases& leases_;
   Teams& teams_;
   Regions& regions_;
   WriteQuorum::Options options_;

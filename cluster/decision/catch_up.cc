@@ -5,7 +5,7 @@
 namespace cartwheel::cluster {
 
 bool CatchUp::Has(Partition partition, const OwnerWord& word) const {
-  return context_.store.VnodeOf(partition).received.Includes(word.received);
+  return context_.store.vnodes().Of(partition).received.Includes(word.received);
 }
 
 void CatchUp::On(NodeId from, const Holdings& message, int64_t now_us) {
@@ -46,9 +46,9 @@ bool CatchUp::FetchMissing(const PartitionSet& leaving, int64_t now_us) {
     });
     for (const auto& [partition, missing] : follower.missing) {
       const bool is_due =
-          context_.anti_entropy.is_on() && now_us >= missing.since_us + kOnTheirWayUs;
+          context_.anti_entropy.schedule().is_on() && now_us >= missing.since_us + kOnTheirWayUs;
       if (leaving[partition] || is_due)
-        context_.anti_entropy.CatchUp(partition, node, missing.word, now_us);
+        context_.anti_entropy.schedule().CatchUp(partition, node, missing.word, now_us);
     }
     misses_any |= !follower.missing.empty();
   }

@@ -47,7 +47,7 @@ void Election::Advance(const Candidate& candidate, Time now) {
 void Election::Sound(const Candidate& candidate, Time now) {
   const int64_t now_us = now.monotonic_us;
   const auto is_open = [this](NodeId other) {
-    return context_.peers.Answers(other) && !answers_.contains(other);
+    return context_.peers.health().Answers(other) && !answers_.contains(other);
   };
   if (now_us >= ask_us_) {
     ask_us_ = now_us + 2 * context_.options.retry_us;
@@ -92,8 +92,8 @@ bool Election::MayWin(const Candidate& candidate) const {
 bool Election::IsAwaited(NodeId other, const TeamId& others, int64_t now_us) const {
   constexpr int64_t kShareOfMissed = 5;
   const bool is_missed = std::ranges::any_of(others, [&](NodeId third) {
-    return context_.peers.Answers(third) &&
-           context_.peers.PhaseOf(third) == Peers::Phase::kServes &&
+    return context_.peers.health().Answers(third) &&
+           context_.peers.status().PhaseOf(third) == PeerPhase::kServes &&
            context_.standings.IsBroken(third, other);
   });
   return now_us < since_us_ + context_.options.patience_us() / (is_missed ? kShareOfMissed : 1);

@@ -41,14 +41,15 @@ bool Arrivals::OnTime(int64_t now_us) {
            if (awaited.epoch != context_.ring.EpochOf(partition)) return false;
            if (!store.Owns(partition)) return true;
            if (!store.IsComplete(partition)) return false;
-           if (!store.VnodeOf(partition).received.Includes(awaited.word.received) &&
+           if (!store.vnodes().Of(partition).received.Includes(awaited.word.received) &&
                !IsPlanted(Mutation::kMovesHomeAtOnce)) {
              if (now_us >= awaited.since_us + context_.options.retry_us)
-               context_.anti_entropy.CatchUp(partition, awaited.from, awaited.word, now_us);
+               context_.anti_entropy.schedule().CatchUp(partition, awaited.from, awaited.word,
+                                                        now_us);
              return false;
            }
            store.promises().Promise(partition, awaited.word.promised);
-           arrived_[partition] = {awaited.epoch, store.ActorOf(partition)};
+           arrived_[partition] = {awaited.epoch, store.vnodes().ActorOf(partition)};
            return true;
          }) > 0;
 }
@@ -57,7 +58,7 @@ bool Arrivals::OnTime(int64_t now_us) {
 PartitionSet Arrivals::Arrived() const {
   PartitionSet arrived;
   for (const auto& [partition, at] : arrived_) {
-    const Vnode& vnode = context_.store.VnodeOf(partition);
+    const Vnode& vnode = context_.store.vnodes().Of(partition);
     arrived[partition] = !vnode.rebuilding && vnode.actor == at.second;
   }
   return arrived;

@@ -141,7 +141,7 @@ void OwnTeam::FollowLinks() {
   const Peers& peers = context_.peers;
   if (std::exchange(peer_changes_, peers.changes()) == peers.changes()) return;
   for (const NodeId other : others_) {
-    const bool follows = peers.Answers(other) && !peers.IsOfRelease03(other);
+    const bool follows = peers.health().Answers(other) && !peers.status().IsOfRelease03(other);
     const auto at = std::ranges::lower_bound(linked_, other);
     if (follows == (at != linked_.end() && *at == other)) continue;
     if (!follows) {
@@ -158,7 +158,8 @@ void OwnTeam::FollowLinks() {
 }
 
 void OwnTeam::PeerDown(NodeId peer) {
-  if (!context_.peers.IsLinked(peer) && watcher_ && watcher_->node == peer) watcher_.reset();
+  if (!context_.peers.health().IsLinked(peer) && watcher_ && watcher_->node == peer)
+    watcher_.reset();
   const auto at = std::ranges::find(linked_, peer);
   if (at == linked_.end()) return;
   linked_.erase(at);
@@ -295,7 +296,7 @@ void OwnTeam::HandOverLeaving(Office& office, int64_t now_us) {
   std::map<NodeId, HandOver> messages;
   for (const Partition partition : ListOf(duties_.leaving)) {
     if (!catch_up_.IsCurrent(partition, replica_.log().majority())) continue;
-    OwnerWord word = context_.store.WordOn(partition);
+    OwnerWord word = context_.store.incarnations().WordOn(partition);
     if (!IsPlanted(Mutation::kHandsOverNoTerm))
       word.promised = std::max(word.promised, office.term);
     for (const NodeId heir : HeirsOf(context_.ring, partition))
@@ -341,7 +342,7 @@ bool OwnTeam::IsChosenToCoordinate() const {
   if (duties_.team.partitions.none()) return false;
   const NodeId chosen = context_.choice.Of(duties_.team, {id_.data(), id_.size()});
   return chosen == context_.self ||
-         (context_.peers.IsOfRelease03(chosen) && replica_.has_unchosen());
+         (context_.peers.status().IsOfRelease03(chosen) && replica_.has_unchosen());
 }
 
 // It also tells the log of the terms of its partitions, and whether they are complete. The members
@@ -373,8 +374,8 @@ void OwnTeam::TellHoldings() {
   const PartitionSet news = std::exchange(watcher_->news, {});
   for (const Partition partition : ListOf(holdings.is_of_all ? duties_.team.partitions : news)) {
     if (context_.store.Owns(partition))
-      holdings.words.partitions.push_back(
-          {partition, context_.ring.EpochOf(partition), context_.store.WordOn(partition)});
+      holdings.words.partitions.push_back({partition, context_.ring.EpochOf(partition),
+                                           context_.store.incarnations().WordOn(partition)});
   }
   context_.Send(watcher_->node, id_, std::move(holdings));
 }

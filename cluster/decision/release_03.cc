@@ -50,16 +50,16 @@ void Release03::On(NodeId from, const AskPromise& message) {
   const bool promises = asked != kNoTerm && refusal == Refusal::kNone;
   if (promises) FenceTerm(partition, asked);
   TellPromise answer{partition, asked, Promised(partition), refusal};
-  if (promises) answer.received = store_.ReceivedWithTurn(partition);
+  if (promises) answer.received = store_.vnodes().ReceivedWithTurn(partition);
   peers_.Send(from, answer);
   for (const NodeId owner : ring_.HoldersOf(partition)) {
-    if (promises && owner != from && peers_.IsOfRelease03(owner))
+    if (promises && owner != from && peers_.status().IsOfRelease03(owner))
       peers_.Send(owner, TellPromise{partition, asked, asked, Refusal::kLaterTerm});
   }
 }
 
 bool Release03::LacksEarlier(const Replicate& copy, Partition partition) {
-  return copy.after && !store_.HasReceivedInTurn(partition, *copy.after);
+  return copy.after && !store_.vnodes().HasReceivedInTurn(partition, *copy.after);
 }
 
 bool Release03::AreAhead(std::span<const Message> messages) const {

@@ -23,8 +23,9 @@ std::vector<std::string_view> UnappliedOf(const LogState& state) {
 }
 
 bool OnlyDeletes(const LoggedWrite& write) {
-  MessageReader in(write.body);
-  return in.Value().IsDeleted();
+  Container container;
+  MessageReader(write.body).Value(container);
+  return container.IsDeleted();
 }
 
 }  // namespace
@@ -47,7 +48,7 @@ void TeamReplica::Load(const TeamId& gone) {
   has_writes_ = false;
   own_after_ = UINT64_MAX;
   stored_rewrites_ = 0;
-  const uint64_t losses = context_.store.losses_of_disk();
+  const uint64_t losses = context_.store.vnodes().losses();
   std::optional<TeamStore::Loaded> stored = disk_.Load();
   is_unstored_ = !stored || stored->losses != losses;
   if (!stored) stored = {.log = {.has_lost_data = has_lost_unstored_}, .losses = losses};
@@ -86,7 +87,7 @@ void TeamReplica::Store(const LogState& state) {
     const bool is_in_replica = last < state.applied || !images_.empty();
     disk_.AddEntry(is_in_replica && log_->is_chosen_at_arrival() ? NamesOfEntry(entry) : entry);
   }
-  disk_.Stage(state, context_.store.losses_of_disk(), images_);
+  disk_.Stage(state, context_.store.vnodes().losses(), images_);
   is_unstored_ = false;
 }
 
@@ -160,7 +161,7 @@ void TeamReplica::TakeBack() {
   if (IsPlanted(Mutation::kTakesNothingBack)) return;
   Undo(context_.store.pages(), images);
   for (const auto& [partition, dots] : withdrawn)
-    context_.store.pages().records().vnodes().Withdraw(partition, {dots.data(), dots.size()});
+    context_.store.records().vnodes().Withdraw(partition, {dots.data(), dots.size()});
 }
 
 // ---- whole entries
@@ -208,7 +209,7 @@ void TeamReplica::SendMessages() {
         [&](auto& message) {
           if constexpr (requires { message.entries; }) {
             if (send.is_whole_log) MakeWhole(message.entries, whole);
-            if (!message.entries.empty()) context_.peers.NoteQuestion(send.to);
+            if (!message.entries.empty()) context_.peers.outbox().NoteQuestion(send.to);
           }
           context_.Send(send.to, team_, std::move(message));
         },
@@ -243,7 +244,7 @@ bool TeamReplica::TakeEntries(std::span<const std::string_view> entries, Time no
     if (!log_->is_chosen_at_arrival() && !IsWholeEntry(entry)) return false;
   }
   if (log_->is_chosen_at_arrival()) return ApplyAllOrNone(now);
-  return !context_.store.refuses_values() || std::ranges::all_of(writes_, OnlyDeletes);
+  return !context_.store.merger().refuses_values() || std::ranges::all_of(writes_, OnlyDeletes);
 }
 
 bool TeamReplica::ApplyAllOrNone(Time now) {
@@ -251,7 +252,7 @@ bool TeamReplica::ApplyAllOrNone(Time now) {
   if (writes_.size() <= 1 || IsPlanted(Mutation::kKeepsPartOfEntry))
     return std::ranges::all_of(writes_, applies);
   Replica& store = context_.store;
-  Vnodes& vnodes = store.pages().records().vnodes();
+  Vnodes& vnodes = store.records().vnodes();
   const uint64_t receipts = vnodes.receipts();
   BeforeImages trial;
   {
@@ -264,7 +265,7 @@ bool TeamReplica::ApplyAllOrNone(Time now) {
         ahead.clear();
         for (size_t i = applied; i < std::min(applied + kKeysAhead, writes_.size()); ++i)
           ahead.push_back(writes_[i].ref);
-        store.Prefetch({ahead.data(), ahead.size()});
+        store.prefetcher().Prefetch({ahead.data(), ahead.size()});
       }
       if (!applies(writes_[applied])) break;
     }
@@ -284,8 +285,8 @@ TeamReplica::Applied TeamReplica::Apply(const LoggedWrite& write, Time now) {
   if (!store.Owns(write.ref)) return Applied::kYes;
   const bool is_in_place = write.form == LoggedWrite::Form::kDeltaInPlace;
   MessageReader in(write.body);
-  in.Value(container_);
-  const std::optional<Delta> delta = in.TakeDelta(is_in_place);
+  std::optional<Delta> delta;
+  in.Value(container_).LastDelta(delta, is_in_place);
   if (!in.ok() || !in.empty() || delta.has_value() == (write.form == LoggedWrite::Form::kCopy))
     return Applied::kNever;
   const Refusal refusal = TakeCopy(
@@ -298,7 +299,7 @@ TeamReplica::Applied TeamReplica::Apply(const LoggedWrite& write, Time now) {
     store.evictor().NoteCopy(write.ref, now.unix_ms);
   }
   if (refusal == Refusal::kNeedsWhole) return Applied::kNever;
-  const bool has_no_room = refusal == Refusal::kFull && store.refuses_values();
+  const bool has_no_room = refusal == Refusal::kFull && store.merger().refuses_values();
   return refusal == Refusal::kBusy || has_no_room ? Applied::kNotNow : Applied::kYes;
 }
 
@@ -330,11 +331,11 @@ void TeamReplica::OweAdopted(Time now) {
     for (const auto holders : {ring.HoldersOf(partition), ring.FarHoldersOf(partition)}) {
       for (const NodeId holder : holders) {
         const bool follows = std::ranges::binary_search(team_, holder) &&
-                             context_.peers.Answers(holder) &&
-                             !context_.peers.IsOfRelease03(holder);
+                             context_.peers.health().Answers(holder) &&
+                             !context_.peers.status().IsOfRelease03(holder);
         if (holder == context_.self || follows || ring.IsGone(holder)) continue;
-        context_.store.AddHint(holder, write.ref, {write.dots.data(), write.dots.size()},
-                               now.unix_ms, write.pages);
+        context_.store.foreign().AddHint(holder, write.ref, {write.dots.data(), write.dots.size()},
+                                         now.unix_ms, write.pages);
         context_.delivery.Wake(now.monotonic_us);
       }
     }

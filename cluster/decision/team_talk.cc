@@ -8,7 +8,6 @@
 #include "cluster/replica/record_store.h"
 #include "cluster/team/entry.h"
 #include "cluster/wire/message_codec.h"
-#include "cluster/wire/message_fields.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -149,7 +148,7 @@ std::optional<TeamMessage> DecodeTeamMessage(std::string_view bytes) {
 }
 
 void TeamWire::Send(NodeId to, const TeamId& team, uint64_t epoch, const TeamWord& word) {
-  if (!peers_.HasRoom(to) || peers_.IsOfRelease03(to)) return;
+  if (!peers_.outbox().HasRoom(to) || peers_.status().IsOfRelease03(to)) return;
   encoded_.clear();
   AppendTeamMessage(team, epoch, word, encoded_);
   for (std::string_view rest = encoded_; !rest.empty();) {

@@ -17,7 +17,7 @@ Teams::Teams(const Parts& parts, const TeamOptions& options)
                parts.delivery, parts.quiet,     arrivals_,
                wire_,          news_,           parts.statistics,
                options_},
-      losses_(parts.store.losses_of_disk()) {
+      losses_(parts.store.vnodes().losses()) {
   const std::map<TeamId, Duties> duties = DutiesByTeam();
   for (const TeamId& id : TeamStore::List(context_.store.engine())) {
     if (duties.contains(id) || !std::ranges::binary_search(id, context_.self)) continue;
@@ -178,7 +178,7 @@ void Teams::Leave(Partition partition, Term term) {
 bool Teams::Holds(Partition partition, Term term) const {
   const OwnTeam* const team = of_partition_[partition];
   return team != nullptr && team->term() == term && team->MayDecide(partition) &&
-         context_.store.losses_of_disk() == losses_;
+         context_.store.vnodes().losses() == losses_;
 }
 
 bool Teams::IsCurrent(Partition partition, const Levels& levels) {
@@ -239,7 +239,7 @@ void Teams::Advance(OwnTeam& team, Time now) {
 }
 
 void Teams::FollowLosses(Time now) {
-  if (std::exchange(losses_, context_.store.losses_of_disk()) == losses_) return;
+  if (std::exchange(losses_, context_.store.vnodes().losses()) == losses_) return;
   for (const auto& [id, team] : teams_) {
     team->StartAnew(now);
     Touch(*team);

@@ -20,13 +20,15 @@ NodeId CoordinatorChoice::Of(const Team& team, std::span<const NodeId> holders) 
 }
 
 bool CoordinatorChoice::TakesCommands(NodeId node) const {
-  return node == self_ || (peers_.IsHealthy(node) && peers_.PhaseOf(node) != Peers::Phase::kStops);
+  return node == self_ ||
+         (peers_.IsHealthy(node) && peers_.status().PhaseOf(node) != PeerPhase::kStops);
 }
 
 CoordinatorChoice::Drawbacks CoordinatorChoice::DrawbacksOf(NodeId node, const Team& team) const {
-  const Peers::Phase phase = node == self_ ? peers_.own_phase() : peers_.PhaseOf(node);
-  Drawbacks drawbacks{.starts_or_stops = phase != Peers::Phase::kServes,
-                      .is_full = peers_.IsFull(node),
+  const PeerPhase phase =
+      node == self_ ? peers_.status().own_phase() : peers_.status().PhaseOf(node);
+  Drawbacks drawbacks{.starts_or_stops = phase != PeerPhase::kServes,
+                      .is_full = peers_.status().IsFull(node),
                       .rebuilds = !copies_.IsCompleteIn(node, team.partitions)};
   if (standings_.has_nothing_to_say()) return drawbacks;
   drawbacks.has_no_vote = !standings_.HasVote(node, team.partitions);
@@ -38,12 +40,12 @@ CoordinatorChoice::Drawbacks CoordinatorChoice::DrawbacksOf(NodeId node, const T
 // An owner of release 0.3 follows no log, so it coordinates as long as it serves
 // (decision/release_03.h). The nodes of that release choose among themselves in this order.
 NodeId CoordinatorChoice::OfRelease03(const Team& team, std::span<const NodeId> holders) const {
-  if (!peers_.has_release_03()) return kNoNode;
+  if (!peers_.status().has_release_03()) return kNoNode;
   const auto order =
       team.partitions.all() ? std::span(team.owners.data(), team.owners.size()) : holders;
   const auto first = std::ranges::find_if(order, [&](NodeId node) {
-    return peers_.IsOfRelease03(node) && std::ranges::binary_search(team.owners, node) &&
-           peers_.IsWell(node) && peers_.PhaseOf(node) == Peers::Phase::kServes &&
+    return peers_.status().IsOfRelease03(node) && std::ranges::binary_search(team.owners, node) &&
+           peers_.IsWell(node) && peers_.status().PhaseOf(node) == PeerPhase::kServes &&
            copies_.IsCompleteIn(node, team.partitions);
   });
   return first == order.end() ? kNoNode : *first;

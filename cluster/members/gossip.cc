@@ -47,13 +47,13 @@ void Gossip::TakeNotice(const WorkNotice& notice) {
   }
   const std::pair stamp(notice.incarnation, notice.at_us);
   auto& last = last_notices_[notice.from];
-  if (!peers_.IsLinked(notice.from) || stamp <= last) return;
+  if (!peers_.health().IsLinked(notice.from) || stamp <= last) return;
   last = stamp;
   notices_.push_back(notice);
 }
 
 void Gossip::TellOfWork(NodeId peer, int64_t worked_us, int64_t now_us) {
-  if (!peers_.IsLinked(peer)) return;
+  if (!peers_.health().IsLinked(peer)) return;
   WorkNotice notice = OwnNotice();
   notice.at_us = now_us;
   notice.worked_us = worked_us;

@@ -13,7 +13,7 @@ void Standings::Look(const Hints& hints) {
   Standing now{.without_vote = without_vote_};
   for (const NodeId node : ring_.near()) {
     if (node == self_ || ring_.IsGone(node)) continue;
-    if (!peers_.Answers(node)) {
+    if (!peers_.health().Answers(node)) {
       caught_up_.erase(node);
       now.unreached.push_back(node);
     } else if (!caught_up_.contains(node)) {
@@ -39,8 +39,8 @@ void Standings::PeerUp(NodeId peer, const Hints& hints) {
 }
 
 void Standings::TellAll() {
-  for (const NodeId peer : peers_.Linked()) {
-    if (peers_.IsOfRelease03(peer)) continue;
+  for (const NodeId peer : peers_.health().Linked()) {
+    if (peers_.status().IsOfRelease03(peer)) continue;
     Standing standing = own_;
     for (const auto& [node, said] : said_) {
       if (node != self_ && Misses(node, peer)) standing.missing_receiver.push_back(node);
@@ -69,7 +69,8 @@ void Standings::Note(NodeId from, const Standing& message) {
 
 const Standings::Said* Standings::SaidBy(NodeId node) const {
   const auto found = said_.find(node);
-  return found != said_.end() && (node == self_ || peers_.Answers(node)) ? &found->second : nullptr;
+  return found != said_.end() && (node == self_ || peers_.health().Answers(node)) ? &found->second
+                                                                                  : nullptr;
 }
 
 bool Standings::Misses(NodeId node, NodeId other) const {

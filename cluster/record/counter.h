@@ -80,7 +80,8 @@ class Counter {
     return entries_.size() < before;
   }
 
-  // What a reader has seen: the totals.
+  // Returns the entries without their resets. That names the increments which a client has seen, so
+  // that its later SET or DEL resets exactly those.
   Counter WithoutResets() const;
 
   // nullptr: none.

@@ -61,7 +61,7 @@ struct KeyDigest {
   auto operator<=>(const KeyDigest&) const = default;
 };
 
-// Both are powers of two, as are all numbers of leaves.
+// Every number of leaves is a power of two.
 inline constexpr uint32_t kFewestLeaves = 64;
 inline constexpr uint32_t kMostLeaves = 16'384;
 inline constexpr uint32_t kLeavesPerBranch = 128;  // 1 KiB of digests

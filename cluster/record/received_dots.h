@@ -36,8 +36,8 @@ class ReceivedDots {
   // Everything up to `number` counts as received: gaps that nobody can fill any more, or that a
   // peer has filled.
   void RaiseBase(ActorId actor, uint64_t number);
-  // All writes of the actor count as received, for good: those that never came, and those that come
-  // yet. So is an actor that is nobody's any more (actor_retirement.h).
+  // From now on all writes of the actor count as received, also those that have not come. It is for
+  // an actor under which no node writes any more (actor_retirement.h).
   void Close(ActorId actor) { RaiseBase(actor, kMaxDotNumber); }
   bool IsClosed(ActorId actor) const { return BaseOf(actor) == kMaxDotNumber; }
   // Both take every number from `first` to `last`. RemoveAll is not for an actor that is closed.

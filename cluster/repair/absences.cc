@@ -17,7 +17,7 @@ bool Absences::OnTime(Time now) {
 }
 
 uint64_t Absences::kept_bytes() const {
-  const int64_t grown = store_.bytes_for_others() - bytes_without_absence_;
+  const int64_t grown = store_.records().bytes_for_others() - bytes_without_absence_;
   return static_cast<uint64_t>(std::max<int64_t>(grown, 0)) + store_.hints().bytes() +
          store_.reaper().kept_bytes();
 }
@@ -26,14 +26,14 @@ void Absences::Look(int64_t now_us) {
   look_us_ = NextBeat(now_us, options_.look_every_us);
   std::erase_if(missed_, [&](const auto& each) {
     return !peers_.IsMember(each.first) ||
-           (peers_.Answers(each.first) &&
+           (peers_.health().Answers(each.first) &&
             now_us >= each.second.last_us + options_.settled_after_us);
   });
   bool are_all_present = true;
   std::vector<NodeId> absent;
   for (const Member& member : ring_.members()) {
     if (member.node == self_) continue;
-    if (peers_.Answers(member.node)) {
+    if (peers_.health().Answers(member.node)) {
       are_all_present &= copies_.IsCompleteIn(member.node, PartitionSet().set());
       if (const auto back = missed_.find(member.node); back != missed_.end())
         back->second.since_us = now_us;
@@ -44,8 +44,9 @@ void Absences::Look(int64_t now_us) {
     missed.last_us = now_us;
     if (now_us >= missed.since_us + options_.absent_after_us) absent.push_back(member.node);
   }
-  if (are_all_present) bytes_without_absence_ = store_.bytes_for_others();
-  is_spent_ = !are_all_present && (kept_bytes() > options_.budget_bytes || peers_.IsFull(self_));
+  if (are_all_present) bytes_without_absence_ = store_.records().bytes_for_others();
+  is_spent_ =
+      !are_all_present && (kept_bytes() > options_.budget_bytes || peers_.status().IsFull(self_));
   if (!is_spent_) return;
   for (const NodeId member : absent) {
     given_up_.try_emplace(member);
@@ -56,7 +57,7 @@ void Absences::Look(int64_t now_us) {
 std::vector<NodeId> Absences::Returned() const {
   std::vector<NodeId> returned;
   for (const auto& [member, given_up] : given_up_) {
-    if (peers_.Answers(member) || !peers_.IsMember(member)) returned.push_back(member);
+    if (peers_.health().Answers(member) || !peers_.IsMember(member)) returned.push_back(member);
   }
   return returned;
 }

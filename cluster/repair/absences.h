@@ -65,7 +65,7 @@ class Absences {
   }
   // Whether the member answers, and has done so for some time.
   bool IsSettled(NodeId member) const {
-    return peers_.Answers(member) && !missed_.contains(member);
+    return peers_.health().Answers(member) && !missed_.contains(member);
   }
 
   bool are_all_settled() const { return missed_.empty(); }

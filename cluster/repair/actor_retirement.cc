@@ -53,7 +53,7 @@ ActorRetirement::Actors ActorRetirement::FindIn(Partition partition) const {
                     !ring_.IsMovingAnywhere(partition) && store_.IsComplete(partition);
   const auto words = asks ? WordsOfOthers(partition) : std::nullopt;
   if (!words) return {};
-  const Vnode& vnode = store_.VnodeOf(partition);
+  const Vnode& vnode = store_.vnodes().Of(partition);
   Actors found;
   for (const ActorId actor : vnode.received.actors()) {
     const bool is_present =
@@ -133,7 +133,7 @@ bool ActorRetirement::EndRound() {
 void ActorRetirement::Close(Partition partition, const Actors& actors) {
   ReceivedDots closed;
   for (const ActorId actor : actors) closed.Close(actor);
-  store_.JoinReceived(partition, closed);
+  store_.vnodes().JoinReceived(partition, closed);
   collector_.TellSoon(partition);
   closed_ += actors.size();
 }
@@ -143,7 +143,7 @@ void ActorRetirement::Close(Partition partition, const Actors& actors) {
 bool ActorRetirement::IsKept(const AskFormer::Actor& asked) const {
   if (IsPlanted(Mutation::kClosesUnasked)) return false;
   return asked.epoch != ring_.EpochOf(asked.partition) || !cleanup_.IsDrained() ||
-         logged_[asked.partition] || store_.VnodeOf(asked.partition).actor == asked.actor;
+         logged_[asked.partition] || store_.vnodes().Of(asked.partition).actor == asked.actor;
 }
 
 bool ActorRetirement::On(NodeId from, const AskFormer& message) {
@@ -153,10 +153,10 @@ bool ActorRetirement::On(NodeId from, const AskFormer& message) {
   for (const AskFormer::Actor& asked : message.actors) {
     if (!IsKept(asked)) continue;
     kept.insert(asked.partition);
-    const bool is_own = store_.VnodeOf(asked.partition).actor == asked.actor;
+    const bool is_own = store_.vnodes().Of(asked.partition).actor == asked.actor;
     const bool is_owner = ring_.Owns(self_, asked.partition) || ring_.IsMoving(asked.partition);
     if (!is_own || is_owner || !cleanup_.IsDrained()) continue;
-    store_.Renew(asked.partition);
+    store_.vnodes().Renew(asked.partition);
     changed = true;
   }
   reply.kept.assign(kept.begin(), kept.end());

@@ -98,12 +98,12 @@ void HandoffCleanup::On(NodeId from, const Fetched& message, int64_t now_us) {
 }
 
 bool HandoffCleanup::Walk(Partition partition, Left& left, Time now) {
-  std::vector<Replica::OwnerReceived> owners;
+  std::vector<ForeignRecords::OwnerReceived> owners;
   for (const NodeId owner : ring_.OwnersOf(partition)) {
     owners.push_back({owner, left.words.at(owner)});
   }
   const auto released =
-      store_.Release(partition, owners, options_.walks_records, left.after, now.unix_ms);
+      store_.foreign().Release(partition, owners, options_.walks_records, left.after, now.unix_ms);
   return released.deleted + released.owed > 0;
 }
 

@@ -32,14 +32,14 @@ void HintDelivery::OnTime(int64_t now_us) {
 
 void HintDelivery::SendTo(NodeId node, Target& target, int64_t now_us) {
   const auto overdue_us = [&] {
-    return peers_.OwesAnswerSince(node, target.last_answer_us) + options_.timeout_us;
+    return peers_.health().OwesAnswerSince(node, target.last_answer_us) + options_.timeout_us;
   };
   if (target.under_way > 0 && now_us >= overdue_us()) {
     PeerDown(node);  // it does not answer: as if the link had broken
     target.not_before_us = now_us + options_.retry_us;
   }
   if (now_us < target.not_before_us) return Wake(target.not_before_us);
-  const Peers::Whole whole(peers_);  // what a step wrote comes as a whole, mostly
+  const Outbox::Whole whole(peers_.outbox());  // what a step wrote comes as a whole, mostly
   while (HasRoom(node, target)) {
     const std::vector<Hint> hints = store_.hints().Next(node, target.after, kHintsPerLook);
     if (hints.empty()) break;
@@ -50,10 +50,10 @@ void HintDelivery::SendTo(NodeId node, Target& target, int64_t now_us) {
       const RequestId id{kIdBit | next_id_++};
       const auto bytes = Send(node, hint, id);
       if (!bytes) {
-        store_.HintDelivered(hint);
+        store_.foreign().HintDelivered(hint);
         continue;
       }
-      if (IsPlanted(Mutation::kDropsHintsWhenSent)) store_.HintDelivered(hint);
+      if (IsPlanted(Mutation::kDropsHintsWhenSent)) store_.foreign().HintDelivered(hint);
       under_way_.emplace(id, UnderWay{node, hint, *bytes, false, now_us});
       ++target.under_way;
       target.bytes += *bytes;
@@ -66,14 +66,14 @@ void HintDelivery::SendTo(NodeId node, Target& target, int64_t now_us) {
 }
 
 bool HintDelivery::HasRoom(NodeId node, const Target& target) const {
-  if (peers_.IsFar(node)) return target.bytes < target.window;
+  if (peers_.latency().IsFar(node)) return target.bytes < target.window;
   return target.under_way < options_.max_under_way && target.bytes < options_.max_bytes_under_way;
 }
 
 void HintDelivery::FollowLink(Target& target, const UnderWay& answered, int64_t now_us) const {
   constexpr int64_t kMostQueuedUs = 200'000;
-  const bool has_queued =
-      now_us - answered.sent_us > peers_.ShortestRoundTripTo(answered.target) + kMostQueuedUs;
+  const bool has_queued = now_us - answered.sent_us >
+                          peers_.latency().ShortestRoundTripTo(answered.target) + kMostQueuedUs;
   target.window = has_queued ? target.window - std::min(target.window, answered.bytes / 2)
                              : target.window + answered.bytes;
   target.window = std::clamp(target.window, kLeastWindow, kMostWindow);
@@ -87,7 +87,7 @@ std::optional<size_t> HintDelivery::Send(NodeId node, const Hint& hint, RequestI
   storage::Check(!store_.open_keys().Has(ref) || IsPlanted(Mutation::kShowsOpenKeys),
                  "a hint brings only chosen effects");
   Loaded loaded;
-  const Container* const container = store_.LoadHinted(hint, loaded);
+  const Container* const container = store_.foreign().LoadHinted(hint, loaded);
   if (container == nullptr) return std::nullopt;
   const Partition partition = PartitionOf(parts->slot);
   DotList dots = hint.dots;
@@ -98,7 +98,7 @@ std::optional<size_t> HintDelivery::Send(NodeId node, const Hint& hint, RequestI
               Replicate{.id = id,
                         .ref = ref,
                         .epoch = ring_.EpochOf(partition),
-                        .target = peers_.ActorAt(node, partition),
+                        .target = peers_.status().ActorAt(node, partition),
                         .dots = dots,
                         .container = *container,
                         .passes_on = ring_.Keeps(node, partition) && !ring_.Owns(node, partition)});
@@ -121,7 +121,7 @@ bool HintDelivery::Answered(NodeId from, const ReplicateReply& reply, int64_t no
   Target& target = targets_[from];
   target.last_answer_us = now_us;
   if (const auto parts = DecodeStoreKey(delivery.hint.store_key)) {
-    peers_.LearnActor(from, PartitionOf(parts->slot), reply.actor);
+    peers_.status().LearnActor(from, PartitionOf(parts->slot), reply.actor);
   }
   if (reply.refusal == Refusal::kWrongActor && !std::exchange(delivery.sent_again, true) &&
       Send(from, delivery.hint, reply.id)) {
@@ -133,7 +133,7 @@ bool HintDelivery::Answered(NodeId from, const ReplicateReply& reply, int64_t no
   target.bytes -= over.bytes;
   FollowLink(target, over, now_us);
   if (reply.refusal == Refusal::kNone) {
-    store_.HintDelivered(over.hint);
+    store_.foreign().HintDelivered(over.hint);
   } else if (reply.refusal != Refusal::kWrongActor) {
     target.not_before_us = now_us + options_.retry_us;
   }

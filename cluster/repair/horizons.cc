@@ -40,7 +40,7 @@ Horizons::Horizons(Replica& store, const Ring& ring, Peers& peers, NodeId self)
     ByteReader key(cursor->key().substr(kHorizonPrefix.size()));
     const auto partition = static_cast<Partition>(key.Little<2>());
     if (!key.ok() || partition >= kPartitions) continue;
-    const ReceivedDots& received = store_.VnodeOf(partition).received;
+    const ReceivedDots& received = store_.vnodes().Of(partition).received;
     horizons_[partition] =
         DecodeHorizon(cursor->key(), cursor->value()).value_or(Horizon{received, received});
   }
@@ -95,7 +95,7 @@ void Horizons::TellAll(NodeId peer) {
 
 // A horizon that a failed commit has not kept only makes its hearer careful.
 void Horizons::Send(NodeId peer, const TellHorizons& message) {
-  if (!peers_.IsOfRelease03(peer)) peers_.SendAnyway(peer, message);
+  if (!peers_.status().IsOfRelease03(peer)) peers_.SendAnyway(peer, message);
 }
 
 // A complete replica that has all writes within the horizon keeps its own tombstones of them.
@@ -103,17 +103,17 @@ PartitionSet Horizons::On(NodeId from, const TellHorizons& message) {
   PartitionSet rebuilding;
   for (const auto& [partition, told] : message.partitions) {
     if (!ring_.Owns(self_, partition)) continue;
-    const ReceivedDots& received = store_.VnodeOf(partition).received;
+    const ReceivedDots& received = store_.vnodes().Of(partition).received;
     const bool is_behind = !received.Includes(told.of_any);
     if (!is_behind && store_.IsComplete(partition)) continue;
     const Horizon horizon{told.of_any,
                           ring_.Owns(from, partition) ? told.of_majority : ReceivedDots()};
     if (store_.IsComplete(partition) && !received.Includes(horizon.of_majority) &&
         !IsPlanted(Mutation::kReadsPastHorizon)) {
-      store_.Rebuild(partition);
+      store_.incarnations().Rebuild(partition);
       rebuilding.set(partition);
     } else if (is_behind && !store_.IsComplete(partition)) {
-      store_.NoteEarlierRecords(partition);
+      store_.records().NoteEarlierRecords(partition);
     }
     Join(partition, horizon);
   }

@@ -43,7 +43,7 @@ bool PartitionFetcher::FindJobs(int64_t now_us) {
     }
     if (!ring_.IsMoving(partition) && SourcesOf(partition).empty() &&
         ring_.FarHoldersOf(partition).empty()) {
-      store_.MarkComplete(partition);  // nobody else has anything
+      store_.vnodes().MarkComplete(partition);  // nobody else has anything
       changed = true;
       continue;
     }
@@ -57,12 +57,12 @@ bool PartitionFetcher::FindJobs(int64_t now_us) {
       job->second = Job();
       job->second.since_us = now_us;
       job->second.epoch = epoch;
-      job->second.actor = store_.ActorOf(partition);
+      job->second.actor = store_.vnodes().ActorOf(partition);
     }
     // Whom it waited for may be gone by now.
     if (!job->second.pass && !BeginsAgainAfterLoss(partition, job->second) &&
         HasEnough(partition, job->second)) {
-      store_.MarkRebuilt(partition);
+      store_.merger().MarkRebuilt(partition);
       jobs_.erase(job);
       changed = true;
       continue;
@@ -109,12 +109,12 @@ std::vector<NodeId> PartitionFetcher::FarSourcesOf(Partition partition, const Jo
 }
 
 size_t PartitionFetcher::LoadOf(NodeId source) const {
-  return peers_.IsFar(source) ? 1 : kFarPassesInStream;
+  return peers_.latency().IsFar(source) ? 1 : kFarPassesInStream;
 }
 
 // A replica that has lost records meanwhile may lack what the sources have brought or left out.
 bool PartitionFetcher::BeginsAgainAfterLoss(Partition partition, Job& job) {
-  const ActorId actor = store_.ActorOf(partition);
+  const ActorId actor = store_.vnodes().ActorOf(partition);
   if (std::exchange(job.actor, actor) == actor) return false;
   job.passed.clear();
   job.doubted.clear();
@@ -167,12 +167,12 @@ bool PartitionFetcher::FinishPasses() {
     const FetchPass pass = std::move(*job.pass);
     EndPass(partition, job);
     if (BeginsAgainAfterLoss(partition, job)) continue;
-    store_.JoinReceived(partition, pass.word->received);
+    store_.vnodes().JoinReceived(partition, pass.word->received);
     store_.promises().Promise(partition, pass.word->promised);
     (pass.word->rebuilding ? job.doubted : job.passed).insert(pass.source);
     changed = true;
     if (!HasEnough(partition, job)) continue;
-    store_.MarkRebuilt(partition);
+    store_.merger().MarkRebuilt(partition);
     completed.push_back(partition);
   }
   for (const Partition partition : completed) jobs_.erase(partition);
@@ -183,10 +183,10 @@ bool PartitionFetcher::FinishPasses() {
 // source has received came here in its own time, with what it did to the records, nothing is stale.
 // That does not hold behind a horizon, where evictions leave no dot.
 bool PartitionFetcher::MustCompare(Partition partition, const FetchPass& pass) {
-  if (pass.compared || !store_.HoldsEarlierRecords(partition)) return false;
+  if (pass.compared || !store_.records().HoldsEarlierRecords(partition)) return false;
   if (IsPlanted(Mutation::kKeepsRemoved)) return false;
   return horizons_.Has(partition) ||
-         !store_.VnodeOf(partition).received.Includes(pass.word->received);
+         !store_.vnodes().Of(partition).received.Includes(pass.word->received);
 }
 
 std::vector<PartitionFetcher::ToCompare> PartitionFetcher::ToCompareWith() {
@@ -220,7 +220,7 @@ void PartitionFetcher::AskNext(int64_t now_us) {
   for (const Partition partition : begun) {
     Job& job = jobs_.at(partition);
     if (job.pass->id == RequestId{}) continue;
-    const int64_t since_us = peers_.OwesAnswerSince(job.pass->source, job.pass->asked_us);
+    const int64_t since_us = peers_.health().OwesAnswerSince(job.pass->source, job.pass->asked_us);
     if (now_us - since_us < options_.timeout_us) {
       load += LoadOf(job.pass->source);
       Wake(since_us + options_.timeout_us);
@@ -262,7 +262,7 @@ size_t PartitionFetcher::BeginDue(Partition partition, Job& job, int64_t now_us)
 
 bool PartitionFetcher::Begin(Partition partition, Job& job, int64_t now_us) {
   if (job.pass) {
-    if (peers_.HasRoom(job.pass->source) && Ask(partition, *job.pass, now_us)) return true;
+    if (peers_.outbox().HasRoom(job.pass->source) && Ask(partition, *job.pass, now_us)) return true;
     Fail(partition, "the member " + Text(job.pass->source) + " cannot be reached", job, now_us);
     return false;
   }
@@ -275,14 +275,14 @@ bool PartitionFetcher::Begin(Partition partition, Job& job, int64_t now_us) {
     std::ranges::copy(FarSourcesOf(partition, job), std::back_inserter(sources));
   for (const NodeId source : sources) {
     if (job.passed.contains(source) || job.doubted.contains(source)) continue;
-    if (!peers_.HasRoom(source)) {
+    if (!peers_.outbox().HasRoom(source)) {
       away = source;
       continue;
     }
     job.pass.emplace();
     begun_.insert(partition);
     job.pass->source = source;
-    job.pass->known = store_.VnodeOf(partition).received;
+    job.pass->known = store_.vnodes().Of(partition).received;
     return Ask(partition, *job.pass, now_us);
   }
   if (away != kNoNode) {
@@ -319,7 +319,7 @@ void PartitionFetcher::Fail(Partition partition, std::string why, Job& job, int6
   asked_.erase(job.pass->id);
   job.pass->id = {};
   job.pass->after = job.pass->committed_after;
-  if (!peers_.HasRoom(job.pass->source)) EndPass(partition, job);
+  if (!peers_.outbox().HasRoom(job.pass->source)) EndPass(partition, job);
 }
 
 void PartitionFetcher::PeerDown(NodeId peer, int64_t now_us) {
@@ -363,7 +363,7 @@ void PartitionFetcher::On(NodeId from, const Fetched& message, Time now) {
   const Refusal refusal = Take(message, now);
   const bool may_be_old =
       message.word.rebuilding || horizons_.IsBehind(partition, message.word.received);
-  if (may_be_old && !message.items.empty()) store_.NoteEarlierRecords(partition);
+  if (may_be_old && !message.items.empty()) store_.records().NoteEarlierRecords(partition);
   if (refusal != Refusal::kNone) {
     return Fail(partition, "a record cannot be taken: " + std::string(Describe(refusal)), job,
                 now.monotonic_us);
@@ -379,8 +379,8 @@ Refusal PartitionFetcher::Take(const Fetched& message, Time now) {
   constexpr uint64_t kLeastCharged = 2048;
   uint64_t charged = 0;
   for (const auto& [ref, container] : message.items) {
-    const auto applied =
-        store_.MergeCopy(ref, container, DotsShownBy(container), now.unix_ms, Cause::kMove);
+    const auto applied = store_.merger().MergeCopy(ref, container, DotsShownBy(container),
+                                                   now.unix_ms, Cause::kMove);
     if (!applied) return applied.error();
     const uint64_t bytes = ref.key.size() + BytesOf(container);
     bytes_ += bytes;

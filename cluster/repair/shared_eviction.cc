@@ -36,7 +36,7 @@ uint64_t ColdnessIn(Replica& store, const Evictor::Doomed& doomed, Time now) {
 // Returns the dot, or nullopt if the record is damaged.
 std::optional<Dot> OweAsWrite(Replica& store, const KeyRef& ref, const Ring::Nodes& owners,
                               int64_t now_ms) {
-  RecordStore& records = store.pages().records();
+  RecordStore& records = store.records();
   StoredRecord record;
   EncodeStoreKey(ref, record.store_key);
   records.LoadToChange(record);
@@ -44,7 +44,7 @@ std::optional<Dot> OweAsWrite(Replica& store, const KeyRef& ref, const Ring::Nod
   const Dot dot = records.vnodes().Mint(record.partition());
   NoteDeletion(record.container, dot);
   records.Save(record, now_ms);
-  for (const NodeId owner : owners) store.AddHint(owner, ref, {&dot, 1}, now_ms);
+  for (const NodeId owner : owners) store.foreign().AddHint(owner, ref, {&dot, 1}, now_ms);
   return dot;
 }
 
@@ -162,7 +162,7 @@ bool SharedEviction::Ask(Time now) {
                                .partition = *partition,
                                .epoch = ring_.EpochOf(*partition),
                                .bytes = bytes};
-    if (!peers_.HasRoom(chooser) || !peers_.Send(chooser, request)) continue;
+    if (!peers_.outbox().HasRoom(chooser) || !peers_.Send(chooser, request)) continue;
     asked_[request.id] = {.bytes = bytes, .until_us = now.monotonic_us + options_.answer_within_us};
     ++totals_.requests;
   }
@@ -250,7 +250,7 @@ bool SharedEviction::WillCompare(NodeId owner, Partition partition) const {
 // The asker is told even if nothing goes, or if it owns nothing of the partition that was chosen.
 void SharedEviction::TellOwners(const Choice& choice, NodeId asker, RequestId id, int64_t now_us) {
   const auto tell = [&](NodeId owner) {
-    if (owner != self_ && !choice.doomed.empty() && peers_.HasRoom(owner))
+    if (owner != self_ && !choice.doomed.empty() && peers_.outbox().HasRoom(owner))
       Tell(owner, choice, owner == asker ? std::exchange(id, {}) : RequestId{}, now_us);
   };
   std::ranges::for_each(ring_.HoldersOf(choice.partition), tell);
@@ -264,7 +264,7 @@ void SharedEviction::Tell(NodeId owner, const Choice& choice, RequestId id, int6
                            .partition = partition,
                            .epoch = ring_.EpochOf(partition),
                            .items = ItemsOf(doomed)});
-  if (!doomed.empty() && peers_.Answers(owner))
+  if (!doomed.empty() && peers_.health().Answers(owner))
     unconfirmed_.Add(owner, {now_us, partition, doomed});
 }
 
@@ -297,8 +297,9 @@ size_t SharedEviction::LetOldKeysGo(Time now) {
   size_t gone = 0;
   for (size_t i = 0; i < options_.requests_a_step && need_.bytes > 0; ++i) {
     const auto partition = NextPartition();
-    if (partition && !store_.IsComplete(*partition) && store_.HoldsEarlierRecords(*partition) &&
-        horizons_.IsBehind(*partition, store_.VnodeOf(*partition).received))
+    if (partition && !store_.IsComplete(*partition) &&
+        store_.records().HoldsEarlierRecords(*partition) &&
+        horizons_.IsBehind(*partition, store_.vnodes().Of(*partition).received))
       gone += DecideAloneIn(*partition, now);
   }
   return gone;
@@ -319,7 +320,7 @@ void SharedEviction::On(NodeId from, const Evict& message, Time now) {
   if (message.id != RequestId{}) found_none_ = message.items.empty();
   // An owner that comes back may read from this node before its link to the chooser is up.
   for (const NodeId owner : ring_.HoldersOf(message.partition)) {
-    if (owner != from && peers_.Answers(owner) && !message.items.empty())
+    if (owner != from && peers_.health().Answers(owner) && !message.items.empty())
       unconfirmed_.Add(owner, {now.monotonic_us, message.partition, DoomedOf(message.items)});
   }
   const size_t gone = LetGo(message.partition, message.items, now);
@@ -402,7 +403,7 @@ void SharedEviction::NoteUse(const KeyRef& ref, Time now) {
   constexpr uint8_t kHotLevel = 8;
   const NodeId chooser = ChooserOf(partition);
   const auto chooses = [&](NodeId owner) {  // each region evicts for all
-    if (!peers_.IsFar(owner)) return owner == chooser;
+    if (!peers_.latency().IsFar(owner)) return owner == chooser;
     return std::ranges::any_of(ring_.regions(), [&](const Ring::Region& region) {
       return !region.holders[partition].empty() && region.holders[partition].front() == owner;
     });
@@ -423,7 +424,7 @@ void SharedEviction::NoteUse(const KeyRef& ref, Time now) {
 void SharedEviction::TellUses() {
   tell_us_ = INT64_MAX;
   for (auto& [node, keys] : std::exchange(uses_, {})) {
-    if (!peers_.HasRoom(node)) continue;
+    if (!peers_.outbox().HasRoom(node)) continue;
     totals_.uses_told += keys.size();
     peers_.Send(node, Used{.keys = std::move(keys)});
   }

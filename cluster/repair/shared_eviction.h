@@ -1,14 +1,14 @@
 // The owners of a partition make room together (docs/versions.md calls it R4). Each by itself would
 // evict other keys than the rest, and what one had let go another would bring back by read repair.
 //
-// Who decides is the partition's first healthy owner. One that needs room asks it; it chooses, by
-// how keys were used as far as it knows, and tells all owners, itself included, what goes:
+// The chooser is the partition's first healthy owner. An owner that needs room asks it. It chooses
+// by how keys were used as far as it knows, and tells all owners, itself included, what goes:
 //
 //   EvictRequest  partition, bytes        -> Evict  keys with the dots of their versions
 //   Evict         to the other owners
 //
-// Everybody drops exactly those versions, so whoever has a newer one keeps it, and whom they have
-// not reached yet takes them as gone when they come. A copy of what went brings nothing back: its
+// Each owner drops exactly those versions, so it keeps a newer one. A version that has not reached
+// it yet counts as gone when it comes. A copy of what went brings nothing back: its
 // dots were received (apply.h). The next link repeats what a link has lost
 // (unconfirmed_evictions.h). An owner that cannot be told gets a hint of the tombstone. The owners
 // tell the chooser of their reads, in batches.

@@ -32,7 +32,7 @@ void TombstoneCollector::RingChanged(const PartitionSet& changed) {
   if (changed.all()) {
     told_.clear();
     for (const Member& member : ring_.members()) {
-      if (peers_.IsLinked(member.node)) untold_.insert(member.node);
+      if (peers_.health().IsLinked(member.node)) untold_.insert(member.node);
     }
   }
   for (size_t i = 0; i < kPartitions; ++i) {
@@ -59,7 +59,7 @@ void TombstoneCollector::TakeAhead(Partition partition) {
   for (auto& [node, said] : ahead->second) {
     const bool counts = ring_.Owns(self_, partition) && ring_.Keeps(node, partition);
     if (said.epoch != epoch || !counts) continue;
-    bases_[partition].Heard(node, std::move(said.word), store_.VnodeOf(partition).received);
+    bases_[partition].Heard(node, std::move(said.word), store_.vnodes().Of(partition).received);
   }
   std::erase_if(ahead->second, [&](const auto& entry) { return entry.second.epoch <= epoch; });
   if (ahead->second.empty()) ahead_.erase(ahead);
@@ -99,15 +99,15 @@ void TombstoneCollector::TendHorizon(Partition partition) {
   if (!ring_.Owns(self_, partition)) return horizons_.Drop(partition);
   if (absences_.goes_on_without_any()) FloorOf(partition);
   if (!horizons_.Has(partition) || !store_.IsComplete(partition)) return;
-  horizons_.DropIfWithin(
-      partition, bases_[partition].FloorOf(OtherOwnersOf(partition), store_.VnodeOf(partition)));
+  horizons_.DropIfWithin(partition, bases_[partition].FloorOf(OtherOwnersOf(partition),
+                                                              store_.vnodes().Of(partition)));
 }
 
 // Of a partition that both own.
 void TombstoneCollector::Tell(Partition partition, NodeId node, Messages& messages) {
   const bool both = ring_.Owns(self_, partition) && ring_.Keeps(node, partition);
-  if (!both || !peers_.IsLinked(node)) return;
-  OwnerWord word = store_.WordOn(partition);
+  if (!both || !peers_.health().IsLinked(node)) return;
+  OwnerWord word = store_.incarnations().WordOn(partition);
   OwnerWord& told = told_[node][partition];
   if (told == word) return;
   told = word;
@@ -126,9 +126,9 @@ bool TombstoneCollector::Heard(NodeId from, const TellReceived& message) {
     }
     // Under the owners before, others may have had writes acknowledged that it has not received.
     if (epoch < own || !both_own) continue;
-    if (ring_.has_regions()) peers_.LearnActor(from, partition, told.actor);
-    changed = store_.RotateIfBehind(partition, told.received) || changed;
-    bases_[partition].Heard(from, told, store_.VnodeOf(partition).received);
+    if (ring_.has_regions()) peers_.status().LearnActor(from, partition, told.actor);
+    changed = store_.incarnations().RotateIfBehind(partition, told.received) || changed;
+    bases_[partition].Heard(from, told, store_.vnodes().Of(partition).received);
   }
   return changed;
 }
@@ -144,12 +144,12 @@ Floor TombstoneCollector::FloorOf(Partition partition) {
   if (!may_go_on && !bases_.contains(partition)) return {};
   std::vector<NodeId> others = OtherOwnersOf(partition);
   if (IsPlanted(Mutation::kForgetsBeforeRegions))
-    std::erase_if(others, [this](NodeId node) { return peers_.IsFar(node); });
+    std::erase_if(others, [this](NodeId node) { return peers_.latency().IsFar(node); });
   const auto is_left_out = [&](NodeId node) {
     return may_go_on && node != self_ && !absences_.IsAwaited(node, partition);
   };
   const bool leaves_out_any = std::erase_if(others, is_left_out) > 0;
-  Floor floor = bases_[partition].FloorOf(others, store_.VnodeOf(partition));
+  Floor floor = bases_[partition].FloorOf(others, store_.vnodes().Of(partition));
   if (!leaves_out_any) return floor;
   const auto holders = ring_.HoldersOf(partition);
   const auto left_out = static_cast<size_t>(std::ranges::count_if(holders, is_left_out));
@@ -167,12 +167,12 @@ bool TombstoneCollector::IsBehindHorizon(Partition partition, NodeId owner) cons
 
 // Returns whether it is worth going on soon.
 bool TombstoneCollector::WalkNext(Step& step) {
-  Tombstones& tombstones = store_.tombstones();
+  Tombstones& tombstones = store_.records().tombstones();
   const bool has_new = tombstones.notes() != notes_seen_;
   constexpr size_t kIdleShare = 3;
   const size_t most_noted = options_.walks_records / (has_new ? 1 : kIdleShare);
-  Replica::Walked noted;
-  Replica::Walked walked;
+  TombstoneSweeper::Walked noted;
+  TombstoneSweeper::Walked walked;
   for (Partition i = 0; i < options_.walks_partitions; ++i) {
     const size_t looked_at = noted.looked_at + walked.looked_at;
     if (looked_at >= options_.walks_records || noted.looked_at > most_noted) break;
@@ -182,11 +182,11 @@ bool TombstoneCollector::WalkNext(Step& step) {
       if (is_walking) tombstones.Distrust(partition);
     } else if (is_walking || tombstones.NeedsWalk(partition)) {
       if (!is_walking) tombstones.Take(partition);
-      walked += store_.Forget(partition, FloorOf(partition), options_.walks_records - looked_at,
-                              walked_after_);
+      walked += store_.sweeper().Forget(partition, FloorOf(partition),
+                                        options_.walks_records - looked_at, walked_after_);
       if (!walked_after_.empty()) break;
     } else if (tombstones.HasNoted(partition)) {
-      noted += store_.ForgetNoted(partition, FloorOf(partition));
+      noted += store_.sweeper().ForgetNoted(partition, FloorOf(partition));
     }
     walked_after_.clear();
     next_walked_ = static_cast<Partition>((next_walked_ + 1) % kPartitions);
@@ -213,14 +213,14 @@ bool TombstoneCollector::CompleteIfAllIsHere(Partition partition) {
   if (store_.IsComplete(partition) || ring_.IsMoving(partition)) return false;
   const auto heard = bases_.find(partition);
   // What the owners have told may be from before the writes that were lost here.
-  if (heard == bases_.end() || store_.pages().records().losses().HasAny(partition)) return false;
+  if (heard == bases_.end() || store_.records().losses().HasAny(partition)) return false;
   const std::vector<NodeId> others = OtherOwnersOf(partition);
-  const ReceivedDots& received = store_.VnodeOf(partition).received;
+  const ReceivedDots& received = store_.vnodes().Of(partition).received;
   if (!heard->second.IsAllHere(others, received) || horizons_.IsBehind(partition, received))
     return false;
   for (const NodeId node : others)
     store_.promises().Promise(partition, heard->second.LastOf(node)->promised);
-  store_.MarkComplete(partition);
+  store_.vnodes().MarkComplete(partition);
   ++completed_;
   return true;
 }

@@ -14,7 +14,7 @@ namespace cartwheel::cluster {
 void PartitionReader::Append(const StoreKeyParts& parts, Part& part) {
   const KeyRef ref{parts.database, parts.key};
   if (parts.page) container_ = pages_->WithRoot(ref, {*parts.page, container_});
-  RecordWriter(part.records).Append(ref, container_);
+  MessageWriter(part.records).Value(ref).Value(std::as_const(container_));
   ++part.count;
 }
 

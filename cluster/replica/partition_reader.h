@@ -21,7 +21,7 @@ class PartitionReader {
  public:
   explicit PartitionReader(PageStore& pages) : records_(&pages.records()), pages_(&pages) {}
 
-  // Records, each in its form in a message (message_codec.h). Damaged ones are left out.
+  // Records, each in its form in a message (Fetched::Item). Damaged ones are left out.
   struct Part {
     std::string records;
     size_t count = 0;

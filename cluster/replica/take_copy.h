@@ -21,7 +21,7 @@ struct IncomingCopy {
   Cause cause = Cause::kCopy;
 };
 
-// Returns kNeedsWhole if a delta does not fit, and otherwise refuses as Replica::MergeCopy does.
+// Returns kNeedsWhole if a delta does not fit, and otherwise refuses as CopyMerger::MergeCopy does.
 Refusal TakeCopy(Replica& store, const IncomingCopy& copy, int64_t now_ms);
 
 }  // namespace cartwheel::cluster

@@ -218,6 +218,14 @@ bool Vnodes::IsOfTurn(Partition partition, Dot dot) const {
   });
 }
 
+DotList Vnodes::ReceivedOf(Partition partition, const DotList& dots) {
+  DotList received;
+  for (const Dot dot : dots) {
+    if (HasReceived(partition, dot)) received.push_back(dot);
+  }
+  return received;
+}
+
 ReceivedDots Vnodes::ReceivedWithTurn(Partition partition) {
   ReceivedDots received = Of(partition).received;
   for (const Received& each : received_) {

@@ -25,6 +25,7 @@
 
 #include "cluster/base/slot.h"
 #include "cluster/record/context.h"
+#include "cluster/record/dot_list.h"
 #include "cluster/record/vnode.h"
 #include "storage/engine.h"
 
@@ -83,6 +84,14 @@ class Vnodes {
   // A write of another actor is in the batch. It counts as received once that is committed.
   void Receive(Partition partition, Dot dot);
   bool IsOfTurn(Partition partition, Dot dot) const;
+  // Whether a write has arrived here. A node that is no owner knows only its own writes.
+  bool HasReceived(Partition partition, Dot dot) { return Of(partition).received.Has(dot); }
+  // The same with the writes of this turn, which are not committed yet.
+  bool HasReceivedInTurn(Partition partition, Dot dot) {
+    return HasReceived(partition, dot) || IsOfTurn(partition, dot);
+  }
+  // Returns those of the dots for which HasReceived holds.
+  DotList ReceivedOf(Partition partition, const DotList& dots);
   // The writes that Receive has been told of since `receipts` returned that number are undone.
   uint64_t receipts() const { return receipts_; }
   void ForgetReceiptsSince(uint64_t receipts);

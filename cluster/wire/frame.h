@@ -1,7 +1,7 @@
 // The frames in which nodes send each other messages over a connection:
 //
 //   u32 bytes of the payload
-//   u8  type of the message (message_codec.h)
+//   u8  type of the message (message_kind.h)
 //   u32 checksum over both and the payload: the low half of XXH3-64
 //   ... payload
 //

@@ -1,10 +1,26 @@
-// The fields that messages are made of, as bytes: what message_codec.cc writes and reads them with.
+// The fields that messages are made of. A message lists its fields once, and that list runs with a
+// MessageWriter to make the bytes, or with a MessageReader to fill the struct.
+//
+// Both have these, and return themselves:
+//   U8, U16, U64, Varint   a number or an enum; fixed widths are little endian
+//   Bits                   one byte with a bit for each flag, the first flag lowest
+//   LastBits               the same at the end of a message, and left out if no flag is set
+//   Bytes                  varint length, the bytes
+//   List                   varint count, each element as a Value
+//   Numbers                ascending numbers of leaves: varint count, varint distances
+//   Value                  a field whose type says its format
+//   If                     a field that is there if a flag says so; otherwise it is read as empty
+//   Require, Set           the reader checks a condition, or sets a field; the writer does nothing
+// Continues tells whether the message goes on with its optional end.
 #pragma once
 
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <concepts>
 #include <cstdint>
+#include <functional>
+#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,150 +28,174 @@
 #include <vector>
 
 #include "cluster/base/byte_fields.h"
+#include "cluster/base/levels.h"
+#include "cluster/base/node_id.h"
+#include "cluster/base/refusal.h"
+#include "cluster/record/bases.h"
 #include "cluster/record/container_codec.h"
-#include "cluster/wire/frame.h"
-#include "cluster/wire/message.h"
+#include "cluster/record/delta.h"
+#include "cluster/record/merkle_tree.h"
+#include "cluster/record/own_writes.h"
 
 namespace cartwheel::cluster {
 
-enum class MessageType : uint8_t {
-  kHello = 1,
-  kReplicate = 2,
-  kReplicateReply = 3,
-  kRead = 4,
-  kReadReply = 5,
-  kForward = 6,
-  kForwardReply = 7,
-  kPing = 8,
-  kPong = 9,
-  kTellReceived = 10,
-  kListKeys = 11,
-  kKeyList = 12,
-  kPublished = 13,
-  kMemberNews = 14,
-  kRegisterTalk = 15,
-  kJoinTalk = 16,
-  kProof = 17,
-  kSwimTalk = 18,
-  kAskReceived = 19,
-  kReceivedReply = 20,
-  kFetch = 21,
-  kFetched = 22,
-  kAskWord = 23,
-  kAskTree = 24,
-  kTreeReply = 25,
-  kAskKeys = 26,
-  kKeysReply = 27,
-  kSwap = 28,
-  kSwapped = 29,
-  kAskRoots = 30,
-  kRootsReply = 31,
-  kEvictRequest = 32,
-  kEvict = 33,
-  kUsed = 34,
-  kSameRoots = 35,
-  kOtherRoots = 36,
-  kAskDigests = 37,
-  kDigests = 38,
-  kAskFormer = 39,
-  kFormerReply = 40,
-  kClocks = 50,
-  kTimedForward = 51,
-  kRebuildingReplicas = 45,
-  kTogether = 52,
-  kAskScript = 53,
-  kTellScript = 54,
-  kForgetScripts = 55,
-  kTellLibrary = 56,
-  kAwaitKey = 57,
-  kKeyReady = 58,
-  kAskNews = 59,
-  kTellNews = 60,
-  kAskPromise = 61,
-  kTellPromise = 62,
-  kStored = 63,
-  kTellUsers = 64,
-  kStarted = 65,
-  kStopping = 66,
-  kReleased = 67,
-  kTellAudience = 70,
-  kAudienceKnown = 71,
-  kMonitored = 72,
-  kSlowCall = 73,
-  kSpanningScript = 74,
-  kKeysChanged = 75,
-  kTellOption = 76,
-  kLongScript = 77,
-  kKillScript = 78,
-  kReportTalk = 79,
-  kTeamTalk = 80,
-  kStanding = 81,
-  kTellHorizons = 82,
-};
-// For people.
-std::string_view NameOf(MessageType type);
+// The writer sees a field as const, and the reader does not.
+template <typename T, typename Plain>
+concept FieldOf = std::same_as<std::remove_const_t<T>, Plain>;
 
-// What a replica tells of its record.
-enum class Told : uint8_t { kNothing = 0, kAsKnown = 1, kContainer = 2 };
+// The fields that are made of other fields. `Io` is the writer or the reader.
+template <typename Io>
+class CompoundFields {
+  friend Io;
 
-// A bit in the byte of a flag.
-inline constexpr uint8_t kTermFollows = 2;
-// Further bits of that byte in a Replicate.
-inline constexpr uint8_t kAfterFollows = 4;
-inline constexpr uint8_t kInPlace = 8;
-inline constexpr uint8_t kPassesOn = 16;
-// The bits of the byte behind the arguments of a Forward.
-inline constexpr uint8_t kUserFollows = 1;
-inline constexpr uint8_t kFollowsEarlier = 2;
-inline constexpr uint8_t kStampFollows = 4;
-inline constexpr uint8_t kNamedSeenFollow = 8;
-
-// In the N of a Forward: REGIONS and where to decide follow the other levels.
-inline constexpr uint8_t kLevelsOfRegionsFollow = 128;
-
-// Appends a payload, field by field.
-class MessageWriter : public FieldWriter<MessageWriter> {
  public:
-  explicit MessageWriter(std::string& out) : FieldWriter(out), begin_(BeginFrame(out)) {}
-
-  MessageWriter& Key(const KeyRef& ref) { return U8(ref.database).Bytes(ref.key); }
-  MessageWriter& Dots(const DotList& dots) {
-    Varint(dots.size());
-    for (const Dot dot : dots) Name(dot.actor).Varint(dot.number);
-    return *this;
+  template <typename T>
+    requires requires(Io& io, T& value) { T::Fields(io, value); }
+  Io& Value(T& value) {
+    T::Fields(io(), value);
+    return io();
   }
-  MessageWriter& Writes(const std::vector<WriteRange>& writes) {
-    Varint(writes.size());
-    for (const WriteRange& range : writes) {
-      Little<2>(range.partition).Name(range.actor).Varint(range.first);
-      Varint(range.last - range.first);
+  Io& Value(FieldOf<uint64_t> auto& number) { return io().U64(number); }
+  Io& Value(FieldOf<NodeId> auto& node) { return io().U64(node); }
+  Io& Value(FieldOf<std::string_view> auto& bytes) { return io().Bytes(bytes); }
+  Io& Value(FieldOf<Partition> auto& partition) {
+    return io().U16(partition).Require(partition < kPartitions);
+  }
+  Io& Value(FieldOf<Refusal> auto& refusal) {
+    return io().U8(refusal).Require(refusal <= kLastRefusal);
+  }
+  Io& Value(FieldOf<KeyRef> auto& ref) { return DatabaseNumber(ref.database).Bytes(ref.key); }
+  Io& Value(FieldOf<KeyDigest> auto& key) { return io().U64(key.id).U64(key.digest); }
+  Io& Value(FieldOf<Dot> auto& dot) {
+    io().U64(dot.actor).Varint(dot.number);
+    return io().Require(dot.actor != ActorId{} && dot.number > 0 && dot.number <= kMaxDotNumber);
+  }
+  Io& Value(FieldOf<WriteRange> auto& range) {
+    uint64_t more = range.last - range.first;
+    Value(range.partition).U64(range.actor).Varint(range.first).Varint(more);
+    io().Require(range.actor != ActorId{} && range.first > 0 && range.first <= kMaxDotNumber &&
+                 more <= kMaxDotNumber - range.first);
+    return io().Set(range.last, range.first + more);
+  }
+  Io& Value(FieldOf<OwnerWord> auto& word) {
+    bool has_term = word.promised != kNoTerm;
+    io().U64(word.actor).Varint(word.counter).Bits(word.rebuilding, has_term);
+    TermIf(has_term, word.promised).Value(word.received);
+    return io().Require(word.actor != ActorId{} && word.counter <= kMaxDotNumber);
+  }
+  Io& Value(FieldOf<Levels> auto& levels) {
+    constexpr uint8_t kRegionsFollow = 128;
+    const auto is_of_regions = [&] { return levels.regions != 1 || levels.decides_locally; };
+    uint8_t first = levels.n | (is_of_regions() ? kRegionsFollow : 0);
+    io().U8(first).Set(levels.n, first & ~kRegionsFollow);
+    io().U8(levels.r).U8(levels.w).U8(levels.pr).U8(levels.pw).U8(levels.dw);
+    if ((first & kRegionsFollow) != 0) {
+      io().U8(levels.regions).Bits(levels.decides_locally).Require(is_of_regions);
+    } else {
+      io().Set(levels.regions, 1).Set(levels.decides_locally, false);
     }
+    return io().Require([&] { return Validate(levels).has_value(); });
+  }
+
+  Io& DatabaseNumber(auto& database) { return io().U8(database).Require(database < kMaxDatabases); }
+  Io& TermNumber(auto& term) { return io().Varint(term).Require(term <= kMaxTerm); }
+  Io& TermIf(bool is_there, auto& term) {
+    return io().If(is_there, term, [&](auto& it) { TermNumber(it).Require(it != kNoTerm); });
+  }
+  // No clock shows more, and sums of larger times would overflow.
+  Io& Microseconds(auto& time_us) {
+    return io().U64(time_us).Require(static_cast<uint64_t>(time_us) < uint64_t{1} << 60);
+  }
+  // The size of a Merkle tree.
+  Io& Leaves(auto& leaves) {
+    io().Varint(leaves);
+    return io().Require(std::has_single_bit(leaves) && leaves >= kFewestLeaves &&
+                        leaves <= kMostLeaves);
+  }
+  // A List in which the key of each element is larger than the key before it.
+  template <typename Key = std::identity>
+  Io& Ascending(auto& list, Key key = {}) {
+    return io().List(list).Require([&] {
+      return std::ranges::adjacent_find(list, std::ranges::greater_equal(), key) == list.end();
+    });
+  }
+  Io& Writes(auto& writes) {
+    return Ascending(writes,
+                     [](const WriteRange& it) { return std::pair(it.partition, it.actor); });
+  }
+  // A Value at the end of a message, which is left out if there is none.
+  Io& Last(auto& optional) {
+    return io().If(io().Continues(optional.has_value()), optional,
+                   [&](auto& value) { io().Value(value); });
+  }
+  // The delta behind a container, which then has only what has changed (delta.h).
+  Io& LastDelta(auto& delta, bool is_in_place) {
+    return io().If(io().Continues(delta.has_value()), delta,
+                   [&](auto& it) { DeltaFields(it, is_in_place); });
+  }
+  Io& DeltaFields(auto& delta, bool is_in_place) {
+    io().U64(delta.digest).List(delta.dropped).Bytes(delta.patch);
+    if (!is_in_place) return io();
+    return io().List(delta.cuts).ListOf(delta.of_more_pages, [&](auto& page) {
+      io().U64(page.digest).List(page.dropped).List(page.cuts);
+    });
+  }
+  Io& List(auto& list, size_t most = SIZE_MAX) {
+    return io().ListOf(list, [&](auto& each) { io().Value(each); }, most);
+  }
+
+ private:
+  CompoundFields() = default;
+  Io& io() { return static_cast<Io&>(*this); }
+};
+
+// Records that have their form in a message already. The writer takes them in place of a List.
+struct EncodedRecords {
+  size_t count = 0;
+  std::string_view bytes;
+};
+
+// Appends fields to a string.
+class MessageWriter : public CompoundFields<MessageWriter> {
+ public:
+  explicit MessageWriter(std::string& out, uint8_t type = 0) : out_(out), type_(type) {}
+  using CompoundFields::List;
+  using CompoundFields::Value;
+
+  MessageWriter& U8(auto number) { return Little<1>(number); }
+  MessageWriter& U16(auto number) { return Little<2>(number); }
+  MessageWriter& U64(auto number) { return Little<8>(number); }
+  MessageWriter& Varint(auto number) {
+    ByteWriter(out_).Varint(static_cast<uint64_t>(number));
     return *this;
   }
-  MessageWriter& Partitions(const std::vector<Partition>& partitions) {
-    Varint(partitions.size());
-    for (const Partition partition : partitions) Little<2>(partition);
+  MessageWriter& Bits(std::same_as<bool> auto... flags) {
+    int bits = 0;
+    int place = 0;
+    ((bits |= int{flags} << place++), ...);
+    return U8(bits);
+  }
+  MessageWriter& LastBits(auto... flags) { return (flags || ...) ? Bits(flags...) : *this; }
+  MessageWriter& Bytes(std::string_view bytes) {
+    ByteWriter(out_).Bytes(bytes);
     return *this;
   }
-  // Ascending.
+  MessageWriter& ListOf(const auto& list, auto fields_of_each, size_t /*most*/ = SIZE_MAX) {
+    Varint(list.size());
+    for (const auto& each : list) fields_of_each(each);
+    return *this;
+  }
+  MessageWriter& List(const EncodedRecords& records) {
+    Varint(records.count);
+    out_.append(records.bytes);
+    return *this;
+  }
   MessageWriter& Numbers(const std::vector<uint32_t>& numbers) {
-    Varint(numbers.size());
     uint32_t before = 0;
-    for (const uint32_t number : numbers) Varint(number - std::exchange(before, number));
-    return *this;
+    return ListOf(numbers,
+                  [&](uint32_t number) { Varint(number - std::exchange(before, number)); });
   }
-  MessageWriter& Digests(const std::vector<uint64_t>& digests) {
-    Varint(digests.size());
-    for (const uint64_t digest : digests) U64(digest);
-    return *this;
-  }
-  MessageWriter& FlagAndTerm(bool flag, Term term) {
-    U8((flag ? 1 : 0) | (term == kNoTerm ? 0 : kTermFollows));
-    return term == kNoTerm ? *this : Varint(term);
-  }
-  MessageWriter& Known(const std::optional<ContainerDigest>& digest) {
-    return digest ? U64(digest->low).U64(digest->high) : *this;
-  }
+
   template <size_t kBytes>
   MessageWriter& Value(const std::array<uint8_t, kBytes>& bytes) {
     out_.append(bytes.begin(), bytes.end());
@@ -165,221 +205,137 @@ class MessageWriter : public FieldWriter<MessageWriter> {
     EncodeToMessage(container, out_);
     return *this;
   }
-  MessageWriter& Value(std::string_view encoded) {
-    out_.append(encoded);
-    return *this;
-  }
   MessageWriter& Value(const ReceivedDots& received) {
     received.EncodeTo(out_);
     return *this;
-  }
-  MessageWriter& Value(const OwnerWord& word) {
-    return Name(word.actor)
-        .Varint(word.counter)
-        .FlagAndTerm(word.rebuilding, word.promised)
-        .Value(word.received);
-  }
-  MessageWriter& Value(const PageCursor& cursor) {
-    return U64(cursor.run).Varint(cursor.since).Varint(cursor.began).Varint(cursor.next);
-  }
-  // These two end a message, and are left out if there are none.
-  MessageWriter& Value(const std::optional<PagesAsked>& asked) {
-    if (!asked) return *this;
-    return Dots(asked->bases)
-        .Digests(asked->places)
-        .Value(asked->cursor)
-        .U8(asked->at_once ? 1 : 0);
-  }
-  MessageWriter& Value(const std::optional<PagesTold>& told) {
-    return told ? Value(told->cursor).U8(told->is_all ? 1 : 0).Value(told->pages) : *this;
   }
   MessageWriter& Value(const Seen& seen) {
     if (!seen.empty()) return Value(ContainerOf(seen));
     out_ += kEmptyContainer;
     return *this;
   }
-  bool End(MessageType type) { return EndFrame(static_cast<uint8_t>(type), begin_, out_); }
+
+  template <typename T>
+  MessageWriter& If(bool is_there, const std::optional<T>& field, auto fields) {
+    if (is_there) fields(*field);
+    return *this;
+  }
+  MessageWriter& If(bool is_there, const auto& field, auto fields) {
+    if (is_there) fields(field);
+    return *this;
+  }
+  static bool Continues(bool has_more) { return has_more; }
+  MessageWriter& Require(const auto& /*condition*/) { return *this; }
+  MessageWriter& Set(const auto& /*field*/, const auto& /*value*/) { return *this; }
+  // For a message with a second type number. Returns whether it has that one.
+  bool HasType(uint8_t type, bool has_it) {
+    if (has_it) type_ = type;
+    return has_it;
+  }
+  void SkipRest() {}
+
+  uint8_t type() const { return type_; }
 
  private:
-  size_t begin_;
-};
-
-// Appends records as a Fetched has them.
-class RecordWriter : public FieldWriter<RecordWriter> {
- public:
-  explicit RecordWriter(std::string& out) : FieldWriter(out) {}
-
-  void Append(const KeyRef& ref, const Container& container) {
-    U8(ref.database).Bytes(ref.key);
-    EncodeToMessage(container, out_);
-  }
-};
-
-class MessageReader : public ByteReader {
- public:
-  explicit MessageReader(std::string_view payload) : ByteReader(payload) {}
-
-  Database TakeDatabase() {
-    const uint8_t database = U8();
-    Require(database < kMaxDatabases);
-    return database;
-  }
-  KeyRef Key() {
-    const Database database = TakeDatabase();
-    return {database, Bytes()};
-  }
-  // What a count claims is not believed: the list grows only with what is there.
-  DotList Dots() {
-    DotList dots;
-    for (uint64_t left = Varint(); left > 0 && ok(); --left) {
-      const auto actor = Name<ActorId>();
-      const Dot dot{actor, Varint()};
-      Require(dot.actor != ActorId{} && dot.number > 0 && dot.number <= kMaxDotNumber);
-      if (ok()) dots.push_back(dot);
-    }
-    return dots;
-  }
-  Partition TakePartition() {
-    const auto partition = static_cast<Partition>(Little<2>());
-    Require(partition < kPartitions);
-    return partition;
-  }
-  std::vector<WriteRange> Writes() {
-    std::vector<WriteRange> writes;
-    for (uint64_t left = Varint(); left > 0 && ok(); --left) {
-      WriteRange range{.partition = TakePartition(), .actor = Name<ActorId>()};
-      range.first = Varint();
-      const uint64_t more = Varint();
-      Require(range.actor != ActorId{} && range.first > 0 && range.first <= kMaxDotNumber &&
-              more <= kMaxDotNumber - range.first);
-      range.last = range.first + more;
-      Require(writes.empty() || std::pair(writes.back().partition, writes.back().actor) <
-                                    std::pair(range.partition, range.actor));
-      if (ok()) writes.push_back(range);
-    }
-    return writes;
-  }
-  // Ascending.
-  std::vector<Partition> Partitions() {
-    std::vector<Partition> partitions;
-    for (uint64_t left = Varint(); left > 0 && ok(); --left) {
-      const Partition partition = TakePartition();
-      Require(partitions.empty() || partitions.back() < partition);
-      if (ok()) partitions.push_back(partition);
-    }
-    return partitions;
-  }
-  // Of leaves or branches.
-  std::vector<uint32_t> Numbers() {
-    std::vector<uint32_t> numbers;
-    for (uint64_t left = Varint(); left > 0 && ok(); --left) {
-      const uint64_t before = numbers.empty() ? 0 : numbers.back();
-      const uint64_t number = before + Varint();
-      Require(number < kMostLeaves && (numbers.empty() || number > before));
-      if (ok()) numbers.push_back(static_cast<uint32_t>(number));
-    }
-    return numbers;
-  }
-  std::vector<uint64_t> Digests() {
-    std::vector<uint64_t> digests;
-    uint64_t left = Varint();
-    digests.reserve(std::min<uint64_t>(left, rest_.size() / sizeof(uint64_t)));
-    for (; left > 0 && ok(); --left) {
-      const uint64_t digest = U64();
-      if (ok()) digests.push_back(digest);
-    }
-    return digests;
-  }
-  uint32_t Leaves() {
-    const uint64_t leaves = Varint();
-    Require(std::has_single_bit(leaves) && leaves >= kFewestLeaves && leaves <= kMostLeaves);
-    return ok() ? static_cast<uint32_t>(leaves) : kFewestLeaves;
-  }
   template <size_t kBytes>
-  std::array<uint8_t, kBytes> Fixed() {
-    std::array<uint8_t, kBytes> bytes{};
-    std::ranges::copy(Take(kBytes), bytes.begin());
-    return bytes;
+  MessageWriter& Little(auto number) {
+    ByteWriter(out_).Little<kBytes>(static_cast<uint64_t>(number));
+    return *this;
   }
-  ReceivedDots Received() {
-    ReceivedDots received;
-    if (!ReceivedDots::TakeFrom(rest_, received)) Fail();
-    return received;
-  }
-  Term TakeTerm() {
-    const Term term = Varint();
-    Require(term <= kMaxTerm);
-    return term;
-  }
-  bool FlagAndTerm(Term& term) {
-    const uint8_t bits = U8();
-    term = bits < kTermFollows ? kNoTerm : TakeTerm();
-    Require(bits <= (kTermFollows | 1) && (bits < kTermFollows || term != kNoTerm));
-    return (bits & 1) != 0;
-  }
-  void Value(Container& container) {
-    if (!TakeFromMessage(rest_, container)) Fail();
-  }
-  Refusal TakeRefusal() {
-    const uint8_t refusal = U8();
-    Require(refusal <= static_cast<uint8_t>(kLastRefusal));
-    return ok() ? Refusal{refusal} : Refusal::kNone;
-  }
-  Container Value() {
-    Container container;
-    Value(container);
-    return container;
-  }
-  PageCursor Cursor() { return {U64(), Varint(), Varint(), Varint()}; }
-  std::vector<ItemPlace> Cuts() {
-    std::vector<ItemPlace> cuts;
-    for (uint64_t left = Varint(); left > 0 && ok(); --left) cuts.push_back(U64());
-    return cuts;
-  }
-  // These three end a message, if it has them.
-  std::optional<Delta> TakeDelta(bool is_in_place) {
-    if (empty()) return std::nullopt;
-    Delta delta{U64(), Dots(), Bytes()};
-    if (!is_in_place) return delta;
-    delta.cuts = Cuts();
-    for (uint64_t left = Varint(); left > 0 && ok(); --left)
-      delta.of_more_pages.push_back({.digest = U64(), .dropped = Dots(), .cuts = Cuts()});
-    return delta;
-  }
-  std::optional<PagesAsked> TakePagesAsked() {
-    if (empty()) return std::nullopt;
-    return PagesAsked{Dots(), Digests(), Cursor(), Flag()};
-  }
-  std::optional<PagesTold> TakePagesTold() {
-    if (empty()) return std::nullopt;
-    PagesTold told{Cursor(), Flag(), Value()};
-    Require(told.pages.paging && told.pages.context.empty());
-    return told;
-  }
-  Seen TakeSeen() {
-    if (rest_.starts_with(kEmptyContainer)) {
-      rest_.remove_prefix(kEmptyContainer.size());
-      return {};
-    }
-    auto seen = SeenIn(Value());
-    Require(seen.has_value());
-    return ok() ? *std::move(seen) : Seen{};
-  }
+
+  std::string& out_;
+  uint8_t type_;
 };
 
-// message_frames.cc
-Together TakeTogether(MessageReader& in);
+// Reads fields until the first fault, after which they mean nothing. It never trusts the bytes.
+// Views borrow from the bytes.
+class MessageReader : public CompoundFields<MessageReader>, private ByteReader {
+ public:
+  explicit MessageReader(std::string_view payload, uint8_t type = 0)
+      : ByteReader(payload), type_(type) {}
+  using ByteReader::empty;
+  using ByteReader::ok;
+  using CompoundFields::Value;
 
-// owner_talk.cc
-AskNews TakeAskNews(MessageReader& in);
-TellNews TakeTellNews(MessageReader& in);
-AskPromise TakeAskPromise(MessageReader& in);
-TellPromise TakeTellPromise(MessageReader& in);
-Standing TakeStanding(MessageReader& in);
-TellHorizons TakeTellHorizons(MessageReader& in);
-Stored TakeStored(MessageReader& in);
+  MessageReader& U8(auto& number) { return Set(number, ByteReader::U8()); }
+  MessageReader& U16(auto& number) { return Set(number, Little<2>()); }
+  MessageReader& U64(auto& number) { return Set(number, ByteReader::U64()); }
+  template <typename Number>
+  MessageReader& Varint(Number& number) {
+    const uint64_t read = ByteReader::Varint();
+    return Require(read <= std::numeric_limits<std::make_unsigned_t<Number>>::max())
+        .Set(number, read);
+  }
+  MessageReader& Bits(std::same_as<bool> auto&... flags) {
+    uint8_t bits = ByteReader::U8();
+    ((flags = (bits & 1) != 0, bits >>= 1), ...);
+    return Require(bits == 0);
+  }
+  MessageReader& LastBits(auto&... flags) {
+    if (!empty()) return Bits(flags...), Require((flags || ...));
+    ((flags = false), ...);
+    return *this;
+  }
+  MessageReader& Bytes(auto& bytes) { return Set(bytes, ByteReader::Bytes()); }
+  // The count is not believed: the list grows only with the elements that are there.
+  MessageReader& ListOf(auto& list, auto fields_of_each, size_t most = SIZE_MAX) {
+    constexpr uint64_t kMostReserved = 256;
+    list.clear();
+    uint64_t left = ByteReader::Varint();
+    Require(left <= most);
+    if (left > list.capacity()) list.reserve(std::min(left, kMostReserved));
+    for (; left > 0 && ok(); --left) fields_of_each(list.emplace_back());
+    return *this;
+  }
+  MessageReader& Numbers(std::vector<uint32_t>& numbers) {
+    uint64_t before = 0;
+    return ListOf(numbers, [&](uint32_t& number) {
+      const uint64_t read = before + ByteReader::Varint();
+      Require(read < kMostLeaves && (numbers.size() == 1 || read > before)).Set(number, read);
+      before = read;
+    });
+  }
 
-// hello.cc
-Hello TakeHello(MessageReader& in);
+  template <size_t kBytes>
+  MessageReader& Value(std::array<uint8_t, kBytes>& bytes) {
+    std::ranges::copy(Take(kBytes), bytes.begin());
+    return *this;
+  }
+  MessageReader& Value(Container& container) {
+    return Require(TakeFromMessage(rest_, container).has_value());
+  }
+  MessageReader& Value(ReceivedDots& received) {
+    return Require(ReceivedDots::TakeFrom(rest_, received));
+  }
+  MessageReader& Value(Seen& seen);
+
+  template <typename T>
+  MessageReader& If(bool is_there, std::optional<T>& field, auto fields) {
+    is_there ? void(fields(field.emplace())) : field.reset();
+    return *this;
+  }
+  template <typename T>
+  MessageReader& If(bool is_there, T& field, auto fields) {
+    is_there ? void(fields(field)) : void(field = T{});
+    return *this;
+  }
+  bool Continues(bool /*has_more*/) const { return !empty(); }
+  MessageReader& Require(bool holds) {
+    ByteReader::Require(holds);
+    return *this;
+  }
+  // For a condition that costs something, or that needs sound fields.
+  MessageReader& Require(std::predicate auto holds) { return Require(ok() && holds()); }
+  template <typename T>
+  MessageReader& Set(T& field, const auto& value) {
+    field = static_cast<T>(value);
+    return *this;
+  }
+  bool HasType(uint8_t type, bool /*has_it*/) const { return type == type_; }
+  void SkipRest() { Rest(); }
+
+ private:
+  uint8_t type_;
+};
 
 }  // namespace cartwheel::cluster

@@ -1,17 +1,5 @@
-// What the owners of a partition say to each other in order to read alone (lone_reads.h), to decide
-// (decision/), and to acknowledge many copies at once. Only release 0.3 asks for promises.
-//
-//   AskNews      59  u64 round, varint number, of each: u16 partition, varint epoch, u64 digest
-//   TellNews     60  u64 round, u8 passes over, varint number, of each: u16 partition, u8 differs,
-//                    [received]
-//   AskPromise   61  u16 partition, varint epoch, varint term
-//   TellPromise  62  u16 partition, varint term asked for, varint term promised, u8 refusal;
-//                    [received]
-//   Stored       63  u8 durable, varint number, of each: u64 id
-//   TeamTalk     80  u8 is last, bytes
-//   Standing     81  varint sequence; three times: varint number, of each: u64 node; varint
-//                    number, of each: u16 partition
-//   TellHorizons 82  varint number, of each: u16 partition, received of any, received of a majority
+// What the owners of a partition say to each other in order to read alone (read_leases.h), to
+// decide (decision/), and to acknowledge many copies at once. Only release 0.3 asks for promises.
 #pragma once
 
 #include <cstdint>
@@ -26,31 +14,45 @@
 #include "cluster/record/horizon.h"
 #include "cluster/record/received_dots.h"
 #include "cluster/record/term.h"
+#include "cluster/wire/message_kind.h"
 
 namespace cartwheel::cluster {
 
 // Has the receiver received other writes than the sender?
-struct AskNews {
+struct LeaseRequest {
   struct OfPartition {
     Partition partition = 0;
     uint64_t epoch = 0;
     uint64_t digest = 0;  // of the sender's received dots
 
+    static void Fields(auto& io, auto& m) { io.Value(m.partition).Varint(m.epoch).U64(m.digest); }
     bool operator==(const OfPartition&) const = default;
   };
 
   uint64_t round = 0;
   std::vector<OfPartition> partitions{};  // ascending
 
-  bool operator==(const AskNews&) const = default;
+  static void Fields(auto& io, auto& m) {
+    io.U64(m.round).Ascending(m.partitions, &OfPartition::partition);
+  }
+  bool operator==(const LeaseRequest&) const = default;
 };
+constexpr MessageKind<LeaseRequest> KindOf(MessageType<59>) {
+  return {"LeaseRequest"};
+}
 
 // Names only partitions in which the sender is complete, and at the epoch of the question.
-struct TellNews {
+struct LeaseReply {
   struct OfPartition {
     Partition partition = 0;
     std::optional<ReceivedDots> received{};  // unless they have the digest of the question
 
+    static void Fields(auto& io, auto& m) {
+      bool differs = m.received.has_value();
+      io.Value(m.partition).Bits(differs).If(differs, m.received, [&](auto& dots) {
+        io.Value(dots);
+      });
+    }
     bool operator==(const OfPartition&) const = default;
   };
 
@@ -58,8 +60,14 @@ struct TellNews {
   bool passes_over = false;               // the sender's writes do not wait for the receiver
   std::vector<OfPartition> partitions{};  // ascending
 
-  bool operator==(const TellNews&) const = default;
+  static void Fields(auto& io, auto& m) {
+    io.U64(m.round).Bits(m.passes_over).Ascending(m.partitions, &OfPartition::partition);
+  }
+  bool operator==(const LeaseReply&) const = default;
 };
+constexpr MessageKind<LeaseReply> KindOf(MessageType<60>) {
+  return {"LeaseReply"};
+}
 
 // With kNoTerm the sender only asks which term is promised, and that a decider resigns.
 struct AskPromise {
@@ -67,8 +75,14 @@ struct AskPromise {
   uint64_t epoch = 0;
   Term term = kNoTerm;
 
+  static void Fields(auto& io, auto& m) {
+    io.Value(m.partition).Varint(m.epoch).TermNumber(m.term);
+  }
   bool operator==(const AskPromise&) const = default;
 };
+constexpr MessageKind<AskPromise> KindOf(MessageType<61>) {
+  return {"AskPromise"};
+}
 
 struct TellPromise {
   Partition partition = 0;
@@ -77,24 +91,39 @@ struct TellPromise {
   Refusal refusal = Refusal::kNone;
   std::optional<ReceivedDots> received{};  // what the sender had when it made the promise
 
+  static void Fields(auto& io, auto& m) {
+    io.Value(m.partition).TermNumber(m.asked).TermNumber(m.promised).Value(m.refusal);
+    io.Last(m.received);
+  }
   bool operator==(const TellPromise&) const = default;
 };
+constexpr MessageKind<TellPromise> KindOf(MessageType<62>) {
+  return {"TellPromise"};
+}
 
 // Stands for one ReplicateReply without a refusal for each id.
 struct Stored {
   bool durable = false;
   std::vector<uint64_t> ids{};
 
+  static void Fields(auto& io, auto& m) { io.Bits(m.durable).List(m.ids); }
   bool operator==(const Stored&) const = default;
 };
+constexpr MessageKind<Stored> KindOf(MessageType<63>) {
+  return {"Stored"};
+}
 
 // A message about a team, or a part of it (decision/team_talk.h).
 struct TeamTalk {
   bool is_last = true;
   std::string_view bytes{};
 
+  static void Fields(auto& io, auto& m) { io.Bits(m.is_last).Bytes(m.bytes); }
   bool operator==(const TeamTalk&) const = default;
 };
+constexpr MessageKind<TeamTalk> KindOf(MessageType<80>) {
+  return {"TeamTalk"};
+}
 
 // What bears on the choice of coordinators (members/standings.h). Each list ascends.
 struct Standing {
@@ -104,8 +133,15 @@ struct Standing {
   std::vector<NodeId> missing_receiver{};  // they have told the sender that they miss the receiver
   std::vector<Partition> without_vote{};   // the sender has lost its part in the log of their teams
 
+  static void Fields(auto& io, auto& m) {
+    io.Varint(m.sequence).Ascending(m.unreached).Ascending(m.behind);
+    io.Ascending(m.missing_receiver).Ascending(m.without_vote);
+  }
   bool operator==(const Standing&) const = default;
 };
+constexpr MessageKind<Standing> KindOf(MessageType<81>) {
+  return {"Standing"};
+}
 
 // The sender keeps no hints and tombstones within these horizons (repair/horizons.h).
 struct TellHorizons {
@@ -113,22 +149,19 @@ struct TellHorizons {
     Partition partition = 0;
     Horizon horizon{};
 
+    static void Fields(auto& io, auto& m) {
+      io.Value(m.partition).Value(m.horizon.of_any).Value(m.horizon.of_majority);
+    }
     bool operator==(const OfPartition&) const = default;
   };
 
   std::vector<OfPartition> partitions{};  // ascending
 
+  static void Fields(auto& io, auto& m) { io.Ascending(m.partitions, &OfPartition::partition); }
   bool operator==(const TellHorizons&) const = default;
 };
-
-// As in message_codec.h.
-bool AppendFrame(const TellHorizons& message, std::string& out);
-bool AppendFrame(const TeamTalk& message, std::string& out);
-bool AppendFrame(const Standing& message, std::string& out);
-bool AppendFrame(const AskNews& message, std::string& out);
-bool AppendFrame(const TellNews& message, std::string& out);
-bool AppendFrame(const AskPromise& message, std::string& out);
-bool AppendFrame(const TellPromise& message, std::string& out);
-bool AppendFrame(const Stored& message, std::string& out);
+constexpr MessageKind<TellHorizons> KindOf(MessageType<82>) {
+  return {"TellHorizons"};
+}
 
 }  // namespace cartwheel::cluster

@@ -19,6 +19,9 @@ struct PageCursor {
   uint64_t began = 0;
   ItemPlace next = 0;
 
+  static void Fields(auto& io, auto& m) {
+    io.U64(m.run).Varint(m.since).Varint(m.began).Varint(m.next);
+  }
   bool operator==(const PageCursor&) const = default;
 };
 
@@ -28,6 +31,9 @@ struct PagesAsked {
   PageCursor cursor{};
   bool at_once = false;  // the coordinator is no owner, and cannot keep a part
 
+  static void Fields(auto& io, auto& m) {
+    io.List(m.bases).List(m.places).Value(m.cursor).Bits(m.at_once);
+  }
   bool operator==(const PagesAsked&) const = default;
 };
 
@@ -36,6 +42,10 @@ struct PagesTold {
   bool is_all = false;
   Container pages{};  // a root that only brings them
 
+  static void Fields(auto& io, auto& m) {
+    io.Value(m.cursor).Bits(m.is_all).Value(m.pages);
+    io.Require(m.pages.paging && m.pages.context.empty());
+  }
   bool operator==(const PagesTold&) const = default;
 };
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/base/rendezvous.h"
+#include "resp/reply_values.h"
 #include "server/calls/local_walk.h"
 #include "server/calls/repeated_keys.h"
 #include "server/execute/block.h"
@@ -72,15 +73,9 @@ void TakeStates(Transaction& transaction, Reply& reply) {
     transaction.watched_key_changed = true;
     return;
   }
-  constexpr std::string_view kHead = "$32\r\n";
-  constexpr size_t kDigits = 32;
-  std::string_view states = reply.bytes;
+  resp::ReplyValues states(reply.bytes);
   for (WatchedKey& key : transaction.watched) {
-    if (!key.state.empty()) continue;
-    const size_t at = states.find(kHead);
-    if (at == std::string_view::npos) break;
-    key.state = states.substr(at + kHead.size(), kDigits);
-    states.remove_prefix(std::min(at + kHead.size() + kDigits, states.size()));
+    if (key.state.empty()) key.state = states.TakeText();
   }
   reply = OkReply();
 }

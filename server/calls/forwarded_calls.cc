@@ -60,7 +60,7 @@ void ForwardedCalls::Answer(CallResult& result) {
     const auto ranges = writes.Ranges();
     result.writes.assign(ranges.begin(), ranges.end());
   }
-  if (result.seen != nullptr && node_.peers().IsOfRelease03(peer.gateway))
+  if (result.seen != nullptr && node_.peers().status().IsOfRelease03(peer.gateway))
     result.seen->named.clear();
   const cluster::ForwardReply& message =
       MessageOf(peer.sequence, reply, result.writes, result.seen.get());

@@ -44,9 +44,10 @@ void Forwarder::Forward(cluster::NodeId to, const Origin& origin, const Command&
   // A write may leave when half of its window is over, and this node's idea of the coordinator's
   // clock is late by half a round trip.
   const auto way_us = static_cast<int64_t>(tracked.call.args.bytes() / kForwardedBytesPerUs) +
-                      2 * node_.peers().RoundTripTo(to);
+                      2 * node_.peers().latency().RoundTripTo(to);
   tracked.patient_until_us = now_us + patience_us() + way_us;
-  if (options.levels.regions > 1) tracked.patient_until_us += 2 * node_.peers().LongestRoundTrip();
+  if (options.levels.regions > 1)
+    tracked.patient_until_us += 2 * node_.peers().latency().LongestRoundTrip();
   if (command.HasFlag(kReadOnly)) {
     tracked.needs_us = cluster_.deadline_us + way_us;
     const Window window = OpenWindow(to, tracked.needs_us, now_us);
@@ -55,7 +56,7 @@ void Forwarder::Forward(cluster::NodeId to, const Origin& origin, const Command&
   // An operator who raises either option makes the node wait longer for a silent coordinator.
   tracked.needs_us = std::max(cluster_.rpc_timeout_us, cluster_.deadline_us / 4) + way_us;
   if (options.stamp != cluster::Hlc{})
-    store_.awaited_versions().Await(tracked.call.ref(), options.stamp);
+    store_.merger().awaited_versions().Await(tracked.call.ref(), options.stamp);
   JoinLine(std::move(tracked), now_us);
 }
 
@@ -137,7 +138,7 @@ bool Forwarder::Transmit(uint64_t sequence, const Call& call, const Window& wind
   message_.stamp = options.stamp;
   TellSession(call);
   if (!node_.peers().SendAnyway(call.to, message_)) return false;
-  node_.peers().NoteQuestion(call.to);
+  node_.peers().outbox().NoteQuestion(call.to);
   return true;
 }
 
@@ -151,7 +152,7 @@ void Forwarder::TellSession(const Call& call) {
       message_.session.Learn(ref, *seen, call.has_one_key);
   };
   if (call.has_one_key) return tell(call.ref());
-  if (node_.peers().IsOfRelease03(call.to)) return;
+  if (node_.peers().status().IsOfRelease03(call.to)) return;
   KeyIndexesOf(*call.command, message_.arguments, key_indexes_);
   for (const size_t index : key_indexes_) tell({call.options.database, message_.arguments[index]});
 }
@@ -194,7 +195,7 @@ std::optional<Origin> Forwarder::OnReply(cluster::NodeId from, const cluster::Fo
       for (const cluster::WriteRange& range : message.writes) call.options.writes->Note(range);
     }
     if (call.options.stamp != cluster::Hlc{})
-      store_.awaited_versions().Forget(call.ref(), call.options.stamp);
+      store_.merger().awaited_versions().Forget(call.ref(), call.options.stamp);
     origin = call.origin;
     sent_.erase(found);
   }
@@ -232,7 +233,7 @@ void Forwarder::LeaveLine(uint64_t id, int64_t now_us) {
     const cluster::NodeId to = write.call.to;
     // A pop for a client that is gone would take an item that nobody gets.
     const bool is_in_vain = !line.key && write.call.command->HasFlag(kBlocking);
-    if (is_in_vain || !node_.peers().IsLinked(to) || IsSilent(to, now_us)) {
+    if (is_in_vain || !node_.peers().health().IsLinked(to) || IsSilent(to, now_us)) {
       lost_.push_back({std::move(write.call), UnsentReply()});
       continue;
     }
@@ -368,16 +369,17 @@ void Forwarder::AskForSignsOfLife(const Call& call, int64_t now_us) {
   AskForSignOfLife(call.to, now_us);
   for (const cluster::NodeId owner :
        node_.ring().OwnersOf(cluster::PartitionOfKey(call.ref().key))) {
-    if (owner != call.to && node_.peers().Answers(owner)) AskForSignOfLife(owner, now_us);
+    if (owner != call.to && node_.peers().health().Answers(owner)) AskForSignOfLife(owner, now_us);
   }
 }
 
 // A node that says nothing for another half of an rpc timeout is passed over from then on.
 void Forwarder::AskForSignOfLife(cluster::NodeId peer, int64_t now_us) {
-  if (IsSilent(peer, now_us)) return node_.peers().Missed(peer);
+  if (IsSilent(peer, now_us)) return node_.peers().health().Missed(peer);
   Probe& probe = probes_[peer];
   if (now_us < probe.answer_by_us) return;
-  const int64_t patience_us = cluster_.rpc_timeout_us / 2 + 2 * node_.peers().RoundTripTo(peer);
+  const int64_t patience_us =
+      cluster_.rpc_timeout_us / 2 + 2 * node_.peers().latency().RoundTripTo(peer);
   probe = {.asked_us = now_us, .answer_by_us = now_us + patience_us};
   node_.peers().Nudge(peer, now_us);
 }
@@ -385,12 +387,12 @@ void Forwarder::AskForSignOfLife(cluster::NodeId peer, int64_t now_us) {
 bool Forwarder::IsSilent(cluster::NodeId peer, int64_t now_us) const {
   const auto probe = probes_.find(peer);
   return probe != probes_.end() && now_us >= probe->second.answer_by_us &&
-         node_.peers().HeardAt(peer) < probe->second.asked_us;
+         node_.peers().health().HeardAt(peer) < probe->second.asked_us;
 }
 
 // A coordinator has a reply by its deadline, and the reply needs time for its way back.
 int64_t Forwarder::PatientUntil(const Tracked& tracked) const {
-  const auto worked_at_us = node_.peers().WorkedAt(tracked.call.to);
+  const auto worked_at_us = node_.peers().health().WorkedAt(tracked.call.to);
   if (!worked_at_us) return tracked.patient_until_us;
   return std::max(tracked.patient_until_us, std::min(*worked_at_us + patience_us(),
                                                      tracked.began_us + cluster::kLongestWorkUs));

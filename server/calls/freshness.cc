@@ -10,7 +10,7 @@ namespace cartwheel::server {
 bool Freshness::MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs,
                                const CallOptions& options, cluster::Time now) {
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  return node_.lone_reads().Allows(partition, options.levels, now.monotonic_us) &&
+  return node_.leases().Allows(partition, options.levels, now.monotonic_us) &&
          !options.session->IsAsking(partition) &&
          (!store_.open_keys().Has(ref) || IsPlanted(Mutation::kShowsOpenKeys)) &&
          (!store_.pages().has_any() || store_.page_work().Prepare(ref, needs)) &&
@@ -27,7 +27,7 @@ bool Freshness::CountsLocally(const CoordinatedCall& call) {
 bool Freshness::IsCurrent(const CoordinatedCall& call, cluster::Partition partition) {
   const cluster::Levels& levels = call.options.levels;
   if (!call.decision && (levels.r == 1 || store_.is_alone()))
-    return node_.lone_reads().Allows(partition, levels, 0);
+    return node_.leases().Allows(partition, levels, 0);
   return node_.teams().IsCurrent(partition, levels);
 }
 
@@ -63,11 +63,11 @@ bool Freshness::MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef&
 bool Freshness::HasReceived(const cluster::Seen* seen, cluster::Partition partition) {
   if (seen == nullptr) return true;
   const cluster::Dot in_pages = seen->in_pages.value_or(cluster::Dot{});
-  return (in_pages == cluster::Dot{} || store_.HasReceived(partition, in_pages)) &&
-         std::ranges::all_of(seen->context.intervals(),
-                             [&](const cluster::Context::Interval& each) {
-                               return store_.HasReceived(partition, {each.actor, each.last});
-                             });
+  return (in_pages == cluster::Dot{} || store_.vnodes().HasReceived(partition, in_pages)) &&
+         std::ranges::all_of(
+             seen->context.intervals(), [&](const cluster::Context::Interval& each) {
+               return store_.vnodes().HasReceived(partition, {each.actor, each.last});
+             });
 }
 
 // A record that seems to be missing may stand under a damaged store key, until building the

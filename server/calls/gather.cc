@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "resp/reply_values.h"
 #include "server/peers/cluster_errors.h"
 
 namespace cartwheel::server {
@@ -34,13 +35,12 @@ Reply GatherReplies(const Command& command, std::span<const Reply> replies,
     for (const Reply& reply : replies) sum += reply.summary.integer;
     return IntegerReply(sum);
   }
-  constexpr std::string_view kArrayOfOne = "*1\r\n";
-  const size_t left_out = command.gather == Gather::kElements ? kArrayOfOne.size() : 0;
+  const bool are_arrays = command.gather == Gather::kElements;
   Reply whole;
   resp::ReplyWriter writer(whole.bytes, protocol);
   writer.Array(replies.size());
   for (const Reply& reply : replies)
-    writer.Raw(std::string_view(reply.bytes).substr(std::min(left_out, reply.bytes.size())));
+    writer.Raw(are_arrays ? resp::ReplyValues(reply.bytes).TakeEncoded() : reply.bytes);
   return whole;
 }
 

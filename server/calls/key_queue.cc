@@ -90,7 +90,7 @@ bool KeyQueue::IsBehindCatchUp(CoordinatedCall& call, cluster::Time now) {
   const cluster::KeyRef& ref = call.request.keys[0];
   const cluster::LargeCollection* const large = store_.pages().Find(ref);
   if (large == nullptr || large->directory.pages() <= kManySlices * store_.pages().slice() ||
-      node_.lone_reads().Allows(large->partition(), call.options.levels, now.monotonic_us))
+      node_.leases().Allows(large->partition(), call.options.levels, now.monotonic_us))
     return false;
   const auto catches_up = [&](CallId id) {
     const CoordinatedCall& earlier = calls_.at(id);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/record/store_key.h"
+#include "resp/reply_values.h"
 #include "server/ops/collections.h"
 #include "server/peers/cluster_errors.h"
 
@@ -82,11 +83,11 @@ KeyspaceWalk::Step KeyspaceWalk::Answered(std::span<const Reply> replies) {
   const auto failed = std::ranges::find_if(replies, &ReplySummary::is_error, &Reply::summary);
   if (failed != replies.end()) return Failed(*failed);
   if (request_.Flushes()) return NextPage();
-  const std::string wanted_type = "+" + request_.type + "\r\n";
   auto reply = replies.begin();
   for (auto& [key, agreed] : page_) {
     if (agreed) continue;
-    agreed = request_.type.empty() ? reply->summary.integer == 1 : reply->bytes == wanted_type;
+    agreed = request_.type.empty() ? reply->summary.integer == 1
+                                   : resp::ReplyValues(reply->bytes).TakeText() == request_.type;
     ++reply;
   }
   std::erase_if(page_, [](const auto& key) { return !key.agreed; });

@@ -29,7 +29,7 @@ void LongReplySender::OnTime(cluster::Peers& peers, int64_t now_us) {
   next_us_ = now_us + kEveryUs;
   std::set<cluster::NodeId> served;
   replies_.remove_if([&](Reply& reply) {
-    if (reply.uncommitted || peers.Backlog(reply.to) >= kLongReplyPart / 2 ||
+    if (reply.uncommitted || peers.outbox().Backlog(reply.to) >= kLongReplyPart / 2 ||
         !served.insert(reply.to).second)
       return false;
     const std::string_view part = std::string_view(reply.bytes).substr(reply.sent, kLongReplyPart);

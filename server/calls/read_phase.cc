@@ -50,7 +50,7 @@ bool ReadPhase::ReadLocally(const Command& command, Args args, const CallOptions
   }
   if (!executor_.Parse(command, args, options.database, local_request_)) return false;
   const auto learn = [this, &options](const cluster::KeyRef& ref, const cluster::Container& read) {
-    if (!node_.lone_reads().IsEverywhere(cluster::PartitionOfKey(ref.key), read.context))
+    if (!node_.leases().IsEverywhere(cluster::PartitionOfKey(ref.key), read.context))
       options.session->Learn(ref, cluster::SeenOf(read));
   };
   const RunOptions::OnLoad on_load = learn;
@@ -89,7 +89,7 @@ bool ReadPhase::ReadsAlone(const CoordinatedCall& call, cluster::Time now) {
   bool is_asking = false;
   for (size_t key = 0; key < keys; ++key) {
     const cluster::Partition partition = call.PartitionOf(key);
-    has_leases &= node_.lone_reads().Allows(partition, call.options.levels, now.monotonic_us);
+    has_leases &= node_.leases().Allows(partition, call.options.levels, now.monotonic_us);
     is_asking |= session != nullptr && session->IsAsking(partition);
   }
   if (has_leases && !is_asking) {
@@ -141,7 +141,7 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
   cluster::Levels levels = call.options.levels;
   if (ReadsAlone(call, now)) levels.r = 1;
   // Each replica answers for all keys from one state of its own.
-  const cluster::Peers::Whole whole(node_.peers());
+  const cluster::Outbox::Whole whole(node_.peers().outbox());
   for (const size_t i : wanted) {
     const cluster::Seen* const seen = call.SeenOf(i);
     const cluster::Context* session = seen == nullptr ? nullptr : &seen->context;
@@ -334,7 +334,8 @@ void ReadPhase::Borrow(const cluster::KeyRef& ref, const cluster::Container& mer
   const bool is_left_over =
       node_.repair().cleanup().IsReleasing(cluster::PartitionOfKey(ref.key)) &&
       store_.RecordBytes(ref) > 0;
-  if (!is_left_over && (merged.paging || !IsPlanted(Mutation::kKeepsBorrowed))) store_.Borrow(ref);
+  if (!is_left_over && (merged.paging || !IsPlanted(Mutation::kKeepsBorrowed)))
+    store_.foreign().Borrow(ref);
 }
 
 // What a node that is no owner has may be deleted without any dot that it lacks (R14).
@@ -367,7 +368,7 @@ std::optional<CallStage> ReadPhase::TakeIntoReplica(CoordinatedCall& call, clust
     if (!NeedsMerge(call, i)) continue;
     executor_.NoteChange();
     node_.NoteUncommitted();
-    const auto applied = store_.MergeCopy(
+    const auto applied = store_.merger().MergeCopy(
         call.request.keys[i], merged, cluster::DotsOfVersions(merged), now.unix_ms,
         store_.Owns(call.request.keys[i]) ? cluster::Cause::kRepair : cluster::Cause::kMove);
     if (!applied) {

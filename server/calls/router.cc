@@ -49,7 +49,7 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
   };
   if (std::ranges::all_of(keys.subspan(1), goes_with_first)) {
     // Release 0.3 cannot be told what the connection has seen of several keys.
-    const bool stays = !writes && keys.size() > 1 && node_.peers().IsOfRelease03(first);
+    const bool stays = !writes && keys.size() > 1 && node_.peers().status().IsOfRelease03(first);
     return {Route::Kind::kAtNode, stays ? cluster_.self : first, keeps_order};
   }
   if (command.gather != Gather::kNever) return {Route::Kind::kByKey};
@@ -95,7 +95,8 @@ bool Router::BeginAt(cluster::NodeId coordinator, const Origin& origin, const Co
 // A decision that has written nothing may be refused still, and then runs again.
 bool Router::BeginDecision(const Origin& client, const Command& command, Args args,
                            const CallOptions& options, cluster::Time now) {
-  const int64_t way_us = node_.ring().has_regions() ? node_.peers().LongestRoundTrip() : 0;
+  const int64_t way_us =
+      node_.ring().has_regions() ? node_.peers().latency().LongestRoundTrip() : 0;
   const uint64_t decision = attempts_.Add(client, command, args, options,
                                           now.monotonic_us + cluster_.deadline_us + way_us);
   return Attempt(decision, command, args, options, now) != Coordinator::Begun::kHasWritten;
@@ -184,7 +185,8 @@ void Router::TakeLost(cluster::Time now) {
       if (reply->summary.status == Status::kUncertain) {
         call.options.lost_at = call.to;
       } else {  // it has never left
-        store_.awaited_versions().Forget(call.ref(), std::exchange(call.options.stamp, {}));
+        store_.merger().awaited_versions().Forget(call.ref(),
+                                                  std::exchange(call.options.stamp, {}));
       }
       call.options.follows = true;
       Send(cluster_.self, call.origin, *call.command, args, call.options, now, &nothing);

@@ -18,7 +18,7 @@ bool MayHaveBeenReplaced(const cluster::KeyRef& ref, cluster::NodeId coordinator
   if (!record || (*record)->IsDecided()) return true;
   const cluster::OwnerWord* const word =
       node.repair().collector().LastWordOf(partition, coordinator);
-  const cluster::ReceivedDots received = store.ReceivedWithTurn(partition);
+  const cluster::ReceivedDots received = store.vnodes().ReceivedWithTurn(partition);
   return std::ranges::any_of((*record)->context.intervals(), [&](const auto& each) {
     return (word == nullptr || each.actor == word->actor) &&
            !received.HasAll(each.actor, each.first, each.last);
@@ -31,7 +31,7 @@ bool MayHaveSecondAttempt(const Command& command, Args args, cluster::Database d
                           cluster::NodeId coordinator, const cluster::Node& node,
                           const cluster::Replica& store) {
   if (!command.HasTrait(kOverwrites) || OrderingOf(command, args) != Ordering::kLikeKey ||
-      node.peers().IsOfRelease03(coordinator) || node.peers().IsFar(coordinator))
+      node.peers().status().IsOfRelease03(coordinator) || node.peers().latency().IsFar(coordinator))
     return false;
   const size_t end = command.keys.last == 1 ? 2 : args.size();
   for (size_t key = 1; key < end; key += 2) {
@@ -53,12 +53,12 @@ CallStage JudgeSecondAttempt(CoordinatedCall& call, cluster::Node& node, cluster
 bool HasFirstAttemptCome(const CoordinatedCall& call, cluster::Replica& store) {
   if (!IsSecondAttempt(call)) return false;
   const cluster::KeyRef& ref = call.request.keys[0];
-  const auto dot = store.awaited_versions().DotOf(ref, call.options.stamp);
+  const auto dot = store.merger().awaited_versions().DotOf(ref, call.options.stamp);
   if (!dot) return false;
   cluster::Loaded loaded;
   const auto record = store.LoadContainer(ref, loaded);
   return (record && (*record)->context.Covers(*dot)) ||
-         store.HasReceivedInTurn(call.PartitionOf(0), *dot);
+         store.vnodes().HasReceivedInTurn(call.PartitionOf(0), *dot);
 }
 
 void PassOnFirstAttempt(const CoordinatedCall& call, const cluster::KeyRef& ref,
@@ -86,7 +86,7 @@ std::optional<cluster::Seen> SeenWithFirstAttempt(const CoordinatedCall& call,
 
 void EndSecondAttempt(CoordinatedCall& call, cluster::Replica& store) {
   const std::vector<std::string_view>& args = call.args;
-  store.awaited_versions().Forget({call.options.database, args[1]}, call.options.stamp);
+  store.merger().awaited_versions().Forget({call.options.database, args[1]}, call.options.stamp);
   const bool is_ill_formed = call.request.keys.empty();
   if (call.stage == CallStage::kHasReply && call.result.reply.summary.is_error() && !is_ill_formed)
     call.result.reply = ErrorReply(kWriteOfLostCoordinator);

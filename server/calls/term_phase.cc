@@ -66,15 +66,15 @@ CallStage TermPhase::AskForTerm(CoordinatedCall& call, cluster::Time now) {
   if (!ReachesMajority(call) || (is_plain && node_.is_full()))
     return GoOnUndecided(call, kNoMajority);
   // A coordinator of release 0.3 cannot end its open decisions before it gives way.
-  if (node_.peers().has_release_03() &&
-      node_.peers().IsOfRelease03(node_.routing().CoordinatorOf(call.request.keys[0])))
+  if (node_.peers().status().has_release_03() &&
+      node_.peers().status().IsOfRelease03(node_.routing().CoordinatorOf(call.request.keys[0])))
     return GoOnUndecided(call, kNoDecider);
   // The gateway knows other owners than this node does.
   const auto is_of_team = [&](size_t key) {
     return node_.ring().teams().AreOfOne(call.PartitionOf(key), first);
   };
   const bool spans_teams =
-      IsBlock(*call.command) && call.command != &kTransactionBlock &&
+      IsBlock(*call.command) && !call.command->HasTrait(kCarriesTransaction) &&
       !std::ranges::all_of(std::views::iota(size_t{1}, call.request.keys.size()), is_of_team);
   if (!is_plain && (!store_.Owns(first) || spans_teams)) return call.Fail(ErrorReply(kNoDecider));
   decision.term = node_.teams().Enter(wanted, call.id, decision.until_us, now);

@@ -137,7 +137,7 @@ void ClusterInfo(CommandContext& context, const Member& member) {
   const size_t lost = static_cast<size_t>(
       std::ranges::count_if(map.nodes, [](const Node& node) { return !node.healthy; }));
   const MembershipDriver* const members = member.driver();
-  const uint64_t epoch = members == nullptr ? 1 : members->membership().epoch();
+  const uint64_t epoch = members == nullptr ? 1 : members->membership().agreed().epoch();
   const bool formed = member.is_formed() && !member.keeps_out();
   const cluster::CopiesCount copies = member.node().CountCopies(member.default_levels());
   const size_t assigned = formed ? cluster::kSlotCount : 0;
@@ -154,10 +154,11 @@ void ClusterInfo(CommandContext& context, const Member& member) {
   text += fmt::format(
       "cluster_id:{:016x}\r\ncluster_min_copies:{}\r\ncluster_partitions_without_owner:{}\r\n",
       member.options().cluster_id, copies.least, copies.without_owner);
-  const auto other = members == nullptr ? std::nullopt : members->membership().FindOtherCluster();
+  const auto other =
+      members == nullptr ? std::nullopt : members->membership().joiner().FindOtherCluster();
   if (other) {
-    text +=
-        fmt::format("cluster_second_cluster:{}\r\n", members->membership().HowToBecomeOne(*other));
+    text += fmt::format("cluster_second_cluster:{}\r\n",
+                        members->membership().joiner().HowToBecomeOne(*other));
   }
   context.reply.Verbatim(text, "txt");
 }
@@ -227,7 +228,7 @@ void ClusterLinks(CommandContext& context, const Member& member) {
   const auto& links = member.links();
   context.reply.Array(2 * links.size());
   for (const auto& [node, since_ms] : links) {
-    const size_t waiting = member.node().peers().Backlog(node);
+    const size_t waiting = member.node().peers().outbox().Backlog(node);
     for (const std::string_view direction : {"to", "from"}) {
       constexpr size_t kFields = 6;
       const auto buffered = static_cast<int64_t>(direction == "to" ? waiting : 0);

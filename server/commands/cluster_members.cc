@@ -96,13 +96,13 @@ void ClusterPlan(CommandContext& context, const Config& config, const Member& me
   const cluster::Topology* const topology = members->membership().topology();
   if (topology == nullptr) return context.reply.Error(members->WhyUnformed());
   PlanFacts facts{
-      .why_not = members->membership().WhyNotCommit(),
+      .why_not = members->membership().changes().WhyNot(cluster::CommitPlan{}),
       .bandwidth = config.cluster_move_bandwidth,
       .told = {},
       .has_spanning_scripts = HasSpanningScripts(member, scripts, context.now),
       .levels = {.r = static_cast<uint8_t>(config.dyn_r), .w = static_cast<uint8_t>(config.dyn_w)}};
   for (const cluster::TopologyMember& member : topology->members) {
-    const auto* const news = members->membership().NewsOf(member.node);
+    const auto* const news = members->membership().roster().NewsOf(member.node);
     if (news != nullptr) facts.told[member.node] = {.keys = news->keys, .bytes = news->bytes};
   }
   const auto write = *as_json ? PlanJson : PlanReport;
@@ -117,7 +117,7 @@ void ClusterCopies(CommandContext& context, const Member& member) {
     return context.reply.Error("ERR the number of copies is from 1 to " +
                                std::to_string(cluster::kMaxCopies));
   }
-  ReplyUnless(context, members->SetCopies(static_cast<uint8_t>(*n), context.now));
+  ReplyUnless(context, members->Request(cluster::SetCopies{static_cast<uint8_t>(*n)}, context.now));
 }
 
 void ClusterHome(CommandContext& context, const Member& member) {
@@ -131,7 +131,8 @@ void ClusterHome(CommandContext& context, const Member& member) {
   if (context.args.size() > 4 || (is_forced && !EqualsIgnoreCase(context.args[3], "force")) ||
       !cluster::IsRegionName(context.args[2]))
     return context.reply.Error("ERR CLUSTER HOME takes the name of a region, and FORCE or nothing");
-  ReplyUnless(context, members->SetHome(context.args[2], is_forced, context.now));
+  ReplyUnless(context, members->Request(cluster::MoveHome{std::string(context.args[2]), is_forced},
+                                        context.now));
 }
 
 void ClusterWait(CommandContext& context, const Member& member, Oversight& oversight) {
@@ -154,13 +155,14 @@ void ClusterCommit(CommandContext& context, const Member& member, const Scripts&
   }
   const cluster::Membership& membership = members->membership();
   if (!is_confirmed && HasSpanningScripts(member, scripts, context.now) &&
-      membership.WhyNotCommit().empty() && EndsOneTeam(*membership.topology())) {
+      membership.changes().WhyNot(cluster::CommitPlan{}).empty() &&
+      EndsOneTeam(*membership.topology())) {
     return context.reply.Error(
         "ERR clients have sent scripts on keys of several slots within the last day. After this "
         "change no node owns all keys, and such scripts get CROSSSLOT. CLUSTER COMMIT YES carries "
         "it out anyway");
   }
-  ReplyUnless(context, members->Commit(context.now));
+  ReplyUnless(context, members->Request(cluster::CommitPlan{}, context.now));
 }
 
 // Of this node, or of the one that is named.
@@ -174,7 +176,7 @@ void ClusterLeave(CommandContext& context, const Member& member) {
     if (!named) return;
     node = named->id;
   }
-  ReplyUnless(context, members->Leave(node, context.now));
+  ReplyUnless(context, members->Request(cluster::LeaveCluster{node}, context.now));
 }
 
 void ClusterReweight(CommandContext& context, const Member& member) {
@@ -188,7 +190,9 @@ void ClusterReweight(CommandContext& context, const Member& member) {
                                std::to_string(cluster::kMaxWeight) +
                                "; CLUSTER LEAVE is for who is to hold nothing");
   }
-  ReplyUnless(context, members->Reweight(node->id, static_cast<uint32_t>(*weight), context.now));
+  ReplyUnless(context,
+              members->Request(cluster::ReweightMember{node->id, static_cast<uint32_t>(*weight)},
+                               context.now));
 }
 
 void ClusterReplace(CommandContext& context, const Member& member) {
@@ -196,7 +200,8 @@ void ClusterReplace(CommandContext& context, const Member& member) {
   if (members == nullptr) return;
   const auto old = TakeNode(context, member, context.args[2]);
   const auto by = old ? TakeNode(context, member, context.args[3]) : std::nullopt;
-  if (by) ReplyUnless(context, members->Replace(old->id, by->id, context.now));
+  if (by)
+    ReplyUnless(context, members->Request(cluster::ReplaceMember{old->id, by->id}, context.now));
 }
 
 // ---- what its members hold
@@ -224,13 +229,14 @@ void ClusterRepair(CommandContext& context, const Member& member) {
     }
     partition = static_cast<cluster::Partition>(*number);
   }
-  member.node().repair().anti_entropy().CompareNow(partition, context.now.monotonic_us);
+  member.node().repair().anti_entropy().schedule().CompareNow(partition, context.now.monotonic_us);
   context.reply.Ok();
 }
 
 void ClusterCancel(CommandContext& context, const Member& member) {
   MembershipDriver* const members = TakeMembers(context, member);
-  if (members != nullptr) ReplyUnless(context, members->Cancel(context.now));
+  if (members != nullptr)
+    ReplyUnless(context, members->Request(cluster::CancelPlan{}, context.now));
 }
 
 // Here for the whole cluster, in a Redis Cluster for the node that is asked.
@@ -242,7 +248,7 @@ void ClusterForget(CommandContext& context, const Member& member) {
   if (node->is_self) {
     return context.reply.Error("ERR I tried hard but I can't forget myself...");
   }
-  ReplyUnless(context, members->Forget(node->id, context.now));
+  ReplyUnless(context, members->Request(cluster::ForgetMember{node->id}, context.now));
 }
 
 void ClusterRecover(CommandContext& context, const Member& member) {

@@ -72,7 +72,7 @@ void PublishAs(CommandContext& context, Clients& clients, const Member& member,
   if (member.has_peers()) {
     if (channel.size() + message.size() > kMaxReplicatedBytes)
       return context.reply.Error(kTooLongToReplicate);
-    member.node().peers().SendToAll(cluster::Published{
+    member.node().peers().outbox().SendToAll(cluster::Published{
         .shard = kind == ChannelKind::kShard, .channel = channel, .message = message});
   }
   const size_t receivers =

@@ -1,7 +1,7 @@
 // The users that hold on this node, and what becomes of connections when they change
 // (docs/security.md).
 //
-// A node alone has the users of its files, as Redis has. A member has those of its UserRegister.
+// A node alone has the users of its files, as Redis has. A member has those of its cluster.
 // The default user is each member's own, from its files and requirepass, until a client changes it.
 #pragma once
 
@@ -12,7 +12,7 @@
 
 #include "cluster/wire/client_news.h"
 #include "server/acl/acl_log.h"
-#include "server/acl/user_register.h"
+#include "server/acl/cluster_users.h"
 #include "server/client/clients.h"
 #include "server/peers/member.h"
 
@@ -71,7 +71,7 @@ class AccessControl {
   cluster::Replica& replica_;
   Member& member_;
   Clients& clients_;
-  std::optional<UserRegister> register_;  // of a member
+  std::optional<ClusterUsers> register_;  // of a member
   const User nobody_{""};
   User own_default_;
   Users users_;

@@ -86,7 +86,7 @@ std::vector<std::string_view> Audience::ActiveNames(const Session& session, Kind
 
 void Audience::PublishElsewhere(std::string_view channel, std::string_view message) const {
   for (const auto& [id, peer] : peers_) {
-    if (peer.counts.ReceiverCount(Kind::kChannel, channel) > 0 && links().HasRoom(id))
+    if (peer.counts.ReceiverCount(Kind::kChannel, channel) > 0 && links().outbox().HasRoom(id))
       links().SendAnyway(id, cluster::Published{.channel = channel, .message = message});
   }
 }
@@ -130,7 +130,7 @@ bool Audience::IsFull(cluster::NodeId peer) const {
 // ---- what the peers tell
 
 void Audience::PeerUp(cluster::NodeId peer) {
-  if (!links().IsLinked(peer)) return;
+  if (!links().health().IsLinked(peer)) return;
   peers_.insert_or_assign(peer, Peer{.known_round = round_});
   std::vector<cluster::TellAudience::Count> counts;
   for (const Kind kind : {Kind::kChannel, Kind::kPattern, Kind::kShard}) {

@@ -93,9 +93,9 @@ std::optional<BlockRunner::Ended> BlockRunner::Run(const Command& command, Args 
   session_.protocol = options.protocol;
   session_.view = &view_;
   const bool is_script = command.program != Program::kNone;
-  const State state = is_script                 ? RunScript(command, args)
-                      : &command == &kSwapBlock ? RunSwap(args)
-                                                : RunTransaction(args);
+  const State state = is_script                        ? RunScript(command, args)
+                      : command.HasTrait(kCarriesSwap) ? RunSwap(args)
+                                                       : RunTransaction(args);
   return TakeEnded(state);
 }
 

@@ -40,7 +40,7 @@ void ClusterLog::LogCoordinator() {
     return chosen == node.self() ? LogNotice("this node" + line)
                                  : LogProgress(NameInLog(member_, chosen) + line);
   }
-  if (member_.driver() != nullptr && member_.driver()->membership().is_moving()) return;
+  if (member_.driver() != nullptr && member_.driver()->membership().moves().is_moving()) return;
   coordinator_ = cluster::kNoNode;
   const size_t count = node.routing().CountCoordinated();
   if (std::exchange(coordinated_, count) != count)

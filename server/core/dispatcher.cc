@@ -189,9 +189,9 @@ size_t Dispatcher::PrefetchKeys(const Session& session, std::string_view input) 
   keys_ahead_.clear();
   for (const std::string_view key : arguments_ahead_)
     keys_ahead_.push_back({session.database, key});
-  parts_.replica.Prefetch(keys_ahead_);
+  parts_.replica.prefetcher().Prefetch(keys_ahead_);
   if (!parts_.replica.pages().has_any()) return bytes;
-  parts_.replica.PrefetchPages([&](size_t key, cluster::Type type) {
+  parts_.replica.prefetcher().PrefetchPages([&](size_t key, cluster::Type type) {
     const std::string_view first = resp::ArgumentBehind(input, arguments_ahead_[key]);
     const std::string_view second = resp::ArgumentBehind(input, first);
     // The item's name follows the key, but in ZADD a score comes first.

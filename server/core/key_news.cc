@@ -50,7 +50,7 @@ void KeyNews::PassFeedOn() {
   if (from == position_ || !audience_.has_tracking_peers()) return;
   cluster::Node& node = member_.node();
   for (const cluster::NodeId peer : audience_.PeersThatTrack()) {
-    if (node.peers().IsFar(peer)) continue;  // the owners in its region tell it
+    if (node.peers().latency().IsFar(peer)) continue;  // the owners in its region tell it
     cluster::KeysChanged changed;
     const auto send = [&] { node.peers().SendAnyway(peer, std::exchange(changed, {})); };
     cluster::ChangeFeed::Position position = from;

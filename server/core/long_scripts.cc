@@ -52,7 +52,7 @@ void LongScripts::EndTurn() {
   if (blocks_.long_script() == told_ && began_us == told_began_us_) return;
   told_ = blocks_.long_script();
   told_began_us_ = began_us;
-  for (const cluster::NodeId peer : member_.node().peers().Linked()) Tell(peer);
+  for (const cluster::NodeId peer : member_.node().peers().health().Linked()) Tell(peer);
 }
 
 void LongScripts::Tell(cluster::NodeId peer) const {

@@ -27,7 +27,8 @@ void MemberWatch::Inspect(Now now) {
     if (member_.driver() == nullptr) continue;
     if (is_first_look)
       seen.is_new = std::ranges::count(member_.options().owners.nodes, each.node) == 0;
-    if (seen.is_new && each.weight > 0) seen.is_new = member_.driver()->membership().is_moving();
+    if (seen.is_new && each.weight > 0)
+      seen.is_new = member_.driver()->membership().moves().is_moving();
   }
   std::erase_if(seen_, [members](const auto& it) {
     return !std::ranges::binary_search(members, it.first, {}, &cluster::Member::node);

@@ -28,17 +28,17 @@ void MoveWaits::Inspect(Now now) {
 MoveWaits::Obstacle MoveWaits::FindObstacle() const {
   if (member_.driver() != nullptr) {
     const cluster::Membership& membership = member_.driver()->membership();
-    if (membership.is_taken_out()) return {};  // that ends the CLUSTER LEAVE of this node
+    if (membership.agreed().is_taken_out()) return {};  // that ends the CLUSTER LEAVE of this node
     if (!member_.is_formed()) return {"this node is in no cluster yet"};
-    if (membership.is_changing()) return {"the members are agreeing on a change"};
+    if (membership.changes().is_changing()) return {"the members are agreeing on a change"};
     const cluster::Topology& topology = *membership.topology();
     if (!topology.halt.empty()) {
       return {"nothing is moved: " + topology.halt,
-              topology.halt == cluster::kCancelled && !membership.is_moving()};
+              topology.halt == cluster::kCancelled && !membership.moves().is_moving()};
     }
     if (!topology.former_home.empty())
       return {"the home is getting the decisions of the region " + topology.former_home};
-    if (membership.is_moving())
+    if (membership.moves().is_moving())
       return {fmt::format("{} partitions are on their way now", topology.moves.size())};
   }
   const size_t least = member_.node().CountCopies(member_.default_levels()).least;

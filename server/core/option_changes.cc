@@ -75,7 +75,8 @@ void OptionChanges::Apply(const Config& before, Now now) {
   if (const auto line = DecideWhetherCache(config_, in_use)) LogWarning(*line);
   if (config_.loglevel != before.loglevel) SetLogLevel(config_.loglevel);
   replica_.engine().Configure(StorageSettings(config_));
-  replica_.SetAlwaysDurable(config_.appendfsync == storage::Durability::kAlways);
+  replica_.incarnations().runs().SetAlwaysDurable(config_.appendfsync ==
+                                                  storage::Durability::kAlways);
   ConfigurePages(config_, replica_);
   room_.TakeOptions();
   member_.TakeSecret();

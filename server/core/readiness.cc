@@ -25,8 +25,9 @@ std::string_view Readiness::WhyNot() const {
   if (!upkeep_.commit_error().empty() && !member_.node().is_full())
     return "the data directory has failed";
   if (!member_.is_formed()) {
-    return member_.driver()->membership().is_taken_out() ? "the node was taken out of its cluster"
-                                                         : "the node is in no cluster";
+    return member_.driver()->membership().agreed().is_taken_out()
+               ? "the node was taken out of its cluster"
+               : "the node is in no cluster";
   }
   if (member_.keeps_out()) return "another process is this node";
   const cluster::Levels levels = member_.default_levels().Over(member_.node().ring().copies());
@@ -51,7 +52,8 @@ std::string_view Readiness::WhyBehind(Now now) const {
   cluster::Node& node = member_.node();
   if (node.repair().RebuildingPartitions() > 0) return "the node's partitions are being filled";
   // Members that restart during a long move do not wait for it, as all of them may have restarted.
-  if (is_new_ && member_.driver()->membership().is_moving()) return "the node gets its share";
+  if (is_new_ && member_.driver()->membership().moves().is_moving())
+    return "the node gets its share";
   for (const cluster::Member& each : node.ring().members()) {
     if (each.node == node.self() || each.gone || owe_nothing_.contains(each.node)) continue;
     if (!node.ring().IsNear(each.node)) continue;

@@ -86,7 +86,8 @@ bool Room::OutOfMemoryFor(const Session& session, const Command& command, Now no
   if (!needs_memory) return false;
   if (!evicts()) return IsOutOfMemory();
   if (makes_room_together()) return member_.node().repair().eviction().is_stuck();
-  const int64_t too_much = replica_.volume() - AllowedInMemory(config_, replica_, volume_share_);
+  const int64_t too_much =
+      replica_.records().volume() - AllowedInMemory(config_, replica_, volume_share_);
   if (too_much <= 0) return false;
   if (grows_queue || pauses_.Postpones(session, command)) return false;
   return !EvictBytes(static_cast<uint64_t>(too_much), kEvictionsPerCommand, now);
@@ -129,9 +130,9 @@ bool Room::PayEvictionDebt(Now now) {
 std::optional<int64_t> Room::EvictBytes(uint64_t bytes, size_t limit, Now now) {
   // Deleted items of large collections are still waiting to be swept. Free those instead of keys.
   if (replica_.pages().has_sweeps()) {
-    const int64_t before = replica_.volume();
+    const int64_t before = replica_.records().volume();
     replica_.pages().SweepAny();
-    return before - replica_.volume();
+    return before - replica_.records().volume();
   }
   const auto evicted =
       replica_.evictor().MakeRoom(victim_terms(), bytes, limit, random_state_, now.unix_ms());
@@ -169,8 +170,8 @@ void Room::EndTurn(Now now) {
   evictions_left_ = kEvictionsPerTurn;
   if (!evicts()) return;  // engine().usage() is costly, so skip it if nothing is evicted
   const storage::Usage usage = replica_.engine().usage();
-  if (usage.bytes_in_use > 0 && replica_.volume() > 0) {
-    volume_share_ = static_cast<int64_t>(static_cast<double>(replica_.volume()) /
+  if (usage.bytes_in_use > 0 && replica_.records().volume() > 0) {
+    volume_share_ = static_cast<int64_t>(static_cast<double>(replica_.records().volume()) /
                                          static_cast<double>(usage.bytes_in_use) * kWhole);
   }
   if (!makes_room_together()) return;
@@ -189,8 +190,9 @@ void Room::EndTurn(Now now) {
     log_takes_room_ =
         long_log > 0 && usage.bytes_in_use >= RoomTarget::StartOf(config_.max_storage());
     need.is_full = replica_.engine().IsFull();
-    need.bytes = room_target_.BytesToGo(usage.bytes_in_use - std::min(usage.bytes_in_use, long_log),
-                                        config_.max_storage(), replica_.volume(), state.flushes);
+    need.bytes =
+        room_target_.BytesToGo(usage.bytes_in_use - std::min(usage.bytes_in_use, long_log),
+                               config_.max_storage(), replica_.records().volume(), state.flushes);
   }
   if (replica_.pages().has_sweeps()) need.bytes = std::min<int64_t>(need.bytes, 0);
   room_needed_ = need.bytes;
@@ -202,7 +204,8 @@ bool Room::Tend(Now now) {
   if (config_.memory_only() && config_.max_memory() != 0 && evicts() && !makes_room_together() &&
       !pauses_.is_paused()) {
     // Evict even while no client writes, for example after maxmemory was lowered.
-    const int64_t too_much = replica_.volume() - AllowedInMemory(config_, replica_, volume_share_);
+    const int64_t too_much =
+        replica_.records().volume() - AllowedInMemory(config_, replica_, volume_share_);
     has_evicted =
         too_much > 0 && EvictBytes(static_cast<uint64_t>(too_much), kEvictionsPerCommand, now);
   }

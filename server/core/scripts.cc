@@ -68,7 +68,7 @@ void Scripts::Forward(CommandContext& context) {
   } else if (IsUnknown(context.command, args)) {
     return context.reply.Error(kNoMatchingScript);
   }
-  if (member_.node().peers().has_release_03()) NameAsText(context.command, args);
+  if (member_.node().peers().status().has_release_03()) NameAsText(context.command, args);
   cluster_->RunBlock(session, *FindCommand(args[0]), args, &context.command, context.now);
   // What the script publishes to its own client comes behind its reply.
   if (session.subscribed() && session.replies.has_pending()) session.replies.MakeLastBarrier();
@@ -224,7 +224,7 @@ std::expected<std::string, std::string> Scripts::Load(std::string_view body) {
   if (!script) return std::unexpected(script.error());
   std::string sha((*script)->sha());
   if (member_.has_peers()) {
-    member_.node().peers().SendToAll(
+    member_.node().peers().outbox().SendToAll(
         cluster::TellScript{.name = sha, .is_known = true, .body = body});
   }
   return sha;
@@ -238,7 +238,7 @@ void Scripts::Forget() {
 void Scripts::ForgetEverywhere() {
   Forget();
   if (member_.has_peers()) {
-    member_.node().peers().SendToAll(cluster::ForgetScripts{});
+    member_.node().peers().outbox().SendToAll(cluster::ForgetScripts{});
   }
 }
 

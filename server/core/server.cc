@@ -192,17 +192,18 @@ void Server::ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& messa
 size_t Server::PrefetchForPeers(std::string_view frames) {
   constexpr size_t kFramesAhead = 16;
   const size_t looked_at = cluster::LookAhead(frames, kFramesAhead, keys_ahead_);
-  if (keys_ahead_.size() > 1) replica_.Prefetch(keys_ahead_);  // a single key gains nothing
+  if (keys_ahead_.size() > 1)
+    replica_.prefetcher().Prefetch(keys_ahead_);  // a single key gains nothing
   return std::max<size_t>(looked_at, 1);
 }
 
 void Server::PeerBacklog(cluster::NodeId peer, size_t unsent_bytes) {
-  if (member_.has_peers()) member_.node().peers().SetBacklog(peer, unsent_bytes);
+  if (member_.has_peers()) member_.node().peers().outbox().SetBacklog(peer, unsent_bytes);
 }
 
 std::span<const cluster::NodeId> Server::touched_peers() const {
   return !member_.has_peers() ? std::span<const cluster::NodeId>()
-                              : member_.node().peers().touched();
+                              : member_.node().peers().outbox().touched();
 }
 
 void Server::ReceiveDatagram(std::string_view bytes, Now now) {
@@ -215,7 +216,7 @@ std::vector<cluster::Gossip::Datagram> Server::TakeDatagrams() {
 }
 
 std::string Server::TakePeerOutput(cluster::NodeId peer) {
-  return !member_.has_peers() ? std::string() : member_.node().peers().TakeOutput(peer);
+  return !member_.has_peers() ? std::string() : member_.node().peers().outbox().TakeOutput(peer);
 }
 
 // ---- time
@@ -286,7 +287,7 @@ storage::Result<cluster::Replica::Committed> Server::Commit(Now now) {
   const int64_t began_us = telemetry_.stopwatch()();
   upkeep_.NoteWorkDone(began_us);
   access_.Stage();
-  replica_.KeepBorrowed(blocks_.paused());
+  replica_.foreign().KeepBorrowed(blocks_.paused());
   auto committed = replica_.Commit();
   executor_.OnCommit();
   if (committed) {

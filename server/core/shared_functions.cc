@@ -3,43 +3,63 @@
 #include <algorithm>
 #include <vector>
 
+#include "server/execute/library_format.h"
 #include "server/peers/node_driver.h"
 #include "server/text/log.h"
 
 namespace cartwheel::server {
 
 SharedFunctions::SharedFunctions(storage::Engine& engine, Member& member, BlockRunner& blocks)
-    : member_(member), blocks_(blocks), register_(engine) {
+    : engine_(engine), member_(member), blocks_(blocks) {
+  register_.Load(engine_, kLibraryPrefix, DecodeLibrary);
   Build();
 }
 
-cluster::NodeId SharedFunctions::self() const {
-  return !member_.has_peers() ? cluster::kNoNode : member_.options().self;
+std::vector<const LatestValue*> SharedFunctions::EarliestFirst() const {
+  std::vector<const LatestValue*> libraries;
+  for (const auto& [name, library] : register_.all()) libraries.push_back(&library);
+  std::ranges::sort(libraries, [](const auto* a, const auto* b) { return a->IsBefore(*b); });
+  return libraries;
 }
 
-// The earliest first, so that all nodes come to the same.
+// All nodes load the libraries in one order, so that they come to the same functions.
 void SharedFunctions::Build() {
   is_outdated_ = has_left_out_ = false;
-  const auto known = register_.TellAll();
-  const bool any = std::ranges::any_of(known, [](const auto& each) { return !each.is_deleted; });
+  const auto known = EarliestFirst();
+  const bool any = !std::ranges::all_of(known, &LatestValue::is_deleted);
   if (!any && blocks_.engine() == nullptr) return;
   FunctionLibraries& functions = blocks_.MakeEngine().functions();
   functions.Clear();
-  for (const cluster::TellLibrary& each : known) {
-    if (each.is_deleted) continue;
-    const auto loaded = functions.Load(each.code, Policy::kReplace, blocks_.host());
+  for (const LatestValue* const each : known) {
+    if (each->is_deleted) continue;
+    const auto loaded = functions.Load(each->value, Policy::kReplace, blocks_.host());
     if (!loaded) {
       has_left_out_ = true;
-      LogWarning("the library of functions '" + std::string(each.name) +
-                 "' is not loaded: " + loaded.error());
+      LogWarning("the library of functions '" + each->name + "' is not loaded: " + loaded.error());
     }
   }
 }
 
-void SharedFunctions::Announce(std::string_view library) {
+// Without code it deletes the library.
+void SharedFunctions::Change(const std::string& library, std::optional<std::string_view> code,
+                             Now now) {
+  const LatestValue changed{.name = library,
+                            .time_ms = register_.NextTime(now.unix_ms()),
+                            .node = member_.has_peers() ? member_.options().self : cluster::kNoNode,
+                            .is_deleted = !code,
+                            .value = std::string(code.value_or(""))};
+  register_.Put(changed);
+  Store();
+  if (member_.has_peers()) member_.node().peers().outbox().SendToAll(MessageOfLibrary(changed));
+}
+
+// The changes go into the turn's batch at once, and are lost with it.
+void SharedFunctions::Store() {
+  register_.Stage(kLibraryPrefix, [this](const std::string& key, const LatestValue& changed) {
+    engine_.Put(storage::Keyspace::kMeta, key, EncodeLibrary(changed));
+  });
+  register_.MarkStored();
   member_.NoteChange();
-  if (!member_.has_peers()) return;
-  member_.node().peers().SendToAll(register_.Tell(library));
 }
 
 std::expected<std::string, std::string> SharedFunctions::Load(std::string_view code, bool replaces,
@@ -47,8 +67,7 @@ std::expected<std::string, std::string> SharedFunctions::Load(std::string_view c
   const auto library = blocks_.MakeEngine().functions().Load(
       code, replaces ? Policy::kReplace : Policy::kAppend, blocks_.host());
   if (!library) return std::unexpected(library.error());
-  register_.Load((*library)->name, code, now.unix_ms(), self());
-  Announce((*library)->name);
+  Change((*library)->name, code, now);
   return (*library)->name;
 }
 
@@ -58,25 +77,19 @@ std::expected<void, std::string> SharedFunctions::Restore(std::span<const std::s
   if (auto restored = functions.Restore(codes, policy, blocks_.host()); !restored) {
     return restored;
   }
-  for (const cluster::TellLibrary& each : register_.TellAll()) {
-    const std::string name(each.name);
-    if (each.is_deleted || functions.all().contains(name)) continue;
-    register_.Delete(name, now.unix_ms(), self());
-    Announce(name);
+  for (const LatestValue* const each : EarliestFirst()) {
+    if (!each->is_deleted && !functions.all().contains(each->name))
+      Change(each->name, std::nullopt, now);
   }
-  for (const std::string& code : codes) {
-    const auto header = ParseLibraryHeader(code);
-    register_.Load(header->name, code, now.unix_ms(), self());
-    Announce(header->name);
-  }
+  for (const std::string& code : codes)
+    Change(std::string(ParseLibraryHeader(code)->name), code, now);
   return {};
 }
 
 bool SharedFunctions::Delete(std::string_view library, Now now) {
   const std::string name(library);
   if (!blocks_.MakeEngine().functions().Drop(name)) return false;
-  register_.Delete(name, now.unix_ms(), self());
-  Announce(name);
+  Change(name, std::nullopt, now);
   return true;
 }
 
@@ -85,8 +98,8 @@ void SharedFunctions::DeleteAll(Now now) {
 }
 
 void SharedFunctions::On(const cluster::TellLibrary& told) {
-  if (!register_.Take(told)) return;
-  member_.NoteChange();
+  if (!register_.Merge(LibraryIn(told))) return;
+  Store();
   // While no library is left out, a change that clashes with no name changes no other library.
   if (!is_outdated_ && !has_left_out_ && !blocks_.paused()) {
     FunctionLibraries& functions = blocks_.MakeEngine().functions();
@@ -98,9 +111,8 @@ void SharedFunctions::On(const cluster::TellLibrary& told) {
 }
 
 void SharedFunctions::PeerUp(cluster::NodeId peer) {
-  for (const cluster::TellLibrary& each : register_.TellAll()) {
-    member_.node().peers().Send(peer, each);
-  }
+  for (const LatestValue* const each : EarliestFirst())
+    member_.node().peers().Send(peer, MessageOfLibrary(*each));
 }
 
 bool SharedFunctions::TellOf(std::string_view function, cluster::NodeId peer) {
@@ -108,7 +120,7 @@ bool SharedFunctions::TellOf(std::string_view function, cluster::NodeId peer) {
   if (engine == nullptr) return false;
   for (const auto& [name, library] : engine->functions().all()) {
     if (library.Find(function) == nullptr) continue;
-    member_.node().peers().Send(peer, register_.Tell(name));
+    member_.node().peers().Send(peer, MessageOfLibrary(*register_.Find(name)));
     return true;
   }
   return false;
@@ -119,7 +131,7 @@ void SharedFunctions::OnBlockEnded() {
 }
 
 void SharedFunctions::OnCommitFailed() {
-  register_.Read();
+  register_.Load(engine_, kLibraryPrefix, DecodeLibrary);
   is_outdated_ = true;
   if (!blocks_.paused()) Build();
 }

@@ -6,16 +6,18 @@
 #pragma once
 
 #include <expected>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "cluster/base/node_id.h"
 #include "server/core/block_runner.h"
-#include "server/execute/library_register.h"
 #include "server/peers/member.h"
 #include "server/script/function_libraries.h"
 #include "server/text/now.h"
+#include "server/text/replicated_register.h"
 
 namespace cartwheel::server {
 
@@ -46,15 +48,17 @@ class SharedFunctions {
   void OnCommitFailed();
 
  private:
+  std::vector<const LatestValue*> EarliestFirst() const;
   void Build();
-  void Announce(std::string_view library);
-  cluster::NodeId self() const;
+  void Change(const std::string& library, std::optional<std::string_view> code, Now now);
+  void Store();
 
+  storage::Engine& engine_;
   Member& member_;
   BlockRunner& blocks_;
-  LibraryRegister register_;
-  bool is_outdated_ = false;   // the loaded libraries are not those of the register
-  bool has_left_out_ = false;  // Build could not load a library
+  ReplicatedRegister<LatestValue> register_;  // the code of each library, deleted ones too
+  bool is_outdated_ = false;                  // the loaded libraries are not those of the register
+  bool has_left_out_ = false;                 // Build could not load a library
 };
 
 }  // namespace cartwheel::server

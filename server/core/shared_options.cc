@@ -35,19 +35,22 @@ constexpr std::string_view kLasting[] = {"dyn-read-only", "notify-keyspace-event
 SharedOptions::SharedOptions(const Config& config, const Member& member, OptionChanges& changes)
     : config_(config), member_(member), changes_(changes) {
   if (!member.has_peers()) return;
-  for (const std::string_view name : kSharedOptions)
-    versions_[name] = {IsDefault(FindOption(name)->field, config) ? 0 : 1, member.node().self()};
+  for (const std::string_view name : kSharedOptions) {
+    const bool is_default = IsDefault(FindOption(name)->field, config);
+    options_.Put({std::string(name), is_default ? 0U : 1U, member.node().self()});
+  }
 }
 
 bool SharedOptions::NoteSet(Args names_and_values, Now now) {
   bool has_told = false;
   for (size_t i = 0; i < names_and_values.size(); i += 2) {
-    const auto found = versions_.find(NameHere(ToLower(names_and_values[i])));
-    if (found == versions_.end()) continue;
-    Version& version = found->second;
-    version = {std::max(version.first + 1, static_cast<uint64_t>(now.unix_ms())),
-               member_.node().self()};
-    for (const auto& [peer, since_ms] : member_.links()) Tell(peer, found->first, version);
+    const LatestValue* const option = options_.Find(NameHere(ToLower(names_and_values[i])));
+    if (option == nullptr) continue;
+    // A fast clock that has stamped one option must not put the other options ahead as well.
+    const uint64_t time_ms = std::max(option->time_ms + 1, static_cast<uint64_t>(now.unix_ms()));
+    const LatestValue changed{option->name, time_ms, member_.node().self()};
+    options_.Put(changed);
+    for (const auto& [peer, since_ms] : member_.links()) Tell(peer, changed);
     has_told = true;
   }
   return has_told;
@@ -55,23 +58,22 @@ bool SharedOptions::NoteSet(Args names_and_values, Now now) {
 
 void SharedOptions::PeerUp(cluster::NodeId peer) const {
   for (const std::string_view name : kLasting) {
-    if (const Version version = versions_.at(name); version.first != 0) Tell(peer, name, version);
+    if (const LatestValue& option = *options_.Find(name); option.time_ms != 0) Tell(peer, option);
   }
 }
 
-void SharedOptions::Tell(cluster::NodeId peer, std::string_view name, Version version) const {
-  cluster::Peers& peers = member_.node().peers();
-  const std::string value = FormatField(FindOption(name)->field, config_);
-  peers.SendAnyway(peer, cluster::TellOption{name, version.first, version.second, value});
+void SharedOptions::Tell(cluster::NodeId peer, const LatestValue& option) const {
+  const std::string value = FormatField(FindOption(option.name)->field, config_);
+  member_.node().peers().SendAnyway(
+      peer, cluster::TellOption{option.name, option.time_ms, option.node, value});
 }
 
 // A later release may share more options, or know more values.
 void SharedOptions::On(const cluster::TellOption& told, Now now) {
-  const auto found = versions_.find(told.name);
-  const Version version{told.time_ms, told.node};
-  if (found == versions_.end() || version <= found->second) return;
+  const LatestValue option{std::string(told.name), told.time_ms, told.node};
+  if (options_.Find(told.name) == nullptr || !options_.IsNews(option)) return;
   const std::string_view name_and_value[] = {told.name, told.value};
-  if (changes_.Set(name_and_value, now)) found->second = version;
+  if (changes_.Set(name_and_value, now)) options_.Merge(option);
 }
 
 }  // namespace cartwheel::server

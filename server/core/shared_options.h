@@ -5,15 +5,11 @@
 // configuration is older than any that a client has set.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <string_view>
-#include <utility>
-
 #include "cluster/wire/client_news.h"
 #include "server/config/config.h"
 #include "server/core/option_changes.h"
 #include "server/peers/member.h"
+#include "server/text/replicated_register.h"
 
 namespace cartwheel::server {
 
@@ -29,14 +25,13 @@ class SharedOptions {
   void On(const cluster::TellOption& told, Now now);
 
  private:
-  using Version = std::pair<uint64_t, cluster::NodeId>;  // the time is 0 for the default value
-
-  void Tell(cluster::NodeId peer, std::string_view name, Version version) const;
+  void Tell(cluster::NodeId peer, const LatestValue& option) const;
 
   const Config& config_;
   const Member& member_;
   OptionChanges& changes_;
-  std::map<std::string_view, Version> versions_;
+  // Only the times, which are 0 for a default value. The values are those of `config_`.
+  ReplicatedRegister<LatestValue> options_;
 };
 
 }  // namespace cartwheel::server

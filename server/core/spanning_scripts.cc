@@ -14,7 +14,7 @@ constexpr int64_t kToldEveryUs = 60 * kUsOfSecond;
 void SpanningScripts::Note(cluster::Peers& peers, int64_t now_us) {
   if (until_us_ > now_us + kRememberedUs - kToldEveryUs) return;
   until_us_ = now_us + kRememberedUs;
-  for (const cluster::NodeId peer : peers.Linked()) PeerUp(peer, peers, now_us);
+  for (const cluster::NodeId peer : peers.health().Linked()) PeerUp(peer, peers, now_us);
 }
 
 // The age is rounded up, so that nodes which tell each other do not keep the news alive.

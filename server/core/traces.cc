@@ -25,7 +25,7 @@ void Traces::EndBlock(bool runs_again, Now now) {
   for (Telemetry::ScriptCall& call : calls) {
     if (logs_block_ == cluster::kNoNode) {
       telemetry_.LogSlowCall(std::move(call), now);
-    } else if (peers.HasRoom(logs_block_)) {
+    } else if (peers.outbox().HasRoom(logs_block_)) {
       peers.SendAnyway(logs_block_,
                        cluster::SlowCall{.took_us = call.took_us,
                                          .arguments = {call.args.begin(), call.args.end()}});
@@ -51,7 +51,7 @@ void Traces::Relay(std::string_view line) {
   relayed_in_turn_ = bytes;
   cluster::Peers& peers = member_.node().peers();
   for (const cluster::NodeId peer : monitoring_peers_) {
-    if (peers.Backlog(peer) + bytes <= kMostUnsentBytes)
+    if (peers.outbox().Backlog(peer) + bytes <= kMostUnsentBytes)
       peers.SendAnyway(peer, cluster::Monitored{.line = line});
   }
 }

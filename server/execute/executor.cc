@@ -203,7 +203,7 @@ bool Executor::DecideOnContainer(const Pass& pass) {
     cluster::StoredRecord page;
     replica_.pages().LoadShown(
         large, large.directory.At(cluster::ItemPlaceOf(large.type, *get->item)).range, page);
-    replica_.pages().records().Unpack(page);
+    replica_.records().Unpack(page);
     if (page.state == cluster::StoredRecord::State::kDamaged) return fail(page.fault);
     pages.page = std::move(page.container);
     for (const cluster::Element& expiry : (*container)->elements)
@@ -245,7 +245,7 @@ void Executor::ForgetValues(size_t collections) {
 void Executor::PrefetchFrom(std::span<const cluster::KeyRef> keys, size_t next) {
   constexpr size_t kKeysAhead = 16;
   if (next + 2 < keys.size() && next % kKeysAhead == 0)
-    replica_.Prefetch(keys.subspan(next, std::min(kKeysAhead, keys.size() - next)));
+    replica_.prefetcher().Prefetch(keys.subspan(next, std::min(kKeysAhead, keys.size() - next)));
 }
 
 bool Executor::ReadValues(const Pass& pass, KeyView* view) {

@@ -44,7 +44,8 @@ SlicedCopy::Slice SlicedCopy::Next(int64_t now_ms) {
   }
   copied_ += part.puts.size();
   const cluster::Partition partition = cluster::PartitionOfKey(names_[1]);
-  reached_ = {store_.ActorOf(partition), store_.VnodeOf(partition).counter + part.puts.size()};
+  reached_ = {store_.vnodes().ActorOf(partition),
+              store_.vnodes().Of(partition).counter + part.puts.size()};
   Slice slice;
   slice.push_back({1, cluster::Change::Elements(std::move(part))});
   return slice;
@@ -54,7 +55,7 @@ SlicedCopy::Slice SlicedCopy::Next(int64_t now_ms) {
 bool SlicedCopy::IsDraftWhole() {
   const cluster::LargeCollection* const large = store_.pages().Find(ref(1));
   return large != nullptr && large->drafts.Covers(reached_) && store_.Owns(ref(1)) &&
-         store_.ActorOf(large->partition()) == reached_.actor;
+         store_.vnodes().ActorOf(large->partition()) == reached_.actor;
 }
 
 // Returns false if the source has lost items.

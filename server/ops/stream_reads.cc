@@ -4,6 +4,7 @@
 #include <set>
 
 #include "cluster/base/byte_fields.h"
+#include "resp/reply_values.h"
 #include "server/ops/blocking_timeout.h"
 #include "server/ops/collection_value.h"
 #include "server/ops/parsers.h"
@@ -260,7 +261,7 @@ bool NeedsLastIds(const XReadOp& op) {
 }
 
 void PinLastIds(std::string_view reply, size_t keys, std::vector<std::string>& args) {
-  cluster::ByteReader in(reply.substr(reply.find('\n') + 1));
+  cluster::ByteReader in(resp::ReplyValues(reply).TakeText());
   for (std::string& id : std::span(args).last(keys)) {
     const StreamId last{in.U64(), in.U64()};
     if (id == "$") id = FormatStreamId(last);

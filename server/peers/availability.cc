@@ -4,19 +4,19 @@
 
 namespace cartwheel::server {
 
-using PeerPhase = cluster::Peers::Phase;
+using cluster::PeerPhase;
 
 void Availability::PeerUp(cluster::NodeId peer) {
-  peers_.SetPhase(peer, PeerPhase::kStarts);
+  peers_.status().SetPhase(peer, PeerPhase::kStarts);
   Tell(peer);
 }
 
 // Started is said again with each Pong, since a peer that missed it would never choose this node.
 void Availability::OnMessage(cluster::NodeId from, const cluster::Message& message) {
   if (std::holds_alternative<cluster::Started>(message)) {
-    peers_.SetPhase(from, PeerPhase::kServes);
+    peers_.status().SetPhase(from, PeerPhase::kServes);
   } else if (std::holds_alternative<cluster::Stopping>(message)) {
-    peers_.SetPhase(from, PeerPhase::kStops);
+    peers_.status().SetPhase(from, PeerPhase::kStops);
     to_release_.insert(from);
   } else if (std::holds_alternative<cluster::Released>(message)) {
     awaited_.erase(from);
@@ -28,11 +28,11 @@ void Availability::OnMessage(cluster::NodeId from, const cluster::Message& messa
 // A node of release 0.3 is never told Started, so it chooses a coordinator of its own release
 // (cluster/decision/release_03.h).
 void Availability::Tell(cluster::NodeId peer) {
-  if (!peers_.IsLinked(peer)) return;
+  if (!peers_.health().IsLinked(peer)) return;
   if (drains_until_us_) {
     peers_.SendAnyway(peer, cluster::Stopping{});
     awaited_.insert(peer);
-  } else if (!is_starting_ && !peers_.IsOfRelease03(peer)) {
+  } else if (!is_starting_ && !peers_.status().IsOfRelease03(peer)) {
     peers_.SendAnyway(peer, cluster::Started{});
   }
 }
@@ -40,15 +40,15 @@ void Availability::Tell(cluster::NodeId peer) {
 void Availability::SetStarting(bool is_starting) {
   is_starting_ = is_starting;
   if (drains_until_us_) return;
-  peers_.SetOwnPhase(is_starting ? PeerPhase::kStarts : PeerPhase::kServes);
-  for (const cluster::NodeId peer : peers_.Linked()) Tell(peer);
+  peers_.status().SetOwnPhase(is_starting ? PeerPhase::kStarts : PeerPhase::kServes);
+  for (const cluster::NodeId peer : peers_.health().Linked()) Tell(peer);
 }
 
 void Availability::BeginDrain(int64_t now_us) {
   if (drains_until_us_) return;
   drains_until_us_ = now_us + kLongestDrainUs;
-  peers_.SetOwnPhase(PeerPhase::kStops);
-  for (const cluster::NodeId peer : peers_.Linked()) Tell(peer);
+  peers_.status().SetOwnPhase(PeerPhase::kStops);
+  for (const cluster::NodeId peer : peers_.health().Linked()) Tell(peer);
 }
 
 std::vector<cluster::NodeId> Availability::Awaited() const {

@@ -45,7 +45,7 @@ class Availability {
   void Release(const auto& owes_replies) {
     std::erase_if(to_release_, [&](cluster::NodeId node) {
       if (owes_replies(node)) return false;
-      if (peers_.PhaseOf(node) == cluster::Peers::Phase::kStops)
+      if (peers_.status().PhaseOf(node) == cluster::PeerPhase::kStops)
         peers_.SendAnyway(node, cluster::Released{});
       return true;
     });

@@ -103,7 +103,7 @@ void Member::FollowLevels() {
     session->levels = with_n(session->levels);
   }
   if (!has_peers()) return;
-  node().lone_reads().SetLevels(levels_);
+  node().leases().SetLevels(levels_);
   node().repair().fetcher().SetLevels(levels_);
   if (membership_driver_ != nullptr) membership_driver_->SetLevels(levels_);
 }
@@ -116,7 +116,7 @@ bool Member::is_formed() const {
 
 size_t Member::CountAnswering() const {
   return static_cast<size_t>(std::ranges::count_if(node().ring().near(), [&](cluster::NodeId each) {
-    return each == node().self() || node().peers().Answers(each);
+    return each == node().self() || node().peers().health().Answers(each);
   }));
 }
 
@@ -216,12 +216,12 @@ void Member::LearnClientAddress(cluster::NodeId peer, ClientAddress address) {
 
 void Member::LearnProtocol(cluster::NodeId peer, uint16_t newest) {
   const bool is_of_release_03 = newest == cluster::kOldestProtocol;
-  node().peers().SetOfRelease03(peer, is_of_release_03);
+  node().peers().status().SetOfRelease03(peer, is_of_release_03);
   if (membership_driver_ != nullptr) membership_driver_->SetOfRelease03(peer, is_of_release_03);
 }
 
 cluster::Acquaintance Member::WhatIsKnownOf(cluster::NodeId peer) const {
-  cluster::Acquaintance known{.run = replica_.runs().Of(peer)};
+  cluster::Acquaintance known{.run = replica_.incarnations().runs().Of(peer)};
   const auto address = client_addresses_.find(peer);
   if (address == client_addresses_.end() || address->second.port == 0) return known;
   std::string host = address->second.host;
@@ -233,7 +233,8 @@ cluster::Acquaintance Member::WhatIsKnownOf(cluster::NodeId peer) const {
 
 std::optional<std::string> Member::HearOfSelf(cluster::NodeId peer,
                                               const cluster::Acquaintance& told, Now now) {
-  const bool is_another = told.goes_on && told.run.nonce != replica_.runs().own().nonce;
+  const bool is_another =
+      told.goes_on && told.run.nonce != replica_.incarnations().runs().own().nonce;
   const bool kept_out = keeps_out();
   const auto linked_us = static_cast<int64_t>(told.linked_ms) * 1000;
   twin_.Hear(peer, is_another ? std::optional(linked_us) : std::nullopt, now.monotonic_us);
@@ -244,7 +245,7 @@ std::optional<std::string> Member::HearOfSelf(cluster::NodeId peer,
   }
   if (kept_out) LogNotice("no other process is this node any more: it comes back to the cluster");
   if (is_another) return "it is still linked with another process that is this node";
-  if (replica_.RotateIfPast(told.run)) {
+  if (replica_.incarnations().RotateIfPast(told.run)) {
     LogWarning(
         "the data of this node are of an earlier time than the cluster has seen it in: a backup "
         "was restored, or a copy of the data has been the node meanwhile. It takes from the others "
@@ -280,7 +281,7 @@ void Member::PeerDown(cluster::NodeId peer, Now now) {
 
 bool Member::Tell(cluster::NodeId peer, std::string_view talk) const {
   cluster::Peers& peers = node().peers();
-  return links_.contains(peer) && peers.HasRoom(peer) &&
+  return links_.contains(peer) && peers.outbox().HasRoom(peer) &&
          peers.SendAnyway(peer, cluster::ReportTalk{talk});
 }
 

@@ -16,6 +16,7 @@ namespace cartwheel::server {
 namespace {
 
 using cluster::Membership;
+using cluster::Roster;
 
 // Over a link, whose ends know each other.
 constexpr std::array<uint8_t, 32> kBetweenMembers{};
@@ -55,9 +56,9 @@ MembershipDriver::MembershipDriver(const MembershipOptions& options, uint64_t se
       node_(node) {}
 
 std::string MembershipDriver::WhyUnformed() const {
-  if (membership_.is_taken_out()) return std::string(kTakenOut);
+  if (membership_.agreed().is_taken_out()) return std::string(kTakenOut);
   std::string awaited;
-  for (const cluster::NodeAddress& address : membership_.Unanswered()) {
+  for (const cluster::NodeAddress& address : membership_.addresses().Unanswered()) {
     awaited += (awaited.empty() ? "" : ", ") + cluster::Text(address);
   }
   return awaited.empty() ? std::string(kUnformed) : DescribeAwaited(awaited);
@@ -73,10 +74,10 @@ bool MembershipDriver::HoldsKeys() const {
 void MembershipDriver::TellWhoIsSilent() {
   const cluster::Peers& peers = node_.node().peers();
   std::set<cluster::NodeId> silent;
-  for (const cluster::NodeId peer : peers.Linked()) {
+  for (const cluster::NodeId peer : peers.health().Linked()) {
     if (!peers.IsHealthy(peer)) silent.insert(peer);
   }
-  membership_.SetSilent(std::move(silent));
+  membership_.roster().SetSilent(std::move(silent));
 }
 
 // ---- inputs
@@ -84,54 +85,26 @@ void MembershipDriver::TellWhoIsSilent() {
 MembershipDriver::~MembershipDriver() = default;
 
 std::string MembershipDriver::Meet(const cluster::NodeAddress& address) {
-  membership_.SetHoldsKeys(HoldsKeys());
-  std::string why_not = membership_.WhyNotMeet(address);
-  if (why_not.empty()) membership_.Meet(address);
+  membership_.roster().SetHoldsKeys(HoldsKeys());
+  std::string why_not = membership_.joiner().WhyNotMeet(address);
+  if (why_not.empty()) membership_.addresses().Meet(address);
   return why_not;
 }
 
 std::string MembershipDriver::WhyNotJoin() {
-  membership_.SetHoldsKeys(HoldsKeys());
-  return membership_.WhyNotJoin();
+  membership_.roster().SetHoldsKeys(HoldsKeys());
+  return membership_.joiner().WhyNotJoin();
 }
 
-std::string MembershipDriver::Commit(Now now) {
-  membership_.SetHoldsKeys(HoldsKeys());
-  return membership_.Commit(now.monotonic_us);
-}
-
-std::string MembershipDriver::Forget(cluster::NodeId node, Now now) {
-  membership_.SetHoldsKeys(HoldsKeys());
-  return membership_.Forget(node, now.monotonic_us);
-}
-
-std::string MembershipDriver::Leave(cluster::NodeId node, Now now) {
-  membership_.SetHoldsKeys(HoldsKeys());
-  return membership_.Leave(node, now.monotonic_us);
-}
-
-std::string MembershipDriver::Reweight(cluster::NodeId node, uint32_t weight, Now now) {
-  membership_.SetHoldsKeys(HoldsKeys());
-  return membership_.Reweight(node, weight, now.monotonic_us);
-}
-
-std::string MembershipDriver::Replace(cluster::NodeId old, cluster::NodeId by, Now now) {
-  membership_.SetHoldsKeys(HoldsKeys());
-  return membership_.Replace(old, by, now.monotonic_us);
-}
-
-std::string MembershipDriver::SetHome(std::string_view region, bool force, Now now) {
+std::string MembershipDriver::Request(const cluster::MemberChange& change, Now now) {
+  membership_.roster().SetHoldsKeys(HoldsKeys());
   TellWhoIsSilent();
-  return membership_.SetHome(region, force, now.monotonic_us);
-}
-
-std::string MembershipDriver::Cancel(Now now) {
-  return membership_.Cancel(now.monotonic_us);
+  return membership_.Request(change, now.monotonic_us);
 }
 
 std::expected<std::vector<std::string>, std::string> MembershipDriver::LossesOfRecovery(Now now) {
   TellWhoIsSilent();
-  return membership_.LossesOfRecovery(now.monotonic_us);
+  return membership_.recovery().Losses(now.monotonic_us);
 }
 
 std::string MembershipDriver::Recover(Now now) {
@@ -154,21 +127,22 @@ cluster::JoinReply MembershipDriver::OnRequest(const cluster::JoinRequest& reque
             .reason = DescribeTwin(""),
             .record = {}};
   }
-  membership_.SetHoldsKeys(HoldsKeys());
+  membership_.roster().SetHoldsKeys(HoldsKeys());
   return membership_.OnRequest(request, from_host, now.monotonic_us);
 }
 
 // Another process of that node is linked. Where this one is, and what it knows, is of no interest.
 bool MembershipDriver::IsOfTwin(const cluster::JoinRequest& request, Now now) const {
   const cluster::Peers& peers = node_.node().peers();
-  const cluster::Run known = store_.runs().Of(request.node);
-  return peers.IsLinked(request.node) && known.number != 0 && known.nonce != request.boot_nonce &&
-         now.monotonic_us - peers.HeardAt(request.node) < cluster::LinkPair::kAliveUs;
+  const cluster::Run known = store_.incarnations().runs().Of(request.node);
+  return peers.health().IsLinked(request.node) && known.number != 0 &&
+         known.nonce != request.boot_nonce &&
+         now.monotonic_us - peers.health().HeardAt(request.node) < cluster::LinkPair::kAliveUs;
 }
 
 void MembershipDriver::Replied(const cluster::NodeAddress& to, const cluster::JoinReply& reply,
                                Now now) {
-  membership_.SetHoldsKeys(HoldsKeys());
+  membership_.roster().SetHoldsKeys(HoldsKeys());
   membership_.Replied(to, reply, now.monotonic_us);
 }
 
@@ -184,7 +158,7 @@ void MembershipDriver::OnMessage(cluster::NodeId from, const cluster::Message& m
     if (decoded) membership_.OnRegister(from, *decoded, now.monotonic_us);
     if (!decoded) LogWarning("a member sent " + decoded.error());
   } else if (const auto* passed = std::get_if<cluster::JoinTalk>(&message)) {
-    membership_.SetHoldsKeys(HoldsKeys());
+    membership_.roster().SetHoldsKeys(HoldsKeys());
     const auto decoded = cluster::DecodeJoin(passed->bytes, kBetweenMembers);
     const auto* const request = decoded ? std::get_if<cluster::JoinRequest>(&*decoded) : nullptr;
     if (request != nullptr && !IsOfTwin(*request, now)) {
@@ -195,7 +169,7 @@ void MembershipDriver::OnMessage(cluster::NodeId from, const cluster::Message& m
 
 void MembershipDriver::OnTime(Now now) {
   TellWhoIsSilent();
-  membership_.SetLongestRoundTrip(node_.node().peers().LongestRoundTrip());
+  membership_.SetLongestRoundTrip(node_.node().peers().latency().LongestRoundTrip());
   membership_.OnTime(now.monotonic_us);
 }
 
@@ -207,23 +181,23 @@ int64_t MembershipDriver::NextDeadline() const {
 
 void MembershipDriver::Stage(Now now) {
   wants_turn_ = false;
-  membership_.SetHoldsKeys(HoldsKeys());
+  membership_.roster().SetHoldsKeys(HoldsKeys());
   const bool changed = membership_.TakeChanged();
   held_back_ = changed && now.monotonic_us < stage_not_before_us_;
   if (!changed || held_back_) return;
   cluster::StageMembership(membership_.TakeState(), store_.engine());
-  cluster::StageFormerMembers(membership_.former(), store_.engine());
+  cluster::StageFormerMembers(membership_.agreed().former(), store_.engine());
   // What was promised has to outlive the machine.
   store_.SyncNextCommit();
 }
 
-cluster::Membership::Report MembershipDriver::ReportOf(Now now) {
+cluster::Roster::Report MembershipDriver::ReportOf(Now now) {
   cluster::Node& node = node_.node();
-  Membership::Report report{.drained = node.repair().cleanup().IsDrained(),
-                            .keys = 0,
-                            .bytes = 0,
-                            .arrived = node.Arrived(),
-                            .trouble = node.repair().fetcher().Trouble(now.monotonic_us)};
+  Roster::Report report{.drained = node.repair().cleanup().IsDrained(),
+                        .keys = 0,
+                        .bytes = 0,
+                        .arrived = node.Arrived(),
+                        .trouble = node.repair().fetcher().Trouble(now.monotonic_us)};
   for (cluster::Database database = 0; database < cluster::kMaxDatabases; ++database) {
     report.keys += store_.counts(database).keys;
   }
@@ -238,17 +212,17 @@ cluster::Membership::Report MembershipDriver::ReportOf(Now now) {
 }
 
 bool MembershipDriver::Committed(bool committed, Now now) {
-  Membership::Report report = ReportOf(now);
+  Roster::Report report = ReportOf(now);
   // What has been moved is told once it is here for good.
   if (!committed) report.arrived = arrived_;
   arrived_ = report.arrived;
-  membership_.SetReport(report);
+  membership_.roster().SetReport(report);
   for (const cluster::NodeId node : node_.node().TakeAhead())
     membership_.KnowsMore(node, now.monotonic_us);
   constexpr int64_t kStageAgainUs = 1'000'000;
   if (!committed) stage_not_before_us_ = now.monotonic_us + kStageAgainUs;
   membership_.Committed(committed && !held_back_);
-  node_.node().gossip().SetEpoch(membership_.epoch());
+  node_.node().gossip().SetEpoch(membership_.agreed().epoch());
   bool adopted = false;
   for (Membership::Output& output : membership_.TakeOutputs()) {
     adopted = adopted || std::holds_alternative<Membership::Adopt>(output);

@@ -38,15 +38,8 @@ class MembershipDriver {
   // Not empty: why it would come to nothing, and nothing is done.
   std::string Meet(const cluster::NodeAddress& address);
   std::string WhyNotJoin();
-  std::string Commit(Now now);
-  std::string Forget(cluster::NodeId node, Now now);
-  std::string Leave(cluster::NodeId node, Now now);
-  std::string Reweight(cluster::NodeId node, uint32_t weight, Now now);
-  std::string Replace(cluster::NodeId old, cluster::NodeId by, Now now);
-  std::string SetCopies(uint8_t n, Now now) { return membership_.SetCopies(n, now.monotonic_us); }
-  std::string SetHome(std::string_view region, bool force, Now now);
+  std::string Request(const cluster::MemberChange& change, Now now);
   void SetLevels(const cluster::Levels& levels) { membership_.SetLevels(levels); }
-  std::string Cancel(Now now);
   std::expected<std::vector<std::string>, std::string> LossesOfRecovery(Now now);
   std::string Recover(Now now);
   cluster::JoinReply OnRequest(const cluster::JoinRequest& request, const std::string& from_host,
@@ -54,7 +47,7 @@ class MembershipDriver {
   void Replied(const cluster::NodeAddress& to, const cluster::JoinReply& reply, Now now);
   void NotAnswered(const cluster::NodeAddress& to, Now now);
   void SetOfRelease03(cluster::NodeId peer, bool is_of_it) {
-    membership_.SetOfRelease03(peer, is_of_it);
+    membership_.roster().SetOfRelease03(peer, is_of_it);
   }
   void PeerUp(cluster::NodeId peer) { membership_.PeerUp(peer); }
   void PeerDown(cluster::NodeId peer) { membership_.PeerDown(peer); }
@@ -74,7 +67,7 @@ class MembershipDriver {
   // For the shell: whom to ask, ...
   std::vector<cluster::Membership::Ask> TakeAsks() { return std::exchange(asks_, {}); }
   // ... who has been found at another place, ...
-  std::vector<cluster::NodeId> TakeFound() { return membership_.TakeFound(); }
+  std::vector<cluster::NodeId> TakeFound() { return membership_.places().TakeFound(); }
   // ... and whether the topology has changed.
   bool TakeAdopted() { return std::exchange(adopted_, false); }
 
@@ -82,7 +75,7 @@ class MembershipDriver {
   bool HoldsKeys() const;
   void TellWhoIsSilent();
   bool IsOfTwin(const cluster::JoinRequest& request, Now now) const;
-  cluster::Membership::Report ReportOf(Now now);
+  cluster::Roster::Report ReportOf(Now now);
   void Carry(cluster::Membership::Output&& output, Now now);
 
   cluster::Membership membership_;

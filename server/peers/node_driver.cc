@@ -20,11 +20,12 @@ NodeDriver::NodeDriver(cluster::Replica& store, const Config& config, const Clus
       store_(store),
       clock_(options.self),
       node_(store, RingOf(options), NodeOptions(options, config)) {
-  node_.lone_reads().SetEnabled(config.dyn_lone_reads);
+  node_.leases().SetEnabled(config.dyn_lone_reads);
   node_.JoinSlots(config.dyn_one_coordinator);
   node_.gossip().SetCluster(options_.cluster_id);
   clock_.SetMembers(node_.ring().members());
-  store_.SetClockLag(cluster::ClusterClock::kNever);  // until it has heard the others' clocks
+  store_.records().SetClockLag(
+      cluster::ClusterClock::kNever);  // until it has heard the others' clocks
 }
 
 void NodeDriver::SetTopology(const cluster::Topology* topology, Now now) {
@@ -32,7 +33,7 @@ void NodeDriver::SetTopology(const cluster::Topology* topology, Now now) {
   node_.gossip().SetCluster(options_.cluster_id);
   cluster::Ring ring = RingOf(options_, &node_.ring());
   clock_.SetMembers(ring.members());
-  store_.SetClockLag(clock_.LagMs(OwnTime(now)));
+  store_.records().SetClockLag(clock_.LagMs(OwnTime(now)));
   const cluster::Ownership ownership = OwnershipOf(options_, ring);
   node_.SetRing(std::move(ring), ownership, TimeOf(now));
 }
@@ -72,7 +73,7 @@ int64_t NodeDriver::OnLongTurn(int64_t length_us, int64_t now_us) {
   long_turn_ended_us_ = now_us;
   constexpr int64_t kCountedUs = 10'000;
   const int64_t by_us = std::max<int64_t>(length_us - kCountedUs, 0);
-  node_.peers().Postpone(by_us);
+  node_.peers().health().Postpone(by_us);
   node_.Postpone(by_us, cluster::kNoNode);
   return by_us;
 }
@@ -90,7 +91,8 @@ int64_t NodeDriver::TakeWorkNotices(Now now) {
 }
 
 int64_t NodeDriver::NoteWork(cluster::NodeId peer, int64_t worked_us, Now now) {
-  const int64_t by_us = node_.peers().NoteWork(peer, worked_us, now.monotonic_us);
+  node_.peers().Heard(peer, now.monotonic_us);
+  const int64_t by_us = node_.peers().health().NoteWork(peer, worked_us, now.monotonic_us);
   if (by_us <= 0) return 0;
   node_.Postpone(by_us, peer);
   return by_us;
@@ -118,9 +120,9 @@ void NodeDriver::OnClocks(cluster::NodeId from, const cluster::Clocks& message, 
   const cluster::Time theirs{.unix_ms = message.unix_ms, .monotonic_us = message.monotonic_us};
   constexpr int64_t kBacklogLastsUs = 1'000'000;
   const int64_t worked_at_us =
-      std::max(long_turn_ended_us_, node_.peers().WorkedAt(from).value_or(INT64_MIN));
+      std::max(long_turn_ended_us_, node_.peers().health().WorkedAt(from).value_or(INT64_MIN));
   clock_.Heard(from, theirs, OwnTime(now), now.monotonic_us - kBacklogLastsUs < worked_at_us);
-  store_.SetClockLag(clock_.LagMs(OwnTime(now)));
+  store_.records().SetClockLag(clock_.LagMs(OwnTime(now)));
 }
 
 }  // namespace cartwheel::server

@@ -57,15 +57,15 @@ cluster::Node::Options NodeOptions(const ClusterOptions& options, const Config& 
 }
 
 void Reconfigure(cluster::Node& node, const Config& config, int64_t now_us) {
-  node.lone_reads().SetEnabled(config.dyn_lone_reads);
+  node.leases().SetEnabled(config.dyn_lone_reads);
   node.repair().absences().SetBudget(AbsenceBudgetOf(config));
   node.JoinSlots(config.dyn_one_coordinator);
   node.repair().fetcher().SetMaxBytesPerSecond(config.cluster_move_bandwidth);
-  node.repair().anti_entropy().SetEvery(config.cluster_repair_interval * cluster::kSecondUs,
-                                        now_us);
+  node.repair().anti_entropy().schedule().SetEvery(
+      config.cluster_repair_interval * cluster::kSecondUs, now_us);
   node.repair().retirement().SetEvery(ClosesEvery(config));
-  node.repair().anti_entropy().SetScrubEvery(config.cluster_scrub_interval * cluster::kSecondUs,
-                                             now_us);
+  node.repair().anti_entropy().trees().SetScrubEvery(
+      config.cluster_scrub_interval * cluster::kSecondUs, now_us);
   node.repair().anti_entropy().SetMaxBytesPerSecond(config.cluster_repair_bandwidth);
   node.repair().anti_entropy().SetEvictionPolicy(PolicyOf(config));
 }

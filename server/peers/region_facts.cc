@@ -21,8 +21,8 @@ std::vector<RegionFacts> FactsOfOtherRegions(const Member& member, Now now) {
     for (const cluster::NodeId peer : region.members) {
       if (!node.peers().IsHealthy(peer)) continue;
       ++facts.nodes_up;
-      facts.round_trip_s =
-          std::max(facts.round_trip_s, static_cast<double>(node.peers().RoundTripTo(peer)) / 1e6);
+      facts.round_trip_s = std::max(
+          facts.round_trip_s, static_cast<double>(node.peers().latency().RoundTripTo(peer)) / 1e6);
     }
     all.push_back(std::move(facts));
   }

@@ -67,7 +67,7 @@ const ClusterKeys& UvPeers::keys() const {
 cluster::Hello UvPeers::NewHello() const {
   cluster::Hello hello = own_;
   hello.challenge = NewChallenge();
-  hello.run_number = loop_.server().parts().replica.runs().own().number;
+  hello.run_number = loop_.server().parts().replica.incarnations().runs().own().number;
   return hello;
 }
 
@@ -141,7 +141,7 @@ void UvPeers::Add(const ClusterMember& member) {
 
 std::vector<cluster::NodeAddress> UvPeers::PlacesOf(const ClusterMember& member) const {
   const MembershipDriver* const members = loop_.server().parts().member.driver();
-  if (members != nullptr) return members->membership().PlacesOf(member.id);
+  if (members != nullptr) return members->membership().places().PlacesOf(member.id);
   return {{.host = member.host, .port = static_cast<uint16_t>(member.port)}};
 }
 
@@ -272,7 +272,7 @@ void UvPeers::PrepareForLongWork() {
   cluster::Node& node = loop_.server().parts().member.node();
   UvWatchdog::Audience audience{.notice = node.gossip().OwnNotice(), .key = keys().gossip.own};
   for (const Peer& peer : peers_) {
-    const auto worked_at_us = node.peers().WorkedAt(peer.member.id);
+    const auto worked_at_us = node.peers().health().WorkedAt(peer.member.id);
     peer.link->SetPeerAtWork(worked_at_us && now_us < *worked_at_us + kStillAtWorkUs);
     const auto& address = peer.link->reached();
     if (peer.told_up && address) audience.addresses.push_back(*address);
@@ -303,7 +303,7 @@ void UvPeers::Flush() {
   const std::span<const cluster::NodeId> touched = server.touched_peers();
   for (const cluster::NodeId id : std::vector<cluster::NodeId>(touched.begin(), touched.end())) {
     Peer& peer = Find(id);
-    cluster::Peers& outputs = server.parts().member.node().peers();
+    cluster::Outbox& outputs = server.parts().member.node().peers().outbox();
     if (peer.told_up && outputs.MayHoldOutput(id) && loop_.MayHold(peer.held_since_us)) {
       outputs.HoldOutput(id);
       continue;
@@ -348,7 +348,8 @@ std::optional<std::string> UvPeers::OnOutgoing(UvPeerLink& link, const cluster::
   loop_.server().parts().member.LearnProtocol(hello.node, hello.newest_protocol);
   loop_.server().parts().member.LearnClientAddress(
       hello.node, {hello.client_host, hello.client_port, hello.client_tls_port});
-  loop_.server().parts().replica.runs().Learn(hello.node, {hello.run_number, hello.boot_nonce});
+  loop_.server().parts().replica.incarnations().runs().Learn(hello.node,
+                                                             {hello.run_number, hello.boot_nonce});
   Update(peer, "it has started anew");
   return std::nullopt;
 }

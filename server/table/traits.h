@@ -66,6 +66,9 @@ enum Trait : uint32_t {
   kOverwrites = 1U << 21,
   kListsKeys = 1U << 22,  // it reads which keys a database has
   kSelects = 1U << 23,    // SELECT: the commands behind it use another database
+  // The internal commands that carry a block without a script (execute/block.h).
+  kCarriesTransaction = 1U << 24,
+  kCarriesSwap = 1U << 25,
 };
 
 }  // namespace cartwheel::server

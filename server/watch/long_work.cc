@@ -59,7 +59,7 @@ uint64_t LongWork::CopiesToMove(const cluster::Topology& topology) {
   uint64_t arrived = 0;
   for (const cluster::TopologyMember& member : topology.members) {
     left += static_cast<uint64_t>(std::max<int64_t>(missing[member.node], 0));
-    if (const auto* const news = parts_.member.driver()->membership().NewsOf(member.node))
+    if (const auto* const news = parts_.member.driver()->membership().roster().NewsOf(member.node))
       arrived += news->arrived.size();
   }
   arrived += static_cast<uint64_t>(

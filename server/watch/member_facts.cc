@@ -52,8 +52,9 @@ std::vector<MemberFacts> FactsOfMembers(const Parts& parts) {
          .is_coordinator = node.routing().IsOneTeam() && node.routing().CoordinatorOf({}) == id,
          .down_since_ms = parts.oversight.members.Of(id).down_since_ms,
          .is_given_up = node.repair().absences().IsGivenUp(id)});
-    const auto* const news =
-        parts.member.driver() == nullptr ? nullptr : parts.member.driver()->membership().NewsOf(id);
+    const auto* const news = parts.member.driver() == nullptr
+                                 ? nullptr
+                                 : parts.member.driver()->membership().roster().NewsOf(id);
     if (news == nullptr) continue;
     all.back().keys = news->keys;
     all.back().bytes = news->bytes;

@@ -171,7 +171,7 @@ class TwoOwners {
           store(*KeptReplica::Open(*engine, {.actor_seed = static_cast<uint64_t>(self),
                                              .ownership = OwnershipOf(ring, self)})),
           node(store, ring, OptionsOf(self)) {
-      for (Partition i = 0; i < kPartitions; ++i) store.MarkComplete(i);
+      for (Partition i = 0; i < kPartitions; ++i) store.vnodes().MarkComplete(i);
     }
     static Node::Options OptionsOf(NodeId self) {
       Node::Options options;
@@ -229,7 +229,8 @@ class TwoOwners {
     }
     const DotList dots = writer.store.effect.dots;
     const Container& copy = **writer.store.ReadContainer({0, key});
-    if (!other.store.MergeCopy({0, key}, copy, dots, now().unix_ms)) Die("a copy is refused");
+    if (!other.store.merger().MergeCopy({0, key}, copy, dots, now().unix_ms))
+      Die("a copy is refused");
     constexpr uint64_t kTurn = 1'000;
     if (number % kTurn != 0) return;
     Commit(writer);
@@ -248,8 +249,8 @@ class TwoOwners {
     while (side.node.NextEvent()) {
     }
     OnItsWay said{.at_us = now_us_ + kLatencyUs, .from = at, .frames = {}};
-    if (!side.node.peers().touched().empty()) {
-      said.frames = side.node.peers().TakeOutput(IdOf(1 - at));
+    if (!side.node.peers().outbox().touched().empty()) {
+      said.frames = side.node.peers().outbox().TakeOutput(IdOf(1 - at));
     }
     const int64_t took_ns = ThreadCpuNs() - began_ns;
     cost_.cpu_ns += took_ns;
@@ -309,9 +310,9 @@ class TwoOwners {
   static uint64_t RecordBytesOf(const Message& message, size_t bytes) {
     std::string without;
     if (const auto* swap = std::get_if<Swap>(&message)) {
-      AppendFrame(SwapEncoded{*swap, swap->items.size(), {}}, without);
+      AppendFrame(WithRecords<Swap>{*swap, {swap->items.size(), {}}}, without);
     } else if (const auto* swapped = std::get_if<Swapped>(&message)) {
-      AppendFrame(SwappedEncoded{*swapped, swapped->items.size(), {}}, without);
+      AppendFrame(WithRecords<Swapped>{*swapped, {swapped->items.size(), {}}}, without);
     } else {
       return 0;
     }

@@ -54,7 +54,7 @@ class Writes {
     all.owned.set();
     store_.emplace(*KeptReplica::Open(engine, {.actor_seed = 1, .ownership = all}));
     for (Partition partition = 0; partition < kPartitions; ++partition) {
-      store_->MarkComplete(partition);
+      store_->vnodes().MarkComplete(partition);
     }
     std::vector<std::string> turn;
     for (uint64_t i = 0; i < keys_; ++i) {
@@ -92,7 +92,7 @@ class Writes {
     if (looks_ahead) {
       std::array<KeyRef, kTurn> refs;
       for (size_t i = 0; i < keys.size(); ++i) refs[i] = {0, keys[i]};
-      store_->Prefetch(std::span(refs).first(keys.size()));
+      store_->prefetcher().Prefetch(std::span(refs).first(keys.size()));
     }
     for (const std::string& key : keys) {
       store_->Write({0, key}, cluster::Change::Put(value_, cluster::kNoExpiry), kNowMs);

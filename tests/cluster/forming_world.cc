@@ -53,7 +53,7 @@ void FormingWorld::Start(size_t at) {
                                               .reg = {}},
                           node.stored, random_.Next(),
                           FormerMembers::Decode(node.former).value_or(FormerMembers()));
-  node.membership->SetHoldsKeys(node.holds_keys);
+  node.membership->roster().SetHoldsKeys(node.holds_keys);
   node.adopted.reset();
   if (node.membership->topology() != nullptr) node.adopted = *node.membership->topology();
   node.arrives.clear();
@@ -81,7 +81,7 @@ void FormingWorld::Wipe(size_t at) {
 void FormingWorld::SetHoldsKeys(size_t at, bool holds_keys) {
   nodes_[at].holds_keys = holds_keys;
   if (!runs(at)) return;
-  nodes_[at].membership->SetHoldsKeys(holds_keys);
+  nodes_[at].membership->roster().SetHoldsKeys(holds_keys);
   Turn(at);
 }
 
@@ -114,11 +114,11 @@ void FormingWorld::ChooseArrivals(size_t at) {
 
 void FormingWorld::Report(size_t at) {
   Node& node = nodes_[at];
-  Membership::Report report{.drained = now_us_ >= node.drained_us, .trouble = node.trouble};
+  Roster::Report report{.drained = now_us_ >= node.drained_us, .trouble = node.trouble};
   for (const auto& [partition, arrival] : node.arrives) {
     if (!node.held_up && arrival.second <= now_us_) report.arrived.push_back(partition);
   }
-  node.membership->SetReport(report);
+  node.membership->roster().SetReport(report);
 }
 
 std::optional<size_t> FormingWorld::FindId(NodeId id) const {
@@ -145,7 +145,7 @@ void FormingWorld::Turn(size_t at) {
   if (membership.TakeChanged()) {
     if (stores_late) node.stored = node.committed;
     node.committed = membership.TakeState();
-    node.former = membership.former().Encode();
+    node.former = membership.agreed().former().Encode();
     if (!stores_late) node.stored = node.committed;
   }
   membership.Committed(true);
@@ -184,7 +184,7 @@ void FormingWorld::Perform(size_t at, const Membership::Output& output) {
     nodes_[at].adopted = adopt->topology;
     if (adopt->drops_keys) {
       nodes_[at].holds_keys = false;
-      nodes_[at].membership->SetHoldsKeys(false);
+      nodes_[at].membership->roster().SetHoldsKeys(false);
     }
     ChooseArrivals(at);
   } else {
@@ -274,7 +274,7 @@ bool FormingWorld::Wants(size_t from, size_t to) const {
   if (!runs(from) || !nodes_[from].adopted) return false;
   const TopologyMember* const member = FindMember(*nodes_[from].adopted, nodes_[to].id);
   if (member == nullptr || member->gone) return false;
-  return std::ranges::any_of(nodes_[from].membership->PlacesOf(member->node),
+  return std::ranges::any_of(nodes_[from].membership->places().PlacesOf(member->node),
                              [&](const auto& address) { return FindPlace(address) == to; });
 }
 

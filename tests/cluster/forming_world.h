@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -131,7 +132,7 @@ class FormingWorld {
   Random random_;
   int64_t now_us_ = 100'000'000;
   int64_t links_looked_at_us_ = 0;
-  std::vector<Node> nodes_;
+  std::deque<Node> nodes_;
   std::map<std::pair<size_t, size_t>, Link> links_;
   std::set<std::pair<size_t, size_t>> cuts_;
   std::map<std::pair<int64_t, uint64_t>, Event> events_;

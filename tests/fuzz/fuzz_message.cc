@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "cluster/wire/message_codec.h"
-#include "cluster/wire/message_fields.h"
 #include "server/stats/report_talk.h"
 #include "tests/canary.h"
 #include "tests/fuzz/fuzzing.h"
@@ -47,7 +46,7 @@ void CheckMessage(const Frame& frame, std::string_view bytes) {
     return;
   }
   if (std::holds_alternative<UnknownMessage>(*message)) {
-    Require(NameOf(MessageType{frame.type}) == "unknown message", "only unknown types are unknown");
+    Require(NameOfMessage(frame.type) == "unknown message", "only unknown types are unknown");
     return;
   }
   if (const auto* const report = std::get_if<ReportTalk>(&*message)) {

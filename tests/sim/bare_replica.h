@@ -26,8 +26,8 @@ struct BareReplica {
                                        .owned = cluster::PartitionSet().set(partition, owns)};
     cluster::KeptReplica opened =
         *cluster::KeptReplica::Open(*engine, {.actor_seed = seed, .ownership = ownership});
-    opened.ActorOf(partition);
-    opened.MarkComplete(partition);
+    opened.vnodes().ActorOf(partition);
+    opened.vnodes().MarkComplete(partition);
     return opened;
   }
 
@@ -50,7 +50,7 @@ struct BareReplica {
     return resp::ReadReplies(bytes)->front();
   }
 
-  const cluster::Vnode& vnode() { return store.VnodeOf(partition); }
+  const cluster::Vnode& vnode() { return store.vnodes().Of(partition); }
 
   const cluster::Partition partition;
   const bool owns;

@@ -273,7 +273,7 @@ void Cluster::InformNodes() {
     auto* const up = std::get_if<Node::PeerIsUp>(&input);
     if (up != nullptr) up->is_of_release_03 = nodes_[up->peer]->plays_release_03();
     if (up != nullptr && nodes_[up->peer]->running()) {
-      const cluster::Runs& runs = nodes_[up->peer]->store().runs();
+      const cluster::Runs& runs = nodes_[up->peer]->store().incarnations().runs();
       up->run = runs.own();
       up->known = runs.Of(NodeIdOf(node));
     }
@@ -357,7 +357,7 @@ void Cluster::Observe(const Connection& connection, const cluster::Message& mess
     const bool has_values = !copy->delta || copy->delta->patch.empty();
     if (has_values) dots_.NoteMessage(copy->ref.key, copy->container, connection.dialler);
   }
-  const auto* const news = std::get_if<cluster::TellNews>(&message);
+  const auto* const news = std::get_if<cluster::LeaseReply>(&message);
   if (news != nullptr && news->passes_over) revocations_.push_back({connection.acceptor, now_us()});
   if (!tells_messages_) return;
   messages_.Note(now_us(), connection.dialler, connection.acceptor, message);
@@ -428,7 +428,7 @@ size_t Cluster::HoldersOf(const std::string& key, cluster::Dot dot, int64_t sinc
     if (!moves_ && !ring_.Owns(NodeIdOf(host), partition)) continue;
     const bool may_have_lost = !nodes_[host]->running() || started_us_[host] >= since_us ||
                                !nodes_[host]->store().IsComplete(partition);
-    if (may_have_lost || nodes_[host]->store().HasReceived(partition, dot)) ++holders;
+    if (may_have_lost || nodes_[host]->store().vnodes().HasReceived(partition, dot)) ++holders;
   }
   return holders;
 }

@@ -88,7 +88,7 @@ class World {
         for (size_t i = 1; i < kOwners; ++i) (this->*step)(a, (a + i) % kOwners);
       }
     }
-    const cluster::ActorId stands_in = replicas_[kOwners].store.ActorOf(partition_);
+    const cluster::ActorId stands_in = replicas_[kOwners].store.vnodes().ActorOf(partition_);
     for (size_t key = 0; key < kKeys.size(); ++key) {
       for (const Dot entry : ResetEntries(0, key)) {
         Require(entry.actor == stands_in, "R10 a count that is reset is forgotten", 0, key);
@@ -241,7 +241,7 @@ class World {
     const Copy& copy = copies_[number];
     Tell("node " + std::to_string(to) + " gets copy " + std::to_string(number));
     replicas_[to]
-        .store
+        .store.merger()
         .MergeCopy({0, kKeys[copy.key]}, copy.container.get(), copy.dots, now_ms_,
                    cluster::Cause::kCopy, FloorAt(to))
         .value();
@@ -253,30 +253,30 @@ class World {
     cluster::KeptReplica& store = replicas_[to].store;
     for (size_t key = 0; key < kKeys.size(); ++key) {
       const cluster::Container& theirs = Stored(from, key);
-      store
+      store.merger()
           .Reconcile({0, kKeys[key]}, theirs, cluster::DotsShownBy(theirs),
-                     cluster::Replica::Gone::kIsRestored, now_ms_)
+                     cluster::CopyMerger::Gone::kIsRestored, now_ms_)
           .value();
       Learn(to, key, replicas_[from].knows[key]);
     }
-    store.JoinReceived(partition_, replicas_[from].store.VnodeOf(partition_).received);
+    store.vnodes().JoinReceived(partition_, replicas_[from].store.vnodes().Of(partition_).received);
   }
 
   void TellAndForget(size_t to, size_t from) {
     WorldNode& replica = replicas_[to];
     Tell("node " + std::to_string(to) + " hears node " + std::to_string(from) + ", and forgets");
     replica.bases.Heard(cluster::NodeId{from + 1},
-                        cluster::WordOf(replicas_[from].store.VnodeOf(partition_)),
-                        replica.store.VnodeOf(partition_).received);
+                        cluster::WordOf(replicas_[from].store.vnodes().Of(partition_)),
+                        replica.store.vnodes().Of(partition_).received);
     std::string after;
-    replica.store.Forget(partition_, FloorAt(to), kKeys.size(), after);
+    replica.store.sweeper().Forget(partition_, FloorAt(to), kKeys.size(), after);
     Check(to, random_.Below(kKeys.size()));
   }
 
   cluster::Floor FloorAt(size_t node) {
     const std::array others = {cluster::NodeId{(node + 1) % kOwners + 1},
                                cluster::NodeId{(node + 2) % kOwners + 1}};
-    return replicas_[node].bases.FloorOf(others, replicas_[node].store.VnodeOf(partition_));
+    return replicas_[node].bases.FloorOf(others, replicas_[node].store.vnodes().Of(partition_));
   }
 
   void Learn(size_t node, size_t key, const Knowledge& knowledge) {

@@ -152,7 +152,7 @@ class LockWorld {
     for (size_t i = 0; i < kAll * kAll; ++i) {
       const cluster::Peers& peers = cluster_.driver(i / kAll).node().peers();
       const cluster::NodeId owner = SmallCluster::IdOf(i % kAll);
-      if (i / kAll != i % kAll && (peers.IsPassedOver(owner) || !peers.IsHealthy(owner)))
+      if (i / kAll != i % kAll && (peers.health().IsPassedOver(owner) || !peers.IsHealthy(owner)))
         passed.set(i % kAll);
     }
     for (auto& [key, passed_over] : writing_) passed_over |= passed;
@@ -194,7 +194,7 @@ class LockWorld {
       if (!message) continue;
       if (HasWritesOfLog(*message) && random_.Percent(aims_)) {
         random_.Percent(70) ? CutOff(from) : Restart(random_.Percent(50) ? from : AnyNode());
-      } else if (std::holds_alternative<cluster::TellNews>(*message) &&
+      } else if (std::holds_alternative<cluster::LeaseReply>(*message) &&
                  random_.Percent(aims_ / 3)) {
         Stall(from, to, Upto(240'000));
       } else {
@@ -252,7 +252,8 @@ class LockWorld {
         cluster_.clock(at).SetDrift(cluster_.now_us(), Upto(200'000) - 100'000);
         break;
       case 5:
-        cluster_.driver(at).node().repair().anti_entropy().CompareNow(SmallCluster::partition(), 0);
+        cluster_.driver(at).node().repair().anti_entropy().schedule().CompareNow(
+            SmallCluster::partition(), 0);
         break;
       default: Stall(at, other, Upto(900'000));
     }

@@ -184,8 +184,8 @@ class MoveWorld {
     const cluster::KeyRef ref{0, key};
     machine.node->NoteUncommitted();
     machine.changed = true;
-    const auto taken =
-        machine.store->MergeCopy(ref, merged, cluster::DotsOfVersions(merged), now().unix_ms);
+    const auto taken = machine.store->merger().MergeCopy(
+        ref, merged, cluster::DotsOfVersions(merged), now().unix_ms);
     if (!taken) return;
     const auto id = machine.node->BeginWrite(ref, kLevels, now(), true);
     if (!id) return;
@@ -356,10 +356,10 @@ class MoveWorld {
     }
     // A deletion that one of these reads was for. Nothing dies between a change and its commit.
     if (std::exchange(machine.changed, false)) return Turn(at);
-    const auto touched = machine.node->peers().touched();
+    const auto touched = machine.node->peers().outbox().touched();
     for (const NodeId to : std::vector<NodeId>(touched.begin(), touched.end())) {
       const size_t other = static_cast<size_t>(to) - 1;
-      std::string output = machine.node->peers().TakeOutput(to);
+      std::string output = machine.node->peers().outbox().TakeOutput(to);
       if (runs(other)) Queue(at, other, output);
     }
   }

@@ -160,7 +160,7 @@ void Node::Handle(const Closed& input, server::Now /*now*/) {
 
 void Node::Handle(const PeerIsUp& input, server::Now now) {
   std::ignore = server_->parts().member.HearOfSelf(NodeIdOf(input.peer), {.run = input.known}, now);
-  server_->parts().replica.runs().Learn(NodeIdOf(input.peer), input.run);
+  server_->parts().replica.incarnations().runs().Learn(NodeIdOf(input.peer), input.run);
   if (!played_) {
     server_->parts().member.LearnProtocol(NodeIdOf(input.peer), input.is_of_release_03
                                                                     ? cluster::kOldestProtocol
@@ -194,16 +194,18 @@ void Node::Handle(const Operate& input, server::Now now) {
   if (input.what == Operate::What::kRepair) {
     if (!server_->parts().member.has_peers()) return;
     cluster::AntiEntropy& comparisons = server_->parts().member.node().repair().anti_entropy();
-    return comparisons.CompareNow(input.partition, now.monotonic_us);
+    return comparisons.schedule().CompareNow(input.partition, now.monotonic_us);
   }
   server::MembershipDriver* const members = server_->parts().member.driver();
   if (members == nullptr) return;
   switch (input.what) {
-    case Operate::What::kReweight: members->Reweight(input.node, input.weight, now); return;
-    case Operate::What::kLeave: members->Leave(input.node, now); return;
-    case Operate::What::kForget: members->Forget(input.node, now); return;
-    case Operate::What::kCancel: members->Cancel(now); return;
-    case Operate::What::kCommit: members->Commit(now); return;
+    case Operate::What::kReweight:
+      members->Request(cluster::ReweightMember{input.node, input.weight}, now);
+      return;
+    case Operate::What::kLeave: members->Request(cluster::LeaveCluster{input.node}, now); return;
+    case Operate::What::kForget: members->Request(cluster::ForgetMember{input.node}, now); return;
+    case Operate::What::kCancel: members->Request(cluster::CancelPlan{}, now); return;
+    case Operate::What::kCommit: members->Request(cluster::CommitPlan{}, now); return;
     case Operate::What::kRepair: return;
   }
 }
@@ -232,14 +234,15 @@ std::string Node::Report() const {
          std::to_string(node.repair().fetcher().Arrived().size()) + " have arrived, " +
          std::to_string(node.repair().cleanup().partitions_left()) + " go" +
          (node.repair().cleanup().IsDrained() ? ", drained" : "") +
-         (server_->parts().member.driver()->membership().Proposer() == NodeIdOf(options_.host)
+         (server_->parts().member.driver()->membership().roster().Proposer() ==
+                  NodeIdOf(options_.host)
               ? ", proposes"
               : "");
 }
 
 uint64_t Node::epoch() const {
   const server::MembershipDriver* const members = server_->parts().member.driver();
-  return members == nullptr ? 0 : members->membership().epoch();
+  return members == nullptr ? 0 : members->membership().agreed().epoch();
 }
 
 Node::Output Node::TakeOutput(server::Now now) {
@@ -357,7 +360,7 @@ bool Node::Has(const std::string& key, cluster::Dot dot, bool may_be_forgotten) 
   const auto container = FlatRecord(store, key);
   // A hint of a collection that was cut since brings no dots.
   if (store.pages().Find({0, key}) == nullptr &&
-      !store.HasReceived(cluster::PartitionOfKey(key), dot))
+      !store.vnodes().HasReceived(cluster::PartitionOfKey(key), dot))
     return false;
   return may_be_forgotten || (container && container->context.Covers(dot));
 }

@@ -151,7 +151,7 @@ class Node {
   std::string Report() const;
   // Whether some of what an operator has repaired is still to be done.
   bool compares() const {
-    return server_->parts().member.node().repair().anti_entropy().asked_for() > 0;
+    return server_->parts().member.node().repair().anti_entropy().schedule().asked_for() > 0;
   }
   // Hints that wait for somebody, and each of their writes.
   uint64_t hints();

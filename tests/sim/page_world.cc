@@ -156,8 +156,9 @@ class World {
         continue;
       }
       ++result_.faults;
-      const Container copy = cluster::MessageReader(write.copy).Value();
-      replica.store.AddHint(IdOf(to), {0, write.key}, write.dots, kNow, &copy);
+      Container copy;
+      cluster::MessageReader(write.copy).Value(copy);
+      replica.store.foreign().AddHint(IdOf(to), {0, write.key}, write.dots, kNow, &copy);
     }
     Check(node);
   }
@@ -215,27 +216,31 @@ class World {
     if (random_.Percent(10)) on_their_way_.emplace_back(to, random_.Below(writes_.size()));
     Tell(to, "gets copy " + std::to_string(number));
     const Write& write = writes_[number];
-    const Container copy = cluster::MessageReader(write.copy).Value();
+    Container copy;
+    cluster::MessageReader(write.copy).Value(copy);
     if (cluster::MessageReader in(write.delta); !in.empty()) {
-      const Container changed = in.Value();
-      const auto whole =
-          StoreOf(to).WholeCopyOf(kRef, changed, *in.TakeDelta(/*is_in_place=*/false));
+      Container changed;
+      cluster::Delta delta;
+      in.Value(changed).DeltaFields(delta, /*is_in_place=*/false);
+      const auto whole = StoreOf(to).merger().WholeCopyOf(kRef, changed, delta);
       Require(!whole || whole->get() == copy, "P33 a delta gives the whole copy", to);
     }
-    StoreOf(to).MergeCopy({0, write.key}, copy, write.dots, kNow).value();
+    StoreOf(to).merger().MergeCopy({0, write.key}, copy, write.dots, kNow).value();
     Check(to);
   }
 
   void DeliverHints(size_t from, size_t to, size_t count) {
     for (const cluster::Hint& hint : StoreOf(from).hints().Next(IdOf(to), {}, count)) {
       Tell(to, "gets a hint of node " + std::to_string(from));
-      if (const Container* const owed = StoreOf(from).LoadHinted(hint, StoreOf(from).loaded)) {
+      if (const Container* const owed =
+              StoreOf(from).foreign().LoadHinted(hint, StoreOf(from).loaded)) {
         const cluster::KeyRef ref{0, cluster::DecodeStoreKey(hint.store_key)->key};
         StoreOf(to)
+            .merger()
             .MergeCopy(ref, *owed, owed->paging ? cluster::DotList() : hint.dots, kNow)
             .value();
       }
-      StoreOf(from).HintDelivered(hint);
+      StoreOf(from).foreign().HintDelivered(hint);
     }
     Check(from);
     Check(to);
@@ -271,16 +276,18 @@ class World {
     const auto known = fetches ? replicas_[to].vnode().received : cluster::ReceivedDots();
     const auto part = StoreOf(from).reader().ReadPart(partition_, {}, known, SIZE_MAX, SIZE_MAX);
     for (cluster::MessageReader in(part.records); !in.empty();) {
-      const cluster::KeyRef ref = in.Key();
-      const Container theirs = in.Value();
+      cluster::KeyRef ref;
+      Container theirs;
+      in.Value(ref).Value(theirs);
       if (!is_whole && random_.Percent(50)) continue;
       const cluster::DotList dots = cluster::DotsShownBy(theirs);
-      fetches ? void(StoreOf(to).MergeCopy(ref, theirs, dots, kNow).value())
+      fetches ? void(StoreOf(to).merger().MergeCopy(ref, theirs, dots, kNow).value())
               : void(StoreOf(to)
-                         .Reconcile(ref, theirs, dots, cluster::Replica::Gone::kIsRestored, kNow)
+                         .merger()
+                         .Reconcile(ref, theirs, dots, cluster::CopyMerger::Gone::kIsRestored, kNow)
                          .value());
     }
-    if (is_whole) StoreOf(to).JoinReceived(partition_, replicas_[from].vnode().received);
+    if (is_whole) StoreOf(to).vnodes().JoinReceived(partition_, replicas_[from].vnode().received);
     Check(to);
   }
 
@@ -291,8 +298,8 @@ class World {
                         replica.vnode().received);
     const std::array others = {IdOf((to + 1) % kOwners), IdOf((to + 2) % kOwners)};
     std::string after;
-    replica.store.Forget(partition_, replica.bases.FloorOf(others, replica.vnode()), SIZE_MAX,
-                         after);
+    replica.store.sweeper().Forget(partition_, replica.bases.FloorOf(others, replica.vnode()),
+                                   SIZE_MAX, after);
     Check(to);
   }
 

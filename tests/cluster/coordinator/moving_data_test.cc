@@ -38,8 +38,8 @@ class MovingData : public MovingNodes {
   // As after a loss: it hears of more than it made.
   void MakeRebuild(size_t at) {
     ReceivedDots of_another_life;
-    of_another_life.RaiseBase(machines_[at].store->ActorOf(Moving()), 1'000'000);
-    ASSERT_TRUE(machines_[at].store->RotateIfBehind(Moving(), of_another_life));
+    of_another_life.RaiseBase(machines_[at].store->vnodes().ActorOf(Moving()), 1'000'000);
+    ASSERT_TRUE(machines_[at].store->incarnations().RotateIfBehind(Moving(), of_another_life));
   }
   void ExpectAll(size_t at, size_t keys = kKeys) {
     for (size_t i = 0; i < keys; ++i) EXPECT_EQ(ValueAt(at, i), "v" + std::to_string(i)) << i;
@@ -56,8 +56,8 @@ TEST_F(MovingData, WhoComesGetsAllAndIsThenComplete) {
   EXPECT_TRUE(HasArrived());
   ExpectAll(kB);
   EXPECT_TRUE(machines_[kB].store->IsComplete(Moving()));
-  EXPECT_TRUE(machines_[kB].store->VnodeOf(Moving()).received.Includes(
-      machines_[kA].store->VnodeOf(Moving()).received));
+  EXPECT_TRUE(machines_[kB].store->vnodes().Of(Moving()).received.Includes(
+      machines_[kA].store->vnodes().Of(Moving()).received));
 }
 
 // The others may not know yet that it leaves.

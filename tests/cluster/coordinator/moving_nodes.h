@@ -219,9 +219,9 @@ class MovingNodes : public testing::Test {
       }
     }
     bool said = false;
-    const auto touched = machine.node->peers().touched();
+    const auto touched = machine.node->peers().outbox().touched();
     for (const NodeId to : std::vector<NodeId>(touched.begin(), touched.end())) {
-      const std::string output = machine.node->peers().TakeOutput(to);
+      const std::string output = machine.node->peers().outbox().TakeOutput(to);
       const size_t other = static_cast<size_t>(to) - 1;
       if (output.empty() || !node_runs(other) || IsCut(at, other)) continue;
       said = true;

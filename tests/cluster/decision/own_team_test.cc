@@ -64,7 +64,7 @@ TEST_F(TeamOfThree, AnOwnerThatHasGivenWayLetsTheOtherOneFinishItsDecision) {
 
 TEST_F(TeamOfThree, ACoordinatorMayFinishThoughAnOwnerThatStartsDoesNotReachItYet) {
   const Term term = TeamsOf(kA).Enter(Moving(), 1, now().monotonic_us, now());
-  machines_[kX].node->peers().SetPhase(IdOf(kY), Peers::Phase::kStarts);
+  machines_[kX].node->peers().status().SetPhase(IdOf(kY), PeerPhase::kStarts);
   Cut(kA, kY);
   Run(80'000);
   EXPECT_TRUE(TeamsOf(kA).Holds(Moving(), term));

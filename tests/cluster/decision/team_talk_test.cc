@@ -57,7 +57,7 @@ TEST(TeamWire, JoinsALongMessageFromItsParts) {
   TeamWire wire(peers, /*most_bytes_of_part=*/10);
   const TeamWord word = LogAppend{.term = 5, .entries = {"an entry of more than ten bytes"}};
   wire.Send(kPeer, kTeam, 9, word);
-  const std::string sent = peers.TakeOutput(kPeer);
+  const std::string sent = peers.outbox().TakeOutput(kPeer);
   const std::vector<Frame> frames = FramesOf({sent});
   ASSERT_GT(frames.size(), 3U);
   const auto take = [&](const Frame& frame) {

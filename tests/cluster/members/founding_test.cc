@@ -124,7 +124,7 @@ TEST_F(Birth, ANodeAloneServesInTheEndAndSaysHowFewCopiesThereAre) {
 TEST_F(Birth, AnOperatorNeedNotWait) {
   world_.Start(2);
   world_.RunFor(5 * kSecond);
-  EXPECT_EQ(world_.node(2).Commit(world_.now_us()), "");
+  EXPECT_EQ(world_.node(2).Request(CommitPlan{}, world_.now_us()), "");
   world_.RunFor(2 * kSecond);
   EXPECT_TRUE(IsOpen(2));
 }
@@ -137,7 +137,7 @@ TEST_F(Birth, OfTwoClustersWithKeysBothSayHowTheyBecomeOne) {
   world_.SetHoldsKeys(0, false);
   world_.Wipe(0);
   world_.Start(0);
-  EXPECT_EQ(world_.node(0).Commit(world_.now_us()), "");
+  EXPECT_EQ(world_.node(0).Request(CommitPlan{}, world_.now_us()), "");
   world_.RunFor(2 * kSecond);
   world_.SetHoldsKeys(0, true);
   world_.Start(1);
@@ -145,14 +145,15 @@ TEST_F(Birth, OfTwoClustersWithKeysBothSayHowTheyBecomeOne) {
   world_.RunFor(10 * kSecond);
   ASSERT_EQ(world_.Clusters().size(), 2U);
   for (const size_t node : {0U, 1U}) {
-    EXPECT_TRUE(world_.node(node).FindOtherCluster()) << node;
+    EXPECT_TRUE(world_.node(node).joiner().FindOtherCluster()) << node;
     EXPECT_THAT(world_.notices(node), Contains(HasSubstr("there are two clusters"))) << node;
   }
-  EXPECT_THAT(world_.node(0).WhyNotMeet(FormingWorld::AddressOf(1)), HasSubstr("FLUSHALL here"));
+  EXPECT_THAT(world_.node(0).joiner().WhyNotMeet(FormingWorld::AddressOf(1)),
+              HasSubstr("FLUSHALL here"));
   world_.SetHoldsKeys(0, false);
   EXPECT_TRUE(world_.RunUntilSettled(3, 30 * kSecond)) << "as it said";
-  EXPECT_FALSE(world_.node(0).FindOtherCluster());
-  EXPECT_FALSE(world_.node(1).FindOtherCluster());
+  EXPECT_FALSE(world_.node(0).joiner().FindOtherCluster());
+  EXPECT_FALSE(world_.node(1).joiner().FindOtherCluster());
 }
 
 }  // namespace

@@ -110,7 +110,8 @@ class GossipWorld {
       for (size_t i = 0; i < nodes_.size(); ++i) {
         if (frozen_.contains(i)) continue;
         at(i).peers.OnTime(now_us_);
-        for (const NodeId silent : at(i).peers.TakeSilenced()) at(i).gossip.Doubt(silent, now_us_);
+        for (const NodeId silent : at(i).peers.health().TakeSilenced())
+          at(i).gossip.Doubt(silent, now_us_);
         at(i).gossip.OnTime(now_us_);
       }
       Deliver();
@@ -161,10 +162,10 @@ class GossipWorld {
     return !datagrams.empty();
   }
   bool DeliverFrames(size_t from) {
-    const auto touched = at(from).peers.touched();
+    const auto touched = at(from).peers.outbox().touched();
     const std::vector<NodeId> peers(touched.begin(), touched.end());
     for (const NodeId to : peers) {
-      const std::string bytes = at(from).peers.TakeOutput(to);
+      const std::string bytes = at(from).peers.outbox().TakeOutput(to);
       if (frozen_.contains(At(to))) continue;
       std::string_view rest = bytes;
       for (FrameReader reader; !rest.empty(); rest.remove_prefix(reader.consumed())) {

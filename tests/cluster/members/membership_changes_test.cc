@@ -27,12 +27,13 @@ class MembershipChanges : public ::testing::Test {
     ASSERT_TRUE(world_.RunUntilOne(5 * kSecond));
   }
   std::string Forget(size_t at, size_t node) {
-    const std::string why_not = world_.node(at).Forget(world_.IdOf(node), world_.now_us());
+    const std::string why_not =
+        world_.node(at).Request(ForgetMember{world_.IdOf(node)}, world_.now_us());
     world_.RunFor(kSecond);
     return why_not;
   }
   std::string Commit(size_t at) {
-    const std::string why_not = world_.node(at).Commit(world_.now_us());
+    const std::string why_not = world_.node(at).Request(CommitPlan{}, world_.now_us());
     world_.RunFor(kSecond);
     return why_not;
   }
@@ -90,7 +91,7 @@ TEST_F(MembershipChanges, ADeadNodeIsTakenOutByAnyOther) {
 
 TEST_F(MembershipChanges, SoIsTheOneThatUsedToPropose) {
   Form(3);
-  const NodeId proposer = world_.node(0).Proposer();
+  const NodeId proposer = world_.node(0).roster().Proposer();
   size_t dead = 0;
   while (world_.IdOf(dead) != proposer) ++dead;
   world_.Kill(dead);
@@ -108,7 +109,7 @@ TEST_F(MembershipChanges, WhoWasTakenOutStaysOutWhenItComesBack) {
     world_.Start(2);
     world_.RunFor(5 * kSecond);
     EXPECT_EQ(MembersAt(2), 0U);
-    EXPECT_TRUE(world_.node(2).is_taken_out());
+    EXPECT_TRUE(world_.node(2).agreed().is_taken_out());
     EXPECT_EQ(MembersAt(0), 2U);
     world_.Kill(2);
   }
@@ -123,8 +124,8 @@ TEST_F(MembershipChanges, ItComesBackWhenItIsToldTo) {
   world_.Start(2);
   world_.RunFor(3 * kSecond);
   ASSERT_EQ(MembersAt(2), 0U);
-  EXPECT_EQ(world_.node(2).WhyNotJoin(), "");
-  world_.node(2).Meet(FormingWorld::AddressOf(1));
+  EXPECT_EQ(world_.node(2).joiner().WhyNotJoin(), "");
+  world_.node(2).addresses().Meet(FormingWorld::AddressOf(1));
   EXPECT_TRUE(world_.RunUntilOne(5 * kSecond));
 }
 
@@ -152,14 +153,15 @@ TEST_F(MembershipChanges, TakenOutWithKeysItKeepsThem) {
   world_.RunFor(5 * kSecond);
   EXPECT_EQ(MembersAt(2), 0U);
   EXPECT_THAT(world_.notices(2), Contains(HasSubstr("keeps the keys that it holds")));
-  EXPECT_EQ(world_.node(2).WhyNotJoin(), "it holds keys; a node joins empty");
+  EXPECT_EQ(world_.node(2).joiner().WhyNotJoin(), "it holds keys; a node joins empty");
 }
 
 TEST_F(MembershipChanges, WhoCannotBeTakenOut) {
   Form(3);
   EXPECT_EQ(Forget(0, 0), "a node does not take itself out");
   EXPECT_EQ(Forget(0, 2), "it is alive; stop it first");
-  EXPECT_EQ(world_.node(0).Forget(NodeId{12345}, world_.now_us()), "it is no member");
+  EXPECT_EQ(world_.node(0).Request(ForgetMember{NodeId{12345}}, world_.now_us()),
+            "it is no member");
   world_.Kill(2);
   world_.RunFor(kSecond);
   world_.Kill(1);
@@ -216,7 +218,7 @@ TEST_F(MembershipChanges, PartitionsMoveToWhoIsPlannedWhenThereAreKeys) {
   EXPECT_EQ(PartitionsOf(late), 0U);
   const OwnerTable before = TopologyAt(0).owners;
   world_.RunFor(kSecond);
-  EXPECT_EQ(world_.node(0).Commit(world_.now_us()), "");
+  EXPECT_EQ(world_.node(0).Request(CommitPlan{}, world_.now_us()), "");
   world_.RunFor(100'000);
   EXPECT_EQ(TopologyAt(0).owners, before) << "nothing moves at once";
   ASSERT_TRUE(world_.RunUntilSettled(4, 20 * kSecond));
@@ -240,9 +242,10 @@ TEST_F(MembershipChanges, OnlyWhileAllWhoTakePartCanBeReached) {
 TEST_F(MembershipChanges, WhoLeavesHandsOnWhatItHoldsAndIsTakenOut) {
   Form(4);
   AllHoldKeys();
-  EXPECT_EQ(world_.node(1).Leave(IdOf(1), world_.now_us()), "") << "itself";
+  EXPECT_EQ(world_.node(1).Request(LeaveCluster{IdOf(1)}, world_.now_us()), "") << "itself";
   world_.RunFor(kSecond);
-  EXPECT_EQ(world_.node(0).Leave(IdOf(1), world_.now_us()), "") << "it does already";
+  EXPECT_EQ(world_.node(0).Request(LeaveCluster{IdOf(1)}, world_.now_us()), "")
+      << "it does already";
   world_.RunFor(kSecond);
   EXPECT_EQ(FindMember(TopologyAt(0), IdOf(1))->planned_weight, 0U);
   EXPECT_EQ(PartitionsOf(1), 3 * kPartitions / 4);
@@ -257,9 +260,9 @@ TEST_F(MembershipChanges, WhoProposesLeavesToo) {
   Form(4);
   AllHoldKeys();
   size_t proposer = 0;
-  while (IdOf(proposer) != world_.node(0).Proposer()) ++proposer;
+  while (IdOf(proposer) != world_.node(0).roster().Proposer()) ++proposer;
   const size_t other = proposer == 0 ? 1 : 0;
-  EXPECT_EQ(world_.node(other).Leave(IdOf(proposer), world_.now_us()), "");
+  EXPECT_EQ(world_.node(other).Request(LeaveCluster{IdOf(proposer)}, world_.now_us()), "");
   world_.RunFor(kSecond);
   ASSERT_EQ(Commit(proposer), "");
   world_.RunFor(20 * kSecond);
@@ -271,10 +274,11 @@ TEST_F(MembershipChanges, TwoOfThreeLeave) {
   Form(3);
   AllHoldKeys();
   for (const size_t node : {1U, 2U}) {
-    EXPECT_EQ(world_.node(0).Leave(IdOf(node), world_.now_us()), "");
+    EXPECT_EQ(world_.node(0).Request(LeaveCluster{IdOf(node)}, world_.now_us()), "");
     world_.RunFor(kSecond);
   }
-  EXPECT_EQ(world_.node(0).Leave(IdOf(0), world_.now_us()), "nobody else would own anything");
+  EXPECT_EQ(world_.node(0).Request(LeaveCluster{IdOf(0)}, world_.now_us()),
+            "nobody else would own anything");
   ASSERT_EQ(Commit(0), "");
   world_.RunFor(30 * kSecond);
   EXPECT_EQ(MembersAt(0), 1U);
@@ -285,20 +289,21 @@ TEST_F(MembershipChanges, WhoIsDeadDoesNotLeave) {
   Form(3);
   world_.Kill(2);
   world_.RunFor(kSecond);
-  EXPECT_EQ(world_.node(0).Leave(IdOf(2), world_.now_us()),
+  EXPECT_EQ(world_.node(0).Request(LeaveCluster{IdOf(2)}, world_.now_us()),
             "it cannot be reached; CLUSTER FORGET takes out who is dead");
 }
 
 TEST_F(MembershipChanges, AnotherWeightIsPlannedAndMovesPartitions) {
   Form(4);
   AllHoldKeys();
-  EXPECT_THAT(world_.node(0).Reweight(IdOf(1), 0, world_.now_us()), HasSubstr("between 1 and"));
-  EXPECT_EQ(world_.node(0).Reweight(IdOf(1), 3, world_.now_us()), "");
+  EXPECT_THAT(world_.node(0).Request(ReweightMember{IdOf(1), 0}, world_.now_us()),
+              HasSubstr("between 1 and"));
+  EXPECT_EQ(world_.node(0).Request(ReweightMember{IdOf(1), 3}, world_.now_us()), "");
   world_.RunFor(kSecond);
-  EXPECT_EQ(world_.node(0).Reweight(IdOf(1), 1, world_.now_us()), "");
+  EXPECT_EQ(world_.node(0).Request(ReweightMember{IdOf(1), 1}, world_.now_us()), "");
   world_.RunFor(kSecond);
   EXPECT_FALSE(HasPlan(TopologyAt(0))) << "as it is";
-  EXPECT_EQ(world_.node(0).Reweight(IdOf(1), 3, world_.now_us()), "");
+  EXPECT_EQ(world_.node(0).Request(ReweightMember{IdOf(1), 3}, world_.now_us()), "");
   world_.RunFor(kSecond);
   ASSERT_EQ(Commit(2), "");
   ASSERT_TRUE(world_.RunUntilSettled(4, 20 * kSecond));
@@ -351,9 +356,9 @@ TEST_F(MembershipChanges, WhoComesInTheirPlaceTakesAll) {
   FormPlanned(4);
   AllHoldKeys();
   const size_t late = Join();
-  EXPECT_THAT(world_.node(0).Replace(IdOf(2), IdOf(1), world_.now_us()),
+  EXPECT_THAT(world_.node(0).Request(ReplaceMember{IdOf(2), IdOf(1)}, world_.now_us()),
               HasSubstr("has a share already"));
-  EXPECT_EQ(world_.node(0).Replace(IdOf(2), IdOf(late), world_.now_us()), "");
+  EXPECT_EQ(world_.node(0).Request(ReplaceMember{IdOf(2), IdOf(late)}, world_.now_us()), "");
   world_.RunFor(kSecond);
   ASSERT_EQ(Commit(0), "");
   world_.RunFor(20 * kSecond);
@@ -367,7 +372,7 @@ TEST_F(MembershipChanges, AlsoOfWhoIsDead) {
   const size_t late = Join();
   world_.Kill(2);
   world_.RunFor(kSecond);
-  EXPECT_EQ(world_.node(0).Replace(IdOf(2), IdOf(late), world_.now_us()), "");
+  EXPECT_EQ(world_.node(0).Request(ReplaceMember{IdOf(2), IdOf(late)}, world_.now_us()), "");
   world_.RunFor(kSecond);
   EXPECT_TRUE(FindMember(TopologyAt(0), IdOf(2))->gone);
   EXPECT_THAT(TopologyAt(0).moves, IsEmpty()) << "it is only planned";
@@ -380,12 +385,12 @@ TEST_F(MembershipChanges, AlsoOfWhoIsDead) {
 
 TEST_F(MembershipChanges, APlanIsCancelled) {
   FormPlanned(4);
-  EXPECT_EQ(world_.node(0).Cancel(world_.now_us()), "there is nothing to cancel");
+  EXPECT_EQ(world_.node(0).Request(CancelPlan{}, world_.now_us()), "there is nothing to cancel");
   AllHoldKeys();
   Join();
-  EXPECT_EQ(world_.node(0).Leave(IdOf(1), world_.now_us()), "");
+  EXPECT_EQ(world_.node(0).Request(LeaveCluster{IdOf(1)}, world_.now_us()), "");
   world_.RunFor(kSecond);
-  EXPECT_EQ(world_.node(0).Cancel(world_.now_us()), "");
+  EXPECT_EQ(world_.node(0).Request(CancelPlan{}, world_.now_us()), "");
   world_.RunFor(kSecond);
   EXPECT_FALSE(FindMember(TopologyAt(0), IdOf(1))->planned_weight);
   EXPECT_TRUE(HasPlan(TopologyAt(0))) << "who owns nothing keeps its plan";
@@ -397,7 +402,7 @@ TEST_F(MembershipChanges, MovesAreCancelledAndACommitGoesOnWithThem) {
   AllHoldKeys();
   const size_t late = Join();
   ASSERT_EQ(Commit(0), "");
-  EXPECT_EQ(world_.node(3).Cancel(world_.now_us()), "");
+  EXPECT_EQ(world_.node(3).Request(CancelPlan{}, world_.now_us()), "");
   world_.RunFor(5 * kSecond);
   EXPECT_EQ(TopologyAt(0).halt, "cancelled by an operator");
   EXPECT_THAT(TopologyAt(0).moves, IsEmpty());
@@ -413,7 +418,7 @@ TEST_F(MembershipChanges, NoCopyIsMissingBecauseMovesWereCancelled) {
   AllHoldKeys();
   const size_t late = Join();
   ASSERT_EQ(Commit(0), "");
-  EXPECT_EQ(world_.node(3).Cancel(world_.now_us()), "");
+  EXPECT_EQ(world_.node(3).Request(CancelPlan{}, world_.now_us()), "");
   world_.RunFor(5 * kSecond);
   const size_t held = PartitionsOf(late);
   const size_t lost = PartitionsOf(2);
@@ -507,9 +512,10 @@ TEST_F(MembershipChanges, SeveralAtOnceComeAfterEachOther) {
   Form(6);
   for (const size_t dead : {4U, 5U}) world_.Kill(dead);
   world_.RunFor(kSecond);
-  EXPECT_EQ(world_.node(1).Forget(world_.IdOf(4), world_.now_us()), "");
-  EXPECT_EQ(world_.node(2).Forget(world_.IdOf(5), world_.now_us()), "");
-  EXPECT_EQ(world_.node(1).Forget(world_.IdOf(5), world_.now_us()), "another change is under way");
+  EXPECT_EQ(world_.node(1).Request(ForgetMember{world_.IdOf(4)}, world_.now_us()), "");
+  EXPECT_EQ(world_.node(2).Request(ForgetMember{world_.IdOf(5)}, world_.now_us()), "");
+  EXPECT_EQ(world_.node(1).Request(ForgetMember{world_.IdOf(5)}, world_.now_us()),
+            "another change is under way");
   world_.RunFor(3 * kSecond);
   EXPECT_TRUE(world_.IsOne(4));
 }

@@ -205,7 +205,7 @@ TEST(MembershipPlaces, TheWorldFindsNodesThatAreRecordedUnreached) {
 // The one that decides takes the other out, or in again.
 bool OutlivesTheSecond(uint64_t seed) {
   FormingWorld world = Formed(2, seed);
-  const NodeId decides = world.node(0).Proposer();
+  const NodeId decides = world.node(0).roster().Proposer();
   const size_t other = decides == world.IdOf(0) ? 1 : 0;
   world.Kill(other);
   world.SetHoldsKeys(other, false);
@@ -231,7 +231,7 @@ TEST(MembershipPlaces, AMemberInvitesANode) {
   const size_t alone = world.Add({});
   world.Start(alone);
   world.RunFor(kSecond);
-  world.node(1).Meet(FormingWorld::AddressOf(alone));
+  world.node(1).addresses().Meet(FormingWorld::AddressOf(alone));
   EXPECT_TRUE(IsSoonOne(world, 4, 8 * kSecond));
 }
 

@@ -160,7 +160,7 @@ TEST(Membership, AClusterOfOneThatHoldsKeysGrows) {
     world.RunFor(kSecond);
     world.SetHoldsKeys(0, true);
     const uint64_t cluster = world.node(0).topology()->cluster_id;
-    world.node(1).Meet(FormingWorld::AddressOf(0));
+    world.node(1).addresses().Meet(FormingWorld::AddressOf(0));
     ASSERT_TRUE(world.RunUntilSettled(2, 20 * kSecond)) << seed;
     EXPECT_EQ(world.node(1).topology()->cluster_id, cluster) << "whatever their numbers";
     EXPECT_EQ(world.node(1).topology()->owners.copies, 2U);
@@ -228,7 +228,7 @@ TEST(Membership, WithKeysAroundPartitionsMoveToItAtOnce) {
   world.auto_commit = AutoCommit::kNo;
   StartAll(world);
   ASSERT_TRUE(world.RunUntilOne(5 * kSecond));
-  ASSERT_EQ(world.node(0).Commit(world.now_us()), "");
+  ASSERT_EQ(world.node(0).Request(CommitPlan{}, world.now_us()), "");
   world.RunFor(kSecond);
   for (size_t i = 0; i < 4; ++i) world.SetHoldsKeys(i, true);
   world.Kill(3);
@@ -289,8 +289,8 @@ TEST(Membership, NodesThatWereToldOfNobodyMeet) {
   StartAll(world);
   world.RunFor(kSecond);
   EXPECT_EQ(world.Clusters().size(), 3U) << "each is a cluster of one";
-  world.node(0).Meet(FormingWorld::AddressOf(1));
-  world.node(0).Meet(FormingWorld::AddressOf(2));
+  world.node(0).addresses().Meet(FormingWorld::AddressOf(1));
+  world.node(0).addresses().Meet(FormingWorld::AddressOf(2));
   EXPECT_TRUE(world.RunUntilOne(10 * kSecond));
 }
 

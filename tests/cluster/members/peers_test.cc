@@ -41,7 +41,7 @@ TEST(Peers, OneThatIsSilentIsToldOnceAndComesBackWhenItIsHeard) {
   int64_t silent_us = 0;
   for (int64_t now_us = 0; now_us < 10'000'000; now_us += 100'000) {
     peers.OnTime(now_us);
-    for (const NodeId node : peers.TakeSilenced()) {
+    for (const NodeId node : peers.health().TakeSilenced()) {
       silenced.push_back(node);
       silent_us = now_us;
     }
@@ -49,7 +49,7 @@ TEST(Peers, OneThatIsSilentIsToldOnceAndComesBackWhenItIsHeard) {
   EXPECT_THAT(silenced, ElementsAre(kPeer));
   EXPECT_EQ(silent_us, 1'500'000);
   EXPECT_FALSE(peers.IsHealthy(kPeer));
-  EXPECT_TRUE(peers.IsLinked(kPeer));
+  EXPECT_TRUE(peers.health().IsLinked(kPeer));
   peers.Heard(kPeer, 10'000'000);
   EXPECT_TRUE(peers.IsHealthy(kPeer));
 }
@@ -59,9 +59,9 @@ TEST(Peers, OneThatIsAccusedIsAskedAtOnceAndHasLessTimeToAnswer) {
     Peers peers(kSelf, Members(3), {});
     peers.LinkUp(kPeer, 0);
     peers.OnTime(0);
-    peers.TakeOutput(kPeer);
+    peers.outbox().TakeOutput(kPeer);
     peers.Accuse(kPeer, 100'000);
-    EXPECT_NE(peers.TakeOutput(kPeer), "") << "a ping";
+    EXPECT_NE(peers.outbox().TakeOutput(kPeer), "") << "a ping";
     EXPECT_TRUE(peers.IsHealthy(kPeer));
     EXPECT_LE(peers.NextDeadline(), 600'000);
     if (answers) peers.Heard(kPeer, 101'000);
@@ -69,7 +69,7 @@ TEST(Peers, OneThatIsAccusedIsAskedAtOnceAndHasLessTimeToAnswer) {
     EXPECT_TRUE(peers.IsHealthy(kPeer));
     peers.OnTime(600'000);
     EXPECT_EQ(peers.IsHealthy(kPeer), answers);
-    EXPECT_EQ(peers.TakeSilenced().size(), answers ? 0U : 1U);
+    EXPECT_EQ(peers.health().TakeSilenced().size(), answers ? 0U : 1U);
     peers.Accuse(NodeId{9}, 600'000);  // no member
     peers.Accuse(NodeId{3}, 600'000);  // not linked
     peers.OnTime(2'000'000);
@@ -81,16 +81,16 @@ TEST(Peers, OneThatMissedARequestIsSilentUntilItIsHeard) {
   Peers peers(kSelf, Members(3), {});
   peers.LinkUp(kPeer, 0);
   peers.Nudge(kPeer, 5);
-  const std::string ping = peers.TakeOutput(kPeer);
+  const std::string ping = peers.outbox().TakeOutput(kPeer);
   EXPECT_NE(ping, "");
   peers.Nudge(kPeer, 5);
-  EXPECT_EQ(peers.TakeOutput(kPeer), "") << "once a turn";
-  peers.Missed(kPeer);
-  peers.Missed(kPeer);
-  EXPECT_THAT(peers.TakeSilenced(), ElementsAre(kPeer));
+  EXPECT_EQ(peers.outbox().TakeOutput(kPeer), "") << "once a turn";
+  peers.health().Missed(kPeer);
+  peers.health().Missed(kPeer);
+  EXPECT_THAT(peers.health().TakeSilenced(), ElementsAre(kPeer));
   EXPECT_FALSE(peers.IsHealthy(kPeer));
   peers.Heard(kPeer, 7);
-  EXPECT_EQ(peers.HeardAt(kPeer), 7);
+  EXPECT_EQ(peers.health().HeardAt(kPeer), 7);
   EXPECT_TRUE(peers.IsHealthy(kPeer));
 }
 
@@ -107,7 +107,7 @@ TEST(Peers, ManyPeersArePingedLessOften) {
     }
     EXPECT_LE(pings, 34 * kSeconds) << count;
     EXPECT_GE(pings, std::min<size_t>(2 * (count - 1), 30) * kSeconds) << count;
-    EXPECT_THAT(peers.TakeSilenced(), IsEmpty());
+    EXPECT_THAT(peers.health().TakeSilenced(), IsEmpty());
   }
 }
 
@@ -121,12 +121,12 @@ TEST(Peers, WhatStandsIsSentThoughTheRestOfTheTurnIsTakenBack) {
     }
   };
   sent({{1, false}});
-  peers.Mark();
+  peers.outbox().Mark();
   sent({{2, false}, {3, true}, {4, true}, {5, false}, {6, true}, {7, false}});
-  peers.Unsend();
-  const std::string left = peers.TakeOutput(kPeer);
+  peers.outbox().Unsend();
+  const std::string left = peers.outbox().TakeOutput(kPeer);
   sent({{1, false}, {3, false}, {4, false}, {6, false}});
-  EXPECT_EQ(left, peers.TakeOutput(kPeer));
+  EXPECT_EQ(left, peers.outbox().TakeOutput(kPeer));
 }
 
 // What a peer is sent: of each frame its nonces.
@@ -153,16 +153,16 @@ TEST(Peers, WhatIsSentWithinAWholeIsOneMessage) {
   peers.LinkUp(kPeer, 0);
   peers.Send(kPeer, Pong{.nonce = 1});
   {
-    const Peers::Whole whole(peers);
+    const Outbox::Whole whole(peers.outbox());
     peers.Send(kPeer, Pong{.nonce = 2});
-    const Peers::Whole within(peers);
+    const Outbox::Whole within(peers.outbox());
     peers.Send(kPeer, Pong{.nonce = 3});
   }
   {
-    const Peers::Whole whole(peers);
+    const Outbox::Whole whole(peers.outbox());
     peers.Send(kPeer, Pong{.nonce = 4});
   }
-  EXPECT_THAT(Nonces(peers.TakeOutput(kPeer)),
+  EXPECT_THAT(Nonces(peers.outbox().TakeOutput(kPeer)),
               ElementsAre(ElementsAre(1), ElementsAre(2, 3), ElementsAre(4)));
 }
 
@@ -170,27 +170,27 @@ TEST(Peers, AWholeStandsOrIsTakenBackAsOne) {
   for (const bool stands : {false, true}) {
     Peers peers(kSelf, Members(2), {});
     peers.LinkUp(kPeer, 0);
-    peers.Mark();
+    peers.outbox().Mark();
     {
-      const Peers::Whole whole(peers);
+      const Outbox::Whole whole(peers.outbox());
       for (uint64_t nonce : {1, 2}) {
         const Pong pong{.nonce = nonce};
         stands ? peers.SendAnyway(kPeer, pong) : peers.Send(kPeer, pong);
       }
     }
-    peers.Unsend();
-    EXPECT_EQ(Nonces(peers.TakeOutput(kPeer)).size(), stands ? 1U : 0U);
+    peers.outbox().Unsend();
+    EXPECT_EQ(Nonces(peers.outbox().TakeOutput(kPeer)).size(), stands ? 1U : 0U);
   }
 }
 
 TEST(Peers, WorkIsCountedOnce) {
   Peers peers(kSelf, Members(2), {});
   peers.LinkUp(kPeer, 0);
-  EXPECT_EQ(peers.NoteWork(kPeer, 60'000, 1'000'000), 60'000);
-  EXPECT_EQ(peers.NoteWork(kPeer, 100'000, 1'040'000), 40'000);
-  EXPECT_EQ(peers.NoteWork(kPeer, 50'000, 2'000'000), 50'000);
-  EXPECT_EQ(peers.OwesAnswerSince(kPeer, 1'500'000), 2'000'000);
-  EXPECT_EQ(peers.OwesAnswerSince(kPeer, 2'500'000), 2'500'000);
+  EXPECT_EQ(peers.health().NoteWork(kPeer, 60'000, 1'000'000), 60'000);
+  EXPECT_EQ(peers.health().NoteWork(kPeer, 100'000, 1'040'000), 40'000);
+  EXPECT_EQ(peers.health().NoteWork(kPeer, 50'000, 2'000'000), 50'000);
+  EXPECT_EQ(peers.health().OwesAnswerSince(kPeer, 1'500'000), 2'000'000);
+  EXPECT_EQ(peers.health().OwesAnswerSince(kPeer, 2'500'000), 2'500'000);
 }
 
 TEST(Peers, ALongFrameIsNoBacklog) {
@@ -199,10 +199,10 @@ TEST(Peers, ALongFrameIsNoBacklog) {
   peers.LinkUp(kPeer, 0);
   const std::string value(options.max_backlog_bytes, 'x');
   ASSERT_TRUE(peers.Send(kPeer, ForwardReply{.reply = value}));
-  peers.SetBacklog(kPeer, peers.TakeOutput(kPeer).size());
+  peers.outbox().SetBacklog(kPeer, peers.outbox().TakeOutput(kPeer).size());
   EXPECT_TRUE(peers.IsHealthy(kPeer));
-  peers.SetBacklog(kPeer, 0);
-  peers.SetBacklog(kPeer, options.max_backlog_bytes + 1);
+  peers.outbox().SetBacklog(kPeer, 0);
+  peers.outbox().SetBacklog(kPeer, options.max_backlog_bytes + 1);
   EXPECT_FALSE(peers.IsHealthy(kPeer));
 }
 

@@ -62,11 +62,11 @@ class LostMajority : public ::testing::Test {
   Nodes Members() {
     Nodes members;
     for (size_t i = 0; i < world_.size(); ++i) {
-      if (world_.runs(i) && world_.node(i).is_formed()) members.push_back(i);
+      if (world_.runs(i) && world_.node(i).agreed().is_formed()) members.push_back(i);
     }
     return members;
   }
-  bool HasRecovered(size_t at) { return IsRecovery(1, world_.node(at).epoch()); }
+  bool HasRecovered(size_t at) { return IsRecovery(1, world_.node(at).agreed().epoch()); }
   void TearDown() override { EXPECT_THAT(world_.violations(), IsEmpty()); }
 
   FormingWorld world_{1};
@@ -195,7 +195,7 @@ TEST_F(LostMajority, ANodeOfACacheThatIsForgottenStaysOut) {
   FormCache(3);
   Cut({2}, {0, 1});
   world_.RunFor(kSecond);
-  ASSERT_EQ(world_.node(0).Forget(world_.IdOf(2), world_.now_us()), "");
+  ASSERT_EQ(world_.node(0).Request(ForgetMember{world_.IdOf(2)}, world_.now_us()), "");
   world_.RunFor(5 * kSecond);
   world_.MendAll();
   world_.RunFor(10 * kSecond);
@@ -261,7 +261,7 @@ TEST_F(LostMajority, TheLossesAreToldAndNothingIsDone) {
   Kill({3, 4});
   StartEmpty({2});
   world_.RunFor(4 * kSecond);
-  const auto losses = world_.node(0).LossesOfRecovery(world_.now_us());
+  const auto losses = world_.node(0).recovery().Losses(world_.now_us());
   ASSERT_TRUE(losses) << losses.error();
   EXPECT_THAT(*losses, SizeIs(5));
   EXPECT_THAT(*losses, Contains(HasSubstr(succeeded + " at node-2:7000: a new node there takes")));
@@ -314,7 +314,7 @@ TEST_F(LostMajority, AlsoIfTheyHaveGoneOnWithoutTheSurvivor) {
   Cut({0}, {1, 2, 3});
   world_.RunFor(4 * kSecond);
   ASSERT_EQ(Recover(0), "");
-  ASSERT_EQ(world_.node(1).Forget(world_.IdOf(0), world_.now_us()), "");
+  ASSERT_EQ(world_.node(1).Request(ForgetMember{world_.IdOf(0)}, world_.now_us()), "");
   world_.Start(world_.Add({FormingWorld::AddressOf(1)}));
   world_.RunFor(20 * kSecond);
   ASSERT_THAT(world_.node(3).topology()->members, SizeIs(3));
@@ -324,7 +324,7 @@ TEST_F(LostMajority, AlsoIfTheyHaveGoneOnWithoutTheSurvivor) {
   world_.MendAll();
   world_.RunFor(10 * kSecond);
   EXPECT_THAT(Members(), ElementsAre(0));
-  EXPECT_THAT(world_.node(0).former().by_address(), IsEmpty());
+  EXPECT_THAT(world_.node(0).agreed().former().by_address(), IsEmpty());
 }
 
 TEST_F(LostMajority, OfTwoSidesThatBothRecoverOneIsLeft) {
@@ -334,7 +334,8 @@ TEST_F(LostMajority, OfTwoSidesThatBothRecoverOneIsLeft) {
   ASSERT_EQ(Recover(0), "");
   ASSERT_EQ(Recover(2), "");
   world_.RunFor(10 * kSecond);
-  const Nodes later = world_.node(0).epoch() > world_.node(2).epoch() ? Nodes{0, 1} : Nodes{2, 3};
+  const Nodes later =
+      world_.node(0).agreed().epoch() > world_.node(2).agreed().epoch() ? Nodes{0, 1} : Nodes{2, 3};
   world_.MendAll();
   world_.RunFor(10 * kSecond);
   EXPECT_EQ(Members(), later);
@@ -342,7 +343,7 @@ TEST_F(LostMajority, OfTwoSidesThatBothRecoverOneIsLeft) {
 
 TEST_F(LostMajority, NoPartitionKeepsItsEpoch) {
   Form(5);
-  const uint64_t before = world_.node(0).epoch();
+  const uint64_t before = world_.node(0).agreed().epoch();
   Kill({2, 3, 4});
   world_.RunFor(4 * kSecond);
   ASSERT_EQ(Recover(0), "");

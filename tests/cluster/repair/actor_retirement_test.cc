@@ -19,9 +19,9 @@ constexpr size_t kKept = 2;
 
 class ActorRetirementTest : public MovingNodes {
  protected:
-  ActorId ActorAt(size_t at) { return machines_[at].store->VnodeOf(Moving()).actor; }
+  ActorId ActorAt(size_t at) { return machines_[at].store->vnodes().Of(Moving()).actor; }
   const ReceivedDots& ReceivedAt(size_t at) {
-    return machines_[at].store->VnodeOf(Moving()).received;
+    return machines_[at].store->vnodes().Of(Moving()).received;
   }
   uint64_t ClosedAt(size_t at) { return machines_[at].node->repair().retirement().closed(); }
 
@@ -129,7 +129,7 @@ TEST_F(ActorRetirementTest, NothingIsClosedWhileOwnersHaveReceivedDifferently) {
   };
   ReceivedDots lost;
   lost.Add({former_, 1});
-  machines_[kY].store->JoinReceived(Moving(), lost);
+  machines_[kY].store->vnodes().JoinReceived(Moving(), lost);
   Run(4 * kRoundUs);
   EXPECT_EQ(ClosedAt(kA), 0U);
   passes_over = nullptr;
@@ -165,7 +165,7 @@ TEST_F(ActorRetirementTest, WhoIsClosedThoughItLivesTakesAnotherActor) {
   former_ = ActorAt(kX);
   ReceivedDots closed;
   closed.Close(former_);
-  machines_[kA].store->JoinReceived(Moving(), closed);
+  machines_[kA].store->vnodes().JoinReceived(Moving(), closed);
   Run(10 * kSecondUs);
   EXPECT_NE(ActorAt(kX), former_);
   Write(kX, kKept, "w");

@@ -85,7 +85,8 @@ class AntiEntropyTest : public MovingNodes {
   }
   void CompareAll() {
     for (const size_t at : {kA, kX, kY})
-      machines_[at].node->repair().anti_entropy().CompareNow(Moving(), now().monotonic_us);
+      machines_[at].node->repair().anti_entropy().schedule().CompareNow(Moving(),
+                                                                        now().monotonic_us);
     Run(20 * kSecondUs);
   }
   const AntiEntropy::Totals& TotalsOf(size_t at) {
@@ -121,7 +122,7 @@ TEST_F(AntiEntropyTest, OwnersThatAreEqualSaySo) {
   EXPECT_EQ(Sum(&AntiEntropy::Totals::differed), 0U);
   EXPECT_EQ(Sum(&AntiEntropy::Totals::changed), 0U);
   EXPECT_EQ(Sum(&AntiEntropy::Totals::bytes), 0U) << "roots alone";
-  EXPECT_EQ(machines_[kA].node->repair().anti_entropy().asked_for(), 0U);
+  EXPECT_EQ(machines_[kA].node->repair().anti_entropy().schedule().asked_for(), 0U);
 }
 
 TEST_F(AntiEntropyTest, RootsOfManyPartitionsTakeOneQuestion) {
@@ -131,9 +132,9 @@ TEST_F(AntiEntropyTest, RootsOfManyPartitionsTakeOneQuestion) {
   Run(5 * kSecondUs);
   const size_t otherwise = bytes - before;
   before = bytes;
-  machines_[kA].node->repair().anti_entropy().CompareNow({}, now().monotonic_us);
+  machines_[kA].node->repair().anti_entropy().schedule().CompareNow({}, now().monotonic_us);
   Run(5 * kSecondUs);
-  EXPECT_EQ(machines_[kA].node->repair().anti_entropy().asked_for(), 0U);
+  EXPECT_EQ(machines_[kA].node->repair().anti_entropy().schedule().asked_for(), 0U);
   EXPECT_EQ(TotalsOf(kA).compared, 2U * kPartitions);
   const size_t compared = bytes - before - otherwise;
   EXPECT_GT(compared, 2U * kPartitions * sizeof(uint64_t));
@@ -196,15 +197,16 @@ TEST_F(AntiEntropyTest, AScrubShowsWhatADiskLostBehindATree) {
   CompareAll();
   EXPECT_EQ(Sum(&AntiEntropy::Totals::restored), 0U) << "no tree has seen it";
   AntiEntropy& scrubbed = machines_[kX].node->repair().anti_entropy();
-  scrubbed.SetScrubEvery(2 * kSecondUs * kPartitions / 1'000, now().monotonic_us);
+  scrubbed.trees().SetScrubEvery(2 * kSecondUs * kPartitions / 1'000, now().monotonic_us);
   Run(3 * kSecondUs);
   EXPECT_GT(scrubbed.totals().scrubbed, 0U);
-  scrubbed.SetScrubEvery(0, now().monotonic_us);
+  scrubbed.trees().SetScrubEvery(0, now().monotonic_us);
   CompareAll();
   ExpectEqual();
   EXPECT_EQ(ValueAt(kX, 3), "v3");
   EXPECT_EQ(ValueAt(kX, 11), "v11");
-  EXPECT_EQ(machines_[kX].store->lost_records(), 1U) << "the damaged one made it rebuild";
+  EXPECT_EQ(machines_[kX].store->records().losses().count(), 1U)
+      << "the damaged one made it rebuild";
 }
 
 TEST_F(AntiEntropyTest, WhatIsEvictedAtOneOwnerGoesAtAll) {
@@ -301,7 +303,9 @@ TEST_F(AntiEntropyTest, WhatAComparisonHasSeenCountsAsReceived) {
   WriteAtOneAlone(kA, 1, "twice");
   WriteAtOneAlone(kA, 2, "");
   Run(10 * kSecondUs);
-  const auto received = [&](size_t at) { return machines_[at].store->VnodeOf(Moving()).received; };
+  const auto received = [&](size_t at) {
+    return machines_[at].store->vnodes().Of(Moving()).received;
+  };
   EXPECT_FALSE(received(kX).Includes(received(kA)));
   CompareAll();
   CompareAll();
@@ -382,7 +386,8 @@ TEST_F(AntiEntropyTest, WhateverInterruptsItTheNextOneEndsIt) {
     }
     const uint64_t failed = Sum(&AntiEntropy::Totals::failed);
     for (const size_t at : {kA, kX})
-      machines_[at].node->repair().anti_entropy().CompareNow(Moving(), now().monotonic_us);
+      machines_[at].node->repair().anti_entropy().schedule().CompareNow(Moving(),
+                                                                        now().monotonic_us);
     messages_ = 0;
     cuts_at_message = at_message;
     Run(2 * kSecondUs);
@@ -420,7 +425,8 @@ TEST_F(AntiEntropyTest, ItComesByItselfFromTimeToTime) {
   anti_entropy.first_after_us = 5 * kSecondUs;
   RestartAll();
   Fill();
-  EXPECT_FALSE(machines_[kA].node->repair().anti_entropy().OldestAgreement(now().monotonic_us));
+  EXPECT_FALSE(
+      machines_[kA].node->repair().anti_entropy().schedule().OldestAgreement(now().monotonic_us));
   WriteAtOneAlone(kX, 9, "of X");
   Lose(kX, 10);
   Run(100 * kSecondUs);
@@ -428,7 +434,7 @@ TEST_F(AntiEntropyTest, ItComesByItselfFromTimeToTime) {
   EXPECT_EQ(ValueAt(kX, 10), "v10");
   EXPECT_EQ(TotalsOf(kX).restored, 1U);
   const auto oldest_us =
-      machines_[kA].node->repair().anti_entropy().OldestAgreement(now().monotonic_us);
+      machines_[kA].node->repair().anti_entropy().schedule().OldestAgreement(now().monotonic_us);
   ASSERT_TRUE(oldest_us);
   EXPECT_LT(*oldest_us, 70 * kSecondUs);
 }
@@ -451,22 +457,23 @@ TEST_F(AntiEntropyTest, NothingIsForgottenWhileRecordsAreCompared) {
   Fill(10);
   CompareAll();
   WriteAtOneAlone(kA, 1, "of A");
-  machines_[kA].node->repair().anti_entropy().CompareNow(Moving(), now().monotonic_us);
+  machines_[kA].node->repair().anti_entropy().schedule().CompareNow(Moving(), now().monotonic_us);
   // Until it waits to look again.
   for (int i = 0; i < 20; ++i) Run(20'000);
-  ASSERT_GT(machines_[kA].node->repair().anti_entropy().under_way(), 0U);
+  ASSERT_GT(machines_[kA].node->repair().anti_entropy().comparisons().size(), 0U);
   Write(kA, 2, "");
   Floor all;
-  for (const size_t at : {kA, kX, kY}) all.Set(machines_[at].store->ActorOf(Moving()), 1'000'000);
+  for (const size_t at : {kA, kX, kY})
+    all.Set(machines_[at].store->vnodes().ActorOf(Moving()), 1'000'000);
   size_t forgetful = 0;
   for (const size_t at : {kA, kX, kY}) {
     std::string after;
-    forgetful += machines_[at].store->Forget(Moving(), all, 100, after).forgotten;
+    forgetful += machines_[at].store->sweeper().Forget(Moving(), all, 100, after).forgotten;
   }
   EXPECT_EQ(forgetful, 1U) << "who takes no part";
   Run(10 * kSecondUs);
   std::string after;
-  EXPECT_GT(machines_[kA].store->Forget(Moving(), all, 100, after).forgotten +
+  EXPECT_GT(machines_[kA].store->sweeper().Forget(Moving(), all, 100, after).forgotten +
                 (HasRecord(kA, 2) ? 0U : 1U),
             0U)
       << "afterwards it is";
@@ -476,10 +483,10 @@ TEST_F(AntiEntropyTest, WhatMovesIsNotCompared) {
   Fill();
   SetRing(State::kPrepare);
   Lose(kX, 1);
-  machines_[kX].node->repair().anti_entropy().CompareNow(Moving(), now().monotonic_us);
+  machines_[kX].node->repair().anti_entropy().schedule().CompareNow(Moving(), now().monotonic_us);
   Run(3 * kSecondUs);
   EXPECT_EQ(TotalsOf(kX).compared, 0U);
-  EXPECT_EQ(machines_[kX].node->repair().anti_entropy().under_way(), 0U);
+  EXPECT_EQ(machines_[kX].node->repair().anti_entropy().comparisons().size(), 0U);
 }
 
 TEST_F(AntiEntropyTest, RootsAreOfWhatIsOwned) {

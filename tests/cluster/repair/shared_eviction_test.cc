@@ -207,8 +207,10 @@ TEST_F(SharedEvictionTest, AVersionOnItsWayIsGoneBeforeItComes) {
     Mend(kA, kX);
     Tell(kX, key, dots);
     EXPECT_TRUE(HasTrace(kX, key));
-    EXPECT_TRUE(
-        machines_[kX].store->MergeCopy({0, key}, copy.get(), dots, now().unix_ms).has_value());
+    EXPECT_TRUE(machines_[kX]
+                    .store->merger()
+                    .MergeCopy({0, key}, copy.get(), dots, now().unix_ms)
+                    .has_value());
     EXPECT_FALSE(Has(kX, key)) << key;
   }
   EXPECT_EQ(TotalsOf(kX).by_others, 0U);
@@ -251,8 +253,10 @@ TEST_F(SharedEvictionTest, ACopyOfWhatWentBringsNothingBack) {
     for (const auto& entry : copy.get().counter.entries()) dots.push_back(entry.last());
     Tell(kX, key, dots);
     ASSERT_FALSE(HasTrace(kX, key));
-    EXPECT_TRUE(
-        machines_[kX].store->MergeCopy({0, key}, copy.get(), dots, now().unix_ms).has_value());
+    EXPECT_TRUE(machines_[kX]
+                    .store->merger()
+                    .MergeCopy({0, key}, copy.get(), dots, now().unix_ms)
+                    .has_value());
     EXPECT_FALSE(Has(kX, key)) << key;
   }
 }

@@ -81,8 +81,9 @@ class TombstoneCollectorTest : public testing::Test {
     ASSERT_TRUE(store.Commit());
     const OwnedContainer copy(**store.ReadContainer(ref));
     for (const size_t other : to) {
-      nodes_[other]->store.ActorOf(PartitionOf(SlotOf(ref.key)));  // as every copy names it
-      ASSERT_TRUE(nodes_[other]->store.MergeCopy(ref, copy.get(), dots, kNowMs));
+      nodes_[other]->store.vnodes().ActorOf(
+          PartitionOf(SlotOf(ref.key)));  // as every copy names it
+      ASSERT_TRUE(nodes_[other]->store.merger().MergeCopy(ref, copy.get(), dots, kNowMs));
       ASSERT_TRUE(nodes_[other]->store.Commit());
     }
   }
@@ -101,7 +102,7 @@ class TombstoneCollectorTest : public testing::Test {
     return forgotten;
   }
   void Deliver(size_t from, size_t to) {
-    const std::string output = nodes_[from]->peers.TakeOutput(IdOf(to));
+    const std::string output = nodes_[from]->peers.outbox().TakeOutput(IdOf(to));
     bytes_ += output.size();
     for (std::string_view rest = output; !rest.empty();) {
       FrameReader reader;
@@ -177,11 +178,11 @@ TEST_F(TombstoneCollectorTest, NothingGoesWhileAnOwnerRebuilds) {
   Make(0, Change::Delete(), {1, 2});
   // It is told of a write of its own that it never made.
   Container ahead;
-  const Dot unknown{nodes_[2]->store.ActorOf(PartitionOf(SlotOf(kRef.key))), 1'000};
+  const Dot unknown{nodes_[2]->store.vnodes().ActorOf(PartitionOf(SlotOf(kRef.key))), 1'000};
   NoteDeletion(ahead, unknown);
-  ASSERT_TRUE(nodes_[0]->store.MergeCopy(kRef, ahead, std::vector{unknown}, kNowMs));
+  ASSERT_TRUE(nodes_[0]->store.merger().MergeCopy(kRef, ahead, std::vector{unknown}, kNowMs));
   ASSERT_TRUE(nodes_[0]->store.Commit());
-  ASSERT_TRUE(nodes_[2]->store.MergeCopy(kRef, ahead, {}, kNowMs));
+  ASSERT_TRUE(nodes_[2]->store.merger().MergeCopy(kRef, ahead, {}, kNowMs));
   ASSERT_TRUE(nodes_[2]->store.Commit());
   for (int i = 0; i < 5; ++i) EXPECT_EQ(Step(), 0) << i;
 }
@@ -214,7 +215,7 @@ TEST_F(TombstoneCollectorTest, WhoLacksWhatAnotherHasIsNotComplete) {
   // Until it is handed that.
   const OwnedContainer copy(**nodes_[0]->store.ReadContainer(kRef));
   const DotList dots = {copy.get().versions[0].dot};
-  ASSERT_TRUE(nodes_[2]->store.MergeCopy(kRef, copy.get(), dots, kNowMs));
+  ASSERT_TRUE(nodes_[2]->store.merger().MergeCopy(kRef, copy.get(), dots, kNowMs));
   ASSERT_TRUE(nodes_[2]->store.Commit());
   Step();
   EXPECT_TRUE(nodes_[2]->store.IsComplete(partition));
@@ -226,7 +227,7 @@ TEST_F(TombstoneCollectorTest, WhoHearsOfMoreThanItMadeHasGoneBackInTime) {
   const Partition partition = PartitionOf(SlotOf(kRef.key));
   KeptReplica& store = nodes_[0]->store;
   ASSERT_TRUE(store.IsComplete(partition));
-  const ActorId actor = store.ActorOf(partition);
+  const ActorId actor = store.vnodes().ActorOf(partition);
   const auto hear_of = [&](uint64_t number) {
     TellReceived message;
     message.partitions.push_back({partition, rings_[0].EpochOf(partition), {}});
@@ -234,9 +235,9 @@ TEST_F(TombstoneCollectorTest, WhoHearsOfMoreThanItMadeHasGoneBackInTime) {
     return nodes_[0]->collector.Heard(IdOf(1), message);
   };
   EXPECT_FALSE(hear_of(1));
-  EXPECT_EQ(store.ActorOf(partition), actor);
+  EXPECT_EQ(store.vnodes().ActorOf(partition), actor);
   EXPECT_TRUE(hear_of(2));
-  EXPECT_NE(store.ActorOf(partition), actor);
+  EXPECT_NE(store.vnodes().ActorOf(partition), actor);
   EXPECT_FALSE(store.IsComplete(partition)) << "it is to hear of what it lost";
   EXPECT_FALSE(hear_of(2)) << "that is of another incarnation now";
 }

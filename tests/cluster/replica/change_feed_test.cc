@@ -98,12 +98,13 @@ TEST(ChangeFeed, NamesACopyOnceAndAComparisonAsARepair) {
   const KeyRef key{0, "k"};
   writer.replica.Write(key, Change::Put("first", kNoExpiry), kNow);
   const Container* copy = *writer.replica.ReadContainer(key);
-  reader.replica.MergeCopy(key, *copy, DotsOfVersions(*copy), kNow).value();
-  reader.replica.MergeCopy(key, *copy, DotsOfVersions(*copy), kNow).value();
+  reader.replica.merger().MergeCopy(key, *copy, DotsOfVersions(*copy), kNow).value();
+  reader.replica.merger().MergeCopy(key, *copy, DotsOfVersions(*copy), kNow).value();
   EXPECT_THAT(CommitOf(reader.replica), ElementsAre(Pair("k", Cause::kCopy)));
   writer.replica.Write(key, Change::Put("second", kNoExpiry), kNow);
   copy = *writer.replica.ReadContainer(key);
-  reader.replica.Reconcile(key, *copy, DotsOfVersions(*copy), Replica::Gone::kIsRestored, kNow)
+  reader.replica.merger()
+      .Reconcile(key, *copy, DotsOfVersions(*copy), CopyMerger::Gone::kIsRestored, kNow)
       .value();
   EXPECT_THAT(CommitOf(reader.replica), ElementsAre(Pair("k", Cause::kRepair)));
 }

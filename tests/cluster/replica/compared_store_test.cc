@@ -41,7 +41,7 @@ class ComparedStore : public testing::Test {
   void SetUp() override { Open(); }
   void Open() {
     store_.emplace(*KeptReplica::Open(engine_, {.actor_seed = ++seed_, .ownership = AllOwned()}));
-    for (Partition i = 0; i < kPartitions; ++i) store_->MarkComplete(i);
+    for (Partition i = 0; i < kPartitions; ++i) store_->vnodes().MarkComplete(i);
   }
   bool Commit() { return store_->Commit().has_value(); }
   void Put(size_t number, const std::string& value = "v", ExpireAt at = kNoExpiry,
@@ -118,7 +118,7 @@ TEST_F(ComparedStore, CopiesAndWhatIsForgottenAreFollowedToo) {
   storage::FaultyEngine other_engine(storage::NewMemoryEngine());
   KeptReplica other = *KeptReplica::Open(other_engine, {.actor_seed = 50, .ownership = AllOwned()});
   BuildAll(other);
-  ASSERT_TRUE(other.MergeCopy({0, key}, copy.get(), DotsShownBy(copy.get()), now_ms_));
+  ASSERT_TRUE(other.merger().MergeCopy({0, key}, copy.get(), DotsShownBy(copy.get()), now_ms_));
   ASSERT_TRUE(other.Commit());
   Delete(2);
   ASSERT_TRUE(Commit());
@@ -235,8 +235,8 @@ TEST_F(ComparedStore, WhatWasReceivedAndIsLostIsRestored) {
   ASSERT_TRUE(engine_.Commit().has_value());
   EXPECT_FALSE(*store_->Read({0, key}, now_ms_));
   const DotList dots = DotsShownBy(copy.get());
-  const auto joined =
-      store_->Reconcile({0, key}, copy.get(), dots, Replica::Gone::kIsRestored, now_ms_);
+  const auto joined = store_->merger().Reconcile({0, key}, copy.get(), dots,
+                                                 CopyMerger::Gone::kIsRestored, now_ms_);
   ASSERT_TRUE(joined);
   EXPECT_TRUE(joined->changed);
   EXPECT_TRUE(joined->restored);
@@ -250,8 +250,8 @@ TEST_F(ComparedStore, WhoRebuildsIsToldWhatWasRemovedAndForgotten) {
   const OwnedContainer copy(**store_->ReadContainer({0, key}));
   engine_.Delete(storage::Keyspace::kData, StoreKey(1));
   ASSERT_TRUE(engine_.Commit().has_value());
-  const auto told = store_->Reconcile({0, key}, copy.get(), DotsShownBy(copy.get()),
-                                      Replica::Gone::kWasRemoved, now_ms_);
+  const auto told = store_->merger().Reconcile({0, key}, copy.get(), DotsShownBy(copy.get()),
+                                               CopyMerger::Gone::kWasRemoved, now_ms_);
   ASSERT_TRUE(told);
   EXPECT_TRUE(told->changed);
   EXPECT_FALSE(told->restored);
@@ -269,8 +269,8 @@ TEST_F(ComparedStore, ADamagedRecordIsReplaced) {
   engine_.Put(storage::Keyspace::kData, StoreKey(1), "no record");
   ASSERT_TRUE(engine_.Commit().has_value());
   ASSERT_FALSE(store_->Read({0, key}, now_ms_));
-  ASSERT_TRUE(store_->Reconcile({0, key}, copy.get(), DotsShownBy(copy.get()),
-                                Replica::Gone::kIsRestored, now_ms_));
+  ASSERT_TRUE(store_->merger().Reconcile({0, key}, copy.get(), DotsShownBy(copy.get()),
+                                         CopyMerger::Gone::kIsRestored, now_ms_));
   ASSERT_TRUE(store_->Read({0, key}, now_ms_));
   EXPECT_EQ((*store_->Read({0, key}, now_ms_))->bytes, "value");
 }
@@ -282,8 +282,9 @@ TEST_F(ComparedStore, WhatIsDeletedElsewhereIsDeletedHere) {
   Container deleted = **store_->ReadContainer({0, key});
   deleted.versions.clear();
   const OwnedContainer copy(deleted);
-  ASSERT_TRUE(
-      store_->Reconcile({0, key}, copy.get(), {}, Replica::Gone::kIsRestored, now_ms_)->changed);
+  ASSERT_TRUE(store_->merger()
+                  .Reconcile({0, key}, copy.get(), {}, CopyMerger::Gone::kIsRestored, now_ms_)
+                  ->changed);
   EXPECT_FALSE(*store_->Read({0, key}, now_ms_));
 }
 

@@ -249,15 +249,15 @@ TEST_F(LeastFrequentTest, LfuTakesWhatWasUsedLeastOften) {
 }
 
 TEST_F(EvictorTest, TheVolumeIsWhatKeysAndRecordsTake) {
-  EXPECT_EQ(store_.volume(), 0);
+  EXPECT_EQ(store_.records().volume(), 0);
   Put("key", "value");
   const auto record = static_cast<int64_t>(store_.RecordBytes({0, "key"}) + StoreKey("key").size());
-  EXPECT_EQ(store_.volume(), record);
+  EXPECT_EQ(store_.records().volume(), record);
   Put("key", "another value");
-  EXPECT_EQ(store_.volume(), record + 8);
+  EXPECT_EQ(store_.records().volume(), record + 8);
   ASSERT_TRUE(store_.Commit().has_value());
   store_.Write({0, "key"}, Change::Delete(), kNow);
-  EXPECT_EQ(store_.volume(), 0);
+  EXPECT_EQ(store_.records().volume(), 0);
 }
 
 }  // namespace

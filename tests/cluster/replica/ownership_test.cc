@@ -51,21 +51,21 @@ class OwnershipInStore : public testing::Test {
 
 TEST_F(OwnershipInStore, WhatComesToANodeRebuildsAndHasReceivedNothing) {
   KeptReplica store = Open(Of({own_}));
-  store.MarkComplete(own_);
+  store.vnodes().MarkComplete(own_);
   store.Write(kKey, Change::Put("1", kNoExpiry), kNow);
   const Dot dot = store.effect.dots.front();
   ASSERT_TRUE(store.Commit());
-  EXPECT_TRUE(store.HasReceived(own_, dot));
-  store.SetOwnership(Of({kOther}));
-  store.SetOwnership(Of({own_, kOther}));
+  EXPECT_TRUE(store.vnodes().HasReceived(own_, dot));
+  store.incarnations().SetOwnership(Of({kOther}));
+  store.incarnations().SetOwnership(Of({own_, kOther}));
   EXPECT_FALSE(store.IsComplete(own_));
-  EXPECT_FALSE(store.HasReceived(own_, dot)) << "or what it is sent would look removed";
+  EXPECT_FALSE(store.vnodes().HasReceived(own_, dot)) << "or what it is sent would look removed";
 }
 
 TEST_F(OwnershipInStore, WhatIsStoredOfItIsWhatTheNextStartFinds) {
   {
     KeptReplica store = Open(Of({own_}));
-    store.MarkComplete(own_);
+    store.vnodes().MarkComplete(own_);
     store.Write(kKey, Change::Put("1", kNoExpiry), kNow);
     ASSERT_TRUE(store.Commit());
   }
@@ -85,19 +85,19 @@ TEST_F(OwnershipInStore, WhatIsStoredOfItIsWhatTheNextStartFinds) {
 TEST_F(OwnershipInStore, WhatIsOnItsWayOnceMoreBeginsAnew) {
   KeptReplica store = Open(Of({own_}, {{own_, 5}}));
   ASSERT_TRUE(store.Commit());
-  store.MarkComplete(own_);
-  store.SetOwnership(Of({own_}, {{own_, 5}}));
+  store.vnodes().MarkComplete(own_);
+  store.incarnations().SetOwnership(Of({own_}, {{own_, 5}}));
   EXPECT_TRUE(store.IsComplete(own_)) << "the same move";
-  store.SetOwnership(Of({own_}));
+  store.incarnations().SetOwnership(Of({own_}));
   EXPECT_TRUE(store.IsComplete(own_)) << "it has arrived";
-  store.SetOwnership(Of({own_}, {{own_, 9}}));
+  store.incarnations().SetOwnership(Of({own_}, {{own_, 9}}));
   EXPECT_FALSE(store.IsComplete(own_)) << "it was given up in between, and others wrote";
 }
 
 TEST_F(OwnershipInStore, DamageOfItIsToldAndAllRebuild) {
   {
     KeptReplica store = Open(Of({own_}));
-    store.MarkComplete(own_);
+    store.vnodes().MarkComplete(own_);
     ASSERT_TRUE(store.Commit());
   }
   engine_->Put(storage::Keyspace::kMeta, kOwnershipKey, "nonsense");

@@ -41,7 +41,7 @@ class World {
     for (size_t i = 0; i < kNodes; ++i) {
       nodes_.push_back(std::make_unique<Node>());
       Open(i);
-      At(i).MarkComplete(ThePartition());  // a new cluster, where all know it
+      At(i).vnodes().MarkComplete(ThePartition());  // a new cluster, where all know it
     }
   }
 
@@ -179,7 +179,7 @@ void World::Write(size_t node, const std::string& key) {
   // Who stands in for an owner owes it the copy from the beginning.
   if (node >= kOwners && fault_ != Fault::kHintsForgotten) {
     for (size_t owner = 0; owner < kOwners; ++owner) {
-      EXPECT_TRUE(store.AddHint(IdOf(owner), {0, key}, dots, now_ms_));
+      EXPECT_TRUE(store.foreign().AddHint(IdOf(owner), {0, key}, dots, now_ms_));
     }
   }
   if (!Commit(node)) return;
@@ -201,7 +201,7 @@ void World::Spread(size_t from, const Copy& copy) {
     } else if (fault_ != Fault::kHintsForgotten) {
       // A failed commit here is tried again until it is not.
       do {
-        At(from).AddHint(IdOf(owner), {0, copy.key}, copy.dots, now_ms_);
+        At(from).foreign().AddHint(IdOf(owner), {0, copy.key}, copy.dots, now_ms_);
       } while (!Commit(from));
     }
   }
@@ -210,11 +210,12 @@ void World::Spread(size_t from, const Copy& copy) {
 void World::Deliver(size_t index) {
   const Sent sent = sent_[index];
   KeptReplica& store = At(sent.to);
-  const auto applied =
-      store.MergeCopy({0, sent.copy.key}, sent.copy.container.get(), sent.copy.dots, now_ms_);
+  const auto applied = store.merger().MergeCopy({0, sent.copy.key}, sent.copy.container.get(),
+                                                sent.copy.dots, now_ms_);
   ASSERT_TRUE(applied.has_value());
   if (sent.for_owner) {
-    EXPECT_TRUE(store.AddHint(*sent.for_owner, {0, sent.copy.key}, sent.copy.dots, now_ms_));
+    EXPECT_TRUE(
+        store.foreign().AddHint(*sent.for_owner, {0, sent.copy.key}, sent.copy.dots, now_ms_));
   }
   if (!Commit(sent.to)) return;
   if (!healing_ && random_.Percent(15)) return;  // its answer is lost: it comes again
@@ -233,7 +234,7 @@ void World::DeliverHint(size_t node) {
     // Meanwhile the key may be written.
     if (!healing_ && random_.Percent(20)) Write(node, key);
     const size_t to = static_cast<size_t>(target) - 1;
-    ASSERT_TRUE(At(to).MergeCopy({0, key}, copy.get(), hint.dots, now_ms_).has_value());
+    ASSERT_TRUE(At(to).merger().MergeCopy({0, key}, copy.get(), hint.dots, now_ms_).has_value());
     if (!Commit(to)) continue;
     Hint done = hint;
     if (fault_ == Fault::kHintAlwaysDone) {
@@ -241,16 +242,16 @@ void World::DeliverHint(size_t node) {
         if (now.store_key == hint.store_key) done = now;
       }
     }
-    store.HintDelivered(done);
+    store.foreign().HintDelivered(done);
     Commit(node);
   }
 }
 
 void World::Gossip(size_t from) {
-  const OwnerWord told = WordOf(At(from).VnodeOf(ThePartition()));
+  const OwnerWord told = WordOf(At(from).vnodes().Of(ThePartition()));
   for (size_t to = 0; to < kOwners; ++to) {
     if (to == from) continue;
-    nodes_[to]->bases.Heard(IdOf(from), told, At(to).VnodeOf(ThePartition()).received);
+    nodes_[to]->bases.Heard(IdOf(from), told, At(to).vnodes().Of(ThePartition()).received);
   }
 }
 
@@ -259,10 +260,11 @@ void World::Forget(size_t node) {
   for (size_t owner = 0; owner < kOwners; ++owner) {
     if (owner != node && fault_ != Fault::kForgottenTooEarly) others.push_back(IdOf(owner));
   }
-  const Floor floor = nodes_[node]->bases.FloorOf(others, At(node).VnodeOf(ThePartition()));
+  const Floor floor = nodes_[node]->bases.FloorOf(others, At(node).vnodes().Of(ThePartition()));
   std::string after;
   do {
-    forgotten_ += At(node).Forget(ThePartition(), floor, 1 + random_.Below(3), after).forgotten;
+    forgotten_ +=
+        At(node).sweeper().Forget(ThePartition(), floor, 1 + random_.Below(3), after).forgotten;
   } while (!after.empty());
   Commit(node);
 }

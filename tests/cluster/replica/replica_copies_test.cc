@@ -37,7 +37,7 @@ class ReplicaTest : public testing::Test {
   struct Node {
     explicit Node(uint64_t seed, const Ownership& ownership)
         : store(*KeptReplica::Open(engine, {.actor_seed = seed, .ownership = ownership})) {
-      store.MarkComplete(PartitionOfKey());
+      store.vnodes().MarkComplete(PartitionOfKey());
     }
 
     storage::FaultyEngine engine{storage::NewMemoryEngine()};
@@ -59,7 +59,7 @@ class ReplicaTest : public testing::Test {
     return {OwnedContainer(**node.store.ReadContainer(kKey)), node.store.effect.dots};
   }
   static std::expected<bool, Refusal> Apply(Node& node, const Copy& copy, int64_t now_ms = kNow) {
-    return node.store.MergeCopy(kKey, copy.container.get(), copy.dots, now_ms);
+    return node.store.merger().MergeCopy(kKey, copy.container.get(), copy.dots, now_ms);
   }
   static std::string Shown(Node& node, int64_t now_ms = kNow) {
     const auto value = node.store.Read(kKey, now_ms);
@@ -167,7 +167,7 @@ TEST_F(ReplicaTest, ADamagedRecordThatIsDeletedLeavesTheDeletion) {
 TEST_F(ReplicaTest, WhenItIsAloneAgainDeletionsLeaveNothing) {
   Put(a_, "value");
   Delete(a_);
-  a_.store.SetOwnership({});
+  a_.store.incarnations().SetOwnership({});
   Delete(a_);
   EXPECT_FALSE(HasRecord(a_));
   EXPECT_EQ(a_.store.counts(0), Counts{});
@@ -183,7 +183,7 @@ TEST_F(ReplicaTest, ACopyIsTakenInOnce) {
   ASSERT_TRUE(b_.store.Commit().has_value());
   EXPECT_EQ(Shown(b_), "value");
   EXPECT_EQ(b_.store.counts(0).keys, 1);
-  EXPECT_TRUE(b_.store.HasReceived(PartitionOfKey(), dot));
+  EXPECT_TRUE(b_.store.vnodes().HasReceived(PartitionOfKey(), dot));
   EXPECT_EQ(Apply(b_, copy), false);
   EXPECT_TRUE(IsSound(b_));
 }
@@ -194,7 +194,7 @@ TEST_F(ReplicaTest, AWriteThatACopyDoesNotKnowHasNotComeWithIt) {
   const Copy copy = CopyOf(a_);
   EXPECT_EQ(Apply(b_, {.container = {}, .dots = copy.dots}), false);
   ASSERT_TRUE(b_.store.Commit().has_value());
-  EXPECT_FALSE(b_.store.HasReceived(PartitionOfKey(), copy.dots[0]));
+  EXPECT_FALSE(b_.store.vnodes().HasReceived(PartitionOfKey(), copy.dots[0]));
   EXPECT_EQ(Apply(b_, copy), true);
   EXPECT_EQ(Shown(b_), "8");
 }
@@ -205,7 +205,7 @@ TEST_F(ReplicaTest, ACopyThatFailedToCommitIsNotReceived) {
   ASSERT_TRUE(Apply(b_, copy).has_value());
   b_.engine.FailCommits(storage::Error::Kind::kNoSpace);
   ASSERT_FALSE(b_.store.Commit().has_value());
-  EXPECT_FALSE(b_.store.HasReceived(PartitionOfKey(), copy.dots[0]));
+  EXPECT_FALSE(b_.store.vnodes().HasReceived(PartitionOfKey(), copy.dots[0]));
   EXPECT_EQ(Apply(b_, copy), true);
 }
 
@@ -221,7 +221,7 @@ TEST_F(ReplicaTest, ADeletionThatIsForgottenIsNotUndoneByALateCopy) {
   Floor floor;
   floor.Set(deletion.dots[0].actor, 2);
   std::string after;
-  EXPECT_EQ(b_.store.Forget(PartitionOfKey(), floor, 100, after).forgotten, 1);
+  EXPECT_EQ(b_.store.sweeper().Forget(PartitionOfKey(), floor, 100, after).forgotten, 1);
   EXPECT_FALSE(HasRecord(b_));
   EXPECT_EQ(Apply(b_, late), false);
   EXPECT_EQ(Shown(b_), "(none)");
@@ -240,7 +240,7 @@ TEST_F(ReplicaTest, ACopyThatABrokenClockHasStampedIsTakenInAndSetsNoClock) {
 
 TEST_F(ReplicaTest, WhatHasExpiredIsRemovedWhenItHasForTheSlowestClock) {
   Put(a_, "value", kNow + 10);
-  a_.store.SetClockLag(60'000);
+  a_.store.records().SetClockLag(60'000);
   EXPECT_THAT(a_.store.reaper().Reap(kNow + 60'010 + kMargin, 100), IsEmpty());
   EXPECT_EQ(Shown(a_, kNow + 5), "value") << "a clock may go back";
   EXPECT_THAT(a_.store.reaper().Reap(kNow + 60'011 + kMargin, 100), testing::SizeIs(1));
@@ -267,7 +267,7 @@ TEST_F(ReplicaTest, CountsOfBothAddUp) {
 // ---- incarnations
 
 TEST_F(ReplicaTest, AnActorIsMadeWhenItIsAskedFor) {
-  const ActorId actor = a_.store.ActorOf(PartitionOfKey());
+  const ActorId actor = a_.store.vnodes().ActorOf(PartitionOfKey());
   EXPECT_NE(actor, ActorId{});
   Put(a_, "value");
   EXPECT_EQ(a_.store.effect.dots[0], (Dot{actor, 1}));
@@ -276,20 +276,20 @@ TEST_F(ReplicaTest, AnActorIsMadeWhenItIsAskedFor) {
 TEST_F(ReplicaTest, ACopyThatKnowsMoreOfItThanItDidItselfMakesItAnotherIncarnation) {
   Put(a_, "one");
   Put(a_, "two");
-  const ActorId before = a_.store.ActorOf(PartitionOfKey());
+  const ActorId before = a_.store.vnodes().ActorOf(PartitionOfKey());
   const Copy copy = CopyOf(a_);
   ASSERT_TRUE(Apply(b_, copy).has_value());
   Node back{1, Owner()};  // in time: it gave one number only
   Put(back, "one");
-  ASSERT_EQ(back.store.ActorOf(PartitionOfKey()), before);
+  ASSERT_EQ(back.store.vnodes().ActorOf(PartitionOfKey()), before);
   EXPECT_TRUE(back.store.IsComplete(PartitionOfKey()));
   EXPECT_EQ(Apply(back, copy), true);
-  EXPECT_NE(back.store.ActorOf(PartitionOfKey()), before);
+  EXPECT_NE(back.store.vnodes().ActorOf(PartitionOfKey()), before);
   EXPECT_FALSE(back.store.IsComplete(PartitionOfKey()));
   EXPECT_EQ(Shown(back), "two");
   ASSERT_TRUE(back.store.Commit().has_value());
-  EXPECT_TRUE(back.store.HasReceived(PartitionOfKey(), {before, 2}));
-  back.store.MarkComplete(PartitionOfKey());
+  EXPECT_TRUE(back.store.vnodes().HasReceived(PartitionOfKey(), {before, 2}));
+  back.store.vnodes().MarkComplete(PartitionOfKey());
   EXPECT_TRUE(back.store.IsComplete(PartitionOfKey()));
 }
 
@@ -299,7 +299,7 @@ TEST_F(ReplicaTest, SoDoesAClientsContext) {
   const Seen seen = SeenOf(CopyOf(a_).container.get());
   Node back{1, Owner()};
   Put(back, "one");
-  const ActorId before = back.store.ActorOf(PartitionOfKey());
+  const ActorId before = back.store.vnodes().ActorOf(PartitionOfKey());
   back.store.Write(kKey, Change::Put("three", kNoExpiry), kNow, &seen);
   EXPECT_NE(back.store.effect.dots[0].actor, before);
   EXPECT_EQ(Shown(back), "three");
@@ -310,14 +310,14 @@ TEST_F(ReplicaTest, WhoIsAloneIsCompleteAtOnce) {
   Node alone{1, {}};
   auto opened = KeptReplica::Open(alone.engine, {.actor_seed = 2, .may_have_lost_writes = true});
   EXPECT_TRUE(opened->IsComplete(0));
-  opened->SetOwnership(Owner());
+  opened->incarnations().SetOwnership(Owner());
   EXPECT_TRUE(opened->IsComplete(0));
   Node one_of_many{1, Owner()};
   opened = KeptReplica::Open(one_of_many.engine,
                              {.actor_seed = 2, .may_have_lost_writes = true, .ownership = Owner()});
   EXPECT_FALSE(opened->IsComplete(0)) << "though it never wrote";
-  opened->SetOwnership({});
-  opened->SetOwnership(Owner());
+  opened->incarnations().SetOwnership({});
+  opened->incarnations().SetOwnership(Owner());
   EXPECT_TRUE(opened->IsComplete(0));
 }
 
@@ -398,20 +398,21 @@ TEST_F(ReplicaTest, WhatIsKeptForOthersIsNotEvicted) {
 TEST_F(ReplicaTest, AFallbackAnswersAndForgetsWhatItHasHandedOn) {
   Put(fallback_, "value", kNow + 10'000);
   const DotList dots = fallback_.store.effect.dots;
-  EXPECT_TRUE(fallback_.store.AddHint(kTarget, kKey, dots, kNow));
-  EXPECT_TRUE(fallback_.store.AddHint(NodeId{6}, kKey, dots, kNow));
+  EXPECT_TRUE(fallback_.store.foreign().AddHint(kTarget, kKey, dots, kNow));
+  EXPECT_TRUE(fallback_.store.foreign().AddHint(NodeId{6}, kKey, dots, kNow));
   EXPECT_EQ(Shown(fallback_), "value");
-  fallback_.store.HintDelivered(fallback_.store.hints().Next(kTarget, {}, 1)[0]);
+  fallback_.store.foreign().HintDelivered(fallback_.store.hints().Next(kTarget, {}, 1)[0]);
   EXPECT_TRUE(HasRecord(fallback_)) << "somebody else is owed it";
   const Hint last = fallback_.store.hints().Next(NodeId{6}, {}, 1)[0];
   Put(fallback_, "newer", kNow + 10'000);
-  fallback_.store.AddHint(NodeId{6}, kKey, fallback_.store.effect.dots, kNow);
-  fallback_.store.HintDelivered(last);
+  fallback_.store.foreign().AddHint(NodeId{6}, kKey, fallback_.store.effect.dots, kNow);
+  fallback_.store.foreign().HintDelivered(last);
   EXPECT_TRUE(HasRecord(fallback_)) << "it changed meanwhile";
-  fallback_.store.HintDelivered(fallback_.store.hints().Next(NodeId{6}, {}, 1)[0]);
+  fallback_.store.foreign().HintDelivered(fallback_.store.hints().Next(NodeId{6}, {}, 1)[0]);
   EXPECT_FALSE(HasRecord(fallback_));
   EXPECT_EQ(fallback_.store.counts(0), Counts{});
-  EXPECT_FALSE(fallback_.store.AddHint(kTarget, kKey, dots, kNow)) << "there is nothing to hand on";
+  EXPECT_FALSE(fallback_.store.foreign().AddHint(kTarget, kKey, dots, kNow))
+      << "there is nothing to hand on";
   EXPECT_TRUE(IsSound(fallback_));
 }
 
@@ -420,24 +421,24 @@ TEST_F(ReplicaTest, AFallbackTakesTheSameCopyAgainAfterItHandedItOn) {
   const Copy copy = CopyOf(a_);
   for (int round = 0; round < 2; ++round) {
     EXPECT_EQ(Apply(fallback_, copy), true);
-    fallback_.store.AddHint(kTarget, kKey, copy.dots, kNow);
+    fallback_.store.foreign().AddHint(kTarget, kKey, copy.dots, kNow);
     ASSERT_TRUE(fallback_.store.Commit().has_value());
-    EXPECT_FALSE(fallback_.store.HasReceived(PartitionOfKey(), copy.dots[0]));
-    fallback_.store.HintDelivered(fallback_.store.hints().Next(kTarget, {}, 1)[0]);
+    EXPECT_FALSE(fallback_.store.vnodes().HasReceived(PartitionOfKey(), copy.dots[0]));
+    fallback_.store.foreign().HintDelivered(fallback_.store.hints().Next(kTarget, {}, 1)[0]);
     EXPECT_FALSE(HasRecord(fallback_));
   }
 }
 
 TEST_F(ReplicaTest, AnOwnerKeepsItsRecordWhenAllHintsAreDelivered) {
   Put(a_, "value");
-  a_.store.AddHint(kTarget, kKey, a_.store.effect.dots, kNow);
-  a_.store.HintDelivered(a_.store.hints().Next(kTarget, {}, 1)[0]);
+  a_.store.foreign().AddHint(kTarget, kKey, a_.store.effect.dots, kNow);
+  a_.store.foreign().HintDelivered(a_.store.hints().Next(kTarget, {}, 1)[0]);
   EXPECT_EQ(Shown(a_), "value");
 }
 
 TEST_F(ReplicaTest, FlushAllTakesTheHintsOfWhatItDeleted) {
   Put(a_, "value");
-  a_.store.AddHint(kTarget, kKey, a_.store.effect.dots, kNow);
+  a_.store.foreign().AddHint(kTarget, kKey, a_.store.effect.dots, kNow);
   a_.store.FlushAll();
   EXPECT_THAT(a_.store.hints().waiting(), IsEmpty());
   EXPECT_THAT(a_.store.hints().Next(kTarget, {}, 1), IsEmpty());
@@ -457,12 +458,12 @@ TEST_F(ReplicaTest, OnlyDeletionsWithinTheFloorOfThePartitionAreForgotten) {
   ASSERT_NE(PartitionOf(SlotOf("elsewhere")), partition);
   ASSERT_TRUE(a_.store.Commit().has_value());
   Floor floor;
-  floor.Set(a_.store.ActorOf(partition), 25);
+  floor.Set(a_.store.vnodes().ActorOf(partition), 25);
   size_t forgotten = 0;
   size_t calls = 0;
   std::string after;
   do {
-    forgotten += a_.store.Forget(partition, floor, 7, after).forgotten;
+    forgotten += a_.store.sweeper().Forget(partition, floor, 7, after).forgotten;
     ++calls;
   } while (!after.empty());
   EXPECT_EQ(calls, 5);
@@ -476,13 +477,13 @@ TEST_F(ReplicaTest, WhoRebuildsForgetsNothing) {
   Delete(a_);
   ASSERT_TRUE(a_.store.Commit().has_value());
   Floor floor;
-  floor.Set(a_.store.ActorOf(PartitionOfKey()), 2);
+  floor.Set(a_.store.vnodes().ActorOf(PartitionOfKey()), 2);
   auto back = *KeptReplica::Open(
       a_.engine, {.actor_seed = 9, .may_have_lost_writes = true, .ownership = Owner()});
   std::string after;
-  EXPECT_EQ(back.Forget(PartitionOfKey(), floor, 100, after).forgotten, 0);
-  back.MarkComplete(PartitionOfKey());
-  EXPECT_EQ(back.Forget(PartitionOfKey(), floor, 100, after).forgotten, 1);
+  EXPECT_EQ(back.sweeper().Forget(PartitionOfKey(), floor, 100, after).forgotten, 0);
+  back.vnodes().MarkComplete(PartitionOfKey());
+  EXPECT_EQ(back.sweeper().Forget(PartitionOfKey(), floor, 100, after).forgotten, 1);
 }
 
 }  // namespace

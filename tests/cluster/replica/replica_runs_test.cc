@@ -48,7 +48,7 @@ class LoneReplicaRunsTest : public testing::Test {
 
 TEST_F(LoneReplicaRunsTest, AKilledProcessGoesOnAsTheSameActor) {
   auto store = Open("boot");
-  store.MarkComplete(PartitionOfKey());
+  store.vnodes().MarkComplete(PartitionOfKey());
   const Dot first = Write(store);
   auto again = Open("boot");
   EXPECT_EQ(Write(again), (Dot{first.actor, 2}));
@@ -69,7 +69,7 @@ TEST_F(LoneReplicaRunsTest, AfterAPowerLossItIsAnotherAndStaysTheSameFromThenOn)
   const Dot first = Write(store);
   auto after = Open("another boot");
   EXPECT_FALSE(after.IsComplete(PartitionOfKey()));
-  const ActorId actor = after.ActorOf(PartitionOfKey());
+  const ActorId actor = after.vnodes().ActorOf(PartitionOfKey());
   EXPECT_NE(actor, first.actor);
   ASSERT_TRUE(after.Commit().has_value());  // and writes nothing, and is killed
   auto again = Open("another boot");
@@ -83,7 +83,7 @@ TEST_F(LoneReplicaRunsTest, ACrashBeforeTheFirstCommitLeavesTheLossToBeFoundAgai
   ActorId second{};
   {
     auto after = Open("another boot");
-    second = after.ActorOf(PartitionOfKey());
+    second = after.vnodes().ActorOf(PartitionOfKey());
     engine_.FailCommits(storage::Error::Kind::kNoSpace);
     EXPECT_FALSE(after.Commit().has_value());
   }
@@ -96,7 +96,7 @@ TEST_F(LoneReplicaRunsTest, ACrashBeforeTheFirstCommitLeavesTheLossToBeFoundAgai
 
 TEST_F(LoneReplicaRunsTest, AnEndInOrderLosesNothing) {
   auto store = Open("boot");
-  store.MarkComplete(PartitionOfKey());
+  store.vnodes().MarkComplete(PartitionOfKey());
   const Dot first = Write(store);
   ASSERT_TRUE(store.MarkEnd().has_value());
   auto same_boot = Open("boot");
@@ -112,7 +112,7 @@ TEST_F(LoneReplicaRunsTest, AnEndInOrderLosesNothing) {
 // The backup was made after an end in order; the original went on.
 TEST_F(LoneReplicaRunsTest, ACopyThatIsPutBackMayLackWrites) {
   auto store = Open("boot");
-  store.MarkComplete(PartitionOfKey());
+  store.vnodes().MarkComplete(PartitionOfKey());
   const Dot first = Write(store);
   ASSERT_TRUE(store.MarkEnd().has_value());
   auto restored = Open({.boot_id = "boot", .birthmark = "another", .is_original = false});
@@ -125,13 +125,13 @@ TEST_F(LoneReplicaRunsTest, ACopyThatIsPutBackMayLackWrites) {
 TEST_F(LoneReplicaRunsTest, WhoHearsOfALaterRunOfItsOwnIsAnotherOneAndLacksWrites) {
   auto store = Open("boot");
   const Dot first = Write(store);
-  store.MarkComplete(PartitionOfKey());
-  EXPECT_FALSE(store.RotateIfPast({}));
-  EXPECT_FALSE(store.RotateIfPast(store.runs().own()));
+  store.vnodes().MarkComplete(PartitionOfKey());
+  EXPECT_FALSE(store.incarnations().RotateIfPast({}));
+  EXPECT_FALSE(store.incarnations().RotateIfPast(store.incarnations().runs().own()));
   EXPECT_TRUE(store.IsComplete(PartitionOfKey()));
-  EXPECT_TRUE(store.RotateIfPast({.number = 9, .nonce = 1}));
+  EXPECT_TRUE(store.incarnations().RotateIfPast({.number = 9, .nonce = 1}));
   EXPECT_FALSE(store.IsComplete(PartitionOfKey()));
-  EXPECT_FALSE(store.RotateIfPast({.number = 9, .nonce = 1})) << "from the next one";
+  EXPECT_FALSE(store.incarnations().RotateIfPast({.number = 9, .nonce = 1})) << "from the next one";
   EXPECT_NE(Write(store).actor, first.actor);
 }
 
@@ -146,11 +146,11 @@ TEST_F(LoneReplicaRunsTest, WhoGoesOnAfterTheEndBeginsAnotherRun) {
 
 TEST_F(LoneReplicaRunsTest, ARunThatWasDurableAllThroughLosesNothing) {
   auto store = Open("boot", true);
-  store.MarkComplete(PartitionOfKey());
+  store.vnodes().MarkComplete(PartitionOfKey());
   Write(store);
   auto again = Open("another boot", true);
   EXPECT_TRUE(again.IsComplete(PartitionOfKey()));
-  again.SetAlwaysDurable(false);
+  again.incarnations().runs().SetAlwaysDurable(false);
   Write(again);
   auto third = Open("a third boot", true);
   EXPECT_FALSE(third.IsComplete(PartitionOfKey()));

@@ -51,7 +51,7 @@ TEST_F(AfterHoles, ALostWriteIsNeitherReceivedNorCounted) {
   LoseRecord();
   Open(true);
   Open(false);
-  EXPECT_FALSE(store_->HasReceived(PartitionOfKey(kKey.key), dot));
+  EXPECT_FALSE(store_->vnodes().HasReceived(PartitionOfKey(kKey.key), dot));
   EXPECT_EQ(store_->counts(0).keys, 0U);
 }
 
@@ -69,7 +69,7 @@ TEST_F(AfterHoles, ARecordGetsItsEntryInTheExpiryIndexBack) {
   Write(Change::Put("value", 1000));
   engine_->DeleteRange(Keyspace::kExpiry, {}, {});
   Open(true);
-  EXPECT_EQ(store_->pages().records().expiries().Earliest(), 1000);
+  EXPECT_EQ(store_->records().expiries().Earliest(), 1000);
   EXPECT_EQ(store_->counts(0), (Counts{.keys = 1, .expires = 1}));
 }
 

@@ -1,5 +1,6 @@
 #include "cluster/wire/message_codec.h"
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,37 @@ TEST(MessageCodec, EveryMessageComesBackAsItWas) {
     const auto decoded = Decoded(bytes);
     ASSERT_TRUE(decoded.has_value()) << message.index() << ": " << decoded.error();
     EXPECT_EQ(*decoded, message) << message.index();
+  }
+}
+
+TEST(MessageCodec, EveryKindHasASample) {
+  std::set<size_t> kinds;
+  for (const Message& message : SampleMessages()) kinds.insert(message.index());
+  for (size_t kind = 0; kind + 1 < std::variant_size_v<Message>; ++kind)
+    EXPECT_TRUE(kinds.contains(kind)) << kind;
+}
+
+// Nodes of different releases have to agree on them. A new sample of an old kind changes the sum.
+TEST(MessageCodec, TheBytesOfTheKindsUpTo82NeverChange) {
+  uint64_t sum = 0;
+  for (const Message& message : SampleMessages()) {
+    const std::string bytes = Encoded(message);
+    if (bytes.empty() || PeekFrame(bytes)->type > 82) continue;
+    for (const char byte : bytes) sum = sum * 1'099'511'628'211 + static_cast<uint8_t>(byte);
+  }
+  EXPECT_EQ(sum, 2'878'680'366'155'214'535U);
+}
+
+TEST(MessageCodec, AMessageKeepsNothingOfTheOneWhoseMemoryItReuses) {
+  const std::vector<Message> messages = SampleMessages();
+  for (const Message& before : messages) {
+    for (const Message& message : messages) {
+      if (before.index() != message.index()) continue;
+      const std::string bytes = Encoded(message);
+      Message reused = before;
+      ASSERT_TRUE(DecodeMessage(*PeekFrame(bytes), reused));
+      EXPECT_EQ(reused, message) << message.index();
+    }
   }
 }
 

@@ -88,8 +88,8 @@ TEST_P(DecisionRule, TokensGrowAfterARecordHasBroughtALaterTerm) {
   cluster::Container deleted;
   deleted.context.Append({cluster::ActorId{7}, 1});
   deleted.decision = static_cast<uint64_t>(ahead);
-  ASSERT_TRUE(
-      nodes_.at(first_).server().parts().replica.MergeCopy({0, "{k}other"}, deleted, {}, 0));
+  ASSERT_TRUE(nodes_.at(first_).server().parts().replica.merger().MergeCopy({0, "{k}other"},
+                                                                            deleted, {}, 0));
   nodes_.Run(first_, "SET k b XX");
   EXPECT_EQ(nodes_.Ask(first_, "client", "DYN.TOKEN k b").integer > ahead, !GetParam());
 }

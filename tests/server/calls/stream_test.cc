@@ -66,7 +66,7 @@ TEST_F(Streamed, AReplyWaitsForASlowOwnerAsLongAsAQuorumWould) {
   cluster_.Advance(15 * kMs);
   EXPECT_EQ(Replies(0), ":1\r\n");
   EXPECT_EQ(BesideStream(), 1U);
-  EXPECT_TRUE(NodeOf(0).peers().IsPassedOver(ClusterTester::IdOf(2)));
+  EXPECT_TRUE(NodeOf(0).peers().health().IsPassedOver(ClusterTester::IdOf(2)));
 }
 
 TEST_F(Streamed, AnOwnerThatMissesAnAcknowledgedWriteGetsAHint) {
@@ -136,11 +136,11 @@ TEST_F(Streamed, OutputWaitsOnlyForAPeerThatOwesSeveralAnswers) {
   const cluster::NodeId peer = ClusterTester::IdOf(1);
   cluster_.Stall(1);
   Send(0, "SET {k}s v");
-  EXPECT_FALSE(NodeOf(0).peers().MayHoldOutput(peer));
+  EXPECT_FALSE(NodeOf(0).peers().outbox().MayHoldOutput(peer));
   Send(0, "SET {k}s v\r\nSET {k}s v\r\nSET {k}s v");
-  EXPECT_TRUE(NodeOf(0).peers().MayHoldOutput(peer));
+  EXPECT_TRUE(NodeOf(0).peers().outbox().MayHoldOutput(peer));
   cluster_.Resume(1);
-  EXPECT_FALSE(NodeOf(0).peers().MayHoldOutput(peer));
+  EXPECT_FALSE(NodeOf(0).peers().outbox().MayHoldOutput(peer));
 }
 
 }  // namespace

@@ -449,8 +449,8 @@ TEST(InCluster, ANodeThatRebuildsReadsWhatItHasJustWritten) {
   const auto partition = cluster::PartitionOfKey("k");
   // A copy that knows more of its own writes than it does makes it another incarnation.
   cluster::Container ahead;
-  NoteDeletion(ahead, {store.ActorOf(partition), 1'000});
-  ASSERT_TRUE(store.MergeCopy({0, "other{k}"}, ahead, {}, cluster.at(0).now().unix_ms()));
+  NoteDeletion(ahead, {store.vnodes().ActorOf(partition), 1'000});
+  ASSERT_TRUE(store.merger().MergeCopy({0, "other{k}"}, ahead, {}, cluster.at(0).now().unix_ms()));
   ASSERT_FALSE(store.IsComplete(partition));
   // The reads overtake the copies of the write, which wait for its commit.
   cluster.at(0).Receive("client", "SET k v\r\nGET k\r\n");
@@ -468,8 +468,9 @@ TEST(InCluster, AReadIsNotMixedWithAWriteThatBeganSince) {
     auto& store = cluster.at(node).server().parts().replica;
     const auto partition = cluster::PartitionOfKey("k");
     cluster::Container ahead;
-    NoteDeletion(ahead, {store.ActorOf(partition), 1'000});
-    ASSERT_TRUE(store.MergeCopy({0, "other{k}"}, ahead, {}, cluster.at(node).now().unix_ms()));
+    NoteDeletion(ahead, {store.vnodes().ActorOf(partition), 1'000});
+    ASSERT_TRUE(
+        store.merger().MergeCopy({0, "other{k}"}, ahead, {}, cluster.at(node).now().unix_ms()));
     ASSERT_FALSE(store.IsComplete(partition));
     cluster.Stall(node);
   }

@@ -200,7 +200,7 @@ class Upgrading : public Nodes {
 
 TEST_F(Upgrading, NoNodeDeposesACoordinatorOfRelease03ForAGatewayThatMissesIt) {
   cluster::Node& upgraded = At(1).server().parts().member.node();
-  upgraded.peers().SetOfRelease03(ClusterTester::IdOf(nodes_[0]), true);
+  upgraded.peers().status().SetOfRelease03(ClusterTester::IdOf(nodes_[0]), true);
   cluster_.Cut(nodes_[0], nodes_[2]);
   EXPECT_THAT(Run(2, "SET k v NX"), StartsWith("(error) NOREPLICAS"));
   EXPECT_EQ(upgraded.statistics().take_overs, 0U);
@@ -263,7 +263,7 @@ TEST_F(Borrowing, RecordsThatStayedBehindGoAndBringNothingBack) {
   Run(0, "SET k secret");
   cluster::Replica& store = At(4).server().parts().replica;
   cluster::Loaded loaded;
-  store
+  store.merger()
       .MergeCopy({0, "k"}, *At(0).server().parts().replica.LoadContainer({0, "k"}, loaded).value(),
                  {}, 0)
       .value();

@@ -216,7 +216,7 @@ TEST_F(Stopping, APeerThatIsLinkedMeanwhileIsToldToo) {
   Terminate();
   cluster_.HealAll();
   const cluster::Peers& peers = cluster_.at(gateway_).server().parts().member.node().peers();
-  EXPECT_EQ(peers.PhaseOf(ClusterTester::IdOf(stops_)), cluster::Peers::Phase::kStops);
+  EXPECT_EQ(peers.status().PhaseOf(ClusterTester::IdOf(stops_)), cluster::PeerPhase::kStops);
 }
 
 TEST_F(Stopping, AllNodesCanStopAtOnce) {

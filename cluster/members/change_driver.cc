@@ -1,0 +1,50 @@
+#include "cluster/members/change_driver.h"
+
+#include <utility>
+
+namespace cartwheel::cluster {
+
+std::string ChangeDriver::WhyNot(const MemberChange& change) const {
+  if (!agreed_.is_formed()) return kInNoCluster;
+  return WhyNotChange(change, *agreed_.topology(), roster_, context_.options.self);
+}
+
+std::string ChangeDriver::Begin(const MemberChange& change, int64_t now_us) {
+  if (NeedsRecovery(change)) return RecoverWith(change, now_us);
+  if (!agreed_.is_formed()) return kInNoCluster;
+  if (wanted_) return "another change is under way";
+  MemberChange pinned = Pinned(change, *agreed_.topology());
+  if (std::string reason = WhyNot(pinned); !reason.empty()) return reason;
+  wanted_ = std::move(pinned);
+  OnTime(now_us);
+  return {};
+}
+
+// It proposes again if the change of another member has got the epoch. And the home may have been
+// lost just before the operator's command, and be missed only now.
+void ChangeDriver::OnTime(int64_t now_us) {
+  if (wanted_ && NeedsRecovery(*wanted_)) RecoverWith(*wanted_, now_us);
+  if (!wanted_ || !agreed_.IsReadyToPropose()) return;
+  Topology next = Changed(*wanted_, agreed_.known().topology, roster_);
+  if (next == agreed_.known().topology) return Drop();
+  if (const std::string reason = WhyNot(*wanted_); !reason.empty()) {
+    context_.Say("a change of the members came to nothing: " + reason, true);
+    return Drop();
+  }
+  agreed_.Propose(std::move(next), now_us);
+}
+
+bool ChangeDriver::NeedsRecovery(const MemberChange& change) const {
+  const auto* const home = std::get_if<MoveHome>(&change);
+  return home != nullptr && home->is_forced && roster_.MissesMajority();
+}
+
+std::string ChangeDriver::RecoverWith(const MemberChange& change, int64_t now_us) {
+  const auto& home = std::get<MoveHome>(change);
+  std::string reason = WhyNotHome(home, *agreed_.topology(), roster_);
+  if (reason.empty()) reason = recovery_.Recover(home.region, now_us);
+  if (reason.empty()) Drop();
+  return reason;
+}
+
+}  // namespace cartwheel::cluster

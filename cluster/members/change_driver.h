@@ -1,0 +1,44 @@
+// Proposes the change that an operator has asked for, until the members have agreed on it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "cluster/members/change_rules.h"
+#include "cluster/members/recovery_driver.h"
+
+namespace cartwheel::cluster {
+
+class ChangeDriver {
+ public:
+  // All outlive it.
+  ChangeDriver(MembershipContext& context, AgreedTopology& agreed, const Roster& roster,
+               RecoveryDriver& recovery)
+      : context_(context), agreed_(agreed), roster_(roster), recovery_(recovery) {}
+
+  // Returns why the change cannot be made, as one line, or nothing.
+  std::string WhyNot(const MemberChange& change) const;
+  // Does the same, and otherwise begins the change. The log tells if it comes to nothing later. A
+  // forced move of the home is a recovery if most voters do not answer.
+  std::string Begin(const MemberChange& change, int64_t now_us);
+  // The operator may ask again.
+  void Drop() { wanted_.reset(); }
+  // Whether a change that was asked for at this node is not stored here yet.
+  bool is_changing() const { return wanted_ || (agreed_.is_formed() && !agreed_.IsStoredLatest()); }
+
+  void OnTime(int64_t now_us);
+  int64_t NextDeadline() const { return wanted_ && agreed_.IsReadyToPropose() ? 0 : INT64_MAX; }
+
+ private:
+  bool NeedsRecovery(const MemberChange& change) const;
+  std::string RecoverWith(const MemberChange& change, int64_t now_us);
+
+  MembershipContext& context_;
+  AgreedTopology& agreed_;
+  const Roster& roster_;
+  RecoveryDriver& recovery_;
+  std::optional<MemberChange> wanted_;
+};
+
+}  // namespace cartwheel::cluster

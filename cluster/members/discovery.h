@@ -1,0 +1,59 @@
+// Asks addresses for their cluster, for as long as something may be known there that this node does
+// not know: it is in no cluster, alone in one, or misses a member.
+#pragma once
+
+#include <cstdint>
+
+#include "cluster/members/admission.h"
+#include "cluster/members/asked_addresses.h"
+#include "cluster/members/joiner.h"
+#include "cluster/members/member_places.h"
+#include "cluster/members/own_address.h"
+
+namespace cartwheel::cluster {
+
+class Discovery {
+ public:
+  struct Parts {
+    AgreedTopology& agreed;
+    const Roster& roster;
+    AskedAddresses& addresses;
+    OwnAddress& own_address;
+    MemberPlaces& places;
+    Admission& admission;
+    Joiner& joiner;
+  };
+  // All outlive it.
+  Discovery(MembershipContext& context, const Parts& parts)
+      : context_(context),
+        agreed_(parts.agreed),
+        roster_(parts.roster),
+        addresses_(parts.addresses),
+        own_address_(parts.own_address),
+        places_(parts.places),
+        admission_(parts.admission),
+        joiner_(parts.joiner) {}
+
+  void ChooseTargets();
+  void OnTime(int64_t now_us);
+  int64_t NextDeadline() const;
+  // The outcome of an Ask.
+  void Replied(const NodeAddress& to, const JoinReply& reply, int64_t now_us);
+  void NotAnswered(const NodeAddress& to, int64_t now_us);
+
+ private:
+  bool IsLookedFor() const;
+  bool IsAsked(const NodeAddress& address, bool looked_for) const;
+  void OnCluster(const NodeAddress& to, const JoinReply& reply, int64_t now_us);
+
+  MembershipContext& context_;
+  AgreedTopology& agreed_;
+  const Roster& roster_;
+  AskedAddresses& addresses_;
+  OwnAddress& own_address_;
+  MemberPlaces& places_;
+  Admission& admission_;
+  Joiner& joiner_;
+};
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,64 @@
+#include "cluster/members/member_places.h"
+
+#include <algorithm>
+
+#include "storage/mutation.h"
+
+namespace cartwheel::cluster {
+
+void MemberPlaces::FoundMember(NodeId node, const NodeAddress& at) {
+  if (!agreed_.is_member() || node == context_.options.self || at.host.empty()) return;
+  const TopologyMember* const member = FindMember(agreed_.known().topology, node);
+  if (member == nullptr || !places_.Note(node, at)) return;
+  found_.push_back(node);
+  if (at == member->address) return;
+  for (const NodeId to : roster_.Linked()) {
+    if (to != node) TellPlace(to, *member, at);
+  }
+}
+
+void MemberPlaces::HeardOf(NodeId node, const NodeAddress& at) {
+  if (places_.Note(node, at)) found_.push_back(node);
+}
+
+void MemberPlaces::TellPlaces(NodeId to) {
+  if (!agreed_.is_member()) return;
+  for (const TopologyMember& member : agreed_.known().topology.members) {
+    const auto places = places_.Of(member.node);
+    if (member.node == to || places.empty() || places.front() == member.address) continue;
+    TellPlace(to, member, places.front());
+  }
+}
+
+// A request without a boot nonce says that the member was found where it was `asked`.
+void MemberPlaces::TellPlace(NodeId to, const TopologyMember& member, const NodeAddress& at) {
+  context_.Add(
+      MembershipContext::PassOn{.to = to,
+                                .request = {.nonce = 0,
+                                            .node = member.node,
+                                            .boot_nonce = 0,
+                                            .cluster_id = agreed_.known().topology.cluster_id,
+                                            .asked = at,
+                                            .address = member.address,
+                                            .zone = member.zone,
+                                            .weight = std::max(member.weight, 1U),
+                                            .record = {}}});
+}
+
+void MemberPlaces::ForgetFormerMembers() {
+  if (agreed_.has_record()) places_.KeepMembers(agreed_.known().topology);
+}
+
+std::vector<NodeAddress> MemberPlaces::PlacesOf(NodeId node) const {
+  const auto found = places_.Of(node);
+  std::vector<NodeAddress> places(found.begin(), found.end());
+  if (IsPlanted(Mutation::kDialsRecordOnly)) places.clear();
+  const TopologyMember* const member =
+      agreed_.has_record() ? FindMember(agreed_.known().topology, node) : nullptr;
+  const bool is_listed =
+      member == nullptr || std::ranges::find(places, member->address) != places.end();
+  if (!is_listed) places.push_back(member->address);
+  return places;
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,258 @@
+#include "cluster/members/move_driver.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "cluster/ring/enough_owners.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::cluster {
+
+namespace {
+
+bool Contains(std::span<const NodeId> nodes, NodeId node) {
+  return std::ranges::find(nodes, node) != nodes.end();
+}
+
+// How many partitions the step takes on, and how many it leaves where they are on their way.
+struct Steps {
+  size_t taken = 0;
+  size_t left = 0;
+};
+Steps StepsTo(const Topology& topology, const Topology& next) {
+  Steps steps;
+  for (const Move& move : topology.moves) {
+    const auto after = std::ranges::lower_bound(next.moves, move.partition, {}, &Move::partition);
+    const bool same = after != next.moves.end() && *after == move;
+    same ? ++steps.left : ++steps.taken;
+  }
+  for (const Move& move : next.moves) {
+    const bool begins =
+        !std::ranges::binary_search(topology.moves, move.partition, {}, &Move::partition);
+    if (begins) ++steps.taken;
+  }
+  return steps;
+}
+
+bool IsOnItsWay(const Topology& topology, const Move& move, NodeId node) {
+  const auto owners = RowOf(topology.owners, move.partition);
+  return move.step == MoveStep::kPrepare && Contains(move.to, node) && !Contains(owners, node);
+}
+
+// Returns the members that have to take part in a move. Those that come or go stand first.
+std::vector<NodeId> HoldersOf(const Topology& topology, const Move& move) {
+  const auto owners = RowOf(topology.owners, move.partition);
+  std::vector<NodeId> nodes;
+  for (const NodeId node : move.to) {
+    if (!Contains(owners, node)) nodes.push_back(node);
+  }
+  for (const NodeId node : owners) {
+    if (!Contains(move.to, node)) nodes.push_back(node);
+  }
+  for (const NodeId node : move.to) {
+    if (Contains(owners, node)) nodes.push_back(node);
+  }
+  return nodes;
+}
+
+}  // namespace
+
+// ---- steps
+
+void MoveDriver::OnTime(int64_t now_us) {
+  if (!agreed_.is_member() || roster_.Proposer() != context_.options.self) {
+    halt_watch_.GoesOn();
+    return Stop();
+  }
+  if (roster_.CanPropose()) GoOnDue(now_us);
+  if (!roster_.CanPropose()) return;
+  const Topology& topology = agreed_.known().topology;
+  if (!HasMovesToMake()) {
+    const bool has_moved = said_that_it_moves_ && topology.halt.empty();
+    if (has_moved) context_.Say("all partitions are where they are to be");
+    if (has_moved) halt_watch_.Ended();
+    return Stop();
+  }
+  if (now_us < next_move_us_) return;
+  next_move_us_ = now_us + context_.options.move_every_us;
+  WatchMoves(now_us);
+  auto next = NextStep(roster_.StatesOfMembers());
+  std::string trouble = TroubleOfArrivals();
+  if (trouble.empty()) trouble = WhyStuck(next ? *next : topology, now_us);
+  if (!trouble.empty()) {
+    context_.Say("partitions are not moved for now: " + trouble +
+                     "; that goes on by itself, or at once with CLUSTER COMMIT",
+                 true);
+    return agreed_.Propose(Halted(topology, trouble), now_us);
+  }
+  if (!next || IsToGatherMore(*next, now_us)) return;
+  moved_us_ = now_us;
+  SayProgress(*next);
+  agreed_.Propose(*std::move(next), now_us);
+}
+
+int64_t MoveDriver::NextDeadline() const {
+  const bool has_work = agreed_.is_member() && (HasMovesToMake() || said_that_it_moves_);
+  return has_work && roster_.CanPropose() ? next_move_us_ : INT64_MAX;
+}
+
+void MoveDriver::Stop() {
+  move_target_.reset();
+  move_watches_.clear();
+  arrival_watches_.clear();
+  said_that_it_moves_ = false;
+}
+
+// Moves that wait for an operator do not count, so that a cluster at rest is idle.
+bool MoveDriver::HasMovesToMake() const {
+  if (const uint64_t number = agreed_.known().number;
+      std::exchange(judged_number_, number) != number) {
+    const Topology& topology = agreed_.known().topology;
+    const auto has_left = [&](const TopologyMember& member) { return HasLeft(topology, member); };
+    if (topology.halt.empty()) {
+      has_moves_to_make_ = !IsSettled(topology);
+    } else {
+      const bool lacks_copies =
+          topology.halt == kCancelled && std::ranges::count(PartitionsBelowN(topology), true) > 0;
+      has_moves_to_make_ = lacks_copies || !topology.moves.empty() ||
+                           !topology.former_home.empty() ||
+                           std::ranges::any_of(topology.members, has_left);
+    }
+  }
+  return has_moves_to_make_;
+}
+
+// Halted moves go on after a pause, unless an operator has halted them.
+void MoveDriver::GoOnDue(int64_t now_us) {
+  const Topology& topology = agreed_.known().topology;
+  const bool waits = !topology.halt.empty() && topology.halt != kCancelled;
+  if (!waits || IsPlanted(Mutation::kStaysHalted)) return halt_watch_.GoesOn();
+  if (!halt_watch_.IsOver(now_us)) return;
+  Topology next = topology;
+  next.halt.clear();
+  context_.Say("partitions are moved again, after: " + topology.halt);
+  agreed_.Propose(std::move(next), now_us);
+}
+
+// Working them out takes a while, and the same weights give the same owners.
+const OwnerTable& MoveDriver::OwnersToBe() {
+  const Topology& topology = agreed_.known().topology;
+  std::vector<Member> owning = OwningMembers(topology);
+  if (!move_target_ || move_target_->owning != owning || move_target_->n != topology.n ||
+      move_target_->halt != topology.halt) {
+    move_target_ = MoveTarget{.owning = std::move(owning),
+                              .n = topology.n,
+                              .halt = topology.halt,
+                              .epoch = agreed_.known().record.epoch,
+                              .table = MovesLeadTo(topology)};
+  }
+  return move_target_->table;
+}
+
+std::optional<Topology> MoveDriver::NextStep(const MemberStates& states) {
+  const MoveOptions options{.at_once = context_.options.moves_at_once,
+                            .levels = context_.options.levels};
+  auto next = NextMoves(agreed_.known().topology, OwnersToBe(), states, options);
+  const bool is_old = move_target_->epoch < agreed_.known().record.epoch;
+  if (next || !agreed_.known().topology.moves.empty() || !is_old) return next;
+  move_target_.reset();
+  return NextMoves(agreed_.known().topology, OwnersToBe(), states, options);
+}
+
+bool MoveDriver::IsToGatherMore(const Topology& next, int64_t now_us) const {
+  if (now_us - moved_us_ >= context_.options.gather_moves_us) return false;
+  const Steps steps = StepsTo(agreed_.known().topology, next);
+  const size_t few = std::min(context_.options.moves_per_step, context_.options.moves_at_once / 4);
+  return steps.left > 0 && steps.taken < few;
+}
+
+void MoveDriver::SayProgress(const Topology& next) {
+  if (said_that_it_moves_ || next.moves.empty()) return;
+  said_that_it_moves_ = true;
+  size_t partitions = 0;
+  for (size_t i = 0; i < kPartitions; ++i) {
+    const auto partition = static_cast<Partition>(i);
+    if (!std::ranges::is_permutation(RowOf(agreed_.known().topology.owners, partition),
+                                     RowOf(OwnersToBe(), partition))) {
+      ++partitions;
+    }
+  }
+  context_.Say("moves partitions: " + std::to_string(partitions) + " of them come to other owners");
+}
+
+// ---- moves that make no progress
+
+void MoveDriver::WatchMoves(int64_t now_us) {
+  const Topology& topology = agreed_.known().topology;
+  std::map<Partition, MoveWatch> watches;
+  std::map<NodeId, ArrivalWatch> arrivals;
+  for (const Move& move : topology.moves) {
+    MoveWatch watch{.epoch = topology.epochs[move.partition], .since_us = now_us};
+    const auto before = move_watches_.find(move.partition);
+    if (before != move_watches_.end() && before->second.epoch == watch.epoch) {
+      watch = before->second;
+    }
+    watches.emplace(move.partition, watch);
+    for (const NodeId node : move.to) {
+      const MemberNews* const news = roster_.NewsOf(node);
+      if (!IsOnItsWay(topology, move, node) || news == nullptr || arrivals.contains(node)) continue;
+      ArrivalWatch now{
+          .keys = news->keys, .bytes = news->bytes, .arrived = news->arrived, .since_us = now_us};
+      const auto was = arrival_watches_.find(node);
+      const bool same = was != arrival_watches_.end() && was->second.keys == now.keys &&
+                        was->second.bytes == now.bytes && was->second.arrived == now.arrived;
+      if (same) now.since_us = was->second.since_us;
+      arrivals.emplace(node, std::move(now));
+    }
+  }
+  move_watches_ = std::move(watches);
+  arrival_watches_ = std::move(arrivals);
+}
+
+// Returns the trouble of a member that a partition moves to, or nothing. That member need not know
+// of the move: with a full disk it cannot store the record.
+std::string MoveDriver::TroubleOfArrivals() const {
+  const Topology& topology = agreed_.known().topology;
+  for (const TopologyMember& member : topology.members) {
+    const MemberNews* const news = roster_.NewsOf(member.node);
+    if (news == nullptr || news->trouble.empty()) continue;
+    const bool stops = std::ranges::any_of(
+        topology.moves, [&](const Move& move) { return IsOnItsWay(topology, move, member.node); });
+    if (stops) return TextOf(member.node) + ": " + news->trouble;
+  }
+  return {};
+}
+
+// Returns which member holds up a move that could still be halted, or nothing. Storing a step takes
+// no time worth mentioning, and a partition may take any time as long as its records arrive.
+std::string MoveDriver::WhyStuck(const Topology& next, int64_t now_us) const {
+  const Topology& topology = agreed_.known().topology;
+  for (const Move& move : next.moves) {
+    const auto watch = move_watches_.find(move.partition);
+    if (move.step != MoveStep::kPrepare || watch == move_watches_.end()) continue;
+    if (now_us - watch->second.since_us < context_.options.move_stuck_us) continue;
+    for (const NodeId node : HoldersOf(topology, move)) {
+      const TopologyMember* const member = FindMember(topology, node);
+      const MemberNews* const news = roster_.NewsOf(node);
+      const bool is_gone = member == nullptr || member->gone;
+      const bool adopted = news != nullptr && news->epoch >= watch->second.epoch;
+      if (!adopted && !is_gone) return TextOf(node) + " does not take part";
+    }
+    for (const auto& [node, arrival] : arrival_watches_) {
+      const bool waits = IsOnItsWay(topology, move, node) &&
+                         !std::ranges::binary_search(arrival.arrived, move.partition);
+      if (waits && now_us - arrival.since_us >= context_.options.move_stuck_us) {
+        return "what is on its way to " + TextOf(node) + " does not arrive";
+      }
+    }
+  }
+  return {};
+}
+
+std::string MoveDriver::TextOf(NodeId node) const {
+  const TopologyMember* const member = FindMember(agreed_.known().topology, node);
+  return "the member at " + (member == nullptr ? "no address" : Text(member->address));
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,79 @@
+// Moves partitions to their new owners step by step (moves.h), while this node is the proposer.
+// It halts moves that make no progress, and tries them again later.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/base/halt_watch.h"
+#include "cluster/members/agreed_topology.h"
+#include "cluster/members/roster.h"
+#include "cluster/ring/moves.h"
+
+namespace cartwheel::cluster {
+
+class MoveDriver {
+ public:
+  // All outlive it.
+  MoveDriver(MembershipContext& context, AgreedTopology& agreed, const Roster& roster)
+      : context_(context), agreed_(agreed), roster_(roster), halt_watch_(context.options.halts) {}
+
+  // Whether partitions move, or are about to, or a member that has left is still to be taken out.
+  bool is_moving() const { return agreed_.is_formed() && HasMovesToMake(); }
+  void OnTime(int64_t now_us);
+  int64_t NextDeadline() const;
+  // Forgets what it has watched.
+  void Stop();
+
+ private:
+  // A move has had this epoch since that time.
+  struct MoveWatch {
+    uint64_t epoch = 0;
+    int64_t since_us = 0;
+  };
+  // A member that partitions move to has told these figures since that time.
+  struct ArrivalWatch {
+    uint64_t keys = 0;
+    uint64_t bytes = 0;
+    std::vector<Partition> arrived;
+    int64_t since_us = 0;
+  };
+  // The owners that the moves lead to, and what they were worked out from.
+  struct MoveTarget {
+    std::vector<Member> owning;
+    uint8_t n = 0;
+    std::string halt;
+    uint64_t epoch = 0;
+    OwnerTable table;
+  };
+
+  bool HasMovesToMake() const;
+  void GoOnDue(int64_t now_us);
+  const OwnerTable& OwnersToBe();
+  std::optional<Topology> NextStep(const MemberStates& states);
+  bool IsToGatherMore(const Topology& next, int64_t now_us) const;
+  void SayProgress(const Topology& next);
+  void WatchMoves(int64_t now_us);
+  std::string TroubleOfArrivals() const;
+  std::string WhyStuck(const Topology& next, int64_t now_us) const;
+  std::string TextOf(NodeId node) const;
+
+  MembershipContext& context_;
+  AgreedTopology& agreed_;
+  const Roster& roster_;
+  HaltWatch halt_watch_;
+  int64_t next_move_us_ = 0;
+  int64_t moved_us_ = INT64_MIN / 2;  // when the last step was proposed
+  // What HasMovesToMake has worked out for the known record of this number.
+  mutable uint64_t judged_number_ = 0;
+  mutable bool has_moves_to_make_ = false;
+  std::optional<MoveTarget> move_target_;
+  std::map<Partition, MoveWatch> move_watches_;
+  std::map<NodeId, ArrivalWatch> arrival_watches_;
+  bool said_that_it_moves_ = false;
+};
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,38 @@
+#include "cluster/members/peer_status.h"
+
+#include <algorithm>
+
+#include "storage/check.h"
+
+namespace cartwheel::cluster {
+
+// A Hello may come before the topology that makes its sender a member.
+void PeerStatus::SetPeers(std::span<const NodeId> peers) {
+  for (const auto& [node, said] : peers_) {
+    if (std::ranges::find(peers, node) == peers.end()) of_release_03_.erase(node);
+  }
+  peers_.SetPeers(peers);
+}
+
+void PeerStatus::LinkUp(NodeId peer) {
+  Said* const said = peers_.Find(peer);
+  storage::Check(said != nullptr, "only a peer has a link");
+  said->is_full = false;
+  said->phase = PeerPhase::kServes;
+}
+
+void PeerStatus::SetPhase(NodeId node, PeerPhase phase) {
+  if (Said* const said = peers_.Find(node)) said->phase = phase;
+}
+
+void PeerStatus::SetFull(NodeId node, bool is_full) {
+  if (Said* const said = peers_.Find(node)) said->is_full = is_full;
+  if (node == self_) is_full_ = is_full;
+}
+
+void PeerStatus::SetOfRelease03(NodeId node, bool is_of_it) {
+  is_of_it ? void(of_release_03_.insert(node)) : void(of_release_03_.erase(node));
+  ++changes_;
+}
+
+}  // namespace cartwheel::cluster

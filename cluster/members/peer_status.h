@@ -1,0 +1,78 @@
+// Keeps what each peer has said of itself.
+#pragma once
+
+#include <array>
+#include <boost/container/flat_set.hpp>
+#include <cstdint>
+#include <span>
+
+#include "cluster/base/node_id.h"
+#include "cluster/base/slot.h"
+#include "cluster/members/peer_table.h"
+#include "cluster/record/dot.h"
+
+namespace cartwheel::cluster {
+
+// Whether a node can be a coordinator. It is a replica in each phase.
+enum class PeerPhase : uint8_t { kStarts, kServes, kStops };
+
+class PeerStatus {
+ public:
+  explicit PeerStatus(NodeId self) : self_(self) {}
+
+  void SetPeers(std::span<const NodeId> peers);
+  // On a new link the peer serves, and has room, until it says otherwise. The node is a peer.
+  void LinkUp(NodeId peer);
+
+  // It is kServes for this node itself.
+  PeerPhase PhaseOf(NodeId node) const {
+    const Said* const said = peers_.Find(node);
+    return said == nullptr ? PeerPhase::kServes : said->phase;
+  }
+  void SetPhase(NodeId node, PeerPhase phase);
+  // The phase that this node has told its peers.
+  PeerPhase own_phase() const { return own_phase_; }
+  void SetOwnPhase(PeerPhase phase) { own_phase_ = phase; }
+
+  // A node with a full disk takes no values, so writes go to others first. It may be this node.
+  bool IsFull(NodeId node) const {
+    const Said* const said = peers_.Find(node);
+    return said == nullptr ? node == self_ && is_full_ : said->is_full;
+  }
+  void SetFull(NodeId node, bool is_full);
+
+  // As the node's last Hello has said. `changes` grows with each call of SetOfRelease03.
+  void SetOfRelease03(NodeId node, bool is_of_it);
+  bool IsOfRelease03(NodeId node) const {
+    return has_release_03() && of_release_03_.contains(node);
+  }
+  bool has_release_03() const { return !of_release_03_.empty(); }
+  uint64_t changes() const { return changes_; }
+
+  // Returns the incarnation of the peer's replica, or an empty actor if the peer has not told it.
+  ActorId ActorAt(NodeId node, Partition partition) const {
+    const Said* const said = peers_.Find(node);
+    return said == nullptr ? ActorId{} : said->actors[partition];
+  }
+  void LearnActor(NodeId node, Partition partition, ActorId actor) {
+    Said* const said = peers_.Find(node);
+    if (said != nullptr && actor != ActorId{}) said->actors[partition] = actor;
+  }
+
+ private:
+  struct Said {
+    bool is_full = false;
+    PeerPhase phase = PeerPhase::kServes;
+    // They outlast a link. A peer that comes back as another incarnation says so in its answers.
+    std::array<ActorId, kPartitions> actors{};
+  };
+
+  NodeId self_;
+  PeerTable<Said> peers_;
+  boost::container::flat_set<NodeId> of_release_03_;
+  bool is_full_ = false;
+  PeerPhase own_phase_ = PeerPhase::kServes;
+  uint64_t changes_ = 0;
+};
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,199 @@
+#include "cluster/members/roster.h"
+
+#include <algorithm>
+
+namespace cartwheel::cluster {
+
+namespace {
+
+// "A", "A and B", "A, B and C".
+std::string AsList(const std::vector<std::string>& words) {
+  std::string text;
+  for (size_t i = 0; i < words.size(); ++i) {
+    if (i > 0) text += i + 1 < words.size() ? ", " : " and ";
+    text += words[i];
+  }
+  return text;
+}
+
+}  // namespace
+
+// ---- this node's news
+
+void Roster::SetHoldsKeys(bool holds_keys) {
+  if (std::exchange(own_news_.holds_keys, holds_keys) != holds_keys) TellAll();
+}
+
+void Roster::SetReport(const Report& report) {
+  const bool is_urgent = own_news_.drained != report.drained ||
+                         own_news_.arrived != report.arrived || own_news_.trouble != report.trouble;
+  own_news_.drained = report.drained;
+  own_news_.keys = report.keys;
+  own_news_.bytes = report.bytes;
+  own_news_.arrived = report.arrived;
+  own_news_.trouble = report.trouble;
+  if (!is_urgent) return;
+  const NodeId proposer = Proposer();
+  if (proposer != kNoNode && proposer != context_.options.self) TellNews(proposer);
+}
+
+void Roster::FollowStored() {
+  const uint64_t epoch_before = std::exchange(own_news_.epoch, agreed_.epoch());
+  if (!agreed_.has_stored()) return;
+  const std::vector<uint64_t>& epochs = agreed_.stored().topology.epochs;
+  const auto is_new = [&](uint64_t epoch) { return epoch > epoch_before; };
+  if (std::ranges::none_of(epochs, is_new)) return;
+  std::erase_if(own_news_.arrived, [&](Partition partition) { return is_new(epochs[partition]); });
+  own_news_.drained = false;
+  own_news_.trouble.clear();
+}
+
+void Roster::TellNews(NodeId to) {
+  if (agreed_.topology() != nullptr)
+    context_.Add(MembershipContext::Tell{.to = to, .news = own_news_});
+}
+
+void Roster::TellAll() {
+  for (const auto& [node, peer] : peers_) {
+    if (peer.linked) TellNews(node);
+  }
+}
+
+// ---- the other members
+
+void Roster::PeerUp(NodeId node) {
+  peers_[node].linked = true;
+  TellNews(node);
+}
+
+void Roster::PeerDown(NodeId node) {
+  Peer& peer = peers_[node];
+  peer.linked = false;
+  // The member still holds its keys, but may have lost the partitions that were moving to it.
+  if (peer.news) peer.news->arrived.clear();
+}
+
+const MemberNews* Roster::NewsOf(NodeId node) const {
+  if (node == context_.options.self) return &own_news_;
+  const auto peer = peers_.find(node);
+  return peer == peers_.end() || !peer->second.news ? nullptr : &*peer->second.news;
+}
+
+bool Roster::IsLinked(NodeId node) const {
+  const auto peer = peers_.find(node);
+  return peer != peers_.end() && peer->second.linked;
+}
+
+std::vector<NodeId> Roster::Linked() const {
+  std::vector<NodeId> linked;
+  for (const auto& [node, peer] : peers_) {
+    if (peer.linked) linked.push_back(node);
+  }
+  return linked;
+}
+
+bool Roster::IsReached(NodeId node) const {
+  return node == context_.options.self || (IsLinked(node) && NewsOf(node) != nullptr);
+}
+
+std::set<NodeId> Roster::MembersAway() const {
+  std::set<NodeId> away;
+  for (const TopologyMember& member : agreed_.known().topology.members) {
+    if (!IsReached(member.node)) away.insert(member.node);
+  }
+  return away;
+}
+
+std::set<NodeId> Roster::Answering() const {
+  std::set<NodeId> answering;
+  for (const TopologyMember& member : agreed_.stored().topology.members) {
+    const bool answers = !member.gone && IsLinked(member.node) && !silent_.contains(member.node);
+    if (answers || member.node == context_.options.self) answering.insert(member.node);
+  }
+  return answering;
+}
+
+MemberStates Roster::StatesOfMembers() const {
+  MemberStates states;
+  for (const TopologyMember& member : agreed_.known().topology.members) {
+    const MemberNews* const news = NewsOf(member.node);
+    if (news == nullptr) continue;
+    const auto peer = peers_.find(member.node);
+    states[member.node] = {
+        .linked = IsReached(member.node),
+        .epoch = news->epoch,
+        .drained = news->drained,
+        .arrived = news->arrived,
+        .trouble = news->trouble,
+        .is_of_release_03 = peer != peers_.end() && peer->second.is_of_release_03};
+  }
+  return states;
+}
+
+bool Roster::SomebodyHoldsKeys() const {
+  return std::ranges::any_of(agreed_.known().topology.members,
+                             [this](const TopologyMember& member) {
+                               const MemberNews* const news = NewsOf(member.node);
+                               return news != nullptr && news->holds_keys;
+                             });
+}
+
+bool Roster::IsKnownEmpty(NodeId without) const {
+  return std::ranges::all_of(agreed_.known().topology.members, [&](const TopologyMember& member) {
+    const MemberNews* const news = NewsOf(member.node);
+    return member.gone || member.node == without || (news != nullptr && !news->holds_keys);
+  });
+}
+
+// ---- the voters
+
+NodeId Roster::Proposer() const {
+  if (agreed_.topology() == nullptr) return kNoNode;
+  NodeId first = kNoNode;
+  for (const NodeId voter : agreed_.stored().record.voters) {
+    if (voter != context_.options.self && !IsLinked(voter)) continue;
+    if (first == kNoNode) first = voter;
+    // A voter whose disk is full could not keep what it proposes.
+    const MemberNews* const news = NewsOf(voter);
+    if (news == nullptr || news->trouble.empty()) return voter;
+  }
+  return first;
+}
+
+bool Roster::ReachesMajority() const {
+  const std::vector<NodeId>& voters = agreed_.stored().record.voters;
+  const auto reached = std::ranges::count_if(
+      voters, [this](NodeId voter) { return voter == context_.options.self || IsLinked(voter); });
+  return static_cast<size_t>(reached) > voters.size() / 2;
+}
+
+// A member that is gone misses nothing: the cluster goes on without it.
+bool Roster::MissesMajority() const {
+  if (!agreed_.is_formed() || FindMember(agreed_.known().topology, context_.options.self)->gone)
+    return false;
+  const std::set<NodeId> answering = Answering();
+  const std::vector<NodeId>& voters = agreed_.stored().record.voters;
+  const auto answer =
+      std::ranges::count_if(voters, [&](NodeId it) { return answering.contains(it); });
+  return static_cast<size_t>(answer) < MajorityOf(voters.size());
+}
+
+std::string Roster::WhyNoMajority() const {
+  const std::set<NodeId> answering = Answering();
+  std::vector<std::string> away;
+  for (const NodeId voter : agreed_.stored().record.voters) {
+    const TopologyMember* const member = FindMember(agreed_.stored().topology, voter);
+    if (answering.contains(voter) || member == nullptr) continue;
+    away.push_back(Text(member->address));
+  }
+  if (away.size() == 1) {
+    return "it needs the member at " + away.front() +
+           ", which does not answer; start it, or see CLUSTER RECOVER if its data are lost";
+  }
+  return std::to_string(away.size()) + " of the " +
+         std::to_string(agreed_.stored().record.voters.size()) +
+         " members that decide do not answer: " + AsList(away) +
+         "; start them, or see CLUSTER RECOVER if their data are lost";
+}
+
+}  // namespace cartwheel::cluster

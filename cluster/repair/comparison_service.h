@@ -1,0 +1,70 @@
+// Answers other nodes that compare their trees with those of this node (comparison.h).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "cluster/repair/repair_schedule.h"
+#include "cluster/repair/tree_builder.h"
+
+namespace cartwheel::cluster {
+
+class ComparisonService {
+ public:
+  // All outlive it.
+  ComparisonService(ComparisonContext& context, const RepairSchedule& schedule, TreeBuilder& trees)
+      : context_(context), schedule_(schedule), trees_(trees) {}
+
+  // --- For another owner. They may change the store.
+
+  void On(NodeId from, const SameRoots& message, Time now);
+  void On(NodeId from, const AskTree& message, Time now);
+  void On(NodeId from, const AskKeys& message, Time now);
+  void On(NodeId from, const Swap& message, Time now);
+
+  // These close the comparisons that cannot go on.
+  void OnTime(int64_t now_us);
+  void RingChanged();
+  void PeerDown(NodeId peer);
+  void CloseAll();
+  int64_t NextDeadline() const;
+
+  // --- For any member
+
+  // Returns the roots of the partitions that this node owns and is complete in. A partition without
+  // a tree is left out, and its tree is begun.
+  std::vector<RootsReply::OfPartition> Roots(int64_t now_us);
+  struct Told {
+    Refusal refusal = Refusal::kNone;
+    std::vector<RecordDigest> leaves{};
+    std::vector<PartitionReader::NamedDigest> keys{};
+  };
+  Told Tell(const AskDigests& message, int64_t now_us);
+
+ private:
+  // A comparison in which the roots differed.
+  struct Opened {
+    RequestId id{};
+    int64_t until_us = 0;
+    uint64_t epoch = 0;
+    ActorId peer_actor{};
+    bool peer_is_behind = false;  // the horizon
+    bool equal = true;            // otherwise a record was left as it is
+    std::optional<OwnerWord> word{};
+  };
+
+  Refusal MayAnswer(NodeId from, Partition partition, uint64_t epoch, RequestId id) const;
+  Opened* Find(NodeId from, Partition partition, RequestId id);
+  void Begin(NodeId from, const AskTree& message, bool is_same, int64_t now_us);
+  void End(NodeId from, const AskKeys& message);
+  void CloseIf(auto is_over);
+
+  ComparisonContext& context_;
+  const RepairSchedule& schedule_;
+  TreeBuilder& trees_;
+  std::map<ComparedPair, Opened> opened_;
+};
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,182 @@
+#include "cluster/repair/own_comparisons.h"
+
+#include <algorithm>
+
+#include "storage/check.h"
+
+namespace cartwheel::cluster {
+
+// ---- beginning
+
+void OwnComparisons::Begin(const ComparedPair& pair, int64_t now_us) {
+  Start({.pair = pair, .word = schedule_.NewsOf(pair)}, now_us);
+}
+
+void OwnComparisons::Start(Comparison::Terms terms, int64_t now_us) {
+  storage::Check(IsFree(terms.pair.first), "a partition is compared with one owner at a time");
+  schedule_.NoteBegun(terms.pair);
+  context_.Open(terms.pair.first);
+  under_way_.emplace_back(context_, std::move(terms), now_us);
+}
+
+bool OwnComparisons::IsFree(Partition partition) const {
+  return std::ranges::none_of(
+      under_way_, [&](const Comparison& each) { return each.pair().first == partition; });
+}
+
+// A comparison that only lets time pass needs nothing meanwhile.
+bool OwnComparisons::HasRoom(size_t other_questions) const {
+  const auto waiting = static_cast<size_t>(std::ranges::count_if(under_way_, &Comparison::waits));
+  return size() - waiting + other_questions < context_.options.at_once &&
+         size() < context_.options.most;
+}
+
+void OwnComparisons::SetSources(std::span<const PartitionFetcher::ToCompare> sources,
+                                int64_t now_us) {
+  if (sources.empty() && sources_.empty()) return;
+  std::map<ComparedPair, Source> wanted;
+  for (const auto& [partition, source, is_complete] : sources) {
+    const ComparedPair pair{partition, source};
+    const auto before = sources_.find(pair);
+    const int64_t due_us = before == sources_.end() ? now_us : before->second.due_us;
+    if (before == sources_.end()) schedule_.SetLook(now_us);
+    wanted[pair] = {.rebuilds = !is_complete, .due_us = due_us};
+  }
+  sources_ = std::move(wanted);
+  context_.Wake(schedule_.look_us());
+}
+
+// These come before all others, since a replica counts to no read quorum until they have ended.
+void OwnComparisons::BeginWithSources(size_t other_questions, int64_t now_us) {
+  const ComparisonOptions& options = context_.options;
+  for (const auto& [pair, source] : sources_) {
+    const auto& [partition, peer] = pair;
+    if (!HasRoom(other_questions)) return;
+    context_.Wake(std::max(source.due_us, now_us + options.step_every_us));
+    if (now_us < source.due_us || !IsFree(partition) || !context_.peers.outbox().HasRoom(peer))
+      continue;
+    if (!context_.ring.Owns(context_.self, partition) || context_.store.IsComplete(partition))
+      continue;
+    if (trees_.TreeOrBuild(partition, now_us + options.build_every_us) != nullptr)
+      Start({.pair = pair, .of_refill = true, .peer_rebuilds = source.rebuilds}, now_us);
+  }
+}
+
+// ---- answers and time
+
+Comparison* OwnComparisons::Find(NodeId from, RequestId id) {
+  const auto found = std::ranges::find(under_way_, id, &Comparison::id);
+  return found == under_way_.end() || found->pair().second != from ? nullptr : &*found;
+}
+
+void OwnComparisons::On(NodeId from, const TreeReply& message, Time now) {
+  const int64_t now_us = now.monotonic_us;
+  context_.Spend(message.digests.size() * sizeof(uint64_t), now_us);
+  if (Comparison* const comparison = Find(from, message.id))
+    Finish(message.id, comparison->On(message, schedule_.IsUrgent(comparison->pair()), now_us),
+           now_us);
+}
+
+void OwnComparisons::On(NodeId from, const KeysReply& message, Time now) {
+  const int64_t now_us = now.monotonic_us;
+  context_.Spend(message.keys.size() * kListedKeyBytes, now_us);
+  if (Comparison* const comparison = Find(from, message.id))
+    Finish(message.id, comparison->On(message, now_us), now_us);
+}
+
+void OwnComparisons::On(NodeId from, const Swapped& message, Time now) {
+  if (Comparison* const comparison = Find(from, message.id))
+    Finish(message.id, comparison->On(message, now), now.monotonic_us);
+}
+
+void OwnComparisons::OnTime(int64_t now_us) {
+  for (size_t i = 0; i < size();) {
+    const auto end = under_way_[i].OnTime(now_us);
+    end ? Finish(under_way_[i].id(), end, now_us) : void(++i);
+  }
+}
+
+int64_t OwnComparisons::NextDeadline() const {
+  int64_t next_us = INT64_MAX;
+  for (const Comparison& each : under_way_) next_us = std::min(next_us, each.deadline_us());
+  return next_us;
+}
+
+// ---- the end
+
+// Without an end it does nothing.
+void OwnComparisons::Finish(RequestId id, std::optional<Comparison::End> end, int64_t now_us) {
+  using End = Comparison::End;
+  if (!end) return;
+  const auto at = std::ranges::find(under_way_, id, &Comparison::id);
+  storage::Check(at != under_way_.end(), "a comparison ends once");
+  const Comparison comparison = std::move(*at);
+  under_way_.erase(at);
+  const ComparedPair& pair = comparison.pair();
+  const ComparisonOptions& options = context_.options;
+  context_.Close(pair.first);
+  schedule_.NoteEnded(pair);
+  const bool agrees = end == End::kEqual || end == End::kMadeEqual;
+  if (comparison.of_refill()) {
+    constexpr int64_t kSooner = 10;  // than a comparison that no replica waits for
+    const int64_t again_us = end == End::kFailed ? options.retry_us : options.busy_us;
+    if (const auto source = sources_.find(pair); source != sources_.end())
+      source->second.due_us = now_us + again_us / kSooner;
+  } else if (agrees) {
+    schedule_.NoteAgreed(pair, now_us);
+  } else {
+    schedule_.RetryAt(pair, now_us + (end == End::kNotYet ? options.busy_us : options.retry_us));
+  }
+  if (comparison.IsEqual(*end))
+    ended_.push_back({pair, comparison.of_refill(), comparison.ConfirmedWord()});
+  context_.totals.compared += agrees ? 1 : 0;
+  context_.totals.differed += end == End::kMadeEqual ? 1 : 0;
+  context_.totals.failed += end == End::kFailed ? 1 : 0;
+  schedule_.LookBy(now_us + options.step_every_us);
+  comparison.TellEnd(*end);
+}
+
+void OwnComparisons::FailIf(auto cannot_go_on, int64_t now_us) {
+  for (size_t i = 0; i < size();)
+    cannot_go_on(under_way_[i]) ? Finish(under_way_[i].id(), Comparison::End::kFailed, now_us)
+                                : void(++i);
+}
+
+void OwnComparisons::RingChanged(int64_t now_us) {
+  const auto is_old = [this](const Comparison& each) {
+    const Partition partition = each.pair().first;
+    return !context_.ring.Owns(context_.self, partition) ||
+           each.epoch() != context_.ring.EpochOf(partition);
+  };
+  FailIf(is_old, now_us);
+}
+
+void OwnComparisons::PeerDown(NodeId peer, int64_t now_us) {
+  FailIf([peer](const Comparison& each) { return each.pair().second == peer; }, now_us);
+}
+
+// A failed commit takes back the records that were joined in the turn, and its messages.
+void OwnComparisons::Committed(bool committed, int64_t now_us) {
+  if (committed) {
+    kept_.insert(kept_.end(), ended_.begin(), ended_.end());
+    ended_.clear();
+    if (!kept_.empty()) context_.Wake(now_us);
+    return;
+  }
+  for (const Ended& ended : std::exchange(ended_, {}))
+    schedule_.TakeBackAgreement(ended.pair, now_us);
+  FailIf([](const Comparison& /*each*/) { return true; }, now_us);
+}
+
+bool OwnComparisons::JoinReceived() {
+  bool changed = false;
+  for (const Ended& ended : std::exchange(kept_, {})) {
+    if (ended.of_refill) compared_.push_back(ended.pair);
+    if (!ended.word || !context_.store.IsComplete(ended.pair.first)) continue;
+    context_.store.vnodes().JoinReceived(ended.pair.first, ended.word->received);
+    changed = true;
+  }
+  return changed;
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,321 @@
+#include "cluster/replica/copy_merger.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/record/apply.h"
+#include "cluster/record/container_codec.h"
+#include "cluster/record/pages.h"
+#include "cluster/record/removed.h"
+#include "cluster/record/shown_value.h"
+#include "cluster/record/store_key.h"
+#include "cluster/replica/page_merger.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::cluster {
+
+// ---- copies
+
+std::expected<bool, Refusal> CopyMerger::MergeCopy(const KeyRef& ref, const Container& copy,
+                                                   std::span<const Dot> dots, int64_t now_ms,
+                                                   Cause cause, const Floor& floor) {
+  if (refuses_values_ && !copy.IsDeleted()) return std::unexpected(Refusal::kFull);
+  if (TakesNoCopy(ref)) return std::unexpected(Refusal::kBusy);
+  ObserveClocks(copy, now_ms);
+  StoredRecord& record = record_;
+  EncodeStoreKey(ref, record.store_key);
+  awaited_versions_.Note(record.store_key, copy);
+  records_.LoadToChange(record);
+  if (record.state == StoredRecord::State::kDamaged) DropDamaged(record);
+  if (record.state == StoredRecord::State::kDamaged) return std::unexpected(Refusal::kFailed);
+  const std::optional<Value> shown_before = ShownValue(record.container, now_ms, text_before_);
+  const Partition partition = record.partition();
+  const bool behind = records_.vnodes().IsBehind(partition, copy.context) ||
+                      std::ranges::any_of(dots, [&](Dot dot) {
+                        return records_.vnodes().IsBehind(partition, dot);
+                      });
+  if (behind) records_.RotateAll();
+  ObserveTerm(partition, copy);
+  if (records_.ownership().Owns(partition) &&
+      ReplacesAll(copy, record.container, records_.vnodes().Of(partition).received)) {
+    ReceiveAll(partition, copy.context, dots);
+    const bool changed = ShownValue(copy, now_ms, text_) != shown_before;
+    NoteMerged(record, copy, dots, cause);
+    record.container.versions = copy.versions;
+    record.container.context = copy.context;
+    records_.Save(record, now_ms);
+    return changed;
+  }
+  if (OnlyCountsOn(copy, record.container)) {
+    ReceiveAll(partition, copy.context, dots);
+    const bool changed = ShownValue(copy, now_ms, text_) != shown_before;
+    NoteMerged(record, copy, dots, cause);
+    record.container.counter.Join(copy.counter);
+    record.container.context = copy.context;
+    records_.Save(record, now_ms);
+    return changed;
+  }
+  if (copy.paging || record.container.paging) {
+    const auto paged = MergePaged(record, copy, dots, std::nullopt, now_ms, kNoNode, cause);
+    if (!paged) return std::unexpected(paged.error());
+    return paged->changed;
+  }
+  LookForLoss(record, copy, now_ms);
+  auto merged = Merge(record, copy, floor);
+  if (merged && BytesOf(*merged) > kMostRecordBytes) return std::unexpected(Refusal::kFull);
+  ReceiveAll(partition, copy.context, dots);
+  if (!merged && !copy.IsDeleted() && records_.IsComplete(partition)) doubted_.push_back(partition);
+  const bool exists = record.state != StoredRecord::State::kAbsent;
+  const bool nothing_new = !merged || (exists && *merged == record.container);
+  if (nothing_new) return false;
+  const bool changed = ShownValue(*merged, now_ms, text_) != shown_before;
+  NoteMerged(record, *merged, dots, cause);
+  record.container = *std::move(merged);
+  if (records_.ownership().alone && record.container.IsDeleted()) {
+    records_.Erase(record);
+  } else {
+    records_.Save(record, now_ms);
+  }
+  return changed;
+}
+
+std::optional<OwnedContainer> CopyMerger::WholeCopyOf(const KeyRef& ref, const Container& changed,
+                                                      const Delta& delta) {
+  StoredRecord& record = record_;
+  EncodeStoreKey(ref, record.store_key);
+  if (changed.paging && !changed.paging->pages.empty()) {
+    EncodePageKey(std::string(record.store_key), changed.paging->pages[0].range, record.store_key);
+  }
+  records_.Load(record);
+  std::string bytes;
+  auto whole = WholeCopy(record.container, changed, delta, bytes);
+  if (!whole) return std::nullopt;
+  return OwnedContainer(*std::move(whole));
+}
+
+bool CopyMerger::MakeInPlace(const KeyRef& ref, const Container& changed, const Delta& delta,
+                             std::span<const Dot> dots, int64_t now_ms) {
+  if (refuses_values_ || records_.ownership().alone || TakesNoCopy(ref) || dots.empty())
+    return false;
+  StoredRecord& record = record_;
+  EncodeStoreKey(ref, record.store_key);
+  const Partition partition = record.partition();
+  boost::container::small_vector<const Container*, 2> parts;
+  if (!changed.paging) parts.push_back(&changed);
+  for (size_t i = 0; changed.paging && i < changed.paging->pages.size(); ++i)
+    parts.push_back(&changed.paging->pages[i].container);
+  const auto is_behind = [&](const Container* part) {
+    return records_.vnodes().IsBehind(partition, part->context);
+  };
+  if (!records_.ownership().Owns(partition) || std::ranges::any_of(parts, is_behind)) return false;
+  auto made = DeltaApplier::Made::kRefused;
+  if (!changed.paging) {
+    made = deltas_.MakeInRecord(record, changed, delta, dots, now_ms);
+  } else if (LargeCollection* const large = pages_.Find(record.store_key)) {
+    made = deltas_.MakeInPages(*large, changed.paging->pages, delta, dots);
+  }
+  if (made == DeltaApplier::Made::kRefused) return false;
+  if (made == DeltaApplier::Made::kNow) records_.feed().Note(ref, Cause::kCopy, dots);
+  for (const Container* const part : parts) {
+    ObserveClocks(*part, now_ms);
+    ObserveTerm(partition, *part);
+    ReceiveAll(partition, part->context, dots);
+  }
+  return true;
+}
+
+// The context of a root says nothing about items, and pages come in by MergeCopy.
+Container CopyMerger::WithoutForgotten(const KeyRef& ref, Container theirs, int64_t now_ms) {
+  StoredRecord& record = record_;
+  EncodeStoreKey(ref, record.store_key);
+  records_.Load(record);
+  if (record.state == StoredRecord::State::kDamaged || record.container.paging) return theirs;
+  LookForLoss(record, theirs, now_ms);
+  DropForgotten(theirs, record.container, records_.vnodes().Of(record.partition()).received);
+  return theirs;
+}
+
+// ---- comparisons and rebuilds
+
+std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::Reconcile(const KeyRef& ref,
+                                                                     const Container& theirs,
+                                                                     std::span<const Dot> dots,
+                                                                     Gone gone, int64_t now_ms,
+                                                                     NodeId from) {
+  if (TakesNoCopy(ref)) return std::unexpected(Refusal::kBusy);
+  ObserveClocks(theirs, now_ms);
+  StoredRecord& record = record_;
+  EncodeStoreKey(ref, record.store_key);
+  awaited_versions_.Note(record.store_key, theirs);
+  const Partition partition = record.partition();
+  if (records_.vnodes().IsBehind(partition, theirs.context)) {
+    records_.RotateAll();
+    return std::unexpected(Refusal::kRebuilding);
+  }
+  ObserveTerm(partition, theirs);
+  records_.LoadToChange(record);
+  if (record.state == StoredRecord::State::kDamaged) pages_.Adopt(record);
+  if (theirs.paging || record.container.paging)
+    return MergePaged(record, theirs, dots, gone, now_ms, from, Cause::kRepair);
+  if (gone == Gone::kWasRemoved) LookForLoss(record, theirs, now_ms);
+  const Container& here = record.container;
+  const bool is_damaged = record.state == StoredRecord::State::kDamaged;
+  const bool exists = record.state != StoredRecord::State::kAbsent;
+  const ReceivedDots& received = records_.vnodes().Of(partition).received;
+  const bool is_lost = HasLost(theirs, here, received);
+  Container merged = theirs;
+  const bool removes = gone == Gone::kWasRemoved && !is_damaged;
+  if (removes) DropRemovedAtPeer(merged, exists ? &here : nullptr, received);
+  if (exists) merged = Sync(here, merged);
+  merged.own_contiguous = exists && here.own_contiguous;
+  if (BytesOf(merged) > kMostRecordBytes) return std::unexpected(Refusal::kFull);
+  ReceiveAll(partition, theirs.context, dots);
+  // What is deleted there leaves nothing to remove here, unless it may still come.
+  const bool is_known = merged.IsDeleted() && IsAllReceived(merged.context, received);
+  const bool nothing_new =
+      exists ? merged == here && !is_damaged : is_known && !(removes && is_lost);
+  const bool removed = removes && DigestOfLive(merged) != DigestOfLive(theirs);
+  if (nothing_new) return Reconciled{.removed = removed};
+  NoteMerged(record, merged, {}, Cause::kRepair);
+  record.container = std::move(merged);
+  records_.Save(record, now_ms);
+  return Reconciled{.changed = true, .restored = is_lost && !removes, .removed = removed};
+}
+
+void CopyMerger::MarkRebuilt(Partition partition) {
+  StoredRecord& record = record_;
+  for (std::string& store_key : records_.losses().TakeNoted(partition)) {
+    const auto parts = DecodeStoreKey(store_key);
+    if (!parts || PartitionOf(parts->slot) != partition) continue;
+    const std::optional<PageRange> page = parts->page;
+    record.store_key = std::move(store_key);
+    records_.LoadToChange(record);
+    if (record.state != StoredRecord::State::kDamaged) continue;
+    if (!page) {
+      DropDamaged(record);
+      continue;
+    }
+    records_.feed().Note(record.ref(), Cause::kRepair);
+    // A damaged store key may name no page, or one that is stored under its right key too.
+    const LargeCollection* const large = pages_.Find({record.database(), record.key()});
+    std::string listed;
+    if (large != nullptr)
+      EncodePageKey(large->store_key, large->directory.At(page->first).range, listed);
+    listed == record.store_key ? pages_.EraseRecord(record) : records_.Erase(record);
+  }
+  records_.vnodes().MarkComplete(partition);
+}
+
+// ---- the steps of a merge
+
+// A node that stands in for an owner has no received dots to judge by: once it has handed on a copy
+// and forgotten it, the next one like it would look removed.
+std::optional<Container> CopyMerger::Merge(const StoredRecord& record, const Container& copy,
+                                           const Floor& floor) {
+  const Partition partition = record.partition();
+  const Container* const local =
+      record.state == StoredRecord::State::kAbsent ? nullptr : &record.container;
+  Container theirs = copy;
+  theirs.own_contiguous = false;
+  if (!records_.ownership().Owns(partition))
+    return local == nullptr ? theirs : Sync(*local, theirs);
+  return ApplyCopy(local, std::move(theirs), records_.vnodes().Of(partition).received, floor);
+}
+
+// `gone` is nullopt for a copy, and has a value in a comparison.
+std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::MergePaged(
+    StoredRecord& record, const Container& theirs, std::span<const Dot> dots,
+    std::optional<Gone> gone, int64_t now_ms, NodeId from, Cause cause) {
+  using Rule = PageMerger::Rule;
+  const Partition partition = record.partition();
+  Context brought = theirs.context;
+  if (theirs.paging) {
+    for (const Page& page : theirs.paging->pages) brought.Join(page.container.context);
+    const bool is_behind = records_.vnodes().IsBehind(partition, brought);
+    if (is_behind) records_.RotateAll();
+    if ((incarnations_.RotateIfBehind(partition, DecodeCleared(theirs.paging->cleared)) ||
+         is_behind) &&
+        gone)
+      return std::unexpected(Refusal::kRebuilding);
+  }
+  const Rule rule = !gone                       ? Rule::kCopy
+                    : gone == Gone::kIsRestored ? Rule::kRestores
+                                                : Rule::kRemoves;
+  const bool was_damaged = record.state == StoredRecord::State::kDamaged;
+  const auto merged = PageMerger(pages_, rule, dots).Merge(record, theirs, now_ms);
+  // A merge that fails may have changed some pages.
+  if (!merged || merged->changed || was_damaged) records_.feed().Note(record.ref(), cause, dots);
+  if (!merged) return std::unexpected(merged.error());
+  ReceiveAll(partition, brought, dots);
+  const bool is_doubted = merged->may_differ || (gone && merged->is_cut_otherwise);
+  if (is_doubted && records_.ownership().Owns(partition) && records_.IsComplete(partition))
+    doubted_.push_back(partition);
+  // A comparison names pages by their first places, so it does not find the parts of one.
+  const LargeCollection* const large = from == kNoNode ? nullptr : pages_.Find(record.store_key);
+  if (large != nullptr) {
+    for (const PageRange range : merged->finer) foreign_.OwePages(from, *large, range, now_ms);
+  }
+  return Reconciled{.changed = merged->changed,
+                    .restored = merged->was_lost && rule == Rule::kRestores,
+                    .removed = merged->was_lost && rule == Rule::kRemoves,
+                    .equal = !merged->is_cut_otherwise};
+}
+
+// Call it before the record becomes `merged`. A tombstone that only grows shows nothing new.
+void CopyMerger::NoteMerged(const StoredRecord& record, const Container& merged,
+                            std::span<const Dot> dots, Cause cause) {
+  const bool was_live =
+      record.state == StoredRecord::State::kDamaged || !record.container.IsDeleted();
+  if (IsPlanted(Mutation::kKeepsRepairsSecret) && cause == Cause::kRepair) return;
+  if (was_live || !merged.IsDeleted()) records_.feed().Note(record.ref(), cause, dots);
+}
+
+// The partition rebuilds, so other replicas can bring all that the record had.
+void CopyMerger::DropDamaged(StoredRecord& record) {
+  if (records_.ownership().alone || !records_.ownership().Owns(record.partition())) return;
+  records_.feed().Note(record.ref(), Cause::kRepair);
+  pages_.Adopt(record);
+  record.container.paging ? void(records_.Save(record, 0)) : records_.Erase(record);
+  records_.LoadToChange(record);
+}
+
+// Call it before the received dots decide that a version of `theirs` was removed from the record.
+void CopyMerger::LookForLoss(const StoredRecord& record, const Container& theirs, int64_t now_ms) {
+  const Partition partition = record.partition();
+  if (!records_.ownership().alone && records_.ownership().Owns(partition) &&
+      HasLost(theirs, record.container, records_.vnodes().Of(partition).received))
+    records_.losses().LookAround(record.store_key, now_ms);
+}
+
+// A version that a broken clock has stamped is taken in like any other: it was acknowledged, and
+// the stamp only says which of several siblings is shown.
+void CopyMerger::ObserveClocks(const Container& copy, int64_t now_ms) {
+  for (const Version& version : copy.versions) clock_.Observe(version.hlc, now_ms);
+  for (const Element& element : copy.elements) clock_.Observe(element.hlc, now_ms);
+  if (!copy.paging) return;
+  for (const Page& page : copy.paging->pages) ObserveClocks(page.container, now_ms);
+}
+
+// A coordinator that meets a later term in a record needs a new one.
+void CopyMerger::ObserveTerm(Partition partition, const Container& copy) {
+  if (copy.decision == 0 || IsPlanted(Mutation::kIgnoresLaterTerms)) return;
+  promises_.Promise(partition, TermOf(copy.decision));
+}
+
+// A write that the copy does not know has not come with it: were it noted as received, a later copy
+// that has it would look like one that was removed here.
+void CopyMerger::ReceiveAll(Partition partition, const Context& brought,
+                            std::span<const Dot> dots) {
+  if (!records_.ownership().Owns(partition)) return;
+  for (const Dot& dot : dots) {
+    if (brought.Covers(dot) && !records_.vnodes().HasReceived(partition, dot))
+      records_.vnodes().Receive(partition, dot);
+  }
+}
+
+void CopyMerger::OnCommit() {
+  deltas_.OnCommit();
+  record_.Trim();
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,47 @@
+// Erases the tombstones that every owner has seen (docs/versions.md: R3). The caller brings the
+// floor, which says what that is.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "cluster/record/floor.h"
+#include "cluster/replica/page_store.h"
+#include "cluster/replica/page_work.h"
+#include "cluster/replica/record_store.h"
+
+namespace cartwheel::cluster {
+
+class TombstoneSweeper {
+ public:
+  struct Walked {
+    size_t looked_at = 0;
+    size_t forgotten = 0;
+
+    void operator+=(const Walked& more) {
+      looked_at += more.looked_at;
+      forgotten += more.forgotten;
+    }
+  };
+
+  // Both outlive it.
+  TombstoneSweeper(PageStore& pages, PageWork& page_work)
+      : records_(pages.records()), pages_(pages), page_work_(page_work) {}
+
+  // Looks at `limit` records at most, from behind the store key `after`, which moves along and is
+  // empty at the end.
+  Walked Forget(Partition partition, const Floor& floor, size_t limit, std::string& after);
+  // Looks at the records that Tombstones has noted. Those are all, unless it needs a walk.
+  Walked ForgetNoted(Partition partition, const Floor& floor);
+
+ private:
+  bool ForgetIn(std::string_view store_key, const Floor& floor, StoredRecord& record);
+  bool ForgetPaged(std::string_view store_key, const Floor& floor, StoredRecord& record);
+
+  RecordStore& records_;
+  PageStore& pages_;
+  PageWork& page_work_;
+};
+
+}  // namespace cartwheel::cluster

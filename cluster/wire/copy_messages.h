@@ -1,0 +1,207 @@
+// The messages by which a coordinator writes to replicas and reads from them.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "cluster/base/node_id.h"
+#include "cluster/base/refusal.h"
+#include "cluster/base/scan_place.h"
+#include "cluster/base/slot.h"
+#include "cluster/record/container.h"
+#include "cluster/record/container_digest.h"
+#include "cluster/record/delta.h"
+#include "cluster/record/dot_list.h"
+#include "cluster/record/own_writes.h"
+#include "cluster/record/term.h"
+#include "cluster/record/value.h"
+#include "cluster/wire/message_kind.h"
+#include "cluster/wire/page_reads.h"
+
+namespace cartwheel::cluster {
+
+// A copy for the receiver's replica, or for a hint that it keeps for another owner. Writes and
+// read repairs send it.
+struct Replicate {
+  RequestId id{};
+  KeyRef ref{};
+  uint64_t epoch = 0;  // of the partition, as the sender knows it
+  // The receiver's incarnation that is meant, since the next one may lack what this one has. It is
+  // empty for a stand-in, whose incarnation does not matter.
+  ActorId target{};
+  NodeId hint_for = kNoNode;
+  bool wants_durable = false;  // the receiver syncs its log before it answers
+  DotList dots{};              // of the writes that the copy brings
+  Container container{};
+  std::optional<Delta> delta{};  // if there is one, the container has only what has changed
+  // Release 0.3 sends these two with a decision: its term, and an earlier decision on the key that
+  // is still in doubt, which the receiver has to have.
+  Term term = kNoTerm;
+  std::optional<Dot> after{};
+  bool is_in_place = false;  // the delta is to be made in the stored bytes (delta.h)
+  bool passes_on = false;    // the receiver sends the copy to the other owners of its region
+
+  static constexpr bool kComesInRuns = true;
+  static void HeadFields(auto& io, auto& m) {
+    bool has_term = m.term != kNoTerm;
+    bool has_after = m.after.has_value();
+    io.U64(m.id).Value(m.ref).Varint(m.epoch).U64(m.target).U64(m.hint_for);
+    io.Bits(m.wants_durable, has_term, has_after, m.is_in_place, m.passes_on);
+    io.TermIf(has_term, m.term);
+    io.If(has_after, m.after, [&](auto& dot) { io.U64(dot.actor).Varint(dot.number); });
+    io.List(m.dots);
+  }
+  static void Fields(auto& io, auto& m) {
+    HeadFields(io, m);
+    io.Value(m.container).LastDelta(m.delta, m.is_in_place).Require(m.delta || !m.is_in_place);
+  }
+  bool operator==(const Replicate&) const = default;
+};
+constexpr MessageKind<Replicate> KindOf(MessageType<2>) {
+  return {"Replicate"};
+}
+
+struct ReplicateReply {
+  RequestId id{};
+  Refusal refusal = Refusal::kNone;
+  bool durable = false;
+  ActorId actor{};  // the replica's present incarnation
+
+  static void Fields(auto& io, auto& m) {
+    io.U64(m.id).Value(m.refusal).Bits(m.durable).U64(m.actor);
+  }
+  bool operator==(const ReplicateReply&) const = default;
+};
+constexpr MessageKind<ReplicateReply> KindOf(MessageType<3>) {
+  return {"ReplicateReply"};
+}
+
+struct Read {
+  RequestId id{};
+  KeyRef ref{};
+  uint64_t epoch = 0;      // as in Replicate
+  DotList session_dots{};  // the replica tells which of these it has received
+  // The digest of the sender's container. A replica with the same one does not send it.
+  std::optional<ContainerDigest> known{};
+  std::optional<PagesAsked> pages{};
+  Term term = kNoTerm;  // release 0.3 sends it with the read for a decision
+
+  static void Fields(auto& io, auto& m) {
+    bool has_known = m.known.has_value();
+    bool has_term = m.term != kNoTerm;
+    io.U64(m.id).Value(m.ref).Varint(m.epoch).List(m.session_dots);
+    io.Bits(has_known, has_term).TermIf(has_term, m.term);
+    io.If(has_known, m.known, [&](auto& digest) { io.U64(digest.low).U64(digest.high); });
+    io.Last(m.pages);
+  }
+  bool operator==(const Read&) const = default;
+};
+constexpr MessageKind<Read> KindOf(MessageType<4>) {
+  return {"Read"};
+}
+
+struct ReadReply {
+  RequestId id{};
+  Refusal refusal = Refusal::kNone;  // with a refusal the other fields mean nothing
+  bool complete = false;             // the replica does not rebuild
+  ActorId actor{};
+  DotList received{};                    // those of the session's dots that the replica has
+  bool as_known = false;                 // the replica's container has the digest Read::known
+  std::optional<Container> container{};  // without it, and without as_known, there is no record
+  std::optional<PagesTold> pages{};      // if they were asked for, and the record is a root
+
+  static void Fields(auto& io, auto& m) {
+    bool has_container = m.container && !m.as_known;
+    io.U64(m.id).Value(m.refusal).Bits(m.complete).U64(m.actor).List(m.received);
+    io.Bits(m.as_known, has_container).Require(!m.as_known || !has_container);
+    io.If(has_container, m.container, [&](auto& container) { io.Value(container); });
+    io.Last(m.pages);
+  }
+  bool operator==(const ReadReply&) const = default;
+};
+constexpr MessageKind<ReadReply> KindOf(MessageType<5>) {
+  return {"ReadReply"};
+}
+
+// Asks for about `count` keys of a database, from one place to before another, in store order
+// (Replica::List).
+struct ListKeys {
+  RequestId id{};
+  uint64_t epoch = 0;  // the largest of the partitions in the range, as the sender knows them
+  Database database = 0;
+  ScanPlace from = 0;
+  ScanPlace until = 0;
+  uint64_t count = 0;  // with 0 the sender only wants the number of the database's keys
+
+  static void Fields(auto& io, auto& m) {
+    io.U64(m.id).Varint(m.epoch).DatabaseNumber(m.database).U64(m.from).U64(m.until);
+    io.Varint(m.count).Require(m.from < m.until && m.until <= kEndPlace);
+  }
+  bool operator==(const ListKeys&) const = default;
+};
+constexpr MessageKind<ListKeys> KindOf(MessageType<11>) {
+  return {"ListKeys"};
+}
+
+struct KeyList {
+  RequestId id{};
+  uint64_t epoch = 0;          // as in ListKeys
+  bool complete = false;       // no partition of the listed places rebuilds
+  uint64_t database_keys = 0;  // the number of the replica's keys in the whole database
+  ScanPlace next = 0;          // the first place that is not listed
+  std::vector<std::string_view> keys{};
+
+  static void Fields(auto& io, auto& m) {
+    io.U64(m.id).Varint(m.epoch).Bits(m.complete).Varint(m.database_keys);
+    io.U64(m.next).Require(m.next <= kEndPlace).List(m.keys);
+  }
+  bool operator==(const KeyList&) const = default;
+};
+constexpr MessageKind<KeyList> KindOf(MessageType<12>) {
+  return {"KeyList"};
+}
+
+// Asks in which partitions the replica has received all of these writes (OwnWrites::Ranges).
+struct AskReceived {
+  RequestId id{};
+  std::vector<WriteRange> writes{};
+  bool on_disk = false;  // the receiver syncs its log before it answers
+
+  static void Fields(auto& io, auto& m) { io.U64(m.id).Writes(m.writes).LastBits(m.on_disk); }
+  bool operator==(const AskReceived&) const = default;
+};
+constexpr MessageKind<AskReceived> KindOf(MessageType<19>) {
+  return {"AskReceived"};
+}
+
+struct ReceivedReply {
+  RequestId id{};
+  // The sender owns these partitions, is complete in them, and has the writes that were asked for.
+  std::vector<Partition> held{};
+
+  static void Fields(auto& io, auto& m) { io.U64(m.id).Ascending(m.held); }
+  bool operator==(const ReceivedReply&) const = default;
+};
+constexpr MessageKind<ReceivedReply> KindOf(MessageType<20>) {
+  return {"ReceivedReply"};
+}
+
+// Whether the bytes are whole frames of messages that may travel in a Together.
+bool MayBeTogether(std::string_view frames);
+
+// Several messages that the receiver takes in as one: no client sees only a part of them done.
+struct Together {
+  std::string_view frames{};  // FramesOf returns them one by one
+
+  static void Fields(auto& io, auto& m) {
+    io.Bytes(m.frames).Require([&] { return MayBeTogether(m.frames); });
+  }
+  bool operator==(const Together&) const = default;
+};
+constexpr MessageKind<Together> KindOf(MessageType<52>) {
+  return {"Together"};
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,19 @@
+#include "cluster/wire/message_fields.h"
+
+namespace cartwheel::cluster {
+
+// It travels as a container without versions, elements and resets.
+MessageReader& MessageReader::Value(Seen& seen) {
+  if (rest_.starts_with(kEmptyContainer)) {
+    rest_.remove_prefix(kEmptyContainer.size());
+    if (!seen.empty() || !seen.counter.empty() || !seen.element_counters.empty()) seen = {};
+    return *this;
+  }
+  Container container;
+  Value(container);
+  std::optional<Seen> read = SeenIn(std::move(container));
+  if (read) seen = *std::move(read);
+  return Require(read.has_value());
+}
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,41 @@
+// What makes a struct a message between nodes:
+//
+//   struct Ping {
+//     uint64_t nonce = 0;
+//     static void Fields(auto& io, auto& m) { io.U64(m.nonce); }
+//     bool operator==(const Ping&) const = default;
+//   };
+//   constexpr MessageKind<Ping> KindOf(MessageType<8>) { return {"Ping"}; }
+//
+// Fields is the message's format, for writing and for reading (message_fields.h). KindOf gives it
+// its type number and its name, and puts it into the variant Message (message.h). A number is never
+// used for anything else, and two kinds with one number do not compile.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace cartwheel::cluster {
+
+// The asking node chooses it, and the answer repeats it. It is unique within one connection.
+enum class RequestId : uint64_t {};
+
+inline constexpr size_t kMessageTypes = 128;
+
+template <size_t kNumber>
+  requires(kNumber < kMessageTypes)
+struct MessageType {};
+
+// The layer that handles a kind of message. A kind of the Node needs exactly one part with an
+// `On(NodeId, const M&, Time)`, or the Node does not compile.
+enum class Taker : uint8_t { kNode, kServer };
+
+template <typename M>
+struct MessageKind {
+  using Struct = M;
+  std::string_view name;  // for people
+  Taker taker = Taker::kNode;
+};
+
+}  // namespace cartwheel::cluster
