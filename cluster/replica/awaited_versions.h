@@ -1,5 +1,5 @@
 // The versions of the plain SETs that this node has forwarded, by their keys and times
-// (record/retraction.h). If a coordinator is lost, this says which of them have come here anyway.
+// (record/retraction.h). If a coordinator is lost, this says which versions have arrived anyway.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>

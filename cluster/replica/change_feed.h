@@ -26,7 +26,7 @@ enum class Cause : uint8_t {
   kCopy,            // another node made the change, and sent a copy or delivered a hint
   kRepair,          // read repair or a comparison brought a change that this replica had missed
   kMove,            // the record arrived or was removed because the key's owners are changing
-  kExpired,         // every owner notes that, as it does kEvicted
+  kExpired,         // the key has expired; every owner notes this cause, and kEvicted too
   kExpiredAtWrite,  // this node writes a key that has expired, and no node has noted that before
   kEvicted,
   // Events with the last three causes are not about a single key.
@@ -39,7 +39,7 @@ struct KeyEvent {
   Cause cause = Cause::kWrite;
   Database database = 0;
   std::string key;
-  // The dots of the one write that made the change. It has no actor if that write is not known.
+  // The dots of the one write that made the change. Their actor is unset if the write is unknown.
   Context::Interval write{};
 
   bool names_key() const { return cause < Cause::kDatabaseFlushed; }

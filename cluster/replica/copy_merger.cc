@@ -170,7 +170,7 @@ std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::Reconcile(const KeyRe
   merged.own_contiguous = exists && here.own_contiguous;
   if (BytesOf(merged) > kMostRecordBytes) return std::unexpected(Refusal::kFull);
   ReceiveAll(partition, theirs.context, dots);
-  // What is deleted there leaves nothing to remove here, unless it may still come.
+  // A key without a record here needs no tombstone, unless a deleted write may still arrive.
   const bool is_known = merged.IsDeleted() && IsAllReceived(merged.context, received);
   const bool nothing_new =
       exists ? merged == here && !is_damaged : is_known && !(removes && is_lost);
@@ -250,7 +250,7 @@ std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::MergePaged(
   const bool is_doubted = merged->may_differ || (gone && merged->is_cut_otherwise);
   if (is_doubted && records_.ownership().Owns(partition) && records_.IsComplete(partition))
     doubted_.push_back(partition);
-  // A comparison names pages by their first places, so it does not find the parts of one.
+  // A comparison names pages by their first places, so it misses the parts of a split page.
   const LargeCollection* const large = from == kNoNode ? nullptr : pages_.Find(record.store_key);
   if (large != nullptr) {
     for (const PageRange range : merged->finer) foreign_.OwePages(from, *large, range, now_ms);
@@ -287,8 +287,8 @@ void CopyMerger::LookForLoss(const StoredRecord& record, const Container& theirs
     records_.losses().LookAround(record.store_key, now_ms);
 }
 
-// A version that a broken clock has stamped is taken in like any other: it was acknowledged, and
-// the stamp only says which of several siblings is shown.
+// A version with a time from a broken clock is merged like any other: it was acknowledged, and its
+// time only says which of several siblings is shown.
 void CopyMerger::ObserveClocks(const Container& copy, int64_t now_ms) {
   for (const Version& version : copy.versions) clock_.Observe(version.hlc, now_ms);
   for (const Element& element : copy.elements) clock_.Observe(element.hlc, now_ms);
@@ -296,14 +296,14 @@ void CopyMerger::ObserveClocks(const Container& copy, int64_t now_ms) {
   for (const Page& page : copy.paging->pages) ObserveClocks(page.container, now_ms);
 }
 
-// A coordinator that meets a later term in a record needs a new one.
+// A coordinator that meets a later term in a record needs a new term.
 void CopyMerger::ObserveTerm(Partition partition, const Container& copy) {
   if (copy.decision == 0 || IsPlanted(Mutation::kIgnoresLaterTerms)) return;
   promises_.Promise(partition, TermOf(copy.decision));
 }
 
-// A write that the copy does not know has not come with it: were it noted as received, a later copy
-// that has it would look like one that was removed here.
+// Notes as received only the dots that `brought`, the copy's context, covers. If another dot were
+// noted, its write would look removed here when a later copy brings it.
 void CopyMerger::ReceiveAll(Partition partition, const Context& brought,
                             std::span<const Dot> dots) {
   if (!records_.ownership().Owns(partition)) return;

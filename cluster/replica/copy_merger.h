@@ -1,7 +1,7 @@
 // Joins what other nodes have of a key with this replica's record (docs/versions.md: R1 and R2).
 //
-// A copy that knows writes of this vnode which it never made shows that the data here went back in
-// time. Then all partitions rebuild under new actors.
+// If a copy names writes of this vnode that the vnode does not remember making, the data here went
+// back in time. Then all partitions rebuild under new actors.
 #pragma once
 
 #include <cstdint>
@@ -27,12 +27,12 @@
 
 namespace cartwheel::cluster {
 
-// The most that the values in one record may take: what Redis allows a value, and the engine takes.
+// The limit for all values of one record: Redis's limit for a value, which the engine can store.
 inline constexpr size_t kMostRecordBytes = size_t{512} << 20;
 
 class CopyMerger {
  public:
-  // All outlive it.
+  // All arguments must outlive the merger.
   CopyMerger(PageWork& page_work, PageStore& pages, Incarnations& incarnations,
              ForeignRecords& foreign, Promises& promises, HybridClock& clock)
       : records_(pages.records()),
@@ -49,7 +49,7 @@ class CopyMerger {
   // Takes in a copy with the `dots` of the writes that it brings (apply.h). The feed gets the
   // `cause`. Returns whether the visible value has changed, or one of these refusals:
   //   kFailed  the record here is damaged, and no rebuild is going to mend it (losses.h);
-  //   kFull    together they are larger than a record can be, or RefuseValues holds;
+  //   kFull    the merged record would exceed kMostRecordBytes, or RefuseValues is set;
   //   kBusy    a command holds the key (page_work.h), or it is open (open_keys.h).
   // A copy of received writes changes nothing if the key has no record. That record was removed, or
   // was lost, and only a comparison can tell (TakeDoubted).
@@ -66,7 +66,7 @@ class CopyMerger {
   // Returns another replica's container without the versions that were deleted here, and forgotten
   // since. Only a complete owner can tell.
   Container WithoutForgotten(const KeyRef& ref, Container theirs, int64_t now_ms);
-  // While it is set, only copies that delete are taken.
+  // While `refuse` is set, MergeCopy takes only copies that delete, and MakeInPlace takes no delta.
   void RefuseValues(bool refuse) { refuses_values_ = refuse; }
   bool refuses_values() const { return refuses_values_; }
   AwaitedVersions& awaited_versions() { return awaited_versions_; }
@@ -76,24 +76,25 @@ class CopyMerger {
   // What becomes of a version that another owner has live, and that this replica has received and
   // no longer has.
   enum class Gone : uint8_t {
-    kIsRestored,  // it was lost: both are complete, so a removal would have reached both
+    kIsRestored,  // it was lost: both owners are complete, so a removal would have reached both
     kWasRemoved,  // the other owner rebuilds, or may have missed an eviction, so it is told now
   };
   struct Reconciled {
     bool changed = false;
     bool restored = false;
     bool removed = false;  // under kWasRemoved: the other owner has yet to learn of a removal
-    bool equal = true;     // otherwise the two have to compare again
+    bool equal = true;     // false if the two owners have to compare again
   };
   // Joins another owner's container, with the `dots` of the writes that it shows. A damaged record
-  // is replaced. It refuses as MergeCopy does, or with kRebuilding if the data went back in time.
+  // is replaced. Refuses as MergeCopy does, but ignores RefuseValues. Refuses with kRebuilding if
+  // the data here went back in time.
   std::expected<Reconciled, Refusal> Reconcile(const KeyRef& ref, const Container& theirs,
                                                std::span<const Dot> dots, Gone gone, int64_t now_ms,
                                                NodeId from = kNoNode);
   // Returns the partitions in which a record may have been lost since the last call. Some repeat.
   std::vector<Partition> TakeDoubted() { return std::exchange(doubted_, {}); }
   // Other owners have sent all that they have, so the partition is complete. A record that is still
-  // damaged is of a key that they have deleted, and goes.
+  // damaged belongs to a key that those owners have deleted, and is erased.
   void MarkRebuilt(Partition partition);
 
   void OnCommit();

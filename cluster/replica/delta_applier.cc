@@ -32,7 +32,7 @@ DeltaApplier::Made DeltaApplier::MakeInRecord(StoredRecord& record, const Contai
   return Made::kNow;
 }
 
-// The first page refuses before it changes. So only the others need a look ahead.
+// MakeInPage checks the first page before any change, so only the later pages need FitsPage.
 DeltaApplier::Made DeltaApplier::MakeInPages(LargeCollection& large, std::span<const Page> changed,
                                              const Delta& delta, std::span<const Dot> dots) {
   const auto is_cleared = [&large](Dot dot) { return large.cleared.Has(dot); };
@@ -97,8 +97,8 @@ bool DeltaApplier::AreNew(const StoredRecord& record, const Container& changed) 
   });
 }
 
-// With the same items on both sides, a merge with the whole copy would only drop and add these.
-// `last` is the write's last dot.
+// If this replica has the items that the coordinator had, a merge with the whole copy would only
+// drop and add the items that the delta names. `last` is the write's last dot.
 bool DeltaApplier::MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta,
                                Dot last) {
   if (!AreNew(record, changed)) return false;

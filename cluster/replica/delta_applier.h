@@ -16,7 +16,7 @@ class DeltaApplier {
 
   explicit DeltaApplier(PageStore& pages) : pages_(&pages), records_(&pages.records()) {}
 
-  // `dots` are the write's.
+  // `dots` are the dots of the write that the delta describes.
   Made MakeInRecord(StoredRecord& record, const Container& changed, const Delta& delta,
                     std::span<const Dot> dots, int64_t now_ms);
   Made MakeInPages(LargeCollection& large, std::span<const Page> changed, const Delta& delta,

@@ -19,7 +19,7 @@ class DeltaBuilder {
   struct Part {
     const Container& after;
     const ElementsChange& change;
-    std::span<const Element> puts;  // those of the change, with their dots
+    std::span<const Element> puts;  // the elements that the change puts, with their dots
     uint64_t digest;                // DigestOfItems before the change
   };
 
@@ -32,7 +32,7 @@ class DeltaBuilder {
 
  private:
   size_t pages_ = 0;
-  Container record_;  // scratch, reused, as the next two
+  Container record_;  // this member and the next two are reused buffers
   Container root_;
   Delta delta_;
 };

@@ -24,10 +24,10 @@ struct Decision {
   DecisionNumber number = 0;
 };
 
-// Who may change the expiry of a key without knowing of a write (docs/versions.md: R17).
+// Which owners may change a key's expiry without knowing of this write (docs/versions.md: R17).
 enum class Rivals : uint8_t {
   kNone,
-  kFar,      // the owners in other regions, until the copy has come
+  kFar,      // the owners in other regions, until this write's copy reaches them
   kUnheard,  // owners that are cut off, for as long as that lasts
 };
 
@@ -60,7 +60,7 @@ struct Effect {
   std::string delta;  // a shorter form of the copy (delta.h), if there is one
   // The delta is one to be made in place, and `copy` is empty: Replica::EncodeCopy can make one.
   bool is_in_place = false;
-  PageRanges pages;  // where the items that have changed stand
+  PageRanges pages;  // the ranges of places that hold the changed items
   Seen seen;         // what the writer has seen of the key now
 
   // Frees the buffers if a huge write has made them large.

@@ -13,7 +13,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Of what is live: versions by their dots, counts by their last.
+// Returns, sorted, the dots of the live versions and the last dot of each live counter entry.
 DotList LiveDotsOf(const Container& container) {
   DotList dots = DotsOfVersions(container);
   const auto add_last = [&dots](const Counter& counter) {
@@ -27,7 +27,7 @@ DotList LiveDotsOf(const Container& container) {
   return dots;
 }
 
-// `dots`: in order.
+// `dots` must be sorted.
 bool Has(std::span<const Dot> dots, Dot dot) {
   return std::ranges::binary_search(dots, dot);
 }
@@ -94,7 +94,7 @@ std::vector<Evictor::Doomed> Evictor::Choose(std::optional<Partition> within, co
     offered = OfferSamples(within, hand_, count, terms, pool, now_ms);
   }
   if (has_index && pool.size() == 0) offered = OfferNextToExpire(wanted, of_this_choice);
-  // Of few keys not all go, though much is wanted: they are as warm as those elsewhere.
+  // If few keys were found, only the usual share goes: they are no colder than keys elsewhere.
   const size_t most = std::min(wanted, offered / samples + 1);
   std::vector<Doomed> doomed;
   for (uint64_t chosen = 0; chosen < bytes && doomed.size() < most;) {
@@ -122,7 +122,7 @@ std::vector<Evictor::Doomed> Evictor::Choose(std::optional<Partition> within, co
 // Returns how many it found.
 size_t Evictor::OfferSamples(std::optional<Partition> within, const std::string& from, size_t count,
                              const Terms& terms, VictimPool& pool, int64_t now_ms) {
-  size_t looks_in_vain = within ? 2'000 : 500;  // of all partitions there is the index of expiries
+  size_t looks_in_vain = within ? 2'000 : 500;  // without `within`, the expiry index is a fallback
   size_t offered = 0;
   const auto goes_on = [&] { return offered < count && looks_in_vain > 0; };
   KeyWalk walk(*records_, within);
@@ -145,13 +145,13 @@ size_t Evictor::OfferSamples(std::optional<Partition> within, const std::string&
 
 size_t Evictor::OfferNextToExpire(size_t count, VictimPool& pool) {
   for (const std::string& entry : records_->expiries().First({}, count)) {
-    if (!records_->LoadExpiring(entry, record_)) continue;  // and the entry is gone
+    if (!records_->LoadExpiring(entry, record_)) continue;  // the entry was stale, and is removed
     pool.Offer(record_.store_key, ColdnessOfExpiry(record_.gone_at));
   }
   return pool.size();
 }
 
-// Of the container at hand. That of a damaged record is empty.
+// Whether the key in `record_` may be evicted. A damaged record has an empty container, and stays.
 bool Evictor::MayGo(Partition partition, const Terms& terms) const {
   return records_->ownership().Owns(partition) && !record_.container.IsDeleted() &&
          (!TakesOnlyWhatExpires(terms.policy) || GoneAt(record_.container) != kNoExpiry);
@@ -171,7 +171,7 @@ std::optional<uint64_t> Evictor::ColdnessOf(const KeyWalk& walk, const Terms& te
   return GoesByUse(terms.policy) ? usage_.ColdnessOf(UseHashOf(walk.store_key()), now_ms) : 0;
 }
 
-// Whether no client has used it since it was looked at.
+// Whether the victim is still as cold as when it was sampled. Only LRU and LFU look at that.
 bool Evictor::IsCold(const Victim& victim, const Terms& terms, int64_t now_ms) {
   return !GoesByUse(terms.policy) ||
          usage_.ColdnessOf(UseHashOf(victim.store_key), now_ms) >= victim.coldness;
@@ -195,7 +195,7 @@ std::vector<Evictor::Evicted> Evictor::MakeRoom(const Terms& terms, uint64_t byt
          Choose(std::nullopt, terms, bytes - freed, most, random_state, now_ms)) {
       auto gone = LetGo({doomed.database, doomed.key}, doomed.dots, Floor{}, now_ms).evicted;
       if (!gone) continue;
-      // Of small values most is what the records take beside them.
+      // With small values, most of the freed room is the overhead of their records.
       const int64_t shrunk = std::max<int64_t>(volume_before - records_->volume(), 0);
       freed = std::max(freed + gone->bytes, static_cast<uint64_t>(shrunk));
       evicted.push_back(*std::move(gone));
@@ -205,7 +205,7 @@ std::vector<Evictor::Evicted> Evictor::MakeRoom(const Terms& terms, uint64_t byt
   return evicted;
 }
 
-// The record at hand, before it goes.
+// Describes the key in `record_`. Call this before its versions are removed.
 Evictor::Evicted Evictor::Describe(int64_t now_ms) {
   return {.database = record_.database(),
           .key = std::string(record_.key()),
@@ -216,7 +216,7 @@ Evictor::Evicted Evictor::Describe(int64_t now_ms) {
 Evictor::Left Evictor::LetGo(const KeyRef& ref, std::span<const Dot> chosen, const Floor& floor,
                              int64_t now_ms) {
   DotList dots(chosen.begin(), chosen.end());
-  std::ranges::sort(dots);  // a node of an earlier version has them as they came
+  std::ranges::sort(dots);  // a node of an earlier release sends the dots unsorted
   EncodeStoreKey(ref, record_.store_key);
   records_->LoadToChange(record_);
   const Partition partition = record_.partition();
@@ -262,7 +262,7 @@ Evictor::Left Evictor::LetGo(const KeyRef& ref, std::span<const Dot> chosen, con
   return left;
 }
 
-// Of the root at hand: each dot stands for all of its actor's up to it.
+// LetGo for the root in `record_`. Each dot also stands for all earlier dots of its actor.
 Evictor::Left Evictor::LetGoOfPages(std::span<const Dot> dots, int64_t now_ms) {
   ReceivedDots doomed;
   for (const Dot dot : dots) {
@@ -284,8 +284,8 @@ Evictor::Left Evictor::LetGoOfPages(std::span<const Dot> dots, int64_t now_ms) {
   return left;
 }
 
-// Those that have not come here yet count as known to the record at hand: it is empty if there is
-// none. Returns whether there are such. (Of increments it could say nothing without their sums.)
+// Adds the dots that have not arrived here yet to the context of `record_`, which is empty for an
+// absent key. Returns whether it added any. (Increments cannot be removed so, without their sums.)
 bool Evictor::NoteEarly(std::span<const Dot> dots) {
   const Partition partition = record_.partition();
   Container& container = record_.container;

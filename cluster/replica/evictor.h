@@ -1,8 +1,8 @@
-// Chooses the keys that go when a store is full, and takes them: by how they were used, by their
-// expiry, or any.
+// Chooses the keys to evict when a store is full, and removes them. The choice goes by how the keys
+// were used, by their expiry, or by chance.
 //
 // One owner chooses the keys (Choose), and all owners let go of them (LetGo): shared_eviction.h has
-// the messages between the two. A node without peers is all owners, and needs none (MakeRoom).
+// the messages between these steps. A node without peers does both steps itself (MakeRoom).
 #pragma once
 
 #include <cstddef>
@@ -47,19 +47,19 @@ class Evictor {
   UsageSketch& usage() { return usage_; }
   // A client has read the key here, or written it elsewhere. Returns as UsageSketch::Touch.
   bool NoteUse(const KeyRef& ref, int64_t now_ms);
-  // A copy of a client's write has come, be the key new here or not.
+  // Counts the copy of a client's write as a use of the key, whether the key is new here or not.
   void NoteCopy(const KeyRef& ref, int64_t now_ms);
   // A client writes the key here; `before` is its record.
   void NoteWrite(const StoredRecord& before, int64_t now_ms);
-  // The next write brings this key from another server, and is no use of it.
+  // The next write brings this key from another server, and does not count as a use of the key.
   void ExpectRestored(const KeyRef& ref, const UsageSketch::Earlier& use) {
     if (usage_.tracks()) restored_.emplace(UseHashOf(ref), use);
   }
 
   // ---- making room
 
-  // A key that the owners are to let go, with the live versions and increments that were seen of
-  // it.
+  // A key that the owners are to evict, with the dots of the live versions and increments that the
+  // choosing owner saw.
   struct Doomed {
     Database database = 0;
     std::string key;
@@ -69,19 +69,19 @@ class Evictor {
   // nullopt, in all. Damaged records stay for an operator to look into.
   std::vector<Doomed> Choose(std::optional<Partition> within, const Terms& terms, uint64_t bytes,
                              size_t limit, uint64_t& random_state, int64_t now_ms);
-  // The key loses these versions and increments, and none that has come since. That is no write, as
-  // every owner does the same. If nothing else is live, the record goes once all owners have seen
-  // what it knows; until then its context stays. A version that is still on its way here has then
-  // gone before it came.
+  // LetGo removes the `chosen` versions and increments of the key, but no later ones. That is no
+  // write, as every owner does the same. If nothing else is live, the record is erased once all
+  // owners have seen the writes in its context; until then it stays as a tombstone. A chosen
+  // version that is still on its way here is dropped when it arrives.
   struct Left {
-    std::optional<Evicted> evicted;  // nullopt: nothing of them was here
-    uint64_t context_bytes = 0;      // of a record that is a context alone now; 0: there is none
+    std::optional<Evicted> evicted;  // nullopt if nothing was removed here
+    uint64_t context_bytes = 0;      // the size of the tombstone that is left, or 0 if none is
   };
   Left LetGo(const KeyRef& ref, std::span<const Dot> chosen, const Floor& floor, int64_t now_ms);
   // Chooses and lets go, until about `bytes` are gone, or `limit` keys.
   std::vector<Evicted> MakeRoom(const Terms& terms, uint64_t bytes, size_t limit,
                                 uint64_t& random_state, int64_t now_ms);
-  // Removes the context that stayed. Returns false if it has to stay for now.
+  // Erases the tombstone that LetGo has left. Returns false if the tombstone has to stay for now.
   bool ForgetDeletion(const KeyRef& ref, const Floor& floor);
   // The partition of one of the keys that expire next; nullopt if none expires.
   std::optional<Partition> PartitionNextToExpire(uint64_t random);
@@ -102,9 +102,9 @@ class Evictor {
   UsageSketch usage_;
   std::optional<std::pair<uint64_t, UsageSketch::Earlier>> restored_;  // by the key's hash
   static constexpr size_t kVictimPool = 16;                            // as large as Redis's
-  VictimPool victims_{kVictimPool};  // of all partitions, from earlier choices
-  std::string hand_;                 // behind the last key that was chosen
-  StoredRecord record_;              // scratch, reused: the record at hand
+  VictimPool victims_{kVictimPool};  // candidates left by earlier choices among all partitions
+  std::string hand_;                 // where sampling goes on: behind the last chosen store key
+  StoredRecord record_;              // scratch, reused: the record that is being worked on
   std::string text_;                 // scratch, reused
 };
 

@@ -30,7 +30,7 @@ std::vector<FieldReaper::Expired> FieldReaper::Find(int64_t now_ms, size_t limit
   return found;
 }
 
-// Returns false, and drops the entry, if it is stale.
+// Loads the record of an index entry. Returns false, and drops the entry, if the entry is stale.
 bool FieldReaper::Load(const std::string& entry) {
   const ExpiryEntry decoded = ExpiryEntry::Decode(entry);
   record_.store_key = decoded.store_key;

@@ -1,6 +1,6 @@
 // Finds the fields of hashes that have expired. Commands hide such a field at once; a write has to
 // remove it. In a cluster only the key's coordinator makes that write, so a record whose fields
-// stay is named again after a while.
+// stay is returned by Find again after a while (kAgainAfterMs).
 #pragma once
 
 #include <cstddef>
@@ -23,7 +23,7 @@ class FieldReaper {
     Database database;
     std::string key;
     std::vector<std::string> fields;
-    bool has_counts = false;  // HINCRBY has counted in one of them
+    bool has_counts = false;  // one of the fields has a live counter, from HINCRBY
   };
 
   explicit FieldReaper(RecordStore& records) : records_(&records) {}
@@ -35,7 +35,7 @@ class FieldReaper {
   bool Load(const std::string& entry);
 
   RecordStore* records_;
-  std::optional<int64_t> again_at_ms_;  // while a record is passed over
+  std::optional<int64_t> again_at_ms_;  // when Find returns to the records that it now skips
   StoredRecord record_;                 // scratch, reused
 };
 

@@ -23,7 +23,7 @@ namespace cartwheel::cluster {
 
 class ForeignRecords {
  public:
-  // Both outlive it.
+  // Both arguments must outlive this object.
   ForeignRecords(PageStore& pages, Hints& hints)
       : records_(pages.records()), pages_(pages), hints_(hints) {}
 
@@ -31,10 +31,10 @@ class ForeignRecords {
 
   // The target lacks these writes of the key. `copy` is the root that brings them, or nullptr if
   // they may be in any page. Returns false if the key has no record, so that the caller has to
-  // merge the copy first.
+  // merge the copy first. An owner adds no hint for a target that is given up, and returns true.
   bool AddHint(NodeId target, const KeyRef& ref, std::span<const Dot> dots, int64_t now_ms,
                const Container* copy = nullptr);
-  // The same for writes to the root, and to the pages in these ranges.
+  // As the AddHint above, for writes to the root and to the pages in these ranges.
   bool AddHint(NodeId target, const KeyRef& ref, std::span<const Dot> dots, int64_t now_ms,
                const PageRanges& pages);
   void OwePages(NodeId target, const LargeCollection& large, PageRange range, int64_t now_ms);
@@ -46,10 +46,10 @@ class ForeignRecords {
 
   // --- Borrowed records
 
-  // A node that is no owner is going to take in a key for one command. The records of the key that
-  // it owes to no node go now, and again with the turn's commit, ...
+  // Call before a node that is no owner takes in a key for one command. The key's records that no
+  // hint refers to are erased now, and again with the turn's commit (but see KeepBorrowed).
   void Borrow(const KeyRef& ref);
-  // ... unless that command has not ended yet.
+  // While `keep` is set, a commit keeps the borrowed records: their command has not ended yet.
   void KeepBorrowed(bool keep) { keeps_borrowed_ = keep; }
   void BeforeCommit() {
     if (!keeps_borrowed_ && !borrowed_.empty()) DropAllBorrowed();
@@ -67,7 +67,7 @@ class ForeignRecords {
     size_t owed = 0;
   };
   // This node does not own the partition. Deletes the records that all owners have received, and
-  // owes the others to the owners that lack them. It looks at `limit` records at most, from behind
+  // adds hints for the owners that lack the others. Looks at `limit` records at most, from behind
   // the store key `after`, which moves along and is empty at the end.
   Released Release(Partition partition, std::span<const OwnerReceived> owners, size_t limit,
                    std::string& after, int64_t now_ms);

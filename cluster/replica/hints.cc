@@ -37,7 +37,7 @@ void EncodeHint(std::string_view key, const Hint& hint, std::string& out) {
   AppendLittle<kChecksumBytes>(RecordChecksum(key, out), out);
 }
 
-// Nothing but dots to the end.
+// Reads a count and that many dots. Returns false unless they end exactly at `end`.
 bool TakeDots(const char* at, const char* end, DotList& dots) {
   uint64_t count = 0;
   at = TakeVarint(at, end, count);
@@ -50,7 +50,7 @@ bool TakeDots(const char* at, const char* end, DotList& dots) {
   return at == end;
 }
 
-// With one dot, and what the engine takes beside an entry.
+// Estimates the stored size of a hint with one dot, including the engine's overhead for an entry.
 uint64_t BytesOf(const Hint& hint) {
   return hint.store_key.size() + 96;
 }
@@ -137,7 +137,7 @@ void Hints::Add(NodeId target, std::string_view store_key, std::span<const Dot> 
         Hint{.target = target, .store_key = std::string(store_key), .since_ms = now_ms, .dots = {}};
     Count(*hint, true);
   }
-  // One command on a collection can bring a hundred thousand.
+  // One command on a collection can bring a hundred thousand dots.
   for (const Dot& dot : dots.last(std::min(dots.size(), kMaxDots))) {
     if (!Has(hint->dots, dot)) hint->dots.push_back(dot);
   }
@@ -185,7 +185,7 @@ void Hints::Drop(NodeId target, std::string_view store_key) {
   Count(*hint, false);
 }
 
-// Every target's is asked for, as those of former owners count too. They are few.
+// Looks up the key for every target, as hints for former owners count too. There are few targets.
 bool Hints::IsOwed(std::string_view store_key) {
   return std::ranges::any_of(minutes_, [&](const auto& of_target) {
     return engine_->Get(Keyspace::kHints, KeyOf(of_target.first, store_key)).has_value();
@@ -229,7 +229,7 @@ void Hints::Adjust(const Change& change) {
   if (of_target == minutes_.end()) return;
   Minutes& minutes = of_target->second;
   auto at = minutes.find(change.minute);
-  if (at == minutes.end()) at = minutes.begin();  // it was damaged since it was counted
+  if (at == minutes.end()) at = minutes.begin();  // the hint was damaged after it was counted
   if (--at->second == 0) minutes.erase(at);
   if (minutes.empty()) minutes_.erase(of_target);
 }

@@ -1,10 +1,10 @@
-// What this node owes other nodes: of each target the keys of which it lacks writes ("Dynamo",
-// section 4.6, hinted handoff).
+// What this node owes other nodes: for each target node, the keys of which that node lacks writes
+// ("Dynamo", section 4.6, hinted handoff).
 //
 // A hint is a reference. The copy is the key's ordinary record, which answers reads too, and what
-// is delivered is that record as it is by then. Hints change in the batch of the record they speak
-// of, and how many there are is counted in memory, from a reading of all of them at the start: a
-// hint that nobody remembers after a restart would never be delivered.
+// is delivered is that record as it is by then. A hint changes in the same batch as its record.
+// The hints are counted in memory, and all are read at the start for that: a hint that is not
+// counted after a restart would never be delivered.
 //
 //   u64 target (big endian), store key  ->  u8 format, u64 since (ms), u64 revision,
 //       varint number of dots, of each: u64 actor, varint number; u32 checksum seeded with the key
@@ -29,39 +29,39 @@ struct Hint {
   NodeId target = kNoNode;
   std::string store_key;
   int64_t since_ms = 0;   // when the target first lacked something
-  uint64_t revision = 0;  // another one whenever something is added
-  DotList dots;           // of the writes that it lacks, oldest first
+  uint64_t revision = 0;  // changes with each Hints::Add to this hint
+  DotList dots;           // the writes that the target lacks, oldest first
 
   bool operator==(const Hint&) const = default;
 };
 
 class Hints {
  public:
-  // Of a key that is written again and again while the target is away. The oldest go: their writes
-  // are in the record all the same, only that the target has received them it learns otherwise.
+  // The most dots in one hint; the oldest are dropped. Their writes still arrive with the record,
+  // but the target has to learn in another way that it has received them.
   static constexpr size_t kMaxDots = 256;
 
-  // Reads the keyspace.
+  // Reads all stored hints, to count them.
   explicit Hints(storage::Engine& engine);
 
   // The target lacks these writes of the key.
   void Add(NodeId target, std::string_view store_key, std::span<const Dot> dots, int64_t now_ms);
 
   // At most `max` hints behind the store key `after` (empty: from the first), in the store's order.
-  // One that is damaged has no dots: its copy is owed all the same.
+  // A damaged hint has no dots, but its record is still owed.
   std::vector<Hint> Next(NodeId target, std::string_view after, size_t max);
 
   // The target has stored what was owed when `delivered` was read and its record sent. What was
-  // added since is still owed. True when nothing is.
+  // added since is still owed. Returns true if the hint is gone, and false if it stays for that.
   bool Done(const Hint& delivered);
 
   // The target is not to have the key any more.
   void Drop(NodeId target, std::string_view store_key);
 
-  // What one record knew is in another one now, which is owed to the same targets.
+  // Data of the record `from` has moved to the record `to`. Gives `to` hints for the same targets.
   void PassOn(std::string_view from, std::string_view to);
 
-  // Whether the key is owed to anybody.
+  // Whether a hint for any target refers to the record.
   bool IsOwed(std::string_view store_key);
 
   bool HasAnyFor(NodeId target) const { return minutes_.contains(target); }
@@ -71,10 +71,10 @@ class Hints {
     is_given_up ? void(given_up_.insert(target)) : void(given_up_.erase(target));
   }
   bool IsGivenUp(NodeId target) const { return given_up_.contains(target); }
-  // What all hints take, about.
+  // An estimate of the bytes that all hints take in the store.
   uint64_t bytes() const { return bytes_; }
 
-  // None is owed any more. Costs nothing when none was.
+  // Deletes all hints. Costs nothing if there are none.
   void Clear();
 
   struct Waiting {
@@ -85,11 +85,11 @@ class Hints {
   // By target; those that are owed nothing are left out.
   std::map<NodeId, Waiting> waiting() const;
 
-  // What became of the engine's batch.
+  // Call after each commit. If the commit has failed, the counts in memory are rolled back.
   void Settle(bool committed);
 
  private:
-  // Minutes, each with the number of hints since then.
+  // For each minute, the number of hints whose `since_ms` is in that minute.
   using Minutes = std::map<int64_t, uint64_t>;
   struct Change {
     NodeId target;
@@ -106,8 +106,8 @@ class Hints {
 
   storage::Engine* engine_;
   std::map<NodeId, Minutes> minutes_;
-  std::vector<Change> changes_;                            // of the turn
-  std::optional<std::map<NodeId, Minutes>> before_clear_;  // of the turn, before changes_
+  std::vector<Change> changes_;                            // this turn's changes of minutes_
+  std::optional<std::map<NodeId, Minutes>> before_clear_;  // minutes_ before a turn with a Clear
   std::set<NodeId> given_up_;
   uint64_t bytes_ = 0;
   uint64_t committed_bytes_ = 0;
@@ -116,7 +116,7 @@ class Hints {
   std::string value_;  // scratch, reused
 };
 
-// For whoever looks at a store from outside. nullopt: damaged, or no hint's key.
+// Decodes a stored hint. Returns nullopt if the entry is damaged, or `key` is not a hint's key.
 std::optional<Hint> DecodeHint(std::string_view key, std::string_view value);
 
 }  // namespace cartwheel::cluster

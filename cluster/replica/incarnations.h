@@ -19,12 +19,13 @@ namespace cartwheel::cluster {
 
 class Incarnations {
  public:
-  // The first two outlive it. The others are as in Replica::Options.
+  // `pages` and `promises` must outlive this object. The other arguments are as in
+  // Replica::Options.
   Incarnations(PageStore& pages, const Promises& promises, const RunStart& start,
                bool always_durable);
 
-  // At the start, in this order. `is_new`: the store was empty. `damage` gets lines for the
-  // operator.
+  // Call these two at the start, in this order. `is_new` says that the store was empty. `damage`
+  // gets lines for the operator.
   void Begin(bool may_have_lost_writes, bool is_new);
   void TakeOwnership(const Ownership& now, bool is_new, std::vector<std::string>& damage);
 
@@ -32,9 +33,11 @@ class Incarnations {
   // more, rebuilds as a new vnode that has received nothing.
   void SetOwnership(const Ownership& now);
   // Another owner has received these dots. If they name writes that this vnode never made, its data
-  // went back in time: then all partitions rebuild under new actors, and it returns true.
+  // went back in time: then all partitions rebuild under new actors, and the result is true. If
+  // `received` has the vnode's actor as retired, only this partition rebuilds.
   bool RotateIfBehind(Partition partition, const ReceivedDots& received);
-  // The same if another node knows a later run of this node than the data here are of.
+  // `told` is a run of this node (run.h) that another node knows. If it is later than the run of
+  // the data here, all partitions rebuild under new actors, and the result is true.
   bool RotateIfPast(const Run& told);
   // The partition rebuilds under a new actor. Other owners judge the records that it has.
   void Rebuild(Partition partition);
@@ -44,7 +47,7 @@ class Incarnations {
   Runs& runs() { return runs_; }
   const Runs& runs() const { return runs_; }
 
-  // Puts its changes into the engine's batch. Returns what Runs::Stage does.
+  // Puts changes of the runs and the ownership into the engine's batch. Returns as Runs::Stage.
   bool Stage();
   void Committed();
 
@@ -53,7 +56,7 @@ class Incarnations {
   PageStore& pages_;
   const Promises& promises_;
   Runs runs_;
-  bool ownership_due_ = false;  // it is to be stored
+  bool ownership_due_ = false;  // the ownership is to be stored with the next commit
 };
 
 }  // namespace cartwheel::cluster

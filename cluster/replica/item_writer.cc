@@ -76,8 +76,8 @@ bool ItemWriter::IsShort(const ElementsChange& change) {
                    change.reset.size()}) <= kFewChanges;
 }
 
-// Each element that comes has a dot of its own. Those that go share another one, unless they are
-// replaced where they stand: a cut may part them from the element that comes.
+// Each new element has a dot of its own. In a cluster the removals share another dot, unless they
+// are replaced at the same place: a page split may separate them from the new elements.
 void ItemWriter::Change(StoredRecord& record, const ElementsChange& change, Hlc now, bool is_read) {
   const size_t minted_before = minted_.size();
   MakeElements(record.partition(), change, now);
@@ -124,14 +124,14 @@ void ItemWriter::RetractFields(StoredRecord& record, const ElementsChange& chang
   }
 }
 
-// Returns false if it has to be made otherwise.
+// Makes the change in the record's encoded bytes. Returns false if ChangeUnpacked has to make it.
 bool ItemWriter::ChangePacked(StoredRecord& record, const ElementsChange& change, bool is_read) {
   const uint64_t live = record.live;
   if (!records_->EditItems(record, {change.dropped.data(), change.dropped.size()},
                            is_read ? change.found_at : std::nullopt, new_elements_))
     return false;
   in_place_ = live;
-  // The container has the context alone.
+  // The container of a packed record has no elements, so only its context gets the new dots.
   for (const Element& element : new_elements_) NoteDeletion(record.container, element.dot);
   return true;
 }
@@ -215,7 +215,7 @@ const StoredRecord& ItemWriter::ChangePage(LargeCollection& large, PageRange ran
   const auto counted = CountsOneItem(change)
                            ? pages_->BeforeCounting(large, page, change.type, change.added[0].name)
                            : std::nullopt;
-  if (large.eras.hides_any()) {  // no hidden count goes on
+  if (large.eras.hides_any()) {  // a new increment must not continue a hidden count
     const ActorId self = records_->vnodes().Of(large.partition()).actor;
     page.container.own_contiguous &=
         !large.eras.Hides({self, page.container.context.Highest(self)});
@@ -237,8 +237,8 @@ std::vector<ItemPlace> ItemWriter::SavePage(LargeCollection& large, PageRange ra
                                             StoredRecord& page,
                                             const std::optional<PageStore::Counted>& counted) {
   NoteResetsKnownTo(page.container.element_counters, minted_.back());
-  // A page is cut by an estimate of its bytes, which must not leave one whole that is known to be
-  // full.
+  // CutsOf only estimates the bytes. A page that is known to be full gets a lower limit, so that it
+  // is really split.
   const bool is_full = page.bytes > page.store_key.size() + pages_->page_bytes();
   std::vector<ItemPlace> cuts =
       CutsOf(page.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0));
@@ -250,8 +250,8 @@ std::vector<ItemPlace> ItemWriter::SavePage(LargeCollection& large, PageRange ra
   return cuts;
 }
 
-// A few items go by writes to their pages. Of many, the root clears all that were received, and
-// only strays need such writes (docs/versions.md: R11).
+// A few items are removed by writes to their pages. With many, the root clears all received dots,
+// and only strays, items with other dots, need such writes (docs/versions.md: R11).
 void ItemWriter::RemoveAll(LargeCollection& large) {
   const Partition partition = large.partition();
   if (records_->ownership().alone)
@@ -296,7 +296,7 @@ void ItemWriter::RemoveIf(LargeCollection& large, const std::function<bool(Dot)>
     SavePage(large, range, page_);
     return true;
   };
-  if (large.eras.hides_any()) {  // the directory does not count its items
+  if (large.eras.hides_any()) {  // the directory does not count the hidden items
     for (const PageDirectory::Entry* next = large.directory.From(0); next != nullptr;) {
       const PageRange range = next->range;
       has_changed(range);

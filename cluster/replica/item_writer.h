@@ -19,8 +19,9 @@ class ItemWriter {
  public:
   explicit ItemWriter(PageStore& pages) : pages_(&pages), records_(&pages.records()) {}
 
-  // Before each write. `follows`: it has one copy with the last one. With `retracts_at_ms`, which
-  // is the present, it retracts the fields that it removes (retraction.h).
+  // Call before each write. `follows`: the write shares one copy with the previous write. If
+  // `retracts_at_ms` holds the current time, the write retracts the hash fields that it removes
+  // (retraction.h).
   void Begin(bool follows, std::optional<int64_t> retracts_at_ms) {
     retracts_at_ms_ = retracts_at_ms;
     minted_.clear();
@@ -31,9 +32,9 @@ class ItemWriter {
   Dot Mint(Partition partition) { return minted_.emplace_back(records_->vnodes().Mint(partition)); }
   const DotList& minted() const { return minted_; }
 
-  // Whether a change is worth making in the bytes of a record.
+  // Whether a change is small and simple enough to be made in a record's bytes, without decoding.
   static bool IsOfFew(const ElementsChange& change);
-  // Changes a record, which the caller saves. `is_read`: it is as the command saw it.
+  // Changes a record, which the caller saves. `is_read`: the record is as the command read it.
   void Change(StoredRecord& record, const ElementsChange& change, Hlc now, bool is_read);
   // Appends the delta of the write and returns true, if all that it did was to change a few items:
   // in `record`, or in each of a few pages.
@@ -41,16 +42,18 @@ class ItemWriter {
   // Makes a root and pages of a record, and saves them.
   void Split(StoredRecord& record);
 
-  // These four save what they change. `is_late`: items may have come since the command decided.
+  // The five functions below save what they change. `is_late`: items may have arrived since the
+  // command read the key.
   struct Terms {
     Hlc now;
     bool is_read = false;
     bool is_late = false;
   };
   void ChangePages(LargeCollection& large, const ElementsChange& change, const Terms& terms);
-  // The draft begins at the last dot that was minted, or goes on.
+  // Adds items to a draft, the hidden items of an unfinished COPY, RENAME or MOVE. A new draft
+  // begins at the last dot that was minted.
   void AddToDraft(LargeCollection& large, const ElementsChange& change, Hlc now);
-  // These three leave drafts, and the last one a hidden era too.
+  // These three do not remove the items of drafts. RemoveShown also keeps a hidden era (eras.h).
   void RemoveIf(LargeCollection& large, const std::function<bool(Dot)>& is_chosen);
   void RemoveAll(LargeCollection& large);
   void RemoveShown(LargeCollection& large);
@@ -81,7 +84,7 @@ class ItemWriter {
   std::optional<uint64_t> in_place_;
   std::vector<PageRange> touched_;
   DeltaBuilder delta_;  // has the write's first pages, as long as each can be made in place
-  StoredRecord page_;   // scratch, reused, as the next
+  StoredRecord page_;   // this member and the next are reused buffers
   std::vector<Element> new_elements_;
 };
 

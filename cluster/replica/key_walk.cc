@@ -7,7 +7,7 @@ std::string FirstOf(Partition partition) {
   return StoreKeyPrefix(static_cast<Slot>(partition * kSlotsPerPartition), 0, 0);
 }
 
-// Behind its last one; empty: nothing is.
+// Returns the bound behind the partition's store keys, or "" (no bound) for the last partition.
 std::string EndOf(Partition partition) {
   return partition + 1 < kPartitions ? FirstOf(static_cast<Partition>(partition + 1)) : "";
 }
@@ -18,7 +18,7 @@ KeyWalk::KeyWalk(RecordStore& records, std::optional<Partition> partition)
     : records_(records),
       partition_(partition),
       cursor_(records.engine().NewCursor(storage::Keyspace::kData)) {
-  // Where the records of other partitions have been deleted it does not look.
+  // The bound keeps the cursor from scanning the deleted records of later partitions.
   if (partition) cursor_->StopAt(EndOf(*partition));
 }
 

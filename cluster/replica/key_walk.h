@@ -17,27 +17,28 @@ namespace cartwheel::cluster {
 
 class KeyWalk {
  public:
-  // It stands nowhere until the first Seek. A write to the store ends it: go on with another one.
+  // Call a Seek function first. A write to the store invalidates the walk: go on with a new walk.
   explicit KeyWalk(RecordStore& records, std::optional<Partition> partition = {});
 
   // To the first key.
   void SeekFirst();
   // To the first key at or behind `store_key`.
   void Seek(std::string_view store_key);
-  // To the key behind `store_key`, which may be gone; empty: to the first.
+  // To the first key behind `store_key`, which need not exist. If it is empty, to the first key.
   void SeekBehind(std::string_view store_key);
   void Next();
   bool AtKey() const { return parts_.has_value(); }
 
-  // Of the key; valid until the walk moves.
+  // These two describe the current record, and are valid until the walk moves.
   std::string_view store_key() const { return cursor_->key(); }
   const StoreKeyParts& parts() const { return *parts_; }
-  // What is stored of it takes so much, the store key included.
+  // The stored size of the current record, the store key included.
   size_t bytes() const { return cursor_->key().size() + cursor_->value().size(); }
-  // Whether it has to be read to know if clients are shown anything: false where they are.
+  // Whether clients may find nothing under the key, now or later. If true, only Read can tell.
   bool MayBeHidden() const;
   bool IsRoot() const { return PeekIsRoot(cursor_->value()); }
-  // Reads all that is known of it; its values are views. Returns false if the record is damaged.
+  // Decodes the current record; its values are views. If it is damaged, notes the loss (losses.h)
+  // and returns false.
   bool Read(Container& out) const;
 
  private:

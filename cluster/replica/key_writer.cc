@@ -73,7 +73,8 @@ void KeyWriter::Make(const Change& change, const Before& before) {
   if (effect_.seen.in_pages && !minted().empty()) effect_.seen.in_pages = minted().back();
 }
 
-// Decides whether the change leaves an earlier era, and puts this actor's mark if it does.
+// Decides whether the change keeps a hidden earlier era (eras.h). If so, puts this actor's mark,
+// unless the actor has one.
 void KeyWriter::FollowEra(const Change& change, const Before& before) {
   using Kind = Change::Kind;
   const Kind kind = change.kind();
@@ -100,7 +101,7 @@ void KeyWriter::FollowEra(const Change& change, const Before& before) {
   if (container.paging) pages_.FollowEras(pages_.Open(record_), container);
 }
 
-// Of the values that Supersede is going to remove.
+// Retracts (retraction.h) the values that Supersede is going to remove.
 void KeyWriter::RetractAll(const Seen* seen) {
   Container& container = record_.container;
   const auto goes = [seen](Dot dot) { return seen == nullptr || seen->context.Covers(dot); };

@@ -63,7 +63,7 @@ class KeyWriter {
   const WriteOptions& options_;
   Effect& effect_;
   bool is_as_read_ = false;
-  bool spares_hidden_ = false;  // the change leaves the key's earlier era (eras.h)
+  bool spares_hidden_ = false;  // the change keeps the key's hidden earlier era (eras.h)
   bool wrote_root_ = false;     // if so, the copy for other nodes must include the root
 };
 

@@ -64,7 +64,7 @@ std::optional<Context::Interval> LargeCollection::DraftOf(ActorId actor) const {
   return last;
 }
 
-// A closed actor ends no draft any more.
+// A closed actor writes no more (received_dots.h), so its drafts never end and are not spared.
 void LargeCollection::SpareDrafts(ReceivedDots& dots) const {
   for (const auto& [actor, first, last] : drafts.intervals()) {
     if (!dots.IsClosed(actor)) dots.RemoveAll(actor, first, last);

@@ -18,13 +18,15 @@
 
 namespace cartwheel::cluster {
 
-// A pass over all pages, in slices, that gathers something. From then on it follows their changes.
+// A pass over all pages, in slices, that builds the order index or the digest. Changes of the pages
+// that it has passed update the result.
 struct Survey {
   enum class State : uint8_t { kUnwanted, kUnderWay, kDone, kFailed };
   State state = State::kUnwanted;
-  ItemPlace next = 0;  // pages that begin before it are in
+  ItemPlace next = 0;  // the pages that begin before this place have been passed
 
-  // Whether a change of the page counts. A new page in the gap at `next` is in from now on.
+  // Whether a change of the page has to update the result. A new page that begins before `next` and
+  // reaches it counts as passed from now on.
   bool Follows(PageRange range);
   void Pass(PageRange range);
 };
@@ -32,8 +34,8 @@ struct Survey {
 struct LargeCollection {
   std::string store_key;  // of the root
   PageDirectory directory;
-  uint64_t stamp = 0;  // of the last change
-  // As the root has them.
+  uint64_t stamp = 0;  // the serial number of the last change
+  // The next five members mirror the root's record.
   Type type = Type::kString;
   ReceivedDots cleared;
   Context drafts;
@@ -44,7 +46,7 @@ struct LargeCollection {
   OrderIndex order;  // of the pages of a sorted set
   Survey digest_survey;
   uint64_t digest = 0;                // DigestOfLive of all pages, for WATCH
-  std::map<NodeId, PageCursor> told;  // by other replicas
+  std::map<NodeId, PageCursor> told;  // how far each peer has reported its page changes
 
   Partition partition() const { return PartitionOf(SlotIn(store_key)); }
   KeyRef ref() const;
@@ -57,9 +59,9 @@ struct LargeCollection {
   size_t memory_bytes() const;
 };
 
-// Makes of an index that has the members of `before` one with those of `after`.
+// Updates `index` for a page that has changed from `before` to `after`.
 void Reindex(const StoredRecord& before, const StoredRecord& after, OrderIndex& index);
-// What commands are shown.
+// Returns the number of items of this type in the page. It does not leave out hidden items.
 uint32_t ItemsIn(const StoredRecord& page, Type type);
 
 }  // namespace cartwheel::cluster

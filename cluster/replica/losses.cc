@@ -11,7 +11,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Past it the noted records are forgotten, and each one makes its partition rebuild once more.
+// At this limit all noted records are forgotten, so each can make its partition rebuild once more.
 constexpr size_t kMostNotedLosses = 1 << 20;
 
 bool HasRightChecksum(std::string_view store_key, std::string_view record) {

@@ -21,7 +21,7 @@ namespace cartwheel::cluster {
 
 class Losses {
  public:
-  // Both outlive it.
+  // Both arguments must outlive this object.
   Losses(storage::Engine& engine, Vnodes& vnodes) : engine_(&engine), vnodes_(&vnodes) {}
 
   // The record is damaged or gone. Its partition rebuilds once, however often this is noted.
@@ -55,7 +55,7 @@ class Losses {
   PartitionSet partitions_;
   uint64_t count_ = 0;
   int64_t second_ = 0;
-  std::bitset<kSlotCount> looked_at_;  // in that second
+  std::bitset<kSlotCount> looked_at_;  // the slots that LookAround has checked in `second_`
 };
 
 }  // namespace cartwheel::cluster

@@ -56,7 +56,7 @@ void OpenCollections::Stage(storage::Engine& engine) {
 
 // An index that took long to build stays for longer: commands on several keys need all of theirs.
 void OpenCollections::Trim(size_t bytes, int64_t now_ms) {
-  constexpr uint64_t kMembersInMs = 100;  // a tenth of what is built in that time
+  constexpr uint64_t kMembersInMs = 100;  // a tenth of the members that are indexed in 1 ms
   now_ms_ = now_ms;
   for (auto at = open_.end(); memory_ > bytes && at != open_.begin();) {
     Open& open = *--at;

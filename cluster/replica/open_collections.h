@@ -15,16 +15,16 @@ namespace cartwheel::cluster {
 
 class OpenCollections {
  public:
-  // Returns nullptr if it is not open. A collection stays valid until the turn ends.
+  // Returns the collection, or nullptr if it is not in memory. It stays valid until the turn ends.
   LargeCollection* Find(std::string_view store_key);
   LargeCollection& Add(std::string_view store_key);
   void NoteChange(LargeCollection& large);
   void Close(LargeCollection& large);
   template <typename Each>
-  void ForEach(const Each& each) {  // which may close it
+  void ForEach(const Each& each) {  // `each` may close the collection that it gets
     for (auto at = open_.begin(); at != open_.end();) each(*at++);
   }
-  // It is freed in slices, like that of a collection that is closed.
+  // Drops the collection's order index. FreeSome frees a large index in slices, as after Close.
   void DropOrder(LargeCollection& large);
 
   void Stage(storage::Engine& engine);
@@ -37,7 +37,7 @@ class OpenCollections {
  private:
   struct Open : LargeCollection {
     bool has_changed = false;
-    size_t counted = 0;  // of memory_
+    size_t counted = 0;  // this collection's share of memory_
     int64_t used_ms = 0;
   };
   // A store key holds a hash already.

@@ -28,12 +28,12 @@ bool ParseBeforeImages(std::string_view bytes, std::vector<BeforeImage>& images)
 
 // The records as they were before their first change since Take.
 //
-//   of each: bytes store key, bytes record
+//   for each record: bytes store key, bytes record
 class BeforeImages {
  public:
   struct Taken {
     std::string bytes;
-    std::vector<uint64_t> keys;  // that the images keep open
+    std::vector<uint64_t> keys;  // hashes of the keys that the images keep open
   };
 
   bool empty() const { return taken_.bytes.empty(); }
@@ -51,7 +51,7 @@ class BeforeImages {
 
 class OpenKeys {
  public:
-  // While there is one, every change of a record leaves its image in `images`.
+  // While a Capture exists, every change of a record leaves its image in `images`.
   class Capture {
    public:
     enum class Kind : uint8_t {
@@ -86,12 +86,12 @@ class OpenKeys {
  private:
   struct Open {
     BeforeImages* images = nullptr;
-    size_t count = 0;  // of its images that are not closed
+    size_t count = 0;  // the number of the key's images that are not closed
   };
 
   void Keep(storage::Engine& engine, std::string_view store_key);
 
-  // By a hash of the key. If two keys share one, the other key only waits too.
+  // By a hash of the key. If two keys share a hash, both count as open, which only delays one.
   boost::unordered_flat_map<uint64_t, Open> open_;
   BeforeImages* capturing_ = nullptr;
   Capture::Kind kind_ = Capture::Kind::kOpens;
