@@ -25,7 +25,8 @@ class Blocking {
         results_(results) {}
 
   KeyWaits& waits() { return waits_; }
-  // Does what changed keys and waiting clients call for. Returns false if there was nothing to do.
+  // Wakes the clients that wait for changed keys, and carries out the outputs of KeyWaits. Returns
+  // false if KeyWaits had no output.
   bool Work(cluster::Time now);
 
   void OnMessage(cluster::NodeId from, const cluster::Message& message, cluster::Time now);

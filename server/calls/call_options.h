@@ -1,4 +1,4 @@
-// What a call in a cluster is besides its command.
+// The settings that go with a call in a cluster, besides its command and arguments.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,8 @@ struct CallOptions {
   cluster::OwnWrites* writes = nullptr;
   // The monotonic time from which on the call changes nothing, because no client waits any more.
   int64_t until_us = INT64_MAX;
-  std::optional<std::string> user{};  // as in cluster::Forward, like the next two
+  // The next three are as in cluster::Forward. `stamp` is the time of a plain SET's versions.
+  std::optional<std::string> user{};
   bool follows = false;
   cluster::Hlc stamp{};
   // The coordinator of the first attempt, if this is the second one of a plain SET

@@ -12,7 +12,7 @@ namespace cartwheel::server {
 enum class CallStage : uint8_t {
   kNew,
   kFollows,      // waits behind an earlier write of its client's pipeline
-  kParked,       // waits for work on pages, or behind a call that does
+  kParked,       // waits for work on pages, or behind an earlier call on its keys
   kStart,        // chooses its way: with a term, with a read, or at once
   kAwaitsQuiet,  // waits until no key is open (quiet_queue.h)
   kAskForTerm,
@@ -21,11 +21,11 @@ enum class CallStage : uint8_t {
   kRead,
   kAwaitsReads,
   kHasRead,
-  kAwaitsCopy,  // of what its client has seen in another region
-  kRun,         // its operation meets this node's replica
+  kAwaitsCopy,  // waits for a write that its client has seen in another region
+  kRun,         // its operation runs on this node's replica
   kBlockIsReady,
   kBlockRuns,
-  kWriteSlice,  // of the copy of a large collection
+  kWriteSlice,  // writes one slice of the copy of a large collection
   kAwaitsSlice,
   kHasWritten,  // it ends, and its reply waits in PendingWrites
   kHasReply,    // it ends, and its reply leaves

@@ -21,11 +21,11 @@ constexpr size_t kMostCallsOfClient = 1024;
 // The same for its forwarded writes of one key. Without a lease each takes a round trip of its own,
 // and the last one still has to meet its deadline.
 constexpr uint32_t kMostWritesOfKey = 16;
-// An import has to keep up with all clients of its source, and copies a key again whose write
-// fails.
+// The limit for an import is higher: the import has to keep up with all clients of its source, and
+// copies a key again if its write fails.
 constexpr uint32_t kMostImportedWritesOfKey = 256;
 
-// Clients never send it.
+// The node runs these two commands for itself. Clients never send them.
 constexpr Command kDeleteExpired = {.name = "expired",
                                     .arity = 2,
                                     .flags = kWrite,
@@ -45,7 +45,8 @@ constexpr Command kDeleteExpiredFields = {
     .group = "hash",
     .summary = "Deletes fields that have expired."};
 
-// A decision covers the keys of one team. An entry of any other stream could go to two consumers.
+// XREADGROUP is a decision, which covers the keys of one team. An entry of a stream of another team
+// could go to two consumers.
 bool ReadsGroupsOfSeveralTeams(const Command& command, Args args, const cluster::Routing& routing) {
   if (command.keys.streams_at == 0 || !command.HasFlag(kWrite)) return false;
   const StreamsClause clause = FindStreamsClause(args);
@@ -347,7 +348,7 @@ void ClusterCalls::Verify(Session& session, bool with_keys, Now now) {
   AwaitAll(session);
 }
 
-// Any owner may be the only one that knows of a later expiry.
+// Reads all healthy owners first, since any owner may be the only one that knows of a later expiry.
 void ClusterCalls::DeleteExpired(const cluster::Reaper::ExpiredCollection& expired, Now now) {
   cluster::Node& node = driver_.node();
   const cluster::KeyRef ref{expired.database, expired.key};
@@ -363,8 +364,8 @@ void ClusterCalls::DeleteExpired(const cluster::Reaper::ExpiredCollection& expir
   router_.BeginAt(node.self(), ReplyPlace{}, kDeleteExpired, args, options, driver_.TimeOf(now));
 }
 
-// A concurrent change of a field's expiry has another dot, and stays. So R owners are enough. But
-// it would lose the field's count.
+// A concurrent change of a field's expiry has another dot, and survives the deletion. So R owners
+// are enough. But the field would lose its counter, so fields with counters need HearsAllWriters.
 void ClusterCalls::DeleteExpiredFields(const cluster::FieldReaper::Expired& expired, Now now) {
   cluster::Node& node = driver_.node();
   const cluster::KeyRef ref{expired.database, expired.key};
@@ -399,7 +400,7 @@ void ClusterCalls::Forget(const Session& session) {
 
 void ClusterCalls::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {
   if (std::holds_alternative<cluster::Replicate>(message))
-    return;  // most are, and none is for this
+    return;  // most messages are of this kind, and no part of this class needs them
   const cluster::Time time = driver_.TimeOf(now);
   if (const auto* const forward = std::get_if<cluster::Forward>(&message)) {
     forwarded_.On(from, *forward, time);
@@ -471,7 +472,7 @@ void ClusterCalls::TakeReplies(Now now) {
   if (const int64_t by_us = driver_.TakeWorkNotices(now); by_us > 0)
     router_.attempts().Postpone(by_us);
   const cluster::Time time = driver_.TimeOf(now);
-  // What becomes known may begin something else, which may be over at once.
+  // An event or a result may begin another call, which may end at once.
   for (bool goes_on = true; goes_on;) {
     goes_on = TakeEvents(time);
     goes_on = TakeResults(now, time) || goes_on || blocking_.Work(time);

@@ -69,7 +69,7 @@ class ClusterCalls final : public Calls {
   void PeerUp(Now now);
   void PeerDown(cluster::NodeId peer, Now now);
   void PeerGone(cluster::NodeId peer, Now now) { router_.PeerGone(peer, driver_.TimeOf(now)); }
-  // These two are as NodeDriver's, which they call.
+  // These two call the NodeDriver's functions of the same names, and postpone timeouts of calls.
   void OnLongTurn(int64_t length_us, int64_t now_us);
   void OnLongFrame(cluster::NodeId peer, int64_t length_us, Now now);
   void Tick(Now now) override;
@@ -116,7 +116,7 @@ class ClusterCalls final : public Calls {
   Blocking blocking_{driver_, replica_, clients_, router_, results_};
   CopyChecks checks_{driver_.node(), results_};
   size_t results_of_turn_ = 0;
-  cluster::Slack slack_;             // of results_ and delivered_
+  cluster::Slack slack_;             // says when to shrink results_ and delivered_
   CallResults delivered_;            // scratch, reused
   std::vector<size_t> key_indexes_;  // scratch, reused
 };

@@ -25,14 +25,14 @@
 
 namespace cartwheel::server {
 
-// Whether such a write goes to its key's coordinator, and goes on without a majority.
+// Whether a write with this ordering goes to its key's coordinator, but needs no majority.
 constexpr bool IsPlainWrite(Ordering ordering) {
   return ordering == Ordering::kAtCoordinator || ordering == Ordering::kLikeKey;
 }
 
-// What a call has that is a decision.
+// The state that a call has only while it is a decision.
 struct CallTerm {
-  int64_t until_us = 0;                   // it waits for a term no longer
+  int64_t until_us = 0;                   // the call waits for a term until then
   cluster::Term term = cluster::kNoTerm;  // of the team of its first key
   bool has_read = true;
 };
@@ -47,20 +47,20 @@ struct CallReads {
   }
 
   size_t awaited = 0;
-  std::vector<cluster::OwnedContainer> merged;  // by key, if there are several
-  const cluster::Container* only = nullptr;     // of the one key, while its event is handled
+  std::vector<cluster::OwnedContainer> merged;  // the merged answers by key, if there are several
+  const cluster::Container* only = nullptr;     // the same for one key, during its ReadDone
   std::optional<cluster::ReadOutcome> failure;
   Missed missed = Missed::kNothing;
-  int64_t awaits_copy_until_us = 0;       // from another region
-  bool has_asked_twice = false;           // because the session was missed
-  bool needs_knowledge = false;           // the call's changes rest on them (docs/versions.md: R14)
-  bool is_uncommitted = false;            // one of them has shown a change of this turn
+  int64_t awaits_copy_until_us = 0;       // the end of the wait for another region's copy
+  bool has_asked_twice = false;           // because all nodes lacked what the client has seen
+  bool needs_knowledge = false;           // changes rest on these reads (docs/versions.md: R14)
+  bool is_uncommitted = false;            // a read has shown a change of this turn
   bool is_sloppy = false;                 // fewer than R owners answered
-  bool is_too_large = false;              // a key cannot be borrowed
-  bool found_none_without_owner = false;  // so the key's owners may have it
+  bool is_too_large = false;              // a key is too large to fetch to a node that is no owner
+  bool found_none_without_owner = false;  // only stand-ins answered, and they lack a key
 };
 
-// All of a call but its buffers, which the next call takes over.
+// The part of a call that is reset when the call ends. The next call reuses the buffers.
 struct CallProgress {
   CallId id = 0;
   CallStage stage = CallStage::kNew;
@@ -69,7 +69,7 @@ struct CallProgress {
   Access access = Access::kRead;
   Ordering ordering = Ordering::kMerges;
   std::unique_ptr<cluster::SeenOfKeys>
-      seen;  // by a client of another node, if it has seen anything
+      seen;  // what a client of another node has seen of the keys, or nullptr
   std::optional<CallTerm> decision;
   CallReads reads;
   std::unique_ptr<SlicedCopy> copy;
@@ -78,9 +78,9 @@ struct CallProgress {
   bool has_changed_keys = false;
   bool skips_read = false;         // a plain update at a coordinator that is current
   bool has_followed_read = false;  // it was parked behind a read that catches up
-  uint8_t line_keys = 0;           // it stands in the lines of so many of its first keys
+  uint8_t line_keys = 0;           // how many of its first keys have it in their KeyLines
   int rounds = 0;                  // of a block: how often it has asked for keys
-  mutable std::optional<cluster::Partition> first_partition;  // PartitionOf asks it once
+  mutable std::optional<cluster::Partition> first_partition;  // cached by PartitionOf
 };
 
 struct CoordinatedCall : CallProgress {
@@ -88,8 +88,8 @@ struct CoordinatedCall : CallProgress {
     storage::Check(MayFollow(stage, next), "the stages of a call follow each other in order");
     stage = next;
   }
-  // These two set the reply, and return the next stage. With `uncommitted` the reply says what only
-  // the commit of this turn makes true.
+  // Finish and Fail end the call with its reply, and return the next stage. With `uncommitted` the
+  // reply is true only if the commit of this turn succeeds.
   CallStage Finish(bool uncommitted) {
     result.reply.uncommitted = uncommitted;
     return CallStage::kHasReply;
@@ -116,7 +116,8 @@ struct CoordinatedCall : CallProgress {
   OperationRequest request;            // borrows from `args`
 };
 
-// A call that has run keeps nothing here. So while all is well one object serves all commands.
+// A call leaves this table once it has run, and its object is reused. So while no call has to wait,
+// one object serves all commands.
 class CallTable {
  public:
   // Later calls have larger ids.
@@ -130,7 +131,7 @@ class CallTable {
   CoordinatedCall& at(CallId id) const { return *calls_.at(id); }
   const auto& all() const { return calls_; }
 
-  // The block that was given out first and has not ended, or nullptr.
+  // The first block that Coordinator::NextBlock has returned and that still runs, or nullptr.
   const CoordinatedCall* running_block() const { return running_block_; }
   void SetRunningBlock(const CoordinatedCall* call) { running_block_ = call; }
 
@@ -142,12 +143,12 @@ class CallTable {
 };
 
 struct CallCounts {
-  uint64_t lone_reads = 0;  // of keys, as the next
+  uint64_t lone_reads = 0;  // local reads; this and the next count keys
   uint64_t asked_reads = 0;
   uint64_t updates_without_read = 0;
   uint64_t decisions = 0;
-  uint64_t undecided_writes = 0;  // they went on without the decider that they wanted
-  uint64_t late_commands = 0;     // they would have changed something after their time
+  uint64_t undecided_writes = 0;  // writes that wanted a term, and went on without one
+  uint64_t late_commands = 0;     // commands refused because CallOptions::until_us had passed
 };
 
 }  // namespace cartwheel::server

@@ -19,7 +19,8 @@ void AddTo(OperationRequest& request, std::span<const StoredKey> keys) {
     request.keys.push_back({database, request.more_keys.emplace_back(key)});
 }
 
-// A script names nearly all of its keys at the first attempt, whether it has declared them or not.
+// How often a block may ask for more keys. A script names nearly all of its keys in its first run,
+// whether it has declared them or not.
 constexpr int kMostRounds = 10;
 constexpr std::string_view kAsksForEver =
     "ERR the script uses other keys each time it runs; in a cluster it has to declare them";
@@ -85,7 +86,7 @@ CallStage Coordinator::Parse(CoordinatedCall& call) {
 
 // ---- from stage to stage
 
-// Takes the call on until it waits or ends. It may be gone afterwards.
+// Takes the call from stage to stage until it waits or ends. `call` may be invalid afterwards.
 void Coordinator::Advance(CoordinatedCall& call, CallStage next, cluster::Time now) {
   for (;;) {
     call.Enter(next);

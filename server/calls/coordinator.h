@@ -6,9 +6,9 @@
 // current (Freshness). A decision is an update under a term (TermPhase): its writes go into the
 // log of its team, and its reply waits until they are chosen.
 //
-// An atomic block (block.h) is an update of all its keys at once. Once what others know of them is
-// here, it is given out by NextBlock to Scripts::RunCoordinated, which says what it changes. All of
-// that is one commit here, and one message to each other node.
+// An atomic block (block.h) is an update of all its keys at once. When this replica is up to date
+// for these keys, NextBlock hands the block to Scripts::RunCoordinated, which runs it. All its
+// changes are one commit here, and one message to each other node.
 #pragma once
 
 #include <cstdint>
@@ -44,8 +44,8 @@ class Coordinator {
     kOther,
   };
 
-  // Whether a forwarded command runs after the earlier such commands on its keys, if
-  // CallOptions::follows says so.
+  // Whether a forwarded command of this kind gets into the lines of its keys (key_lines.h). With
+  // CallOptions::follows it then runs after the earlier commands in these lines.
   static bool StandsInLine(const Command& command, Ordering ordering, size_t keys);
 
   // All outlive it.
@@ -57,8 +57,8 @@ class Coordinator {
   // `seen` stands for options.session if the client is at another node.
   Begun Begin(const Origin& origin, const Command& command, Args args, const CallOptions& options,
               const cluster::SeenOfKeys* seen, cluster::Time now);
-  // Answers the read of one key, or of independent keys as in MGET, as a node without peers does.
-  // Returns false if it has to be begun instead. The options have a session.
+  // Answers the read of one key, or of independent keys as in MGET, from this replica alone.
+  // Returns false if the caller has to use Begin instead. `options.session` must be set.
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
                    resp::ReplyWriter& reply) {
     return reads_.ReadLocally(command, args, options, now, reply);
@@ -69,7 +69,7 @@ class Coordinator {
   void On(const cluster::ReadDone& done, cluster::Time now);
   void On(const cluster::WriteDone& done, cluster::Time now);
 
-  // One that can run now. Its views are valid until it is ended or asks for keys.
+  // An atomic block that can run now. Its views are valid until EndBlock, FailBlock or AddKeys.
   struct Block {
     CallId id = 0;
     const Command* command = nullptr;
@@ -93,15 +93,16 @@ class Coordinator {
   // reply is given when their entry is chosen and the awaited owners have them.
   void EndBlock(CallId id, Reply reply, const KeyView& view, std::span<const StoredKey> undeclared,
                 cluster::Time now);
-  // Nothing of it happens.
+  // Ends the block with `error`. None of its changes is made.
   void FailBlock(CallId id, Reply error);
-  // It runs again, once these keys are here too.
+  // The block runs again when this replica is up to date for these keys too. It fails if it has
+  // asked for keys too often.
   void AddKeys(CallId id, std::span<const StoredKey> keys, cluster::Time now);
 
   // Work on pages has ended, so parked calls may go on. Resume returns whether it looked at any.
   void OnPagesReady() { queue_.OnPagesReady(); }
   bool Resume(cluster::Time now);
-  // When Resume has a call whose wait is over.
+  // The time at which a call's wait for a copy from another region ends. Resume continues the call.
   int64_t NextDeadline() const { return reads_.NextDeadline(); }
 
   void OnCommit(bool committed);
@@ -110,7 +111,7 @@ class Coordinator {
 
   const CallCounts& counts() const { return counts_; }
   size_t calls_under_way() const { return calls_.all().size() + pending_.size(); }
-  // Whether a call is under way that the node forwarded by that time.
+  // Whether a call is under way that `gateway` has forwarded, and that arrived by `arrived_by_us`.
   bool HasCallOf(cluster::NodeId gateway, int64_t arrived_by_us) const;
 
  private:

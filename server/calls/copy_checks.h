@@ -14,12 +14,12 @@ class CopyChecks {
   // Both outlive it.
   CopyChecks(cluster::Node& node, CallResults& results) : node_(node), results_(results) {}
 
-  // Waits until owners hold what the session has written, which must have been answered. The reply
-  // is the number of those that do, less one.
+  // Waits until enough owners hold the session's writes, which must all have their replies. The
+  // reply is the number of owners that hold these writes, less one.
   void BeginWait(ReplyPlace place, const cluster::SessionContext& session,
                  const cluster::CopiesWait::Terms& terms, cluster::Time now);
-  // The session gets the `error`, or what is known by now if that is empty. Returns false if the
-  // session does not wait.
+  // Ends the session's wait: with `error`, or with the count so far if `error` is empty. Returns
+  // false if the session does not wait.
   bool EndWait(SessionId session, std::string_view error);
   // Finds out whether all owners of each partition hold the same. The reply is a text for people.
   void BeginVerify(ReplyPlace place, resp::Protocol protocol, bool with_keys, cluster::Time now);

@@ -32,14 +32,15 @@ class DecisionAttempts {
                int64_t until_us);
   // Returns nullptr if the decision's client is gone. Valid until the next Add.
   const Decision* Find(uint64_t id) const;
-  // Returns the client that gets the reply, or nullopt if there is going to be another attempt.
+  // Returns the client that gets the reply, or nullopt if there is going to be another attempt or
+  // the client is gone.
   std::optional<Origin> Answered(uint64_t id, Status status, bool may_retry, int64_t now_us);
   // Whether the last decisions were all taken at the first attempt, so that the next ones are
   // likely to be.
   bool are_calm() const { return refused_ == 0 && taken_in_a_row_ >= kCalmAfter; }
-  // The coordinator may change.
+  // Call when a coordinator may change. are_calm is then false until enough decisions are taken.
   void Unsettle() { taken_in_a_row_ = 0; }
-  // A node was too busy to answer for so long.
+  // Extends the time for attempts by `by_us`, for which a node was too busy to answer.
   void Postpone(int64_t by_us);
   bool empty() const { return decisions_.empty(); }
   std::optional<uint64_t> TakeDue(int64_t now_us);
@@ -54,7 +55,7 @@ class DecisionAttempts {
   boost::unordered_flat_map<uint64_t, Decision> decisions_;
   std::deque<std::pair<int64_t, uint64_t>> due_;
   uint64_t next_id_ = 1;
-  size_t refused_ = 0;  // of `decisions_`
+  size_t refused_ = 0;  // how many of `decisions_` have been refused
   uint64_t taken_in_a_row_ = 0;
 };
 

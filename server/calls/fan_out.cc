@@ -58,7 +58,7 @@ void FanOut::BeginWalk(ReplyPlace place, const KeyspaceRequest& request, const C
           .emplace(id, Walk{place, options,
                             KeyspaceWalk(request, options.database, options.protocol, random)})
           .first->second;
-  walk.options.session = nullptr;  // what it has seen of the keys does not matter
+  walk.options.session = nullptr;  // what the client has seen of the keys does not matter
   Go(id, walk.walk.Begin(true), now);
 }
 

@@ -21,7 +21,7 @@ class FanOut {
   // Begins the command once for each of its keys.
   void Scatter(ReplyPlace place, const Command& command, Args args, const CallOptions& options,
                cluster::Time now);
-  // `random` is as KeyspaceWalk's.
+  // `random` decides where RANDOMKEY looks.
   void BeginWalk(ReplyPlace place, const KeyspaceRequest& request, const CallOptions& options,
                  uint64_t random, cluster::Time now);
   void Forget(const cluster::SessionContext& session);
@@ -37,7 +37,7 @@ class FanOut {
     size_t missing = 0;
     bool uncommitted = false;
 
-    // Returns whether that was the last one.
+    // Stores the reply. Returns whether all replies are here now.
     bool Take(size_t part, Reply reply);
   };
   struct Gatherer {
@@ -62,7 +62,7 @@ class FanOut {
   CallResults& results_;
   std::map<uint64_t, Gatherer> gatherers_;
   std::map<uint64_t, Walk> walks_;
-  std::map<cluster::RequestId, uint64_t> listings_;  // the walk that waits for each
+  std::map<cluster::RequestId, uint64_t> listings_;  // the walk that waits for each listing
   uint64_t next_id_ = 1;
 };
 

@@ -8,8 +8,8 @@
 namespace cartwheel::server {
 namespace {
 
-// Returns the time from which the command changes nothing. A message of the future shows that the
-// clock here stood still, with the whole machine, so the message may have waited for any time.
+// Returns the time from which the command may change nothing. A message sent in this clock's future
+// shows that this machine stood still, so the message may have waited for any time.
 int64_t UntilOf(const cluster::Forward& message, cluster::Time now) {
   constexpr int64_t kDriftUs = 100'000;
   const bool stood_still = message.sent_us > now.monotonic_us + kDriftUs;

@@ -19,7 +19,7 @@ bool CameTooLate(const cluster::ForwardReply& message, const ReplySummary& summa
   return summary.status == kTooLate.status && ErrorTextOf(message.reply) == kTooLate.text;
 }
 
-// A decision is tried again, at the node that decides by then.
+// The reply to a command that cannot be sent. Status::kRetry makes the Router try a decision again.
 Reply UnsentReply() {
   return ErrorReply(kCoordinatorLost, Status::kRetry);
 }
@@ -162,7 +162,7 @@ void Forwarder::Committed(int64_t now_us) {
   for (const uint64_t sequence : behind_copies_) {
     const auto found = sent_.find(sequence);
     if (found == sent_.end()) continue;
-    // The window of a call that is cut off may be one of an earlier process's clock.
+    // After a broken link the peer may have restarted, and the window would refer to its old clock.
     const Tracked& tracked = found->second;
     if (tracked.is_cut_off || !Transmit(sequence, tracked.call, tracked.window))
       unsent.push_back(sequence);
@@ -323,8 +323,8 @@ int64_t Forwarder::NextDeadline() const {
   return std::max(sent_.at(in_order_.front()).sent_us + cluster_.rpc_timeout_us / 2, next_look_us_);
 }
 
-// Looks at the calls that have waited for half an rpc timeout, fifty times in such a timeout. It
-// does so less often while there are thousands, or it would add to the load that makes them wait.
+// Checks the calls that have waited for half an rpc timeout, fifty times per rpc timeout. With
+// thousands of calls it checks less often, or it would add to the load that makes them wait.
 void Forwarder::OnTime(int64_t now_us) {
   if (in_order_.empty() || now_us < next_look_us_) return;
   if (in_order_.size() > 2 * sent_.size())
@@ -336,7 +336,8 @@ void Forwarder::OnTime(int64_t now_us) {
   for (const uint64_t sequence : LookAtOverdue(now_us)) Lose(sequence, now_us);
 }
 
-// Returns the calls that are lost. The oldest calls at a coordinator stand for all of them.
+// Returns the calls that are lost. Only the oldest calls at a coordinator check whether it is
+// silent, and the result holds for all its calls.
 std::vector<uint64_t> Forwarder::LookAtOverdue(int64_t now_us) {
   constexpr size_t kOldest = 32;
   struct Verdict {
@@ -364,7 +365,7 @@ std::vector<uint64_t> Forwarder::LookAtOverdue(int64_t now_us) {
   return lost;
 }
 
-// The other owners are asked too, or a cut would cost one wait for each of them.
+// Pings the key's other owners too, or a network partition would cost one wait for each of them.
 void Forwarder::AskForSignsOfLife(const Call& call, int64_t now_us) {
   AskForSignOfLife(call.to, now_us);
   for (const cluster::NodeId owner :
@@ -373,7 +374,7 @@ void Forwarder::AskForSignsOfLife(const Call& call, int64_t now_us) {
   }
 }
 
-// A node that says nothing for another half of an rpc timeout is passed over from then on.
+// Pings the peer. If it stays silent for another half of an rpc timeout, commands go elsewhere.
 void Forwarder::AskForSignOfLife(cluster::NodeId peer, int64_t now_us) {
   if (IsSilent(peer, now_us)) return node_.peers().health().Missed(peer);
   Probe& probe = probes_[peer];

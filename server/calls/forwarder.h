@@ -46,8 +46,8 @@ class Forwarder {
       return {options.database, key_index == 0 ? "" : args.at(key_index)};
     }
   };
-  // A call that its coordinator is not going to answer. The version of one with a stamp is still
-  // awaited (awaited_versions.h).
+  // A call that its coordinator is not going to answer. If the call has `options.stamp` (a plain
+  // SET), its version is still awaited (awaited_versions.h), until the caller forgets it there.
   struct Lost {
     Call call;
     std::optional<Reply> reply;  // nullopt: it is a read, and another node can serve it
@@ -63,10 +63,11 @@ class Forwarder {
   // cannot be sent.
   std::optional<uint64_t> SendUntracked(cluster::NodeId to, const Command& command, Args args,
                                         const CallOptions& options, int64_t now_us);
-  // Returns who gets the reply, or nullopt if nobody does. The client's session has learnt from it.
+  // Returns where the reply goes, or nullopt if no command awaits it or the command is sent
+  // again. The client's session learns what the command has seen and written.
   std::optional<Origin> OnReply(cluster::NodeId from, const cluster::ForwardReply& message,
                                 const ReplySummary& summary, int64_t now_us);
-  // Sends the commands that had to leave behind the copies of the turn.
+  // Sends the commands that were held back so that the copies of this turn's writes leave first.
   void Committed(int64_t now_us);
   void Forget(const cluster::SessionContext& session);
 
@@ -74,7 +75,7 @@ class Forwarder {
   void PeerDown(cluster::NodeId peer, int64_t now_us);
   // The process of a peer that is down has ended.
   void PeerGone(cluster::NodeId peer, int64_t now_us);
-  // This node could not listen for so long.
+  // Extends the waits for replies by `by_us`, for which this node was too busy to read its links.
   void Postpone(int64_t by_us);
   void OnTime(int64_t now_us);
   int64_t NextDeadline() const;
@@ -94,7 +95,7 @@ class Forwarder {
     uint64_t number = 0;  // in the order in which the clients have sent the commands
     uint64_t line = 0;    // 0: the command only reads
     int64_t began_us = 0;
-    int64_t patient_until_us = 0;  // unless the coordinator says that it is at work
+    int64_t patient_until_us = 0;  // the wait ends then, unless the coordinator reports work
     int64_t needs_us = 0;          // the length of its next window
     int64_t sent_us = 0;           // 0: it has only waited in its line so far
     Window window{};
@@ -141,7 +142,7 @@ class Forwarder {
   uint64_t next_sequence_;
   uint64_t next_number_ = 1;
   boost::unordered_flat_map<uint64_t, Tracked> sent_;  // by sequence number
-  std::deque<uint64_t> in_order_;  // their numbers; the first is not answered, later ones may be
+  std::deque<uint64_t> in_order_;  // keys of sent_; the first is unanswered, later ones may be gone
   std::vector<uint64_t> behind_copies_;
   boost::unordered_flat_map<uint64_t, Line> lines_;  // by the number of the first write
   boost::unordered_flat_map<LineKey, uint64_t> line_of_;

@@ -54,7 +54,8 @@ bool Freshness::MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef&
   if (!IsCurrent(call, partition) || store_.page_work().IsHeld(ref) ||
       !store_.LoadContainer(ref, loaded_))
     return false;
-  // Only the first run doubts a missing record, or a script that makes new keys might never end.
+  // A record that seems to be missing may be damaged (see IsTrusted). Only the block's first run
+  // reads such a key from the other owners, or a script that makes new keys might never end.
   return call.rounds > 0 || loaded_.record.bytes > 0 ||
          store_.reader().TreeOf(partition) != nullptr;
 }
@@ -70,8 +71,8 @@ bool Freshness::HasReceived(const cluster::Seen* seen, cluster::Partition partit
              });
 }
 
-// A record that seems to be missing may stand under a damaged store key, until building the
-// partition's Merkle tree has met it. Only the other owners' answers show that.
+// Returns false if the key has no record and the partition's Merkle tree is not built yet. The
+// record may then stand under a damaged store key, and only the other owners' answers show that.
 bool Freshness::IsTrusted(const cluster::KeyRef& ref, cluster::Partition partition) {
   return store_.reader().TreeOf(partition) != nullptr || store_.RecordBytes(ref) > 0;
 }

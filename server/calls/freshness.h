@@ -14,7 +14,7 @@ class Freshness {
   // Both outlive it.
   Freshness(cluster::Node& node, cluster::Replica& store) : node_(node), store_(store) {}
 
-  // For a read. The options have a session.
+  // For a read. `options.session` must be set.
   bool MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs, const CallOptions& options,
                       cluster::Time now);
   // For an increment. Increments are added up, so a complete replica need not read those it lacks.
@@ -23,7 +23,7 @@ class Freshness {
   bool MaySkipRead(const CoordinatedCall& call);
   // For one key of a decision.
   bool NeedsNoRead(const CoordinatedCall& call, size_t key, cluster::Time now);
-  // For a key that a block has not declared. The caller looks at its term.
+  // For a key that a block has not declared. The caller checks the block's term.
   bool MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef& ref);
 
   void Trim() { loaded_.Trim(); }

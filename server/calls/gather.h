@@ -14,8 +14,8 @@ namespace cartwheel::server {
 // The commands, one a key, in order; arguments are views into `args`.
 std::vector<std::vector<std::string_view>> SplitByKey(const Command& command, Args args);
 
-// The reply to the whole: the first error if there is one, as a part of an answer must never look
-// like the whole; UNCERTAIN, with that error, where other keys were written.
+// Returns the reply to the whole command. If a part has failed, that is the first error, since a
+// partial answer must never look complete. If keys may have been written, the error is UNCERTAIN.
 Reply GatherReplies(const Command& command, std::span<const Reply> replies,
                     resp::Protocol protocol);
 

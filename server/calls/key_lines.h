@@ -17,7 +17,7 @@ namespace cartwheel::server {
 class KeyLines {
  public:
   bool Has(std::string_view key) const { return lines_.contains(key); }
-  // The key has a line.
+  // The key must have a line.
   bool IsFirst(std::string_view key, uint64_t call) const {
     return *lines_.find(key)->second.begin() == call;
   }

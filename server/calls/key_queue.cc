@@ -82,8 +82,9 @@ bool KeyQueue::IsBehindOthers(const CoordinatedCall& call) const {
   return std::any_of(in_order_.begin(), in_order_.lower_bound(call.id), is_in_the_way);
 }
 
-// Without the lease, a read has a peer look at all pages that have changed since the last read.
-// Other reads of the key wait for that, once, or each of them would have it look at the same pages.
+// Without the lease, a read makes a peer go through all pages that have changed since the last
+// read. Other reads of the key wait for that read, once, or each would make the peer repeat the
+// work.
 bool KeyQueue::IsBehindCatchUp(CoordinatedCall& call, cluster::Time now) {
   constexpr size_t kManySlices = 16;
   if (call.access != Access::kRead || call.has_followed_read || in_order_.empty()) return false;

@@ -30,9 +30,10 @@ class KeyQueue {
 
   // Whether a call that starts has to be parked.
   bool MustWait(CoordinatedCall& call, cluster::Time now);
-  // Whether there is work on the pages of one of its keys. It begins the work that the call needs.
+  // Whether the call has to wait for work on the pages of a key. Begins the work that it needs.
   bool MustWaitForWork(const CoordinatedCall& call);
-  // The call has not met its data yet, though its client goes on. Later calls keep behind it.
+  // The call has not read or written its keys yet, but its client sends more commands. The client's
+  // later calls on these keys wait behind it, unless both only read.
   void KeepOrderBehind(const CoordinatedCall& call) { in_order_.insert(call.id); }
   bool keeps_any_order() const { return !in_order_.empty(); }
 

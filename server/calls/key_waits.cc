@@ -11,12 +11,12 @@
 namespace cartwheel::server {
 namespace {
 
-// Where an element goes is no key that is waited for.
+// True for commands such as BLMOVE. The client does not wait for their destination key.
 bool MovesElement(const Command& command) {
   return command.keys.flags_of_rest != 0;
 }
 
-// A read of streams answers with all that have entries.
+// A read of streams answers with all streams that have entries.
 bool ReadsAllKeys(const Command& command) {
   return command.keys.streams_at != 0;
 }
@@ -61,7 +61,7 @@ void KeyWaits::Begin(ReplyPlace place, const Command& command, Args args,
   if (!request) return Finish(waits_.find(id), ErrorReply(request.error()));
   const int64_t timeout_ms = TimeoutOf(request->operation);
   if (timeout_ms != 0) wait.until_us = now.monotonic_us + timeout_ms * 1000;
-  // The first reply to a read of streams has all that have entries.
+  // A read of streams tries all keys at once, since its reply has all streams with entries.
   const auto* const read = std::get_if<XReadOp>(&request->operation);
   const auto is_of_team = [&](const std::string& key) {
     return routing.AreOfOneTeam(wait.keys[0], key);
@@ -128,8 +128,9 @@ void KeyWaits::TryNext(WaitId id, Wait& wait) {
   }
 }
 
-// A client that waits already goes on when its key has become something else. If it was woken to
-// move an item or to read several streams, the wrong type is that of another key.
+// A client that waits already keeps waiting if its key gets another type, except in XREADGROUP. If
+// it was woken to move an item or to read several streams, WRONGTYPE is about another key, and ends
+// the wait.
 void KeyWaits::Tried(WaitId id, Reply reply) {
   const auto found = waits_.find(id);
   if (found == waits_.end()) return;
@@ -163,7 +164,8 @@ void KeyWaits::Ready(WaitId id, std::string_view key) {
   const auto at = std::ranges::find(wait.keys, key);
   if (at == wait.keys.end()) return;
   const auto index = static_cast<size_t>(at - wait.keys.begin());
-  // If that attempt finds nothing, the coordinator is told, and wakes the client again.
+  // An attempt on the key is pending. If it finds nothing, the coordinator is told, and can wake
+  // the client again.
   if (std::ranges::count(wait.to_try, index, &Attempt::key) > 0) return;
   wait.to_try.push_back({.key = index, .was_woken = true});
   if (wait.to_try.size() == 1) TryNext(id, wait);
@@ -205,7 +207,7 @@ bool KeyWaits::End(SessionId session, std::string_view error) {
   return true;
 }
 
-// What the client is about to take is not lost.
+// If an attempt is under way, the wait ends after it, so that an item that it takes is not lost.
 void KeyWaits::GiveUp(Waits::iterator wait, Reply reply) {
   if (wait->second.to_try.empty()) return Finish(wait, std::move(reply));
   wait->second.last_reply = std::move(reply);

@@ -1,11 +1,11 @@
 // Clients of this node that wait for something to take from keys (BLPOP and its kind), wherever
 // those keys are.
 //
-// The command is tried on all its keys, one after the other unless they are of one team. If
-// all are empty, the client waits, and the keys' coordinators are told. A coordinator says when
-// there is something (awaited_keys.h), and the command is tried on that key. What it finds gone it
-// leaves to others, and keeps its place. A coordinator may be lost with all that it was told, so
-// the gateway tells the present one again now and then.
+// The command is tried on all its keys, one after the other unless they are of one team. If all are
+// empty, the client waits, and the keys' coordinators are told. A coordinator says when a key has
+// an item (awaited_keys.h), and the command is tried on that key. If the item is gone by then, the
+// client keeps its place in the queue. A new coordinator does not know the waiting clients, so the
+// gateway tells the present coordinator again now and then.
 #pragma once
 
 #include <cstdint>
@@ -36,7 +36,7 @@ class KeyWaits {
  public:
   static constexpr int64_t kTellsEveryUs = 5'000'000;
 
-  // To be done, in this order: run the command with these arguments, whose reply is for Tried; ...
+  // Outputs, which the caller carries out in order: run this command, and pass its reply to Tried;
   struct Try {
     WaitId wait;
     const Command* command;
@@ -53,7 +53,7 @@ class KeyWaits {
     Wanted wanted;
     cluster::Levels levels{};
   };
-  // ... and the reply to the client.
+  // ... or give the client its reply.
   struct Ended {
     ReplyPlace place;
     Reply reply;
@@ -62,17 +62,17 @@ class KeyWaits {
 
   void Begin(ReplyPlace place, const Command& command, Args args, const CallOptions& options,
              const cluster::Routing& routing, cluster::Time now);
-  // `reply`: of the last Try of the wait.
+  // Takes the reply to the wait's last Try.
   void Tried(WaitId wait, Reply reply);
-  // The key has something.
+  // The key's coordinator says that the key has something for this wait.
   void Ready(WaitId wait, std::string_view key);
   // A coordinator is going away, or has come and may lack items that other owners have. So all
   // clients look at their keys again.
   void LookAgain(cluster::Time now);
   void OnTime(cluster::Time now);
   int64_t NextDeadline() const;
-  // Returns false if the session does not wait. Else it is told that there was nothing, or the
-  // error.
+  // Ends the session's wait with `error`, or with a null reply if `error` is empty. An attempt that
+  // is under way may still bring an item instead. Returns false if the session does not wait.
   bool End(SessionId session, std::string_view error);
   // The session is gone.
   void Forget(const cluster::SessionContext& session);
@@ -91,7 +91,7 @@ class KeyWaits {
   static constexpr size_t kAllKeys = SIZE_MAX;
   static constexpr size_t kLastIdsOfAll = SIZE_MAX - 1;  // what "$" of XREAD stands for
   struct Attempt {
-    size_t key;  // or one of the two above
+    size_t key;  // an index into Wait::keys, or one of the two constants above
     bool was_woken;
   };
   struct Wait {
@@ -105,9 +105,9 @@ class KeyWaits {
     int64_t until_us = INT64_MAX;
     int64_t due_us = 0;            // it ends then, or the coordinators are told again
     std::deque<Attempt> to_try{};  // the first one is under way
-    bool is_told = false;          // coordinators know of it
+    bool is_told = false;          // the keys' coordinators were told that the client waits
     bool must_look = false;        // a look was refused, and is repeated when the wait is due
-    // It was ended while it tried: the reply, unless it takes something.
+    // Set if the wait was ended during an attempt: the reply, unless the attempt takes an item.
     std::optional<Reply> last_reply{};
   };
   using Waits = std::map<WaitId, Wait>;

@@ -11,12 +11,12 @@
 namespace cartwheel::server {
 namespace {
 
-// A flush has so many deletions under way.
+// A flush lists about this many keys at a time, and deletes them in parallel.
 constexpr size_t kFlushPage = 512;
 // A SCAN goes on until it has looked at COUNT keys, but not for ever where there are few.
 constexpr size_t kMostScanPages = 16;
 
-// Of a key's hash, and of all places of a database.
+// The bits of a ScanPlace: 14 for the slot, and 34 of the key's hash.
 constexpr int kPlaceBits = 48;
 
 size_t PageOf(const KeyspaceRequest& request) {

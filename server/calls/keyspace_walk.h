@@ -1,9 +1,9 @@
-// A command on the whole keyspace, as a value: it goes through the keyspace page by page, asks
-// about the keys on which replicas differ, and, where it flushes, deletes what it finds.
+// A command on the whole keyspace, as a state machine: it lists the keyspace page by page, asks
+// about the keys on which replicas differ, and, for a flush, deletes the keys that it finds.
 //
-// A flush is as many deletions as there are keys, each like a client's: what a quorum knows goes,
-// what is written at the same time stays, and an owner gets what it missed. Only a node without
-// peers deletes everything at once.
+// A flush deletes each key as a client's DEL would: the versions that a quorum knows go, concurrent
+// writes stay, and an owner that misses a deletion gets it later. Only a node without peers deletes
+// everything at once.
 #pragma once
 
 #include <cstddef>
@@ -23,22 +23,22 @@ namespace cartwheel::server {
 
 class KeyspaceWalk {
  public:
-  // What it waits for: a page of about `count` keys from one place to before another (0: how many
-  // there are in the database, and no more), ...
+  // The steps that the caller does for the walk: list about `count` keys from `from` to before
+  // `until` (with a count of 0, only count the keys of the database), ...
   struct List {
     cluster::Database database = 0;
     cluster::ScanPlace from = 0;
     cluster::ScanPlace until = cluster::kEndPlace;
     size_t count = 0;
   };
-  // ... or the replies to EXISTS, TYPE or DEL of each of these keys. It is over with a reply.
+  // ... or run EXISTS, TYPE or DEL on each of these keys, ...
   struct Ask {
     std::string_view command;
     cluster::Database database = 0;
     std::vector<std::string> keys;
   };
-  // ... or that a node without peers has deleted all keys of a database, or of all if there is
-  // none.
+  // ... or, on a node without peers, delete all keys of `database`, or of all databases if that is
+  // nullopt.
   struct DeleteAll {
     std::optional<cluster::Database> database;
   };
@@ -60,12 +60,12 @@ class KeyspaceWalk {
 
   // `has_peers`: other nodes may hold keys.
   Step Begin(bool has_peers);
-  // The page it waits for, which was answered.
+  // Takes the result of a List step.
   Step Listed(Page page);
   Step Deleted() { return End(); }
-  // The replies it waits for, in the order of the keys.
+  // Takes the replies to an Ask step, in the order of its keys.
   Step Answered(std::span<const Reply> replies);
-  // It ends with this error reply, unless a flush has deleted keys already.
+  // Ends the walk with this error reply, or with UNCERTAIN if a flush may have deleted keys.
   Done Failed(Reply reply) const;
 
  private:
@@ -84,8 +84,8 @@ class KeyspaceWalk {
   size_t pages_ = 0;
   size_t looked_at_ = 0;
   size_t deleted_ = 0;  // keys that a flush may have deleted
-  // RANDOMKEY: the slot of a key is sought first, from a place of choice on, then the key in it:
-  // else a database with few slots would nearly always give the first key of one.
+  // RANDOMKEY first seeks a slot with a key, from this random place on, and then a key in that
+  // slot. Otherwise a database with few used slots would nearly always give a slot's first key.
   cluster::ScanPlace random_place_;
   enum class Sought : uint8_t { kSlot, kSlotFromTheStart, kKey };
   Sought sought_ = Sought::kSlot;

@@ -8,7 +8,7 @@
 namespace cartwheel::server {
 namespace {
 
-// Without a part. A node dumps some hundred million items in that time.
+// The longest wait for the next part. A node dumps some hundred million items in that time.
 constexpr int64_t kLongReplyPatienceUs = 60'000'000;
 
 }  // namespace

@@ -60,7 +60,7 @@ class LongReplyReceiver {
   // Returns the reply if this was its last part.
   std::optional<Reply> Take(uint64_t sequence, cluster::NodeId from, std::string_view part,
                             int64_t now_us);
-  // Returns the places of those that are overdue, or were to come from the node `down`.
+  // Gives up the replies that are overdue, or were to come from `down`. Returns their places.
   std::vector<ReplyPlace> TakeLost(int64_t now_us, cluster::NodeId down = cluster::kNoNode);
   int64_t NextDeadline() const {
     return awaited_.empty() ? INT64_MAX : awaited_.begin()->second.until_us;

@@ -23,7 +23,7 @@ struct ForPeer {
   int64_t arrived_us;
   bool takes_long_reply = false;
 };
-// One key of a command on many, and of a walk (fan_out.h).
+// These two: one key of a command on many keys, and one key of a walk (fan_out.h).
 struct ForGatherer {
   uint64_t gatherer;
   size_t part;

@@ -36,7 +36,7 @@ class PendingWrites {
     bool is_decision = false;
     bool changes = true;  // false if it has only a probe
     uint32_t waiting = 0;
-    CallId goes_on = 0;  // a call that has more to write afterwards, or 0
+    CallId goes_on = 0;  // the id of the call if it has more slices to write, or 0
     cluster::SessionContext* session = nullptr;
     cluster::OwnWrites* own_writes = nullptr;
     std::optional<cluster::WriteOutcome> failure{};
@@ -47,13 +47,13 @@ class PendingWrites {
   // `ring` outlives it.
   explicit PendingWrites(const cluster::Ring& ring) : ring_(ring) {}
 
-  // The caller adds the writes of the call before anything else is done, and then the other fields.
+  // The caller adds the call's writes at once (AddWrite), and then fills in the other fields.
   Call& Add(const CallOptions& options);
-  // Takes `effect.seen`.
+  // Moves `effect.seen` out of `effect`.
   static void AddWrite(Call& call, cluster::RequestId id, const cluster::KeyRef& ref,
                        cluster::Partition partition, cluster::Effect& effect);
-  // Returns the call if that was its last open write, or nullptr. The call is valid until the next
-  // Add or Trim.
+  // Returns the call if `done` ends its last unfinished write, or nullptr. The call is valid until
+  // the next Add or Trim.
   Call* On(const cluster::WriteDone& done);
   void Forget(const cluster::SessionContext& session);
   void Trim() { calls_.Compact(); }
@@ -70,7 +70,8 @@ class PendingWrites {
   cluster::OpenEntries<Call> calls_;
 };
 
-// The client of a call has seen this of a key. A client of another node learns it with the reply.
+// Notes that a call's client has seen `seen` of the key: in `session`, or for a client of another
+// node in `result`.
 void NoteSeen(const cluster::KeyRef& ref, const cluster::Seen& seen,
               cluster::SessionContext* session, bool has_one_key, CallResult& result);
 

@@ -1,5 +1,6 @@
-// The calls that wait for a quiet moment (cluster/decision/quiet.h). Some have met an open key that
-// they must neither show nor build on. The others are decisions, which would put that moment off.
+// The calls that wait for a quiet moment, in which no key is open (cluster/decision/quiet.h). Some
+// have met an open key that they must neither show nor build on (Await). The others are decisions,
+// which would open more keys and so delay that moment (Hold).
 #pragma once
 
 #include <utility>

@@ -23,8 +23,8 @@ bool KnowsAll(const cluster::Container& own, const cluster::Container& merged) {
          own.paging->cleared == merged.paging->cleared;
 }
 
-// A peer that has told only a part of its pages has brought a root that replaces the items. The
-// answers that count may be older than that root, and lack pages that belong to it (R15).
+// Whether a peer that has sent only a part of its pages has brought a root that replaces the items,
+// and `merged` lacks that root. The quorum's answers may then lack pages of that root (R15).
 bool IsAheadOfQuorum(const cluster::LargeCollection* own, const cluster::Container& merged) {
   const auto is_partial = [](const auto& told) { return told.second.began != 0; };
   return own != nullptr && std::ranges::any_of(own->told, is_partial) &&
@@ -201,7 +201,7 @@ void ReadPhase::NoteUncommitted(CoordinatedCall& call) {
   if (!std::exchange(call.reads.is_uncommitted, true)) read_uncommitted_.push_back(call.id);
 }
 
-// After a failed commit, what a call that still waits was told of the turn is not so.
+// If the commit has failed, reads that have shown changes of this turn count as failed.
 void ReadPhase::OnCommit(bool committed) {
   loaded_.Trim();
   for (const CallId id : std::exchange(read_uncommitted_, {})) {
@@ -258,7 +258,7 @@ std::optional<CallStage> ReadPhase::CheckOutcome(CoordinatedCall& call, cluster:
     return next;
 
   if (reads.failure) {
-    // A key that a copy has begun to hold takes no pages from the other owners.
+    // While a large COPY, RENAME or MOVE holds a key, the key takes no pages from other owners.
     if (parts_.queue.MustWaitForWork(call)) return CallStage::kParked;
     return call.Fail(DescribeFailedRead(*reads.failure, node_.in_cluster()));
   }
@@ -270,8 +270,8 @@ std::optional<CallStage> ReadPhase::CheckOutcome(CoordinatedCall& call, cluster:
   return CheckSession(call);
 }
 
-// What the client has seen in another region is on its way here: the decision that it got from the
-// home, or at the home its earlier writes.
+// Whether the call waits for a copy from another region with a write that its client has seen: a
+// decision that the home has made, or, in the home, the client's earlier writes.
 bool ReadPhase::AwaitsCopy(CoordinatedCall& call, cluster::Time now) {
   CallReads& reads = call.reads;
   if (reads.missed == CallReads::Missed::kNothing || !node_.ring().has_regions() ||
@@ -305,8 +305,9 @@ int64_t ReadPhase::NextDeadline() const {
   return next_us;
 }
 
-// A hint may pass from a stand-in to an owner between their answers. A write that all nodes lack
-// twice is lost, and no waiting brings it back.
+// Handles reads that lack a write that the client has seen. If all nodes lack it, the call reads
+// again, since a hint may pass from a stand-in to an owner between their answers. A write that all
+// nodes lack twice is lost, and the call goes on without it.
 std::optional<CallStage> ReadPhase::CheckSession(CoordinatedCall& call) {
   CallReads& reads = call.reads;
   const bool rests_on_read = call.access == Access::kRead || reads.needs_knowledge;
@@ -329,7 +330,8 @@ CallStage ReadPhase::Answer(CoordinatedCall& call, cluster::Time now) {
   return call.Finish(call.reads.is_uncommitted);
 }
 
-// Records from the time when this node was an owner stay until HandoffCleanup has seen to them.
+// Marks the key as borrowed: this node is no owner, and has the record only for the call. A record
+// from the time when this node was an owner is not marked, and stays for HandoffCleanup.
 void ReadPhase::Borrow(const cluster::KeyRef& ref, const cluster::Container& merged) {
   const bool is_left_over =
       node_.repair().cleanup().IsReleasing(cluster::PartitionOfKey(ref.key)) &&
@@ -338,7 +340,8 @@ void ReadPhase::Borrow(const cluster::KeyRef& ref, const cluster::Container& mer
     store_.foreign().Borrow(ref);
 }
 
-// What a node that is no owner has may be deleted without any dot that it lacks (R14).
+// A node that is no owner always merges into a live record: the owners may have deleted the key
+// without any dot that this node lacks (R14).
 bool ReadPhase::NeedsMerge(const CoordinatedCall& call, size_t key) {
   const cluster::KeyRef& ref = call.request.keys[key];
   const auto own = store_.LoadContainer(ref, loaded_);

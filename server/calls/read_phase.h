@@ -1,6 +1,6 @@
-// Reads the keys of a call from their replicas. A read is answered from what they know together. An
-// update first takes that into this node's replica, where it is going to run. So does the read of a
-// large collection.
+// Reads the keys of a call from their replicas. A read is answered from their merged answers. An
+// update first merges these into this node's replica, where it is going to run. So does the read of
+// a large collection.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -37,14 +37,14 @@ class ReadPhase {
             const Parts& parts)
       : node_(node), store_(store), executor_(executor), config_(config), parts_(parts) {}
 
-  // As Coordinator's.
+  // See Coordinator::ReadLocally.
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
                    resp::ReplyWriter& reply);
   // The client's later writes of the call's partitions wait for its read, also at other nodes.
   static void NoteAsking(const CoordinatedCall& call);
 
   CallStage Begin(CoordinatedCall& call, cluster::Time now);
-  // Returns the call if that was the last of its reads, or else nullptr.
+  // Returns the call if `done` ends the last of its reads, or else nullptr.
   CoordinatedCall* On(const cluster::ReadDone& done);
   CallStage OnHasRead(CoordinatedCall& call, cluster::Time now);
 
@@ -82,7 +82,7 @@ class ReadPhase {
   std::vector<CallId> read_uncommitted_;  // of the turn
   std::vector<CallId> awaiting_copies_;
   GivenUpCopies given_up_;
-  uint64_t copies_applied_ = 0;                   // when those calls last read
+  uint64_t copies_applied_ = 0;                   // the node's count at the last TakeAfterCopies
   cluster::Loaded loaded_;                        // scratch, reused
   OperationRequest local_request_;                // scratch, reused
   std::vector<const cluster::Container*> known_;  // scratch, reused

@@ -1,9 +1,9 @@
-// What a coordinator has done for a gateway: an operation that is asked for again is not done
-// again.
+// The commands that a coordinator has run for one gateway, so that a command that arrives twice
+// runs only once.
 //
-// Sequences of one start of the gateway only grow; the top bits tell its starts apart. The last
-// ones are remembered, with their replies where those are short; what is older than that is taken
-// for done.
+// A gateway's sequence numbers grow while its process runs, and their top bits tell its processes
+// apart. The last kMost numbers are remembered, with their replies if these are short. An older
+// number counts as done.
 #pragma once
 
 #include <algorithm>
@@ -28,13 +28,13 @@ class RememberedReplies {
   static constexpr size_t kLongestReply = 1024;
   struct Answer {
     Reply reply;
-    WriteRanges writes;  // that were made for it
+    WriteRanges writes;  // the writes that the command has made
   };
-  // Of a sequence: what counts; the rest names the start.
+  // The low bits of a sequence number are a counter. The others name the gateway's process.
   static constexpr int kCountBits = 40;
   static uint64_t FirstSequence(uint64_t boot_nonce) { return boot_nonce << kCountBits | 1; }
 
-  // True: it is new, and the caller does it. False: it was done, or is under way.
+  // Returns true if the command is new, and the caller runs it; false if it has begun before.
   bool Begin(uint64_t sequence) {
     if (sequence >> kCountBits != boot_) {
       boot_ = sequence >> kCountBits;
@@ -84,7 +84,7 @@ class RememberedReplies {
   }
 
   uint64_t boot_ = 0;
-  uint64_t forgotten_ = 0;                        // this one and those before it
+  uint64_t forgotten_ = 0;                        // numbers up to this one count as done
   boost::circular_buffer<Entry> replies_{kMost};  // by sequence
 };
 

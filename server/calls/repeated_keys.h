@@ -19,7 +19,8 @@ namespace cartwheel::server {
 // key of `mget`. Both are empty if no key is repeated.
 std::vector<size_t> WithoutRepeatedKeys(Args mget, std::vector<std::string_view>& once);
 
-// Turns the reply to that command into the reply to the client's. It is no error.
+// Turns the reply to the command `once` into the reply to the client's MGET. `reply` must not be an
+// error.
 Reply WithRepeatedValues(std::string_view reply, std::span<const size_t> places,
                          resp::Protocol protocol);
 

@@ -171,7 +171,9 @@ void Router::On(cluster::NodeId from, const cluster::ForwardReply& message, clus
   TakeLost(now);
 }
 
-// A node that was lost or silent is not chosen again, so in the end this node is left.
+// Handles the calls whose coordinator is lost: a read goes to the next owner, a plain SET may run
+// here, and other writes get their error reply. A lost or silent node is not chosen again, so in
+// the end this node is left.
 void Router::TakeLost(cluster::Time now) {
   for (auto& [call, reply] : forwarder_.TakeLost()) {
     if (reply && call.options.stamp == cluster::Hlc{}) {
@@ -184,7 +186,7 @@ void Router::TakeLost(cluster::Time now) {
       const cluster::SeenOfKeys nothing;  // so that the SETs of a pipeline keep their order
       if (reply->summary.status == Status::kUncertain) {
         call.options.lost_at = call.to;
-      } else {  // it has never left
+      } else {  // the first attempt has not run anywhere
         store_.merger().awaited_versions().Forget(call.ref(),
                                                   std::exchange(call.options.stamp, {}));
       }

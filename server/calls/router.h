@@ -2,8 +2,8 @@
 // through the Forwarder to another node ("Dynamo", section 4.5: any node takes any request).
 //
 // A read goes on to the next node if its coordinator is lost or silent. A write does not, because
-// that coordinator may have made it, but for a plain SET (second_attempt.h). A decision that was
-// refused is tried again.
+// that coordinator may have made it. The exception is a plain SET (second_attempt.h). A decision
+// that was refused is tried again.
 #pragma once
 
 #include <cstdint>
@@ -34,8 +34,8 @@ class Router {
     // its keys if CallOptions::follows says so.
     bool keeps_order = false;
   };
-  // Commands of this node's clients, or their parts: those whose keys it coordinates, and those
-  // that needed a second hop.
+  // Counts the commands of this node's clients, or their parts: those that this node coordinates,
+  // and those that it forwards.
   struct Hops {
     uint64_t coordinated_here = 0;
     uint64_t passed_on = 0;
@@ -55,13 +55,13 @@ class Router {
                                 const cluster::KeyRef& ref, const cluster::Levels& levels);
 
   // These two return whether the client's later commands on the keys have to wait for the reply.
-  // `seen`: by a client of another node.
+  // `seen` is what a client of another node has seen of the keys.
   bool BeginAt(cluster::NodeId coordinator, const Origin& origin, const Command& command, Args args,
                const CallOptions& options, cluster::Time now,
                const cluster::SeenOfKeys* seen = nullptr);
   bool BeginDecision(const Origin& client, const Command& command, Args args,
                      const CallOptions& options, cluster::Time now);
-  // As Coordinator's.
+  // See Coordinator::ReadLocally.
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
                    resp::ReplyWriter reply);
   void Forget(const cluster::SessionContext& session);
@@ -70,7 +70,7 @@ class Router {
   void PeerDown(cluster::NodeId peer, cluster::Time now);
   // The process of a peer that is down has ended, so it runs no forwarded command any more.
   void PeerGone(cluster::NodeId peer, cluster::Time now);
-  // This node could not listen for so long.
+  // Extends the waits for replies by `by_us`, for which this node was too busy to read its links.
   void Postpone(int64_t by_us);
   void OnTime(cluster::Time now);
   int64_t NextDeadline() const;

@@ -17,8 +17,8 @@
 
 namespace cartwheel::server {
 
-// Whether a command that is forwarded to `coordinator` gets a stamp. Only an owner can tell whether
-// the first attempt has come.
+// Whether a command that is forwarded to `coordinator` may be made again here, and so gets its time
+// from this node (CallOptions::stamp). Only an owner can tell whether the first attempt has come.
 bool MayHaveSecondAttempt(const Command& command, Args args, cluster::Database database,
                           cluster::NodeId coordinator, const cluster::Node& node,
                           const cluster::Replica& store);
@@ -27,17 +27,18 @@ inline bool IsSecondAttempt(const CoordinatedCall& call) {
   return call.options.lost_at != cluster::kNoNode;
 }
 
-// The replica has all that the call has read. Returns the call's next stage.
+// Call when this replica has merged all that the call has read. Returns the call's next stage.
 CallStage JudgeSecondAttempt(CoordinatedCall& call, cluster::Node& node, cluster::Replica& store);
 bool HasFirstAttemptCome(const CoordinatedCall& call, cluster::Replica& store);
 // Fills `effect` with the key's record, and with the first attempt's dot unless that is replaced.
 void PassOnFirstAttempt(const CoordinatedCall& call, const cluster::KeyRef& ref,
                         cluster::Replica& store, cluster::Effect& effect);
-// Returns what its write of the key replaces.
+// Returns what the second attempt replaces: all of the key that is here, and the first attempt.
 std::optional<cluster::Seen> SeenWithFirstAttempt(const CoordinatedCall& call,
                                                   const cluster::KeyRef& ref,
                                                   cluster::Replica& store);
-// The call ends. No error may say that nothing was done.
+// Call when the second attempt ends. Its error becomes UNCERTAIN, since the first attempt may have
+// taken effect. Only the error of an ill-formed command stays.
 void EndSecondAttempt(CoordinatedCall& call, cluster::Replica& store);
 
 }  // namespace cartwheel::server

@@ -33,7 +33,8 @@ bool TermPhase::BeginDecision(CoordinatedCall& call, cluster::Time now) {
   return true;
 }
 
-// The read may take half of the deadline. This leaves time to go on without a term after both.
+// Two fifths of `dyn-deadline`. The read may take another half, which leaves time to go on without
+// a term after both.
 int64_t TermPhase::EndOfWait(cluster::Time now) const {
   return now.monotonic_us + config_.dyn_deadline * 1000 * 2 / 5;
 }
@@ -69,7 +70,7 @@ CallStage TermPhase::AskForTerm(CoordinatedCall& call, cluster::Time now) {
   if (node_.peers().status().has_release_03() &&
       node_.peers().status().IsOfRelease03(node_.routing().CoordinatorOf(call.request.keys[0])))
     return GoOnUndecided(call, kNoDecider);
-  // The gateway knows other owners than this node does.
+  // These checks fail if the gateway knows other owners than this node does.
   const auto is_of_team = [&](size_t key) {
     return node_.ring().teams().AreOfOne(call.PartitionOf(key), first);
   };
@@ -186,8 +187,8 @@ bool TermPhase::MayBeHeldStill(const CoordinatedCall& call, cluster::Time now) {
   return false;
 }
 
-// Whether a lock has expired by this clock, but perhaps not by that of the coordinator that gave
-// it.
+// Whether a lock has expired by this node's clock, but perhaps not by the clock of the earlier
+// coordinator that granted the lock.
 bool TermPhase::MayBeHeldStill(const cluster::KeyRef& ref, cluster::Term term, cluster::Time now) {
   const auto may_live = [&](const cluster::Version& version) {
     return version.is_decided() && cluster::TermOf(version.value_dot.number) != term &&

@@ -42,7 +42,7 @@ class TermPhase {
   CallStage AskForTerm(CoordinatedCall& call, cluster::Time now);
   CallStage OnAdmitted(CoordinatedCall& call, cluster::Term term);
   CallStage OnHasTerm(CoordinatedCall& call, cluster::Time now);
-  // The call has run, or starts anew.
+  // Ends the call's use of its term, if it has one: when the call has run, or starts anew.
   void LeaveTerm(CoordinatedCall& call);
 
   // These two return nullopt if the call may go on, and otherwise its next stage. The first is for
@@ -52,7 +52,7 @@ class TermPhase {
 
   // Whether a write of the key goes into the log of the call's team.
   bool IsLogged(const CoordinatedCall& call, size_t key) const;
-  // Whether the key is open, and the call does not share the fate of that entry.
+  // Whether the key is open, and the call is no decision in the log that has the open entry.
   bool IsOpenBeside(const CoordinatedCall& call, const cluster::KeyRef& ref) const;
   cluster::Decision DrawDecision(const CoordinatedCall& call, size_t key);
 
@@ -60,7 +60,7 @@ class TermPhase {
 
   // Whether the block may use the key as this replica has it.
   bool MayUse(const CoordinatedCall& call, const cluster::KeyRef& ref, cluster::Time now);
-  // Whether it may use all keys so.
+  // Whether the block may use all keys as this replica has them.
   bool MayUseAll(const CoordinatedCall& call);
   // Whether the call still has its term for all of its keys.
   bool HoldsTerm(const CoordinatedCall& call) const { return !WithoutTerm(call); }

@@ -21,7 +21,7 @@ namespace cartwheel::server {
 std::optional<CallStage> WritePhase::CheckBeforeRun(CoordinatedCall& call, cluster::Time now) {
   if (now.monotonic_us < call.options.until_us || IsPlanted(Mutation::kRunsLateCommands))
     return parts_.terms.CheckBeforeRun(call, now);
-  ++parts_.counts.late_commands;  // its client has been told that it failed
+  ++parts_.counts.late_commands;  // the gateway may have told the client of a failure
   return call.Fail(ErrorReply(kTooLate));
 }
 
@@ -77,9 +77,9 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
   return Write(call, plan, options.decision, std::move(outcome.notices), now);
 }
 
-// An update without a read has changed nothing, as SADD of a member. Its reply may rest on a write
-// that only this node has so far, so it waits for a probe behind that write in the stream. If the
-// record is damaged, other owners may have a sound copy.
+// Whether an update that skipped its read and changed nothing, as SADD of an existing member, may
+// answer. Its reply may rest on a write that only this node has so far, so it waits for a probe
+// behind that write in the stream. If the record is damaged, other owners may have a sound copy.
 bool WritePhase::MayAnswerUnchanged(const CoordinatedCall& call, const Outcome& outcome) const {
   return !outcome.is_unreadable && !outcome.wants_more_keys && outcome.copy == nullptr &&
          !outcome.summary.is_error() &&
@@ -142,7 +142,7 @@ void WritePhase::AddProbe(const CoordinatedCall& call, Plan& plan) {
 
 // ---- writing
 
-// It writes all keys of the plan or none: a refusal comes before anything is done.
+// Writes all keys of the plan or none: a refusal comes before anything is done.
 CallStage WritePhase::Write(CoordinatedCall& call, const Plan& plan, cluster::Decision decision,
                             Notices notices, cluster::Time now) {
   RequestIds ids;
@@ -160,7 +160,7 @@ std::optional<Reply> WritePhase::BeginQuorums(const CoordinatedCall& call, const
     return planned.changes.empty() || (planned.changes.size() == 1 &&
                                        planned.changes[0].kind() == cluster::Change::Kind::kDelete);
   });
-  // The call may have begun before the option was set, or at a node that did not know it yet.
+  // The call may have begun before `dyn-read-only` was set, or at a node that did not know yet.
   if (config_.dyn_read_only &&
       std::ranges::any_of(plan, [](const Planned& planned) { return !planned.changes.empty(); }))
     return ErrorReply(kOnlyReads);
@@ -266,7 +266,7 @@ std::optional<cluster::Seen> WritePhase::SeenElsewhere(const CoordinatedCall& ca
                                                        const Planned& planned) {
   const size_t key = planned.key;
   const Operation& operation = call.request.operation;
-  if (KnowsSiblings(operation)) return std::nullopt;  // its context says what
+  if (KnowsSiblings(operation)) return std::nullopt;  // the command has its own context
   const bool is_clients = call.access == Access::kBlindWrite ||
                           std::holds_alternative<DelOp>(operation) ||
                           IsPlanted(Mutation::kSupersedesUnread);

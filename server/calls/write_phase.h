@@ -55,7 +55,7 @@ class WritePhase {
     size_t key;
     // Without changes it is a probe: the reply only waits for the earlier writes of the key.
     std::span<const cluster::Change> changes;
-    const cluster::Seen* seen = nullptr;  // of a block
+    const cluster::Seen* seen = nullptr;  // what a block's changes replace
     bool is_loaded = false;               // as in Outcome
   };
   using Plan = boost::container::small_vector<Planned, 2>;
