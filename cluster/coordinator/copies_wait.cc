@@ -72,8 +72,8 @@ std::optional<int64_t> CopiesWait::NextDeadline() const {
   return std::min(InRound() ? round_until_us_ : next_round_us_, terms_.until_us);
 }
 
-// A number that was asked for ends it as soon as it is reached; what a round finds is known at its
-// end.
+// A wait for a number of replicas ends as soon as they are found. Any other wait needs a whole
+// round.
 void CopiesWait::Advance(int64_t now_us) {
   if (IsOver() || !InRound()) return;
   const size_t found = replicas();

@@ -1,12 +1,11 @@
 // One WAIT: how many copies there are, at owners, of all that a connection has written.
 //
-// It goes in rounds. In each the owners that can be reached are asked which of the partitions that
-// the connection has written to they hold whole; copies are the owners that hold a partition, of
-// the partition that the fewest hold. Rounds follow each other, with pauses that grow, until there
-// are as many as was asked for or the time is over. Nothing is remembered of a round but what the
-// last one found: who has lost what it held does not count any more.
+// The wait goes in rounds. Each round asks the reachable owners in which partitions they hold all
+// of the connection's writes. The number of copies is that of the partition with the fewest such
+// owners. Rounds follow each other, with pauses that grow, until there are enough copies or the
+// time is over. Only the last round counts, so an owner that has lost the writes counts no more.
 //
-// Of a connection that has written nothing every owner holds everything that can be reached.
+// If the connection has written nothing, every owner that can be reached counts as a copy.
 //
 // Time is monotonic microseconds and never goes back from call to call.
 #pragma once
@@ -27,7 +26,7 @@ namespace cartwheel::cluster {
 class CopiesWait {
  public:
   struct Options {
-    // When a round is over, whoever has not answered.
+    // A round ends after this time, even if some nodes have not answered.
     int64_t rpc_timeout_us = 250'000;
     // About as long as a copy takes that is on its way when the first round asks.
     int64_t first_pause_us = 20'000;
@@ -49,23 +48,24 @@ class CopiesWait {
 
   // Whether BeginRound is to be called now.
   bool IsRoundDue(int64_t now_us) const;
-  // `healthy`: the members that can be reached, ascending. Returns whom to ask: each for the writes
-  // that WritesAt names.
+  // `healthy`: the members that can be reached, ascending. Returns the nodes to ask, each for the
+  // writes that WritesAt names.
   std::vector<NodeId> BeginRound(std::span<const NodeId> healthy, int64_t now_us);
-  // Those in partitions that the node owns.
+  // Returns the writes in the partitions that the node keeps.
   std::vector<WriteRange> WritesAt(NodeId node) const;
 
-  // The partitions, ascending, of which it holds all that was asked for. Nobody who was not asked
-  // is listened to.
+  // `held`: the partitions, ascending, in which the node has all writes that it was asked about.
+  // The answer of a node that was not asked is ignored.
   void Answered(NodeId node, std::span<const Partition> held, int64_t now_us);
-  // It cannot be reached any more.
+  // The node cannot be reached any more.
   void Lost(NodeId node, int64_t now_us);
   void OnTime(int64_t now_us);
   void Postpone(int64_t /*by_us*/, NodeId /*node*/) {}  // the client has set its time
-  // nullopt: it is over.
+  // Returns nullopt if the wait is over.
   std::optional<int64_t> NextDeadline() const;
 
-  // Besides the first one: what is known by now, and what was decided in the end.
+  // replicas() counts the copies known by now, and outcome() those at the end, without the first
+  // one.
   size_t replicas() const;
   size_t copies() const;  // with the first one
   bool on_disk() const { return terms_.on_disk; }

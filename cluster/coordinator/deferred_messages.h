@@ -32,7 +32,8 @@ class DeferredMessages {
     return std::exchange(messages_, {});
   }
 
-  // The next process of the peer would take the answers for those to its own requests.
+  // Drops the peer's messages: after a restart it would mistake the answers for those to new
+  // requests.
   void PeerDown(NodeId peer) {
     std::erase_if(messages_, [peer](const Deferred& each) { return each.from == peer; });
   }

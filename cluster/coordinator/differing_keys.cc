@@ -75,7 +75,7 @@ void DifferingKeys::EndStep(int64_t now_us) {
   }
 }
 
-// Of the fewest leaves that one of them has. False: none differ any more.
+// Finds the leaves that differ, with all trees folded to the smallest. Returns false if none do.
 bool DifferingKeys::FindLeaves() {
   size_t fewest = kMostLeaves;
   for (const auto& [node, answer] : answers_) fewest = std::min(fewest, answer.leaves.size());

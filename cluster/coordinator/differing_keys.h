@@ -35,22 +35,22 @@ class DifferingKeys {
  public:
   struct Options {
     size_t most_partitions = 32;
-    size_t most_leaves = 64;  // of each
+    size_t most_leaves = 64;  // of each partition
     size_t most_keys = 1'000;
     int64_t pause_us = 500'000;
     int64_t answer_within_us = 5'000'000;
   };
   struct Result {
     std::vector<DifferingKey> keys;  // by partition, database and name
-    std::vector<Partition> unknown;  // one of the owners did not tell
-    bool more = false;               // than is listed
+    std::vector<Partition> unknown;  // an owner refused or did not answer
+    bool more = false;               // a limit was reached, so more keys may differ
     bool operator==(const Result&) const = default;
   };
   // `ring` outlives it, and may change between calls. Ids of questions are `first_id` and on.
   DifferingKeys(const Ring& ring, std::vector<Partition> partitions, uint64_t first_id,
                 const Options& options, int64_t now_us);
 
-  // What is to be asked now, of whom.
+  // Returns the questions to send now, each with its node.
   std::vector<std::pair<NodeId, AskDigests>> TakeQuestions() {
     return std::exchange(questions_, {});
   }
@@ -85,12 +85,12 @@ class DifferingKeys {
   size_t next_ = 0;  // of partitions_
   Step step_ = Step::kLeaves;
   int64_t deadline_us_ = 0;
-  uint32_t leaves_ = kMostLeaves;    // that numbers_ are of
-  std::vector<LeafNumber> numbers_;  // that differ
+  uint32_t leaves_ = kMostLeaves;    // how many leaves the compared trees have
+  std::vector<LeafNumber> numbers_;  // the leaves that differ
   std::set<NodeId> awaited_;
   std::map<NodeId, Answer> answers_;
   std::vector<std::pair<NodeId, AskDigests>> questions_;
-  Found found_;  // the first time
+  Found found_;  // the keys that differed before the pause
   Result result_;
 };
 

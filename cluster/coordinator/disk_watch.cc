@@ -9,7 +9,7 @@ void DiskWatch::Look(Time now) {
   next_look_us_ = full ? now.monotonic_us + kEveryUs : INT64_MAX;
   store_.merger().RefuseValues(full);
   peers_.status().SetFull(self_, full);
-  // An answer to no request.
+  // A reply without a request id tells the peers whether this node's disk is full.
   peers_.outbox().SendToAll(ReplicateReply{.refusal = full ? Refusal::kFull : Refusal::kNone});
 }
 

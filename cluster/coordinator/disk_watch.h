@@ -12,11 +12,11 @@ namespace cartwheel::cluster {
 
 class DiskWatch {
  public:
-  // Both outlive it.
+  // `store` and `peers` outlive it.
   DiskWatch(NodeId self, Replica& store, Peers& peers)
       : self_(self), store_(store), peers_(peers) {}
 
-  // The node keeps to reads and deletions.
+  // While the disk is full, the node serves only reads and deletions.
   bool is_full() const { return next_look_us_ != INT64_MAX; }
 
   void OnFailedCommit(Time now) {

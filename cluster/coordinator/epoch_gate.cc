@@ -7,7 +7,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// A record of the topology that does not come for so long does not come.
+// A parked message is dropped after this time: the topology that it waits for is not going to come.
 constexpr int64_t kParkedForUs = 1'000'000;
 constexpr size_t kMostParkedBytes = 16UL << 20;
 
@@ -39,8 +39,8 @@ std::deque<EpochGate::Parked> EpochGate::TakeParked(Time now) {
   return std::exchange(parked_, {});
 }
 
-// What a broken link carried is lost: the next process of the peer gives the same numbers to
-// requests of its own, and would take the answers for theirs.
+// Drops the peer's parked messages. After a restart the peer uses the same request ids again, and
+// would mistake the answers for those to its new requests.
 void EpochGate::PeerDown(NodeId peer) {
   if (IsPlanted(Mutation::kAnswersTheDead)) return;
   std::erase_if(parked_, [&](const Parked& parked) {

@@ -44,7 +44,7 @@ class EpochGate {
   std::deque<Parked> TakeParked(Time now);
   void PeerDown(NodeId peer);
 
-  // The node knows of a later change of the owners than this one.
+  // Notes that `node` knows of a later change of the owners than this node does.
   void NoteAhead(NodeId node);
   std::vector<NodeId> TakeAhead() { return std::exchange(ahead_, {}); }
 

@@ -78,8 +78,8 @@ void ListQuorum::Postpone(int64_t by_us, NodeId node) {
   if (node == kNoNode && patient_until_us_ != INT64_MAX) patient_until_us_ += by_us;
 }
 
-// As a read does: the silent are passed over in time if enough others have answered, and waited for
-// to the end if not.
+// Like a read, a listing stops waiting for silent nodes after the timeout if enough others have
+// answered. If not, it waits until the deadline.
 void ListQuorum::OnTime(int64_t now_us) {
   if (IsOver() || now_us < patient_until_us_) return;
   hurries_ = true;
@@ -109,7 +109,7 @@ void ListQuorum::Advance() {
                          })};
 }
 
-// R of the members, as any of them may stand in; PR owners of every partition in the range.
+// A listing needs R members, as any may stand in, and PR owners of every partition in the range.
 std::optional<ReadOutcome> ListQuorum::TooFew() const {
   const auto has_answered = [this](NodeId node) {
     const auto asked = std::ranges::find(asked_, node, &Asked::node);
@@ -126,7 +126,7 @@ std::optional<ReadOutcome> ListQuorum::TooFew() const {
   return std::nullopt;
 }
 
-// What each lists ends somewhere else: the whole is as long as the shortest.
+// The members' pages end at different places. The united page ends where the shortest one does.
 void ListQuorum::Unite() {
   std::vector<Listed> all;
   for (const Asked& asked : asked_) {
@@ -161,7 +161,7 @@ bool ListQuorum::AllOwnersList(Partition partition, std::span<const NodeId> list
   return complete >= levels_.r;
 }
 
-// Of partitions whose owners are all lost nothing is listed, and nothing counted.
+// A partition of which no owner has answered is not counted.
 uint64_t ListQuorum::EstimateKeys() const {
   uint64_t keys = 0;
   uint64_t partitions = 0;

@@ -1,9 +1,9 @@
 // One page of a listing over all nodes, at the node that its client is connected to: what every
 // member that can be reached lists from one place on becomes one list.
 //
-// Everybody is asked, rather than R of each partition: a page is then one round trip whatever the
-// ring looks like, and who stands in for an owner need not be worked out, as it answers too. Each
-// member lists only so much that together they come to about what was asked for.
+// All members are asked, rather than R of each partition: a page is then one round trip whatever
+// the ring looks like, and stand-ins need not be worked out, as they answer too. Each member lists
+// only its share, so that together they list about as many keys as were asked for.
 //
 // Replicas may differ. A key on which the complete owners of its partition agree, R of them at
 // least, is there; any other has to be looked at with a read, which repairs it as well.
@@ -34,12 +34,12 @@ class ListQuorum {
  public:
   struct Answer {
     KeyPage page;
-    bool complete = true;        // nothing of it is rebuilding
+    bool complete = true;        // no partition of the page rebuilds at the node
     uint64_t database_keys = 0;  // that the replica has in the whole database
   };
   struct Key {
     std::string key;
-    bool agreed = false;  // it is there; else a read has to tell
+    bool agreed = false;  // the key exists; if false, a read has to find out
 
     bool operator==(const Key&) const = default;
   };
@@ -48,8 +48,8 @@ class ListQuorum {
   ListQuorum(const Ring& ring, std::span<const NodeId> asked, const Levels& levels, ScanPlace from,
              ScanPlace until, const ReadQuorum::Options& options, int64_t now_us);
 
-  // Other owners from now on: these are asked instead, and what was answered counts no more. Not
-  // once it is decided.
+  // Call when the owners change, but not once there is an outcome. The nodes in `asked` are asked
+  // instead, and earlier answers count no more.
   void Restart(std::span<const NodeId> asked);
 
   // Only the first answer of a node counts, and none that was not asked for.
@@ -59,19 +59,18 @@ class ListQuorum {
   void OnTime(int64_t now_us);
   // Gives the node more time to answer, if it is awaited. kNoNode stands for all nodes.
   void Postpone(int64_t by_us, NodeId node);
-  // nullopt: it is over.
+  // Returns nullopt if the listing is over.
   std::optional<int64_t> NextDeadline() const;
 
-  // Decided once, when everybody has answered or is not waited for any more.
+  // The outcome is set once, when each node has answered or is not waited for any more.
   const std::optional<ReadOutcome>& outcome() const { return outcome_; }
   bool IsOver() const { return outcome_.has_value(); }
 
-  // Of an outcome that is kAnswered: the keys before next(), in store order.
+  // If the outcome is kAnswered: the keys before next(), in store order.
   const std::vector<Key>& keys() const { return keys_; }
   ScanPlace next() const { return next_; }
-  // About how many keys the database has: as many as the complete replicas of whole nodes say,
-  // each of which holds its share of the partitions. Exact while replicas are equal and everybody
-  // answers.
+  // About how many keys the database has, from the counts of the nodes whose answers are complete,
+  // scaled by the partitions that they own. Exact while replicas are equal and all nodes answer.
   uint64_t database_keys() const { return database_keys_; }
 
  private:
@@ -90,9 +89,9 @@ class ListQuorum {
 
   const Ring& ring_;
   Levels asked_for_;
-  Levels levels_;  // of as many owners as there are
+  Levels levels_;  // asked_for_, fitted to the number of owners
   ScanPlace from_;
-  int64_t patient_until_us_;  // while enough have answered, for the others
+  int64_t patient_until_us_;  // until then it waits for all nodes, even if enough have answered
   int64_t deadline_us_;
   bool hurries_ = false;  // enough answers are all that it waits for
   std::vector<Asked> asked_;

@@ -141,7 +141,7 @@ void Listings::OnTime(Time now) {
   }
 }
 
-// A listing that is reported already is the caller's.
+// After a failed commit, listings that showed its changes begin again or fail, unless reported.
 void Listings::Committed(bool committed, Time now) {
   table_.DropNeedlessDeadlines();
   for (const RequestId id : std::exchange(listed_in_turn_, {})) {

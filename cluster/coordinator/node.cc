@@ -64,7 +64,7 @@ std::optional<RequestId> Node::BeginRead(const KeyRef& ref, const Levels& levels
   const RequestId id =
       reads_.Begin(ref, levels, session, now, std::move(places), needs_majority, needs_knowledge);
   if (repair_.horizons().empty()) return id;
-  // The gateway has not heard yet that this replica holds what was deleted.
+  // A replica behind the horizon may hold deleted keys. The gateway has not heard of that yet.
   const Partition partition = PartitionOfKey(ref.key);
   if (store_.Owns(partition) && !store_.IsComplete(partition) &&
       repair_.horizons().IsBehind(partition, store_.vnodes().Of(partition).received) &&
@@ -124,7 +124,7 @@ void Node::PeerDown(NodeId peer, Time now) {
   turn_.NoteUncommitted(regions_.PeerDown(peer, now));
   verifier_.PeerDown(peer, now);
   gossip_.Doubt(peer, now.monotonic_us);
-  const Outbox::Whole whole(peers_.outbox());  // what a block asks other nodes for instead
+  const Outbox::Whole whole(peers_.outbox());  // a block's new requests travel together
   writes_.PeerDown(peer, now);
   reads_.PeerDown(peer, now);
   listings_.PeerDown(peer, now);
@@ -191,7 +191,7 @@ void Node::OnTime(Time now) {
   waits_.OnTime(now);
 }
 
-// The messages go first, since their senders wait.
+// The deferred messages go first, since their senders wait.
 void Node::WorkInQuiet(Time now) {
   quiet_.NoteServed();
   for (const auto& [from, frame] : deferred_.Take()) {
@@ -336,7 +336,7 @@ void Node::On(NodeId from, const Stored& message, Time now) {
   if (last_sent_us) peers_.latency().NoteAnswer(from, now.monotonic_us - *last_sent_us);
 }
 
-// What the messages set off goes back as a whole, too: requests that begin again, say.
+// What these messages cause is sent as a whole too, such as requests that begin again.
 void Node::On(NodeId from, const Together& message, Time now) {
   const Outbox::Whole whole(peers_.outbox());
   std::vector<Message> messages;

@@ -1,10 +1,11 @@
 // A member's share in its cluster: it coordinates reads and writes over the replicas of a key, is a
 // replica itself, stands in for owners that are away, and hands over what they missed ("Dynamo",
-// sections 4.3 to 4.6). Its parts do that work. It hands them messages, links, time and the commit.
+// sections 4.3 to 4.6). Its parts do that work. The Node hands them messages, links, time and the
+// commit.
 //
-// It knows keys, containers and peers; what a client asked for and how it is answered is its
-// caller's. A turn is: inputs (messages, links, time, requests); BeforeCommit; the caller's commit
-// of the store; Committed; then the peers' output may be sent and events are final. So no copy is
+// The Node knows keys, containers and peers; its caller knows the client's command and makes the
+// reply. A turn is: inputs (messages, links, time, requests); BeforeCommit; the caller's commit of
+// the store; Committed; then the peers' output may be sent and events are final. So no copy is
 // sent, and none acknowledged, that is not stored here.
 #pragma once
 
@@ -52,7 +53,7 @@ class Node {
     ReadLeases::Options lone_reads;
     TeamOptions teams;
     RegionStream::Options regions;
-    // Under way at one time, for the clients of all gateways. Past it no request begins.
+    // The most requests under way at once, for the clients of all gateways. Past it none begins.
     size_t max_requests = 65'536;
     bool has_disk = true;
   };
@@ -65,9 +66,9 @@ class Node {
 
   NodeId self() const { return options_.self; }
   const Ring& ring() const { return ring_; }
-  // False: it was taken out, or is in none yet. Whatever is begun then fails.
+  // False if this node was taken out of its cluster, or is in none yet. All requests then fail.
   bool in_cluster() const { return status_.in_cluster; }
-  // This node's disk takes nothing: it keeps to reads and deletions, and has told the others so.
+  // This node's disk is full: the node serves only reads and deletions, and has told its peers so.
   bool is_full() const { return disk_.is_full(); }
   const NodeStatistics& statistics() const { return statistics_; }
   // How many copies there are, and whether clients can be served with those levels.
@@ -102,16 +103,17 @@ class Node {
 
   // --- What a client wants. Each returns nullopt, or Busy, if too many requests are under way.
 
-  // Merges what R replicas know. `session` is what the client has seen of the key, or nullptr. Of a
-  // large collection: page_catch_up.h. The key is not open. The last two are as in
-  // ReadQuorum::Options.
+  // Merges what R replicas know. `session` is what the client has seen of the key, or nullptr. For
+  // a large collection and `places`, see page_catch_up.h. The key must not be open. The last two
+  // arguments are as in ReadQuorum::Options.
   std::optional<RequestId> BeginRead(const KeyRef& ref, const Levels& levels,
                                      const Context* session, Time now,
                                      std::vector<ItemPlace> places = {},
                                      bool needs_majority = false, bool needs_knowledge = false);
-  // Whether a write can be begun: the caller then makes it in the store and calls Writes::Written,
-  // all in one turn. After an error nothing may be done. `deletes`: full disks take it too. A write
-  // that `is_logged` is of a decision, and this node holds the term of its team.
+  // Begins a write: the caller then makes it in the store and calls Writes::Written, all in one
+  // turn. After an error the caller must not make the write. `deletes`: the write is a deletion,
+  // which full disks take too. `is_logged`: the write is a decision's, and this node holds the term
+  // of its team.
   struct Busy {};
   std::expected<RequestId, std::variant<WriteOutcome, Busy>> BeginWrite(const KeyRef& ref,
                                                                         const Levels& levels,
@@ -141,11 +143,11 @@ class Node {
   std::vector<NodeId> TakeAhead() { return epochs_.TakeAhead(); }
   void PeerUp(NodeId peer, Time now);
   void PeerDown(NodeId peer, Time now);
-  // It passes over the messages that the server takes (message_kind.h).
+  // Ignores messages from nodes that are no members, and those for the server (message_kind.h).
   void OnMessage(NodeId from, const Message& message, Time now);
   void OnTime(Time now);
-  // A node has been at work for so long, and could not answer. Every request that waits for it gets
-  // that much longer. With kNoNode it was this node, and all requests do.
+  // `node` has been busy for `by_us`, and could not answer. Every request that waits for it gets
+  // that much longer. kNoNode means that this node was busy: then all requests get longer.
   void Postpone(int64_t by_us, NodeId node);
   // Monotonic time of the next OnTime that has work.
   int64_t NextDeadline() const;
@@ -156,7 +158,8 @@ class Node {
   // What became of the turn's commit. `durable`: it is on disk, as it is whenever a write or a copy
   // of the turn wanted it (Replica::SyncNextCommit), if there is a disk.
   void Committed(bool committed, bool durable, Time now);
-  // The store's batch has something of it: at the end of a turn, it waits for another one.
+  // Whether the Node has work that needs a commit. If so at the end of a turn, it needs another
+  // one.
   bool has_staged() const { return turn_.has_staged() || teams_.has_work(); }
   // The caller has changed the store for a request.
   void NoteUncommitted() { turn_.NoteUncommitted(); }
@@ -197,10 +200,10 @@ class Node {
   DeferredMessages deferred_;
   RequestNumbers numbers_;
   NodeStatistics statistics_;
-  std::optional<bool> was_alone_;  // as the ring was given last
+  std::optional<bool> was_alone_;  // Ownership::alone at the last SetRing
   bool joins_slots_ = true;
-  uint64_t taken_back_ = 0;  // as the leases know it
-  uint64_t completed_ = 0;   // partitions, as the peers know them
+  uint64_t taken_back_ = 0;  // writes taken back, as of the last FollowTeams
+  uint64_t completed_ = 0;   // partitions that became complete, as of the last BeforeCommit
   const NodeContext context_{options_.self, store_, ring_,    peers_,     status_,
                              turn_,         quiet_, numbers_, statistics_};
 

@@ -34,7 +34,7 @@ class TurnState {
 struct SelfStatus {
   bool in_cluster = true;
   bool owns_nothing = false;  // though it is in a cluster: it has not begun to own, or it leaves
-  // It is taken out once it has said that it owes nothing. A copy that came later would be lost.
+  // A leaving node is taken out once it has handed on all its data. A later copy would be lost.
   bool is_leaving = false;
 };
 

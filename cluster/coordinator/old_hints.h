@@ -1,4 +1,4 @@
-// What stand-ins hold of a key that is being read by a node which cannot judge it itself.
+// The records that stand-ins hold of a key, in a read whose coordinator is no complete owner.
 //
 // A hint can outlast the deletion of its value: the owners forget the deletion once all of them
 // have seen it. Only an owner's received dots tell such a value from one that is new. So the read
@@ -22,8 +22,8 @@ class OldHints {
   const DotList& dots() const { return dots_; }
 
   // `received`: those of dots() that the complete owner with this record and these pages has
-  // received. Returns its answer with the deletions that it has forgotten, or nullopt if there are
-  // none.
+  // received. Returns that owner's record plus the deletions that the owner has forgotten, or
+  // nullopt if there are none.
   std::optional<Container> WithDeletions(const Container& record,
                                          std::span<const Dot> received) const;
 

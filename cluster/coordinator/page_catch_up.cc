@@ -8,7 +8,7 @@
 namespace cartwheel::cluster {
 
 // A command also decides by whether the key exists, and whether it removes the last item. A few
-// pages tell neither, so they are enough only of a collection that has many more.
+// pages tell neither, so they are enough only if the collection has many more items.
 bool PageCatchUp::MayAskForPlaces(const LargeCollection* large, const Wanted& wanted) const {
   if (large == nullptr || wanted.places.empty() || store_.pages().IsSwept(large->store_key))
     return false;

@@ -17,12 +17,12 @@ namespace cartwheel::cluster {
 
 class PageCatchUp {
  public:
-  // Of one read.
+  // The state of one read.
   struct Wanted {
     bool is_paged = false;          // a replica has a root
     bool is_too_large = false;      // for a node that is no owner
-    uint32_t failures = 0;          // as when it was last begun
-    std::vector<ItemPlace> places;  // all that its command looks at; empty: any
+    uint32_t failures = 0;          // failures() when the read last began
+    std::vector<ItemPlace> places;  // all that the command looks at; empty: any
   };
   enum class Next : uint8_t { kCounts, kAsksAgain, kWaits, kFailed };
   struct Taken {
@@ -34,11 +34,11 @@ class PageCatchUp {
 
   // Returns nullopt while no replica is known to have pages.
   std::optional<PagesAsked> Question(NodeId peer, const KeyRef& ref, Wanted& wanted);
-  // Of an answer that is no refusal.
+  // Merges the pages of an answer, if this node is an owner. The answer must not be a refusal.
   Taken Take(NodeId peer, const KeyRef& ref, Wanted& wanted, const ReadReply& reply,
              int64_t now_ms);
 
-  // A commit that fails takes back pages of which questions under way say that they are here.
+  // A failed commit loses pages that questions under way count as here, so those reads begin again.
   void OnFailedCommit() { ++failures_; }
   uint32_t failures() const { return failures_; }
 

@@ -1,8 +1,8 @@
 // When an owner may answer reads from its own replica (docs/terms-and-leases.md: L1 to L4).
 //
-// The owner asks the other owners what they have received, for each team that clients read. If
-// it has all that R-1 of them name, their answers are the rest of a quorum read, asked in advance.
-// Later writes wait for this owner (write_quorum.h), or their coordinator says that they do not.
+// The owner asks the other owners what they have received, for each team that clients read. If it
+// has all that R-1 of them name, their answers are the rest of a quorum read, asked in advance.
+// Later writes wait for this owner (write_quorum.h), or their coordinator revokes its lease.
 //
 // Time is monotonic microseconds. An answer ages from the moment of its question.
 #pragma once
@@ -35,14 +35,15 @@ class ReadLeases {
   ReadLeases(Replica& store, const Ring& ring, Peers& peers, NodeId self, const Options& options)
       : store_(store), ring_(ring), peers_(peers), self_(self), options_(options) {}
 
-  // If not, this node's writes wait for W copies only. So the other owners stop reading alone too.
+  // While disabled, this node's writes wait for W copies only. So the other owners lose their
+  // leases.
   void SetEnabled(bool enabled);
   // Another R or W ends all leases: they rest on R answers, and on writes that wait for their
   // holder.
   void SetLevels(const Levels& levels);
 
-  // Whether this replica answers a read with these levels. The caller has read the clock after the
-  // request. The other owners are asked about its team from now on.
+  // Whether this replica may answer a read with these levels alone. `now_us` must be read after the
+  // request has come. If the read needs a lease, this node asks for that of the team from now on.
   bool Allows(Partition partition, const Levels& levels, int64_t now_us);
 
   // Returns the partitions that keep this owner from a lease that it has asked for.
@@ -51,8 +52,8 @@ class ReadLeases {
   // Whether all owners are known to have these writes, so that no later read can show less.
   bool IsEverywhere(Partition partition, const Context& context) const;
 
-  // Whether a write with these levels waits for a healthy owner, and what to do if it stops
-  // waiting.
+  // Awaits says whether a write with these levels waits for a healthy owner. PassOver revokes the
+  // lease of an owner for which a write stops waiting.
   bool Awaits(NodeId owner, Partition partition, const Levels& levels) const;
   void PassOver(NodeId owner);
   uint64_t passed_over() const { return passed_over_; }
@@ -77,7 +78,7 @@ class ReadLeases {
     Partition partition;
     int confirmations_missing;
     int answers_missing;
-    Bases common;                        // to this owner and those that have answered
+    Bases common;                        // writes that this owner and all answers have
     std::vector<ReceivedDots> not_here;  // answers that named writes on their way
   };
   struct Round {
@@ -85,7 +86,7 @@ class ReadLeases {
     int64_t asked_us;
     std::vector<NodeId> awaited;
     std::vector<Question> questions;       // by partition
-    std::map<size_t, size_t> unconfirmed;  // how many of them, by team
+    std::map<size_t, size_t> unconfirmed;  // how many partitions lack confirmations, by team
   };
 
   bool IsRead(Partition partition) const;
@@ -108,7 +109,7 @@ class ReadLeases {
   std::deque<Round> rounds_;    // whose answers would still count
   uint64_t last_round_ = 0;
   int64_t next_round_us_ = 0;
-  int64_t not_before_us_ = 0;  // this owner was passed over
+  int64_t not_before_us_ = 0;  // no lease counts before then, since one was revoked
   uint64_t passed_over_ = 0;
   std::string encoded_;  // scratch, reused
 };

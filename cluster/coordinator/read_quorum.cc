@@ -100,7 +100,7 @@ void ReadQuorum::Answered(NodeId node, const Answer& answer, int64_t now_us) {
   asked->actor = answer.actor;
   if (!asked->complete && rebuilding_ == nullptr) rebuilding_ = std::make_unique<Rebuilding>();
   if (asked->owner) {
-    // What it has received counts with what it has made of that, never without.
+    // An owner's received dots count only once its container is merged too.
     if (asked->complete || merged_rebuilding_) {
       Confirm(answer.received);
     } else {
@@ -146,8 +146,8 @@ bool ReadQuorum::HaveAllAnswered() const {
          });
 }
 
-// Containers only grow as they merge: who was equal to the merge before and is not any more, or
-// never was, will not be again, so a number tells who lacks something in the end.
+// Containers only grow as they merge: an answer that differs from the merge once is never equal to
+// it again. So the number of the merge tells which nodes lack something in the end.
 uint64_t ReadQuorum::Merge(const Container& container) {
   // Replicas mostly agree.
   if (SameKnowledge(merged_.get(), container)) return merge_;
@@ -176,7 +176,7 @@ void ReadQuorum::MergeRebuilding() {
   Merge(rebuilding_->all.get());
 }
 
-// Whether the session's writes would be known if what rebuilds were merged.
+// Whether the session's writes would be known if the answers of rebuilding replicas were merged.
 bool ReadQuorum::RebuildingKnowSession() const {
   if (rebuilding_ == nullptr) return false;
   const Container both = Sync(merged_.get(), rebuilding_->all.get());
@@ -261,7 +261,7 @@ int ReadQuorum::OwnersOutOfReach() const {
   return static_cast<int>(asked + not_asked);
 }
 
-// Whether one more of them could not count.
+// Whether each owner that is out of reach has a fallback already, so that one more would not count.
 bool ReadQuorum::FallbacksSuffice() const {
   const auto fallbacks = std::ranges::count_if(
       asked_, [](const Asked& each) { return !each.owner && each.MayCount(); });
@@ -294,8 +294,8 @@ void ReadQuorum::AskMore(int64_t now_us) {
   while (const auto shortfall = ShortOf(Count(&Asked::MayCount))) {
     if (!AskNext(shortfall->level == Level::kPR || FallbacksSuffice(), now_us)) break;
   }
-  // Enough have answered, if need be with those that rebuild, and the session has seen more than
-  // they: everybody, then.
+  // If enough replicas have answered, if need be with those that rebuild, but the session has seen
+  // more than they have, all other candidates are asked.
   const bool enough =
       !ShortOf(Count(&Asked::Counts)) || (!IsWaiting() && !ShortOf(Count(&Asked::Answered)));
   if (!enough || SessionKnown(merged())) return;
@@ -330,7 +330,7 @@ void ReadQuorum::AdvanceAtEnd(bool deadline) {
                                   std::ranges::any_of(candidates_, &Candidate::owner));
   const auto short_of_any = needs_complete ? short_of_complete : ShortOf(Count(&Asked::Answered));
   if (short_of_any) {
-    // Who was known to be silent was only asked in case it is back.
+    // A node that was not healthy was asked only in case it is back, so the read gives up on it.
     const bool may_come = std::ranges::any_of(asked_, [](const Asked& asked) {
       return asked.healthy && asked.state == Asked::State::kSilent;
     });
@@ -356,7 +356,7 @@ void ReadQuorum::Decide(const ReadOutcome& outcome) {
   outputs_.emplace_back(*outcome_);
 }
 
-// Who answered less than the whole? What one that rebuilds knows besides need not be in it.
+// Whether the node's answer lacks a part of the merge. A node that rebuilds may have more besides.
 bool ReadQuorum::Lacks(const Asked& asked) const {
   if (asked.complete) return asked.merge != merge_;
   const auto found =
@@ -370,7 +370,7 @@ void ReadQuorum::Finish() {
   candidates_.clear();
   for (const Asked& asked : asked_) {
     if (!asked.Answered() || !asked.owner || !Lacks(asked)) continue;
-    // One that has forgotten the key's deletion need not be told of it again.
+    // An owner that has forgotten the key's deletion need not get it again.
     if (!asked.has_record && merged().IsDeleted()) continue;
     outputs_.emplace_back(Repair{asked.node, asked.actor});
   }

@@ -1,6 +1,6 @@
-// One read's life at its coordinator: whom it asks, what the client is answered, and which owners
-// turn out to lack something of it ("Dynamo", section 4.5; read repair: section 5). Riak's
-// riak_kv_get_core is the model.
+// One read's life at its coordinator: which nodes it asks, what the client is answered, and which
+// owners turn out to lack a part of that answer ("Dynamo", section 4.5; read repair: section 5).
+// Riak's riak_kv_get_core is the model.
 //
 // The answer is the merge of all that came: what one replica does not have never hides what
 // another has. It is decided once. Answers that come later are merged too, so that in the end every
@@ -45,8 +45,8 @@ struct ReadOutcome {
   int needed = 0;
   // kAnswered:
   bool degraded = false;        // replicas that rebuild had to be counted or merged
-  bool session_missed = false;  // the session has seen something that nobody who answered knows
-  bool without_owner = false;   // nodes that stand in answered alone: who has the key may be away
+  bool session_missed = false;  // the session has seen a write that no answer has
+  bool without_owner = false;   // only stand-ins answered: a node with the key may be away
 
   bool operator==(const ReadOutcome&) const = default;
 };
@@ -58,12 +58,12 @@ inline constexpr ReadOutcome kNothingRead{
 class ReadQuorum {
  public:
   struct Options {
-    // When one more is asked although nobody has failed: about the 95th percentile of answers.
+    // When one more node is asked although none has failed: about the 95th percentile of answers.
     int64_t hedge_after_us = 10'000;
     // A peer that has not answered by then is passed over, and no longer waited for after the
     // reply. One that is known to be silent is given hedge_after_us.
     int64_t rpc_timeout_us = 250'000;
-    // When the client is told, whatever is known.
+    // After this time the read gets its outcome, even if answers are missing.
     int64_t deadline_us = 1'000'000;
     bool needs_majority = false;   // the read is for a decision
     bool needs_knowledge = false;  // a stand-in without a record does not count
@@ -74,7 +74,7 @@ class ReadQuorum {
     bool complete = true;                  // not rebuilding
     ActorId actor{};                       // its incarnation, which a repair has to name
     std::span<const Dot> received;         // those of session_dots() that it has received
-    // Instead of a container: its own is what this node answered. Both are complete.
+    // Instead of a container: the replica has the same as this other node. Both are complete.
     NodeId same_as = kNoNode;
   };
 
@@ -98,14 +98,14 @@ class ReadQuorum {
   ReadQuorum(std::span<const Candidate> best_first, const Levels& levels, const Context& session,
              const Options& options, int64_t now_us);
 
-  // What is to be asked about with every Send; none: the session has not seen the key.
+  // The dots to ask about with every Send. Empty if the session has not seen the key.
   const DotList& session_dots() const { return session_dots_; }
 
   // Only the first answer of a node counts, and none that was not asked for.
   void Answered(NodeId node, const Answer& answer, int64_t now_us);
   // No answer can come any more: not connected, the connection broke, or it refused.
   void Lost(NodeId node, int64_t now_us);
-  // A part of its answer has come: the time that it is given begins again.
+  // A part of the node's answer has come, so its timeout and the read's deadline begin again.
   void Prolong(NodeId node, int64_t now_us);
   void OnTime(int64_t now_us);
   // Gives the node more time to answer, if it is awaited. kNoNode stands for all nodes.
@@ -113,8 +113,8 @@ class ReadQuorum {
   // When OnTime has something to do; nullopt: nothing any more.
   std::optional<int64_t> NextDeadline() const;
 
-  // Other owners from now on: whatever was answered under those before counts no more, and R of
-  // these are asked. Not once it is decided.
+  // Call when the owners change, but not once there is an outcome. Earlier answers count no more,
+  // and R of the new candidates are asked.
   void Restart(std::span<const Candidate> best_first, int64_t now_us);
 
   // What to do since the last call, in order.
@@ -122,7 +122,8 @@ class ReadQuorum {
   bool HasOutputs() const { return !outputs_.empty(); }
 
   const std::optional<ReadOutcome>& outcome() const { return outcome_; }
-  // Decided, nobody is waited for, and repairs are in the outputs: what comes now changes nothing.
+  // The read has its outcome, waits for no node, and has output its repairs. Later answers are
+  // ignored.
   bool IsOver() const { return over_; }
   // Whether the merge so far is what this complete node answered.
   bool Knows(NodeId node) const;
@@ -145,7 +146,7 @@ class ReadQuorum {
     bool has_record = false;
     bool is_blank = false;  // it knows of no write to the key
     ActorId actor{};
-    // The merge that it was equal to; kLacking: it was equal to none.
+    // The number of the merge (merge_) that its answer was equal to, or kLacking if there was none.
     uint64_t merge = 0;
 
     bool Answered() const { return state == State::kAnswered; }
@@ -161,7 +162,7 @@ class ReadQuorum {
   // What replicas that rebuild have answered.
   struct Rebuilding {
     OwnedContainer all;  // together
-    DotList received;    // the owners among them, of the session's dots
+    DotList received;    // the session's dots that the owners among them have received
     std::vector<std::pair<NodeId, OwnedContainer>> each;
   };
 
@@ -178,11 +179,12 @@ class ReadQuorum {
   int OwnersOutOfReach() const;
   bool FallbacksSuffice() const;
   std::optional<ReadOutcome> ShortOf(const Standing& standing) const;
-  // Complete ones, while others that rebuild have answered.
+  // Whether fewer than R complete owners have answered, and an answer of a rebuilding one is
+  // unmerged.
   bool TooFewOwners() const;
   bool SessionKnown(const Container& merged) const;
   void Take(Asked& asked, const Container& container);
-  // Returns the merge that the container is equal to.
+  // Returns the number of the merge if the container is equal to it, or else kLacking.
   uint64_t Merge(const Container& container);
   void Confirm(std::span<const Dot> received);
   void MergeRebuilding();
@@ -197,7 +199,7 @@ class ReadQuorum {
   void TakeCandidates(std::span<const Candidate> best_first);
 
   Levels asked_for_;
-  Levels levels_;  // of as many owners as there are
+  Levels levels_;  // asked_for_, fitted to the number of owners
   Options options_;
   int64_t hedge_at_us_;
   int64_t deadline_us_;
@@ -206,11 +208,11 @@ class ReadQuorum {
   bool asks_no_more_ = false;  // the deadline has passed
   bool over_ = false;
   DotList session_dots_;
-  DotList unconfirmed_;  // of these, received at no owner that answered
+  DotList unconfirmed_;  // session dots that no answering owner has received
   boost::container::small_vector<Candidate, 4> candidates_;  // not asked yet
   boost::container::small_vector<Asked, 4> asked_;
   OwnedContainer merged_;
-  uint64_t merge_ = 1;  // which one it is
+  uint64_t merge_ = 1;  // the number of merged_; grows with each change of it
   bool merged_rebuilding_ = false;
   std::unique_ptr<Rebuilding> rebuilding_;  // none, nearly always: reads are many, and small
   Outputs outputs_;

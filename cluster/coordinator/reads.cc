@@ -14,8 +14,8 @@
 namespace cartwheel::cluster {
 namespace {
 
-// The answer that lacks a replacement of the items may be older than the pages that belong to it
-// (R15). If it lacks that once more, its replica is stale.
+// An answer that lacks a replacement of all items (R15) may be older than the replacement's pages,
+// so the read begins again. A replica whose answer still lacks the replacement is stale.
 constexpr uint64_t kMostAttemptsForCleared = 2;
 bool DiffersInCleared(const Container* answer, const Container& others) {
   return answer != nullptr && answer->paging && others.paging &&
@@ -50,7 +50,8 @@ RequestId Reads::Begin(const KeyRef& ref, const Levels& levels, const Context* s
   ReadQuorum::Options options = options_;
   options.needs_majority = needs_majority;
   options.needs_knowledge = needs_knowledge;
-  if (options.needs_majority) options.deadline_us /= 2;  // a plain write may go on without
+  // The time is halved, since a plain write may still go on without a majority.
+  if (options.needs_majority) options.deadline_us /= 2;
   Request& request =
       Add(std::make_unique<Request>(candidates, levels, seen, options, now.monotonic_us), ref,
           partition);
@@ -102,15 +103,15 @@ Reads::Candidates Reads::CandidatesFor(Partition partition) const {
                       candidate.owner ? place : 0);
   };
   const auto before = [&](const Candidate& a, const Candidate& b) { return rank(a) < rank(b); };
-  // Insertion: few, mostly in order, and equal ones stay so.
+  // An insertion sort: the candidates are few and mostly in order, and equal ones keep their order.
   for (auto at = candidates.begin(); at != candidates.end(); ++at) {
     std::rotate(std::upper_bound(candidates.begin(), at, *at, before), at, at + 1);
   }
   return candidates;
 }
 
-// While it rebuilds its replica is not to be believed, but for what it has written since: copies of
-// that may still be on their way to the others, which the read overtakes.
+// A replica that rebuilds is not trusted, except for its own new writes. The read may overtake
+// their copies on the way to other owners, so these writes are added to `seen`.
 void Reads::SeeOwnWrites(const KeyRef& ref, Partition partition, Context& seen) {
   const auto own = store_.LoadContainer(ref, loaded_);
   if (!own) return;
@@ -189,8 +190,8 @@ void Reads::Pump(Request& request, Time now) {
   RemoveIfOver(request);
 }
 
-// A node that is taken out loses its links a moment before it learns why. So it waits for that word
-// before it reports a failure.
+// A node that is taken out loses its links a moment before it learns why. So a node that owns
+// nothing waits for that news before it reports a failure.
 void Reads::NoteOutcome(Request& request, const ReadOutcome& outcome, Time now) {
   constexpr int64_t kWordComesWithinUs = 1'000'000;
   statistics_.degraded_reads += outcome.degraded ? 1 : 0;
@@ -222,7 +223,7 @@ void Reads::Ask(Request& request, NodeId node, Time now) {
   if (!sent) quorum.Lost(node, now.monotonic_us);
 }
 
-// Replicas mostly agree: then nobody has to send what is here already.
+// Returns the digest of this node's answer, if any. A replica that has the same sends no container.
 const std::optional<ContainerDigest>& Reads::Known(Request& request) {
   const ReadQuorum& quorum = request.quorum;
   if (!request.known && quorum.Knows(self_)) {
@@ -313,7 +314,7 @@ bool Reads::TakeAnswer(Request& request, NodeId from, const ReadReply& message, 
   // A stand-in, and an owner that rebuilds, may hold what was deleted and forgotten (R14).
   const bool may_be_old = container != nullptr &&
                           (is_owner ? !message.complete : !IsPlanted(Mutation::kBelievesOldHints));
-  // An owner is told only the pages that it lacks. A root alone shows no item as deleted.
+  // An owner is sent only the pages that it lacks. A root alone shows no item as deleted.
   const bool has_all_items = container == nullptr || !container->paging || with_pages;
   std::optional<Container> kept;
   if (may_be_old && owns && store_.IsComplete(request.partition)) {
@@ -422,7 +423,7 @@ std::optional<KeyRef> Reads::KeyOf(const ReadReply& message) {
   return request == nullptr ? std::nullopt : std::optional(request->ref());
 }
 
-// This node has answered with what it has not kept. A read that is reported is the caller's.
+// This node's answer showed changes whose commit has failed. The caller sees to a reported read.
 void Reads::ReadAgain(Request& request, Time now) {
   if (request.stage == RequestHead::Stage::kReported) return;
   request.quorum.outcome() ? void(request.failed = true) : Restart(request, now);

@@ -25,9 +25,9 @@ struct ReadDone {
   RequestId id{};
   ReadOutcome outcome;
   const Container* merged = nullptr;  // valid until the next event is taken
-  bool uncommitted = false;           // it shows what only the turn's commit makes last
+  bool uncommitted = false;           // `merged` may show changes that are not committed yet
   bool is_too_large = false;          // a collection, for this node, which is no owner
-  bool have_all_answered = false;     // every member has; only where the session was missed
+  bool have_all_answered = false;     // all members answered; set only with session_missed
   bool is_sloppy = false;             // a stand-in had to be counted
 };
 
@@ -72,10 +72,10 @@ class Reads {
     Partition partition = 0;
 
     PageCatchUp::Wanted pages;
-    std::optional<ContainerDigest> known;  // of this node's answer, which others may share
+    std::optional<ContainerDigest> known;  // of this node's answer; peers with the same send none
     std::unique_ptr<OldHints> old_hints;   // nullptr if no stand-in has anything
     uint64_t shows_turn = 0;               // this node answered with what that turn had staged
-    int64_t told_at_us = 0;                // when it reports that it found too few; 0 for at once
+    int64_t told_at_us = 0;                // when a kTooFew outcome is reported; 0 for at once
     bool failed = false;                   // this node's answer has not been kept
     bool has_repaired = false;
   };

@@ -92,7 +92,8 @@ void RegionStream::PassOn(const Replicate& message, Partition partition, Time no
   }
 }
 
-// A copy that later ones have overtaken is lost, and says nothing about the link.
+// Whether the peer is healthy and its link is not behind. A copy whose answer later answers have
+// overtaken is lost, and says nothing about the link.
 bool RegionStream::Admits(NodeId peer, int64_t now_us) {
   if (!parts_.peers.IsHealthy(peer)) return false;
   const Line& line = lines_[peer];
@@ -138,7 +139,7 @@ void RegionStream::SendRecord(NodeId peer, Copy copy, Time now) {
   Track(peer, std::move(copy), is_sent, now);
 }
 
-// The hint is for a node that owns the key now, if the peer does not any more.
+// Stores a hint for the peer. If the peer no longer keeps the key, present owners get the hints.
 void RegionStream::Owe(NodeId peer, const Copy& copy, Time now) {
   for (const RequestId write : copy.writes) parts_.waits.Missed(write);
   if (IsPlanted(Mutation::kOwesRegionsNothing)) return;

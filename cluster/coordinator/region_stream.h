@@ -93,7 +93,7 @@ class RegionStream {
     int64_t sent_us = 0;
     int64_t since_ms = 0;
     bool passes_on = false;
-    bool is_record = false;  // it was sent again already
+    bool is_record = false;  // the stored record was sent, not the write's own copy
     bool is_answered = false;
 
     KeyRef ref() const { return {database, key}; }

@@ -31,13 +31,14 @@ class Regions {
   Regions(const Parts& parts, NodeId self, const RegionStream::Options& options);
 
   // Returns the node of the home that decides about the partition, or this node if the home cannot
-  // be reached. nullopt: the decision is for this region.
+  // be reached. Returns nullopt if this node's region decides.
   std::optional<NodeId> FarCoordinatorOf(Partition partition, const Levels& levels) const;
   bool ReachesAnother(Partition partition) const { return others_.CountOf(partition).reached > 1; }
   // Whether a read of the healthy owners of this region shows all writes that `w` nodes of any
   // region have stored, but for the latest ones from afar, and those of owners that are given up.
   bool HearsAllWriters(Partition partition, size_t w) const;
-  // Of a write that this node makes now. Release 0.3 knows neither eras nor retractions.
+  // Returns the rivals (effect.h) of a write that this node makes now. There are none while a peer
+  // runs release 0.3, which knows neither eras nor retractions (docs/versions.md: R17).
   Rivals RivalsOf(Partition partition, size_t w) const;
 
   // --- A write of this node, in this order

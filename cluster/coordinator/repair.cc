@@ -28,7 +28,7 @@ void Repair::PeerUp(NodeId peer, Time now) {
   horizons_.TellAll(peer);
   TakeBackReturned(now);
   eviction_.PeerUp(peer, now.monotonic_us);
-  // Each of the two may have evicted without the other.
+  // This node and the peer may each have evicted keys without the other.
   if (eviction_.totals().chosen > 0) anti_entropy_.schedule().CompareWith(peer, now.monotonic_us);
   copies_.PeerUp(peer);
   TellRebuilding(now);

@@ -1,7 +1,8 @@
 // The work in the background that makes replicas equal (cluster/repair/). This class owns those
 // jobs, and hands each of them its share of the messages, links, time and commits.
 //
-// The jobs know nothing of logs. The Node calls OnTime and On only in a quiet moment.
+// The jobs know nothing of the teams' logs. So the Node calls OnTime, and On for messages that show
+// or change records, only while no key is open (decision/quiet.h).
 #pragma once
 
 #include <cstddef>
@@ -59,7 +60,7 @@ class Repair {
   void PeerUp(NodeId peer, Time now);
   void PeerDown(NodeId peer, Time now);
   void RingChanged(const PartitionSet& changed, Time now);
-  // Tells the peers if other partitions are complete than before.
+  // Tells the peers which partitions rebuild here, if that has changed.
   void TellRebuilding(Time now);
   void OnTime(Time now);
   int64_t NextDeadline() const;

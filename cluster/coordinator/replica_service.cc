@@ -14,7 +14,7 @@ namespace cartwheel::cluster {
 
 namespace {
 
-// Not of a read repair, which nobody waits for, nor of a hint that is handed on.
+// Whether the copy comes from a write, and not from a read repair, a hint or a RegionStream.
 bool IsOfWrite(const Replicate& copy) {
   return copy.id != RequestId{} && !HintDelivery::IsDelivery(copy.id);
 }
@@ -83,7 +83,7 @@ Refusal ReplicaService::ApplyCopy(NodeId from, const Replicate& message, Partiti
   return Refusal::kNone;
 }
 
-// One that is taken is acknowledged once it is committed.
+// A refusal is sent at once. A copy that is taken is acknowledged after the commit.
 void ReplicaService::AnswerCopy(NodeId from, RequestId id, Partition partition, Refusal refusal) {
   statistics_.NoteCopy(refusal);
   if (id == RequestId{}) return;
@@ -107,8 +107,8 @@ void ReplicaService::Committed(bool committed, bool durable) {
   SendAnswers(committed, durable);
 }
 
-// Those to copies that came as a whole go back as a whole: if one of them were late, its key alone
-// would go to a node that stands in.
+// Answers to copies that came as a whole go back as a whole: if one answer were late, its key alone
+// would go to a stand-in.
 void ReplicaService::SendAnswers(bool committed, bool durable) {
   for (auto at = answers_.begin(); at != answers_.end();) {
     const NodeId to = at->to;
@@ -215,7 +215,7 @@ void ReplicaService::On(NodeId from, const Read& message, Time now) {
 
 void ReplicaService::On(NodeId from, const Fetch& message, Time now) {
   constexpr uint64_t kMostPartBytes = 4UL << 20;
-  // About half a millisecond, here and where it is taken in: clients of both wait for that.
+  // A part takes about half a millisecond here and at the receiver. The clients of both nodes wait.
   constexpr size_t kRecordsPerPart = 100;
   const uint64_t own = ring_.EpochOf(message.partition);
   Fetched reply{.id = message.id};
@@ -240,7 +240,7 @@ void ReplicaService::On(NodeId from, const Fetch& message, Time now) {
   reply.word = store_.incarnations().WordOn(message.partition);
   reply.next = part.next;
   reply.last = part.last;
-  turn_.NoteUncommitted();  // its commit makes sure of what is sent
+  turn_.NoteUncommitted();  // the reply leaves only if the turn's commit succeeds
   if (!peers_.Send(from, WithRecords<Fetched>{reply, {part.count, part.records}})) {
     peers_.Send(from, Fetched{.id = message.id, .refusal = Refusal::kFailed});
   }

@@ -57,7 +57,7 @@ class ReplicaService {
     NodeId to;
     RequestId id;
     ActorId actor;
-    bool follows = false;  // the one before it: their copies came as a whole
+    bool follows = false;  // its copy came as a whole with that of the answer before it
   };
 
   Refusal ApplyCopy(NodeId from, const Replicate& message, Partition partition, Time now);

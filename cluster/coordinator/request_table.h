@@ -21,7 +21,7 @@ struct RequestHead {
   static constexpr int kAttemptShift = 48;
   static constexpr uint64_t kMostAttempts = 1U << 13;
 
-  // The id in its messages has the attempt in its upper bits.
+  // Returns the id that the request's messages carry. It has the attempt in its upper bits.
   RequestId wire_id() const {
     return RequestId{static_cast<uint64_t>(id) | (attempt % kMostAttempts) << kAttemptShift};
   }

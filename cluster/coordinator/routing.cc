@@ -6,9 +6,10 @@
 
 namespace cartwheel::cluster {
 
-// One that rebuilds does not know what it lacks, and may hold what was deleted: what it decided, or
-// superseded, would be wrong. So others do it for it, if one is complete. Before they have told
-// whether they are, one that holds such records takes it that they are. A full disk takes no write.
+// An owner that rebuilds does not know what it lacks, and may hold what was deleted: its decisions
+// and overwrites would be wrong. So a complete owner coordinates instead, if there is one. If this
+// node holds earlier records, it takes the other owners as complete until they say otherwise. A
+// full disk takes no write.
 NodeId Routing::NearestOwnerOf(const KeyRef& ref, bool writes) const {
   const Partition partition = PartitionOfKey(ref.key);
   const auto owners = ring_.OwnersOf(partition);

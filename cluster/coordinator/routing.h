@@ -32,15 +32,16 @@ class Routing {
         peers_(context.peers),
         parts_(parts) {}
 
-  // Returns the first healthy owner of the key, this node before others. If no owner can be
-  // reached, this node stands in for one. For a write it prefers an owner whose disk is not full.
-  // A peer that stops is never chosen, and one that starts only for want of a better one.
+  // Returns a healthy owner of the key: a complete one if possible, and this node before others. If
+  // no owner can be reached, this node stands in for one. For a write it prefers an owner whose
+  // disk is not full. A peer that stops is never chosen, and one that starts only for want of a
+  // better one.
   NodeId NearestOwnerOf(const KeyRef& ref, bool writes = false) const;
   // The coordinator of all writes of the key: that of its team. All nodes that know the same choose
   // the same, so a key has one order, whichever nodes its clients ask.
   NodeId CoordinatorOf(const KeyRef& ref) const;
-  // The same in the home region, unless the levels ask for this one. Returns this node if the home
-  // cannot be reached.
+  // Returns the key's coordinator in the home region, unless the levels ask for this node's region.
+  // Returns this node if the home cannot be reached.
   NodeId CoordinatorOf(const KeyRef& ref, const Levels& levels) const;
   // Whether this node is the one in the whole cluster to tell what happens at all owners of a key.
   // While the home cannot be reached, each other region has such a node too.
@@ -55,7 +56,7 @@ class Routing {
   // Whether one term covers the keys, here and in the home, so that a block on them is whole.
   bool AreOfOneTeam(std::string_view key, std::string_view other) const;
   bool AreOfOneTeam(std::span<const std::string_view> keys) const;
-  // Whether that holds for all keys.
+  // Whether AreOfOneTeam holds for all keys.
   bool IsOneTeam() const;
 
   bool IsHealthy(NodeId node) const { return node == self_ || peers_.IsHealthy(node); }

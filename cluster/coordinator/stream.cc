@@ -115,8 +115,8 @@ std::vector<RequestId> Stream::All() const {
   return ids;
 }
 
-// A write that reaches its levels later has patience from then on, so one look in each such time
-// misses none.
+// A write that reaches its levels after this call is late no sooner than patience_us from now. So
+// one check in each patience_us misses no write.
 std::vector<RequestId> Stream::TakeLate(int64_t now_us) {
   std::vector<RequestId> late;
   if (now_us < NextDeadline()) return late;
@@ -133,7 +133,8 @@ std::vector<RequestId> Stream::TakeLate(int64_t now_us) {
 }
 
 // Under overload all turns are long, and a quorum for each write would make them longer. So a write
-// stays in the stream, as if it were sent later. One that has its levels passes a busy owner over.
+// stays in the stream, as if it were sent later. A write that has reached its levels gives a busy
+// peer no more time.
 void Stream::Postpone(int64_t by_us, NodeId node) {
   const auto waits_for_node = [&](const Write& write) {
     const auto owners = ring_.OwnersOf(write.partition);

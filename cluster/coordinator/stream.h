@@ -88,7 +88,7 @@ class Stream {
   Owners Send(Write& write, int64_t now_us);
   // A node has stored the write. This may come twice.
   void Stored(Write& write, NodeId node, int64_t now_us);
-  // The write goes on elsewhere, or was not made.
+  // Call if the write goes on under a WriteQuorum, or was not made.
   void Remove(Write& write) { writes_.End(write); }
 
   // Returns nullptr if the stream has no such write.
@@ -126,7 +126,7 @@ class Stream {
   OpenEntries<Write> writes_;
   std::string bytes_;  // the keys, copies and deltas of the writes
   std::vector<Acknowledged> acknowledged_;
-  size_t taken_ = 0;  // of them
+  size_t taken_ = 0;  // how many of acknowledged_ have been returned
   int64_t next_look_us_ = INT64_MAX;
   Replicate head_;  // scratch, reused
 };

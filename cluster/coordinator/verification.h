@@ -1,9 +1,9 @@
 // CLUSTER VERIFY: whether all owners of each partition hold the same, by the roots of their Merkle
 // trees.
 //
-// It goes in rounds. In each all members are asked for their roots; a partition whose owners agree
-// is done with. The others are looked at again, as writes may have been on their way, or trees are
-// still being built, until they have differed so often in a row that it is not that.
+// It goes in rounds. Each round asks the members for their roots; a partition whose owners agree is
+// done. The other partitions are checked again, as writes may be on their way or trees not yet
+// built. A partition counts as different once it has differed in several rounds in a row.
 //
 // Time is monotonic microseconds and never goes back from call to call.
 #pragma once
@@ -21,7 +21,7 @@
 
 namespace cartwheel::cluster {
 
-// What became of it.
+// The result of a verification.
 struct Verified {
   size_t equal = 0;                  // partitions
   std::vector<Partition> different;  // ascending
@@ -34,9 +34,9 @@ struct Verified {
 class Verification {
  public:
   struct Options {
-    int64_t round_us = 2'000'000;  // until a round is over, whoever has not answered
+    int64_t round_us = 2'000'000;  // the longest that a round waits for answers
     int64_t pause_us = 500'000;
-    int64_t most_us = 60'000'000;  // of all of it
+    int64_t most_us = 60'000'000;  // no round follows one that ends after this time
     uint32_t rounds_to_differ = 4;
     uint32_t rounds_to_be_unknown = 20;
   };
@@ -44,7 +44,7 @@ class Verification {
   Verification(const Ring& ring, const Options& options, int64_t now_us);
 
   bool IsRoundDue(int64_t now_us) const { return !IsOver() && now_us >= next_round_us_; }
-  // Those who are asked; others count as not reached.
+  // `members` are the nodes that are asked. All others count as not reached.
   void BeginRound(std::span<const NodeId> members, int64_t now_us);
   void Answered(NodeId node, const std::vector<RootsReply::OfPartition>& roots, int64_t now_us);
   void Lost(NodeId node, int64_t now_us);
@@ -61,7 +61,7 @@ class Verification {
   };
   struct OfPartition {
     State state = State::kOpen;
-    uint32_t rounds = 0;  // in a row in which they were different, or unknown
+    uint32_t rounds = 0;  // how many rounds in a row have had the result `last`
     State last = State::kOpen;
   };
 

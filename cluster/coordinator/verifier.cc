@@ -6,7 +6,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Ids of the questions for keys, so that each verification has its own.
+// Each verification has a range of this many ids for its questions about keys.
 constexpr uint64_t kQuestionsOfOne = uint64_t{1} << 20;
 
 }  // namespace
@@ -49,7 +49,7 @@ void Verifier::AskForRoots(RequestId id, Verification& verification, Time now) {
   }
 }
 
-// What is not sent, or answered here at once, leads to the next questions.
+// A question that cannot be sent, or that this node answers at once, may lead to new questions.
 void Verifier::AskForKeys(RequestId id, Verifying& verifying, Time now) {
   const int64_t now_us = now.monotonic_us;
   if (!verifying.keys) {
@@ -92,7 +92,7 @@ std::optional<Verifier::Done> Verifier::TakeDone() {
   return done;
 }
 
-// `keys` owns the names.
+// The key names in the result are views into `keys`.
 Digests Verifier::DigestsFor(const AskDigests& message,
                              std::vector<PartitionReader::NamedDigest>& keys, Time now) {
   ComparisonService::Told told = trees_.Tell(message, now.monotonic_us);

@@ -68,7 +68,7 @@ void WriteQuorum::TakeCandidates(NodeId self, std::span<const Candidate> prefere
   }
 }
 
-// Before anything is done: could it be done at all, by those who are healthy?
+// Refuses the write, and returns true, if the healthy nodes are too few for the levels.
 bool WriteQuorum::Refuse(NodeId self, std::span<const Candidate> preference_list) {
   int healthy = 0;
   Standings most;
@@ -151,8 +151,8 @@ void WriteQuorum::Ask(NodeId node, size_t copy, int64_t now_us) {
   outputs_.emplace_back(Send{node, node == owner ? kNoNode : owner});
 }
 
-// A healthy fallback, else the owner itself, else a fallback that is not healthy either. False:
-// nobody is left.
+// Asks a healthy fallback, else the owner itself, else a fallback that is not healthy. Returns
+// false if no node is left.
 bool WriteQuorum::AskNext(size_t copy, int64_t now_us) {
   const auto rank = [this, copy](const Candidate& candidate) {
     if (candidate.node == copies_[copy].owner) return 1;
@@ -165,7 +165,8 @@ bool WriteQuorum::AskNext(size_t copy, int64_t now_us) {
   return true;
 }
 
-// Of each copy that is neither stored nor under way.
+// Asks another node for each copy that is neither stored nor under way. The copy of an owner that
+// is given up is asked for only if W needs it, or during a move.
 void WriteQuorum::AskForMissing(int64_t now_us) {
   const auto is_stored_soon = [this](size_t i) { return copies_[i].stored() || IsAwaited(i); };
   for (const bool given_up : {false, true}) {
@@ -178,8 +179,8 @@ void WriteQuorum::AskForMissing(int64_t now_us) {
   }
 }
 
-// While PW needs more owners than those who answered or may answer yet: those that were passed
-// over at first.
+// Asks the owners that were skipped at first, while PW needs more owners than have answered or may
+// answer yet.
 void WriteQuorum::AskMoreOwners(int64_t now_us) {
   for (size_t i = 0; i < copies_.size(); ++i) {
     if (!LacksOwners(copies_[i])) continue;
@@ -198,7 +199,7 @@ WriteQuorum::Asked* WriteQuorum::Find(NodeId node) {
 void WriteQuorum::Acknowledged(NodeId node, bool durable, int64_t now_us) {
   Asked* const asked = Find(node);
   if (asked == nullptr) return;
-  // Whatever was thought of it before: it has said that the copy is there.
+  // Even a node that counted as silent or failed has the copy, since it says so.
   asked->state = Asked::State::kStored;
   Copy& copy = copies_[asked->copy];
   (IsOwner(*asked) ? copy.at_owner : copy.at_fallback) = true;
@@ -227,8 +228,8 @@ void WriteQuorum::Lost(NodeId node, int64_t now_us) {
   Advance(now_us);
 }
 
-// Once the levels are reached, a busy owner is passed over like any slow one: no command fails by
-// it.
+// Once the levels are reached, a busy owner gets no more time: it loses its lease like any slow
+// one, and no command fails by that.
 void WriteQuorum::Postpone(int64_t by_us, NodeId node) {
   bool is_awaited = node == kNoNode;
   for (Asked& asked : asked_) {
@@ -247,7 +248,8 @@ void WriteQuorum::OnTime(int64_t now_us) {
     if (asked.state != Asked::State::kWaiting) continue;
     if (all_over || now_us >= asked.silent_at_us) {
       asked.state = Asked::State::kSilent;
-      // At once, even if somebody else is asked now: it may be long until the owner is back.
+      // The hint is stored at once, even if another node is asked now: the owner may stay away
+      // long.
       HintIfNeeded(copies_[asked.copy]);
     }
   }
@@ -276,7 +278,7 @@ bool WriteQuorum::IsAwaited(size_t copy) const {
   });
 }
 
-// One more at this owner itself would help one of its quorums.
+// Whether a copy at this owner itself would help one of its quorums to reach PW.
 bool WriteQuorum::LacksOwners(const Copy& copy) const {
   if (levels_.pw == 0 && !options_.needs_majority) return false;
   const Standings standings = Count(true);
@@ -293,12 +295,12 @@ bool WriteQuorum::IsOutOfReach(size_t copy) const {
   return asked->state == Asked::State::kFailed || asked->state == Asked::State::kSilent;
 }
 
-// With what is or may still be stored.
+// Returns the copy as it would be if each asked node that has not failed stored it on disk.
 WriteQuorum::Copy WriteQuorum::Expected(size_t copy) const {
   Copy expected = copies_[copy];
   expected.durable = expected.durable || expected.stored();
   for (const Asked& asked : asked_) {
-    // The silent may still speak up before the deadline.
+    // A silent node may still answer before the deadline.
     if (asked.copy != copy || asked.state == Asked::State::kFailed) continue;
     (IsOwner(asked) ? expected.at_owner : expected.at_fallback) = expected.durable = true;
   }
@@ -350,7 +352,7 @@ void WriteQuorum::Decide(const WriteOutcome& outcome) {
   outputs_.emplace_back(outcome);
 }
 
-// The levels are reached. An owner that reads alone must not miss the write without being told.
+// The levels are reached. An owner that may have a lease has to get the write, or lose its lease.
 void WriteQuorum::AwaitOwners(int64_t now_us) {
   patient_until_us_ = std::min(patient_until_us_, now_us + options_.patience_us);
   bool waits = false;

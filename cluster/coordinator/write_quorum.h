@@ -1,5 +1,6 @@
-// One write's life at its coordinator, after the local replica has made it: who is asked to store
-// it, when the client can be told, and who needs a hint in the end ("Dynamo", sections 4.5, 4.6).
+// One write's life at its coordinator, after the local replica has made it: which nodes are asked
+// to store it, when the client gets its reply, and which owners need a hint ("Dynamo", sections
+// 4.5, 4.6).
 //
 // It keeps four promises, in whatever order answers come, get lost or come twice:
 //   - acknowledged means that W of the partition's owners have a stored copy, each at itself or at
@@ -34,7 +35,7 @@ namespace cartwheel::cluster {
 struct WriteOutcome {
   enum class Kind : uint8_t {
     kAcknowledged,
-    kUncertain,   // stored here, and maybe elsewhere; it is never rolled back
+    kUncertain,   // stored here, and maybe elsewhere; only a decision is ever taken back
     kNoReplicas,  // refused before anything was done: too few healthy nodes
     kNotStored,   // the local replica failed: nothing was done
   };
@@ -51,13 +52,13 @@ struct WriteOutcome {
 class WriteQuorum {
  public:
   struct Options {
-    // A peer that has not answered by then is passed over: long for a peer that works, short
-    // beside the deadline, so that there is time for three more.
+    // After this time without an answer, another node is asked. It is long for a peer that works,
+    // and short beside the deadline, so that there is time for three more.
     int64_t rpc_timeout_us = 250'000;
-    // When the client is told, whatever is known.
+    // After this time the write gets its outcome, even if answers are missing.
     int64_t deadline_us = 1'000'000;
-    // How long an awaited owner may take once the levels are reached. A slow coordinator, or a
-    // network that is slow for all, therefore passes no owner over.
+    // How long an awaited owner (one that may have a lease) may take once the levels are reached.
+    // So a slow coordinator, or a network that is slow for all, revokes no lease.
     int64_t patience_us = 20'000;
     bool needs_majority = false;  // the write is a decision
   };
@@ -73,7 +74,7 @@ class WriteQuorum {
     NodeId owner;
     bool operator==(const StoreHint&) const = default;
   };
-  // The write is acknowledged without this awaited owner.
+  // The write is acknowledged without this awaited owner, whose lease is to be revoked.
   struct PassOver {
     NodeId owner;
 
@@ -83,39 +84,41 @@ class WriteQuorum {
   using Output = std::variant<Send, StoreHint, PassOver, WriteOutcome>;
   using Outputs = boost::container::small_vector<Output, 4>;
 
-  // Of the fallbacks that are offered so many are remembered. More failures in one write than that
-  // are no longer this write's to mend.
+  // A write remembers at most this many healthy fallbacks, and as many that are not healthy. It
+  // does not try to mend more failures than that.
   static constexpr size_t kMaxFallbacks = 8;
 
   // `preference_list`: owners first, with the coordinator `self` in it. Decides kNoReplicas at once
   // when it has too few healthy nodes for the levels, valid ones; otherwise the caller makes the
-  // write in its own replica, or as a hint when `local_hint_for` names an owner. That copy counts
-  // only while the owner is not healthy: who is none any more does not stand in for one that is.
+  // write in its own replica, or as a hint when `local_hint_for` names an owner. The hinted copy
+  // counts only if that owner is not healthy: a former owner does not stand in for a healthy one.
   WriteQuorum(NodeId self, std::span<const Candidate> preference_list, const Levels& levels,
               const Options& options, int64_t now_us);
 
-  // Other owners from now on, or another step of a move: whatever has been acknowledged under those
-  // before counts no more, and all are asked again. Not once it is decided. If local_hint_for
-  // names an owner then, the copy that is here is to become a hint.
+  // Call when the owners change, or a move takes a step, but not once there is an outcome. Earlier
+  // acknowledgements count no more, and all owners are asked again. If local_hint_for names an
+  // owner then, the copy that is here is to become a hint.
   void Restart(NodeId self, std::span<const Candidate> preference_list, int64_t now_us);
 
-  // Nobody can be asked any more. Not once it is decided.
+  // Ends the write as kUncertain, and asks no more nodes. Must not be called once there is an
+  // outcome.
   void GiveUp();
 
-  // kNoNode: the coordinator is an owner.
+  // Returns the owner for which the coordinator stands in, or kNoNode if it is an owner itself.
   NodeId local_hint_for() const { return local_hint_for_; }
 
   const Levels& levels() const { return levels_; }
-  // Copies count that are on disk.
+  // Whether the write needs copies that are on disk (DW).
   bool wants_durable() const { return levels_.dw > 0; }
 
-  // What became of the coordinator's own commit: one of these, first, unless refused.
+  // The result of the coordinator's own commit. Call one of these first, unless the write is
+  // refused.
   void LocalStored(bool durable, int64_t now_us);
   void LocalFailed();
 
   // A peer has stored the copy; `durable`: on disk. May come again.
   void Acknowledged(NodeId node, bool durable, int64_t now_us);
-  // It certainly has not. After kWrongActor it is asked once more: its answer told the new actor.
+  // The peer has not stored the copy. After kWrongActor it is asked once more, under its new actor.
   void Refused(NodeId node, Refusal refusal, int64_t now_us);
   // No answer can come any more: not connected, or the connection broke.
   void Lost(NodeId node, int64_t now_us);
@@ -133,9 +136,9 @@ class WriteQuorum {
   bool HasOutputs() const { return !outputs_.empty(); }
 
   const std::optional<WriteOutcome>& outcome() const { return outcome_; }
-  // Decided, and nobody is waited for: what comes now changes nothing.
+  // Whether the write has its outcome and waits for no node. Later answers change nothing.
   bool IsOver() const;
-  // Of whom neither they nor a fallback for them has acknowledged.
+  // Returns the owners whose copy neither they nor a fallback have acknowledged.
   boost::container::small_vector<NodeId, 3> OwnersWithoutCopy() const;
 
  private:
@@ -166,7 +169,7 @@ class WriteQuorum {
     int at_owners = 0;
     int durable = 0;
   };
-  // Of the quorum of the owners and, while the partition moves, of those after.
+  // One quorum of the present owners and, while the partition moves, one of the next owners.
   static constexpr size_t kMostQuorums = 2;
   using Standings = std::array<Standing, kMostQuorums>;
 
@@ -195,9 +198,9 @@ class WriteQuorum {
   std::array<std::optional<Levels>, kMostQuorums> of_quorum_;
   Options options_;
   int64_t deadline_us_;
-  int64_t patient_until_us_ = INT64_MAX;  // so until the levels are reached
+  int64_t patient_until_us_ = INT64_MAX;  // INT64_MAX until the levels are reached
   NodeId local_hint_for_ = kNoNode;
-  std::optional<size_t> local_copy_;  // none: it counts to none
+  std::optional<size_t> local_copy_;  // the owner that the local copy counts for, if any
   bool stored_here_ = false;
   bool durable_here_ = false;
   boost::container::small_vector<Copy, 3> copies_;

@@ -15,7 +15,7 @@ namespace cartwheel::cluster {
 
 namespace {
 
-// A majority of the owners may then be more than are left. The log knows how many it needs.
+// With an owner gone, fewer than a majority may be left. The team's log knows how many it needs.
 bool HasGoneOwner(const Ring& ring, Partition partition) {
   return std::ranges::any_of(ring.HoldersOf(partition),
                              [&ring](NodeId node) { return ring.IsGone(node); });
@@ -60,7 +60,7 @@ std::expected<RequestId, WriteOutcome> Writes::Begin(const KeyRef& ref, const Le
 std::expected<RequestId, WriteOutcome> Writes::BeginInRegion(const KeyRef& ref,
                                                              const Levels& levels, Time now,
                                                              bool deletes, bool is_logged) {
-  // Nobody else could coordinate it either, or it would not be here.
+  // With a full disk, this node gets a write only if no other node could coordinate it.
   if (routing_.IsFull(self_) && !deletes) {
     return std::unexpected(WriteOutcome{.kind = WriteOutcome::Kind::kNotStored});
   }
@@ -176,7 +176,7 @@ void Writes::WrittenInRegion(RequestId id, const Effect& effect, std::string_vie
   if (quorum.wants_durable()) store_.SyncNextCommit();
   const NodeId owner = quorum.local_hint_for();
   if (owner == kNoNode) return;
-  // It stands in: its own copy is one that the owner is to have.
+  // This node stands in for the owner, so its own copy gets a hint.
   request->sloppy = true;
   AddHint(owner, *request, now);
   repair_.delivery().Wake(now.monotonic_us);
@@ -223,7 +223,7 @@ void Writes::SendToRegions(RequestId id, Time now) {
 void Writes::On(const LogNews::Receipt& receipt, Time now) {
   if (receipt.is_applied && OnStoredInStream(receipt.follower, receipt.write, now)) return;
   const Request* const request = table_.Find(receipt.write);
-  if (request != nullptr && !request->is_sent) return;  // it has been given up
+  if (request != nullptr && !request->is_sent) return;  // the write has been given up
   On(receipt.follower,
      {.id = receipt.write, .refusal = receipt.is_applied ? Refusal::kNone : Refusal::kNeedsWhole},
      now);
@@ -284,7 +284,7 @@ void Writes::Committed(bool committed, bool durable, Time now) {
   table_.DropNeedlessDeadlines();
 }
 
-// The writes of one block, or one alone.
+// `written` is the writes of one block, or a single write.
 void Writes::SendCopies(std::span<const RequestId> written, bool committed, bool durable,
                         Time now) {
   std::optional<Outbox::Whole> whole;
@@ -305,7 +305,7 @@ void Writes::SendCopies(std::span<const RequestId> written, bool committed, bool
     committed ? quorum.LocalStored(durable, now.monotonic_us) : quorum.LocalFailed();
     PerformOutputs(*request, now);
     request->is_sent = true;
-    // One early look serves all deadlines of a write that ends in time.
+    // One early timer serves all deadlines of a write that ends in time.
     request->scheduled_us = now.monotonic_us + options_.patience_us;
     table_.WakeAt(*request, request->scheduled_us);
     request->delta = {};
@@ -380,7 +380,7 @@ Writes::Request& Writes::TakeFromStream(Stream::Write& write) {
   for (size_t i = 0; i < owners.size(); ++i) {
     if (!is_in(write.goal.missing, i)) quorum.Acknowledged(owners[i], false, write.reached_us);
   }
-  quorum.TakeOutputs();  // the stream has done all that
+  quorum.TakeOutputs();  // the stream has already done what the outputs ask for
   storage::Check(quorum.outcome().has_value() == write.is_acknowledged,
                  "the stream and a quorum agree on when a write is acknowledged");
   table_.Schedule(request);
@@ -441,8 +441,8 @@ Replicate Writes::HeadOf(const Request& request, const WriteQuorum::Send& send) 
       .container = {}};
 }
 
-// An owner is first sent what the write has made, unless the log has brought it there. A copy that
-// goes out later is the record as it is by then.
+// An owner is first sent the write's own copy or delta, unless the team's log carries the write. A
+// copy that goes out later is the record as it is by then.
 bool Writes::SendCopy(const Request& request, const WriteQuorum::Send& send) {
   if (request.is_sent || send.hint_for != kNoNode) return SendRecord(request, send);
   if (request.is_logged && request.attempt == 0 && !request.quorum.wants_durable() &&
@@ -493,7 +493,7 @@ bool Writes::SendRecord(const Request& request, const WriteQuorum::Send& to) {
          send(ReplicateEncoded{message, copy});
 }
 
-// If the node is no owner any more, the hint is for the present owners instead.
+// Stores a hint for `owner`. If that node is no owner any more, the present owners get the hints.
 void Writes::Owe(NodeId owner, const Request& request, Time now) {
   if (request.dots.empty()) return;
   turn_.NoteUncommitted();
@@ -551,7 +551,7 @@ void Writes::On(NodeId from, const ReplicateReply& message, Time now) {
 
   if (message.refusal == Refusal::kStale) {
     epochs_.NoteAhead(from);
-    // It begins again when this node knows of them too.
+    // The write begins again when this node knows of the new owners too.
     if (!quorum.outcome()) return;
   }
   if (message.actor != ActorId{} && ring_.Owns(from, request->partition)) {

@@ -61,7 +61,7 @@ class Writes {
   // The caller has made the write in the store. The effect has neither a copy nor dots if the write
   // is a probe: its reply only has to wait for the earlier writes.
   void Written(RequestId id, const Effect& effect, Block block, Time now);
-  // It turned out that there is nothing to write.
+  // Ends a write that has begun, if there turns out to be nothing to write.
   void Abandon(RequestId id);
   std::optional<WriteDone> TakeDone();
   size_t size() const { return table_.size() + stream_.size(); }
@@ -78,7 +78,8 @@ class Writes {
   void On(const LogNews::Receipt& receipt, Time now);
   // Sends the records that had to wait for a quiet moment.
   void OnQuiet(Time now);
-  // The node has stored a copy. Returns when that was sent, or nullopt if it is not in the stream.
+  // `from` has stored a copy. Returns when it was sent, or nullopt if the write is not in the
+  // stream.
   std::optional<int64_t> OnStoredInStream(NodeId from, RequestId id, Time now);
   // Call before the owners or their links change, since the stream counts on both.
   void LeaveStream();
@@ -104,7 +105,7 @@ class Writes {
     std::string key;
     Partition partition = 0;
 
-    uint64_t block = 0;  // as Written says
+    uint64_t block = 0;  // Block::id, as given to Written
     DotList dots;
     std::string copy;   // in its form in a message
     std::string delta;  // the short form of the copy, until it has been sent
