@@ -25,7 +25,7 @@ class ActorTable {
     }
     return Append(actor);
   }
-  // nullopt: no such number.
+  // Returns nullopt if no actor has this number.
   std::optional<ActorId> ActorOf(uint64_t number) const {
     if (number >= actors_.size()) return std::nullopt;
     return actors_[number];

@@ -18,7 +18,7 @@ bool IsAllReceived(const Context& context, const ReceivedDots& received) {
 std::optional<Container> ApplyCopy(const Container* local, Container copy,
                                    const ReceivedDots& received, const Floor& floor) {
   const bool was_live = !copy.IsDeleted();
-  DropRemovedAtPeer(copy, local, received);  // as it was removed here
+  DropRemovedAtPeer(copy, local, received);  // this replica is the peer here
   if (local != nullptr) return Sync(*local, copy);
   copy.own_contiguous = false;
   // The key has no pages here, so the last write of an interval came with the whole context.

@@ -26,15 +26,17 @@ namespace cartwheel::cluster {
 std::optional<Container> ApplyCopy(const Container* local, Container copy,
                                    const ReceivedDots& received, const Floor& floor);
 
-// Whether a replica that has received these knows all that the context covers. The last number
-// of an interval is no proof: it may be that of a write to another page (docs/versions.md: R8).
+// Whether `received` has every number of every interval of the context. The last number of an
+// interval is no proof: it may be that of a write to another page (docs/versions.md: R8).
 bool IsAllReceived(const Context& context, const ReceivedDots& received);
 
-// Forgets what was counted in fields and members, once every owner has received the last increment
-// and its reset (docs/versions.md calls it R10). Returns whether there was any.
+// Drops the entries of item counters of which every owner has received the last increment and its
+// reset (docs/versions.md: R10). Entries of former actors (floor.h) stay. Returns whether any entry
+// was dropped.
 bool ForgetResetCounts(Container& container, const Floor& floor);
 
-// Whether everybody has seen the deletion, so that the record can be forgotten.
+// Whether the record is a deletion that every owner has seen, so that it can be forgotten. A record
+// with a counter entry of a former actor (floor.h) has to stay.
 bool MayForget(const Container& container, const Floor& floor);
 
 // Whether the result of ApplyCopy is the copy itself, as it is for nearly every SET: one new string

@@ -9,7 +9,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Numbers that both have received up to.
+// Lowers each actor's number in `floor` to its base in `received`.
 void KeepLeast(std::map<ActorId, uint64_t>& floor, const ReceivedDots& received) {
   for (auto& [actor, number] : floor) number = std::min(number, received.BaseOf(actor));
   std::erase_if(floor, [](const auto& entry) { return entry.second == 0; });

@@ -1,10 +1,10 @@
-// What the other owners of a partition have told of what they received, and the floor that follows:
-// what every owner is known to have.
+// The reports of a partition's other owners on the writes that they have received, and the floor
+// that follows. A *base* is the number up to which an owner has all writes of an actor.
 //
-// It keeps the two conditions that floor.h asks for. What an owner told counts only once every
-// write of its own that it had made by then has been received here; until then what it told before
-// goes on to count, as bases only grow. When an owner comes back as another incarnation, all that
-// it told before is forgotten.
+// Bases keeps the two conditions that floor.h asks for. A report counts only once this node has
+// received every write that the reporting owner had made by then. Until then the owner's earlier
+// report counts, as bases only grow. When an owner comes back with another actor, its earlier
+// reports are forgotten.
 #pragma once
 
 #include <cstdint>
@@ -20,48 +20,48 @@
 
 namespace cartwheel::cluster {
 
-// An owner's word: everything of one moment.
+// An owner's report on a partition. All fields are of the same moment.
 struct OwnerWord {
   ActorId actor{};       // its incarnation
   uint64_t counter = 0;  // of its last own write
-  // Then what it has received does not count for the floor, nor does what it told before.
+  // The owner rebuilds. While such a report counts, the floor is empty.
   bool rebuilding = false;
   ReceivedDots received;
-  Term promised = kNoTerm;  // an owner that rebuilds takes it over
+  Term promised = kNoTerm;  // an owner that rebuilds adopts this promise
 
   bool operator==(const OwnerWord&) const = default;
 };
 
-// This vnode's own word.
+// Returns this vnode's own report, without `promised`.
 OwnerWord WordOf(const Vnode& vnode);
 
 class Bases {
  public:
-  // `received`: here, now.
+  // Notes the report `told` of an owner. `received` has this node's present received dots.
   void Heard(NodeId owner, OwnerWord told, const ReceivedDots& received);
 
-  // Over the partition's owners without this node, those before a move that is under way included.
-  // Nothing is within it as long as one of them has told nothing that counts. Counters of actors
-  // that no owner is any more are left alone: nobody vouches for what they knew.
+  // `others` are the partition's other owners, with the earlier owners during a move. The floor is
+  // empty while one of them rebuilds or has no report that counts. An actor that no owner uses any
+  // more is marked as former (floor.h), unless all owners have closed it.
   Floor FloorOf(std::span<const NodeId> others, const Vnode& own);
 
-  // Whether all of them have told what they received, and it is all here: a vnode that rebuilds is
-  // complete then, as if it had compared every record with each.
+  // Whether all `others` have reported, and `received` has all their writes: a vnode that rebuilds
+  // is complete then, as if it had compared every record with each.
   bool IsAllHere(std::span<const NodeId> others, const ReceivedDots& received) const;
 
-  // What the owner told last; nullptr: nothing.
+  // Returns the owner's last report, or nullptr if there is none.
   const OwnerWord* LastOf(NodeId owner) const {
     const auto found = owners_.find(owner);
     return found == owners_.end() ? nullptr : found->second.last();
   }
 
-  // What it told is no longer of interest: no owner.
+  // Drops the reports of a node that is no owner any more.
   void Forget(NodeId owner) { owners_.erase(owner); }
 
  private:
   struct Owner {
     std::optional<OwnerWord> counts;
-    std::optional<OwnerWord> latest;  // nullopt: it counts
+    std::optional<OwnerWord> latest;  // a report that does not count yet
 
     const OwnerWord* last() const { return latest ? &*latest : counts ? &*counts : nullptr; }
   };

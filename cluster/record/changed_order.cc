@@ -3,7 +3,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Returns how many numbers from 0 on `holds` is true of. It is false of all behind them.
+// Returns how many numbers from 0 on `holds` is true of. It must be false of all later ones.
 template <typename Holds>
 uint64_t CountWhile(uint64_t end, const Holds& holds) {
   uint64_t begin = 0;

@@ -1,5 +1,5 @@
-// The order of a large sorted set as a command or step sees it: the set's index, with changes on
-// top that are not stored yet.
+// The order of a large sorted set as a command or an atomic block sees it: the set's index, with
+// changes on top that are not stored yet.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -12,7 +12,8 @@ namespace cartwheel::cluster {
 
 class ChangedOrder {
  public:
-  // Names are borrowed until the next question. Most commands ask none after their changes.
+  // Names are borrowed until the next CountBefore or Range. Most commands call neither after their
+  // changes.
   void Insert(const Scored& member) { edits_.push_back({member, true}); }
   void Erase(const Scored& member) { edits_.push_back({member, false}); }
 
@@ -30,7 +31,7 @@ class ChangedOrder {
   Scored At(const OrderIndex& stored, uint64_t rank);
 
   boost::container::small_vector<Edited, 2> edits_;
-  OrderIndex gone_;  // of the stored members
+  OrderIndex gone_;  // stored members that were erased
   OrderIndex come_;
 };
 

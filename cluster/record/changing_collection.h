@@ -1,5 +1,5 @@
 // A collection that looks at stored items, and notes what commands change. The items stay as they
-// are: the change is made in the store, or in the view of a step.
+// are: the change is made in the store, or in the view of an atomic block.
 #pragma once
 
 #include <span>
@@ -17,7 +17,7 @@ class ChangingCollection : public Collection {
   virtual bool is_damaged() const = 0;
   // What was changed since the beginning. It may borrow from the collection.
   virtual ElementsChange TakeChange() = 0;
-  // Items that it has met with several versions.
+  // The items with several versions that the collection has come across.
   virtual std::span<const ItemSiblings> siblings() = 0;
 };
 

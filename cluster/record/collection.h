@@ -48,7 +48,7 @@ class Collection {
   virtual bool Remove(std::string_view name) = 0;
   // Adds to the integer that a hash's field holds, or to the score of a member; an absent one is 0.
   // Increments of several nodes add up, where a Put would replace those that it has seen. The
-  // caller knows the sum, and that it is one.
+  // caller has checked that the sum is a valid integer or score.
   virtual void AddInteger(std::string_view name, int64_t delta) = 0;
   virtual void AddScore(std::string_view name, double delta) = 0;
   // Gives a field that is there another expiry. Its value keeps its time and its increments, so
@@ -64,9 +64,9 @@ class Collection {
 
   // Calls `each` for `count` items from this rank on, or for fewer if there are no more.
   virtual void Range(uint64_t first, uint64_t count, const Each& each) = 0;
-  // The same backwards.
+  // As Range, but from the rank `first` down towards rank 0.
   virtual void RangeBack(uint64_t first, uint64_t count, const Each& each) = 0;
-  // Of a rank that there is.
+  // `rank` must be below the size.
   virtual Item At(uint64_t rank) = 0;
   // Removes `count` items from this rank on; all of them are there.
   virtual void Erase(uint64_t first, uint64_t count) = 0;
@@ -83,7 +83,7 @@ class Collection {
 
   // ---- a list
 
-  // They stand at this rank and behind it, in their order; `rank` is at most the size.
+  // Inserts the values, in their order, from this rank on; `rank` is at most the size.
   virtual void Insert(uint64_t rank, std::span<const std::string_view> values) = 0;
   virtual void Replace(uint64_t rank, std::string_view value) = 0;
 };

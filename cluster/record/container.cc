@@ -16,7 +16,8 @@ bool DotBefore(const Version& version, Dot dot) {
   return version.dot < dot;
 }
 
-// The new write in the context. Returns from which number on the actor has seen all of its own.
+// Adds the new write to the context. Returns the number from which on the actor has seen all of its
+// own writes to the key.
 uint64_t Note(Container& container, Dot dot) {
   uint64_t since = dot.number;
   if (container.own_contiguous) {
@@ -38,7 +39,7 @@ uint64_t SinceOfItem(const Counter& counter, Dot dot, uint64_t since) {
   return since;
 }
 
-// The elements that both leave of those of `a` and `b`.
+// Puts into `both` the elements of `a` and `b` that neither side has replaced or removed.
 void SyncElements(const Container& a, const Container& b, Container& both) {
   const bool merges_all = IsPlanted(Mutation::kMergesAllItems);
   auto ours = a.elements.begin();
@@ -66,7 +67,7 @@ void SyncElements(const Container& a, const Container& b, Container& both) {
       ++theirs;
     }
   }
-  // A part of what has no siblings has none.
+  // There are no siblings if all merged elements are in one side that has none.
   const bool has_none = (is_all_of_a && !a.has_siblings) || (is_all_of_b && !b.has_siblings);
   if (!has_none) NoteSiblings(both);
 }

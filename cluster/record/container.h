@@ -33,8 +33,8 @@ namespace cartwheel::cluster {
 struct Version {
   Dot dot;  // of the write
   // Of the write that gave the value: the same, but for a write that only changed the expiry.
-  // Versions with the same value dot are one sibling to a client. A value that a decider wrote has
-  // kDeciders and the number of the decision here.
+  // Versions with the same value dot are one sibling to a client. A value that a decision wrote has
+  // kDeciders and the number of that decision here.
   Dot value_dot;
   Hlc hlc;  // of the write that gave the value
   Type type = Type::kString;
@@ -76,7 +76,7 @@ class OptionalPaging {
 };
 
 struct Container {
-  // Of a string. By dot; nearly always one.
+  // The versions of a string, sorted by dot. Nearly always there is one.
   boost::container::small_vector<Version, 1> versions;
   Counter counter;
   // Of a collection, in their order. At most one collection is shown, and none beside a string.
@@ -94,10 +94,10 @@ struct Container {
   // The last decision that wrote or deleted a string here, or 0 if there was none.
   DecisionNumber decision = 0;
 
-  // Whether plain writes of the key go to its decider too.
+  // Whether plain writes of the key go to the coordinator of its decisions too.
   bool IsDecided() const { return decision != 0 && !HoldsCollection(); }
 
-  // nullptr: not live here.
+  // Returns the live version with this dot, or nullptr if there is none.
   const Version* Find(Dot dot) const;
   bool Has(const Element& element) const;
   // Versions are in order, and every dot of the versions and the counter is in the context. What
@@ -105,11 +105,11 @@ struct Container {
   bool IsConsistent() const;
   // Nothing is live: deleted, or never written.
   bool IsDeleted() const { return versions.empty() && !counter.IsLive() && !HoldsCollection(); }
-  // Of whatever type, and be it hidden by a string or expired.
+  // Also true of a collection that a string hides, or that has expired.
   bool HoldsCollection() const {
     if (paging) [[unlikely]]
       return HoldsPagedCollection();
-    // An expiry stands behind all others, and alone it is of nothing.
+    // Expiry elements sort last, and without items they are no collection.
     const bool has_items = !elements.empty() && elements.front().type != Type::kExpiry;
     return has_items || (!element_counters.empty() && IsAnyLive(element_counters));
   }
@@ -142,15 +142,16 @@ struct Paging {
 };
 
 // What a reader has seen of a key, and what a write by that reader therefore supersedes. The
-// counter's totals belong to it: who knows an increment's dot but not its sums could neither reset
-// it nor, when it arrives later, tell it from the ones that were added since.
+// counter's totals are part of it: with an increment's dot but not its sums, a writer could neither
+// reset the increment nor, when it arrives later, tell it from those added since.
 struct Seen {
   Context context;
-  Counter counter;  // without resets, as the next
+  Counter counter;  // without resets, as are `element_counters`
   ElementCounters element_counters{};
   // Has a value if `context` is that of a root: the reader's last write to a page, or no dot.
   std::optional<Dot> in_pages{};
-  // Has no effect. Nodes without deciders take the number for a part of the context, and send it.
+  // Has no effect. Nodes of a release without decisions take the number for a part of the context,
+  // and send it.
   DecisionNumber decision = 0;
 
   // Counts and their sums come with dots in the context.
@@ -160,11 +161,12 @@ struct Seen {
 };
 
 Seen SeenOf(const Container& container);
-// As it travels: in a container without versions, elements and resets. nullopt if it has any.
+// A Seen travels as a container without versions, elements and resets. SeenIn returns nullopt for a
+// container that ContainerOf cannot have made.
 Container ContainerOf(const Seen& seen);
 std::optional<Seen> SeenIn(Container container);
 
-// What both know together. Pages that they bring are only gathered: a store merges them.
+// Merges two containers. Their pages are only gathered in one list: a store merges the pages.
 Container Sync(const Container& a, const Container& b);
 
 // Takes in the number of a decision, and drops the versions that earlier terms have decided. That
@@ -174,7 +176,7 @@ void NoteDecision(Container& container, DecisionNumber decision);
 // Removes what `seen` covers and takes `seen` in: what a write does to the versions that its writer
 // had read.
 void Discard(Container& container, const Seen& seen);
-// Discard(container, SeenOf(container)) at less cost: a write by who has seen all that is here.
+// Discard(container, SeenOf(container)) at less cost: for a writer that has seen everything.
 void DiscardAll(Container& container);
 
 // A write under the new dot of this replica's actor: the value (version.dot is the new dot) beside
@@ -195,10 +197,10 @@ void ResetCount(Container& container, Type type, std::string_view name);
 // An increment of a field or a score, which must be of a hash or a sorted set.
 void IncrementField(Container& container, std::string_view field, Dot dot, int64_t delta);
 void IncrementScore(Container& container, std::string_view member, Dot dot, double delta);
-// Finds out whether there are siblings, after a Put or Drop if there were some before.
+// Recomputes `has_siblings`. Call it after a Put or Drop if there were siblings before.
 void NoteSiblings(Container& container);
 
-// Of the names and values of versions, elements and counters.
+// Returns the bytes of the names and values in versions, elements and counters, pages included.
 size_t BytesOf(const Container& container);
 
 // When a collection expires, whichever it is; the latest of concurrent times.

@@ -223,7 +223,7 @@ void TakeContext(ContainerReader& in, Context& context, DecisionNumber& decision
   for (uint64_t actors = in.Varint(); actors > 0 && in.ok(); --actors) {
     const ActorId actor = in.Actor();
     uint64_t intervals = in.Varint();
-    // Without one the actor would not be here, and after itself it would not be here twice.
+    // Each actor has at least one interval, and the actors strictly ascend.
     if (intervals == 0 || actor <= before) return in.Fail(ContainerFault::kMalformed);
     before = actor;
     for (uint64_t last = 0; intervals > 0 && in.ok(); --intervals) {

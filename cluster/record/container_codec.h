@@ -21,7 +21,7 @@
 //   u32     stored form only: RecordChecksum of all that
 //
 // The number of the last decision stands in the context, as the interval from 1 of the actor
-// kDeciders. So a program without deciders reads such a record, and keeps the number.
+// kDeciders. So a release without decisions reads such a record, and keeps the number.
 //
 // Integers are little endian; varints are LEB128, in their shortest form. An actor is a varint of
 // the partition's ActorTable in the stored form, and its u64 id in a message, whose frame has a
@@ -54,7 +54,7 @@ enum class ContainerFault : uint8_t {
   kChecksum,
   kUnknownActor,  // a number that the partition's table does not have
   kMalformed,     // ill-formed, not in the one order, or inconsistent
-  kChanged,       // no fault of its bytes: a paused step finds other pages than it left
+  kChanged,       // no damage: pages have changed while a script was paused
 };
 
 // One line for a person: what is wrong with the record.
@@ -69,8 +69,8 @@ void EncodeStored(std::string_view store_key, const Container& container, ActorT
 void EncodeStored(std::string_view store_key, const Container& container,
                   const PackedElements& packed, ActorTable& actors, std::string& out);
 // Never trusts the bytes. Overwrites `out`, whose capacity is reused; after a fault it is empty.
-// The versions' bytes are views into `record`. With `packed` the items of a collection stay there
-// as they are if they can, and `out` has no elements; else it is empty.
+// The versions' bytes are views into `record`. If `packed` is given and the items can stay packed,
+// `packed` gets them and `out` has no elements. Otherwise `packed` is left empty.
 std::expected<void, ContainerFault> DecodeStored(std::string_view store_key,
                                                  std::string_view record, const ActorTable& actors,
                                                  Container& out, PackedElements* packed = nullptr);
@@ -78,14 +78,14 @@ std::expected<void, ContainerFault> DecodeStored(std::string_view store_key,
 std::expected<void, ContainerFault> DecodeSound(std::string_view record, const ActorTable& actors,
                                                 Container& out, PackedElements* packed);
 
-// What the record of a value takes that was written once.
+// Returns the size of the record of a key that was written once, with this value.
 size_t RecordBytesOf(const Value& value);
 
 // What the record says of itself, unverified: whether plain commands may find nothing under its key
 // now or at some time. Tells which records are worth decoding without reading large ones to their
 // end.
 bool PeekMayBeHidden(std::string_view record);
-// The same of whether the key has pages.
+// Whether the record says, unverified, that its key has pages.
 inline bool PeekIsRoot(std::string_view record) {
   const int format = record.empty() ? 0 : static_cast<uint8_t>(record[0]) >> 4;
   return format == kRootFormat || format == kLaterRootFormat;

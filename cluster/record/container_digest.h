@@ -1,4 +1,4 @@
-// All that a container knows, in 128 bits: what replicas that mostly agree tell each other instead.
+// A 128-bit digest of a container. Replicas mostly agree, so they send it in place of a copy.
 #pragma once
 
 #include <cstdint>
@@ -16,8 +16,8 @@ struct ContainerDigest {
 };
 
 // XXH3-128 of the container's form in a message, in which equal knowledge has one form. So it does
-// not depend on own_contiguous. Not against somebody who makes up two values that collide: whoever
-// writes both to one key hides one of them from himself, until anything else reads or repairs it.
+// not depend on own_contiguous. It is not cryptographic: a client that writes two colliding values
+// to one key hides one of them from itself, until another read or a repair finds it.
 // `scratch`: overwritten, its capacity is reused.
 ContainerDigest DigestOf(const Container& container, std::string& scratch);
 

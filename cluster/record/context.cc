@@ -38,7 +38,7 @@ bool Context::Includes(const Context& other) const {
 }
 
 void Context::Join(const Context& other) {
-  // Replicas mostly know one what the other knows, or more.
+  // Mostly one of the two contexts includes the other.
   if (Includes(other)) return;
   if (other.Includes(*this)) {
     intervals_ = other.intervals_;
@@ -52,8 +52,7 @@ void Context::Join(const Context& other) {
     const bool from_us =
         theirs == other.intervals_.cend() || (ours != intervals_.cend() && Before(*ours, *theirs));
     const Interval& next = from_us ? *ours++ : *theirs++;
-    // Only what overlaps is one: a number between two adjacent intervals there is none, but the
-    // next write's would be.
+    // Only intervals that overlap are joined. Adjacent ones stay apart (see context.h).
     if (!joined.empty() && joined.back().actor == next.actor && next.first <= joined.back().last) {
       joined.back().last = std::max(joined.back().last, next.last);
     } else {

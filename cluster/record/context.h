@@ -32,7 +32,7 @@ class Context {
   };
 
   bool Covers(Dot dot) const;
-  // Everything that `other` covers.
+  // Whether each interval of `other` lies within one interval of this context.
   bool Includes(const Context& other) const;
   void Join(const Context& other);
 
@@ -40,11 +40,11 @@ class Context {
   // (A context from elsewhere that says otherwise of the own actor shows that this replica's data
   // went back in time: the caller takes a new actor before it writes.)
   //
-  // An interval of its own ...
+  // Append gives the write an interval of its own ...
   void Append(Dot dot);
-  // ... or, by an actor that has seen every write of its own to this key since its last interval
-  // began, that interval made longer. Without one, the same as Append. Returns the first number of
-  // the interval.
+  // ... and Extend makes the actor's last interval longer, or appends one if there is none. The
+  // actor must have seen all of its own writes to this key since that interval began. Returns the
+  // first number of the interval.
   uint64_t Extend(Dot dot);
 
   // The largest number of the actor that is covered; 0: none is.

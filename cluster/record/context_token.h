@@ -27,10 +27,10 @@ struct TokenKey {
   std::span<const uint8_t, 16> secret;
 };
 
-// The token of who has seen nothing exists too, so that a first write can carry one.
+// An empty `seen` has a token too, so that a first write can carry one.
 std::string MakeContextToken(const TokenKey& token_key, const KeyRef& ref, const Seen& seen);
 
-// nullopt: not a token of this cluster and key.
+// Returns nullopt if the bytes are not a token of this cluster and key.
 std::optional<Seen> ReadContextToken(const TokenKey& token_key, const KeyRef& ref,
                                      std::string_view token);
 

@@ -15,7 +15,7 @@ bool NamedBefore(const Counter::Entry& entry, Dot name) {
   return entry.first < name;
 }
 
-// What is not reset, of either side.
+// How much an entry has added, and taken, since its reset.
 uint64_t Added(const Counter::Entry& entry) {
   return entry.total.added - entry.reset.added;
 }
@@ -123,7 +123,8 @@ bool Counter::IsLive() const {
 }
 
 bool Counter::AppendEntry(const Entry& entry) {
-  // Only what Join keeps: or what two peers say, each well-formed, could not be stored together.
+  // Checks only conditions that Join preserves. Otherwise the join of two well-formed counters
+  // could be refused.
   if (entry.first.actor == ActorId{} || entry.first.number == 0) return false;
   if (entry.total.number < entry.first.number || entry.total.number > kMaxDotNumber) return false;
   if (entry.reset.number > entry.total.number) return false;

@@ -38,7 +38,7 @@ class Counter {
   struct Entry {
     Dot first;   // the entry's name
     Sums total;  // number >= first.number
-    Sums reset;  // of these, gone; number <= total.number
+    Sums reset;  // the part of `total` that is reset; number <= total.number
     // Only in the counter of an item: a write that knew of `reset`, or none yet.
     Dot reset_by{};
 
@@ -54,9 +54,9 @@ class Counter {
   // The same of a score. A counter of scores counts nothing else: its sums are doubles, stored as
   // their bits.
   void AddScore(Dot dot, double delta, uint64_t since);
-  // Resets exactly what `seen` has in total; what it does not know here is taken in as reset.
+  // Resets exactly the totals of `seen`. Increments that only `seen` has are taken in as reset.
   void Reset(const Counter& seen);
-  // All of it.
+  // Resets every entry.
   void ResetAll();
   void Join(const Counter& other);
   // Resets the entries of which `removed(entry)` is true. They keep their sums, or a replica could
@@ -71,8 +71,8 @@ class Counter {
   }
   // The write knows of all resets here. It becomes the `reset_by` of those that have none.
   void NoteResetsKnownTo(Dot write);
-  // Drops entries that are reset at all owners and get no more increments. Returns whether any
-  // went.
+  // Drops the entries of which `is_final(entry)` is true, and returns whether there were any. It is
+  // for entries that are reset at all owners, or that the other side of a merge has forgotten.
   template <typename Final>
   bool ForgetIf(Final is_final) {
     const size_t before = entries_.size();
@@ -84,16 +84,16 @@ class Counter {
   // that its later SET or DEL resets exactly those.
   Counter WithoutResets() const;
 
-  // nullptr: none.
+  // Returns the entry that began with the write `first`, or nullptr if there is none.
   const Entry* Find(Dot first) const;
-  // `base` and what is not reset, added up. Actors may have counted, each within the bounds of an
-  // integer, to what together is not: then the nearest integer.
+  // Returns `base` plus the increments that are not reset. The counts of several actors may
+  // together exceed int64_t: then the sum is clamped.
   int64_t Sum(int64_t base = 0) const;
   double SumOfScores(double base) const;
   // Whether any increment is not reset: then the key exists, whatever the sum.
   bool IsLive() const;
 
-  // By name.
+  // Sorted by `first`.
   std::span<const Entry> entries() const { return {entries_.data(), entries_.size()}; }
   // For a decoder: false, and nothing is done, when the entry is out of order or makes no sense.
   bool AppendEntry(const Entry& entry);

@@ -21,8 +21,8 @@
 
 namespace cartwheel::cluster {
 
-// It travels with a container that has the copy's context, its new elements, its changed counters
-// and its version without the bytes.
+// A delta travels with a container that has the copy's context, its new elements, its changed
+// counters and its version without the bytes.
 struct Delta {
   uint64_t digest = 0;       // of the whole copy, unless it is made in place
   DotList dropped{};         // elements; with a patch, the version that it is made of
@@ -43,7 +43,7 @@ inline bool HasOnlyItems(const Container& container) {
 // `encoded`: a copy in its form in a message.
 uint64_t DigestOfCopy(std::string_view encoded);
 
-// Takes out of the items what the change has left alone. Its writes are those from `first` on.
+// Removes from `items` all that the change has left alone. The change's dots begin at `first`.
 void KeepChanged(Container& items, const ElementsChange& change, Dot first);
 
 // Returns the whole copy, or nullopt if `own` is not what the write has changed. `own` is the key's

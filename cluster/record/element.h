@@ -30,13 +30,13 @@ struct Element {
   Hlc hlc;  // of the write; 0 where no other write can give the item another value
   Type type = Type::kHash;
   ExpireAt expire_at : 56 = kNoExpiry;  // of a field; it fills the bytes beside `type`
-  // Of the expiry of a collection: the time.
+  // The item's sort key (item.h). In an element of the type kExpiry it is the time.
   ItemOrder order = 0;
   // Of an item of a list: the rest of its position (list_position.h), which is mostly empty.
   std::string_view name{};
   std::string_view value{};
 
-  ItemPlace place() const { return ItemPlaceOf(type, name, order); }  // of no expiry
+  ItemPlace place() const { return ItemPlaceOf(type, name, order); }  // not for the type kExpiry
   bool operator==(const Element&) const = default;
 };
 
@@ -47,7 +47,7 @@ inline bool StandsBefore(const Element& a, const Element& b) {
   return by_name != 0 ? by_name < 0 : a.dot < b.dot;
 }
 
-// Whether a command or step has put the element, which has no dot of a vnode yet.
+// Whether a command or an atomic block has just put the element, so that it has no real dot yet.
 inline bool IsNew(const Element& element) {
   return element.dot.actor == ActorId{};
 }
@@ -103,8 +103,8 @@ using ElementCounters = std::vector<ElementCounter>;
 const ElementCounter* FindCounter(const ElementCounters& counters, Type type,
                                   std::string_view name);
 ElementCounter& MakeCounter(ElementCounters& counters, Type type, std::string_view name);
-// What both know together. An entry goes if one of them lacks it, and its context covers the entry:
-// it was reset and forgotten there (docs/versions.md: R10).
+// Merges two lists of counters. An entry goes if one side lacks it although that side's context
+// covers it: the entry was reset and forgotten there (docs/versions.md: R10).
 ElementCounters SyncCounters(const ElementCounters& a, const Context& of_a,
                              const ElementCounters& b, const Context& of_b);
 // As Counter::Reset, of each.

@@ -56,7 +56,7 @@ ItemOrder TakeElementOrder(ContainerReader& in, const ElementBase& base) {
   return base.order + distance;
 }
 
-// The oldest: most others were written with it, or are left of those that were.
+// The base is the element with the smallest dot: most others were written together with it.
 ElementBase::ElementBase(std::span<const Element> elements) : ElementBase(elements.front().type) {
   const Element& oldest = *std::ranges::min_element(elements, {}, &Element::dot);
   dot = oldest.dot;
@@ -76,7 +76,7 @@ size_t MostElementBytes(const Container& container) {
 
 std::optional<int64_t> IntegerScore(ItemOrder order) {
   const double score = ScoreOf(order);
-  // (Of a number that is none the comparison is false.)
+  // The comparison is false for NaN.
   const bool is_exact = std::fabs(score) <= static_cast<double>(kMostExact);
   if (!is_exact || std::trunc(score) != score) return std::nullopt;
   return static_cast<int64_t>(score);
@@ -173,7 +173,7 @@ void TakeElements(ContainerReader& in, Elements& elements) {
     if ((head & kTypeFollows) == 0) break;
     before = type;
   }
-  // Here they stand behind the others.
+  // Expiries are stored first, but in a container they stand last.
   if (expiries > 0) std::rotate(elements.begin(), elements.begin() + expiries, elements.end());
 }
 

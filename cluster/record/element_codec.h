@@ -11,7 +11,7 @@
 //               of a list's item: the same of its place in steps; else 1 and varint zigzag
 //               of others: varint zigzag
 //     dot       if flags & 0x80: varint zigzag of the number times 2; or number times 2 + 1, and
-//               the actor. Else its number is as far from the other one as its order
+//               the actor. Else the dot is ElementBase::NumberAt(order) of the base's actor
 //     clock     if flags & 0x40: varint zigzag of the milliseconds times 2; + 1, and the counter
 //               within the millisecond, if that is not 0
 //     name      of a list's item that has one: varint length of the name
@@ -82,7 +82,7 @@ struct ElementBase {
   bool has_clock() const { return HasTimedItems(type); }
   bool has_names_and_values() const { return type == Type::kHash || type == Type::kStream; }
   uint8_t type_byte() const { return has_expiries ? kExpiringFields : static_cast<uint8_t>(type); }
-  // The number that needs no bytes.
+  // Returns the dot number that an element of this order has if its dot is not stored.
   uint64_t NumberAt(ItemOrder at) const {
     if (type == Type::kSortedSet) return dot.number;
     const uint64_t distance = at - order;
@@ -177,14 +177,14 @@ char* PutElements(const Actors& actors, const Container& container, char* at,
   return at;
 }
 
-// Takes off what the elements of a type are stored against, and one of them. What is read is
-// trusted in nothing; names and values are views into it.
+// These read the base of a type's elements, an order, and one element. They never trust the bytes.
+// Names and values are views into the bytes.
 ElementBase TakeElementBase(ContainerReader& in, uint8_t type_byte);
 ItemOrder TakeElementOrder(ContainerReader& in, const ElementBase& base);
 Element TakeElement(ContainerReader& in, const ElementBase& base);
-// Appends a number of elements and these.
+// Reads a count, a base and that many elements, and appends the elements to `elements`.
 void TakeElementsOfType(ContainerReader& in, uint8_t type_byte, Elements& elements);
-// All of them, as PutElements writes them.
+// Reads the elements of all types, as PutElements writes them.
 void TakeElements(ContainerReader& in, Elements& elements);
 
 }  // namespace cartwheel::cluster

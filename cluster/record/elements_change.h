@@ -27,7 +27,7 @@ struct ElementsChange {
     ItemOrder order = 0;
     std::string_view name;
     std::string_view value;
-    uint64_t number = 0;  // within a step, which may still drop it; else 0
+    uint64_t number = 0;  // names the new element, so that it can still be dropped; or 0
     ExpireAt expire_at = kNoExpiry;
     Hlc time{};  // of the write that gave the value, if only the expiry is new
   };
@@ -38,20 +38,20 @@ struct ElementsChange {
   };
 
   Type type = Type::kHash;
-  // Everything that is known of the key goes before: it did not exist, or becomes another.
+  // The change first removes all that the key holds: the key is new, or is overwritten.
   bool replaces = false;
   // A collection that is written in slices is a draft, which no command sees (docs/versions.md:
   // R15). The change that ends the draft has no items, and replaces what the key held.
   enum class Draft : uint8_t { kNone, kBegins, kGoesOn, kEnds };
   Draft draft = Draft::kNone;
-  ExpireAt expire_at = kNoExpiry;  // of one that replaces
+  ExpireAt expire_at = kNoExpiry;  // of the collection, if `replaces` is set
   boost::container::small_vector<Dot, 1> dropped;
   boost::container::small_vector<ItemPlace, 1> dropped_at;  // the place of each
-  // Where packed items have the one that was looked at last: mostly the one that goes, or the last.
+  // The offset of the packed item that was looked at last: mostly the dropped or the last item.
   std::optional<size_t> found_at;
   boost::container::small_vector<Put, 1> puts;
   boost::container::small_vector<Added, 1> added;
-  // Elements whose counts go.
+  // The names of the items whose counters are reset.
   boost::container::small_vector<std::string_view, 1> reset;
 
   static ElementsChange Replacing(Type type, ExpireAt expire_at = kNoExpiry) {
@@ -67,8 +67,8 @@ struct ElementsChange {
     if (bytes.empty()) return {};  // most items have only a name or only a value
     return owned_.emplace_front(std::move(bytes));
   }
-  // Adds an item at the end of one that replaces, and keeps its bytes. `before`: the items of
-  // earlier slices.
+  // Adds an item at the end of a collection that is written anew, and copies the item's bytes.
+  // `before` is the number of items in earlier slices.
   void Append(const Item& item, uint64_t before = 0) {
     ItemOrder order = before + puts.size();
     if (type == Type::kSortedSet) order = OrderOf(item.score);
@@ -86,9 +86,9 @@ struct ElementsChange {
   }
   // Adds the change of another page, and borrows its bytes.
   void Join(const ElementsChange& other);
-  // Keeps all that it borrows.
+  // Copies all bytes that the change borrows, so that it owns them.
   void OwnAll();
-  // Of one step: what the next command does after this one. Both own their bytes.
+  // Adds the change of the next command of an atomic block. Both changes must own their bytes.
   void Follow(ElementsChange next);
 
   bool is_unseen() const { return draft == Draft::kBegins || draft == Draft::kGoesOn; }

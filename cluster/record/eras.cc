@@ -40,7 +40,7 @@ Eras::Eras(const Container& container) {
   if (hides_any()) expired_at_ = static_cast<ExpireAt>(longest);
 }
 
-// What a step has just put has no actor yet.
+// An element that an atomic block has just put has no actor yet, and is never hidden.
 bool Eras::Hides(Dot dot) const {
   const auto is_before = [dot](Dot mark) { return mark.actor == dot.actor && mark <= dot; };
   return hides_any() && dot.actor != ActorId{} && std::ranges::none_of(marks_, is_before);

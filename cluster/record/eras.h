@@ -14,7 +14,7 @@
 
 namespace cartwheel::cluster {
 
-// In the order of a mark, above the time.
+// The `order` of a mark is this bit plus the time.
 inline constexpr ItemOrder kMarkBit = ItemOrder{1} << 62;
 
 inline bool IsMark(const Element& element) {

@@ -32,11 +32,11 @@ class Floor {
   void Set(ActorId actor, uint64_t number) { of_actor_[actor] = number; }
   const std::map<ActorId, uint64_t>& numbers() const { return of_actor_; }
 
-  // An actor that an owner had before its present one, until nothing of it can be under way any
-  // more: no base vouches for what it knew, so counters that it counted are not forgotten.
+  // A *former* actor is one that no owner uses any more, but whose writes may still be under way.
+  // No base vouches for what that actor knew, so its counter entries are not forgotten.
   void SetFormer(ActorId actor) { former_.insert(actor); }
   bool IsFormer(ActorId actor) const { return former_.contains(actor); }
-  // For an eviction. A count that comes back after one is what it would have been without it.
+  // An eviction ignores former actors: a count that comes back only undoes the eviction.
   void ForgetFormer() { former_.clear(); }
 
  private:

@@ -29,8 +29,9 @@ class HybridClock {
   static constexpr int64_t kMaxOffsetMs = 500;
 
   // Larger than everything returned or observed before, and not below the wall clock. More than
-  // 65,535 in a millisecond run into the next. A wall clock that was set back by more than the
-  // offset is followed all the same, or every time would be of the future until it comes there.
+  // 65,535 in a millisecond run into the next. But if the wall clock is more than kMaxOffsetMs
+  // behind the last time, the result goes back to the wall clock. Otherwise all times would lie in
+  // the future until the wall clock has caught up.
   Hlc Next(int64_t unix_ms);
 
   // Takes in the time of a remote write. False when it is beyond unix_ms + kMaxOffsetMs, and not

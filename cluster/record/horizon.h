@@ -11,8 +11,9 @@ namespace cartwheel::cluster {
 
 struct Horizon {
   ReceivedDots of_any{};
-  // The part of it that a majority of the owners in one region has. An owner of that region that
-  // lacks some of it must not be read. The majority itself never waits for a minority.
+  // The part of the horizon that a majority of the owners in one region has. An owner of that
+  // region that lacks some of this part must not be read. The majority itself never waits for a
+  // minority.
   ReceivedDots of_majority{};
 
   bool operator==(const Horizon&) const = default;

@@ -305,7 +305,7 @@ uint64_t Estimate(const Ranks& ranks) {
   for (int rank = kHighestRank - 1; rank > 0; --rank) sum = (sum + with_rank[rank]) / 2;
   sum += kAll * Sigma(with_rank[0] / kAll);
   const double estimate = kAlpha * kAll * kAll / sum;
-  // No elements give more, but a string that was made by hand can.
+  // Real elements never give an estimate of 2^63, but a string that was made by hand can.
   return estimate < 0x1p63 ? static_cast<uint64_t>(std::llround(estimate)) : INT64_MAX;
 }
 

@@ -23,7 +23,7 @@ uint32_t ChecksumOfIdentity(const char* bytes) {
   return static_cast<uint32_t>(XXH3_64bits(bytes, kIdentityChecksumAt));
 }
 
-// Of id and secret, one after the other.
+// `bytes` has the cluster id, and then the secret.
 Identity FromBytes(const char* bytes) {
   Identity identity;
   identity.cluster_id = LoadLittle<kIdBytes>(bytes);

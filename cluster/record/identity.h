@@ -29,7 +29,7 @@ struct Identity {
   bool operator==(const Identity&) const = default;
 };
 
-// Tokens are made with the one; those of the other are good too, while members change their secret.
+// Tokens are made with `own`. Those of `also` are accepted too, while members change their secret.
 struct Identities {
   Identity own;
   std::optional<Identity> also = std::nullopt;
@@ -51,7 +51,7 @@ std::expected<Identity, IdentityFault> DecodeIdentity(std::string_view bytes);
 std::expected<Identity, storage::Error> LoadIdentity(
     storage::Engine& engine, std::span<const uint8_t, kIdentityRandomBytes> random);
 
-// The same wherever the text is the same. As hard to guess as the text is.
+// The same secret gives the same identity on every node. It is as hard to guess as the secret.
 Identity DeriveIdentity(std::string_view shared_secret);
 
 }  // namespace cartwheel::cluster

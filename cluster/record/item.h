@@ -25,8 +25,8 @@ struct Item {
 
 using ItemOrder = uint64_t;
 
-// Of a list. 2^43 pushes at either end, 27 years of ten thousand a second, have room; and twenty
-// items, each before the one that was inserted last.
+// A list begins in the middle, and each push goes one step further. There is room for 2^43 pushes
+// at either end (27 years of ten thousand a second), and insertions can halve a step twenty times.
 inline constexpr ItemOrder kMiddlePlace = ItemOrder{1} << 63;
 inline constexpr ItemOrder kPlaceStep = ItemOrder{1} << 20;
 

@@ -18,7 +18,7 @@ struct ItemSiblings {
   std::string_view name() const { return versions.front().name; }
 };
 
-// Returns them by name. The elements are of one type.
+// Returns the items that have several versions, sorted by name. The elements are of one type.
 std::vector<ItemSiblings> FindSiblings(std::span<const Element> elements);
 // Returns nullptr if the item has one version.
 ItemSiblings* SiblingsNamed(std::span<ItemSiblings> all, std::string_view name);

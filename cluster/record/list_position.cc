@@ -23,8 +23,8 @@ struct PathStep {
   auto operator<=>(const PathStep&) const = default;
 };
 
-// Returns nullopt behind the last one. An element that has no dot yet has its place for itself
-// alone. It counts as the last one there, so what goes on from it stays behind it under any dot.
+// Returns nullopt behind the path's last step. An element that has no dot yet shares its place with
+// no other. It gets the largest dot here, so paths that go on from it stay behind it under any dot.
 std::optional<PathStep> StepOf(const Element* element, size_t level) {
   const size_t offset = level * kPathStep;
   if (element == nullptr || offset > element->name.size()) return std::nullopt;

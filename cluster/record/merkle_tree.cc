@@ -16,7 +16,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Of a KeyId, around those of the hash.
+// The bits of a KeyId before and behind those of the hash.
 constexpr int kSlotBits = 4;
 constexpr int kDatabaseBits = 4;
 constexpr int kHashBitsLeftOut = kSlotBits + kDatabaseBits;

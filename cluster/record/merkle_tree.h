@@ -27,13 +27,13 @@ namespace cartwheel::cluster {
 
 struct PackedElements;
 
-// What a record adds to its leaf: a digest of its key's place and of what is live of it, that is of
-// the dots of its versions and of its counts. Not of its context, which may differ where nothing
-// else does; not of values, nor of all of the key, as a dot names one write for ever. 0: nothing is
-// live.
+// What a record adds to its leaf: a digest of its KeyId, and of the dots of its live versions and
+// counts. The context is left out, as it may differ between equal replicas. Values and the whole
+// key are left out, as a dot names one write for ever. The digest is 0 if nothing is live and the
+// record has no draft.
 using RecordDigest = uint64_t;
 RecordDigest DigestOfRecord(std::string_view store_key, const Container& container);
-// Of what is live alone. That of a page is the XOR of those of its parts.
+// A digest of the live dots and counts, without the key. A page's is the XOR of those of its parts.
 uint64_t DigestOfLive(const Container& container);
 // The same with the counts that are reset, which DigestOfLive leaves out. Two containers with the
 // same digest have the same items and counters.
@@ -45,10 +45,10 @@ uint64_t DigestOfLive(Dot element);
 // DigestOfRecord of a record that is no root, and whose items have the digest `live`.
 RecordDigest DigestOfRecord(std::string_view store_key, uint64_t live);
 
-// As other nodes are told of a key: its place in the partition, that is 4 bits of its slot, the
-// first 56 of its hash, 4 of its database. Ids stand in the order of leaves, and of the store but
-// for the databases. That two keys of a partition have the same is rare (of a million keys, in one
-// partition of two million), and costs that both are sent where one is asked for.
+// The short name of a key in a comparison: 4 bits of its slot, the first 56 bits of its hash, and 4
+// bits of its database. Ids stand in the order of leaves, and of the store but for the databases.
+// That two keys of a partition have the same is rare (of a million keys, in one partition of two
+// million), and costs that both are sent where one is asked for.
 using KeyId = uint64_t;
 // The key is as EncodeStoreKey makes it.
 KeyId KeyIdOf(std::string_view store_key);
@@ -67,7 +67,7 @@ inline constexpr uint32_t kMostLeaves = 16'384;
 inline constexpr uint32_t kLeavesPerBranch = 128;  // 1 KiB of digests
 
 using LeafNumber = uint32_t;
-// Of so many leaves.
+// Returns the key's leaf in a tree with this number of leaves.
 constexpr LeafNumber LeafOf(KeyId id, uint32_t leaves) {
   return static_cast<LeafNumber>(id >> (64 - std::countr_zero(leaves)));
 }
@@ -81,7 +81,7 @@ class MerkleTree {
   uint32_t leaves() const { return static_cast<uint32_t>(leaves_.size()); }
   // A record comes, goes, or becomes another.
   void Toggle(LeafNumber leaf, RecordDigest digest) { leaves_[leaf] ^= digest; }
-  // It is going to be toggled: a hint for the processor.
+  // Asks the processor to load a leaf that will be toggled soon.
   void Prefetch(LeafNumber leaf) const { __builtin_prefetch(&leaves_[leaf], 1); }
 
   RecordDigest leaf(LeafNumber leaf) const { return leaves_[leaf]; }
@@ -89,7 +89,7 @@ class MerkleTree {
   uint64_t Root() const;
   // The tree as one of fewer leaves; `leaves` divides its own number.
   MerkleTree Folded(uint32_t leaves) const;
-  // Of kLeavesPerBranch leaves each, or of all of them where there are fewer.
+  // Returns one digest for every kLeavesPerBranch leaves, or a single one if there are fewer.
   std::vector<uint64_t> Branches() const;
   std::span<const uint64_t> LeavesOf(uint32_t branch) const;
 

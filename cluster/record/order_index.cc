@@ -30,7 +30,7 @@ Scored FirstIn(const std::vector<char>& leaf) {
   return TakeScored(leaf, offset);
 }
 
-// Returns the last one that does not begin behind the member, or 0.
+// Returns the index of the last leaf or group that does not begin behind the member, or 0.
 template <typename LeafAt>
 size_t LastUpTo(std::span<const ItemOrder> firsts, const Scored& member, const LeafAt& leaf_at) {
   size_t index = 0;

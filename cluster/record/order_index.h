@@ -25,7 +25,7 @@ struct Scored {
 
 class OrderIndex {
  public:
-  // Of a member that is not there.
+  // The member must not be in the index yet.
   void Insert(const Scored& member);
   // Returns false if it is not there.
   bool Erase(const Scored& member);

@@ -1,9 +1,9 @@
 // Which writes one client connection has made, by the names that replicas know them by: what WAIT
 // asks the owners of their partitions for.
 //
-// Of each actor the first number and the last one: what lies between was written by others. To ask
-// for that, too, may make a replica look as if it lacked something, never as if it had what it
-// lacks; and what an actor did before the connection's first write does not matter.
+// Only the first and the last number of each actor are kept, so a range may include writes of other
+// connections. A replica may then seem to lack a write, but never seems to have one that it lacks.
+// What an actor wrote before the connection's first write does not matter.
 //
 // A connection that writes nothing costs nothing; one that has written to every partition through
 // one node has a range for each of them, 60 KiB together.
@@ -42,7 +42,7 @@ class OwnWrites {
   void Note(const WriteRange& range);
 
   bool empty() const { return of_actor_.empty(); }
-  // False: it had to forget some, and nobody can be said to have them all.
+  // False once a write was dropped for kMostRanges: no replica can be said to have all writes.
   bool complete() const { return complete_; }
   // By partition, then by actor, each once.
   std::vector<WriteRange> Ranges() const;

@@ -10,12 +10,12 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Bytes that go, or what comes.
+// A range of bytes that is removed, or an element that is inserted at `begin`.
 struct Splice {
   size_t begin = 0;
   size_t end = 0;
   const Element* put = nullptr;
-  ItemOrder order = 0;  // of what goes, as the next two
+  ItemOrder order = 0;  // of the removed item, as are the next two fields
   std::string_view name{};
   ExpireAt expire_at = kNoExpiry;
 };
@@ -29,7 +29,7 @@ Splice RemovalOf(const Element& element, const PackedWalk& at) {
           .expire_at = element.expire_at};
 }
 
-// Returns false if one of them is not there.
+// Adds a splice for each dropped item. Returns false if one is missing or the bytes are damaged.
 bool FindDropped(const PackedElements& packed, std::span<const Dot> dropped,
                  std::optional<size_t> near, Splices& splices) {
   if (near && dropped.size() == 1) {
@@ -306,7 +306,7 @@ std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const
     splices.push_back({.begin = place, .end = place, .put = &put});
     most += put.name.size() + put.value.size();
   }
-  // What comes where an item goes stands before it.
+  // At the same offset, an insertion comes before a removal.
   std::ranges::sort(splices, [](const Splice& a, const Splice& b) {
     if (a.begin != b.begin || a.end != b.end)
       return std::tie(a.begin, a.end) < std::tie(b.begin, b.end);

@@ -25,7 +25,7 @@ struct PackedElements {
   uint64_t count = 0;      // 0: there is nothing here
   ElementBase base{Type::kHash};
   std::string_view base_bytes;
-  // Of the whole collection; and the bytes that say so, which stand before the items.
+  // The expiry of the whole collection, and its encoded elements, which stand before the items.
   ExpireAt expire_at = kNoExpiry;
   std::string_view expiry_bytes;
   ExpireAt fields_due = kNoExpiry;  // when the first of its fields expires
@@ -143,7 +143,7 @@ class PackedWalk {
   bool is_damaged_ = false;
 };
 
-// Appends all of it to `elements`. Returns false if the bytes are damaged.
+// Appends the items and the expiries to `elements`. Returns false if the bytes are damaged.
 bool Unpack(const PackedElements& packed, Elements& elements);
 bool UnpackExpiries(const PackedElements& packed, Elements& elements);
 

@@ -61,7 +61,7 @@ constexpr bool IsPageRange(PageRange range) {
   return range.first <= range.last && QuarterOf(range.first).Has(range.last);
 }
 
-// A list needs the `order`. A stream saves time by it.
+// An item of a list needs its `order`. For a stream, `order` only saves computing it from the name.
 ItemPlace ItemPlaceOf(Type type, std::string_view name, ItemOrder order = 0);
 
 // Where a scan meets the item: 1 + the first bits of its hash. 0 is the beginning.

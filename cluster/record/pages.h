@@ -35,12 +35,12 @@ std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes);
 // What the items take in a record, about.
 size_t StoredBytesOfItems(const Container& container);
 
-// Of elements, and of the last increments of counts.
+// Returns the dots of the elements, and of the last increment of each live counter entry.
 DotList LiveDotsOfItems(const Container& page);
 
-// Paging::cleared has the dots that are cleared, and behind them for each draft: u64 actor, varint
-// first number, varint last number. A draft has ended once its first dot is cleared, and is left
-// out then.
+// Paging::cleared has the *cleared* dots, whose items are deleted (docs/versions.md: R11). Then for
+// each *draft*, a collection that is not shown yet (R15): u64 actor, varint first number, varint
+// last number. A draft has ended once its first dot is cleared, and is left out then.
 ReceivedDots DecodeCleared(std::string_view cleared);
 Context DecodeDrafts(std::string_view cleared);
 std::string EncodeCleared(const ReceivedDots& cleared, const Context& drafts = {});

@@ -203,7 +203,7 @@ bool ReceivedDots::Add(Dot dot) {
   return of_actor.above->Add(dot.number);
 }
 
-// Keeps what `above` promises, too.
+// Also moves the numbers of `above` that follow the new base without a gap into the base.
 void ReceivedDots::Raise(OfActor& of_actor, uint64_t number) {
   of_actor.base = std::max(of_actor.base, number);
   if (!of_actor.above) return;
@@ -304,7 +304,7 @@ void ReceivedDots::EncodeTo(std::string& out) const {
   }
 }
 
-// `room`: for numbers above the base; less by what is taken.
+// `room` is how many numbers above the bases are still allowed. Those read here are subtracted.
 bool ReceivedDots::TakeActor(std::string_view& in, OfActor& of_actor, uint64_t& room) {
   const auto base = NextVarint(in);
   const auto runs = NextVarint(in);
@@ -315,7 +315,7 @@ bool ReceivedDots::TakeActor(std::string_view& in, OfActor& of_actor, uint64_t& 
   for (uint64_t i = 0; i < *runs; ++i) {
     const auto distance = NextVarint(in);
     const auto more = NextVarint(in);
-    // Nearer, it would belong to the run before it, or to the base.
+    // A run at a distance below 2 would be part of the run before it, or of the base.
     if (!distance || !more || *distance < 2 || *distance > kMaxDotNumber - before) return false;
     const uint64_t first = before + *distance;
     if (*more > kMaxDotNumber - first || *more >= room) return false;

@@ -46,7 +46,7 @@ class ReceivedDots {
   void Join(const ReceivedDots& other);
   // Whether all that the other has is here.
   bool Includes(const ReceivedDots& other) const;
-  // Whether the same of this actor has been received there.
+  // Whether `other` has received exactly the same writes of this actor.
   bool IsSameOf(ActorId actor, const ReceivedDots& other) const;
 
   // The largest number of which it and all below have been received; 0: not even the first.
@@ -68,7 +68,7 @@ class ReceivedDots {
   // Appends the stored form: u8 format, varint number of actors, of each: u64 id, varint base,
   // varint number of runs in the set, of each: varint distance of its first number from the last
   // one before it (from the base, at first), varint length-1. Roaring's own form is not used: it
-  // depends on the order of the additions, and this version reads it without looking what it reads.
+  // depends on the order of the additions, and this version of Roaring does not validate its input.
   void EncodeTo(std::string& out) const;
   // Never trusts the bytes; false when they are not what EncodeTo wrote. Takes them off `in`.
   static bool TakeFrom(std::string_view& in, ReceivedDots& out);

@@ -12,10 +12,10 @@ bool WasRemoved(const Version& version, const Container* record, const ReceivedD
 
 bool WasRemoved(const Element& element, const Container* record, const ReceivedDots& received);
 
-// Of a counter's entry, as far as it goes. A record keeps its entries, so one that it has not, or
-// not as far, though its last increment arrived, was all reset and forgotten. (It may have come
-// back shorter: as what the writer of a SET had seen long before.)
-// `counter`: the record's, for the same; nullptr if it has none.
+// The same for a counter's entry. If its last increment was received, but the record lacks the
+// entry or has a shorter one, the entry was reset and forgotten. (A shorter one may have come back
+// with a SET whose writer had seen it long before.) `counter` is the record's counter of the same
+// key or item, or nullptr if there is none.
 bool WasRemoved(const Counter::Entry& entry, const Counter* counter, const ReceivedDots& received);
 
 // Drops from `container` what the peer received and no longer has live, and resets what it counted
@@ -31,7 +31,8 @@ void DropRemovedAtPeer(Container& container, const Container* at_peer,
 
 // Whether something that is live in `theirs` was received here, and is gone without a trace.
 bool HasLost(const Container& theirs, const Container& here, const ReceivedDots& received);
-// Drops just that from `theirs`, and leaves the rest to a merge with `here`.
+// Drops from `theirs` the writes that HasLost looks for, and leaves the rest to a merge with
+// `here`.
 void DropForgotten(Container& theirs, const Container& here, const ReceivedDots& received);
 
 }  // namespace cartwheel::cluster

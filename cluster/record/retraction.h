@@ -1,6 +1,6 @@
-// A gateway makes a plain SET itself if the coordinator is lost with it. That coordinator may have
-// stored the first attempt and sent it to no other owner. When it is back, that version must not
-// stand beside the second attempt, where it would outlive a later deletion.
+// A gateway makes a plain SET itself if the coordinator is lost before it answers. That coordinator
+// may have stored the first attempt and sent it to no other owner. When the coordinator is back,
+// that version must not stand beside the second attempt, where it would outlive a later deletion.
 //
 // The gateway does not know the version's dot, but it has given the version its time. So the second
 // attempt *retracts* that time: its context covers a dot of a reserved actor with the time as the

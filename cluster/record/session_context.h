@@ -33,19 +33,20 @@ class SessionContext {
   SessionContext(SessionContext&&) = default;
   SessionContext& operator=(SessionContext&&) = default;
 
-  // nullptr: nothing, or forgotten. Valid until the next Learn. The key is then the last one used.
+  // Returns what the connection has seen of the key, or nullptr if the key is unknown or forgotten.
+  // The pointer is valid until the next Learn. A key that is found becomes the last one used.
   const Seen* Find(const KeyRef& ref);
   // Joined with what is known: a connection never unlearns.
   void Learn(const KeyRef& ref, const Seen& seen);
 
   size_t size() const { return places_.size(); }
 
-  // What it has written itself, whatever became of the keys.
+  // The connection's own writes, also to keys that are forgotten here.
   OwnWrites& writes() { return writes_; }
   const OwnWrites& writes() const { return writes_; }
 
-  // The partitions of which it has reads under way that ask other owners. These may show more than
-  // this replica has, so its later reads of them have to ask too.
+  // The partitions in which the connection has reads under way that ask other owners. Those reads
+  // may show more than this replica has, so later reads in these partitions have to ask too.
   struct Asking {
     PartitionSet partitions;
     bool keeps_from_reading_alone = false;
@@ -56,7 +57,7 @@ class SessionContext {
 
  private:
   using Place = uint16_t;
-  // The first entry is none but the ends of a ring: what it calls newer is the oldest key.
+  // Entries form a circular list. Entry 0 holds no key: its `newer` is the oldest key's entry.
   struct Entry {
     Place newer = 0;
     Place older = 0;

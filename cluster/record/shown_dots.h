@@ -11,10 +11,10 @@ namespace cartwheel::cluster {
 // the last one of each interval. A replica that received that write received the beginning of the
 // interval in the write's context.
 DotList SessionDots(const Context& session);
-// Of the writes whose values a container brings: of its versions and elements. What it merely
-// covers arrives with its own copies.
+// Returns the dots of the container's versions and elements. Writes that only its context covers
+// arrive with their own copies.
 DotList DotsOfVersions(const Container& container);
-// Of the writes that a record includes: those by which a replica shows that it knows all of them.
+// Returns SessionDots of the context together with DotsOfVersions; for a root only the latter.
 DotList DotsShownBy(const Container& container);
 
 }  // namespace cartwheel::cluster

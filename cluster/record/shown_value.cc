@@ -9,7 +9,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// As its elements have no one time, that of the write is the present.
+// A collection has no single time of writing, so `written_at_ms` is the present.
 std::optional<Value> ShownCollection(const Container& container, int64_t now_ms) {
   if (!container.HoldsCollection()) return std::nullopt;
   const ExpireAt expire_at = ExpiryOfCollection(container);

@@ -19,7 +19,7 @@
 
 namespace cartwheel::cluster {
 
-// Redis's integers: decimal, as printed, nothing around them. nullopt: it is none.
+// Parses an integer as Redis does: decimal, without '+', spaces or leading zeros. Else nullopt.
 std::optional<int64_t> IntegerIn(std::string_view bytes);
 
 // Whether the key has several live versions, all of which are HyperLogLogs. None hides another.

@@ -41,7 +41,7 @@ std::string TextOfScore(double score) {
                     .ptr};
 }
 
-// Of the versions that `counts(version)`.
+// Counts the distinct values and the bytes of the versions for which `counts(version)` is true.
 template <typename Predicate>
 ValuesStored CountValues(const Container& container, Predicate counts) {
   ValuesStored stored;

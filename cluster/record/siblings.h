@@ -17,8 +17,9 @@
 
 namespace cartwheel::cluster {
 
-// Distinct values of one key: at the first number the operator is told, beyond the second a
-// client's write that does not reduce them is refused. Replication and repair ignore both.
+// Limits on the distinct values of one key. At kSiblingsWarned the operator is warned. Beyond
+// kMaxSiblings a client's write is refused unless it reduces them. Replication and repair ignore
+// both limits.
 inline constexpr size_t kSiblingsWarned = 8;
 inline constexpr size_t kMaxSiblings = 64;
 
@@ -41,7 +42,8 @@ struct SiblingHead {
 
   bool operator==(const SiblingHead&) const = default;
 };
-// In the order of SiblingsOf. Overwrites `out`, whose capacity is reused.
+// Lists the siblings in the order of SiblingsOf, or none if HasSiblingsThatUnite. Overwrites `out`,
+// whose capacity is reused.
 void ListHeads(const Container& container, int64_t now_ms, std::vector<SiblingHead>& out);
 
 // What is stored of a key's values, expired ones included: they take room until they are reaped.
@@ -50,12 +52,12 @@ struct ValuesStored {
   uint64_t bytes = 0;
 };
 ValuesStored StoredIn(const Container& container);
-// Once a client that has `seen` as much writes a value of `bytes`.
+// Returns what would be stored after a client with the context `seen` writes a value of `bytes`.
 ValuesStored StoredAfterWrite(const Container& container, const Seen& seen, uint64_t bytes);
 
-// What the writer of `written` has seen when its write is done, `after` being the container then
-// and `before` what it had seen: that, its own write, and of the rest what is live no more, so that
-// the contexts of a client that only ever writes do not grow.
+// Returns what a client has seen after its write `written`: `before`, the write itself, and all
+// writes that are no longer live in `after`, the container after the write. The last part keeps the
+// contexts of a client that only ever writes from growing.
 Seen SeenAfterWrite(const Container& after, const Seen& before, Dot written);
 
 }  // namespace cartwheel::cluster

@@ -126,7 +126,7 @@ void SmallCollection::NoteFound(PackedWalk& walk) {
   is_damaged_ = is_damaged_ || walk.is_damaged();
 }
 
-// Those that could not be read are empty.
+// Items that cannot be read become empty elements.
 void SmallCollection::UnpackItems() {
   unpacked_.reserve(packed_.count);
   PackedWalk walk(packed_);
@@ -189,7 +189,7 @@ void SmallCollection::AddCounts() {
   }
 }
 
-// The first change is in change_ alone.
+// Fills copy_ with the items, and applies the changes that so far are only in change_.
 void SmallCollection::CopyItems() {
   if (is_copy_) return;
   if (!packed_.empty()) UnpackItems();
@@ -462,7 +462,7 @@ void SmallCollection::AddScore(std::string_view name, double delta) {
   Count({.name = name, .score = delta}, {.name = name, .score = (item ? item->score : 0) + delta});
 }
 
-// What this very command has put is only put anew.
+// An item that this command or atomic block has put gets the sum as its value, and no counter.
 void SmallCollection::Count(const ElementsChange::Added& added, const Item& sum) {
   const auto place = Look(added.name);
   const bool is_put = place && IsNew(Found(*place)) && Found(*place).dot.number != 0;
@@ -534,7 +534,7 @@ ExpireAt FieldsDue(const Container& container) {
   return due;
 }
 
-// ---- the view of a step
+// ---- the view of an atomic block
 
 void MakeInView(const ElementsChange& change, Container& container) {
   if (change.replaces) container.clear();

@@ -1,7 +1,7 @@
 // A collection that lives in one container: that of its key, or one page of a large collection.
 //
-// An element that is new has no dot yet. Its
-// dot names no actor, and a number that the step has given to no other element.
+// A new element has no real dot yet. Its dot has no actor, and a number that the command or atomic
+// block has given to no other element.
 //
 // Of several versions of one item the one with the latest time is shown, and what was counted is
 // added to it. A command that changes the item replaces all of that.
@@ -32,9 +32,9 @@ class SmallCollection final : public ChangingCollection {
     bool lasts =
         false;  // it serves several commands, so it keeps a copy of the bytes that it is given
   };
-  // `container` outlives it; nullptr: the key does not exist.
+  // `container` must outlive the collection. It is nullptr if the key does not exist.
   SmallCollection(const Container* container, Type type, const Options& options);
-  // One whose container has no more than these; their bytes outlive it.
+  // For a container that holds only these packed items. Their bytes must outlive the collection.
   SmallCollection(const PackedElements& packed, const Options& options);
   SmallCollection(SmallCollection&&) noexcept;
   ~SmallCollection() override;
@@ -88,9 +88,9 @@ class SmallCollection final : public ChangingCollection {
   std::span<const Element> Items();
   // The same, but there may be gaps, and new items out of order.
   std::span<const Element> UntidyItems();
-  // Where the item stands among these; nullopt if there is none.
+  // Returns the item's index in UntidyItems() or in the packed items, or nullopt if it is absent.
   std::optional<size_t> Look(std::string_view name);
-  // The one that Look has found there.
+  // The element that Look has found at this index.
   const Element& Found(size_t place) { return IsPacked() ? found_ : UntidyItems()[place]; }
 
   Item Show(const Element& element);
@@ -145,8 +145,8 @@ class SmallCollection final : public ChangingCollection {
 // Returns when the first of the fields that the container shows expires, or kNoExpiry.
 ExpireAt FieldsDue(const Container& container);
 
-// Makes the change in the view of a step, where new elements keep the dots that name no actor. The
-// bytes have to live as long as the container.
+// Makes the change in the view of an atomic block, where new elements keep the dots that name no
+// actor. The change's bytes have to live as long as the container.
 void MakeInView(const ElementsChange& change, Container& container);
 
 }  // namespace cartwheel::cluster
