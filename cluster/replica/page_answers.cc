@@ -26,7 +26,7 @@ class PageAnswer {
     told_.is_all = true;
   }
 
-  // Only a pass that begins and ends in one answer has told of all changes.
+  // Pages may change between two answers. So after a pass that spans answers, another pass follows.
   void TellChanged() {
     const PageCursor now = pages_.now();
     PageCursor& cursor = told_.cursor;
@@ -46,7 +46,7 @@ class PageAnswer {
   }
 
  private:
-  // Returns whether it came to the end.
+  // Returns whether the pass has reached the last page, or false if the answer is full before that.
   bool Pass(PageCursor& cursor) {
     if (large_.stamp <= cursor.since) return true;
     while (const auto* const entry = large_.directory.ChangedFrom(cursor.next, cursor.since)) {

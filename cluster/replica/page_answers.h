@@ -1,5 +1,6 @@
 // A replica's answer to the read of a large collection: the pages that know a write which the
-// coordinator may lack. It looks only at pages that have changed since it last told that node.
+// coordinator may lack. Unless the request names places, only pages that have changed since the
+// request's cursor are looked at.
 #pragma once
 
 #include <cstddef>
@@ -11,10 +12,10 @@
 
 namespace cartwheel::cluster {
 
-// Of a collection that a node which is no owner can ask for.
+// The size of the largest collection that a node which is no owner can ask for.
 inline constexpr size_t kMostBorrowedBytes = 16UL << 20;
 
-// What an owner asks with.
+// Returns PagesAsked::bases: for each actor, the number up to which all its writes were received.
 DotList BasesOf(const ReceivedDots& received);
 
 // The pages borrow from the engine. Refuses with kFailed if one is damaged, or with kTooLarge.

@@ -239,7 +239,7 @@ const DirectoryEntry* PageDirectory::LastFoundAt(ItemPlace place) const {
   return has ? &entries[last_found_.entry] : nullptr;
 }
 
-// The first one that ends at or behind the place.
+// Returns the index of the first chunk that ends at or behind the place, or chunks_.size().
 size_t PageDirectory::ChunkAt(ItemPlace place) const {
   if (lasts_.empty()) return 0;
   // Queues and streams are mostly used at their ends.

@@ -2,7 +2,7 @@
 // page of a place or of a rank. Pages do not overlap, and each is of one type. Of a gap between
 // them the replica knows nothing.
 //
-// It is stored in chunks, in the batch of its pages, and can be made again from these.
+// The directory is stored in chunks, in the batch of its pages, and can be rebuilt from the pages.
 //
 //   "pages" u8 database, u64 hash of the key, u32 number of the chunk, key  (in the keyspace kMeta)
 //   of each page: u64 first place, u64 last place, u32 items, u32 bytes; u32 checksum
@@ -30,7 +30,7 @@ class PageDirectory {
     PageRange range;
     uint32_t items = 0;
     uint32_t bytes = 0;  // rounded, so that few changes of a value change the directory
-    uint64_t stamp = 0;  // of the last change; in memory alone, as the next
+    uint64_t stamp = 0;  // numbers the page's last change; not stored, nor is `live`
     uint64_t live = 0;   // DigestOfLive of its items, or 0 if that is not known
   };
 
@@ -51,16 +51,18 @@ class PageDirectory {
   const Entry* Behind(PageRange range) const {
     return range.last == UINT64_MAX ? nullptr : From(range.last + 1);
   }
-  // The same among the pages with a later stamp than `since`.
+  // As From, but only among the pages whose last change (Entry::stamp) is later than `since`.
   const Entry* ChangedFrom(ItemPlace place, uint64_t since) const;
-  // Returns the page that holds the place or, with the stamp 0, the gap within its quarter.
+  // Returns the page that holds the place. If none does, returns the gap around the place, within
+  // QuarterOf(place), as an entry whose `stamp` is 0.
   Entry At(ItemPlace place) const;
   // A hint for the processor that At will be asked for the place.
   void Prefetch(ItemPlace place) const;
 
-  // Ranks count the items of all types. Of the pages that end before the place:
+  // Returns how many items, of all types, are in the pages that end before the place.
   uint64_t ItemsBefore(ItemPlace place) const;
-  // Returns the page of a rank that there is, and takes the items before that page off `rank`.
+  // Returns the page that holds a rank, and takes the items before that page off `rank`. Ranks
+  // count the items of all types, and `rank` must be below items().
   const Entry& OfRank(uint64_t& rank) const;
 
   uint64_t ItemsOf(Type type) const { return items_[static_cast<size_t>(type) - 1]; }
@@ -70,7 +72,7 @@ class PageDirectory {
   uint64_t FirstRankOf(Type type) const {
     return type == Type::kStream ? 0 : ItemsOf(Type::kStream);
   }
-  // The first one that has items, or kString if none has.
+  // Returns the first of kCollectionTypes that has items, or kString if none has.
   Type type() const;
   uint64_t pages() const { return pages_; }
   uint64_t bytes() const { return bytes_; }
@@ -95,12 +97,13 @@ class PageDirectory {
   uint32_t NewNumber();
 
   std::vector<std::unique_ptr<Chunk>> chunks_;
-  std::vector<ItemPlace> lasts_;  // of each chunk, as the next two
+  std::vector<ItemPlace> lasts_;  // by chunk, like `stamps_` and `sums_`: its last place
   std::vector<uint64_t> stamps_;
   RunningSums sums_;
   std::vector<Chunk*> changed_;
   std::vector<uint32_t> unused_;  // numbers of stored chunks that have no pages
-  // A command asks several times for one page. After a change this may be another page, or none.
+  // Caches the last lookup, since a command asks several times for one page. After a change of the
+  // directory this may point to another page, or to none.
   mutable Position last_found_;
   uint32_t next_number_ = 0;
   std::array<uint64_t, std::size(kCollectionTypes)> items_{};

@@ -96,7 +96,7 @@ void PageMerger::MergeRoot(StoredRecord& root, Container theirs) {
   merged_.changed = true;
 }
 
-// Returns false if a page here is damaged, as the next ones do.
+// Returns false if a page here is damaged and may not be replaced. So do CutAround and MergePart.
 bool PageMerger::MergePage(const Page& theirs) {
   for (PageRange part : PartsToMerge(theirs)) {
     const bool is_finer = part != theirs.range;
@@ -108,7 +108,8 @@ bool PageMerger::MergePage(const Page& theirs) {
   return true;
 }
 
-// The pages and gaps here, as far as they lie in the other one's page.
+// Returns the pages and gaps here, as far as they lie in the other replica's page. If they are
+// many, it may return only those that PlacesWithNews names.
 std::vector<PageRange> PageMerger::PartsToMerge(const Page& theirs) {
   const auto part_at = [&](ItemPlace place) {
     const PageRange here = large_->directory.At(place).range;
@@ -131,7 +132,8 @@ std::vector<PageRange> PageMerger::PartsToMerge(const Page& theirs) {
   return parts;
 }
 
-// One page may meet thousands. If the removals that it knows of were received here, only its own
+// Returns the places where their page may change something, or nullopt if it may anywhere: it can
+// span thousands of pages here. If the removals that it knows of were received here, only its own
 // items are news. One more removal, of items that were received, concerns only pages with items.
 std::optional<std::vector<ItemPlace>> PageMerger::PlacesWithNews(const Page& theirs) {
   if (!owns()) return std::nullopt;
@@ -217,8 +219,8 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
 }
 
 // The dots of a page are scattered over those of its collection. Noted one by one, they would leave
-// millions of gaps while a replica is filled. So those far from the received ones are strays, until
-// owners have compared.
+// millions of gaps while a replica is filled. So dots far from the received ones are only noted in
+// the root (Paging::strays), until owners have compared.
 void PageMerger::NoteNewDots(const Container& theirs, const Container& here) {
   for (const Dot dot : LiveDotsOfItems(theirs)) {
     if (here.context.Covers(dot)) continue;

@@ -17,7 +17,7 @@ namespace cartwheel::cluster {
 
 class PageMerger {
  public:
-  // What becomes of an item that the other one has live, and that was received here and is gone.
+  // What becomes of an item that is live at the other replica, but was received here and is gone.
   enum class Rule : uint8_t {
     kCopy,      // R1: it stays gone
     kRestores,  // R2: it was lost here
@@ -25,19 +25,20 @@ class PageMerger {
   };
   struct Merged {
     bool changed = false;
-    bool was_lost = false;  // there was such an item, or with kRemoves any that is gone here
-    bool is_cut_otherwise = false;  // than at the other replica
-    bool may_differ = false;        // in a way that no copy will tell
+    bool was_lost = false;  // an item as in Rule was met; with kRemoves, any that is gone here
+    bool is_cut_otherwise = false;  // the two replicas have different page ranges
+    bool may_differ = false;        // the replicas may still differ, and no copy will show it
     std::vector<PageRange> finer;   // pages here that the other replica has to be sent
   };
 
-  // `dots`: of the writes that come whole. The caller notes them as received.
+  // `dots` names the writes whose whole effect is in the copy. The caller notes them as received.
   PageMerger(PageStore& pages, Rule rule, std::span<const Dot> dots = {});
 
   // `record`: the key's, loaded to be changed. After a refusal a part may have been merged.
   std::expected<Merged, Refusal> Merge(StoredRecord& record, const Container& theirs,
                                        int64_t now_ms);
-  // Makes a root and pages of the key's record. Only a coordinator `cuts` these to their size.
+  // Makes a root and pages of the key's record. With `cuts`, which only a coordinator sets, the
+  // pages are cut to the page size.
   static void Split(PageStore& pages, StoredRecord& record, bool cuts);
 
  private:
@@ -60,7 +61,7 @@ class PageMerger {
   RecordStore& records_;
   Rule rule_;
   DotList dots_;         // in order
-  bool is_own_ = false;  // of Split, as the next
+  bool is_own_ = false;  // Split merges this replica's own items; only Split sets `cuts_`
   bool cuts_ = false;
   int64_t now_ms_ = 0;
   LargeCollection* large_ = nullptr;

@@ -44,7 +44,7 @@ bool HasItemsOfStream(const StoredRecord& page) {
 
 }  // namespace
 
-// The mark stays when the directories go, so that the next start knows that there may be pages.
+// The bare key kDirectoriesKey outlives the directories, so a start knows that there may be pages.
 PageStore::PageStore(RecordStore& records, Hints& hints, uint64_t run)
     : records_(records), hints_(hints), run_(run) {
   has_any_ = records_.engine().Get(storage::Keyspace::kMeta, kDirectoriesKey).has_value();
@@ -344,7 +344,7 @@ void PageStore::NoteChange(LargeCollection& large) {
   open_.NoteChange(large);
 }
 
-// Before the page is stored.
+// Updates the order index and the digest for a changed page. Call it before the page is stored.
 void PageStore::Follow(LargeCollection& large, PageRange range, const StoredRecord& page) {
   if (page.state != StoredRecord::State::kSound && large.directory.At(range.first).stamp != 0)
     return DropSurveys(large);  // it is damaged or lost
@@ -438,7 +438,7 @@ ReceivedDots PageStore::DotsAround(const LargeCollection& large) {
   for (const ActorId actor : dots.actors()) dots.RaiseBase(actor, dots.HighestOf(actor));
   for (const Context::Interval& each : large.strays.intervals())
     dots.RaiseBase(each.actor, each.last);
-  // Damage may have taken what was noted of earlier actors. None of them writes any more.
+  // Damage may have taken the received dots of earlier actors. None of them writes any more.
   const Vnode& vnode = records_.vnodes().Of(large.partition());
   for (size_t i = 0; records_.ownership().alone && i < vnode.actors.size(); ++i) {
     if (vnode.actors.ActorOf(i) != vnode.actor) dots.Close(*vnode.actors.ActorOf(i));

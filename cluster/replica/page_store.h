@@ -1,5 +1,5 @@
 // The pages of this node's large collections, and everything that changes with one: its directory,
-// the order index, what is owed of it, and what the root says about its pages.
+// the order index, its hints, and what the root says about its pages.
 //
 // Invariant: a key that has pages has a root. All that is stored changes in one batch.
 //
@@ -33,10 +33,10 @@ namespace cartwheel::cluster {
 
 class PageStore {
  public:
-  // `run`: another one, and not 0, for each start.
+  // `run` identifies this start of the node: it differs for each start, and is not 0.
   PageStore(RecordStore& records, Hints& hints, uint64_t run);
-  // After damage, before any collection is open: these are all roots. Their directories are made
-  // again from the pages, and their sweeps are repeated.
+  // Call it after damage, before any collection is open, with the store keys of all roots. Their
+  // directories are made again from the pages, and their sweeps are repeated.
   void StartAnew(std::span<const std::string> roots);
 
   // A page is cut beyond so many bytes of items. The other limits follow from it.
@@ -44,8 +44,8 @@ class PageStore {
   size_t page_bytes() const { return page_bytes_; }
   // So many pages are about a millisecond of work.
   size_t slice() const { return std::clamp<size_t>(page_bytes_ / 32, 1, 32); }
-  // Pages keep no order of fields. Redis keeps that of a hash with up to so many, whose names and
-  // values have up to so many bytes.
+  // Pages keep no order of fields. Redis keeps the order in a hash of up to `fields` fields, whose
+  // names and values have up to `bytes` bytes. So such a hash stays one record, up to 128 KiB.
   void SetOrderedHash(uint64_t fields, uint64_t bytes) {
     ordered_fields_ = fields;
     ordered_bytes_ = bytes;
@@ -57,17 +57,17 @@ class PageStore {
 
   // Whether a key may have pages.
   bool has_any() const { return has_any_; }
-  // `root` has Paging. `is_new`: since this moment.
+  // `root` must have Paging. `is_new` says that the record has only now become a root.
   LargeCollection& Open(const StoredRecord& root, bool is_new = false);
   // Returns nullptr if the key has no root.
   LargeCollection* Find(std::string_view store_key);
   LargeCollection* Find(const KeyRef& ref);
   // Gives a damaged record that has pages the Paging by which it becomes their root again.
   void Adopt(StoredRecord& damaged);
-  // After pages have changed: the root gets their type, and these strays. A root without pages goes
-  // if no node needs it.
+  // Call it after pages have changed. The root gets these strays (Paging::strays) and, unless a
+  // sweep is under way, the pages' type. A node without peers then drops a root that has no pages.
   void Settle(LargeCollection& large, const Context& strays = {});
-  // The same with the type of a write, which may come before a sweep has ended.
+  // Gives the root the type of a write. Unlike Settle, it does so during a sweep too.
   void SetType(LargeCollection& large, Type type);
   // An undo has saved or erased the key's record. Returns the collection as that record has it, or
   // nullptr if the record is no root.
@@ -76,7 +76,7 @@ class PageStore {
   void FollowEras(LargeCollection& large, const Container& root);
   // Erases a record of any kind that was loaded to be changed. A root with pages is only emptied.
   void EraseRecord(StoredRecord& record);
-  // Forgets all about a database, or about all, whose records were erased.
+  // Drops the directories of a database (nullopt: of all) whose records were erased.
   void ForgetDatabase(std::optional<Database> database);
 
   // ---- pages; `range` is that of a page, or lies in a gap
@@ -87,18 +87,18 @@ class PageStore {
   void LoadShown(const LargeCollection& large, PageRange range, StoredRecord& page);
   void LoadToChange(const LargeCollection& large, PageRange range, StoredRecord& page,
                     bool leaves_packed = false);
-  // A command reads a page and then changes it. These two load it into one record, and only once
-  // if `is_read` says that nothing was written in between. The caller may take away a page whose
-  // items are not packed.
+  // A command reads a page and then changes it. These two load the page into one shared record. The
+  // second skips its load if the first left the page packed and `is_read` says that nothing was
+  // written in between. The caller may move from the record if its items are not packed.
   StoredRecord& LoadAtHand(const LargeCollection& large, PageRange range);
   StoredRecord& LoadAtHandToChange(const LargeCollection& large, PageRange range,
                                    bool leaves_packed, bool is_read);
-  // Stores it as one page more than there are `cuts`. Items of a stream add a cut at the end of
+  // Stores the page, split at each place in `cuts`. Items of a stream add a cut at the end of
   // their places (page_range.h). Of a page that is cut, `page` keeps only the context.
   void Save(LargeCollection& large, PageRange range, StoredRecord& page,
             std::span<const ItemPlace> cuts = {});
   // An increment changes one item, so the order index and the directory need no look at the others.
-  // BeforeCounting returns nullopt if they do. Otherwise SaveCounted can stand for Save.
+  // BeforeCounting returns nullopt if they do need one. Otherwise SaveCounted can replace Save.
   struct Counted {
     Type type;
     std::string_view name;
@@ -118,19 +118,19 @@ class PageStore {
 
   // Clears these dots, and sweeps a first slice. `is_all`: no item here has another dot.
   void Clear(LargeCollection& large, const ReceivedDots& dots, bool is_all);
-  // Dots that include those of all items here, and of some that have not come yet, but for drafts.
+  // Returns dots that cover all items here except drafts, and perhaps some that have not come yet.
   ReceivedDots DotsAround(const LargeCollection& large);
   bool IsSwept(std::string_view store_key) const {
     return !sweeps_.empty() && sweeps_.contains(store_key);
   }
   bool has_sweeps() const { return !sweeps_.empty(); }
-  // A slice of one sweep, or of the first.
+  // Runs one slice of the key's sweep, or with SweepAny of the first sweep. That sweep must exist.
   void Sweep(const std::string& store_key);
   void SweepAny() { Sweep(std::string(sweeps_.begin()->first)); }
 
   // ---- drafts
 
-  // Before the items with these dots are stored.
+  // Notes these dots as drafts in the root. Call it before their items are stored.
   void AddDrafts(LargeCollection& large, const Context& drafts);
   // The items of the draft are shown from now on, once the sweep has counted them.
   void EndDraft(LargeCollection& large, const Context::Interval& draft);
@@ -147,7 +147,7 @@ class PageStore {
   OpenCollections& open() { return open_; }
   RecordStore& records() { return records_; }
   Hints& hints() { return hints_; }
-  // The present, as a cursor that has told of all changes.
+  // Returns a cursor that is past all changes of pages so far.
   PageCursor now() const { return {.run = run_, .since = stamp_}; }
 
  private:
@@ -172,7 +172,7 @@ class PageStore {
   RecordStore& records_;
   Hints& hints_;
   OpenCollections open_;
-  std::map<std::string, ItemPlace, std::less<>> sweeps_;  // where each goes on
+  std::map<std::string, ItemPlace, std::less<>> sweeps_;  // by root: the next place to sweep
   std::set<std::string> drafted_;
   std::set<std::string> distrusted_;
   size_t page_bytes_ = 1024;
@@ -182,9 +182,10 @@ class PageStore {
   uint64_t stamp_ = 0;
   bool has_any_ = false;
   StoredRecord at_hand_;
-  // While it is as LoadAtHand has left it, and packed: its collection's stamp, and its range.
+  // Lets LoadAtHandToChange skip a second load: the number of the collection's last change, and the
+  // page's range. It is set while `at_hand_` is packed, and as LoadAtHand has left it.
   std::optional<std::pair<uint64_t, PageRange>> read_;
-  StoredRecord root_;  // scratch, reused, as the next two
+  StoredRecord root_;  // scratch, reused, like `other_` and `key_`
   StoredRecord other_;
   std::string key_;
 };

@@ -90,7 +90,7 @@ const std::string* PageWork::NextDrafted() const {
   return next == drafted.end() ? nullptr : &*next;
 }
 
-// Of the surveys the smallest goes on, and of the sweeps one that a command waits for.
+// Advances the survey with the fewest pages, and one sweep. A sweep that is awaited goes first.
 void PageWork::Work() {
   pages_.open().FreeSome();
   if (const std::string* const drafted = NextDrafted()) {

@@ -1,5 +1,6 @@
-// Work on large collections that takes more than one turn: sweeps, surveys, and commands that hold
-// a key meanwhile. A command on such a key waits. Commands on other keys do not.
+// Work on large collections that takes more than one turn: sweeps, surveys (passes that compute an
+// order index or a digest), and commands that hold a key meanwhile. A command on such a key waits.
+// Commands on other keys do not.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +18,7 @@ class PageWork {
  public:
   explicit PageWork(PageStore& pages) : pages_(pages) {}
 
-  // While there is one, other commands wait for the key, and its copies are refused.
+  // While a Hold exists, other commands wait for its key, and copies of the key are refused.
   class Hold {
    public:
     Hold(PageWork& work, const KeyRef& ref);
@@ -43,7 +44,7 @@ class PageWork {
   bool Finish(LargeCollection& large, Needs needs);
 
   bool has_work() const;
-  // One slice of each kind.
+  // Does one slice of each kind of work, such as a sweep and a survey.
   void Work();
   // Whether something has ended since the last call that commands may wait for.
   bool TakeProgress();

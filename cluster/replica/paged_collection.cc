@@ -108,7 +108,8 @@ PagedCollection::OpenPage& PagedCollection::Load(const PageDirectory::Entry& ent
   return page;
 }
 
-// In the order of pages. Takes the items before the page off `rank`. Returns nullptr after damage.
+// Returns the page of a rank, in the order of pages, and takes the items before it off `rank`.
+// Returns nullptr after damage, or if there is no such rank.
 PagedCollection::OpenPage* PagedCollection::PageOfRank(uint64_t& rank) {
   if (is_damaged_ || rank >= size_) return nullptr;
   const PageDirectory& directory = large_->directory;
@@ -167,7 +168,7 @@ void PagedCollection::ChangePage(OpenPage& page, const Edit& edit) {
 
 // ---- by name
 
-// The caller tells the order what comes.
+// Takes a sorted set's member out of `order_`. If the member stays, `edit` has to insert it again.
 template <typename Edit>
 void PagedCollection::ChangeItem(std::string_view name, const Edit& edit) {
   ChangePage(PageAt(ItemPlaceOf(type_, name)), [&](SmallCollection& items) {
@@ -308,7 +309,7 @@ Item PagedCollection::At(uint64_t rank) {
   return found;
 }
 
-// From the end, as the next one: ranks before the changed pages are found at once.
+// Erases from the end, as EraseEach does: ranks before the changed pages are found at once.
 void PagedCollection::Erase(uint64_t first, uint64_t count) {
   if (type_ == Type::kSortedSet) {
     std::vector<std::string_view> names;

@@ -22,14 +22,14 @@ class SmallCollection;
 
 class PagedCollection final : public ChangingCollection {
  public:
-  // `large` has items, and is not being swept. `lasts`: for more than one command, so it borrows
-  // nothing that it changes.
+  // `large` has items, and is not being swept. With `lasts`, this object serves more than one
+  // command, so it keeps its own copy of all that it changes.
   PagedCollection(PageStore& pages, PageWork& work, LargeCollection& large, bool lasts = false);
   ~PagedCollection() override;
   PagedCollection(const PagedCollection&) = delete;
   PagedCollection& operator=(const PagedCollection&) = delete;
 
-  // Before each further command. Returns false if the stored collection is another one by now.
+  // Call it before each further command. Returns false if the stored collection has changed.
   bool Resume(LargeCollection* large);
 
   bool has_changes() const override { return !changed_.empty(); }
@@ -95,7 +95,7 @@ class PagedCollection final : public ChangingCollection {
   uint64_t size_;
   OpenPages changed_;
   OpenPages decoded_;               // items borrow from these
-  std::unique_ptr<OpenPage> last_;  // that was looked at, of the others
+  std::unique_ptr<OpenPage> last_;  // the page loaded last, unless it is in one of these maps
   ChangedOrder order_;
   std::vector<ItemSiblings> siblings_;
   std::forward_list<std::string> kept_;

@@ -10,7 +10,7 @@
 
 namespace cartwheel::cluster {
 
-// The record that was read last.
+// Appends the record that was read last, which is in `container_`.
 void PartitionReader::Append(const StoreKeyParts& parts, Part& part) {
   const KeyRef ref{parts.database, parts.key};
   if (parts.page) container_ = pages_->WithRoot(ref, {*parts.page, container_});
@@ -83,7 +83,7 @@ bool PartitionReader::BuildTree(Partition partition, size_t& limit) {
   return !built.IsOutgrown();
 }
 
-// Of each leaf the sound records in store order, database by database. container_ is the record.
+// Calls `each` for each leaf's sound records, in store order, with the record in `container_`.
 template <typename Each>
 void PartitionReader::WalkLeaves(Partition partition, uint32_t leaves,
                                  std::span<const LeafNumber> numbers, const Each& each) {
@@ -131,7 +131,7 @@ std::optional<std::vector<KeyDigest>> PartitionReader::ListLeaves(
     RecordDigest told = 0;
     for (uint32_t i = 0; i < width; ++i) told ^= tree->leaf(number * width + i);
     if (told == sum) continue;
-    // Records went, or were damaged, behind its back.
+    // Records were lost or damaged, and the tree has not followed.
     DropTree(partition);
     return std::nullopt;
   }

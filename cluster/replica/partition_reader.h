@@ -25,26 +25,27 @@ class PartitionReader {
   struct Part {
     std::string records;
     size_t count = 0;
-    std::string next;  // `after` of what follows
+    std::string next;  // the `after` for the next ReadPart
     bool last = false;
   };
-  // Those behind the store key `after` (empty: from the first on) that `known` has not received all
-  // of. Ends when it has `max_bytes` or has looked at `max_records`.
+  // Returns the records behind the store key `after` (empty: from the first on) that have a dot
+  // which `known` lacks. Ends when it has `max_bytes` or has looked at `max_records`.
   Part ReadPart(Partition partition, std::string_view after, const ReceivedDots& known,
                 size_t max_bytes, size_t max_records);
-  // Those that have these ids, until there are about `max_bytes`. `next` and `last` mean nothing.
+  // Returns the records with these ids, up to about `max_bytes`. `next` and `last` mean nothing.
   Part ReadKeys(Partition partition, std::span<const KeyId> ids, size_t max_bytes);
   // The first partition from `from` on that has a record here; nullopt if none has.
   std::optional<Partition> NextWithRecords(Partition from);
 
   // nullptr: the tree has not been asked for, or is still being built.
   const MerkleTree* TreeOf(Partition partition) const { return records_->trees().Of(partition); }
-  // Looks at so many more records for the tree, and takes them off `limit`. Returns whether the
-  // tree is there.
+  // Adds up to `limit` more records to the tree, and takes their number off `limit`. Returns
+  // whether the tree is ready.
   bool BuildTree(Partition partition, size_t& limit);
   void DropTree(Partition partition) { records_->trees().Drop(partition); }
-  // What is live in these leaves of `leaves`, which divide the tree's own number: in store order.
-  // nullopt: there is no tree, or the records are not what it says, so that it is dropped.
+  // Returns the digests of the live records in the leaves `numbers`, as of a tree with `leaves`
+  // leaves, which must divide the real tree's number. Returns nullopt if there is no tree, if it
+  // has fewer leaves, or if the records do not match it. A tree that does not match is dropped.
   std::optional<std::vector<KeyDigest>> ListLeaves(Partition partition, uint32_t leaves,
                                                    std::span<const LeafNumber> numbers);
   // The same with the names of the keys.

@@ -16,7 +16,7 @@ namespace cartwheel::cluster {
 
 class Prefetcher {
  public:
-  // `pages` outlives it.
+  // `pages` outlives the Prefetcher.
   explicit Prefetcher(PageStore& pages) : records_(pages.records()), pages_(pages) {}
 
   void Prefetch(std::span<const KeyRef> keys);
@@ -26,7 +26,7 @@ class Prefetcher {
  private:
   RecordStore& records_;
   PageStore& pages_;
-  std::vector<std::string> store_keys_;  // reused, as the next
+  std::vector<std::string> store_keys_;  // reused, like `views_`
   std::vector<std::string_view> views_;
 };
 

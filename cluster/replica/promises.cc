@@ -65,7 +65,7 @@ DecisionNumber Promises::Draw(Partition partition, Term term) {
   return std::exchange(next_[partition], next_[partition] + 2);
 }
 
-// A full disk takes them, since GETDEL and pops make room.
+// Promises are stored on a full disk too, since decisions such as GETDEL and pops make room.
 void Promises::Stage() {
   for (const Partition partition : unstored_) {
     std::string key(kPromisePrefix);

@@ -28,7 +28,8 @@ class Promises {
   // This node numbers no decision of an earlier term any more.
   void Promise(Partition partition, Term term);
 
-  // Whether more decisions may begin under the term. Half of its numbers are for those under way.
+  // Whether more decisions may begin under the term. The upper half of a term's numbers is kept for
+  // decisions that are under way.
   bool HasNumbersLeft(Partition partition, Term term) const;
   // Returns the next number of a term that this node has got since its start.
   DecisionNumber Draw(Partition partition, Term term);

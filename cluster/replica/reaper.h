@@ -29,13 +29,13 @@ class Reaper {
   // entries of the expiry index at most. Drops the stale ones among them, which only damaged
   // records leave behind.
   //
-  // Unless the node is alone it waits until every clock has come there, and the context stays: that
-  // is no write, as every owner does the same.
+  // A node with peers waits until the expiry has passed on every clock, and keeps the record's
+  // context. That is no write, as every owner does the same.
   std::vector<Reaped> Reap(int64_t now_ms, size_t limit);
-  // Of the last Reap: collections and counters that have expired and stay, unless the node is
-  // alone. Each has to be deleted by a write of its own, once the owners have been asked: a later
-  // expiry may be on its way, and would find nothing left. One that is still there after
-  // kAgainAfterMs is named again.
+  // A collection or counter that has expired, and that Reap has left because the node has peers.
+  // Each has to be deleted by a write of its own, once the owners have been asked: a later expiry
+  // may be on its way, and would find nothing left. One that is still there after kAgainAfterMs is
+  // named again.
   struct ExpiredCollection {
     Database database;
     std::string key;
@@ -46,8 +46,8 @@ class Reaper {
   std::vector<ExpiredCollection> TakeExpiredCollections() {
     return std::exchange(expired_collections_, {});
   }
-  // No write deletes the collection for now, since an owner is absent. The feed tells of its expiry
-  // all the same, and only once. Other owners have told of what expired before this node started.
+  // No write deletes the collection for now, since an owner is absent. The feed reports its expiry
+  // all the same, and only once. Other owners have reported what expired before this node started.
   void Keep(const ExpiredCollection& expired);
   bool HasTold(const KeyRef& ref, ExpireAt expire_at) const;
   uint64_t kept_bytes() const { return std::max(kept_.bytes, kept_before_.bytes); }
@@ -65,7 +65,7 @@ class Reaper {
 
  private:
   struct Kept {
-    boost::unordered_flat_set<uint64_t> ids;  // of key and expiry
+    boost::unordered_flat_set<uint64_t> ids;  // hashes of key and expiry
     uint64_t bytes = 0;
   };
 
@@ -79,7 +79,7 @@ class Reaper {
   std::optional<int64_t> again_at_ms_;  // while a collection is passed over
   Kept kept_;                           // since the collections were last named again
   Kept kept_before_;
-  StoredRecord record_;  // scratch, reused: the record at hand
+  StoredRecord record_;  // scratch, reused: the record that Reap looks at
 };
 
 }  // namespace cartwheel::cluster

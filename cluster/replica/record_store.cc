@@ -212,8 +212,8 @@ void RecordStore::CountBytes(Partition partition, size_t bytes, bool is_tombston
     volume_.for_others += sign * static_cast<int64_t>(bytes + kEntryOverhead);
 }
 
-// Of `bytes_`. To find what has changed costs more than to log a short record. A string is mostly
-// replaced, so only a long one is worth it, or a HyperLogLog.
+// Writes `bytes_` to the engine, whole or as an edit. To find what has changed costs more than to
+// log a short record. A string is mostly replaced, so only a long one or a HyperLogLog is edited.
 void RecordStore::Put(const StoredRecord& record, bool is_live) {
   constexpr size_t kEditedCollection = 256;
   constexpr size_t kEditedString = 4096;
@@ -301,7 +301,7 @@ int64_t RecordStore::ExpiredForAll(int64_t now_ms) const {
   return now_ms - 2 * HybridClock::kMaxOffsetMs - clock_lag_ms_;
 }
 
-// What the Reaper would come to at once: it may have passed there already.
+// Does the Reaper's work at once, since the Reaper may be past this time of expiry already.
 void RecordStore::DropExpired(Container& container, int64_t now_ms) const {
   if (ownership_.alone || container.HoldsCollection()) return;
   // An expiry without items would become that of the key's next collection (docs/versions.md: R12).

@@ -60,18 +60,18 @@ struct StoredRecord {
   bool is_tombstone = false;
   size_t bytes = 0;                 // of store key and record
   ExpireAt gone_at = kNoExpiry;     // the time in its entry of the expiry index
-  ExpireAt fields_due = kNoExpiry;  // the same of the index of fields
+  ExpireAt fields_due = kNoExpiry;  // the same for the expiry index of fields
   RecordDigest digest = 0;          // if it was loaded to be changed, and its partition has a tree
 
   // DigestOfLive of `packed`, once a node with peers has loaded it to be changed.
   uint64_t live = 0;
   std::optional<ElementBase> base;  // of a page whose items were unpacked
-  // After RecordStore::EditItems: the bytes of the packed items before it, and what it left alone.
-  // The bytes are 0 without such an edit.
+  // After RecordStore::EditItems: the size of the packed items before the edit, and the parts that
+  // the edit left alone. The size is 0 without such an edit.
   size_t items_bytes_before = 0;
   UnchangedItems unchanged;
 
-  // Of the store key, which is one.
+  // The slot, partition, database and key are read from `store_key`, which must be valid.
   Slot slot() const { return SlotIn(store_key); }
   Partition partition() const { return PartitionOf(slot()); }
   bool is_edited() const { return items_bytes_before != 0 && !packed.empty(); }
@@ -98,16 +98,16 @@ class RecordStore {
   void Unpack(StoredRecord& record) {
     if (!record.packed.empty()) UnpackItems(record);
   }
-  // Does the same for a record that is going to change.
+  // As Load, for a record that is going to change.
   void LoadToChange(StoredRecord& record);
-  // Makes of a record that was loaded, and has not changed since, one that was loaded to be
-  // changed. `live` is DigestOfLive of its packed items, or 0 if the caller does not know that.
+  // Completes a Load or LoadPacked, so that the record, unchanged so far, may be changed. `live` is
+  // DigestOfLive of its packed items, or 0 if the caller does not know that.
   void PrepareToChange(StoredRecord& record, uint64_t live = 0);
   // Loads the record of an entry of the expiry index, to be changed. Returns false if there is
   // none: the entry was stale, and is gone.
   bool LoadExpiring(std::string_view entry, StoredRecord& record);
   // Changes a few packed items as Edit does, once between a load and a save. Returns false, and
-  // changes nothing, if the items have to be unpacked for it. They are valid until the next call.
+  // changes nothing, if the items have to be unpacked for it. The items live until the next call.
   bool EditItems(StoredRecord& record, std::span<const Dot> dropped, std::optional<size_t> near,
                  std::span<const Element> puts);
   // Stores what the container is now, but for values that have expired for every node. Returns the
@@ -127,8 +127,8 @@ class RecordStore {
   // How much later values are removed than they expire: ClusterClock::LagMs.
   void SetClockLag(int64_t lag_ms) { clock_lag_ms_ = lag_ms; }
 
-  // Deletes everything of one database, or of all. Returns true if that was
-  // everything, as EraseAll.
+  // Deletes all records of one database. If no other database has keys, it may call EraseAll
+  // instead, and then returns true.
   bool EraseDatabase(Database database, bool has_pages);
   void EraseAll();
 
@@ -160,11 +160,11 @@ class RecordStore {
   const Ownership& ownership() const { return ownership_; }
   void SetOwnership(const Ownership& ownership) { ownership_ = ownership; }
   const DatabaseCounts& counts() const { return counts_; }
-  // What keys and records take more than at the start, about: deletions of whole databases are left
-  // out. May be below 0.
+  // About how many bytes keys and records take more than at the start; may be below 0. EraseAll
+  // resets it to 0, and other deletions of whole databases are left out.
   int64_t volume() const { return volume_.all; }
-  // The same of tombstones, and of records that this node does not own, with what the engine takes
-  // beside them.
+  // As volume(), but only for tombstones and for records that this node does not own, with
+  // kEntryOverhead for each.
   int64_t bytes_for_others() const { return volume_.for_others; }
   Vnodes& vnodes() { return vnodes_; }
   const Vnodes& vnodes() const { return vnodes_; }
@@ -174,7 +174,7 @@ class RecordStore {
   Tombstones& tombstones() { return tombstones_; }
   ChangeFeed& feed() { return feed_; }
   OpenKeys& open_keys() { return open_keys_; }
-  // While it is set, a full disk takes what is saved: it was stored before.
+  // While this is set, Save works on a full disk too: an undo saves only what was stored before.
   void SetRestoring(bool is_restoring) { is_restoring_ = is_restoring; }
   ExpiryIndex& expiries() { return expiries_; }
   ExpiryIndex& field_expiries() { return field_expiries_; }
@@ -182,7 +182,7 @@ class RecordStore {
 
   // Before the engine's commit: the counts go into the batch. (The vnodes have to follow.)
   void StageCounts();
-  // What became of that commit.
+  // After the engine's commit. If it failed, the counts return to those of the last commit.
   void Settle(bool committed);
 
  private:
@@ -221,13 +221,13 @@ class RecordStore {
   DatabaseCounts counts_;
   DatabaseCounts committed_counts_;
   // Records without counts are damage at the next start, also where all counts are 0.
-  bool counts_touched_ = false;  // if false, the two are equal
+  bool counts_touched_ = false;  // if false, `counts_` equals `committed_counts_`
   bool counts_due_ = false;
   int64_t clock_lag_ms_ = 0;
 
   Volume volume_;
   Volume committed_volume_;
-  std::string bytes_;  // scratch, reused, as the next
+  std::string bytes_;  // scratch, reused, like `edited_`
   std::string edited_;
 };
 

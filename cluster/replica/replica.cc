@@ -17,9 +17,9 @@ namespace {
 
 using storage::Keyspace;
 
-// Of engine steps per key asked for in a scan, as Redis allows empty buckets per element.
+// A scan's engine steps per key asked for, as Redis allows empty buckets per element.
 constexpr size_t kScanStepsPerKey = 10;
-// A page is one message between nodes.
+// A KeyPage is one message between nodes.
 constexpr size_t kMaxPageBytes = 1UL << 20;
 
 bool HasRecords(storage::Engine& engine) {

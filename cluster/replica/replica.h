@@ -63,19 +63,19 @@ class Replica {
   using Counts = cluster::Counts;
 
   struct Options {
-    // Of a cryptographic source, new for every start.
+    // A seed from a cryptographic source, new for every start.
     uint64_t actor_seed = 0;
     // The log had holes: any committed write may be lost, while later ones are here.
     bool may_have_lost_writes = false;
-    // With it the store finds out whether some were, or its data are of an earlier time.
+    // With this the store finds out whether writes were lost, or its data are of an earlier time.
     RunStart start{};
     // Every commit is on the disk before it returns.
     bool always_durable = false;
-    // What this node owned when it last stopped. Nodes that are alone are complete at
-    // once, so a node that is not has to say so here, not only afterwards: an empty store may have
-    // lost everything, and rebuilds until the other owners have told that they know no more.
-    // Another one than the store's vnodes are of is taken in as by SetOwnership: the process may
-    // have ended between the change of the topology and that.
+    // What this node owned when it last stopped. A node that is alone is complete at once, so a
+    // node with peers has to say so here, not only afterwards: an empty store may have lost
+    // everything, and rebuilds until the other owners have nothing more for it. If the store has
+    // noted another ownership, this one is taken in as by Incarnations::SetOwnership: the process
+    // may have ended between the change of the topology and that call.
     Ownership ownership{};
   };
   // Reads the counts and vnodes that the last commit stored. Fails on a store of a newer format.
@@ -116,7 +116,7 @@ class Replica {
   Shown Load(const KeyRef& ref, int64_t now_ms, Loaded& out, Items items = Items::kUnpacked);
   // For a caller that needs only the value.
   Shown Read(const KeyRef& ref, int64_t now_ms) { return Load(ref, now_ms, loaded_); }
-  // For a caller that needs only the container. Returns that of `out`.
+  // For a caller that needs only the container. Returns the container in `out`.
   std::expected<const Container*, ContainerFault> LoadContainer(const KeyRef& ref, Loaded& out);
   // Returns the large collection whose root was loaded, or nullptr if the record is no root.
   LargeCollection* LargeOf(const Loaded& loaded) {
@@ -126,7 +126,7 @@ class Replica {
   // Appends a copy of the key as it is now, in its form in a message. Of a large collection that is
   // the root with these `pages`. Returns false if the record is damaged.
   bool EncodeCopy(const KeyRef& ref, const PageRanges& pages, std::string& out);
-  // What a key's record takes; 0: it has none.
+  // Returns the bytes of the key's record, without any pages, or 0 if the key has no record.
   size_t RecordBytes(const KeyRef& ref);
 
   // ---- writing
@@ -159,8 +159,8 @@ class Replica {
   // one range per slot that it has keys in (16384 at most), and, when keys of it expire, a reading
   // of the whole expiry index.
   void Flush(Database database);
-  // Deletes every key: one range per keyspace. Of this node alone: what other nodes have of it may
-  // come back from there.
+  // Deletes every key: one range per keyspace. It acts on this node only: keys that other nodes
+  // have may come back from there.
   void FlushAll();
 
   // Keys of `database` whose places are from `from` on and before `until`, expired ones left out
@@ -185,8 +185,8 @@ class Replica {
     std::span<const KeyEvent> feed;  // the changes that are stored now; valid until the next Commit
     bool was_synced = false;         // SyncNextCommit made it wait for the disk
   };
-  // Makes everything since the last call durable, or, on an error, nothing of it: the counts return
-  // to the last commit too. The first one after Open waits for the disk once.
+  // Commits all changes since the last call, or, if the engine's commit fails, none of them: the
+  // counts return to the last commit too. The first one after Open waits for the disk once.
   storage::Result<Committed> Commit();
   // The next Commit waits for the disk, whatever the engine's durability: somebody wants to be
   // sure.
@@ -197,7 +197,7 @@ class Replica {
   // The last thing of a run, which loses nothing after that: commits, and waits for the disk.
   storage::Result<void> MarkEnd();
 
-  // Of records, directories and order indexes.
+  // The memory that records, directories and order indexes take.
   uint64_t memory_bytes() const {
     return engine().usage().bytes_in_memory + pages_->open().memory_bytes();
   }
@@ -232,7 +232,7 @@ class Replica {
   bool is_in_home_ = true;
   Loaded loaded_;                  // reused by the calls that bring no buffer
   std::string text_;               // reused
-  std::deque<std::string> texts_;  // of the counters that were read since the last Commit
+  std::deque<std::string> texts_;  // values of the counters read since the last Commit
 };
 
 }  // namespace cartwheel::cluster

@@ -1,5 +1,5 @@
-// What a store says of the run that used it last, and what the next one learns from it: whether it
-// finds the data as that run left them.
+// What a store says of the run (one process, from start to end) that used it last. The next run
+// learns from this mark whether it finds the data as that run left them.
 //
 // A process that is killed loses nothing that it committed: the kernel has it. Only with the kernel
 // itself, or the power, commits go that were not yet forced to the disk. So a run that did not end
@@ -8,7 +8,7 @@
 //
 // Data that lack nothing may be those of an earlier time all the same, as a cloned disk holds them.
 // The numbers of their next writes have been given to others then, and clients' contexts name them.
-// So whoever cannot prove that it goes on where the last run ended writes as another actor.
+// So a run that cannot prove that it goes on where the last one ended writes as another actor.
 //
 // The mark of a run that began has to be on the disk before anybody sees one of its commits.
 #pragma once
@@ -27,7 +27,7 @@ struct RunMark {
   std::string boot_id;          // of the kernel it ran under
   bool always_durable = false;  // all through it no commit was seen before it was on the disk
   bool ended = false;           // in order, and all of it is on the disk
-  Run run{};                    // of versions before there were numbers: 0
+  Run run{};                    // 0 in a mark of format 1
   std::string birthmark{};      // of the directory (storage/birthmark.h); empty: it has none
 
   bool operator==(const RunMark&) const = default;
@@ -47,7 +47,7 @@ struct RunStart {
   // Of the kernel's present boot. Empty: the store lives no longer than its process, and is new.
   std::string boot_id{};
   uint64_t nonce = 0;       // of the run
-  std::string birthmark{};  // that the directory has been given for it
+  std::string birthmark{};  // that the directory has been given for this run
   // The directory has the birthmark of the run before, so it is no copy.
   bool is_original = true;
   // The log ended with bytes that could not be read. A crash leaves such bytes, but so does damage
@@ -60,7 +60,7 @@ enum class Past : uint8_t {
   kMayBeOld,  // they lack nothing that this machine knows of, but may be of an earlier time
   kMayLack,   // commits that others have seen may be missing
 };
-// `stored`: the mark of the run before, if any; a damaged one says nothing good.
+// `stored` is the mark of the run before, if any. A damaged mark gives kMayLack.
 Past PastOf(std::optional<std::string_view> stored, const RunStart& start);
 
 }  // namespace cartwheel::cluster

@@ -64,9 +64,10 @@ Run Runs::Of(NodeId node) const {
   return found == others_.end() ? Run() : found->second;
 }
 
-// Who comes with a number that is known of another run takes the next one, as soon as it is told.
+// A node whose run number is not above the known one of another run takes the next number as soon
+// as it hears of that run. So that next number is noted here.
 void Runs::Learn(NodeId node, const Run& run) {
-  if (run.number == 0) return;  // of a version that does not count them: its data know of none
+  if (run.number == 0) return;  // the node's release does not number its runs
   Run& known = others_[node];
   Run latest = run;
   if (run.nonce == known.nonce) {
@@ -88,7 +89,7 @@ bool Runs::Stage() {
 bool Runs::StageEnd() {
   if (start_.boot_id.empty()) return false;
   StageMark(true);
-  is_marked_ = false;  // whoever goes on all the same begins another run
+  is_marked_ = false;  // a commit after this marks the run as begun again
   return true;
 }
 

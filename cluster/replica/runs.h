@@ -20,28 +20,28 @@ class Runs {
   // `always_durable`: every commit is on the disk before it returns.
   Runs(storage::Engine& engine, const RunStart& start, bool always_durable);
 
-  // Of the data, as this run found them.
+  // Whether the data, as this run found them, may be old or may lack commits.
   Past past() const { return past_; }
   const Run& own() const { return own_; }
-  // Whether somebody who knows of that run of this node knows of a later one than that whose data
-  // these are.
+  // `told` is a run of this node that a peer remembers. Returns whether it is later than the run
+  // that left these data, so that the data went back in time.
   bool IsLater(const Run& told) const;
-  // From here on the own run is the one behind it.
+  // Renumbers this node's run, so that it comes right after `told`.
   void Follow(const Run& told);
 
-  // The latest in which the other node was linked with this one.
+  // Returns the other node's latest run in which it was linked with this node, or an empty Run.
   Run Of(NodeId node) const;
   void Learn(NodeId node, const Run& run);
 
   void SetAlwaysDurable(bool always_durable);
 
-  // What has changed goes into the engine's batch. True: so does the mark that this run has begun,
-  // and the commit has to be on the disk before anybody sees it; then say Marked.
+  // Puts what has changed into the engine's batch. Returns true if that includes the mark that this
+  // run has begun. Then the commit has to be on the disk before anybody sees it; then call Marked.
   bool Stage();
   void Committed() { is_due_ = false; }
   void Marked() { is_marked_ = true; }
-  // The last thing of this run goes into the batch: that it ended in order. False: it leaves
-  // nothing behind.
+  // Puts the mark that this run has ended in order into the batch. Returns false, and does nothing,
+  // if the store lives no longer than its process.
   bool StageEnd();
 
  private:
@@ -54,8 +54,8 @@ class Runs {
   bool always_durable_;
   Past past_;
   Run own_;
-  Run before_;              // that left the data as this one found them
-  bool is_marked_ = false;  // as one that began, on the disk
+  Run before_;              // the run that left the data as this run found them
+  bool is_marked_ = false;  // the mark that this run has begun is on the disk
   std::map<NodeId, Run> others_;
   bool is_due_ = false;
 };

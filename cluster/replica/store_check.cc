@@ -24,7 +24,7 @@ uint64_t HashOfEntry(ExpireAt expire_at, std::string_view store_key) {
                               static_cast<XXH64_hash_t>(expire_at));
 }
 
-// As it can stand on a terminal.
+// Returns the bytes quoted, escaped and shortened for a terminal.
 std::string Shown(std::string_view bytes) {
   static constexpr char kHex[] = "0123456789abcdef";
   std::string out = "\"";

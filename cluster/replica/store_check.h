@@ -24,14 +24,14 @@ namespace cartwheel::cluster {
 
 class StoreCheck {
  public:
-  // Lines that name places; more are counted only.
+  // lines() keeps so many lines at most. Further ones are only counted.
   static constexpr size_t kMaxLines = 100;
 
   // First pass: everything that the store holds, once.
   void Learn(storage::Keyspace keyspace, std::string_view key, std::string_view value);
   // Second pass: everything that the store holds, once.
   void Visit(storage::Keyspace keyspace, std::string_view key, std::string_view value);
-  // Ends it.
+  // Ends the second pass: compares the expiry index and the counts with the records.
   void Compare();
 
   // Whether a third pass has names to give: then Name gets everything once more.
@@ -40,7 +40,7 @@ class StoreCheck {
 
   const DatabaseCounts& found() const { return found_; }
   uint64_t damaged_records() const { return damaged_; }
-  // Keys that other nodes are owed, each as often as it is to one.
+  // The number of hints. A key counts once for each node that it is hinted for.
   uint64_t hints() const { return hints_; }
   // Records whose expiry is not in the index: they expire, but are not reclaimed by themselves.
   uint64_t unindexed_records() const { return unindexed_.size(); }
@@ -55,7 +55,7 @@ class StoreCheck {
   uint64_t lines_left_out() const { return lines_left_out_; }
 
  private:
-  // container_ is the record.
+  // Decodes the record into `container_`, and returns its time in the expiry index.
   std::expected<ExpireAt, ContainerFault> GoneAtOf(std::string_view store_key,
                                                    std::string_view record);
   void VisitRecord(std::string_view key, std::string_view value);
@@ -74,7 +74,7 @@ class StoreCheck {
   uint64_t damaged_ = 0;
   uint64_t hints_ = 0;
   uint64_t foreign_ = 0;  // what is no key of ours
-  // Hashes of expiry and store key; sorted after the first pass.
+  // Hashes of expiry and store key; Compare sorts them.
   std::vector<uint64_t> expected_;  // of records
   std::vector<uint64_t> indexed_;   // of entries
   std::vector<uint64_t> unindexed_;

@@ -1,5 +1,5 @@
 // What an owner keeps of one team on its disk: the log, and the before-images of its open entries.
-// It changes in the batch of the records that it speaks of, and a full disk takes it.
+// These change in the same batch as the records that they concern, and on a full disk too.
 //
 // The head is written whenever anything changes. It has the short entries and images itself. Long
 // ones are written once, in pieces of their own.
@@ -42,7 +42,7 @@ class TeamStore {
     std::deque<EntryImages> images{};
   };
 
-  // `engine` outlives it.
+  // `engine` outlives the TeamStore.
   TeamStore(storage::Engine& engine, const TeamId& team);
 
   static std::vector<TeamId> List(storage::Engine& engine);
@@ -53,15 +53,15 @@ class TeamStore {
 
   // ---- these three say what the next Stage stores
 
-  // The entries that were given before are others now.
+  // Drops all entries that were added or loaded, since the log has other ones now.
   void ForgetEntries();
-  // Returns the index of the last entry that was given, after those up to `start` have gone.
+  // Drops the entries up to `start`. Returns the index of the last entry left, or else `start`.
   LogIndex KeepEntriesAfter(LogIndex start);
   void AddEntry(std::string_view entry) { entries_.push_back(Keep(entry)); }
 
   // `images` differs from the last call only by those that have left its front or joined its end.
   void Stage(const LogState& log, uint64_t losses, const std::deque<EntryImages>& images);
-  // The images that were given before are gone.
+  // Drops all images that were staged or loaded.
   void ForgetImages();
 
  private:

@@ -77,8 +77,8 @@ bool TombstoneSweeper::ForgetIn(std::string_view store_key, const Floor& floor,
   return false;
 }
 
-// A root or a page. Nothing goes before all owners have what is cleared, and a root goes last.
-// Returns whether the record is gone.
+// As ForgetIn, for a root or a page. Nothing goes before all owners have received the dots that the
+// root has cleared, and a root goes last. Returns whether the record is gone.
 bool TombstoneSweeper::ForgetPaged(std::string_view store_key, const Floor& floor,
                                    StoredRecord& record) {
   const StoreKeyParts parts = *DecodeStoreKey(store_key);

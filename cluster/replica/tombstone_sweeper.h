@@ -1,5 +1,5 @@
 // Erases the tombstones that every owner has seen (docs/versions.md: R3). The caller brings the
-// floor, which says what that is.
+// floor, which says which writes every owner has received.
 #pragma once
 
 #include <cstddef>
@@ -25,14 +25,15 @@ class TombstoneSweeper {
     }
   };
 
-  // Both outlive it.
+  // `pages` and `page_work` outlive the sweeper.
   TombstoneSweeper(PageStore& pages, PageWork& page_work)
       : records_(pages.records()), pages_(pages), page_work_(page_work) {}
 
   // Looks at `limit` records at most, from behind the store key `after`, which moves along and is
   // empty at the end.
   Walked Forget(Partition partition, const Floor& floor, size_t limit, std::string& after);
-  // Looks at the records that Tombstones has noted. Those are all, unless it needs a walk.
+  // Looks at the records that Tombstones has noted. No other record has anything to forget, unless
+  // Tombstones::NeedsWalk holds for the partition.
   Walked ForgetNoted(Partition partition, const Floor& floor);
 
  private:

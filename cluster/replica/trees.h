@@ -17,44 +17,44 @@ namespace cartwheel::cluster {
 
 class Trees {
  public:
-  // Of a tree that is being built: where it goes on.
+  // A tree, complete or not, and how far it has been built.
   struct Building {
     MerkleTree tree;
     std::string after;  // records up to this store key are in it; empty: none
     uint64_t keys = 0;  // that are live in it
     bool complete = false;
 
-    // It has so few leaves that each difference costs a large one.
+    // Whether the tree has so few leaves that each difference means comparing many keys.
     bool IsOutgrown() const {
       constexpr uint64_t kMostKeysPerLeaf = 16;
       return keys > kMostKeysPerLeaf * tree.leaves() && tree.leaves() < kMostLeaves;
     }
   };
 
-  // nullptr: it is not there, or not yet.
+  // Returns the partition's tree, or nullptr if it has none, or an incomplete or outgrown one.
   const MerkleTree* Of(Partition partition) const {
     const auto& kept = kept_[partition];
     return kept != nullptr && kept->complete && !kept->IsOutgrown() ? &kept->tree : nullptr;
   }
-  // A record is going to change: hints for the processor. The second waits for what the first
-  // brings.
+  // A record is going to change: hints for the processor. PrefetchLeaf reads the memory that
+  // Prefetch brings, so call Prefetch earlier.
   void Prefetch(Partition partition) const { __builtin_prefetch(kept_[partition].get()); }
   void PrefetchLeaf(Partition partition, std::string_view store_key) const {
     const Building* const kept = kept_[partition].get();
     if (kept != nullptr) kept->tree.Prefetch(LeafOf(KeyIdOf(store_key), kept->tree.leaves()));
   }
-  // Every change of a record has to be noted.
+  // Whether the partition has a tree, so that Changed must be called for each change of a record.
   bool Follows(Partition partition) const { return kept_[partition] != nullptr; }
-  // A record of the partition was something else before. 0: it was not there, or is not any more.
+  // Notes a record's digests before and after a change. A digest of 0 stands for no live record.
   void Changed(Partition partition, std::string_view store_key, RecordDigest before,
                RecordDigest after);
 
-  // What is there of it; begins anew when there is nothing, or too small a tree. How many keys
-  // there are is not known before.
+  // Returns the partition's tree as far as it is built. Begins a new one if there is none, or if a
+  // complete one is outgrown: the number of keys is not known before the first build.
   Building& At(Partition partition);
   void Drop(Partition partition) { kept_[partition].reset(); }
   void DropAll();
-  // What became of the turn's commit: without it what the turn changed has to be built again.
+  // After the turn's commit. If it failed, the trees that the turn has changed are dropped.
   void Settle(bool committed);
 
  private:

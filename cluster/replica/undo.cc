@@ -27,7 +27,7 @@ std::optional<Container> ContainerIn(RecordStore& records, const BeforeImage& im
   return container;
 }
 
-// What was owed of a page that goes is owed of the records that come back.
+// The hints of a page that goes pass on to the records that come back in its place.
 void ErasePages(PageStore& pages, LargeCollection& large, const ImagesOfKey& images) {
   StoredRecord page;
   for (const auto& [range, image] : images.pages) {

@@ -10,7 +10,7 @@
 namespace cartwheel::cluster {
 
 // The oldest image of a record comes first, and is the one that counts. None of the keys is open.
-// The caller sees to the received dots. A full disk takes these changes.
+// The caller corrects the received dots. These changes are stored on a full disk too.
 void Undo(PageStore& pages, std::span<const BeforeImage> images);
 
 }  // namespace cartwheel::cluster

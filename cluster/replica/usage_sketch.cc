@@ -40,7 +40,7 @@ void UsageSketch::Advance(int64_t now_ms) {
   last_ms_ = now_ms;
 }
 
-// Of a cell with a frequency: when it was last noted, beside it. From 1, so that 0 is no use.
+// The minute that a cell stores beside its frequency. It counts from 1, so a cell of 0 is unused.
 uint32_t UsageSketch::Minute() const {
   return static_cast<uint32_t>(passed_ms_ / kMinuteMs) + 1;
 }
@@ -52,7 +52,7 @@ uint32_t UsageSketch::Decayed(uint32_t cell) const {
   return periods >= frequency ? 0 : frequency - static_cast<uint32_t>(periods);
 }
 
-// One use in (frequency - kNewFrequency) * factor + 1.
+// Whether this use raises the frequency: one in (frequency - kNewFrequency) * factor + 1.
 bool UsageSketch::Counts(uint32_t frequency) {
   if (frequency >= kMostFrequency) return false;
   if (frequency <= kNewFrequency) return true;

@@ -39,15 +39,15 @@ class UsageSketch {
   const Options& options() const { return options_; }
   bool tracks() const { return memory_ != nullptr; }
 
-  // A use of the key whose hash this is. True: it would tell somebody who has not seen this use
-  // something new (of recency: a second has passed; of frequency: it counted). Times may go
-  // backwards; no time passes then.
+  // A use of the key whose hash this is. Returns whether the use is news for another node: for
+  // recency, a second has passed since the last use; for frequency, the counter has grown. Times
+  // may go backwards; no time passes then.
   bool Touch(uint64_t hash, int64_t now_ms) { return tracks() && Note(hash, now_ms, false); }
-  // The key has just come to be: it is not to go before it had a chance.
+  // Notes a key that was just created, so that it is not evicted before it could be used.
   void TouchNew(uint64_t hash, int64_t now_ms) {
     if (tracks()) Note(hash, now_ms, true);
   }
-  // It is used no more than one that has just come to be.
+  // Whether the key's frequency is below that of a new key. True if frequency is not tracked.
   bool IsAsNew(uint64_t hash, int64_t now_ms) {
     return FrequencyOf(hash, now_ms).value_or(0) < kNewFrequency;
   }
@@ -57,11 +57,11 @@ class UsageSketch {
     std::optional<uint8_t> frequency{};
   };
   void Restore(uint64_t hash, const Earlier& use, int64_t now_ms);
-  // What another node is told of a use, and takes in as one of now.
+  // LevelOf returns the frequency, or 0, for another node. There Heard notes it as a use now.
   uint8_t LevelOf(uint64_t hash, int64_t now_ms);
   void Heard(uint64_t hash, uint8_t level, int64_t now_ms);
 
-  // The larger, the sooner it should go; 0 when nothing is tracked.
+  // The larger the result, the sooner the key should be evicted; 0 when nothing is tracked.
   uint64_t ColdnessOf(uint64_t hash, int64_t now_ms);
   // nullopt: that is not tracked, or the key was not used since the start.
   std::optional<int64_t> IdleMs(uint64_t hash, int64_t now_ms);

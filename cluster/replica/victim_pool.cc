@@ -13,7 +13,7 @@ void VictimPool::Offer(std::string_view store_key, uint64_t coldness) {
   } else if (full) {
     victims_.erase(victims_.begin());
   }
-  // Before its equals: of those that came to be in it together, the first is taken first.
+  // The record goes before equally cold ones, so the one that was offered first is taken first.
   const auto at = std::ranges::lower_bound(victims_, coldness, {}, &Victim::coldness);
   victims_.insert(at, {.store_key = std::string(store_key), .coldness = coldness});
 }

@@ -20,7 +20,8 @@ class VictimPool {
  public:
   explicit VictimPool(size_t most) : most_(most) {}
 
-  // Once in it, or colder than one in it; the least cold makes room.
+  // Adds the record, or updates its coldness. A full pool ignores the offer unless it is colder
+  // than the pool's least cold record, which then makes room for a new one.
   void Offer(std::string_view store_key, uint64_t coldness);
   // The coldest; nullopt: none is left.
   std::optional<Victim> Take();

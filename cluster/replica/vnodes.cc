@@ -26,7 +26,7 @@ constexpr std::string_view kVnodePrefix = "vnode";
 // The vnodes are stored when the journal has grown by this much: at six bytes a write that is one
 // vnode for every 170 writes at most, or for every 13 turns of one write.
 constexpr uint64_t kMostJournalBytes = 1 << 20;
-constexpr uint64_t kBesideEntry = 64;  // what the engine takes for it, about
+constexpr uint64_t kBesideEntry = 64;  // about the engine's overhead for a journal entry
 
 constexpr uint64_t kOwnBit = 1 << 15;
 constexpr uint64_t kRebuildingBit = 1 << 14;
@@ -83,7 +83,7 @@ Vnodes Vnodes::Load(storage::Engine& engine, uint64_t actor_seed,
   return vnodes;
 }
 
-// Returns those that are damaged.
+// Returns the partitions whose stored vnode is damaged.
 std::vector<Partition> Vnodes::LoadVnodes(std::vector<std::string>& damage) {
   std::vector<Partition> damaged;
   const auto cursor = engine_->NewCursor(Keyspace::kMeta);
@@ -100,7 +100,7 @@ std::vector<Partition> Vnodes::LoadVnodes(std::vector<std::string>& damage) {
   return damaged;
 }
 
-// After the vnodes, whose copies may be older.
+// Runs after LoadVnodes, since the actor table that is stored with a vnode may be the older one.
 void Vnodes::LoadActors(std::vector<std::string>& damage) {
   const auto cursor = engine_->NewCursor(Keyspace::kMeta);
   for (cursor->Seek(kActorsPrefix); cursor->Valid() && cursor->key().starts_with(kActorsPrefix);
@@ -171,7 +171,7 @@ Vnodes::Held& Vnodes::Add(Partition partition) {
   return *(held_[partition] = std::make_unique<Held>());
 }
 
-// That the own writes are received is not noted with each of them.
+// Mint does not add the vnode's own dots to its received dots. They are added here.
 const Vnode& Vnodes::Of(Partition partition) {
   Held& held = At(partition);
   Vnode& vnode = held.vnode;
@@ -270,7 +270,7 @@ void Vnodes::TakeNewActors() {
   }
 }
 
-// Both change what the journal cannot say, so the whole vnode is stored.
+// Renew and Withdraw change what the journal cannot say, so the whole vnode is stored.
 void Vnodes::Renew(Partition partition) {
   Held& held = At(partition);
   held.vnode.counter = 0;
@@ -386,8 +386,8 @@ void Vnodes::StageActors() {
   }
 }
 
-// As they were before the turn, whose own entry begins the new journal: so those that change in it
-// are stored next time too.
+// Stores the vnodes that have changed, and deletes the journal. The turn's entry begins the new
+// journal, and its received dots are not in the vnodes yet: so these are stored next time too.
 void Vnodes::StageVnodes() {
   vnodes_staged_ = true;
   for (Partition partition = 0; partition < kPartitions; ++partition) {

@@ -34,15 +34,15 @@ namespace cartwheel::cluster {
 class Vnodes {
  public:
   // `actor_seed` is of a cryptographic source and new for every start; new actors come from it.
-  // What is damaged is told in `damage`: such a vnode begins anew under another actor, and the
+  // `damage` gets a line for each damage. A damaged vnode begins anew under another actor, and the
   // records that name actors it no longer knows are damaged too.
   static Vnodes Load(storage::Engine& engine, uint64_t actor_seed,
                      std::vector<std::string>& damage);
 
-  // A new incarnation, which rebuilds: when committed writes may have been lost, their dots must
-  // not be given again. It holds from here on, and is stored with the next commit that succeeds.
+  // The vnode takes a new actor, and rebuilds: when committed writes may have been lost, their dots
+  // must not be given again. This holds at once, and is stored with the next commit that succeeds.
   void Rotate(Partition partition);
-  // Those that never wrote too: what was lost may be all that they had. It calls NoteLossOfAll.
+  // Rotates all vnodes, also those without writes, which may have lost all. Calls NoteLossOfAll.
   void RotateAll();
   // The disk may have lost anything, promises too. `losses` counts how often, over all runs.
   void NoteLossOfAll();
@@ -50,31 +50,31 @@ class Vnodes {
   // The writes with these dots of the vnode's own are undone, and may come back as copies. So they
   // are not received, and the vnode goes on as another actor, whose contexts do not cover them.
   void Withdraw(Partition partition, std::span<const Dot> dots);
-  // From here on all write as other actors, and have all that they had: the numbers that their
-  // present ones would give next may have been given already.
+  // All vnodes take new actors, and need no rebuild for that. The numbers that their present actors
+  // would give next may have been given already.
   void TakeNewActors();
   // As Rotate, but nothing counts as received any more: the partition comes to this node, or
   // records of it were lost here. So nothing that other owners send looks removed.
   void Renew(Partition partition);
-  // All that another replica had received is in the records here, as the last commit left them.
-  // From here on; stored with the next commit that succeeds.
+  // Adds another replica's received dots. All those writes must be in the committed records here.
+  // This holds at once, and is stored with the next commit that succeeds.
   void JoinReceived(Partition partition, const ReceivedDots& received);
-  // It has all that it ever acknowledged.
+  // Ends the rebuild: the replica has all that it ever acknowledged.
   void MarkComplete(Partition partition);
   void MarkAllComplete();
   bool IsRebuilding(Partition partition) const {
     return held_[partition] != nullptr && held_[partition]->vnode.rebuilding;
   }
-  // The present incarnation; of a vnode that had none yet a new one.
+  // Returns the vnode's present actor. A vnode that has none yet gets a new one.
   ActorId ActorOf(Partition partition);
-  // Whether the dot is one that the present incarnation is still to give. Somebody else knows it:
-  // then this replica's data went back in time.
+  // Whether the dot is one that the vnode's present actor is still to give. If another node or a
+  // client knows such a dot, this replica's data went back in time.
   bool IsBehind(Partition partition, Dot dot) const;
   // The same of any dot that the context covers.
   bool IsBehind(Partition partition, const Context& context) const;
 
   const Vnode& Of(Partition partition);
-  // For whoever reads records, or writes one and adds actors: then NoteActors comes after.
+  // The table for decoding and encoding records. A caller that adds actors calls NoteActors next.
   ActorTable& ActorsOf(Partition partition) { return At(partition).vnode.actors; }
   void NoteActors(Partition partition);
 
@@ -92,7 +92,7 @@ class Vnodes {
   }
   // Returns those of the dots for which HasReceived holds.
   DotList ReceivedOf(Partition partition, const DotList& dots);
-  // The writes that Receive has been told of since `receipts` returned that number are undone.
+  // ForgetReceiptsSince undoes this turn's calls of Receive since `receipts` returned that number.
   uint64_t receipts() const { return receipts_; }
   void ForgetReceiptsSince(uint64_t receipts);
   // What will count as received once the batch is committed.
@@ -116,7 +116,7 @@ class Vnodes {
   struct Held {
     Vnode vnode;
     size_t stored_actors = 0;  // size of the table as it is on disk
-    uint64_t period = 0;       // of the journal in which it last changed
+    uint64_t period = 0;       // `period_` when the vnode last changed
     uint64_t unstored = 0;     // the last so many numbers are of commits that have failed
   };
   // Further from 0 than StageVnodes looks back.
@@ -128,7 +128,7 @@ class Vnodes {
   };
   struct Minted {
     Partition partition;
-    Dot first;  // of those that began to count with it
+    Dot first;  // the first dot that counts as received only if the turn's commit succeeds
   };
 
   explicit Vnodes(storage::Engine& engine, uint64_t actor_seed)
@@ -171,7 +171,7 @@ class Vnodes {
   bool vnodes_staged_ = false;
 };
 
-// For whoever looks at a store from outside: the table of actors in an entry of kMeta.
+// For a check of a store from outside: the table of actors in an entry of kMeta.
 struct ActorsEntry {
   Partition partition = 0;
   bool damaged = false;
