@@ -14,7 +14,8 @@ namespace {
 
 // A node that has not asked again for so long does not wait any more.
 constexpr int64_t kStillAsksUs = 3'000'000;
-// Whether members hold keys is known within a few rounds of their news, or not soon.
+// How long a joining node waits for the members' news (MemberNews) to say whether they hold keys.
+// That takes a few rounds of news, or does not happen soon.
 constexpr int64_t kTellWithinUs = 5'000'000;
 
 TopologyMember MemberOf(const JoinRequest& request) {
@@ -102,7 +103,7 @@ bool Admission::IsAwaited(const NodeAddress& address) const {
   });
 }
 
-// Returns nullopt if it is not known yet. The check finds a node that names another node's address.
+// Returns whether the node answers at the address that it names, or nullopt if not known yet.
 // This node itself passes without an answer, since not every network leads a node back to itself.
 std::optional<bool> Admission::IsThere(const Pending& pending) const {
   if (IsPlanted(Mutation::kRecordsUnreached)) return true;
@@ -232,7 +233,7 @@ bool Admission::MayBeFoundEmpty(int64_t now_us) const {
   });
 }
 
-// It is for members that have joined before there were too few owners.
+// While there are too few owners, members that wait for CLUSTER COMMIT get their share without it.
 void Admission::ProposeEnoughOwners(int64_t now_us) {
   if (!roster_.CanPropose() || MissingOwners(agreed_.known().topology) == 0) return;
   const bool at_once = roster_.IsKnownEmpty() && agreed_.known().topology.moves.empty();

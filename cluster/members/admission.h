@@ -1,9 +1,9 @@
 // Lets in the nodes that ask to join, and records the new addresses of members.
 //
 // A node is let in at any time if it is empty, and only at an address where a member has reached
-// it. The proposer gathers the requests of a moment into one change. A new member owns its share at
-// once, or nothing until an operator commits the plan. But no member waits for that while there are
-// too few copies (enough_owners.h).
+// it. The proposer (roster.h) gathers the requests of a moment into one change. A new member owns
+// its share at once, or nothing until an operator commits the plan. But no member waits for the
+// operator while there are too few copies (enough_owners.h).
 #pragma once
 
 #include <cstdint>
@@ -30,12 +30,13 @@ class Admission {
         addresses_(addresses),
         own_address_(own_address) {}
 
-  // Each returns one line, or nothing: why the node may not join, and why its address will not do.
+  // WhyNot returns why the node may not join, and WhyNotThere why the address of its waiting
+  // request will not do. Each reason is one line, or empty if there is none.
   std::string WhyNot(const JoinRequest& request) const;
   std::string WhyNotThere(const JoinRequest& request) const;
   // The request waits, as long as the node repeats it, and the node's address is checked meanwhile.
   void Admit(const JoinRequest& request, int64_t now_us);
-  // A node has answered at the address. If its request waits, the proposer gets that now.
+  // A node has answered at the address. If its request waits, the proposer gets the request now.
   void PassOnFound(const NodeAddress& at);
   void DropAll() { pending_.clear(); }
 
@@ -53,7 +54,7 @@ class Admission {
   struct Pending {
     TopologyMember member;
     JoinRequest request;
-    int64_t first_us = 0;  // of the requests with this address
+    int64_t first_us = 0;  // when the node first asked with this address
     int64_t last_us = 0;
   };
 

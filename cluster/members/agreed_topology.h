@@ -1,4 +1,4 @@
-// Keeps the record that the members have agreed on through their register. It holds the topology.
+// Keeps the record that the members have agreed on (register.h). That record holds the topology.
 //
 // The *known* record is the latest one that this node can read. The *stored* record is the known
 // one as of the last commit, and only that one is acted on outside of the membership.
@@ -24,7 +24,8 @@ class AgreedTopology {
     uint64_t number = 0;  // tells two records apart without a look at their bytes
   };
 
-  // `stored` is what TakeState gave last, and `former` was stored with it. Its record must decode.
+  // `stored` is the last result of TakeState, and `former` was stored with it. The chosen record in
+  // `stored` must decode as a topology.
   AgreedTopology(MembershipContext& context, const std::optional<Register::State>& stored,
                  FormerMembers former);
 
@@ -35,7 +36,7 @@ class AgreedTopology {
   bool is_member() const { return has_record() && !is_taken_out(); }
   bool is_taken_out() const { return known_ && !IsIn(known_->topology); }
   bool IsSingle() const { return is_member() && known_->topology.members.size() == 1; }
-  // A recovery has left this node of a cache out.
+  // Whether this node, of a cache, is going to join again because a recovery has left it out.
   bool joins_again() const { return joins_again_; }
   const FormerMembers& former() const { return former_; }
 
@@ -67,9 +68,9 @@ class AgreedTopology {
   void Impose(const Record& record, int64_t now_us);
   // Takes a later record of this cluster from a request or a reply, which have proved the secret.
   void Learn(NodeId from, const std::string& bytes, int64_t now_us);
-  // The node has the record of this epoch. If that is later than the known one, it is asked for it.
+  // `node` has the record of `epoch`. Asks `node` for that record if it is later than this node's.
   void HeardOf(NodeId node, uint64_t epoch);
-  // The same if it has a later record whose epoch is not known.
+  // Asks `node` for its record, which is later than this node's but of an unknown epoch.
   void HeardOfLater(NodeId node);
   void On(NodeId from, const RegisterMessage& message, int64_t now_us);
   void NoteFormerAnswer(const NodeAddress& at, const JoinReply& reply);
@@ -81,7 +82,8 @@ class AgreedTopology {
     bool has_lost_proposal = false;  // it is not known whether the voters have agreed
     bool has_joined_again = false;
   };
-  // Call it after each input. It takes the register's messages and its record.
+  // Call this after each input. It turns the register's messages into outputs, and makes the
+  // register's chosen record the known one.
   Events Settle();
 
   // --- The end of a turn

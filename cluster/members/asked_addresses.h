@@ -1,4 +1,4 @@
-// Remembers what each address that this node asks for its cluster has answered.
+// Keeps the addresses at which this node asks for a cluster (join.h), and the last answer of each.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +32,7 @@ class AskedAddresses {
     }
   };
 
-  // `context` outlives it. It begins with the seeds.
+  // `context` outlives this object. The first addresses are the seeds (the option cluster-join).
   explicit AskedAddresses(MembershipContext& context);
 
   std::map<NodeAddress, Target>& all() { return targets_; }
@@ -46,8 +46,8 @@ class AskedAddresses {
   // Logs once why the node at the address does not let this node in.
   void TellRefusal(const NodeAddress& at, const std::string& reason);
 
-  // The node at the address and this node are to be in one cluster (CLUSTER MEET). A member that is
-  // missed may be there, too.
+  // The node at the address and this node are to be in one cluster (CLUSTER MEET). The address may
+  // also be the new one of a member to which this node has no link.
   void Meet(const NodeAddress& address);
   const std::vector<NodeAddress>& met() const { return met_; }
   void SetMet(std::vector<NodeAddress> met) { met_ = std::move(met); }

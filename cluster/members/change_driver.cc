@@ -20,8 +20,8 @@ std::string ChangeDriver::Begin(const MemberChange& change, int64_t now_us) {
   return {};
 }
 
-// It proposes again if the change of another member has got the epoch. And the home may have been
-// lost just before the operator's command, and be missed only now.
+// Proposes again if another member's change was chosen first. A forced move of the home may need a
+// recovery only now, if the voters were lost just before the operator's command.
 void ChangeDriver::OnTime(int64_t now_us) {
   if (wanted_ && NeedsRecovery(*wanted_)) RecoverWith(*wanted_, now_us);
   if (!wanted_ || !agreed_.IsReadyToPropose()) return;

@@ -19,10 +19,10 @@ class ChangeDriver {
 
   // Returns why the change cannot be made, as one line, or nothing.
   std::string WhyNot(const MemberChange& change) const;
-  // Does the same, and otherwise begins the change. The log tells if it comes to nothing later. A
+  // Begins the change, or returns why it cannot be made. A later failure is only logged. A
   // forced move of the home is a recovery if most voters do not answer.
   std::string Begin(const MemberChange& change, int64_t now_us);
-  // The operator may ask again.
+  // Stops proposing the change. The operator may ask again.
   void Drop() { wanted_.reset(); }
   // Whether a change that was asked for at this node is not stored here yet.
   bool is_changing() const { return wanted_ || (agreed_.is_formed() && !agreed_.IsStoredLatest()); }

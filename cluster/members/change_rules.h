@@ -17,7 +17,7 @@ struct CommitPlan {};
 struct ForgetMember {
   NodeId node = kNoNode;
 };
-// The next four add to the plan. With the first a member hands on its data and is taken out.
+// The next four add to the plan. With LeaveCluster a member hands on its data and is taken out.
 struct LeaveCluster {
   NodeId node = kNoNode;
 };
@@ -25,8 +25,8 @@ struct ReweightMember {
   NodeId node = kNoNode;
   uint32_t weight = 0;  // 1 to kMaxWeight
 };
-// A planned member that owns nothing takes the place of another. That one is gone at once if it is
-// not reached.
+// A planned member that owns nothing takes the place of another. Here `by` replaces `node`, which
+// is marked as `gone` at once if it is not reached.
 struct ReplaceMember {
   NodeId node = kNoNode;
   NodeId by = kNoNode;
@@ -40,8 +40,8 @@ struct MoveHome {
   std::string region;
   bool is_forced = false;
 };
-// Halts the moves that are under way, until the next CommitPlan. If there are none it drops the
-// plan, but for the members that own nothing without it.
+// Halts the moves that are under way, until the next CommitPlan. If there are none, drops the plan.
+// Members whose weight is still 0 keep their planned weight.
 struct CancelPlan {
   bool halts = false;  // Pinned sets it
 };
@@ -51,7 +51,8 @@ using MemberChange = std::variant<CommitPlan, ForgetMember, LeaveCluster, Reweig
 // Fixes what the change means at this moment, so that it means the same when it is tried again.
 MemberChange Pinned(MemberChange change, const Topology& topology);
 
-// Returns why the change cannot be made, as one line, or nothing. `self` is asked for it.
+// Returns why the change cannot be made, as one line, or nothing. `self` is the node that the
+// operator has asked.
 std::string WhyNotChange(const MemberChange& change, const Topology& topology, const Roster& roster,
                          NodeId self);
 // The same for a move of the home, whether most voters answer or not.

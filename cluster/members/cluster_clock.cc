@@ -47,7 +47,7 @@ void ClusterClock::LinkDown(NodeId peer) {
   if (clock != clocks_.end()) clock->second.ahead_us.reset();
 }
 
-// Where the own clock stands among them decides the rest: see MedianWith.
+// Finds the two peers' clocks between which the median lies. MedianWith adds this node's clock.
 void ClusterClock::FindMedian() {
   std::vector<int64_t> others;
   others.reserve(clocks_.size());
@@ -58,7 +58,7 @@ void ClusterClock::FindMedian() {
   }
   near_clocks_ = others.size();
   std::ranges::sort(others);
-  const size_t middle = others.size() / 2;  // of all, the own one among them; of two the first
+  const size_t middle = others.size() / 2;  // the lower median, counting this node's clock too
   lowest_ = middle == 0 ? std::numeric_limits<int64_t>::min() : others[middle - 1];
   highest_ = middle == others.size() ? std::numeric_limits<int64_t>::max() : others[middle];
 }

@@ -1,14 +1,14 @@
 // What time it is in the cluster, whatever this node's own clock says.
 //
 // The members tell each other what their clocks show. The median of the wall clocks is the
-// cluster's time: by it keys expire, and writes are stamped. A clock that is wrong then does no
-// harm as long as most are right, and of two the one that is behind counts, as nothing is removed
-// too early by it. A node whose own clock is near the median goes by its own. Each region has
-// its own median, since a long link makes the clocks at its other end seem to be behind.
+// cluster's time: keys expire by it, and writes get their time from it. A wrong clock does no harm
+// as long as most are right. Of two middle clocks the earlier one counts, so that no key expires
+// too early. A node whose own clock is near the median uses its own clock. Each region has its own
+// median, since a long link makes the clocks at its other end seem to be behind.
 //
 // The monotonic clocks of peers are known too: by them a node tells a peer how old a message is
-// (Forward). What a clock showed when that was said it shows at least when it is heard, so messages
-// are taken to be older than they are, never to be younger.
+// (Forward). A reading of a peer's clock is a little old when it arrives, so a message may be taken
+// for older than it is, but never for younger.
 #pragma once
 
 #include <cstdint>
@@ -28,37 +28,38 @@ class ClusterClock {
  public:
   // Two clocks that are so near to the median are near enough to each other for a HybridClock.
   static constexpr int64_t kToleratedMs = 250;
-  // For a clock that is further behind than this nobody waits.
+  // LagMs counts a clock that is further behind as only so far behind.
   static constexpr int64_t kLongestLagMs = 3'600'000;
   // Longer than anything takes to expire.
   static constexpr int64_t kNever = int64_t{1} << 50;
 
   explicit ClusterClock(NodeId self) : self_(self) {}
 
-  // Of those that are no members any more nothing is kept.
+  // Forgets the clocks of the nodes that are no members any more.
   void SetMembers(std::span<const Member> members);
   // A peer has said what its clocks show; `now`: what this node's own show.
   // `has_waited`: the message may have been long on its way, so it cannot show that a clock is
   // behind.
   void Heard(NodeId peer, Time theirs, Time now, bool has_waited = false);
-  // Its monotonic clock may begin anew before it is heard again.
+  // Forgets the peer's monotonic clock, which may begin anew before the peer is heard again.
   void LinkDown(NodeId peer);
 
   // The cluster's time, as long as the own clocks show `own`.
   int64_t UnixMs(Time own) const;
   // How far the own clock is ahead of the median; below 0: behind it.
   int64_t AheadMs(Time own) const { return BaseOf(own) - MedianWith(BaseOf(own)); }
-  // How long ago the cluster's time was what the slowest clock shows now: whatever has expired so
-  // long has expired for every member. kNever: most of their clocks are unknown yet.
+  // Returns how far the slowest known clock is behind the cluster's time, at most kLongestLagMs. A
+  // key that expired so long ago has expired by that clock too. Returns kNever until the clocks of
+  // more than half of this region's members are known.
   int64_t LagMs(Time own) const;
-  // In this region.
+  // Counts the known clocks of this region, this node's included.
   size_t clocks_known() const { return near_clocks_ + 1; }
 
   // What a peer's monotonic clock shows now, or a little less; nullopt: it has not been heard.
   std::optional<int64_t> MonotonicOf(NodeId peer, int64_t now_us) const;
 
  private:
-  // The largest of the last seconds is what took the least time to come.
+  // Keeps the largest reading of the last seconds, which is the one that was delayed least.
   class Estimate {
    public:
     void Note(int64_t value, int64_t now_us);
@@ -67,13 +68,13 @@ class ClusterClock {
    private:
     static constexpr int64_t kWindowUs = 2'000'000;
     static constexpr int64_t kNone = std::numeric_limits<int64_t>::min();
-    int64_t latest_ = kNone;  // since then:
+    int64_t latest_ = kNone;  // the largest reading since `since_us_`
     int64_t since_us_ = 0;
-    int64_t before_ = kNone;  // of the window before
+    int64_t before_ = kNone;  // the largest of the window before
   };
   struct PeerClock {
     Estimate wall_ms;  // its wall clock less this node's monotonic one, which nobody sets
-    std::optional<int64_t> ahead_us;  // its monotonic clock of this node's, when last heard
+    std::optional<int64_t> ahead_us;  // its monotonic clock less this node's, when last heard
   };
 
   static int64_t BaseOf(Time own) { return own.unix_ms - own.monotonic_us / 1000; }
@@ -85,7 +86,7 @@ class ClusterClock {
   size_t near_clocks_ = 0;
   std::set<NodeId> far_;
   std::map<NodeId, PeerClock> clocks_;
-  // The median of all is the own one, unless that is outside of these.
+  // The median is this node's own clock, clamped between `lowest_` and `highest_`.
   int64_t lowest_ = std::numeric_limits<int64_t>::min();
   int64_t highest_ = std::numeric_limits<int64_t>::max();
   int64_t slowest_ = std::numeric_limits<int64_t>::max();

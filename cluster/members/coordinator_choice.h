@@ -20,11 +20,12 @@ class CoordinatorChoice {
       : self_(self), peers_(peers), copies_(copies), standings_(standings) {}
 
   // Returns the first owner by rank among those with the fewest drawbacks, or kNoNode if none takes
-  // commands. `holders` are those of one of the team's partitions, in the order of the table.
+  // commands. `holders` are the nodes that hold one of the team's partitions, in the order of the
+  // owner table. An owner of release 0.3 that serves comes before all others.
   NodeId Of(const Team& team, std::span<const NodeId> holders) const;
 
  private:
-  // The worst first.
+  // The fields are compared in this order, so the worst drawback stands first.
   struct Drawbacks {
     bool starts_or_stops = false;
     bool is_full = false;

@@ -53,7 +53,7 @@ CopiesCount CopiesKnown::Count(const Ring& ring, const std::function<bool(NodeId
       complete += IsComplete(owner, partition) ? 1 : 0;
     }
     const Levels needed = levels.Over(owners.size());
-    // Others stand in for owners that are away, but know nothing of what only those have.
+    // Stand-ins count for R and W, but lack the owners' data. So one owner has to answer.
     const bool served = alive > 0 && std::cmp_greater_equal(nodes, std::max(needed.r, needed.w));
     count.can_serve = count.can_serve && served;
     count.least = std::min(count.least, complete);

@@ -23,7 +23,7 @@ void Discovery::ChooseTargets() {
       agreed_.is_taken_out() ? std::vector<NodeAddress>() : context_.options.seeds;
   wanted.insert(wanted.end(), addresses_.met().begin(), addresses_.met().end());
   if (agreed_.is_member()) {
-    const bool asks_all = own_address_.IsLost();  // they tell where they see this node
+    const bool asks_all = own_address_.IsLost();  // replies name the host that it asks from
     for (const TopologyMember& member : agreed_.known().topology.members) {
       if (member.node == context_.options.self || member.gone) continue;
       if (roster_.IsLinked(member.node) && !asks_all) {

@@ -1,5 +1,5 @@
-// Asks addresses for their cluster, for as long as something may be known there that this node does
-// not know: it is in no cluster, alone in one, or misses a member.
+// Asks addresses for their cluster, while this node is in no cluster, is alone in one, or has no
+// link to a member. It also checks single addresses, such as those of nodes that want to join.
 #pragma once
 
 #include <cstdint>

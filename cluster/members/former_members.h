@@ -1,6 +1,7 @@
 // The members that a recovery has given up, and that may not know it (recovery.h). They could be a
 // cluster among themselves and miss nobody. So this node asks at their addresses, also after a
-// restart, until each of them has its record or another node is there.
+// restart, until each of them has this node's record of the topology, or another node answers
+// there.
 //
 //   u8 format, varint number of members, of each: u64 id, varint + bytes host, u16 port;
 //   u32 checksum seeded with the key

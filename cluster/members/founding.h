@@ -7,7 +7,7 @@
 // owners exist: a key that is written earlier would have a single copy.
 //
 // Neither is waited for without end: a node alone is to be of use, and some systems start the next
-// node only when the first one serves. An operator can end it at once.
+// node only when the first one serves. An operator can end the wait at once.
 #pragma once
 
 #include <cstddef>
@@ -18,15 +18,15 @@ namespace cartwheel::cluster {
 class Founding {
  public:
   struct Options {
-    int64_t look_us = 2'000'000;   // who does not answer may still turn out to be in a cluster
+    int64_t look_us = 2'000'000;   // the least wait for listed nodes, which may be in a cluster
     int64_t wait_us = 60'000'000;  // for nodes that do not come
     size_t enough = 2;             // nodes that are in no cluster, with this one
   };
-  // What the nodes in this node's list have answered so far.
+  // What the nodes in this node's list (the option cluster-join) have answered so far.
   struct Listed {
     size_t nodes = 0;       // with this one
-    size_t in_none = 0;     // of them: they are in no cluster; with this one
-    bool tried = false;     // each of them
+    size_t in_none = 0;     // those that are in no cluster, this node included
+    bool tried = false;     // each address has answered, or failed to answer
     bool is_first = false;  // this node is the one that creates a cluster
   };
 
@@ -46,7 +46,7 @@ class Founding {
   }
   // The cluster does not serve yet.
   bool waits() const { return owners_needed_ > 0; }
-  // True: it serves from now on though there are too few owners.
+  // Returns true once, when the wait is over. The cluster then serves with too few owners.
   bool GivesUp(int64_t now_us);
   // How long the other nodes are still waited for.
   int64_t LeftUs(int64_t now_us) const;
@@ -56,7 +56,7 @@ class Founding {
 
   Options options_;
   int64_t started_us_ = -1;
-  size_t owners_needed_ = 0;  // 0: it serves, or was created by another node
+  size_t owners_needed_ = 0;  // 0: the cluster serves, or another node has created it
   bool alone_ = false;
 };
 

@@ -1,9 +1,9 @@
-// A member's share of the gossip: what SWIM wants to say, as bytes for the others; and what they
-// say of who is not alive, whom Peers then asks at once.
+// This node's part in the gossip: it turns the packets of Swim into bytes, and back. When Swim
+// takes a member for suspect or dead, Peers pings that member at once.
 //
 // Datagrams may be lost, come twice or late, and come from anybody: what is not authenticated with
 // the cluster's key, or not from a member, is counted and passed over. What must arrive goes over
-// the links. Nothing of it waits for a commit, as nothing of it is about data.
+// the links. Gossip needs no commit, since it says nothing about data.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +29,7 @@ class Gossip {
  public:
   struct Options {
     Swim::Options swim;
-    Keys keys;                 // all members'
+    Keys keys;                 // the same at all members
     uint64_t boot_nonce = 0;   // new for every start
     uint64_t incarnation = 0;  // larger than those of earlier starts, as the time of day is
     uint64_t seed = 0;
@@ -45,32 +45,32 @@ class Gossip {
   // `peers` outlives it.
   Gossip(NodeId self, const Options& options, Peers& peers);
 
-  // What packets are marked with, and have to be.
+  // Outgoing packets carry this id, and incoming packets with another id are refused.
   void SetCluster(uint64_t cluster_id) { cluster_id_ = cluster_id; }
   void SetKeys(const Keys& keys) { keys_ = keys; }
-  // Of this node's topology, which packets tell.
+  // Outgoing packets carry this epoch of this node's topology.
   void SetEpoch(uint64_t epoch) { epoch_ = epoch; }
   // From the next OnTime on.
   void SetMembers(std::span<const Member> members);
 
   // --- Inputs
 
-  // A link to it stands: should others take it for dead, it is told so, and can contradict.
+  // The link to the peer is up. A peer that counts as suspect or dead is told so, and can refute.
   void PeerUp(NodeId peer, int64_t now_us);
-  // It broke, or is silent.
+  // The link to the peer has broken, or the peer is silent. See Swim::Doubt.
   void Doubt(NodeId peer, int64_t now_us);
   // A datagram came in, from wherever.
   void OnDatagram(std::string_view bytes, int64_t now_us);
   // The same over the link to a member.
   void OnTalk(NodeId from, std::string_view bytes, int64_t now_us);
-  // Sends the peer a WorkNotice, if it takes them.
+  // Sends the peer a WorkNotice, if the peer is linked.
   void TellOfWork(NodeId peer, int64_t worked_us, int64_t now_us);
   void OnTime(int64_t now_us);
   int64_t NextDeadline() const;
 
   // --- Outputs
 
-  // Those since the last call, in order; what goes over links is with `peers` already.
+  // Returns the datagrams since the last call, in order. Packets for links go directly to `peers`.
   std::vector<Datagram> TakeDatagrams() { return std::exchange(datagrams_, {}); }
   // The notices that linked members have sent since the last call.
   std::vector<WorkNotice> TakeNotices() { return std::exchange(notices_, {}); }
@@ -85,14 +85,14 @@ class Gossip {
     uint64_t bytes_sent = 0;  // in datagrams
     uint64_t datagrams_received = 0;
     uint64_t bytes_received = 0;
-    uint64_t refused = 0;  // of the received: forged, of another cluster, or not understood
+    uint64_t refused = 0;  // packets that are forged, not from a member, or not understood
   };
   const Statistics& statistics() const { return statistics_; }
 
  private:
-  // What Swim wants is done.
+  // Carries out Swim's outputs: sends its packets, and accuses the peers that it doubts.
   void Carry(int64_t now_us);
-  // After whatever Swim was told, as its answer looks at every member.
+  // Caches Swim's deadline after each input, since Swim::NextDeadline looks at every member.
   void NoteDeadline() { next_us_ = swim_.NextDeadline(); }
   void TakeNotice(const WorkNotice& notice);
   void Take(std::optional<NodeId> over_link_of, std::string_view bytes, int64_t now_us);
@@ -105,7 +105,7 @@ class Gossip {
   uint64_t cluster_id_ = 0;
   uint64_t epoch_ = 0;
   int64_t next_us_ = INT64_MAX;
-  std::optional<std::vector<NodeId>> new_others_;  // until time is known
+  std::optional<std::vector<NodeId>> new_others_;  // the other members, until the next OnTime
   std::vector<Datagram> datagrams_;
   std::vector<WorkNotice> notices_;
   std::map<NodeId, std::pair<uint64_t, int64_t>> last_notices_;  // incarnation and time

@@ -54,7 +54,7 @@ void Append(const JoinReply& reply, ByteWriter& out) {
       .Bytes(reply.record);
 }
 
-// It becomes a word of lines that people and clients read.
+// Hosts, zones and reasons end up in lines that people and clients read.
 bool IsPrintable(std::string_view text, char least) {
   return std::ranges::all_of(text, [least](char c) { return c >= least && c <= '~'; });
 }

@@ -1,13 +1,15 @@
 // How a node that is in no cluster finds one and asks to be let in: a question on a connection of
 // its own, and its answer. Any node of the cluster can be asked.
 //
-// Both carry a MAC of the cluster's secret, and an answer names its question: who does not know the
-// secret neither gets in nor draws anybody away, and nothing said before can be said again.
+// Both carry a MAC of the cluster's secret, and an answer names its question: a node without the
+// secret can neither get in nor draw a node into its own cluster, and an old answer cannot be
+// replayed.
 //
 //   u8 format, u8 1 request, 2 reply
 //   request  u16 oldest, u16 newest protocol, u64 nonce, u64 node, u64 boot nonce, u64 cluster,
 //            u8 holds keys, bytes host, u16 port asked, bytes host, u16 port, bytes
-//            zone, varint weight, bytes record (register_codec.h: chosen); u8 1 with a ring of MD5
+//            zone, varint weight, bytes record (register_codec.h: chosen); unless it is 0,
+//            u8 flags: 1 the ring hash is MD5, 2 bytes region follow
 //   reply    u64 nonce of the request, u64 node, u64 boot nonce, u64 cluster, varint members,
 //            u8 verdict, bytes seen host, bytes reason, bytes record
 //   16       first bytes of HMAC-SHA-256 over all that
@@ -31,17 +33,18 @@ struct JoinRequest {
   uint16_t oldest_protocol = kOldestProtocol;
   uint16_t newest_protocol = kNewestProtocol;
   uint64_t nonce = 0;     // of this question
-  NodeId node = kNoNode;  // who asks
-  // Of its start. 0: it wants nothing for itself. To a member: where another one was found. As a
-  // question: whoever is asked is invited, by an operator.
+  NodeId node = kNoNode;  // the asking node
+  // New for each start of the asking node. 0 marks a request that is not one to join. Over a link
+  // such a request says that the member `node` was found at `asked`. As a question it invites the
+  // asked node into the cluster, after an operator's CLUSTER MEET.
   uint64_t boot_nonce = 0;
-  uint64_t cluster_id = 0;  // that it is in or wants to be in; 0: which is there?
+  uint64_t cluster_id = 0;  // the cluster that the node is in or wants to join; 0: none yet
   bool holds_keys = false;
-  NodeAddress asked;    // where it found who it asks
-  NodeAddress address;  // where it listens; an empty host: where it asks from
+  NodeAddress asked;    // the address to which the question was sent
+  NodeAddress address;  // where the asking node listens; an empty host: the host it asks from
   std::string zone;
   uint32_t weight = 1;
-  // The topology that it knows, as a Chosen; empty: none. Who is behind it learns it so.
+  // The asking node's topology as an encoded Chosen, or empty. A receiver that is behind adopts it.
   std::string record;
   RingHash ring_hash = RingHash::kCrc16;
   std::string region{kDefaultRegion};
@@ -51,17 +54,17 @@ struct JoinRequest {
 
 struct JoinReply {
   enum class Verdict : uint8_t {
-    kUnformed = 0,  // the node is in no cluster itself
-    kFormed = 1,    // it is in the one named: ask again for that
-    kPending = 2,   // who asks will be let in: ask again
-    kMember = 3,    // who asks is a member, as the record says
+    kUnformed = 0,  // the answering node is in no cluster itself
+    kFormed = 1,    // it is in the cluster `cluster_id`: ask again with that id
+    kPending = 2,   // the asking node will be let in: ask again
+    kMember = 3,    // the asking node is a member, as the record says
     kRefused = 4,   // see reason
   };
   uint64_t nonce = 0;
-  NodeId node = kNoNode;  // who answers
+  NodeId node = kNoNode;  // the answering node
   uint64_t boot_nonce = 0;
   uint64_t cluster_id = 0;  // 0: none
-  uint64_t members = 0;     // of it
+  uint64_t members = 0;     // how many that cluster has
   Verdict verdict = Verdict::kUnformed;
   std::string seen_host;  // where the question came from
   std::string reason;     // for the log and the operator

@@ -90,7 +90,7 @@ void Joiner::OpenDue(int64_t now_us) {
                true);
 }
 
-// It says so once, when the wait becomes longer than that of nodes which start together.
+// Logs once which seeds do not answer, when the wait is longer than nodes that start together need.
 void Joiner::SayWhoIsAwaited(int64_t now_us) {
   const bool waits = founding_.waits() || (!agreed_.has_record() && !wanted_);
   if (!waits || said_who_is_awaited_ || now_us - *started_us_ < context_.options.founding.look_us)
@@ -207,7 +207,7 @@ void Joiner::Abandon(uint64_t for_cluster, const NodeAddress& at, int64_t now_us
   for (auto& [address, target] : addresses_.all()) target.next_us = 0;
 }
 
-// Its keys go, since clients may have changed or deleted them in the other cluster.
+// This node drops its keys, since clients may have changed or deleted them in the other cluster.
 void Joiner::GiveWay(const OtherCluster& other, int64_t now_us) {
   context_.Say("the members that decide have started again and created the cluster " +
                    ClusterText(other.cluster_id) +

@@ -1,8 +1,9 @@
 // Chooses the cluster that this node is in.
 //
 // A node in no cluster joins the first one that answers. If none does, the node whose own address
-// stands first in its list creates one (founding.h). So nodes that start together with one list
-// make one cluster, whatever their order. An empty cluster of one gives way to another cluster.
+// stands first in its cluster-join list creates one (founding.h). So nodes that start together with
+// one list make one cluster, whatever their order. An empty cluster of one gives way to another
+// cluster.
 //
 // A member that was taken out keeps the record that says so. It stays out, also after a restart,
 // until an operator tells it to join. Only the node of a cache joins again by itself, without keys.
@@ -24,7 +25,7 @@ namespace cartwheel::cluster {
 
 class Joiner {
  public:
-  // Another cluster at one of this node's addresses, which does not become one with its own.
+  // Another cluster at an address that this node asks. Neither cluster gives way to the other.
   struct OtherCluster {
     NodeAddress at;
     uint64_t cluster_id = 0;
@@ -70,7 +71,7 @@ class Joiner {
   std::optional<OtherCluster> FindOtherCluster() const;
   // Returns one line that tells an operator how to make them one.
   std::string HowToBecomeOne(const OtherCluster& other) const;
-  // Returns why a meeting would come to nothing as far as this node knows, or nothing.
+  // Returns why CLUSTER MEET with the address would fail as far as this node knows, or nothing.
   std::string WhyNotMeet(const NodeAddress& address) const;
 
  private:

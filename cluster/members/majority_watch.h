@@ -19,7 +19,8 @@ class MajorityWatch {
   enum class Remedy : uint8_t { kNone, kRecover, kJoinOtherCluster };
 
   void SeeMajority() { *this = MajorityWatch(); }
-  // `rank`: how many of the members that answer are before this one. They act first.
+  // `rank`: how many of the members that answer have a smaller id than this one. They recover
+  // first.
   void MissMajority(Remedy remedy, size_t rank, int64_t now_us);
 
   bool IsMissed(int64_t now_us) const { return since_us_ && now_us - *since_us_ >= kMissedUs; }

@@ -1,7 +1,7 @@
-// Spreads the places at which members have been found, so that others can link with them there.
+// Spreads the addresses (*places*) at which members have been found, so that others can link there.
 //
-// The node that answers with a member's id is that member, wherever it is. The record follows
-// later.
+// The node that answers with a member's id is that member, wherever it is. The agreed topology gets
+// the new address later.
 #pragma once
 
 #include <utility>

@@ -1,4 +1,4 @@
-// How a node comes to be a member of a cluster, and how the members agree on who they are. The
+// How a node comes to be a member of a cluster, and how the members agree on the topology. The
 // parts do that work. This class hands them their inputs, the time and the commit.
 //
 // A turn is: inputs; the caller stores TakeState() and commits; Committed; then the outputs are to
@@ -82,11 +82,11 @@ class Membership {
   void SetLongestRoundTrip(int64_t round_trip_us) { agreed_.SetRoundTrip(round_trip_us); }
   void OnTime(int64_t now_us);
   int64_t NextDeadline() const;
-  // Whether there is something to store, and what. It has to be on the disk, not only committed,
-  // before Committed(true).
+  // TakeChanged says whether there is a state to store, and TakeState returns that state. The state
+  // has to be on the disk, not only committed, before Committed(true).
   bool TakeChanged() { return agreed_.TakeChanged(); }
   std::optional<Register::State> TakeState() const { return agreed_.TakeState(); }
-  // After a failed commit most outputs are as good as lost, and the state waits for the next one.
+  // A failed commit drops all outputs but Tell and Notice, and the state waits for the next commit.
   void Committed(bool committed);
   std::vector<Output> TakeOutputs() { return context_.TakeOutputs(); }
 

@@ -46,7 +46,7 @@ class MembershipContext {
     int64_t look_every_us = 1'000'000;
     Founding::Options founding;
     int64_t news_every_us = 2'000'000;
-    int64_t gather_us = 200'000;      // the nodes that ask to join within it are let in together
+    int64_t gather_us = 200'000;      // nodes that ask within this time are let in together
     int64_t move_every_us = 100'000;  // between two steps of the moves
     // Every step makes each member sync several times, which its clients wait for. So a step with
     // fewer partitions than moves_per_step waits so long for others that are under way.
@@ -63,7 +63,7 @@ class MembershipContext {
     NodeAddress to;
     JoinRequest request;
   };
-  // The next three go over the link to a member.
+  // Talk, Tell and PassOn go over the link to a member.
   struct Talk {
     NodeId to;
     RegisterMessage message;

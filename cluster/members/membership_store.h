@@ -21,7 +21,8 @@ std::expected<std::optional<Register::State>, storage::Error> LoadMembership(
 // Into the engine's pending batch.
 void StageMembership(const std::optional<Register::State>& state, storage::Engine& engine);
 
-// Returns none if the entry cannot be read: former members that miss this node still ask it.
+// Returns an empty list if the entry cannot be read: former members that miss this node still send
+// their own questions here.
 FormerMembers LoadFormerMembers(storage::Engine& engine);
 // Into the engine's pending batch.
 void StageFormerMembers(const FormerMembers& former, storage::Engine& engine);

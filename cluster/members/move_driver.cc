@@ -15,7 +15,7 @@ bool Contains(std::span<const NodeId> nodes, NodeId node) {
   return std::ranges::find(nodes, node) != nodes.end();
 }
 
-// How many partitions the step takes on, and how many it leaves where they are on their way.
+// How many moves a step begins, advances or ends (`taken`), and how many it leaves as they are.
 struct Steps {
   size_t taken = 0;
   size_t left = 0;
@@ -135,7 +135,7 @@ void MoveDriver::GoOnDue(int64_t now_us) {
   agreed_.Propose(std::move(next), now_us);
 }
 
-// Working them out takes a while, and the same weights give the same owners.
+// The owners are cached: working them out takes a while, and the same weights give the same owners.
 const OwnerTable& MoveDriver::OwnersToBe() {
   const Topology& topology = agreed_.known().topology;
   std::vector<Member> owning = OwningMembers(topology);

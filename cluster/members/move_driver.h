@@ -25,7 +25,7 @@ class MoveDriver {
   bool is_moving() const { return agreed_.is_formed() && HasMovesToMake(); }
   void OnTime(int64_t now_us);
   int64_t NextDeadline() const;
-  // Forgets what it has watched.
+  // Forgets the progress and the target of the moves. The moves themselves are not halted.
   void Stop();
 
  private:
@@ -34,7 +34,7 @@ class MoveDriver {
     uint64_t epoch = 0;
     int64_t since_us = 0;
   };
-  // A member that partitions move to has told these figures since that time.
+  // A member that partitions move to has reported the same figures since `since_us`.
   struct ArrivalWatch {
     uint64_t keys = 0;
     uint64_t bytes = 0;

@@ -1,7 +1,7 @@
 // The messages that one peer answers at once, such as copies, and has not answered yet.
 //
-// While it owes several answers, output may wait for its next message. More messages gather
-// meanwhile, and both nodes save system calls.
+// While the peer owes several answers, the output to it may wait until the peer sends a message.
+// More messages gather meanwhile, and both nodes save system calls.
 #pragma once
 
 #include <cstddef>
@@ -18,7 +18,8 @@ class OpenQuestions {
   // Any message of the peer has come.
   void Heard() { open_ = 0; }
 
-  // A few clients never wait for each other, and a large write gains nothing by growing.
+  // Whether the output may wait. It never does with few open questions, so that a few clients do
+  // not delay each other. Nor does a large output, which gains nothing by growing.
   bool MayHold(size_t output_bytes) const { return open_ > kFew && output_bytes < kLargeBytes; }
 
  private:

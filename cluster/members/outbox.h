@@ -24,7 +24,7 @@ class Outbox {
   explicit Outbox(size_t max_backlog_bytes) : max_backlog_bytes_(max_backlog_bytes) {}
 
   void SetPeers(std::span<const NodeId> peers);
-  // The node is a peer. Without a link its output is dropped.
+  // `peer` must be one of SetPeers. LinkDown drops the output that waits for the peer.
   void LinkUp(NodeId peer);
   void LinkDown(NodeId peer);
 
@@ -41,7 +41,7 @@ class Outbox {
     if (!std::exchange(queue->touched, true)) touched_.push_back(node);
     return true;
   }
-  // The same for a message that holds whatever becomes of the turn's commit.
+  // As Send, for a message that leaves even if the turn's commit fails.
   template <typename M>
   bool SendAnyway(NodeId node, const M& message) {
     Queue* const queue = queues_.Find(node);
@@ -89,7 +89,7 @@ class Outbox {
   }
   // Whether the output should wait for the peer's next message (open_questions.h).
   bool MayHoldOutput(NodeId node) const;
-  // The output stays for a later turn, whose commit does not bear on it.
+  // Keeps the output for a later turn. A failed commit of that turn does not take this output back.
   void HoldOutput(NodeId node);
 
   // The bytes that the link has been given, and has not sent yet.

@@ -9,7 +9,8 @@ namespace cartwheel::cluster {
 
 namespace {
 
-// Members that start together have found each other long before.
+// The wait before the log warns of a new address that no majority can agree on. Members that start
+// together find each other much sooner.
 constexpr int64_t kApartForUs = 5'000'000;
 
 }  // namespace

@@ -1,7 +1,8 @@
 // Finds out where the other nodes reach this node.
 //
-// A member may come back anywhere. It asks the address that the record has for it, and sees whether
-// it answers there itself. If not, it tells the proposer a new address until the record follows.
+// A member may come back anywhere. It sends a question to its own address in the agreed record, and
+// sees whether it answers there itself. If not, it sends the proposer (roster.h) its new address
+// until the record has that address.
 #pragma once
 
 #include <cstdint>
@@ -30,8 +31,8 @@ class OwnAddress {
 
   // Returns the best address that is known. Its host may be empty.
   NodeAddress Best() const;
-  // Returns the address that the record should have in place of its own, or nullopt if there is no
-  // other one, or if that is not known yet.
+  // Returns this node's address if it differs from the one in the record. Returns nullopt if the
+  // two are the same, or if the address is not known yet.
   std::optional<NodeAddress> New() const;
   // The node is not where the record has it, and does not know where it is.
   bool IsLost() const;
@@ -52,7 +53,7 @@ class OwnAddress {
   const AskedAddresses& addresses_;
   NodeAddress self_found_;
   std::string seen_host_;
-  int64_t apart_since_us_ = -1;  // the node has a new address, and no majority to agree on it
+  int64_t apart_since_us_ = -1;  // since when a new address lacks a majority to agree on it, or -1
   bool said_apart_ = false;
 };
 

@@ -25,7 +25,7 @@ class PeerHealth {
   explicit PeerHealth(const PeerLatency& latency) : latency_(latency) {}
 
   void SetPeers(std::span<const NodeId> peers);
-  // The node is a peer.
+  // `peer` must be one of SetPeers.
   void LinkUp(NodeId peer, int64_t now_us);
   void LinkDown(NodeId peer);
 
@@ -65,18 +65,20 @@ class PeerHealth {
 
   // The peer has let a request go unanswered, and has said nothing else meanwhile.
   void Missed(NodeId node);
-  // The same if it has said nothing since a question, and has had `timeout_us` for the answer.
+  // Makes the peer silent if it has said nothing since `asked_us`, and has had `timeout_us` for the
+  // answer (see OwesAnswerSince).
   void MissedIfUnheard(NodeId node, int64_t asked_us, int64_t timeout_us, int64_t now_us);
   // Makes the linked peers silent that have said nothing for so long.
   void SilenceUnheard(int64_t for_us, int64_t now_us);
-  // The peer is silent unless it is heard by `due_us`, and a round trip. Returns false if it has
-  // such a time already, or does not answer anyway.
+  // The peer becomes silent unless it is heard by `due_us` plus a round trip. Returns false if the
+  // peer is accused already, or does not answer anyway.
   bool Accuse(NodeId node, int64_t due_us);
   void JudgeAccused(int64_t now_us);
   int64_t NextDeadline() const { return next_due_us_; }
 
-  // Writes do not wait for a peer that is passed over. That ends when it answers a copy or a ping
-  // in time. PassOver returns false if it was so already.
+  // Writes do not wait for a peer that is passed over (its lease is revoked). That ends when the
+  // peer answers a copy or a ping in time. PassOver returns false if the peer was passed over
+  // already.
   bool PassOver(NodeId node) { return passed_over_.insert(node).second; }
   bool IsPassedOver(NodeId node) const { return passed_over_.contains(node); }
   void WaitForAgain(NodeId node) { passed_over_.erase(node); }

@@ -12,7 +12,7 @@ namespace cartwheel::cluster {
 class PeerLatency {
  public:
   void SetPeers(std::span<const NodeId> peers) { peers_.SetPeers(peers); }
-  // A peer is far if it is in another region. The node is a peer.
+  // A peer is far if it is in another region. `peer` must be one of SetPeers.
   void SetFar(NodeId peer, bool is_far);
   void LinkUp(NodeId peer);
 
@@ -27,7 +27,7 @@ class PeerLatency {
   // region, where the options say how long to wait.
   int64_t RoundTripTo(NodeId node) const { return Of(node).round_trip_us; }
   int64_t LongestRoundTrip() const;
-  // The same without the time in queues: the least since the link came up.
+  // As RoundTripTo, but without the time in queues: the least since the link came up.
   int64_t ShortestRoundTripTo(NodeId node) const { return Of(node).shortest_trip_us; }
 
  private:

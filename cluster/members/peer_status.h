@@ -13,7 +13,7 @@
 
 namespace cartwheel::cluster {
 
-// Whether a node can be a coordinator. It is a replica in each phase.
+// Whether a node can be a coordinator. The node is a replica in every phase.
 enum class PeerPhase : uint8_t { kStarts, kServes, kStops };
 
 class PeerStatus {
@@ -21,10 +21,11 @@ class PeerStatus {
   explicit PeerStatus(NodeId self) : self_(self) {}
 
   void SetPeers(std::span<const NodeId> peers);
-  // On a new link the peer serves, and has room, until it says otherwise. The node is a peer.
+  // On a new link the peer serves, and has room on its disk, until it says otherwise. `peer` must
+  // be one of SetPeers.
   void LinkUp(NodeId peer);
 
-  // It is kServes for this node itself.
+  // Returns kServes for a node that is no peer, and so for this node itself: see own_phase.
   PeerPhase PhaseOf(NodeId node) const {
     const Said* const said = peers_.Find(node);
     return said == nullptr ? PeerPhase::kServes : said->phase;
@@ -34,7 +35,7 @@ class PeerStatus {
   PeerPhase own_phase() const { return own_phase_; }
   void SetOwnPhase(PeerPhase phase) { own_phase_ = phase; }
 
-  // A node with a full disk takes no values, so writes go to others first. It may be this node.
+  // A node with a full disk takes no values, so writes go to others first. `node` may be this node.
   bool IsFull(NodeId node) const {
     const Said* const said = peers_.Find(node);
     return said == nullptr ? node == self_ && is_full_ : said->is_full;
@@ -49,7 +50,7 @@ class PeerStatus {
   bool has_release_03() const { return !of_release_03_.empty(); }
   uint64_t changes() const { return changes_; }
 
-  // Returns the incarnation of the peer's replica, or an empty actor if the peer has not told it.
+  // Returns the actor of the peer's replica, or an empty actor if the peer has not named one.
   ActorId ActorAt(NodeId node, Partition partition) const {
     const Said* const said = peers_.Find(node);
     return said == nullptr ? ActorId{} : said->actors[partition];
@@ -63,7 +64,7 @@ class PeerStatus {
   struct Said {
     bool is_full = false;
     PeerPhase phase = PeerPhase::kServes;
-    // They outlast a link. A peer that comes back as another incarnation says so in its answers.
+    // The actors outlast a link. A peer that comes back with a new actor names it in its answers.
     std::array<ActorId, kPartitions> actors{};
   };
 

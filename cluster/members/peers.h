@@ -62,7 +62,7 @@ class Peers {
   // It grows whenever a peer begins or ceases to answer, or says which release it runs.
   uint64_t changes() const { return health_.changes() + status_.changes(); }
 
-  // As Outbox's, which nearly every part of the node needs.
+  // Shortcuts to the Outbox, since nearly every part of the node sends messages.
   bool Send(NodeId node, const auto& message) { return outbox_.Send(node, message); }
   bool SendAnyway(NodeId node, const auto& message) { return outbox_.SendAnyway(node, message); }
 

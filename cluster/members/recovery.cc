@@ -13,7 +13,8 @@ namespace {
 // Ten changes a second would take 13 years. Epochs end at 2^62, after 500 million recoveries.
 constexpr uint64_t kRecoveryLeap = uint64_t{1} << 32;
 // Two recoveries from one record are closer than a leap, but hardly ever closer than this. A member
-// that has really missed so many changes takes them for a recovery, and looks for the former ones.
+// that has really missed so many changes takes them for a recovery, and asks at the addresses of
+// the members that have gone meanwhile (former_members.h).
 constexpr uint64_t kLeastRecoveryGap = uint64_t{1} << 16;
 
 }  // namespace
@@ -28,7 +29,7 @@ Recovery::Recovery(const Record& record, const Topology& topology, std::set<Node
       topology_(topology),
       answering_(std::move(answering)),
       newcomers_(std::move(newcomers)) {
-  // A member that answers has moved, and keeps its place.
+  // A member that answers has no successor. If a newcomer has its address, the member has moved.
   for (const NodeId node : answering_) {
     const NodeAddress& address = FindMember(topology_, node)->address;
     std::erase_if(newcomers_, [&](const TopologyMember& it) { return it.address == address; });
@@ -76,7 +77,7 @@ Topology Recovery::Next(GivesUp gives_up) const {
 Record Recovery::RecordOf(Topology next, uint64_t random) const {
   const uint64_t epoch = record_.epoch + kRecoveryLeap + random % kRecoveryLeap;
   std::ranges::fill(next.epochs, epoch);
-  // The nodes at hand come first, so that they are a majority of the next voters.
+  // Answering voters and successors come first, so that they are a majority of the next voters.
   std::vector<NodeId> preferred = VotersAtHand();
   const bool one_has_voted = !preferred.empty() && answering_.contains(preferred.front());
   if (!one_has_voted) preferred.insert(preferred.begin(), *answering_.begin());

@@ -48,7 +48,7 @@ class Recovery {
 
   // Whether the voters that answer and the successors of the others are a majority.
   bool HasEnoughSuccessors() const;
-  // Returns the topology after the recovery, but for its epochs. Lost copies are made by moves.
+  // Returns the topology after the recovery; RecordOf sets its epochs. Moves replace lost copies.
   Topology Next(GivesUp gives_up) const;
   // Returns the record of that topology. `random`: any number.
   Record RecordOf(Topology next, uint64_t random) const;

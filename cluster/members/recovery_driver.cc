@@ -10,7 +10,7 @@ namespace cartwheel::cluster {
 
 // ---- for an operator
 
-// A recovery builds on the latest record that any member at hand has acted on.
+// A recovery builds on the latest record that any answering member has acted on.
 std::string RecoveryDriver::WhyNotRecover() const {
   if (!agreed_.is_formed()) return kInNoCluster;
   if (FindMember(agreed_.known().topology, context_.options.self)->gone)
@@ -101,8 +101,9 @@ bool RecoveryDriver::OnTime(int64_t now_us) {
   return due != Remedy::kNone;
 }
 
-// The nodes of that cluster are at the addresses of so many voters that the others are no majority.
-// One of them is in this node's list, so it is not by chance that they have these addresses.
+// Returns another cluster whose nodes have the addresses of so many voters that the other voters
+// are no majority, or nullopt. One of its nodes must be at a seed of this node, so that they do not
+// have these addresses by chance.
 std::optional<Joiner::OtherCluster> RecoveryDriver::ClusterInPlaceOfVoters() const {
   const std::vector<NodeId>& voters = agreed_.known().record.voters;
   const auto cluster_at = [this](const NodeAddress& address) -> uint64_t {

@@ -64,7 +64,7 @@ void Register::BeginAttempt(int64_t now_us) {
   proposal.attempt_until_us = now_us + options_.attempt_us + 2 * round_trip_us_;
   ++proposal.attempts;
   const Prepare prepare{.epoch = NextEpoch(), .ballot = proposal.ballot};
-  const std::vector<NodeId> voters = state_.chosen.voters;  // it may be over with the last answer
+  const std::vector<NodeId> voters = state_.chosen.voters;  // a copy: Tell may change `state_`
   for (const NodeId voter : voters) {
     if (proposal_ && proposal_->ballot == prepare.ballot) Tell(voter, prepare, now_us);
   }
@@ -170,7 +170,7 @@ void Register::On(NodeId from, const Accept& accept, int64_t now_us) {
   Tell(from, Accepted{.epoch = accept.record.epoch, .ballot = accept.ballot}, now_us);
 }
 
-// ---- who learns
+// ---- the learner
 
 void Register::Learn(const Record& record) {
   if (record.epoch <= state_.chosen.epoch || record.voters.empty()) return;

@@ -1,14 +1,14 @@
 // One value that all members agree on, and that changes one step at a time: the register of the
 // cluster's topology.
 //
-// Each record names the voters who decide what follows it, and the record after it is chosen by one
-// instance of Paxos among them (Lamport, "Paxos Made Simple", 2001). As they are fixed by a record
-// that is itself chosen, there is one record for every epoch whoever the voters come to be: a
-// change of the voters is a change like any other, without a joint configuration. A proposer that
-// finds another's proposal half accepted completes it, and tells its caller that it came too late.
+// Each record names the voters that choose the next record, by one instance of Paxos (Lamport,
+// "Paxos Made Simple", 2001). The voters are fixed by a record that is itself chosen, so there is
+// one record for every epoch, however the voters change: a change of the voters is a change like
+// any other, without a joint configuration. A proposer that finds another's proposal half accepted
+// completes it, and tells its caller that it came too late.
 //
-// Data never waits for it. A turn is: inputs; the caller's commit of state(), if it changed; then
-// the outputs may be sent. So a promise is on disk before anybody hears of it.
+// Commands on data never wait for the register. A turn is: inputs; the caller's commit of state(),
+// if it changed; then the outputs may be sent. So a promise is on disk before anybody hears of it.
 //
 // Time is monotonic microseconds and never goes back from call to call.
 #pragma once
@@ -27,17 +27,17 @@
 
 namespace cartwheel::cluster {
 
-// A value with its place in the order of values.
+// One value of the register; `epoch` numbers the values. This is not the record of a key.
 struct Record {
   uint64_t epoch = 0;
-  std::vector<NodeId> voters;  // who decide what follows it; not empty, ascending
+  std::vector<NodeId> voters;  // they choose the next record; not empty, ascending
   std::string bytes;           // whatever is agreed on
 
   bool operator==(const Record&) const = default;
 };
 
-// Proposals for an epoch are in an order, no two the same: the nonce tells those of a proposer's
-// lives apart, which need not remember their rounds.
+// Orders the proposals for an epoch. No two ballots are equal: the random nonce tells a proposer's
+// ballots before and after a restart apart, so the proposer need not store its rounds.
 struct Ballot {
   uint64_t round = 0;  // 0: none
   NodeId node = kNoNode;
@@ -46,7 +46,7 @@ struct Ballot {
   auto operator<=>(const Ballot&) const = default;
 };
 
-// Of `epoch`, the one that is to be chosen.
+// Asks a voter to promise the ballot. `epoch` is that of the record that is to be chosen.
 struct Prepare {
   uint64_t epoch = 0;
   Ballot ballot;
@@ -76,12 +76,12 @@ struct Rejected {
   Ballot promised;
   bool operator==(const Rejected&) const = default;
 };
-// It is certain: to whoever may not know.
+// Announces a chosen record to a node that may not know it.
 struct Chosen {
   Record record;
   bool operator==(const Chosen&) const = default;
 };
-// What follows the epoch, if anything does?
+// Asks for the receiver's chosen record, if that is later than `epoch`.
 struct Pull {
   uint64_t epoch = 0;
   bool operator==(const Pull&) const = default;
@@ -91,17 +91,17 @@ using RegisterMessage = std::variant<Prepare, Promise, Accept, Accepted, Rejecte
 class Register {
  public:
   struct Options {
-    // Of one round of messages; then the proposer begins again with a higher ballot.
+    // The time for one attempt. After it the proposer begins again with a higher ballot.
     int64_t attempt_us = 500'000;
-    // Two that outbid each other step back for up to so long, more each time.
+    // After a failed attempt a proposer pauses for up to so long, times the number of its attempts.
     int64_t backoff_us = 50'000;
-    // When the caller is told, whatever is known.
+    // A proposal that is still open after so long ends with Outcome::kUnknown.
     int64_t deadline_us = 10'000'000;
   };
   // What has to survive a restart.
   struct State {
     Record chosen;
-    // As a voter about what follows it.
+    // What this node has promised and accepted as a voter on the next record.
     Ballot promised;
     Ballot accepted;
     Record record;  // accepted
@@ -112,7 +112,7 @@ class Register {
     NodeId to;
     RegisterMessage message;
   };
-  // Of a proposal, once.
+  // How a proposal has ended. Each proposal gets one outcome.
   enum class Outcome : uint8_t {
     kChosen,
     kOvertaken,  // another record has its epoch: see chosen()
@@ -128,15 +128,15 @@ class Register {
   // The state has changed since the last call: it has to be on disk before the outputs are sent.
   bool TakeChanged() { return std::exchange(changed_, false); }
 
-  // That `next` follows chosen(): its epoch is the next one. False, and nothing is done, while
-  // another proposal of this node's is under way.
+  // Proposes `next`, whose epoch must be the one after that of chosen(). Returns false, and does
+  // nothing, while another proposal of this node is under way.
   bool Propose(Record next, int64_t now_us);
   bool is_proposing() const { return proposal_.has_value(); }
-  // An attempt gets time for two of these more.
+  // Each attempt gets the time of two round trips on top of Options::attempt_us.
   void SetRoundTrip(int64_t round_trip_us) { round_trip_us_ = round_trip_us; }
 
   void On(NodeId from, const RegisterMessage& message, int64_t now_us);
-  // Somebody is said to know a later record.
+  // `node` has the record of `epoch`. Asks `node` for that record if it is later than chosen().
   void HeardOf(NodeId node, uint64_t epoch);
   void OnTime(int64_t now_us);
   // INT64_MAX: OnTime has nothing to do.
@@ -152,7 +152,7 @@ class Register {
     Record record;           // what it asks to accept
     Ballot highest_accepted;
     std::set<NodeId> granted;  // voters
-    int64_t begins_us = 0;     // again, after it stepped back; 0: it is under way
+    int64_t begins_us = 0;     // when the next attempt begins; 0: an attempt is under way
     int64_t attempt_until_us = 0;
     int64_t deadline_us = 0;
     int attempts = 0;
@@ -162,11 +162,11 @@ class Register {
   uint64_t NextEpoch() const { return state_.chosen.epoch + 1; }
   bool IsVoter(NodeId node) const;
   size_t Majority() const { return state_.chosen.voters.size() / 2 + 1; }
-  // To a voter, which this node may be.
+  // Sends the message, or handles it at once if `voter` is this node.
   void Tell(NodeId voter, const RegisterMessage& message, int64_t now_us);
   void Emit(NodeId to, RegisterMessage message);
-  // True: the message is about the record that is next to be chosen. False: one of the two is
-  // behind, and has been told or asked.
+  // Returns whether `epoch` is the next one to be chosen. If not, sends the chosen record to a
+  // sender that is behind, or asks a sender that is ahead for its record.
   bool IsCurrent(NodeId from, uint64_t epoch);
   void BeginAttempt(int64_t now_us);
   void StepBack(int64_t now_us);
@@ -187,7 +187,7 @@ class Register {
   int64_t round_trip_us_ = 0;
   uint64_t random_state_;
   bool changed_ = false;
-  uint64_t highest_round_ = 0;  // heard of, for the epoch at hand
+  uint64_t highest_round_ = 0;  // the highest round seen for the next epoch
   std::optional<Proposal> proposal_;
   std::vector<Output> outputs_;
 };

@@ -45,7 +45,7 @@ class RegisterReader : public ByteReader {
     const auto node = Name<NodeId>();
     return {.round = round, .node = node, .nonce = U64()};
   }
-  // One that was never accepted is empty.
+  // `may_be_none` allows an empty record, which means that the voter has accepted nothing.
   Record TakeRecord(bool may_be_none = false) {
     Record record;
     record.epoch = U64();

@@ -21,7 +21,7 @@ namespace cartwheel::cluster {
 std::string EncodeRegisterMessage(const RegisterMessage& message);
 // Never trust the bytes. The errors say what is wrong with them, as a part of one line.
 std::expected<RegisterMessage, std::string> DecodeRegisterMessage(std::string_view bytes);
-// What questions and answers of join.h carry; nullopt: it is no Chosen.
+// Returns the record in a request or reply of join.h, or nullopt if the bytes are no Chosen.
 std::optional<Record> DecodeChosen(std::string_view bytes);
 
 std::string EncodeRegisterState(const Register::State& state);

@@ -35,9 +35,10 @@ class Roster {
   // As of the last commit.
   void SetHoldsKeys(bool holds_keys);
   bool HoldsKeys() const { return own_news_.holds_keys; }
-  // In every turn, as of the last Adopt that was carried out.
+  // Call this in every turn. The report is about the topology of the last Adopt carried out.
   void SetReport(const Report& report);
-  // Another record is stored. That takes back the report on partitions with new owners.
+  // Call this when another record is stored. Partitions with a new epoch leave `arrived`. If there
+  // are any with a new epoch, `drained` and `trouble` are reset too.
   void FollowStored();
   void TellAll();
 
@@ -73,7 +74,8 @@ class Roster {
   bool CanPropose() const {
     return agreed_.IsReadyToPropose() && Proposer() == context_.options.self;
   }
-  // Whether a majority of the voters is linked, and whether fewer than a majority answer.
+  // ReachesMajority: a majority of the voters is linked. MissesMajority: fewer than a majority
+  // answer. Both can be true, since a linked voter may be silent.
   bool ReachesMajority() const;
   bool MissesMajority() const;
   // Returns one line that names the voters that do not answer.

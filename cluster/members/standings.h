@@ -24,7 +24,7 @@ class Standings {
   Standings(NodeId self, const Ring& ring, Peers& peers)
       : self_(self), ring_(ring), peers_(peers) {}
 
-  // Works out this node's own standing, and tells it if it is another one.
+  // Works out this node's own standing, and sends it to the peers if it has changed.
   void Look(const Hints& hints);
   // The partitions in whose teams this node's vote does not count.
   void SetWithoutVote(const PartitionSet& partitions);
@@ -36,7 +36,7 @@ class Standings {
   bool Misses(NodeId node, NodeId other) const;
 
   bool IsBroken(NodeId a, NodeId b) const { return Misses(a, b) || Misses(b, a); }
-  // Whether a node still has hints for it from the time when it was away.
+  // Whether another member still has hints for `node` from the time when `node` was away.
   bool IsBehind(NodeId node) const;
   bool HasVote(NodeId node, const PartitionSet& partitions) const;
 
@@ -56,7 +56,8 @@ class Standings {
   Peers& peers_;
   boost::container::flat_map<NodeId, Said> said_;  // without those that are empty
   Standing own_;
-  // These two are of the present link. A message that comes late must not replace a later one.
+  // For each peer's present link: the standing that was sent last, and the highest sequence that
+  // was received. A message that comes late must not replace a later one.
   std::map<NodeId, Standing> told_;
   std::map<NodeId, uint64_t> heard_sequence_;
   uint64_t sequence_ = 0;

@@ -93,7 +93,7 @@ NodeId Swim::NextTarget() {
 void Swim::Doubt(NodeId node, int64_t now_us) {
   const bool is_probed = probe_ && probe_->target == node;
   if (is_probed || HealthOf(node) != Health::kAlive) return;
-  // Of the one that is under way nothing is known yet.
+  // The probe that is under way has no result yet, so its target is probed again later.
   if (probe_) round_.push_back(probe_->target);
   probe_.reset();
   std::erase(round_, node);
@@ -103,7 +103,8 @@ void Swim::Doubt(NodeId node, int64_t now_us) {
 
 void Swim::Remind(NodeId node) {
   if (!peers_.contains(node) || HealthOf(node) == Health::kAlive) return;
-  // Its answer will say so at once; a rumor would wait for its turn.
+  // The ping carries the rumor about the node, and the answer refutes it without waiting for
+  // gossip.
   Emit(node, SwimPing{.sequence = next_sequence_++, .target = node}, true);
 }
 
@@ -116,8 +117,8 @@ void Swim::BeginProbe(int64_t now_us) {
   Emit(probe_->target, SwimPing{.sequence = probe_->sequence, .target = probe_->target});
 }
 
-// The datagram may have been lost, or the way between the two be cut; a connection tells the
-// former, and others the latter.
+// The datagram may have been lost, or the way between the two be cut; a ping over the link gets
+// around the loss, and pings by other members get around the cut.
 void Swim::AskOthers() {
   probe_->asked_others = true;
   for (const NodeId helper : SomeOthers(options_.indirect_probes, probe_->target, false)) {
@@ -136,8 +137,8 @@ void Swim::EndProbe(bool answered, int64_t now_us) {
   }
   const auto peer = peers_.find(probe.target);
   if (peer == peers_.end() || peer->second.health != Health::kAlive) return;
-  // Helpers that can be reached say at least that they heard nothing. Who hears nothing from them
-  // may itself be slow, or cut off.
+  // Helpers that can be reached say at least that they heard nothing. If a helper says nothing,
+  // this node may itself be slow, or cut off.
   if (probe.helpers == 0 || !probe.asked.empty()) Worsen();
   Hear({.node = probe.target,
         .incarnation = peer->second.incarnation,
@@ -250,7 +251,7 @@ void Swim::On(NodeId from, const SwimAck& ack, bool, int64_t now_us) {
     relays_.erase(relay);
     return;
   }
-  // From the target itself or from who asked it.
+  // The ack comes from the target itself, or from a helper that has pinged the target.
   const bool is_of_probe = probe_ && probe_->sequence == ack.sequence &&
                            (from == probe_->target || probe_->asked_others);
   if (is_of_probe) EndProbe(true, now_us);
@@ -260,7 +261,7 @@ void Swim::On(NodeId from, const SwimPingRequest& request, bool, int64_t now_us)
   constexpr size_t kMostRelays = 1'000;
   if (!peers_.contains(request.target) || relays_.size() >= kMostRelays) return;
   const uint64_t sequence = next_sequence_++;
-  // So that it is there before who asked gives up.
+  // The NACK leaves after half the timeout, so that it arrives before the asking member gives up.
   constexpr int64_t kNackShare = 2;
   relays_.emplace(sequence, Relay{.for_whom = from,
                                   .its_sequence = request.sequence,
@@ -290,7 +291,7 @@ void Swim::Hear(const Rumor& rumor, int64_t now_us) {
   }
 }
 
-// Somebody takes it for worse than it is, or for one that it was before.
+// Refutes a rumor that this node is suspect or dead, or that gives it a larger incarnation.
 void Swim::HearOfSelf(const Rumor& rumor) {
   const bool worse = rumor.health != Health::kAlive && rumor.incarnation >= incarnation_;
   if (!worse && rumor.incarnation <= incarnation_) return;
@@ -302,7 +303,7 @@ void Swim::HearOfSelf(const Rumor& rumor) {
 void Swim::Suspect(Peer& peer, const Rumor& rumor, int64_t now_us) {
   const bool same = peer.health == Health::kSuspect && peer.incarnation == rumor.incarnation;
   if (same) {
-    // The first few that find out by themselves are worth telling of.
+    // Only the first few members that suspect the peer independently are spread as news.
     const bool counts = peer.suspected_by.size() <= options_.confirmations && rumor.by != kNoNode;
     if (counts && peer.suspected_by.insert(rumor.by).second) Spread(rumor);
     return;

@@ -1,10 +1,10 @@
-// Who is alive: one member's failure detector, after SWIM and Lifeguard (swim_packet.h names them).
+// One member's failure detector, after SWIM and Lifeguard (swim_packet.h names them).
 //
 // Each member probes the others in a random order that repeats. One that does not answer is asked
 // through others and over TCP, then suspected; a suspect that does not refute in time is dead. The
 // dead go on being probed, as membership never changes by a failure: one that comes back says so.
 //
-// Requests never wait for it: it says whom to ask last, and when hints may begin at once.
+// Requests never wait for Swim. A suspicion gives a peer less time to answer (peer_health.h).
 //
 // Time is monotonic microseconds and never goes back from call to call.
 #pragma once
@@ -27,7 +27,7 @@ class Swim {
  public:
   struct Options {
     int64_t probe_every_us = 1'000'000;
-    int64_t probe_timeout_us = 500'000;  // then others are asked to probe it too
+    int64_t probe_timeout_us = 500'000;  // then other members are asked to probe the target too
     size_t indirect_probes = 3;
     // A suspect has so many probe intervals, times log10 of the members if that is more than 1, to
     // refute; half as many once enough others suspect it independently.
@@ -60,12 +60,13 @@ class Swim {
   // `incarnation`: larger than that of any earlier start of the node, as the time of day is.
   Swim(NodeId self, uint64_t incarnation, const Options& options, uint64_t seed);
 
-  // Who the others are from now on. New ones are taken for alive.
+  // Sets the other members. New ones count as alive.
   void SetMembers(std::span<const NodeId> others, int64_t now_us);
 
-  // A connection to it broke, or it did not answer a request: it is probed next, at once.
+  // The link to the node has broken, or the node has not answered a request. The node is probed at
+  // once, unless it is being probed, suspect or dead already.
   void Doubt(NodeId node, int64_t now_us);
-  // A connection to it stands: it is told, reliably, if it is taken for anything but alive.
+  // The link to the node is up. If the node counts as suspect or dead, it is told so over the link.
   void Remind(NodeId node);
 
   // From a member; packets of others are ignored. `reliably`: over a connection, on which it is
@@ -77,12 +78,12 @@ class Swim {
   // What to do since the last call, in order.
   std::vector<Output> TakeOutputs();
 
-  // kDead: it is no member.
+  // Returns kDead also for a node that is no member.
   Health HealthOf(NodeId node) const;
   // How many independent members suspect it; 0 unless it is suspected.
   size_t SuspectedBy(NodeId node) const;
   uint64_t incarnation() const { return incarnation_; }
-  // 0: it works well; up to max_awareness.
+  // How slow this node takes itself to be: from 0, if it works well, up to max_awareness.
   int awareness() const { return awareness_; }
 
  private:
@@ -98,8 +99,8 @@ class Swim {
     uint64_t sequence = 0;
     int64_t ask_others_us = 0;
     bool asked_others = false;
-    size_t helpers = 0;           // asked to probe it too
-    std::set<NodeId> asked = {};  // of them, who has not sent a NACK
+    size_t helpers = 0;           // how many members were asked to probe the target too
+    std::set<NodeId> asked = {};  // the helpers that have not sent a NACK
   };
   // A ping on behalf of another member.
   struct Relay {
@@ -133,7 +134,8 @@ class Swim {
   void Suspect(Peer& peer, const Rumor& rumor, int64_t now_us);
   void Become(Peer& peer, const Rumor& rumor);
   void Spread(const Rumor& rumor);
-  // What is due, least told first; what it says of the receiver itself above all.
+  // Returns the rumors for a packet, those sent least often first. A rumor that the receiver itself
+  // is suspect or dead comes before all others.
   std::vector<Rumor> RumorsFor(NodeId to);
   void Emit(NodeId to, decltype(SwimPacket::body) body, bool reliably = false);
   std::vector<NodeId> SomeOthers(size_t count, NodeId without, bool dead_too);
@@ -151,7 +153,7 @@ class Swim {
   uint64_t random_state_;
   int awareness_ = 0;
   std::map<NodeId, Peer> peers_;
-  std::vector<NodeId> round_;  // still to be probed in this one, the next one last
+  std::vector<NodeId> round_;  // still to be probed in this round; the next target is last
   std::optional<Probe> probe_;
   std::map<uint64_t, Relay> relays_;  // by the sequence of the ping that was sent for it
   std::map<NodeId, Spreading> spreading_;

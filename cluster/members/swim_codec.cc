@@ -15,7 +15,7 @@ constexpr size_t kSwimMacBytes = 16;  // kept of the 32
 constexpr size_t kClusterAt = 1;
 // Format, cluster, from, boot nonce, epoch, type; the number of rumors; the MAC.
 constexpr size_t kLeastBytes = 1 + 4 * 8 + 1 + 2 + kSwimMacBytes;
-// So that one can always be added.
+// The limit lets a node add 1 to an incarnation without an overflow.
 constexpr uint64_t kMaxIncarnation = uint64_t{1} << 62;
 
 enum class SwimType : uint8_t {

@@ -7,8 +7,8 @@
 //   u16 number of rumors, of each: u64 node, u64 incarnation, u8 health, u64 by
 //   16  first bytes of HMAC-SHA-256 over all that
 //
-// Integers are little endian. Whoever does not have the key cannot make nodes suspect each other;
-// with a key that everybody can guess the bytes at the end still tell damage, and other clusters.
+// Integers are little endian. A sender without the key cannot make nodes suspect each other. Even
+// with a key that anybody can guess, the MAC still reveals damage, and packets of other clusters.
 #pragma once
 
 #include <cstdint>
@@ -33,11 +33,11 @@ struct SwimMessage {
 
 using SwimKey = std::span<const uint8_t, 32>;
 
-// In this order they are looked for.
+// Why DecodeSwim refuses a packet, in the order of its checks.
 enum class SwimFault : uint8_t {
   kTooShort,
   kNewerFormat,
-  kOtherCluster,  // before the key, which another cluster's is not
+  kOtherCluster,  // checked before the MAC, since another cluster has another key
   kForged,        // or damaged
   kMalformed,
 };

@@ -3,7 +3,7 @@
 // Lifeguard's NACK (Dadgar, Phillips, Currey, "Lifeguard: Local Health Awareness for More Accurate
 // Failure Detection", 2017).
 //
-// Addresses are never among it: whom a node may talk to is the topology's to say.
+// The packets carry no addresses: only the topology says which nodes a node may talk to.
 #pragma once
 
 #include <cstdint>
@@ -20,19 +20,20 @@ enum class Health : uint8_t {
   kDead = 2,     // it has not said so in time
 };
 
-// A node's health as somebody knows it. Of one incarnation the worse is believed, and of two the
-// later: only the node itself begins another, to say that it lives after all.
+// A node's health as somebody knows it. The rumor with the larger incarnation wins, and with equal
+// incarnations the worse health. Only the node itself raises its incarnation, to say that it lives
+// after all.
 struct Rumor {
   NodeId node = kNoNode;
   uint64_t incarnation = 0;
   Health health = Health::kAlive;
-  NodeId by = kNoNode;  // of kSuspect: who found out, so that independent ones count
+  NodeId by = kNoNode;  // with kSuspect: the member that suspects, so that each counts once
 
   bool operator==(const Rumor&) const = default;
 };
 
 struct SwimPing {
-  uint64_t sequence = 0;    // chosen by who asks
+  uint64_t sequence = 0;    // chosen by the sender
   NodeId target = kNoNode;  // others do not answer: an address may have become another node's
   bool operator==(const SwimPing&) const = default;
 };
@@ -46,7 +47,8 @@ struct SwimPingRequest {
   NodeId target = kNoNode;
   bool operator==(const SwimPingRequest&) const = default;
 };
-// The target of a ping request has not answered; so who asked for it can be reached at least.
+// The target of a ping request has not answered. The asking member learns at least that it reaches
+// the helper.
 struct SwimNack {
   uint64_t sequence = 0;
   bool operator==(const SwimNack&) const = default;
@@ -55,7 +57,7 @@ struct SwimNack {
 struct SwimGossip {
   bool operator==(const SwimGossip&) const = default;
 };
-// All that the sender knows is in its rumors; the first of two asks for the same.
+// The packet's rumors are all that the sender knows. `wants_answer` asks for the same in return.
 struct SwimPushPull {
   bool wants_answer = false;
   bool operator==(const SwimPushPull&) const = default;

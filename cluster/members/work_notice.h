@@ -28,7 +28,8 @@ inline constexpr int64_t kLongestWorkUs = 60'000'000;
 struct WorkNotice {
   uint64_t cluster_id = 0;
   NodeId from = kNoNode;
-  // These two grow from notice to notice, so the receiver can pass over a notice that is replayed.
+  // The pair (incarnation, at_us) grows from notice to notice, so the receiver can pass over a
+  // notice that is replayed.
   uint64_t incarnation = 0;
   int64_t at_us = 0;
   // How long the sender has been unable to answer. 0: it answers, but a command of the receiver is
