@@ -1,4 +1,4 @@
-// Whether who is let into a cluster comes to own its share without anybody saying so.
+// Whether a node that joins a cluster gets its share of the partitions without CLUSTER COMMIT.
 #pragma once
 
 #include <cstdint>
@@ -6,9 +6,9 @@
 namespace cartwheel::cluster {
 
 enum class AutoCommit : uint8_t {
-  kWhenEmpty,  // while nobody holds keys; afterwards it is planned
+  kWhenEmpty,  // yes while no member holds keys; afterwards the share is only planned
   kYes,        // also when keys have to be moved
-  kNo,         // it is always planned
+  kNo,         // only planned, unless owners are missing or the node replaces a member
 };
 
 }  // namespace cartwheel::cluster

@@ -13,7 +13,7 @@ class Backoff {
 
   explicit Backoff(uint64_t seed) : random_state_(seed) {}
 
-  // Milliseconds: half to all of the time that it is the turn of.
+  // Returns half to all of the current delay, and doubles the delay up to kLongestMs.
   int64_t NextDelayMs();
   // It worked: the next delay is the first one again.
   void Reset() { delay_ms_ = kFirstMs; }

@@ -10,7 +10,7 @@
 
 namespace cartwheel::cluster {
 
-// Appends field by field; `Writer` is who derives from it.
+// Appends field by field; `Writer` is the class that derives from this one.
 template <typename Writer>
 class FieldWriter {
   friend Writer;

@@ -1,5 +1,5 @@
-// Deadlines that come mostly in order, as those of requests do that all wait equally long: of a few
-// kinds, each in its lane. The others go through a heap.
+// A queue of deadlines that are mostly added in order, as those of requests with the same timeout.
+// A deadline goes to the end of the first lane that stays sorted with it, or else into a heap.
 #pragma once
 
 #include <array>
@@ -28,7 +28,7 @@ class DeadlineQueue {
     heap_.push(entry);
   }
 
-  // nullopt: there is none.
+  // Returns the earliest deadline, or nullopt if the queue is empty.
   std::optional<int64_t> Next() const {
     const Entry* const first = First();
     return first == nullptr ? std::nullopt : std::optional(first->first);
@@ -48,7 +48,8 @@ class DeadlineQueue {
     return what;
   }
 
-  // Drops the first entries for as long as they are of no use, so that no timer is set for them.
+  // Drops the first entries of each lane while `is_over` holds, so that no timer is set for them.
+  // Entries in the heap stay.
   void DropWhile(const auto& is_over) {
     for (Lane& lane : lanes_) {
       while (!lane.empty() && is_over(lane.front().second)) lane.pop_front();

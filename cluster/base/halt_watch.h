@@ -1,6 +1,6 @@
-// When moves of partitions go on that were given up because something kept them from it: after a
-// pause, which is twice as long each time. Whoever kept them from it may be well by then, and if
-// not, the others' writes are held up by it no more often than that.
+// Says when moves of partitions begin again after a failure has halted them: after a pause that
+// doubles each time, up to a bound. The node that failed may be well by then. If it is not, it
+// holds up the writes of other nodes only once for each pause.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +17,7 @@ class HaltWatch {
 
   explicit HaltWatch(const Options& options) : options_(options), pause_us_(options.first_us) {}
 
-  // The moves have been given up. True: they are to go on now.
+  // Call while the moves are halted. The first call begins the pause. Returns true when it is over.
   bool IsOver(int64_t now_us) {
     if (until_us_ == 0) until_us_ = now_us + pause_us_;
     if (now_us < until_us_) return false;
@@ -25,9 +25,9 @@ class HaltWatch {
     pause_us_ = std::min(2 * pause_us_, options_.longest_us);
     return true;
   }
-  // They go on, or this node does not see to them.
+  // No failure halts the moves, or this node does not drive them. Ends the pause.
   void GoesOn() { until_us_ = 0; }
-  // All are done.
+  // All moves are done, so the next pause is the shortest again.
   void Ended() { pause_us_ = options_.first_us; }
 
  private:

@@ -29,19 +29,19 @@ struct Levels {
   uint8_t pw = 0;  // of W, owners themselves
   uint8_t dw = 0;  // of W, stored on disk
   // The next three matter only in a cluster with regions (docs/regions.md).
-  uint8_t regions = 1;           // that have a write before it is acknowledged
+  uint8_t regions = 1;           // how many must have a write before it is acknowledged
   bool decides_locally = false;  // decisions are made in the client's region, not in the home
   bool writes_in_home = false;   // all writes go to the home, decisions too. Only gateways know it
 
-  // In a cluster of fewer than N members every owner there can be is asked for instead: a node
-  // alone is a cluster with N=1.
+  // Returns these levels with N, R, W, PR, PW and DW cut down to `owners`, for a cluster of fewer
+  // than N members. A node alone is a cluster with N=1.
   Levels Over(size_t owners) const;
   // The same for a decision, which needs more than half of the owners themselves.
   Levels OverMajority(size_t owners) const;
   bool operator==(const Levels&) const = default;
 };
 
-// What is wrong with them, for whoever asked for them: "W must be between 1 and N=3, not 4".
+// The error names a level that is out of bounds: "W must be between 1 and N=3, not 4".
 std::expected<void, std::string> Validate(const Levels& levels);
 
 }  // namespace cartwheel::cluster

@@ -11,16 +11,15 @@ namespace cartwheel::cluster {
 
 using Mac = std::array<uint8_t, 32>;
 
-// Whether the first bytes of two are the same, as many as are given of the second, in a time that
-// does not tell how many of them are.
+// Whether `mac` begins with `bytes`. The time that this takes does not tell how many bytes match.
 bool BeginsWith(const Mac& mac, std::string_view bytes);
 
 inline bool Same(const Mac& mac, const Mac& other) {
   return BeginsWith(mac, {reinterpret_cast<const char*>(other.data()), other.size()});
 }
 
-// The key that a node proves things with, and one more that is good when another node uses it:
-// while members change theirs one after the other.
+// The key with which this node makes its MACs, and a second key that it also accepts from other
+// nodes while the members change their keys one after the other.
 struct Keys {
   Mac own{};
   std::optional<Mac> also = std::nullopt;

@@ -13,8 +13,8 @@ inline bool IsDrawn(NodeId node) {
   return static_cast<uint64_t>(node) >= 1'000'000'000;
 }
 
-// Ids of a list that somebody wrote are small and shown as they were written; drawn ones are shown
-// as the first 16 digits of the id that CLUSTER NODES says.
+// A small id comes from a hand-written list, and is shown in decimal. An id that was drawn at
+// random is shown as the first 16 digits of the id in CLUSTER NODES.
 inline std::string Text(NodeId node) {
   auto number = static_cast<uint64_t>(node);
   if (!IsDrawn(node)) return std::to_string(number);

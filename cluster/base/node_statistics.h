@@ -13,7 +13,7 @@ struct NodeStatistics {
   uint64_t writes_beside_stream = 0;  // they have needed a WriteQuorum
   uint64_t sloppy_writes = 0;         // acknowledged with a stand-in's copy, or hinted in the end
   uint64_t degraded_reads = 0;        // replicas that rebuild had to be counted
-  uint64_t ryw_misses = 0;            // nobody knew what the session had seen
+  uint64_t ryw_misses = 0;            // read your writes: no answer had what the session had seen
   uint64_t failed_reads = 0;
   uint64_t reads_without_owner = 0;  // answered by nodes that stand in, and no others
   uint64_t uncertain_writes = 0;
@@ -26,7 +26,7 @@ struct NodeStatistics {
   uint64_t deletions_forgotten = 0;
   uint64_t partitions_left_behind = 0;  // they rebuild, as a majority has gone on without this node
   uint64_t unknown_messages = 0;
-  uint64_t restarted = 0;  // requests, as owners changed under them
+  uint64_t restarted = 0;  // requests that began again because their owners changed
   uint64_t refused_stale = 0;
   uint64_t deltas_refused = 0;
   uint64_t changes_in_place = 0;  // of other nodes, made in the stored bytes here

@@ -13,10 +13,10 @@ enum class Refusal : uint8_t {
   kRebuilding = 3,  // it takes no hints before it has rebuilt its own data
   kBusy = 4,        // a queue has reached its limit
   kFailed = 5,      // its disk failed, or what it has of the key is damaged
-  kClockAhead = 6,  // of nodes of earlier versions: the copy is of a time far ahead of its clock
-  kStale = 7,       // it knows of a later change of the partition's owners than who asks
+  kClockAhead = 6,  // only earlier releases send it: the copy's time is far ahead of their clock
+  kStale = 7,       // it knows of a later change of the partition's owners than the sender
   kNeedsWhole = 8,  // it lacks what the delta is made of
-  kTooLarge = 9,    // the collection, for a node that is no owner
+  kTooLarge = 9,    // the collection is too large to be sent at once
   kLaterTerm = 10,  // it has promised a later term than that of the decision
 };
 inline constexpr Refusal kLastRefusal = Refusal::kLaterTerm;

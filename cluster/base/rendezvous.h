@@ -22,7 +22,7 @@ inline uint64_t NextRandom(uint64_t& state) {
   return Mix(state += 0x9e3779b97f4a7c15);
 }
 
-// Nodes agree on it: it never changes.
+// Returns the node's weight for the partition. All nodes must agree, so the formula never changes.
 inline uint64_t Rendezvous(Partition partition, NodeId node) {
   return Mix(Mix(partition + 0x9e3779b97f4a7c15) + static_cast<uint64_t>(node));
 }

@@ -8,13 +8,13 @@ namespace cartwheel::cluster {
 
 class Slack {
  public:
-  // In entries. So few are always kept, and so many never.
+  // Capacities in entries. A buffer of up to kFew is always kept, one of kTooMany or more never.
   static constexpr size_t kFew = 4096;
   static constexpr size_t kTooMany = 65'536;
   // An idle node has ten turns a second.
   static constexpr int kTurns = 100;
 
-  // Call once in each turn, with the entries that it has used.
+  // Call once in each turn, with the number of entries that the turn has used.
   bool IsTooMuch(size_t used, size_t capacity) {
     turns_ = capacity <= kFew || used > capacity / 8 ? 0 : turns_ + 1;
     return turns_ >= kTurns || capacity >= kTooMany;

@@ -1,5 +1,5 @@
 // LEB128: seven bits a byte, the lowest first, the top bit set on all but the last. Only the
-// shortest form is read, so that a number has one.
+// shortest form is read, so that each number has only one encoding.
 #pragma once
 
 #include <cstddef>

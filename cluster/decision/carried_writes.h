@@ -25,8 +25,9 @@ class CarriedWrites {
   void PeerDown(NodeId follower);
   // `epoch` is that of the follower's ring.
   void On(NodeId follower, const LogAck& ack, uint64_t epoch);
-  // Tells what the followers have applied, and forgets the writes from before `since_us`. The
-  // answers of a follower that knows a later epoch wait, as its owners may be others by now.
+  // Adds a receipt to the news for each write that a follower has applied, and forgets the chosen
+  // writes from before `since_us`. The receipts of a follower that knows a later epoch wait, as the
+  // owners may have changed.
   void TellReceipts(uint64_t own_epoch, int64_t since_us);
 
   // The term is over. The entries behind `stored` have never been committed.

@@ -24,11 +24,12 @@ class CatchUp {
   void Forget(NodeId follower) { followers_.erase(follower); }
   void ForgetAll() { followers_.clear(); }
 
-  // `owners`: how many have to vouch for it, this one included.
+  // `owners`: how many complete owners are needed, this one included. Also returns false while this
+  // replica lacks a dot that any follower has reported.
   bool IsCurrent(Partition partition, size_t owners);
 
-  // Compares with the followers whose dots do not come by themselves. A hand-over waits for those
-  // of the `leaving` partitions. Returns false if no dots are missing.
+  // Starts comparisons with the followers whose dots are still missing here: after a wait, if
+  // anti-entropy is on, but at once for `leaving` partitions. Returns false if no dots are missing.
   bool FetchMissing(const PartitionSet& leaving, int64_t now_us);
 
  private:

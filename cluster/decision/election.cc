@@ -88,7 +88,8 @@ bool Election::MayWin(const Candidate& candidate) const {
           (answers_.size() == candidate.others.size() && following >= majority));
 }
 
-// An owner that another one misses has probably failed, unless that one starts or stops.
+// The wait for `other` is shorter if a third owner has lost its link to `other`, which has then
+// probably failed. A third owner that starts or stops does not count.
 bool Election::IsAwaited(NodeId other, const TeamId& others, int64_t now_us) const {
   constexpr int64_t kShareOfMissed = 5;
   const bool is_missed = std::ranges::any_of(others, [&](NodeId third) {

@@ -1,8 +1,9 @@
 // When an owner asks for the next term of its team's log.
 //
-// It first *sounds* the other owners. That is not needed for safety. It is for clients: a
-// coordinator answers when its decisions are over, so none of them becomes uncertain. And an owner
-// that cannot win raises no term. Owners that sound at once take turns (Ricart and Agrawala, 1981).
+// The owner first *sounds* the others: it announces its take-over and waits for their answers.
+// Safety does not need this, but clients gain: a coordinator answers when its decisions are over,
+// so none of them becomes uncertain. And an owner that cannot win raises no term. Owners that sound
+// at once take turns (Ricart and Agrawala, 1981).
 #pragma once
 
 #include <cstdint>
@@ -27,7 +28,7 @@ class Election {
   Election(const TeamContext& context, const TeamId& team) : context_(context), team_(team) {}
 
   bool is_under_way() const { return stage_ != Stage::kIdle; }
-  // A decision waits, or else the team only has no coordinator. Attempts for the latter get rarer.
+  // `is_awaited`: a decision waits for the term. If none waits, the pauses between attempts grow.
   bool MayBegin(bool is_awaited, int64_t now_us) const;
   void Begin(int64_t now_us);
   void Advance(const Candidate& candidate, Time now);
@@ -36,7 +37,7 @@ class Election {
   void Hasten() { pause_us_ = unawaited_from_us_ = 0; }
   void Postpone(int64_t by_us) { since_us_ += by_us; }
 
-  // Returns whether this owner lets the other one go first. If so, it needs a new answer from it.
+  // Returns whether this owner lets `other` take over first. If so, it forgets `other`'s answer.
   bool GiveWayTo(NodeId other);
   void On(NodeId from, const Sounded& message);
   void PeerDown(NodeId peer) { answers_.erase(peer); }

@@ -10,7 +10,8 @@ std::span<const NodeId> HeirsOf(const Ring& ring, Partition partition) {
   return {};
 }
 
-// A later word names plain writes that may be on their way, so the first one stays for a while.
+// A repeated HandOver names newer plain writes, which may still be on their way here. So the dots
+// of the first one stay the goal for a while.
 void Arrivals::On(NodeId from, const HandOver& message, int64_t now_us) {
   for (const auto& [partition, epoch, word] : message.words.partitions) {
     if (epoch < context_.ring.EpochOf(partition)) continue;

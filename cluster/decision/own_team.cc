@@ -284,7 +284,8 @@ void OwnTeam::KeepFollowersInStep(Office& office, int64_t now_us) {
   WakeAt(office.fetch_us);
 }
 
-// Each time with the partitions in which this node is current by then, until the ring has changed.
+// Repeats HandOver until the ring changes, each time for the partitions in which this node is
+// current by then.
 void OwnTeam::HandOverLeaving(Office& office, int64_t now_us) {
   if (now_us < office.hand_over_us) return WakeAt(office.hand_over_us);
   const TeamOptions& options = context_.options;
@@ -345,8 +346,8 @@ bool OwnTeam::IsChosenToCoordinate() const {
          (context_.peers.status().IsOfRelease03(chosen) && replica_.has_unchosen());
 }
 
-// It also tells the log of the terms of its partitions, and whether they are complete. The members
-// of a new cluster begin by rebuilding, and clients should not wait for that.
+// Also tells the log the terms of the team's partitions, and whether these are complete. The
+// members of a new cluster begin by rebuilding, and clients should not wait for that.
 Sounded OwnTeam::OwnAnswer(uint64_t round) {
   TeamLog& log = replica_.log();
   Replica& store = context_.store;

@@ -15,10 +15,10 @@ namespace cartwheel::cluster {
 
 // What the ring asks of a team. It has no partitions while they are all still on their way to it.
 struct Duties {
-  Team team;             // its partitions are those of the next two
+  Team team;             // its partitions are `serving` and `leaving` together
   PartitionSet serving;  // it decides on these
   PartitionSet leaving;  // it hands these over (hand_over.h)
-  uint64_t epoch = 0;    // the largest of these partitions: a coordinator has taken over under it
+  uint64_t epoch = 0;    // the latest of its partitions; a coordinator needs a term taken under it
   TeamId gone{};
 };
 
@@ -37,18 +37,19 @@ class OwnTeam {
   // The term under which this node coordinates, or kNoTerm.
   Term term() const { return office_ ? office_->term : kNoTerm; }
   bool MayDecide(Partition partition) const;
-  // Begins a decision, which ends with Leave. If it returns false, this node tries to get a term.
+  // Begins a decision, which ends with Leave. Returns false if this node may not decide now. It
+  // then tries to get a term, if the team serves the partition and this replica is complete.
   bool Enter(Partition partition);
   void Leave();
   // `owners`: how many replicas a read would ask.
   bool IsCurrent(Partition partition, size_t owners);
   void Add(RequestId write, const KeyRef& ref, const Effect& effect, std::string_view delta,
            Time now);
-  // Whether the log is going to bring the node a write, and to tell what has become of it there.
+  // Whether the log is going to bring writes to `node`, and to report whether `node` applies them.
   bool Carries(NodeId node) const;
-  // Whether its keys stay open for longer than a round trip should take.
+  // Whether the team's keys stay open for longer than a round trip should take.
   bool IsStalled(int64_t now_us) const;
-  // This replica has taken a write that the node has coordinated. Returns whether the team's
+  // This replica has taken a write that `by` has coordinated. Returns whether the team's
   // coordinator has to be told.
   bool NoteWrite(Partition partition, NodeId by);
 
@@ -56,7 +57,7 @@ class OwnTeam {
 
   void On(NodeId from, TeamMessage message, Time now);
   void PeerDown(NodeId peer);
-  // The node says that other partitions of it are complete.
+  // A coordinator asks `node` for its Holdings again, as other partitions are complete there now.
   void AskAgain(NodeId node);
   void Postpone(int64_t by_us);
   void Resign();
@@ -75,7 +76,7 @@ class OwnTeam {
   struct Office {
     Term term = kNoTerm;
     size_t deciding = 0;        // decisions between Enter and Leave
-    bool has_had_turn = false;  // so that those that have waited for it have run
+    bool has_had_turn = false;  // the decisions that waited for this term have had a turn to run
     bool needs_new_term = false;
     LogIndex applied = 0;
     int64_t waits_since_us = 0;  // for the next entry to be chosen; 0 if all are
@@ -114,7 +115,7 @@ class OwnTeam {
   const TeamId id_;
   TeamId others_;                       // that are not gone
   TeamId linked_;                       // those of them that follow the log, and answer
-  uint64_t peer_changes_ = UINT64_MAX;  // when that was worked out
+  uint64_t peer_changes_ = UINT64_MAX;  // Peers::changes() when linked_ was last updated
   TeamReplica replica_;
   Election election_{context_, id_};
   CatchUp catch_up_{context_};

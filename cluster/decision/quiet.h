@@ -1,8 +1,8 @@
 // A moment is *quiet* if no key is open (replica/open_keys.h), so that the replica holds only
 // chosen effects. Repair, and whatever else shows records of an open key, waits for such a moment.
 //
-// While one is wanted no decision begins, so it comes after one round trip. A team that stalls
-// takes its entries back after the deadline of a write.
+// While a quiet moment is wanted no decision begins, so the moment comes after one round trip. A
+// team that stalls takes its entries back after the deadline of a write.
 #pragma once
 
 #include "cluster/replica/open_keys.h"

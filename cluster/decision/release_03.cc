@@ -17,7 +17,7 @@ Term Release03::Promised(Partition partition) {
 // An owner that lost data has forgotten promises. A new owner votes before it is complete, since
 // release 0.3 needs a majority of the old owners too until then.
 Refusal Release03::WhyNotServe(Partition partition, Term term) {
-  // First, as it may take over the promises of other owners.
+  // This comes first, as CompleteIfAllIsHere may take over the promises of other owners.
   const bool votes = store_.IsComplete(partition) || collector_.CompleteIfAllIsHere(partition) ||
                      ring_.IsPreparedFor(self_, partition);
   if (term != kNoTerm && term < Promised(partition)) return Refusal::kLaterTerm;

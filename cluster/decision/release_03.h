@@ -27,7 +27,7 @@ class Release03 {
         collector_(collector),
         teams_(teams) {}
 
-  // The question is of this node's epoch.
+  // The caller has checked that the message has this node's epoch of the partition.
   void On(NodeId from, const AskPromise& message);
 
   // Returns why this replica does not serve a read or a copy with the term. If it does serve, it
@@ -38,8 +38,8 @@ class Release03 {
   // Whether the copy builds on a decision that has not come here.
   bool LacksEarlier(const Replicate& copy, Partition partition);
 
-  // These three are about messages that came as a whole. Returns whether they have a decision under
-  // an epoch that this node does not know yet.
+  // These three take the copies of an atomic block, which came as one message. AreAhead returns
+  // whether one of them is a decision under an epoch that this node does not know yet.
   bool AreAhead(std::span<const Message> messages) const;
   // Returns why this replica takes none of their decisions, ...
   Refusal WhyNotBlock(std::span<const Message> messages);

@@ -22,7 +22,7 @@ struct TeamOptions {
   int64_t retry_us = 10'000;
   int64_t heartbeat_us = 100'000;
 
-  // With a coordinator that is to finish its decisions.
+  // How long a take-over waits for the present coordinator to finish its decisions.
   int64_t patience_us() const { return timeout_us * 2 / 5; }
 };
 

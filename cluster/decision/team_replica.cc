@@ -166,8 +166,8 @@ void TeamReplica::TakeBack() {
 
 // ---- whole entries
 
-// Returns one entry with the keys of these as they are now. A record that is gone was deleted for
-// all owners, or is lost here.
+// Returns one entry with whole copies of the keys of `entries`, as the replica has them now. A key
+// without a record is left out: it was deleted for all owners, or is lost here.
 std::string TeamReplica::WholeEntryOf(std::span<const std::string_view> entries) {
   writes_.clear();
   for (const std::string_view entry : entries) ParseEntry(entry, writes_);
@@ -189,8 +189,8 @@ std::string TeamReplica::WholeEntryOf(std::span<const std::string_view> entries)
   return whole.Take();
 }
 
-// The last entry that is not whole gets the effects of all such. The entries travel, and are
-// chosen, all at once from then on.
+// Empties the entries that are not whole, and puts the effects of them all into the last of them,
+// which borrows from `bytes`. From then on the entries travel, and are chosen, all at once.
 void TeamReplica::MakeWhole(std::vector<std::string_view>& entries, std::string& bytes) {
   std::vector<std::string_view> parts;
   std::string_view* last = nullptr;

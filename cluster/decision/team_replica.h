@@ -25,8 +25,8 @@ namespace cartwheel::cluster {
 
 class TeamReplica {
  public:
-  // `context` outlives it. Without a stored log, `has_lost_data` says whether there may have been
-  // one.
+  // `context` outlives it. `has_lost_data` counts only if the disk has no log of the team: it says
+  // whether there may have been one that is lost.
   TeamReplica(const TeamContext& context, const TeamId& team, bool has_lost_data);
   ~TeamReplica();
 
@@ -54,7 +54,7 @@ class TeamReplica {
   bool has_unchosen() const {
     return has_writes_ || log_->state().applied < log_->state().log.end();
   }
-  // Whether it has applied all that earlier terms have left.
+  // Whether this owner coordinates, and has applied all entries that earlier terms have left.
   bool is_established() const { return log_->coordinates() && log_->state().applied >= own_after_; }
   void Resign();
   void TakeBack();
@@ -64,11 +64,11 @@ class TeamReplica {
   void On(NodeId from, LogMessage message, Time now);
   // Returns false if an entry has to wait: a command holds one of its keys, or the disk is full.
   bool ApplyChosen(Time now);
-  // Whether the log has writes of the partition that the replica may lack.
+  // Adds the partitions that have unapplied writes in the log, which the replica may lack.
   void AddUnapplied(PartitionSet& partitions) const;
   // Before the turn's commit. Returns whether the store has changed.
   bool Stage(Time now);
-  // After it, if it has succeeded.
+  // After the turn's commit, if that has succeeded.
   void SendMessages();
 
  private:

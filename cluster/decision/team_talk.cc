@@ -12,7 +12,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// The fields of a word, in their order on the wire.
+// The fields of one kind of TeamWord, in their order on the wire.
 template <typename Word>
 auto FieldsOf(Word& word) {
   using Kind = std::remove_const_t<Word>;

@@ -40,8 +40,8 @@ struct Sounded {
   bool operator==(const Sounded&) const = default;
 };
 
-// A coordinator asks for Holdings of all partitions now, and later of each partition in which the
-// receiver takes a write that another node has coordinated.
+// A coordinator asks for Holdings, the receiver's received dots: of all partitions now, and later
+// of each partition in which the receiver takes a write that another node has coordinated.
 struct AskHoldings {
   Term term = kNoTerm;
 
@@ -85,7 +85,7 @@ class TeamWire {
   explicit TeamWire(Peers& peers, size_t most_bytes_of_part = 64UL << 20)
       : peers_(peers), most_bytes_of_part_(most_bytes_of_part) {}
 
-  // A peer that has no room misses the message.
+  // Drops the message if the outbox for the peer has no room, or the peer is of release 0.3.
   void Send(NodeId to, const TeamId& team, uint64_t epoch, const TeamWord& word);
   // Returns the message if this is its last part. It is valid until the next Take or Trim.
   std::optional<TeamMessage> Take(NodeId from, const TeamTalk& part);

@@ -61,8 +61,8 @@ std::map<TeamId, Duties> Teams::DutiesByTeam() const {
   return all;
 }
 
-// An owner stores the log of a team as soon as a move to that team begins. So if it has none of a
-// team that serves, it comes from release 0.3, or has lost its disk.
+// An owner stores the log of a team as soon as a move to that team begins. So an owner without the
+// log of a team that serves comes from release 0.3, or has lost its disk.
 bool Teams::MayHaveLostLog(const Duties& duties) const {
   return !IsPlanted(Mutation::kVotesAfterLoss) &&
          std::ranges::any_of(ListOf(duties.team.partitions), [this](Partition partition) {

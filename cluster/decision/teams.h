@@ -41,10 +41,11 @@ class Teams {
 
   // ---- decisions
 
-  // Whether a majority of the owners is healthy. With `has_room` it has to take values too.
+  // Whether a majority of the owners is healthy. With `has_room`, a full peer does not count.
   bool ReachesMajority(Partition partition, bool has_room) const;
-  // Begins a decision. Returns its term, or kNoTerm if TakeAdmitted is going to tell it, at
-  // `until_us` at the latest. A decision with a term ends with Leave.
+  // Begins a decision and returns its term. Returns kNoTerm if the decision has to wait: by
+  // `until_us`, TakeAdmitted then gives the result under `ticket`. A decision with a term ends with
+  // Leave.
   Term Enter(Partition partition, uint64_t ticket, int64_t until_us, Time now);
   std::vector<Admitted> TakeAdmitted() { return std::exchange(admitted_, {}); }
   void Leave(Partition partition, Term term);
@@ -66,10 +67,10 @@ class Teams {
   void Add(Partition partition, RequestId write, const KeyRef& ref, const Effect& effect,
            std::string_view delta, Time now);
   bool Carries(Partition partition, NodeId node) const;
-  // The caller takes out what it has seen to.
+  // The caller removes the outcomes and receipts that it has handled.
   LogNews& news() { return news_; }
 
-  // This replica has taken a plain write that the node has coordinated.
+  // This replica has taken a plain write that `by` has coordinated.
   void NoteWrite(Partition partition, NodeId by);
   // Returns the team that decides on the partition or hands it over, or nullptr if this node is not
   // in it. The caller may change the team in this turn.
@@ -77,9 +78,9 @@ class Teams {
 
   // ---- what others have to know
 
-  // Those whose former team has handed them over to this replica.
+  // The partitions whose former team has handed them over to this replica.
   PartitionSet Arrived() const { return arrivals_.Arrived(); }
-  // Those that have writes in a log which the replica may lack.
+  // The partitions that have writes in a log which the replica may lack.
   PartitionSet WithUnappliedWrites() const;
 
   // ---- inputs
@@ -87,7 +88,7 @@ class Teams {
   // Call before the store gets this ownership, and RingChanged afterwards.
   void BeforeOwnership(const Ownership& ownership);
   void RingChanged(bool in_cluster, Time now);
-  // Returns the epoch that the sender knows, or 0 unless that was the end of a sound message.
+  // Returns the epoch that the sender knows, or 0 unless `part` ends a well-formed message.
   uint64_t On(NodeId from, const TeamTalk& part, Time now);
   void PeerDown(NodeId peer, Time now);
   // The choice of coordinators may be another one.
@@ -128,14 +129,14 @@ class Teams {
   Arrivals arrivals_{context_};
   std::map<TeamId, std::unique_ptr<OwnTeam>> teams_;
   std::array<OwnTeam*, kPartitions> of_partition_{};
-  // With whether their terms stay on the disk. They go once that is committed.
+  // Teams that have ended, each with whether its terms stay on the disk. Kept until the commit.
   std::map<TeamId, std::pair<std::unique_ptr<OwnTeam>, bool>> dissolved_;
   std::vector<OwnTeam*> touched_;  // in this turn
   std::vector<OwnTeam*> open_;     // they may have open keys
   std::vector<Waiting> waiting_;
   std::vector<Admitted> admitted_;
   PartitionSet without_vote_;
-  uint64_t losses_ = 0;  // of the disk, as the teams know them
+  uint64_t losses_ = 0;  // the count of the disk's losses that the teams have acted on
   uint64_t peer_changes_ = 0;
   bool has_changed_store_ = false;
   int64_t next_us_ = 0;

@@ -1,8 +1,8 @@
-// Where the other members have been found, beside what the record says: nodes come back elsewhere,
-// and the record follows only once a majority has agreed on it.
+// The addresses at which other members have been found, besides those in the topology. A node may
+// come back at another address, and the topology follows only once a majority has agreed on it.
 //
-// Whoever answers at a place with a member's id, and proves it, is that member. So a place that is
-// wrong costs an attempt to dial it, and nothing more.
+// A node that answers at an address with a member's id, and proves it, is that member. So a wrong
+// address costs an attempt to dial it, and nothing more.
 #pragma once
 
 #include <cstddef>
@@ -17,14 +17,14 @@ namespace cartwheel::cluster {
 
 class KnownPlaces {
  public:
-  // Of each member. One more, and the one that was noted longest ago is forgotten.
+  // Addresses for each member. With one more, the address that was noted longest ago is forgotten.
   static constexpr size_t kMost = 4;
 
-  // The member answered there, or says that it is there. True: that is news.
+  // The member answered there, or says that it is there. Returns true if the address is new.
   bool Note(NodeId node, const NodeAddress& address);
   // The last one noted comes first.
   std::span<const NodeAddress> Of(NodeId node) const;
-  // Of others nothing is kept.
+  // Forgets the addresses of all nodes that are not members.
   void KeepMembers(const Topology& topology);
 
  private:

@@ -36,21 +36,21 @@ bool IsGone(const Topology& topology, NodeId node) {
   return member == nullptr || member->gone;
 }
 
-// It is not to own anything: what is on its way to it can as well stay where it is.
+// Such a node is not to own anything, so a partition on its way there can stay where it is.
 bool HasNoWeight(const Topology& topology, NodeId node) {
   const TopologyMember* const member = FindMember(topology, node);
   return member == nullptr || member->weight == 0;
 }
 
-// What the steps of a round are taken from.
+// The inputs of one call of NextMoves.
 struct Round {
   const Topology& topology;
   const MemberStates& states;
   const MoveOptions& options;
   const RegionFilter regions{RingMembers(topology), topology.home};
 
-  // Whether it holds for each region whose owners change. `holds` gets the region and the owners
-  // that it uses before and after.
+  // Whether `holds` is true for each region whose owners change. `holds` gets the region and the
+  // owners that the region uses before and after.
   bool InEachRegion(Row from, Row to, auto&& holds) const {
     if (regions.size() == 1) return holds(0, from, to);
     for (size_t region = 0; region < regions.size(); ++region) {
@@ -97,7 +97,7 @@ struct Round {
     });
   }
 
-  // Of whom enough are as `is` asks for; where too few are left alive, all who are.
+  // Whether `is` holds for Enough of the owners, or for all that are not gone if those are fewer.
   bool EnoughAre(Row owners, auto&& is) const {
     const auto alive = static_cast<size_t>(
         std::ranges::count_if(owners, [this](NodeId owner) { return !IsGone(topology, owner); }));
@@ -109,7 +109,8 @@ struct Round {
     return std::ranges::all_of(nodes,
                                [&](NodeId node) { return IsGone(topology, node) || are(node); });
   }
-  // Those who have to know of a move: who comes, who goes, and enough of all.
+  // Whether `are` holds for the nodes that have to know of a move: the owners that come, those that
+  // go (if `departures_too`), and enough of the owners before and of those after.
   bool TheyAre(Row from, Row to, bool departures_too, auto&& are) const {
     return InEachRegion(from, to, [&](size_t, Row before, Row after) {
       return AllAre(Difference(after, before), are) &&
@@ -160,14 +161,14 @@ bool MaySwitch(const Round& round, const Move& move) {
   return move.step == MoveStep::kSwitch || (IsAdopted(round, move) && HaveAllArrived(round, move));
 }
 
-// Nobody is to wait for who will not come.
+// A move at kPrepare is given up if one of its new owners has no weight any more.
 bool IsInVain(const Topology& topology, const Move& move) {
   if (move.step != MoveStep::kPrepare) return false;
   return std::ranges::any_of(Difference(move.to, RowOf(topology.owners, move.partition)),
                              [&](NodeId node) { return HasNoWeight(topology, node); });
 }
 
-// Takes each move as far as one step leads. False: none goes on.
+// Advances each move by at most one step. Returns false if no move has changed.
 bool GoOn(const Round& round, bool moves_as_one, Topology& next) {
   const std::vector<Move>& moves = round.topology.moves;
   const auto for_all = [&](auto holds) {
@@ -195,7 +196,7 @@ bool GoOn(const Round& round, bool moves_as_one, Topology& next) {
   return next.moves != moves;
 }
 
-// How many partitions are on their way to each member; those that only become fewer go to kNoNode.
+// How many partitions are on their way to each member; moves that add no owner count for kNoNode.
 using OnTheirWay = std::map<NodeId, size_t>;
 
 std::vector<NodeId> WhoCount(Row from, Row to) {
@@ -204,9 +205,9 @@ std::vector<NodeId> WhoCount(Row from, Row to) {
   return come;
 }
 
-// When owners became fewer, those who stayed may lack what those who went still have to hand on,
-// and another change of owners would take them to have it. That can be so while there are fewer
-// than N of them, or more.
+// After a partition's owners became fewer, those that stayed may lack writes that the former owners
+// still have to hand on. Another move would assume that they have these writes. So while the number
+// of owners is not N, a move waits until the other members keep no records for other nodes.
 bool IsHandedOn(const Round& round, Partition partition, Row from, Row to) {
   return round.InEachRegion(from, to, [&](size_t region, Row before, Row) {
     if (before.size() == round.topology.n) return true;
@@ -231,9 +232,9 @@ bool MayBegin(const Round& round, Row from, Row to, const OnTheirWay& on_their_w
          round.TheyAre(from, to, true, [&](NodeId node) { return round.IsLinked(node); });
 }
 
-// A read of those after finds what was written to those before: it asks who comes, and so has all,
-// or one of those who stay and have it. A write may have reached no more of these than W without
-// those who go.
+// Whether a read of the owners `to` finds each write to the owners `from`. The read has to ask a
+// new owner, which has everything, or an owner that stays and has the write. In the worst case all
+// owners that go are among the W that the write has reached.
 bool FindsAll(const Round& round, Row from, Row to) {
   const size_t go = Difference(from, to).size();
   const size_t stay = from.size() - go;
@@ -248,7 +249,8 @@ bool MajoritiesMeet(Row from, Row to) {
   return MajorityOf(to.size()) + have > from.size() - go;
 }
 
-// As many of those who are to go as can go at once: of three owners not two, if only two have it.
+// Returns the owners after the next move: `target`, plus the owners that cannot safely go yet. Two
+// of three owners cannot go at once if a write may be at these two only.
 std::vector<NodeId> TowardsTarget(const Round& round, Row from, Row target) {
   std::vector<NodeId> to(target.begin(), target.end());
   const bool promised = round.R(from.size()) + round.W(from.size()) > from.size();
@@ -258,7 +260,7 @@ std::vector<NodeId> TowardsTarget(const Round& round, Row from, Row target) {
     if (is_safe || to.size() == kMaxCopies) break;
     if (!IsGone(round.topology, node)) to.push_back(node);
   }
-  // Where even one may be the only one that has something, no step is small enough.
+  // If a single owner may be the only one with a write, no step is safe: go to the target at once.
   if (AreSame(from, to)) to.assign(target.begin(), target.end());
   return to;
 }
@@ -320,7 +322,7 @@ bool Begin(const Round& round, const OwnerTable& target, bool moves_as_one, Topo
   return begins;
 }
 
-// It has told that it keeps nothing any more since it knows that nothing is its own.
+// Whether the member is gone, or has reported under the latest epoch that it keeps no records.
 bool HasHandedOn(const Round& round, const TopologyMember& member) {
   if (member.gone) return true;
   const auto state = round.states.find(member.node);

@@ -9,13 +9,13 @@
 //                                       after        handed over to a majority of those after
 //   (stable)   W of those after         R of those
 //
-// A step is adopted when all who come and all who go, unless they are gone, have told of its epoch
-// or a later one, and so have enough of the owners before and of those after that neither W nor R
-// of them can be found any more among those who have not: N-W+1 and N-R+1. The epoch is in every
-// request on data, and a replica does nothing under another one than its own. Without the two
-// steps an acknowledged write could be missed by a read that began after it: of two coordinators
-// one may know of the new owners and the other not. The rules were checked by a model; each of them
-// is needed, and the simulator finds it when one is taken away (storage/mutation.h).
+// A step is adopted when enough nodes have reported its epoch or a later one: all owners that come
+// or go, unless they are gone, and so many of the owners before and of those after that the rest
+// make up neither W, nor R, nor a majority. The epoch is in every request on data, and a replica
+// does nothing under another one than its own. Without the two steps an acknowledged write could be
+// missed by a read that began after it: of two coordinators one may know of the new owners and the
+// other not. The rules were checked by a model; each of them is needed, and the simulator finds it
+// when one is taken away (storage/mutation.h).
 //
 // Until kSwitch a move can be given up: its owners before have missed nothing. During kSwitch no
 // team decides on the partition (decision/hand_over.h). If all partitions go from one team to one
@@ -43,8 +43,8 @@ namespace cartwheel::cluster {
 
 // What a member has told last of itself, as MemberNews.
 struct MemberState {
-  bool linked = false;  // otherwise it is waited for
-  uint64_t epoch = 0;   // that it has adopted
+  bool linked = false;  // moves that need the member begin only while it is linked
+  uint64_t epoch = 0;   // of the topology that the member has adopted
   bool drained = false;
   std::vector<Partition> arrived;  // ascending
   std::string trouble;
@@ -55,7 +55,7 @@ using MemberStates = std::map<NodeId, MemberState>;
 struct MoveOptions {
   // Partitions on their way to one member at one time, those that have arrived not counted.
   size_t at_once = 64;
-  // The least that clients ask for of W and R: what the rules above are about.
+  // The smallest W and R that clients ask for. The rules above use these.
   Levels levels;
 };
 
@@ -63,13 +63,14 @@ struct MoveOptions {
 // nobody is to be taken out.
 bool IsSettled(const Topology& topology);
 
-// It is to own nothing, and owns nothing any more: what it still keeps for others is waited for.
+// Whether the member has no weight, no plan and no partition. It stays a member until it has handed
+// on the records that it keeps for other nodes, or is gone.
 bool HasLeft(const Topology& topology, const TopologyMember& member);
 
 // The owners that the weights ask for, from where the moves under way lead to.
 OwnerTable TargetOf(const Topology& topology);
-// The owners that moves lead to: those, or once an operator has cancelled moves the present ones,
-// with others only where copies are missing.
+// Returns TargetOf(topology). After an operator has cancelled moves, it returns the present owners
+// instead, except for the partitions that lack copies.
 OwnerTable MovesLeadTo(const Topology& topology);
 
 // The change that is next, as far as one is possible now. `target`: MovesLeadTo(topology), or what
@@ -80,11 +81,12 @@ OwnerTable MovesLeadTo(const Topology& topology);
 std::optional<Topology> NextMoves(const Topology& topology, const OwnerTable& target,
                                   const MemberStates& states, const MoveOptions& options);
 
-// Of Topology::halt: it says so until a plan is carried out. Whatever else halts moves may be over
-// by itself.
+// The value of Topology::halt after an operator has cancelled moves. It stays until a plan is
+// carried out. A halt for any other reason may end by itself.
 inline constexpr std::string_view kCancelled = "cancelled by an operator";
 
-// Moves that can be given up are, and no more begin until `halt` is empty again.
+// Gives up the moves that are at kPrepare. No more begin until `halt` is empty again. With the
+// reason kCancelled, moves of partitions that lack copies still go on and begin.
 Topology Halted(const Topology& topology, std::string reason);
 
 }  // namespace cartwheel::cluster

@@ -67,10 +67,10 @@ void WaterFill(std::vector<Bucket>& buckets, Fixed total) {
   }
 }
 
-// What the members are to a placement.
+// The numbers that a placement derives from the members: their zones and their fair shares.
 struct Shape {
   size_t copies = 0;    // of each partition
-  size_t per_zone = 0;  // of them at most
+  size_t per_zone = 0;  // the most copies of a partition in one zone
   std::vector<size_t> zone_of;
   std::vector<size_t> zone_sizes;
   std::vector<Fixed> shares;
@@ -171,7 +171,7 @@ class Placer {
   bool Holds(Index index, Partition p) const {
     return std::ranges::find(rows_[p], index) != rows_[p].end();
   }
-  // Whether `to` may hold it once `from` does not.
+  // Whether `to` may hold the partition once `from` does not.
   bool MayHold(Partition p, Index to, std::optional<Index> from) const {
     if (Holds(to, p)) return false;
     const size_t zone = shape_.zone_of[to];
@@ -179,7 +179,7 @@ class Placer {
     return InZone(p, zone) - leaves < shape_.per_zone;
   }
   bool HasDeficit(Index index) const { return held_[index] < quotas_[index]; }
-  // Signed: how far it is above what it should have.
+  // How far the member is above its fair share, in units of Fixed. Negative if it is below.
   int64_t Surplus(Index index) const {
     return static_cast<int64_t>(held_[index] * kOne) - static_cast<int64_t>(shape_.shares[index]);
   }
@@ -188,7 +188,8 @@ class Placer {
     --held_[*at];
     rows_[p].erase(at);
   }
-  // Whoever has most too much of those that are too many, in a zone or altogether.
+  // Drops owners while the partition has too many, in one zone or altogether. Of the owners in
+  // question, the one with the largest surplus goes first.
   void DropCrowded(Partition p) {
     while (true) {
       const bool too_many = rows_[p].size() > shape_.copies;
@@ -205,8 +206,8 @@ class Placer {
     }
   }
 
-  // Whole numbers: each share rounded down, and what is left one by one to those who hold it
-  // already, then to the largest fractions.
+  // Rounds each share down to whole partitions. The rest goes one by one to the members that
+  // already hold more than that, then to those with the largest fractions.
   void SetQuotas() {
     std::vector<Fixed> of_zone(shape_.zone_sizes.size());
     std::vector<Index> order;
@@ -292,7 +293,7 @@ class Placer {
     return !path.empty();
   }
 
-  // To whoever lacks most.
+  // Returns a move to the member that is furthest below its quota and may take a partition.
   std::optional<Move> DirectMove(Index from) const {
     std::vector<Index> lacking;
     for (Index i = 0; i < members_.size(); ++i) {
@@ -307,7 +308,7 @@ class Placer {
     }
     return std::nullopt;
   }
-  // Without the partitions that move already: what a zone may hold is judged by the table as it is.
+  // Skips `without`, the partitions that move already: MayHold sees the table before those moves.
   std::optional<Move> BestMove(Index from, Index to, std::span<const Partition> without) const {
     std::optional<Move> best;
     for (Partition p = 0; p < kPartitions; ++p) {
@@ -317,7 +318,7 @@ class Placer {
     }
     return best;
   }
-  // One to each member that has not been reached and may take something.
+  // Returns one move to each member that is not `reached` and may take a partition of `from`.
   std::vector<Move> MovesFrom(Index from, const std::vector<bool>& reached,
                               std::span<const Partition> without) const {
     std::vector<Move> moves;
@@ -333,8 +334,8 @@ class Placer {
     return moves;
   }
 
-  // The shortest sequence of moves that begins with one of `starts` and ends at somebody who lacks
-  // one. Empty: there is none.
+  // The shortest sequence of moves that begins with one of `starts` and ends at a member below its
+  // quota. Empty if there is none.
   std::vector<Move> PathToDeficit(const std::vector<Move>& starts) const {
     struct Step {
       Move move;

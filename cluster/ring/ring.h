@@ -35,7 +35,7 @@ struct Member {
   NodeId node = kNoNode;
   std::string zone;     // what fails together; may be empty
   uint32_t weight = 1;  // of what it holds, beside others; 0..kMaxWeight
-  bool gone = false;    // it is dead, says an operator: nothing is waited for that it alone holds
+  bool gone = false;    // declared dead: no node waits for data that only this member holds
   std::string region{kDefaultRegion};
 
   bool operator==(const Member&) const = default;
@@ -44,19 +44,19 @@ struct Member {
 // The most owners that a partition has in all regions together.
 inline constexpr size_t kMaxOwners = kMaxCopies * kMaxRegions;
 
-// Of every partition the owners, region by region, and in each the first coordinator first.
+// The owners of every partition: one row for each partition, and in a row region by region.
 struct OwnerTable {
-  size_t copies = 0;  // the most owners that a partition has: min(N, members), or on its way
+  size_t copies = 0;          // the width of a row: the most owners that a partition has
   std::vector<NodeId> nodes;  // partition by partition, each filled up with kNoNode
 
   bool operator==(const OwnerTable&) const = default;
 };
 
-// A partition's owners, without what fills up.
+// Returns a partition's owners, without the kNoNode entries that fill up its row.
 std::span<const NodeId> RowOf(const OwnerTable& table, Partition partition);
-// At least one. The table becomes wider where it has to, and never narrower.
+// `owners` is not empty. The table becomes wider where it has to, and never narrower.
 void SetRow(OwnerTable& table, Partition partition, std::span<const NodeId> owners);
-// As narrow as its rows are.
+// Makes the table as narrow as its longest row.
 void Tighten(OwnerTable& table);
 // Whether all partitions have the same owners.
 bool IsOneTeam(const OwnerTable& table);
@@ -80,7 +80,7 @@ struct Move {
 OwnerTable RotatedTable(std::span<const Member> members, size_t n);
 
 // The quorums that a holder's copy counts to, as bits.
-inline constexpr uint8_t kOfOwners = 1;  // of a partition that does not move the only one
+inline constexpr uint8_t kOfOwners = 1;  // the owners before a move, or without one
 inline constexpr uint8_t kOfOwnersAfter = 2;
 
 // Whose ring it is, and where the cluster decides.
@@ -108,7 +108,7 @@ class Ring {
 
   // Members are distinct, 1..kMaxMembers; the owners of each partition are distinct members, before
   // and after a move. Moves are of distinct partitions. `epochs`: of each partition; empty: 0.
-  // `before`: what stays as it is there costs less.
+  // `before`: an earlier ring, only to save time. Preference lists that stay are copied from it.
   Ring(std::vector<Member> members, const OwnerTable& owners, std::span<const Move> moves = {},
        std::span<const uint64_t> epochs = {}, const Ring* before = nullptr,
        const Viewpoint& viewpoint = {});
@@ -118,24 +118,24 @@ class Ring {
   // The most owners that a partition has.
   size_t copies() const { return copies_; }
 
-  // Whom reads ask, in table order: the owners or, from MoveStep::kSwitch on, those after the move.
+  // The nodes that reads ask, in table order: the owners, or at kSwitch the owners after the move.
   std::span<const NodeId> OwnersOf(Partition partition) const {
     return PreferenceList(partition).first(rows_[partition].owners);
   }
-  // Whom writes go to: OwnersOf, then those before or after a move that are not among them.
+  // The nodes that writes go to: OwnersOf, then the other owners before or after a move.
   std::span<const NodeId> HoldersOf(Partition partition) const;
   // To which quorums a holder counts, by its place in HoldersOf.
   uint8_t QuorumsOf(Partition partition, size_t holder) const;
-  // Is it one of HoldersOf?
+  // Whether the node is one of HoldersOf. During a move, these can be more than OwnersOf.
   bool Owns(NodeId node, Partition partition) const;
   bool IsMoving(Partition partition) const { return rows_[partition].moving; }
   // The partition is on its way to the node, and nobody reads it there yet.
   bool IsPreparedFor(NodeId node, Partition partition) const;
-  // Those before a move who are no owners after it; none without one.
+  // The owners that the partition's move takes away. Empty if the partition does not move.
   std::vector<NodeId> DeparturesOf(Partition partition) const;
   // Larger whenever the partition's owners or its step are others.
   uint64_t EpochOf(Partition partition) const { return rows_[partition].epoch; }
-  // Whose holders, step or epoch are others than there; all, where the members are others.
+  // The partitions whose holders, step or epoch differ from `before`; all if the members differ.
   PartitionSet DifferentFrom(const Ring& before) const;
   // Every member of the region once: the holders, then the fallbacks by rendezvous hash (Thaler and
   // Ravishankar, 1998) of partition and node, so that what a lost node held is spread over all
@@ -147,7 +147,7 @@ class Ring {
   // The largest epoch of any partition.
   uint64_t epoch() const { return epoch_; }
 
-  // The partitions by OwnersOf.
+  // The partitions, grouped into teams by OwnersOf.
   const TeamTable& teams() const { return teams_; }
   // Returns the owners if all partitions have the same ones, and otherwise none.
   std::span<const NodeId> owners_of_all() const;
@@ -209,7 +209,9 @@ class Ring {
   std::vector<Row> rows_;  // by partition
   uint64_t epoch_ = 0;
   TeamTable teams_;
-  std::vector<NodeId> lists_;  // partition by partition, members_.size() of each
+  // The preference lists. That of partition p begins at p * members_.size(). Only its first
+  // Row::listed entries are nodes; the rest, up to the next list, are kNoNode.
+  std::vector<NodeId> lists_;
   std::vector<Region> regions_;
   size_t own_ = 0;
   size_t home_ = 0;

@@ -28,11 +28,12 @@ struct Team {
 class TeamTable {
  public:
   TeamTable() = default;
-  // `owners` has the team of each partition. The first ranks share the partitions about evenly, and
-  // so do those that stand in for one node. A single team ranks its owners by id.
+  // `owners` has the team of each partition. Each node is ranked first for about as many partitions
+  // as the others, and the partitions of a node that fails spread evenly over the next ranks. A
+  // single team ranks its owners by id.
   explicit TeamTable(std::span<const TeamId> owners);
 
-  // By their owners.
+  // Sorted by Team::owners.
   std::span<const Team> all() const { return teams_; }
   const Team& Of(Partition partition) const { return teams_[index_of_[partition]]; }
   size_t IndexOf(Partition partition) const { return index_of_[partition]; }

@@ -17,7 +17,7 @@ namespace {
 
 constexpr uint8_t kTopologyFormat = 3;
 constexpr uint8_t kTopologyFormatOfMd5 = 4;
-// Is added to either. Without a plan, earlier releases can read the record again.
+// Is added to either format only while another N is planned, so earlier releases can read the rest.
 constexpr uint8_t kFormatWithPlannedN = 2;
 constexpr uint8_t kFormatWithRegions = 4;  // likewise
 constexpr uint64_t kNoPlace = 0xffff;
@@ -107,7 +107,7 @@ NodeId TakeOwner(const Topology& topology, ByteReader& in) {
   return in.ok() ? topology.members[place].node : kNoNode;
 }
 
-// Distinct ones, at least one.
+// Reads `count` owners, which must be distinct and at least one.
 std::vector<NodeId> TakeDistinct(uint64_t count, const Topology& topology, ByteReader& in) {
   std::vector<NodeId> owners;
   in.Require(count >= 1 && count <= kMaxOwners);
@@ -178,7 +178,7 @@ bool IsPrintable(std::string_view text) {
 
 // ---- changes
 
-// Where who owns something stays the same, nothing is to move.
+// The owners stay if N and the members with a weight are the same, and every owner has a weight.
 void PlaceAnew(const Topology& before, Topology& after) {
   storage::Check(before.moves.empty(), "what is moving is not placed at once");
   const std::vector<Member> owning = OwningMembers(after);
@@ -243,7 +243,7 @@ void PlaceOwners(const Topology& before, Topology& after, Placing placing) {
   }
 }
 
-// Nobody but the member is at its address any more.
+// Takes the address of `member` away from another member that has it, as With describes.
 void ClearAddress(Topology& topology, const TopologyMember& member, Placing placing) {
   const auto other = std::ranges::find_if(topology.members, [&](const TopologyMember& it) {
     return !it.gone && it.node != member.node && it.address == member.address;
@@ -283,7 +283,7 @@ std::vector<Member> RingMembers(const Topology& topology) {
   return members;
 }
 
-// Who is gone has no weight, or a plan that takes it: until then its place is kept.
+// A member that is gone keeps its weight, and so its partitions, while weight 0 is only planned.
 std::vector<Member> OwningMembers(const Topology& topology) {
   std::vector<Member> members = RingMembers(topology);
   std::erase_if(members, [](const Member& member) { return member.weight == 0; });

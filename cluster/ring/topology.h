@@ -1,5 +1,5 @@
-// What the members of a cluster agree on: who they are, where they listen for each other, and which
-// of them own which partition. The register (register.h) holds it, one record for each epoch.
+// What the members of a cluster agree on: which nodes they are, where they listen for each other,
+// and which of them own which partition. The register (register.h) holds one record for each epoch.
 //
 //   u8  format: 3, or 4 with a ring of MD5, 2 more while another N is planned, and 4 more with
 //       regions
@@ -47,10 +47,10 @@ struct TopologyMember {
   NodeId node = kNoNode;
   NodeAddress address{};
   std::string zone{};
-  // Of what the members are to hold; they come to it by moves (moves.h). 0: it has a plan, or is
-  // on its way out: who holds nothing any more is taken out.
+  // The member's share of the data, which it reaches by moves (moves.h). With 0 the member waits
+  // for its planned weight, or is leaving and is taken out once it holds nothing.
   uint32_t weight = 1;
-  // What its weight comes to be when the plan is carried out; 0: it leaves. nullopt: what it is.
+  // The weight once the plan is carried out; 0: the member leaves. nullopt: no change is planned.
   std::optional<uint32_t> planned_weight{};
   // It is dead, says an operator: what it alone holds is given up. Its weight is, or is to be, 0.
   bool gone = false;
@@ -61,14 +61,14 @@ struct TopologyMember {
 };
 
 struct Topology {
-  uint64_t cluster_id = 0;              // drawn by who created it, never 0
+  uint64_t cluster_id = 0;              // random, chosen by the first node; never 0
   uint8_t n = 0;                        // copies of a key in each region that has as many members
   std::vector<TopologyMember> members;  // by id, at least one
   OwnerTable owners;
   std::vector<uint64_t> epochs = std::vector<uint64_t>(kPartitions);  // of each partition (ring.h)
   std::vector<Move> moves{};                                          // by partition
-  // Why no partition is moved, though the weights ask for it, as a part of one line. Empty: they
-  // are.
+  // Why moves are halted although the weights ask for them, as a part of one line for people. Empty
+  // if moves are not halted.
   std::string halt{};
   RingHash ring_hash = RingHash::kCrc16;
   std::optional<uint8_t> planned_n{};  // differs from `n`
@@ -79,27 +79,27 @@ struct Topology {
   bool operator==(const Topology&) const = default;
 };
 
-// nullptr: it is none.
+// Returns nullptr if the node is not a member.
 const TopologyMember* FindMember(const Topology& topology, NodeId node);
-// As a ring takes them.
+// Returns all members, in the form that Ring takes.
 std::vector<Member> RingMembers(const Topology& topology);
-// Of those, who own something: as a placement takes them.
+// Returns the RingMembers with a weight above 0, as Place takes them. They may own nothing yet.
 std::vector<Member> OwningMembers(const Topology& topology);
 Ring RingOf(const Topology& topology);
 // Whether a member of the region has a weight, and is not gone.
 bool HasOwnerIn(const Topology& topology, std::string_view region);
-// It owns something, or will after a move that is under way.
+// Whether the node owns a partition, or will after a move that is under way.
 bool IsOwner(const Topology& topology, NodeId node);
 
-// Whether owners change with the members, or come to it by moves, as they have to where there are
-// keys. At once there must be no moves under way.
+// Whether the owners change at once with the members, or later by moves, as they must if there are
+// keys. kAtOnce requires that no move is under way.
 enum class Placing : uint8_t { kAtOnce, kByMoves };
 
-// The same with these members in it, in place of those with their ids or their addresses. At once:
-// the owners are placed anew (placement.h), unless those who own something are the same. By moves:
-// whose address a new member has now is gone, but stays as long as it owns something. A member that
-// was one before and comes to another's address leaves that one its own: when machines start again
-// their addresses may have changed places. Who is gone counts as being at no address.
+// Returns `before` with `members` added, or in place of the members with their ids. kAtOnce places
+// the owners anew (placement.h), unless the members with a weight are the same. If a new member has
+// the address of an old one, kAtOnce removes the old one, and kByMoves marks it as gone and keeps
+// it while it owns something. If a known member comes to another's address, the two swap addresses,
+// as machines may do when they start again. A member that is gone counts as being at no address.
 Topology With(const Topology& before, const std::vector<TopologyMember>& members,
               Placing placing = Placing::kAtOnce);
 // The same without the member, which is not the only one that owns something. By moves: it stays,
@@ -108,18 +108,18 @@ Topology Without(const Topology& before, NodeId node, Placing placing = Placing:
 
 // Something is planned, and not done yet.
 bool HasPlan(const Topology& topology);
-// The same with its plan carried out. At least one member is to own something. By moves: who leaves
-// stays, with no weight, until it has handed on what it has. Whatever halted moves does so no more.
+// The same with its plan carried out. At least one member is to own something. With kByMoves a
+// member that leaves stays, with no weight, until it has handed on its data. `halt` is cleared.
 Topology Planned(const Topology& before, Placing placing = Placing::kAtOnce);
 
-// What is to follow `before` has this epoch: that of each partition whose owners, in whatever
-// order, or whose move are others there. With another home that is every partition.
+// Sets `epoch` in `next` for each partition whose set of owners or whose move differs from
+// `before`. If the home differs, every partition gets the epoch.
 void StampEpochs(const Topology& before, Topology& next, uint64_t epoch);
 
-// Of Topology::halt, printable ASCII.
+// The longest Topology::halt, which is printable ASCII.
 inline constexpr size_t kMaxHaltBytes = 200;
 
-// `owners` is as narrow as its rows are.
+// `topology.owners` must be no wider than its longest row (see Tighten).
 std::string EncodeTopology(const Topology& topology);
 // Never trusts the bytes. The error says what is wrong with them, as a part of one line.
 std::expected<Topology, std::string> DecodeTopology(std::string_view bytes);

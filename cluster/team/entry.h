@@ -51,7 +51,8 @@ class EntryWriter {
 // Appends the writes, which borrow from the entry. Returns false if the entry is ill-formed.
 bool ParseEntry(std::string_view entry, std::vector<LoggedWrite>& writes);
 
-// These two take an entry that is well-formed. The second returns an entry without bodies.
+// These two take an entry that is well-formed. NamesOfEntry returns the entry without its bodies.
+// An entry that has only names is not whole.
 bool IsWholeEntry(std::string_view entry);
 std::string_view NamesOfEntry(std::string_view entry);
 

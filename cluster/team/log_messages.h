@@ -60,7 +60,7 @@ struct LogAck {
 struct LogRefusal {
   enum class Reason : uint8_t {
     kLaterTerm,     // it has promised that term or a later one
-    kLaterEpoch,    // it has a seal that the candidate may not know
+    kLaterEpoch,    // its LogState::sealed_epoch is later than the candidate's epoch
     kGap,           // it lacks entries before those that were sent
     kLostData,      // it has lost data, and this term cannot take it back in yet
     kNotUnanimous,  // it has lost data, and follows once all owners have promised this term

@@ -154,8 +154,8 @@ void TeamLog::Refuse(NodeId to, Term term, LogRefusal::Reason reason, LogIndex a
   refusals_.push_back({to, LogRefusal{term, reason, highest, after}});
 }
 
-// An owner that has lost data may have promised a term to any other owner. A term is above all of
-// those if it began after the loss, and every owner has promised it.
+// An owner that has lost data may have promised a term to any other owner, and forgotten it. A term
+// is above all such terms if it began after the loss, and every owner has promised it.
 std::optional<LogRefusal::Reason> TeamLog::WhyNotFollow(const LogAppend& message) const {
   if (!state_.has_lost_data || IsPlanted(Mutation::kLogFollowsAfterLoss)) return std::nullopt;
   if (!is_complete_ || message.term != promised_in_this_run_) return LogRefusal::Reason::kLostData;

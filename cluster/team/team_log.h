@@ -40,7 +40,7 @@ struct LogEntries {
 // What an owner keeps on its disk.
 struct LogState {
   Term promised = kNoTerm;
-  Term promised_to_log = kNoTerm;  // the same without Yield
+  Term promised_to_log = kNoTerm;  // as `promised`, but Yield does not raise it
   Term inherited_term = kNoTerm;   // the largest term of a team that has handed partitions over
   uint64_t sealed_epoch = 0;       // a candidate has to know this epoch of the topology
   bool has_lost_data = false;      // so it may have forgotten promises and entries
@@ -72,15 +72,16 @@ class TeamLog {
   void On(NodeId from, const LogMessage& message);
   // Returns the entries that On is going to store.
   std::span<const std::string_view> NewEntriesOf(NodeId from, const LogAppend& message) const;
-  // Stands for On if the caller cannot take those. The coordinator then sends its whole log.
+  // Replaces On if the caller cannot store NewEntriesOf. The coordinator then sends its whole log.
   void Decline(NodeId from, const LogAppend& message);
-  // A coordinator without a log has this owner's promise of a later term. No entry that was made
-  // before is chosen afterwards with this owner's vote. All entries here are applied.
+  // This owner has promised a later term to a coordinator of release 0.3, which has no log. No
+  // earlier entry is chosen afterwards with this owner's vote. All entries here must be applied.
   void Yield(Term term);
   // Gives an entry other bytes with the same effects.
   void Rewrite(LogIndex index, std::string entry);
-  // This owner has adopted an epoch of the topology. A coordinator adds the seal of that epoch to
-  // the log, and must not decide on the partitions that leave the team with it.
+  // This owner has adopted an epoch of the topology. A coordinator adds a *seal* to the log: an
+  // empty entry that makes each owner that stores it refuse candidates with an earlier epoch. The
+  // coordinator must not decide on the partitions that leave the team in that epoch.
   void SetEpoch(uint64_t epoch);
   // An owner that has lost data has got all that the other owners had when it was linked again.
   void NoteComplete() { is_complete_ = true; }
@@ -105,11 +106,11 @@ class TeamLog {
   // ---- for a coordinator only
 
   Term term() const;
-  // The other owners whose promises gave it the term. It has caught up when it has what they had
-  // applied then, or at any later time.
+  // The other owners whose promises gave this coordinator its term. The coordinator has caught up
+  // when it has all that these owners had applied at their promise, or at any later time.
   std::span<const NodeId> voters() const;
-  // Whether it may decide on a partition that came to this team in that epoch. If not, it has to
-  // take over again, and so catches up on that partition.
+  // Whether this coordinator may decide on a partition that came to the team in `epoch`. If not, it
+  // has to take over again, and so catches up on that partition.
   bool MayDecideSince(uint64_t epoch) const;
   // Adds the effects of decisions that ran on the replica and on the entries not yet applied. A
   // decision that changes nothing adds an empty entry. The reply waits until the entry is applied.
