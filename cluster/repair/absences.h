@@ -1,9 +1,9 @@
 // Which members are absent, and which of those this node has *given up* (docs/versions.md: R16).
 //
 // For an absent owner a node keeps hints, tombstones, and collections that have expired. All that
-// has one budget. Past it, or when its disk is full, the node gives up every absent member until
-// that answers again: it drops their hints, and its floors leave them out (horizons.h). A record
-// that it keeps as a stand-in goes to the other owners instead, and stays if none is left.
+// has one budget. Past the budget, or when its disk is full, the node gives up every absent member
+// until the member answers again: it drops their hints, and its floors leave them out (horizons.h).
+// A stand-in's record goes to the other owners instead, and stays if none is left.
 #pragma once
 
 #include <cstddef>
@@ -53,9 +53,10 @@ class Absences {
   void TakeBack(NodeId member);
 
   bool IsGivenUp(NodeId member) const { return given_up_.contains(member); }
-  // The write is not sent to the member, if that is given up.
+  // Notes that a given-up member does not get this write. Does nothing for other members.
   void NoteMissed(NodeId member, Partition partition, Dot dot);
-  // Returns the first write that was noted so, or nullopt if the member is not given up.
+  // Returns the first write of the partition that NoteMissed has noted for the member, or nullopt
+  // if there is none or the member is not given up.
   std::optional<Dot> FirstMissedBy(NodeId member, Partition partition) const;
   // Whether floors leave any owner out. While the budget is spent they also leave out replicas that
   // rebuild: no read rests on those.
@@ -70,7 +71,7 @@ class Absences {
 
   bool are_all_settled() const { return missed_.empty(); }
 
-  // What is kept for members that are absent or rebuild, about.
+  // About how many bytes this node keeps for members that are absent or rebuild.
   uint64_t kept_bytes() const;
   uint64_t budget_bytes() const { return options_.budget_bytes; }
   uint64_t members_given_up() const { return given_up_.size(); }

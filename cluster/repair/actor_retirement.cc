@@ -10,7 +10,7 @@ namespace cartwheel::cluster {
 bool ActorRetirement::OnTime(int64_t now_us) {
   if (now_us < next_us_) return false;
   next_us_ = now_us + options_.every_us;
-  if (!waiting_.empty()) Abandon();  // somebody has not answered
+  if (!waiting_.empty()) Abandon();  // a member has not answered
   asked_ = FindAll();
   if (asked_.empty()) {
     passed_.clear();
@@ -32,7 +32,7 @@ bool ActorRetirement::OnTime(int64_t now_us) {
   return waiting_.empty() && EndRound();
 }
 
-// ---- the one who asks
+// ---- the node that asks
 
 std::optional<std::vector<const OwnerWord*>> ActorRetirement::WordsOfOthers(
     Partition partition) const {
@@ -46,7 +46,7 @@ std::optional<std::vector<const OwnerWord*>> ActorRetirement::WordsOfOthers(
   return words;
 }
 
-// Of a partition whose first owner this node is.
+// Returns the actors that might be closed. Only the partition's first owner finds any.
 ActorRetirement::Actors ActorRetirement::FindIn(Partition partition) const {
   const auto owners = ring_.OwnersOf(partition);
   const bool asks = !owners.empty() && owners.front() == self_ &&
@@ -110,7 +110,8 @@ bool ActorRetirement::On(NodeId from, const FormerReply& message) {
   return waiting_.empty() && EndRound();
 }
 
-// What nobody keeps passes; what has passed twice is closed, if it is still as it was found.
+// Actors that no member keeps pass the round. A partition's actors are closed when they have passed
+// two rounds in a row, and FindIn still finds the same ones.
 bool ActorRetirement::EndRound() {
   const Found before = std::exchange(passed_, std::exchange(asked_, {}));
   bool changed = false;
@@ -138,7 +139,7 @@ void ActorRetirement::Close(Partition partition, const Actors& actors) {
   closed_ += actors.size();
 }
 
-// ---- whoever is asked
+// ---- the node that is asked
 
 bool ActorRetirement::IsKept(const AskFormer::Actor& asked) const {
   if (IsPlanted(Mutation::kClosesUnasked)) return false;

@@ -1,20 +1,21 @@
-// Actors that are nobody's any more: of incarnations that lost data, of members that were taken out
-// and of owners that are none now. Some of their writes may have reached nobody that is left. Such
-// a gap would stay in what every owner has received, and so in the floor (floor.h): no deletion
-// that knows of a later write of that actor could ever be forgotten, nor could a counter that it
-// counted.
+// Closes the actors under which no node writes any more: those of replicas that lost data, of
+// members that were taken out, and of former owners. Some of their writes may have reached no node
+// that is left. Such a gap would stay in every owner's received dots, and so in the floor
+// (floor.h): no deletion that knows of a later write of that actor could ever be forgotten, nor
+// could a counter of that actor.
 //
-// The first owner of each partition looks for them now and then, and asks all members. It closes an
-// actor, which means that all its writes count as received from then on, those too that never came,
+// The first owner of each partition looks for such actors now and then, and asks all members. All
+// writes of a closed actor count as received, also those that never came. The owner closes an actor
 // once it has found in two rounds one after the other that
-//   1. the owners are complete and have received the same of it: what one lacks, all lack;
-//   2. no member writes as it, nor keeps anything that is others' and might bring more of it.
-// The time between both is longer than anything is under way between two nodes. The other owners
-// take the closing over with what else this one has received (anti_entropy.h).
+//   1. the owners are complete and have received the same writes of the actor;
+//   2. no member writes as the actor, or keeps data for other nodes that might hold its writes.
+// The time between two rounds is longer than any message is under way. The other owners take the
+// closing over with the first owner's received dots (anti_entropy.h).
 //
-// A member that is asked for the actor that it would write as, though it owns nothing of the
-// partition, takes another one. And if an actor were closed while its node is writing, that would
-// hear of a number of its own that it never gave, and take another one as well (RotateIfBehind).
+// A member that is asked about its own actor, in a partition that it does not own, takes a new
+// actor once it keeps no data for other nodes. If an actor were closed while its node still writes,
+// that node would hear of a dot of its own that it never made, and take a new actor as well
+// (RotateIfBehind).
 #pragma once
 
 #include <cstdint>
@@ -51,7 +52,7 @@ class ActorRetirement {
         self_(self),
         options_(options) {}
 
-  // Each is true when it has changed the store.
+  // Each returns whether it has changed the store.
   bool OnTime(int64_t now_us);
   bool On(NodeId from, const AskFormer& message);
   bool On(NodeId from, const FormerReply& message);
@@ -61,7 +62,7 @@ class ActorRetirement {
   void RingChanged(const PartitionSet& changed);
   // Logs have writes of these partitions that may still be chosen, so this node keeps their actors.
   void SetLogged(const PartitionSet& partitions) { logged_ = partitions; }
-  // A round ends without a result when somebody cannot be asked.
+  // A round ends without a result when a member cannot be asked.
   void PeerDown(NodeId peer);
 
   uint64_t closed() const { return closed_; }  // actors, each in one partition
@@ -87,7 +88,7 @@ class ActorRetirement {
   NodeId self_;
   Options options_;
   int64_t next_us_ = 0;
-  Found asked_;  // in the round under way, without what somebody keeps
+  Found asked_;  // in the round under way, without partitions where a member keeps an actor
   RequestId round_{};
   std::set<NodeId> waiting_;  // whose answers have not come
   Found passed_;              // in the round before

@@ -58,7 +58,7 @@ bool AllCame(const std::vector<uint64_t>& wanted, const std::vector<Fetched::Ite
 
 }  // namespace
 
-// A question that cannot be sent is not answered either.
+// A question that cannot be sent needs no handling here: it times out like an unanswered one.
 void Comparison::Ask(Step step, const auto& message, int64_t now_us) {
   context_->peers.Send(peer(), message);
   Wait(step, now_us + context_->options.timeout_us);

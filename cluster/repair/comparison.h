@@ -34,7 +34,7 @@ class Comparison {
   const ComparedPair& pair() const { return terms_.pair; }
   uint64_t epoch() const { return epoch_; }
   bool of_refill() const { return terms_.of_refill; }
-  // Whether it lets time pass. Otherwise it waits for an answer.
+  // Whether the comparison pauses until its deadline. Otherwise it waits for an answer.
   bool waits() const { return step_ == Step::kConfirm || step_ == Step::kPaused; }
   int64_t deadline_us() const { return deadline_us_; }
 
@@ -47,7 +47,8 @@ class Comparison {
 
   // Whether that end leaves the two replicas equal.
   bool IsEqual(End end) const { return (end == End::kEqual || end == End::kMadeEqual) && equal_; }
-  // Returns the word whose dots count as received if the two are equal, or nullopt.
+  // Returns the other owner's report (OwnerWord) whose dots count as received here if the two
+  // replicas are equal. Returns nullopt if there is none, or that owner has another actor now.
   std::optional<OwnerWord> ConfirmedWord() const;
   void TellEnd(End end) const;
 
@@ -71,7 +72,7 @@ class Comparison {
   uint64_t epoch_;
   ActorId actor_;         // this node's incarnation, ...
   ActorId peer_actor_{};  // ... and the other owner's
-  bool peer_is_behind_;   // the horizon, when the comparison began
+  bool peer_is_behind_;   // behind the horizon, when the comparison began
   bool equal_ = true;     // otherwise a record was left as it is
   Step step_ = Step::kRoot;
   int64_t deadline_us_ = 0;
@@ -84,7 +85,7 @@ class Comparison {
   std::vector<uint64_t> keys_;
   size_t next_key_ = 0;           // the first of `keys_` that has not been swapped
   std::vector<uint64_t> wanted_;  // the keys that are swapped now
-  bool swaps_again_ = false;      // they are the same as in the swap before
+  bool swaps_again_ = false;      // `wanted_` is the same as in the swap before
 };
 
 }  // namespace cartwheel::cluster

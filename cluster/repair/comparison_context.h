@@ -35,9 +35,9 @@ struct ComparisonOptions {
   int64_t open_for_us = 300'000'000;  // the answering node keeps its tombstones so long at most
   int64_t step_every_us = 20'000;
   size_t at_once = 8;  // comparisons that wait for an answer
-  size_t most = 128;   // the same with those that let time pass
-  // Roots go together: those of the pairs that are due, and of pairs that will be within this part
-  // of `every_us`.
+  size_t most = 128;   // all comparisons under way, also those that pause
+  // One question carries the roots of the pairs that are due, and of those that will be due within
+  // `every_us / ahead_part`.
   size_t roots_at_once = 64;
   int64_t ahead_part = 16;
   // One step of building trees, which clients have to wait for.
@@ -56,7 +56,7 @@ struct ComparisonTotals {
   uint64_t compared = 0;  // comparisons that have come to their end
   uint64_t differed = 0;  // those of them that found a difference
   uint64_t failed = 0;    // comparisons that have not come to their end
-  uint64_t changed = 0;   // records here
+  uint64_t changed = 0;   // records that comparisons have changed here
   uint64_t restored = 0;  // those of them that had been received, and lost since
   uint64_t bytes = 0;     // sent and received, without the frames
   uint64_t scrubbed = 0;  // trees that have been built anew
@@ -108,7 +108,8 @@ class ComparisonContext {
     bool equal = true;         // otherwise a record was left as it is
     bool has_removed = false;  // a version that the other owner has live is gone here
   };
-  // Joins the other owner's records with those here. Without `gone` the eviction policy decides.
+  // Merges the other owner's records with those here. `gone` says whether a write that was received
+  // here and is gone was removed, or is to be restored. Without it the eviction policy decides.
   Joined Join(NodeId from, std::optional<CopyMerger::Gone> gone,
               const std::vector<Fetched::Item>& items, int64_t now_ms);
 

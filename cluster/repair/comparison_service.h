@@ -50,7 +50,7 @@ class ComparisonService {
     int64_t until_us = 0;
     uint64_t epoch = 0;
     ActorId peer_actor{};
-    bool peer_is_behind = false;  // the horizon
+    bool peer_is_behind = false;  // behind the horizon
     bool equal = true;            // otherwise a record was left as it is
     std::optional<OwnerWord> word{};
   };

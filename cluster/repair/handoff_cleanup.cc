@@ -34,11 +34,12 @@ bool HandoffCleanup::OnTime(Time now) {
   return redirected || walked;
 }
 
-// Records of others come here as hints only, but for those that were here when the ring changed.
+// Finds the partitions that this node has records of and does not own. One look after a change of
+// the ring is enough, since later records of such partitions come with hints.
 void HandoffCleanup::Look() {
   looks_ = false;
-  // While partitions move the ring changes often, and each look into the store takes microseconds:
-  // none into what this node owns.
+  // While partitions move the ring changes often, and each look into the store takes microseconds.
+  // So the partitions that this node owns are skipped.
   for (size_t next = 0; next < kPartitions; ++next) {
     const auto partition = static_cast<Partition>(next);
     if (ring_.Owns(self_, partition)) continue;
@@ -67,8 +68,8 @@ bool HandoffCleanup::WalkNext(Time now) {
   return changed;
 }
 
-// True: all of them have answered. Of a partition that is on its way somewhere nobody is asked:
-// where it goes may come to nothing.
+// Returns whether all owners have answered. No owner is asked while the partition moves, since the
+// move may come to nothing.
 bool HandoffCleanup::AskOwners(Partition partition, Left& left, int64_t now_us) {
   if (ring_.IsMoving(partition)) return false;
   const auto owners = ring_.OwnersOf(partition);
@@ -91,7 +92,7 @@ void HandoffCleanup::On(NodeId from, const Fetched& message, int64_t now_us) {
   if (found == asked_.end()) return;
   const auto left = left_.find(found->second);
   asked_.erase(found);
-  // One that rebuilds may yet lose what it has received.
+  // An owner that rebuilds may yet lose what it has received.
   if (left == left_.end() || message.refusal != Refusal::kNone || message.word.rebuilding) return;
   left->second.words[from] = message.word.received;
   next_us_ = std::min(next_us_, now_us);

@@ -1,12 +1,12 @@
-// What a node keeps of partitions that it does not own, or not any more: it lets others' data go
-// once those whose data they are have them.
+// Deletes the records that this node keeps of partitions that it does not own, once the owners of
+// these partitions have them.
 //
-// An owner no more asks the owners what they have received. What all of them have is deleted, a few
-// records a turn, and the rest is owed to them like any hint, and deleted when they have it. So
-// nothing is deleted on the strength of a table alone: an owner answers only under the same epoch
-// of the partition, when no reader can be sent here any more, and for what it has itself.
+// A former owner asks the owners which writes they have received. Records that all owners have are
+// deleted, a few a turn. The others get hints, and are deleted when the hints are delivered. So
+// nothing is deleted because of the ring alone: an owner answers only under the same epoch of the
+// partition, when no reader can be sent here any more, and for the writes that it has itself.
 //
-// Hints for a node that does not own the partition any more go to those who do.
+// Hints for a node that does not own the partition any more go to the present owners.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +32,7 @@ class HandoffCleanup {
     size_t walks_records = 500;     // of a step
     int64_t retry_us = 500'000;
   };
-  // What sets its requests apart from others.
+  // This bit sets the ids of this class's requests apart from other ids.
   static constexpr uint64_t kIdBit = uint64_t{1} << 61;
   static bool IsCleanup(RequestId id) { return (static_cast<uint64_t>(id) >> 61) == 1; }
 
@@ -41,24 +41,24 @@ class HandoffCleanup {
                  const Options& options)
       : store_(store), ring_(ring), peers_(peers), self_(self), options_(options) {}
 
-  // While it is in no cluster it keeps what it has.
+  // While this node is in no cluster, it keeps all its records.
   void SetInCluster(bool in_cluster) { in_cluster_ = in_cluster; }
-  // True: it has changed the store.
+  // Returns whether it has changed the store.
   bool OnTime(Time now);
   int64_t NextDeadline() const { return in_cluster_ ? next_us_ : INT64_MAX; }
   void RingChanged(int64_t now_us);
   void On(NodeId from, const Fetched& message, int64_t now_us);
 
-  // Nothing is here that is others', as far as this node knows.
+  // Whether this node is known to have no hints, and no records of partitions it does not own.
   bool IsDrained() const;
   // Whether records of the partition may be here that its owners still have to confirm.
   bool IsReleasing(Partition partition) const { return looks_ || left_.contains(partition); }
   size_t partitions_left() const { return left_.size(); }
 
  private:
-  // A partition that is others', and has records here.
+  // A partition that this node does not own, but has records of.
   struct Left {
-    std::map<NodeId, ReceivedDots> words;  // of its owners
+    std::map<NodeId, ReceivedDots> words;  // the received dots that each owner has reported
     std::string after;
     int64_t asked_us = 0;
   };
@@ -80,7 +80,7 @@ class HandoffCleanup {
   std::map<RequestId, Partition> asked_;
   // Targets whose hints are to be looked at, each with the last store key.
   std::map<NodeId, std::string> to_redirect_;
-  bool looks_ = true;  // once at least since the ring has changed
+  bool looks_ = true;  // Look has to run: at the start, and after a change of the ring
   uint64_t next_id_ = 1;
   int64_t next_us_ = 0;
 };

@@ -39,7 +39,7 @@ void HintDelivery::SendTo(NodeId node, Target& target, int64_t now_us) {
     target.not_before_us = now_us + options_.retry_us;
   }
   if (now_us < target.not_before_us) return Wake(target.not_before_us);
-  const Outbox::Whole whole(peers_.outbox());  // what a step wrote comes as a whole, mostly
+  const Outbox::Whole whole(peers_.outbox());  // keys written together mostly arrive together
   while (HasRoom(node, target)) {
     const std::vector<Hint> hints = store_.hints().Next(node, target.after, kHintsPerLook);
     if (hints.empty()) break;
@@ -79,7 +79,7 @@ void HintDelivery::FollowLink(Target& target, const UnderWay& answered, int64_t 
   target.window = std::clamp(target.window, kLeastWindow, kMostWindow);
 }
 
-// nullopt: there is nothing to bring.
+// Returns about how many bytes it has sent, or nullopt if the hint has no record to bring.
 std::optional<size_t> HintDelivery::Send(NodeId node, const Hint& hint, RequestId id) {
   const auto parts = DecodeStoreKey(hint.store_key);
   if (!parts) return std::nullopt;

@@ -1,11 +1,11 @@
-// Brings peers what they missed: goes through the hints of each that can be reached, in key order,
-// a bounded number under way, and strikes off what the peer has acknowledged.
+// Brings peers the writes that they missed. It sends the hints of each healthy peer in key order, a
+// bounded number at a time, and drops the hints that the peer has acknowledged.
 //
 // What is sent is the record as it is now, which includes all that it was when the hint was made.
 //
-// A peer in another region passes it on there. Towards such a peer the window follows the link, as
-// TCP's does: it grows while answers come within about a round trip, and shrinks when they queue
-// up.
+// A peer in another region passes the record on to the owners there. Towards such a peer the window
+// of bytes under way follows the link, as TCP's does: it grows while answers come within about a
+// round trip, and shrinks when they queue up.
 #pragma once
 
 #include <cstdint>
@@ -41,9 +41,9 @@ class HintDelivery {
 
   // Sends what there is room for. Changes the store, for hints that have nothing to bring.
   void OnTime(int64_t now_us);
-  // Begins again: with the link went what was under way.
+  // The deliveries under way were lost with the link, so the peer's hints are sent from the start.
   void PeerDown(NodeId peer);
-  // The peer's answer to a delivery; changes the store. False: to none that is under way.
+  // Takes an answer, and may change the store. Returns false if no such delivery is under way.
   bool Answered(NodeId from, const ReplicateReply& reply, int64_t now_us);
   // INT64_MAX: nothing to do.
   int64_t NextDeadline() const { return next_us_; }

@@ -93,7 +93,7 @@ void Horizons::TellAll(NodeId peer) {
   if (!message.partitions.empty()) Send(peer, message);
 }
 
-// A horizon that a failed commit has not kept only makes its hearer careful.
+// A horizon is sent even if the commit fails: it only makes the receiver more careful.
 void Horizons::Send(NodeId peer, const TellHorizons& message) {
   if (!peers_.status().IsOfRelease03(peer)) peers_.SendAnyway(peer, message);
 }
@@ -120,7 +120,7 @@ PartitionSet Horizons::On(NodeId from, const TellHorizons& message) {
   return rebuilding;
 }
 
-// A full disk takes them, since forgetting makes room.
+// Horizons are stored even on a full disk, since forgetting tombstones makes room.
 void Horizons::Stage() {
   for (const Partition partition : unstored_) {
     std::string key(kHorizonPrefix);

@@ -1,9 +1,10 @@
 // The horizons of this node's partitions (record/horizon.h): it stores them, tells them to the
 // other owners, and lets a replica rebuild that is behind the horizon of its region's majority.
 //
-// An owner is told before anything that it could misread: first of all on a new link, before a
-// deletion within the horizon is forgotten, and before it is sent records. A replica that gets its
-// data from others takes their horizon too, so the horizon outlasts the owners that raised it.
+// Another owner gets the horizon before anything that it could misread without it: first of all on
+// a new link, before a deletion within the horizon is forgotten, and before it is sent records. A
+// replica that gets its data from others takes their horizon too, so the horizon outlasts the
+// owners that raised it.
 //
 //   "horizon" u16 partition    received dots of any, those of a majority, u32 checksum seeded with
 //                              the key (in the keyspace kMeta)
@@ -23,7 +24,8 @@ namespace cartwheel::cluster {
 
 class Horizons {
  public:
-  // All outlive it. It reads the stored horizons; a damaged one is all that the replica has.
+  // All outlive it. It reads the stored horizons. In place of a damaged horizon it takes all dots
+  // that the replica has received.
   Horizons(Replica& store, const Ring& ring, Peers& peers, NodeId self);
 
   bool empty() const { return horizons_.empty(); }
@@ -36,7 +38,7 @@ class Horizons {
 
   // This node is going to forget deletions within a floor that leaves owners out.
   void Raise(Partition partition, const Floor& floor, bool is_of_majority);
-  // The floor of all owners. A horizon within it is of no more use.
+  // Drops the partition's horizon, which must exist, if it is within the floor of all owners.
   void DropIfWithin(Partition partition, const Floor& floor);
   void Drop(Partition partition);
 
@@ -45,7 +47,7 @@ class Horizons {
   // Returns the partitions that begin to rebuild. Changes the store.
   PartitionSet On(NodeId from, const TellHorizons& message);
 
-  // What has changed goes into the engine's batch, until a commit succeeds.
+  // Writes the changed horizons into the engine's batch, at each call until Committed.
   void Stage();
   void Committed() { unstored_.clear(); }
 

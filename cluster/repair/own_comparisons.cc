@@ -24,7 +24,7 @@ bool OwnComparisons::IsFree(Partition partition) const {
       under_way_, [&](const Comparison& each) { return each.pair().first == partition; });
 }
 
-// A comparison that only lets time pass needs nothing meanwhile.
+// A comparison that pauses does not count against `at_once`.
 bool OwnComparisons::HasRoom(size_t other_questions) const {
   const auto waiting = static_cast<size_t>(std::ranges::count_if(under_way_, &Comparison::waits));
   return size() - waiting + other_questions < context_.options.at_once &&
@@ -104,7 +104,7 @@ int64_t OwnComparisons::NextDeadline() const {
 
 // ---- the end
 
-// Without an end it does nothing.
+// Does nothing if `end` is nullopt.
 void OwnComparisons::Finish(RequestId id, std::optional<Comparison::End> end, int64_t now_us) {
   using End = Comparison::End;
   if (!end) return;

@@ -25,10 +25,10 @@ class OwnComparisons {
   OwnComparisons(ComparisonContext& context, RepairSchedule& schedule, TreeBuilder& trees)
       : context_(context), schedule_(schedule), trees_(trees) {}
 
-  // This node compares a partition with one owner at a time. The partition is free, and has a tree.
+  // This node compares a partition with one owner at a time: IsFree must hold, and the tree exist.
   void Begin(const ComparedPair& pair, int64_t now_us);
   bool IsFree(Partition partition) const;
-  // Whether one more may begin, while so many other questions wait for their answers.
+  // Whether one more comparison may begin while `other_questions` also wait for answers.
   bool HasRoom(size_t other_questions) const;
   size_t size() const { return under_way_.size(); }
   // The roots of a pair were found the same without a comparison.
@@ -77,7 +77,7 @@ class OwnComparisons {
   std::map<ComparedPair, Source> sources_;
   std::vector<Ended> ended_;            // the two have become equal in this turn
   std::vector<Ended> kept_;             // the same, once committed
-  std::vector<ComparedPair> compared_;  // those of them with a source
+  std::vector<ComparedPair> compared_;  // those of them that end a rebuild's pass over a source
 };
 
 }  // namespace cartwheel::cluster

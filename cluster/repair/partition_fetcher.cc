@@ -29,7 +29,7 @@ void PartitionFetcher::RingChanged(int64_t now_us) {
   Wake(now_us);
 }
 
-// A pass goes on under other owners if its source is still one: what it had received it still has.
+// A pass outlasts a change of owners if its source is still a source, and so keeps its data.
 bool PartitionFetcher::FindJobs(int64_t now_us) {
   bool changed = false;
   coming_.clear();
@@ -49,7 +49,8 @@ bool PartitionFetcher::FindJobs(int64_t now_us) {
     }
     const uint64_t epoch = ring_.EpochOf(partition);
     const auto [job, is_new] = jobs_.try_emplace(partition);
-    // One that was to come before, too, has missed what was written when it was not.
+    // A partition that moves here under a new epoch begins anew: this node may have missed writes
+    // between the two epochs.
     const bool comes_anew =
         job->second.epoch != epoch && ring_.IsPreparedFor(self_, partition) && !is_new;
     if (comes_anew && job->second.pass) EndPass(partition, job->second);
@@ -59,7 +60,7 @@ bool PartitionFetcher::FindJobs(int64_t now_us) {
       job->second.epoch = epoch;
       job->second.actor = store_.vnodes().ActorOf(partition);
     }
-    // Whom it waited for may be gone by now.
+    // The sources that the job waited for may be gone by now.
     if (!job->second.pass && !BeginsAgainAfterLoss(partition, job->second) &&
         HasEnough(partition, job->second)) {
       store_.merger().MarkRebuilt(partition);
@@ -79,8 +80,8 @@ bool PartitionFetcher::FindJobs(int64_t now_us) {
   return changed;
 }
 
-// The owners before a move, as they have all there is; of what does not move the other owners.
-// Those who go come first: they have to be gone through.
+// Returns the other owners. During a move these are the owners before the move, as they have all
+// data. Owners that give the partition away come first, since each of them needs a pass.
 std::vector<NodeId> PartitionFetcher::SourcesOf(Partition partition) const {
   std::vector<NodeId> sources;
   const auto holders = ring_.HoldersOf(partition);
@@ -126,7 +127,7 @@ bool PartitionFetcher::HasEnough(Partition partition, const Job& job) const {
   const auto has_passed = [&job](NodeId node) {
     return job.passed.contains(node) || job.doubted.contains(node);
   };
-  // What those alone had who are gone is not waited for, neither here nor below.
+  // Writes that only gone members had are not waited for, neither here nor below.
   const bool is_all_there_is = std::ranges::all_of(
       sources, [&](NodeId node) { return has_passed(node) || ring_.IsGone(node); });
   if (is_all_there_is) return FarSourcesOf(partition, job).empty();
@@ -157,7 +158,7 @@ bool PartitionFetcher::OnTime(int64_t now_us) {
   return found || finished;
 }
 
-// In the turn behind the one whose commit made all of a pass durable.
+// Ends the passes whose last part is committed, unless they still need a comparison.
 bool PartitionFetcher::FinishPasses() {
   bool changed = false;
   std::vector<Partition> completed;
@@ -232,8 +233,8 @@ void PartitionFetcher::AskNext(int64_t now_us) {
   const bool must_wait = store_.engine().WritesMustWait();
   const int64_t allowed_us = must_wait ? now_us + options_.retry_us / 10 : WhenAllowed(now_us);
   if (allowed_us > now_us) return Wake(allowed_us);
-  // With a limit one after the other, as it allows: answers that come together are taken in, and
-  // given, in one turn, which clients wait for.
+  // With a limit on bytes, parts are asked for one after the other. Answers that come together are
+  // handled in one turn, which clients have to wait for.
   const auto may_ask = [&] { return load < most_load && WhenAllowed(now_us) <= now_us; };
   // Those that have begun first, so that what was moved is soon complete.
   for (const Partition partition : begun) {
@@ -374,8 +375,8 @@ void PartitionFetcher::On(NodeId from, const Fetched& message, Time now) {
 }
 
 Refusal PartitionFetcher::Take(const Fetched& message, Time now) {
-  // Of the limit, which is there for clients: taking in a small record, and reading it at the other
-  // end, keeps them waiting as long as so many bytes do.
+  // A record counts at least so much against the limit on bytes, which protects clients: storing a
+  // small record, and reading it at the source, keeps them waiting as long as so many bytes do.
   constexpr uint64_t kLeastCharged = 2048;
   uint64_t charged = 0;
   for (const auto& [ref, container] : message.items) {
@@ -387,7 +388,7 @@ Refusal PartitionFetcher::Take(const Fetched& message, Time now) {
     charged += std::max(bytes, kLeastCharged);
   }
   records_ += message.items.size();
-  // So much was paid when it was asked for.
+  // Ask has counted `part_bytes` against the limit already.
   if (charged > options_.part_bytes) {
     Spend(charged - options_.part_bytes, now.monotonic_us);
   } else {

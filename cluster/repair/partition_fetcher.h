@@ -1,16 +1,16 @@
-// Brings what this node's replicas lack: of each partition that rebuilds, because it comes to this
-// node or lost its data, all that other owners have, in parts that this node asks for.
+// Fetches the records that this node's replicas lack. A partition rebuilds because it moves to this
+// node or has lost data. This node then asks other owners, the *sources*, for it part by part.
 //
-// It goes through one owner after the other. What the first one has come whole; of the next it is
-// told what has been received since, so they send what only they know. When a source has been gone
-// through, all that it had received when it began is here, and counts as received. A partition is
-// complete when every owner that is to go (unless it is gone) and so many of the owners have been
-// gone through that no write could have been acknowledged by the others alone: N-W+1.
+// A *pass* goes through the records of one source, and the passes follow each other. Each source
+// leaves out the writes that this replica has received already. After a pass, all that the source
+// had received when the pass began is here, and counts as received. A partition is complete after a
+// pass over every owner that gives it away (unless that owner is gone), and over so many owners
+// that no write could have been acknowledged by the others alone: N-W+1.
 //
-// What is here that the source does not have is not seen so. A replica that had records when it
-// began to rebuild may hold what the others removed and forgot since: once all that a source has is
-// here, it compares itself with it (anti_entropy.h), and only then has gone through it. The records
-// of a source that rebuilds too, or is behind the horizon, may be as old.
+// A pass does not find records that only this node has. A replica that had records when it began to
+// rebuild may hold keys that the others have removed and forgotten since. So its pass ends only
+// after a comparison with the source (anti_entropy.h). The records of a source that rebuilds too,
+// or is behind the horizon, may be as old.
 //
 // If no other owner of this region is complete, it also goes through owners in other regions.
 //
@@ -38,8 +38,8 @@
 
 namespace cartwheel::cluster {
 
-// Of a source, as PartitionFetcher goes through it: from where on, and what it had received when
-// that began.
+// One pass over the records of a source: where the pass goes on (`after`), and which writes the
+// source had received when the pass began (`word`).
 struct FetchPass {
   NodeId source = kNoNode;
   RequestId id{};  // none: nothing is asked for now
@@ -48,26 +48,26 @@ struct FetchPass {
   std::string committed_after;  // as the last commit left it
   ReceivedDots known;
   std::optional<OwnerWord> word;
-  bool last = false;      // all of it is here, ...
+  bool last = false;      // all parts are here, ...
   bool kept = false;      // ... committed, ...
-  bool compared = false;  // ... and equal to what the source has, where that has to be looked at
+  bool compared = false;  // ... and found equal to the source's, if MustCompare asks for that
 };
 
 class PartitionFetcher {
  public:
   struct Options {
     size_t streams = 4;  // partitions at one time
-    // Of one message, about: taking one in, or giving it, keeps clients waiting.
+    // The size of one part, about. Clients wait while a node reads or stores a part.
     uint64_t part_bytes = 128UL << 10;
     int64_t timeout_us = 1'000'000;         // without an answer another source is asked
     int64_t retry_us = 500'000;             // after a refusal
-    int64_t patience_us = 2'000'000;        // before what does not move is asked for at all
+    int64_t patience_us = 2'000'000;        // before a partition that does not move is fetched
     int64_t look_every_us = 1'000'000;      // for replicas that begin to rebuild, or are complete
-    int64_t trouble_after_us = 10'000'000;  // of failing; then it is told
+    int64_t trouble_after_us = 10'000'000;  // of failures, until Trouble reports them
     Levels levels;                          // the least that clients ask for
     uint64_t max_bytes_per_second = 0;      // 0: as fast as it goes
   };
-  // What sets its requests apart from others.
+  // This bit sets the ids of this class's requests apart from other ids.
   static constexpr uint64_t kIdBit = uint64_t{1} << 62;
   static bool IsFetch(RequestId id) { return (static_cast<uint64_t>(id) >> 61) == 2; }
 
@@ -84,7 +84,7 @@ class PartitionFetcher {
   void SetLevels(const Levels& levels) { options_.levels = levels; }
   void SetMaxBytesPerSecond(uint64_t bytes) { options_.max_bytes_per_second = bytes; }
 
-  // True: it has changed the store.
+  // Returns whether it has changed the store.
   bool OnTime(int64_t now_us);
   int64_t NextDeadline() const { return next_us_; }
   void Wake(int64_t now_us) { next_us_ = now_us < next_us_ ? now_us : next_us_; }
@@ -95,8 +95,8 @@ class PartitionFetcher {
   // What became of the turn's commit.
   void Committed(bool committed, int64_t now_us);
 
-  // Sources that have been gone through, but for the comparison. Whoever makes it tells when both
-  // are equal, as the last commit left them.
+  // A pass that waits only for the comparison with its source. The caller has the two compared, and
+  // calls Compared when they are equal as of the last commit.
   struct ToCompare {
     Partition partition = 0;
     NodeId source = kNoNode;
@@ -109,7 +109,8 @@ class PartitionFetcher {
 
   // Partitions that come to this node and are complete, as the last commit left them; ascending.
   std::vector<Partition> Arrived() const;
-  // Why it does not go on, as a part of one line; empty: it does, or there is nothing to do.
+  // Returns why a partition that moves here cannot be fetched, as a part of one line. It is empty
+  // unless the failures have lasted for `trouble_after_us`.
   std::string Trouble(int64_t now_us) const;
   struct Progress {
     size_t partitions = 0;  // that rebuild
@@ -122,13 +123,13 @@ class PartitionFetcher {
  private:
   struct Job {
     std::optional<FetchPass> pass;
-    std::set<NodeId> passed;   // and complete
-    std::set<NodeId> doubted;  // passed, but rebuilding as well
+    std::set<NodeId> passed;   // complete sources whose pass has ended
+    std::set<NodeId> doubted;  // the same for sources that rebuild too
     ActorId actor{};           // of this replica, when those passes began
     int64_t since_us = 0;
     int64_t not_before_us = 0;
     uint64_t epoch = 0;            // of the partition
-    int64_t failing_since_us = 0;  // to take what moves here; 0: it does not
+    int64_t failing_since_us = 0;  // only of a partition that moves; 0 while nothing fails
   };
 
   bool FindJobs(int64_t now_us);
@@ -163,7 +164,7 @@ class PartitionFetcher {
   uint64_t next_id_ = 1;
   int64_t next_us_ = 0;
   int64_t allowed_us_ = 0;  // by the limit, when the next part may be asked for
-  std::string failing_;     // why, of the last one
+  std::string failing_;     // the reason for the last failure of a partition that moves
   uint64_t bytes_ = 0;
   uint64_t records_ = 0;
 };

@@ -80,7 +80,8 @@ void RepairSchedule::CatchUp(Partition partition, NodeId peer, const OwnerWord& 
   CompareAt(pair, now_us);
 }
 
-// Either a record is gone here, or a copy was late. It costs little to find out.
+// A copy of received writes has found no record here. Either the record is lost, or the copy was
+// late. It costs little to find out.
 void RepairSchedule::LookForDoubted(int64_t now_us) {
   for (const Partition partition : context_.store.merger().TakeDoubted()) {
     if (!is_on()) continue;
@@ -154,7 +155,7 @@ std::optional<OwnerWord> RepairSchedule::NewsOf(const ComparedPair& pair) const 
   return *word;
 }
 
-// ---- what became of it
+// ---- what became of a comparison
 
 void RepairSchedule::NoteAgreed(const ComparedPair& pair, int64_t now_us) {
   if (!due_us_.contains(pair)) return;

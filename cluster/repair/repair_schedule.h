@@ -1,6 +1,6 @@
 // Says when this node compares each partition with each other owner.
 //
-// The lower node of a pair begins, once in a while. Either node begins when an operator asks, when
+// The node with the lower id begins once in a while. Either node begins when an operator asks, when
 // it has missed for long a write that the other one has, or when a record may have been lost.
 #pragma once
 
@@ -30,8 +30,8 @@ class RepairSchedule {
   void CompareNow(std::optional<Partition> partition, int64_t now_us);
   // Compares all partitions with one owner.
   void CompareWith(NodeId peer, int64_t now_us);
-  // Compares with one holder at once, also while the partition is handed over, and then counts the
-  // dots of its word as received. The caller asks again until it has them.
+  // Compares with the peer at once, also while the partition is handed over, and then counts the
+  // dots in `word` as received. The caller asks again until this node has these dots.
   void CatchUp(Partition partition, NodeId peer, const OwnerWord& word, int64_t now_us);
   void LookForDoubted(int64_t now_us);
   void LookForGaps(int64_t now_us);
@@ -50,11 +50,12 @@ class RepairSchedule {
   bool NeedsOwnComparison(const ComparedPair& pair) const {
     return singly_.contains(pair) || NewsOf(pair);
   }
-  // Returns the other owner's last word if it names dots that this node lacks, or nullopt. That
-  // word is older than a comparison that begins now, so the comparison sees all those writes.
+  // Returns the other owner's last report if it names dots that this node lacks and that owner is
+  // complete, or nullopt. The report is older than a comparison that begins now, so the comparison
+  // sees all those writes.
   std::optional<OwnerWord> NewsOf(const ComparedPair& pair) const;
 
-  // --- What became of it
+  // --- What became of a comparison
 
   void NoteBegun(const ComparedPair& pair) { singly_.erase(pair); }
   void NoteEnded(const ComparedPair& pair) { urgent_.erase(pair); }
@@ -69,6 +70,7 @@ class RepairSchedule {
   // The pairs that were asked for, and are still to be compared.
   size_t asked_for() const { return asked_for_.size(); }
   // Returns the longest time since a pair was found or made equal, or nullopt if one never was.
+  // Only the pairs count in which this node has the lower id.
   std::optional<int64_t> OldestAgreement(int64_t now_us) const;
 
  private:
@@ -83,7 +85,7 @@ class RepairSchedule {
   std::set<ComparedPair> asked_for_;
   std::set<ComparedPair> singly_;              // their roots were not found the same
   std::map<ComparedPair, OwnerWord> urgent_;   // of CatchUp, until a comparison ends
-  std::map<ComparedPair, OwnerWord> lacking_;  // the news at the last look for gaps
+  std::map<ComparedPair, OwnerWord> lacking_;  // NewsOf at the last look for gaps
   bool knows_ring_ = false;
   int64_t look_for_gaps_us_ = 0;
   int64_t look_us_ = 0;

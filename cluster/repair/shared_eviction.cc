@@ -8,7 +8,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Views of what is doomed.
+// The keys of the items are views into `doomed`.
 std::vector<Evict::Item> ItemsOf(const std::vector<Evictor::Doomed>& doomed) {
   std::vector<Evict::Item> items(doomed.size());
   for (size_t i = 0; i < doomed.size(); ++i) {
@@ -50,7 +50,7 @@ std::optional<Dot> OweAsWrite(Replica& store, const KeyRef& ref, const Ring::Nod
 
 }  // namespace
 
-// At the very limit not even a context has room.
+// Contexts that are soon forgotten count as free room, unless the node is completely full.
 void SharedEviction::SetNeed(const Need& need, int64_t now_us) {
   const bool needed = need_.bytes > 0;
   need_ = need;
@@ -84,7 +84,7 @@ void SharedEviction::RingChanged(const PartitionSet& changed) {
   });
 }
 
-// Who was never linked is not healthy either.
+// An owner that has never had a link to this node does not count as healthy.
 NodeId SharedEviction::ChooserOf(Partition partition) const {
   for (const NodeId owner : ring_.OwnersOf(partition)) {
     if (owner == self_ || peers_.IsHealthy(owner)) return owner;
@@ -125,8 +125,8 @@ void SharedEviction::DropLate(int64_t now_us) {
       asked_, [now_us](const auto& asked) { return now_us >= asked.second.until_us; });
 }
 
-// Any that this node owns, so that all of its keys are as likely to be looked at. Of a policy that
-// takes few keys: one that has them.
+// Returns a random partition of this node, so that all keys have the same chance. If the policy
+// takes only keys with an expiry and the last choice found none, it prefers one with such keys.
 std::optional<Partition> SharedEviction::NextPartition() {
   const uint64_t random = NextRandom(random_state_);
   if (found_none_ && TakesOnlyWhatExpires(terms_.policy)) {
@@ -141,7 +141,7 @@ std::optional<Partition> SharedEviction::NextPartition() {
   return std::nullopt;
 }
 
-// Its share of what it needs: the other owners, if they need room too, ask for theirs.
+// Asks for only this node's share of the bytes that it needs: the other owners ask for theirs.
 bool SharedEviction::Ask(Time now) {
   uint64_t asked_bytes = 0;
   for (const auto& [id, asked] : asked_) asked_bytes += asked.bytes;
@@ -187,8 +187,8 @@ SharedEviction::Choice SharedEviction::Choose(Partition partition, uint64_t byte
                                              random_state_, now.unix_ms)};
 }
 
-// Where a partition has few keys the coldest of it need not be cold: it is held against those of
-// the next ones that this node decides about.
+// In a partition with few keys even the coldest key need not be cold. So it is compared with the
+// coldest keys of the next partitions that this node chooses for. One key stays chosen.
 void SharedEviction::LookFurther(Choice& choice, uint64_t bytes, Time now) {
   const Partition first = choice.partition;
   auto& doomed = choice.doomed;
@@ -210,7 +210,7 @@ void SharedEviction::LookFurther(Choice& choice, uint64_t bytes, Time now) {
   }
 }
 
-// How many keys went here.
+// Returns how many keys were evicted at this node.
 size_t SharedEviction::Decide(Partition partition, uint64_t bytes, NodeId asker, RequestId id,
                               Time now) {
   Choice choice = Choose(partition, bytes, now);
@@ -240,8 +240,8 @@ void SharedEviction::OweIfMissed(const Choice& choice, int64_t now_ms) {
   }
 }
 
-// An owner that is behind the horizon compares its keys when it is back. Its last word cannot show
-// that, as it may have received more than it has told. A write that it has surely missed can.
+// An owner that is behind the horizon compares its keys when it is back. Its last report cannot
+// show that, as it may have received more since. A write that it has surely missed can.
 bool SharedEviction::WillCompare(NodeId owner, Partition partition) const {
   const std::optional<Dot> missed = absences_.FirstMissedBy(owner, partition);
   return missed && horizons_.Covers(partition, *missed);
@@ -268,7 +268,7 @@ void SharedEviction::Tell(NodeId owner, const Choice& choice, RequestId id, int6
     unconfirmed_.Add(owner, {now_us, partition, doomed});
 }
 
-// Nobody is told: others may not need room, and who decides does not answer.
+// No other owner is told: they may not need room, and the chooser does not answer.
 size_t SharedEviction::DecideAlone(Time now) {
   constexpr size_t kTries = 64;
   size_t gone = 0;
@@ -360,8 +360,8 @@ void SharedEviction::Remember(Partition partition, const KeyRef& ref, uint64_t b
   Wake(forget_us_);
 }
 
-// Those of a partition become old enough about in their order: the first that has to stay ends it,
-// and is looked at behind the others the next time. True: some went.
+// The contexts of a partition can be forgotten about in their order. So the first one that has to
+// stay ends the partition's round, and goes to the back. Returns whether any was forgotten.
 bool SharedEviction::ForgetLeft(Time now) {
   size_t looks = options_.forgets_keys;
   bool changed = false;

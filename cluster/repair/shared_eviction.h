@@ -1,8 +1,8 @@
 // The owners of a partition make room together (docs/versions.md calls it R4). Each by itself would
 // evict other keys than the rest, and what one had let go another would bring back by read repair.
 //
-// The chooser is the partition's first healthy owner. An owner that needs room asks it. It chooses
-// by how keys were used as far as it knows, and tells all owners, itself included, what goes:
+// The chooser is the partition's first healthy owner. An owner that needs room asks the chooser,
+// which picks keys by the uses that it knows of, and tells all owners, itself included:
 //
 //   EvictRequest  partition, bytes        -> Evict  keys with the dots of their versions
 //   Evict         to the other owners
@@ -13,16 +13,16 @@
 // (unconfirmed_evictions.h). An owner that cannot be told gets a hint of the tombstone. The owners
 // tell the chooser of their reads, in batches.
 //
-// What not all owners are known to have received leaves its context. As that takes room too, they
-// tell each other soon what they have received, and the context goes at once when all have; until
-// then what it takes counts as gone.
+// An evicted key leaves its context (a tombstone) unless all owners are known to have its writes.
+// That takes room too, so the owners soon tell each other what they have received, and the context
+// goes as soon as all have the writes. Until then its bytes count as free, unless the node is full.
 //
 // As every eviction makes room at all owners, a node asks for its share alone of what it needs, and
 // then looks again: three that are full at once do not evict three times too much.
 //
-// One that stays full though it asked for some time chooses for itself alone. It keeps no cluster
-// waiting for a chooser that does not answer; replicas then differ in what went. A replica that
-// rebuilds behind the horizon does so at once: most of its keys are gone at the other owners.
+// A node that has asked for some time and is still full chooses for itself alone. So no cluster
+// waits for a chooser that does not answer, but replicas then evict different keys. A replica that
+// rebuilds behind the horizon does so at once: most of its keys are gone elsewhere.
 #pragma once
 
 #include <cstdint>
@@ -58,9 +58,9 @@ class SharedEviction {
     size_t most_keys = 256;      // of an answer, whatever was asked for
     int64_t forgets_every_us = 100'000;
     size_t forgets_keys = 2'000;  // of a step
-    size_t most_left = 100'000;   // whose contexts are remembered; those of more go in time
+    size_t most_left = 100'000;   // contexts that are tracked; the usual sweep forgets the rest
     int64_t tells_uses_every_us = 100'000;
-    size_t most_uses = 4096;  // that wait to be told, to each; more are not told
+    size_t most_uses = 4096;  // uses of keys that wait to be sent to one owner; more are dropped
   };
   // What a node needs.
   struct Need {
@@ -69,8 +69,8 @@ class SharedEviction {
   };
   struct Totals {
     uint64_t requests = 0;     // sent to others
-    uint64_t unanswered = 0;   // of these, in time
-    uint64_t served = 0;       // of others
+    uint64_t unanswered = 0;   // those of them without an answer in time
+    uint64_t served = 0;       // requests of others
     uint64_t chosen = 0;       // keys, for all owners
     uint64_t by_others = 0;    // keys that went here by another's choice
     uint64_t by_self = 0;      // by this node's, for all owners
@@ -97,28 +97,28 @@ class SharedEviction {
 
   // kNoEviction: this node neither needs room nor chooses for others.
   void SetTerms(const Evictor::Terms& terms) { terms_ = terms; }
-  // Whenever it is known anew, what has gone by then not counted any more.
+  // The caller sets the need at each measurement. Keys evicted by then no longer count in it.
   void SetNeed(const Need& need, int64_t now_us);
-  // True: nothing could be evicted when there was no room, not even alone.
+  // Whether the node is full and could evict nothing, not even alone.
   bool is_stuck() const { return is_stuck_; }
 
-  // True: the store was changed.
+  // Returns whether it has changed the store.
   bool OnTime(Time now);
   int64_t NextDeadline() const { return next_us_; }
   void PeerUp(NodeId peer, int64_t now_us);
   void PingAnswered(NodeId peer, int64_t pinged_us) { unconfirmed_.Confirm(peer, pinged_us); }
   void RingChanged(const PartitionSet& changed);
-  // A client has used the key here: whoever decides about it is told.
+  // A client has used the key here. The key's chooser learns of such uses in batches.
   void NoteUse(const KeyRef& ref, Time now);
 
   // They may change the store.
   void On(NodeId from, const EvictRequest& message, Time now);
   void On(NodeId from, const Evict& message, Time now);
   void On(NodeId from, const Used& message, Time now);
-  // What contexts take that are to go.
+  // The bytes of the contexts that evicted keys have left, and that are still to be forgotten.
   uint64_t left_bytes() const { return left_bytes_; }
 
-  // What went since the last call, by whose choice ever.
+  // Returns the keys that were evicted here since the last call, whichever node chose them.
   std::vector<Evictor::Evicted> TakeEvicted() { return std::exchange(evicted_, {}); }
   const Totals& totals() const { return totals_; }
 
@@ -127,7 +127,7 @@ class SharedEviction {
     uint64_t bytes;
     int64_t until_us;
   };
-  // A context that stands where something went.
+  // The context that an evicted key has left.
   struct Left {
     Database database;
     std::string key;
@@ -173,10 +173,10 @@ class SharedEviction {
   uint64_t random_state_;
   Need need_;
   bool is_stuck_ = false;
-  bool found_none_ = false;  // the last choice: where few may go, they are looked for elsewhere
+  bool found_none_ = false;  // the last choice had no key; see NextPartition
   int64_t progress_us_ = 0;  // when something last went, or nothing had to
   int64_t next_us_ = INT64_MAX;
-  int64_t step_us_ = 0;  // when the next one is due
+  int64_t step_us_ = 0;  // when the next step is due
   int64_t tell_us_ = INT64_MAX;
   uint64_t next_id_ = 1;
   std::map<RequestId, Asked> asked_;

@@ -103,7 +103,7 @@ void TombstoneCollector::TendHorizon(Partition partition) {
                                                               store_.vnodes().Of(partition)));
 }
 
-// Of a partition that both own.
+// Adds the partition's report if it has changed, and both nodes keep the partition and are linked.
 void TombstoneCollector::Tell(Partition partition, NodeId node, Messages& messages) {
   const bool both = ring_.Owns(self_, partition) && ring_.Keeps(node, partition);
   if (!both || !peers_.health().IsLinked(node)) return;
@@ -124,7 +124,7 @@ bool TombstoneCollector::Heard(NodeId from, const TellReceived& message) {
       ahead_[partition][from] = {.epoch = epoch, .word = told};
       continue;
     }
-    // Under the owners before, others may have had writes acknowledged that it has not received.
+    // A report of an earlier epoch does not count: its sender may lack writes acknowledged since.
     if (epoch < own || !both_own) continue;
     if (ring_.has_regions()) peers_.status().LearnActor(from, partition, told.actor);
     changed = store_.incarnations().RotateIfBehind(partition, told.received) || changed;
@@ -209,7 +209,7 @@ size_t TombstoneCollector::CompleteNext() {
 }
 
 bool TombstoneCollector::CompleteIfAllIsHere(Partition partition) {
-  // What comes here is complete when it has been brought (partition_fetcher.h).
+  // A partition that moves here is complete only when it has been fetched (partition_fetcher.h).
   if (store_.IsComplete(partition) || ring_.IsMoving(partition)) return false;
   const auto heard = bases_.find(partition);
   // What the owners have told may be from before the writes that were lost here.

@@ -1,12 +1,12 @@
-// Owners tell each other what they have received, a few partitions at a time and only where it has
-// changed since they last told; all of it when a link comes up, and sooner of partitions where
-// somebody waits for it. From that (bases.h) follow
+// Owners report their received dots to each other (OwnerWord), a few partitions at a time and only
+// where these have changed. They report all when a link comes up, and a partition sooner after
+// TellSoon. From these reports (bases.h) follow
 //   which deletions can be forgotten: those that every owner has seen (docs/versions.md: R3),
 //     but for owners that are given up (absences.h).
 //     Tombstones says where they are. A walk over all records is slow as long as it finds none;
-//   whether this node's data went back in time unnoticed: when others have more of it than it made;
-//   whether a replica that rebuilds is complete: when no other owner has what is not here. So the
-//     members of a new cluster, and whoever lost no more than it has been handed since.
+//   whether this node's data went back in time unnoticed: others have dots that it never made;
+//   whether a replica that rebuilds is complete: when it lacks no reported write. That holds
+//     in a new cluster, and at a node that has got back all writes that it had lost.
 #pragma once
 
 #include <cstdint>
@@ -31,12 +31,12 @@ class TombstoneCollector {
     int64_t step_every_us = 250'000;
     // Of a step. All partitions are gone through in about five seconds.
     Partition tells_partitions = 52;
-    size_t tells_soon = 256;  // more, of those that are waited for
+    size_t tells_soon = 256;  // more partitions in a step, of those named by TellSoon
     Partition walks_partitions = 52;
     size_t walks_records = 1'000;
-    // Where some have been forgotten there are more. A node that gets no new ones is in no hurry.
+    // The next step of the walk comes so soon while tombstones are left to forget.
     int64_t walk_again_us = 20'000;
-    // Looked at in a step, of those that rebuild.
+    // A step tries CompleteIfAllIsHere on so many partitions.
     Partition completes_partitions = 256;
   };
 
@@ -55,29 +55,30 @@ class TombstoneCollector {
     size_t forgotten = 0;  // records
     size_t completed = 0;  // partitions
   };
-  // A step, if it is due. Changes the store by what it returns.
+  // Makes a step, if one is due. The result counts the changes of the store.
   Step OnTime(int64_t now_us);
   int64_t NextDeadline() const { return next_us_ < next_walk_us_ ? next_us_ : next_walk_us_; }
-  // It knows nothing that it was told on an earlier link.
+  // The peer may have lost the reports of an earlier link, so it gets all reports again.
   void PeerUp(NodeId peer);
-  // What is known of these partitions was said by their owners before.
+  // Forgets the reports on these partitions, since they are of an earlier epoch.
   void RingChanged(const PartitionSet& changed);
-  // What it said in this turn has been taken back.
+  // A failed commit has taken back this turn's messages, so all reports count as not sent.
   void Unsend() { told_.clear(); }
-  // True: it shows that data here went back in time, so that the store has changed.
+  // Returns true if the message shows that data here went back in time. The store has changed then.
   bool Heard(NodeId from, const TellReceived& message);
-  // The last of it that was told of a partition by an owner, as one; nullptr: nothing.
+  // Returns the owner's last report on the partition, or nullptr if there is none.
   const OwnerWord* LastWordOf(Partition partition, NodeId owner) const;
-  // What every owner that is awaited is known to have received. If others are not, this raises the
-  // partition's horizon, so it belongs to the turn's commit.
+  // Returns the floor of the owners that are awaited (Absences::IsAwaited). If that leaves an owner
+  // out, the call raises the partition's horizon, which the turn's commit has to store.
   Floor FloorOf(Partition partition);
   // Whether the owner may hold what was deleted here and forgotten.
   bool IsBehindHorizon(Partition partition, NodeId owner) const;
-  // Ends the rebuilding of a replica that has all that the other owners told of. Returns whether
-  // it did, which changes the store.
+  // Ends the rebuild of a replica that has all writes that every other owner has reported. Returns
+  // whether it did, which changes the store. It also returns false while the partition moves, after
+  // a loss in the partition since this node's start (losses.h), and behind the horizon.
   bool CompleteIfAllIsHere(Partition partition);
   uint64_t completed() const { return completed_; }  // how often it did
-  // The others are told of this partition at the next step.
+  // The other owners get the report on this partition soon, as a rule at the next step.
   void TellSoon(Partition partition) { soon_.insert(partition); }
 
  private:
@@ -111,11 +112,11 @@ class TombstoneCollector {
   Partition next_walked_ = 0;
   Partition next_completed_ = 0;
   std::string walked_after_;                               // in that partition
-  std::map<NodeId, std::map<Partition, OwnerWord>> told_;  // what each was told last
-  std::set<NodeId> untold_;                                // they are to be told everything
-  std::set<Partition> soon_;                               // all are to be told of them
-  std::map<Partition, Bases> bases_;                       // as others have told them
-  // The last words of those who know of other owners already, and say it but once.
+  std::map<NodeId, std::map<Partition, OwnerWord>> told_;  // the last reports sent to each peer
+  std::set<NodeId> untold_;                                // peers that are due all reports
+  std::set<Partition> soon_;                               // see TellSoon
+  std::map<Partition, Bases> bases_;                       // the other owners' reports
+  // Reports under a later epoch than this node knows. They are kept, as they are sent only once.
   std::map<Partition, std::map<NodeId, Ahead>> ahead_;
 };
 

@@ -10,7 +10,7 @@ void UnconfirmedEvictions::Add(NodeId receiver, Eviction eviction) {
   if (evictions.size() > kMostEvictions) evictions.pop_front();
 }
 
-// An eviction of the same moment may have left behind the ping.
+// An eviction with the same time as the ping may have been sent after the ping, so it stays.
 void UnconfirmedEvictions::Confirm(NodeId receiver, int64_t pinged_us) {
   const auto found = evictions_.find(receiver);
   if (found == evictions_.end()) return;

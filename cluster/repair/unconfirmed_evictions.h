@@ -19,7 +19,7 @@ namespace cartwheel::cluster {
 
 class UnconfirmedEvictions {
  public:
-  // For each receiver; the oldest go first. It bounds a link that carries only one way.
+  // For each receiver; past it the oldest are dropped. It matters when pings get no answers.
   static constexpr size_t kMostEvictions = 16'384;
 
   struct Eviction {

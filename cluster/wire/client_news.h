@@ -14,8 +14,8 @@
 
 namespace cartwheel::cluster {
 
-// A client has published it at the sender: to the subscribers at the receiver. A node that is not
-// linked at that moment misses it, as Redis's subscribers do.
+// A message that a client has published at the sender, for the subscribers at the receiver. A node
+// that is not linked at that moment misses it, as Redis's subscribers do.
 struct Published {
   bool shard = false;  // by SPUBLISH, whose channels are apart from the others
   std::string_view channel{};
@@ -39,8 +39,8 @@ constexpr MessageKind<AskScript> KindOf(MessageType<53>) {
   return {"AskScript", Taker::kServer};
 }
 
-// A script that the sender knows, unasked once a client has loaded it; or that it does not know it.
-// Of a function its library was told before.
+// The answer to AskScript. It is also sent unasked when a client has loaded a script. For a
+// function it has no body: a TellLibrary with the function's library comes before it.
 struct TellScript {
   std::string_view name{};
   bool is_known = false;
@@ -84,7 +84,7 @@ constexpr MessageKind<TellLibrary> KindOf(MessageType<56>) {
 // A client of the sender waits for something to take from a key that the receiver coordinates, or
 // it waits no longer.
 struct AwaitKey {
-  uint64_t wait = 0;  // its name at the sender
+  uint64_t wait = 0;  // the id of the wait at the sender
   KeyRef ref{};
   uint64_t since_ms = 0;  // Unix time: the client that has waited longest comes first
   bool is_over = false;
@@ -262,12 +262,12 @@ constexpr MessageKind<TellOption> KindOf(MessageType<76>) {
   return {"TellOption", Taker::kServer};
 }
 
-// Whether a script has outrun lua-time-limit at the sender. It tells each change.
+// Whether a script has outrun lua-time-limit at the sender. The sender reports each change.
 struct LongScript {
   bool runs = false;
   bool is_function = false;
   bool is_killable = false;
-  // Its command, if a client of the receiver has sent it. Of EVAL the name alone.
+  // The script's command, if a client of the receiver has sent it. For EVAL only its name.
   std::vector<std::string_view> command{};
 
   static void Fields(auto& io, auto& m) {

@@ -83,7 +83,8 @@ struct Read {
   KeyRef ref{};
   uint64_t epoch = 0;      // as in Replicate
   DotList session_dots{};  // the replica tells which of these it has received
-  // The digest of the sender's container. A replica with the same one does not send it.
+  // The digest of the sender's container. A complete replica with the same digest leaves its
+  // container out of the reply. A replica that rebuilds ignores the digest.
   std::optional<ContainerDigest> known{};
   std::optional<PagesAsked> pages{};
   Term term = kNoTerm;  // release 0.3 sends it with the read for a decision
@@ -108,7 +109,7 @@ struct ReadReply {
   bool complete = false;             // the replica does not rebuild
   ActorId actor{};
   DotList received{};                    // those of the session's dots that the replica has
-  bool as_known = false;                 // the replica's container has the digest Read::known
+  bool as_known = false;                 // `complete`, and the digest equals Read::known
   std::optional<Container> container{};  // without it, and without as_known, there is no record
   std::optional<PagesTold> pages{};      // if they were asked for, and the record is a root
 

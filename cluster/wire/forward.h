@@ -39,7 +39,7 @@ struct SeenOfKeys {
   // Returns nullptr if the key is not among the named ones.
   const Seen* Find(const KeyRef& ref) const;
   void Learn(const KeyRef& ref, const Seen& seen, bool is_only_key);
-  // They stand at the end of a message, and only if there are any.
+  // The named keys stand at the end of a message, and only if there are any.
   static void NamedFields(auto& io, bool is_there, auto& named) {
     io.If(is_there, named, [&](auto& list) { io.List(list, kMostNamed).Require(!list.empty()); });
   }
@@ -48,13 +48,13 @@ struct SeenOfKeys {
 
 // From the gateway to the coordinator.
 //
-// The gateway answers its client in any case, in the end with an error. A command that changes
-// something `within_us` does it within that time or not at all, or it would take away what the
-// client, or another one, has written since. `sent_us` is a time of the receiver's monotonic clock,
-// as far as the sender knows it. So what the message waits in the sender's queue, on its way, and
-// in the socket of a process that stands still counts too.
+// The gateway answers its client in any case, in the end with an error. So a command makes its
+// changes within `within_us` after `sent_us`, or not at all. Otherwise it could replace what a
+// client has written since. `sent_us` is a time of the receiver's monotonic clock, as far as the
+// sender knows that clock. So the time that the message waits in the sender's queue, on its way,
+// and in the socket of a process that stands still counts too.
 struct Forward {
-  // Of the gateway and its boot nonce, ascending. The same one again asks for the same result.
+  // Ascends within one run of the gateway. The same number again asks for the same result.
   uint64_t sequence = 0;
   Database database = 0;
   uint8_t resp = 2;  // the protocol in which the client is to be answered: 2 or 3
@@ -62,7 +62,7 @@ struct Forward {
   SeenOfKeys session{};
   std::vector<std::string_view> arguments{};  // the command's name first
   int64_t sent_us = 0;
-  int64_t within_us = 0;  // 0: the sender has not heard of that clock yet
+  int64_t within_us = 0;  // 0: no limit, as the sender does not know the receiver's clock yet
   // The user whose rights a script has, unless that user may do everything.
   std::optional<std::string_view> user{};
   // Its client has an earlier write of the key under way, which has to run first. Never with a
@@ -128,8 +128,8 @@ struct ReplySummary {
 struct ForwardReply {
   uint64_t sequence = 0;
   std::string_view reply{};          // RESP, as the client gets it
-  SeenOfKeys seen{};                 // with that
-  std::vector<WriteRange> writes{};  // that were made for it, as OwnWrites::Ranges has them
+  SeenOfKeys seen{};                 // what the client has seen with this reply
+  std::vector<WriteRange> writes{};  // the command's writes, as OwnWrites::Ranges has them
   ReplySummary summary{};
 
   static void Fields(auto& io, auto& m) {

@@ -27,8 +27,8 @@ struct Frame {
   std::string_view payload;
 };
 
-// Appends a frame whose payload is what `out` has from `payload_begin` on, after kFrameHead bytes
-// that BeginFrame left for the head. False, and `out` is as before BeginFrame, when it is too long.
+// BeginFrame appends room for a head, and returns `payload_begin`. The caller appends the payload,
+// and EndFrame fills in the head. If the frame is too long, EndFrame removes it and returns false.
 size_t BeginFrame(std::string& out);
 bool EndFrame(uint8_t type, size_t payload_begin, std::string& out);
 

@@ -22,10 +22,11 @@ class FrameStream {
   // bytes are taken, feed more. kError is final. `max_frame_bytes`: the head included.
   FrameReader::Status Next(size_t max_frame_bytes);
   const Frame& frame() const { return reader_.frame(); }
-  // Of the bytes fed, those behind the frames that were given; the beginning of one may be kept
-  // apart from them.
+  // Returns the fed bytes behind the frames that Next has given. The beginning of an incomplete
+  // frame that has been copied already is not among them.
   std::string_view unread() const { return begun_.empty() ? input_.substr(last_) : input_; }
-  // The same, given up: only to be fed again, later. After kComplete, whose frame ends with it.
+  // Removes and returns these bytes, to be fed again later. Call it after kComplete. Afterwards
+  // frame() is no longer valid.
   std::string_view TakeUnread();
   // After kIncomplete: the length of the frame that has begun to arrive, as far as that is known.
   size_t begun_frame_bytes() const { return reader_.bytes_needed(); }
@@ -34,7 +35,7 @@ class FrameStream {
 
  private:
   void DropLast();
-  // Moves what the begun frame still needs, as far as it is there. False: nothing is.
+  // Moves bytes that the begun frame still needs from `input_`. Returns false if `input_` is empty.
   bool Extend();
 
   FrameReader reader_;

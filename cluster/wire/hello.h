@@ -24,8 +24,8 @@ inline constexpr uint64_t kFlagsOfRelease03 = 0x7FF5F;
 // The node places keys by MD5. Both ends of a link have this bit, or neither.
 inline constexpr uint64_t kRingOfMd5 = 0x20;
 
-// What a node makes the other end of a connection prove its knowledge on. Random, so that no two
-// connections have the same: what was heard on one is of no use on another.
+// Random bytes that the other end's Proof has to cover. No two connections have the same ones, so a
+// Proof that was heard on one connection is of no use on another.
 using Challenge = std::array<uint8_t, 16>;
 
 // The first message in each direction, and the only one whose form never changes but by additions
@@ -43,7 +43,7 @@ struct Hello {
   uint16_t client_port = 0;
   std::string client_host{};
   Challenge challenge{};
-  uint64_t run_number = 0;  // its nonce is the boot nonce; 0: of a version that counts none
+  uint64_t run_number = 0;  // counts the node's starts; 0 from a release that does not count them
   Acquaintance known{};     // what the sender knows of the receiver
   uint16_t client_tls_port = 0;
 

@@ -9,7 +9,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Room for a question with a topology; who has not said who it is gets no more.
+// The longest frame before the peer has proven its Hello: room for a question with a topology.
 constexpr size_t kMaxFirstBytes = 64UL << 10;
 
 std::string Name(NodeId node) {
@@ -20,7 +20,7 @@ std::string Range(const Hello& hello) {
   return std::to_string(hello.oldest_protocol) + " to " + std::to_string(hello.newest_protocol);
 }
 
-// What both ends say alike: whoever hears it from the other knows as much.
+// Returns why the two nodes cannot talk, or nullopt. Both ends find a reason from the two Hellos.
 std::optional<std::string> WhyNotTalk(const Hello& own, const Hello& peer) {
   if (!CommonProtocol(own, peer)) {
     return Name(peer.node) + " speaks protocol " + Range(peer) + ", this node " + Range(own);
@@ -140,13 +140,13 @@ LinkEvent Link::OnSecond() {
   if (!Proves(proof->mac)) {
     return Fail("the cluster-secret of " + Name(peer_.node) + " differs from ours");
   }
-  // Not before: to a stranger whom it dials a node proves nothing.
+  // The dialler sends its Proof only now, so that it proves nothing to a stranger.
   if (!incoming()) AppendFrame(Proof{ProofOf(LinkEnd::kDialler)}, output_);
   state_ = State::kEstablished;
   return Established{peer_};
 }
 
-// With the key that the peer has used this node answers.
+// If the peer has used the second key, this node makes its own Proof with that key from then on.
 bool Link::Proves(const Mac& given) {
   const LinkEnd prover = incoming() ? LinkEnd::kDialler : LinkEnd::kAcceptor;
   if (Same(ProofOf(prover), given)) return true;

@@ -5,8 +5,8 @@
 // Hello and a Proof (link_proof.h): the dialler with a Hello, the acceptor with both in answer, and
 // then it says nothing more on it; the dialler with its Proof, and messages behind that.
 //
-// Messages are given, and the peer's Hello is, only after a Hello that this node has nothing
-// against and the Proof of it. Nothing follows a failure.
+// Next gives the peer's Hello and messages only after this node has accepted that Hello and its
+// Proof. No event follows a failure.
 #pragma once
 
 #include <cstdint>
@@ -27,12 +27,12 @@ namespace cartwheel::cluster {
 
 using Acquaintances = std::map<NodeId, Acquaintance>;
 
-// The Hellos are said, good and proven. Of an outgoing link: the peer does not know it before it
-// has this node's Proof, which TakeOutput gives.
+// Both Hellos are accepted, and the peer has proven its Hello. On an outgoing link the peer still
+// needs this node's Proof, which TakeOutput gives.
 struct Established {
   Hello peer;
 };
-// Never of the handshake nor an unknown message. Of the link, until its next call.
+// A known message that is not of the handshake. It is valid until the next call of the link.
 struct Received {
   const Message& message;
 };
@@ -40,8 +40,8 @@ struct Received {
 struct Failed {
   std::string reason;  // a part of one line for the log, without bytes of the peer's
 };
-// Instead of a Hello: somebody who is no member asks something (join.h). To be answered, and then
-// the connection is to be closed. The bytes are the link's, until its next call.
+// Instead of a Hello: a node that is no member asks something (join.h). The caller answers, and
+// then closes the connection. The bytes are valid until the next call of the link.
 struct Asked {
   std::string_view bytes;
 };
@@ -62,7 +62,7 @@ class Link {
 
   // Of the bytes fed, those that Next has not looked at: whole frames, mostly.
   std::string_view unread() const { return frames_.unread(); }
-  // The same, given up: only to be fed again, later. After an event.
+  // Removes and returns these bytes, to be fed again later. Call it only after an event.
   std::string_view TakeUnread() { return frames_.TakeUnread(); }
   // After Next has given nullopt: the length of the frame that has begun to arrive, if any.
   size_t begun_frame_bytes() const { return frames_.begun_frame_bytes(); }
@@ -76,11 +76,11 @@ class Link {
   bool established() const { return state_ == State::kEstablished; }
   // There is a good Hello, and not yet its Proof.
   bool awaits_proof() const { return state_ == State::kProof; }
-  // Of later versions, passed over.
+  // How many messages of later releases the link has skipped.
   uint64_t unknown_messages() const { return unknown_messages_; }
 
  protected:
-  // `expected`: who answers a connection that this node dialled; kNoNode: one of `members` dials.
+  // `expected` is the node that this node has dialled, or kNoNode if one of `members` dials.
   Link(Hello own, const Keys& keys, NodeId expected, std::vector<NodeId> members,
        Acquaintances known, int64_t deadline_us);
   ~Link() = default;
@@ -100,8 +100,8 @@ class Link {
 
   Hello own_;
   std::string own_frame_;
-  Mac key_;                        // what both prove that they know
-  const std::optional<Mac> also_;  // that the peer may know instead
+  Mac key_;                        // the key that both ends prove that they know
+  const std::optional<Mac> also_;  // a second key that the peer may prove instead
   const NodeId expected_;
   const std::vector<NodeId> members_;
   const Acquaintances known_;
@@ -115,7 +115,7 @@ class Link {
   uint64_t unknown_messages_ = 0;
 };
 
-// One that this node dialled: it has its Hello to send at once, and speaks once established.
+// A link that this node dialled: it has its Hello to send at once, and speaks once established.
 class OutgoingLink : public Link {
  public:
   // `own`: its challenge is of this connection alone. `deadline_us`: monotonic, of the whole
@@ -124,7 +124,7 @@ class OutgoingLink : public Link {
       : Link(own, keys, expected, {}, {}, deadline_us) {}
 };
 
-// One that another node dialled: gives its messages.
+// A link that another node dialled: gives its messages.
 class IncomingLink : public Link {
  public:
   // `members`: ascending, this node among them. `known`: what this node's Hello says to the one of

@@ -20,7 +20,7 @@
 
 namespace cartwheel::cluster {
 
-// Of a connection.
+// The two ends of a connection.
 enum class LinkEnd : uint8_t { kDialler = 1, kAcceptor = 2 };
 
 // The Hellos: the payloads of their frames.

@@ -33,8 +33,8 @@ constexpr MessageKind<Pong> KindOf(MessageType<9>) {
   return {"Pong"};
 }
 
-// A member's state. It tells all linked members of each change, and each new link. It also repeats
-// it now and then, since a failed commit takes messages back.
+// A member's state. The member sends it to all linked members at each change, and on each new link.
+// It also repeats the state now and then, since a failed commit takes messages back.
 struct MemberNews {
   uint64_t epoch = 0;  // of the sender's topology
   bool holds_keys = false;

@@ -130,7 +130,7 @@ struct Standing {
   uint64_t sequence = 0;            // grows with each message of the sender
   std::vector<NodeId> unreached{};  // the members of the sender's region that do not answer it
   std::vector<NodeId> behind{};     // they are back, and the sender still has hints for them
-  std::vector<NodeId> missing_receiver{};  // they have told the sender that they miss the receiver
+  std::vector<NodeId> missing_receiver{};  // members that say that they do not reach the receiver
   std::vector<Partition> without_vote{};   // the sender has lost its part in the log of their teams
 
   static void Fields(auto& io, auto& m) {

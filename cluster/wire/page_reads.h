@@ -11,11 +11,12 @@
 
 namespace cartwheel::cluster {
 
-// How far a replica has told of its pages. Stamps number the changes of pages in one run of it.
+// How far a replica has sent its changed pages. A *stamp* is the number of a change of a page,
+// counted within one `run` of that replica.
 struct PageCursor {
   uint64_t run = 0;
   uint64_t since = 0;  // all changes up to this stamp
-  // Of a pass over the pages that is under way: also those up to `began`, before the place `next`.
+  // During a pass over the pages: also the changes up to stamp `began`, before the place `next`.
   uint64_t began = 0;
   ItemPlace next = 0;
 
@@ -27,7 +28,7 @@ struct PageCursor {
 
 struct PagesAsked {
   DotList bases{};                  // the coordinator has received each actor's writes up to these
-  std::vector<ItemPlace> places{};  // only their pages; empty: all
+  std::vector<ItemPlace> places{};  // asks only for the pages of these places; empty asks for all
   PageCursor cursor{};
   bool at_once = false;  // the coordinator is no owner, and cannot keep a part
 
@@ -40,7 +41,7 @@ struct PagesAsked {
 struct PagesTold {
   PageCursor cursor{};  // of the run 0 if places were asked for
   bool is_all = false;
-  Container pages{};  // a root that only brings them
+  Container pages{};  // a root that only carries the pages
 
   static void Fields(auto& io, auto& m) {
     io.Value(m.cursor).Bits(m.is_all).Value(m.pages);

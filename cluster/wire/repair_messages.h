@@ -39,8 +39,8 @@ constexpr MessageKind<TellReceived> KindOf(MessageType<10>) {
   return {"TellReceived"};
 }
 
-// The partitions in which the sender's replica is not complete. It tells each change, and each new
-// link if there are any.
+// The partitions in which the sender's replica is not complete. The sender reports each change, and
+// sends the list on each new link unless it is empty.
 struct RebuildingReplicas {
   std::vector<Partition> partitions{};
 
