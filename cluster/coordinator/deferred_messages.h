@@ -36,6 +36,8 @@ class DeferredMessages {
   // requests.
   void PeerDown(NodeId peer) {
     std::erase_if(messages_, [peer](const Deferred& each) { return each.from == peer; });
+    bytes_ = 0;
+    for (const Deferred& kept : messages_) bytes_ += kept.frame.size();
   }
 
  private:
