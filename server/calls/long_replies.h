@@ -5,6 +5,7 @@
 // A reply travels as several ForwardReply messages of kLongReplyPart bytes. A shorter one ends it.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <list>
 #include <map>
@@ -63,7 +64,9 @@ class LongReplyReceiver {
   // Gives up the replies that are overdue, or were to come from `down`. Returns their places.
   std::vector<ReplyPlace> TakeLost(int64_t now_us, cluster::NodeId down = cluster::kNoNode);
   int64_t NextDeadline() const {
-    return awaited_.empty() ? INT64_MAX : awaited_.begin()->second.until_us;
+    int64_t earliest = INT64_MAX;
+    for (const auto& [sequence, reply] : awaited_) earliest = std::min(earliest, reply.until_us);
+    return earliest;
   }
 
  private:
