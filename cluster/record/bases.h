@@ -55,9 +55,6 @@ class Bases {
     return found == owners_.end() ? nullptr : found->second.last();
   }
 
-  // Drops the reports of a node that is no owner any more.
-  void Forget(NodeId owner) { owners_.erase(owner); }
-
  private:
   struct Owner {
     std::optional<OwnerWord> counts;

@@ -124,12 +124,13 @@ std::string EncodeTopology(const Topology& topology);
 // Never trusts the bytes. The error says what is wrong with them, as a part of one line.
 std::expected<Topology, std::string> DecodeTopology(std::string_view bytes);
 
+inline constexpr size_t kMaxVoters = 5;
+
 // Returns the voters on the next record: those before that are still members, and more members, up
 // to five. A majority of five outlives two, and more would only make it slower. Of two members, the
 // earlier voter stays the only one. A member that is leaving gives way to others, and one that is
 // gone has no vote. Regions get voters in turn, the home first. So of two regions the home has the
 // majority, and of three any two have it.
-inline constexpr size_t kMaxVoters = 5;
 std::vector<NodeId> VotersOf(const Topology& topology, const std::vector<NodeId>& before);
 
 }  // namespace cartwheel::cluster

@@ -12,8 +12,9 @@ MessageReader& MessageReader::Value(Seen& seen) {
   Container container;
   Value(container);
   std::optional<Seen> read = SeenIn(std::move(container));
-  if (read) seen = *std::move(read);
-  return Require(read.has_value());
+  if (!read) return Require(false);
+  seen = *std::move(read);
+  return *this;
 }
 
 }  // namespace cartwheel::cluster
