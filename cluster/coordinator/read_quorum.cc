@@ -303,7 +303,8 @@ void ReadQuorum::AskMore(int64_t now_us) {
   }
 }
 
-// Everything that follows from what is known.
+// Runs after each input: decides the outcome if the answers suffice, or else asks more nodes. With
+// an outcome and no answer awaited, it finishes the read.
 void ReadQuorum::Advance(int64_t now_us) {
   if (!outcome_) {
     const bool enough = !ShortOf(Count(&Asked::Counts));

@@ -48,7 +48,7 @@ class CopiesKnown {
 
  private:
   const NodeId self_;
-  std::vector<Partition> own_;                 // ascending
+  std::vector<Partition> own_;                 // this node's incomplete partitions, ascending
   std::map<NodeId, PartitionSet> rebuilding_;  // includes this node; no set is empty
   int64_t next_us_ = 0;
 };

@@ -36,7 +36,7 @@ void SessionContext::Learn(const KeyRef& ref, const Seen& seen) {
   while (size() > kMaxKeys || (key_bytes_ > kMaxKeyBytes && size() > 1)) ForgetOldest();
 }
 
-// The newest entry, for this hash: another key's, or one that is free.
+// Returns an entry for `hash` and makes it the newest. Another key with that hash is forgotten.
 SessionContext::Entry& SessionContext::Take(uint64_t hash) {
   if (entries_.empty()) entries_.emplace_back();
   const auto [at, is_new] = places_.try_emplace(hash);

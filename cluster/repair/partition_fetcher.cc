@@ -11,7 +11,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// So many passes over a long link count as one stream, since they mostly wait.
+// Passes from far sources mostly wait, so this many of them take one of Options::streams.
 constexpr size_t kFarPassesInStream = 16;
 
 // 0: there is no limit.

@@ -111,7 +111,7 @@ class TombstoneCollector {
   Partition next_told_ = 0;
   Partition next_walked_ = 0;
   Partition next_completed_ = 0;
-  std::string walked_after_;                               // in that partition
+  std::string walked_after_;                               // the last key walked in next_walked_
   std::map<NodeId, std::map<Partition, OwnerWord>> told_;  // the last reports sent to each peer
   std::set<NodeId> untold_;                                // peers that are due all reports
   std::set<Partition> soon_;                               // see TellSoon

@@ -206,7 +206,8 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
   Container both = Sync(here, theirs);
   merged_.was_lost |= rule_ == Rule::kRemoves && DigestOfLive(both) != their_live;
   if (exists && both == here) return true;
-  // Only this replica may know how much of a count was cleared.
+  // Perhaps no other replica knows by how much a deletion has reset a count (R11). A comparison
+  // then brings the reset to the other owners.
   const bool has_cleared_counts =
       !both.element_counters.empty() && large_->cleared != ReceivedDots();
   merged_.may_differ |= has_cleared_counts && DigestOfLive(both) != DigestOfLive(theirs);

@@ -1,7 +1,7 @@
 // The calls that have run at this node, and whose replies wait until other nodes have their writes.
 //
-// All that is left of such a call is its reply and the positions of its writes (cluster::Stream).
-// When a write is acknowledged, the client's connection learns of it.
+// Such a call keeps its reply and, for each write, its position (cluster::Stream), key and dots.
+// An acknowledged write goes into the client's SessionContext. The call ends with its last write.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
