@@ -44,8 +44,9 @@ class ReplicatedRegister {
   // Takes in what another member has told. Returns whether the record of that name has changed.
   bool Merge(const Record& told) {
     std::optional<Record> merged = Merged(told);
-    if (merged) Put(*std::move(merged));
-    return merged.has_value();
+    if (!merged) return false;
+    Put(*std::move(merged));
+    return true;
   }
 
   // --- Storage, for a register that has any. A record is under its name behind a prefix, in kMeta.
