@@ -9,7 +9,8 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Lists are short, so they are walked; a comparison a step is cheaper than a search.
+// Orders intervals by actor, then by first number. The lists of intervals are short, so the
+// functions below scan them linearly, which is cheaper than a binary search.
 bool Before(const Context::Interval& a, const Context::Interval& b) {
   return a.actor != b.actor ? a.actor < b.actor : a.first < b.first;
 }
@@ -28,7 +29,8 @@ bool Context::Covers(Dot dot) const {
 }
 
 bool Context::Includes(const Context& other) const {
-  // An interval of ours that is not one of theirs can hold no later one of theirs that is smaller.
+  // Both lists are sorted, so one pass is enough. If an interval of ours begins before `theirs` and
+  // does not contain it, it cannot contain a later interval of `other` either.
   auto ours = intervals_.begin();
   for (const Interval& theirs : other.intervals_) {
     while (ours != intervals_.end() && !Contains(*ours, theirs) && Before(*ours, theirs)) ++ours;

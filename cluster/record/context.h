@@ -1,10 +1,10 @@
-// Which writes of one key are known: those whose effect is in the container beside it, be it as a
-// live version or as one that was superseded or deleted.
+// A context says which writes of one key a replica or a client knows. In a container, these are the
+// writes whose effect is there: as a live version, or as a version that was replaced or deleted.
 //
-// For each actor a list of closed intervals of its numbers. An interval may span numbers that the
-// actor gave to writes of other keys, so it says "every write OF THIS KEY by the actor from first
-// to last is known", and two adjacent intervals are not one: what lies between two writes of a key
-// is known only to whoever saw both. A plain version vector (one interval from 1) would claim
+// For each actor, a context has a list of closed intervals of dot numbers. An interval may span
+// numbers that the actor gave to writes of other keys. So it says "every write OF THIS KEY by the
+// actor from first to last is known". Only intervals that overlap are merged: a write of the key
+// between two intervals could be missing. A plain version vector (one interval from 1) would claim
 // writes that a replica which lost its data has never seen.
 //
 // Two properties hold for any two contexts: Join is commutative, associative and idempotent; and
@@ -36,24 +36,24 @@ class Context {
   bool Includes(const Context& other) const;
   void Join(const Context& other);
 
-  // A new write by its actor, whose numbers only grow: `dot` is above all of the actor's intervals.
-  // (A context from elsewhere that says otherwise of the own actor shows that this replica's data
-  // went back in time: the caller takes a new actor before it writes.)
+  // Append and Extend add a new write. The number of `dot` must be above all intervals of its
+  // actor. (If a context from elsewhere has a higher number of this replica's own actor, this
+  // replica's data went back in time. The caller must then take a new actor before it writes.)
   //
-  // Append gives the write an interval of its own ...
+  // Append gives the write an interval of its own.
   void Append(Dot dot);
-  // ... and Extend makes the actor's last interval longer, or appends one if there is none. The
-  // actor must have seen all of its own writes to this key since that interval began. Returns the
-  // first number of the interval.
+  // Adds a new write by extending the last interval of its actor up to `dot`, or appends an
+  // interval if the actor has none. The actor must have seen all of its own writes to this key
+  // since that interval began. Returns the first number of the interval.
   uint64_t Extend(Dot dot);
 
-  // The largest number of the actor that is covered; 0: none is.
+  // Returns the largest number of the actor that the context covers, or 0 if it covers none.
   uint64_t Highest(ActorId actor) const;
 
-  // Whether for each actor the highest number is at most floor(actor).
+  // Whether, for each actor in the context, the highest covered number is at most floor(actor).
   template <typename Floor>
   bool IsWithin(const Floor& floor) const {
-    // An actor's last interval has its highest number, and is followed by another actor's.
+    // Checks only the last interval of each actor, because that one has the actor's highest number.
     for (size_t i = 0; i < intervals_.size(); ++i) {
       const bool highest =
           i + 1 == intervals_.size() || intervals_[i + 1].actor != intervals_[i].actor;
@@ -62,10 +62,10 @@ class Context {
     return true;
   }
 
-  // By actor, then by number. Disjoint.
+  // Returns the intervals, sorted by actor and then by number. They do not overlap.
   std::span<const Interval> intervals() const { return {intervals_.data(), intervals_.size()}; }
-  // For a decoder: appends an interval behind all others. False, and nothing is done, when it is
-  // not in order or no interval.
+  // Appends an interval behind all others, as a decoder needs it. Returns false and changes nothing
+  // if the interval is out of order or invalid, for example if it ends before it begins.
   bool AppendInterval(const Interval& interval);
 
   bool empty() const { return intervals_.empty(); }
@@ -73,10 +73,11 @@ class Context {
   bool operator==(const Context&) const = default;
 
  private:
-  // Most keys are written through their three owners.
+  // Three intervals fit without an allocation: most keys are written only by their three owners.
   using Intervals = boost::container::small_vector<Interval, 3>;
 
-  // Behind the actor's last interval, or where one would stand.
+  // Returns the position behind the actor's last interval. If the actor has no interval, that is
+  // the position at which one would be inserted.
   Intervals::iterator EndOf(ActorId actor);
 
   Intervals intervals_;

@@ -19,7 +19,7 @@ constexpr uint8_t kTokenFormat = 1;
 constexpr size_t kFormatBytes = 1;
 constexpr size_t kHashBytes = 4;
 constexpr size_t kBodyAt = kFormatBytes + kHashBytes;
-constexpr size_t kTokenMacBytes = 4;  // kept of the eight
+constexpr size_t kTokenMacBytes = 4;  // a token keeps 4 of the 8 bytes of the SipHash
 constexpr size_t kSipHashBytes = 8;
 
 struct Free {
@@ -27,9 +27,11 @@ struct Free {
   void operator()(EVP_MAC_CTX* context) const { EVP_MAC_CTX_free(context); }
 };
 
-// SipHash-2-4 is OpenSSL's default; its length is not.
+// OpenSSL computes SipHash-2-4 by default, but its default output is longer than 8 bytes. So only
+// the size is set as a parameter.
 uint64_t SipHash(std::span<const uint8_t, 16> secret, std::string_view bytes) {
-  // Fetching searches OpenSSL's providers, which takes longer than all the rest.
+  // The algorithm is fetched only once: EVP_MAC_fetch searches OpenSSL's providers, which takes
+  // longer than the rest of this function.
   static const std::unique_ptr<EVP_MAC, Free> mac(EVP_MAC_fetch(nullptr, "SIPHASH", nullptr));
   storage::Check(mac != nullptr, "OpenSSL has SipHash");
   const std::unique_ptr<EVP_MAC_CTX, Free> context(EVP_MAC_CTX_new(mac.get()));
@@ -71,7 +73,8 @@ std::optional<Seen> ReadContextToken(const TokenKey& token_key, const KeyRef& re
                                      std::string_view token) {
   if (token.size() < kBodyAt + kTokenMacBytes) return std::nullopt;
   const std::string_view covered = token.substr(0, token.size() - kTokenMacBytes);
-  // Compared as one number: its time says nothing of how much of a forgery was right.
+  // The MAC is compared as one number, not byte by byte. So the time of the comparison does not
+  // tell an attacker how many bytes of a forged MAC were right.
   const auto mac = static_cast<uint32_t>(SipHash(token_key.secret, covered));
   if (LoadLittle<kTokenMacBytes>(covered.data() + covered.size()) != mac) return std::nullopt;
   if (static_cast<uint8_t>(covered[0]) != kTokenFormat) return std::nullopt;

@@ -1,13 +1,13 @@
-// What a client has seen of a key, as the client carries it: opaque bytes that DYN.GET gives and
-// DYN.SET takes back, perhaps days later, through another node, from a session store.
+// A context token holds what a client has seen of a key. It is opaque bytes that DYN.GET gives to
+// the client. The client may keep them for days, and pass them to DYN.SET at any node.
 //
 //   u8  format
 //   u32 low half of XXH3-64 of the key, seeded with the XXH3-64 of u64 cluster id, u8 database
 //   ... the context and the counter's totals: a container without versions in its message form
 //   u32 first bytes of SipHash-2-4 over all that, keyed by the cluster's secret
 //
-// A token of another key, another cluster, or with a bit changed is refused: superseding versions
-// that its bearer has not read would lose them silently.
+// A token is refused if it belongs to another key or cluster, or if a bit is changed. A write with
+// such a token could silently replace versions that the client has not read.
 #pragma once
 
 #include <cstdint>
@@ -21,13 +21,14 @@
 
 namespace cartwheel::cluster {
 
-// Fixed for the life of a cluster.
+// The cluster's id and secret, with which tokens are made and checked.
 struct TokenKey {
   uint64_t cluster_id = 0;
   std::span<const uint8_t, 16> secret;
 };
 
-// An empty `seen` has a token too, so that a first write can carry one.
+// Returns the token for `seen`. An empty `seen` has a token too, so that a client can also pass a
+// token with the first write of a key.
 std::string MakeContextToken(const TokenKey& token_key, const KeyRef& ref, const Seen& seen);
 
 // Returns nullopt if the bytes are not a token of this cluster and key.

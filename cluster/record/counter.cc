@@ -26,7 +26,7 @@ uint64_t Taken(const Counter::Entry& entry) {
 }  // namespace
 
 Counter::Entry& Counter::ContinueOrBegin(Dot dot, uint64_t since) {
-  // The actor's last entry stands before where the new dot would.
+  // Entries are sorted by their first dot. So the actor's last entry, if any, is just before `at`.
   auto at = std::lower_bound(entries_.begin(), entries_.end(), dot, NamedBefore);
   const bool goes_on = at != entries_.begin() && (at - 1)->first.actor == dot.actor &&
                        (at - 1)->first.number >= since;
@@ -45,7 +45,8 @@ void Counter::Add(Dot dot, int64_t delta, uint64_t since) {
   } else {
     entry.total.taken += 0 - bits;
   }
-  // Counting far up and down again, within bounds each time, would else wrap one side.
+  // Counting far up and down again and again makes both sums grow, even if the value stays small.
+  // Before one of them can overflow, the same amount is taken off both, which keeps the value.
   constexpr uint64_t kLarge = uint64_t{1} << 63;
   if (std::max(Added(entry), Taken(entry)) < kLarge) return;
   const uint64_t both = std::min(Added(entry), Taken(entry));
@@ -112,7 +113,7 @@ double Counter::SumOfScores(double base) const {
     if (!entry.IsLive()) continue;
     const double added =
         std::bit_cast<double>(entry.total.added) - std::bit_cast<double>(entry.reset.added);
-    if (std::isfinite(added)) base += added;  // a score is a number, whatever a peer sends
+    if (std::isfinite(added)) base += added;  // skips infinity and NaN, which a peer might send
   }
   return base;
 }

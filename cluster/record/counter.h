@@ -1,14 +1,14 @@
 // A counter that merges: what each actor added and took away, and how much of that is reset.
 //
-// A grow-only pair per actor, as in the PN-Counter (Shapiro et al., "A comprehensive study of
-// Convergent and Commutative Replicated Data Types", 2011, section 3.1.3), with observed resets on
-// top: a SET or DEL copies what its writer has seen of each actor into the reset side, so exactly
+// Each actor has a pair of sums, as in the PN-Counter (Shapiro et al., "A comprehensive study of
+// Convergent and Commutative Replicated Data Types", 2011, section 3.1.3). Resets come on top: a
+// SET or DEL copies the sums that its writer has seen into the `reset` of each entry. So exactly
 // the increments that were seen are gone, and a concurrent one survives.
 //
-// An entry is named by its actor and the actor's first write to it: a record that disappeared and
-// came back begins a new entry, and a late copy of the old one is found out by its dots. Joining
-// takes, entry by entry and side by side, whichever was written later; as an entry is written by
-// its actor alone, one is always a continuation of the other.
+// An entry is named by the dot of its first increment. So a key that was forgotten and is written
+// again begins a new entry, and a late copy of the old entry is recognized by its dots. Join takes
+// the later `total` and the later `reset` of each entry. That loses nothing: only one actor adds to
+// an entry, so the later sums always include the earlier ones.
 #pragma once
 
 #include <algorithm>
@@ -24,22 +24,23 @@ namespace cartwheel::cluster {
 
 class Counter {
  public:
-  // Sums up to the write `number` of the entry's actor. They wrap: only what came since the reset
-  // counts, and that fits.
+  // What the entry's actor has added and taken away, up to its write `number`. The sums may wrap
+  // around: only the difference between `total` and `reset` is used, and that fits in 64 bits.
   struct Sums {
-    uint64_t number = 0;  // 0: nothing yet
+    uint64_t number = 0;  // 0 if the sums include no write yet
     uint64_t added = 0;
     uint64_t taken = 0;
 
-    // The later one is larger. (Of one number there is one pair of sums; that they decide too makes
-    // joining commutative whatever a peer sends.)
+    // Later sums compare as larger, because `number` is compared first. Equal numbers should have
+    // equal sums. The sums are compared too, so that Join is commutative even on bad input.
     auto operator<=>(const Sums&) const = default;
   };
   struct Entry {
-    Dot first;   // the entry's name
-    Sums total;  // number >= first.number
-    Sums reset;  // the part of `total` that is reset; number <= total.number
-    // Only in the counter of an item: a write that knew of `reset`, or none yet.
+    Dot first;   // the dot of the entry's first increment, which names the entry
+    Sums total;  // all increments of the entry; total.number >= first.number
+    Sums reset;  // the part of `total` that is reset; reset.number <= total.number
+    // Used only in the counter of an item: a write that was made with knowledge of `reset`, or
+    // Dot{} if no such write is noted yet (docs/versions.md: R10).
     Dot reset_by{};
 
     Dot last() const { return {first.actor, total.number}; }
@@ -47,20 +48,21 @@ class Counter {
     bool operator==(const Entry&) const = default;
   };
 
-  // Adds under the new dot of an actor. `since`: from which number on the actor has seen every
-  // write of its own to the key; its last entry goes on if it began no earlier, or else a new one
-  // begins.
+  // Adds `delta` as the increment with the new dot `dot`. The actor has seen all of its own writes
+  // to the key from the number `since` on. The increment continues the actor's last entry if that
+  // entry began at `since` or later. Otherwise it begins a new entry.
   void Add(Dot dot, int64_t delta, uint64_t since);
-  // The same of a score. A counter of scores counts nothing else: its sums are doubles, stored as
-  // their bits.
+  // As Add, but for the score of a member of a sorted set. Such a counter must not be used with Add
+  // too: it keeps the bits of a double in `added`.
   void AddScore(Dot dot, double delta, uint64_t since);
-  // Resets exactly the totals of `seen`. Increments that only `seen` has are taken in as reset.
+  // Resets exactly the increments that `seen` has. Those that this counter lacks are added to it,
+  // and are reset at once.
   void Reset(const Counter& seen);
   // Resets every entry.
   void ResetAll();
   void Join(const Counter& other);
-  // Resets the entries of which `removed(entry)` is true. They keep their sums, or a replica could
-  // not tell the increments that its context covers from later ones.
+  // Resets the entries for which `removed(entry)` is true. The entries keep their sums. Otherwise a
+  // replica could not tell the increments that its context covers from later increments.
   template <typename Removed>
   void ResetIf(Removed removed) {
     for (Entry& entry : entries_) {
@@ -69,10 +71,12 @@ class Counter {
       entry.reset_by = {};
     }
   }
-  // The write knows of all resets here. It becomes the `reset_by` of those that have none.
+  // Notes that `write` was made with knowledge of all resets in this counter. It becomes the
+  // `reset_by` of each entry that is completely reset and has no `reset_by` yet.
   void NoteResetsKnownTo(Dot write);
-  // Drops the entries of which `is_final(entry)` is true, and returns whether there were any. It is
-  // for entries that are reset at all owners, or that the other side of a merge has forgotten.
+  // Drops the entries for which `is_final(entry)` is true, and returns whether there were any. Use
+  // it for entries that are reset at all owners, or that the other replica in a merge has
+  // forgotten.
   template <typename Final>
   bool ForgetIf(Final is_final) {
     const size_t before = entries_.size();
@@ -80,8 +84,8 @@ class Counter {
     return entries_.size() < before;
   }
 
-  // Returns the entries without their resets. That names the increments which a client has seen, so
-  // that its later SET or DEL resets exactly those.
+  // Returns a copy whose entries have their totals but no resets. The copy names the increments
+  // that a client has seen, so that a later SET or DEL by the client resets exactly those.
   Counter WithoutResets() const;
 
   // Returns the entry that began with the write `first`, or nullptr if there is none.
@@ -90,12 +94,13 @@ class Counter {
   // together exceed int64_t: then the sum is clamped.
   int64_t Sum(int64_t base = 0) const;
   double SumOfScores(double base) const;
-  // Whether any increment is not reset: then the key exists, whatever the sum.
+  // Whether any increment is not reset. If so, the key or item exists, even if the sum is 0.
   bool IsLive() const;
 
   // Sorted by `first`.
   std::span<const Entry> entries() const { return {entries_.data(), entries_.size()}; }
-  // For a decoder: false, and nothing is done, when the entry is out of order or makes no sense.
+  // Appends an entry behind all others, as a decoder needs it. Returns false and changes nothing if
+  // the entry is out of order, or if its numbers are invalid or contradict each other.
   bool AppendEntry(const Entry& entry);
   bool empty() const { return entries_.empty(); }
   void clear() { entries_.clear(); }
@@ -104,7 +109,8 @@ class Counter {
  private:
   Entry& ContinueOrBegin(Dot dot, uint64_t since);
 
-  // While all is well one coordinator counts, and a page may have a counter for each item.
+  // Only one entry fits without an allocation. Without failures a single coordinator makes all
+  // increments, and the object has to be small, because a page may have a counter for each item.
   boost::container::small_vector<Entry, 1> entries_;
 };
 

@@ -1,4 +1,4 @@
-// The short form of a copy: what its write has changed (docs/versions.md: R9).
+// A delta is the short form of a copy: it has only what one write changed (docs/versions.md: R9).
 //
 // The receiver makes the whole copy from the delta and its own record, and compares a digest. So a
 // delta gives exactly the whole copy, or is refused (P33).
@@ -21,33 +21,41 @@
 
 namespace cartwheel::cluster {
 
-// A delta travels with a container that has the copy's context, its new elements, its changed
-// counters and its version without the bytes.
+// A Delta is sent together with a container. That container has the context of the whole copy, the
+// new elements, the changed counters and, for a string, the new version without its bytes.
 struct Delta {
-  uint64_t digest = 0;       // of the whole copy, unless it is made in place
-  DotList dropped{};         // elements; with a patch, the version that it is made of
-  std::string_view patch{};  // of a string (storage/patch.h)
-  // The last two are only of a delta that is made in place.
-  std::vector<ItemPlace> cuts{};       // the page has become full, and is split at these places
-  std::vector<Delta> of_more_pages{};  // one for each page of the container but the first
+  // The digest of the whole copy. In a delta that is made in place, it is the digest of the items
+  // before the change.
+  uint64_t digest = 0;
+  // The dots of the elements that the write removed. If there is a `patch`, the dot of the version
+  // to which the patch applies.
+  DotList dropped{};
+  std::string_view patch{};  // the changes to the bytes of a string (storage/patch.h), or empty
+  // The next two fields are used only in a delta that is made in place.
+  std::vector<ItemPlace> cuts{};  // the places at which the page is split, if it has become full
+  std::vector<Delta> of_more_pages{};  // the deltas for the second and later pages of the container
 
   bool operator==(const Delta&) const = default;
 };
 
-// Whether the container has items and nothing else, so that their digest says all about it.
+// Whether the container is a small collection without siblings, era marks, a string or a counter of
+// the key. DigestOfItems is then enough to compare two such containers.
 inline bool HasOnlyItems(const Container& container) {
   return container.HoldsCollection() && !container.paging && !container.has_siblings &&
          container.versions.empty() && container.counter.empty() && !HasMarks(container);
 }
 
-// `encoded`: a copy in its form in a message.
+// Returns the digest for Delta::digest. `encoded` is the whole copy as EncodeToMessage writes it.
 uint64_t DigestOfCopy(std::string_view encoded);
 
-// Removes from `items` all that the change has left alone. The change's dots begin at `first`.
+// Removes from `items` all elements and counters that `change` has not touched. `first` is the
+// first dot of the change: the new elements have that dot or later dots of the same actor.
 void KeepChanged(Container& items, const ElementsChange& change, Dot first);
 
-// Returns the whole copy, or nullopt if `own` is not what the write has changed. `own` is the key's
-// record or, if `changed` brings a page, that page. The copy borrows from both, and from `bytes`.
+// Rebuilds the whole copy from a delta and the container `changed` that came with it. `own` is this
+// replica's record of the key or, if `changed` brings a page, this replica's page. Returns nullopt
+// if `own` differs from the state on which the write was made. A patched string is put into
+// `bytes`. The result has views into `bytes` and into the bytes of `own` and `changed`.
 std::optional<Container> WholeCopy(const Container& own, Container changed, const Delta& delta,
                                    std::string& bytes);
 

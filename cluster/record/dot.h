@@ -1,9 +1,10 @@
-// The name of a write: which replica incarnation accepted it, and its number there.
+// A dot is the name of a write: the actor that made the write, and the write's number at that
+// actor.
 //
-// An actor is one incarnation of one vnode (this node's replica of one partition): after lost or
-// rolled back data the vnode takes a new actor, so a dot names one write for ever. Numbers count
-// the writes of the actor over its whole partition, from 1, not those of one key: a key that was
-// forgotten and written again cannot make a dot twice.
+// An actor is one incarnation of one vnode (this node's replica of one partition). After its data
+// were lost or rolled back, the vnode takes a new actor, so a dot names one write for ever. Numbers
+// begin at 1 and count the actor's writes to its whole partition, not those to one key. So a key
+// that was forgotten and is written again cannot get the same dot twice.
 //
 // Dots are those of "Dotted Version Vectors: Logical Clocks for Optimistic Replication" (Preguiça
 // et al., 2010).
@@ -15,11 +16,12 @@
 
 namespace cartwheel::cluster {
 
-// From a cryptographic source; never 0.
+// The id of an actor. It is drawn from a cryptographic random source, and is never 0.
 enum class ActorId : uint64_t {};
 inline constexpr size_t kActorBytes = sizeof(ActorId);  // in stored records and messages
 
-// Far beyond what is ever written, so sums of numbers cannot wrap. Decoders refuse larger ones.
+// The largest number of a dot. No actor ever makes so many writes, and the sum of two numbers
+// cannot overflow. Decoders refuse larger numbers.
 inline constexpr uint64_t kMaxDotNumber = (uint64_t{1} << 62) - 1;
 
 struct Dot {

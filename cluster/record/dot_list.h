@@ -1,4 +1,4 @@
-// A few dots, mostly one.
+// A short list of dots. Most lists have one dot, and up to two need no allocation.
 #pragma once
 
 #include <boost/container/small_vector.hpp>

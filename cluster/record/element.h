@@ -1,5 +1,5 @@
-// One version of one item of a collection: a version with a name. It is immutable, and lives in the
-// container of its key like the versions of a string.
+// An element is one version of one item of a collection, together with the item's name. It never
+// changes, and is kept in the container of its key, as the versions of a string are.
 //
 // The elements of a container stand in order: by type, then by their ItemOrder, name and dot. So a
 // sorted set, a list and the fields of a hash are stored as they are shown, and two replicas are
@@ -26,17 +26,19 @@
 namespace cartwheel::cluster {
 
 struct Element {
-  Dot dot;  // of the write
-  Hlc hlc;  // of the write; 0 where no other write can give the item another value
+  Dot dot;  // the write that made this element
+  Hlc hlc;  // the time of the write; 0 if no other write can give the item another value
   Type type = Type::kHash;
-  ExpireAt expire_at : 56 = kNoExpiry;  // of a field; it fills the bytes beside `type`
-  // The item's sort key (item.h). In an element of the type kExpiry it is the time.
+  ExpireAt expire_at : 56 = kNoExpiry;  // when a hash's field expires; shares 8 bytes with `type`
+  // The item's sort key (item.h). An element of the type kExpiry has the time of the expiry here.
   ItemOrder order = 0;
-  // Of an item of a list: the rest of its position (list_position.h), which is mostly empty.
+  // The item's name, such as a field or a member. An item of a list has the rest of its position
+  // here (list_position.h), which is mostly empty.
   std::string_view name{};
   std::string_view value{};
 
-  ItemPlace place() const { return ItemPlaceOf(type, name, order); }  // not for the type kExpiry
+  // Returns the place that says which page holds the item. Do not call it for the type kExpiry.
+  ItemPlace place() const { return ItemPlaceOf(type, name, order); }
   bool operator==(const Element&) const = default;
 };
 
@@ -56,21 +58,22 @@ inline bool Expires(const Element& element) {
   return element.expire_at != kNoExpiry;
 }
 
-// Whether all items of the type have the time of their write. A member of a set has no other
-// value, and neither has an item of a list until it is set anew.
+// Whether every element of this type carries the time of its write, which chooses among siblings.
+// Sets need no time, as a member has no value. An item of a list needs one only after LSET.
 constexpr bool HasTimedItems(Type type) {
   return type == Type::kHash || type == Type::kSortedSet || type == Type::kStream;
 }
 
-// Whether elements with its type and name are versions of one item.
+// Whether other elements with the same type and name would be versions of the same item. In a list,
+// that holds only for an item whose value was replaced (IsWholePath).
 inline bool MayHaveSiblings(const Element& element) {
   return element.type == Type::kList ? IsWholePath(element.name) : element.type != Type::kExpiry;
 }
 
-// In their order. Lists grow and shrink at both ends.
+// Elements, sorted by StandsBefore. It is a devector because lists grow and shrink at both ends.
 using Elements = boost::container::devector<Element>;
 
-// Returns how many went.
+// Erases the elements for which `goes(element)` is true, and returns their number.
 template <typename Predicate>
 size_t EraseElements(Elements& elements, const Predicate& goes) {
   const auto gone = std::remove_if(elements.begin(), elements.end(), goes);
@@ -84,10 +87,12 @@ inline void PutInOrder(Elements& elements) {
   std::sort(elements.begin(), elements.end(), StandsBefore);
 }
 
-// The ItemOrder of an expiry that never comes, as PERSIST leaves it: the longest one is in force.
+// The `order` of a kExpiry element that means "never expires", as PERSIST writes it. It is the
+// largest order, so it wins over concurrent expiries: the latest expiry is in force.
 inline constexpr ItemOrder kNeverExpires = ~ItemOrder{0};
 
-// What was counted in one field of a hash or for one member of a sorted set, besides its versions.
+// The increments of one field of a hash or of one member of a sorted set. They are kept apart from
+// the item's versions, and their sum is added to the version that is shown.
 struct ElementCounter {
   Type type = Type::kHash;
   std::string name;
@@ -96,20 +101,21 @@ struct ElementCounter {
   ItemPlace place() const { return ItemPlaceOf(type, name); }
   bool operator==(const ElementCounter&) const = default;
 };
-// By type and name.
+// The counters of a container's items, sorted by type and name.
 using ElementCounters = std::vector<ElementCounter>;
 
-// nullptr: none.
+// Returns the counter of the item with this type and name, or nullptr if there is none.
 const ElementCounter* FindCounter(const ElementCounters& counters, Type type,
                                   std::string_view name);
 ElementCounter& MakeCounter(ElementCounters& counters, Type type, std::string_view name);
-// Merges two lists of counters. An entry goes if one side lacks it although that side's context
-// covers it: the entry was reset and forgotten there (docs/versions.md: R10).
+// Merges the counters of two containers, whose contexts are `of_a` and `of_b`. An entry is dropped
+// if one container lacks it although its context covers the entry's last increment. The entry was
+// then reset and forgotten in that container (docs/versions.md: R10).
 ElementCounters SyncCounters(const ElementCounters& a, const Context& of_a,
                              const ElementCounters& b, const Context& of_b);
-// As Counter::Reset, of each.
+// Calls Counter::Reset for each item in `seen`. Creates the item's counter if `counters` lacks it.
 void ResetCounters(ElementCounters& counters, const ElementCounters& seen);
-// As Counter::NoteResetsKnownTo, of each.
+// Calls Counter::NoteResetsKnownTo on each of the counters.
 inline void NoteResetsKnownTo(ElementCounters& counters, Dot write) {
   for (ElementCounter& each : counters) each.counter.NoteResetsKnownTo(write);
 }

@@ -8,7 +8,7 @@ namespace cartwheel::cluster {
 namespace {
 
 constexpr uint64_t kLogicalMask = (uint64_t{1} << Hlc::kLogicalBits) - 1;
-constexpr int64_t kMostExact = 1LL << 53;  // of the integers that a double holds
+constexpr int64_t kMostExact = 1LL << 53;  // a double holds all integers up to this one exactly
 
 Dot TakeElementDot(ContainerReader& in, const ElementBase& base, ItemOrder order) {
   const uint64_t code = in.Varint();
@@ -56,7 +56,8 @@ ItemOrder TakeElementOrder(ContainerReader& in, const ElementBase& base) {
   return base.order + distance;
 }
 
-// The base is the element with the smallest dot: most others were written together with it.
+// The base comes from the element with the smallest dot. Most other elements were written together
+// with that one, so their distances from it are small.
 ElementBase::ElementBase(std::span<const Element> elements) : ElementBase(elements.front().type) {
   const Element& oldest = *std::ranges::min_element(elements, {}, &Element::dot);
   dot = oldest.dot;
@@ -65,7 +66,8 @@ ElementBase::ElementBase(std::span<const Element> elements) : ElementBase(elemen
 }
 
 size_t MostElementBytes(const Container& container) {
-  // Each may be the first of its type.
+  // Each element may be the first of its type, and then a base is written too. A second frame for
+  // each element leaves room for that.
   constexpr size_t kMostElement = 2 * kMostElementFrame;
   size_t most = 1 + container.elements.size() * kMostElement;
   for (const Element& element : container.elements) {
@@ -144,7 +146,8 @@ Element TakeElement(ContainerReader& in, const ElementBase& base) {
 }
 
 void TakeElementsOfType(ContainerReader& in, uint8_t type_byte, Elements& elements) {
-  constexpr size_t kFewestBytes = 3;  // of an element: what a count claims is not believed
+  // No element is shorter. This bounds `count`, which may be damaged, by the bytes that are left.
+  constexpr size_t kFewestBytes = 3;
   const uint64_t count = in.Varint();
   const ElementBase base = TakeElementBase(in, type_byte);
   in.Require(count > 0 && count <= in.rest().size() / kFewestBytes);

@@ -1,15 +1,15 @@
 // The elements of a collection as bytes, within those of their container (container_codec.h).
 //
-//   for each type, the expiry first: u8 type, and 0x80 if another type follows; varint number of
-//     elements; what they are stored against: actor, varint number, u64 hlc but of a list or a
-//     set, and the order but of a score
-//   of each element: varint length of all that follows, u8 flags and length of its head, the head,
-//     the name, the value
+//   for each type, kExpiry first: u8 type, plus 0x80 if another type follows; varint number of
+//     elements; the *base* (ElementBase): actor, varint dot number, u64 hlc if HasTimedItems, and
+//     an order except in a sorted set
+//   then for each element: varint length of the rest of the element, one byte with the flags and
+//     the length of the head, the head, the name, the value
 //   the head
 //     name      in a hash or a stream: varint length of the name
-//     order     of a score: varint zigzag times 2 if it is an integer; else 1 and u64 the order
-//               of a list's item: the same of its place in steps; else 1 and varint zigzag
-//               of others: varint zigzag
+//     order     sorted set: varint zigzag of the score times 2 if it is an integer; else 1 and u64
+//               list: the same for the distance in units of kPlaceStep; else 1 and varint zigzag
+//               other types: varint zigzag of the distance
 //     dot       if flags & 0x80: varint zigzag of the number times 2; or number times 2 + 1, and
 //               the actor. Else the dot is ElementBase::NumberAt(order) of the base's actor
 //     clock     if flags & 0x40: varint zigzag of the milliseconds times 2; + 1, and the counter
@@ -18,9 +18,9 @@
 //     expiry    in a hash where any field expires: u48, or 0. The type's byte is kExpiringFields
 //   A container without elements has a 0 alone.
 //
-// Numbers, clocks and orders are distances from what the type's head says, not from the element
-// before: so an element can be read, put or taken away without a look at the others. A field takes
-// four bytes beside its own if it was set together with others, and about ten if it was set later.
+// Dot numbers, clocks and orders are stored as distances from the base, not from the element
+// before. So an element can be read, inserted or removed without a look at the others. Beside its
+// name and value, a field takes 4 bytes if it was set together with the base, else about 10.
 #pragma once
 
 #include <algorithm>
@@ -41,12 +41,13 @@ enum ElementFlags : uint8_t { kDotFollows = 0x80, kClockFollows = 0x40 };
 inline constexpr uint8_t kHeadLength = 0x3f;
 inline constexpr uint8_t kTypeFollows = 0x80;
 inline constexpr uint8_t kExpiringFields = 6;
-// The most that an element takes beside its name and value: its length and flags; then the name's
-// length, an order, a dot with its actor, a clock, and an expiry.
+// The most bytes that an encoded element takes beside its name and value. They hold its length, its
+// flags, the name's length, an order, a dot with its actor, a clock, and an expiry.
 inline constexpr size_t kMostElementFrame =
     1 + 6 * kMaxVarintBytes + kActorBytes + sizeof(uint64_t) + kExpiryBytes;
 
-// Signed distances of numbers that wrap, the small ones first.
+// Zigzag encoding: maps the signed distances 0, -1, 1, -2, ... to 0, 1, 2, 3, ..., so that a small
+// distance has a short varint. A negative distance is given in two's complement.
 constexpr uint64_t ZigZag(uint64_t distance) {
   return distance << 1 ^ (distance >> 63 != 0 ? ~uint64_t{0} : 0);
 }
@@ -54,7 +55,7 @@ constexpr uint64_t FromZigZag(uint64_t number) {
   return number >> 1 ^ (0 - (number & 1));
 }
 
-// How records name an actor.
+// Writes an actor as stored records name it: by its small number in the partition's ActorTable.
 class StoredActors {
  public:
   explicit StoredActors(ActorTable& actors) : actors_(actors) {}
@@ -68,7 +69,8 @@ constexpr Type TypeOfByte(uint8_t type_byte) {
   return type_byte == kExpiringFields ? Type::kHash : static_cast<Type>(type_byte);
 }
 
-// What the elements of a type are stored against: about the one that was written first.
+// The base for the elements of one type: their dots, clocks and orders are stored as distances from
+// these values. The values mostly come from the element that was written first.
 struct ElementBase {
   Type type = Type::kHash;
   bool has_expiries = false;
@@ -90,7 +92,8 @@ struct ElementBase {
   }
 };
 
-// A score that is a whole number, as an integer; nullopt for others.
+// Returns the score that `order` stands for as an integer, or nullopt if the score is not a whole
+// number between -2^53 and 2^53.
 std::optional<int64_t> IntegerScore(ItemOrder order);
 
 char* PutElementClock(Hlc hlc, Hlc base, char* at);
@@ -138,7 +141,8 @@ char* PutElement(const Actors& actors, const Element& element, const ElementBase
   return PutBytes(element.value, PutBytes(element.name, PutBytes({frame, length}, at)));
 }
 
-// Elements of one type, behind their head.
+// Writes elements of one type: the type's byte, their number, their base, and then each element.
+// The base is `given` if that is set and has the same type. Otherwise it comes from the elements.
 template <typename Actors>
 char* PutElementsOfType(const Actors& actors, std::span<const Element> elements, bool type_follows,
                         char* at, const ElementBase* given = nullptr) {
@@ -177,8 +181,9 @@ char* PutElements(const Actors& actors, const Container& container, char* at,
   return at;
 }
 
-// These read the base of a type's elements, an order, and one element. They never trust the bytes.
-// Names and values are views into the bytes.
+// These three functions read the base of a type's elements, an order, and one element. They accept
+// any bytes, and mark `in` as failed if the bytes are invalid. The name and the value of the
+// returned element are views into the bytes.
 ElementBase TakeElementBase(ContainerReader& in, uint8_t type_byte);
 ItemOrder TakeElementOrder(ContainerReader& in, const ElementBase& base);
 Element TakeElement(ContainerReader& in, const ElementBase& base);

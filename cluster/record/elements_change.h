@@ -1,7 +1,7 @@
-// What a command does to the elements of a collection: which go, which come, and what is counted.
+// What a command does to a collection: which elements it removes and adds, and what it increments.
 //
-// Elements that go are named by their dots, so that a change that is made later than it was decided
-// removes nothing that has come since.
+// The elements to remove are named by their dots. So if the change is applied some time after the
+// command ran, it does not remove elements that have arrived in between.
 #pragma once
 
 #include <algorithm>
@@ -27,18 +27,20 @@ struct ElementsChange {
     ItemOrder order = 0;
     std::string_view name;
     std::string_view value;
-    uint64_t number = 0;  // names the new element, so that it can still be dropped; or 0
+    // Identifies the new element until it has a real dot, so that the same command or atomic block
+    // can drop it again. It is 0 if the element needs no such number.
+    uint64_t number = 0;
     ExpireAt expire_at = kNoExpiry;
-    Hlc time{};  // of the write that gave the value, if only the expiry is new
+    Hlc time{};  // if only the expiry changes: the time of the write that gave the value
   };
   struct Added {
     std::string_view name;
-    int64_t integer = 0;  // in a hash
-    double score = 0;     // in a sorted set
+    int64_t integer = 0;  // the increment of a hash's field
+    double score = 0;     // the increment of a score in a sorted set
   };
 
   Type type = Type::kHash;
-  // The change first removes all that the key holds: the key is new, or is overwritten.
+  // Whether the change first removes all that the key holds, because the key is new or overwritten.
   bool replaces = false;
   // A collection that is written in slices is a draft, which no command sees (docs/versions.md:
   // R15). The change that ends the draft has no items, and replaces what the key held.
@@ -46,8 +48,9 @@ struct ElementsChange {
   Draft draft = Draft::kNone;
   ExpireAt expire_at = kNoExpiry;  // of the collection, if `replaces` is set
   boost::container::small_vector<Dot, 1> dropped;
-  boost::container::small_vector<ItemPlace, 1> dropped_at;  // the place of each
-  // The offset of the packed item that was looked at last: mostly the dropped or the last item.
+  boost::container::small_vector<ItemPlace, 1> dropped_at;  // the place of each `dropped` element
+  // A hint for Edit (packed_elements.h): the byte offset of the packed item that was read last.
+  // That is mostly the dropped item or the last item of the collection.
   std::optional<size_t> found_at;
   boost::container::small_vector<Put, 1> puts;
   boost::container::small_vector<Added, 1> added;
@@ -62,7 +65,7 @@ struct ElementsChange {
     return change;
   }
 
-  // Keeps bytes that nothing else keeps for as long as the change lives.
+  // Takes over `bytes`, and returns a view of them that is valid for as long as the change lives.
   std::string_view Own(std::string bytes) {
     if (bytes.empty()) return {};  // most items have only a name or only a value
     return owned_.emplace_front(std::move(bytes));
@@ -84,7 +87,8 @@ struct ElementsChange {
     dropped.push_back(dot);
     dropped_at.push_back(place);
   }
-  // Adds the change of another page, and borrows its bytes.
+  // Adds `other`, the change to another page of the same collection. The names and values are not
+  // copied, so their bytes must outlive this change.
   void Join(const ElementsChange& other);
   // Copies all bytes that the change borrows, so that it owns them.
   void OwnAll();

@@ -56,7 +56,9 @@ Container AsShown(Container container) {
   return container;
 }
 
-// Marks that hide nothing are of an earlier cut. A new interval begins new entries in the counters.
+// Marks that hide nothing are left from an earlier network partition, and are removed. Clearing
+// `own_contiguous` begins a new interval in the context. So later increments begin new counter
+// entries, and do not continue those of the earlier era.
 void PutMark(Container& container, Dot dot, int64_t now_ms) {
   if (!Eras(container).hides_any()) EraseElements(container.elements, IsMark);
   container.own_contiguous = false;

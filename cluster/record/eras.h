@@ -1,11 +1,12 @@
 // A key that has expired here may live on in a region that is cut off, where a client has lifted
-// the expiry in time. So a write during a cut does not remove what has expired. It begins a new
-// *era* beside it (docs/versions.md: R17).
+// the expiry in time. So a write during a network partition does not remove the expired data. It
+// begins a new *era* of the key, and the expired data stay hidden beside it (docs/versions.md:
+// R17).
 //
-// Each actor that writes in the new era first puts a *mark*: an element of the type kExpiry
-// with the time of that write. Its later dots are of the new era, and all other dots of the
-// earlier one. The earlier era is hidden while all of its expiries are older than the latest
-// mark. Once a merge brings a longer expiry, both are one key again.
+// Each actor that writes in the new era first puts a *mark*: an element of the type kExpiry with
+// the time of that write. The actor's later dots belong to the new era, and all other dots to the
+// earlier era. The earlier era is hidden while all of its expiries are older than the latest mark.
+// Once a merge brings a later expiry, the data of both eras are shown together.
 #pragma once
 
 #include <vector>
@@ -33,26 +34,27 @@ inline bool HasMarks(const Container& container) {
 class Eras {
  public:
   Eras() = default;
-  // Of a key's record or root.
+  // Finds out which writes are hidden. `container` is the key's record or root, not a page.
   explicit Eras(const Container& container);
 
   bool hides_any() const { return !marks_.empty(); }
   bool Hides(Dot dot) const;
-  // When the hidden era has expired; kNoExpiry if none is hidden.
+  // Returns the time at which the hidden era expired, or kNoExpiry if no era is hidden.
   ExpireAt expired_at() const { return expired_at_; }
 
   bool operator==(const Eras&) const = default;
 
  private:
-  std::vector<Dot> marks_;  // none unless the earlier era is hidden
+  std::vector<Dot> marks_;  // the dots of the marks; empty unless the earlier era is hidden
   ExpireAt expired_at_ = kNoExpiry;
 };
 
 // Returns the container without its marks, and without the era that they hide.
 Container AsShown(Container container);
-// Lets the actor of `dot` begin to write in a new era.
+// Puts a mark with the dot `dot`, so that the later writes of its actor belong to the new era.
 void PutMark(Container& container, Dot dot, int64_t now_ms);
-// Removes what a writer has seen of the era that is shown; nullptr: all of it.
+// Removes the writes that `seen` covers, or all writes if `seen` is nullptr. The marks and the
+// hidden era stay in either case.
 void DiscardShown(Container& container, const Seen* seen);
 
 }  // namespace cartwheel::cluster

@@ -1,16 +1,16 @@
-// What every owner of a partition is known to have received. What is within it brings nothing new
-// to anyone, and a deletion within it can be forgotten.
+// The floor of a partition: the writes that every owner is known to have received. A copy of such a
+// write is new to no owner, and a deletion within the floor can be forgotten.
 //
-// Owners tell each other their bases (ReceivedDots::BaseOf) now and then. The floor of an actor is
-// the least base that any owner has told of it, and the caller sees to it that
-//   1. an owner's bases are forgotten when the owner changes its actor: it lost data; and
-//   2. an owner's bases count only once every write that the owner itself had made when it told
-//      them has been received here.
-// Because of the second, a write by an owner that has not been received here yet was made with
-// knowledge of all that is within the floor. Versions do not need that: received dots find out a
-// late copy. But an entry of a counter grows from write to write, and a copy of it with one more
-// increment is new to everybody: made without knowledge of a reset that was forgotten here, it
-// would bring back all that the reset removed.
+// Owners report their bases (ReceivedDots::BaseOf) to each other now and then. The floor of an
+// actor is the smallest base that any owner has reported for it. The caller must ensure that
+//   1. an owner's bases are forgotten when the owner changes its actor, as it may have lost data;
+//   2. an owner's bases count only once this replica has received every write that the owner itself
+//      had made when it reported them.
+// Rule 2 means: if a write by an owner has not arrived here yet, the owner made it with knowledge
+// of all writes within the floor. Versions do not need that, because the received dots reveal a
+// late copy. Counters do: an entry grows with each increment, so a copy with one more increment is
+// new to every replica. If that increment were made without knowledge of a reset that was forgotten
+// here, the copy would bring back all increments that the reset removed.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,8 @@ namespace cartwheel::cluster {
 
 class Floor {
  public:
-  // Up to which number every owner has received the actor's writes. Not set: 0.
+  // Returns the number up to which every owner has received the actor's writes, or 0 if none was
+  // set. All dots of the reserved actor kRetractions count as received.
   uint64_t operator()(ActorId actor) const {
     const auto found = of_actor_.find(actor);
     if (found != of_actor_.end()) return found->second;
@@ -33,10 +34,12 @@ class Floor {
   const std::map<ActorId, uint64_t>& numbers() const { return of_actor_; }
 
   // A *former* actor is one that no owner uses any more, but whose writes may still be under way.
-  // No base vouches for what that actor knew, so its counter entries are not forgotten.
+  // No owner's report says which resets that actor knew (rule 2 above), so its counter entries must
+  // not be forgotten.
   void SetFormer(ActorId actor) { former_.insert(actor); }
   bool IsFormer(ActorId actor) const { return former_.contains(actor); }
-  // An eviction ignores former actors: a count that comes back only undoes the eviction.
+  // Makes no actor count as former. An eviction uses such a floor: if an evicted count comes back,
+  // that only undoes the eviction, and does no harm.
   void ForgetFormer() { former_.clear(); }
 
  private:

@@ -1,7 +1,7 @@
-// Hybrid logical clock: orders writes that no causality orders, close to the wall clock and never
-// backwards (Kulkarni et al., "Logical Physical Clocks", OPODIS 2014).
+// A hybrid logical clock gives times to writes, so that concurrent writes have an order. It stays
+// close to the wall clock (Kulkarni et al., "Logical Physical Clocks", OPODIS 2014).
 //
-// It only chooses among causally concurrent versions; correctness never rests on it.
+// The times only choose which of several concurrent versions is shown, never which is kept.
 #pragma once
 
 #include <compare>
@@ -24,18 +24,19 @@ struct Hlc {
 
 class HybridClock {
  public:
-  // How far ahead of the own clock a remote time may be: what a broken clock says is not followed,
-  // or one would set all others wrong.
+  // How far the time of a remote write may be ahead of this node's wall clock. Later times are
+  // ignored. Otherwise one node with a broken clock would set the clocks of all others wrong.
   static constexpr int64_t kMaxOffsetMs = 500;
 
-  // Larger than everything returned or observed before, and not below the wall clock. More than
-  // 65,535 in a millisecond run into the next. But if the wall clock is more than kMaxOffsetMs
-  // behind the last time, the result goes back to the wall clock. Otherwise all times would lie in
-  // the future until the wall clock has caught up.
+  // Returns a time that is larger than all times returned or observed before, and not below the
+  // wall clock `unix_ms`. The counter within a millisecond overflows into the next millisecond.
+  // There is one exception: if the wall clock is more than kMaxOffsetMs behind the last time, the
+  // result goes back to the wall clock. Otherwise all times would lie in the future until the wall
+  // clock has caught up.
   Hlc Next(int64_t unix_ms);
 
-  // Takes in the time of a remote write. False when it is beyond unix_ms + kMaxOffsetMs, and not
-  // taken in.
+  // Advances the clock to the time of a remote write, if that time is later. Returns false and
+  // changes nothing if `remote` is beyond unix_ms + kMaxOffsetMs.
   bool Observe(Hlc remote, int64_t unix_ms);
 
   Hlc last() const { return last_; }

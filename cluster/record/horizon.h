@@ -1,8 +1,8 @@
-// The writes of a partition that some owners have gone past without waiting for another owner
-// (docs/versions.md: R16). They keep neither hints nor tombstones for these writes.
+// The horizon of a partition: the writes for which some owners have stopped waiting for another
+// owner (docs/versions.md: R16). They keep neither hints nor tombstones for these writes.
 //
 // Invariant: a replica that has received all writes within the horizon has seen every deletion that
-// was forgotten. One that has not may hold what was deleted, and is *behind* the horizon.
+// was forgotten. A replica that lacks one may still hold deleted data, and is *behind* the horizon.
 #pragma once
 
 #include "cluster/record/received_dots.h"
@@ -11,9 +11,9 @@ namespace cartwheel::cluster {
 
 struct Horizon {
   ReceivedDots of_any{};
-  // The part of the horizon that a majority of the owners in one region has. An owner of that
-  // region that lacks some of this part must not be read. The majority itself never waits for a
-  // minority.
+  // The part of the horizon that a majority of the owners in one region has raised. An owner of
+  // that region that lacks a write of this part must rebuild, so that no read counts it. Lacking
+  // only other writes of `of_any` forces no rebuild, so that a majority never waits for a minority.
   ReceivedDots of_majority{};
 
   bool operator==(const Horizon&) const = default;

@@ -49,7 +49,7 @@ std::string Head(bool is_dense) {
   return head;
 }
 
-// ---- dense: four ranks are three bytes
+// ---- the dense form, in which each group of four ranks takes three bytes
 
 size_t GroupAt(size_t index) {
   return kHeadBytes + index / 4 * 3;
@@ -69,14 +69,15 @@ void SetDenseRank(std::string& bytes, size_t index, uint8_t rank) {
 // ---- sparse
 
 struct Run {
-  size_t at = kHeadBytes;  // in the bytes
+  size_t at = kHeadBytes;  // the offset at which the run's code begins
   size_t bytes = 0;
-  size_t first = 0;  // register
+  size_t first = 0;  // the index of the run's first register
   size_t length = 0;
   uint8_t rank = 0;
 };
 
-// Moves to the next run. Returns false at the end, and where a run is cut off or too long.
+// Moves `run` to the next run. Returns false at the end of the bytes, and if the next run's code is
+// cut off or the run goes past the last register.
 inline bool Advance(std::string_view bytes, Run& run) {
   run.at += run.bytes;
   run.first += run.length;
@@ -92,7 +93,8 @@ inline bool Advance(std::string_view bytes, Run& run) {
   return run.first + run.length <= kRegisters;
 }
 
-// The registers that the first byte of a run stands for. A second byte adds its value.
+// For each value of a run's first byte, the number of registers in the run. If the run's code has a
+// second byte, the value of that byte has to be added.
 constexpr std::array<uint16_t, 256> kRegistersOfCode = [] {
   std::array<uint16_t, 256> registers{};
   for (size_t code = 0; code < registers.size(); ++code) {
@@ -102,14 +104,15 @@ constexpr std::array<uint16_t, 256> kRegistersOfCode = [] {
   return registers;
 }();
 
-// Returns a place from which Advance soon reaches the run before the one with this register. It
-// passes blocks of bytes without a branch on their codes, which no processor could predict.
+// Returns an empty Run a little before the run that holds the register `index`, from which Advance
+// can go on. It skips the bytes in blocks of eight, without a branch on the kind of each code,
+// because the processor could not predict such branches.
 Run SkipRuns(std::string_view bytes, size_t index) {
   constexpr size_t kBlock = 8;
   Run skipped;
   for (Run end; end.at + kBlock < bytes.size();) {
     const Run begin = end;
-    size_t is_second = 0;  // byte of a run
+    size_t is_second = 0;  // 1 if the next byte is the second byte of a run's code, else 0
     for (size_t i = 0; i < kBlock; ++i) {
       const size_t code = static_cast<uint8_t>(bytes[begin.at + i]);
       end.first += code + ((kRegistersOfCode[code] - code) & (is_second - 1));
@@ -146,7 +149,8 @@ void AppendRun(uint8_t rank, size_t length, std::string& out) {
   }
 }
 
-// Joins neighbours of one rank, in as many steps from `run` on as Redis takes.
+// Merges neighbouring runs that have the same rank. Like Redis, it takes only five steps from `run`
+// on, so that the resulting bytes are the same as Redis's.
 void JoinRuns(std::string& bytes, Run run) {
   constexpr int kSteps = 5;
   for (int step = 0; step < kSteps; ++step) {
@@ -182,7 +186,7 @@ bool RaiseSparse(std::string& bytes, const Register& found, Mark mark, size_t mo
   return true;
 }
 
-// ---- Ertl's corrections for registers that are still zero, and for those that are full
+// ---- Ertl's corrections: Sigma for registers that are still 0, Tau for those at the highest rank
 
 double Sigma(double x) {
   if (x == 1) return INFINITY;

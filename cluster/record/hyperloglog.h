@@ -1,5 +1,6 @@
-// A HyperLogLog in the bytes that Redis gives it: a string that estimates how many different
-// elements were added. Two of them merge, register by register, so concurrent writes lose nothing.
+// A HyperLogLog in Redis's format: a string that estimates how many different elements were added.
+// It has 16,384 *registers*, each with a small number, its *rank*. Two HyperLogLogs merge by taking
+// the larger rank in each register, so concurrent writes lose nothing.
 //
 // Source: Flajolet et al., "HyperLogLog: the analysis of a near-optimal cardinality estimation
 // algorithm", 2007; the estimate is that of Ertl, "New cardinality estimation algorithms for
@@ -25,38 +26,43 @@ inline constexpr size_t kRegisters = 16'384;
 inline constexpr size_t kDefaultMostSparseBytes = 3000;
 using Ranks = std::array<uint8_t, kRegisters>;
 
-// What an element does: it raises one register to at least this rank.
+// The effect of adding one element: the register `index` is raised to at least `rank`.
 struct Mark {
   size_t index = 0;
   uint8_t rank = 0;
 };
 Mark MarkOf(std::string_view element);
 
-// Whether the bytes have the head and, if dense, the length. All functions below need that. Those
-// that read a sparse body return false or nullopt if it is damaged.
+// Whether the bytes are a HyperLogLog: they have a valid head and, if dense, the right length. All
+// functions below require that. Those that read a sparse body return false or nullopt if the body
+// is damaged.
 bool IsOne(std::string_view bytes);
 bool IsDense(std::string_view bytes);
-// The estimate in the head, unless it is stale.
+// Returns the estimate that is cached in the head, or nullopt if it is marked as stale.
 std::optional<uint64_t> StoredEstimate(std::string_view bytes);
 
-// What the bytes have in one register. Where they are damaged the rank is 0, and Raise fails.
+// One register, as FindRegister finds it. If the bytes are damaged before the register is reached,
+// `rank` is 0, and a call of Raise with this result fails.
 struct Register {
   uint8_t rank = 0;
-  // In sparse bytes: where the run before its own begins, and the first register of that run.
+  // Only for the sparse form: the byte offset and the first register of the run before the run that
+  // holds this register. Raise goes on from there, and need not search again.
   size_t near_byte = 0;
   size_t near_index = 0;
 };
 Register FindRegister(std::string_view bytes, size_t index);
-// Raises each of `ranks` to the rank that the bytes have.
+// Raises each of `ranks` to at least the rank of the same register in `bytes`.
 bool JoinInto(std::string_view bytes, Ranks& ranks);
-// `found` is the mark's register, and has a lower rank. The bytes become dense when they outgrow
-// the limit.
+// Sets the register `mark.index` to `mark.rank`. `found` must be what FindRegister returned for
+// that register, and must have a lower rank. Sparse bytes become dense if they would outgrow
+// `most_sparse_bytes`, or if the rank is too high for the sparse form.
 bool Raise(std::string& bytes, const Register& found, Mark mark, size_t most_sparse_bytes);
-// The runs of a sparse body, as PFDEBUG DECODE shows them.
+// Returns the runs of a sparse body as text, as PFDEBUG DECODE shows them.
 std::optional<std::string> DescribeRuns(std::string_view bytes);
 
 std::string Empty();
-// Sparse if the ranks allow it, and it takes no more than the limit.
+// Returns a HyperLogLog with these ranks. It is sparse if no rank is above 32 and the sparse form
+// takes at most `most_sparse_bytes`. Otherwise it is dense.
 std::string Encode(const Ranks& ranks, size_t most_sparse_bytes);
 uint64_t Estimate(const Ranks& ranks);
 

@@ -57,7 +57,8 @@ std::string EncodeIdentity(const Identity& identity) {
 
 std::expected<Identity, IdentityFault> DecodeIdentity(std::string_view bytes) {
   if (bytes.empty()) return std::unexpected(IdentityFault::kDamaged);
-  // Before all else, as a later format may have another length. Format 0 never existed.
+  // The format is checked first: a later format may have another length, and must not be reported
+  // as damage. Format 0 never existed, so it is damage.
   const auto format = static_cast<uint8_t>(bytes[0]);
   if (format > kIdentityFormat) return std::unexpected(IdentityFault::kNewerFormat);
   if (format == 0 || bytes.size() != kIdentityBytes ||
@@ -82,7 +83,7 @@ std::expected<Identity, storage::Error> LoadIdentity(
 }
 
 Identity DeriveIdentity(std::string_view shared_secret) {
-  // Two hashes with seeds of their own, so that neither tells of the other.
+  // The id and the secret are hashed with different seeds, so that one does not reveal the other.
   constexpr XXH64_hash_t kIdSeed = 1;
   constexpr XXH64_hash_t kSecretSeed = 2;
   char bytes[kIdentityRandomBytes];

@@ -1,8 +1,8 @@
-// What a context token is bound to: which cluster gave it, and the secret that proves it.
+// An identity is the id and the secret of a cluster. Context tokens are valid only under it.
 //
-// A node alone draws both at its first start and keeps them with its data, so that tokens outlive a
-// restart. The members of a cluster derive them from one text that they share, so that each honours
-// the tokens of the others.
+// A node without a cluster draws both at random at its first start, and stores them with its data,
+// so that tokens stay valid after a restart. The members of a cluster derive both from their shared
+// secret, so that each member accepts the tokens of the others.
 //
 //   "identity" in the keyspace kMeta: u8 format, u64 cluster id (little endian), 16 bytes secret,
 //   u32 low half of the XXH3-64 of all that
@@ -29,29 +29,32 @@ struct Identity {
   bool operator==(const Identity&) const = default;
 };
 
-// Tokens are made with `own`. Those of `also` are accepted too, while members change their secret.
+// Tokens are made with `own`. While the members change their secret, tokens that were made with
+// `also` are accepted too.
 struct Identities {
   Identity own;
   std::optional<Identity> also = std::nullopt;
 };
 
-inline constexpr std::string_view kIdentityKey = "identity";  // in kMeta
+// The identity's key in Keyspace::kMeta.
+inline constexpr std::string_view kIdentityKey = "identity";
 inline constexpr uint8_t kIdentityFormat = 1;
 inline constexpr size_t kIdentityRandomBytes = 24;
 
 enum class IdentityFault : uint8_t { kNewerFormat, kDamaged };
 
 std::string EncodeIdentity(const Identity& identity);
-// Never trusts the bytes.
+// Accepts any bytes. Returns a fault if they are damaged or have a newer format.
 std::expected<Identity, IdentityFault> DecodeIdentity(std::string_view bytes);
 
-// The stored identity; without one, a new one of `random`, which is of a cryptographic source and
-// goes into the engine's pending batch. Fails on one that is damaged or of a newer format: another
-// one in its place would refuse every token that clients hold.
+// Returns the stored identity. If there is none, makes a new one from `random` and puts it into the
+// engine's pending batch. `random` must come from a cryptographic source. Fails if the stored
+// identity is damaged or has a newer format: replacing it would invalidate all tokens of clients.
 std::expected<Identity, storage::Error> LoadIdentity(
     storage::Engine& engine, std::span<const uint8_t, kIdentityRandomBytes> random);
 
-// The same secret gives the same identity on every node. It is as hard to guess as the secret.
+// Derives an identity from the cluster's secret. The same secret gives the same identity on every
+// node, and the identity is as hard to guess as the secret.
 Identity DeriveIdentity(std::string_view shared_secret);
 
 }  // namespace cartwheel::cluster

@@ -1,9 +1,9 @@
-// One item of a collection as commands see it, and the number by which it is stored in order.
+// One item of a collection as commands see it, and ItemOrder, the number by which items are sorted.
 //
-// A sorted set stands in the order of scores. An item of a list has a place: pushes take the next
-// one at their end, at a distance that leaves room for what is inserted between. The fields of a
-// hash and the members of a set are numbered as they were added. The items of a stream stand as
-// their names say (stream_item.h).
+// The order of a sorted set's member comes from its score. In a list, a push takes the next order
+// at its end of the list, at a distance that leaves room for later insertions. The fields of a hash
+// and the members of a set are numbered as they were added. The order of a stream's item follows
+// from its name (stream_item.h).
 #pragma once
 
 #include <bit>
@@ -15,22 +15,25 @@
 namespace cartwheel::cluster {
 
 struct Item {
-  std::string_view name{};         // a field or member; none in a list
-  std::string_view value{};        // in a hash, a list or a stream
-  double score = 0;                // in a sorted set
-  ExpireAt expire_at = kNoExpiry;  // of a field, which a collection shows also after that time
+  std::string_view name{};   // a field, a member or a stream item's name; empty in a list
+  std::string_view value{};  // used only in a hash, a list or a stream
+  double score = 0;          // used only in a sorted set
+  // When a hash's field expires. A Collection still returns the field after that time.
+  ExpireAt expire_at = kNoExpiry;
 
   bool operator==(const Item&) const = default;
 };
 
 using ItemOrder = uint64_t;
 
-// A list begins in the middle, and each push goes one step further. There is room for 2^43 pushes
-// at either end (27 years of ten thousand a second), and insertions can halve a step twenty times.
+// The first item of a list gets the order kMiddlePlace, and each push goes kPlaceStep further up or
+// down. There is room for 2^43 pushes at either end (27 years of ten thousand a second), and
+// insertions can halve the gap between two pushed items twenty times.
 inline constexpr ItemOrder kMiddlePlace = ItemOrder{1} << 63;
 inline constexpr ItemOrder kPlaceStep = ItemOrder{1} << 20;
 
-// Ascending with the score. The score is a number; -0 becomes 0.
+// Maps a score to an order, so that a larger score has a larger order. The score must not be NaN.
+// -0 gets the same order as 0.
 constexpr ItemOrder OrderOf(double score) {
   constexpr uint64_t kSign = uint64_t{1} << 63;
   const auto bits = std::bit_cast<uint64_t>(score + 0.0);

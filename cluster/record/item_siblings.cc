@@ -7,7 +7,8 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Versions of a field that only differ in their expiry have one time. The longest expiry is shown.
+// Returns the expiry as a sort key in which "never" is the largest. Versions of a field that differ
+// only in their expiry have the same time, and the one that expires last is shown.
 ExpireAt LifeOf(const Element& element) {
   return element.expire_at == kNoExpiry ? INT64_MAX : element.expire_at;
 }

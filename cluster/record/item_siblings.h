@@ -11,16 +11,17 @@
 namespace cartwheel::cluster {
 
 struct ItemSiblings {
-  std::vector<Element> versions;  // at least two; the one that is shown first
+  std::vector<Element> versions;  // at least two; the first one is the version that commands show
   bool was_shown = false;
-  bool was_replaced = false;  // or removed
+  bool was_replaced = false;  // the command has replaced or removed the item
 
   std::string_view name() const { return versions.front().name; }
 };
 
-// Returns the items that have several versions, sorted by name. The elements are of one type.
+// Returns the items that have several versions, sorted by name. All `elements` must have one type.
 std::vector<ItemSiblings> FindSiblings(std::span<const Element> elements);
-// Returns nullptr if the item has one version.
+// Returns the item with this name in `all`, a result of FindSiblings, or nullptr if it is not
+// there.
 ItemSiblings* SiblingsNamed(std::span<ItemSiblings> all, std::string_view name);
 
 }  // namespace cartwheel::cluster

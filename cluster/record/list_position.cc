@@ -13,8 +13,8 @@ namespace {
 constexpr size_t kPathWord = sizeof(uint64_t);
 constexpr size_t kPathDot = 2 * kPathWord;
 constexpr size_t kPathStep = kPathWord + kPathDot;
-// Between places after the first step: 2^23 insertions in a row at one point have room, or 40 that
-// each go between the last two.
+// The distance between new places in a second or later step of a path. It leaves room for 2^23
+// insertions in a row at one point, or for 40 insertions that each halve the remaining gap.
 constexpr uint64_t kFurtherDistance = uint64_t{1} << 40;
 
 struct PathStep {
@@ -23,8 +23,9 @@ struct PathStep {
   auto operator<=>(const PathStep&) const = default;
 };
 
-// Returns nullopt behind the path's last step. An element that has no dot yet shares its place with
-// no other. It gets the largest dot here, so paths that go on from it stay behind it under any dot.
+// Returns step number `level` of the element's path, or nullopt if the path is shorter or `element`
+// is nullptr. An element without a real dot gets the largest dot here. It shares its place with no
+// other item, and so paths that are built on this step stay behind it whichever dot it gets later.
 std::optional<PathStep> StepOf(const Element* element, size_t level) {
   const size_t offset = level * kPathStep;
   if (element == nullptr || offset > element->name.size()) return std::nullopt;
@@ -72,8 +73,9 @@ std::string WholePathOf(const Element& element) {
   return name;
 }
 
-// It follows the path of `before` until there is room. No path ends with the place 0, so that step
-// leads before every item where `before` has no more steps.
+// Follows the path of `before`, step by step, until a level has room for `count` places. If
+// `before` has no more steps and there is still no room, the path gets a step with the place 0. No
+// item's path ends with that place, so a deeper level always has room before `behind`.
 PositionsBetween::PositionsBetween(const Element* before, const Element* behind, uint64_t count) {
   for (size_t level = 0;; ++level) {
     const std::optional<PathStep> low = StepOf(before, level);

@@ -1,13 +1,14 @@
 // Where an item of a list stands. A position never changes, and there is always another one between
 // two of them. So an insertion moves no other item, and all replicas have one order (P36).
 //
-// A position is a path of steps, each a place and a dot. Paths are compared step by step, and a
-// path stands before those that go on from it. A push has one step. An insertion takes a further
-// step only if no place is left between its neighbours.
+// A position is a path of steps, each a number (its *place*) and a dot. Paths are compared step by
+// step, and a path sorts before the longer paths that begin with it. A pushed item has one step. An
+// inserted item gets a further step only if no place is left between its neighbours.
 //
-// An element has the first place as its order, and the rest of the path as its name: big-endian u64
-// actor, number, place, actor, number and so on. The last dot is that of the write that brought the
-// item. It is left out while it is the element's own, so a pushed item has no name.
+// An element has the first place as its `order`, and the rest of the path as its `name`: big-endian
+// u64 actor, number, place, actor, number and so on. The last dot is that of the write that added
+// the item. The name omits that dot while it is the element's own dot, so a pushed item has no
+// name.
 #pragma once
 
 #include <compare>
@@ -25,9 +26,11 @@ std::strong_ordering ComparePositions(const Element& a, const Element& b);
 
 // Whether an item of a list can have this name.
 bool IsPath(std::string_view name);
-// Whether the name ends with a dot: the item was set anew. Its versions then share the name.
+// Whether the name includes the last dot of the path. That is so once the item's value was
+// replaced, as by LSET. All versions of the item then have this same name.
 bool IsWholePath(std::string_view name);
-// The name under which another write takes the position of this element.
+// Returns the name for a new version of this element that keeps its position: the path with its
+// last dot written out. For an element that has no real dot yet, returns the name as it is.
 std::string WholePathOf(const Element& element);
 
 // The positions of new items between two neighbours.
@@ -38,13 +41,13 @@ class PositionsBetween {
     std::string name;
   };
 
-  // A neighbour is nullptr at an end of the list.
+  // `before` and `behind` are the neighbours. Each is nullptr if the list has no item on that side.
   PositionsBetween(const Element* before, const Element* behind, uint64_t count);
-  // Returns the next one of the `count`, in ascending order.
+  // Returns the next of the `count` new positions. They come in ascending order.
   Position Next();
 
  private:
-  std::string path_;  // the steps before the last one
+  std::string path_;  // the steps that all new positions share: all but the last step
   uint64_t place_ = 0;
   uint64_t distance_ = 0;
 };

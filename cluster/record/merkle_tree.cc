@@ -16,12 +16,13 @@
 namespace cartwheel::cluster {
 namespace {
 
-// The bits of a KeyId before and behind those of the hash.
+// A KeyId has the slot in its highest bits, the database in its lowest, and the hash in between.
 constexpr int kSlotBits = 4;
 constexpr int kDatabaseBits = 4;
 constexpr int kHashBitsLeftOut = kSlotBits + kDatabaseBits;
 
-// So that each of a record's dots and counts has one hash, whatever their order and number.
+// Hashes one dot or one counter entry by itself. The callers combine these hashes with XOR, so a
+// record's digest does not depend on the order of its dots and entries.
 uint64_t HashOfFields(uint64_t seed, std::initializer_list<uint64_t> fields) {
   return XXH3_64bits_withSeed(fields.begin(), fields.size() * sizeof(uint64_t), seed);
 }

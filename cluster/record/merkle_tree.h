@@ -1,14 +1,14 @@
-// What a replica holds of one partition, as a tree of digests: two replicas whose trees agree hold
-// the same, and where they differ a few kilobytes say in which keys (Merkle trees as in the Dynamo
-// paper, 4.7).
+// A tree of digests over the records that a replica holds of one partition (a Merkle tree, as in
+// the Dynamo paper, 4.7). Two replicas with equal trees hold the same live data. If the trees
+// differ, a few kilobytes of digests show in which keys.
 //
-// A leaf is a range of places in the partition (its slot and the first bits of the key's hash), so
-// that its keys stand together in the store. A digest is the XOR of the digests of what is below it
-// (u64): whether keys come or go, in whatever order, each costs one XOR in the leaf and none above.
-// Branches are summed up when they are asked for.
+// A leaf covers the keys with the same slot and the same first bits of their hash, so its keys are
+// adjacent in the store. Each digest (u64) is the XOR of the digests below it. So adding or
+// removing a record costs one XOR in its leaf, and the order of changes does not matter. The
+// digests of the branches and of the root are computed only when they are asked for.
 //
-// In memory alone: after a start the trees are built again from the records, which also finds what
-// the disk has lost meanwhile.
+// Trees are kept in memory only. After a restart they are built again from the records, which also
+// reveals records that the disk has lost meanwhile.
 #pragma once
 
 #include <bit>
@@ -33,26 +33,29 @@ struct PackedElements;
 // record has no draft.
 using RecordDigest = uint64_t;
 RecordDigest DigestOfRecord(std::string_view store_key, const Container& container);
-// A digest of the live dots and counts, without the key. A page's is the XOR of those of its parts.
+// Returns a digest of the dots of the live versions, elements and counter entries, without the key.
+// If a page is split, the XOR of the digests of its parts is the digest of the page.
 uint64_t DigestOfLive(const Container& container);
-// The same with the counts that are reset, which DigestOfLive leaves out. Two containers with the
-// same digest have the same items and counters.
+// As DigestOfLive, but also covers the resets in the counters of items. So two containers with the
+// same digest have the same items and the same counters of items.
 uint64_t DigestOfItems(const Container& container);
-// DigestOfLive for packed items, and for one element. The former is nullopt if the bytes are
-// damaged.
+// DigestOfLive for packed items, and for the one element with this dot. The first function returns
+// nullopt if the packed bytes are damaged.
 std::optional<uint64_t> DigestOfLive(const PackedElements& packed);
 uint64_t DigestOfLive(Dot element);
-// DigestOfRecord of a record that is no root, and whose items have the digest `live`.
+// As the other DigestOfRecord, for a record whose DigestOfLive is already known to be `live`. The
+// record must not be the root of a large collection.
 RecordDigest DigestOfRecord(std::string_view store_key, uint64_t live);
 
 // The short name of a key in a comparison: 4 bits of its slot, the first 56 bits of its hash, and 4
-// bits of its database. Ids stand in the order of leaves, and of the store but for the databases.
-// That two keys of a partition have the same is rare (of a million keys, in one partition of two
-// million), and costs that both are sent where one is asked for.
+// bits of its database. Ids sort like the leaves and, within one database, like the store keys. Two
+// keys of a partition rarely have the same id: with a million keys in the partition, the chance is
+// one in two million. Both keys are then sent when one is asked for.
 using KeyId = uint64_t;
-// The key is as EncodeStoreKey makes it.
+// Returns the id of a key. `store_key` must be a valid result of EncodeStoreKey.
 KeyId KeyIdOf(std::string_view store_key);
-// The smallest store key of the partition that has this id, among keys or among pages.
+// Returns a lower bound for the store keys with this id in the partition: for the records of keys
+// or, if `of_page` is set, for those of pages.
 std::string FirstStoreKeyOf(Partition partition, KeyId id, bool of_page = false);
 
 struct KeyDigest {
@@ -71,7 +74,8 @@ using LeafNumber = uint32_t;
 constexpr LeafNumber LeafOf(KeyId id, uint32_t leaves) {
   return static_cast<LeafNumber>(id >> (64 - std::countr_zero(leaves)));
 }
-// How many leaves suit a partition of so many keys: about eight keys each, within the limits.
+// Returns the number of leaves for a partition with this many keys. A leaf gets about eight keys,
+// but the result is between kFewestLeaves and kMostLeaves.
 uint32_t LeavesFor(uint64_t keys);
 
 class MerkleTree {
@@ -79,7 +83,8 @@ class MerkleTree {
   explicit MerkleTree(uint32_t leaves) : leaves_(leaves) {}
 
   uint32_t leaves() const { return static_cast<uint32_t>(leaves_.size()); }
-  // A record comes, goes, or becomes another.
+  // Adds a record's digest to the leaf, or removes it if it was added before. When a record
+  // changes, call this with its old digest and with its new one.
   void Toggle(LeafNumber leaf, RecordDigest digest) { leaves_[leaf] ^= digest; }
   // Asks the processor to load a leaf that will be toggled soon.
   void Prefetch(LeafNumber leaf) const { __builtin_prefetch(&leaves_[leaf], 1); }
@@ -87,7 +92,8 @@ class MerkleTree {
   RecordDigest leaf(LeafNumber leaf) const { return leaves_[leaf]; }
 
   uint64_t Root() const;
-  // The tree as one of fewer leaves; `leaves` divides its own number.
+  // Returns a smaller tree of the same records, in which neighbouring leaves are combined. `leaves`
+  // is its number of leaves, and must divide the number of leaves of this tree.
   MerkleTree Folded(uint32_t leaves) const;
   // Returns one digest for every kLeavesPerBranch leaves, or a single one if there are fewer.
   std::vector<uint64_t> Branches() const;

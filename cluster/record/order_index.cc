@@ -12,8 +12,8 @@ namespace cartwheel::cluster {
 namespace {
 
 constexpr size_t kLeafBytes = 640;
-constexpr size_t kLeafStep = 64;    // by which the memory of a leaf grows: a line of the cache
-constexpr size_t kBesideLeaf = 56;  // its share of the group
+constexpr size_t kLeafStep = 64;    // a leaf's memory grows in steps of this size, one cache line
+constexpr size_t kBesideLeaf = 56;  // about how many bytes a group needs for each of its leaves
 constexpr size_t kLeavesInGroup = 128;
 
 Scored TakeScored(const std::vector<char>& leaf, size_t& offset) {
@@ -30,7 +30,9 @@ Scored FirstIn(const std::vector<char>& leaf) {
   return TakeScored(leaf, offset);
 }
 
-// Returns the index of the last leaf or group that does not begin behind the member, or 0.
+// Returns the index of the last leaf or group whose first member is at most `member`, or 0 if there
+// is none. `firsts` has the order of each first member. If that equals the order of `member`, the
+// names decide, and `leaf_at(i)` returns the leaf that begins with first member number i.
 template <typename LeafAt>
 size_t LastUpTo(std::span<const ItemOrder> firsts, const Scored& member, const LeafAt& leaf_at) {
   size_t index = 0;

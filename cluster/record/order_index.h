@@ -1,7 +1,8 @@
-// The members of a large sorted set in the order of their scores, with their ranks. It is in memory
-// alone: the set's pages stand in the order of hashes.
+// The members of a large sorted set in the order of their scores, with their ranks. The index is
+// kept in memory only. It is needed because the set's pages are ordered by the hashes of the names.
 //
-// Members are packed into leaves, and leaves stand in groups. Both know how many members they hold.
+// Members are packed into leaves, and leaves are gathered in groups. The index counts the members
+// of each leaf and of each group, so it finds a rank quickly.
 #pragma once
 
 #include <compare>
@@ -27,22 +28,24 @@ class OrderIndex {
  public:
   // The member must not be in the index yet.
   void Insert(const Scored& member);
-  // Returns false if it is not there.
+  // Returns false if the member is not in the index.
   bool Erase(const Scored& member);
 
   uint64_t size() const { return size_; }
   uint64_t CountBefore(const Scored& member) const;
-  // Calls `each` for `count` members from this rank on, or for fewer if there are no more. Their
-  // names are valid until the next change.
+  // Calls `each` for `count` members from the rank `first` on, or for fewer if there are no more.
+  // The names that `each` gets are valid until the index changes.
   void Range(uint64_t first, uint64_t count, const std::function<void(const Scored&)>& each) const;
   Scored At(uint64_t rank) const;
 
   size_t memory_bytes() const { return memory_; }
-  // Frees some of an index that is not used any more. Returns false if nothing is left.
+  // Frees a part of the memory, so that a large index can be destroyed in short steps. The index
+  // must not be used afterwards, except to call this again. Returns false once all leaves are
+  // freed.
   bool FreeSome();
 
  private:
-  using Leaf = std::vector<char>;  // of each member: u64 order, varint length, name
+  using Leaf = std::vector<char>;  // for each member: u64 order, varint length of the name, name
   // No leaf and no group is empty.
   struct Group {
     std::vector<ItemOrder> firsts;
@@ -53,7 +56,7 @@ class OrderIndex {
     size_t group = 0;
     size_t leaf = 0;
     size_t offset = 0;
-    uint32_t before = 0;  // members of the leaf
+    uint32_t before = 0;  // how many members of the leaf come before `offset`
     bool is_there = false;
   };
   Spot Find(const Scored& member) const;

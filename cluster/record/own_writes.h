@@ -1,12 +1,12 @@
-// Which writes one client connection has made, by the names that replicas know them by: what WAIT
-// asks the owners of their partitions for.
+// The dots of the writes that one client connection has made. WAIT asks the owners of their
+// partitions whether they have received these writes.
 //
 // Only the first and the last number of each actor are kept, so a range may include writes of other
 // connections. A replica may then seem to lack a write, but never seems to have one that it lacks.
 // What an actor wrote before the connection's first write does not matter.
 //
-// A connection that writes nothing costs nothing; one that has written to every partition through
-// one node has a range for each of them, 60 KiB together.
+// This takes no memory for a connection that writes nothing. A connection that has written to every
+// partition through one node has a range for each partition, 60 KiB together.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -33,7 +33,8 @@ struct WriteRange {
 
 class OwnWrites {
  public:
-  // Sixteen actors of every partition. Only replicas that lost data, again and again, come to more.
+  // The limit allows sixteen actors for every partition. A connection meets more actors only if
+  // replicas lose their data again and again.
   static constexpr size_t kMostRanges = size_t{16} * kPartitions;
 
   void Note(Partition partition, Dot dot) {
@@ -42,20 +43,21 @@ class OwnWrites {
   void Note(const WriteRange& range);
 
   bool empty() const { return of_actor_.empty(); }
-  // False once a write was dropped for kMostRanges: no replica can be said to have all writes.
+  // Returns false once a write could not be noted because kMostRanges was reached. From then on, no
+  // replica can be shown to have all writes of the connection.
   bool complete() const { return complete_; }
-  // By partition, then by actor, each once.
+  // Returns one range for each actor, sorted by partition and then by actor.
   std::vector<WriteRange> Ranges() const;
 
-  // From now on it also keeps the latest writes as they were noted, without the writes of others
-  // between them. That is for CLIENT TRACKING NOLOOP.
+  // From now on, also keeps the latest writes one by one, exactly as Note gets them. Unlike Ranges,
+  // they include no writes of other connections. CLIENT TRACKING NOLOOP needs that.
   void KeepLatest() { keeps_latest_ = true; }
   bool IsAmongLatest(const Context::Interval& write) const;
 
  private:
   static constexpr size_t kMostLatest = 256;
 
-  // An actor writes to one partition only.
+  // The actor alone is enough as the map's key, because an actor writes to one partition only.
   boost::unordered_flat_map<ActorId, WriteRange> of_actor_;
   bool complete_ = true;
   bool keeps_latest_ = false;

@@ -1,5 +1,5 @@
-// A container that owns its versions' bytes: what outlives the record or the message that it was
-// decoded from.
+// A container with its own copy of the bytes of its versions and elements. A plain Container has
+// only views into the record or message that it was decoded from; this one can outlive both.
 #pragma once
 
 #include <memory>
@@ -11,7 +11,8 @@ namespace cartwheel::cluster {
 class OwnedContainer {
  public:
   OwnedContainer() = default;
-  // Copies the bytes. (A move of this object moves none, and leaves the views valid.)
+  // Copies the bytes that `container` refers to. Moving this object leaves the copied bytes where
+  // they are, so views into them stay valid.
   explicit OwnedContainer(Container container);
   OwnedContainer(OwnedContainer&&) noexcept = default;
   OwnedContainer& operator=(OwnedContainer&&) noexcept = default;
@@ -25,7 +26,7 @@ class OwnedContainer {
 
  private:
   Container container_;
-  std::unique_ptr<char[]> bytes_;  // of all versions, one behind the other
+  std::unique_ptr<char[]> bytes_;  // the bytes of all versions and elements, one after the other
 };
 
 }  // namespace cartwheel::cluster

@@ -10,12 +10,13 @@
 namespace cartwheel::cluster {
 namespace {
 
-// A range of bytes that is removed, or an element that is inserted at `begin`.
+// One step of an edit. Without `put`, the bytes from `begin` to `end` are removed. With `put`, that
+// element is inserted at `begin`.
 struct Splice {
   size_t begin = 0;
   size_t end = 0;
   const Element* put = nullptr;
-  ItemOrder order = 0;  // of the removed item, as are the next two fields
+  ItemOrder order = 0;  // this field and the next two describe the removed item
   std::string_view name{};
   ExpireAt expire_at = kNoExpiry;
 };
@@ -47,8 +48,9 @@ bool FindDropped(const PackedElements& packed, std::span<const Dot> dropped,
   return splices.size() == dropped.size() && !walk.is_damaged();
 }
 
-// A new entry of a stream mostly stands last, or before the head. Returns where the last item but
-// one begins if it stands before this order, or else 0.
+// Returns the byte offset from which to search for the position of a new item of a stream. A new
+// entry mostly comes last, or just before the stream's head. So the result is the offset of the
+// last item but one if that item's order is below `order`. Otherwise it is 0.
 size_t NearEndOfStream(const PackedElements& packed, ItemOrder order) {
   PackedWalk walk(packed);
   return packed.count > 1 && walk.Advance(packed.count - 1) && walk.order() < order ? walk.begin()
@@ -60,7 +62,8 @@ bool IsLastAndBefore(const PackedElements& packed, size_t item, ItemOrder order)
   return walk.Next() && walk.end() == packed.bytes.size() && walk.order() < order;
 }
 
-// Where the item is to stand. Most come first, last or in the place of one that goes.
+// Returns the byte offset at which `put` is to be inserted. The common cases are tried first: the
+// new item takes the position of a dropped one, or is the first or the last item.
 size_t PlaceOf(const PackedElements& packed, const Element& put, const Splices& splices,
                std::optional<size_t> near) {
   for (const Splice& each : splices) {
@@ -74,7 +77,8 @@ size_t PlaceOf(const PackedElements& packed, const Element& put, const Splices& 
     walk.Advance(packed.count - 1);
     if (StandsBefore(walk.Read(), put)) return packed.bytes.size();
   }
-  // All items before one that goes stand before a higher score.
+  // If `put` has a higher order than the first dropped item, as after a score was raised, it
+  // belongs behind that item. The search can then begin there.
   const bool is_higher = !splices.empty() && splices[0].order != 0 && splices[0].order < put.order;
   PackedWalk walk(packed, is_higher                        ? splices[0].begin
                           : packed.type() == Type::kStream ? NearEndOfStream(packed, put.order)
@@ -87,7 +91,8 @@ size_t PlaceOf(const PackedElements& packed, const Element& put, const Splices& 
   return packed.bytes.size();
 }
 
-// Returns false if the items have room for expiries, and none has one.
+// Sets `packed.fields_due` to the earliest expiry of a field. Returns false if the items are
+// encoded with expiries although no field expires, which is not a valid encoding.
 bool FindFieldsDue(PackedElements& packed) {
   packed.fields_due = kNoExpiry;
   if (!packed.base.has_expiries) return true;
@@ -96,8 +101,8 @@ bool FindFieldsDue(PackedElements& packed) {
   return packed.fields_due != kNoExpiry;
 }
 
-// Returns the fields of a hash with an expiry of 0 in each, or nullopt if they are damaged. Their
-// bytes are in `out`.
+// Encodes the fields of a hash again, each with room for an expiry, which is set to kNoExpiry. The
+// result's bytes are in `out`. Returns nullopt if the fields are damaged.
 std::optional<PackedElements> WithRoomForExpiries(const PackedElements& packed, std::string& out) {
   out.resize(packed.bytes.size() + packed.count * (1 + kExpiryBytes));
   char* at = out.data();
@@ -157,7 +162,8 @@ char* PutPacked(const PackedElements& packed, char* at) {
   return PutBytes(packed.bytes, at);
 }
 
-// Short items are passed in a loop of their own, whose state stays in registers.
+// The inner loop skips items whose length fits in one byte. It uses only local variables, which the
+// compiler can keep in registers. Next handles longer items and the last step.
 bool PackedWalk::Advance(uint64_t items) {
   for (; items > 0; --items) {
     const uint64_t passable = left_ == 0 ? 0 : std::min(items, left_) - 1;
@@ -186,8 +192,8 @@ std::optional<size_t> PackedWalk::SeekName(std::string_view name) {
   }
 }
 
-// Passes short items whose last bytes are not those of the name, but never the last item. This loop
-// is most of the time of a command on one member.
+// Skips short items that cannot have this name, because their last bytes differ from the name's. It
+// never skips the last item. A command on one member spends most of its time in this loop.
 void PackedWalk::SkipUnlessEnding(std::string_view name) {
   const size_t compared = std::min(name.size(), sizeof(uint32_t));
   const size_t shift = 8 * (sizeof(uint32_t) - compared);
@@ -207,7 +213,8 @@ void PackedWalk::SkipUnlessEnding(std::string_view name) {
   left_ = left;
 }
 
-// The same for items with values: passes those whose name has another length, or another last byte.
+// As SkipUnlessEnding, for items that have a value behind their name. Skips short items whose name
+// differs from `name` in its length or in its last byte.
 void PackedWalk::SkipUnlessNameEnding(std::string_view name) {
   const auto size = static_cast<ptrdiff_t>(name.size());
   const char last = name.back();
@@ -226,7 +233,7 @@ void PackedWalk::SkipUnlessNameEnding(std::string_view name) {
 
 ItemOrder PackedWalk::ReadOrder() const {
   ContainerReader head({body_ + 1, end_}, packed_.actors);
-  if (packed_.base.has_names_and_values()) head.Varint();  // the name's length
+  if (packed_.base.has_names_and_values()) head.Varint();  // skips the name's length
   return TakeElementOrder(head, packed_.base);
 }
 
@@ -253,12 +260,13 @@ Item PackedWalk::ReadNamed() {
           .expire_at = packed_.base.has_expiries ? expire_at() : kNoExpiry};
 }
 
-// Most items have the actor of the base, and an order that is one varint.
+// Decodes only the common case itself: the item has the actor of the base, and a simple order. For
+// other items it calls Read.
 Dot PackedWalk::ReadDot() {
   const ElementBase& base = packed_.base;
   const char* at = body_ + 1;
   uint64_t code = 0;
-  if (base.has_names_and_values()) at = TakeVarint(at, end_, code);  // the name's length
+  if (base.has_names_and_values()) at = TakeVarint(at, end_, code);  // skips the name's length
   if (at != nullptr) at = TakeVarint(at, end_, code);
   const bool has_step = base.type == Type::kList || base.type == Type::kSortedSet;
   if (at != nullptr && base.type == Type::kSortedSet && code == 1 && end_ - at > 8) {
@@ -333,7 +341,8 @@ std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const
   PackedElements edited = packed;
   edited.bytes = out;
   edited.count += puts.size() - dropped.size();
-  // Only the loss of the field that is due first needs a look at the others.
+  // All fields are scanned for the earliest expiry only if the field that had it was removed, or if
+  // no field had an expiry before.
   const bool keeps_first = edited.fields_due != kNoExpiry &&
                            std::ranges::count(splices, edited.fields_due, &Splice::expire_at) == 0;
   if (!keeps_first) return FindFieldsDue(edited) ? std::optional(edited) : std::nullopt;

@@ -1,8 +1,8 @@
-// The items of a collection as its record holds them. A command on one item of a hundred looks at
-// their bytes, changes a few of them and copies the rest, where it would otherwise take all apart
-// and put them together again.
+// *Packed* items are the items of a collection in their encoded form, as the record holds them. A
+// command on one item of a hundred searches these bytes, changes a few of them and copies the rest.
+// That is cheaper than to decode all items and encode them again.
 //
-// Only of a collection that has one type, no siblings and nothing counted; others are decoded.
+// This works only for a collection with one type, no siblings and no counters. Others are decoded.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -21,14 +21,15 @@
 namespace cartwheel::cluster {
 
 struct PackedElements {
-  std::string_view bytes;  // of the items, which are stored against `base`
-  uint64_t count = 0;      // 0: there is nothing here
+  std::string_view bytes;  // the encoded items, whose numbers are distances from `base`
+  uint64_t count = 0;      // the number of items; if it is 0, the other fields mean nothing
   ElementBase base{Type::kHash};
   std::string_view base_bytes;
-  // The expiry of the whole collection, and its encoded elements, which stand before the items.
+  // When the whole collection expires, and the encoded kExpiry elements that say so. In the record
+  // these bytes come before the items.
   ExpireAt expire_at = kNoExpiry;
   std::string_view expiry_bytes;
-  ExpireAt fields_due = kNoExpiry;  // when the first of its fields expires
+  ExpireAt fields_due = kNoExpiry;  // the earliest expiry of a hash's fields, or kNoExpiry
   const ActorTable* actors = nullptr;
 
   Type type() const { return base.type; }
@@ -36,15 +37,18 @@ struct PackedElements {
   void clear() { count = 0; }
 };
 
-// Reads what follows the counters in a record. Leaves `packed` empty if that has to be decoded.
+// Points `packed` at the items in `bytes`, the part of a record that follows the counters. Leaves
+// `packed` empty if the items cannot be used in packed form, so that the caller has to decode them.
 void PeekElements(std::string_view bytes, const ActorTable& actors, PackedElements& packed);
 size_t MostBytes(const PackedElements& packed);
 char* PutPacked(const PackedElements& packed, char* at);
 
-// Goes through the items in their order. What it reads is bounded by the bytes, whatever they are.
+// Iterates over packed items in their order. It never reads outside the bytes, even if they are
+// damaged. Call Next to get to the first item.
 class PackedWalk {
  public:
-  // It begins at the byte `from`, before which there are at least `passed` items.
+  // The walk begins at the byte offset `from`, where an item must begin. `passed` is the number of
+  // items before that offset, or a smaller number if the caller does not know it.
   explicit PackedWalk(const PackedElements& packed, size_t from = 0, uint64_t passed = 0)
       : packed_(packed),
         item_(packed.bytes.data() + from),
@@ -52,7 +56,7 @@ class PackedWalk {
         limit_(packed.bytes.data() + packed.bytes.size()),
         left_(packed.count - passed) {}
 
-  // Returns false at the end, and if the bytes are damaged.
+  // Moves to the next item. Returns false if there is none, or if the bytes are damaged.
   bool Next() {
     if (left_ == 0) return false;
     --left_;
@@ -69,15 +73,15 @@ class PackedWalk {
     end_ = body_ + length;
     return true;
   }
-  // As so many calls of Next. Returns false if one of them would.
+  // Has the effect of `items` calls of Next. Returns false if one of those calls would.
   bool Advance(uint64_t items);
-  // Goes on to the item with this name and returns how many it passed. Returns nullopt, at the last
-  // item, if there is none.
+  // Moves forward to the item with this name, and returns how many items it skipped on the way. If
+  // there is no such item, returns nullopt, and the walk stays at the last item.
   std::optional<size_t> SeekName(std::string_view name);
   bool is_damaged() const { return is_damaged_; }
 
-  // The present item: whether it has this name, which none of a list has; where it begins and ends;
-  // its order alone; and all of it.
+  // The functions from here on read the current item. IsNamed returns whether the item has this
+  // name. It is not for lists, whose items have no names.
   bool IsNamed(std::string_view name) const {
     const size_t head = 1 + (static_cast<uint8_t>(*body_) & kHeadLength);
     const auto size = static_cast<size_t>(end_ - body_);
@@ -89,7 +93,7 @@ class PackedWalk {
       if (length > size - head) return false;
     }
     if (length != name.size()) return false;
-    // Names differ at their ends, mostly.
+    // Compares the last eight bytes first, because most names differ at their ends.
     const char* const at = body_ + head;
     if (length >= sizeof(uint64_t)) {
       const size_t last = length - sizeof(uint64_t);
@@ -100,7 +104,7 @@ class PackedWalk {
   ItemOrder order() const {
     uint64_t code = 0;
     if (packed_.type() == Type::kStream) {
-      const char* const at = TakeVarint(body_ + 1, end_, code);  // the name's length
+      const char* const at = TakeVarint(body_ + 1, end_, code);  // skips the name's length
       if (at != nullptr && TakeVarint(at, end_, code) != nullptr)
         return packed_.base.order + FromZigZag(code);
     }
@@ -109,7 +113,7 @@ class PackedWalk {
     if (!is_whole) return ReadOrder();
     return OrderOf(static_cast<double>(static_cast<int64_t>(FromZigZag(code >> 1))));
   }
-  // Only where the base has expiries.
+  // Returns when the current field expires. Call it only if `base.has_expiries` is set.
   ExpireAt expire_at() const {
     const size_t head = 1 + (static_cast<uint8_t>(*body_) & kHeadLength);
     if (head <= kExpiryBytes || head > static_cast<size_t>(end_ - body_)) return kNoExpiry;
@@ -117,11 +121,12 @@ class PackedWalk {
   }
   size_t begin() const { return static_cast<size_t>(item_ - packed_.bytes.data()); }
   size_t end() const { return static_cast<size_t>(end_ - packed_.bytes.data()); }
-  std::string_view body() const { return {body_, end_}; }  // behind its length
+  std::string_view body() const { return {body_, end_}; }  // the item without its length prefix
   Element Read();
-  // What commands see of a field, a set's member or an item of a stream, at less cost than Read.
+  // Returns the current item as commands see it, at less cost than Read. It is only for a hash, a
+  // set or a stream.
   Item ReadNamed();
-  // Read().dot at less cost.
+  // Returns the same as Read().dot, at less cost.
   Dot ReadDot();
 
  private:
@@ -136,7 +141,7 @@ class PackedWalk {
 
   const PackedElements& packed_;
   const char* item_;
-  const char* body_ = nullptr;  // behind the length
+  const char* body_ = nullptr;  // where the current item goes on after its length prefix
   const char* end_;
   const char* limit_;
   uint64_t left_;
@@ -147,14 +152,15 @@ class PackedWalk {
 bool Unpack(const PackedElements& packed, Elements& elements);
 bool UnpackExpiries(const PackedElements& packed, Elements& elements);
 
-// The whole items that an edit has left alone. Offsets count from the first item.
+// The runs of whole items that Edit has copied without a change. Their byte offsets count from the
+// first item of the collection, not from the beginning of the record.
 using UnchangedItems = boost::container::small_vector<storage::Unchanged, 3>;
 
-// Makes a change of a few items: those with the dots `dropped` go, and `puts` come. `near`: where
-// an item begins, which saves a search if it is the one that goes, or the last one. Overwrites
-// `out` with the new bytes, and returns what is there then, whose `bytes` they are. Returns nullopt
-// if an item that is to go is not there, or if a hash loses its last field that expires. Appends to
-// `unchanged`.
+// Changes a few packed items: removes those with the dots `dropped`, and inserts `puts`. Overwrites
+// `out` with the new bytes, and returns the new items, whose `bytes` are a view into `out`. Returns
+// nullopt if a dropped item is not found, or if a hash loses its last field that expires. `near` is
+// the byte offset of any item. It saves a search if that item is the dropped one or the last one.
+// The runs of items that were copied without a change are appended to `unchanged`.
 std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const Dot> dropped,
                                    std::optional<size_t> near, std::span<const Element> puts,
                                    ActorTable& actors, std::string& out,

@@ -20,14 +20,15 @@ size_t StoredBytesOf(const ElementCounter& counter) {
   return counter.name.size() + kEntry * counter.counter.entries().size();
 }
 
-// A push fills a page of a list or stream up. The next pushes go beside the last one, so that page
-// stays full.
+// If the newest element of a list or stream was pushed at an end of the page, returns a cut between
+// that element and the older ones. Later pushes go beside the newest element, so the older page
+// needs no room to grow and can stay full. Otherwise returns no cut.
 std::vector<ItemPlace> CutBesidePush(const Elements& elements) {
   if (elements.size() < 2 || elements.front().type != elements.back().type) return {};
   const bool is_stream = elements.front().type == Type::kStream;
   if (!is_stream && elements.front().type != Type::kList) return {};
   const auto newest = std::ranges::max_element(elements, {}, &Element::dot);
-  // A stream's head stands behind its entries, and stays with the newest.
+  // A stream's head sorts behind its entries. It goes into the same page as the newest entry.
   const auto last =
       elements.end() - (is_stream && elements.back().order == kLastStreamPlace ? 2 : 1);
   if (newest != last && (is_stream || newest != elements.begin())) return {};

@@ -1,6 +1,6 @@
 // A large collection as a root and pages, each a container and a record of its own.
 //
-// The context of a container holds for every part of its range. So a container can be cut at any
+// The context of a page holds for every part of the page's range. So a page can be cut at any
 // place, and each part gets the whole context (docs/versions.md: R7). Pages are never joined.
 #pragma once
 
@@ -17,36 +17,44 @@
 
 namespace cartwheel::cluster {
 
-// Returns a root that brings all items as one page. A root stays as it is.
+// Converts a small collection into a root that carries all items in one page (Paging::pages). A
+// container that is already a root is returned unchanged.
 Container AsPaged(Container container);
-// Sync of two roots.
+// Merges two roots as Sync does, and joins their cleared dots and drafts. The pages that they carry
+// are only gathered in one list, and not merged.
 Container SyncPaged(Container a, Container b);
-// Whether commands have to look at the key's pages: no string hides them.
+// Whether commands have to look at the key's pages: the container is a root, and no string or
+// counter of the key hides the collection.
 bool ShowsPages(const Container& container, int64_t now_ms);
 
-// Returns the parts that begin at the range's first place and at each of the `cuts`, which ascend.
+// Splits the items of `page` that lie in `range` into pages. The first page begins at
+// `range.first`, and a further page at each of the `cuts`, which must ascend.
 std::vector<Page> Cut(const Container& page, PageRange range, std::span<const ItemPlace> cuts);
-// Whether the places ascend, and leave no part of the range empty.
+// Whether `cuts` are valid for Cut: they ascend within `range`, and each part has at least one
+// place.
 bool AreCutsOf(PageRange range, std::span<const ItemPlace> cuts);
 Container PartOf(const Container& page, PageRange range);
-// Returns where to cut a page so that its parts have room to grow to `page_bytes`, or nothing if
-// it is small enough.
+// Returns the places at which to cut a page whose items take more than `page_bytes`. The cuts leave
+// room for more items. Returns no places if the page is small enough, or cannot be cut.
 std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes);
-// What the items take in a record, about.
+// Returns an estimate of the bytes that the container's elements and their counters take in a
+// record.
 size_t StoredBytesOfItems(const Container& container);
 
 // Returns the dots of the elements, and of the last increment of each live counter entry.
 DotList LiveDotsOfItems(const Container& page);
 
-// Paging::cleared has the *cleared* dots, whose items are deleted (docs/versions.md: R11). Then for
-// each *draft*, a collection that is not shown yet (R15): u64 actor, varint first number, varint
-// last number. A draft has ended once its first dot is cleared, and is left out then.
+// The functions below read and write Paging::cleared. It begins with the *cleared* dots, whose
+// items are deleted (docs/versions.md: R11). Then it has, for each *draft*, a collection that is
+// not shown yet (R15): u64 actor, varint first number, varint last number. A draft has ended once
+// its first dot is cleared, and EncodeCleared then leaves it out.
 ReceivedDots DecodeCleared(std::string_view cleared);
 Context DecodeDrafts(std::string_view cleared);
 std::string EncodeCleared(const ReceivedDots& cleared, const Context& drafts = {});
 std::string JoinCleared(std::string_view a, std::string_view b);
 bool HasDrafts(const Container& root);
-// Removes the items and resets the counts that have these dots. Returns whether there were any.
+// Removes the elements for which `goes(dot)` is true, and resets the counter entries of items for
+// whose last increment it is true. Returns whether it has changed anything.
 bool DropIf(Container& page, const std::function<bool(Dot)>& goes);
 bool DropCleared(Container& page, const ReceivedDots& cleared);
 

@@ -43,8 +43,8 @@ std::optional<uint64_t> NextVarint(std::string_view& in) {
 
 }  // namespace
 
-// This Roaring holds 32-bit numbers, so there is a bitmap for each value of the upper 32 bits: for
-// most actors, ever, one. None is empty.
+// This version of Roaring holds only 32-bit numbers, so there is one bitmap for each value of the
+// upper 32 bits. Most actors never need a second bitmap. No bitmap in the map is empty.
 class ReceivedDots::Above {
  public:
   struct Run {
@@ -99,8 +99,9 @@ class ReceivedDots::Above {
     }
   }
 
-  // The last of the numbers after `number` that are all here; `number` itself if the next is not.
-  // Steps double while they succeed: a gap may have held up millions.
+  // Returns the largest n for which all numbers from `number` + 1 to n are in the set, or `number`
+  // if `number` + 1 is not. The step doubles after each success, because millions of numbers may
+  // have gathered behind a gap.
   uint64_t LastAfter(uint64_t number) const {
     for (uint64_t step = 1; step > 0;) {
       if (HasAll({number + 1, number + step})) {
@@ -203,7 +204,8 @@ bool ReceivedDots::Add(Dot dot) {
   return of_actor.above->Add(dot.number);
 }
 
-// Also moves the numbers of `above` that follow the new base without a gap into the base.
+// Raises the base to at least `number`. If `above` has numbers that follow the new base without a
+// gap, raises the base over those too, and removes them from `above`.
 void ReceivedDots::Raise(OfActor& of_actor, uint64_t number) {
   of_actor.base = std::max(of_actor.base, number);
   if (!of_actor.above) return;

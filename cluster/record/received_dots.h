@@ -1,10 +1,10 @@
-// Which writes of a partition a replica has received: of each actor every number up to a base, and
-// a set of those above it.
+// Which writes of a partition a replica has received. For each actor there is a *base*, up to which
+// all numbers were received, and a set of the received numbers above the base.
 //
-// It tells a copy that comes late from one that is new: a version that was received once and is no
-// longer live here is obsolete, even if its key's record has been forgotten since. It never
-// removes anything by itself. A write that arrives in order costs one comparison and one addition;
-// the set is a Roaring bitmap and exists only while there are gaps.
+// With this, a replica tells a late copy from a new one: a version that was received once and is no
+// longer live here is obsolete, even if its key's record has been forgotten since. The class never
+// forgets a dot by itself. A write that arrives in order costs one comparison and one addition. The
+// set is a Roaring bitmap, and exists only while there are gaps.
 #pragma once
 
 #include <boost/container/flat_map.hpp>
@@ -29,64 +29,73 @@ class ReceivedDots {
   ReceivedDots& operator=(const ReceivedDots& other);
 
   bool Has(Dot dot) const;
-  // Every number from one to another, both included; 1 <= first <= last.
+  // Whether all numbers of the actor from `first` to `last`, both included, have been received.
+  // Requires 1 <= first <= last.
   bool HasAll(ActorId actor, uint64_t first, uint64_t last) const;
-  // False when it was there already.
+  // Notes the dot as received. Returns false if it had been received before.
   bool Add(Dot dot);
-  // Everything up to `number` counts as received: gaps that nobody can fill any more, or that a
-  // peer has filled.
+  // Makes all writes of the actor up to `number` count as received, also those that have not come.
+  // That closes all gaps up to that number, for example those that no node can fill any more.
   void RaiseBase(ActorId actor, uint64_t number);
   // From now on all writes of the actor count as received, also those that have not come. It is for
   // an actor under which no node writes any more (actor_retirement.h).
   void Close(ActorId actor) { RaiseBase(actor, kMaxDotNumber); }
   bool IsClosed(ActorId actor) const { return BaseOf(actor) == kMaxDotNumber; }
-  // Both take every number from `first` to `last`. RemoveAll is not for an actor that is closed.
+  // These add or remove all numbers of the actor from `first` to `last`, both included. RemoveAll
+  // must not be called for a closed actor.
   void AddAll(ActorId actor, uint64_t first, uint64_t last);
   void RemoveAll(ActorId actor, uint64_t first, uint64_t last);
   void Join(const ReceivedDots& other);
-  // Whether all that the other has is here.
+  // Whether every dot in `other` is in this object too.
   bool Includes(const ReceivedDots& other) const;
   // Whether `other` has received exactly the same writes of this actor.
   bool IsSameOf(ActorId actor, const ReceivedDots& other) const;
 
-  // The largest number of which it and all below have been received; 0: not even the first.
+  // Returns the actor's base: the largest number up to which all of its writes have been received.
+  // Returns 0 if even its first write is missing.
   uint64_t BaseOf(ActorId actor) const;
-  // The largest number received; 0: none.
+  // Returns the largest received number of the actor, or 0 if there is none.
   uint64_t HighestOf(ActorId actor) const;
-  // Numbers missing below the highest, over all actors: what anti-entropy looks for.
+  // Returns how many numbers are missing below the highest received one, summed over all actors.
+  // Anti-entropy has to fill these gaps.
   uint64_t missing() const;
   std::vector<ActorId> actors() const;  // ascending
-  // Appends each actor with its base.
+  // Appends one dot for each actor to `dots`. The dot's number is the actor's base.
   void AppendBases(auto& dots) const {
     for (const auto& [actor, of_actor] : of_actor_) dots.push_back({actor, of_actor.base});
   }
 
-  // The most numbers above the bases that a decoder accepts: bytes from elsewhere cannot make it
-  // fill more than a few MiB, and a gap behind which so much was written does not stay.
+  // The most numbers above the bases that TakeFrom accepts, over all actors. So bad input cannot
+  // make it allocate more than a few MiB. Real gaps are filled long before so many writes follow
+  // them.
   static constexpr uint64_t kMaxAboveBases = uint64_t{1} << 32;
 
-  // Appends the stored form: u8 format, varint number of actors, of each: u64 id, varint base,
-  // varint number of runs in the set, of each: varint distance of its first number from the last
-  // one before it (from the base, at first), varint length-1. Roaring's own form is not used: it
-  // depends on the order of the additions, and this version of Roaring does not validate its input.
+  // Appends the stored form to `out`: u8 format, varint number of actors. For each actor: u64 id,
+  // varint base, varint number of runs of consecutive numbers in the set. For each run: varint
+  // distance of its first number from the end of the run before (or from the base), varint
+  // length-1. Roaring's own format is not used: it depends on the order of the additions, and this
+  // version of Roaring does not validate its input.
   void EncodeTo(std::string& out) const;
-  // Never trusts the bytes; false when they are not what EncodeTo wrote. Takes them off `in`.
+  // Decodes the stored form at the beginning of `in` into `out`, and removes those bytes from `in`.
+  // Returns false and changes neither if the bytes are not what EncodeTo writes.
   static bool TakeFrom(std::string_view& in, ReceivedDots& out);
 
   bool operator==(const ReceivedDots& other) const;
 
  private:
-  class Above;  // the set of one actor; received_dots.cc alone includes Roaring
+  // The set of one actor's numbers above its base. It is defined in received_dots.cc, so that only
+  // that file includes Roaring.
+  class Above;
   struct OfActor {
     uint64_t base = 0;
-    std::unique_ptr<Above> above;  // nullptr: nothing; base + 1 is never in it
+    std::unique_ptr<Above> above;  // nullptr if the set is empty; never contains base + 1
     bool operator==(const OfActor& other) const;
   };
 
   static void Raise(OfActor& of_actor, uint64_t number);
   static bool TakeActor(std::string_view& in, OfActor& of_actor, uint64_t& room);
 
-  // A replica has received from a few actors at any time.
+  // Four actors fit without an allocation, because a replica receives writes from only a few.
   boost::container::small_flat_map<ActorId, OfActor, 4> of_actor_;
 };
 

@@ -1,5 +1,5 @@
-// The checksum at the end of a stored record: low half of XXH3-64 over all before it, seeded with
-// the XXH3-64 of the store key, so that a record under another key's name is found out too.
+// The checksum at the end of a stored record: the low half of XXH3-64 over all bytes before it. The
+// seed is the XXH3-64 of the store key, so a record under a wrong key fails the check too.
 #pragma once
 
 #include <cstddef>

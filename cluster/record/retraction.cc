@@ -13,8 +13,9 @@ namespace {
 constexpr size_t kMostWithString = 8;
 constexpr size_t kMostWithFields = 256;
 
-// The time is among the bytes, and not the seed. XXH3 gives short texts that differ a little the
-// same hash under seeds that differ a little, as neighbouring fields of one turn do.
+// The callers put the value's time into `bytes`, and do not use it as the hash's seed. XXH3 can
+// give the same hash to similar short texts under similar seeds, and fields that are written in one
+// turn often have similar names and times.
 Dot RetractionOfBytes(std::string_view bytes) {
   constexpr uint64_t kAboveTimes = uint64_t{1} << 61;
   return {kRetractions, kAboveTimes | (storage::ChecksumOf(bytes, 0) & (kAboveTimes - 1))};

@@ -80,7 +80,8 @@ void SessionContext::ForgetOldest() {
   if (oldest.key.capacity() > kKeptForNext) oldest.key.shrink_to_fit();
   oldest.seen = {};
   free_.push_back(place);
-  // The next request mostly forgets the next one, and links the one behind that.
+  // The next request will probably forget the key that is now the oldest, and change a link in the
+  // entry after it. So both entries are prefetched.
   const Entry& next = entries_[entries_.front().newer];
   __builtin_prefetch(&next.seen.counter);
   __builtin_prefetch(&entries_[next.newer]);

@@ -1,10 +1,10 @@
-// What one client connection has seen of the keys it used last: of its acknowledged writes and of
-// its reads. A read by the connection must show no less ("Session Guarantees for Weakly Consistent
-// Replicated Data", Terry et al., 1994: read your writes, monotonic reads), and a blind write by it
-// supersedes it.
+// What one client connection has seen of the keys that it used last, by its acknowledged writes and
+// by its reads. A later read by the connection must not show an older state ("Session Guarantees
+// for Weakly Consistent Replicated Data", Terry et al., 1994: read your writes, monotonic reads). A
+// write by the connection that reads nothing first replaces the versions that it has seen.
 //
-// A key that was used too long ago is forgotten, and with it the promise: an older state may then
-// be read, but nothing is lost. A connection that used no key costs nothing.
+// The key that was used longest ago is forgotten first. The connection may then read an older state
+// of that key, but no data are lost. A connection that has used no key allocates no memory here.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -23,10 +23,11 @@ namespace cartwheel::cluster {
 
 class SessionContext {
  public:
-  // Sessions that come back to a key do it soon.
+  // The most keys that are remembered. Few are enough: a client that uses a key again mostly does
+  // so soon.
   static constexpr size_t kMaxKeys = 256;
-  // The keys' own bytes: 256 long ones must not take gigabytes for every connection. The last key
-  // used is kept whatever its length.
+  // The limit on the total length of the remembered keys, so that 256 long keys cannot take
+  // gigabytes for every connection. The last key used is kept whatever its length.
   static constexpr size_t kMaxKeyBytes = 64UL << 10;
 
   SessionContext() = default;
@@ -36,12 +37,13 @@ class SessionContext {
   // Returns what the connection has seen of the key, or nullptr if the key is unknown or forgotten.
   // The pointer is valid until the next Learn. A key that is found becomes the last one used.
   const Seen* Find(const KeyRef& ref);
-  // Joined with what is known: a connection never unlearns.
+  // Adds `seen` to what the connection has already seen of the key, and makes the key the last one
+  // used. Older keys are forgotten if a limit is exceeded.
   void Learn(const KeyRef& ref, const Seen& seen);
 
   size_t size() const { return places_.size(); }
 
-  // The connection's own writes, also to keys that are forgotten here.
+  // Returns the connection's own writes, including those to keys that this object has forgotten.
   OwnWrites& writes() { return writes_; }
   const OwnWrites& writes() const { return writes_; }
 
@@ -57,7 +59,8 @@ class SessionContext {
 
  private:
   using Place = uint16_t;
-  // Entries form a circular list. Entry 0 holds no key: its `newer` is the oldest key's entry.
+  // The entries form a circular list in the order of their last use. Entry 0 holds no key: its
+  // `newer` is the entry of the oldest key, and its `older` that of the newest key.
   struct Entry {
     Place newer = 0;
     Place older = 0;
@@ -74,8 +77,8 @@ class SessionContext {
 
   std::vector<Entry> entries_;
   std::vector<Place> free_;
-  // By the key's hash. Of two keys that share one the later takes the place: the other is
-  // forgotten early.
+  // Maps the hash of a key to the key's index in `entries_`. If two keys have the same hash, the
+  // later key takes over the entry, and the earlier key is forgotten.
   boost::unordered_flat_map<uint64_t, Place> places_;
   size_t key_bytes_ = 0;
   OwnWrites writes_;

@@ -21,7 +21,8 @@ DotList DotsOfVersions(const Container& container) {
 }
 
 DotList DotsShownBy(const Container& container) {
-  // The end of an interval may be a write to another page (docs/versions.md: R8).
+  // In a root, an interval may end with a write to a page that has not come with the root. That
+  // write must not count as received (docs/versions.md: R8).
   if (container.paging) return DotsOfVersions(container);
   DotList dots = SessionDots(container.context);
   const DotList live = DotsOfVersions(container);

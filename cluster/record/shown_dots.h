@@ -1,4 +1,4 @@
-// The writes by which a replica shows that it knows a state of a key.
+// Lists of dots that stand for a state of a key: a replica that has received them knows that state.
 #pragma once
 
 #include "cluster/record/container.h"
@@ -7,14 +7,15 @@
 
 namespace cartwheel::cluster {
 
-// The writes by which a replica shows that it knows everything that a session has seen of a key:
-// the last one of each interval. A replica that received that write received the beginning of the
-// interval in the write's context.
+// Returns the last dot of each interval in `session`, the context that a connection has seen of a
+// key. A replica that has received these writes knows all that the connection has seen, because the
+// context that came with each write covers the rest of the write's interval.
 DotList SessionDots(const Context& session);
-// Returns the dots of the container's versions and elements. Writes that only its context covers
-// arrive with their own copies.
+// Returns the dots of the container's versions and elements. It leaves out writes that only the
+// context covers: a replica notes those as received when their own copies arrive.
 DotList DotsOfVersions(const Container& container);
-// Returns SessionDots of the context together with DotsOfVersions; for a root only the latter.
+// Returns the dots that a replica has received once it has merged this container: SessionDots of
+// its context and DotsOfVersions. For the root of a large collection, returns only DotsOfVersions.
 DotList DotsShownBy(const Container& container);
 
 }  // namespace cartwheel::cluster

@@ -23,7 +23,8 @@ std::optional<Value> ShownCollection(const Container& container, int64_t now_ms)
   return Value{.type = type, .bytes = {}, .expire_at = expire_at, .written_at_ms = now_ms};
 }
 
-// A damaged sibling adds the registers that can be read.
+// Returns the union of the HyperLogLogs that have not expired. Damage in a sibling is ignored: the
+// registers before the damage still count.
 std::string UnionOfSiblings(const Container& container, int64_t now_ms) {
   hyperloglog::Ranks ranks{};
   bool is_dense = false;
@@ -77,7 +78,7 @@ std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std:
       value.bytes = text = UnionOfSiblings(container, now_ms);
     if (!counts) return value;
   } else {
-    value.written_at_ms = now_ms;  // increments have no time
+    value.written_at_ms = now_ms;  // a counter stores no time of writing, so the present is used
   }
   const std::optional<int64_t> base = winner == nullptr ? 0 : IntegerIn(winner->bytes);
   if (!base) return value;

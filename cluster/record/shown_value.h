@@ -1,12 +1,13 @@
-// What plain commands see of a container: the one value that a client without an idea of siblings
-// is shown.
+// The one value that ordinary commands, such as GET, show of a container. Their clients know
+// nothing of siblings.
 //
-// A string hides a collection. Of concurrent collections the one of the smallest type is shown; it
-// has no bytes, and small_collection.h has its items.
+// A string hides a collection. Of concurrent collections, the one whose Type has the smallest
+// number is shown. The Value of a collection has no bytes: small_collection.h reads its items.
 //
-// The value is the winner's; where that is an integer, or there is none, what was counted beside it
-// is added. A key with versions is gone when all of them have expired, counted or not: an increment
-// belongs to the value that it found. Siblings that are all HyperLogLogs are shown as their union.
+// A string's value is that of the version that Winner (container.h) chooses. If that is an integer,
+// or there is no version, the counter's sum is added. Once all versions have expired, the counter
+// is hidden too, because an increment belongs to the value to which it was added. Siblings that are
+// all HyperLogLogs are shown as their union.
 #pragma once
 
 #include <cstdint>
@@ -19,18 +20,21 @@
 
 namespace cartwheel::cluster {
 
-// Parses an integer as Redis does: decimal, without '+', spaces or leading zeros. Else nullopt.
+// Parses an integer as Redis does: decimal, without '+', spaces or leading zeros. Returns nullopt
+// for any other text, and if the number does not fit in int64_t.
 std::optional<int64_t> IntegerIn(std::string_view bytes);
 
-// Whether the key has several live versions, all of which are HyperLogLogs. None hides another.
+// Whether the key has several versions that have not expired, and all of these are HyperLogLogs.
+// Commands then see their union, so no sibling is hidden.
 bool HasSiblingsThatUnite(const Container& container, int64_t now_ms);
 
-// nullopt: nothing is shown. `text` holds the digits of a counter's value, or a union; the value's
-// bytes are a view into the container's or into `text`.
+// Returns the value that commands see, or nullopt if the key does not exist for them. The value's
+// bytes are a view into the container's bytes or into `text`. `text` is the buffer for bytes that
+// have to be computed: the digits of a counter, or a union of HyperLogLogs.
 std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std::string& text);
 
-// When the key will be gone if nobody writes it: when the last of its versions expires, and its
-// collection. kNoExpiry: never, or it is gone already.
+// Returns the time at which all versions of the key and its collection will have expired, unless
+// the key is written again. Returns kNoExpiry if one of them never expires, or if there are none.
 ExpireAt GoneAt(const Container& container);
 
 }  // namespace cartwheel::cluster

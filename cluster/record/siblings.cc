@@ -12,7 +12,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Writes of one actor that somebody has not seen.
+// A range of one actor's writes that a client has not seen, and that its context must not cover.
 struct Hole {
   ActorId actor;
   uint64_t first;
@@ -56,7 +56,8 @@ ValuesStored CountValues(const Container& container, Predicate counts) {
   return stored;
 }
 
-// What is live in `after` besides the write itself: its writer has not been shown that.
+// Returns the live writes in `after` other than the version `written`, sorted by actor and number.
+// The client that made `written` has not been shown them in the reply.
 std::vector<Hole> Unseen(const Container& after, Dot written) {
   std::vector<Hole> holes;
   for (const Version& version : after.versions) {
@@ -79,13 +80,15 @@ std::vector<Hole> Unseen(const Container& after, Dot written) {
   return holes;
 }
 
-// `holes` by actor and number; they may overlap.
+// Returns `context` without the dots in `holes`. The holes must be sorted by actor and first
+// number, and may overlap.
 Context Without(const Context& context, const std::vector<Hole>& holes) {
   Context rest;
   for (Context::Interval left : context.intervals()) {
     for (const Hole& hole : holes) {
       if (hole.actor != left.actor || hole.last < left.first || left.last < hole.first) continue;
-      // An interval that ends before it begins is not appended.
+      // Keeps the part of `left` before the hole. If no part remains behind the hole, `left` then
+      // ends before it begins, and AppendInterval refuses it.
       if (left.first < hole.first) rest.AppendInterval({left.actor, left.first, hole.first - 1});
       left.first = hole.last + 1;
     }
@@ -94,7 +97,8 @@ Context Without(const Context& context, const std::vector<Hole>& holes) {
   return rest;
 }
 
-// The totals up to what was reset: what is live of them was not seen.
+// Returns a counter whose totals are the increments that are reset in `counter`. Increments that
+// are still live are left out, because the client has not seen them.
 Counter SeenCounter(const Counter& counter) {
   Counter seen;
   for (const Counter::Entry& entry : counter.entries()) {
@@ -122,12 +126,12 @@ std::vector<Version> SiblingsOf(const Container& container, int64_t now_ms, std:
   const auto shown = ShownValue(container, now_ms, text);
   if (!shown) return {};
   std::vector<Version> siblings = LiveValues(container, now_ms);
-  if (siblings.empty()) siblings.emplace_back();  // it was only ever counted
+  if (siblings.empty()) siblings.emplace_back();  // the key has increments, but no live version
   siblings.front().bytes = shown->bytes;
   return siblings;
 }
 
-// What was counted is added to the first, as the collection shows it.
+// The first sibling gets the value that the collection shows, which includes the item's increments.
 std::vector<Version> SiblingsOfItem(const Container& container, std::string_view name,
                                     int64_t now_ms, std::deque<std::string>& texts) {
   if (HasMarks(container)) return SiblingsOfItem(AsShown(container), name, now_ms, texts);
@@ -148,7 +152,7 @@ std::vector<Version> SiblingsOfItem(const Container& container, std::string_view
     siblings.push_back(version);
   }
   std::ranges::sort(siblings, IsShownBefore);
-  if (siblings.empty()) siblings.emplace_back();  // it was only ever counted
+  if (siblings.empty()) siblings.emplace_back();  // the item has increments, but no element
   siblings.front().bytes = shown->type == Type::kSortedSet
                                ? std::string_view(texts.emplace_back(TextOfScore(item->score)))
                                : std::string_view(texts.emplace_back(item->value));
@@ -157,7 +161,8 @@ std::vector<Version> SiblingsOfItem(const Container& container, std::string_view
 
 void ListHeads(const Container& container, int64_t now_ms, std::vector<SiblingHead>& out) {
   out.clear();
-  if (HasSiblingsThatUnite(container, now_ms)) return;  // nothing is hidden, so it is no conflict
+  // The union hides no sibling, so there is no conflict.
+  if (HasSiblingsThatUnite(container, now_ms)) return;
   for (const Version& version : LiveValues(container, now_ms)) {
     out.push_back({version.value_dot, version.hlc, version.bytes.size()});
   }
@@ -176,14 +181,16 @@ ValuesStored StoredAfterWrite(const Container& container, const Seen& seen, uint
 }
 
 Seen SeenAfterWrite(const Container& after, const Seen& before, Dot written) {
-  // A hole of a counter may hold the write itself, and what was seen before.
+  // The hole for a counter's entry is a range of numbers, which may include `written` and writes in
+  // `before`. So both are added again at the end.
   Seen seen{.context = Without(after.context, Unseen(after, written)),
             .counter = SeenCounter(after.counter),
             .element_counters = after.element_counters};
   for (ElementCounter& each : seen.element_counters) each.counter = SeenCounter(each.counter);
   std::erase_if(seen.element_counters,
                 [](const ElementCounter& each) { return each.counter.empty(); });
-  // One counter's hole may hold what another's totals begin or end with, which was seen.
+  // The context must cover the first and the last increment of each entry in `seen`. A hole for
+  // live increments may have removed those dots, so they are added again.
   CoverEnds(seen.counter, seen.context);
   for (const ElementCounter& each : seen.element_counters) CoverEnds(each.counter, seen.context);
   if (after.paging) seen.in_pages.emplace();

@@ -13,15 +13,16 @@ namespace {
 // A command that looks for more than kFewLookups names among more than kFewItems gets an index.
 constexpr size_t kFewItems = 64;
 constexpr size_t kFewLookups = 4;
-// A scan shows so many at once, whatever was asked for, as Redis does with small collections.
+// Scan returns a collection of up to this many items in one call, whatever count was asked for.
+// Redis does the same with small collections.
 constexpr size_t kScannedAtOnce = 512;
 
-// A place in the copy whose item is gone.
+// An element of `copy_` gets this type to mark it as removed. No real element is a string.
 constexpr Type kGap = Type::kString;
 
 std::span<const Element> ElementsOf(const Container& container, Type type) {
   const std::span<const Element> all(container.elements.data(), container.elements.size());
-  // Nearly always all, or all but the expiry.
+  // A shortcut for the common case that all elements have this type.
   if (!all.empty() && all.front().type == type && all.back().type == type) return all;
   const auto [begin, end] = std::ranges::equal_range(all, type, {}, &Element::type);
   return {begin, end};
@@ -37,7 +38,8 @@ Element NewElementOf(const ElementsChange::Put& put, Type type) {
           .value = put.value};
 }
 
-// Mostly a few new elements stand behind many that are in order.
+// Sorts the elements. Mostly only a few new elements at the end are out of order, and an insertion
+// sort of those is faster than a full sort.
 void SortAfterChange(std::span<Element> elements) {
   constexpr ptrdiff_t kFewNew = 8;
   const auto before = [](const Element& a, const Element& b) { return StandsBefore(a, b); };
@@ -95,7 +97,7 @@ SmallCollection::SmallCollection(const PackedElements& packed, const Options& op
 SmallCollection::SmallCollection(SmallCollection&&) noexcept = default;
 SmallCollection::~SmallCollection() = default;
 
-// ---- what is seen
+// ---- reading the items
 
 std::optional<size_t> SmallCollection::LookInPacked(std::string_view name) {
   if (looked_for_ == name) return found_rank_;
@@ -104,7 +106,8 @@ std::optional<size_t> SmallCollection::LookInPacked(std::string_view name) {
     return Look(name);
   }
   looked_for_ = name;
-  // Only the names of entries stand in their own order among all items of a stream.
+  // The search may begin at the bookmark only for an entry of a stream. Groups and consumers are
+  // sorted by a hash, so one with a larger name may come before the bookmark.
   const bool is_behind =
       bookmark_.rank > 0 && name >= bookmark_.name && PartOfStreamItem(name) == StreamPart::kEntry;
   const Bookmark from = is_behind ? bookmark_ : Bookmark{};
@@ -116,7 +119,8 @@ std::optional<size_t> SmallCollection::LookInPacked(std::string_view name) {
     return std::nullopt;
   }
   NoteFound(walk);
-  next_order_ = found_.order + 1;  // of a new item, if this is the last one
+  // Right for a new item: if the name was not found, `found_` is the last item.
+  next_order_ = found_.order + 1;
   return found_rank_;
 }
 
@@ -194,7 +198,7 @@ void SmallCollection::CopyItems() {
   if (is_copy_) return;
   if (!packed_.empty()) UnpackItems();
   is_copy_ = true;
-  index_.reset();  // it does not know the first change
+  index_.reset();  // the index was built on `items_`, and lacks the changes in `change_`
   copy_.assign(items_.begin(), items_.end());
   std::vector<Dot> dropped(change_.dropped.begin(), change_.dropped.end());
   std::ranges::sort(dropped);
@@ -290,7 +294,8 @@ ScanPlace SmallCollection::Scan(ScanPlace from, size_t count, const Each& each) 
   }
   std::ranges::sort(found, {}, [](const auto& each) { return each.first; });
   size_t shown = 0;
-  // Items that share a place are shown together.
+  // Items with the same scan place are returned in one call, because the cursor cannot point
+  // between them.
   while (shown < found.size() && (shown < count || found[shown].first == found[shown - 1].first)) {
     each(Show(*found[shown++].second));
   }
@@ -383,7 +388,7 @@ void SmallCollection::DropVersions(const Element& element) {
   }
 }
 
-// All versions of the item go, and what was counted in it.
+// Notes in `change_` that all versions of the item are dropped, and that its increments are reset.
 void SmallCollection::NoteGone(const Element& element) {
   DropVersions(element);
   if (type_ == Type::kList) return;
@@ -415,7 +420,7 @@ void SmallCollection::Expire(std::string_view name, ExpireAt expire_at) {
   const auto place = Look(name);
   if (!place) return;
   const Element before = Found(*place);
-  // The store may move the value's bytes before the change is made.
+  // The value is copied, because the store may move its bytes before the change is applied.
   const std::string_view value = Keep(std::string(WithoutCounts(before)));
   DropVersions(before);
   Element element = New({.order = before.order,
@@ -427,7 +432,7 @@ void SmallCollection::Expire(std::string_view name, ExpireAt expire_at) {
   ReplaceAt(*place, element);
 }
 
-// Returns the value that the increments of a field are added to.
+// Returns the field's value without its increments. `shown` is the field with the increments added.
 std::string_view SmallCollection::WithoutCounts(const Element& shown) const {
   const bool may_be_counted =
       !change_.added.empty() || (container_ != nullptr && !container_->element_counters.empty());
@@ -462,7 +467,8 @@ void SmallCollection::AddScore(std::string_view name, double delta) {
   Count({.name = name, .score = delta}, {.name = name, .score = (item ? item->score : 0) + delta});
 }
 
-// An item that this command or atomic block has put gets the sum as its value, and no counter.
+// Notes an increment; `sum` is the item after it. The item is put with the sum as its value, and
+// gets no counter, if `options_.counts` is off or this command or atomic block has put the item.
 void SmallCollection::Count(const ElementsChange::Added& added, const Item& sum) {
   const auto place = Look(added.name);
   const bool is_put = place && IsNew(Found(*place)) && Found(*place).dot.number != 0;

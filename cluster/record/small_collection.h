@@ -1,10 +1,11 @@
 // A collection that lives in one container: that of its key, or one page of a large collection.
 //
-// A new element has no real dot yet. Its dot has no actor, and a number that the command or atomic
-// block has given to no other element.
+// A new element has no real dot until it is stored. Its provisional dot has no actor, and a number
+// that is unique within the command or atomic block.
 //
-// Of several versions of one item the one with the latest time is shown, and what was counted is
-// added to it. A command that changes the item replaces all of that.
+// If an item has several versions, the one with the latest time is shown, with the item's
+// increments added. A command that sets or removes the item replaces all its versions and
+// increments.
 #pragma once
 
 #include <cstdint>
@@ -26,11 +27,13 @@ namespace cartwheel::cluster {
 class SmallCollection final : public ChangingCollection {
  public:
   struct Options {
-    // Increments are kept apart from values, since other nodes may count too.
+    // Whether increments go into counters, so that concurrent increments on other nodes add up.
+    // Otherwise an increment puts a new element with the sum.
     bool counts = false;
-    uint64_t next_number = 1;  // of a new element
-    bool lasts =
-        false;  // it serves several commands, so it keeps a copy of the bytes that it is given
+    uint64_t next_number = 1;  // the number in the provisional dot of the next new element
+    // Whether the collection serves several commands. It then copies the names and values that it
+    // is given, because a command's arguments do not live that long.
+    bool lasts = false;
   };
   // `container` must outlive the collection. It is nullptr if the key does not exist.
   SmallCollection(const Container* container, Type type, const Options& options);
@@ -70,27 +73,30 @@ class SmallCollection final : public ChangingCollection {
   void Insert(uint64_t rank, std::span<const std::string_view> values) override;
   void Replace(uint64_t rank, std::string_view value) override;
 
-  // For a list of pages, where the neighbours of an item may be in other ones.
+  // These two serve a list that is stored in pages. The neighbours of a new item may be in other
+  // pages, so the caller reads them with OfRank, and computes the item's position itself.
   const Element& OfRank(uint64_t rank);
   void InsertAt(PositionsBetween::Position position, std::string_view value);
 
  private:
   class Index;
 
-  // While nothing has changed, commands on one item look for it in the packed bytes.
+  // Whether the items are still packed and unchanged. A command on one item then looks for the item
+  // in the packed bytes, without decoding the others.
   bool IsPacked() const { return !packed_.empty() && change_.empty(); }
   std::optional<size_t> LookInPacked(std::string_view name);
   void NoteFound(PackedWalk& walk);
   void UnpackItems();
   uint64_t CountBeforeInStream(std::string_view name, bool with_equal);
 
-  // The items in their order.
+  // Returns the items as commands see them, with all changes, sorted and without gaps.
   std::span<const Element> Items();
-  // The same, but there may be gaps, and new items out of order.
+  // As Items, but cheaper: removed items may still be there as gaps (kGap), and new or changed
+  // items may be out of order.
   std::span<const Element> UntidyItems();
   // Returns the item's index in UntidyItems() or in the packed items, or nullopt if it is absent.
   std::optional<size_t> Look(std::string_view name);
-  // The element that Look has found at this index.
+  // Returns the element at the index that the last call of Look has returned.
   const Element& Found(size_t place) { return IsPacked() ? found_ : UntidyItems()[place]; }
 
   Item Show(const Element& element);
@@ -111,15 +117,17 @@ class SmallCollection final : public ChangingCollection {
   void Count(const ElementsChange::Added& added, const Item& sum);
 
   const Container* container_ = nullptr;
-  std::unique_ptr<Container> shown_;  // container_, if the key has eras
-  PackedElements packed_;             // until other commands want the items
+  // If the key has era marks: its visible part, to which `container_` points.
+  std::unique_ptr<Container> shown_;
+  PackedElements packed_;  // the packed items; empty once they are decoded into `unpacked_`
   std::vector<Element> unpacked_;
-  // The last item that was looked for in what is packed.
+  // The name that was last looked for in the packed items. The next fields cache the result.
   std::optional<std::string_view> looked_for_;
   std::optional<size_t> found_rank_;
-  size_t found_at_ = 0;  // where it begins
+  size_t found_at_ = 0;  // the byte offset of `found_` in the packed items
   Element found_;
-  // Of a stream: the first item of the last range. A search for a later entry begins there.
+  // Used only in a stream: the rank, byte offset and name of the first item that the last Range has
+  // read. A search for a later entry begins there.
   struct Bookmark {
     uint64_t rank = 0;
     size_t at = 0;
@@ -130,9 +138,10 @@ class SmallCollection final : public ChangingCollection {
   Type type_;
   Options options_;
   uint64_t size_ = 0;
-  ItemOrder next_order_ = 0;  // of what is added to a hash or a set
+  ItemOrder next_order_ = 0;  // the order for the next new item of a hash or a set
   ElementsChange change_;
-  // What is seen: the container's elements or, at the first look after a change, a copy of them.
+  // The elements as they are stored. Once `is_copy_` is set, commands see `copy_` instead, in which
+  // changes, siblings and increments are applied. The copy is made only when it is needed.
   std::span<const Element> items_;
   std::vector<Element> copy_;
   std::vector<ItemSiblings> siblings_;
@@ -142,11 +151,12 @@ class SmallCollection final : public ChangingCollection {
   std::unique_ptr<Index> index_;
 };
 
-// Returns when the first of the fields that the container shows expires, or kNoExpiry.
+// Returns the earliest expiry among the container's fields, or kNoExpiry if no field expires. Of a
+// field with siblings, only the version that is shown counts.
 ExpireAt FieldsDue(const Container& container);
 
-// Makes the change in the view of an atomic block, where new elements keep the dots that name no
-// actor. The change's bytes have to live as long as the container.
+// Applies `change` to `container`, an atomic block's private view of a key. New elements keep their
+// provisional dots, which have no actor. The change's bytes must live as long as the container.
 void MakeInView(const ElementsChange& change, Container& container);
 
 }  // namespace cartwheel::cluster

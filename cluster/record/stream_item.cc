@@ -35,8 +35,9 @@ std::string WithStreamId(std::string name, StreamId id) {
   return name;
 }
 
-// Fills a place from its highest bit on, and drops what does not fit. Each code keeps the order of
-// its numbers and is no prefix of another one, so a sequence of codes keeps the order too.
+// Builds a place by appending codes from its highest bit down, and drops the bits that do not fit.
+// Each code sorts like the number that it encodes, and is no prefix of another code. So a sequence
+// of codes sorts like the sequence of its numbers.
 class PlaceBits {
  public:
   ItemPlace place() const { return place_; }
@@ -49,13 +50,14 @@ class PlaceBits {
     place_ |= (number >> (bits - taken) & ((uint64_t{1} << taken) - 1)) << left_;
     return *this;
   }
-  // Elias's gamma code: the first group takes one bit, and the next two take three.
+  // Adds a group number in Elias's gamma code: group 0 takes one bit, groups 1 and 2 take three.
   PlaceBits& AddGroup(GroupNumber group) {
     const uint64_t number = std::min<uint64_t>(group, UINT32_MAX) + 1;
     const int bits = static_cast<int>(std::bit_width(number)) - 1;
     return Add(UINT64_MAX, bits).Add(0, 1).Add(number, bits);
   }
-  // The milliseconds from 2004 to 2109 have the shortest codes.
+  // Adds an id. Times in the years 2004 to 2109 have 41 or 42 bits, and get a short prefix in place
+  // of a length, so that more bits are left for the sequence number.
   PlaceBits& AddId(StreamId id) {
     const int bits = static_cast<int>(std::bit_width(id.ms));
     if (bits == 41) {
@@ -67,13 +69,14 @@ class PlaceBits {
     }
     return AddNumber(id.sequence);
   }
-  // The empty name stands first, as the names from FirstNameOf have to.
+  // Adds the hash of a name. An empty name adds no bits, so that it gets the lowest place: the
+  // names from FirstNameOf have to sort first.
   PlaceBits& AddHash(std::string_view text) {
     return text.empty() ? *this : Add(XXH3_64bits(text.data(), text.size()), 64);
   }
 
  private:
-  // The number of its bits, and those behind the first.
+  // Adds the number's length in bits, and then its bits without the leading 1.
   PlaceBits& AddNumber(uint64_t number) {
     constexpr uint64_t kLong = 31;
     const uint64_t bits = std::bit_width(number);

@@ -2,22 +2,23 @@
 //
 //   groups | consumers | pending entries | entries | head
 //
-// Items stand in this order, so a range of ids is a range of ranks. Each item has a name that says
-// all about its order, and no item refers to another one by its place. So replicas merge a stream
-// item by item like a hash, and any subset of the items is a stream.
+// Items are sorted in this order, so a range of ids is a range of ranks. An item's name alone
+// determines its order, and no item refers to another one by its place. So replicas merge a stream
+// item by item like a hash, and any subset of the items is a valid stream.
 //
-// A name is the byte of its kind, and then what the table shows. A number is its length and its
-// big-endian bytes, so names compare like their numbers.
+// A name is the byte of its kind, followed by what the table shows. A number is encoded as one byte
+// of length and then its big-endian bytes, so names compare like their numbers.
 //
 //   kind       name                    place, after the bits of the kind
 //   group      group's name            hash of that name
 //   consumer   group number, name      group number, hash of the name
 //   pending    group number, id        group number, id
 //   entry      id                      id
-//   head                               the last one
+//   head       (nothing)               the last place of streams, kLastStreamPlace
 //
-// A place has 59 bits, so it holds the first bits of an id only. Ids of our century have a place of
-// their own up to the sequence number 4,095. Items that share a place share a page.
+// A place has 59 bits, so it holds only the first bits of an id. Entries with a time in this
+// century have a place of their own up to the sequence number 4,095. Items with one place share a
+// page.
 #pragma once
 
 #include <compare>
@@ -37,14 +38,14 @@ struct StreamId {
 };
 inline constexpr StreamId kLastStreamId{UINT64_MAX, UINT64_MAX};
 
-// The numbers are stored.
+// The kind of a stream's item. These numbers are stored in names, so they must not change.
 enum class StreamPart : uint8_t { kGroup = 1, kConsumer, kPending, kEntry, kHead };
 
 // Stands for a group in the names of its consumers and pending entries.
 using GroupNumber = uint64_t;
 
-// The name before all others of the kind, or of the kind and the group. That of kHead is the
-// head's.
+// These return a name that sorts before all other items of this kind, or of this kind and group.
+// FirstNameOf(StreamPart::kHead) is the name of the head itself.
 std::string FirstNameOf(StreamPart part);
 std::string FirstNameOf(StreamPart part, GroupNumber group);
 std::string NameOfGroup(std::string_view group);
@@ -52,7 +53,7 @@ std::string NameOfConsumer(GroupNumber group, std::string_view consumer);
 std::string NameOfPending(GroupNumber group, StreamId id);
 std::string NameOfEntry(StreamId id);
 
-// What a name says. A part that is missing or ill-formed reads as 0 or as empty.
+// The decoded name of a stream's item. A field that is missing or ill-formed is 0 or empty.
 struct StreamName {
   StreamPart part{};
   GroupNumber group = 0;

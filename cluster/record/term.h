@@ -16,18 +16,21 @@ using DecisionNumber = uint64_t;
 
 inline constexpr Term kNoTerm = 0;
 
-// Numbers stay below 2^53 until the year 2242, so clients can keep them in doubles.
+// A DecisionNumber has the term in its high bits, and a count in its low kDecisionBits bits. It
+// stays below 2^53 until the year 2242, so clients can keep it in a double.
 inline constexpr int kDecisionBits = 20;
 inline constexpr Term kMaxTerm = kMaxDotNumber >> kDecisionBits;
 
-// The actor in the value dot of a decided version. No vnode writes under it.
+// A reserved actor: a version that a decision wrote has it in its value dot, together with the
+// number of the decision. No vnode writes under this actor.
 inline constexpr ActorId kDeciders{UINT64_MAX};
 
 constexpr Term TermOf(DecisionNumber number) {
   return number >> kDecisionBits;
 }
 
-// A term is at least the Unix time in seconds. So tokens mostly grow even if all data are lost.
+// Returns a new term above `largest`, but at most kMaxTerm. A term is at least the Unix time in
+// seconds, so fencing tokens mostly keep growing even if all data are lost.
 constexpr Term TermAfter(Term largest, int64_t unix_ms) {
   const auto seconds = static_cast<Term>(std::max<int64_t>(unix_ms, 0) / 1000);
   return std::min(std::max(largest + 1, seconds), kMaxTerm);

@@ -6,8 +6,8 @@
 
 namespace cartwheel::cluster {
 
-// Stored in four bits. Where concurrent writes gave a key several types, the one with the smallest
-// number is shown.
+// The type of a value, which is stored in four bits. If concurrent writes gave a key several types,
+// the type with the smallest number is shown.
 enum class Type : uint8_t {
   kString = 0,
   kList = 1,
@@ -15,7 +15,7 @@ enum class Type : uint8_t {
   kSortedSet = 3,
   kHash = 4,
   kStream = 5,
-  kExpiry = 15,  // of a collection; no key is shown as this
+  kExpiry = 15,  // marks an element that holds a collection's expiry; never the type of a key
 };
 
 // Absolute time in Unix milliseconds; 0 means "never expires". 48 bits are stored.
@@ -24,7 +24,7 @@ inline constexpr size_t kExpiryBytes = 6;  // as stored
 inline constexpr ExpireAt kNoExpiry = 0;
 inline constexpr ExpireAt kMaxExpireAt = (int64_t{1} << 48) - 1;
 
-// A value is still shown in the millisecond it expires at, as Redis does.
+// As in Redis, a value has not expired yet in the millisecond `expire_at` itself.
 inline bool IsExpired(ExpireAt expire_at, int64_t now_ms) {
   return expire_at != kNoExpiry && now_ms > expire_at;
 }

@@ -1,7 +1,8 @@
-// This node's replica of one partition, as far as it is not its records: who it is as a writer,
-// which writes it has received, and how its records name actors.
+// The state of this node's replica of one partition, apart from its records: the actor under which
+// it writes, which writes it has received, and the table by which its records name actors.
 //
-// All of it is stored (vnode_codec.h, vnodes.h) in the same batch as the records it speaks of.
+// A change of this state is stored (vnode_codec.h, vnodes.h) in the same batch as the records that
+// it concerns.
 #pragma once
 
 #include <cstdint>
@@ -13,14 +14,14 @@
 namespace cartwheel::cluster {
 
 struct Vnode {
-  // This incarnation; none before the partition's first write here.
+  // The actor under which this vnode writes now. It is 0 before the vnode's first write.
   ActorId actor{};
   // The number of the actor's last write.
   uint64_t counter = 0;
-  // Writes that this replica had acknowledged may be missing here: it is not to be believed alone
-  // until it has compared all it has with other owners.
+  // Whether writes that this replica had acknowledged may be missing here. If so, a read must not
+  // rely on this replica alone until the replica has compared its data with other owners.
   bool rebuilding = false;
-  // Of every actor, its own included.
+  // The writes that this replica has received from all actors, including its own writes.
   ReceivedDots received;
   ActorTable actors;
 };

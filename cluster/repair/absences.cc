@@ -79,7 +79,7 @@ std::optional<Dot> Absences::FirstMissedBy(NodeId member, Partition partition) c
   return missed == found->second.first_missed.end() ? std::nullopt : std::optional(missed->second);
 }
 
-// Returns whether it has changed the store.
+// Drops the next batch of hints for a given-up member. Returns whether it has dropped any.
 bool Absences::DropHints(NodeId member, Dropping& dropping, Time now) {
   if (now.monotonic_us < dropping.not_before_us) return false;
   const std::vector<Hint> hints = store_.hints().Next(member, dropping.after, options_.drops_hints);
@@ -105,7 +105,8 @@ bool Absences::DropHints(NodeId member, Dropping& dropping, Time now) {
   return hints_dropped_ != dropped_before;
 }
 
-// This node may hold the only copy. Returns false if no owner is left to take it.
+// Hints a record that this node does not own for all owners that are not given up, because this
+// node may hold the only copy. Returns false if all owners are given up.
 bool Absences::PassOn(const Hint& hint, Partition partition, int64_t now_ms) {
   bool is_owed = false;
   for (const NodeId owner : ring_.OwnersOf(partition)) {

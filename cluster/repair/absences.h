@@ -1,9 +1,10 @@
 // Which members are absent, and which of those this node has *given up* (docs/versions.md: R16).
 //
-// For an absent owner a node keeps hints, tombstones, and collections that have expired. All that
-// has one budget. Past the budget, or when its disk is full, the node gives up every absent member
-// until the member answers again: it drops their hints, and its floors leave them out (horizons.h).
-// A stand-in's record goes to the other owners instead, and stays if none is left.
+// For an absent owner a node keeps hints, tombstones, and collections that have expired. These
+// share one budget of bytes. Past the budget, or when its disk is full, the node gives up every
+// absent member until the member answers again: it drops their hints, and computes floors without
+// them (horizons.h). A record that the node holds as a stand-in is hinted for the other owners
+// instead. If all owners are given up, its hint stays.
 #pragma once
 
 #include <cstddef>
@@ -25,15 +26,16 @@ class Absences {
  public:
   struct Options {
     uint64_t budget_bytes = 1UL << 30;
-    int64_t absent_after_us = 1'000'000;  // without an answer
-    // By then a member that is back has told what it has received, of every partition.
+    int64_t absent_after_us = 1'000'000;  // a member is absent after this long without an answer
+    // A member that is back is *settled* once it has answered for this long. By then it has
+    // reported its received dots for every partition.
     int64_t settled_after_us = 6'000'000;
     int64_t look_every_us = 250'000;
-    int64_t drop_every_us = 5'000;  // while hints are left
-    size_t drops_hints = 500;       // of a step
+    int64_t drop_every_us = 5'000;  // the pause between two steps that drop hints
+    size_t drops_hints = 500;       // the most hints of one member that a step looks at
   };
 
-  // All outlive it.
+  // `store`, `ring`, `peers` and `copies` must outlive this object.
   Absences(Replica& store, const Ring& ring, const Peers& peers, const CopiesKnown& copies,
            NodeId self, const Options& options)
       : store_(store),
@@ -45,10 +47,12 @@ class Absences {
 
   void SetBudget(uint64_t bytes) { options_.budget_bytes = bytes; }
 
-  // Returns whether it has changed the store.
+  // Looks for absent members, and drops hints of given-up members, if either is due. Returns
+  // whether it has changed the store.
   bool OnTime(Time now);
   int64_t NextDeadline() const { return next_us_; }
-  // Returns the members that are given up and answer again. They stay given up until TakeBack.
+  // Returns the given-up nodes that answer again or are no longer members. They stay given up until
+  // TakeBack is called for them.
   std::vector<NodeId> Returned() const;
   void TakeBack(NodeId member);
 
@@ -58,13 +62,13 @@ class Absences {
   // Returns the first write of the partition that NoteMissed has noted for the member, or nullopt
   // if there is none or the member is not given up.
   std::optional<Dot> FirstMissedBy(NodeId member, Partition partition) const;
-  // Whether floors leave any owner out. While the budget is spent they also leave out replicas that
-  // rebuild: no read rests on those.
+  // Whether floors may be computed without some owner. They leave out given-up members. While the
+  // budget is spent they also leave out replicas that rebuild, because no read relies on those.
   bool goes_on_without_any() const { return !given_up_.empty() || is_spent_; }
   bool IsAwaited(NodeId member, Partition partition) const {
     return !IsGivenUp(member) && (!is_spent_ || copies_.IsComplete(member, partition));
   }
-  // Whether the member answers, and has done so for some time.
+  // Whether the member answers, and has not been found silent within the last `settled_after_us`.
   bool IsSettled(NodeId member) const {
     return peers_.health().Answers(member) && !missed_.contains(member);
   }
@@ -105,7 +109,8 @@ class Absences {
   std::map<NodeId, Missed> missed_;  // the members that are not settled
   std::map<NodeId, GivenUp> given_up_;
   bool is_spent_ = false;
-  int64_t bytes_without_absence_ = 0;  // Replica::bytes_for_others when all were last present
+  // RecordStore::bytes_for_others at the last time when all members answered and were complete.
+  int64_t bytes_without_absence_ = 0;
   uint64_t hints_dropped_ = 0;
   int64_t look_us_ = 0;
   int64_t next_us_ = 0;

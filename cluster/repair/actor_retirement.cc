@@ -10,7 +10,7 @@ namespace cartwheel::cluster {
 bool ActorRetirement::OnTime(int64_t now_us) {
   if (now_us < next_us_) return false;
   next_us_ = now_us + options_.every_us;
-  if (!waiting_.empty()) Abandon();  // a member has not answered
+  if (!waiting_.empty()) Abandon();  // a member has not answered in the last round
   asked_ = FindAll();
   if (asked_.empty()) {
     passed_.clear();
@@ -46,7 +46,9 @@ std::optional<std::vector<const OwnerWord*>> ActorRetirement::WordsOfOthers(
   return words;
 }
 
-// Returns the actors that might be closed. Only the partition's first owner finds any.
+// Returns the actors that might be closed: no owner writes as them, and all owners have received
+// the same writes of them. Returns none unless this node is the partition's first owner, all owners
+// are complete, and the partition does not move.
 ActorRetirement::Actors ActorRetirement::FindIn(Partition partition) const {
   const auto owners = ring_.OwnersOf(partition);
   const bool asks = !owners.empty() && owners.front() == self_ &&
@@ -110,8 +112,9 @@ bool ActorRetirement::On(NodeId from, const FormerReply& message) {
   return waiting_.empty() && EndRound();
 }
 
-// Actors that no member keeps pass the round. A partition's actors are closed when they have passed
-// two rounds in a row, and FindIn still finds the same ones.
+// Ends a round in which all members have answered. The actors to which no member has objected pass
+// the round. A partition's actors are closed when they have passed two rounds in a row, and FindIn
+// still finds the same ones. Returns whether any actor was closed.
 bool ActorRetirement::EndRound() {
   const Found before = std::exchange(passed_, std::exchange(asked_, {}));
   bool changed = false;
