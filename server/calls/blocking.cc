@@ -8,7 +8,8 @@
 namespace cartwheel::server {
 
 bool Blocking::Work(cluster::Time now) {
-  // No coordinator is going to wake the blocked clients of a node that was taken out.
+  // If this node has just been taken out of its cluster, no coordinator is going to wake its
+  // blocked clients. So their commands are tried again now, which ends them with an error.
   const bool is_in_cluster = cluster_.cluster_id != 0;
   if (std::exchange(was_in_cluster_, is_in_cluster) && !is_in_cluster) waits_.LookAgain(now);
   while (const auto key = changed_keys_.Take()) WakeFor({key->first, key->second}, now);

@@ -1,5 +1,6 @@
-// Blocking commands in a cluster. It connects the clients that wait at this node (key_waits.h) with
-// the queues of waiting clients at their keys' coordinators (awaited_keys.h), this node's included.
+// Runs blocking commands, such as BLPOP, in a cluster. This class connects the clients that wait at
+// this node (key_waits.h) with the queues of waiting clients that the coordinators of their keys
+// keep (awaited_keys.h). Such a coordinator may be this node itself.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +14,7 @@ namespace cartwheel::server {
 
 class Blocking {
  public:
-  // All outlive it.
+  // All references must outlive this object.
   Blocking(NodeDriver& driver, cluster::Replica& store, Clients& clients, Router& router,
            CallResults& results)
       : cluster_(driver.options()),

@@ -17,21 +17,25 @@ struct CallOptions {
   cluster::Database database = 0;
   resp::Protocol protocol = resp::Protocol::kResp2;
   cluster::Levels levels;
-  // What the client's connection has seen, and where the dots of its writes are noted. Each is
-  // nullptr, or outlives the call unless Forget is called.
+  // `session` holds what the client's connection has seen of its keys. `writes` is where the call
+  // notes the dots of its writes. Each pointer may be nullptr. Otherwise its object must outlive
+  // the call, or Forget must be called before the object is destroyed.
   cluster::SessionContext* session = nullptr;
   cluster::OwnWrites* writes = nullptr;
-  // The monotonic time from which on the call changes nothing, because no client waits any more.
+  // From this monotonic time on the call must change nothing, because its gateway may already have
+  // told the client of a failure.
   int64_t until_us = INT64_MAX;
-  // The next three are as in cluster::Forward. `stamp` is the time of a plain SET's versions.
+  // The next three fields mean the same as those of cluster::Forward (cluster/wire/forward.h).
+  // `stamp` is the timestamp that the gateway has chosen for the versions that a plain SET writes.
   std::optional<std::string> user{};
   bool follows = false;
   cluster::Hlc stamp{};
-  // The coordinator of the first attempt, if this is the second one of a plain SET
-  // (second_attempt.h).
+  // If this call is the second attempt of a plain SET (second_attempt.h), this is the lost
+  // coordinator that got the first attempt. For all other calls it is kNoNode.
   cluster::NodeId lost_at = cluster::kNoNode;
 
-  // The connection is gone. The call goes on, for no client.
+  // Drops the pointers into `gone`, the context of a connection that has closed. The call itself
+  // goes on.
   void Forget(const cluster::SessionContext& gone) {
     if (session == &gone) session = nullptr;
     if (writes == &gone.writes()) writes = nullptr;

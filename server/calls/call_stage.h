@@ -1,8 +1,8 @@
 // The stages of a call at its coordinator, and the order in which they may follow each other.
 //
 // A call waits in some stages, and passes through the others at once. Each phase (ReadPhase,
-// TermPhase, WritePhase) does the work of a stage and returns the next one. Only
-// Coordinator::Advance acts on that, so no phase calls back into an earlier one.
+// TermPhase, WritePhase) does the work of a stage and returns the next stage. Coordinator::Advance
+// then moves the call to that stage, so no phase has to call back into an earlier phase.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +12,8 @@ namespace cartwheel::server {
 enum class CallStage : uint8_t {
   kNew,
   kFollows,      // waits behind an earlier write of its client's pipeline
-  kParked,       // waits for work on pages, or behind an earlier call on its keys
-  kStart,        // chooses its way: with a term, with a read, or at once
+  kParked,       // waits for work on a large collection, or behind an earlier call on its keys
+  kStart,        // chooses whether to ask for a term, to read first, or to run at once
   kAwaitsQuiet,  // waits until no key is open (quiet_queue.h)
   kAskForTerm,
   kAwaitsTerm,
@@ -21,20 +21,21 @@ enum class CallStage : uint8_t {
   kRead,
   kAwaitsReads,
   kHasRead,
-  kAwaitsCopy,  // waits for a write that its client has seen in another region
-  kRun,         // its operation runs on this node's replica
+  kAwaitsCopy,  // waits for another region's copy of a write that its client has seen
+  kRun,         // runs its operation on this node's replica
   kBlockIsReady,
   kBlockRuns,
   kWriteSlice,  // writes one slice of the copy of a large collection
   kAwaitsSlice,
-  kHasWritten,  // it ends, and its reply waits in PendingWrites
-  kHasReply,    // it ends, and its reply leaves
+  kHasWritten,  // has ended; its reply waits in PendingWrites until other nodes have its writes
+  kHasReply,    // has ended; its reply is handed on at once
 };
 
 constexpr bool MayFollow(CallStage stage, CallStage next) {
   using enum CallStage;
   const auto is = [next](auto... stages) { return ((next == stages) || ...); };
-  // A decision that has lost its term asks again, or starts again as a plain write.
+  // A decision that has lost its term either asks for a term again (kAskForTerm), or starts again
+  // as a plain write (kStart).
   const bool has_lost_term = is(kAskForTerm, kStart);
   switch (stage) {
     case kNew: return is(kFollows, kStart, kBlockIsReady, kHasReply);

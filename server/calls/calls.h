@@ -1,8 +1,8 @@
 // The interface that takes a client's command to the data. LocalCalls implements it for a node
 // without peers, and ClusterCalls for a member of a cluster.
 //
-// A function that takes a command gives it exactly one reply: it writes the reply at once, or
-// reserves it in the session's ReplyQueue.
+// Each function that runs a command produces exactly one reply. It either writes the reply at once,
+// or reserves a place in the session's ReplyQueue and fills that place later.
 #pragma once
 
 #include <cstddef>
@@ -30,17 +30,20 @@ class Calls {
   // Runs a command on a whole database, such as SCAN, DBSIZE or FLUSHDB.
   virtual void Walk(Session& session, const Command& command, KeyspaceRequest request, Now now) = 0;
   virtual void Watch(Session& session, const Command& command, Args keys, Now now) = 0;
-  // WAIT: replies with the number of other owners that have the session's writes, as soon as that
-  // number reaches `replicas` or the time reaches `until_us`.
+  // Runs WAIT. The reply is the number of owners that have the session's writes, not counting the
+  // first copy. It is given when that number reaches `replicas`, or when the time reaches
+  // `until_us`.
   virtual void AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now now) = 0;
-  // WAITAOF: the same for copies that are on a disk, with the first one counted apart.
+  // Runs WAITAOF, which is like WAIT but counts only copies that are on a disk. The reply reports
+  // the first copy apart from the others. With `needs_one` the command waits for that first copy.
   virtual void AwaitDisks(Session& session, bool needs_one, size_t replicas, int64_t until_us,
                           Now now) = 0;
 
   // Serves the blocked clients whose keys have changed.
   virtual void ServeBlocked(Now now) = 0;
-  // Ends the session's command that is blocked at other nodes: with `error`, or as if it had timed
-  // out if `error` is empty. Returns false if the session has no such command.
+  // Ends the session's blocking command if that command waits for other nodes. The reply is
+  // `error`, or that of a timeout if `error` is empty. Returns false if the session has no such
+  // command.
   virtual bool Unblock(const Session& session, std::string_view error) = 0;
   // Call before the session is destroyed. Its commands that have begun go on, without a reply.
   virtual void Forget(const Session& session) = 0;
@@ -51,13 +54,16 @@ class Calls {
   virtual void WorkOnCopy(Now now) = 0;
   // Call when work on large collections (page_work.h) has ended, so that waiting commands go on.
   virtual void OnPagesReady() = 0;
-  // The Reaper has found a collection that has expired here. If this node coordinates the key, it
-  // deletes the collection at all owners, unless one of them knows of a later expiry.
+  // Call when the Reaper has found an expired collection in this node's replica. If this node
+  // coordinates the key, it deletes the collection at all owners, unless one of them knows of a
+  // later expiry.
   virtual void DeleteExpired(const cluster::Reaper::ExpiredCollection& expired, Now now) = 0;
-  // The FieldReaper has found these fields. If this node coordinates the key, it removes them.
+  // Call when the FieldReaper has found expired fields of a hash. If this node coordinates the key,
+  // it removes these fields.
   virtual void DeleteExpiredFields(const cluster::FieldReaper::Expired& expired, Now now) = 0;
 
-  // ---- the turn. Without peers no call has a timer, or outlives the commit.
+  // ---- inputs of the turn. The defaults do nothing, which suits LocalCalls: its calls have no
+  // timers here, and need not hear of the commit.
 
   virtual void Tick(Now /*now*/) {}
   virtual int64_t NextDeadline() const { return INT64_MAX; }

@@ -16,13 +16,14 @@
 namespace cartwheel::server {
 namespace {
 
-// With this many calls of one client under way, the client's next request waits.
+// When this many calls of one client are under way, the client's next request waits.
 constexpr size_t kMostCallsOfClient = 1024;
-// The same for its forwarded writes of one key. Without a lease each takes a round trip of its own,
-// and the last one still has to meet its deadline.
+// When this many forwarded writes of one client to one key are under way, the next such write
+// waits. The coordinator runs them one after the other, and each may need a round trip of its own.
+// The last one still has to meet its deadline.
 constexpr uint32_t kMostWritesOfKey = 16;
-// The limit for an import is higher: the import has to keep up with all clients of its source, and
-// copies a key again if its write fails.
+// An import has a higher limit than kMostWritesOfKey, because it has to keep up with all clients of
+// its source. A missed deadline does little harm there: the import then copies the key again.
 constexpr uint32_t kMostImportedWritesOfKey = 256;
 
 // The node runs these two commands for itself. Clients never send them.
@@ -45,8 +46,9 @@ constexpr Command kDeleteExpiredFields = {
     .group = "hash",
     .summary = "Deletes fields that have expired."};
 
-// XREADGROUP is a decision, which covers the keys of one team. An entry of a stream of another team
-// could go to two consumers.
+// Returns true for an XREADGROUP whose streams belong to several teams. Such a command is refused:
+// a decision protects only the keys of one team, so an entry in a stream of another team could be
+// given to two consumers.
 bool ReadsGroupsOfSeveralTeams(const Command& command, Args args, const cluster::Routing& routing) {
   if (command.keys.streams_at == 0 || !command.HasFlag(kWrite)) return false;
   const StreamsClause clause = FindStreamsClause(args);
@@ -66,8 +68,8 @@ ReplyPlace Reserve(Session& session, const Command* counted_as) {
   return place;
 }
 
-// WATCH is sent as DYN.VERSION, whose reply has a state (a hash) for each newly watched key. Stores
-// these states in the transaction, and replaces the reply with OK.
+// WATCH is sent as DYN.VERSION, whose reply has a digest of the state of each newly watched key.
+// This function stores these digests in the transaction, and replaces the reply with OK.
 void TakeStates(Transaction& transaction, Reply& reply) {
   if (reply.summary.is_error()) {
     // Without the states EXEC could not detect a change, so it must fail. WATCH returns the error.
@@ -82,7 +84,8 @@ void TakeStates(Transaction& transaction, Reply& reply) {
 }
 
 // Handles a reply that an EXEC with watched keys waits for. If the reply is only an intermediate
-// result, notes it in `exec` and empties it, so that the client does not get it.
+// result, the function notes that result in `exec`. It then empties the reply, so that the client
+// does not get it.
 void TakeReplyOfWatchedExec(RunningExec& exec, Reply& reply) {
   WatchedExec& watched = *exec.watched;
   if (watched.stage == WatchedExec::Stage::kChecking) {
@@ -113,7 +116,9 @@ ClusterCalls::ClusterCalls(const Config& config, Member& member, cluster::Replic
 
 bool ClusterCalls::HoldIfNeeded(Session& session, const Command& command, Args args) {
   if (session.replies.awaited() == 0) return false;
-  // Pushes queue up behind a barrier, so no reply that may take long must get between them.
+  // While the reply queue has a barrier, the client's push messages wait behind that barrier. A
+  // slow reply between these pushes would delay the later ones. So the command waits, unless it is
+  // one that a subscriber may send.
   const bool is_barred = session.replies.has_barrier() && !command.HasTrait(kWhileSubscribed);
   if (!is_barred && (!MustFollowEarlier(session, command, args) ||
                      MayFollowAtCoordinator(session, command, args)))
@@ -122,8 +127,8 @@ bool ClusterCalls::HoldIfNeeded(Session& session, const Command& command, Args a
   return true;
 }
 
-// Returns whether the command must wait for the client's earlier calls. An update under way delays
-// commands and transactions on its own keys, but not those on other keys.
+// Returns whether the command must wait for the client's earlier calls. As a rule, an update that
+// is under way delays only the commands and transactions that use one of its keys.
 bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& command, Args args) {
   if (command.HasTrait(kAfterEarlierCalls)) return true;
   const bool updates_any = !session.updating.empty();
@@ -141,7 +146,8 @@ bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& comm
     return std::ranges::any_of(key_indexes_,
                                [&](size_t index) { return is_in_the_way(args[index]); });
   };
-  // A write waits for earlier reads that still ask other nodes, or they might see its result.
+  // A write waits for the client's earlier reads of the same partition that still ask other nodes.
+  // Otherwise such a read might show the result of this later write.
   const auto is_being_read = [&](std::string_view key) {
     return session.seen.IsAsking(cluster::PartitionOfKey(key));
   };
@@ -149,7 +155,8 @@ bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& comm
   const bool is_script = command.program != Program::kNone;
   if (is_script && session.seen.is_asking()) return true;
   if (!updates_any) return false;
-  // Scripts overlap with each other, but not with other commands on keys.
+  // A script may begin while the client's other scripts are under way. But a script waits for the
+  // updates of other commands, and another command on keys waits for scripts.
   if ((is_script || command.parse != nullptr) &&
       is_script != session.updating.Has(UpdatingKeys::kKeysOfScript))
     return true;
@@ -159,9 +166,10 @@ bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& comm
       [&](std::string_view key) { return session.updating.Has(UpdatingKeys::HashOf(key)); });
 }
 
-// Whether a write may be forwarded though earlier writes of its keys are under way, because they
-// are all at one coordinator, which keeps their order. A decision in such a line is not tried again
-// (MayRetry), so decisions form one only while none is refused.
+// Returns whether a write may be forwarded while the client's earlier writes of its keys are under
+// way. It may if all of them go to the same coordinator, which keeps their order. A refused
+// decision among such writes cannot be tried again (MayRetry). So writes overlap with a decision
+// only while no recent decision was refused (are_calm).
 bool ClusterCalls::MayFollowAtCoordinator(Session& session, const Command& command, Args args) {
   if (command.parse == nullptr || command.HasTrait(kAfterEarlierCalls) || MayBlock(command, args) ||
       session.transaction.is_open || session.updating.Has(UpdatingKeys::kKeysOfScript))
@@ -220,7 +228,9 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
   }
   KeyIndexesOf(command, args, key_indexes_);
   Router::Route route = router_.RouteOf(command, args, key_indexes_, options);
-  // Another owner might not have the client's earlier writes yet, or get its later ones first.
+  // A read may go to another owner while this node builds an order index, but only if the client
+  // has no other call under way. That owner might not have the client's earlier writes yet. The
+  // client's later requests wait too (is_ordered), or their writes might reach that owner first.
   const cluster::NodeId detour =
       only_reads && route.node == driver_.options().self && key_indexes_.size() == 1 &&
               session.replies.awaited() == 1
@@ -246,14 +256,16 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
                           (is_update && (session.exec.is_running || call.updates.empty()));
   if (is_update && command.program != Program::kNone)
     session.updating.Add(call.updates.emplace_back(UpdatingKeys::kKeysOfScript));
-  // While a client's reads ask other owners, its later reads of these partitions must ask too. In a
-  // busy pipeline that would never end, so let the calls finish and local reads resume.
+  // While a client's reads ask other owners, its later reads of these partitions must ask too, even
+  // under a lease. In a busy pipeline that would never end. So the client waits until its calls
+  // have finished, and its next reads can be local again.
   const bool drains = asking && asking->keeps_from_reading_alone;
   if (is_ordered || drains || session.replies.awaited() >= kMostCallsOfClient) AwaitAll(session);
 }
 
-// An update waits for other nodes before it writes. Notes its keys, which are in key_indexes_, so
-// that the client's later commands on them see its result.
+// An update may wait for other nodes before it writes. This function notes the update's keys, whose
+// indexes are in key_indexes_, so that the client's later commands on these keys run after the
+// update.
 void ClusterCalls::NoteUpdate(Session& session, PendingCall& call, Args args,
                               const Router::Route& route, bool follows) {
   for (const size_t index : key_indexes_) {
@@ -267,9 +279,9 @@ void ClusterCalls::NoteUpdate(Session& session, PendingCall& call, Args args,
   }
 }
 
-// Notes which of the read's partitions this node cannot serve itself, so that the client's later
-// writes to them wait. The keys are in key_indexes_. For a read that this node coordinates, the
-// partitions are noted during coordination.
+// Notes which partitions of a read this node cannot serve itself, so that the client's later writes
+// to these partitions wait for the read. The indexes of the keys are in key_indexes_. For a read
+// that this node coordinates, ReadPhase::NoteAsking notes the partitions.
 void ClusterCalls::NoteReadsElsewhere(Session& session, Args args) {
   for (const size_t index : key_indexes_) {
     const cluster::Partition partition = cluster::PartitionOfKey(args[index]);
@@ -299,8 +311,9 @@ void ClusterCalls::Walk(Session& session, const Command& command, KeyspaceReques
   AwaitAll(session);
 }
 
-// A flush deletes key by key. One message for each tracking client saves an invalidation for each
-// key. A key that a client reads again before its deletion is tracked again.
+// Tells the tracking clients of this node and of its healthy peers to drop their whole caches.
+// FLUSHDB and FLUSHALL delete key by key, so these clients would otherwise get one invalidation for
+// each key. A key that a client reads again before its deletion is tracked again.
 void ClusterCalls::VoidCaches() {
   clients_.tracking().VoidAll();
   cluster::Peers& peers = driver_.node().peers();
@@ -321,8 +334,8 @@ void ClusterCalls::Watch(Session& session, const Command& command, Args keys, No
   AwaitAll(session);
 }
 
-// In a transaction, or after the client's input has ended, WAIT must not block. It then asks the
-// owners once and replies.
+// In a transaction, or after the client's input has ended, WAIT and WAITAOF must not block. They
+// then ask the owners only once, and reply with the count that they find.
 void ClusterCalls::BeginWait(Session& session, cluster::CopiesWait::Terms terms, Now now) {
   const bool is_in_exec = session.exec.is_running;
   const ReplyPlace place = session.ReserveReply();
@@ -364,8 +377,9 @@ void ClusterCalls::DeleteExpired(const cluster::Reaper::ExpiredCollection& expir
   router_.BeginAt(node.self(), ReplyPlace{}, kDeleteExpired, args, options, driver_.TimeOf(now));
 }
 
-// A concurrent change of a field's expiry has another dot, and survives the deletion. So R owners
-// are enough. But the field would lose its counter, so fields with counters need HearsAllWriters.
+// A concurrent change of a field's expiry has another dot, so the field survives this deletion. A
+// read of R owners is therefore enough. But a surviving field would lose its counter. So fields
+// with counters are deleted only when a read can see the writes of all regions (HearsAllWriters).
 void ClusterCalls::DeleteExpiredFields(const cluster::FieldReaper::Expired& expired, Now now) {
   cluster::Node& node = driver_.node();
   const cluster::KeyRef ref{expired.database, expired.key};
@@ -472,14 +486,15 @@ void ClusterCalls::TakeReplies(Now now) {
   if (const int64_t by_us = driver_.TakeWorkNotices(now); by_us > 0)
     router_.attempts().Postpone(by_us);
   const cluster::Time time = driver_.TimeOf(now);
-  // An event or a result may begin another call, which may end at once.
+  // Handling an event or a result may begin another call, which may end at once. So the loop
+  // repeats until there is nothing left to handle.
   for (bool goes_on = true; goes_on;) {
     goes_on = TakeEvents(time);
     goes_on = TakeResults(now, time) || goes_on || blocking_.Work(time);
   }
 }
 
-// This function and the next return false if there was nothing to take.
+// TakeEvents and TakeResults return false if they had nothing to handle.
 bool ClusterCalls::TakeEvents(cluster::Time now) {
   bool any = coordinator_.Resume(now);
   any |= coordinator_.TakeAdmitted(now);
@@ -533,7 +548,8 @@ void ClusterCalls::Deliver(CallResult& result, Now now, cluster::Time time) {
   }
 }
 
-// Another attempt would change the order of a pipeline whose writes of the key overlap.
+// Returns false if the client has forwarded a write behind another one on a key of this refused
+// decision. A second attempt of the decision could then run after a later write of the pipeline.
 bool ClusterCalls::MayRetry(const ForDecision& attempt) {
   const DecisionAttempts::Decision* const decision = router_.attempts().Find(attempt.decision);
   const auto* const place =
@@ -557,7 +573,8 @@ void ClusterCalls::Give(Session& session, ReplyId id, Reply&& reply, Now now) {
   if (call == nullptr) return;
   const auto* const wait = std::get_if<AwaitsCalls>(&session.wait);
   const bool has_blocked = wait != nullptr && wait->blocking == id;
-  if (has_blocked) call->began_us = telemetry_.lap_us();  // waiting for an item is not slow
+  // The time for which the command was blocked does not count as its duration.
+  if (has_blocked) call->began_us = telemetry_.lap_us();
   const auto rests_on =
       reply.uncommitted ? Position::RestsOn::kChanges : Position::RestsOn::kStoredData;
   if (!call->places.empty() && !reply.summary.is_error())

@@ -1,10 +1,10 @@
 // Runs clients' commands on a node that has peers. Each such command (a "call") may wait for other
-// nodes, so it reserves its reply. The calls of one client overlap, unless one has to see the
-// result of another.
+// nodes, so it reserves a place for its reply. Several calls of one client can be under way at
+// once, unless one has to see the result of another.
 //
-// The parts do the work: the Router takes a call to its Coordinator, and FanOut, Blocking,
-// CopyChecks and ForwardedCalls stand on these two. This class hands them the inputs of the turn,
-// and takes each of their results to its origin.
+// The members of this class do the work. The Router takes a call to its Coordinator, and FanOut,
+// Blocking, CopyChecks and ForwardedCalls handle special kinds of calls. This class hands them the
+// inputs of the turn, and takes each of their results to where the call came from (origin.h).
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ namespace cartwheel::server {
 
 class ClusterCalls final : public Calls {
  public:
-  // All references must outlive this object. `seed` is for RANDOMKEY.
+  // All references must outlive this object. `seed` seeds the random choices of RANDOMKEY.
   ClusterCalls(const Config& config, Member& member, cluster::Replica& replica, Executor& executor,
                Clients& clients, Telemetry& telemetry, uint64_t seed);
 
@@ -47,29 +47,31 @@ class ClusterCalls final : public Calls {
   void OnPagesReady() override { coordinator_.OnPagesReady(); }
   void DeleteExpired(const cluster::Reaper::ExpiredCollection& expired, Now now) override;
 
-  // Sends an atomic block to the coordinator of its keys. Statistics count it as `counted_as`,
-  // unless that is nullptr.
+  // Sends an atomic block to the coordinator of its keys. The statistics count the block as a call
+  // of the command `counted_as`, or not at all if `counted_as` is nullptr.
   void RunBlock(Session& session, const Command& block, Args args, const Command* counted_as,
                 Now now);
   // Runs CLUSTER VERIFY.
   void Verify(Session& session, bool with_keys, Now now);
-  // Delays the session's next request until all its calls are answered. `blocking` is the reply of
-  // a call that may block, such as BLPOP or WAIT.
+  // Delays the session's next request until all its calls are answered. If one of these calls may
+  // block, such as BLPOP or WAIT, `blocking` is the id of that call's reserved reply.
   void AwaitAll(Session& session, ReplyId blocking = kNoReply);
 
-  // Lets a client go on that has waited behind ReplyQueue::ReserveBarrier, if it is still there.
+  // Fills the place that ReplyQueue::ReserveBarrier has reserved, so that the replies and pushes
+  // behind that place can be sent. Does nothing if the client is gone.
   void LiftBarrier(ReplyPlace barrier, Now now);
 
   // Lets all calls go on as far as they can, and hands the replies to their clients.
   void TakeReplies(Now now);
 
-  // ---- inputs of the turn, each after the Member has had it
+  // ---- inputs of the turn. The caller gives each input to the Member first.
 
   void OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);
   void PeerUp(Now now);
   void PeerDown(cluster::NodeId peer, Now now);
   void PeerGone(cluster::NodeId peer, Now now) { router_.PeerGone(peer, driver_.TimeOf(now)); }
-  // These two call the NodeDriver's functions of the same names, and postpone timeouts of calls.
+  // Call these when a long turn of this node, or a large frame from `peer`, has delayed other
+  // messages. They inform the NodeDriver, and postpone the timeouts of calls.
   void OnLongTurn(int64_t length_us, int64_t now_us);
   void OnLongFrame(cluster::NodeId peer, int64_t length_us, Now now);
   void Tick(Now now) override;
@@ -116,7 +118,7 @@ class ClusterCalls final : public Calls {
   Blocking blocking_{driver_, replica_, clients_, router_, results_};
   CopyChecks checks_{driver_.node(), results_};
   size_t results_of_turn_ = 0;
-  cluster::Slack slack_;             // says when to shrink results_ and delivered_
+  cluster::Slack slack_;             // says when to shrink the buffers of results_ and delivered_
   CallResults delivered_;            // scratch, reused
   std::vector<size_t> key_indexes_;  // scratch, reused
 };

@@ -1,4 +1,5 @@
-// A call whose keys this node coordinates, and the table of those that are under way.
+// The state of one call whose keys this node coordinates, and the table of all such calls that are
+// under way.
 #pragma once
 
 #include <boost/container/flat_map.hpp>
@@ -32,14 +33,16 @@ constexpr bool IsPlainWrite(Ordering ordering) {
 
 // The state that a call has only while it is a decision.
 struct CallTerm {
-  int64_t until_us = 0;                   // the call waits for a term until then
-  cluster::Term term = cluster::kNoTerm;  // of the team of its first key
+  int64_t until_us = 0;                   // the time at which the wait for a term ends
+  cluster::Term term = cluster::kNoTerm;  // the term of the team of the call's first key
   bool has_read = true;
 };
 
 // What the reads of a call have found.
 struct CallReads {
-  // Whether the nodes that answered lack what the client's connection has seen of a key.
+  // Says whether the answers lack a write of a key that the client's connection has seen. With
+  // kByAllNodes, all nodes have answered and all lack the write. With kBySomeNodes, the nodes that
+  // have answered lack it, but other nodes have not answered.
   enum class Missed : uint8_t { kNothing, kByAllNodes, kBySomeNodes };
 
   const cluster::Container& MergedOf(size_t key) const {
@@ -47,20 +50,26 @@ struct CallReads {
   }
 
   size_t awaited = 0;
-  std::vector<cluster::OwnedContainer> merged;  // the merged answers by key, if there are several
-  const cluster::Container* only = nullptr;     // the same for one key, during its ReadDone
+  // The merged answers for each key. A call with a single key uses `only` instead, unless the call
+  // has to keep the answer while it waits.
+  std::vector<cluster::OwnedContainer> merged;
+  // The merged answer of a call with a single key. It is valid only while the ReadDone is handled.
+  const cluster::Container* only = nullptr;
   std::optional<cluster::ReadOutcome> failure;
   Missed missed = Missed::kNothing;
-  int64_t awaits_copy_until_us = 0;       // the end of the wait for another region's copy
-  bool has_asked_twice = false;           // because all nodes lacked what the client has seen
-  bool needs_knowledge = false;           // changes rest on these reads (docs/versions.md: R14)
-  bool is_uncommitted = false;            // a read has shown a change of this turn
-  bool is_sloppy = false;                 // fewer than R owners answered
-  bool is_too_large = false;              // a key is too large to fetch to a node that is no owner
+  int64_t awaits_copy_until_us = 0;  // when the wait for another region's copy ends
+  bool has_asked_twice = false;      // the read was repeated after Missed::kByAllNodes
+  // Whether the call's changes depend on what it reads. The empty answer of a stand-in then does
+  // not count for the quorum (docs/versions.md: R14).
+  bool needs_knowledge = false;
+  bool is_uncommitted = false;  // a read has shown a change that is not committed yet
+  bool is_sloppy = false;       // fewer than R owners answered
+  bool is_too_large = false;    // this node is no owner of a key that is too large to fetch
   bool found_none_without_owner = false;  // only stand-ins answered, and they lack a key
 };
 
-// The part of a call that is reset when the call ends. The next call reuses the buffers.
+// The fields of a call that are reset when the call ends. The other fields of CoordinatedCall keep
+// their buffers, which the next call reuses.
 struct CallProgress {
   CallId id = 0;
   CallStage stage = CallStage::kNew;
@@ -74,12 +83,16 @@ struct CallProgress {
   CallReads reads;
   std::unique_ptr<SlicedCopy> copy;
   CallResult result;
-  bool has_run = false;  // its operation has met the data
+  bool has_run = false;  // the call's operation has run, or the call has failed
   bool has_changed_keys = false;
-  bool skips_read = false;         // a plain update at a coordinator that is current
-  bool has_followed_read = false;  // it was parked behind a read that catches up
-  uint8_t line_keys = 0;           // how many of its first keys have it in their KeyLines
-  int rounds = 0;                  // of a block: how often it has asked for keys
+  // Whether the call is a plain update that runs without a read, as this coordinator is current.
+  bool skips_read = false;
+  // Whether the call has already waited once for another read of its key
+  // (KeyQueue::IsBehindCatchUp).
+  bool has_followed_read = false;
+  // The call is in the lines (key_lines.h) of its first `line_keys` keys.
+  uint8_t line_keys = 0;
+  int rounds = 0;  // how often an atomic block has asked for more keys
   mutable std::optional<cluster::Partition> first_partition;  // cached by PartitionOf
 };
 
@@ -88,8 +101,8 @@ struct CoordinatedCall : CallProgress {
     storage::Check(MayFollow(stage, next), "the stages of a call follow each other in order");
     stage = next;
   }
-  // Finish and Fail end the call with its reply, and return the next stage. With `uncommitted` the
-  // reply is true only if the commit of this turn succeeds.
+  // Finish and Fail complete the call's reply, and return kHasReply as the next stage. If
+  // `uncommitted` is true, the reply is valid only if the commit of this turn succeeds.
   CallStage Finish(bool uncommitted) {
     result.reply.uncommitted = uncommitted;
     return CallStage::kHasReply;
@@ -120,7 +133,7 @@ struct CoordinatedCall : CallProgress {
 // one object serves all commands.
 class CallTable {
  public:
-  // Later calls have larger ids.
+  // Adds a call with a copy of `args`. Each call gets a larger id than all earlier calls.
   CoordinatedCall& Add(const Origin& origin, const Command& command, Args args,
                        const CallOptions& options);
   void Remove(CoordinatedCall& call);
@@ -131,7 +144,8 @@ class CallTable {
   CoordinatedCall& at(CallId id) const { return *calls_.at(id); }
   const auto& all() const { return calls_; }
 
-  // The first block that Coordinator::NextBlock has returned and that still runs, or nullptr.
+  // Returns the atomic block that is running or paused, or nullptr if there is none. If
+  // Coordinator::NextBlock returns more blocks meanwhile, this stays the first one.
   const CoordinatedCall* running_block() const { return running_block_; }
   void SetRunningBlock(const CoordinatedCall* call) { running_block_ = call; }
 
@@ -143,7 +157,9 @@ class CallTable {
 };
 
 struct CallCounts {
-  uint64_t lone_reads = 0;  // local reads; this and the next count keys
+  // `lone_reads` counts the keys of local reads. `asked_reads` counts the keys of the reads that
+  // have asked a quorum.
+  uint64_t lone_reads = 0;
   uint64_t asked_reads = 0;
   uint64_t updates_without_read = 0;
   uint64_t decisions = 0;

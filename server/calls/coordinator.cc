@@ -52,7 +52,8 @@ Coordinator::Begun Coordinator::Begin(const Origin& origin, const Command& comma
   const CallStage first = Parse(call);
   const bool starts = first == CallStage::kStart;
 
-  // The parser may have added a key, as that of MOVE does.
+  // A plain write counts as having one key here, as it did at its gateway, even if the parser has
+  // added a second key. The parser of MOVE does that.
   const size_t keys = IsPlainWrite(call.ordering) ? 1 : call.request.keys.size();
   const bool stands_in_line =
       starts && seen != nullptr && StandsInLine(command, call.ordering, keys);
@@ -143,13 +144,14 @@ void Coordinator::End(CoordinatedCall& call) {
   calls_.Remove(call);
 }
 
-// ---- what calls wait for
+// ---- the events that calls wait for
 
 void Coordinator::On(const cluster::ReadDone& done, cluster::Time now) {
   if (CoordinatedCall* const call = reads_.On(done)) Advance(*call, CallStage::kHasRead, now);
 }
 
-// The writes were committed here before any other node was asked.
+// Handles the outcome of one write of a call. The write was committed here before its copies were
+// sent, so the reply no longer depends on a commit.
 void Coordinator::On(const cluster::WriteDone& done, cluster::Time now) {
   PendingWrites::Call* const pending = pending_.On(done);
   if (pending == nullptr) return;
@@ -157,7 +159,9 @@ void Coordinator::On(const cluster::WriteDone& done, cluster::Time now) {
   Reply& reply = pending->result.reply;
   if (pending->failure && (pending->changes || !pending->is_decision)) {
     reply = FailedWriteReply(*pending->failure);
-  } else if (pending->failure) {  // a script may have published, and must not run twice
+  } else if (pending->failure) {
+    // The decision has changed nothing, so kNoDecider lets its gateway try again. A block gets a
+    // final error instead: its script may have published messages, and must not run twice.
     reply = pending->is_block ? ErrorReply(kDeposed) : ErrorReply(kNoDecider);
   }
   if (pending->goes_on == 0) return results_.push_back(std::move(pending->result));
@@ -266,7 +270,8 @@ void Coordinator::AddKeys(CallId id, std::span<const StoredKey> keys, cluster::T
   if (++call.rounds > kMostRounds) return FailBlock(id, ErrorReply(kAsksForEver));
   const bool has_no_key = call.request.keys.empty();
   AddTo(call.request, keys);
-  // A script that has declared no key runs where its client is, and only an owner can decide.
+  // A script that has declared no key runs at its client's node. If that node does not own the
+  // first key that the script uses, it cannot get a term. The script then goes on without one.
   if (has_no_key && !store_.Owns(call.PartitionOf(0))) {
     ++counts_.undecided_writes;
     call.ordering = Ordering::kMerges;

@@ -1,10 +1,10 @@
-// Runs the calls whose keys this node coordinates. It takes each from stage to stage
+// Runs the calls whose keys this node coordinates, and moves each call from stage to stage
 // (call_stage.h).
 //
-// A read asks R replicas of each key (ReadPhase). A blind write changes this node's replica at once
-// and waits for W copies (WritePhase). An update reads first, unless this replica is known to be
-// current (Freshness). A decision is an update under a term (TermPhase): its writes go into the
-// log of its team, and its reply waits until they are chosen.
+// A read asks R replicas of each key (ReadPhase). A blind write, which needs no old value, changes
+// this node's replica at once and waits for W copies (WritePhase). An update reads first, unless
+// this replica is known to be current (Freshness). A decision is an update under a term
+// (TermPhase): its writes go into the log of its team, and its reply waits until they are chosen.
 //
 // An atomic block (block.h) is an update of all its keys at once. When this replica is up to date
 // for these keys, NextBlock hands the block to Scripts::RunCoordinated, which runs it. All its
@@ -39,22 +39,24 @@ class Coordinator {
  public:
   // How far a call has got when Begin returns.
   enum class Begun : uint8_t {
-    kUpdatesLater,  // it is going to change keys, so its client's later commands have to wait
+    kUpdatesLater,  // the call has yet to change its keys, so its client's later commands wait
     kHasWritten,
     kOther,
   };
 
-  // Whether a forwarded command of this kind gets into the lines of its keys (key_lines.h). With
-  // CallOptions::follows it then runs after the earlier commands in these lines.
+  // Whether a forwarded command with this ordering and number of keys joins the lines of its keys
+  // (key_lines.h) when it cannot run at once. If CallOptions::follows is set, such a command runs
+  // only after the earlier commands in these lines.
   static bool StandsInLine(const Command& command, Ordering ordering, size_t keys);
 
-  // All outlive it.
+  // All references must outlive this object.
   Coordinator(cluster::Node& node, cluster::Replica& store, Executor& executor,
               const Config& config, CallResults& results);
   ~Coordinator();
 
-  // Begins the operation of a command whose arity fits. An ill-formed one is finished at once.
-  // `seen` stands for options.session if the client is at another node.
+  // Begins a command whose number of arguments the caller has checked. A command that cannot be
+  // parsed gets its error at once. If the client is at another node, `seen` says what the client
+  // has seen of the keys, in place of `options.session`.
   Begun Begin(const Origin& origin, const Command& command, Args args, const CallOptions& options,
               const cluster::SeenOfKeys* seen, cluster::Time now);
   // Answers the read of one key, or of independent keys as in MGET, from this replica alone.
@@ -63,13 +65,14 @@ class Coordinator {
                    resp::ReplyWriter& reply) {
     return reads_.ReadLocally(command, args, options, now, reply);
   }
-  // The session is gone. Its calls go on, for no client.
+  // Call before the session is destroyed. Its calls go on, but no longer refer to the session.
   void Forget(const cluster::SessionContext& session);
 
   void On(const cluster::ReadDone& done, cluster::Time now);
   void On(const cluster::WriteDone& done, cluster::Time now);
 
-  // An atomic block that can run now. Its views are valid until EndBlock, FailBlock or AddKeys.
+  // An atomic block that can run now. `args` and `keys` point into the call, and are valid until
+  // EndBlock, FailBlock or AddKeys is called for the block.
   struct Block {
     CallId id = 0;
     const Command* command = nullptr;
@@ -78,35 +81,41 @@ class Coordinator {
     resp::Protocol protocol = resp::Protocol::kResp2;
     std::span<const cluster::KeyRef> keys;
     std::optional<std::string> user;
-    cluster::NodeId gateway = cluster::kNoNode;  // the node of its client
+    cluster::NodeId gateway = cluster::kNoNode;  // the node of the block's client
     Lane lane{};
   };
   std::optional<Block> NextBlock(cluster::Time now);
-  // Returns whether the block that runs may use a key that it has not declared, as this replica has
-  // it. If not, the block has to run again after AddKeys.
+  // Returns whether the running block may use this replica's copy of a key that the block has not
+  // declared, without a read of other replicas. If not, the caller has to call AddKeys, and the
+  // block runs again.
   bool MayUse(CallId id, const cluster::KeyRef& ref, cluster::Time now) {
     return terms_.MayUse(calls_.at(id), ref, now);
   }
   // Whether this replica has every acknowledged key, so that the block may list them.
   bool MayUseAll(CallId id) { return terms_.MayUseAll(calls_.at(id)); }
-  // The block has run, and MayUse has allowed the `undeclared` keys. Its changes are made, and its
-  // reply is given when their entry is chosen and the awaited owners have them.
+  // Call when the block has run, with the keys that MayUse has allowed in `undeclared`. Writes the
+  // changes in `view` to the replica. The client gets `reply` when the log entry with these changes
+  // is chosen, and the owners that a write waits for have the changes.
   void EndBlock(CallId id, Reply reply, const KeyView& view, std::span<const StoredKey> undeclared,
                 cluster::Time now);
   // Ends the block with `error`. None of its changes is made.
   void FailBlock(CallId id, Reply error);
-  // The block runs again when this replica is up to date for these keys too. It fails if it has
-  // asked for keys too often.
+  // Adds `keys` to the block, which runs again from its beginning when this replica is up to date
+  // for these keys too. The block fails instead if it has asked for more keys too often.
   void AddKeys(CallId id, std::span<const StoredKey> keys, cluster::Time now);
 
-  // Work on pages has ended, so parked calls may go on. Resume returns whether it looked at any.
+  // Call OnPagesReady when work on the pages of a large collection has ended. The next Resume then
+  // starts the parked calls again. Resume also continues the calls that wait for open keys or for
+  // another region's copy, and returns whether it has continued any call.
   void OnPagesReady() { queue_.OnPagesReady(); }
   bool Resume(cluster::Time now);
-  // The time at which a call's wait for a copy from another region ends. Resume continues the call.
+  // Returns the earliest time at which a call's wait for a copy from another region ends. Call
+  // Resume at that time.
   int64_t NextDeadline() const { return reads_.NextDeadline(); }
 
   void OnCommit(bool committed);
-  // Lets the decisions go on that have waited for a term. Returns whether there were any.
+  // Continues the decisions whose wait for a term has ended, with or without a term. Returns
+  // whether there were any.
   bool TakeAdmitted(cluster::Time now);
 
   const CallCounts& counts() const { return counts_; }
@@ -129,10 +138,10 @@ class Coordinator {
   CallCounts counts_;
   CallTable calls_;
   PendingWrites pending_{node_.ring()};
-  std::deque<CallId> ready_;  // the blocks in kBlockIsReady
+  std::deque<CallId> ready_;  // the atomic blocks that are in the stage kBlockIsReady
   CallId last_written_ = 0;   // the last call that has made its changes
 
-  // Each part uses only those before it.
+  // Each of the following members refers only to members that are declared before it.
   Freshness freshness_{node_, store_};
   KeyQueue queue_{node_, store_, calls_};
   QuietQueue quiet_{node_};

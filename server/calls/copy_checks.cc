@@ -9,7 +9,8 @@
 namespace cartwheel::server {
 namespace {
 
-// This node's own sync happens with the turn's commit.
+// Makes the reply to WAIT, or to WAITAOF if `is_on_disk`. This node syncs its own copy only with
+// the commit of the turn, so the reply to WAITAOF depends on that commit.
 Reply CopiesReply(bool is_on_disk, bool has_copy, size_t replicas) {
   if (!is_on_disk) return IntegerReply(static_cast<int64_t>(replicas));
   Reply reply = IntegerPairReply(has_copy ? 1 : 0, static_cast<int64_t>(replicas));

@@ -1,4 +1,4 @@
-// The commands that ask the owners about their copies: WAIT and CLUSTER VERIFY.
+// Runs the commands that ask the owners about their copies: WAIT, WAITAOF and CLUSTER VERIFY.
 #pragma once
 
 #include <map>
@@ -11,17 +11,19 @@ namespace cartwheel::server {
 
 class CopyChecks {
  public:
-  // Both outlive it.
+  // Both references must outlive this object.
   CopyChecks(cluster::Node& node, CallResults& results) : node_(node), results_(results) {}
 
-  // Waits until enough owners hold the session's writes, which must all have their replies. The
-  // reply is the number of owners that hold these writes, less one.
+  // Begins a WAIT or WAITAOF, which waits until enough owners hold the session's writes. Call it
+  // only when all these writes have their replies. The reply counts the owners that hold the
+  // writes, without the first one, as Redis does not count its primary.
   void BeginWait(ReplyPlace place, const cluster::SessionContext& session,
                  const cluster::CopiesWait::Terms& terms, cluster::Time now);
   // Ends the session's wait: with `error`, or with the count so far if `error` is empty. Returns
   // false if the session does not wait.
   bool EndWait(SessionId session, std::string_view error);
-  // Finds out whether all owners of each partition hold the same. The reply is a text for people.
+  // Begins CLUSTER VERIFY, which finds out whether all owners of each partition hold the same data.
+  // The reply is a report in plain text.
   void BeginVerify(ReplyPlace place, resp::Protocol protocol, bool with_keys, cluster::Time now);
   void Forget(const cluster::SessionContext& session);
 
@@ -32,7 +34,7 @@ class CopyChecks {
   struct Wait {
     ReplyPlace place;
     const cluster::SessionContext* session;
-    bool is_on_disk = false;  // WAITAOF
+    bool is_on_disk = false;  // true for WAITAOF, false for WAIT
   };
   struct Verifying {
     ReplyPlace place;

@@ -1,6 +1,6 @@
-// The decisions of this node's clients, kept until a coordinator has taken them. A node that cannot
-// decide does nothing and answers with Status::kRetry. The Router then tries again, at the node
-// that is the coordinator by then.
+// Keeps the decisions of this node's clients until each has its final reply. A node that cannot
+// make a decision refuses it: the node does nothing and answers with Status::kRetry. The Router
+// then tries again, at the node that is the coordinator by then.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -24,29 +24,32 @@ class DecisionAttempts {
     const Command* command = nullptr;
     KeptCommand args;
     CallOptions options;
-    int64_t until_us = 0;  // no attempt begins later
+    int64_t until_us = 0;  // a refusal from this time on is final, and goes to the client
     bool was_refused = false;
   };
 
   uint64_t Add(const Origin& client, const Command& command, Args args, const CallOptions& options,
                int64_t until_us);
-  // Returns nullptr if the decision's client is gone. Valid until the next Add.
+  // Returns the decision, or nullptr if it has ended or its client is gone. The pointer is valid
+  // until the next Add.
   const Decision* Find(uint64_t id) const;
-  // Returns the client that gets the reply, or nullopt if there is going to be another attempt or
-  // the client is gone.
+  // Call with the status of an attempt's reply. Returns the client that gets this reply, or nullopt
+  // if there is going to be another attempt or the client is gone.
   std::optional<Origin> Answered(uint64_t id, Status status, bool may_retry, int64_t now_us);
-  // Whether the last decisions were all taken at the first attempt, so that the next ones are
-  // likely to be.
+  // Whether the last kCalmAfter attempts were neither refused nor uncertain, and no refused
+  // decision is still being tried. The next decisions are then unlikely to be refused.
   bool are_calm() const { return refused_ == 0 && taken_in_a_row_ >= kCalmAfter; }
-  // Call when a coordinator may change. are_calm is then false until enough decisions are taken.
+  // Call when a team may get another coordinator. are_calm then returns false until kCalmAfter
+  // attempts in a row have been neither refused nor uncertain.
   void Unsettle() { taken_in_a_row_ = 0; }
-  // Extends the time for attempts by `by_us`, for which a node was too busy to answer.
+  // Moves the end of each decision's time for attempts by `by_us`. Call it when a node was too busy
+  // to answer for that long.
   void Postpone(int64_t by_us);
   bool empty() const { return decisions_.empty(); }
   std::optional<uint64_t> TakeDue(int64_t now_us);
   int64_t NextDeadline() const { return due_.empty() ? INT64_MAX : due_.front().first; }
-  // The session is gone. Its pops would take items that no client gets, so they are not tried
-  // again.
+  // Call before the session is destroyed. Its decisions are dropped and not tried again, because a
+  // pop among them would take an item that no client gets.
   void Forget(const cluster::SessionContext& session);
 
  private:

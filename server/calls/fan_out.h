@@ -1,5 +1,6 @@
-// Commands that become several calls, and whose reply is made of theirs: one on keys with several
-// coordinators (MGET, MSET, DEL), and a walk over the keyspace (SCAN, KEYS, FLUSHDB).
+// Runs the commands that become several calls, and combines the replies of these calls into one.
+// There are two kinds: a command on keys with different coordinators (MGET, MSET, DEL), and a walk
+// over the keyspace (SCAN, KEYS, FLUSHDB).
 #pragma once
 
 #include <cstddef>
@@ -14,14 +15,15 @@ namespace cartwheel::server {
 
 class FanOut {
  public:
-  // All outlive it.
+  // All references must outlive this object.
   FanOut(cluster::Node& node, const Executor& executor, Router& router, CallResults& results)
       : node_(node), executor_(executor), router_(router), results_(results) {}
 
-  // Begins the command once for each of its keys.
+  // Splits the command into one command for each key, and begins each at the coordinator of its
+  // key. The combined reply goes to `place`.
   void Scatter(ReplyPlace place, const Command& command, Args args, const CallOptions& options,
                cluster::Time now);
-  // `random` decides where RANDOMKEY looks.
+  // Begins a command on the whole keyspace. `random` decides where RANDOMKEY looks for a key.
   void BeginWalk(ReplyPlace place, const KeyspaceRequest& request, const CallOptions& options,
                  uint64_t random, cluster::Time now);
   void Forget(const cluster::SessionContext& session);
@@ -31,7 +33,7 @@ class FanOut {
   void On(const cluster::ListDone& done, cluster::Time now);
 
  private:
-  // The replies about keys, as they come in.
+  // Collects the replies of the calls for single keys, which may arrive in any order.
   struct Parts {
     std::vector<Reply> replies;
     size_t missing = 0;
@@ -62,7 +64,7 @@ class FanOut {
   CallResults& results_;
   std::map<uint64_t, Gatherer> gatherers_;
   std::map<uint64_t, Walk> walks_;
-  std::map<cluster::RequestId, uint64_t> listings_;  // the walk that waits for each listing
+  std::map<cluster::RequestId, uint64_t> listings_;  // the walk's id, by the id of its listing
   uint64_t next_id_ = 1;
 };
 

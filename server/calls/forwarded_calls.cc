@@ -8,8 +8,9 @@
 namespace cartwheel::server {
 namespace {
 
-// Returns the time from which the command may change nothing. A message sent in this clock's future
-// shows that this machine stood still, so the message may have waited for any time.
+// Returns the time from which the command must change nothing. `sent_us` is the gateway's estimate
+// of this node's clock. If it lies in the future, this machine and its clock have stood still, and
+// the message may be of any age. The result is then 0, so the command is too late.
 int64_t UntilOf(const cluster::Forward& message, cluster::Time now) {
   constexpr int64_t kDriftUs = 100'000;
   const bool stood_still = message.sent_us > now.monotonic_us + kDriftUs;
@@ -54,7 +55,7 @@ void ForwardedCalls::Answer(CallResult& result) {
   Reply& reply = result.reply;
   if (peer.takes_long_reply && reply.bytes.size() >= kLongReplyPart)
     return long_sender_.Add(peer.gateway, peer.sequence, std::move(reply.bytes), reply.uncommitted);
-  if (result.writes.size() > 1) {  // a message names each actor once, in order
+  if (result.writes.size() > 1) {  // a ForwardReply must list each actor only once, and in order
     cluster::OwnWrites writes;
     for (const cluster::WriteRange& range : result.writes) writes.Note(range);
     const auto ranges = writes.Ranges();

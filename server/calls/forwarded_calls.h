@@ -1,5 +1,5 @@
-// The commands that other nodes have forwarded to this one: each runs once, and its reply goes back
-// to the node of its client. The Forwarder is the other end.
+// Runs the commands that other nodes have forwarded to this node. Each command runs at most once,
+// and its reply goes back to its gateway. The Forwarder is the counterpart at the gateway.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace cartwheel::server {
 
 class ForwardedCalls {
  public:
-  // All outlive it.
+  // All references must outlive this object.
   ForwardedCalls(NodeDriver& driver, Router& router, const Coordinator& coordinator,
                  CallResults& results)
       : cluster_(driver.options()),
@@ -25,10 +25,11 @@ class ForwardedCalls {
         results_(results) {}
 
   void On(cluster::NodeId from, const cluster::Forward& message, cluster::Time now);
-  // A call may take long though all turns are short: it works in slices, or waits for a busy node.
-  // Its gateway pings while it waits, and is told that this node is at work.
+  // Call when `gateway` sends a Ping, as it does while it waits for a reply. If one of its calls
+  // has been here for an rpc timeout, this node tells the gateway that it is still at work. A call
+  // can take that long without any long turn: it may work in slices, or wait for a busy node.
   void OnPing(cluster::NodeId gateway, cluster::Time now);
-  // The result's origin is a ForPeer.
+  // Sends the result's reply to the gateway. `result.origin` must be a ForPeer.
   void Answer(CallResult& result);
 
   void PeerDown(cluster::NodeId peer) { long_sender_.PeerDown(peer); }

@@ -12,7 +12,7 @@
 namespace cartwheel::server {
 namespace {
 
-// A large command gets time for its way to the coordinator, at 50 MB/s.
+// A large command gets extra time to reach its coordinator. The time assumes a speed of 50 MB/s.
 constexpr size_t kForwardedBytesPerUs = 50;
 
 bool CameTooLate(const cluster::ForwardReply& message, const ReplySummary& summary) {
@@ -41,8 +41,9 @@ void Forwarder::Forward(cluster::NodeId to, const Origin& origin, const Command&
   Tracked tracked{.call = MakeCall(to, origin, command, args, options),
                   .number = next_number_++,
                   .began_us = now_us};
-  // A write may leave when half of its window is over, and this node's idea of the coordinator's
-  // clock is late by half a round trip.
+  // The command gets extra time for its way. It needs half a round trip to arrive, and this node's
+  // estimate of the coordinator's clock lags by another half. That time is counted twice, because a
+  // write may be sent when only half of its window is left.
   const auto way_us = static_cast<int64_t>(tracked.call.args.bytes() / kForwardedBytesPerUs) +
                       2 * node_.peers().latency().RoundTripTo(to);
   tracked.patient_until_us = now_us + patience_us() + way_us;
@@ -53,7 +54,8 @@ void Forwarder::Forward(cluster::NodeId to, const Origin& origin, const Command&
     const Window window = OpenWindow(to, tracked.needs_us, now_us);
     return Send(std::move(tracked), window, now_us);
   }
-  // An operator who raises either option makes the node wait longer for a silent coordinator.
+  // The window follows `dyn-rpc-timeout` and `dyn-deadline`. So an operator who raises either
+  // option can make the node wait longer for a silent coordinator.
   tracked.needs_us = std::max(cluster_.rpc_timeout_us, cluster_.deadline_us / 4) + way_us;
   if (options.stamp != cluster::Hlc{})
     store_.merger().awaited_versions().Await(tracked.call.ref(), options.stamp);
@@ -86,7 +88,8 @@ Forwarder::Window Forwarder::OpenWindow(cluster::NodeId to, int64_t length_us,
                                         int64_t now_us) const {
   const auto their_us = clock_.MonotonicOf(to, now_us);
   if (!their_us) return {.safe_us = now_us + std::max(length_us, patience_us())};
-  // For clocks that drift, and for the copies of a write that was made in the last moment.
+  // The margin after the window allows for clocks that drift apart. It also gives the copies of a
+  // write that was made at the very end of the window time to arrive.
   const int64_t margin_us = cluster_.rpc_timeout_us / 5;
   return {.their_start_us = std::max<int64_t>(*their_us, 0),
           .length_us = length_us,
@@ -115,8 +118,9 @@ void Forwarder::Send(Tracked tracked, const Window& window, int64_t now_us) {
   tracked.window = window;
   tracked.sent_us = now_us;
   tracked.is_cut_off = false;
-  // A write of the client may have been made here in this turn, and its copy must reach the
-  // coordinator first. Committed also ends a call that cannot be sent.
+  // This node may have made an earlier write of the client in this turn, and the copy of that write
+  // must reach the coordinator before this command. So the command may have to wait for Committed.
+  // A command that cannot be sent waits too: Committed tries again, or ends the call.
   const bool may_leave = !node_.writes().has_unsent_copies() && behind_copies_.empty();
   const bool is_sent = may_leave && Transmit(sequence, tracked.call, window);
   if (!is_sent) behind_copies_.push_back(sequence);
@@ -142,7 +146,8 @@ bool Forwarder::Transmit(uint64_t sequence, const Call& call, const Window& wind
   return true;
 }
 
-// Fills the session of message_, which has the call's arguments.
+// Fills message_.session with what the client has seen of the call's keys. message_.arguments must
+// already hold the call's arguments.
 void Forwarder::TellSession(const Call& call) {
   if (!message_.session.empty()) message_.session = {};
   cluster::SessionContext* const session = call.options.session;
@@ -162,7 +167,8 @@ void Forwarder::Committed(int64_t now_us) {
   for (const uint64_t sequence : behind_copies_) {
     const auto found = sent_.find(sequence);
     if (found == sent_.end()) continue;
-    // After a broken link the peer may have restarted, and the window would refer to its old clock.
+    // A command is not sent if its link has broken meanwhile. The peer may have restarted, and the
+    // command's window would then refer to the peer's old clock.
     const Tracked& tracked = found->second;
     if (tracked.is_cut_off || !Transmit(sequence, tracked.call, tracked.window))
       unsent.push_back(sequence);
@@ -205,7 +211,8 @@ std::optional<Origin> Forwarder::OnReply(cluster::NodeId from, const cluster::Fo
 }
 
 void Forwarder::SendAgain(Tracked tracked, int64_t now_us) {
-  // What this node knows of the coordinator's clock may be stale. The answer to a Ping renews it.
+  // The command may have come too late because this node's estimate of the coordinator's clock is
+  // out of date. Nudge sends a Ping, whose answer renews the estimate.
   node_.peers().Nudge(tracked.call.to, now_us);
   const int64_t took_us = std::max(tracked.needs_us, now_us - tracked.sent_us);
   tracked.needs_us = std::max(tracked.needs_us, std::min(2 * took_us, cluster::kLongestWorkUs));
@@ -323,8 +330,9 @@ int64_t Forwarder::NextDeadline() const {
   return std::max(sent_.at(in_order_.front()).sent_us + cluster_.rpc_timeout_us / 2, next_look_us_);
 }
 
-// Checks the calls that have waited for half an rpc timeout, fifty times per rpc timeout. With
-// thousands of calls it checks less often, or it would add to the load that makes them wait.
+// Checks the calls that have waited for half an rpc timeout or longer. The check runs up to fifty
+// times per rpc timeout. With thousands of calls it runs less often, because it would otherwise add
+// to the load that makes the calls wait.
 void Forwarder::OnTime(int64_t now_us) {
   if (in_order_.empty() || now_us < next_look_us_) return;
   if (in_order_.size() > 2 * sent_.size())
@@ -336,8 +344,9 @@ void Forwarder::OnTime(int64_t now_us) {
   for (const uint64_t sequence : LookAtOverdue(now_us)) Lose(sequence, now_us);
 }
 
-// Returns the calls that are lost. Only the oldest calls at a coordinator check whether it is
-// silent, and the result holds for all its calls.
+// Returns the sequence numbers of the calls that are lost. For each coordinator, only the kOldest
+// oldest calls check whether that coordinator is silent. Their result holds for its later calls
+// too.
 std::vector<uint64_t> Forwarder::LookAtOverdue(int64_t now_us) {
   constexpr size_t kOldest = 32;
   struct Verdict {
@@ -365,7 +374,8 @@ std::vector<uint64_t> Forwarder::LookAtOverdue(int64_t now_us) {
   return lost;
 }
 
-// Pings the key's other owners too, or a network partition would cost one wait for each of them.
+// Pings the call's coordinator, and the other owners of its key too. Otherwise, in a network
+// partition, the command would go to one unreachable owner after the other, and wait for each.
 void Forwarder::AskForSignsOfLife(const Call& call, int64_t now_us) {
   AskForSignOfLife(call.to, now_us);
   for (const cluster::NodeId owner :
@@ -374,7 +384,8 @@ void Forwarder::AskForSignsOfLife(const Call& call, int64_t now_us) {
   }
 }
 
-// Pings the peer. If it stays silent for another half of an rpc timeout, commands go elsewhere.
+// Pings the peer, unless the last Ping still has time for its answer. A peer that stays silent for
+// half an rpc timeout after a Ping is reported to PeerHealth, so that commands go to other nodes.
 void Forwarder::AskForSignOfLife(cluster::NodeId peer, int64_t now_us) {
   if (IsSilent(peer, now_us)) return node_.peers().health().Missed(peer);
   Probe& probe = probes_[peer];
@@ -391,7 +402,9 @@ bool Forwarder::IsSilent(cluster::NodeId peer, int64_t now_us) const {
          node_.peers().health().HeardAt(peer) < probe->second.asked_us;
 }
 
-// A coordinator has a reply by its deadline, and the reply needs time for its way back.
+// Returns when the wait for the call's reply ends. If the coordinator has reported that it is at
+// work, the wait lasts patience_us() from that report: the coordinator's deadline, plus time for
+// the reply to travel. Reports extend a wait to kLongestWorkUs at most.
 int64_t Forwarder::PatientUntil(const Tracked& tracked) const {
   const auto worked_at_us = node_.peers().health().WorkedAt(tracked.call.to);
   if (!worked_at_us) return tracked.patient_until_us;

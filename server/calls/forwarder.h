@@ -1,14 +1,16 @@
-// The commands that this node has passed to their coordinators, until each has its reply.
+// Sends commands to their coordinators at other nodes, and keeps each until it has its reply.
 //
 // A write may run only within a short window of time (cluster::Forward). So when its coordinator
-// falls silent, the client is told UNCERTAIN as soon as the window has closed. A write that a busy
-// coordinator reads after the window has done nothing, and is sent again with a longer one.
+// falls silent, the client is told UNCERTAIN as soon as the window has closed. If a busy
+// coordinator reads a write after the window, it does nothing, and the write is sent again with a
+// longer window.
 //
-// One client's writes at one coordinator form a line, and those under way share one window. So no
-// write runs after an earlier one of its line came too late. Further writes wait here while the
-// window is nearly over, and leave in order when all earlier ones are answered.
+// One client's writes at one coordinator form a *line*, and the writes of a line that are under way
+// share one window. So if one write comes too late, all later ones do too, and none overtakes it.
+// When the window is nearly over, further writes wait here. They are sent in order when all earlier
+// ones are answered.
 //
-// Time is monotonic microseconds.
+// All times are in microseconds of a monotonic clock.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -39,43 +41,50 @@ class Forwarder {
     const Command* command = nullptr;
     CallOptions options;
     KeptCommand args;
-    size_t key_index = 0;  // of the first key; 0: the command has none
+    size_t key_index = 0;  // the index of the first key in `args`, or 0 if there is no key
     bool has_one_key = false;
 
     cluster::KeyRef ref() const {
       return {options.database, key_index == 0 ? "" : args.at(key_index)};
     }
   };
-  // A call that its coordinator is not going to answer. If the call has `options.stamp` (a plain
-  // SET), its version is still awaited (awaited_versions.h), until the caller forgets it there.
+  // A call that its coordinator is not going to answer. If the call is a plain SET with
+  // `options.stamp`, it is still listed in AwaitedVersions (awaited_versions.h). The caller of
+  // TakeLost has to remove it from there.
   struct Lost {
     Call call;
-    std::optional<Reply> reply;  // nullopt: it is a read, and another node can serve it
+    // The error for the client, or nullopt if the call is a read, which another node can serve.
+    std::optional<Reply> reply;
   };
 
-  // All outlive it.
+  // All references must outlive this object.
   Forwarder(cluster::Node& node, cluster::Replica& store, const cluster::ClusterClock& clock,
             const ClusterOptions& cluster);
 
   void Forward(cluster::NodeId to, const Origin& origin, const Command& command, Args args,
                const CallOptions& options, int64_t now_us);
-  // Sends a read whose reply the caller waits for. Returns its sequence number, or nullopt if it
-  // cannot be sent.
+  // Sends a read that this class does not keep track of: the caller has to wait for the reply
+  // itself. Returns the read's sequence number, or nullopt if the read cannot be sent.
   std::optional<uint64_t> SendUntracked(cluster::NodeId to, const Command& command, Args args,
                                         const CallOptions& options, int64_t now_us);
-  // Returns where the reply goes, or nullopt if no command awaits it or the command is sent
-  // again. The client's session learns what the command has seen and written.
+  // Takes a coordinator's reply. Returns where the reply goes, or nullopt if no command awaits it
+  // or the command is sent again. Notes in the client's session what the command has seen and
+  // written.
   std::optional<Origin> OnReply(cluster::NodeId from, const cluster::ForwardReply& message,
                                 const ReplySummary& summary, int64_t now_us);
-  // Sends the commands that were held back so that the copies of this turn's writes leave first.
+  // Call after the turn's commit. Sends the commands that were held back so that the copies of this
+  // turn's writes are sent before them.
   void Committed(int64_t now_us);
   void Forget(const cluster::SessionContext& session);
 
-  // The peer may live and still read what it was sent, so its writes wait for their window to end.
+  // Call when the link to `peer` has broken. The reads sent to it are lost at once. The writes
+  // count as lost only when their window has ended, since the peer may be alive and still run them.
   void PeerDown(cluster::NodeId peer, int64_t now_us);
-  // The process of a peer that is down has ended.
+  // Call when the process of a peer that is down is known to have ended. The writes sent to that
+  // peer then count as lost at once.
   void PeerGone(cluster::NodeId peer, int64_t now_us);
-  // Extends the waits for replies by `by_us`, for which this node was too busy to read its links.
+  // Extends the waits for replies by `by_us`. Call it when this node was too busy to read its links
+  // for that long.
   void Postpone(int64_t by_us);
   void OnTime(int64_t now_us);
   int64_t NextDeadline() const;
@@ -86,30 +95,36 @@ class Forwarder {
 
  private:
   struct Window {
-    int64_t their_start_us = 0;  // on the coordinator's clock
-    int64_t length_us = 0;       // 0: that clock is unknown, and the coordinator is told no limit
-    int64_t safe_us = 0;         // from then on the coordinator does nothing for the command
+    int64_t their_start_us = 0;  // the start of the window, on the coordinator's clock
+    // The length is 0 if this node does not know the coordinator's clock. The coordinator is then
+    // told no time limit.
+    int64_t length_us = 0;
+    // From this time on, by this node's clock, the coordinator no longer runs the command.
+    int64_t safe_us = 0;
   };
   struct Tracked {
     Call call;
-    uint64_t number = 0;  // in the order in which the clients have sent the commands
-    uint64_t line = 0;    // 0: the command only reads
+    uint64_t number = 0;  // numbers the commands in the order in which they were given to Forward
+    uint64_t line = 0;    // the id of the write's line in lines_, or 0 for a read
     int64_t began_us = 0;
-    int64_t patient_until_us = 0;  // the wait ends then, unless the coordinator reports work
-    int64_t needs_us = 0;          // the length of its next window
-    int64_t sent_us = 0;           // 0: it has only waited in its line so far
+    int64_t patient_until_us = 0;  // when the wait for the reply ends; PatientUntil may extend it
+    int64_t needs_us = 0;  // the length of window that the command needs when it is sent next
+    int64_t sent_us = 0;   // when the command was last sent, or 0 if it has not been sent yet
     Window window{};
-    bool is_cut_off = false;  // the link has broken since it was sent
+    bool is_cut_off = false;  // the link has broken since the command was sent
   };
   using LineKey = std::pair<const cluster::OwnWrites*, cluster::NodeId>;
   struct Line {
-    std::optional<LineKey> key;  // nullopt: the client is gone
+    std::optional<LineKey> key;  // the line's key in line_of_, or nullopt if the client is gone
     Window window{};
     int64_t closes_us = 0;  // the end of the window, on this node's clock
-    size_t under_way = 0;   // never 0 for long: then the waiting writes leave, or the line ends
+    // The number of writes that are sent and not answered. When it falls to 0, the waiting writes
+    // are sent, or the line is removed if there are none.
+    size_t under_way = 0;
     std::vector<Tracked> waiting{};
   };
-  // The last Ping to an owner of a key whose reply is overdue.
+  // The last Ping that was sent to a node to find out whether it is alive. When the reply to a
+  // command is overdue, its coordinator and the other owners of its key get such a Ping.
   struct Probe {
     int64_t asked_us = 0;
     int64_t answer_by_us = 0;
@@ -142,9 +157,11 @@ class Forwarder {
   uint64_t next_sequence_;
   uint64_t next_number_ = 1;
   boost::unordered_flat_map<uint64_t, Tracked> sent_;  // by sequence number
-  std::deque<uint64_t> in_order_;  // keys of sent_; the first is unanswered, later ones may be gone
+  // The sequence numbers in the order of sending. The first one is always in sent_. Later ones may
+  // be answered already, and so be missing from sent_.
+  std::deque<uint64_t> in_order_;
   std::vector<uint64_t> behind_copies_;
-  boost::unordered_flat_map<uint64_t, Line> lines_;  // by the number of the first write
+  boost::unordered_flat_map<uint64_t, Line> lines_;  // by the `number` of the line's first write
   boost::unordered_flat_map<LineKey, uint64_t> line_of_;
   std::map<cluster::NodeId, Probe> probes_;
   int64_t next_look_us_ = 0;

@@ -23,7 +23,9 @@ bool Freshness::CountsLocally(const CoordinatedCall& call) {
   return store_.IsComplete(partition) && HasReceived(call.SeenOf(0), partition);
 }
 
-// With R=1 a read would ask no other replica either.
+// Whether a read of the partition would bring the call nothing new. With R=1 or without peers, a
+// read asks only this replica. Unless the call is a decision, it is then enough that this replica
+// may answer local reads.
 bool Freshness::IsCurrent(const CoordinatedCall& call, cluster::Partition partition) {
   const cluster::Levels& levels = call.options.levels;
   if (!call.decision && (levels.r == 1 || store_.is_alone()))
@@ -44,7 +46,8 @@ bool Freshness::NeedsNoRead(const CoordinatedCall& call, size_t key, cluster::Ti
   if (!IsCurrent(call, partition) || !HasReceived(call.SeenOf(key), partition) ||
       !store_.Load(ref, now.unix_ms, loaded_, cluster::Items::kMayStayPacked))
     return false;
-  // A pop changes no key that seems to be missing.
+  // A blocking pop writes nothing to a key that seems to be missing. So it does no harm if the
+  // record is only damaged, and the pop can do without the check of IsTrusted.
   const bool only_pops = call.command->HasFlag(kBlocking) && call.command->keys.flags_of_rest == 0;
   return only_pops || IsTrusted(ref, partition);
 }
@@ -54,13 +57,15 @@ bool Freshness::MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef&
   if (!IsCurrent(call, partition) || store_.page_work().IsHeld(ref) ||
       !store_.LoadContainer(ref, loaded_))
     return false;
-  // A record that seems to be missing may be damaged (see IsTrusted). Only the block's first run
-  // reads such a key from the other owners, or a script that makes new keys might never end.
+  // A record that seems to be missing may be damaged (see IsTrusted), so the key has to be read
+  // from the other owners. This holds only in the block's first run. Otherwise a script that makes
+  // new keys in each run might never end.
   return call.rounds > 0 || loaded_.record.bytes > 0 ||
          store_.reader().TreeOf(partition) != nullptr;
 }
 
-// Whether this replica has the writes that a client has seen. With nullptr it has seen none.
+// Whether this replica has received all writes that a client has seen of a key. `seen` is nullptr
+// if the client has seen none.
 bool Freshness::HasReceived(const cluster::Seen* seen, cluster::Partition partition) {
   if (seen == nullptr) return true;
   const cluster::Dot in_pages = seen->in_pages.value_or(cluster::Dot{});
@@ -71,8 +76,9 @@ bool Freshness::HasReceived(const cluster::Seen* seen, cluster::Partition partit
              });
 }
 
-// Returns false if the key has no record and the partition's Merkle tree is not built yet. The
-// record may then stand under a damaged store key, and only the other owners' answers show that.
+// Returns false if the key has no record here and the partition's Merkle tree is not built yet.
+// Until the tree is built, the record may only seem to be missing, because its store key is
+// damaged. Only a read of the other owners would show that.
 bool Freshness::IsTrusted(const cluster::KeyRef& ref, cluster::Partition partition) {
   return store_.reader().TreeOf(partition) != nullptr || store_.RecordBytes(ref) > 0;
 }

@@ -1,5 +1,6 @@
-// Says whether this node's replica is current enough for a command to do without a read quorum.
-// A read needs the lease. A write needs no clock, but a coordinator that is current (catch_up.h).
+// Says whether this node's replica is up to date enough that a command need not read other
+// replicas. A read needs the lease for that. A write needs no lease, and so no clock: it needs a
+// coordinator that is current (catch_up.h).
 #pragma once
 
 #include <cstddef>
@@ -11,19 +12,22 @@ namespace cartwheel::server {
 
 class Freshness {
  public:
-  // Both outlive it.
+  // Both references must outlive this object.
   Freshness(cluster::Node& node, cluster::Replica& store) : node_(node), store_(store) {}
 
-  // For a read. `options.session` must be set.
+  // Whether a read of the key may be answered from this replica alone. `options.session` must be
+  // set.
   bool MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs, const CallOptions& options,
                       cluster::Time now);
-  // For an increment. Increments are added up, so a complete replica need not read those it lacks.
+  // Whether the call is an increment that may run without a read. The increments of different nodes
+  // add up in a merge, so a complete replica need not first read the increments that it lacks.
   bool CountsLocally(const CoordinatedCall& call);
-  // For a plain update of one key.
+  // Whether the call is a plain update of one key that may run without a read.
   bool MaySkipRead(const CoordinatedCall& call);
-  // For one key of a decision.
+  // Whether a decision may use its key with the index `key` without a read.
   bool NeedsNoRead(const CoordinatedCall& call, size_t key, cluster::Time now);
-  // For a key that a block has not declared. The caller checks the block's term.
+  // Whether an atomic block may use a key that it has not declared without a read. The caller has
+  // to check that the block still has its term.
   bool MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef& ref);
 
   void Trim() { loaded_.Trim(); }

@@ -1,4 +1,5 @@
-// Operations on many keys, taken apart by key and put together again.
+// Splits a command on many keys into one command for each key, and combines the replies of these
+// parts into one reply.
 #pragma once
 
 #include <span>
@@ -11,11 +12,13 @@
 
 namespace cartwheel::server {
 
-// The commands, one a key, in order; arguments are views into `args`.
+// Returns one command for each key, in the order of the keys. Their arguments are views into
+// `args`.
 std::vector<std::vector<std::string_view>> SplitByKey(const Command& command, Args args);
 
-// Returns the reply to the whole command. If a part has failed, that is the first error, since a
-// partial answer must never look complete. If keys may have been written, the error is UNCERTAIN.
+// Returns the reply to the whole command. If a part has failed, the reply is the error of the first
+// failed part, since a partial answer must never look complete. But if some keys may have been
+// written, the error is UNCERTAIN.
 Reply GatherReplies(const Command& command, std::span<const Reply> replies,
                     resp::Protocol protocol);
 

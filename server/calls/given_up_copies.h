@@ -1,5 +1,6 @@
-// The keys for which a copy from another region was awaited in vain. That copy may be lost with its
-// region, and a connection that has seen its write would then wait in every command on the key.
+// Remembers for a short time the keys for which a call has waited in vain for a copy from another
+// region. Later calls on these keys do not wait. The copy may be lost with its region, and a
+// connection that has seen its write would otherwise wait again in every command on the key.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -25,7 +26,7 @@ class GivenUpCopies {
   }
 
  private:
-  boost::unordered_flat_map<size_t, int64_t> until_us_;  // by the hash of the key
+  boost::unordered_flat_map<size_t, int64_t> until_us_;  // when each entry ends, by the key's hash
 };
 
 }  // namespace cartwheel::server

@@ -16,7 +16,7 @@ class KeptCommand {
   KeptCommand() = default;
   explicit KeptCommand(Args args) { Assign(args); }
 
-  // Reuses the memory of the earlier arguments.
+  // Replaces the stored arguments with a copy of `args`, and reuses their memory.
   void Assign(Args args) {
     size_t size = 0;
     ends_.clear();
@@ -26,7 +26,7 @@ class KeptCommand {
     for (const std::string_view arg : args) bytes_.insert(bytes_.end(), arg.begin(), arg.end());
   }
 
-  // The views are valid until this object changes or moves.
+  // The views that `at` and List give are valid until this object changes or moves.
   std::string_view at(size_t index) const {
     const size_t begin = index == 0 ? 0 : ends_[index - 1];
     return {bytes_.data() + begin, ends_[index] - begin};
@@ -39,7 +39,7 @@ class KeptCommand {
 
  private:
   boost::container::small_vector<char, 64> bytes_;  // all arguments, one behind the other
-  boost::container::small_vector<size_t, 6> ends_;  // of each argument in `bytes_`
+  boost::container::small_vector<size_t, 6> ends_;  // where each argument ends in `bytes_`
 };
 
 }  // namespace cartwheel::server

@@ -1,7 +1,9 @@
-// For each key, the forwarded writes that have not run yet, in the order of their arrival. A write
-// that follows an earlier one of its client's pipeline waits until it is the first of its line.
+// Keeps a *line* for each key: the forwarded writes of the key that have not run yet, in the order
+// of their arrival. A write that must follow an earlier write of its client's pipeline waits until
+// it is the first in the line.
 //
-// The database is no part of a key here, since MOVE changes a key in two databases.
+// Keys with the same name in different databases share one line, since MOVE changes a key in two
+// databases.
 #pragma once
 
 #include <cstdint>
@@ -17,13 +19,14 @@ namespace cartwheel::server {
 class KeyLines {
  public:
   bool Has(std::string_view key) const { return lines_.contains(key); }
-  // The key must have a line.
+  // Whether `call` is the first in the key's line. That line must exist (see Has).
   bool IsFirst(std::string_view key, uint64_t call) const {
     return *lines_.find(key)->second.begin() == call;
   }
-  // Later calls have larger ids.
+  // Adds `call` to the key's line. A line is sorted by id, so later calls must have larger ids.
   void Add(std::string_view key, uint64_t call) { lines_[std::string(key)].insert(call); }
-  // Returns the call that is now the first of the line, if `call` was the first before.
+  // Removes `call` from the key's line, in which it must be. Returns the new first call of the
+  // line, or nullopt if `call` was not the first or the line is empty now.
   std::optional<uint64_t> Remove(std::string_view key, uint64_t call) {
     const auto line = lines_.find(key);
     const bool was_first = *line->second.begin() == call;

@@ -68,8 +68,10 @@ bool KeyQueue::MustWaitForWork(const CoordinatedCall& call) {
   });
 }
 
-// A read of pages sees the replica as it is when the read ends. So a later write of its pipeline
-// has to wait. The clients of other gateways cannot be told apart here, and count as one.
+// Whether the call has to wait behind an earlier call of its client on the same key. A read of a
+// large collection sees the replica as it is when the read ends, so a later write of the same
+// pipeline must not run before that. The clients of other gateways have no session here, so they
+// all count as one client.
 bool KeyQueue::IsBehindOthers(const CoordinatedCall& call) const {
   const auto is_in_the_way = [&](CallId id) {
     const CoordinatedCall& earlier = calls_.at(id);
@@ -82,9 +84,10 @@ bool KeyQueue::IsBehindOthers(const CoordinatedCall& call) const {
   return std::any_of(in_order_.begin(), in_order_.lower_bound(call.id), is_in_the_way);
 }
 
+// Whether a read of a very large collection has to wait for an earlier read of the same key.
 // Without the lease, a read makes a peer go through all pages that have changed since the last
-// read. Other reads of the key wait for that read, once, or each would make the peer repeat the
-// work.
+// read. If several reads ran at once, each would make the peer repeat that work. A read waits for
+// this reason only once.
 bool KeyQueue::IsBehindCatchUp(CoordinatedCall& call, cluster::Time now) {
   constexpr size_t kManySlices = 16;
   if (call.access != Access::kRead || call.has_followed_read || in_order_.empty()) return false;

@@ -1,5 +1,6 @@
-// The calls that wait for their keys: behind earlier calls of their client, or for work on the
-// pages of a large collection (page_work.h). A parked call starts anew when it is its turn.
+// Keeps the calls that wait for their keys: behind earlier calls of their client, or for work on
+// the pages of a large collection (page_work.h). A *parked* call is set aside until something that
+// it may be waiting for has ended. It then starts again, and may be parked again.
 #pragma once
 
 #include <cstddef>
@@ -13,10 +14,10 @@ namespace cartwheel::server {
 
 class KeyQueue {
  public:
-  // A source and a destination.
+  // A call is in the lines (key_lines.h) of two keys at most: a source and a destination.
   static constexpr size_t kMostKeysInLine = 2;
 
-  // All outlive it.
+  // All references must outlive this object.
   KeyQueue(cluster::Node& node, cluster::Replica& store, CallTable& calls)
       : node_(node), store_(store), calls_(calls) {}
 
@@ -28,20 +29,22 @@ class KeyQueue {
 
   // ---- large collections
 
-  // Whether a call that starts has to be parked.
+  // Whether a call in the stage kStart has to be parked, behind other calls or for work on pages.
   bool MustWait(CoordinatedCall& call, cluster::Time now);
-  // Whether the call has to wait for work on the pages of a key. Begins the work that it needs.
+  // Whether the call has to wait for work on the pages of one of its keys. If the call needs work
+  // that has not begun, this function begins that work.
   bool MustWaitForWork(const CoordinatedCall& call);
-  // The call has not read or written its keys yet, but its client sends more commands. The client's
-  // later calls on these keys wait behind it, unless both only read.
+  // Call for a call that has yet to read or write its keys while its client may send more commands.
+  // The client's later calls on these keys then wait behind this call, unless both only read.
   void KeepOrderBehind(const CoordinatedCall& call) { in_order_.insert(call.id); }
   bool keeps_any_order() const { return !in_order_.empty(); }
 
   void Park(const CoordinatedCall& call) { parked_.insert(call.id); }
-  // The call has run or has failed, so those that wait behind it may go on.
+  // Notes that the call has run or has failed, so that the calls that wait behind it may go on.
   void NoteHasRun(CoordinatedCall& call);
   void OnPagesReady() { resumes_ = true; }
-  // Returns the parked calls if something has happened that they may have waited for.
+  // Removes and returns all parked calls if something has happened that they may be waiting for.
+  // Otherwise returns an empty set.
   std::set<CallId> TakeResumed();
 
  private:

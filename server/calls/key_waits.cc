@@ -11,17 +11,20 @@
 namespace cartwheel::server {
 namespace {
 
-// True for commands such as BLMOVE. The client does not wait for their destination key.
+// Returns true for commands such as BLMOVE, which move an item to a destination key. The client
+// waits only for the source key.
 bool MovesElement(const Command& command) {
   return command.keys.flags_of_rest != 0;
 }
 
-// A read of streams answers with all streams that have entries.
+// Returns true for XREAD and XREADGROUP. Their reply has all named streams that have entries, so
+// they always run with all their keys.
 bool ReadsAllKeys(const Command& command) {
   return command.keys.streams_at != 0;
 }
 
-// The command as if it named this key alone, unless it needs the others.
+// Returns the arguments of the command as if it named only its key with the index `key`. A command
+// that needs all its keys, such as BLMOVE or XREAD, is returned unchanged.
 std::vector<std::string> ForOneKey(const Command& command, const std::vector<std::string>& args,
                                    size_t key) {
   if (MovesElement(command) || ReadsAllKeys(command)) return args;
@@ -35,7 +38,8 @@ std::vector<std::string> ForOneKey(const Command& command, const std::vector<std
   return one;
 }
 
-// No coordinator had a majority, so nothing was done.
+// Whether the reply says that the attempt was refused and did nothing, for example because no
+// coordinator had a majority.
 bool IsRefusal(const Reply& reply) {
   return reply.summary.status == Status::kRetry || (reply.summary.status == kNoMajority.status &&
                                                     ErrorTextOf(reply.bytes) == kNoMajority.text);
@@ -61,7 +65,8 @@ void KeyWaits::Begin(ReplyPlace place, const Command& command, Args args,
   if (!request) return Finish(waits_.find(id), ErrorReply(request.error()));
   const int64_t timeout_ms = TimeoutOf(request->operation);
   if (timeout_ms != 0) wait.until_us = now.monotonic_us + timeout_ms * 1000;
-  // A read of streams tries all keys at once, since its reply has all streams with entries.
+  // XREAD is tried on all its keys at once, even if they are of different teams, since its reply
+  // has all streams with entries. Other commands try the keys of different teams one by one.
   const auto* const read = std::get_if<XReadOp>(&request->operation);
   const auto is_of_team = [&](const std::string& key) {
     return routing.AreOfOneTeam(wait.keys[0], key);
@@ -75,7 +80,7 @@ void KeyWaits::Begin(ReplyPlace place, const Command& command, Args args,
   TryNext(id, wait);
 }
 
-// Also notes what the client wants of each key.
+// Parses the wait's command, and notes in `wait.wanted` what the client waits for in each key.
 std::expected<OperationRequest, std::string> KeyWaits::Parse(Wait& wait, Args args) {
   OperationRequest request;
   if (const auto parsed = wait.command->parse(args, {}, request); !parsed)
@@ -128,9 +133,10 @@ void KeyWaits::TryNext(WaitId id, Wait& wait) {
   }
 }
 
-// A client that waits already keeps waiting if its key gets another type, except in XREADGROUP. If
-// it was woken to move an item or to read several streams, WRONGTYPE is about another key, and ends
-// the wait.
+// A client that is already blocked keeps waiting if its key gets another type, so WRONGTYPE is
+// ignored. There are two exceptions, in which WRONGTYPE ends the wait. One is XREADGROUP. The other
+// is a client that was woken to move an item or to read several streams: the error is then about
+// another key than the one that woke the client.
 void KeyWaits::Tried(WaitId id, Reply reply) {
   const auto found = waits_.find(id);
   if (found == waits_.end()) return;
@@ -145,14 +151,15 @@ void KeyWaits::Tried(WaitId id, Reply reply) {
   const Status status = reply.summary.status;
   const bool is_nothing =
       status == Status::kEmpty || (ignores_type && status == Status::kWrongType);
-  // The client has not asked for this look, and does not hear that it failed.
+  // If this node has made the attempt on its own (LookAtAll) for a client that is already blocked,
+  // a refusal does not go to the client. The attempt is repeated later.
   const bool is_put_off = wait.is_told && !attempt.was_woken && IsRefusal(reply);
   wait.must_look |= is_put_off;
   if (!is_nothing && !is_put_off) return Finish(found, std::move(reply));
-  // However short its time is, a client looks at each of its keys once.
+  // Even if the timeout has passed, the command is tried once on each key before the wait ends.
   const bool has_seen_all = wait.is_told || wait.to_try.empty();
   if (wait.last_reply && has_seen_all) return Finish(found, *std::move(wait.last_reply));
-  // The coordinator, which may be another one by now, hears that the client still waits.
+  // Tells the key's coordinator, which may be another node by now, that the client still waits.
   if (wait.is_told) outputs_.emplace_back(TellOf(id, wait, attempt.key, false));
   TryNext(id, wait);
 }
@@ -164,8 +171,8 @@ void KeyWaits::Ready(WaitId id, std::string_view key) {
   const auto at = std::ranges::find(wait.keys, key);
   if (at == wait.keys.end()) return;
   const auto index = static_cast<size_t>(at - wait.keys.begin());
-  // An attempt on the key is pending. If it finds nothing, the coordinator is told, and can wake
-  // the client again.
+  // Nothing is added if an attempt on this key is already queued or under way. If that attempt
+  // finds nothing, Tried tells the coordinator so, which can then wake the client again.
   if (std::ranges::count(wait.to_try, index, &Attempt::key) > 0) return;
   wait.to_try.push_back({.key = index, .was_woken = true});
   if (wait.to_try.size() == 1) TryNext(id, wait);
@@ -207,7 +214,8 @@ bool KeyWaits::End(SessionId session, std::string_view error) {
   return true;
 }
 
-// If an attempt is under way, the wait ends after it, so that an item that it takes is not lost.
+// Ends the wait with `reply`. If an attempt is under way, the wait ends only after that attempt, so
+// that an item that the attempt takes is not lost.
 void KeyWaits::GiveUp(Waits::iterator wait, Reply reply) {
   if (wait->second.to_try.empty()) return Finish(wait, std::move(reply));
   wait->second.last_reply = std::move(reply);

@@ -1,11 +1,12 @@
-// Clients of this node that wait for something to take from keys (BLPOP and its kind), wherever
-// those keys are.
+// Keeps the clients of this node that are blocked in BLPOP or a similar command, whichever nodes
+// own their keys.
 //
-// The command is tried on all its keys, one after the other unless they are of one team. If all are
-// empty, the client waits, and the keys' coordinators are told. A coordinator says when a key has
-// an item (awaited_keys.h), and the command is tried on that key. If the item is gone by then, the
-// client keeps its place in the queue. A new coordinator does not know the waiting clients, so the
-// gateway tells the present coordinator again now and then.
+// The command is first tried on all its keys: at once if they are of one team, and otherwise one
+// after the other. If all keys are empty, the client waits, and this node tells the keys'
+// coordinators so. A coordinator reports when a key has an item (awaited_keys.h), and the command
+// is then tried on that key. If the item is gone by then, the client keeps its place in the
+// coordinator's queue. A new coordinator does not know the waiting clients, so this node repeats
+// its message every kTellsEveryUs.
 #pragma once
 
 #include <cstdint>
@@ -36,14 +37,16 @@ class KeyWaits {
  public:
   static constexpr int64_t kTellsEveryUs = 5'000'000;
 
-  // Outputs, which the caller carries out in order: run this command, and pass its reply to Tried;
+  // Try, Tell and Ended are the outputs of this class, which the caller carries out in order. A Try
+  // asks the caller to run this command, and to pass its reply to Tried.
   struct Try {
     WaitId wait;
     const Command* command;
     std::vector<std::string> args;
     CallOptions options;
   };
-  // ... tell the coordinator of the key that a client waits for it, or no longer; ...
+  // A Tell asks the caller to tell the key's coordinator that a client waits for the key. If
+  // `is_over` is set, the message is that the client waits no longer.
   struct Tell {
     WaitId wait;
     cluster::Database database;
@@ -53,7 +56,7 @@ class KeyWaits {
     Wanted wanted;
     cluster::Levels levels{};
   };
-  // ... or give the client its reply.
+  // An Ended asks the caller to give the client its reply. The client's wait is over.
   struct Ended {
     ReplyPlace place;
     Reply reply;
@@ -64,24 +67,26 @@ class KeyWaits {
              const cluster::Routing& routing, cluster::Time now);
   // Takes the reply to the wait's last Try.
   void Tried(WaitId wait, Reply reply);
-  // The key's coordinator says that the key has something for this wait.
+  // Call when the key's coordinator reports that the key has an item for this wait. The command is
+  // then tried on that key.
   void Ready(WaitId wait, std::string_view key);
-  // A coordinator is going away, or has come and may lack items that other owners have. So all
-  // clients look at their keys again.
+  // Tries the commands of all waiting clients again, on all their keys. Call it when a coordinator
+  // is about to stop, or when a node has come that may now coordinate keys. That node may lack
+  // items that other owners have, and would then wake no client for them.
   void LookAgain(cluster::Time now);
   void OnTime(cluster::Time now);
   int64_t NextDeadline() const;
   // Ends the session's wait with `error`, or with a null reply if `error` is empty. An attempt that
   // is under way may still bring an item instead. Returns false if the session does not wait.
   bool End(SessionId session, std::string_view error);
-  // The session is gone.
+  // Call before the session is destroyed. Its wait ends without a reply.
   void Forget(const cluster::SessionContext& session);
 
   std::vector<Output> TakeOutputs() { return std::exchange(outputs_, {}); }
   size_t size() const { return waits_.size(); }
-  // For INFO.
+  // The numbers of waiting clients and of their keys that INFO needs.
   struct Counts {
-    size_t beginning = 0;  // clients that have yet to find their keys empty
+    size_t beginning = 0;  // clients that are still in the first tries of their command
     size_t keys = 0;
     size_t keys_of_group_readers = 0;
   };
@@ -89,9 +94,10 @@ class KeyWaits {
 
  private:
   static constexpr size_t kAllKeys = SIZE_MAX;
-  static constexpr size_t kLastIdsOfAll = SIZE_MAX - 1;  // what "$" of XREAD stands for
+  // An attempt with this `key` reads the last id of each stream, which "$" in XREAD stands for.
+  static constexpr size_t kLastIdsOfAll = SIZE_MAX - 1;
   struct Attempt {
-    size_t key;  // an index into Wait::keys, or one of the two constants above
+    size_t key;  // an index into Wait::keys, or kAllKeys, or kLastIdsOfAll
     bool was_woken;
   };
   struct Wait {
@@ -100,14 +106,15 @@ class KeyWaits {
     std::vector<std::string> args;
     std::vector<std::string> keys;
     CallOptions options;
-    std::vector<Wanted> wanted{};  // for each key
+    std::vector<Wanted> wanted{};  // what the client waits for in each of `keys`
     int64_t since_ms = 0;
     int64_t until_us = INT64_MAX;
-    int64_t due_us = 0;            // it ends then, or the coordinators are told again
-    std::deque<Attempt> to_try{};  // the first one is under way
+    int64_t due_us = 0;            // when the wait times out, or the coordinators are told again
+    std::deque<Attempt> to_try{};  // the attempts to make; the first one is under way
     bool is_told = false;          // the keys' coordinators were told that the client waits
-    bool must_look = false;        // a look was refused, and is repeated when the wait is due
-    // Set if the wait was ended during an attempt: the reply, unless the attempt takes an item.
+    bool must_look = false;  // an attempt was refused, so all keys are tried again at `due_us`
+    // This is set if the wait timed out or was ended while an attempt was under way. The client
+    // gets this reply after the attempt, unless the attempt takes an item.
     std::optional<Reply> last_reply{};
   };
   using Waits = std::map<WaitId, Wait>;

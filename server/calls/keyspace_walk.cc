@@ -13,10 +13,11 @@ namespace {
 
 // A flush lists about this many keys at a time, and deletes them in parallel.
 constexpr size_t kFlushPage = 512;
-// A SCAN goes on until it has looked at COUNT keys, but not for ever where there are few.
+// A SCAN lists pages until it has looked at COUNT keys. It stops after this many pages even if it
+// has found fewer keys.
 constexpr size_t kMostScanPages = 16;
 
-// The bits of a ScanPlace: 14 for the slot, and 34 of the key's hash.
+// A ScanPlace has 48 bits: 14 for the slot, and 34 from the key's hash.
 constexpr int kPlaceBits = 48;
 
 size_t PageOf(const KeyspaceRequest& request) {

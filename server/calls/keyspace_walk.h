@@ -1,9 +1,10 @@
-// A command on the whole keyspace, as a state machine: it lists the keyspace page by page, asks
-// about the keys on which replicas differ, and, for a flush, deletes the keys that it finds.
+// Runs a command on the whole keyspace as a state machine, which returns steps for its caller to
+// do. The walk lists the keys page by page, and asks again about the keys on which replicas differ.
+// For FLUSHDB and FLUSHALL, here called a flush, it deletes the keys that it finds.
 //
-// A flush deletes each key as a client's DEL would: the versions that a quorum knows go, concurrent
-// writes stay, and an owner that misses a deletion gets it later. Only a node without peers deletes
-// everything at once.
+// A flush deletes each key as a client's DEL would: the versions that a quorum knows are deleted,
+// concurrent writes stay, and an owner that misses a deletion gets it later. Only a node without
+// peers deletes everything at once.
 #pragma once
 
 #include <cstddef>
@@ -23,22 +24,23 @@ namespace cartwheel::server {
 
 class KeyspaceWalk {
  public:
-  // The steps that the caller does for the walk: list about `count` keys from `from` to before
-  // `until` (with a count of 0, only count the keys of the database), ...
+  // A List step asks the caller to list about `count` keys, from the place `from` to before
+  // `until`, and to call Listed. If `count` is 0, the caller only counts the keys of the database.
   struct List {
     cluster::Database database = 0;
     cluster::ScanPlace from = 0;
     cluster::ScanPlace until = cluster::kEndPlace;
     size_t count = 0;
   };
-  // ... or run EXISTS, TYPE or DEL on each of these keys, ...
+  // An Ask step asks the caller to run `command` (EXISTS, TYPE or DEL) on each of these keys, and
+  // to call Answered.
   struct Ask {
     std::string_view command;
     cluster::Database database = 0;
     std::vector<std::string> keys;
   };
-  // ... or, on a node without peers, delete all keys of `database`, or of all databases if that is
-  // nullopt.
+  // A DeleteAll step asks the caller to delete all keys of `database`, or of all databases if that
+  // is nullopt, and to call Deleted. Only a node without peers gets this step.
   struct DeleteAll {
     std::optional<cluster::Database> database;
   };
@@ -47,18 +49,19 @@ class KeyspaceWalk {
   };
   using Step = std::variant<List, Ask, DeleteAll, Done>;
 
-  // A page of a listing: its keys, where to go on, and how many keys the whole database has.
+  // The result of a List step: the keys that were found, the place at which the next page begins,
+  // and the number of keys in the whole database.
   struct Page {
     std::vector<cluster::ListQuorum::Key> keys;
     cluster::ScanPlace next = 0;
     uint64_t database_keys = 0;
   };
 
-  // `random` decides where RANDOMKEY looks.
+  // `random` decides where RANDOMKEY looks for a key.
   KeyspaceWalk(const KeyspaceRequest& request, cluster::Database database, resp::Protocol protocol,
                uint64_t random);
 
-  // `has_peers`: other nodes may hold keys.
+  // Returns the first step. `has_peers` says whether other nodes may hold keys too.
   Step Begin(bool has_peers);
   // Takes the result of a List step.
   Step Listed(Page page);
@@ -78,14 +81,15 @@ class KeyspaceWalk {
 
   KeyspaceRequest request_;
   resp::Protocol protocol_;
-  List list_;                                   // the page it waits for, or had last
-  std::vector<cluster::ListQuorum::Key> page_;  // keys that it looks at
+  List list_;                                   // the List step that is under way, or the last one
+  std::vector<cluster::ListQuorum::Key> page_;  // the keys of the present page that still match
   std::vector<std::string> found_;
   size_t pages_ = 0;
   size_t looked_at_ = 0;
-  size_t deleted_ = 0;  // keys that a flush may have deleted
-  // RANDOMKEY first seeks a slot with a key, from this random place on, and then a key in that
-  // slot. Otherwise a database with few used slots would nearly always give a slot's first key.
+  size_t deleted_ = 0;  // the number of keys that a flush may have deleted
+  // RANDOMKEY first looks for a slot that has a key, from this random place on. It then looks for a
+  // key from a random place inside that slot. Without the second step, a database with few used
+  // slots would nearly always give the first key of a slot.
   cluster::ScanPlace random_place_;
   enum class Sought : uint8_t { kSlot, kSlotFromTheStart, kKey };
   Sought sought_ = Sought::kSlot;

@@ -65,8 +65,8 @@ void LocalCalls::Watch(Session& session, const Command& /*command*/, Args keys, 
   session.writer().Ok();
 }
 
-// WAIT without peers always replies 0: at once if no replica is asked for or inside EXEC, and
-// otherwise at the timeout.
+// On a node without peers the reply to WAIT is always 0. It comes at once if `replicas` is 0 or the
+// command is inside EXEC. Otherwise it comes at the timeout.
 void LocalCalls::AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now /*now*/) {
   if (replicas == 0 || session.exec.is_running) return session.writer().Integer(0);
   clients_.Block(session, until_us, IntegerReply(0).bytes);
@@ -91,7 +91,7 @@ void LocalCalls::DeleteExpiredFields(const cluster::FieldReaper::Expired& expire
 
 // ---- blocked clients
 
-// The session's command, which is in request_, has found nothing.
+// Blocks the session, whose command has found no item. The parsed command must be in request_.
 void LocalCalls::Block(Session& session, Now now) {
   if (const auto* const read = std::get_if<XReadOp>(&request_.operation);
       read != nullptr && NeedsLastIds(*read)) {
@@ -111,11 +111,13 @@ void LocalCalls::Block(Session& session, Now now) {
   clients_.AwaitKeys(session, request_);
 }
 
-// Serving one client can change another awaited key, as BLMOVE does. The loop takes that key too.
+// Serving one client can change another key that clients wait for, as BLMOVE does. That key joins
+// changed_keys(), so the same loop handles it too.
 void LocalCalls::ServeBlocked(Now now) {
   while (const auto key = clients_.changed_keys().Take()) {
     const cluster::KeyRef ref{key->first, key->second};
-    // Skip a key that a large copy holds. The copy's last write will report the key again.
+    // Skips a key while a COPY, RENAME or MOVE of a large collection holds it. The last write of
+    // that copy reports the key as changed again.
     if (replica_.page_work().IsHeld(ref)) continue;
     cluster::Loaded loaded;
     for (AwaitedKeys::Client client;;) {

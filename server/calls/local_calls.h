@@ -19,7 +19,7 @@ namespace cartwheel::server {
 
 class LocalCalls final : public Calls {
  public:
-  // All references must outlive this object. `seed` is for RANDOMKEY.
+  // All references must outlive this object. `seed` seeds the random choices of RANDOMKEY.
   LocalCalls(cluster::Replica& replica, Executor& executor, Clients& clients, Telemetry& telemetry,
              uint64_t seed)
       : replica_(replica),
@@ -42,7 +42,7 @@ class LocalCalls final : public Calls {
   bool has_copies() const override { return !copies_.empty(); }
   void WorkOnCopy(Now now) override;
   void OnPagesReady() override {}
-  // Without peers the Reaper removes a collection itself.
+  // Does nothing: on a node without peers the Reaper removes an expired collection itself.
   void DeleteExpired(const cluster::Reaper::ExpiredCollection& /*expired*/, Now /*now*/) override {}
 
  private:

@@ -19,7 +19,8 @@ cluster::Replica::Shown ValueOf(const cluster::KeyRef& ref, cluster::Replica& re
   return view->Load(ref, now.unix_ms(), loaded, cluster::Items::kMayStayPacked, found);
 }
 
-// Returns TYPE's reply for each key. On one replica, a KeyspaceWalk asks nothing else about keys.
+// Returns the reply of TYPE for each key. A walk on a single replica never asks for EXISTS or DEL,
+// so `ask.command` need not be checked.
 std::vector<Reply> TypesOf(const KeyspaceWalk::Ask& ask, cluster::Replica& replica, KeyView* view,
                            Now now) {
   std::vector<Reply> replies;
@@ -38,7 +39,8 @@ cluster::ScanPlace PlaceOfKey(const cluster::KeyRef& ref) {
   return cluster::PlaceOf(parts.slot, parts.hash);
 }
 
-// Adds the keys that the script has made, and takes out those that it has deleted.
+// Corrects `page` by the script's changes in `view`: adds the keys that the script has created, and
+// removes the keys that it has deleted.
 void ShowChanges(const KeyspaceWalk::List& list, cluster::Replica& replica, KeyView& view, Now now,
                  KeyspaceWalk::Page& page) {
   for (const cluster::KeyRef& ref : view.keys()) {

@@ -10,7 +10,8 @@
 
 namespace cartwheel::server {
 
-// `view` has the changes of the script that asks, or is nullptr. A walk with a view only reads.
+// Runs the walk to its end, and returns its reply. If a script asks, `view` holds the changes that
+// the script has made so far, and the walk must only read. Otherwise `view` is nullptr.
 Reply WalkHere(KeyspaceWalk walk, cluster::Replica& replica, KeyView* view, Now now);
 
 }  // namespace cartwheel::server

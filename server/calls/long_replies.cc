@@ -8,7 +8,8 @@
 namespace cartwheel::server {
 namespace {
 
-// The longest wait for the next part. A node dumps some hundred million items in that time.
+// The gateway waits at most this long for the next part of a reply. In that time a node can dump a
+// few hundred million items.
 constexpr int64_t kLongReplyPatienceUs = 60'000'000;
 
 }  // namespace

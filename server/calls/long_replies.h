@@ -1,8 +1,9 @@
-// The replies to a DYN.DUMP that one node has passed to another. An export needs each key whole,
-// however large it is. So the gateway waits long, and does not ask the next owner, which would then
-// be busy too.
+// Carries the reply to a forwarded DYN.DUMP from the coordinator to the gateway. An export needs
+// all of a key in one reply, however large the key is. So the gateway waits long for the reply. It
+// does not ask the next owner meanwhile, because that owner would then be busy with the same dump.
 //
-// A reply travels as several ForwardReply messages of kLongReplyPart bytes. A shorter one ends it.
+// A reply travels as several ForwardReply messages, each with a part of kLongReplyPart bytes. A
+// shorter part, which may be empty, is the last one.
 #pragma once
 
 #include <algorithm>
@@ -21,16 +22,18 @@ namespace cartwheel::server {
 
 inline constexpr size_t kLongReplyPart = 512UL << 10;
 
-// At the coordinator.
+// Runs at the coordinator, and sends long replies part by part.
 class LongReplySender {
  public:
-  // `uncommitted`: the reply shows changes of this turn.
+  // Queues a reply. If `uncommitted` is true, the reply shows changes of this turn: it waits for
+  // Committed, and becomes an error if the commit has failed.
   void Add(cluster::NodeId to, uint64_t sequence, std::string bytes, bool uncommitted) {
     replies_.push_back({to, sequence, std::move(bytes), uncommitted});
   }
   void Committed(bool committed);
   void PeerDown(cluster::NodeId peer);
-  // Sends a part to each node whose link has room.
+  // Sends one part to each gateway that waits for a reply, unless too many bytes are already queued
+  // for its link.
   void OnTime(cluster::Peers& peers, int64_t now_us);
   int64_t NextDeadline() const { return replies_.empty() ? INT64_MAX : next_us_; }
 
@@ -47,7 +50,7 @@ class LongReplySender {
   int64_t next_us_ = 0;
 };
 
-// At the gateway.
+// Runs at the gateway, and puts the parts of long replies together.
 class LongReplyReceiver {
  public:
   struct Reply {
@@ -58,10 +61,12 @@ class LongReplyReceiver {
   };
 
   void Await(uint64_t sequence, cluster::NodeId from, ReplyPlace place, int64_t now_us);
-  // Returns the reply if this was its last part.
+  // Adds `part` to its reply. Returns the whole reply if this was the last part. Returns nullopt if
+  // more parts follow, or if no such reply is awaited.
   std::optional<Reply> Take(uint64_t sequence, cluster::NodeId from, std::string_view part,
                             int64_t now_us);
-  // Gives up the replies that are overdue, or were to come from `down`. Returns their places.
+  // Stops waiting for the replies that are overdue, and for those from the node `down`. Returns the
+  // places that were reserved for these replies.
   std::vector<ReplyPlace> TakeLost(int64_t now_us, cluster::NodeId down = cluster::kNoNode);
   int64_t NextDeadline() const {
     int64_t earliest = INT64_MAX;

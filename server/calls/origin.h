@@ -1,4 +1,5 @@
-// Where the reply of a call in a cluster goes, and the reply on its way there.
+// An Origin says where a call in a cluster has come from, and so where the call's reply goes. A
+// CallResult is a reply together with its Origin.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -16,14 +17,15 @@
 
 namespace cartwheel::server {
 
-// A client of another node (forwarded_calls.h).
+// The origin of a call that another node has forwarded for its client (forwarded_calls.h).
 struct ForPeer {
   cluster::NodeId gateway;
   uint64_t sequence;
   int64_t arrived_us;
   bool takes_long_reply = false;
 };
-// These two: one key of a command on many keys, and one key of a walk (fan_out.h).
+// ForGatherer is the origin of the call for one key of a command on many keys. ForWalk is the
+// origin of the call for one key of a walk over the keyspace. See fan_out.h for both.
 struct ForGatherer {
   uint64_t gatherer;
   size_t part;
@@ -32,11 +34,11 @@ struct ForWalk {
   uint64_t walk;
   size_t key;
 };
-// One attempt of a decision (decision_attempts.h).
+// The origin of one attempt of a decision (decision_attempts.h).
 struct ForDecision {
   uint64_t decision;
 };
-// A blocked client's look at its keys (key_waits.h).
+// The origin of one attempt to run the command of a blocked client (key_waits.h).
 struct ForWait {
   uint64_t wait;
 };
@@ -47,14 +49,14 @@ using WriteRanges = boost::container::small_vector<cluster::WriteRange, 1>;
 struct CallResult {
   Origin origin;
   Reply reply;
-  // Only for a client of another node: what it has seen of the keys by this call, or nullptr, and
-  // the writes that were made for it.
+  // These two fields are set only for a client of another node. `seen` is what the client has seen
+  // of the keys through this call, or nullptr. `writes` has the dots of the call's writes.
   std::unique_ptr<cluster::SeenOfKeys> seen{};
   WriteRanges writes{};
 };
 
-// The parts of ClusterCalls append to one such list, and ClusterCalls takes each result to its
-// origin. So no part calls back into the one that began the call.
+// All parts of ClusterCalls append their results to one list of this type, and ClusterCalls takes
+// each result to its origin. So no part has to call back into the part that began the call.
 using CallResults = std::vector<CallResult>;
 
 }  // namespace cartwheel::server

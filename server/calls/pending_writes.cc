@@ -37,13 +37,15 @@ PendingWrites::Call* PendingWrites::On(const cluster::WriteDone& done) {
   if (call == nullptr) return nullptr;
   const auto write = std::ranges::lower_bound(call->writes, done.id, {}, &Write::id);
   if (write->id != done.id) return nullptr;
-  // WAIT asks for an uncertain write too: it is made, and on its way.
+  // Notes the write's dots for a later WAIT. An uncertain write counts too, because this node has
+  // stored it and its copies are on their way.
   for (const cluster::WriteRange& range : write->dots) {
     if (done.outcome.kind == Kind::kNotStored) break;
     if (call->own_writes != nullptr) call->own_writes->Note(range);
     if (std::holds_alternative<ForPeer>(call->result.origin)) call->result.writes.push_back(range);
   }
-  // If every node has the write, no later read or write of the client can miss it.
+  // If every member has the write, no later read or write of the client can miss it. The session
+  // then need not remember the write.
   const bool is_at_all_nodes = done.is_everywhere && ring_.members().size() == ring_.copies();
   if (done.outcome.kind != Kind::kAcknowledged) {
     if (!call->failure) call->failure = done.outcome;

@@ -1,7 +1,8 @@
 // The calls that have run at this node, and whose replies wait until other nodes have their writes.
 //
-// Such a call keeps its reply and, for each write, its position (cluster::Stream), key and dots.
-// An acknowledged write goes into the client's SessionContext. The call ends with its last write.
+// Such a call keeps its reply and, for each write, the write's request id, key and dots. When a
+// write is acknowledged, the client's SessionContext notes it as seen. The call ends when all its
+// writes have their outcome.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -29,14 +30,14 @@ class PendingWrites {
     cluster::Seen seen{};
   };
   struct Call {
-    cluster::RequestId id{};  // of the last write
+    cluster::RequestId id{};  // the id of the call's last write
     bool has_ended = false;
     bool has_one_key = false;
     bool is_block = false;
     bool is_decision = false;
-    bool changes = true;  // false if it has only a probe
+    bool changes = true;  // false if the call changes no key, and only waits for a probe
     uint32_t waiting = 0;
-    CallId goes_on = 0;  // the id of the call if it has more slices to write, or 0
+    CallId goes_on = 0;  // the call's id if it copies a collection in slices and so goes on, or 0
     cluster::SessionContext* session = nullptr;
     cluster::OwnWrites* own_writes = nullptr;
     std::optional<cluster::WriteOutcome> failure{};
@@ -44,12 +45,13 @@ class PendingWrites {
     boost::container::small_vector<Write, 1> writes{};
   };
 
-  // `ring` outlives it.
+  // `ring` must outlive this object.
   explicit PendingWrites(const cluster::Ring& ring) : ring_(ring) {}
 
-  // The caller adds the call's writes at once (AddWrite), and then fills in the other fields.
+  // Adds a call. The caller must add the call's writes with AddWrite before anything else happens
+  // to this object, and then fills in the call's other fields.
   Call& Add(const CallOptions& options);
-  // Moves `effect.seen` out of `effect`.
+  // Adds a write to the call. `effect.seen` is moved into the write, and is empty afterwards.
   static void AddWrite(Call& call, cluster::RequestId id, const cluster::KeyRef& ref,
                        cluster::Partition partition, cluster::Effect& effect);
   // Returns the call if `done` ends its last unfinished write, or nullptr. The call is valid until
@@ -70,8 +72,9 @@ class PendingWrites {
   cluster::OpenEntries<Call> calls_;
 };
 
-// Notes that a call's client has seen `seen` of the key: in `session`, or for a client of another
-// node in `result`.
+// Notes that a call's client has seen the writes `seen` of the key. For a client of this node the
+// note goes into `session`. For a client of another node `session` is nullptr, and the note goes
+// into `result`.
 void NoteSeen(const cluster::KeyRef& ref, const cluster::Seen& seen,
               cluster::SessionContext* session, bool has_one_key, CallResult& result);
 

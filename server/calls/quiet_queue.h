@@ -1,6 +1,7 @@
-// The calls that wait for a quiet moment, in which no key is open (cluster/decision/quiet.h). Some
-// have met an open key that they must neither show nor build on (Await). The others are decisions,
-// which would open more keys and so delay that moment (Hold).
+// Keeps the calls that wait for a quiet moment, in which no key is open (cluster/decision/quiet.h).
+// Some calls need that moment, because one of their keys is open and they must neither show nor
+// change an open key (Await). The other calls are decisions that are held back, because they would
+// open more keys and so delay that moment (Hold).
 #pragma once
 
 #include <utility>
@@ -18,16 +19,18 @@ class QuietQueue {
     CallStage next;
   };
 
-  // `node` outlives it.
+  // `node` must outlive this object.
   explicit QuietQueue(cluster::Node& node) : node_(node) {}
 
-  // Whether a decision that begins now has to be held.
+  // Whether a decision that begins now has to be held back with Hold. That is so while a quiet
+  // moment is wanted, unless a team is stalled and the moment would not come soon anyway.
   bool HoldsDecisions(cluster::Time now) const {
     const bool is_wanted = node_.quiet().is_wanted() || !awaiting_.empty() || !held_.empty();
     return is_wanted && !node_.teams().IsStalled(now.monotonic_us);
   }
 
-  // These two return the stage in which the call waits.
+  // Await and Hold queue the call, and return kAwaitsQuiet as its next stage. After the wait, the
+  // call goes on with the stage `next` (Await) or kStart (Hold).
   CallStage Await(const CoordinatedCall& call, CallStage next) {
     node_.quiet().Allows();
     awaiting_.push_back({call.id, next});
@@ -38,7 +41,8 @@ class QuietQueue {
     return CallStage::kAwaitsQuiet;
   }
 
-  // Returns the calls that go on now. Those that need the moment come first.
+  // Removes and returns the calls that may go on now. The calls from Await come before those from
+  // Hold, so that they run before new decisions open keys again.
   std::vector<Waiting> TakeDue(cluster::Time now) {
     if (awaiting_.empty() && held_.empty()) return {};
     const bool is_quiet = node_.quiet().is_now() && !node_.quiet().is_wanted();

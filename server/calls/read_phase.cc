@@ -23,8 +23,9 @@ bool KnowsAll(const cluster::Container& own, const cluster::Container& merged) {
          own.paging->cleared == merged.paging->cleared;
 }
 
-// Whether a peer that has sent only a part of its pages has brought a root that replaces the items,
-// and `merged` lacks that root. The quorum's answers may then lack pages of that root (R15).
+// Whether this replica has a newer root than `merged`, one that replaces the collection's items,
+// while some peer has sent only a part of its pages. The quorum's answers may then lack pages that
+// belong to the new root, so the read has to begin again (docs/versions.md: R15).
 bool IsAheadOfQuorum(const cluster::LargeCollection* own, const cluster::Container& merged) {
   const auto is_partial = [](const auto& told) { return told.second.began != 0; };
   return own != nullptr && std::ranges::any_of(own->told, is_partial) &&
@@ -58,7 +59,8 @@ bool ReadPhase::ReadLocally(const Command& command, Args args, const CallOptions
   const Outcome outcome = executor_.Run(
       local_request_, {},
       {.now = now, .only_plans = true, .on_load = has_one_key ? nullptr : &on_load}, reply);
-  // Other owners may have a sound record or page.
+  // The record or one of its pages may be damaged here. The reply is taken back, so that the caller
+  // asks the other owners, which may have an intact copy.
   if (outcome.is_unreadable || (outcome.summary.is_error() && outcome.last_read->paging)) {
     reply.TakeBack(reply_began, reply.size());
     return false;
@@ -70,7 +72,9 @@ bool ReadPhase::ReadLocally(const Command& command, Args args, const CallOptions
 
 // ---- asking the replicas
 
-// With dyn-undecided the operator has chosen to let decisions go on with whatever nodes there are.
+// Whether the call's changes depend on what it reads, so that the empty answer of a stand-in must
+// not count (docs/versions.md: R14). With `dyn-undecided` a decision does not need this: the
+// operator has chosen to let decisions go on with whatever nodes can be reached.
 bool ReadPhase::NeedsKnowledge(const CoordinatedCall& call) const {
   if (call.access == Access::kRead || IsPlanted(Mutation::kCountsBlankStandIns)) return false;
   if (config_.dyn_undecided && OrderingOf(*call.command, call.args) == Ordering::kLinearizable)
@@ -79,8 +83,9 @@ bool ReadPhase::NeedsKnowledge(const CoordinatedCall& call) const {
          !MergesWithUnread(call.request.operation);
 }
 
-// Either the leases serve all keys of a read or none. A key that is read here alone could show the
-// time before a block, and a key that other owners answer for the time after it.
+// Whether a read may be served by this replica alone, which needs the lease for all of its keys. If
+// only some keys were read here, the reply could show a part of an atomic block: the keys read here
+// from before the block, and the keys that other owners answer for from after it.
 bool ReadPhase::ReadsAlone(const CoordinatedCall& call, cluster::Time now) {
   if (call.access != Access::kRead) return false;
   cluster::SessionContext* const session = call.options.session;
@@ -114,7 +119,8 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
   CallReads& reads = call.reads;
   storage::Check(reads.awaited == 0, "a call has one round of reads under way");
   const size_t keys = call.request.keys.size();
-  // A decision reads the keys in which this replica may not be current, and at least one.
+  // A decision reads only the keys for which this replica may not be current, but at least one key.
+  // Other calls read all their keys.
   boost::container::small_vector<size_t, 4> wanted;
   for (size_t key = 0; key < keys; ++key) {
     if (call.access == Access::kRead || !parts_.terms.IsLogged(call, key) ||
@@ -137,10 +143,12 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
   reads.needs_knowledge = NeedsKnowledge(call);
   reads.missed = CallReads::Missed::kNothing;
   if (keys > 1) reads.merged.resize(keys);
-  // A quorum of one begins with this replica, and asks on only if the session has seen more.
+  // With R=1 the read begins with this replica. It asks other replicas only if the client has seen
+  // a write that this replica lacks.
   cluster::Levels levels = call.options.levels;
   if (ReadsAlone(call, now)) levels.r = 1;
-  // Each replica answers for all keys from one state of its own.
+  // The requests for all keys travel to each peer in one message. So the peer answers for all keys
+  // from the same state of its replica.
   const cluster::Outbox::Whole whole(node_.peers().outbox());
   for (const size_t i : wanted) {
     const cluster::Seen* const seen = call.SeenOf(i);
@@ -176,7 +184,8 @@ CoordinatedCall* ReadPhase::On(const cluster::ReadDone& done) {
   CoordinatedCall& call = parts_.calls.at(id);
   storage::Check(call.stage == CallStage::kAwaitsReads, "a read ends for a call that waits for it");
   CallReads& reads = call.reads;
-  // Nodes that stand in know what was written since the owners were lost, and nothing from before.
+  // Stand-ins know only what was written since the owners were lost. So if no owner has answered, a
+  // key that seems to be missing may still exist.
   reads.found_none_without_owner |= done.outcome.without_owner && done.merged->IsDeleted();
   const bool may_look_missing = config_.cluster_allow_reads_when_down && done.outcome.without_owner;
   if (done.outcome.session_missed && !may_look_missing) {
@@ -245,12 +254,14 @@ CallStage ReadPhase::OnHasRead(CoordinatedCall& call, cluster::Time now) {
   if (call.access == Access::kRead) return Answer(call, now);
   call.reads.only = nullptr;
   if (IsSecondAttempt(call)) return JudgeSecondAttempt(call, node_, store_);
-  // Perhaps only other owners knew that the key is decided.
+  // The merged answers may show that a decision has last written the key, which this replica did
+  // not know before. A plain write may then need a term after all.
   if (parts_.terms.BeginDecision(call, now)) return CallStage::kAskForTerm;
   return IsBlock(*call.command) ? CallStage::kBlockIsReady : CallStage::kRun;
 }
 
-// Returns nullopt if the call can rest on its reads, and otherwise its next stage.
+// Returns nullopt if the call can go on with what it has read. Otherwise returns the call's next
+// stage, in which it fails, waits or tries again.
 std::optional<CallStage> ReadPhase::CheckOutcome(CoordinatedCall& call, cluster::Time now) {
   const CallReads& reads = call.reads;
   if (reads.is_too_large) return call.Fail(ErrorReply(kTooLargeToBorrow));
@@ -258,11 +269,13 @@ std::optional<CallStage> ReadPhase::CheckOutcome(CoordinatedCall& call, cluster:
     return next;
 
   if (reads.failure) {
-    // While a large COPY, RENAME or MOVE holds a key, the key takes no pages from other owners.
+    // While a COPY, RENAME or MOVE of a large collection holds a key, this replica takes no pages
+    // of the key from other owners. The read may have failed for that reason, so the call waits.
     if (parts_.queue.MustWaitForWork(call)) return CallStage::kParked;
     return call.Fail(DescribeFailedRead(*reads.failure, node_.in_cluster()));
   }
-  // What a command adds is merged later with whatever the owners have.
+  // A command that adds data to one key may go on even if no owner has answered and the stand-ins
+  // lack the key. What the command adds is merged later with whatever the owners have.
   const bool adds = call.command->HasFlag(kDenyOom) && call.request.keys.size() == 1;
   if (reads.found_none_without_owner && !adds && !config_.cluster_allow_reads_when_down)
     return call.Fail(kNoOwner);
@@ -270,8 +283,9 @@ std::optional<CallStage> ReadPhase::CheckOutcome(CoordinatedCall& call, cluster:
   return CheckSession(call);
 }
 
-// Whether the call waits for a copy from another region with a write that its client has seen: a
-// decision that the home has made, or, in the home, the client's earlier writes.
+// Whether the call has to wait for a copy from another region, because the answers lack a write
+// that its client has seen. Outside the home region, that write is a decision that the home has
+// made. In the home, it is an earlier write of the client in its own region.
 bool ReadPhase::AwaitsCopy(CoordinatedCall& call, cluster::Time now) {
   CallReads& reads = call.reads;
   if (reads.missed == CallReads::Missed::kNothing || !node_.ring().has_regions() ||
@@ -305,9 +319,10 @@ int64_t ReadPhase::NextDeadline() const {
   return next_us;
 }
 
-// Handles reads that lack a write that the client has seen. If all nodes lack it, the call reads
-// again, since a hint may pass from a stand-in to an owner between their answers. A write that all
-// nodes lack twice is lost, and the call goes on without it.
+// Handles answers that lack a write that the client has seen. If some nodes have not answered, the
+// call fails. If all nodes lack the write, the call reads again: a stand-in may have handed the
+// write to an owner between their two answers. A write that all nodes lack twice is lost, and the
+// call goes on without it.
 std::optional<CallStage> ReadPhase::CheckSession(CoordinatedCall& call) {
   CallReads& reads = call.reads;
   const bool rests_on_read = call.access == Access::kRead || reads.needs_knowledge;
@@ -330,8 +345,9 @@ CallStage ReadPhase::Answer(CoordinatedCall& call, cluster::Time now) {
   return call.Finish(call.reads.is_uncommitted);
 }
 
-// Marks the key as borrowed: this node is no owner, and has the record only for the call. A record
-// from the time when this node was an owner is not marked, and stays for HandoffCleanup.
+// Marks the key as borrowed: this node is no owner, and keeps the record only for the call. A
+// record that is left from the time when this node was an owner is not marked. That record has to
+// stay until HandoffCleanup deletes it.
 void ReadPhase::Borrow(const cluster::KeyRef& ref, const cluster::Container& merged) {
   const bool is_left_over =
       node_.repair().cleanup().IsReleasing(cluster::PartitionOfKey(ref.key)) &&
@@ -340,8 +356,9 @@ void ReadPhase::Borrow(const cluster::KeyRef& ref, const cluster::Container& mer
     store_.foreign().Borrow(ref);
 }
 
-// A node that is no owner always merges into a live record: the owners may have deleted the key
-// without any dot that this node lacks (R14).
+// Whether the answers for the key have to be merged into this node's record. On a node that is no
+// owner, a live record always needs the merge: the owners may have deleted the key, even though
+// their answers name no dot that this node lacks (docs/versions.md: R14).
 bool ReadPhase::NeedsMerge(const CoordinatedCall& call, size_t key) {
   const cluster::KeyRef& ref = call.request.keys[key];
   const auto own = store_.LoadContainer(ref, loaded_);
@@ -349,8 +366,8 @@ bool ReadPhase::NeedsMerge(const CoordinatedCall& call, size_t key) {
          (!store_.Owns(ref) && !(*own)->IsDeleted());
 }
 
-// Whether a decision has opened a key since the reads began, which the call is going to merge into
-// or to show.
+// Whether one of the call's keys is open, and the call would merge answers into that key or show
+// its pages. A decision may have opened the key since the reads began.
 bool ReadPhase::MeetsOpenKey(const CoordinatedCall& call, cluster::Time now) {
   for (size_t key = 0; key < call.request.keys.size(); ++key) {
     if (!store_.open_keys().Has(call.request.keys[key])) continue;
@@ -361,8 +378,8 @@ bool ReadPhase::MeetsOpenKey(const CoordinatedCall& call, cluster::Time now) {
   return false;
 }
 
-// What the quorum knows becomes part of this node's replica, where the update is decided. Returns
-// nullopt unless the call has failed.
+// Merges the quorum's answers into this node's replica, on which the call is going to run. Returns
+// nullopt on success. If a merge is refused, fails the call and returns its next stage.
 std::optional<CallStage> ReadPhase::TakeIntoReplica(CoordinatedCall& call, cluster::Time now) {
   for (size_t i = 0; i < call.request.keys.size(); ++i) {
     const cluster::Container& merged = call.reads.MergedOf(i);

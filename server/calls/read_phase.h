@@ -1,6 +1,6 @@
-// Reads the keys of a call from their replicas. A read is answered from their merged answers. An
-// update first merges these into this node's replica, where it is going to run. So does the read of
-// a large collection.
+// Reads the keys of a call from their replicas, and merges the answers. A command that only reads
+// is answered from the merged answers. An update first merges them into this node's replica, where
+// the update then runs. A read of a large collection does the same.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -32,15 +32,17 @@ class ReadPhase {
     CallCounts& counts;
   };
 
-  // All references outlive it.
+  // All references must outlive this object.
   ReadPhase(cluster::Node& node, cluster::Replica& store, Executor& executor, const Config& config,
             const Parts& parts)
       : node_(node), store_(store), executor_(executor), config_(config), parts_(parts) {}
 
-  // See Coordinator::ReadLocally.
+  // Answers a read from this replica alone, or returns false. See Coordinator::ReadLocally.
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
                    resp::ReplyWriter& reply);
-  // The client's later writes of the call's partitions wait for its read, also at other nodes.
+  // Notes in the client's session that a read of the call's partitions is under way. The client's
+  // later writes to these partitions then wait for the read, also those that other nodes
+  // coordinate.
   static void NoteAsking(const CoordinatedCall& call);
 
   CallStage Begin(CoordinatedCall& call, cluster::Time now);
@@ -49,7 +51,8 @@ class ReadPhase {
   CallStage OnHasRead(CoordinatedCall& call, cluster::Time now);
 
   void AwaitCopy(const CoordinatedCall& call) { awaiting_copies_.push_back(call.id); }
-  // Returns the calls in kAwaitsCopy that read again now.
+  // Removes and returns the calls in the stage kAwaitsCopy that have to read again now, because
+  // some copy has arrived or their wait has ended.
   std::vector<CallId> TakeAfterCopies(cluster::Time now);
   int64_t NextDeadline() const;
   void OnCommit(bool committed);
@@ -79,10 +82,12 @@ class ReadPhase {
   const Config& config_;
   Parts parts_;
   boost::unordered_flat_map<cluster::RequestId, Part> awaited_;
-  std::vector<CallId> read_uncommitted_;  // of the turn
+  // The calls whose reads have shown changes that this turn has yet to commit.
+  std::vector<CallId> read_uncommitted_;
   std::vector<CallId> awaiting_copies_;
   GivenUpCopies given_up_;
-  uint64_t copies_applied_ = 0;                   // the node's count at the last TakeAfterCopies
+  // How many copies the node had applied when TakeAfterCopies last looked.
+  uint64_t copies_applied_ = 0;
   cluster::Loaded loaded_;                        // scratch, reused
   OperationRequest local_request_;                // scratch, reused
   std::vector<const cluster::Container*> known_;  // scratch, reused

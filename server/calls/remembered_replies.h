@@ -1,9 +1,9 @@
-// The commands that a coordinator has run for one gateway, so that a command that arrives twice
-// runs only once.
+// Remembers the commands that this coordinator has run for one gateway, so that a command that
+// arrives twice runs only once.
 //
-// A gateway's sequence numbers grow while its process runs, and their top bits tell its processes
-// apart. The last kMost numbers are remembered, with their replies if these are short. An older
-// number counts as done.
+// A gateway's sequence numbers grow while its process runs, and their top bits change when the
+// gateway restarts. The last kMost numbers are remembered, with their replies if these are short. A
+// command with an older number counts as done, and does not run.
 #pragma once
 
 #include <algorithm>
@@ -30,11 +30,13 @@ class RememberedReplies {
     Reply reply;
     WriteRanges writes;  // the writes that the command has made
   };
-  // The low bits of a sequence number are a counter. The others name the gateway's process.
+  // The low kCountBits bits of a sequence number are a counter. The higher bits identify one run of
+  // the gateway's process.
   static constexpr int kCountBits = 40;
   static uint64_t FirstSequence(uint64_t boot_nonce) { return boot_nonce << kCountBits | 1; }
 
-  // Returns true if the command is new, and the caller runs it; false if it has begun before.
+  // Returns true if the command is new, and the caller has to run it. Returns false if the command
+  // has begun before, or is too old to tell.
   bool Begin(uint64_t sequence) {
     if (sequence >> kCountBits != boot_) {
       boot_ = sequence >> kCountBits;
@@ -60,7 +62,8 @@ class RememberedReplies {
     if (!index || reply.bytes.size() > kLongestReply) return;
     replies_[*index].answer = {.reply = std::move(reply), .writes = std::move(writes)};
   }
-  // Returns nullptr if the command is under way, or its reply was long, or it is too old.
+  // Returns the command's remembered answer. Returns nullptr if the command is still under way, if
+  // its reply was longer than kLongestReply, or if the command is too old.
   const Answer* Find(uint64_t sequence) const {
     const auto index = IndexOf(sequence);
     return index && replies_[*index].answer ? &*replies_[*index].answer : nullptr;
@@ -74,7 +77,8 @@ class RememberedReplies {
 
   std::optional<size_t> IndexOf(uint64_t sequence) const {
     if (replies_.empty() || sequence > replies_.back().sequence) return std::nullopt;
-    // A gateway that forwards to one node leaves no gaps.
+    // If the gateway forwards only to this node, the sequence numbers have no gaps, and the entry's
+    // position can be computed. If that guess is wrong, a binary search follows.
     const uint64_t behind = replies_.back().sequence - sequence;
     auto entry = replies_.end() - 1 - static_cast<ptrdiff_t>(std::min(behind, replies_.size() - 1));
     if (entry->sequence != sequence)
@@ -84,8 +88,8 @@ class RememberedReplies {
   }
 
   uint64_t boot_ = 0;
-  uint64_t forgotten_ = 0;                        // numbers up to this one count as done
-  boost::circular_buffer<Entry> replies_{kMost};  // by sequence
+  uint64_t forgotten_ = 0;                        // sequence numbers up to this one count as done
+  boost::circular_buffer<Entry> replies_{kMost};  // sorted by sequence number
 };
 
 }  // namespace cartwheel::server

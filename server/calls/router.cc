@@ -27,7 +27,8 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
   const bool writes = !command.HasFlag(kReadOnly);
   const Ordering ordering = OrderingOf(command, args);
   if (keys.empty()) {
-    // A script may use keys that it has not declared.
+    // A script may use keys that it has not declared. If the cluster is one team, the coordinator
+    // of all keys is known, so even a script without keys runs there as a decision.
     const bool decides =
         ordering == Ordering::kLinearizable && IsBlock(command) && node_.routing().IsOneTeam();
     return {decides ? Route::Kind::kDecision : Route::Kind::kAtNode, cluster_.self};
@@ -48,12 +49,15 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
     return !needs_own_term && CoordinatorOf(command, ordering, ref, options.levels) == first;
   };
   if (std::ranges::all_of(keys.subspan(1), goes_with_first)) {
-    // Release 0.3 cannot be told what the connection has seen of several keys.
+    // A node of release 0.3 cannot be told what the connection has seen of several keys. So this
+    // node coordinates a read of several keys itself, instead of forwarding it to such a node.
     const bool stays = !writes && keys.size() > 1 && node_.peers().status().IsOfRelease03(first);
     return {Route::Kind::kAtNode, stays ? cluster_.self : first, keeps_order};
   }
   if (command.gather != Gather::kNever) return {Route::Kind::kByKey};
-  // A write may need the term of its first key, which no other node must take for it.
+  // The keys have several coordinators, but the command cannot be split. A read runs here. A write
+  // goes to the coordinator of its first key, because it may need the term of that key's team, and
+  // no other node should take that term away from the coordinator.
   return {Route::Kind::kAtNode, writes ? first : cluster_.self};
 }
 
@@ -92,7 +96,8 @@ bool Router::BeginAt(cluster::NodeId coordinator, const Origin& origin, const Co
          Coordinator::Begun::kUpdatesLater;
 }
 
-// A decision that has written nothing may be refused still, and then runs again.
+// The client's later commands have to wait unless the decision has already made its changes here. A
+// decision that has written nothing may still be refused, and would then run again after them.
 bool Router::BeginDecision(const Origin& client, const Command& command, Args args,
                            const CallOptions& options, cluster::Time now) {
   const int64_t way_us =
@@ -126,9 +131,10 @@ Coordinator::Begun Router::Send(cluster::NodeId coordinator, const Origin& origi
   return coordinator_.Begin(origin, command, args, options, seen, now);
 }
 
-// Returns the error for a command that no node can run, or "".
+// Returns the error text if the command cannot be sent to any node, or "" if it can be sent.
 std::string_view Router::WhyNotSend(Args args) const {
-  if (cluster_.cluster_id == 0) return kTakenOut;  // while the command waited for another node
+  // This node may have been taken out of its cluster while the command waited for another node.
+  if (cluster_.cluster_id == 0) return kTakenOut;
   size_t bytes = 0;
   for (const std::string_view arg : args) bytes += arg.size();
   return bytes > kMaxLongReplicatedBytes ? kTooLongForLongFrames : "";
@@ -160,7 +166,8 @@ void Router::Forward(cluster::NodeId coordinator, const Origin& origin, const Co
 
 void Router::On(cluster::NodeId from, const cluster::ForwardReply& message, cluster::Time now) {
   if (auto whole = long_receiver_.Take(message.sequence, from, message.reply, now.monotonic_us)) {
-    // A reply that came in parts is a value, and has no summary.
+    // A reply that came in several parts is a dumped value, and its messages carry no summary. It
+    // gets the default summary, which means success.
     const bool is_short = whole->bytes.size() < kLongReplyPart;
     const ReplySummary summary = is_short ? message.summary : ReplySummary{};
     return results_.push_back({whole->place, {std::move(whole->bytes), summary}});
@@ -172,8 +179,8 @@ void Router::On(cluster::NodeId from, const cluster::ForwardReply& message, clus
 }
 
 // Handles the calls whose coordinator is lost: a read goes to the next owner, a plain SET may run
-// here, and other writes get their error reply. A lost or silent node is not chosen again, so in
-// the end this node is left.
+// here, and other writes get their error reply. A lost or silent node is not chosen again, so a
+// read that no other owner answers finally runs at this node.
 void Router::TakeLost(cluster::Time now) {
   for (auto& [call, reply] : forwarder_.TakeLost()) {
     if (reply && call.options.stamp == cluster::Hlc{}) {
@@ -183,7 +190,9 @@ void Router::TakeLost(cluster::Time now) {
     std::vector<std::string_view> args;
     call.args.List(args);
     if (reply) {
-      const cluster::SeenOfKeys nothing;  // so that the SETs of a pipeline keep their order
+      // With a `seen` that is not nullptr, the Coordinator treats the SET as a forwarded write. The
+      // SET then joins the line of its key, so that the SETs of a pipeline keep their order.
+      const cluster::SeenOfKeys nothing;
       if (reply->summary.status == Status::kUncertain) {
         call.options.lost_at = call.to;
       } else {  // the first attempt has not run anywhere

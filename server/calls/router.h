@@ -1,9 +1,9 @@
 // Chooses the node at which a command runs, and takes it there: to this node's Coordinator, or
 // through the Forwarder to another node ("Dynamo", section 4.5: any node takes any request).
 //
-// A read goes on to the next node if its coordinator is lost or silent. A write does not, because
-// that coordinator may have made it. The exception is a plain SET (second_attempt.h). A decision
-// that was refused is tried again.
+// If its coordinator is lost or silent, a read is sent to the next node. A write is not, because
+// the lost coordinator may have made the write already. The exception is a plain SET
+// (second_attempt.h). A decision that was refused is tried again.
 #pragma once
 
 #include <cstdint>
@@ -26,51 +26,56 @@ class Router {
     enum class Kind : uint8_t {
       kAtNode,
       kDecision,
-      kByKey,  // the keys have several coordinators, and the command is taken apart (fan_out.h)
+      kByKey,  // the keys have several coordinators, and the command is split (fan_out.h)
     };
     Kind kind = Kind::kAtNode;
     cluster::NodeId node = cluster::kNoNode;
-    // `node` is another node, which runs the command after the client's earlier such commands on
-    // its keys if CallOptions::follows says so.
+    // True if `node` is another node that can keep the order of the client's writes of these keys.
+    // With CallOptions::follows, that node runs the command only after the earlier such writes.
     bool keeps_order = false;
   };
-  // Counts the commands of this node's clients, or their parts: those that this node coordinates,
-  // and those that it forwards.
+  // Counts how many commands of this node's clients were coordinated here, and how many were
+  // forwarded. If a command is split by key, each part counts.
   struct Hops {
     uint64_t coordinated_here = 0;
     uint64_t passed_on = 0;
   };
 
-  // All outlive it.
+  // All references must outlive this object.
   Router(NodeDriver& driver, cluster::Replica& store, Coordinator& coordinator,
          CallResults& results);
 
-  // `keys`: the indexes of the keys in `args`.
+  // Returns where the command has to run. `keys` holds the indexes of the command's keys in `args`.
   Route RouteOf(const Command& command, Args args, std::span<const size_t> keys,
                 const CallOptions& options);
-  // Returns another owner for a read that would wait here for the order index of a large sorted
-  // set, as after a restart, or kNoNode. The index is built meanwhile.
+  // A read of a large sorted set may have to wait until this node has built the set's order index,
+  // as after a restart. In that case this function begins to build the index, and returns another
+  // owner that can serve the read. Returns kNoNode if the read need not wait, or no other owner can
+  // serve it.
   cluster::NodeId OwnerWithIndex(const Command& command, const cluster::KeyRef& ref);
   cluster::NodeId CoordinatorOf(const Command& command, Ordering ordering,
                                 const cluster::KeyRef& ref, const cluster::Levels& levels);
 
-  // These two return whether the client's later commands on the keys have to wait for the reply.
-  // `seen` is what a client of another node has seen of the keys.
+  // BeginAt and BeginDecision begin a call. They return whether the client's later commands on the
+  // same keys have to wait for its reply. `seen` is what a client of another node has seen of the
+  // keys.
   bool BeginAt(cluster::NodeId coordinator, const Origin& origin, const Command& command, Args args,
                const CallOptions& options, cluster::Time now,
                const cluster::SeenOfKeys* seen = nullptr);
   bool BeginDecision(const Origin& client, const Command& command, Args args,
                      const CallOptions& options, cluster::Time now);
-  // See Coordinator::ReadLocally.
+  // Answers a read from this replica alone, or returns false. See Coordinator::ReadLocally.
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
                    resp::ReplyWriter reply);
   void Forget(const cluster::SessionContext& session);
 
   void On(cluster::NodeId from, const cluster::ForwardReply& message, cluster::Time now);
   void PeerDown(cluster::NodeId peer, cluster::Time now);
-  // The process of a peer that is down has ended, so it runs no forwarded command any more.
+  // Call when the process of a peer that is down is known to have ended. That peer can then no
+  // longer run any command that was forwarded to it.
   void PeerGone(cluster::NodeId peer, cluster::Time now);
-  // Extends the waits for replies by `by_us`, for which this node was too busy to read its links.
+  // Extends the waits for replies by `by_us`. Call it when this node was too busy to read its links
+  // for that long.
   void Postpone(int64_t by_us);
   void OnTime(cluster::Time now);
   int64_t NextDeadline() const;

@@ -9,7 +9,9 @@
 namespace cartwheel::server {
 namespace {
 
-// Whether the record knows a write of the lost coordinator that this replica has never seen alive.
+// Whether the first attempt may have been stored and then replaced. That is so if the record's
+// context names a write of the lost coordinator that this replica has not received itself. Also
+// returns true if the record cannot be read, or if a decision has last written the key.
 bool MayHaveBeenReplaced(const cluster::KeyRef& ref, cluster::NodeId coordinator,
                          cluster::Node& node, cluster::Replica& store) {
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);

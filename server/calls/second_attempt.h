@@ -1,13 +1,14 @@
-// If a coordinator is lost with a plain SET on its way, the gateway makes that SET itself, as
-// Dynamo does. The client gets no UNCERTAIN, and the SET still takes effect once:
+// If a coordinator is lost while a forwarded plain SET (the *first attempt*) is under way, the
+// gateway makes that SET itself (the *second attempt*), as Dynamo does. The client gets no
+// UNCERTAIN, and the SET still takes effect only once:
 //
-//   - The gateway reads a majority of the owners. If the first attempt has come here, by then or
-//     earlier, it is the one that counts. The gateway passes it on to the other owners, and waits
-//     for them as for a write of its own: one that lacks it may have a lease.
+//   - The gateway reads a majority of the owners. If a copy of the first attempt has reached the
+//     gateway by then, the first attempt counts. The gateway sends it to the other owners and waits
+//     for them as for a write of its own, since an owner that lacks it may have a lease.
 //   - Otherwise the second attempt retracts the first one (cluster/record/retraction.h).
 //
-// The client does get UNCERTAIN if the first attempt may have come and been replaced since, if no
-// majority answers, or if the key is decided or its record is damaged.
+// The client does get UNCERTAIN if the first attempt may have been stored and then replaced, if no
+// majority answers, if a decision has last written the key, or if the key's record is damaged.
 #pragma once
 
 #include <optional>
@@ -17,8 +18,9 @@
 
 namespace cartwheel::server {
 
-// Whether a command that is forwarded to `coordinator` may be made again here, and so gets its time
-// from this node (CallOptions::stamp). Only an owner can tell whether the first attempt has come.
+// Whether a command that is forwarded to `coordinator` may get a second attempt here. If so, this
+// node chooses the command's timestamp (CallOptions::stamp). This node must own all keys of the
+// command, because only an owner can tell whether a copy of the first attempt has arrived.
 bool MayHaveSecondAttempt(const Command& command, Args args, cluster::Database database,
                           cluster::NodeId coordinator, const cluster::Node& node,
                           const cluster::Replica& store);
@@ -27,18 +29,22 @@ inline bool IsSecondAttempt(const CoordinatedCall& call) {
   return call.options.lost_at != cluster::kNoNode;
 }
 
-// Call when this replica has merged all that the call has read. Returns the call's next stage.
+// Call when this replica has merged all that the call has read. Returns kRun if the second attempt
+// can go on. If it is unclear what became of the first attempt, fails the call with UNCERTAIN.
 CallStage JudgeSecondAttempt(CoordinatedCall& call, cluster::Node& node, cluster::Replica& store);
 bool HasFirstAttemptCome(const CoordinatedCall& call, cluster::Replica& store);
-// Fills `effect` with the key's record, and with the first attempt's dot unless that is replaced.
+// Prepares a copy of the first attempt for the other owners. Fills `effect` with the key's record,
+// and with the first attempt's dot unless a later write has replaced that version.
 void PassOnFirstAttempt(const CoordinatedCall& call, const cluster::KeyRef& ref,
                         cluster::Replica& store, cluster::Effect& effect);
-// Returns what the second attempt replaces: all of the key that is here, and the first attempt.
+// Returns the writes that the second attempt replaces: all writes of the key that this replica
+// knows, and the first attempt. Returns nullopt if the record cannot be read.
 std::optional<cluster::Seen> SeenWithFirstAttempt(const CoordinatedCall& call,
                                                   const cluster::KeyRef& ref,
                                                   cluster::Replica& store);
-// Call when the second attempt ends. Its error becomes UNCERTAIN, since the first attempt may have
-// taken effect. Only the error of an ill-formed command stays.
+// Call when the second attempt ends. If its reply is an error, the reply becomes UNCERTAIN, since
+// the first attempt may have taken effect. Only the error of a command that cannot be parsed is
+// kept.
 void EndSecondAttempt(CoordinatedCall& call, cluster::Replica& store);
 
 }  // namespace cartwheel::server

@@ -12,7 +12,8 @@ namespace cartwheel::server {
 
 // ---- getting the term
 
-// A plain write of an open key builds on a decision, and lasts only if that one does.
+// A plain write of an open key becomes a decision too. It builds on the open decision, so it must
+// last only if that decision lasts.
 bool TermPhase::BeginDecision(CoordinatedCall& call, cluster::Time now) {
   if (call.decision || call.ordering < Ordering::kAtCoordinator || call.request.keys.empty())
     return false;
@@ -33,8 +34,8 @@ bool TermPhase::BeginDecision(CoordinatedCall& call, cluster::Time now) {
   return true;
 }
 
-// Two fifths of `dyn-deadline`. The read may take another half, which leaves time to go on without
-// a term after both.
+// The wait lasts two fifths of `dyn-deadline`. The call's read may take another half of the
+// deadline. After both, a little time is left to go on without a term.
 int64_t TermPhase::EndOfWait(cluster::Time now) const {
   return now.monotonic_us + config_.dyn_deadline * 1000 * 2 / 5;
 }
@@ -66,11 +67,13 @@ CallStage TermPhase::AskForTerm(CoordinatedCall& call, cluster::Time now) {
   }
   if (!ReachesMajority(call) || (is_plain && node_.is_full()))
     return GoOnUndecided(call, kNoMajority);
-  // A coordinator of release 0.3 cannot end its open decisions before it gives way.
+  // This node asks for no term while the key's coordinator runs release 0.3. Such a coordinator
+  // cannot finish its open decisions before another node takes over.
   if (node_.peers().status().has_release_03() &&
       node_.peers().status().IsOfRelease03(node_.routing().CoordinatorOf(call.request.keys[0])))
     return GoOnUndecided(call, kNoDecider);
-  // These checks fail if the gateway knows other owners than this node does.
+  // A decision is refused if this node does not own its first key, or if the keys of a script are
+  // of several teams. That happens if the gateway's view of the owners differs from this node's.
   const auto is_of_team = [&](size_t key) {
     return node_.ring().teams().AreOfOne(call.PartitionOf(key), first);
   };
@@ -107,7 +110,8 @@ void TermPhase::LeaveTerm(CoordinatedCall& call) {
   node_.teams().Leave(call.PartitionOf(0), std::exchange(call.decision->term, cluster::kNoTerm));
 }
 
-// Plain writes never depend on a majority.
+// Handles a call that cannot have a term. A plain write starts again without a term, since it must
+// never depend on a majority. A decision fails with `failure`, unless `dyn-undecided` is set.
 CallStage TermPhase::GoOnUndecided(CoordinatedCall& call, const Failure& failure) {
   if (call.ordering == Ordering::kLinearizable && !config_.dyn_undecided)
     return call.Fail(ErrorReply(failure));
@@ -171,7 +175,8 @@ std::optional<CallStage> TermPhase::CheckBeforeRun(CoordinatedCall& call, cluste
   return std::nullopt;
 }
 
-// A paused script has read its keys, and is going to write them. They may be any of its team.
+// Whether a paused script of the same team keeps the call from running. That script has read its
+// keys and is going to write them, and it may use any key of its team.
 bool TermPhase::IsPausedBlockInTheWay(const CoordinatedCall& call) const {
   if (parts_.calls.running_block() == nullptr || IsBlock(*call.command)) return false;
   const CoordinatedCall& paused = *parts_.calls.running_block();
@@ -187,8 +192,9 @@ bool TermPhase::MayBeHeldStill(const CoordinatedCall& call, cluster::Time now) {
   return false;
 }
 
-// Whether a lock has expired by this node's clock, but perhaps not by the clock of the earlier
-// coordinator that granted the lock.
+// Whether the key may be a lock that is still held. That is so if a decision of another term has
+// written the key, and the key has expired so recently by this node's clock that it may not have
+// expired by the clock of that term's coordinator.
 bool TermPhase::MayBeHeldStill(const cluster::KeyRef& ref, cluster::Term term, cluster::Time now) {
   const auto may_live = [&](const cluster::Version& version) {
     return version.is_decided() && cluster::TermOf(version.value_dot.number) != term &&
@@ -200,7 +206,8 @@ bool TermPhase::MayBeHeldStill(const cluster::KeyRef& ref, cluster::Term term, c
 }
 
 cluster::Decision TermPhase::DrawDecision(const CoordinatedCall& call, size_t key) {
-  // A number from outside the home would depose the home's coordinator, and outdate its decisions.
+  // Only the home region gives numbers to decisions. A number from another region would end the
+  // term of the home's coordinator, and would make that coordinator's decisions look older.
   if (!IsLogged(call, key) || !node_.ring().is_home()) return {};
   const cluster::Partition partition = call.PartitionOf(key);
   return {partition, store_.promises().Draw(partition, call.decision->term)};

@@ -21,7 +21,8 @@ namespace cartwheel::server {
 std::optional<CallStage> WritePhase::CheckBeforeRun(CoordinatedCall& call, cluster::Time now) {
   if (now.monotonic_us < call.options.until_us || IsPlanted(Mutation::kRunsLateCommands))
     return parts_.terms.CheckBeforeRun(call, now);
-  ++parts_.counts.late_commands;  // the gateway may have told the client of a failure
+  // The call is too late. It must not run, since its gateway may have told the client of a failure.
+  ++parts_.counts.late_commands;
   return call.Fail(ErrorReply(kTooLate));
 }
 
@@ -42,7 +43,8 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
     if (changes[i].kind() != cluster::Change::Kind::kNone)
       plan.push_back({.key = i, .changes = changes.subspan(i, 1), .is_loaded = outcome.is_loaded});
   }
-  // Each slice of a copy is a plain write, which must not build on an open entry.
+  // The slices of a large collection's copy are plain writes, which must not build on an open
+  // entry. So the call waits until no key is open, and then starts again.
   const auto is_open = [this](const cluster::KeyRef& ref) { return store_.open_keys().Has(ref); };
   if (outcome.copy != nullptr && std::ranges::any_of(call.request.keys, is_open)) {
     call.result.reply = {};
@@ -60,7 +62,9 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
   if (outcome.is_unreadable) return call.Finish(false);
   if (outcome.wants_more_keys) return CallStage::kRead;
   call.copy = std::move(outcome.copy);
-  // An SADD that finds its member writes nothing, so its effect rests on what it has read.
+  // An SADD that finds its member writes nothing, so it is correct only if the member really
+  // exists. If fewer than R owners have answered, such a command reads once more, and the empty
+  // answers of stand-ins then do not count (docs/versions.md: R14).
   if (call.copy == nullptr && plan.empty() && call.reads.is_sloppy &&
       call.command->HasFlag(kDenyOom) && !std::exchange(call.reads.needs_knowledge, true)) {
     call.result.reply = {};
@@ -77,9 +81,10 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
   return Write(call, plan, options.decision, std::move(outcome.notices), now);
 }
 
-// Whether an update that skipped its read and changed nothing, as SADD of an existing member, may
-// answer. Its reply may rest on a write that only this node has so far, so it waits for a probe
-// behind that write in the stream. If the record is damaged, other owners may have a sound copy.
+// Whether an update that skipped its read and changed nothing, such as SADD of an existing member,
+// may answer without a read. Its reply may depend on a write that only this node has so far. So the
+// stream of writes must be in use, where the reply can wait for a probe behind that write. After an
+// error the update reads after all: other owners may have an intact copy of a damaged record.
 bool WritePhase::MayAnswerUnchanged(const CoordinatedCall& call, const Outcome& outcome) const {
   return !outcome.is_unreadable && !outcome.wants_more_keys && outcome.copy == nullptr &&
          !outcome.summary.is_error() &&
@@ -103,7 +108,7 @@ CallStage WritePhase::WriteBlock(CoordinatedCall& call, const KeyView& view, clu
     for (size_t i = 0; i < call.request.keys.size(); ++i) keys.emplace(call.request.keys[i], i);
     for (const KeyView::Changed& changed : view.changes()) {
       const auto key = keys.emplace(changed.ref, call.request.keys.size());
-      if (key.second) {  // COPY to another database
+      if (key.second) {  // the call lacks this key, as after a COPY to another database
         call.request.keys.push_back(
             {changed.ref.database, call.request.more_keys.emplace_back(changed.ref.key)});
       }
@@ -131,7 +136,8 @@ CallStage WritePhase::OnWritesDone(CoordinatedCall& call, bool uncommitted) {
                                                       : CallStage::kWriteSlice;
 }
 
-// The reply of a decision rests on its term and on the open entries, even if it changes nothing.
+// Adds a probe to a decision that writes nothing to its team's log. Even such a reply is right only
+// if the term still holds and the open entries get chosen. The probe makes the reply wait for that.
 void WritePhase::AddProbe(const CoordinatedCall& call, Plan& plan) {
   if (!call.decision) return;
   if (!call.decision->has_read) ++parts_.counts.updates_without_read;
@@ -142,7 +148,8 @@ void WritePhase::AddProbe(const CoordinatedCall& call, Plan& plan) {
 
 // ---- writing
 
-// Writes all keys of the plan or none: a refusal comes before anything is done.
+// Writes all keys of the plan or none. BeginQuorums finds any reason to refuse the call before the
+// first key is changed.
 CallStage WritePhase::Write(CoordinatedCall& call, const Plan& plan, cluster::Decision decision,
                             Notices notices, cluster::Time now) {
   RequestIds ids;
@@ -152,19 +159,22 @@ CallStage WritePhase::Write(CoordinatedCall& call, const Plan& plan, cluster::De
   return next;
 }
 
-// Returns the error if a key cannot be written.
+// Begins a write request for each key of the plan, and adds its id to `ids`. Returns nullopt on
+// success. If a key cannot be written, abandons all these requests and returns the error.
 std::optional<Reply> WritePhase::BeginQuorums(const CoordinatedCall& call, const Plan& plan,
                                               cluster::Time now, RequestIds& ids) {
-  // A full disk takes deletions, but no block of which they are only a part.
+  // A node with a full disk still accepts deletions, but only if the call makes no other change.
   const bool deletes = std::ranges::all_of(plan, [](const Planned& planned) {
     return planned.changes.empty() || (planned.changes.size() == 1 &&
                                        planned.changes[0].kind() == cluster::Change::Kind::kDelete);
   });
-  // The call may have begun before `dyn-read-only` was set, or at a node that did not know yet.
+  // `dyn-read-only` is checked again here. The call may have begun before the option was set, or at
+  // a gateway that did not know of the option yet.
   if (config_.dyn_read_only &&
       std::ranges::any_of(plan, [](const Planned& planned) { return !planned.changes.empty(); }))
     return ErrorReply(kOnlyReads);
-  // A block may have come to the key by a COPY to another database, or have been paused.
+  // CheckBeforeRun has looked for open keys, but an atomic block can still write one. The block may
+  // have added a key by a COPY to another database, or a key may have opened during a pause.
   const auto is_open = [&](const Planned& each) {
     return parts_.terms.IsOpenBeside(call, call.request.keys[each.key]);
   };
@@ -200,7 +210,8 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
         is_logged ? node_.teams().TakesDeltas(partition) : !block.writes_several;
     options.may_be_in_place = takes_delta && plan[i].changes.size() == 1 && store_.Owns(partition);
     options.rivals = node_.regions().RivalsOf(partition, call.options.levels.w);
-    // Each partition numbers its own decisions.
+    // Each partition numbers its own decisions. `decision` has the number for the partition of the
+    // first key, so a key of another partition draws a new number.
     const bool is_of_first = decision.number == 0 || partition == decision.partition;
     options.decision = is_of_first ? decision : parts_.terms.DrawDecision(call, plan[i].key);
     if (is_logged) {
@@ -209,7 +220,8 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
     } else {
       Make(call, plan[i], options);
     }
-    if (!is_logged && effect_.dots.empty() && !plan[i].changes.empty()) {  // nothing to delete
+    // A deletion that has found nothing to delete makes no dots, and so needs no copies.
+    if (!is_logged && effect_.dots.empty() && !plan[i].changes.empty()) {
       node_.writes().Abandon(ids[i]);
       continue;
     }
@@ -234,14 +246,15 @@ CallStage WritePhase::AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pe
   return CallStage::kHasWritten;
 }
 
-// Fills effect_.
+// Makes the planned changes of one key in this node's replica, and describes them in effect_.
 void WritePhase::Make(CoordinatedCall& call, const Planned& planned,
                       cluster::WriteOptions options) {
   const cluster::KeyRef& ref = call.request.keys[planned.key];
   if (planned.changes.empty()) {
     effect_ = {};
     if (!call.decision && IsSecondAttempt(call)) PassOnFirstAttempt(call, ref, store_, effect_);
-    // Without a read, the client has not learnt yet what the reply rests on.
+    // The call may have skipped its read, so the client's session does not know yet which writes
+    // the reply depends on. The probe's effect names these writes for the session.
     if (!call.decision && store_.Load(ref, options.now_ms, loaded_, cluster::Items::kMayStayPacked))
       effect_.seen = cluster::SeenOf(loaded_.container());
     return;
@@ -259,9 +272,10 @@ void WritePhase::Make(CoordinatedCall& call, const Planned& planned,
   executor_.WritePlanned(call.request, planned.key, options, effect_, reply);
 }
 
-// What the write of a key replaces besides all that is here. An update has read what is here, and
-// replaces nothing else. A plain SET or DEL is the client's own decision: it also replaces what the
-// client has seen elsewhere.
+// Returns the writes that the write of a key replaces, or nullopt if these are just the ones in
+// this replica. An update has read this replica, and replaces nothing else. A plain SET or DEL does
+// not depend on the old value, so it also replaces the writes that its client has seen at other
+// nodes.
 std::optional<cluster::Seen> WritePhase::SeenElsewhere(const CoordinatedCall& call,
                                                        const Planned& planned) {
   const size_t key = planned.key;

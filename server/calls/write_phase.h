@@ -1,6 +1,7 @@
-// Runs a call on this node's replica, makes its changes there, and hands them to the Node for the
-// other replicas. It reads, decides and writes in one go, so updates of a key that go through the
-// same node never overwrite each other. The changes of a call are one commit here.
+// Runs a call on this node's replica, makes its changes there, and hands the changes to the Node,
+// which sends them to the other replicas. A call loads, changes and writes its keys without a
+// pause, so updates of a key that go through the same node never overwrite each other. All changes
+// of a call are in one commit here, except for a large collection that is copied in slices.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -29,7 +30,7 @@ class WritePhase {
     CallCounts& counts;
   };
 
-  // All references outlive it.
+  // All references must outlive this object.
   WritePhase(cluster::Node& node, cluster::Replica& store, Executor& executor, const Config& config,
              const Parts& parts)
       : node_(node), store_(store), executor_(executor), config_(config), parts_(parts) {}
@@ -37,11 +38,14 @@ class WritePhase {
   // Returns nullopt if the call may run now, and otherwise its next stage.
   std::optional<CallStage> CheckBeforeRun(CoordinatedCall& call, cluster::Time now);
   CallStage Run(CoordinatedCall& call, cluster::Time now);
-  // Makes the changes of a block that has run. The call has its reply.
+  // Writes the changes that an atomic block has gathered in `view`. The block's reply must already
+  // be in `call.result`.
   CallStage WriteBlock(CoordinatedCall& call, const KeyView& view, cluster::Time now);
-  // Each slice is a write with a quorum of its own.
+  // Writes the next slice of the copy of a large collection. Each slice is a write with a quorum of
+  // its own.
   CallStage WriteSlice(CoordinatedCall& call, cluster::Time now);
-  // The call waits for none of its writes. `uncommitted`: as in CoordinatedCall::Finish.
+  // Call when the call no longer waits for any write. Returns kWriteSlice if the call has another
+  // slice to copy, and otherwise ends the call. `uncommitted` is passed to CoordinatedCall::Finish.
   static CallStage OnWritesDone(CoordinatedCall& call, bool uncommitted);
 
   void Trim() {
@@ -50,13 +54,14 @@ class WritePhase {
   }
 
  private:
-  // What is to be made of one of a call's keys.
+  // The planned write of one key of a call. `key` is the index of that key in the call's request.
   struct Planned {
     size_t key;
-    // Without changes it is a probe: the reply only waits for the earlier writes of the key.
+    // If `changes` is empty, the write is a probe: it only makes the reply wait for the earlier
+    // writes of the key.
     std::span<const cluster::Change> changes;
-    const cluster::Seen* seen = nullptr;  // what a block's changes replace
-    bool is_loaded = false;               // as in Outcome
+    const cluster::Seen* seen = nullptr;  // the writes that an atomic block's changes replace
+    bool is_loaded = false;               // a copy of Outcome::is_loaded (executor.h)
   };
   using Plan = boost::container::small_vector<Planned, 2>;
   using RequestIds = boost::container::small_vector<cluster::RequestId, 2>;
