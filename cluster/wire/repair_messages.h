@@ -1,7 +1,7 @@
 // The messages by which owners make their replicas equal in the background (cluster/repair/).
 //
-// An `epoch` is that of the partition, as the sender knows it. In an answer with a refusal the
-// other fields mean nothing.
+// A field `epoch` holds the epoch of the partition, as the sender knows it. If an answer has a
+// `refusal` other than kNone, only its `id` and that `refusal` have a meaning.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@
 
 namespace cartwheel::cluster {
 
-// The writes that the sender has received, in partitions that both nodes own (bases.h).
+// Reports which writes the sender has received, for partitions that both nodes own (bases.h).
 struct TellReceived {
   struct OfPartition {
     Partition partition = 0;
@@ -39,8 +39,8 @@ constexpr MessageKind<TellReceived> KindOf(MessageType<10>) {
   return {"TellReceived"};
 }
 
-// The partitions in which the sender's replica is not complete. The sender reports each change, and
-// sends the list on each new link unless it is empty.
+// Lists the partitions in which the sender's replica is not complete. The sender sends the whole
+// list whenever it changes, and also on each new link unless the list is empty.
 struct RebuildingReplicas {
   std::vector<Partition> partitions{};
 
@@ -53,14 +53,15 @@ constexpr MessageKind<RebuildingReplicas> KindOf(MessageType<45>) {
 
 // ---- a replica that rebuilds fetches records: partition_fetcher.h
 
-// Asks for the next records of a partition in store order, up to about `max_bytes`. The receiver
-// leaves out records whose writes are all `known`.
+// Asks for the next records of a partition in the order of their store keys, up to about
+// `max_bytes`. The receiver leaves out a record if all of its writes are among the dots in `known`.
 struct Fetch {
   RequestId id{};
   Partition partition = 0;
   uint64_t epoch = 0;
   uint64_t max_bytes = 0;
-  std::string_view after{};  // the last store key so far, or empty
+  // The answer begins after this store key. The field is empty in the first Fetch.
+  std::string_view after{};
   ReceivedDots known{};
 
   static void Fields(auto& io, auto& m) {
@@ -83,9 +84,9 @@ struct Fetched {
   };
   RequestId id{};
   Refusal refusal = Refusal::kNone;
-  bool last = false;        // no records follow these
-  OwnerWord word{};         // of the sender's replica
-  std::string_view next{};  // the `after` of the next Fetch
+  bool last = false;        // true if no more records follow the ones in `items`
+  OwnerWord word{};         // which writes the sender's replica has received (bases.h)
+  std::string_view next{};  // the value for `after` in the next Fetch
   std::vector<Item> items{};
 
   static void Fields(auto& io, auto& m) { Fields(io, m, m.items); }
@@ -99,7 +100,8 @@ constexpr MessageKind<Fetched> KindOf(MessageType<22>) {
   return {"Fetched"};
 }
 
-// Asks an owner which writes of a partition it has received. A Fetched without items answers.
+// Asks an owner which writes of a partition it has received. The answer is a Fetched message
+// without items.
 struct AskWord {
   RequestId id{};
   Partition partition = 0;
@@ -114,14 +116,15 @@ constexpr MessageKind<AskWord> KindOf(MessageType<23>) {
 
 // ---- two owners compare a partition: anti_entropy.h
 
-// Without branches it begins a comparison, with the root of the sender's tree (merkle_tree.h).
-// Otherwise it asks for the leaves of these branches.
+// If `branches` is empty, this message begins a comparison, and `root` is the root digest of the
+// sender's Merkle tree (merkle_tree.h). Otherwise the message asks for the digests of the leaves
+// under the branches that it lists.
 struct AskTree {
   RequestId id{};  // the same in all messages of the comparison
   Partition partition = 0;
   uint64_t epoch = 0;
-  ActorId actor{};      // the sender's incarnation
-  uint32_t leaves = 0;  // the size of the sender's tree
+  ActorId actor{};      // the actor under which the sender writes in this partition
+  uint32_t leaves = 0;  // the number of leaves in the sender's tree
   uint64_t root = 0;
   std::vector<uint32_t> branches{};
 
@@ -138,9 +141,10 @@ constexpr MessageKind<AskTree> KindOf(MessageType<24>) {
 struct TreeReply {
   RequestId id{};
   Refusal refusal = Refusal::kNone;
-  ActorId actor{};      // the sender's incarnation
-  uint32_t leaves = 0;  // the size of the smaller tree
-  // The digests of all branches, or of the leaves that were asked for. Equal roots give none.
+  ActorId actor{};      // the actor under which the sender writes in this partition
+  uint32_t leaves = 0;  // the number of leaves in the smaller of the two owners' trees
+  // The answer to the first AskTree has the digests of all branches, or none if the two roots are
+  // equal. The answer to a later AskTree has the digests of the leaves that it asked for.
   std::vector<uint64_t> digests{};
 
   static void Fields(auto& io, auto& m) {
@@ -153,14 +157,15 @@ constexpr MessageKind<TreeReply> KindOf(MessageType<25>) {
   return {"TreeReply"};
 }
 
-// Asks for the live keys in some leaves. Without leaves it ends the comparison.
+// Asks for the ids and digests of the live keys in the leaves that `numbers` lists. If `numbers` is
+// empty, the message asks for nothing and ends the comparison.
 struct AskKeys {
   RequestId id{};
   Partition partition = 0;
   uint64_t epoch = 0;
   uint32_t leaves = 0;
-  bool equal = false;               // at the end: the two replicas are equal now
-  std::vector<uint32_t> numbers{};  // of the leaves
+  bool equal = false;               // in the last message: whether the two replicas are equal now
+  std::vector<uint32_t> numbers{};  // the numbers of the leaves whose keys are asked for
 
   static void Fields(auto& io, auto& m) {
     io.U64(m.id).Value(m.partition).Varint(m.epoch);
@@ -187,13 +192,13 @@ constexpr MessageKind<KeysReply> KindOf(MessageType<27>) {
   return {"KeysReply"};
 }
 
-// Brings the sender's records of keys that differ. The receiver joins them with its own, and then
-// answers with its records of the `wanted` keys.
+// Carries the sender's records of keys on which the two owners differ. The receiver merges these
+// records into its own, and then answers with its records of the `wanted` keys.
 struct Swap {
   RequestId id{};
   Partition partition = 0;
   uint64_t epoch = 0;
-  std::vector<uint64_t> wanted{};  // KeyIdOf, ascending
+  std::vector<uint64_t> wanted{};  // the ids (KeyIdOf) of the keys asked for, in ascending order
   std::vector<Fetched::Item> items{};
 
   static void Fields(auto& io, auto& m) { Fields(io, m, m.items); }
@@ -222,7 +227,8 @@ constexpr MessageKind<Swapped> KindOf(MessageType<29>) {
   return {"Swapped"};
 }
 
-// Asks for the roots of all partitions that the receiver owns and is complete in.
+// Asks for the root digests of the Merkle trees of all partitions that the receiver owns and in
+// which its replica is complete.
 struct AskRoots {
   RequestId id{};
 
@@ -243,7 +249,8 @@ struct RootsReply {
     bool operator==(const OfPartition&) const = default;
   };
   RequestId id{};
-  std::vector<OfPartition> roots{};  // ascending; a partition whose tree is not built is missing
+  // The roots are sorted by partition. A partition whose tree is not built yet is left out.
+  std::vector<OfPartition> roots{};
 
   static void Fields(auto& io, auto& m) { io.U64(m.id).List(m.roots); }
   bool operator==(const RootsReply&) const = default;
@@ -252,7 +259,8 @@ constexpr MessageKind<RootsReply> KindOf(MessageType<31>) {
   return {"RootsReply"};
 }
 
-// Asks which of these roots differ at the other owner. Most comparisons need no more than this.
+// Carries root digests of the sender's Merkle trees, and asks in which of these partitions the
+// receiver has a different root. Most comparisons end with the answer, as the roots are equal.
 struct SameRoots {
   RequestId id{};
   std::vector<RootsReply::OfPartition> roots{};
@@ -266,8 +274,10 @@ constexpr MessageKind<SameRoots> KindOf(MessageType<35>) {
 
 struct OtherRoots {
   RequestId id{};
-  std::vector<Partition> partitions{};  // their roots differ, or the sender cannot tell
-  std::vector<Partition> not_yet{};     // their trees are still being built
+  // The partitions whose roots differ, or for which the sender cannot tell that the replicas are
+  // equal.
+  std::vector<Partition> partitions{};
+  std::vector<Partition> not_yet{};  // the partitions whose trees the sender is still building
 
   static void Fields(auto& io, auto& m) { io.U64(m.id).List(m.partitions).List(m.not_yet); }
   bool operator==(const OtherRoots&) const = default;
@@ -278,8 +288,9 @@ constexpr MessageKind<OtherRoots> KindOf(MessageType<36>) {
 
 // ---- any member looks into an owner's tree: differing_keys.h
 
-// Asks for the keys in some leaves. Without numbers it asks for the digests of all leaves. A larger
-// tree is folded to `leaves` first.
+// Asks for the keys in the leaves that `numbers` lists. If `numbers` is empty, it asks for the
+// digests of all leaves instead. If the receiver's tree has more than `leaves` leaves, the receiver
+// first combines neighbouring leaves until that many are left.
 struct AskDigests {
   RequestId id{};
   Partition partition = 0;
@@ -321,7 +332,8 @@ constexpr MessageKind<Digests> KindOf(MessageType<38>) {
 
 // ---- the first owner of some partitions asks all members: actor_retirement.h
 
-// Asks whether the receiver writes as one of these actors, or keeps a record with their writes.
+// Asks whether the receiver still writes under one of these actors, or keeps a record for another
+// node that may hold writes of these actors.
 struct AskFormer {
   struct Actor {
     Partition partition = 0;
@@ -345,7 +357,8 @@ constexpr MessageKind<AskFormer> KindOf(MessageType<39>) {
 
 struct FormerReply {
   RequestId id{};
-  std::vector<Partition> kept{};  // in these the answer is yes, or the sender cannot tell
+  // The partitions for which the answer to AskFormer is yes, or for which the sender cannot tell.
+  std::vector<Partition> kept{};
 
   static void Fields(auto& io, auto& m) { io.U64(m.id).Ascending(m.kept); }
   bool operator==(const FormerReply&) const = default;
@@ -356,7 +369,8 @@ constexpr MessageKind<FormerReply> KindOf(MessageType<40>) {
 
 // ---- the owners of a partition make room together: shared_eviction.h
 
-// The sender needs so many bytes of the partition's keys and values to go.
+// The sender needs room. It asks the receiver to choose keys of the partition for eviction, whose
+// keys and values add up to `bytes` bytes.
 struct EvictRequest {
   RequestId id{};
   Partition partition = 0;
@@ -372,7 +386,8 @@ constexpr MessageKind<EvictRequest> KindOf(MessageType<32>) {
   return {"EvictRequest"};
 }
 
-// The receiver drops exactly the named versions. Later versions and increments stay.
+// Tells the receiver to evict exactly the versions whose dots the items name. Later versions and
+// increments of these keys stay.
 struct Evict {
   struct Item {
     KeyRef ref{};
@@ -381,7 +396,7 @@ struct Evict {
     static void Fields(auto& io, auto& m) { io.Value(m.ref).List(m.dots); }
     bool operator==(const Item&) const = default;
   };
-  RequestId id{};  // of the receiver's EvictRequest, or 0
+  RequestId id{};  // the id of the EvictRequest that this answers, or 0 if there is none
   Partition partition = 0;
   uint64_t epoch = 0;
   std::vector<Item> items{};
@@ -395,11 +410,11 @@ constexpr MessageKind<Evict> KindOf(MessageType<33>) {
   return {"Evict"};
 }
 
-// The keys that clients have used at the sender, by their hashes (UseHashOf).
+// Reports the keys that clients have used at the sender. Each key is named by its hash (UseHashOf).
 struct Used {
   struct Key {
     uint64_t hash = 0;
-    uint8_t level = 0;  // UsageSketch::LevelOf
+    uint8_t level = 0;  // how often the key is used, as UsageSketch::LevelOf returns it
 
     static void Fields(auto& io, auto& m) { io.U64(m.hash).U8(m.level); }
     bool operator==(const Key&) const = default;
