@@ -30,7 +30,8 @@ void MemberPlaces::TellPlaces(NodeId to) {
   }
 }
 
-// A request without a boot nonce says that the member was found where it was `asked`.
+// The place travels as a JoinRequest whose boot nonce is 0. Such a request does not ask to join: it
+// says that the member `node` was found at the address `asked`.
 void MemberPlaces::TellPlace(NodeId to, const TopologyMember& member, const NodeAddress& at) {
   context_.Add(
       MembershipContext::PassOn{.to = to,

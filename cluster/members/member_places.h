@@ -1,7 +1,7 @@
 // Spreads the addresses (*places*) at which members have been found, so that others can link there.
 //
-// The node that answers with a member's id is that member, wherever it is. The agreed topology gets
-// the new address later.
+// A node that answers with a member's id counts as that member, at whatever address it answers. The
+// agreed topology gets the new address only later.
 #pragma once
 
 #include <utility>
@@ -15,21 +15,23 @@ namespace cartwheel::cluster {
 
 class MemberPlaces {
  public:
-  // All outlive it.
+  // All arguments outlive this object.
   MemberPlaces(MembershipContext& context, const AgreedTopology& agreed, const Roster& roster)
       : context_(context), agreed_(agreed), roster_(roster) {}
 
-  // This node has found the member there, and tells the others.
+  // Notes that this node has found the member `node` at the address `at`. If that address is new,
+  // and is not the one in the topology, this node tells the other linked members.
   void FoundMember(NodeId node, const NodeAddress& at);
-  // Another member has found it there.
+  // Notes that another member has found the member `node` at the address `at`.
   void HeardOf(NodeId node, const NodeAddress& at);
-  // Tells a newly linked member of all places that differ from the record.
+  // Tells the newly linked member `to` the latest place of each other member, if that place differs
+  // from the member's address in the topology.
   void TellPlaces(NodeId to);
   void ForgetFormerMembers();
 
-  // Returns where the member may be, the likeliest place first.
+  // Returns the addresses at which the member may be, the likeliest one first.
   std::vector<NodeAddress> PlacesOf(NodeId node) const;
-  // Returns the members that have been found at another place since the last call.
+  // Returns the members for which a new place has been noted since the last call.
   std::vector<NodeId> TakeFound() { return std::exchange(found_, {}); }
 
  private:

@@ -9,7 +9,8 @@ Membership::Membership(const Options& options, const std::optional<Register::Sta
                        uint64_t seed, FormerMembers former)
     : context_(options, seed), agreed_(context_, stored, std::move(former)) {}
 
-// Runs after each input that may reach the register.
+// Takes in what the register (register.h) has done, and reacts to it, for example to a failed
+// proposal. It runs after each input that may have reached the register.
 void Membership::Settle(int64_t now_us) {
   const AgreedTopology::Events events = agreed_.Settle();
   if (events.has_joined_again) addresses_.SetMet({});

@@ -1,8 +1,10 @@
 // How a node comes to be a member of a cluster, and how the members agree on the topology. The
-// parts do that work. This class hands them their inputs, the time and the commit.
+// parts of this class do that work. The class itself hands them their inputs and the time, and
+// tells them of each commit.
 //
-// A turn is: inputs; the caller stores TakeState() and commits; Committed; then the outputs are to
-// be carried out. Time is monotonic microseconds and never goes back from call to call.
+// In each turn the caller first passes in the inputs, then stores TakeState() and commits, then
+// calls Committed, and at last carries out the outputs. Time is monotonic microseconds and never
+// goes back from call to call.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +29,8 @@ class Membership {
   using Notice = MembershipContext::Notice;
   using Output = MembershipContext::Output;
 
-  // `stored` and `former` are as in AgreedTopology. `seed` is random, and new for every start.
+  // `stored` and `former` are what the node had stored before this start (see AgreedTopology).
+  // `seed` is a random number, which is new for every start of the node.
   Membership(const Options& options, const std::optional<Register::State>& stored, uint64_t seed,
              FormerMembers former = {});
   Membership(const Membership&) = delete;
@@ -52,17 +55,18 @@ class Membership {
   const RecoveryDriver& recovery() const { return recovery_; }
   const ChangeDriver& changes() const { return changes_; }
 
-  // --- From an operator. Both return why it cannot be done, as one line, or nothing.
+  // --- From an operator. Request and Recover return why they refuse, or "" if they do not.
 
-  // As ChangeDriver::Begin. But at a node that waits for others to create a cluster, a CommitPlan
-  // ends that wait.
+  // Begins a change of the members (ChangeDriver::Begin). But if this node still waits for others
+  // to create a cluster with, a CommitPlan only makes it begin without them.
   std::string Request(const MemberChange& change, int64_t now_us);
   std::string Recover(int64_t now_us);
   void SetLevels(const Levels& levels) { context_.options.levels = levels; }
 
   // --- From other nodes
 
-  // As JoinService's, and as Discovery's.
+  // OnRequest and OnPassedOn call the functions of the same names in JoinService. Replied and
+  // NotAnswered call those in Discovery.
   JoinReply OnRequest(const JoinRequest& request, const std::string& from_host, int64_t now_us);
   void OnPassedOn(const JoinRequest& request, int64_t now_us) {
     service_.OnPassedOn(request, now_us);
@@ -71,9 +75,11 @@ class Membership {
   void NotAnswered(const NodeAddress& to, int64_t now_us) { discovery_.NotAnswered(to, now_us); }
   void PeerUp(NodeId peer);
   void PeerDown(NodeId peer) { roster_.PeerDown(peer); }
-  // If the news names a later record, asks the sender for it: only voters are sent one unasked.
+  // If the news shows that the sender has a later record of the topology, asks the sender for that
+  // record. This is needed because only the voters get a new record without asking.
   void OnNews(NodeId from, const MemberNews& news, int64_t now_us);
-  // The messages of `node` show that it has a later record. Asks it for that record.
+  // Asks `node` for its record of the topology. Call it when the messages of `node` show that its
+  // record is later than this node's.
   void KnowsMore(NodeId node, int64_t now_us);
   void OnRegister(NodeId from, const RegisterMessage& message, int64_t now_us);
 
@@ -86,7 +92,8 @@ class Membership {
   // has to be on the disk, not only committed, before Committed(true).
   bool TakeChanged() { return agreed_.TakeChanged(); }
   std::optional<Register::State> TakeState() const { return agreed_.TakeState(); }
-  // A failed commit drops all outputs but Tell and Notice, and the state waits for the next commit.
+  // Reports the result of the turn's commit. If the commit has failed, all outputs except Tell and
+  // Notice are dropped, and the state still has to be stored by a later commit.
   void Committed(bool committed);
   std::vector<Output> TakeOutputs() { return context_.TakeOutputs(); }
 
@@ -96,7 +103,7 @@ class Membership {
     return {agreed_, roster_, addresses_, own_address_, places_, admission_, joiner_};
   }
 
-  // Each part uses only those before it.
+  // Each part uses only the parts that are declared above it.
   MembershipContext context_;
   AgreedTopology agreed_;
   Roster roster_{context_, agreed_};

@@ -26,44 +26,50 @@ class MembershipContext {
  public:
   struct Options {
     NodeId self = kNoNode;
-    uint64_t boot_nonce = 0;  // new for every start
-    std::vector<NodeAddress>
-        seeds;               // are asked for their cluster; without any the node creates one
-    NodeAddress address;     // where others reach this node; an empty host is found out
-    std::string listens_at;  // the host, or empty if it listens at all of them
+    uint64_t boot_nonce = 0;  // a number that is new for every start of the node
+    // The addresses at which the node asks for a cluster. Without any, it creates a cluster.
+    std::vector<NodeAddress> seeds;
+    // Where other nodes reach this node. If the host is empty, OwnAddress finds it out.
+    NodeAddress address;
+    std::string listens_at;  // the host that the node is bound to; empty if it is bound to all
     std::string zone;
     std::string region{kDefaultRegion};
     uint32_t weight = 1;
-    uint8_t n = 3;  // the copies of a key, in a cluster that this node creates
+    uint8_t n = 3;  // the number of copies of each key, if this node creates the cluster
     AutoCommit auto_commit = AutoCommit::kWhenEmpty;
     RingHash ring_hash = RingHashInUse();
-    bool is_cache = false;  // data are in memory only, so a node that starts again is a new one
-    Levels levels;          // the least that clients ask for, as in MoveOptions
-    size_t moves_at_once = 256;  // as in MoveOptions
+    // Whether the data are in memory only. Such a node is a new node after each restart.
+    bool is_cache = false;
+    Levels levels;               // the smallest R and W that clients ask for (MoveOptions::levels)
+    size_t moves_at_once = 256;  // the value for MoveOptions::at_once
     int64_t ask_every_us = 100'000;
     int64_t ask_timeout_us = 1'000'000;
-    // A member that misses another one, and a node that was refused, ask less often.
+    // The longer pause between two questions to an address. It holds for a member that looks for
+    // another member, and for a node that a cluster has refused.
     int64_t look_every_us = 1'000'000;
     Founding::Options founding;
     int64_t news_every_us = 2'000'000;
-    int64_t gather_us = 200'000;      // nodes that ask within this time are let in together
-    int64_t move_every_us = 100'000;  // between two steps of the moves
-    // Every step makes each member sync several times, which its clients wait for. So a step with
-    // fewer partitions than moves_per_step waits so long for others that are under way.
+    // Nodes that ask to join within this time are let in by one change of the topology.
+    int64_t gather_us = 200'000;
+    int64_t move_every_us = 100'000;  // the least time between two steps of the moves
+    // Every step of the moves makes each member sync several times, and its clients wait for the
+    // syncs. So a step that has fewer than moves_per_step partitions waits for other moves that are
+    // under way, until this time has passed since the last step.
     int64_t gather_moves_us = 1'000'000;
     size_t moves_per_step = 64;
-    // Moves that make no progress for so long are halted, ...
+    // Moves that make no progress for this time are halted.
     int64_t move_stuck_us = 60'000'000;
-    HaltWatch::Options halts;  // ... and go on later
+    HaltWatch::Options halts;  // the pauses after which halted moves begin again
     Register::Options reg;
   };
 
-  // The caller connects to the address and sends the request. Replied or NotAnswered follows.
+  // Tells the caller to connect to the address and send the request. The caller then reports the
+  // result with Membership::Replied or Membership::NotAnswered.
   struct Ask {
     NodeAddress to;
     JoinRequest request;
   };
-  // Talk, Tell and PassOn go over the link to a member.
+  // Talk, Tell and PassOn are messages that the caller sends over the link to the member `to`.
   struct Talk {
     NodeId to;
     RegisterMessage message;
@@ -72,16 +78,18 @@ class MembershipContext {
     NodeId to;
     MemberNews news;
   };
-  // A request to join for the proposer, or the place at which a member was found.
+  // Passes a node's request on to the proposer (roster.h), or tells a member the address at which
+  // another member was found (member_places.h).
   struct PassOn {
     NodeId to;
-    JoinRequest request;  // its address is complete
+    JoinRequest request;  // the host in its `address` is filled in
   };
-  // The topology is this one from here on. Without one the node is in no cluster any more: it has
-  // left an empty cluster for another one, or was taken out.
+  // Tells the caller to use this topology from now on. If `topology` is nullopt, the node is in no
+  // cluster any more: it has left its cluster for another one, or was taken out.
   struct Adopt {
     std::optional<Topology> topology;
-    bool drops_keys = false;  // the node of a cache is going to join anew, which it does empty
+    // Whether the node has to delete all its keys. A node of a cache does so before it joins anew.
+    bool drops_keys = false;
   };
   struct Notice {
     std::string text;  // one line for the log
@@ -94,7 +102,8 @@ class MembershipContext {
 
   void Add(Output output) { outputs_.push_back(std::move(output)); }
   void Say(std::string text, bool warning = false) { Add(Notice{std::move(text), warning}); }
-  // After a failed commit only the node's own news and its notices still hold.
+  // Drops the outputs that must not be carried out after a failed commit. Only the node's own news
+  // (Tell) and its lines for the log (Notice) stay.
   void TakeBackOutputs() {
     std::erase_if(outputs_, [](const Output& output) {
       return !std::holds_alternative<Tell>(output) && !std::holds_alternative<Notice>(output);

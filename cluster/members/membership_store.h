@@ -1,5 +1,6 @@
-// Where a node keeps what it knows of its membership: "register" in the keyspace kMeta, as
-// register_codec.h says; no entry: it is in no cluster. Beside it "former" (former_members.h).
+// Loads and stores what a node knows of its membership, in the keyspace kMeta. The entry "register"
+// has the state of the register, encoded as register_codec.h says. A node without that entry is in
+// no cluster. The entry "former" lists the former members (former_members.h).
 #pragma once
 
 #include <expected>
@@ -13,18 +14,18 @@ namespace cartwheel::cluster {
 
 inline constexpr std::string_view kRegisterKey = "register";
 
-// Fails on a state that is damaged or of a later version: a node that forgot what it promised could
-// promise the opposite.
+// Returns the stored state, or nullopt if there is none. Fails if the state is damaged or was
+// written by a later release: a voter that forgot its promises could break them.
 std::expected<std::optional<Register::State>, storage::Error> LoadMembership(
     storage::Engine& engine);
 
-// Into the engine's pending batch.
+// Writes the state into the engine's pending batch. If `state` is nullopt, deletes the entry.
 void StageMembership(const std::optional<Register::State>& state, storage::Engine& engine);
 
-// Returns an empty list if the entry cannot be read: former members that miss this node still send
-// their own questions here.
+// Returns an empty list if the entry is missing or cannot be read. That does little harm: a former
+// member that misses this node still asks at this node's address by itself.
 FormerMembers LoadFormerMembers(storage::Engine& engine);
-// Into the engine's pending batch.
+// Writes the list into the engine's pending batch. If the list is empty, deletes the entry.
 void StageFormerMembers(const FormerMembers& former, storage::Engine& engine);
 
 }  // namespace cartwheel::cluster

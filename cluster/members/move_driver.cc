@@ -15,7 +15,8 @@ bool Contains(std::span<const NodeId> nodes, NodeId node) {
   return std::ranges::find(nodes, node) != nodes.end();
 }
 
-// How many moves a step begins, advances or ends (`taken`), and how many it leaves as they are.
+// `taken` counts the moves that the next topology begins, advances or ends. `left` counts the moves
+// that it leaves unchanged.
 struct Steps {
   size_t taken = 0;
   size_t left = 0;
@@ -40,7 +41,8 @@ bool IsOnItsWay(const Topology& topology, const Move& move, NodeId node) {
   return move.step == MoveStep::kPrepare && Contains(move.to, node) && !Contains(owners, node);
 }
 
-// Returns the members that have to take part in a move. Those that come or go stand first.
+// Returns the members that have to take part in a move: first the new owners, then the owners that
+// lose the partition, then the owners that keep it.
 std::vector<NodeId> HoldersOf(const Topology& topology, const Move& move) {
   const auto owners = RowOf(topology.owners, move.partition);
   std::vector<NodeId> nodes;
@@ -104,7 +106,8 @@ void MoveDriver::Stop() {
   said_that_it_moves_ = false;
 }
 
-// Moves that wait for an operator do not count, so that a cluster at rest is idle.
+// Moves that cannot begin because of a halt do not count. So a cluster that waits, for example for
+// an operator, does not keep waking this driver.
 bool MoveDriver::HasMovesToMake() const {
   if (const uint64_t number = agreed_.known().number;
       std::exchange(judged_number_, number) != number) {
@@ -123,7 +126,8 @@ bool MoveDriver::HasMovesToMake() const {
   return has_moves_to_make_;
 }
 
-// Halted moves go on after a pause, unless an operator has halted them.
+// Proposes to resume halted moves once their pause is over. Moves that an operator has cancelled
+// are not resumed.
 void MoveDriver::GoOnDue(int64_t now_us) {
   const Topology& topology = agreed_.known().topology;
   const bool waits = !topology.halt.empty() && topology.halt != kCancelled;
@@ -135,7 +139,8 @@ void MoveDriver::GoOnDue(int64_t now_us) {
   agreed_.Propose(std::move(next), now_us);
 }
 
-// The owners are cached: working them out takes a while, and the same weights give the same owners.
+// Returns the owners that the moves lead to. The table is cached, because computing it takes a
+// while, and the same weights give the same owners.
 const OwnerTable& MoveDriver::OwnersToBe() {
   const Topology& topology = agreed_.known().topology;
   std::vector<Member> owning = OwningMembers(topology);
@@ -210,8 +215,8 @@ void MoveDriver::WatchMoves(int64_t now_us) {
   arrival_watches_ = std::move(arrivals);
 }
 
-// Returns the trouble of a member that a partition moves to, or nothing. That member need not know
-// of the move: with a full disk it cannot store the record.
+// Returns the trouble that a member to which a partition moves has reported, or "" if there is
+// none. That member need not know of the move: with a full disk it cannot store the new topology.
 std::string MoveDriver::TroubleOfArrivals() const {
   const Topology& topology = agreed_.known().topology;
   for (const TopologyMember& member : topology.members) {
@@ -224,8 +229,9 @@ std::string MoveDriver::TroubleOfArrivals() const {
   return {};
 }
 
-// Returns which member holds up a move that could still be halted, or nothing. Storing a step takes
-// no time worth mentioning, and a partition may take any time as long as its records arrive.
+// Returns a line that names a member that holds up a move, or "" if there is none. Only moves at
+// kPrepare count, as only these can be halted. A member holds up a move if for move_stuck_us it has
+// not adopted the step, or has reported no new data. A move whose data keep arriving may take long.
 std::string MoveDriver::WhyStuck(const Topology& next, int64_t now_us) const {
   const Topology& topology = agreed_.known().topology;
   for (const Move& move : next.moves) {

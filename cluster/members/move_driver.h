@@ -1,5 +1,6 @@
-// Moves partitions to their new owners step by step (moves.h), while this node is the proposer.
-// It halts moves that make no progress, and tries them again later.
+// Moves partitions to their new owners step by step (moves.h), while this node is the proposer, the
+// member that proposes changes of the topology (roster.h). The driver halts moves that make no
+// progress, and tries them again later.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +18,12 @@ namespace cartwheel::cluster {
 
 class MoveDriver {
  public:
-  // All outlive it.
+  // All arguments outlive this object.
   MoveDriver(MembershipContext& context, AgreedTopology& agreed, const Roster& roster)
       : context_(context), agreed_(agreed), roster_(roster), halt_watch_(context.options.halts) {}
 
-  // Whether partitions move, or are about to, or a member that has left is still to be taken out.
+  // Whether partitions move or are about to move, or a member that has given away all its
+  // partitions still has to be taken out of the topology.
   bool is_moving() const { return agreed_.is_formed() && HasMovesToMake(); }
   void OnTime(int64_t now_us);
   int64_t NextDeadline() const;
@@ -29,19 +31,21 @@ class MoveDriver {
   void Stop();
 
  private:
-  // A move has had this epoch since that time.
+  // The epoch of a moving partition, and the time at which this node first saw that epoch.
   struct MoveWatch {
     uint64_t epoch = 0;
     int64_t since_us = 0;
   };
-  // A member that partitions move to has reported the same figures since `since_us`.
+  // The figures that a member to which partitions move has last reported in its news. They have not
+  // changed since `since_us`.
   struct ArrivalWatch {
     uint64_t keys = 0;
     uint64_t bytes = 0;
     std::vector<Partition> arrived;
     int64_t since_us = 0;
   };
-  // The owners that the moves lead to, and what they were worked out from.
+  // `table` has the owners that the moves lead to. The other fields describe the topology from
+  // which the table was computed.
   struct MoveTarget {
     std::vector<Member> owning;
     uint8_t n = 0;
@@ -67,7 +71,8 @@ class MoveDriver {
   HaltWatch halt_watch_;
   int64_t next_move_us_ = 0;
   int64_t moved_us_ = INT64_MIN / 2;  // when the last step was proposed
-  // What HasMovesToMake has worked out for the known record of this number.
+  // HasMovesToMake caches its result here, with the number of the record that the result is for
+  // (AgreedTopology::Known::number).
   mutable uint64_t judged_number_ = 0;
   mutable bool has_moves_to_make_ = false;
   std::optional<MoveTarget> move_target_;

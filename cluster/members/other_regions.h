@@ -1,4 +1,4 @@
-// Which node of another region this node talks to about a partition.
+// Chooses the node of another region that this node talks to about a partition.
 #pragma once
 
 #include <cstddef>
@@ -11,18 +11,20 @@ namespace cartwheel::cluster {
 
 class OtherRegions {
  public:
-  // All outlive it.
+  // All arguments outlive this object.
   OtherRegions(const Ring& ring, const Peers& peers, const CoordinatorChoice& choice)
       : ring_(ring), peers_(peers), choice_(choice) {}
 
-  // Returns the owner that the nodes of that region choose for decisions, as Routing::CoordinatorOf
-  // does, or kNoNode if none of its owners can be reached.
+  // Returns the owner that the nodes of `region` choose as the coordinator of the partition's
+  // decisions (Routing::CoordinatorOf), or kNoNode if no owner in `region` can be reached.
   NodeId DeciderIn(const Ring::Region& region, Partition partition) const;
-  // Returns the owner that gets this node's copies or hints for the region. It is kNoNode if the
-  // region keeps nothing of the partition, or if this node's quorums reach its owners anyway.
+  // Returns the owner in `region` that gets this node's copies or hints for that region. Returns
+  // kNoNode if the region keeps nothing of the partition, or if this node's own quorums already
+  // include an owner of that region.
   NodeId ReceiverIn(const Ring::Region& region, Partition partition) const;
 
-  // The regions that keep a partition, this node's included, and those of them that it reaches.
+  // `keeping` counts the regions that keep a partition, and `reached` those of them that this node
+  // reaches now. Both include this node's own region.
   struct Count {
     size_t keeping = 1;
     size_t reached = 1;

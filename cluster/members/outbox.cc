@@ -63,7 +63,8 @@ void Outbox::EndWhole() {
   }
 }
 
-// Frames become one only if Unsend would keep all of them, or none.
+// Replaces the frames of the Whole by one Together frame. It leaves them apart if only some of them
+// came from SendAnyway, since Unsend cannot take back a part of a frame.
 void Outbox::PutTogether(Queue& queue) {
   const std::string frames = queue.output.substr(queue.whole_from);
   const auto first = PeekFrame(frames);

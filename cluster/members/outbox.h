@@ -1,7 +1,7 @@
 // Gathers the frames that leave for each peer after the turn's commit.
 //
-// A message may rest on changes of the turn. So if the commit fails, the outbox takes back the
-// messages of that turn, but for those of SendAnyway.
+// A message may depend on changes that the turn has made. So if the commit fails, the outbox takes
+// back the messages of that turn, except those that were sent with SendAnyway.
 #pragma once
 
 #include <algorithm>
@@ -20,15 +20,17 @@ namespace cartwheel::cluster {
 
 class Outbox {
  public:
-  // A peer has no room while more than `max_backlog_bytes` wait for its link.
+  // HasRoom is false for a peer while more than `max_backlog_bytes` wait to be sent to that peer.
   explicit Outbox(size_t max_backlog_bytes) : max_backlog_bytes_(max_backlog_bytes) {}
 
   void SetPeers(std::span<const NodeId> peers);
-  // `peer` must be one of SetPeers. LinkDown drops the output that waits for the peer.
+  // `peer` must be among the peers given to SetPeers. LinkDown drops the output that waits for the
+  // peer.
   void LinkUp(NodeId peer);
   void LinkDown(NodeId peer);
 
-  // Returns false if there is no link, or if the message is too long for a frame.
+  // Appends the message to the output for the peer. Returns false, and appends nothing, if the peer
+  // has no link or the message is too long for a frame.
   template <typename M>
   bool Send(NodeId node, const M& message) {
     Queue* const queue = queues_.Find(node);
@@ -50,7 +52,7 @@ class Outbox {
     queue->standing.emplace_back(begin, queue->output.size());
     return true;
   }
-  // A peer without a link, or without room, misses the message.
+  // Sends the message to each peer for which HasRoom is true. The other peers never get it.
   template <typename M>
   void SendToAll(const M& message) {
     for (const auto& [node, queue] : queues_) {
@@ -58,8 +60,9 @@ class Outbox {
     }
   }
 
-  // While a Whole lives, the messages to each peer gather in one Together, unless that would be too
-  // long for a frame. A Whole within another does nothing.
+  // While a Whole exists, the messages to each peer are gathered. At its end they become one
+  // Together message, which the peer handles as a unit. They stay apart if they are too long for
+  // one frame, or if only some came from SendAnyway. A Whole within another Whole does nothing.
   class Whole {
    public:
     explicit Whole(Outbox& outbox) : outbox_(outbox), begins_(outbox.BeginWhole()) {}
@@ -74,15 +77,16 @@ class Outbox {
     const bool begins_;
   };
 
-  // A turn begins: Unsend takes back the messages from here on.
+  // Call Mark when a turn begins. Unsend takes back the messages that were added since Mark, except
+  // those of SendAnyway.
   void Mark();
   void Unsend();
 
-  // The peers that have output, each once.
+  // The peers for which messages were added since their last TakeOutput. Each is listed once.
   std::span<const NodeId> touched() const { return touched_; }
   std::string TakeOutput(NodeId node);
 
-  // The last message to the peer is one that it answers at once, such as a copy.
+  // Notes that the last message to the peer is one that the peer answers at once, such as a copy.
   void NoteQuestion(NodeId node);
   void NoteHeard(NodeId node) {
     if (Queue* const queue = queues_.Find(node)) queue->questions.Heard();
@@ -92,13 +96,13 @@ class Outbox {
   // Keeps the output for a later turn. A failed commit of that turn does not take this output back.
   void HoldOutput(NodeId node);
 
-  // The bytes that the link has been given, and has not sent yet.
+  // The *backlog* of a peer is the number of bytes that its link has been given and not yet sent.
   void SetBacklog(NodeId node, size_t bytes);
   size_t Backlog(NodeId node) const;
-  // The bytes of large frames that wait for the peer. Limits on its backlog leave them out, since
-  // one large value is no sign that the peer is behind.
+  // Returns how many of the bytes that wait for the peer are in large frames. The limits on the
+  // backlog do not count these bytes, since one large value is no sign that the peer is too slow.
   size_t LargeBacklog(NodeId node) const;
-  // Whether the peer has a link, and not too much waits for it.
+  // Whether the peer has a link, and at most `max_backlog_bytes` wait for it besides large frames.
   bool HasRoom(NodeId node) const {
     const Queue* const queue = queues_.Find(node);
     return queue != nullptr && HasRoom(*queue);
@@ -112,9 +116,11 @@ class Outbox {
     bool linked = false;
     bool touched = false;
     size_t backlog = 0;
-    size_t large_backlog = 0;  // in `backlog` and `output`
-    size_t last_output = 0;    // the size of the output that was taken last
-    // Offsets in `output`: where the Whole and the turn began, and the frames of SendAnyway since.
+    size_t large_backlog = 0;  // the bytes of large frames within `backlog` and `output`
+    size_t last_output = 0;    // the room to reserve for the next output: the last size, capped
+    // The next three are offsets in `output`. `whole_from` is where the current Whole began, and
+    // `mark` where the turn began. `standing` has the begin and end of each frame that SendAnyway
+    // has added since `mark`.
     size_t whole_from = 0;
     size_t mark = 0;
     std::vector<std::pair<size_t, size_t>> standing;

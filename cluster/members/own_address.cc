@@ -9,8 +9,8 @@ namespace cartwheel::cluster {
 
 namespace {
 
-// The wait before the log warns of a new address that no majority can agree on. Members that start
-// together find each other much sooner.
+// How long a node with a new address may lack a majority of the voters before it logs a warning.
+// Members that start together find each other much sooner.
 constexpr int64_t kApartForUs = 5'000'000;
 
 }  // namespace
@@ -32,8 +32,8 @@ const NodeAddress& OwnAddress::Recorded() const {
   return FindMember(agreed_.known().topology, context_.options.self)->address;
 }
 
-// A node that was found where the record has it stays there. But the record of a cluster of one may
-// have a name that leads other nodes nowhere.
+// A node that has reached itself at its address in the topology keeps that address. A cluster of
+// one node is an exception: its topology may have a host name that other nodes cannot use.
 NodeAddress OwnAddress::Best() const {
   const MembershipContext::Options& options = context_.options;
   if (!options.address.host.empty()) return options.address;
@@ -58,7 +58,8 @@ std::optional<NodeAddress> OwnAddress::New() const {
 }
 
 bool OwnAddress::IsLost() const {
-  if (!self_found_.host.empty() || !seen_host_.empty()) return false;  // cheaper than Best
+  // A shortcut: with either host known, Best has a host too, and need not be called.
+  if (!self_found_.host.empty() || !seen_host_.empty()) return false;
   if (!agreed_.is_member() || agreed_.IsSingle() || !Best().host.empty()) return false;
   const AskedAddresses::Target* const target = addresses_.Find(Recorded());
   return target != nullptr && target->tried;
@@ -84,7 +85,8 @@ void OwnAddress::TellProposer(int64_t now_us) {
 
 JoinRequest OwnAddress::RequestTo(const NodeAddress& to, uint64_t nonce) const {
   NodeAddress address = Best();
-  // Until the node is sure of a new address, it leaves its host to the node that it asks.
+  // A member of a cluster of several nodes that has no configured host and no new address sends an
+  // empty host. The asked node then uses the host from which the request came.
   const bool is_sure =
       !agreed_.is_member() || agreed_.IsSingle() || !context_.options.address.host.empty() || New();
   if (!is_sure) address.host.clear();

@@ -1,8 +1,8 @@
 // Finds out where the other nodes reach this node.
 //
-// A member may come back anywhere. It sends a question to its own address in the agreed record, and
-// sees whether it answers there itself. If not, it sends the proposer (roster.h) its new address
-// until the record has that address.
+// A member may have another address after a restart. So it sends a question (join.h) to the address
+// that the agreed topology has for it, and checks whether the answer comes from itself. If not, it
+// keeps sending its new address to the proposer (roster.h) until the topology has that address.
 #pragma once
 
 #include <cstdint>
@@ -17,31 +17,35 @@ namespace cartwheel::cluster {
 
 class OwnAddress {
  public:
-  // All outlive it.
+  // All arguments outlive this object.
   OwnAddress(MembershipContext& context, const AgreedTopology& agreed, const Roster& roster,
              const AskedAddresses& addresses)
       : context_(context), agreed_(agreed), roster_(roster), addresses_(addresses) {}
 
-  // This node has answered its own question at the address.
+  // Notes that a question which this node sent to the address has arrived at this node itself. The
+  // call is ignored unless an operator has named that address (AskedAddresses::WasGiven).
   void FoundSelf(const NodeAddress& at);
-  // Another node has asked this one at the address, so others can reach it there too.
+  // Notes that another node has reached this node at the address, so others can reach it there too.
+  // The call is ignored if this node has already found an address of its own.
   void NoteAskedAt(const NodeAddress& at);
-  // Another node has seen a question of this node come from that host.
+  // Notes the host from which, as another node reports, a question of this node has come.
   void NoteSeenHost(const std::string& host);
 
-  // Returns the best address that is known. Its host may be empty.
+  // Returns the best guess at this node's address. The host is empty if it is not known yet.
   NodeAddress Best() const;
-  // Returns this node's address if it differs from the one in the record. Returns nullopt if the
+  // Returns this node's address if it differs from the one in the topology. Returns nullopt if the
   // two are the same, or if the address is not known yet.
   std::optional<NodeAddress> New() const;
-  // The node is not where the record has it, and does not know where it is.
+  // Whether this member was not reached at its address in the topology, and knows no other host for
+  // itself.
   bool IsLost() const;
   void TellProposer(int64_t now_us);
 
-  // Returns the request in which this node introduces itself. Outside of a cluster its cluster_id
-  // is 0.
+  // Returns the request in which this node introduces itself to the node at `to`. The request's
+  // cluster_id is 0 if this node is in no cluster.
   JoinRequest RequestTo(const NodeAddress& to, uint64_t nonce) const;
-  // Whether an operator has told this member to meet the address, and no member is there yet.
+  // Whether this node is a member of a cluster of several nodes, an operator has named the address
+  // in CLUSTER MEET, and no member has answered at that address yet.
   bool IsInvited(const NodeAddress& address) const;
 
  private:
@@ -53,7 +57,9 @@ class OwnAddress {
   const AskedAddresses& addresses_;
   NodeAddress self_found_;
   std::string seen_host_;
-  int64_t apart_since_us_ = -1;  // since when a new address lacks a majority to agree on it, or -1
+  // Since when this node has had a new address but no link to a majority of the voters, which must
+  // agree on that address. It is -1 while that is not so.
+  int64_t apart_since_us_ = -1;
   bool said_apart_ = false;
 };
 

@@ -1,9 +1,10 @@
 // Judges which peers answer.
 //
-// A link that stands says little: a stopped process, or a network that drops packets, keeps it for
-// minutes. So a peer is *silent* when it has said nothing for too long. Gossip (gossip.h) never
-// makes a peer silent; it only gives the peer less time. Otherwise a node that was cut off, and has
-// taken all others for dead, would make them take each other for dead when it comes back.
+// An open link does not prove that the peer is alive: with a stopped process, or a network that
+// drops packets, the link stays open for minutes. So a peer is *silent* when it has sent nothing
+// for too long. Gossip (gossip.h) never makes a peer silent; it only gives the peer less time to
+// answer. Otherwise a node that was cut off, and has taken all others for dead, would make them
+// take each other for dead when it comes back.
 #pragma once
 
 #include <boost/container/flat_set.hpp>
@@ -21,11 +22,11 @@ namespace cartwheel::cluster {
 
 class PeerHealth {
  public:
-  // `latency` outlives it.
+  // `latency` outlives this object.
   explicit PeerHealth(const PeerLatency& latency) : latency_(latency) {}
 
   void SetPeers(std::span<const NodeId> peers);
-  // `peer` must be one of SetPeers.
+  // `peer` must be among the peers given to SetPeers.
   void LinkUp(NodeId peer, int64_t now_us);
   void LinkDown(NodeId peer);
 
@@ -36,7 +37,8 @@ class PeerHealth {
     return link != nullptr && link->is_up;
   }
   std::vector<NodeId> Linked() const;
-  // Whether the peer is linked, and not silent. `changes` grows whenever that changes for a peer.
+  // Whether the peer is linked, and not silent. changes() grows whenever this result changes for
+  // any peer.
   bool Answers(NodeId node) const {
     const Link* const link = peers_.Find(node);
     return link != nullptr && link->is_up && !link->is_silent;
@@ -47,38 +49,42 @@ class PeerHealth {
 
   // --- Signs of life
 
-  // Any message of the peer shows that it is alive.
+  // Call it for any message of the peer. The peer is then neither silent nor accused any more.
   void Heard(NodeId node, int64_t now_us);
   int64_t HeardAt(NodeId node) const;
-  // The peer is alive, and has been unable to answer for `worked_us`. Returns the part of that time
-  // which no earlier call has covered.
+  // Notes that the peer is alive, but that long work has kept it from answering for the last
+  // `worked_us` (work_notice.h). Returns the part of that time which no earlier call has covered.
   int64_t NoteWork(NodeId node, int64_t worked_us, int64_t now_us);
   // Returns the time of the last NoteWork, or nullopt if there was none since the link came up.
   std::optional<int64_t> WorkedAt(NodeId node) const;
-  // Returns the time from which a timeout counts for a question to the peer: `asked_us`, or the end
-  // of the peer's long work since then, and then the round trip.
+  // Returns the time from which the timeout of a question to the peer counts. That is `asked_us`,
+  // or the peer's last report of long work if that is later (by at most kLongestWorkUs). For a peer
+  // in another region, the round trip is added.
   int64_t OwesAnswerSince(NodeId node, int64_t asked_us) const;
-  // This node could not listen for so long, so that time is no silence of its peers.
+  // Notes that this node itself was too busy to read messages for `by_us`. That time does not count
+  // as silence of the peers.
   void Postpone(int64_t by_us);
 
   // --- Silence, which lasts until the peer is heard again
 
-  // The peer has let a request go unanswered, and has said nothing else meanwhile.
+  // Makes the peer silent. Call it when the peer has not answered a request in time, and has sent
+  // nothing else meanwhile.
   void Missed(NodeId node);
   // Makes the peer silent if it has said nothing since `asked_us`, and has had `timeout_us` for the
   // answer (see OwesAnswerSince).
   void MissedIfUnheard(NodeId node, int64_t asked_us, int64_t timeout_us, int64_t now_us);
-  // Makes the linked peers silent that have said nothing for so long.
+  // Makes each linked peer silent that has sent nothing for `for_us`.
   void SilenceUnheard(int64_t for_us, int64_t now_us);
-  // The peer becomes silent unless it is heard by `due_us` plus a round trip. Returns false if the
-  // peer is accused already, or does not answer anyway.
+  // Gives the peer a deadline: JudgeAccused makes it silent unless it is heard by `due_us` plus a
+  // round trip. Returns false, and does nothing, if the peer is accused already or Answers is
+  // false.
   bool Accuse(NodeId node, int64_t due_us);
   void JudgeAccused(int64_t now_us);
   int64_t NextDeadline() const { return next_due_us_; }
 
-  // Writes do not wait for a peer that is passed over (its lease is revoked). That ends when the
-  // peer answers a copy or a ping in time. PassOver returns false if the peer was passed over
-  // already.
+  // A peer is *passed over* when its lease is revoked, and writes then do not wait for it. The
+  // caller ends that with WaitForAgain when the peer answers a copy or a ping in time. PassOver
+  // returns false if the peer was passed over already.
   bool PassOver(NodeId node) { return passed_over_.insert(node).second; }
   bool IsPassedOver(NodeId node) const { return passed_over_.contains(node); }
   void WaitForAgain(NodeId node) { passed_over_.erase(node); }
@@ -87,9 +93,9 @@ class PeerHealth {
   struct Link {
     bool is_up = false;
     bool is_silent = false;
-    int64_t due_us = 0;  // of an accused peer; otherwise 0
+    int64_t due_us = 0;  // the deadline that Accuse has set, or 0 if the peer is not accused
     int64_t heard_us = 0;
-    int64_t unheard_us = 0;  // the time since then in which this node could not listen
+    int64_t unheard_us = 0;  // for how long since `heard_us` this node was too busy to listen
     std::optional<int64_t> worked_at_us;
   };
 

@@ -7,7 +7,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// A new answer counts an eighth, as in TCP's round trip times (RFC 6298).
+// A new sample has the weight 1/8 in the smoothed time, as in TCP's round trip times (RFC 6298).
 constexpr int64_t kSmoothing = 8;
 
 }  // namespace
@@ -26,11 +26,13 @@ void PeerLatency::LinkUp(NodeId peer) {
 
 void PeerLatency::NoteAnswer(NodeId node, int64_t took_us) {
   Times* const times = peers_.Find(node);
-  if (times == nullptr || took_us < 0) return;  // its request was postponed beyond now
+  // `took_us` is negative if the request's start time was postponed to after the present.
+  if (times == nullptr || took_us < 0) return;
   times->answer_us += (took_us - times->answer_us) / (times->answer_us == 0 ? 1 : kSmoothing);
 }
 
-// A ping that has waited for a link to heal says nothing about the link's length.
+// A very late answer is ignored. Its ping has waited for a broken network to heal, so its time says
+// nothing about the distance to the peer.
 void PeerLatency::NoteRoundTrip(NodeId node, int64_t took_us) {
   constexpr int64_t kLongestUs = 5'000'000;
   Times* const times = peers_.Find(node);

@@ -6,7 +6,8 @@
 
 namespace cartwheel::cluster {
 
-// A Hello may come before the topology that makes its sender a member.
+// Only the nodes that cease to be peers are erased from `of_release_03_`. Other nodes that are no
+// peers stay there, since a Hello may come before the topology that makes its sender a member.
 void PeerStatus::SetPeers(std::span<const NodeId> peers) {
   for (const auto& [node, said] : peers_) {
     if (std::ranges::find(peers, node) == peers.end()) of_release_03_.erase(node);

@@ -13,7 +13,8 @@
 
 namespace cartwheel::cluster {
 
-// Whether a node can be a coordinator. The node is a replica in every phase.
+// The phase says whether a node is ready to coordinate commands: it is in kServes, but not while it
+// starts or stops. The node works as a replica in every phase.
 enum class PeerPhase : uint8_t { kStarts, kServes, kStops };
 
 class PeerStatus {
@@ -21,11 +22,12 @@ class PeerStatus {
   explicit PeerStatus(NodeId self) : self_(self) {}
 
   void SetPeers(std::span<const NodeId> peers);
-  // On a new link the peer serves, and has room on its disk, until it says otherwise. `peer` must
-  // be one of SetPeers.
+  // Resets the peer's status for a new link: the peer counts as kServes, and its disk as not full,
+  // until it says otherwise. `peer` must be among the peers given to SetPeers.
   void LinkUp(NodeId peer);
 
-  // Returns kServes for a node that is no peer, and so for this node itself: see own_phase.
+  // Returns the peer's phase. Returns kServes for a node that is not a peer, which includes this
+  // node itself. Use own_phase for this node.
   PeerPhase PhaseOf(NodeId node) const {
     const Said* const said = peers_.Find(node);
     return said == nullptr ? PeerPhase::kServes : said->phase;
@@ -35,14 +37,16 @@ class PeerStatus {
   PeerPhase own_phase() const { return own_phase_; }
   void SetOwnPhase(PeerPhase phase) { own_phase_ = phase; }
 
-  // A node with a full disk takes no values, so writes go to others first. `node` may be this node.
+  // Whether the node's disk is full. Such a node stores no values, so writes go to other nodes
+  // first. `node` may be this node.
   bool IsFull(NodeId node) const {
     const Said* const said = peers_.Find(node);
     return said == nullptr ? node == self_ && is_full_ : said->is_full;
   }
   void SetFull(NodeId node, bool is_full);
 
-  // As the node's last Hello has said. `changes` grows with each call of SetOfRelease03.
+  // Notes whether the node runs release 0.3, as its last Hello message has said. changes() grows
+  // with each call of SetOfRelease03.
   void SetOfRelease03(NodeId node, bool is_of_it);
   bool IsOfRelease03(NodeId node) const {
     return has_release_03() && of_release_03_.contains(node);
@@ -64,7 +68,8 @@ class PeerStatus {
   struct Said {
     bool is_full = false;
     PeerPhase phase = PeerPhase::kServes;
-    // The actors outlast a link. A peer that comes back with a new actor names it in its answers.
+    // The actors are kept when the link breaks. A peer that comes back with a new actor names that
+    // actor in its answers, which replaces the old one here.
     std::array<ActorId, kPartitions> actors{};
   };
 

@@ -12,7 +12,8 @@ namespace cartwheel::cluster {
 template <typename Value>
 class PeerTable {
  public:
-  // A new peer gets a default value, and a former one is forgotten. Pointers become invalid.
+  // A new peer gets a default value, and the value of a former peer is dropped. The pointers that
+  // Find has returned become invalid.
   void SetPeers(std::span<const NodeId> peers) {
     for (auto at = values_.begin(); at != values_.end();)
       at = std::ranges::find(peers, at->first) == peers.end() ? values_.erase(at) : at + 1;
@@ -30,7 +31,8 @@ class PeerTable {
   auto end() const { return values_.end(); }
 
  private:
-  // Every request looks up its owners several times. Among few peers a scan is the fastest way.
+  // Every request looks up its owners several times. Among few peers a linear scan is faster than a
+  // binary search.
   static auto* FindIn(auto& values, NodeId node) {
     constexpr size_t kFew = 8;
     auto at = values.size() <= kFew ? values.begin() : values.lower_bound(node);

@@ -34,7 +34,7 @@ bool Peers::LinkUp(NodeId node, int64_t now_us) {
   health_.LinkUp(node, now_us);
   status_.LinkUp(node);
   outbox_.LinkUp(node);
-  if (latency_.IsFar(node)) Nudge(node, now_us);  // for the round trip
+  if (latency_.IsFar(node)) Nudge(node, now_us);  // this ping measures the round trip
   return true;
 }
 

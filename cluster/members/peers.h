@@ -1,5 +1,6 @@
-// The other members as this node sees them. This class keeps its four parts in step with the
-// members and the links, and pings the peers so that their silence means something.
+// The other members as this node sees them. This class tells its four parts of each change of the
+// members and the links. It also pings the peers regularly, so that a peer which sends nothing can
+// be taken for failed, and not just for idle.
 #pragma once
 
 #include <algorithm>
@@ -22,12 +23,14 @@ class Peers {
  public:
   struct Options {
     int64_t ping_every_us = 500'000;
-    // For all peers together. In a large cluster each peer is pinged less often.
+    // This limit is for the pings to all peers together. So in a large cluster each peer is pinged
+    // less often than ping_every_us says.
     int64_t max_pings_a_second = 32;
-    // A peer that says nothing for so many intervals between pings is silent.
+    // A peer counts as silent (peer_health.h) when it has sent nothing for this many ping
+    // intervals.
     int64_t silent_intervals = 3;
     int64_t accused_answers_within_us = 500'000;
-    // Past so much output that the link has not taken, new requests go to other nodes.
+    // While more than this many bytes wait to be sent to a peer, new requests go to other nodes.
     size_t max_backlog_bytes = 64UL << 20;
   };
 
@@ -47,7 +50,7 @@ class Peers {
   // All parts forget the nodes that are no members any more.
   void SetMembers(std::span<const Member> members);
   bool IsMember(NodeId node) const { return health_.IsPeer(node); }
-  // Both return false if the node is no other member.
+  // LinkUp and LinkDown return false, and do nothing, if the node is not a peer.
   bool LinkUp(NodeId node, int64_t now_us);
   bool LinkDown(NodeId node);
   void Heard(NodeId node, int64_t now_us) {
@@ -55,20 +58,23 @@ class Peers {
     outbox_.NoteHeard(node);
   }
 
-  // A healthy peer answers, and its link has room. A well one also has room on its disk.
+  // A peer is *healthy* if it answers and not too much output waits for it. It is *well* if it is
+  // healthy and its disk is not full.
   bool IsHealthy(NodeId node) const { return health_.Answers(node) && outbox_.HasRoom(node); }
   bool IsWell(NodeId node) const { return IsHealthy(node) && !status_.IsFull(node); }
   std::vector<NodeId> Healthy() const;
-  // It grows whenever a peer begins or ceases to answer, or says which release it runs.
+  // Returns a number that grows whenever a peer begins or ceases to answer, or says which release
+  // it runs.
   uint64_t changes() const { return health_.changes() + status_.changes(); }
 
   // Shortcuts to the Outbox, since nearly every part of the node sends messages.
   bool Send(NodeId node, const auto& message) { return outbox_.Send(node, message); }
   bool SendAnyway(NodeId node, const auto& message) { return outbox_.SendAnyway(node, message); }
 
-  // Pings the peer now, once a turn.
+  // Pings the peer now. Further calls with the same `now_us`, as in the same turn, send nothing.
   void Nudge(NodeId node, int64_t now_us);
-  // Other nodes say that the peer does not answer. It is pinged, and has to answer soon.
+  // Call it when other nodes say that the peer does not answer. This node pings the peer, which
+  // becomes silent unless it is heard within Options::accused_answers_within_us.
   void Accuse(NodeId node, int64_t now_us);
   void OnTime(int64_t now_us);
   int64_t NextDeadline() const { return std::min(next_ping_us_, health_.NextDeadline()); }

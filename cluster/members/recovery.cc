@@ -10,11 +10,13 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Ten changes a second would take 13 years. Epochs end at 2^62, after 500 million recoveries.
+// A recovery adds at least this much to the epoch. Ordinary changes, at ten a second, would need 13
+// years to add as much. Epochs end at 2^62, which leaves room for 500 million recoveries.
 constexpr uint64_t kRecoveryLeap = uint64_t{1} << 32;
-// Two recoveries from one record are closer than a leap, but hardly ever closer than this. A member
-// that has really missed so many changes takes them for a recovery, and asks at the addresses of
-// the members that have gone meanwhile (former_members.h).
+// The least difference of two epochs that counts as a recovery. It is below kRecoveryLeap because
+// two recoveries from one record differ only by their random numbers, which are hardly ever closer
+// than this. A member that has really missed so many ordinary changes mistakes them for a recovery,
+// and then asks at the addresses of the members that have gone meanwhile (former_members.h).
 constexpr uint64_t kLeastRecoveryGap = uint64_t{1} << 16;
 
 }  // namespace
@@ -29,7 +31,8 @@ Recovery::Recovery(const Record& record, const Topology& topology, std::set<Node
       topology_(topology),
       answering_(std::move(answering)),
       newcomers_(std::move(newcomers)) {
-  // A member that answers has no successor. If a newcomer has its address, the member has moved.
+  // A member that answers has no successor. If a newcomer has that member's address, the member now
+  // runs at another address. Such a newcomer is left out, so that it does not replace the member.
   for (const NodeId node : answering_) {
     const NodeAddress& address = FindMember(topology_, node)->address;
     std::erase_if(newcomers_, [&](const TopologyMember& it) { return it.address == address; });
@@ -101,7 +104,7 @@ std::vector<std::string> Recovery::Losses(const Topology& next, const Levels& le
     const auto owners = ring.OwnersOf(partition);
     const auto is_gone = [&ring](NodeId owner) { return ring.IsGone(owner); };
     const auto gone = static_cast<size_t>(std::ranges::count_if(owners, is_gone));
-    if (gone == owners.size()) {  // then they are gone in all regions
+    if (gone == owners.size()) {  // then the owners in all other regions are gone too
       ++emptied;
     } else if (gone >= levels.w || std::ranges::any_of(ring.FarHoldersOf(partition), is_gone)) {
       ++at_risk;

@@ -10,7 +10,8 @@ namespace cartwheel::cluster {
 
 // ---- for an operator
 
-// A recovery builds on the latest record that any answering member has acted on.
+// Returns why this node may not recover the cluster now, or "" if it may. A recovery must start
+// from the latest topology that any answering member has stored, so this node needs that first.
 std::string RecoveryDriver::WhyNotRecover() const {
   if (!agreed_.is_formed()) return kInNoCluster;
   if (FindMember(agreed_.known().topology, context_.options.self)->gone)
@@ -65,7 +66,8 @@ std::string RecoveryDriver::Recover(std::optional<std::string_view> home, int64_
   return {};
 }
 
-// The other members hear of the record with this node's news, once it is stored.
+// Nothing is sent here. Once the new record is stored, this node's news (MemberNews) shows its
+// epoch, and the other members ask for the record.
 void RecoveryDriver::CarryOut(const Recovery& recovery, Topology next, int64_t now_us) {
   for (const std::string& loss : recovery.Losses(next, context_.options.levels))
     context_.Say("recovers the cluster, and gives up " + loss, true);
@@ -101,9 +103,9 @@ bool RecoveryDriver::OnTime(int64_t now_us) {
   return due != Remedy::kNone;
 }
 
-// Returns another cluster whose nodes have the addresses of so many voters that the other voters
-// are no majority, or nullopt. One of its nodes must be at a seed of this node, so that they do not
-// have these addresses by chance.
+// Returns another cluster whose nodes now have the addresses of so many voters that the remaining
+// voters are no majority, or nullopt if there is none. One node of that cluster must be at a seed
+// address of this node. That rules out an unrelated cluster which got the addresses by chance.
 std::optional<Joiner::OtherCluster> RecoveryDriver::ClusterInPlaceOfVoters() const {
   const std::vector<NodeId>& voters = agreed_.known().record.voters;
   const auto cluster_at = [this](const NodeAddress& address) -> uint64_t {

@@ -1,8 +1,8 @@
 // Lets the cluster go on when most of its voters do not answer (recovery.h).
 //
-// An operator says when. A cache recovers by itself once new nodes stand in the places of its
-// voters. If those nodes have already created another cluster, the members that are left drop their
-// keys and join it.
+// An operator starts the recovery. Only a cache recovers by itself, once enough new nodes answer at
+// the addresses of its lost voters. If those new nodes have already created another cluster, the
+// surviving members drop their keys and join that cluster.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ namespace cartwheel::cluster {
 
 class RecoveryDriver {
  public:
-  // All outlive it.
+  // All arguments outlive this object.
   RecoveryDriver(MembershipContext& context, AgreedTopology& agreed, const Roster& roster,
                  const AskedAddresses& addresses, const Admission& admission, Joiner& joiner,
                  MoveDriver& moves)
@@ -34,16 +34,18 @@ class RecoveryDriver {
         joiner_(joiner),
         moves_(moves) {}
 
-  // Returns what Recover would give up, as lines, or why it is refused, as one line.
+  // Returns the members and data that Recover would give up, as lines for an operator. If Recover
+  // would refuse, the error is one line that says why.
   std::expected<std::vector<std::string>, std::string> Losses(int64_t now_us) const;
-  // Gives up the members that do not answer, and makes `home` the home region if there is one.
-  // Returns why it is refused, or nothing.
+  // Gives up the members that do not answer. If `home` is given, that region becomes the home.
+  // Returns why the recovery is refused, or "" if it was carried out.
   std::string Recover(std::optional<std::string_view> home, int64_t now_us);
 
-  // Returns whether the node has recovered the cluster, or has left it.
+  // Watches the majority of the voters. Returns true if, in this call, a node of a cache has
+  // recovered the cluster or has left it for another cluster.
   bool OnTime(int64_t now_us);
   int64_t NextDeadline() const { return watch_.NextDeadline(); }
-  // Whether the log has said that the majority is missing.
+  // Whether this node has logged the warning that the majority of the voters does not answer.
   bool has_warned() const { return watch_.has_warned(); }
 
  private:

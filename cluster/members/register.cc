@@ -82,7 +82,8 @@ void Register::On(NodeId from, const Promise& promise, int64_t now_us) {
     return;
   }
   Proposal& proposal = *proposal_;
-  // What a majority may have accepted already is what will be chosen.
+  // A record that a voter has accepted may already be chosen. So, as Paxos demands, the proposer
+  // goes on with the accepted record of the highest ballot in place of its own record.
   if (promise.accepted > proposal.highest_accepted) {
     proposal.highest_accepted = promise.accepted;
     proposal.record = promise.record;

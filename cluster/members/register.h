@@ -1,14 +1,15 @@
 // One value that all members agree on, and that changes one step at a time: the register of the
 // cluster's topology.
 //
-// Each record names the voters that choose the next record, by one instance of Paxos (Lamport,
-// "Paxos Made Simple", 2001). The voters are fixed by a record that is itself chosen, so there is
-// one record for every epoch, however the voters change: a change of the voters is a change like
-// any other, without a joint configuration. A proposer that finds another's proposal half accepted
-// completes it, and tells its caller that it came too late.
+// Each value of the register is a *record*. A record names the voters that choose the next record,
+// by one instance of Paxos (Lamport, "Paxos Made Simple", 2001). The voters are fixed by a record
+// that is itself chosen, so there is one record for every epoch, however the voters change. A
+// change of the voters thus needs no joint configuration. A proposer that finds another node's
+// proposal accepted by some voter completes that proposal, and its own ends with kOvertaken.
 //
-// Commands on data never wait for the register. A turn is: inputs; the caller's commit of state(),
-// if it changed; then the outputs may be sent. So a promise is on disk before anybody hears of it.
+// Commands on data never wait for the register. In each turn the caller passes in the inputs,
+// commits state() if that has changed, and only then sends the outputs. So a promise is on disk
+// before any other node hears of it.
 //
 // Time is monotonic microseconds and never goes back from call to call.
 #pragma once
@@ -30,16 +31,16 @@ namespace cartwheel::cluster {
 // One value of the register; `epoch` numbers the values. This is not the record of a key.
 struct Record {
   uint64_t epoch = 0;
-  std::vector<NodeId> voters;  // they choose the next record; not empty, ascending
-  std::string bytes;           // whatever is agreed on
+  std::vector<NodeId> voters;  // the nodes that choose the next record; not empty, ascending
+  std::string bytes;           // the value that is agreed on; the register does not read it
 
   bool operator==(const Record&) const = default;
 };
 
-// Orders the proposals for an epoch. No two ballots are equal: the random nonce tells a proposer's
-// ballots before and after a restart apart, so the proposer need not store its rounds.
+// Orders the proposals for an epoch. No two ballots are equal. A proposer may use a round again
+// after a restart, but the random nonce then differs, so the proposer need not store its rounds.
 struct Ballot {
-  uint64_t round = 0;  // 0: none
+  uint64_t round = 0;  // 0 means that this is no ballot
   NodeId node = kNoNode;
   uint64_t nonce = 0;
 
@@ -55,8 +56,8 @@ struct Prepare {
 struct Promise {
   uint64_t epoch = 0;
   Ballot ballot;
-  Ballot accepted;  // none: nothing yet
-  Record record;    // what was accepted
+  Ballot accepted;  // the last ballot that the voter has accepted; empty if there is none
+  Record record;    // the record that the voter has accepted with that ballot
   bool operator==(const Promise&) const = default;
 };
 struct Accept {
@@ -69,10 +70,10 @@ struct Accepted {
   Ballot ballot;
   bool operator==(const Accepted&) const = default;
 };
-// The voter has promised to hear no ballot below this one.
+// A voter refuses a Prepare or an Accept, because it has promised the higher ballot `promised`.
 struct Rejected {
   uint64_t epoch = 0;
-  Ballot ballot;  // that was rejected
+  Ballot ballot;  // the ballot that the voter refuses
   Ballot promised;
   bool operator==(const Rejected&) const = default;
 };
@@ -93,18 +94,19 @@ class Register {
   struct Options {
     // The time for one attempt. After it the proposer begins again with a higher ballot.
     int64_t attempt_us = 500'000;
-    // After a failed attempt a proposer pauses for up to so long, times the number of its attempts.
+    // After a failed attempt a proposer pauses for a random time. The longest pause is this value
+    // times the number of attempts so far.
     int64_t backoff_us = 50'000;
-    // A proposal that is still open after so long ends with Outcome::kUnknown.
+    // A proposal that is still open after this time ends with Outcome::kUnknown.
     int64_t deadline_us = 10'000'000;
   };
-  // What has to survive a restart.
+  // The part of the register that has to survive a restart.
   struct State {
     Record chosen;
     // What this node has promised and accepted as a voter on the next record.
     Ballot promised;
     Ballot accepted;
-    Record record;  // accepted
+    Record record;  // the record that this node has accepted with the ballot `accepted`
 
     bool operator==(const State&) const = default;
   };
@@ -115,17 +117,18 @@ class Register {
   // How a proposal has ended. Each proposal gets one outcome.
   enum class Outcome : uint8_t {
     kChosen,
-    kOvertaken,  // another record has its epoch: see chosen()
-    kUnknown,    // a majority of the voters did not answer; it may be chosen yet
+    kOvertaken,  // another record was chosen first: see chosen()
+    kUnknown,    // no majority of the voters agreed in time; the proposal may still be chosen
   };
   using Output = std::variant<Send, Outcome>;
 
-  // `seed`: new for every start.
+  // `seed` is a random number, which must be new for every start of the node.
   Register(NodeId self, State state, const Options& options, uint64_t seed);
 
   const Record& chosen() const { return state_.chosen; }
   const State& state() const { return state_; }
-  // The state has changed since the last call: it has to be on disk before the outputs are sent.
+  // Returns whether state() has changed since the last call. If so, the state has to be on disk
+  // before the outputs are sent.
   bool TakeChanged() { return std::exchange(changed_, false); }
 
   // Proposes `next`, whose epoch must be the one after that of chosen(). Returns false, and does
@@ -139,20 +142,20 @@ class Register {
   // `node` has the record of `epoch`. Asks `node` for that record if it is later than chosen().
   void HeardOf(NodeId node, uint64_t epoch);
   void OnTime(int64_t now_us);
-  // INT64_MAX: OnTime has nothing to do.
+  // Returns the time at which OnTime next has work, or INT64_MAX if no proposal is under way.
   int64_t NextDeadline() const;
-  // What to do since the last call, in order.
+  // Returns the messages to send and the outcomes that have arisen since the last call, in order.
   std::vector<Output> TakeOutputs();
 
  private:
   struct Proposal {
     Record own;
     Ballot ballot;
-    bool accepting = false;  // else it gathers promises
-    Record record;           // what it asks to accept
+    bool accepting = false;  // true in the phase of Accept, false in the phase of Prepare
+    Record record;  // the record to send in Accept: `own`, or one that a voter has accepted
     Ballot highest_accepted;
-    std::set<NodeId> granted;  // voters
-    int64_t begins_us = 0;     // when the next attempt begins; 0: an attempt is under way
+    std::set<NodeId> granted;  // the voters that have agreed in the present phase
+    int64_t begins_us = 0;     // when the next attempt begins, or 0 while one is under way
     int64_t attempt_until_us = 0;
     int64_t deadline_us = 0;
     int attempts = 0;

@@ -84,7 +84,8 @@ void Append(const Pull& message, RegisterWriter& out) {
   out.Of(RegisterType::kPull).U64(message.epoch);
 }
 
-// Members of a braced list are read in their order, so the structs' members stand as the fields do.
+// C++ evaluates a braced list from left to right. So the members of each struct must be declared in
+// the order of the fields in the message.
 RegisterMessage Take(RegisterReader& in) {
   switch (static_cast<RegisterType>(in.U8())) {
     case RegisterType::kPrepare: return Prepare{.epoch = in.U64(), .ballot = in.TakeBallot()};

@@ -1,4 +1,4 @@
-// The register's messages and what it keeps, as bytes.
+// Encodes and decodes the messages and the stored state of the register (register.h).
 //
 //   message  u8 type, then: 1 prepare: u64 epoch, ballot; 2 promise: u64 epoch, ballot, ballot,
 //            record; 3 accept: ballot, record; 4 accepted: u64 epoch, ballot; 5 rejected: u64
@@ -19,9 +19,11 @@
 namespace cartwheel::cluster {
 
 std::string EncodeRegisterMessage(const RegisterMessage& message);
-// Never trust the bytes. The errors say what is wrong with them, as a part of one line.
+// The decoders check everything, so they may be given any bytes. An error says what is wrong with
+// the bytes, in words that fit into a line of the log.
 std::expected<RegisterMessage, std::string> DecodeRegisterMessage(std::string_view bytes);
-// Returns the record in a request or reply of join.h, or nullopt if the bytes are no Chosen.
+// Decodes the field `record` of a JoinRequest or JoinReply (join.h). Returns nullopt if the bytes
+// are not an encoded Chosen message.
 std::optional<Record> DecodeChosen(std::string_view bytes);
 
 std::string EncodeRegisterState(const Register::State& state);

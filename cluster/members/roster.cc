@@ -6,7 +6,7 @@ namespace cartwheel::cluster {
 
 namespace {
 
-// "A", "A and B", "A, B and C".
+// Joins the words as in a sentence: "A", "A and B", "A, B and C".
 std::string AsList(const std::vector<std::string>& words) {
   std::string text;
   for (size_t i = 0; i < words.size(); ++i) {
@@ -69,7 +69,8 @@ void Roster::PeerUp(NodeId node) {
 void Roster::PeerDown(NodeId node) {
   Peer& peer = peers_[node];
   peer.linked = false;
-  // The member still holds its keys, but may have lost the partitions that were moving to it.
+  // The rest of the member's news stays valid. But the member may have lost the partitions that
+  // were moving to it, so these no longer count as arrived.
   if (peer.news) peer.news->arrived.clear();
 }
 
@@ -153,7 +154,7 @@ NodeId Roster::Proposer() const {
   for (const NodeId voter : agreed_.stored().record.voters) {
     if (voter != context_.options.self && !IsLinked(voter)) continue;
     if (first == kNoNode) first = voter;
-    // A voter whose disk is full could not keep what it proposes.
+    // Prefer a voter that reports no trouble: with a full disk it could not store its own proposal.
     const MemberNews* const news = NewsOf(voter);
     if (news == nullptr || news->trouble.empty()) return voter;
   }
@@ -167,7 +168,8 @@ bool Roster::ReachesMajority() const {
   return static_cast<size_t>(reached) > voters.size() / 2;
 }
 
-// A member that is gone misses nothing: the cluster goes on without it.
+// Returns false if this node itself is marked as `gone`: the cluster goes on without this node, so
+// the node has no majority to miss.
 bool Roster::MissesMajority() const {
   if (!agreed_.is_formed() || FindMember(agreed_.known().topology, context_.options.self)->gone)
     return false;

@@ -1,4 +1,5 @@
-// Knows the state of each member, from its link and from its news (MemberNews).
+// Keeps the state of each member: whether it is linked, and its *news*, which is what the member
+// has last said of itself (MemberNews). It also sends this node's own news.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +18,7 @@ namespace cartwheel::cluster {
 
 class Roster {
  public:
-  // What this node has to say of itself, as in MemberNews.
+  // The figures that this node reports about itself. MemberNews explains the fields.
   struct Report {
     bool drained = false;
     uint64_t keys = 0;
@@ -26,19 +27,22 @@ class Roster {
     std::string trouble{};
   };
 
-  // Both outlive it.
+  // Both arguments outlive this object.
   Roster(MembershipContext& context, const AgreedTopology& agreed)
       : context_(context), agreed_(agreed), own_news_{.epoch = agreed.epoch()} {}
 
   // --- This node's news
 
-  // As of the last commit.
+  // Sets whether this node holds any keys, as of the last commit. A change is sent to all linked
+  // members.
   void SetHoldsKeys(bool holds_keys);
   bool HoldsKeys() const { return own_news_.holds_keys; }
-  // Call this in every turn. The report is about the topology of the last Adopt carried out.
+  // Call this in every turn. The report must describe the node under the topology of the last Adopt
+  // output that the caller has carried out.
   void SetReport(const Report& report);
-  // Call this when another record is stored. Partitions with a new epoch leave `arrived`. If there
-  // are any with a new epoch, `drained` and `trouble` are reset too.
+  // Call this when a new record of the topology is stored. It removes the partitions that have a
+  // new epoch from `arrived` in this node's news. If any partition has a new epoch, it also resets
+  // `drained` and `trouble`.
   void FollowStored();
   void TellAll();
 
@@ -47,35 +51,40 @@ class Roster {
   void PeerUp(NodeId node);
   void PeerDown(NodeId node);
   void SetNews(NodeId node, const MemberNews& news) { peers_[node].news = news; }
-  // These members are linked and do not answer: a stopped process keeps its links.
+  // Sets the members that are linked but do not answer. A stopped process, for example, keeps its
+  // links open.
   void SetSilent(std::set<NodeId> silent) { silent_ = std::move(silent); }
   void SetOfRelease03(NodeId node, bool is_of_it) { peers_[node].is_of_release_03 = is_of_it; }
   void ForgetPeers() { peers_.clear(); }
 
-  // Returns the last news of a member, which may be this node, or nullptr if it has told none.
+  // Returns the last news of a member, or nullptr if the member has sent none. `node` may be this
+  // node.
   const MemberNews* NewsOf(NodeId node) const;
   bool IsLinked(NodeId node) const;
   std::vector<NodeId> Linked() const;
-  // A member is reached if it is linked and has told its news.
+  // Whether the member is linked and has sent its news. This node itself always counts as reached.
   bool IsReached(NodeId node) const;
   std::set<NodeId> MembersAway() const;
-  // Returns this node, and the linked members that are neither silent nor gone.
+  // Returns this node, and the linked members that are not silent and not marked as `gone` in the
+  // topology.
   std::set<NodeId> Answering() const;
   MemberStates StatesOfMembers() const;
   bool SomebodyHoldsKeys() const;
-  // Whether all members have told that they hold no keys, so that nothing would have to move.
-  // `without`, and the members that are gone, do not count.
+  // Whether all members have said that they hold no keys, so that other owners would need no data
+  // moved. The member `without` and the members that are marked as `gone` do not count.
   bool IsKnownEmpty(NodeId without = kNoNode) const;
 
   // --- The voters
 
-  // Returns the member that proposes changes as this node sees it, or kNoNode if none is linked.
+  // Returns the *proposer*, the member that should propose changes of the topology. It is the first
+  // voter that is this node or is linked with it; voters that report no trouble are preferred.
+  // Returns kNoNode if there is no such voter, or if this node is in no cluster.
   NodeId Proposer() const;
   bool CanPropose() const {
     return agreed_.IsReadyToPropose() && Proposer() == context_.options.self;
   }
-  // ReachesMajority: a majority of the voters is linked. MissesMajority: fewer than a majority
-  // answer. Both can be true, since a linked voter may be silent.
+  // ReachesMajority says whether a majority of the voters is linked. MissesMajority says whether
+  // fewer than a majority answer. Both can be true at once, since a linked voter may be silent.
   bool ReachesMajority() const;
   bool MissesMajority() const;
   // Returns one line that names the voters that do not answer.

@@ -1,9 +1,9 @@
-// What the members say about each other, so that all of them choose the same coordinators also
-// while a single link is broken, or while an owner that is back catches up.
+// Keeps what the members say about each other. With that, all members choose the same coordinators
+// even while a single link is broken, or while an owner that was away still catches up.
 //
-// Each node tells its Standing to all peers when it changes, and when a link comes up. What a node
-// has said counts only while it answers. The two ends of a broken link cannot tell each other, so
-// the other nodes pass on to each end that it is missed.
+// Each node sends its Standing (wire/owner_talk.h) to all peers when the Standing changes, and when
+// a link comes up. A node's Standing counts only while that node answers. The two ends of a broken
+// link cannot talk, so the other nodes tell each end that the other end does not reach it.
 #pragma once
 
 #include <boost/container/flat_map.hpp>
@@ -20,19 +20,20 @@ namespace cartwheel::cluster {
 
 class Standings {
  public:
-  // Both outlive it.
+  // `ring` and `peers` outlive this object.
   Standings(NodeId self, const Ring& ring, Peers& peers)
       : self_(self), ring_(ring), peers_(peers) {}
 
   // Works out this node's own standing, and sends it to the peers if it has changed.
   void Look(const Hints& hints);
-  // The partitions in whose teams this node's vote does not count.
+  // Sets the partitions in whose teams this node's vote does not count, because the node has lost
+  // its part of the team's log. The next Look tells the peers.
   void SetWithoutVote(const PartitionSet& partitions);
   void PeerUp(NodeId peer, const Hints& hints);
   void On(NodeId from, Standing message);
 
   bool has_nothing_to_say() const { return said_.empty(); }
-  // Whether the node says that it does not reach the other one.
+  // Whether `node` says that it does not reach `other`.
   bool Misses(NodeId node, NodeId other) const;
 
   bool IsBroken(NodeId a, NodeId b) const { return Misses(a, b) || Misses(b, a); }
@@ -46,7 +47,7 @@ class Standings {
     PartitionSet without_vote;
   };
 
-  // Returns nullptr if the node says nothing that counts.
+  // Returns the node's standing, or nullptr if the standing is empty or the node does not answer.
   const Said* SaidBy(NodeId node) const;
   void Note(NodeId from, const Standing& message);
   void TellAll();
@@ -54,16 +55,17 @@ class Standings {
   NodeId self_;
   const Ring& ring_;
   Peers& peers_;
-  boost::container::flat_map<NodeId, Said> said_;  // without those that are empty
+  boost::container::flat_map<NodeId, Said> said_;  // has no entry for an empty standing
   Standing own_;
-  // For each peer's present link: the standing that was sent last, and the highest sequence that
-  // was received. A message that comes late must not replace a later one.
+  // For each peer, since its link came up: the last standing sent to it, and the highest sequence
+  // number received from it. That number keeps a delayed message from replacing a newer one.
   std::map<NodeId, Standing> told_;
   std::map<NodeId, uint64_t> heard_sequence_;
   uint64_t sequence_ = 0;
   std::vector<Partition> without_vote_;
-  std::set<NodeId> caught_up_;          // they have had all their hints since they were last away
-  uint64_t peer_changes_ = UINT64_MAX;  // at the last look
+  // The peers to which this node has delivered all its hints since they were last away.
+  std::set<NodeId> caught_up_;
+  uint64_t peer_changes_ = UINT64_MAX;  // Peers::changes() at the last call of Look
 };
 
 }  // namespace cartwheel::cluster

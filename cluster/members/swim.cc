@@ -33,11 +33,11 @@ void Swim::SetMembers(std::span<const NodeId> others, int64_t now_us) {
   });
   if (probe_ && !peers_.contains(probe_->target)) probe_.reset();
   if (!first) return;
-  // Not all nodes of a cluster that starts probe at one moment.
+  // The first probe gets a random delay, so that nodes which start together do not probe together.
   next_probe_us_ =
       now_us + static_cast<int64_t>(Random(static_cast<uint64_t>(options_.probe_every_us)));
   next_gossip_us_ = now_us + options_.gossip_every_us;
-  next_push_pull_us_ = now_us;  // what the others know already
+  next_push_pull_us_ = now_us;  // at once, to learn what the other members know already
   Spread({.node = self_, .incarnation = incarnation_, .health = Health::kAlive});
 }
 
@@ -117,8 +117,9 @@ void Swim::BeginProbe(int64_t now_us) {
   Emit(probe_->target, SwimPing{.sequence = probe_->sequence, .target = probe_->target});
 }
 
-// The datagram may have been lost, or the way between the two be cut; a ping over the link gets
-// around the loss, and pings by other members get around the cut.
+// The target has not answered: a datagram may have been lost, or the network between this node and
+// the target may be cut. A ping over the link helps in the first case, and pings by other members
+// help in the second.
 void Swim::AskOthers() {
   probe_->asked_others = true;
   for (const NodeId helper : SomeOthers(options_.indirect_probes, probe_->target, false)) {
@@ -137,8 +138,8 @@ void Swim::EndProbe(bool answered, int64_t now_us) {
   }
   const auto peer = peers_.find(probe.target);
   if (peer == peers_.end() || peer->second.health != Health::kAlive) return;
-  // Helpers that can be reached say at least that they heard nothing. If a helper says nothing,
-  // this node may itself be slow, or cut off.
+  // A helper that this node reaches sends at least a NACK. If a helper has sent nothing, or there
+  // was no helper, this node may itself be slow or cut off. So it slows down its own probing.
   if (probe.helpers == 0 || !probe.asked.empty()) Worsen();
   Hear({.node = probe.target,
         .incarnation = peer->second.incarnation,
@@ -153,7 +154,8 @@ void Swim::SendNacks(int64_t now_us) {
     relay.nacked = true;
     Emit(relay.for_whom, SwimNack{.sequence = relay.its_sequence});
   }
-  // A late answer is of no use to anybody after a few intervals.
+  // A relay is dropped after a few probe intervals, since a later answer is of no use to any
+  // member.
   constexpr int64_t kKeptIntervals = 8;
   std::erase_if(relays_, [&](const auto& each) {
     return now_us >= each.second.nack_us + kKeptIntervals * options_.probe_every_us;
@@ -303,7 +305,8 @@ void Swim::HearOfSelf(const Rumor& rumor) {
 void Swim::Suspect(Peer& peer, const Rumor& rumor, int64_t now_us) {
   const bool same = peer.health == Health::kSuspect && peer.incarnation == rumor.incarnation;
   if (same) {
-    // Only the first few members that suspect the peer independently are spread as news.
+    // The peer is suspect already. A further member that suspects it is noted, and its rumor
+    // spread, only until there are enough confirmations.
     const bool counts = peer.suspected_by.size() <= options_.confirmations && rumor.by != kNoNode;
     if (counts && peer.suspected_by.insert(rumor.by).second) Spread(rumor);
     return;
@@ -322,15 +325,16 @@ void Swim::Become(Peer& peer, const Rumor& rumor) {
   if (before != peer.health) outputs_.emplace_back(Changed{rumor.node, peer.health});
 }
 
-// Lifeguard, section IV-B: from the longest time to the shortest with the logarithm of the
-// independent confirmations.
+// Returns how long a suspect has to refute the suspicion (Lifeguard, section IV-B). The time falls
+// from `most` to `least` with the logarithm of the number of independent confirmations.
 int64_t Swim::SuspicionUs(const Peer& peer) const {
   const double members = static_cast<double>(peers_.size() + 1);
   const auto most = static_cast<int64_t>(
       std::max(1.0, std::log10(members)) *
       static_cast<double>(options_.suspicion_intervals * options_.probe_every_us));
   const int64_t least = most / 2;
-  // Of three members there is one that could confirm it; of two, nobody.
+  // Only a member other than the suspect and the first one that suspected it can confirm. A cluster
+  // of three has one such member, and a cluster of two has none.
   const size_t expected = std::min(options_.confirmations, peers_.size() - 1);
   if (expected == 0) return least;
   const size_t confirmed = peer.suspected_by.empty() ? 0 : peer.suspected_by.size() - 1;

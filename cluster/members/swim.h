@@ -1,10 +1,11 @@
-// One member's failure detector, after SWIM and Lifeguard (swim_packet.h names them).
+// One member's failure detector. It follows the papers on SWIM and Lifeguard (see swim_packet.h).
 //
-// Each member probes the others in a random order that repeats. One that does not answer is asked
-// through others and over TCP, then suspected; a suspect that does not refute in time is dead. The
-// dead go on being probed, as membership never changes by a failure: one that comes back says so.
+// Each member *probes* (pings) the others, one after another in a random order. If the target does
+// not answer, it is pinged through other members (*helpers*) and over TCP, and then suspected. A
+// suspect that does not refute the suspicion in time is dead. A dead node stays a member and is
+// still probed, so that it can say that it is alive when it comes back.
 //
-// Requests never wait for Swim. A suspicion gives a peer less time to answer (peer_health.h).
+// Requests never wait for Swim. A suspicion only gives a peer less time to answer (peer_health.h).
 //
 // Time is monotonic microseconds and never goes back from call to call.
 #pragma once
@@ -27,25 +28,28 @@ class Swim {
  public:
   struct Options {
     int64_t probe_every_us = 1'000'000;
-    int64_t probe_timeout_us = 500'000;  // then other members are asked to probe the target too
+    // If the target has not answered after this time, other members are asked to probe it too.
+    int64_t probe_timeout_us = 500'000;
     size_t indirect_probes = 3;
-    // A suspect has so many probe intervals, times log10 of the members if that is more than 1, to
-    // refute; half as many once enough others suspect it independently.
+    // A suspect has this many probe intervals to refute the suspicion. With more than ten members,
+    // that time is multiplied by log10 of their number. The time shrinks to a half once
+    // `confirmations` further members suspect the node independently.
     int64_t suspicion_intervals = 4;
     size_t confirmations = 2;
     int64_t gossip_every_us = 200'000;
     size_t gossip_to = 3;
-    // Each rumor is passed on so many times, times log2 of the members: with fewer, one in a
-    // hundred rumors does not reach everybody.
+    // A node sends each rumor this many times, multiplied by log2 of the number of members. With a
+    // smaller value, one rumor in a hundred does not reach every member.
     size_t retransmissions = 4;
-    size_t max_rumors = 50;  // in one packet of 1400 bytes
+    size_t max_rumors = 50;  // the most rumors in a packet, so that it fits into 1400 bytes
     int64_t push_pull_every_us = 30'000'000;
-    // How far a member that notices that it is slow itself slows down its probing: Lifeguard's
-    // local health multiplier.
+    // The upper limit of awareness(), which is Lifeguard's local health multiplier. A member that
+    // seems to be slow itself multiplies its probe interval and timeout by 1 + awareness().
     int max_awareness = 8;
   };
 
-  // To be sent to a member: in a datagram, or, `reliably`, over a connection.
+  // A packet for the caller to send to a member: over the link if `reliably` is set, and otherwise
+  // in a datagram.
   struct Send {
     NodeId to;
     SwimPacket packet;
@@ -57,30 +61,32 @@ class Swim {
   };
   using Output = std::variant<Send, Changed>;
 
-  // `incarnation`: larger than that of any earlier start of the node, as the time of day is.
+  // `incarnation` must be larger than that of any earlier start of the node. The time of day is
+  // such a number.
   Swim(NodeId self, uint64_t incarnation, const Options& options, uint64_t seed);
 
   // Sets the other members. New ones count as alive.
   void SetMembers(std::span<const NodeId> others, int64_t now_us);
 
-  // The link to the node has broken, or the node has not answered a request. The node is probed at
-  // once, unless it is being probed, suspect or dead already.
+  // Call it when the link to the node has broken, or the node has not answered a request. The node
+  // is probed at once, unless it is being probed already, or is suspect or dead.
   void Doubt(NodeId node, int64_t now_us);
-  // The link to the node is up. If the node counts as suspect or dead, it is told so over the link.
+  // Call it when the link to the node has come up. If the node counts as suspect or dead, it is
+  // told so over the link, so that it can refute that at once.
   void Remind(NodeId node);
 
-  // From a member; packets of others are ignored. `reliably`: over a connection, on which it is
-  // answered.
+  // Handles a packet from a member, and ignores a packet from any other node. `reliably` says that
+  // the packet came over the link. A direct answer then goes over the link too.
   void On(NodeId from, const SwimPacket& packet, bool reliably, int64_t now_us);
   void OnTime(int64_t now_us);
-  // When OnTime has something to do.
+  // Returns the time at which OnTime next has work.
   int64_t NextDeadline() const;
-  // What to do since the last call, in order.
+  // Returns the packets to send and the changes of health since the last call, in order.
   std::vector<Output> TakeOutputs();
 
-  // Returns kDead also for a node that is no member.
+  // Returns the node's health. A node that is not a member counts as kDead.
   Health HealthOf(NodeId node) const;
-  // How many independent members suspect it; 0 unless it is suspected.
+  // Returns how many members are known to suspect the node independently, or 0 if it is no suspect.
   size_t SuspectedBy(NodeId node) const;
   uint64_t incarnation() const { return incarnation_; }
   // How slow this node takes itself to be: from 0, if it works well, up to max_awareness.
@@ -93,7 +99,7 @@ class Swim {
     int64_t suspected_us = 0;
     std::set<NodeId> suspected_by = {};
   };
-  // The probe of this interval.
+  // The probe that is under way. Each probe interval begins a new one.
   struct Probe {
     NodeId target = kNoNode;
     uint64_t sequence = 0;
@@ -102,7 +108,7 @@ class Swim {
     size_t helpers = 0;           // how many members were asked to probe the target too
     std::set<NodeId> asked = {};  // the helpers that have not sent a NACK
   };
-  // A ping on behalf of another member.
+  // A ping that this node has sent as a helper, because the member `for_whom` asked for it.
   struct Relay {
     NodeId for_whom;
     uint64_t its_sequence;
@@ -153,9 +159,9 @@ class Swim {
   uint64_t random_state_;
   int awareness_ = 0;
   std::map<NodeId, Peer> peers_;
-  std::vector<NodeId> round_;  // still to be probed in this round; the next target is last
+  std::vector<NodeId> round_;  // the members still to probe in this round; the next one is last
   std::optional<Probe> probe_;
-  std::map<uint64_t, Relay> relays_;  // by the sequence of the ping that was sent for it
+  std::map<uint64_t, Relay> relays_;  // the key is the sequence number of this node's ping
   std::map<NodeId, Spreading> spreading_;
   uint64_t next_sequence_ = 1;
   int64_t next_probe_us_ = 0;

@@ -11,9 +11,10 @@ namespace cartwheel::cluster {
 namespace {
 
 constexpr uint8_t kSwimFormat = 1;
-constexpr size_t kSwimMacBytes = 16;  // kept of the 32
+constexpr size_t kSwimMacBytes = 16;  // a packet has only the first 16 of the HMAC's 32 bytes
 constexpr size_t kClusterAt = 1;
-// Format, cluster, from, boot nonce, epoch, type; the number of rumors; the MAC.
+// The size of the shortest packet: the format; cluster, from, boot nonce and epoch; the type; the
+// number of rumors; the MAC.
 constexpr size_t kLeastBytes = 1 + 4 * 8 + 1 + 2 + kSwimMacBytes;
 // The limit lets a node add 1 to an incarnation without an overflow.
 constexpr uint64_t kMaxIncarnation = uint64_t{1} << 62;
@@ -60,7 +61,7 @@ void AppendBody(const SwimPushPull& push_pull, std::string& out) {
   Append<1>(push_pull.wants_answer ? 1 : 0, out);
 }
 
-// Reads until the first fault, after which everything is 0.
+// Reads the fields of a packet. Once too few bytes are left, ok() is false and each read returns 0.
 class SwimReader {
  public:
   explicit SwimReader(std::string_view bytes) : rest_(bytes) {}

@@ -7,8 +7,9 @@
 //   u16 number of rumors, of each: u64 node, u64 incarnation, u8 health, u64 by
 //   16  first bytes of HMAC-SHA-256 over all that
 //
-// Integers are little endian. A sender without the key cannot make nodes suspect each other. Even
-// with a key that anybody can guess, the MAC still reveals damage, and packets of other clusters.
+// Integers are little endian. Because of the MAC, a sender without the key cannot make nodes
+// suspect each other. Even with a key that anybody can guess, the MAC still reveals damaged
+// packets, and packets of other clusters.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +26,7 @@ struct SwimMessage {
   uint64_t cluster_id = 0;
   NodeId from = kNoNode;
   uint64_t boot_nonce = 0;
-  uint64_t epoch = 0;  // of the sender's topology
+  uint64_t epoch = 0;  // the epoch of the sender's topology
   SwimPacket packet;
 
   bool operator==(const SwimMessage&) const = default;
@@ -38,15 +39,15 @@ enum class SwimFault : uint8_t {
   kTooShort,
   kNewerFormat,
   kOtherCluster,  // checked before the MAC, since another cluster has another key
-  kForged,        // or damaged
+  kForged,        // the MAC is wrong: the packet is forged or damaged
   kMalformed,
 };
-// What is wrong with it, as a part of one line for the log.
+// Returns what is wrong with the packet, in words that fit into a line of the log.
 std::string_view Describe(SwimFault fault);
 
-// Rumors past what 16 bits count are left out.
+// Encodes at most the first 65,535 rumors, since their number is stored in 16 bits.
 std::string EncodeSwim(const SwimMessage& message, SwimKey key);
-// Never trusts the bytes.
+// Checks everything that it reads, so it may be given any bytes from the network.
 std::expected<SwimMessage, SwimFault> DecodeSwim(std::string_view bytes, uint64_t cluster_id,
                                                  SwimKey key);
 

@@ -1,7 +1,7 @@
-// What members tell each other about who is alive: SWIM's packets (Das, Gupta, Motivala, "SWIM:
-// Scalable Weakly-consistent Infection-style Process Group Membership Protocol", DSN 2002), with
-// Lifeguard's NACK (Dadgar, Phillips, Currey, "Lifeguard: Local Health Awareness for More Accurate
-// Failure Detection", 2017).
+// The packets in which members tell each other which nodes are alive. They are SWIM's packets (Das,
+// Gupta, Motivala, "SWIM: Scalable Weakly-consistent Infection-style Process Group Membership
+// Protocol", DSN 2002), with Lifeguard's NACK (Dadgar, Phillips, Currey, "Lifeguard: Local Health
+// Awareness for More Accurate Failure Detection", 2017).
 //
 // The packets carry no addresses: only the topology says which nodes a node may talk to.
 #pragma once
@@ -16,48 +16,51 @@ namespace cartwheel::cluster {
 
 enum class Health : uint8_t {
   kAlive = 0,
-  kSuspect = 1,  // it has not answered, and may still say that it lives
-  kDead = 2,     // it has not said so in time
+  kSuspect = 1,  // the node has not answered a probe, but still has time to say that it is alive
+  kDead = 2,     // the node was suspect, and has not said in time that it is alive
 };
 
-// A node's health as somebody knows it. The rumor with the larger incarnation wins, and with equal
-// incarnations the worse health. Only the node itself raises its incarnation, to say that it lives
-// after all.
+// What some member believes about the health of `node`. Of two rumors about one node, the one with
+// the larger incarnation wins. With equal incarnations, the worse health wins. Only the node itself
+// raises its incarnation, to refute a rumor that it is suspect or dead.
 struct Rumor {
   NodeId node = kNoNode;
   uint64_t incarnation = 0;
   Health health = Health::kAlive;
-  NodeId by = kNoNode;  // with kSuspect: the member that suspects, so that each counts once
+  // With kSuspect: the member that suspects the node. It is named so that it counts only once.
+  NodeId by = kNoNode;
 
   bool operator==(const Rumor&) const = default;
 };
 
 struct SwimPing {
-  uint64_t sequence = 0;    // chosen by the sender
-  NodeId target = kNoNode;  // others do not answer: an address may have become another node's
+  uint64_t sequence = 0;  // a number that the sender chooses, and that the SwimAck repeats
+  // Only this node answers the ping. The address may belong to another node by now.
+  NodeId target = kNoNode;
   bool operator==(const SwimPing&) const = default;
 };
 struct SwimAck {
   uint64_t sequence = 0;
   bool operator==(const SwimAck&) const = default;
 };
-// Ping the target, and pass its answer on.
+// Asks the receiver (the *helper*) to ping the target, and to pass the target's answer back.
 struct SwimPingRequest {
   uint64_t sequence = 0;
   NodeId target = kNoNode;
   bool operator==(const SwimPingRequest&) const = default;
 };
-// The target of a ping request has not answered. The asking member learns at least that it reaches
-// the helper.
+// A helper says that the target of a SwimPingRequest has not answered. The asking member learns at
+// least that it reaches the helper.
 struct SwimNack {
   uint64_t sequence = 0;
   bool operator==(const SwimNack&) const = default;
 };
-// Nothing but its rumors.
+// The body of a packet that is sent only to carry rumors.
 struct SwimGossip {
   bool operator==(const SwimGossip&) const = default;
 };
-// The packet's rumors are all that the sender knows. `wants_answer` asks for the same in return.
+// The rumors of this packet give the health of every member as the sender knows it. `wants_answer`
+// asks the receiver to send such a packet in return.
 struct SwimPushPull {
   bool wants_answer = false;
   bool operator==(const SwimPushPull&) const = default;

@@ -11,7 +11,7 @@ namespace {
 constexpr char kNoticeFormat = 'W';
 constexpr size_t kNoticeFields = 5;
 constexpr size_t kNoticeCoveredBytes = 1 + kNoticeFields * 8;
-constexpr size_t kNoticeMacBytes = 16;  // kept of the 32
+constexpr size_t kNoticeMacBytes = 16;  // a notice has only the first 16 of the HMAC's 32 bytes
 
 }  // namespace
 
