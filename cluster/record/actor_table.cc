@@ -38,8 +38,9 @@ bool ActorTable::TakeFrom(std::string_view& in, ActorTable& out) {
   ActorTable table;
   for (uint64_t i = 0; i < count; ++i) {
     const ActorId actor{LoadLittle<kActorBytes>(in.data() + kTableHeaderBytes + i * kActorBytes)};
-    if (actor == ActorId{} || table.NumberOf(actor) != i)
-      return false;  // twice: the number differs
+    // NumberOf adds the actor. If the actor is listed twice, it returns the earlier number, not
+    // `i`.
+    if (actor == ActorId{} || table.NumberOf(actor) != i) return false;
   }
   out = std::move(table);
   in.remove_prefix(kTableHeaderBytes + count * kActorBytes);

@@ -1,8 +1,9 @@
-// The actors that a partition's records name, by small numbers: a record stores a byte where the
-// id would take eight.
+// Gives a small number to each actor that the records of a partition name. A record stores that
+// number in one byte, where the actor's id would take eight.
 //
-// Numbers are never reused and never change; the table is stored with the partition, in the batch
-// of the first record that uses a new number. It is this replica's alone: messages carry full ids.
+// Numbers are never reused and never change. The table is stored with the partition, in the same
+// batch as the first record that uses a new number. Each replica has a table of its own, so
+// messages carry the full ids.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -18,7 +19,8 @@ namespace cartwheel::cluster {
 
 class ActorTable {
  public:
-  // Adds the actor if it is new. 0, which names no actor, is a bug of the caller.
+  // Returns the actor's number, and adds the actor first if it is new. `actor` must not be the id
+  // 0, which names no actor.
   uint32_t NumberOf(ActorId actor) {
     for (size_t i = 0; i < actors_.size(); ++i) {
       if (actors_[i] == actor) return static_cast<uint32_t>(i);
@@ -30,20 +32,21 @@ class ActorTable {
     if (number >= actors_.size()) return std::nullopt;
     return actors_[number];
   }
-  // Grows only; a changed size means that the table has to be stored.
+  // The size only grows. When it has grown, the caller has to store the table again.
   size_t size() const { return actors_.size(); }
 
-  // Appends u8 format, u32 number of actors, u64 each.
+  // Appends the table to `out`: u8 format, u32 number of actors, and the u64 id of each actor.
   void EncodeTo(std::string& out) const;
-  // Never trusts the bytes; false when they are not what EncodeTo wrote. Takes them off `in`.
+  // Decodes a table from the front of `in` into `out`, and removes its bytes from `in`. Returns
+  // false, and changes neither, if the bytes are not a valid table.
   static bool TakeFrom(std::string_view& in, ActorTable& out);
   bool operator==(const ActorTable&) const = default;
 
  private:
   uint32_t Append(ActorId actor);
 
-  boost::container::small_vector<ActorId, 4>
-      actors_;  // by number; a handful over the life of a partition
+  // The index is the actor's number. A partition has only a few actors in its whole life.
+  boost::container::small_vector<ActorId, 4> actors_;
 };
 
 }  // namespace cartwheel::cluster

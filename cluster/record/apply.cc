@@ -18,10 +18,13 @@ bool IsAllReceived(const Context& context, const ReceivedDots& received) {
 std::optional<Container> ApplyCopy(const Container* local, Container copy,
                                    const ReceivedDots& received, const Floor& floor) {
   const bool was_live = !copy.IsDeleted();
-  DropRemovedAtPeer(copy, local, received);  // this replica is the peer here
+  // Drops from the copy what this replica has removed. This replica is the "peer" of that function.
+  DropRemovedAtPeer(copy, local, received);
   if (local != nullptr) return Sync(*local, copy);
   copy.own_contiguous = false;
-  // The key has no pages here, so the last write of an interval came with the whole context.
+  // `known` means that this replica had received and removed all that was live in the copy. It is
+  // enough to check the last dot of each interval (SessionDots): the key has no pages here, so that
+  // write brought its whole context, with the earlier dots of the interval.
   const bool known =
       was_live && copy.IsDeleted() &&
       std::ranges::all_of(SessionDots(copy.context), [&](Dot dot) { return received.Has(dot); });

@@ -58,7 +58,7 @@ Floor Bases::FloorOf(std::span<const NodeId> others, const Vnode& own) {
   Floor result;
   for (const auto& [actor, number] : floor) {
     result.Set(actor, number);
-    const bool is_closed = number == kMaxDotNumber;  // at all owners
+    const bool is_closed = number == kMaxDotNumber;  // all owners have closed the actor
     if (!present.contains(actor) && !is_closed) result.SetFormer(actor);
   }
   return result;

@@ -1,5 +1,6 @@
 // The reports of a partition's other owners on the writes that they have received, and the floor
-// that follows. A *base* is the number up to which an owner has all writes of an actor.
+// that follows from these reports. A *base* is the number up to which an owner has all writes of an
+// actor.
 //
 // Bases keeps the two conditions that floor.h asks for. A report counts only once this node has
 // received every write that the reporting owner had made by then. Until then the owner's earlier
@@ -22,31 +23,34 @@ namespace cartwheel::cluster {
 
 // An owner's report on a partition. All fields are of the same moment.
 struct OwnerWord {
-  ActorId actor{};       // its incarnation
-  uint64_t counter = 0;  // of its last own write
-  // The owner rebuilds. While such a report counts, the floor is empty.
+  ActorId actor{};       // the actor under which the owner writes now
+  uint64_t counter = 0;  // the number in the dot of the owner's last own write
+  // Whether the owner's replica rebuilds. While a report that says so counts, the floor is empty.
   bool rebuilding = false;
   ReceivedDots received;
-  Term promised = kNoTerm;  // an owner that rebuilds adopts this promise
+  // The term that the owner has promised. A receiver that rebuilds takes this promise as its own.
+  Term promised = kNoTerm;
 
   bool operator==(const OwnerWord&) const = default;
 };
 
-// Returns this vnode's own report, without `promised`.
+// Returns the report of this vnode. The field `promised` is left unset.
 OwnerWord WordOf(const Vnode& vnode);
 
 class Bases {
  public:
-  // Notes the report `told` of an owner. `received` has this node's present received dots.
+  // Notes `told`, the latest report of `owner`. `received` are this node's present received dots.
   void Heard(NodeId owner, OwnerWord told, const ReceivedDots& received);
 
-  // `others` are the partition's other owners, with the earlier owners during a move. The floor is
-  // empty while one of them rebuilds or has no report that counts. An actor that no owner uses any
-  // more is marked as former (floor.h), unless all owners have closed it.
+  // Returns the partition's floor. `others` are its other owners, during a move also the earlier
+  // ones. The floor is empty while one of them rebuilds or has no report that counts. An actor that
+  // no owner uses any more is marked as former (floor.h), unless all owners have *closed* it, which
+  // means that they count all its writes as received.
   Floor FloorOf(std::span<const NodeId> others, const Vnode& own);
 
-  // Whether all `others` have reported, and `received` has all their writes: a vnode that rebuilds
-  // is complete then, as if it had compared every record with each.
+  // Whether all `others` have reported, and `received` has every write that they have reported as
+  // received. A replica that rebuilds then lacks nothing, as if it had compared every record with
+  // each of these owners.
   bool IsAllHere(std::span<const NodeId> others, const ReceivedDots& received) const;
 
   // Returns the owner's last report, or nullptr if there is none.

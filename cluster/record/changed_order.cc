@@ -3,7 +3,8 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Returns how many numbers from 0 on `holds` is true of. It must be false of all later ones.
+// Returns the first number below `end` for which `holds` is false, or `end` if there is none. This
+// is a binary search, so `holds` must be false for all later numbers too.
 template <typename Holds>
 uint64_t CountWhile(uint64_t end, const Holds& holds) {
   uint64_t begin = 0;

@@ -1,5 +1,5 @@
-// The order of a large sorted set as a command or an atomic block sees it: the set's index, with
-// changes on top that are not stored yet.
+// The order of a large sorted set as a command or an atomic block sees it: the set's order index,
+// together with the insertions and removals that are not stored yet.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -12,12 +12,13 @@ namespace cartwheel::cluster {
 
 class ChangedOrder {
  public:
-  // Names are borrowed until the next CountBefore or Range. Most commands call neither after their
-  // changes.
+  // Insert and Erase only note the change, since most commands do not read the order afterwards. So
+  // the member's name must stay valid until the next call of CountBefore or Range.
   void Insert(const Scored& member) { edits_.push_back({member, true}); }
   void Erase(const Scored& member) { edits_.push_back({member, false}); }
 
-  // As OrderIndex's. `stored` is the same in each call.
+  // These work like the functions of the same names in OrderIndex, on `stored` with the changes
+  // applied. `stored` must be the same index in each call.
   uint64_t CountBefore(const OrderIndex& stored, const Scored& member);
   void Range(const OrderIndex& stored, uint64_t first, uint64_t count,
              const std::function<void(const Scored&)>& each);

@@ -1,5 +1,6 @@
-// A collection that looks at stored items, and notes what commands change. The items stay as they
-// are: the change is made in the store, or in the view of an atomic block.
+// A collection that reads stored items, and notes what commands change. It does not change the
+// stored items. The caller takes the noted change, and applies it to the store or to the view of an
+// atomic block.
 #pragma once
 
 #include <span>
@@ -13,11 +14,12 @@ namespace cartwheel::cluster {
 class ChangingCollection : public Collection {
  public:
   virtual bool has_changes() const = 0;
-  // A record cannot be read: what the collection showed is worth nothing.
+  // Whether a record of the collection could not be read. If so, all that the collection has
+  // returned may be wrong.
   virtual bool is_damaged() const = 0;
-  // What was changed since the beginning. It may borrow from the collection.
+  // Returns all changes that commands have made. The result may point into this object.
   virtual ElementsChange TakeChange() = 0;
-  // The items with several versions that the collection has come across.
+  // Returns the items with several versions (siblings) that the collection has found so far.
   virtual std::span<const ItemSiblings> siblings() = 0;
 };
 

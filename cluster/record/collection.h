@@ -1,13 +1,13 @@
-// What a key that is no string holds, as commands see it: the fields of a hash, the members of a
-// set or a sorted set, the elements of a list, the items of a stream. A key that does not exist is
-// an empty one.
+// The content of a key that is not a string, as commands see it: the fields of a hash, the members
+// of a set or a sorted set, the entries of a list, the items of a stream. A key that does not exist
+// appears as an empty collection.
 //
-// Items stand in an order and have ranks, from 0 on: a list in its own order, a sorted set by score
-// and then by member, a small hash or set in the order in which items were added.
+// Items have an order, and an item's *rank* is its index in that order, from 0. A list has its own
+// order, a sorted set that of score and then member, a small hash or set that of insertion.
 //
-// The next look at the items sees a change. What an item borrows is valid until the next
-// change. What is put in is borrowed until the command has ended and its changes are stored: Keep
-// keeps what does not live so long.
+// Each read sees all earlier changes. The views in a returned Item are valid until the next change.
+// Names and values that are passed in are not copied, and must stay valid until the command's
+// changes are stored. For bytes that do not live so long, Keep returns a view that does.
 #pragma once
 
 #include <cstdint>
@@ -33,31 +33,34 @@ class Collection {
   virtual uint64_t size() const = 0;
   virtual std::string_view Keep(std::string bytes) = 0;
 
-  // What the items take in the store, if that is known without a look at them.
+  // Returns how many bytes the items take in the store, or nullopt if that is not known without
+  // reading them.
   virtual std::optional<uint64_t> stored_bytes() const { return std::nullopt; }
-  // Calls `each` for all items, in the order that costs least. That of a list is its own.
+  // Calls `each` for all items, in the order that costs least. The items of a list always come in
+  // the order of the list.
   virtual void ForEach(const Each& each) { Range(0, size(), each); }
 
-  // ---- by name: not in a list
+  // ---- by name (not for lists)
 
   virtual std::optional<Item> Find(std::string_view name) = 0;
   virtual std::optional<uint64_t> RankOf(std::string_view name) = 0;
   // Adds the item, or replaces the one that has its name.
   virtual void Put(const Item& item) = 0;
-  // Returns false if there is none.
+  // Returns false if no item has this name.
   virtual bool Remove(std::string_view name) = 0;
-  // Adds to the integer that a hash's field holds, or to the score of a member; an absent one is 0.
-  // Increments of several nodes add up, where a Put would replace those that it has seen. The
-  // caller has checked that the sum is a valid integer or score.
+  // AddInteger adds to the integer in a field of a hash, and AddScore to the score of a member. A
+  // missing item counts as 0. Concurrent increments at several nodes add up, whereas a Put replaces
+  // the increments that it has seen. The caller has checked that the sum is a valid integer or
+  // score.
   virtual void AddInteger(std::string_view name, int64_t delta) = 0;
   virtual void AddScore(std::string_view name, double delta) = 0;
-  // Gives a field that is there another expiry. Its value keeps its time and its increments, so
-  // this undoes no concurrent write of the field.
+  // Changes the expiry of an existing field. The value keeps its time of writing and its
+  // increments, so this change does not win over a concurrent write of the field.
   virtual void Expire(std::string_view name, ExpireAt expire_at) = 0;
 
-  // Calls `each` for about `count` items from this place on, in no order that a client knows.
-  // Returns the place at which to go on, or 0 at the end. Items that are there throughout are all
-  // met. Places are below 2^48, as in scan_place.h.
+  // Calls `each` for about `count` items from the cursor `from` on, in an order that clients cannot
+  // rely on. Returns the cursor for the next call, or 0 at the end. A full scan visits every item
+  // that exists during all of the scan. Cursors are below 2^48, as in scan_place.h.
   virtual ScanPlace Scan(ScanPlace from, size_t count, const Each& each) = 0;
 
   // ---- by rank
@@ -68,17 +71,19 @@ class Collection {
   virtual void RangeBack(uint64_t first, uint64_t count, const Each& each) = 0;
   // `rank` must be below the size.
   virtual Item At(uint64_t rank) = 0;
-  // Removes `count` items from this rank on; all of them are there.
+  // Removes `count` items from the rank `first` on. All of these items must exist.
   virtual void Erase(uint64_t first, uint64_t count) = 0;
-  // Removes the items of these ranks, which are ascending.
+  // Removes the items that have these ranks. The ranks must be in ascending order.
   virtual void EraseEach(std::span<const uint64_t> ranks) = 0;
 
   // ---- a sorted set, and a stream
 
-  // How many members have a score below this one, or, `with_equal`, up to it.
+  // Returns how many members have a score below `score`. With `with_equal`, members with exactly
+  // that score count too.
   virtual uint64_t CountBelow(double score, bool with_equal) = 0;
-  // The same by the bytes of the members, all of which have one score. In a stream: by the order
-  // of names.
+  // Returns how many members sort before `member` by their bytes. With `with_equal`, `member`
+  // itself counts too. In a sorted set all members must have the same score. In a stream, the items
+  // are compared in the order that their names give (stream_item.h).
   virtual uint64_t CountBefore(std::string_view member, bool with_equal) = 0;
 
   // ---- a list

@@ -16,8 +16,8 @@ bool DotBefore(const Version& version, Dot dot) {
   return version.dot < dot;
 }
 
-// Adds the new write to the context. Returns the number from which on the actor has seen all of its
-// own writes to the key.
+// Adds the dot of a new write of this replica to the context. Returns the first number of the dot's
+// interval: from that number on, the actor has seen all of its own writes to the key.
 uint64_t Note(Container& container, Dot dot) {
   uint64_t since = dot.number;
   if (container.own_contiguous) {
@@ -29,7 +29,8 @@ uint64_t Note(Container& container, Dot dot) {
   return since;
 }
 
-// An entry that is reset is not continued, so that it can be forgotten (docs/versions.md: R10).
+// Returns `since` for Counter::Add, raised beyond the actor's entries that are fully reset. The
+// increment then begins a new entry, and the reset ones can be forgotten (docs/versions.md: R10).
 uint64_t SinceOfItem(const Counter& counter, Dot dot, uint64_t since) {
   if (IsPlanted(Mutation::kContinuesResetCounts)) return since;
   for (const Counter::Entry& entry : counter.entries()) {
@@ -67,7 +68,7 @@ void SyncElements(const Container& a, const Container& b, Container& both) {
       ++theirs;
     }
   }
-  // There are no siblings if all merged elements are in one side that has none.
+  // The search for siblings can be skipped if one side has all merged elements and has no siblings.
   const bool has_none = (is_all_of_a && !a.has_siblings) || (is_all_of_b && !b.has_siblings);
   if (!has_none) NoteSiblings(both);
 }
@@ -78,8 +79,8 @@ auto Precedence(const Version& version) {
   return std::tuple(version.hlc, version.value_dot, expire_at, version.dot);
 }
 
-// Returns the dot that ContainerOf has put into the pages, which is Dot{} if there are none.
-// Returns nullopt if they hold anything else.
+// Returns the dot that ContainerOf has stored in `pages` (Seen::in_pages), or Dot{} if `pages` is
+// empty. Returns nullopt if the pages hold anything else than one such dot.
 std::optional<Dot> WriteInPages(std::span<const Page> pages) {
   if (pages.empty()) return Dot{};
   const auto intervals = pages[0].container.context.intervals();
@@ -109,7 +110,8 @@ bool OptionalPaging::operator==(const OptionalPaging& other) const {
   return *this && other ? *paging_ == *other.paging_ : !*this && !other;
 }
 
-// An expiry counts without items, since these may still be on their way.
+// The elements of a root are expiries. An expiry alone counts as a collection here, since the pages
+// with the items may not have arrived yet.
 bool Container::HoldsPagedCollection() const {
   return paging->type != Type::kString || !elements.empty() ||
          std::ranges::any_of(paging->pages, &Container::HoldsCollection, &Page::container);
@@ -296,11 +298,12 @@ void Increment(Container& container, Dot dot, int64_t delta) {
 void Put(Container& container, const Element& element) {
   Note(container, element.dot);
   Elements& elements = container.elements;
-  // Most come behind all others.
+  // Most new elements sort after all existing ones, so that case is checked first.
   const bool at_end = elements.empty() || StandsBefore(elements.back(), element);
   if (at_end) {
     elements.push_back(element);
-  } else if (elements.size() == 1) {  // Boost 1.81 has a wrong assertion for a place before it
+  } else if (elements.size() == 1) {
+    // In Boost 1.81, insert() before the only element trips a wrong assertion. This avoids it.
     const Element last = elements.front();
     elements.front() = element;
     elements.push_back(last);

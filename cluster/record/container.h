@@ -1,14 +1,14 @@
-// What a replica knows of one key: its live versions, each with the dot of its write, what counts
-// beside them, and the context that says which writes this knowledge includes. A dotted causal
-// container (Almeida et al., "Scalable and Accurate Causality Tracking for Eventually Consistent
-// Stores", DAIS 2014).
+// What a replica knows of one key: its live versions, each with the dot of its write, its counters,
+// and the context that says which writes this knowledge includes. This is a dotted causal container
+// (Almeida et al., "Scalable and Accurate Causality Tracking for Eventually Consistent Stores",
+// DAIS 2014).
 //
-// A write is in the context if and only if its effect is here: as a live version, or, when the
-// context covers its dot and no version has it, as one that something later superseded or deleted.
-// A deletion is therefore a write that leaves nothing but its dot in the context.
+// A write is in the context if and only if its effect is here. Either the write is a live version,
+// or no version has its dot, which means that a later write has replaced or deleted it. A deletion
+// is therefore a write that leaves nothing but its dot in the context.
 //
-// Sync is commutative, associative and idempotent, so replicas that exchanged containers in any
-// order, however often, hold the same.
+// Sync, the merge, is commutative, associative and idempotent. So replicas that have exchanged
+// containers in any order, however often, hold the same data.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -31,15 +31,15 @@
 namespace cartwheel::cluster {
 
 struct Version {
-  Dot dot;  // of the write
-  // Of the write that gave the value: the same, but for a write that only changed the expiry.
-  // Versions with the same value dot are one sibling to a client. A value that a decision wrote has
-  // kDeciders and the number of that decision here.
+  Dot dot;  // the dot of the write that made this version
+  // The dot of the write that gave the value. It equals `dot`, unless the write `dot` only changed
+  // the expiry. A client sees versions with the same value dot as one sibling. If a decision wrote
+  // the value, this dot has the actor kDeciders and the number of that decision.
   Dot value_dot;
-  Hlc hlc;  // of the write that gave the value
+  Hlc hlc;  // the time of the write that gave the value
   Type type = Type::kString;
   ExpireAt expire_at = kNoExpiry;
-  std::string_view bytes;  // borrowed: of the record or the message that was decoded
+  std::string_view bytes;  // the value; a view into the record or message that was decoded
 
   bool is_decided() const { return value_dot.actor == kDeciders; }
   bool operator==(const Version&) const = default;
@@ -47,7 +47,7 @@ struct Version {
 
 struct Paging;
 
-// An optional Paging that takes the room of a pointer: few keys have one.
+// An optional Paging that takes only the room of a pointer, since few keys have a Paging.
 class OptionalPaging {
  public:
   OptionalPaging() = default;
@@ -79,42 +79,46 @@ struct Container {
   // The versions of a string, sorted by dot. Nearly always there is one.
   boost::container::small_vector<Version, 1> versions;
   Counter counter;
-  // Of a collection, in their order. At most one collection is shown, and none beside a string.
+  // The elements of a collection, sorted by StandsBefore. Concurrent writes may leave several types
+  // here. Commands show at most one of these collections, and none if the key also has a string.
   Elements elements;
   ElementCounters element_counters;
-  // Several elements have one name: concurrent writes of one item.
+  // Whether several elements have the same name, because one item was written concurrently.
   bool has_siblings = false;
   Context context;
-  // This replica has seen every write of its own to the key since the record appeared: its next
-  // one may extend its last interval. Of this replica's record alone; never sent.
+  // Whether this replica has seen all its own writes to the key since the record was created. Its
+  // next write may then extend its last interval in the context, and needs no new interval. The
+  // flag is stored in this replica's record, but never sent.
   bool own_contiguous = false;
-  // The key's items are in pages (pages.h). This container is then the key's root: it holds strings
-  // and the expiry, and its context says nothing about items.
+  // Has a value if the key's items are in pages (pages.h). This container is then the key's root:
+  // it holds string versions and the collection's expiry, and its context says nothing about items.
   OptionalPaging paging{};
-  // The last decision that wrote or deleted a string here, or 0 if there was none.
+  // The number of the last decision that wrote or deleted the key's string, or 0 if there was none.
   DecisionNumber decision = 0;
 
-  // Whether plain writes of the key go to the coordinator of its decisions too.
+  // Whether a decision has written or deleted the key's string, and the key holds no collection. A
+  // plain write of such a key, such as SET, is made under a term too (Ordering::kLikeKey).
   bool IsDecided() const { return decision != 0 && !HoldsCollection(); }
 
   // Returns the live version with this dot, or nullptr if there is none.
   const Version* Find(Dot dot) const;
   bool Has(const Element& element) const;
-  // Versions are in order, and every dot of the versions and the counter is in the context. What
-  // decoders verify; it holds of Sync(a, b) if it does of both.
+  // Whether the versions and elements are sorted, and the context covers their dots and those of
+  // the counters. The decoders check this. If it is true of `a` and `b`, it is true of Sync(a, b).
   bool IsConsistent() const;
-  // Nothing is live: deleted, or never written.
+  // Whether nothing is live, because the key was deleted or never written.
   bool IsDeleted() const { return versions.empty() && !counter.IsLive() && !HoldsCollection(); }
-  // Also true of a collection that a string hides, or that has expired.
+  // Whether the key has a collection, even one that has expired or that a string hides.
   bool HoldsCollection() const {
     if (paging) [[unlikely]]
       return HoldsPagedCollection();
-    // Expiry elements sort last, and without items they are no collection.
+    // Elements of the type kExpiry sort last, so the first element shows whether there are items.
+    // An expiry without items is not a collection.
     const bool has_items = !elements.empty() && elements.front().type != Type::kExpiry;
     return has_items || (!element_counters.empty() && IsAnyLive(element_counters));
   }
   bool HoldsPagedCollection() const;
-  // Keeps the capacity.
+  // Empties the container, but keeps the capacity of its vectors.
   void clear();
   bool operator==(const Container&) const = default;
 };
@@ -122,79 +126,89 @@ struct Container {
 // What a replica knows of the items in a range of places.
 struct Page {
   PageRange range;
-  Container container;  // has elements, their counters and a context
+  Container container;  // a page uses only the elements, their counters and the context
 
   bool operator==(const Page&) const = default;
 };
 
 struct Paging {
-  // Empty, or the dots that are cleared and the drafts, encoded as pages.h says. Whatever the pages
-  // say, cleared items are removed (docs/versions.md: R11), and drafts are not shown (R15).
+  // Empty, or the *cleared* dots and the *drafts*, encoded as pages.h says. An item with a cleared
+  // dot is deleted, even if a page still holds it (docs/versions.md: R11). The items of a draft are
+  // not shown yet (R15).
   std::string cleared;
   // Only in a message: the pages that travel with the root.
   std::vector<Page> pages;
-  // Only in a record: the first type that has items at this replica, or kString if none has; ...
+  // Only in a record: the first of kCollectionTypes that has items at this replica, or kString if
+  // none has.
   Type type = Type::kString;
-  // ... and intervals around the live dots that came without being noted as received.
+  // Only in a record: intervals that cover the *strays*. These are the dots of items that are in
+  // the pages here, but were not added to the partition's received dots (docs/versions.md: R8).
   Context strays;
 
   bool operator==(const Paging&) const = default;
 };
 
-// What a reader has seen of a key, and what a write by that reader therefore supersedes. The
-// counter's totals are part of it: with an increment's dot but not its sums, a writer could neither
-// reset the increment nor, when it arrives later, tell it from those added since.
+// What a reader has seen of a key, and what a write by that reader therefore replaces. It includes
+// the counter's totals, since dots alone are not enough: a write resets increments by their sums,
+// and only the sums tell the seen increments from those that were added later.
 struct Seen {
   Context context;
-  Counter counter;  // without resets, as are `element_counters`
+  Counter counter;  // only the totals, without resets; the same holds for `element_counters`
   ElementCounters element_counters{};
-  // Has a value if `context` is that of a root: the reader's last write to a page, or no dot.
+  // Has a value if the key has pages, so that `context` is that of its root. The value is the dot
+  // of the reader's last write to a page, or an empty dot if there is no such write.
   std::optional<Dot> in_pages{};
-  // Has no effect. Nodes of a release without decisions take the number for a part of the context,
-  // and send it.
+  // This number has no effect on a write. It is here because nodes of an old release without
+  // decisions take a container's `decision` for a part of its context, and so send it in a Seen.
   DecisionNumber decision = 0;
 
-  // Counts and their sums come with dots in the context.
+  // The counters need no check here: a counter that has entries also has dots in the context.
   bool empty() const { return context.empty() && !in_pages && decision == 0; }
   void Join(const Seen& other);
   bool operator==(const Seen&) const = default;
 };
 
 Seen SeenOf(const Container& container);
-// A Seen travels as a container without versions, elements and resets. SeenIn returns nullopt for a
-// container that ContainerOf cannot have made.
+// A Seen is sent as a container without versions, elements and resets. ContainerOf makes that
+// container, and SeenIn turns it back. SeenIn returns nullopt for a container that ContainerOf
+// cannot have made.
 Container ContainerOf(const Seen& seen);
 std::optional<Seen> SeenIn(Container container);
 
-// Merges two containers. Their pages are only gathered in one list: a store merges the pages.
+// Merges two containers. If they carry pages, the result only lists the pages of both: the replica
+// merges the pages when it stores them.
 Container Sync(const Container& a, const Container& b);
 
-// Takes in the number of a decision, and drops the versions that earlier terms have decided. That
-// decision would have replaced them if they had been acknowledged.
+// Raises `container.decision` to `decision`, and drops the versions that decisions of earlier terms
+// have written. Such a version is obsolete: if it had been acknowledged, the later decision would
+// have seen and replaced it.
 void NoteDecision(Container& container, DecisionNumber decision);
 
-// Removes what `seen` covers and takes `seen` in: what a write does to the versions that its writer
-// had read.
+// Removes the versions and elements that `seen` covers, resets the increments in `seen`, and adds
+// its context to the container's. This is how a write replaces what its writer has read.
 void Discard(Container& container, const Seen& seen);
-// Discard(container, SeenOf(container)) at less cost: for a writer that has seen everything.
+// Does the same as Discard(container, SeenOf(container)), at less cost. It is for a writer that has
+// seen everything in the container.
 void DiscardAll(Container& container);
 
-// A write under the new dot of this replica's actor: the value (version.dot is the new dot) beside
-// the siblings that Discard left.
+// Adds the version beside the siblings that Discard has left. `version.dot` must be a new dot of
+// this replica's actor.
 void Put(Container& container, const Version& version);
-// A deletion: its dot in the context, and nothing else.
+// Only adds the dot of a deletion to the context. The caller removes the versions with Discard.
 void NoteDeletion(Container& container, Dot dot);
-// An increment. Versions stay: the counter's sum stands on the winner's integer.
+// Adds an increment to the counter. The versions stay: the key's value is the integer in the
+// winning version (see Winner) plus the counter's sum.
 void Increment(Container& container, Dot dot, int64_t delta);
 
-// Writes to a collection. Each puts an element under a new dot of this replica's actor, ...
+// Put and PutAll add elements to a collection. Each element must have a new dot of this replica's
+// actor.
 void Put(Container& container, const Element& element);
 void PutAll(Container& container, std::span<const Element> elements);
-// ... or removes elements by the dots of their versions, which need not be here, and what was
-// counted in one.
+// Drop removes the elements that have these dots, and ignores dots that no element has. ResetCount
+// resets all increments of one item.
 void Drop(Container& container, std::span<const Dot> dots);
 void ResetCount(Container& container, Type type, std::string_view name);
-// An increment of a field or a score, which must be of a hash or a sorted set.
+// IncrementField adds to a field of a hash, and IncrementScore to a score in a sorted set.
 void IncrementField(Container& container, std::string_view field, Dot dot, int64_t delta);
 void IncrementScore(Container& container, std::string_view member, Dot dot, double delta);
 // Recomputes `has_siblings`. Call it after a Put or Drop if there were siblings before.
@@ -203,11 +217,13 @@ void NoteSiblings(Container& container);
 // Returns the bytes of the names and values in versions, elements and counters, pages included.
 size_t BytesOf(const Container& container);
 
-// When a collection expires, whichever it is; the latest of concurrent times.
+// Returns when the key's collection expires, whatever its type, or kNoExpiry if it does not expire.
+// If concurrent writes have set several expiries, the latest time wins.
 ExpireAt ExpiryOfCollection(const Container& container);
 
-// The version that plain commands show of those that have not expired: the largest (hlc, value
-// dot), and of one value the one that expires last. nullptr: none.
+// Returns the version that plain commands show, or nullptr if there is no unexpired version. Among
+// the unexpired versions, the one with the largest (hlc, value dot) wins. Among versions of the
+// same value, the one that expires last wins.
 const Version* Winner(const Container& container, int64_t now_ms);
 // Whether plain commands show `a` rather than `b`, if neither has expired.
 bool IsShownBefore(const Version& a, const Version& b);

@@ -31,7 +31,9 @@ enum VersionFlags : uint8_t { kOtherValueDot = 1, kHasExpiry = 2 };
 
 constexpr int kTypeShift = 4;
 constexpr size_t kHlcBytes = 8;
-// Format, and the numbers of actors, versions and entries; then the most that each piece takes.
+// Upper bounds of encoded sizes. The head is the format byte and the numbers of actors, versions
+// and counter entries. The other bounds are for one interval, one version without its value, and
+// one counter entry.
 constexpr size_t kMostHead = 1 + 3 * kMaxVarintBytes;
 constexpr size_t kMostInterval = 4 * kMaxVarintBytes;
 constexpr size_t kMostVersion = 5 * kMaxVarintBytes + kHlcBytes + 1 + kExpiryBytes;
@@ -41,7 +43,8 @@ bool HasElements(const Container& container) {
   return !container.elements.empty() || !container.element_counters.empty() || container.paging;
 }
 
-// Messages do not tell the type of a root.
+// Returns the format number of the container. A message does not carry Paging::type, so the root of
+// a stream has kLaterRootFormat only in the stored form.
 uint8_t FormatOf(const Container& container, bool is_stored) {
   if (!HasElements(container)) return kContainerFormat;
   if (container.paging)
@@ -68,7 +71,8 @@ uint8_t FormatOf(const PackedElements& packed) {
                              [](const Version& version) { return version.expire_at != kNoExpiry; });
 }
 
-// Whether plain commands may find nothing, now or later, or a part of it is to be forgotten.
+// Computes the flag kMayBeHidden. It is set if plain commands may find nothing under the key, now
+// or later, or if an item's counter has a reset entry that is to be forgotten.
 bool MayBeHidden(const Container& container) {
   const bool is_one_string = container.versions.size() == 1 && !HasElements(container);
   return is_one_string ? container.versions[0].expire_at != kNoExpiry
@@ -96,7 +100,7 @@ size_t MostBytes(const Container& container) {
   return most + kMaxVarintBytes + MostElementBytes(container);
 }
 
-// How messages name an actor.
+// Writes an actor as messages do: as its full id, and not as a number of an ActorTable.
 struct SentActors {
   static char* Put(ActorId actor, char* at) {
     StoreLittle<kActorBytes>(static_cast<uint64_t>(actor), at);
@@ -152,7 +156,7 @@ char* PutVersion(const Actors& actors, const Version& version, char* at) {
     at += kExpiryBytes;
   }
   at = PutVarint(version.bytes.size(), at);
-  // Empty bytes may have no data() at all, which memcpy does not allow.
+  // The data() of an empty view may be a null pointer, which memcpy does not allow.
   if (!version.bytes.empty()) std::memcpy(at, version.bytes.data(), version.bytes.size());
   return at + version.bytes.size();
 }
@@ -229,7 +233,7 @@ void TakeContext(ContainerReader& in, Context& context, DecisionNumber& decision
     for (uint64_t last = 0; intervals > 0 && in.ok(); --intervals) {
       const uint64_t distance = in.Varint();
       const uint64_t length = in.Varint();
-      // So that the sums below cannot wrap.
+      // This check keeps the sums below from overflowing.
       if (distance > kMaxDotNumber || length > kMaxDotNumber) {
         return in.Fail(ContainerFault::kMalformed);
       }
@@ -306,7 +310,7 @@ void TakeElementCounters(ContainerReader& in, ElementCounters& counters) {
   }
 }
 
-// All but the pages of a message.
+// Reads the Paging of a root, except for the pages that a message carries. TakePages reads those.
 void TakePaging(ContainerReader& in, Container& root) {
   in.Require(root.element_counters.empty() && !root.HoldsCollection());
   Paging& paging = root.paging.emplace();
@@ -321,7 +325,8 @@ void TakePaging(ContainerReader& in, Container& root) {
   in.Require(none == 0);
 }
 
-// `packed`: nullptr, or where the items of a collection stay as they are if they can.
+// Reads one container. If `packed` is not nullptr and the items of a collection can stay packed,
+// they go into `packed` and are not decoded.
 void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
                    PackedElements* packed = nullptr) {
   const uint64_t head = in.Little<1>();
@@ -374,7 +379,7 @@ std::string_view CoveredBy(std::string_view record) {
   return record.substr(0, std::max(record.size(), kChecksumBytes) - kChecksumBytes);
 }
 
-// Appends the checksum. Returns the number of bytes.
+// Writes the checksum of the bytes from `begin` to `end` at `end`. Returns the record's whole size.
 size_t Seal(std::string_view store_key, char* begin, char* end) {
   const auto covered = static_cast<size_t>(end - begin);
   StoreLittle<kChecksumBytes>(RecordChecksum(store_key, {begin, covered}), end);
@@ -397,7 +402,7 @@ std::string_view Describe(ContainerFault fault) {
 
 void EncodeStored(std::string_view store_key, const Container& container, ActorTable& actors,
                   std::string& out, const ElementBase* base) {
-  // Unlike resize, this does not fill with zeros what is overwritten anyway.
+  // Unlike resize, resize_and_overwrite does not first fill the new bytes with zeros.
   out.resize_and_overwrite(MostBytes(container), [&](char* begin, size_t) {
     char* const end =
         PutContainer(StoredActors(actors), container, StoredFlags(container), begin, base);
@@ -413,8 +418,8 @@ void EncodeStored(std::string_view store_key, const Container& container,
     char* at = begin;
     *at++ = static_cast<char>(FormatOf(packed) << 4 | flags);
     at = PutContext(StoredActors(actors), container.context.intervals(), container.decision, at);
-    at = PutVarint(0, at);  // versions
-    at = PutVarint(0, at);  // counters
+    at = PutVarint(0, at);  // the number of versions
+    at = PutVarint(0, at);  // the number of item counters
     return Seal(store_key, begin, PutPacked(packed, at));
   });
 }
@@ -423,7 +428,8 @@ std::expected<void, ContainerFault> DecodeStored(std::string_view store_key,
                                                  std::string_view record, const ActorTable& actors,
                                                  Container& out, PackedElements* packed) {
   const std::string_view covered = CoveredBy(record);
-  // A later format may keep the checksum elsewhere.
+  // A later format may keep its checksum elsewhere. So the checksum of such a record is not
+  // checked, and DecodeSound reports kNewerFormat.
   const bool has_checksum =
       !covered.empty() && static_cast<uint8_t>(record[0]) >> 4 <= kLaterRootFormat;
   if (!has_checksum || LoadLittle<kChecksumBytes>(covered.data() + covered.size()) ==
@@ -451,7 +457,7 @@ std::expected<void, ContainerFault> DecodeSound(std::string_view record, const A
 }
 
 size_t RecordBytesOf(const Value& value) {
-  // A frame around the value's bytes, measured without them, so as not to copy them.
+  // Encodes the record with an empty value and adds the value's size, to avoid copying the value.
   constexpr Dot kFirst{ActorId{1}, 1};
   Container frame;
   Put(frame, {.dot = kFirst,

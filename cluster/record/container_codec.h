@@ -16,17 +16,19 @@
 //           are cleared, with the drafts (pages.h). Then in the stored form: u8 type, and the
 //           strays as a context. In a message: varint number of pages, of each: u64 first place,
 //           u64 last place, container
-//   formats 5 and 6: as 3 and 4, with items of a stream or fields that expire, or of a stream's
-//           root. So release 0.2 can tell that a later version wrote them
+//   formats 5 and 6: as 3 and 4. 5 is for stream items or fields that expire, 6 for a stream's
+//           stored root. So release 0.2, which lacks these, sees that a later release wrote them
 //   u32     stored form only: RecordChecksum of all that
 //
-// The number of the last decision stands in the context, as the interval from 1 of the actor
-// kDeciders. So a release without decisions reads such a record, and keeps the number.
+// The number of the last decision is encoded as a part of the context: as an interval of the actor
+// kDeciders from 1 to that number. So a release without decisions can read such a record, and keeps
+// the number.
 //
-// Integers are little endian; varints are LEB128, in their shortest form. An actor is a varint of
-// the partition's ActorTable in the stored form, and its u64 id in a message, whose frame has a
-// checksum of its own. own_contiguous is never sent. A container has exactly one stored form under
-// a table; with one version by one actor it takes about 28 bytes beside the value.
+// Integers are little endian; varints are LEB128, in their shortest form. In the stored form an
+// actor is its number in the partition's ActorTable, as a varint. In a message it is its u64 id. A
+// message needs no checksum here, as its frame has one. own_contiguous is never sent. With a given
+// ActorTable, a container has exactly one stored form. With one version by one actor, that form
+// takes about 28 bytes besides the value.
 #pragma once
 
 #include <cstdint>
@@ -42,7 +44,7 @@ namespace cartwheel::cluster {
 struct ElementBase;     // element_codec.h
 struct PackedElements;  // packed_elements.h
 
-inline constexpr uint8_t kContainerFormat = 2;  // 1 was never released
+inline constexpr uint8_t kContainerFormat = 2;  // no release has used format 1
 inline constexpr uint8_t kElementsFormat = 3;
 inline constexpr uint8_t kRootFormat = 4;
 inline constexpr uint8_t kLaterElementsFormat = 5;
@@ -50,55 +52,58 @@ inline constexpr uint8_t kLaterRootFormat = 6;
 
 enum class ContainerFault : uint8_t {
   kTooShort,
-  kNewerFormat,  // written by a later version
+  kNewerFormat,  // a later release has written the bytes
   kChecksum,
-  kUnknownActor,  // a number that the partition's table does not have
-  kMalformed,     // ill-formed, not in the one order, or inconsistent
-  kChanged,       // no damage: pages have changed while a script was paused
+  kUnknownActor,  // the record has an actor number that the partition's ActorTable lacks
+  kMalformed,     // the bytes are ill-formed, not in the required order, or inconsistent
+  kChanged,       // nothing is damaged, but pages have changed while a script was paused
 };
 
-// One line for a person: what is wrong with the record.
+// Returns one line for people that says what is wrong with the record.
 std::string_view Describe(ContainerFault fault);
 
-// Overwrites `out`, whose capacity is reused. `out` must not hold the versions' bytes. Actors that
-// are new are added to the table, which then has to be stored too. Elements are stored against
-// `base`, if it is of their type: so most of a record stays as it was when its oldest element goes.
+// Encodes the stored form into `out`, whose capacity is reused. The container's views must not
+// point into `out`. New actors are added to `actors`, which then has to be stored too. Elements are
+// encoded as differences from `base`, if that has their type. With the base of the old record, most
+// bytes stay the same even when the oldest element is removed.
 void EncodeStored(std::string_view store_key, const Container& container, ActorTable& actors,
                   std::string& out, const ElementBase* base = nullptr);
-// Does the same for a container whose items are `packed`.
+// Encodes the stored form of a collection whose items are in `packed`, and not in `container`.
 void EncodeStored(std::string_view store_key, const Container& container,
                   const PackedElements& packed, ActorTable& actors, std::string& out);
-// Never trusts the bytes. Overwrites `out`, whose capacity is reused; after a fault it is empty.
-// The versions' bytes are views into `record`. If `packed` is given and the items can stay packed,
-// `packed` gets them and `out` has no elements. Otherwise `packed` is left empty.
+// Decodes and checks a stored record, which may be any bytes. Overwrites `out`, whose capacity is
+// reused; after a fault `out` is empty. The versions' bytes are views into `record`. If `packed` is
+// given and the items can stay packed, `packed` gets them and `out` has no elements. Otherwise
+// `packed` is left empty.
 std::expected<void, ContainerFault> DecodeStored(std::string_view store_key,
                                                  std::string_view record, const ActorTable& actors,
                                                  Container& out, PackedElements* packed = nullptr);
-// The same for a record whose checksum is known to match.
+// Works like DecodeStored, but skips the checksum. Use it only if the checksum is known to match.
 std::expected<void, ContainerFault> DecodeSound(std::string_view record, const ActorTable& actors,
                                                 Container& out, PackedElements* packed);
 
 // Returns the size of the record of a key that was written once, with this value.
 size_t RecordBytesOf(const Value& value);
 
-// What the record says of itself, unverified: whether plain commands may find nothing under its key
-// now or at some time. Tells which records are worth decoding without reading large ones to their
-// end.
+// Whether plain commands may find nothing under the record's key, now or later, as with a deleted
+// or expiring key. It reads one flag of the first byte, and does not verify the record. So a caller
+// can choose the records that are worth decoding without reading large ones to their end.
 bool PeekMayBeHidden(std::string_view record);
-// Whether the record says, unverified, that its key has pages.
+// Whether the record is the root of a key with pages. It reads only the first byte, unverified.
 inline bool PeekIsRoot(std::string_view record) {
   const int format = record.empty() ? 0 : static_cast<uint8_t>(record[0]) >> 4;
   return format == kRootFormat || format == kLaterRootFormat;
 }
 
-// An empty container in a message: its format, no actors, no versions.
+// The bytes of an empty container in a message: the format, 0 actors and 0 versions.
 inline constexpr std::string_view kEmptyContainer{"\x20\0\0", 3};
 static_assert(kEmptyContainer[0] == kContainerFormat << 4);
 
-// Appends to `out`.
+// Appends the container to `out`, in the form for messages.
 void EncodeToMessage(const Container& container, std::string& out);
-// Never trusts the bytes, and takes what it reads off `in`, or nothing when there is a fault.
-// Overwrites `out` like DecodeStored; views into `in`.
+// Decodes and checks a container at the front of `in`, which may be any bytes, and removes it from
+// `in`. After a fault `in` is unchanged and `out` is empty. The views in `out` point into the bytes
+// of `in`.
 std::expected<void, ContainerFault> TakeFromMessage(std::string_view& in, Container& out);
 
 }  // namespace cartwheel::cluster

@@ -1,4 +1,5 @@
-// A 128-bit digest of a container. Replicas mostly agree, so they send it in place of a copy.
+// A 128-bit digest of a container. The replicas of a key are usually equal, so a node can send the
+// digest in place of a copy.
 #pragma once
 
 #include <cstdint>
@@ -15,15 +16,16 @@ struct ContainerDigest {
   bool operator==(const ContainerDigest&) const = default;
 };
 
-// XXH3-128 of the container's form in a message, in which equal knowledge has one form. So it does
-// not depend on own_contiguous. It is not cryptographic: a client that writes two colliding values
-// to one key hides one of them from itself, until another read or a repair finds it.
-// `scratch`: overwritten, its capacity is reused.
+// Returns the XXH3-128 of the container as a message encodes it. Equal knowledge has equal bytes
+// there, so the digest does not depend on own_contiguous. The hash is not cryptographic. But a
+// client that writes two colliding values to one key only hides one of its own values, until
+// another read or a repair finds it. `scratch` is a buffer that the call overwrites and reuses.
 ContainerDigest DigestOf(const Container& container, std::string& scratch);
 
-// What WATCH compares, in 32 hexadecimal digits: another text after each write of the key, and once
-// it has expired; the same text after what merely tells more of writes that are gone.
-// `of_pages`: the DigestOfLive of all pages of a root that shows them.
+// Returns the 32 hexadecimal digits that WATCH compares. They change with each write of the key,
+// and when the key expires. While the key exists, they do not change if only its context grows, as
+// when the replica learns of writes that are already replaced. For a root whose pages are shown
+// (ShowsPages), `of_pages` is the DigestOfLive of all these pages.
 std::string StateOf(const Container& container, int64_t now_ms, uint64_t of_pages = 0);
 
 }  // namespace cartwheel::cluster

@@ -1,5 +1,5 @@
-// Takes the fields of a container off its bytes, of which it trusts none. It reads until the first
-// fault, after which everything is 0 or empty.
+// Reads the fields of an encoded container one after another, and checks each read against the end
+// of the bytes. After the first fault, ok() is false and each read returns 0 or an empty view.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace cartwheel::cluster {
 
 class ContainerReader {
  public:
-  // `actors`: nullptr for a message.
+  // `actors` is the partition's table if the bytes are a stored record, and nullptr for a message.
   ContainerReader(std::string_view bytes, const ActorTable* actors)
       : at_(bytes.data()), end_(bytes.data() + bytes.size()), actors_(actors) {}
 
@@ -41,7 +41,7 @@ class ContainerReader {
     return 0;
   }
   [[gnu::always_inline]] uint64_t Varint() {
-    // Nearly all take one byte.
+    // Nearly all varints take only one byte.
     if (at_ != end_ && static_cast<uint8_t>(*at_) < 0x80) return static_cast<uint8_t>(*at_++);
     return LongVarint();
   }
