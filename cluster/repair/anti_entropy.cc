@@ -29,8 +29,9 @@ bool AntiEntropy::OnTime(Time now) {
   return changed;
 }
 
-// Goes on behind the pair that was begun last. A question about roots also takes along the pairs
-// that will be due soon.
+// Begins the comparisons that are due, from the pair after `last_begun_` on. Most pairs only need
+// their root hashes checked, which takes one question for each peer. Such a question also includes
+// that peer's pairs that will be due soon.
 void AntiEntropy::BeginDue(int64_t now_us) {
   if (now_us < context_.allowed_us()) return schedule_.SetLook(context_.allowed_us());
   const Options& options = context_.options;

@@ -1,15 +1,16 @@
 // Two owners of a partition compare their Merkle trees, and become equal (the Dynamo paper, 4.7).
-// That finds what no copy, hint or received dot tells of. This class begins the comparisons that
-// are due, and hands messages, time and the commit to its parts.
+// This finds differences that copies, hints and received dots do not reveal. This class begins the
+// comparisons that are due, and passes messages, time and each commit's result to its members.
 //
-// A comparison costs about what differs. For a million keys, without the records, that is 12 bytes
-// for no difference, 4.6 KB for one key and 255 KB for a hundred. Afterwards all that one owner had
-// received counts as received at the other. So gaps close, and tombstones behind them can go.
+// The traffic of a comparison grows with the differences. For a million keys it is 12 bytes if none
+// differs, 4.6 KB if one does and 255 KB if a hundred do, plus the records. Afterwards each owner
+// has the other one's received dots too. So the floor can rise, and tombstones can be forgotten.
 //
-// Complete replicas compare partitions that do not move; partition_fetcher.h brings the rest. At
-// the end of a rebuild a replica also compares with its source, to learn which of its own records
-// were removed meanwhile. A key that is gone at one owner goes at the other too if a policy may
-// have evicted it, or if that other owner is behind the horizon (horizons.h).
+// As a rule only complete replicas compare, and only partitions that do not move. Other replicas
+// fetch their records (partition_fetcher.h). At the end of a rebuild a replica may also compare
+// with the owner that it fetched from, to learn which of its own records were removed meanwhile. A
+// key that is gone at one owner is removed at the other too, and not restored, if the eviction
+// policy may have evicted it, or if that other owner is behind the horizon (horizons.h).
 #pragma once
 
 #include <cstdint>
@@ -27,7 +28,7 @@ class AntiEntropy {
   using Options = ComparisonOptions;
   using Totals = ComparisonTotals;
 
-  // All references outlive it.
+  // `store`, `ring`, `collector` and `peers` must outlive this object.
   AntiEntropy(Replica& store, const Ring& ring, const TombstoneCollector& collector, Peers& peers,
               NodeId self, const Options& options)
       : context_(store, ring, collector, peers, self, options) {}
@@ -43,14 +44,14 @@ class AntiEntropy {
   void SetMaxBytesPerSecond(uint64_t bytes) { context_.options.max_bytes_per_second = bytes; }
   void SetEvictionPolicy(EvictionPolicy policy) { context_.options.eviction_policy = policy; }
 
-  // It may change the store.
+  // Passes the message to the member that handles its type. The call may change the store.
   template <typename M>
     requires TakerOf<OwnComparisons, M> || TakerOf<RootQuestions, M> ||
              TakerOf<ComparisonService, M>
   void On(NodeId from, const M& message, Time now) {
     HandToTaker(from, message, now, comparisons_, roots_, service_);
   }
-  // Returns whether it has changed the store.
+  // Does the work that is due. Returns whether it has changed the store.
   bool OnTime(Time now);
   int64_t NextDeadline() const { return context_.next_us(); }
   void RingChanged(const PartitionSet& changed, int64_t now_us);

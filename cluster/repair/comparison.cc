@@ -21,7 +21,7 @@ std::vector<uint32_t> Differing(std::span<const uint64_t> own, std::span<const u
   return numbers;
 }
 
-// Returns the ids of the keys that only one owner has, or that have other digests.
+// Returns the ids of the keys that only one owner has, or whose digests differ between the owners.
 std::vector<uint64_t> Differing(std::vector<KeyDigest> own, std::vector<KeyDigest> theirs) {
   std::ranges::sort(own);
   std::ranges::sort(theirs);
@@ -41,7 +41,8 @@ std::vector<LeafNumber> Common(const std::vector<LeafNumber>& a, const std::vect
   return both;
 }
 
-// A record is missing if it was too much for one message, or has gone meanwhile.
+// Whether `items` has a record for each key id in `wanted`. The other owner leaves a record out if
+// it does not fit into the message, or has been removed since the keys were listed.
 bool AllCame(const std::vector<uint64_t>& wanted, const std::vector<Fetched::Item>& items) {
   std::vector<uint64_t> ids;
   std::string store_key;
@@ -110,7 +111,8 @@ std::optional<Comparison::End> Comparison::OnBranches(const MerkleTree& tree,
                                                       const TreeReply& message, int64_t now_us) {
   peer_actor_ = message.actor;
   if (message.digests.empty()) return End::kEqual;
-  // The other owner has found the roots different, and keeps its tombstones until it hears the end.
+  // The other owner has found the root hashes different, and keeps its tombstones until it is told
+  // that the comparison has ended. TellEnd tells it so in every step after kRoot.
   step_ = Step::kLeaves;
   leaves_ = message.leaves;
   const auto own = tree.Folded(leaves_).Branches();
@@ -149,7 +151,8 @@ std::optional<Comparison::End> Comparison::OnLeaves(const MerkleTree& tree,
   const bool again = step_ == Step::kLeavesAgain;
   differing_ = again ? Common(differing_, differing) : differing;
   if (differing_.empty()) return End::kEqual;
-  // Writes that are on their way do no harm to a replica that rebuilds.
+  // The pause lets writes that are under way arrive, so that they are not taken for differences. A
+  // replica that rebuilds needs no such pause, since those writes do it no harm.
   if (again || of_refill() || is_urgent) return AskForKeys(now_us);
   Wait(Step::kConfirm, now_us + context_->options.confirm_after_us);
   return std::nullopt;
@@ -218,7 +221,9 @@ std::optional<Comparison::End> Comparison::On(const Swapped& message, Time now) 
   if (terms_.peer_rebuilds || peer_is_behind_) gone = CopyMerger::Gone::kWasRemoved;
   const auto joined = context_->Join(peer(), gone, message.items, now.unix_ms);
   if (joined.refusal != Refusal::kNone) return End::kFailed;
-  // The other owner learns of a removal only from the tombstone that the join has left here.
+  // If the join has found a version that is live at the other owner but removed here, the same keys
+  // are swapped once more. The second swap brings that owner the tombstone that the join has left
+  // here, which is its only way to learn of the removal.
   swaps_again_ = joined.has_removed && !swaps_again_;
   if (swaps_again_) {
     next_key_ -= wanted_.size();
@@ -247,7 +252,8 @@ std::optional<OwnerWord> Comparison::ConfirmedWord() const {
 }
 
 void Comparison::TellEnd(End end) const {
-  if (end == End::kEqual && step_ == Step::kRoot) return;  // the other owner has seen that itself
+  // If the root hashes were equal, the other owner has seen that itself and needs no message.
+  if (end == End::kEqual && step_ == Step::kRoot) return;
   context_->peers.Send(peer(), AskKeys{.id = id_,
                                        .partition = partition(),
                                        .epoch = epoch_,

@@ -1,11 +1,13 @@
-// Takes one comparison of a partition through its steps, at the node that began it.
+// Takes one comparison of a partition through its steps, at the node that began it. Each line below
+// shows a question of this node with its content, and then the other owner's answer.
 //
-//   AskTree    root            -> TreeReply  nothing if it is the same, else all branches
-//   AskTree    other branches  -> TreeReply  their leaves
-//   ... half a second later the same again: writes that were on their way then are no difference
-//   AskKeys    other leaves    -> KeysReply  the digests of their keys
-//   Swap       other records   -> Swapped    both nodes join them; and so on with more leaves
-//   AskKeys    no leaves       the end
+//   AskTree  the root hash         -> TreeReply  nothing if the hash is equal, else all branches
+//   AskTree  branches that differ  -> TreeReply  the leaves of these branches
+//   (The leaves are asked for again half a second later, and count only if they differ both times.
+//   So a write that was just on its way is not taken for a difference.)
+//   AskKeys  leaves that differ    -> KeysReply  the digests of the keys in these leaves
+//   Swap     records that differ   -> Swapped    the other owner's records; both nodes merge them
+//   AskKeys  no leaves             the end, once AskKeys and Swap have covered all those leaves
 #pragma once
 
 #include <cstddef>
@@ -23,11 +25,12 @@ class Comparison {
 
   struct Terms {
     ComparedPair pair;
-    bool of_refill = false;           // this node's replica rebuilds, ...
-    bool peer_rebuilds = false;       // ... and the other one too
-    std::optional<OwnerWord> word{};  // RepairSchedule::NewsOf
+    bool of_refill = false;           // the comparison is part of a rebuild of this replica
+    bool peer_rebuilds = false;       // the other owner's replica rebuilds too
+    std::optional<OwnerWord> word{};  // the other owner's report, from RepairSchedule::NewsOf
   };
-  // Sends the root of the partition's tree, which has to be there. `context` outlives it.
+  // Sends the root hash of the partition's Merkle tree to the other owner. The tree must already be
+  // built. `context` must outlive this object.
   Comparison(ComparisonContext& context, Terms terms, int64_t now_us);
 
   RequestId id() const { return id_; }
@@ -38,17 +41,17 @@ class Comparison {
   bool waits() const { return step_ == Step::kConfirm || step_ == Step::kPaused; }
   int64_t deadline_us() const { return deadline_us_; }
 
-  // Each of these returns the end, or nullopt if the comparison goes on. An urgent comparison does
-  // not ask for the leaves a second time.
+  // These four functions return how the comparison has ended, or nullopt if it goes on. With
+  // `is_urgent` the comparison does not pause and ask for the leaves a second time.
   std::optional<End> On(const TreeReply& message, bool is_urgent, int64_t now_us);
   std::optional<End> On(const KeysReply& message, int64_t now_us);
   std::optional<End> On(const Swapped& message, Time now);
   std::optional<End> OnTime(int64_t now_us);
 
-  // Whether that end leaves the two replicas equal.
+  // Whether the two replicas are equal after the comparison has ended with `end`.
   bool IsEqual(End end) const { return (end == End::kEqual || end == End::kMadeEqual) && equal_; }
-  // Returns the other owner's report (OwnerWord) whose dots count as received here if the two
-  // replicas are equal. Returns nullopt if there is none, or that owner has another actor now.
+  // Returns the other owner's report from the Terms. If the replicas end up equal, its dots count
+  // as received here. Returns nullopt if there is no report, or that owner has another actor now.
   std::optional<OwnerWord> ConfirmedWord() const;
   void TellEnd(End end) const;
 
@@ -70,13 +73,14 @@ class Comparison {
   Terms terms_;
   RequestId id_;
   uint64_t epoch_;
-  ActorId actor_;         // this node's incarnation, ...
-  ActorId peer_actor_{};  // ... and the other owner's
-  bool peer_is_behind_;   // behind the horizon, when the comparison began
-  bool equal_ = true;     // otherwise a record was left as it is
+  ActorId actor_;         // this node's actor when the comparison began
+  ActorId peer_actor_{};  // the other owner's actor, from its first answer
+  bool peer_is_behind_;   // the other owner was behind the horizon when the comparison began
+  bool equal_ = true;     // false once a swap may have left a record different at the two owners
   Step step_ = Step::kRoot;
   int64_t deadline_us_ = 0;
-  // The size of the smaller tree, and what differs on each level, ascending.
+  // `leaves_` is the number of leaves of the smaller of the two trees. `branches_` and `differing_`
+  // hold the numbers of the branches and of the leaves that differ, in ascending order.
   uint32_t leaves_ = 0;
   std::vector<uint32_t> branches_;
   std::vector<LeafNumber> differing_;
@@ -84,8 +88,8 @@ class Comparison {
   std::vector<LeafNumber> chunk_;  // the leaves whose keys are compared now
   std::vector<uint64_t> keys_;
   size_t next_key_ = 0;           // the first of `keys_` that has not been swapped
-  std::vector<uint64_t> wanted_;  // the keys that are swapped now
-  bool swaps_again_ = false;      // `wanted_` is the same as in the swap before
+  std::vector<uint64_t> wanted_;  // the ids of the keys whose records are being swapped now
+  bool swaps_again_ = false;      // the keys in `wanted_` are being swapped for the second time
 };
 
 }  // namespace cartwheel::cluster

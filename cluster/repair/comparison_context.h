@@ -1,4 +1,4 @@
-// What the parts of anti_entropy.h share.
+// The options, counters and state that the classes behind AntiEntropy (anti_entropy.h) share.
 #pragma once
 
 #include <algorithm>
@@ -23,43 +23,51 @@ namespace cartwheel::cluster {
 using ComparedPair = std::pair<Partition, NodeId>;
 
 struct ComparisonOptions {
-  int64_t every_us = 3'600'000'000;          // for each pair; see RepairSchedule::SetEvery
-  int64_t first_after_us = 60'000'000;       // from the start, or from a change of the owners
-  int64_t scrub_every_us = 604'800'000'000;  // each tree is built anew; with 0 none is
-  int64_t retry_us = 10'000'000;             // after a comparison that failed
-  int64_t busy_us = 1'000'000;               // while the other owner builds its tree
-  int64_t doubted_us = 10'000'000;           // after a comparison that found no difference
-  int64_t gap_after_us = 10'000'000;         // until a write that another owner has is missed
+  // The time between a pair's regular comparisons, or 0 for none (RepairSchedule::SetEvery).
+  int64_t every_us = 3'600'000'000;
+  // The regular comparisons begin this long after the node's start or a change of the owners.
+  int64_t first_after_us = 60'000'000;
+  int64_t scrub_every_us = 604'800'000'000;  // how often each tree is scrubbed; 0 means never
+  int64_t retry_us = 10'000'000;             // the pause after a comparison that failed
+  int64_t busy_us = 1'000'000;               // the pause if the other owner has no tree yet
+  // A suspected loss of a record starts a comparison no sooner than this after the pair was equal.
+  int64_t doubted_us = 10'000'000;
+  // A comparison starts if this node lacks a write for this long that another owner has reported.
+  int64_t gap_after_us = 10'000'000;
   int64_t confirm_after_us = 500'000;
-  int64_t timeout_us = 5'000'000;     // without an answer
-  int64_t open_for_us = 300'000'000;  // the answering node keeps its tombstones so long at most
+  int64_t timeout_us = 5'000'000;  // how long a comparison waits for an answer
+  // The answering node keeps a comparison open, and so keeps its tombstones, for at most this time.
+  int64_t open_for_us = 300'000'000;
   int64_t step_every_us = 20'000;
-  size_t at_once = 8;  // comparisons that wait for an answer
-  size_t most = 128;   // all comparisons under way, also those that pause
-  // One question carries the roots of the pairs that are due, and of those that will be due within
-  // `every_us / ahead_part`.
+  size_t at_once = 8;  // the most comparisons and root questions that wait for an answer at once
+  size_t most = 128;   // the most comparisons under way, including those that pause
+  // One SameRoots question carries at most `roots_at_once` root hashes: those of the pairs that are
+  // due, and of the pairs that will be due within `every_us / ahead_part`.
   size_t roots_at_once = 64;
   int64_t ahead_part = 16;
-  // One step of building trees, which clients have to wait for.
+  // Trees are built in short steps, because clients wait during a step. These three fields give the
+  // time between two steps, and the most records and partitions that one step reads.
   int64_t build_every_us = 5'000;
   size_t builds_records = 500;
   size_t builds_partitions = 64;
-  // That is a thousand keys of a partition with a million, which take two milliseconds to list.
+  // The most leaves whose keys one question asks for. In a partition with a million keys, 16 leaves
+  // hold a thousand keys, which take two milliseconds to list.
   size_t leaves_at_once = 16;
   size_t keys_at_once = 64;
-  uint64_t max_bytes_per_second = 10UL << 20;  // 0 sets no limit
-  // A key that this policy may evict is not lost when it is gone without a trace.
+  uint64_t max_bytes_per_second = 10UL << 20;  // limits the traffic of comparisons, unless it is 0
+  // If this policy may evict a key that is gone here without a tombstone, a comparison takes the
+  // key for evicted and not for lost, and does not restore it.
   EvictionPolicy eviction_policy = EvictionPolicy::kNoEviction;
 };
 
 struct ComparisonTotals {
-  uint64_t compared = 0;  // comparisons that have come to their end
-  uint64_t differed = 0;  // those of them that found a difference
-  uint64_t failed = 0;    // comparisons that have not come to their end
+  uint64_t compared = 0;  // comparisons that have run to their end
+  uint64_t differed = 0;  // finished comparisons that found a difference
+  uint64_t failed = 0;    // comparisons that were broken off, as by a timeout or a refusal
   uint64_t changed = 0;   // records that comparisons have changed here
-  uint64_t restored = 0;  // those of them that had been received, and lost since
-  uint64_t bytes = 0;     // sent and received, without the frames
-  uint64_t scrubbed = 0;  // trees that have been built anew
+  uint64_t restored = 0;  // changed records that got back a write that this node had lost
+  uint64_t bytes = 0;     // the bytes that were counted against the limit (see Spend)
+  uint64_t scrubbed = 0;  // trees that a scrub has built anew
   bool operator==(const ComparisonTotals&) const = default;
 };
 
@@ -68,14 +76,14 @@ inline constexpr uint64_t kOfRefillBit = uint64_t{1} << 60;
 inline bool IsOfRefill(RequestId id) {
   return (static_cast<uint64_t>(id) & kOfRefillBit) != 0;
 }
-// A listed key counts so much against the limit on bytes. Both nodes read its record, which costs
-// more than the sixteen bytes that are sent.
+// Each key in a KeysReply counts as this many bytes against `max_bytes_per_second`. Only sixteen
+// bytes are sent for a key, but both nodes also have to read its record.
 inline constexpr size_t kListedKeyBytes = 64;
-inline constexpr size_t kMostSwappedBytes = 8UL << 20;  // of the records in one message
+inline constexpr size_t kMostSwappedBytes = 8UL << 20;  // limits the records in a Swap or a Swapped
 
 class ComparisonContext {
  public:
-  // All references outlive it.
+  // The store, the ring, the collector and the peers must outlive this object.
   ComparisonContext(Replica& its_store, const Ring& its_ring,
                     const TombstoneCollector& its_collector, Peers& its_peers, NodeId own_id,
                     const ComparisonOptions& its_options)
@@ -86,30 +94,32 @@ class ComparisonContext {
         self(own_id),
         options(its_options) {}
 
-  // The parts get their next OnTime by then.
+  // Asks for a call of AntiEntropy::OnTime at `at_us` or earlier.
   void Wake(int64_t at_us) { next_us_ = std::min(next_us_, at_us); }
   void ClearDeadline() { next_us_ = INT64_MAX; }
   int64_t next_us() const { return next_us_; }
 
   RequestId NextId() { return RequestId{next_id_++}; }
 
-  // Counts bytes against the limit, which allows the next question from `allowed_us` on.
+  // Counts `bytes` against `max_bytes_per_second`. This moves `allowed_us`, the time before which
+  // this node begins no comparison and asks for no more keys or records.
   void Spend(uint64_t bytes, int64_t now_us);
   int64_t allowed_us() const { return allowed_us_; }
 
-  // While a comparison of a partition is open, this node forgets none of its tombstones. Otherwise
-  // a record that is on its way would bring the key back.
+  // A comparison calls Open when it begins and Close when it ends. In between, this node forgets no
+  // tombstone of the partition. Otherwise a record that is under way could bring a key back.
   void Open(Partition partition);
   void Close(Partition partition);
   bool IsOpen(Partition partition) const { return open_[partition] > 0; }
 
   struct Joined {
     Refusal refusal = Refusal::kNone;
-    bool equal = true;         // otherwise a record was left as it is
+    bool equal = true;         // false if a record may still differ between the two owners
     bool has_removed = false;  // a version that the other owner has live is gone here
   };
-  // Merges the other owner's records with those here. `gone` says whether a write that was received
-  // here and is gone was removed, or is to be restored. Without it the eviction policy decides.
+  // Merges the other owner's records with those here. They may have a live write that this replica
+  // has received and no longer has. `gone` says whether such a write counts as removed or is
+  // restored. If `gone` is nullopt, it counts as removed only if the eviction policy may evict it.
   Joined Join(NodeId from, std::optional<CopyMerger::Gone> gone,
               const std::vector<Fetched::Item>& items, int64_t now_ms);
 

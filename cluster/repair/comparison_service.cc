@@ -23,7 +23,7 @@ std::vector<uint64_t> LeavesOf(const MerkleTree& tree, const std::vector<uint32_
 
 }  // namespace
 
-// ---- for another owner
+// ---- questions of another owner
 
 Refusal ComparisonService::MayAnswer(NodeId from, Partition partition, uint64_t epoch,
                                      RequestId id) const {
@@ -41,7 +41,9 @@ ComparisonService::Opened* ComparisonService::Find(NodeId from, Partition partit
   return opened != opened_.end() && opened->second.id == id ? &opened->second : nullptr;
 }
 
-// If the asker has received dots that this node has not, the two need a comparison of their own.
+// Answers which of the asker's root hashes differ from those here. A partition with an equal hash
+// is also named if the asker has reported dots that this node lacks. The asker then begins a
+// comparison of that partition, through which this node can count those dots as received.
 void ComparisonService::On(NodeId from, const SameRoots& message, Time now) {
   OtherRoots reply{.id = message.id};
   for (const auto& [partition, epoch, root] : message.roots) {
@@ -78,7 +80,8 @@ void ComparisonService::On(NodeId from, const AskTree& message, Time now) {
   context_.peers.Send(from, reply);
 }
 
-// With the same roots the comparison is over at once.
+// Opens the comparison at this node. If the root hashes are equal (`is_same`), nothing is opened:
+// the comparison is over, and the dots that the asker has reported count as received here.
 void ComparisonService::Begin(NodeId from, const AskTree& message, bool is_same, int64_t now_us) {
   const ComparedPair pair{message.partition, from};
   std::optional<OwnerWord> word = IsOfRefill(message.id) ? std::nullopt : schedule_.NewsOf(pair);
@@ -189,7 +192,7 @@ int64_t ComparisonService::NextDeadline() const {
   return next_us;
 }
 
-// ---- for any member
+// ---- questions of any member
 
 std::vector<RootsReply::OfPartition> ComparisonService::Roots(int64_t now_us) {
   std::vector<RootsReply::OfPartition> roots;

@@ -13,11 +13,11 @@ namespace cartwheel::cluster {
 
 class ComparisonService {
  public:
-  // All outlive it.
+  // All arguments must outlive this object.
   ComparisonService(ComparisonContext& context, const RepairSchedule& schedule, TreeBuilder& trees)
       : context_(context), schedule_(schedule), trees_(trees) {}
 
-  // --- For another owner. They may change the store.
+  // --- Questions of another owner in a comparison. The On functions may change the store.
 
   void On(NodeId from, const SameRoots& message, Time now);
   void On(NodeId from, const AskTree& message, Time now);
@@ -31,10 +31,10 @@ class ComparisonService {
   void CloseAll();
   int64_t NextDeadline() const;
 
-  // --- For any member
+  // --- Questions that any member may ask, outside of a comparison
 
-  // Returns the roots of the partitions that this node owns and is complete in. A partition without
-  // a tree is left out, and its tree is begun.
+  // Returns the root hashes of the partitions that this node owns and has a complete replica of. A
+  // partition whose tree is not built yet is left out, and this node begins to build that tree.
   std::vector<RootsReply::OfPartition> Roots(int64_t now_us);
   struct Told {
     Refusal refusal = Refusal::kNone;
@@ -44,14 +44,14 @@ class ComparisonService {
   Told Tell(const AskDigests& message, int64_t now_us);
 
  private:
-  // A comparison in which the roots differed.
+  // A comparison that another owner has begun, and that goes on because the root hashes differed.
   struct Opened {
     RequestId id{};
     int64_t until_us = 0;
     uint64_t epoch = 0;
     ActorId peer_actor{};
-    bool peer_is_behind = false;  // behind the horizon
-    bool equal = true;            // otherwise a record was left as it is
+    bool peer_is_behind = false;  // the other owner was behind the horizon at the beginning
+    bool equal = true;            // false once a record may have stayed different at the two owners
     std::optional<OwnerWord> word{};
   };
 

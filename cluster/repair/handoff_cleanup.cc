@@ -34,12 +34,13 @@ bool HandoffCleanup::OnTime(Time now) {
   return redirected || walked;
 }
 
-// Finds the partitions that this node has records of and does not own. One look after a change of
-// the ring is enough, since later records of such partitions come with hints.
+// Finds the partitions that this node has records of and does not own. One search after a change of
+// the ring is enough. A record of such a partition that arrives later gets a hint, and is deleted
+// when that hint is delivered.
 void HandoffCleanup::Look() {
   looks_ = false;
-  // While partitions move the ring changes often, and each look into the store takes microseconds.
-  // So the partitions that this node owns are skipped.
+  // The loop skips the partitions that this node owns, to save time: each lookup in the store takes
+  // microseconds, and the ring changes often while partitions move.
   for (size_t next = 0; next < kPartitions; ++next) {
     const auto partition = static_cast<Partition>(next);
     if (ring_.Owns(self_, partition)) continue;
@@ -63,13 +64,13 @@ bool HandoffCleanup::WalkNext(Time now) {
     }
     changed = Walk(partition, at->second, now);
     if (at->second.after.empty()) left_.erase(at);
-    break;  // a step is one partition's
+    break;  // one step works on one partition only
   }
   return changed;
 }
 
-// Returns whether all owners have answered. No owner is asked while the partition moves, since the
-// move may come to nothing.
+// Asks the owners that have not yet reported their received dots. Returns whether all owners have
+// reported. While the partition moves it asks none and returns false: the move may be called off.
 bool HandoffCleanup::AskOwners(Partition partition, Left& left, int64_t now_us) {
   if (ring_.IsMoving(partition)) return false;
   const auto owners = ring_.OwnersOf(partition);
@@ -92,7 +93,8 @@ void HandoffCleanup::On(NodeId from, const Fetched& message, int64_t now_us) {
   if (found == asked_.end()) return;
   const auto left = left_.find(found->second);
   asked_.erase(found);
-  // An owner that rebuilds may yet lose what it has received.
+  // The report of an owner that rebuilds is ignored, since that owner may yet lose what it has
+  // received. AskOwners asks it again later.
   if (left == left_.end() || message.refusal != Refusal::kNone || message.word.rebuilding) return;
   left->second.words[from] = message.word.received;
   next_us_ = std::min(next_us_, now_us);

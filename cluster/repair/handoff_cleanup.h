@@ -1,12 +1,13 @@
 // Deletes the records that this node keeps of partitions that it does not own, once the owners of
 // these partitions have them.
 //
-// A former owner asks the owners which writes they have received. Records that all owners have are
-// deleted, a few a turn. The others get hints, and are deleted when the hints are delivered. So
-// nothing is deleted because of the ring alone: an owner answers only under the same epoch of the
-// partition, when no reader can be sent here any more, and for the writes that it has itself.
+// A former owner asks the owners which writes they have received. It deletes the records that all
+// owners have, in short steps. The other records get hints, and are deleted when the hints are
+// delivered. So a change of the ring alone deletes nothing. An owner answers only if it knows the
+// same epoch of the partition, in which no read is sent to this node any more. Its answer names
+// only writes that it has itself.
 //
-// Hints for a node that does not own the partition any more go to the present owners.
+// If a hint's target no longer owns the partition, this class readdresses it to the present owners.
 #pragma once
 
 #include <cstdint>
@@ -28,22 +29,23 @@ namespace cartwheel::cluster {
 class HandoffCleanup {
  public:
   struct Options {
-    int64_t step_every_us = 5'000;  // while there is something to do
-    size_t walks_records = 500;     // of a step
+    int64_t step_every_us = 5'000;  // the time between two steps, while work is left
+    size_t walks_records = 500;     // the most records that one step looks at
     int64_t retry_us = 500'000;
   };
-  // This bit sets the ids of this class's requests apart from other ids.
+  // This bit is set in the ids of this class's requests, to tell them from the ids of other
+  // senders.
   static constexpr uint64_t kIdBit = uint64_t{1} << 61;
   static bool IsCleanup(RequestId id) { return (static_cast<uint64_t>(id) >> 61) == 1; }
 
-  // All outlive it.
+  // `store`, `ring` and `peers` must outlive this object.
   HandoffCleanup(Replica& store, const Ring& ring, Peers& peers, NodeId self,
                  const Options& options)
       : store_(store), ring_(ring), peers_(peers), self_(self), options_(options) {}
 
   // While this node is in no cluster, it keeps all its records.
   void SetInCluster(bool in_cluster) { in_cluster_ = in_cluster; }
-  // Returns whether it has changed the store.
+  // Makes one step of the cleanup, if one is due. Returns whether it has changed the store.
   bool OnTime(Time now);
   int64_t NextDeadline() const { return in_cluster_ ? next_us_ : INT64_MAX; }
   void RingChanged(int64_t now_us);
@@ -51,7 +53,7 @@ class HandoffCleanup {
 
   // Whether this node is known to have no hints, and no records of partitions it does not own.
   bool IsDrained() const;
-  // Whether records of the partition may be here that its owners still have to confirm.
+  // Whether this node may still have records of the partition that the cleanup has not looked at.
   bool IsReleasing(Partition partition) const { return looks_ || left_.contains(partition); }
   size_t partitions_left() const { return left_.size(); }
 
@@ -78,7 +80,8 @@ class HandoffCleanup {
   bool in_cluster_ = true;
   std::map<Partition, Left> left_;
   std::map<RequestId, Partition> asked_;
-  // Targets whose hints are to be looked at, each with the last store key.
+  // The nodes whose hints may have to be readdressed to the present owners. For each node, the
+  // value is the store key of the last hint that was checked.
   std::map<NodeId, std::string> to_redirect_;
   bool looks_ = true;  // Look has to run: at the start, and after a change of the ring
   uint64_t next_id_ = 1;

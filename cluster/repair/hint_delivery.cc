@@ -12,9 +12,9 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Looked at in one go; the rest of a window follows with the answers.
+// SendTo reads and sends this many hints at a time, and checks its limits only between such groups.
 constexpr size_t kHintsPerLook = 32;
-// About what a copy takes beside its values.
+// The approximate bytes that a copy takes in a message, in addition to its values.
 constexpr size_t kCopyOverhead = 128;
 
 }  // namespace
@@ -35,11 +35,13 @@ void HintDelivery::SendTo(NodeId node, Target& target, int64_t now_us) {
     return peers_.health().OwesAnswerSince(node, target.last_answer_us) + options_.timeout_us;
   };
   if (target.under_way > 0 && now_us >= overdue_us()) {
-    PeerDown(node);  // it does not answer: as if the link had broken
+    PeerDown(node);  // the peer does not answer, so act as if the link had broken
     target.not_before_us = now_us + options_.retry_us;
   }
   if (now_us < target.not_before_us) return Wake(target.not_before_us);
-  const Outbox::Whole whole(peers_.outbox());  // keys written together mostly arrive together
+  // The deliveries below are gathered into one frame if they fit. So keys that were written
+  // together mostly arrive together.
+  const Outbox::Whole whole(peers_.outbox());
   while (HasRoom(node, target)) {
     const std::vector<Hint> hints = store_.hints().Next(node, target.after, kHintsPerLook);
     if (hints.empty()) break;
@@ -60,7 +62,8 @@ void HintDelivery::SendTo(NodeId node, Target& target, int64_t now_us) {
     }
   }
   if (target.under_way > 0) return Wake(overdue_us());
-  // All that there was has been gone through; what was refused, or came since, is next.
+  // All hints for this peer have been sent and answered. The next round starts from the first key
+  // again, for the hints that were refused or have been added since.
   target.after.clear();
   if (store_.hints().waiting().contains(node)) Wake(now_us + options_.retry_us);
 }
@@ -79,7 +82,8 @@ void HintDelivery::FollowLink(Target& target, const UnderWay& answered, int64_t 
   target.window = std::clamp(target.window, kLeastWindow, kMostWindow);
 }
 
-// Returns about how many bytes it has sent, or nullopt if the hint has no record to bring.
+// Sends the hint's record to `node`. Returns about how many bytes it has sent, or nullopt if the
+// record is gone, so that there is nothing to send.
 std::optional<size_t> HintDelivery::Send(NodeId node, const Hint& hint, RequestId id) {
   const auto parts = DecodeStoreKey(hint.store_key);
   if (!parts) return std::nullopt;
@@ -91,7 +95,9 @@ std::optional<size_t> HintDelivery::Send(NodeId node, const Hint& hint, RequestI
   if (container == nullptr) return std::nullopt;
   const Partition partition = PartitionOf(parts->slot);
   DotList dots = hint.dots;
-  // A root or a page may be only a part of a write (docs/versions.md: R8).
+  // The receiver counts `dots` as received, so they may name only writes that this record brings in
+  // full. A root or a page may hold only a part of a write, and so is sent without dots
+  // (docs/versions.md: R8).
   const auto gone = [&](Dot dot) { return container->paging || !container->context.Covers(dot); };
   dots.erase(std::remove_if(dots.begin(), dots.end(), gone), dots.end());
   peers_.Send(node,

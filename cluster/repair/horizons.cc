@@ -93,12 +93,14 @@ void Horizons::TellAll(NodeId peer) {
   if (!message.partitions.empty()) Send(peer, message);
 }
 
-// A horizon is sent even if the commit fails: it only makes the receiver more careful.
+// The message is sent even if this turn's commit fails. That is safe, since a horizon only makes
+// the receiver more careful. A peer of release 0.3 is sent no horizons.
 void Horizons::Send(NodeId peer, const TellHorizons& message) {
   if (!peers_.status().IsOfRelease03(peer)) peers_.SendAnyway(peer, message);
 }
 
-// A complete replica that has all writes within the horizon keeps its own tombstones of them.
+// A complete replica that has all writes within the received horizon does not take it over. That
+// replica has seen those deletions, and keeps its own tombstones for the absent owner.
 PartitionSet Horizons::On(NodeId from, const TellHorizons& message) {
   PartitionSet rebuilding;
   for (const auto& [partition, told] : message.partitions) {
@@ -120,7 +122,8 @@ PartitionSet Horizons::On(NodeId from, const TellHorizons& message) {
   return rebuilding;
 }
 
-// Horizons are stored even on a full disk, since forgetting tombstones makes room.
+// PutRemains stores a horizon even on a full disk. The node needs the horizon in order to forget
+// tombstones, and forgetting them makes room.
 void Horizons::Stage() {
   for (const Partition partition : unstored_) {
     std::string key(kHorizonPrefix);

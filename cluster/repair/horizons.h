@@ -1,13 +1,14 @@
-// The horizons of this node's partitions (record/horizon.h): it stores them, tells them to the
-// other owners, and lets a replica rebuild that is behind the horizon of its region's majority.
+// Stores the horizons of this node's partitions (record/horizon.h), and sends them to the other
+// owners. Starts the rebuild of a replica here that is behind the horizon of its region's majority.
 //
-// Another owner gets the horizon before anything that it could misread without it: first of all on
-// a new link, before a deletion within the horizon is forgotten, and before it is sent records. A
-// replica that gets its data from others takes their horizon too, so the horizon outlasts the
-// owners that raised it.
+// Another owner could misread this node's data if it did not know the horizon. So it is sent the
+// horizon as the first thing on a new link, before a deletion within the horizon is forgotten here,
+// and before it is sent records. A replica that gets its data from other owners takes over their
+// horizon too, so the horizon outlasts the owners that raised it.
 //
-//   "horizon" u16 partition    received dots of any, those of a majority, u32 checksum seeded with
-//                              the key (in the keyspace kMeta)
+// A horizon is stored in the keyspace kMeta, with this key and value:
+//   "horizon" u16 partition  ->  Horizon::of_any, Horizon::of_majority, u32 checksum seeded with
+//                                the key
 #pragma once
 
 #include <map>
@@ -24,8 +25,8 @@ namespace cartwheel::cluster {
 
 class Horizons {
  public:
-  // All outlive it. It reads the stored horizons. In place of a damaged horizon it takes all dots
-  // that the replica has received.
+  // Reads the stored horizons. A damaged horizon is replaced by all dots that the replica has
+  // received. `store`, `ring` and `peers` must outlive this object.
   Horizons(Replica& store, const Ring& ring, Peers& peers, NodeId self);
 
   bool empty() const { return horizons_.empty(); }
@@ -36,18 +37,22 @@ class Horizons {
   // Whether a replica that has received these dots is behind the partition's horizon.
   bool IsBehind(Partition partition, const ReceivedDots& received) const;
 
-  // This node is going to forget deletions within a floor that leaves owners out.
+  // Raises the partition's horizon to `floor`, a floor that leaves some owners out. Call it before
+  // deletions within that floor are forgotten. `is_of_majority` also raises Horizon::of_majority.
   void Raise(Partition partition, const Floor& floor, bool is_of_majority);
-  // Drops the partition's horizon, which must exist, if it is within the floor of all owners.
+  // Drops the partition's horizon, which must exist, if all of its dots are within `floor`. `floor`
+  // must be the floor of all owners, with none left out.
   void DropIfWithin(Partition partition, const Floor& floor);
   void Drop(Partition partition);
 
   void Tell(NodeId peer, Partition partition);
   void TellAll(NodeId peer);
-  // Returns the partitions that begin to rebuild. Changes the store.
+  // Takes in another owner's horizons, which changes the store. Returns the partitions whose
+  // replica here begins to rebuild because of them.
   PartitionSet On(NodeId from, const TellHorizons& message);
 
-  // Writes the changed horizons into the engine's batch, at each call until Committed.
+  // Writes the changed horizons into the engine's batch. Each call writes them again until
+  // Committed is called, so a failed commit loses none.
   void Stage();
   void Committed() { unstored_.clear(); }
 

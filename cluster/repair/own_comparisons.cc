@@ -46,7 +46,8 @@ void OwnComparisons::SetSources(std::span<const PartitionFetcher::ToCompare> sou
   context_.Wake(schedule_.look_us());
 }
 
-// These come before all others, since a replica counts to no read quorum until they have ended.
+// Begins the comparisons of rebuilding replicas with their sources. These have priority over other
+// comparisons, since such a replica does not count for a read quorum until they have ended.
 void OwnComparisons::BeginWithSources(size_t other_questions, int64_t now_us) {
   const ComparisonOptions& options = context_.options;
   for (const auto& [pair, source] : sources_) {
@@ -104,7 +105,8 @@ int64_t OwnComparisons::NextDeadline() const {
 
 // ---- the end
 
-// Does nothing if `end` is nullopt.
+// Ends the comparison with this id, and schedules the pair's next one. Does nothing if `end` is
+// nullopt, which means that the comparison goes on.
 void OwnComparisons::Finish(RequestId id, std::optional<Comparison::End> end, int64_t now_us) {
   using End = Comparison::End;
   if (!end) return;
@@ -118,7 +120,8 @@ void OwnComparisons::Finish(RequestId id, std::optional<Comparison::End> end, in
   schedule_.NoteEnded(pair);
   const bool agrees = end == End::kEqual || end == End::kMadeEqual;
   if (comparison.of_refill()) {
-    constexpr int64_t kSooner = 10;  // than a comparison that no replica waits for
+    // A rebuild waits for this comparison, so it is tried again ten times sooner than others.
+    constexpr int64_t kSooner = 10;
     const int64_t again_us = end == End::kFailed ? options.retry_us : options.busy_us;
     if (const auto source = sources_.find(pair); source != sources_.end())
       source->second.due_us = now_us + again_us / kSooner;
@@ -155,7 +158,8 @@ void OwnComparisons::PeerDown(NodeId peer, int64_t now_us) {
   FailIf([peer](const Comparison& each) { return each.pair().second == peer; }, now_us);
 }
 
-// A failed commit takes back the records that were joined in the turn, and its messages.
+// A failed commit undoes the records that were merged in this turn, and drops the turn's messages.
+// So the pairs that became equal in this turn are compared again, and all running comparisons fail.
 void OwnComparisons::Committed(bool committed, int64_t now_us) {
   if (committed) {
     kept_.insert(kept_.end(), ended_.begin(), ended_.end());

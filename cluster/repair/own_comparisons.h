@@ -1,7 +1,7 @@
-// Sees the comparisons that this node has begun through to their result.
+// Runs the comparisons that this node has begun, and acts on their results.
 //
-// When the two replicas are equal, all that the other owner had received counts as received here,
-// but only after the commit of the last records that were joined.
+// When a comparison leaves the two replicas equal, the dots that the other owner had reported count
+// as received here. That happens only after the last merged records are committed.
 #pragma once
 
 #include <cstddef>
@@ -21,30 +21,35 @@ namespace cartwheel::cluster {
 
 class OwnComparisons {
  public:
-  // All outlive it.
+  // All arguments must outlive this object.
   OwnComparisons(ComparisonContext& context, RepairSchedule& schedule, TreeBuilder& trees)
       : context_(context), schedule_(schedule), trees_(trees) {}
 
-  // This node compares a partition with one owner at a time: IsFree must hold, and the tree exist.
+  // Begins a comparison of the pair. The partition's tree must be built, and IsFree must be true
+  // for the partition: this node begins only one comparison of a partition at a time.
   void Begin(const ComparedPair& pair, int64_t now_us);
   bool IsFree(Partition partition) const;
-  // Whether one more comparison may begin while `other_questions` also wait for answers.
+  // Whether the limits allow one more comparison. `other_questions` is the number of questions
+  // about root hashes (root_questions.h) that wait for an answer, since these count too.
   bool HasRoom(size_t other_questions) const;
   size_t size() const { return under_way_.size(); }
-  // The roots of a pair were found the same without a comparison.
+  // Notes that the pair's root hashes were found equal, so that no comparison was needed.
   void NoteSameRoots(const ComparedPair& pair) { ended_.push_back({.pair = pair}); }
 
-  // Replicas that rebuild are compared with these sources, and no longer with any others.
+  // Sets the owners (sources) with which this node's rebuilding replicas have to compare. The list
+  // replaces that of the previous call.
   void SetSources(std::span<const PartitionFetcher::ToCompare> sources, int64_t now_us);
   void BeginWithSources(size_t other_questions, int64_t now_us);
-  // Returns the sources that this node has become equal to, as of the last commit.
+  // Returns and forgets the pairs in which a rebuilding replica here has become equal to its
+  // source. A pair is returned only after the merged records are committed.
   std::vector<ComparedPair> TakeCompared() { return std::exchange(compared_, {}); }
 
-  // They may change the store.
+  // These three handle the other owner's answers, and may change the store.
   void On(NodeId from, const TreeReply& message, Time now);
   void On(NodeId from, const KeysReply& message, Time now);
   void On(NodeId from, const Swapped& message, Time now);
-  // Counts the dots of committed comparisons as received. Returns whether it has changed the store.
+  // Counts the other owner's reported dots as received, for each comparison that has ended with
+  // equal replicas and is committed. Returns whether it has changed the store.
   bool JoinReceived();
   void OnTime(int64_t now_us);
   int64_t NextDeadline() const;
@@ -75,9 +80,9 @@ class OwnComparisons {
   TreeBuilder& trees_;
   std::vector<Comparison> under_way_;
   std::map<ComparedPair, Source> sources_;
-  std::vector<Ended> ended_;            // the two have become equal in this turn
-  std::vector<Ended> kept_;             // the same, once committed
-  std::vector<ComparedPair> compared_;  // those of them that end a rebuild's pass over a source
+  std::vector<Ended> ended_;            // pairs that have become equal in this turn
+  std::vector<Ended> kept_;             // such pairs after the commit, until JoinReceived runs
+  std::vector<ComparedPair> compared_;  // such pairs of a rebuild, until TakeCompared returns them
 };
 
 }  // namespace cartwheel::cluster

@@ -11,10 +11,11 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Passes from far sources mostly wait, so this many of them take one of Options::streams.
+// A pass from a source in another region mostly waits for the network. So this many such passes
+// count as one against Options::streams.
 constexpr size_t kFarPassesInStream = 16;
 
-// 0: there is no limit.
+// Returns the time that `bytes` take at this rate. A rate of 0 means no limit, and gives 0.
 int64_t CostUs(uint64_t bytes, uint64_t bytes_per_second) {
   if (bytes_per_second == 0) return 0;
   return static_cast<int64_t>(bytes * kSecondUs / bytes_per_second);
@@ -22,14 +23,16 @@ int64_t CostUs(uint64_t bytes, uint64_t bytes_per_second) {
 
 }  // namespace
 
-// ---- what is to be brought
+// ---- which partitions are fetched, and from which sources
 
 void PartitionFetcher::RingChanged(int64_t now_us) {
   look_us_ = now_us;
   Wake(now_us);
 }
 
-// A pass outlasts a change of owners if its source is still a source, and so keeps its data.
+// Brings `jobs_` in line with the ring: one job for each replica here that rebuilds. Returns
+// whether it has changed the store. As a rule a pass goes on after a change of the owners if its
+// source is still a source, since that node then keeps its records.
 bool PartitionFetcher::FindJobs(int64_t now_us) {
   bool changed = false;
   coming_.clear();
@@ -43,7 +46,7 @@ bool PartitionFetcher::FindJobs(int64_t now_us) {
     }
     if (!ring_.IsMoving(partition) && SourcesOf(partition).empty() &&
         ring_.FarHoldersOf(partition).empty()) {
-      store_.vnodes().MarkComplete(partition);  // nobody else has anything
+      store_.vnodes().MarkComplete(partition);  // there is no other owner to fetch from
       changed = true;
       continue;
     }
@@ -60,7 +63,8 @@ bool PartitionFetcher::FindJobs(int64_t now_us) {
       job->second.epoch = epoch;
       job->second.actor = store_.vnodes().ActorOf(partition);
     }
-    // The sources that the job waited for may be gone by now.
+    // A job can be finished without a further pass, if the sources that it waited for have left the
+    // owners or have been declared dead.
     if (!job->second.pass && !BeginsAgainAfterLoss(partition, job->second) &&
         HasEnough(partition, job->second)) {
       store_.merger().MarkRebuilt(partition);
@@ -73,15 +77,16 @@ bool PartitionFetcher::FindJobs(int64_t now_us) {
     if (std::ranges::find(sources, job->second.pass->source) == sources.end()) {
       EndPass(partition, job->second);
     } else {
-      asked_.erase(std::exchange(job->second.pass->id, {}));  // under the owners before
+      // The open request was made under the previous epoch, so its answer is ignored.
+      asked_.erase(std::exchange(job->second.pass->id, {}));
     }
   }
   look_us_ = NextBeat(now_us, options_.look_every_us);
   return changed;
 }
 
-// Returns the other owners. During a move these are the owners before the move, as they have all
-// data. Owners that give the partition away come first, since each of them needs a pass.
+// Returns the other owners in this region. During a move these are the owners before the move, as
+// they have all data. Owners that give the partition away come first, since each needs a pass.
 std::vector<NodeId> PartitionFetcher::SourcesOf(Partition partition) const {
   std::vector<NodeId> sources;
   const auto holders = ring_.HoldersOf(partition);
@@ -94,9 +99,9 @@ std::vector<NodeId> PartitionFetcher::SourcesOf(Partition partition) const {
   return sources;
 }
 
-// Returns the owners in other regions that are still to be gone through, once all sources of this
-// region have been, and none was complete. If no such owner can be reached, the first one that
-// comes back is waited for.
+// Returns the owners in other regions that still need a pass. There are none during a move, or
+// after a pass over a complete source. Until one of these owners has had its pass, the result
+// includes those that are not healthy, so that the job waits for the first one that comes back.
 std::vector<NodeId> PartitionFetcher::FarSourcesOf(Partition partition, const Job& job) const {
   if (!job.passed.empty() || ring_.IsMoving(partition)) return {};
   std::vector<NodeId> sources;
@@ -113,7 +118,8 @@ size_t PartitionFetcher::LoadOf(NodeId source) const {
   return peers_.latency().IsFar(source) ? 1 : kFarPassesInStream;
 }
 
-// A replica that has lost records meanwhile may lack what the sources have brought or left out.
+// Forgets the job's finished passes, and returns true, if this replica has taken a new actor since
+// they began. The replica may then have lost records that those passes brought or left out.
 bool PartitionFetcher::BeginsAgainAfterLoss(Partition partition, Job& job) {
   const ActorId actor = store_.vnodes().ActorOf(partition);
   if (std::exchange(job.actor, actor) == actor) return false;
@@ -127,7 +133,8 @@ bool PartitionFetcher::HasEnough(Partition partition, const Job& job) const {
   const auto has_passed = [&job](NodeId node) {
     return job.passed.contains(node) || job.doubted.contains(node);
   };
-  // Writes that only gone members had are not waited for, neither here nor below.
+  // A member that is declared dead (IsGone) needs no pass, neither in this check nor in the loop
+  // below. The rebuild does not wait for writes that only such members had.
   const bool is_all_there_is = std::ranges::all_of(
       sources, [&](NodeId node) { return has_passed(node) || ring_.IsGone(node); });
   if (is_all_there_is) return FarSourcesOf(partition, job).empty();
@@ -139,7 +146,8 @@ bool PartitionFetcher::HasEnough(Partition partition, const Job& job) const {
   for (size_t i = 0; i < holders.size(); ++i) {
     owners += (ring_.QuorumsOf(partition, i) & kOfOwners) != 0 ? 1 : 0;
   }
-  // A write is at W owners, and a promise at a majority.
+  // An acknowledged write is at W owners, and the promise of a term is at a majority. The passes
+  // must cover so many owners that they include one of each such group.
   const size_t needed =
       owners - std::min<size_t>(options_.levels.Over(owners).w, MajorityOf(owners)) + 1;
   const auto passed =
@@ -180,9 +188,10 @@ bool PartitionFetcher::FinishPasses() {
   return changed;
 }
 
-// Whatever was removed and forgotten since had been received by every owner. So where all that the
-// source has received came here in its own time, with what it did to the records, nothing is stale.
-// That does not hold behind a horizon, where evictions leave no dot.
+// Whether the pass needs a comparison, to find stale records that this replica had before. Every
+// owner had received a deletion before it was forgotten. So if this replica has itself received
+// every write that the source has, it has applied those deletions, and no record is stale. That
+// does not hold if the partition has a horizon, since evictions then leave no dot.
 bool PartitionFetcher::MustCompare(Partition partition, const FetchPass& pass) {
   if (pass.compared || !store_.records().HoldsEarlierRecords(partition)) return false;
   if (IsPlanted(Mutation::kKeepsRemoved)) return false;
@@ -233,10 +242,10 @@ void PartitionFetcher::AskNext(int64_t now_us) {
   const bool must_wait = store_.engine().WritesMustWait();
   const int64_t allowed_us = must_wait ? now_us + options_.retry_us / 10 : WhenAllowed(now_us);
   if (allowed_us > now_us) return Wake(allowed_us);
-  // With a limit on bytes, parts are asked for one after the other. Answers that come together are
-  // handled in one turn, which clients have to wait for.
+  // With a limit on bytes, each request delays the next one, so the answers come one by one.
+  // Answers that came together would be handled in one long turn, which clients have to wait for.
   const auto may_ask = [&] { return load < most_load && WhenAllowed(now_us) <= now_us; };
-  // Those that have begun first, so that what was moved is soon complete.
+  // Passes that have begun go on before new ones begin, so that their partitions are soon complete.
   for (const Partition partition : begun) {
     Job& job = jobs_.at(partition);
     const bool waits = job.pass && job.pass->id == RequestId{} && !job.pass->last;
@@ -248,7 +257,8 @@ void PartitionFetcher::AskNext(int64_t now_us) {
   if (WhenAllowed(now_us) > now_us) Wake(WhenAllowed(now_us));
 }
 
-// Returns the load that it adds.
+// Asks for the job's next part, if that is due. Returns the load of the request (LoadOf), or 0 if
+// no request was sent.
 size_t PartitionFetcher::BeginDue(Partition partition, Job& job, int64_t now_us) {
   const int64_t patience_us = ring_.IsMoving(partition) ? 0 : options_.patience_us;
   const int64_t due_us = std::max(job.not_before_us, job.since_us + patience_us);
@@ -308,7 +318,8 @@ bool PartitionFetcher::Ask(Partition partition, FetchPass& pass, int64_t now_us)
   return true;
 }
 
-// The pass, if there is one, goes on later where the last commit left it, or with another source.
+// Notes a failure, and pauses the job for `retry_us`. Its pass, if it has one, then goes on after
+// the last committed part. If the source cannot be reached the pass ends, and a new one begins.
 void PartitionFetcher::Fail(Partition partition, std::string why, Job& job, int64_t now_us) {
   job.not_before_us = now_us + options_.retry_us;
   Wake(job.not_before_us);
@@ -327,7 +338,8 @@ void PartitionFetcher::PeerDown(NodeId peer, int64_t now_us) {
   for (const Partition partition : std::vector<Partition>(begun_.begin(), begun_.end())) {
     Job& job = jobs_.at(partition);
     if (job.pass->source != peer) continue;
-    // Another source may be there to compare with.
+    // A pass that waits only for the comparison with this peer is dropped, so that the job can
+    // fetch from another source and compare with that one.
     if (job.pass->kept && MustCompare(partition, *job.pass)) EndPass(partition, job);
     if (!job.pass || job.pass->last) continue;
     asked_.erase(job.pass->id);
@@ -375,8 +387,9 @@ void PartitionFetcher::On(NodeId from, const Fetched& message, Time now) {
 }
 
 Refusal PartitionFetcher::Take(const Fetched& message, Time now) {
-  // A record counts at least so much against the limit on bytes, which protects clients: storing a
-  // small record, and reading it at the source, keeps them waiting as long as so many bytes do.
+  // Each record counts as at least this many bytes against `max_bytes_per_second`. That limit
+  // protects clients, and even a small record delays them as long as this many bytes do, when the
+  // source reads it and when this node stores it.
   constexpr uint64_t kLeastCharged = 2048;
   uint64_t charged = 0;
   for (const auto& [ref, container] : message.items) {
@@ -388,7 +401,7 @@ Refusal PartitionFetcher::Take(const Fetched& message, Time now) {
     charged += std::max(bytes, kLeastCharged);
   }
   records_ += message.items.size();
-  // Ask has counted `part_bytes` against the limit already.
+  // Ask has counted `part_bytes` against the limit already, so only the difference is settled here.
   if (charged > options_.part_bytes) {
     Spend(charged - options_.part_bytes, now.monotonic_us);
   } else {
@@ -397,7 +410,7 @@ Refusal PartitionFetcher::Take(const Fetched& message, Time now) {
   return Refusal::kNone;
 }
 
-// ---- the limit: what is asked for is paid for before more is
+// ---- the limit on bytes: each request delays the next one by the time that its bytes take
 
 int64_t PartitionFetcher::WhenAllowed(int64_t now_us) const {
   return options_.max_bytes_per_second == 0 ? now_us : allowed_us_;
@@ -416,7 +429,7 @@ void PartitionFetcher::Committed(bool committed, int64_t now_us) {
     FetchPass& pass = *job.pass;
     if (pass.kept) continue;
     if (!committed) {
-      // What was asked for in the turn has been taken back, too.
+      // The failed commit has undone the parts of this turn, and has also dropped its requests.
       pass.last = false;
       Fail(partition, "its disk is full, or fails", job, now_us);
       continue;

@@ -38,7 +38,8 @@ void RepairSchedule::TakeOwners(Partition partition, int64_t now_us) {
   }
 }
 
-// The partitions are spread over the time between two comparisons.
+// Returns when a pair of this partition is first due. The partitions are spread evenly over
+// `every_us`, so that their comparisons do not all run at once.
 int64_t RepairSchedule::FirstDue(Partition partition, int64_t now_us) const {
   const ComparisonOptions& options = context_.options;
   if (!is_on()) return INT64_MAX;
@@ -80,8 +81,9 @@ void RepairSchedule::CatchUp(Partition partition, NodeId peer, const OwnerWord& 
   CompareAt(pair, now_us);
 }
 
-// A copy of received writes has found no record here. Either the record is lost, or the copy was
-// late. It costs little to find out.
+// Schedules a comparison for each doubted partition. There, a copy has brought writes that count as
+// received here, but their key had no record. Either the record is lost, or it was deleted and the
+// copy was late. A comparison finds out which, and costs little.
 void RepairSchedule::LookForDoubted(int64_t now_us) {
   for (const Partition partition : context_.store.merger().TakeDoubted()) {
     if (!is_on()) continue;
@@ -95,8 +97,8 @@ void RepairSchedule::LookForDoubted(int64_t now_us) {
   }
 }
 
-// A write that another owner had at the last look, and that is still not here, is no longer on its
-// way. Its sender was killed, or has lost it.
+// Schedules a comparison for each gap: a write that another owner had at the last check, and that
+// is still not here. Such a write is no longer on its way: its sender was killed, or has lost it.
 void RepairSchedule::LookForGaps(int64_t now_us) {
   if (!is_on()) return;
   if (now_us >= look_for_gaps_us_) {

@@ -1,7 +1,8 @@
 // Says when this node compares each partition with each other owner.
 //
-// The node with the lower id begins once in a while. Either node begins when an operator asks, when
-// it has missed for long a write that the other one has, or when a record may have been lost.
+// Of two owners, the one with the lower id begins the regular comparisons. Either one begins a
+// comparison when an operator asks for it, when it has long lacked a write that the other one has
+// (a *gap*), or when it may have lost a record (the partition is *doubted*).
 #pragma once
 
 #include <cstddef>
@@ -20,18 +21,22 @@ class RepairSchedule {
 
   // --- Reasons to compare
 
-  // A pair keeps its times as long as both nodes own the partition.
+  // Adds and removes the pairs of the `changed` partitions. A pair keeps its due time and the time
+  // of its last agreement as long as both nodes own the partition.
   void RingChanged(const PartitionSet& changed, int64_t now_us);
   bool knows_ring() const { return knows_ring_; }
-  // With 0 there are no regular comparisons, and none for gaps or for doubted records.
+  // Sets the time between two regular comparisons of a pair. 0 turns them off, and also the
+  // comparisons for gaps and for doubted partitions.
   void SetEvery(int64_t every_us, int64_t now_us);
   bool is_on() const { return context_.options.every_us != 0; }
-  // Compares with all other owners of the partition, or of all that this node owns.
+  // Makes the partition's comparisons with all its other owners due now. With nullopt it does so
+  // for all partitions that this node owns.
   void CompareNow(std::optional<Partition> partition, int64_t now_us);
-  // Compares all partitions with one owner.
+  // Makes the comparisons with `peer` due now, for all partitions that both nodes own.
   void CompareWith(NodeId peer, int64_t now_us);
-  // Compares with the peer at once, also while the partition is handed over, and then counts the
-  // dots in `word` as received. The caller asks again until this node has these dots.
+  // Makes an urgent comparison with the peer due now, which also runs in the last stage of a move
+  // (MoveStep::kSwitch). If it succeeds, the dots in the peer's report `word` count as received. It
+  // may fail, so the caller calls again until this node has these dots.
   void CatchUp(Partition partition, NodeId peer, const OwnerWord& word, int64_t now_us);
   void LookForDoubted(int64_t now_us);
   void LookForGaps(int64_t now_us);
@@ -39,38 +44,42 @@ class RepairSchedule {
   // --- What is due
 
   const std::map<ComparedPair, int64_t>& due_us() const { return due_us_; }
-  // When it is worth going through `due_us` again.
+  // Returns when the caller should next search `due_us` for pairs that are due.
   int64_t look_us() const { return look_us_; }
   void SetLook(int64_t at_us) { look_us_ = at_us; }
   void LookBy(int64_t at_us);
-  // Whether it is this node's turn to begin, and both replicas can be compared.
+  // Whether this node may begin a comparison of the pair. It must have the lower id, or a special
+  // reason to compare. Its replica must be complete, the link must have room, and the partition
+  // must not be moving (but see CatchUp).
   bool MayBegin(const ComparedPair& pair) const;
   bool IsUrgent(const ComparedPair& pair) const { return urgent_.contains(pair); }
-  // Whether equal roots would not do: they have differed, or the other owner has received more.
+  // Whether the pair needs a full comparison, and not just a question about root hashes. That is so
+  // if such a question has not found them equal, or the other owner has dots that this node lacks.
   bool NeedsOwnComparison(const ComparedPair& pair) const {
     return singly_.contains(pair) || NewsOf(pair);
   }
-  // Returns the other owner's last report if it names dots that this node lacks and that owner is
-  // complete, or nullopt. The report is older than a comparison that begins now, so the comparison
-  // sees all those writes.
+  // Returns the other owner's last report if that owner is complete and the report names dots that
+  // this node lacks. Otherwise returns nullopt. The report is older than a comparison that begins
+  // now, so that comparison covers all writes that the report names.
   std::optional<OwnerWord> NewsOf(const ComparedPair& pair) const;
 
   // --- What became of a comparison
 
   void NoteBegun(const ComparedPair& pair) { singly_.erase(pair); }
   void NoteEnded(const ComparedPair& pair) { urgent_.erase(pair); }
-  // The next ones do nothing for a pair that is not in the schedule.
+  // The five functions below do nothing for a pair that is not in the schedule.
   void NoteAgreed(const ComparedPair& pair, int64_t now_us);
   void NoteOtherRoot(const ComparedPair& pair, int64_t now_us);
   void RetryAt(const ComparedPair& pair, int64_t at_us);
   void NotBefore(const ComparedPair& pair, int64_t at_us);
-  // A failed commit has taken back what made the two equal.
+  // Undoes NoteAgreed after a failed commit has undone the changes that made the two replicas
+  // equal. The pair is due again after `retry_us`.
   void TakeBackAgreement(const ComparedPair& pair, int64_t now_us);
 
-  // The pairs that were asked for, and are still to be compared.
+  // Returns how many pairs still wait for a comparison outside of the regular schedule.
   size_t asked_for() const { return asked_for_.size(); }
-  // Returns the longest time since a pair was found or made equal, or nullopt if one never was.
-  // Only the pairs count in which this node has the lower id.
+  // Returns the longest time, in microseconds, since any pair was last found or made equal. Returns
+  // nullopt if some pair has never been. Only pairs in which this node has the lower id count.
   std::optional<int64_t> OldestAgreement(int64_t now_us) const;
 
  private:
@@ -81,11 +90,11 @@ class RepairSchedule {
 
   ComparisonContext& context_;
   std::map<ComparedPair, int64_t> due_us_;
-  std::map<ComparedPair, int64_t> agreed_us_;  // when the two were last equal
+  std::map<ComparedPair, int64_t> agreed_us_;  // when each pair was last found or made equal
   std::set<ComparedPair> asked_for_;
-  std::set<ComparedPair> singly_;              // their roots were not found the same
-  std::map<ComparedPair, OwnerWord> urgent_;   // of CatchUp, until a comparison ends
-  std::map<ComparedPair, OwnerWord> lacking_;  // NewsOf at the last look for gaps
+  std::set<ComparedPair> singly_;              // pairs whose root hashes were not found equal
+  std::map<ComparedPair, OwnerWord> urgent_;   // the report from CatchUp, until a comparison ends
+  std::map<ComparedPair, OwnerWord> lacking_;  // the results of NewsOf at the last LookForGaps
   bool knows_ring_ = false;
   int64_t look_for_gaps_us_ = 0;
   int64_t look_us_ = 0;

@@ -1,5 +1,5 @@
-// Asks another owner about the roots of many partitions at once. Most roots are the same, and then
-// no comparison is needed.
+// Asks another owner in one message whether its Merkle trees of many partitions have the same root
+// hashes as the trees here. Most do, and those partitions need no comparison.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,7 @@ namespace cartwheel::cluster {
 
 class RootQuestions {
  public:
-  // All outlive it.
+  // All arguments must outlive this object.
   RootQuestions(ComparisonContext& context, RepairSchedule& schedule, OwnComparisons& comparisons)
       : context_(context), schedule_(schedule), comparisons_(comparisons) {}
 
@@ -24,7 +24,7 @@ class RootQuestions {
   size_t size() const { return questions_.size(); }
 
   void On(NodeId from, const OtherRoots& message, Time now);
-  // The partitions of a question without an answer are compared one by one.
+  // Drops the questions that have timed out. Each of their partitions gets a comparison of its own.
   void OnTime(int64_t now_us);
   int64_t NextDeadline() const;
   void PeerDown(NodeId peer);
@@ -41,7 +41,7 @@ class RootQuestions {
   RepairSchedule& schedule_;
   OwnComparisons& comparisons_;
   std::map<RequestId, Question> questions_;
-  std::set<ComparedPair> asked_;  // the pairs in them
+  std::set<ComparedPair> asked_;  // the pairs that the questions in `questions_` ask about
 };
 
 }  // namespace cartwheel::cluster

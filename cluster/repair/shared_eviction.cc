@@ -31,9 +31,10 @@ uint64_t ColdnessIn(Replica& store, const Evictor::Doomed& doomed, Time now) {
   return store.evictor().usage().ColdnessOf(hash, now.unix_ms);
 }
 
-// An owner that misses an eviction would keep the value when a client deletes the key, since that
-// finds nothing to delete. So the eviction gets a dot, and its tombstone waits for that owner.
-// Returns the dot, or nullopt if the record is damaged.
+// Turns the eviction of a key into a write: gives it a dot, and adds a hint for each of `owners`.
+// Its tombstone then stays until they all have it. Without that, an owner that misses the eviction
+// would keep the value even after a client's DEL, which finds no key here and so writes nothing.
+// Returns the dot, or nullopt if the record is damaged or absent.
 std::optional<Dot> OweAsWrite(Replica& store, const KeyRef& ref, const Ring::Nodes& owners,
                               int64_t now_ms) {
   RecordStore& records = store.records();
@@ -50,7 +51,8 @@ std::optional<Dot> OweAsWrite(Replica& store, const KeyRef& ref, const Ring::Nod
 
 }  // namespace
 
-// Contexts that are soon forgotten count as free room, unless the node is completely full.
+// The tombstones of evicted keys are soon forgotten. So they count as free room, unless the node is
+// completely full.
 void SharedEviction::SetNeed(const Need& need, int64_t now_us) {
   const bool needed = need_.bytes > 0;
   need_ = need;
@@ -84,7 +86,8 @@ void SharedEviction::RingChanged(const PartitionSet& changed) {
   });
 }
 
-// An owner that has never had a link to this node does not count as healthy.
+// Returns the first owner that is this node or a healthy peer, or kNoNode if there is none. An
+// owner that has never had a link to this node does not count as healthy.
 NodeId SharedEviction::ChooserOf(Partition partition) const {
   for (const NodeId owner : ring_.OwnersOf(partition)) {
     if (owner == self_ || peers_.IsHealthy(owner)) return owner;
@@ -125,8 +128,9 @@ void SharedEviction::DropLate(int64_t now_us) {
       asked_, [now_us](const auto& asked) { return now_us >= asked.second.until_us; });
 }
 
-// Returns a random partition of this node, so that all keys have the same chance. If the policy
-// takes only keys with an expiry and the last choice found none, it prefers one with such keys.
+// Returns a random partition that this node owns, so that all keys have the same chance, or nullopt
+// if it finds none. If the policy evicts only keys with an expiry and the last choice found no key,
+// it prefers a partition that has a key with an expiry.
 std::optional<Partition> SharedEviction::NextPartition() {
   const uint64_t random = NextRandom(random_state_);
   if (found_none_ && TakesOnlyWhatExpires(terms_.policy)) {
@@ -141,7 +145,8 @@ std::optional<Partition> SharedEviction::NextPartition() {
   return std::nullopt;
 }
 
-// Asks for only this node's share of the bytes that it needs: the other owners ask for theirs.
+// Asks the choosers of random partitions to evict keys. It asks for only 1/N of the bytes that this
+// node needs, since the other owners ask too. Returns whether keys were evicted here at once.
 bool SharedEviction::Ask(Time now) {
   uint64_t asked_bytes = 0;
   for (const auto& [id, asked] : asked_) asked_bytes += asked.bytes;
@@ -174,7 +179,8 @@ bool SharedEviction::MayDecide(Partition partition, uint64_t epoch) const {
          !ring_.IsMoving(partition);
 }
 
-// Served at once: nothing waits.
+// Serves another owner's request at once, without a queue. A request that this node may not serve
+// gets no answer, and times out at its sender.
 void SharedEviction::On(NodeId from, const EvictRequest& message, Time now) {
   if (!ring_.Owns(from, message.partition)) return;
   if (!MayDecide(message.partition, message.epoch)) return;
@@ -187,8 +193,9 @@ SharedEviction::Choice SharedEviction::Choose(Partition partition, uint64_t byte
                                              random_state_, now.unix_ms)};
 }
 
-// In a partition with few keys even the coldest key need not be cold. So it is compared with the
-// coldest keys of the next partitions that this node chooses for. One key stays chosen.
+// In a partition with few keys, even the coldest (least used) key may be in frequent use. So this
+// function also looks at the next partitions of which this node is the chooser. It leaves only the
+// coldest of all these keys in `choice`, which may then name another partition.
 void SharedEviction::LookFurther(Choice& choice, uint64_t bytes, Time now) {
   const Partition first = choice.partition;
   auto& doomed = choice.doomed;
@@ -210,7 +217,8 @@ void SharedEviction::LookFurther(Choice& choice, uint64_t bytes, Time now) {
   }
 }
 
-// Returns how many keys were evicted at this node.
+// Chooses keys, tells the other owners, and evicts the keys here. `asker` and `id` name the request
+// that this answers, or are empty if there is none. Returns how many keys were evicted here.
 size_t SharedEviction::Decide(Partition partition, uint64_t bytes, NodeId asker, RequestId id,
                               Time now) {
   Choice choice = Choose(partition, bytes, now);
@@ -240,14 +248,16 @@ void SharedEviction::OweIfMissed(const Choice& choice, int64_t now_ms) {
   }
 }
 
-// An owner that is behind the horizon compares its keys when it is back. Its last report cannot
-// show that, as it may have received more since. A write that it has surely missed can.
+// Whether the absent owner is surely behind the horizon. Then it compares its keys when it is back,
+// and needs no hints of evictions. Its last report is no proof, as it may have received more since.
+// The proof is that the horizon covers a write which the owner is known to have missed.
 bool SharedEviction::WillCompare(NodeId owner, Partition partition) const {
   const std::optional<Dot> missed = absences_.FirstMissedBy(owner, partition);
   return missed && horizons_.Covers(partition, *missed);
 }
 
-// The asker is told even if nothing goes, or if it owns nothing of the partition that was chosen.
+// Sends the choice to the other owners whose links have room. The node that has asked always gets
+// an answer: an empty one if no key was chosen, or if it does not own the chosen partition.
 void SharedEviction::TellOwners(const Choice& choice, NodeId asker, RequestId id, int64_t now_us) {
   const auto tell = [&](NodeId owner) {
     if (owner != self_ && !choice.doomed.empty() && peers_.outbox().HasRoom(owner))
@@ -268,7 +278,8 @@ void SharedEviction::Tell(NodeId owner, const Choice& choice, RequestId id, int6
     unconfirmed_.Add(owner, {now_us, partition, doomed});
 }
 
-// No other owner is told: they may not need room, and the chooser does not answer.
+// Evicts keys at this node only, and returns how many. The other owners are not told: they may not
+// need room, and asking the choosers has brought nothing.
 size_t SharedEviction::DecideAlone(Time now) {
   constexpr size_t kTries = 64;
   size_t gone = 0;
@@ -277,7 +288,9 @@ size_t SharedEviction::DecideAlone(Time now) {
     if (!partition) break;
     const int64_t last_progress_us = progress_us_;
     gone += DecideAloneIn(*partition, now);
-    progress_us_ = last_progress_us;  // it goes on alone until others answer again
+    // Evicting alone does not count as progress, so the node goes on alone until a shared eviction
+    // makes room here again.
+    progress_us_ = last_progress_us;
   }
   return gone;
 }
@@ -291,7 +304,8 @@ size_t SharedEviction::DecideAloneIn(Partition partition, Time now) {
   return gone;
 }
 
-// The other owners would choose keys that this replica does not have yet.
+// Evicts keys, at this node only, from replicas that rebuild behind the horizon and still hold old
+// records. Asking would not help: the chooser would pick keys that such a replica lacks so far.
 size_t SharedEviction::LetOldKeysGo(Time now) {
   if (horizons_.empty()) return 0;
   size_t gone = 0;
@@ -313,12 +327,13 @@ Floor SharedEviction::FloorOf(Partition partition) {
 
 void SharedEviction::On(NodeId from, const Evict& message, Time now) {
   asked_.erase(message.id);
-  if (!evicts()) return;  // whoever runs this node has said that nothing goes
+  if (!evicts()) return;  // the operator has configured this node to evict nothing
   if (!ring_.Keeps(from, message.partition)) return;
   if (!ring_.Owns(self_, message.partition)) return;
   if (ring_.EpochOf(message.partition) != message.epoch) return;
   if (message.id != RequestId{}) found_none_ = message.items.empty();
-  // An owner that comes back may read from this node before its link to the chooser is up.
+  // This node also keeps the eviction for the other owners, to repeat it on a new link. An owner
+  // that has missed it may come back and read from this node before its link to the chooser is up.
   for (const NodeId owner : ring_.HoldersOf(message.partition)) {
     if (owner != from && peers_.health().Answers(owner) && !message.items.empty())
       unconfirmed_.Add(owner, {now.monotonic_us, message.partition, DoomedOf(message.items)});
@@ -348,7 +363,7 @@ size_t SharedEviction::LetGo(Partition partition, const std::vector<Evict::Item>
   return gone;
 }
 
-// ---- contexts that go when all owners have seen what they know
+// ---- the tombstones of evicted keys, which are forgotten when all owners have their writes
 
 void SharedEviction::Remember(Partition partition, const KeyRef& ref, uint64_t bytes,
                               int64_t now_us) {
@@ -360,8 +375,9 @@ void SharedEviction::Remember(Partition partition, const KeyRef& ref, uint64_t b
   Wake(forget_us_);
 }
 
-// The contexts of a partition can be forgotten about in their order. So the first one that has to
-// stay ends the partition's round, and goes to the back. Returns whether any was forgotten.
+// Forgets tombstones of evicted keys, and returns whether it forgot any. Within a partition, older
+// tombstones can mostly be forgotten first. So at the first one that has to stay, the function
+// moves that one to the back of the queue, and goes on with the next partition.
 bool SharedEviction::ForgetLeft(Time now) {
   size_t looks = options_.forgets_keys;
   bool changed = false;
@@ -399,10 +415,12 @@ void SharedEviction::NoteUse(const KeyRef& ref, Time now) {
   const Partition partition = PartitionOf(DecodeStoreKey(store_key)->slot);
   const uint64_t hash = UseHashOf(store_key);
   const uint8_t level = store_.evictor().usage().LevelOf(hash, now.unix_ms);
-  // From some thirty uses on all owners are told, so that OBJECT FREQ finds a hot key at any node.
+  // A key reaches this LFU level after about thirty uses. From then on all owners are told of its
+  // uses, not only the chooser, so that OBJECT FREQ shows a hot key at any node.
   constexpr uint8_t kHotLevel = 8;
   const NodeId chooser = ChooserOf(partition);
-  const auto chooses = [&](NodeId owner) {  // each region evicts for all
+  // Each region has its own chooser, whose evictions apply in all regions. So each needs the uses.
+  const auto chooses = [&](NodeId owner) {
     if (!peers_.latency().IsFar(owner)) return owner == chooser;
     return std::ranges::any_of(ring_.regions(), [&](const Ring::Region& region) {
       return !region.holders[partition].empty() && region.holders[partition].front() == owner;

@@ -1,28 +1,30 @@
-// The owners of a partition make room together (docs/versions.md calls it R4). Each by itself would
-// evict other keys than the rest, and what one had let go another would bring back by read repair.
+// The owners of a partition evict keys together (docs/versions.md: R4). If each chose by itself,
+// they would evict different keys, and read repair would bring each evicted key back.
 //
-// The chooser is the partition's first healthy owner. An owner that needs room asks the chooser,
-// which picks keys by the uses that it knows of, and tells all owners, itself included:
+// The *chooser* is the partition's first healthy owner. An owner that needs room asks the chooser,
+// which picks keys by the eviction policy. The chooser evicts them, and tells all other owners:
 //
-//   EvictRequest  partition, bytes        -> Evict  keys with the dots of their versions
-//   Evict         to the other owners
+//   EvictRequest  from an owner to the chooser: a partition, and the bytes to free in it
+//   Evict         from the chooser to the other owners: the keys, with the dots of their versions
 //
-// Each owner drops exactly those versions, so it keeps a newer one. A version that has not reached
-// it yet counts as gone when it comes. A copy of what went brings nothing back: its
-// dots were received (apply.h). The next link repeats what a link has lost
-// (unconfirmed_evictions.h). An owner that cannot be told gets a hint of the tombstone. The owners
-// tell the chooser of their reads, in batches.
+// Each owner drops exactly those versions, so it keeps a newer one. A chosen version that has not
+// reached an owner yet is dropped when it arrives. A late copy of an evicted version does not bring
+// it back, since its dot counts as received (apply.h). Evictions that a broken link has lost are
+// sent again (unconfirmed_evictions.h). For an owner that cannot be reached, the chooser keeps a
+// hint of the tombstone. The owners tell the chooser in batches which keys their clients read.
 //
-// An evicted key leaves its context (a tombstone) unless all owners are known to have its writes.
-// That takes room too, so the owners soon tell each other what they have received, and the context
-// goes as soon as all have the writes. Until then its bytes count as free, unless the node is full.
+// An evicted key leaves its context as a tombstone, unless all owners are known to have its writes.
+// Tombstones take room too, so the owners soon report their received dots, and a tombstone is
+// forgotten as soon as all have its writes. Until then it counts as free room, unless the node is
+// full.
 //
-// As every eviction makes room at all owners, a node asks for its share alone of what it needs, and
-// then looks again: three that are full at once do not evict three times too much.
+// Every eviction makes room at all N owners. So a node asks for only 1/N of the bytes that it
+// needs, and then measures again. Thus three full nodes do not evict three times too much.
 //
-// A node that has asked for some time and is still full chooses for itself alone. So no cluster
-// waits for a chooser that does not answer, but replicas then evict different keys. A replica that
-// rebuilds behind the horizon does so at once: most of its keys are gone elsewhere.
+// A node that is full and has evicted nothing for some time chooses keys for itself alone. So no
+// node waits long for a silent chooser, but replicas then evict different keys. A replica that
+// rebuilds behind the horizon chooses alone at once: the other owners no longer have most of its
+// keys.
 #pragma once
 
 #include <cstdint>
@@ -48,40 +50,42 @@ namespace cartwheel::cluster {
 class SharedEviction {
  public:
   struct Options {
-    uint64_t seed = 1;  // of the places where victims are looked for
+    uint64_t seed = 1;  // for the random choice of where to look for keys to evict
     int64_t step_every_us = 10'000;
     int64_t answer_within_us = 500'000;
-    int64_t alone_after_us = 2'000'000;  // of being full without anything going
+    // A full node chooses keys for itself alone after this time without an eviction.
+    int64_t alone_after_us = 2'000'000;
     uint64_t bytes_a_request = 4096;
     size_t requests_a_step = 64;
-    size_t most_requests = 256;  // unanswered; no more are made until they are, or late
-    size_t most_keys = 256;      // of an answer, whatever was asked for
+    size_t most_requests = 256;  // the most requests that wait for an answer at one time
+    size_t most_keys = 256;      // the most keys in one choice, however many bytes were asked for
     int64_t forgets_every_us = 100'000;
-    size_t forgets_keys = 2'000;  // of a step
-    size_t most_left = 100'000;   // contexts that are tracked; the usual sweep forgets the rest
+    size_t forgets_keys = 2'000;  // the most tombstones that one call of ForgetLeft looks at
+    // The most tombstones that `left_` tracks. TombstoneCollector forgets any further ones later.
+    size_t most_left = 100'000;
     int64_t tells_uses_every_us = 100'000;
     size_t most_uses = 4096;  // uses of keys that wait to be sent to one owner; more are dropped
   };
-  // What a node needs.
+  // How much room this node needs.
   struct Need {
-    int64_t bytes = 0;     // that are to go; <= 0: none
-    bool is_full = false;  // there is no room at all
+    int64_t bytes = 0;     // the bytes to evict; 0 or less means that no room is needed
+    bool is_full = false;  // the node has reached its limit of memory or storage
   };
   struct Totals {
-    uint64_t requests = 0;     // sent to others
-    uint64_t unanswered = 0;   // those of them without an answer in time
-    uint64_t served = 0;       // requests of others
-    uint64_t chosen = 0;       // keys, for all owners
-    uint64_t by_others = 0;    // keys that went here by another's choice
-    uint64_t by_self = 0;      // by this node's, for all owners
-    uint64_t alone = 0;        // by this node's, for itself alone
-    uint64_t passed_over = 0;  // that others chose: they were not here, or newer
+    uint64_t requests = 0;     // requests for room that this node has sent to a chooser
+    uint64_t unanswered = 0;   // sent requests that got no answer in time
+    uint64_t served = 0;       // requests of other owners that this node has served as the chooser
+    uint64_t chosen = 0;       // keys that this node has chosen for all owners
+    uint64_t by_others = 0;    // keys evicted here that another node had chosen
+    uint64_t by_self = 0;      // keys evicted here that this node had chosen for all owners
+    uint64_t alone = 0;        // keys evicted here that this node had chosen for itself alone
+    uint64_t passed_over = 0;  // keys that another node chose, but that were absent or newer here
     uint64_t uses_told = 0;
     uint64_t uses_dropped = 0;
     bool operator==(const Totals&) const = default;
   };
 
-  // All outlive it.
+  // All arguments but `self` and `options` must outlive this object.
   SharedEviction(Replica& store, const Ring& ring, TombstoneCollector& collector,
                  Absences& absences, const Horizons& horizons, Peers& peers, NodeId self,
                  const Options& options)
@@ -95,27 +99,30 @@ class SharedEviction {
         options_(options),
         random_state_(options.seed) {}
 
-  // kNoEviction: this node neither needs room nor chooses for others.
+  // Sets the eviction policy. With kNoEviction this node asks for no room, chooses no keys for
+  // other owners, and ignores their evictions.
   void SetTerms(const Evictor::Terms& terms) { terms_ = terms; }
-  // The caller sets the need at each measurement. Keys evicted by then no longer count in it.
+  // Call this after each measurement of the used room. `need` replaces the previous need, from
+  // which this class subtracts each key that it evicts between two calls.
   void SetNeed(const Need& need, int64_t now_us);
-  // Whether the node is full and could evict nothing, not even alone.
+  // Whether the node is full, and found no key to evict even when it chose for itself alone.
   bool is_stuck() const { return is_stuck_; }
 
-  // Returns whether it has changed the store.
+  // Does the work that is due. Returns whether it has changed the store.
   bool OnTime(Time now);
   int64_t NextDeadline() const { return next_us_; }
   void PeerUp(NodeId peer, int64_t now_us);
   void PingAnswered(NodeId peer, int64_t pinged_us) { unconfirmed_.Confirm(peer, pinged_us); }
   void RingChanged(const PartitionSet& changed);
-  // A client has used the key here. The key's chooser learns of such uses in batches.
+  // Notes that a client has used the key here. The key's chooser learns of such uses in batches.
   void NoteUse(const KeyRef& ref, Time now);
 
-  // They may change the store.
+  // These three handle the messages of other owners, and may change the store.
   void On(NodeId from, const EvictRequest& message, Time now);
   void On(NodeId from, const Evict& message, Time now);
   void On(NodeId from, const Used& message, Time now);
-  // The bytes of the contexts that evicted keys have left, and that are still to be forgotten.
+  // Returns the bytes of the tombstones that evicted keys have left, and that are not yet
+  // forgotten.
   uint64_t left_bytes() const { return left_bytes_; }
 
   // Returns the keys that were evicted here since the last call, whichever node chose them.
@@ -127,7 +134,7 @@ class SharedEviction {
     uint64_t bytes;
     int64_t until_us;
   };
-  // The context that an evicted key has left.
+  // The tombstone that an evicted key has left.
   struct Left {
     Database database;
     std::string key;
@@ -174,14 +181,14 @@ class SharedEviction {
   Need need_;
   bool is_stuck_ = false;
   bool found_none_ = false;  // the last choice had no key; see NextPartition
-  int64_t progress_us_ = 0;  // when something last went, or nothing had to
+  int64_t progress_us_ = 0;  // when a key was last evicted here, or no room was needed
   int64_t next_us_ = INT64_MAX;
   int64_t step_us_ = 0;  // when the next step is due
   int64_t tell_us_ = INT64_MAX;
   uint64_t next_id_ = 1;
   std::map<RequestId, Asked> asked_;
   std::map<NodeId, std::vector<Used::Key>> uses_;
-  std::map<Partition, std::deque<Left>> left_;  // the oldest first
+  std::map<Partition, std::deque<Left>> left_;  // the tombstones of evicted keys, oldest first
   Partition next_left_ = 0;
   size_t left_keys_ = 0;
   uint64_t left_bytes_ = 0;

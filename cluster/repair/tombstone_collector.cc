@@ -94,7 +94,9 @@ void TombstoneCollector::TellNext() {
   for (const auto& [node, message] : messages) peers_.Send(node, message);
 }
 
-// An owner whose hints are dropped falls behind, also where nothing is deleted.
+// Raises the partition's horizon while this node goes on without an owner, and drops a horizon that
+// is no longer needed. FloorOf does the raising. It is called here even if no key was deleted,
+// because an owner whose hints are dropped misses writes in any case.
 void TombstoneCollector::TendHorizon(Partition partition) {
   if (!ring_.Owns(self_, partition)) return horizons_.Drop(partition);
   if (absences_.goes_on_without_any()) FloorOf(partition);
@@ -103,7 +105,8 @@ void TombstoneCollector::TendHorizon(Partition partition) {
                                                               store_.vnodes().Of(partition)));
 }
 
-// Adds the partition's report if it has changed, and both nodes keep the partition and are linked.
+// Adds this node's report on the partition to the message for `node`. Does nothing if `node` has
+// been sent the same report, has no link, or if one of the two nodes is no owner of the partition.
 void TombstoneCollector::Tell(Partition partition, NodeId node, Messages& messages) {
   const bool both = ring_.Owns(self_, partition) && ring_.Keeps(node, partition);
   if (!both || !peers_.health().IsLinked(node)) return;
@@ -165,7 +168,8 @@ bool TombstoneCollector::IsBehindHorizon(Partition partition, NodeId owner) cons
   return horizons_.IsBehind(partition, word != nullptr ? word->received : ReceivedDots());
 }
 
-// Returns whether it is worth going on soon.
+// Forgets tombstones in the next few partitions, and counts them in `step`. Returns whether more
+// are probably left, so that the next call should come soon.
 bool TombstoneCollector::WalkNext(Step& step) {
   Tombstones& tombstones = store_.records().tombstones();
   const bool has_new = tombstones.notes() != notes_seen_;
@@ -212,7 +216,8 @@ bool TombstoneCollector::CompleteIfAllIsHere(Partition partition) {
   // A partition that moves here is complete only when it has been fetched (partition_fetcher.h).
   if (store_.IsComplete(partition) || ring_.IsMoving(partition)) return false;
   const auto heard = bases_.find(partition);
-  // What the owners have told may be from before the writes that were lost here.
+  // After a loss in this partition the owners' reports prove nothing: they may be older than the
+  // writes that were lost here.
   if (heard == bases_.end() || store_.records().losses().HasAny(partition)) return false;
   const std::vector<NodeId> others = OtherOwnersOf(partition);
   const ReceivedDots& received = store_.vnodes().Of(partition).received;

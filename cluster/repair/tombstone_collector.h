@@ -1,12 +1,13 @@
 // Owners report their received dots to each other (OwnerWord), a few partitions at a time and only
 // where these have changed. They report all when a link comes up, and a partition sooner after
-// TellSoon. From these reports (bases.h) follow
-//   which deletions can be forgotten: those that every owner has seen (docs/versions.md: R3),
-//     but for owners that are given up (absences.h).
-//     Tombstones says where they are. A walk over all records is slow as long as it finds none;
-//   whether this node's data went back in time unnoticed: others have dots that it never made;
-//   whether a replica that rebuilds is complete: when it lacks no reported write. That holds
-//     in a new cluster, and at a node that has got back all writes that it had lost.
+// TellSoon. From these reports (bases.h) this class concludes three things:
+// - Which tombstones can be forgotten: those that every owner has seen (docs/versions.md: R3),
+//   except for owners that are given up (absences.h). tombstones.h lists their records. Where that
+//   list is incomplete, this class walks over all records, slowly while it finds no tombstone.
+// - Whether this node's data went back in time unnoticed. That is so if other owners have received
+//   writes of this node that it does not remember making.
+// - Whether a replica that rebuilds is complete. It is if it lacks no reported write, as in a new
+//   cluster, or at a node that has got back all writes that it had lost.
 #pragma once
 
 #include <cstdint>
@@ -29,18 +30,18 @@ class TombstoneCollector {
  public:
   struct Options {
     int64_t step_every_us = 250'000;
-    // Of a step. All partitions are gone through in about five seconds.
+    // One step reports on this many partitions, so a round over all takes about five seconds.
     Partition tells_partitions = 52;
-    size_t tells_soon = 256;  // more partitions in a step, of those named by TellSoon
+    size_t tells_soon = 256;  // the most partitions from TellSoon that a step reports in addition
     Partition walks_partitions = 52;
     size_t walks_records = 1'000;
-    // The next step of the walk comes so soon while tombstones are left to forget.
+    // The time until the next search for tombstones, as long as the searches find many to forget.
     int64_t walk_again_us = 20'000;
-    // A step tries CompleteIfAllIsHere on so many partitions.
+    // One step calls CompleteIfAllIsHere for this many partitions.
     Partition completes_partitions = 256;
   };
 
-  // All outlive it.
+  // All arguments but `self` and `options` must outlive this object.
   TombstoneCollector(Replica& store, const Ring& ring, Peers& peers, const Absences& absences,
                      Horizons& horizons, NodeId self, const Options& options)
       : store_(store),
@@ -52,8 +53,8 @@ class TombstoneCollector {
         options_(options) {}
 
   struct Step {
-    size_t forgotten = 0;  // records
-    size_t completed = 0;  // partitions
+    size_t forgotten = 0;  // records that were forgotten
+    size_t completed = 0;  // partitions whose rebuild has ended
   };
   // Makes a step, if one is due. The result counts the changes of the store.
   Step OnTime(int64_t now_us);
@@ -64,20 +65,22 @@ class TombstoneCollector {
   void RingChanged(const PartitionSet& changed);
   // A failed commit has taken back this turn's messages, so all reports count as not sent.
   void Unsend() { told_.clear(); }
-  // Returns true if the message shows that data here went back in time. The store has changed then.
+  // Takes in another owner's reports. Returns true if they show that the data here went back in
+  // time. Replicas here then rebuild under new actors, which changes the store.
   bool Heard(NodeId from, const TellReceived& message);
   // Returns the owner's last report on the partition, or nullptr if there is none.
   const OwnerWord* LastWordOf(Partition partition, NodeId owner) const;
-  // Returns the floor of the owners that are awaited (Absences::IsAwaited). If that leaves an owner
-  // out, the call raises the partition's horizon, which the turn's commit has to store.
+  // Returns the floor of the owners that this node still waits for (Absences::IsAwaited). If that
+  // leaves an owner out, the call raises the partition's horizon, which the turn's commit must
+  // store.
   Floor FloorOf(Partition partition);
-  // Whether the owner may hold what was deleted here and forgotten.
+  // Whether the owner may still hold values that were deleted here, and whose tombstones are gone.
   bool IsBehindHorizon(Partition partition, NodeId owner) const;
   // Ends the rebuild of a replica that has all writes that every other owner has reported. Returns
   // whether it did, which changes the store. It also returns false while the partition moves, after
   // a loss in the partition since this node's start (losses.h), and behind the horizon.
   bool CompleteIfAllIsHere(Partition partition);
-  uint64_t completed() const { return completed_; }  // how often it did
+  uint64_t completed() const { return completed_; }  // rebuilds that CompleteIfAllIsHere has ended
   // The other owners get the report on this partition soon, as a rule at the next step.
   void TellSoon(Partition partition) { soon_.insert(partition); }
 
@@ -111,12 +114,13 @@ class TombstoneCollector {
   Partition next_told_ = 0;
   Partition next_walked_ = 0;
   Partition next_completed_ = 0;
-  std::string walked_after_;                               // the last key walked in next_walked_
+  std::string walked_after_;  // the last store key walked in next_walked_
   std::map<NodeId, std::map<Partition, OwnerWord>> told_;  // the last reports sent to each peer
-  std::set<NodeId> untold_;                                // peers that are due all reports
-  std::set<Partition> soon_;                               // see TellSoon
+  std::set<NodeId> untold_;                                // peers that are to be sent all reports
+  std::set<Partition> soon_;                               // the partitions that TellSoon has named
   std::map<Partition, Bases> bases_;                       // the other owners' reports
-  // Reports under a later epoch than this node knows. They are kept, as they are sent only once.
+  // Reports under a later epoch than this node knows. They are kept until this node learns of that
+  // epoch, because their sender does not repeat them.
   std::map<Partition, std::map<NodeId, Ahead>> ahead_;
 };
 

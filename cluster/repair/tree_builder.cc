@@ -34,7 +34,8 @@ int64_t TreeBuilder::NextDeadline(int64_t now_us) const {
                   to_build_.empty() ? INT64_MAX : now_us + context_.options.build_every_us);
 }
 
-// Takes the next partition that has a tree, and is not being compared.
+// Starts the scrub of the next partition that has a tree and is not being compared: drops its tree,
+// so that BuildSome builds it anew.
 void TreeBuilder::Scrub(int64_t now_us) {
   scrub_us_ = now_us + context_.options.scrub_every_us / kPartitions;
   PartitionReader& reader = context_.store.reader();

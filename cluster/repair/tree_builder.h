@@ -1,7 +1,7 @@
 // Builds the Merkle trees of partitions from their records, in short steps.
 //
-// Each change of a record keeps its tree up to date. So that a tree goes on to tell what is on the
-// disk, it is also built anew once in a while (a scrub).
+// Once a tree is built, each change of a record updates it. Such updates do not notice records that
+// the disk loses, so each tree is also built anew from the disk once in a while (a scrub).
 #pragma once
 
 #include <cstddef>
@@ -19,7 +19,7 @@ class TreeBuilder {
   // Returns the partition's tree. If there is none yet, it returns nullptr, and begins to build the
   // tree at `begin_us`.
   const MerkleTree* TreeOrBuild(Partition partition, int64_t begin_us);
-  // This node no longer owns the partition.
+  // Drops the partition's tree, or stops building it. Call it when this node is no longer an owner.
   void Drop(Partition partition);
   size_t to_build() const { return to_build_.size(); }
 
@@ -34,7 +34,7 @@ class TreeBuilder {
 
   ComparisonContext& context_;
   std::set<Partition> to_build_;
-  std::set<Partition> scrubbed_;  // those of `to_build_` that had a tree
+  std::set<Partition> scrubbed_;  // the partitions in `to_build_` that a scrub has put there
   Partition next_scrubbed_ = 0;
   int64_t scrub_us_ = INT64_MAX;
 };

@@ -1,8 +1,9 @@
-// The evictions that this node has sent, and that their receivers may not have got. An owner whose
-// link has lost one would show the value after a client has deleted the key, since that DEL finds
-// nothing to delete. So the next link begins with these evictions, before any answer to a read.
+// Keeps the evictions that this node has sent, and that their receivers may not have got. An owner
+// that misses an eviction keeps the value, even after a client's DEL: the DEL finds no key at the
+// other owners, and so writes nothing. So these evictions are sent again as the first thing on the
+// next link, before any answer to a read.
 //
-// A link keeps its order, so the answer to a ping confirms all that was sent before the ping.
+// A link keeps its messages in order, so the answer to a ping confirms all that was sent before it.
 #pragma once
 
 #include <cstddef>
@@ -19,7 +20,8 @@ namespace cartwheel::cluster {
 
 class UnconfirmedEvictions {
  public:
-  // For each receiver; past it the oldest are dropped. It matters when pings get no answers.
+  // The most evictions that are kept for one receiver; beyond that the oldest are dropped. The
+  // limit matters only when the receiver does not answer pings.
   static constexpr size_t kMostEvictions = 16'384;
 
   struct Eviction {
@@ -29,7 +31,8 @@ class UnconfirmedEvictions {
   };
 
   void Add(NodeId receiver, Eviction eviction);
-  // The receiver has answered a ping that was sent at `pinged_us`.
+  // Forgets the evictions sent before `pinged_us`, the time of a ping that the receiver has
+  // answered.
   void Confirm(NodeId receiver, int64_t pinged_us);
   // Returns the receiver's evictions, the oldest first, and forgets them.
   std::deque<Eviction> Take(NodeId receiver);

@@ -1,5 +1,6 @@
-// The versions of the plain SETs that this node has forwarded, by their keys and times
-// (record/retraction.h). If a coordinator is lost, this says which versions have arrived anyway.
+// Watches for the versions of the plain SETs that this node has forwarded to a coordinator. Such a
+// version is known by its key and by the time that this node gave it (record/retraction.h). If the
+// coordinator is lost before it answers, this class tells whether the version has arrived here.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -15,7 +16,8 @@ class AwaitedVersions {
  public:
   void Await(const KeyRef& ref, Hlc time) { dots_[IdOf(UseHashOf(ref), time)].reset(); }
   void Forget(const KeyRef& ref, Hlc time) { dots_.erase(IdOf(UseHashOf(ref), time)); }
-  // Returns nullopt unless a copy has brought the version. The replica may have failed to keep it.
+  // Returns the dot of the awaited version, or nullopt if no copy has brought that version. A dot
+  // does not prove that the version is stored here: the merge or its commit may have failed.
   std::optional<Dot> DotOf(const KeyRef& ref, Hlc time) const {
     const auto found = dots_.find(IdOf(UseHashOf(ref), time));
     return found == dots_.end() ? std::nullopt : found->second;

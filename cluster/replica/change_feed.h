@@ -5,8 +5,8 @@
 // key is hidden at once, but enters the feed only when its record is removed or replaced.
 // The same holds for a field that expires.
 //
-// Each reader has its own position. It may read a change before the commit, and has to read at
-// least once between two commits.
+// Each reader has its own position in the feed. A reader may see a change before it is committed.
+// It must read at least once between two commits, since the feed keeps only two turns.
 #pragma once
 
 #include <cstddef>
@@ -26,8 +26,8 @@ enum class Cause : uint8_t {
   kCopy,            // another node made the change, and sent a copy or delivered a hint
   kRepair,          // read repair or a comparison brought a change that this replica had missed
   kMove,            // the record arrived or was removed because the key's owners are changing
-  kExpired,         // the key has expired; every owner notes this cause, and kEvicted too
-  kExpiredAtWrite,  // this node writes a key that has expired, and no node has noted that before
+  kExpired,         // the key has expired; each owner notes this in its own feed
+  kExpiredAtWrite,  // this node writes an expired key whose expiry was not noted before
   kEvicted,
   // Events with the last three causes are not about a single key.
   kDatabaseFlushed,
@@ -39,12 +39,13 @@ struct KeyEvent {
   Cause cause = Cause::kWrite;
   Database database = 0;
   std::string key;
-  // The dots of the one write that made the change. Their actor is unset if the write is unknown.
+  // The dots of the write that made the change. Their actor is unset if that write is unknown, or
+  // if the change came from the writes of several actors.
   Context::Interval write{};
 
   bool names_key() const { return cause < Cause::kDatabaseFlushed; }
   KeyRef ref() const { return {database, key}; }
-  // Whether the event may have changed this key.
+  // Whether the event may have changed the key `other`.
   bool Concerns(const KeyRef& other) const {
     if (names_key()) return ref() == other;
     return cause != Cause::kDatabaseFlushed || database == other.database;
@@ -56,7 +57,7 @@ class ChangeFeed {
   // A place in the feed: the number of events that came before it since the process started.
   using Position = uint64_t;
 
-  // `dots` are those of the write that made the change, if it is known.
+  // Adds an event to the feed. `dots` are those of the write that made the change, if it is known.
   void Note(const KeyRef& ref, Cause cause, std::span<const Dot> dots = {});
   // Ends the turn, and returns its events. They are valid until the next call.
   std::span<const KeyEvent> EndTurn();

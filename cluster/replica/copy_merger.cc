@@ -124,7 +124,8 @@ bool CopyMerger::MakeInPlace(const KeyRef& ref, const Container& changed, const 
   return true;
 }
 
-// The context of a root says nothing about items, and pages come in by MergeCopy.
+// If the record here is a root, `theirs` is returned unchanged, because a root's context does not
+// tell which items were deleted. Pages do not come this way: they go through MergeCopy.
 Container CopyMerger::WithoutForgotten(const KeyRef& ref, Container theirs, int64_t now_ms) {
   StoredRecord& record = record_;
   EncodeStoreKey(ref, record.store_key);
@@ -170,7 +171,8 @@ std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::Reconcile(const KeyRe
   merged.own_contiguous = exists && here.own_contiguous;
   if (BytesOf(merged) > kMostRecordBytes) return std::unexpected(Refusal::kFull);
   ReceiveAll(partition, theirs.context, dots);
-  // A key without a record here needs no tombstone, unless a deleted write may still arrive.
+  // If the key has no record here and the result is a deletion, no tombstone is stored as a rule.
+  // One is needed if a deleted write may still arrive, or to tell the other owner of a removal.
   const bool is_known = merged.IsDeleted() && IsAllReceived(merged.context, received);
   const bool nothing_new =
       exists ? merged == here && !is_damaged : is_known && !(removes && is_lost);
@@ -196,7 +198,9 @@ void CopyMerger::MarkRebuilt(Partition partition) {
       continue;
     }
     records_.feed().Note(record.ref(), Cause::kRepair);
-    // A damaged store key may name no page, or one that is stored under its right key too.
+    // The store key itself may be damaged. Then it names no page of the collection, or a page that
+    // is also stored under its right key. So the record is erased as a page only if the directory
+    // lists this very store key, and otherwise as a plain record.
     const LargeCollection* const large = pages_.Find({record.database(), record.key()});
     std::string listed;
     if (large != nullptr)
@@ -208,8 +212,9 @@ void CopyMerger::MarkRebuilt(Partition partition) {
 
 // ---- the steps of a merge
 
-// A node that stands in for an owner has no received dots to judge by: once it has handed on a copy
-// and forgotten it, the next one like it would look removed.
+// Returns the merged container, or nullopt if there is nothing to store (ApplyCopy). A node that is
+// no owner merges without looking at received dots. It erases a record once the owners have it, so
+// a later copy with the same writes would wrongly look like a copy of something removed.
 std::optional<Container> CopyMerger::Merge(const StoredRecord& record, const Container& copy,
                                            const Floor& floor) {
   const Partition partition = record.partition();
@@ -222,7 +227,8 @@ std::optional<Container> CopyMerger::Merge(const StoredRecord& record, const Con
   return ApplyCopy(local, std::move(theirs), records_.vnodes().Of(partition).received, floor);
 }
 
-// `gone` is nullopt for a copy, and has a value in a comparison.
+// Merges `theirs` into the record if at least one of the two is a large collection. `gone` is
+// nullopt in a call from MergeCopy, and has a value in a call from Reconcile.
 std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::MergePaged(
     StoredRecord& record, const Container& theirs, std::span<const Dot> dots,
     std::optional<Gone> gone, int64_t now_ms, NodeId from, Cause cause) {
@@ -250,7 +256,8 @@ std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::MergePaged(
   const bool is_doubted = merged->may_differ || (gone && merged->is_cut_otherwise);
   if (is_doubted && records_.ownership().Owns(partition) && records_.IsComplete(partition))
     doubted_.push_back(partition);
-  // A comparison names pages by their first places, so it misses the parts of a split page.
+  // A comparison identifies a page by its first place. So if the other owner's page is split into
+  // several pages here, the comparison misses the later ones. Hints bring them to that owner.
   const LargeCollection* const large = from == kNoNode ? nullptr : pages_.Find(record.store_key);
   if (large != nullptr) {
     for (const PageRange range : merged->finer) foreign_.OwePages(from, *large, range, now_ms);
@@ -261,7 +268,8 @@ std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::MergePaged(
                     .equal = !merged->is_cut_otherwise};
 }
 
-// Call it before the record becomes `merged`. A tombstone that only grows shows nothing new.
+// Notes the merge in the feed, unless the key is deleted both before and after it: a client sees no
+// change then. Call it before `merged` is assigned to the record.
 void CopyMerger::NoteMerged(const StoredRecord& record, const Container& merged,
                             std::span<const Dot> dots, Cause cause) {
   const bool was_live =
@@ -270,7 +278,9 @@ void CopyMerger::NoteMerged(const StoredRecord& record, const Container& merged,
   if (was_live || !merged.IsDeleted()) records_.feed().Note(record.ref(), cause, dots);
 }
 
-// The partition rebuilds, so other replicas can bring all that the record had.
+// Erases a damaged record, or makes it an empty root if it has pages, and loads it again. That is
+// safe at an owner in a cluster: the damage makes the partition rebuild, so the other owners bring
+// back what the record had. On any other node the function does nothing.
 void CopyMerger::DropDamaged(StoredRecord& record) {
   if (records_.ownership().alone || !records_.ownership().Owns(record.partition())) return;
   records_.feed().Note(record.ref(), Cause::kRepair);
@@ -279,7 +289,9 @@ void CopyMerger::DropDamaged(StoredRecord& record) {
   records_.LoadToChange(record);
 }
 
-// Call it before the received dots decide that a version of `theirs` was removed from the record.
+// If `theirs` has a version that was received here and is gone without a tombstone, this checks the
+// nearby records for damage, since the version may be lost and not deleted. Call it before a merge
+// concludes from the received dots that the version was removed.
 void CopyMerger::LookForLoss(const StoredRecord& record, const Container& theirs, int64_t now_ms) {
   const Partition partition = record.partition();
   if (!records_.ownership().alone && records_.ownership().Owns(partition) &&
@@ -287,8 +299,8 @@ void CopyMerger::LookForLoss(const StoredRecord& record, const Container& theirs
     records_.losses().LookAround(record.store_key, now_ms);
 }
 
-// A version with a time from a broken clock is merged like any other: it was acknowledged, and its
-// time only says which of several siblings is shown.
+// Lets this node's clock see the times in the copy. A version with a time from a broken clock is
+// not refused: it was acknowledged, and its time only decides which of several siblings is shown.
 void CopyMerger::ObserveClocks(const Container& copy, int64_t now_ms) {
   for (const Version& version : copy.versions) clock_.Observe(version.hlc, now_ms);
   for (const Element& element : copy.elements) clock_.Observe(element.hlc, now_ms);
@@ -296,7 +308,8 @@ void CopyMerger::ObserveClocks(const Container& copy, int64_t now_ms) {
   for (const Page& page : copy.paging->pages) ObserveClocks(page.container, now_ms);
 }
 
-// A coordinator that meets a later term in a record needs a new term.
+// Notes the term of the copy's last decision as promised. If that term is later than the one under
+// which this node coordinates, the node has to get a new term before it decides again.
 void CopyMerger::ObserveTerm(Partition partition, const Container& copy) {
   if (copy.decision == 0 || IsPlanted(Mutation::kIgnoresLaterTerms)) return;
   promises_.Promise(partition, TermOf(copy.decision));

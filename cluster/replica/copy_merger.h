@@ -1,4 +1,4 @@
-// Joins what other nodes have of a key with this replica's record (docs/versions.md: R1 and R2).
+// Merges other nodes' copies of a key into this replica's record (docs/versions.md: R1 and R2).
 //
 // If a copy names writes of this vnode that the vnode does not remember making, the data here went
 // back in time. Then all partitions rebuild under new actors.
@@ -46,25 +46,26 @@ class CopyMerger {
 
   // --- Copies
 
-  // Takes in a copy with the `dots` of the writes that it brings (apply.h). The feed gets the
-  // `cause`. Returns whether the visible value has changed, or one of these refusals:
+  // Merges a copy, and counts `dots`, the writes that it brings, as received (apply.h). A change is
+  // noted in the feed with `cause`. Returns whether the visible value has changed, or a refusal:
   //   kFailed  the record here is damaged, and no rebuild is going to mend it (losses.h);
   //   kFull    the merged record would exceed kMostRecordBytes, or RefuseValues is set;
   //   kBusy    a command holds the key (page_work.h), or it is open (open_keys.h).
-  // A copy of received writes changes nothing if the key has no record. That record was removed, or
-  // was lost, and only a comparison can tell (TakeDoubted).
+  // If the key has no record and the copy's writes were all received before, nothing changes. The
+  // record was then either removed or lost, and only a comparison can tell which (TakeDoubted).
   std::expected<bool, Refusal> MergeCopy(const KeyRef& ref, const Container& copy,
                                          std::span<const Dot> dots, int64_t now_ms,
                                          Cause cause = Cause::kCopy, const Floor& floor = {});
-  // Returns the copy that a delta stands for, or nullopt if this replica cannot tell.
+  // Builds the whole copy from a delta and the record here. Returns nullopt if the record here is
+  // not the one on which the delta was made.
   std::optional<OwnedContainer> WholeCopyOf(const KeyRef& ref, const Container& changed,
                                             const Delta& delta);
-  // Makes a delta in place (delta.h). Returns false, and has changed nothing, if that cannot be
-  // done here. Otherwise the record is what MergeCopy makes of the whole copy.
+  // Applies a delta directly to the stored record or pages (delta.h), with the same result as
+  // MergeCopy of the whole copy. Returns false, and changes nothing, if that is not possible here.
   bool MakeInPlace(const KeyRef& ref, const Container& changed, const Delta& delta,
                    std::span<const Dot> dots, int64_t now_ms);
-  // Returns another replica's container without the versions that were deleted here, and forgotten
-  // since. Only a complete owner can tell.
+  // Returns another replica's container without the versions that were deleted here, and whose
+  // tombstones are forgotten. Call it only on a complete owner: other nodes cannot tell these.
   Container WithoutForgotten(const KeyRef& ref, Container theirs, int64_t now_ms);
   // While `refuse` is set, MergeCopy takes only copies that delete, and MakeInPlace takes no delta.
   void RefuseValues(bool refuse) { refuses_values_ = refuse; }
@@ -73,11 +74,14 @@ class CopyMerger {
 
   // --- Comparisons and rebuilds
 
-  // What becomes of a version that another owner has live, and that this replica has received and
-  // no longer has.
+  // Says how Reconcile treats a version that is live at the other owner, and that this replica has
+  // received but no longer has.
   enum class Gone : uint8_t {
-    kIsRestored,  // it was lost: both owners are complete, so a removal would have reached both
-    kWasRemoved,  // the other owner rebuilds, or may have missed an eviction, so it is told now
+    // The version is restored. It was lost here, since a removal would have reached both owners.
+    kIsRestored,
+    // The version stays removed, and the other owner is to learn of that. That owner rebuilds, is
+    // behind the horizon, or may have missed an eviction.
+    kWasRemoved,
   };
   struct Reconciled {
     bool changed = false;
@@ -85,16 +89,17 @@ class CopyMerger {
     bool removed = false;  // under kWasRemoved: the other owner has yet to learn of a removal
     bool equal = true;     // false if the two owners have to compare again
   };
-  // Joins another owner's container, with the `dots` of the writes that it shows. A damaged record
-  // is replaced. Refuses as MergeCopy does, but ignores RefuseValues. Refuses with kRebuilding if
-  // the data here went back in time.
+  // Merges another owner's container in a comparison, and counts `dots`, the writes that it shows,
+  // as received. A damaged record here is replaced. Refuses as MergeCopy does, but ignores
+  // RefuseValues. Refuses with kRebuilding if the data here went back in time.
   std::expected<Reconciled, Refusal> Reconcile(const KeyRef& ref, const Container& theirs,
                                                std::span<const Dot> dots, Gone gone, int64_t now_ms,
                                                NodeId from = kNoNode);
-  // Returns the partitions in which a record may have been lost since the last call. Some repeat.
+  // Returns the partitions in which a merge has found, since the last call, that a record may be
+  // lost. A partition can be in the result more than once.
   std::vector<Partition> TakeDoubted() { return std::exchange(doubted_, {}); }
-  // Other owners have sent all that they have, so the partition is complete. A record that is still
-  // damaged belongs to a key that those owners have deleted, and is erased.
+  // Ends the partition's rebuild. Call it when the other owners have sent all that they have. A
+  // record that is still damaged then belongs to a key that they have deleted, and is erased.
   void MarkRebuilt(Partition partition);
 
   void OnCommit();
@@ -127,7 +132,8 @@ class CopyMerger {
   AwaitedVersions awaited_versions_;
   std::vector<Partition> doubted_;
   bool refuses_values_ = false;
-  // Buffers that each public call reuses. The texts are those of a counter, before and after.
+  // Buffers that each public call reuses. The two strings hold the value of a counter as text,
+  // before and after a merge.
   StoredRecord record_;
   std::string text_before_;
   std::string text_;

@@ -10,8 +10,9 @@
 namespace cartwheel::cluster {
 namespace {
 
-// A whole copy that was sent for an earlier write may have brought this one too. A page knows only
-// those dots of the write that have changed it.
+// Whether the record or page already has the write with these `dots`. A whole copy that was sent
+// for an earlier write may have brought it. A page needs to have only those dots of the write that
+// have changed this page, which are the ones that `changed` covers.
 bool HasWrite(const StoredRecord& record, const Container& changed, std::span<const Dot> dots) {
   return !record.container.paging && std::ranges::all_of(dots, [&](Dot dot) {
     return record.container.context.Covers(dot) ||
@@ -32,7 +33,8 @@ DeltaApplier::Made DeltaApplier::MakeInRecord(StoredRecord& record, const Contai
   return Made::kNow;
 }
 
-// MakeInPage checks the first page before any change, so only the later pages need FitsPage.
+// All pages must accept the delta before any is changed. FitsPage checks that for all pages but the
+// first, which MakeInPage itself checks before it changes anything.
 DeltaApplier::Made DeltaApplier::MakeInPages(LargeCollection& large, std::span<const Page> changed,
                                              const Delta& delta, std::span<const Dot> dots) {
   const auto is_cleared = [&large](Dot dot) { return large.cleared.Has(dot); };
@@ -53,14 +55,15 @@ DeltaApplier::Made DeltaApplier::MakeInPages(LargeCollection& large, std::span<c
   for (size_t i = 0; i < changed.size(); ++i) {
     const Made of_page = MakeInPage(large, changed[i], delta_of(i), dots);
     if (of_page == Made::kRefused && made == Made::kNow)
-      records_->feed().Note(large.ref(), Cause::kCopy, dots);  // the page is damaged
+      // This page is damaged, but earlier pages have changed, so the feed has to name the key.
+      records_->feed().Note(large.ref(), Cause::kCopy, dots);
     if (of_page == Made::kRefused) return of_page;
     made = std::max(made, of_page);
   }
   return made;
 }
 
-// Whether MakeInPage is going to take the delta.
+// Whether MakeInPage would accept the delta for this page. The page is not changed.
 bool DeltaApplier::FitsPage(LargeCollection& large, const Page& changed, const Delta& delta,
                             std::span<const Dot> dots) {
   pages_->LoadToChange(large, changed.range, page_, /*leaves_packed=*/true);
@@ -97,8 +100,9 @@ bool DeltaApplier::AreNew(const StoredRecord& record, const Container& changed) 
   });
 }
 
-// If this replica has the items that the coordinator had, a merge with the whole copy would only
-// drop and add the items that the delta names. `last` is the write's last dot.
+// Applies the delta to the loaded record, or returns false if the record's items differ from those
+// that the coordinator had. With the same items, a merge of the whole copy would drop and add just
+// the items that the delta names, so the result is the same. `last` is the write's last dot.
 bool DeltaApplier::MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta,
                                Dot last) {
   if (!AreNew(record, changed)) return false;

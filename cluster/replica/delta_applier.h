@@ -1,5 +1,7 @@
-// Makes another node's change of a few items in place (delta.h), and saves what it changes. It
-// refuses a delta, and changes nothing, if the items here are others than the coordinator's were.
+// Applies a delta, the coordinator's change of a few items, directly to the record or pages here
+// (delta.h), and saves them. It refuses the delta, and changes nothing, if the items here differ
+// from those that the coordinator had before the change. Only a damaged page
+// can make it refuse a delta after it has changed other pages.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// Builds the delta of one write, which other nodes make in place (delta.h): of a change in one
-// record, or in each of a few pages.
+// Builds the delta of one write, which other nodes apply directly to their stored bytes (delta.h).
+// The delta describes a change of items in one record, or in each of a few pages.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@ class DeltaBuilder {
   struct Part {
     const Container& after;
     const ElementsChange& change;
-    std::span<const Element> puts;  // the elements that the change puts, with their dots
+    std::span<const Element> puts;  // the elements that the change adds, with their dots
     uint64_t digest;                // DigestOfItems before the change
   };
 

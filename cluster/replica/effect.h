@@ -18,7 +18,8 @@
 namespace cartwheel::cluster {
 
 // Marks the writes to string keys of one partition as parts of one decision, that is, of a command
-// that runs under a term (term.h). `number` comes from Promises::Draw; 0 means no decision.
+// that runs under a term (term.h). `number` comes from Promises::Draw. It is 0 if the writes are
+// not part of a decision.
 struct Decision {
   Partition partition = 0;
   DecisionNumber number = 0;
@@ -33,24 +34,27 @@ enum class Rivals : uint8_t {
 
 struct WriteOptions {
   int64_t now_ms = 0;
-  // What the writer has seen of the key. The write replaces these versions, or all if nullptr.
+  // The versions of the key that the writer has seen, which the write replaces. If this is nullptr,
+  // the write replaces all versions that this replica has.
   const Seen* seen = nullptr;
-  // The timestamp for keys that change together, from Replica::NextTime. Since they share it, one
-  // of two racing transactions wins every key that both wrote. A tie is broken by the actor, which
-  // is the same for all keys of a slot.
+  // One timestamp, from Replica::NextTime, for all keys that a transaction writes. So if two
+  // concurrent transactions write the same keys, all these keys show the values of the same
+  // transaction. Between equal timestamps the actor decides, which is the same for all keys of a
+  // slot.
   std::optional<Hlc> time{};
   Decision decision{};
   // True if the caller's `Loaded` buffer already holds this key and the replica has not changed
   // since, so that the write need not load the key again.
   bool is_loaded = false;
-  // Whether the other owners take a delta that is made in place, so that no whole copy is needed.
+  // Whether the other owners accept a delta that they apply in place (delta.h). If so, the write
+  // need not build a whole copy when it can build such a delta.
   bool may_be_in_place = false;
   Rivals rivals = Rivals::kNone;
 };
 
 // What a write has done. The caller owns this struct, and reuses it for the next write.
 struct Effect {
-  bool is_visible = false;  // the write changed what a client reads of the key
+  bool is_visible = false;  // the write may have changed what a client reads of the key
   DotList dots;             // the dots of the write; empty if there was nothing to do
   // The siblings that the key had when it was overwritten or deleted. Empty if fewer than two.
   std::vector<SiblingHead> replaced;
@@ -58,10 +62,11 @@ struct Effect {
   // The remaining fields stay empty on a node without peers.
   std::string copy;   // the record, encoded for a message to other nodes
   std::string delta;  // a shorter form of the copy (delta.h), if there is one
-  // The delta is one to be made in place, and `copy` is empty: Replica::EncodeCopy can make one.
+  // If true, `delta` is to be applied in place (delta.h), and `copy` is empty. A caller that needs
+  // the whole copy gets it from Replica::EncodeCopy.
   bool is_in_place = false;
   PageRanges pages;  // the ranges of places that hold the changed items
-  Seen seen;         // what the writer has seen of the key now
+  Seen seen;         // what the writer has seen of the key, including this write
 
   // Frees the buffers if a huge write has made them large.
   void Trim() {

@@ -53,7 +53,8 @@ bool Evictor::NoteUse(const KeyRef& ref, int64_t now_ms) {
   return usage_.Touch(UseHashOf(ref), now_ms);
 }
 
-// Whether the key was here before is not known any more; it is no colder than a new one.
+// The copy is already merged, so it is unknown whether the key was here before. A key whose
+// frequency is below that of a new key is therefore noted as new. Any other key gets one more use.
 void Evictor::NoteCopy(const KeyRef& ref, int64_t now_ms) {
   if (!usage_.tracks()) return;
   const uint64_t hash = UseHashOf(ref);
@@ -83,10 +84,12 @@ std::vector<Evictor::Doomed> Evictor::Choose(std::optional<Partition> within, co
   const size_t samples = by_use ? std::max<size_t>(terms.samples, 1) : 1;
   VictimPool of_this_choice(wanted);
   VictimPool& pool = by_use && !within ? victims_ : of_this_choice;
-  // Keys stand in the order of their hashes, so neighbours are as random as any. Whole pages of the
-  // store become free if one choice goes on where the last one ended.
+  // Keys are stored in the order of their hashes, so neighbouring keys are a random sample. A
+  // choice that does not go by use, and is among all partitions, goes on where the last one ended.
+  // Evicting neighbours in this way frees whole pages of the data file.
   if (by_use || within || hand_.empty()) hand_ = RandomPlace(within, random_state);
-  // The index of expiries is exact, but has no order by partitions.
+  // The expiry index gives exactly the keys that expire next, but it is not ordered by partition.
+  // So it serves only a choice among all partitions.
   const bool has_index = !within && TakesOnlyWhatExpires(terms.policy);
   size_t offered = 0;
   if (!by_expiry || !has_index) {
@@ -94,7 +97,8 @@ std::vector<Evictor::Doomed> Evictor::Choose(std::optional<Partition> within, co
     offered = OfferSamples(within, hand_, count, terms, pool, now_ms);
   }
   if (has_index && pool.size() == 0) offered = OfferNextToExpire(wanted, of_this_choice);
-  // If few keys were found, only the usual share goes: they are no colder than keys elsewhere.
+  // Only about one of `samples` sampled keys is chosen, even if the sample is smaller than planned.
+  // Choosing more of a small sample would evict keys that are no colder than keys elsewhere.
   const size_t most = std::min(wanted, offered / samples + 1);
   std::vector<Doomed> doomed;
   for (uint64_t chosen = 0; chosen < bytes && doomed.size() < most;) {
@@ -118,11 +122,13 @@ std::vector<Evictor::Doomed> Evictor::Choose(std::optional<Partition> within, co
   return doomed;
 }
 
-// Offers `count` keys that may go: from a place on to the end, then from the beginning to there.
-// Returns how many it found.
+// Offers up to `count` keys that the policy may evict to `pool`. It walks from the store key `from`
+// to the end, and then from the beginning up to `from`. Returns how many keys it offered.
 size_t Evictor::OfferSamples(std::optional<Partition> within, const std::string& from, size_t count,
                              const Terms& terms, VictimPool& pool, int64_t now_ms) {
-  size_t looks_in_vain = within ? 2'000 : 500;  // without `within`, the expiry index is a fallback
+  // The walk ends after this many keys that may not be evicted. It ends sooner without `within`,
+  // because Choose can then fall back on the expiry index.
+  size_t looks_in_vain = within ? 2'000 : 500;
   size_t offered = 0;
   const auto goes_on = [&] { return offered < count && looks_in_vain > 0; };
   KeyWalk walk(*records_, within);
@@ -130,7 +136,7 @@ size_t Evictor::OfferSamples(std::optional<Partition> within, const std::string&
     if (!goes_on()) break;
     is_behind ? walk.Seek(from) : walk.SeekFirst();
     while (walk.AtKey() && goes_on() && (is_behind || walk.store_key() < from)) {
-      if (walk.parts().page) {  // pages go with their keys
+      if (walk.parts().page) {  // skip the slot's pages: they are evicted with their keys
         walk.Seek(StoreKeyPrefix(walk.parts().slot + 1, 0, 0));
         continue;
       }
@@ -157,7 +163,8 @@ bool Evictor::MayGo(Partition partition, const Terms& terms) const {
          (!TakesOnlyWhatExpires(terms.policy) || GoneAt(record_.container) != kNoExpiry);
 }
 
-// Returns nullopt if the policy leaves the key, or there is nothing that could go.
+// Returns the coldness of the walk's current key: the larger it is, the sooner the key is evicted.
+// Returns nullopt if the key may not be evicted (see MayGo).
 std::optional<uint64_t> Evictor::ColdnessOf(const KeyWalk& walk, const Terms& terms,
                                             int64_t now_ms) {
   const Partition partition = PartitionOf(walk.parts().slot);
@@ -171,7 +178,8 @@ std::optional<uint64_t> Evictor::ColdnessOf(const KeyWalk& walk, const Terms& te
   return GoesByUse(terms.policy) ? usage_.ColdnessOf(UseHashOf(walk.store_key()), now_ms) : 0;
 }
 
-// Whether the victim is still as cold as when it was sampled. Only LRU and LFU look at that.
+// Whether the candidate is still as cold as when it was sampled. Under other policies than LRU and
+// LFU the result is always true.
 bool Evictor::IsCold(const Victim& victim, const Terms& terms, int64_t now_ms) {
   return !GoesByUse(terms.policy) ||
          usage_.ColdnessOf(UseHashOf(victim.store_key), now_ms) >= victim.coldness;
@@ -181,7 +189,9 @@ bool Evictor::IsCold(const Victim& victim, const Terms& terms, int64_t now_ms) {
 
 std::vector<Evictor::Evicted> Evictor::MakeRoom(const Terms& terms, uint64_t bytes, size_t limit,
                                                 uint64_t& random_state, int64_t now_ms) {
-  // A choice finds nothing if it meets only keys that were used since, or damaged ones.
+  // Choose can return nothing although keys could be evicted: all its candidates may have been used
+  // since they were sampled, or be damaged. So the loop allows several choices without a result,
+  // unless the policy evicts only keys with an expiry and there is none.
   const bool none_may_go =
       TakesOnlyWhatExpires(terms.policy) &&
       std::ranges::all_of(records_->counts(), [](const Counts& each) { return each.expires == 0; });
@@ -195,7 +205,8 @@ std::vector<Evictor::Evicted> Evictor::MakeRoom(const Terms& terms, uint64_t byt
          Choose(std::nullopt, terms, bytes - freed, most, random_state, now_ms)) {
       auto gone = LetGo({doomed.database, doomed.key}, doomed.dots, Floor{}, now_ms).evicted;
       if (!gone) continue;
-      // With small values, most of the freed room is the overhead of their records.
+      // `gone->bytes` leaves out the overhead of a record, which is most of the freed room if
+      // values are small. So the decrease of the store's volume counts instead if it is larger.
       const int64_t shrunk = std::max<int64_t>(volume_before - records_->volume(), 0);
       freed = std::max(freed + gone->bytes, static_cast<uint64_t>(shrunk));
       evicted.push_back(*std::move(gone));
@@ -262,7 +273,8 @@ Evictor::Left Evictor::LetGo(const KeyRef& ref, std::span<const Dot> chosen, con
   return left;
 }
 
-// LetGo for the root in `record_`. Each dot also stands for all earlier dots of its actor.
+// Does the work of LetGo for a large collection, whose root is in `record_`. Here each dot also
+// stands for all earlier dots of its actor.
 Evictor::Left Evictor::LetGoOfPages(std::span<const Dot> dots, int64_t now_ms) {
   ReceivedDots doomed;
   for (const Dot dot : dots) {
@@ -284,8 +296,9 @@ Evictor::Left Evictor::LetGoOfPages(std::span<const Dot> dots, int64_t now_ms) {
   return left;
 }
 
-// Adds the dots that have not arrived here yet to the context of `record_`, which is empty for an
-// absent key. Returns whether it added any. (Increments cannot be removed so, without their sums.)
+// Adds those `dots` that have not arrived here yet to the context of `record_`, so that their
+// versions are dropped when they arrive. Returns whether it added any. An absent key starts with an
+// empty context. This does not work for increments, since a reset needs their sums.
 bool Evictor::NoteEarly(std::span<const Dot> dots) {
   const Partition partition = record_.partition();
   Container& container = record_.container;

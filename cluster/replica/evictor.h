@@ -1,7 +1,7 @@
-// Chooses the keys to evict when a store is full, and removes them. The choice goes by how the keys
-// were used, by their expiry, or by chance.
+// Chooses the keys to evict when a store is full, and removes them. The policy decides whether keys
+// are chosen by their use (the *coldest*, least used, first), by their expiry, or at random.
 //
-// One owner chooses the keys (Choose), and all owners let go of them (LetGo): shared_eviction.h has
+// One owner chooses the keys (Choose), and all owners remove them (LetGo). shared_eviction.h has
 // the messages between these steps. A node without peers does both steps itself (MakeRoom).
 #pragma once
 
@@ -29,13 +29,13 @@ class Evictor {
  public:
   struct Terms {
     EvictionPolicy policy = EvictionPolicy::kNoEviction;
-    size_t samples = 5;  // keys looked at for each one that goes
+    size_t samples = 5;  // under LRU and LFU, the keys that are sampled for each evicted key
   };
   struct Evicted {
     Database database;
     std::string key;
-    uint64_t bytes;  // of key and value, as stored
-    bool was_shown;  // not yet expired
+    uint64_t bytes;  // the stored size of the key and its value
+    bool was_shown;  // clients could still read the key: it had not expired
   };
 
   explicit Evictor(PageStore& pages) : records_(&pages.records()), pages_(&pages) {}
@@ -45,13 +45,16 @@ class Evictor {
   // ---- how keys are used
 
   UsageSketch& usage() { return usage_; }
-  // A client has read the key here, or written it elsewhere. Returns as UsageSketch::Touch.
+  // Notes that a client has used the key, as by a read. Returns whether the use is worth reporting
+  // to other owners (UsageSketch::Touch).
   bool NoteUse(const KeyRef& ref, int64_t now_ms);
   // Counts the copy of a client's write as a use of the key, whether the key is new here or not.
   void NoteCopy(const KeyRef& ref, int64_t now_ms);
-  // A client writes the key here; `before` is its record.
+  // Counts a client's write at this node as a use of the key. `before` is the key's record before
+  // the write.
   void NoteWrite(const StoredRecord& before, int64_t now_ms);
-  // The next write brings this key from another server, and does not count as a use of the key.
+  // Announces that the next write restores this key from another server (RESTORE). The key then
+  // gets the idle time or frequency in `use`, in place of counting that write as a use.
   void ExpectRestored(const KeyRef& ref, const UsageSketch::Earlier& use) {
     if (usage_.tracks()) restored_.emplace(UseHashOf(ref), use);
   }
@@ -65,25 +68,29 @@ class Evictor {
     std::string key;
     DotList dots;
   };
-  // Chooses about `bytes` of keys and values, and `limit` keys at most: in one partition or, with
-  // nullopt, in all. Damaged records stay for an operator to look into.
+  // Chooses keys to evict: about `bytes` of keys and values, and at most `limit` keys. They come
+  // from the partition `within`, or from all partitions if that is nullopt. Damaged records are
+  // never chosen, so that an operator can examine them.
   std::vector<Doomed> Choose(std::optional<Partition> within, const Terms& terms, uint64_t bytes,
                              size_t limit, uint64_t& random_state, int64_t now_ms);
-  // LetGo removes the `chosen` versions and increments of the key, but no later ones. That is no
-  // write, as every owner does the same. If nothing else is live, the record is erased once all
-  // owners have seen the writes in its context; until then it stays as a tombstone. A chosen
+  // LetGo removes the `chosen` versions and increments of the key, but no later ones. The removal
+  // gets no dot, as every owner does the same. If nothing else is live, the record is erased if all
+  // owners have the writes in its context (`floor`), and otherwise stays as a tombstone. A chosen
   // version that is still on its way here is dropped when it arrives.
   struct Left {
     std::optional<Evicted> evicted;  // nullopt if nothing was removed here
     uint64_t context_bytes = 0;      // the size of the tombstone that is left, or 0 if none is
   };
   Left LetGo(const KeyRef& ref, std::span<const Dot> chosen, const Floor& floor, int64_t now_ms);
-  // Chooses and lets go, until about `bytes` are gone, or `limit` keys.
+  // Calls Choose and LetGo until about `bytes` are freed, `limit` keys are evicted, or no more keys
+  // are found. Returns the evicted keys.
   std::vector<Evicted> MakeRoom(const Terms& terms, uint64_t bytes, size_t limit,
                                 uint64_t& random_state, int64_t now_ms);
   // Erases the tombstone that LetGo has left. Returns false if the tombstone has to stay for now.
+  // Returns true if it is erased, or if the key has no such tombstone any more.
   bool ForgetDeletion(const KeyRef& ref, const Floor& floor);
-  // The partition of one of the keys that expire next; nullopt if none expires.
+  // Returns the partition of one of the keys that expire next, or nullopt if no key has an expiry.
+  // `random` selects the key.
   std::optional<Partition> PartitionNextToExpire(uint64_t random);
 
  private:
@@ -100,10 +107,11 @@ class Evictor {
   RecordStore* records_;
   PageStore* pages_;
   UsageSketch usage_;
-  std::optional<std::pair<uint64_t, UsageSketch::Earlier>> restored_;  // by the key's hash
-  static constexpr size_t kVictimPool = 16;                            // as large as Redis's
+  // The hash of the key and the `use` that ExpectRestored was given, until the next write.
+  std::optional<std::pair<uint64_t, UsageSketch::Earlier>> restored_;
+  static constexpr size_t kVictimPool = 16;  // the size of Redis's pool of candidates
   VictimPool victims_{kVictimPool};  // candidates left by earlier choices among all partitions
-  std::string hand_;                 // where sampling goes on: behind the last chosen store key
+  std::string hand_;                 // where sampling goes on: just after the last chosen key
   StoredRecord record_;              // scratch, reused: the record that is being worked on
   std::string text_;                 // scratch, reused
 };

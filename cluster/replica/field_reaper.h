@@ -1,6 +1,6 @@
-// Finds the fields of hashes that have expired. Commands hide such a field at once; a write has to
-// remove it. In a cluster only the key's coordinator makes that write, so a record whose fields
-// stay is returned by Find again after a while (kAgainAfterMs).
+// Finds the fields of hashes that have expired. Commands hide such a field at once, but only a
+// write removes it. In a cluster only the key's coordinator makes that write. So the fields may
+// stay after Find has returned them, and Find then returns them again after about kAgainAfterMs.
 #pragma once
 
 #include <cstddef>
@@ -28,14 +28,15 @@ class FieldReaper {
 
   explicit FieldReaper(RecordStore& records) : records_(&records) {}
 
-  // Looks at `limit` records at most, those with the oldest fields first.
+  // Returns the expired fields of at most `limit` records. It begins with the records whose fields
+  // expired first.
   std::vector<Expired> Find(int64_t now_ms, size_t limit);
 
  private:
   bool Load(const std::string& entry);
 
   RecordStore* records_;
-  std::optional<int64_t> again_at_ms_;  // when Find returns to the records that it now skips
+  std::optional<int64_t> again_at_ms_;  // when Find looks again at records that it has returned
   StoredRecord record_;                 // scratch, reused
 };
 

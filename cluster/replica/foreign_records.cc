@@ -86,7 +86,8 @@ void ForeignRecords::DropAllBorrowed() {
   borrowed_.clear();
 }
 
-// Erases the key's record and its pages without a trace, but for those that are owed.
+// Erases the key's record and its pages, and leaves no tombstone. Those that a hint refers to stay.
+// Does nothing if this node owns the key.
 void ForeignRecords::DropBorrowed(const std::string& store_key) {
   if (records_.ownership().Owns(PartitionOf(SlotIn(store_key)))) return;
   const LargeCollection* const large = pages_.Find(store_key);
@@ -120,7 +121,7 @@ ForeignRecords::Released ForeignRecords::Release(Partition partition,
   storage::Check(!records_.ownership().Owns(partition), "an owner releases nothing");
   StoredRecord record;
   Released released;
-  std::vector<Held> all;  // gathered first: a change would end the walk
+  std::vector<Held> all;  // gathered first, since a write to the store invalidates the walk
   bool at_end = true;
   KeyWalk walk(records_, partition);
   for (walk.SeekBehind(after); walk.AtKey(); walk.Next()) {
@@ -151,7 +152,8 @@ ForeignRecords::Released ForeignRecords::Release(Partition partition,
   return released;
 }
 
-// Erases a record that was loaded to be changed, and that only other nodes hold from now on.
+// Erases a record that only other nodes hold from now on, and notes that in the feed. The record
+// must have been loaded with LoadToChange.
 void ForeignRecords::EraseMoved(StoredRecord& record) {
   if (record.state == StoredRecord::State::kAbsent) return;
   records_.feed().Note(record.ref(), Cause::kMove);

@@ -63,7 +63,8 @@ NodeId TargetIn(std::string_view key) {
   return NodeId{LoadBig<kTargetBytes>(key.data())};
 }
 
-// What a damaged entry still says by its key.
+// Returns a hint with only the target and the store key, which are both in the entry's `key`. That
+// is all that is known of a hint whose value is damaged.
 Hint Unreadable(std::string_view key) {
   return {.target = TargetIn(key), .store_key = std::string(key.substr(kTargetBytes)), .dots = {}};
 }
@@ -137,7 +138,7 @@ void Hints::Add(NodeId target, std::string_view store_key, std::span<const Dot> 
         Hint{.target = target, .store_key = std::string(store_key), .since_ms = now_ms, .dots = {}};
     Count(*hint, true);
   }
-  // One command on a collection can bring a hundred thousand dots.
+  // One command on a collection can have 100,000 dots, so only the last kMaxDots are looked at.
   for (const Dot& dot : dots.last(std::min(dots.size(), kMaxDots))) {
     if (!Has(hint->dots, dot)) hint->dots.push_back(dot);
   }
@@ -185,7 +186,8 @@ void Hints::Drop(NodeId target, std::string_view store_key) {
   Count(*hint, false);
 }
 
-// Looks up the key for every target, as hints for former owners count too. There are few targets.
+// Looks up the key for every target that has hints, and not only for the key's owners, since a hint
+// for a former owner counts too. That is cheap, as there are few targets.
 bool Hints::IsOwed(std::string_view store_key) {
   return std::ranges::any_of(minutes_, [&](const auto& of_target) {
     return engine_->Get(Keyspace::kHints, KeyOf(of_target.first, store_key)).has_value();
@@ -229,7 +231,8 @@ void Hints::Adjust(const Change& change) {
   if (of_target == minutes_.end()) return;
   Minutes& minutes = of_target->second;
   auto at = minutes.find(change.minute);
-  if (at == minutes.end()) at = minutes.begin();  // the hint was damaged after it was counted
+  // A hint that was damaged after it was counted has lost its time, so the oldest minute is used.
+  if (at == minutes.end()) at = minutes.begin();
   if (--at->second == 0) minutes.erase(at);
   if (minutes.empty()) minutes_.erase(of_target);
 }

@@ -1,10 +1,10 @@
-// What this node owes other nodes: for each target node, the keys of which that node lacks writes
-// ("Dynamo", section 4.6, hinted handoff).
+// Stores this node's hints: for each *target* node, the keys of which that node lacks writes
+// ("Dynamo", section 4.6, hinted handoff). A record with a hint is *owed* to the target.
 //
-// A hint is a reference. The copy is the key's ordinary record, which answers reads too, and what
-// is delivered is that record as it is by then. A hint changes in the same batch as its record.
-// The hints are counted in memory, and all are read at the start for that: a hint that is not
-// counted after a restart would never be delivered.
+// A hint holds no value. It refers to the key's ordinary record, which answers reads too, and a
+// delivery sends that record as it is by then. A hint changes in the same batch as its record. The
+// hints are also counted in memory, and only counted hints are delivered. So the node reads all
+// stored hints when it starts.
 //
 //   u64 target (big endian), store key  ->  u8 format, u64 since (ms), u64 revision,
 //       varint number of dots, of each: u64 actor, varint number; u32 checksum seeded with the key
@@ -28,7 +28,7 @@ namespace cartwheel::cluster {
 struct Hint {
   NodeId target = kNoNode;
   std::string store_key;
-  int64_t since_ms = 0;   // when the target first lacked something
+  int64_t since_ms = 0;   // when the hint was created, in Unix milliseconds
   uint64_t revision = 0;  // changes with each Hints::Add to this hint
   DotList dots;           // the writes that the target lacks, oldest first
 
@@ -44,21 +44,24 @@ class Hints {
   // Reads all stored hints, to count them.
   explicit Hints(storage::Engine& engine);
 
-  // The target lacks these writes of the key.
+  // Notes that `target` lacks the writes `dots` of the record. Creates the hint, or adds to it.
   void Add(NodeId target, std::string_view store_key, std::span<const Dot> dots, int64_t now_ms);
 
-  // At most `max` hints behind the store key `after` (empty: from the first), in the store's order.
-  // A damaged hint has no dots, but its record is still owed.
+  // Returns up to `max` hints for the target whose store keys come after `after`, in the store's
+  // order. An empty `after` starts at the first hint. A damaged hint is returned without dots,
+  // since its record still has to be delivered.
   std::vector<Hint> Next(NodeId target, std::string_view after, size_t max);
 
-  // The target has stored what was owed when `delivered` was read and its record sent. What was
-  // added since is still owed. Returns true if the hint is gone, and false if it stays for that.
+  // Call when the target has stored the record that was sent for the hint `delivered`. Deletes the
+  // hint and returns true, unless Add has changed the hint since `delivered` was read. In that case
+  // the hint stays, without the delivered dots, and the result is false.
   bool Done(const Hint& delivered);
 
-  // The target is not to have the key any more.
+  // Deletes the hint without a delivery, because the target no longer needs the record from here.
   void Drop(NodeId target, std::string_view store_key);
 
-  // Data of the record `from` has moved to the record `to`. Gives `to` hints for the same targets.
+  // Call when data has moved from the record `from` to the record `to`, as in a page split. Gives
+  // `to` a hint for each target that has a hint of `from`.
   void PassOn(std::string_view from, std::string_view to);
 
   // Whether a hint for any target refers to the record.
@@ -66,7 +69,8 @@ class Hints {
 
   bool HasAnyFor(NodeId target) const { return minutes_.contains(target); }
 
-  // A target that is given up needs no hints of the records that this node owns (absences.h).
+  // Notes whether the target is given up (absences.h). ForeignRecords::AddHint adds no hints for
+  // such a target to the records that this node owns.
   void SetGivenUp(NodeId target, bool is_given_up) {
     is_given_up ? void(given_up_.insert(target)) : void(given_up_.erase(target));
   }
@@ -79,10 +83,10 @@ class Hints {
 
   struct Waiting {
     uint64_t hints = 0;
-    int64_t oldest_ms = 0;  // down to the minute
+    int64_t oldest_ms = 0;  // when the oldest hint was created, rounded down to the minute
     bool operator==(const Waiting&) const = default;
   };
-  // By target; those that are owed nothing are left out.
+  // Returns the number and age of the hints for each target. Targets without hints are left out.
   std::map<NodeId, Waiting> waiting() const;
 
   // Call after each commit. If the commit has failed, the counts in memory are rolled back.
@@ -106,8 +110,9 @@ class Hints {
 
   storage::Engine* engine_;
   std::map<NodeId, Minutes> minutes_;
-  std::vector<Change> changes_;                            // this turn's changes of minutes_
-  std::optional<std::map<NodeId, Minutes>> before_clear_;  // minutes_ before a turn with a Clear
+  std::vector<Change> changes_;  // this turn's changes of minutes_
+  // If this turn has called Clear: `minutes_` as it was before the turn, for a failed commit.
+  std::optional<std::map<NodeId, Minutes>> before_clear_;
   std::set<NodeId> given_up_;
   uint64_t bytes_ = 0;
   uint64_t committed_bytes_ = 0;

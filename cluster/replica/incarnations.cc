@@ -68,7 +68,7 @@ bool Incarnations::RotateIfBehind(Partition partition, const ReceivedDots& recei
   const ActorId actor = records_.vnodes().Of(partition).actor;
   const uint64_t highest = actor == ActorId{} ? 0 : received.HighestOf(actor);
   if (highest == 0 || !records_.vnodes().IsBehind(partition, Dot{actor, highest})) return false;
-  if (received.IsClosed(actor)) {  // for an actor that is no longer in use (actor_retirement.h)
+  if (received.IsClosed(actor)) {  // the owners have retired this actor (actor_retirement.h)
     Rebuild(partition);
   } else {
     records_.RotateAll();
@@ -84,9 +84,11 @@ bool Incarnations::RotateIfPast(const Run& told) {
 }
 
 OwnerWord Incarnations::WordOn(Partition partition) {
-  records_.vnodes().ActorOf(partition);  // an owner that has received nothing says so, too
+  // A vnode without an actor gets one here, so that it can report even if it has received nothing.
+  records_.vnodes().ActorOf(partition);
   OwnerWord word = WordOf(records_.vnodes().Of(partition));
-  word.counter = std::min(word.counter, word.received.BaseOf(word.actor));  // see Vnodes::Mint
+  // The report leaves out this vnode's last dots if their commit has failed (see Vnodes::Mint).
+  word.counter = std::min(word.counter, word.received.BaseOf(word.actor));
   word.promised = promises_.promised(partition);
   return word;
 }

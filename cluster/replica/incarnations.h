@@ -1,4 +1,5 @@
-// Decides when the replica of a partition goes on as a new incarnation (docs/versions.md: R5).
+// Decides when the replica of a partition becomes a new *incarnation*, which means that it takes a
+// new actor (docs/versions.md: R5).
 //
 // A dot must never name two writes. So a replica takes a new actor whenever its data may have gone
 // back in time, and also rebuilds if writes may be missing.
@@ -24,30 +25,35 @@ class Incarnations {
   Incarnations(PageStore& pages, const Promises& promises, const RunStart& start,
                bool always_durable);
 
-  // Call these two at the start, in this order. `is_new` says that the store was empty. `damage`
-  // gets lines for the operator.
+  // Call these two when the node starts, in this order. `is_new` says that the store was empty. If
+  // the stored ownership is damaged, a line for the operator is appended to `damage`.
   void Begin(bool may_have_lost_writes, bool is_new);
   void TakeOwnership(const Ownership& now, bool is_new, std::vector<std::string>& damage);
 
-  // A node that becomes alone is complete. A partition that it did not own, or that moves here once
-  // more, rebuilds as a new vnode that has received nothing.
+  // Sets which partitions this node owns. If the node is now alone, all its replicas are complete.
+  // Otherwise a partition rebuilds if the node did not own it before, or if a new move to this node
+  // has begun. Such a partition takes a new actor, and forgets its received dots.
   void SetOwnership(const Ownership& now);
-  // Another owner has received these dots. If they name writes that this vnode never made, its data
-  // went back in time: then all partitions rebuild under new actors, and the result is true. If
-  // `received` has the vnode's actor as retired, only this partition rebuilds.
+  // Checks the dots that another owner has received. If they name writes that this vnode does not
+  // remember making, its data went back in time: then all partitions rebuild under new actors, and
+  // the result is true. If `received` marks the vnode's actor as retired, only this partition does.
   bool RotateIfBehind(Partition partition, const ReceivedDots& received);
-  // `told` is a run of this node (run.h) that another node knows. If it is later than the run of
-  // the data here, all partitions rebuild under new actors, and the result is true.
+  // `told` is a run of this node (one start of its process, see run.h) that another node remembers.
+  // If it is later than the run that wrote the data here, these data are old: then all partitions
+  // rebuild under new actors, and the result is true.
   bool RotateIfPast(const Run& told);
-  // The partition rebuilds under a new actor. Other owners judge the records that it has.
+  // Makes the partition rebuild under a new actor. It keeps its records, and comparisons with the
+  // other owners decide which of them were removed meanwhile.
   void Rebuild(Partition partition);
 
-  // Returns what this owner tells another owner of its present incarnation.
+  // Returns this node's report on the partition for other owners: its actor, its received dots, and
+  // more (OwnerWord).
   OwnerWord WordOn(Partition partition);
   Runs& runs() { return runs_; }
   const Runs& runs() const { return runs_; }
 
-  // Puts changes of the runs and the ownership into the engine's batch. Returns as Runs::Stage.
+  // Puts changes of the runs and the ownership into the engine's batch. Returns true if the batch
+  // then has the mark that this run has begun, so that the commit must be synced (Runs::Stage).
   bool Stage();
   void Committed();
 

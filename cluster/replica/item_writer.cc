@@ -18,7 +18,7 @@ ItemPlace PlaceOfPut(const ElementsChange& change, const ElementsChange::Put& pu
   return ItemPlaceOf(change.type, put.name, put.order);
 }
 
-// Returns the place of all items that change, or nullopt if they have several.
+// Returns the one place that all changed items share, or nullopt if there is no such place.
 std::optional<ItemPlace> OnlyPlaceOf(const ElementsChange& change) {
   std::optional<ItemPlace> only;
   const auto is_only = [&only](ItemPlace place) {
@@ -76,8 +76,9 @@ bool ItemWriter::IsShort(const ElementsChange& change) {
                    change.reset.size()}) <= kFewChanges;
 }
 
-// Each new element has a dot of its own. In a cluster the removals share another dot, unless they
-// are replaced at the same place: a page split may separate them from the new elements.
+// Each new element gets a dot of its own. In a cluster the removals get one more dot, which they
+// share, because a page split may separate them from the new elements. They need no such dot if the
+// whole change is at one place, since a split cannot divide a place.
 void ItemWriter::Change(StoredRecord& record, const ElementsChange& change, Hlc now, bool is_read) {
   const size_t minted_before = minted_.size();
   MakeElements(record.partition(), change, now);
@@ -110,7 +111,8 @@ void ItemWriter::MakeElements(Partition partition, const ElementsChange& change,
   }
 }
 
-// A field that has expired, or only gets another expiry, is not deleted by a client.
+// Retracts (retraction.h) the hash fields that the change deletes or overwrites. It skips a field
+// that has expired or only gets another expiry, since no client has deleted that field's value.
 void ItemWriter::RetractFields(StoredRecord& record, const ElementsChange& change) {
   records_->Unpack(record);
   DotList dropped(change.dropped.begin(), change.dropped.end());
@@ -185,7 +187,8 @@ void ItemWriter::ChangePages(LargeCollection& large, const ElementsChange& chang
     const auto parts = ByPage(change, large.directory);
     for (const auto& [range, part] : parts) {
       const StoredRecord& page = ChangePage(large, range, part, terms);
-      // Counters name the last dot of a write, which is not known before its last page.
+      // A counter that is reset names the last dot of the write, and that dot is not known before
+      // the last page is changed. So a write to several pages gets no delta if one has counters.
       if (parts.size() > 1 && !page.container.element_counters.empty()) delta_.ClearPages();
     }
   }
@@ -193,8 +196,9 @@ void ItemWriter::ChangePages(LargeCollection& large, const ElementsChange& chang
   pages_->Settle(large);
 }
 
-// Each item takes one dot, so the draft knows them in advance. A damaged page gives the partition a
-// new actor, whose dots would be outside the draft. So all pages are read first.
+// Each item takes one dot, so the draft's interval of dots can be noted before the items are
+// written. Loading a damaged page gives the partition a new actor, whose dots would be outside that
+// interval. So all pages that will change are loaded first.
 void ItemWriter::AddToDraft(LargeCollection& large, const ElementsChange& change, Hlc now) {
   for (const auto& [range, part] : ByPage(change, large.directory))
     pages_->LoadToChange(large, range, page_);
@@ -215,7 +219,9 @@ const StoredRecord& ItemWriter::ChangePage(LargeCollection& large, PageRange ran
   const auto counted = CountsOneItem(change)
                            ? pages_->BeforeCounting(large, page, change.type, change.added[0].name)
                            : std::nullopt;
-  if (large.eras.hides_any()) {  // a new increment must not continue a hidden count
+  // If this actor's last write to the page is in a hidden era (eras.h), a new increment must begin
+  // a new counter entry. Otherwise it would continue a hidden count.
+  if (large.eras.hides_any()) {
     const ActorId self = records_->vnodes().Of(large.partition()).actor;
     page.container.own_contiguous &=
         !large.eras.Hides({self, page.container.context.Highest(self)});
@@ -232,7 +238,7 @@ const StoredRecord& ItemWriter::ChangePage(LargeCollection& large, PageRange ran
   return page;
 }
 
-// Returns the places at which the page was cut.
+// Saves the page, and splits it if it is too large. Returns the places at which it was split.
 std::vector<ItemPlace> ItemWriter::SavePage(LargeCollection& large, PageRange range,
                                             StoredRecord& page,
                                             const std::optional<PageStore::Counted>& counted) {
@@ -242,7 +248,8 @@ std::vector<ItemPlace> ItemWriter::SavePage(LargeCollection& large, PageRange ra
   const bool is_full = page.bytes > page.store_key.size() + pages_->page_bytes();
   std::vector<ItemPlace> cuts =
       CutsOf(page.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0));
-  // A delta would need the counters, which go to the parts of the page.
+  // A split moves the page's counters out of `page` and into the new pages. A delta would be built
+  // from `page` and needs these counters, so this change gets no delta.
   if (!cuts.empty() && !page.container.element_counters.empty()) in_place_.reset();
   counted&& cuts.empty() ? pages_->SaveCounted(large, range, page, *counted)
                          : pages_->Save(large, range, page, cuts);
@@ -250,8 +257,9 @@ std::vector<ItemPlace> ItemWriter::SavePage(LargeCollection& large, PageRange ra
   return cuts;
 }
 
-// A few items are removed by writes to their pages. With many, the root clears all received dots,
-// and only strays, items with other dots, need such writes (docs/versions.md: R11).
+// A few items are removed by writes to their pages. With many items, one write to the root marks
+// all received dots as cleared, which removes their items. Then only the strays, items whose dots
+// do not count as received here, need writes to their pages (docs/versions.md: R11).
 void ItemWriter::RemoveAll(LargeCollection& large) {
   const Partition partition = large.partition();
   if (records_->ownership().alone)
@@ -263,7 +271,9 @@ void ItemWriter::RemoveAll(LargeCollection& large) {
     RemoveIf(large, [](Dot) { return true; });
     return pages_->SetType(large, Type::kString);
   }
-  // This dot is cleared too, so that no reset is forgotten before all owners have the deletion.
+  // The deletion gets a dot in the root, and that dot is among the cleared ones. No page is
+  // forgotten before all owners have the cleared dots, so the resets of counters stay until all
+  // owners have the deletion.
   page_.store_key = large.store_key;
   records_->LoadToChange(page_);
   NoteDeletion(page_.container, Mint(partition));

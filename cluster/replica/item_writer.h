@@ -19,9 +19,9 @@ class ItemWriter {
  public:
   explicit ItemWriter(PageStore& pages) : pages_(&pages), records_(&pages.records()) {}
 
-  // Call before each write. `follows`: the write shares one copy with the previous write. If
-  // `retracts_at_ms` holds the current time, the write retracts the hash fields that it removes
-  // (retraction.h).
+  // Call before each write. `follows` says that the write is sent in one copy with the previous
+  // write, so the pages which that one changed stay noted. If `retracts_at_ms` holds the current
+  // time, the write retracts the hash fields that it removes (retraction.h).
   void Begin(bool follows, std::optional<int64_t> retracts_at_ms) {
     retracts_at_ms_ = retracts_at_ms;
     minted_.clear();
@@ -34,16 +34,17 @@ class ItemWriter {
 
   // Whether a change is small and simple enough to be made in a record's bytes, without decoding.
   static bool IsOfFew(const ElementsChange& change);
-  // Changes a record, which the caller saves. `is_read`: the record is as the command read it.
+  // Makes the change in the loaded record, which the caller then saves. `is_read` says that the
+  // record has not changed since the command read it.
   void Change(StoredRecord& record, const ElementsChange& change, Hlc now, bool is_read);
-  // Appends the delta of the write and returns true, if all that it did was to change a few items:
-  // in `record`, or in each of a few pages.
+  // If the write has only changed a few items, in `record` or in each of a few pages, this appends
+  // its delta to `out` and returns true. Otherwise it returns false, and appends nothing.
   bool EncodeInPlace(const StoredRecord& record, const ElementsChange& change, std::string& out);
-  // Makes a root and pages of a record, and saves them.
+  // Turns the record of a collection into a root and pages, and saves them.
   void Split(StoredRecord& record);
 
-  // The five functions below save what they change. `is_late`: items may have arrived since the
-  // command read the key.
+  // The five functions below save what they change. In Terms, `is_read` is as for Change, and
+  // `is_late` says that items from other nodes may have arrived since the command read the key.
   struct Terms {
     Hlc now;
     bool is_read = false;
@@ -53,15 +54,17 @@ class ItemWriter {
   // Adds items to a draft, the hidden items of an unfinished COPY, RENAME or MOVE. A new draft
   // begins at the last dot that was minted.
   void AddToDraft(LargeCollection& large, const ElementsChange& change, Hlc now);
-  // These three do not remove the items of drafts. RemoveShown also keeps a hidden era (eras.h).
+  // These three remove items, but never those of a draft. RemoveIf removes the items whose dots
+  // `is_chosen` accepts. RemoveShown removes all but the items of a hidden era (eras.h).
   void RemoveIf(LargeCollection& large, const std::function<bool(Dot)>& is_chosen);
   void RemoveAll(LargeCollection& large);
   void RemoveShown(LargeCollection& large);
 
-  // Returns the pages that the write has changed. They borrow from the engine.
+  // Returns the pages that the write has changed. Their names and values are views into the storage
+  // engine's memory.
   std::vector<Page> Touched(const LargeCollection& large);
   const std::vector<PageRange>& touched() const { return touched_; }
-  // Returns the pages that overlap these ranges, which ascend.
+  // Returns the pages that overlap `ranges`, which must be in ascending order.
   std::vector<Page> PagesIn(const LargeCollection& large, std::span<const PageRange> ranges);
   void OnCommit();
 
@@ -80,10 +83,11 @@ class ItemWriter {
   RecordStore* records_;
   DotList minted_;
   std::optional<int64_t> retracts_at_ms_;
-  // DigestOfItems before the last change, if other nodes can make that change in place.
+  // The digest of the items (DigestOfItems) before the last change. It is nullopt if other nodes
+  // cannot apply that change in place.
   std::optional<uint64_t> in_place_;
   std::vector<PageRange> touched_;
-  DeltaBuilder delta_;  // has the write's first pages, as long as each can be made in place
+  DeltaBuilder delta_;  // collects the write's first pages, while each can be changed in place
   StoredRecord page_;   // this member and the next are reused buffers
   std::vector<Element> new_elements_;
 };

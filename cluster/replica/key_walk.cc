@@ -7,7 +7,8 @@ std::string FirstOf(Partition partition) {
   return StoreKeyPrefix(static_cast<Slot>(partition * kSlotsPerPartition), 0, 0);
 }
 
-// Returns the bound behind the partition's store keys, or "" (no bound) for the last partition.
+// Returns the exclusive upper bound of the partition's store keys. For the last partition it
+// returns "", which means no bound.
 std::string EndOf(Partition partition) {
   return partition + 1 < kPartitions ? FirstOf(static_cast<Partition>(partition + 1)) : "";
 }
@@ -43,7 +44,8 @@ void KeyWalk::Next() {
   Settle();
 }
 
-// Bytes that are no store key are passed over.
+// Decodes the store key at the cursor into `parts_`, and skips entries whose key cannot be decoded.
+// Leaves `parts_` empty at the end of the store or of the partition.
 void KeyWalk::Settle() {
   for (parts_.reset(); cursor_->Valid(); cursor_->Next()) {
     parts_ = DecodeStoreKey(cursor_->key());

@@ -1,5 +1,5 @@
-// Goes through the records of one partition, or of all, in store order: in each slot the keys, and
-// then the pages of their large collections.
+// Iterates over the records of one partition, or of all partitions, in the order of the store.
+// Within each slot the records of the keys come first, and then the pages of large collections.
 #pragma once
 
 #include <memory>
@@ -20,11 +20,12 @@ class KeyWalk {
   // Call a Seek function first. A write to the store invalidates the walk: go on with a new walk.
   explicit KeyWalk(RecordStore& records, std::optional<Partition> partition = {});
 
-  // To the first key.
+  // Moves to the first record.
   void SeekFirst();
-  // To the first key at or behind `store_key`.
+  // Moves to the first record whose store key is `store_key` or greater.
   void Seek(std::string_view store_key);
-  // To the first key behind `store_key`, which need not exist. If it is empty, to the first key.
+  // Moves to the first record whose store key is greater than `store_key`, which need not exist.
+  // With an empty `store_key` it moves to the first record.
   void SeekBehind(std::string_view store_key);
   void Next();
   bool AtKey() const { return parts_.has_value(); }
@@ -34,11 +35,12 @@ class KeyWalk {
   const StoreKeyParts& parts() const { return *parts_; }
   // The stored size of the current record, the store key included.
   size_t bytes() const { return cursor_->key().size() + cursor_->value().size(); }
-  // Whether clients may find nothing under the key, now or later. If true, only Read can tell.
+  // Whether the record may show no value to clients, now or later, as when it is a tombstone or has
+  // an expiry. This reads only a flag. If the result is true, use Read to find out more.
   bool MayBeHidden() const;
   bool IsRoot() const { return PeekIsRoot(cursor_->value()); }
-  // Decodes the current record; its values are views. If it is damaged, notes the loss (losses.h)
-  // and returns false.
+  // Decodes the current record into `out`, whose values are views into the stored bytes. If the
+  // record is damaged, it notes the loss (losses.h) and returns false.
   bool Read(Container& out) const;
 
  private:
