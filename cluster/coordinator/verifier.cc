@@ -6,7 +6,8 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Each verification has a range of this many ids for its questions about keys.
+// Each verification has its own range of this many ids for its questions about keys. So the id of
+// an answer, divided by this number, is the id of the verification.
 constexpr uint64_t kQuestionsOfOne = uint64_t{1} << 20;
 
 }  // namespace
@@ -49,7 +50,8 @@ void Verifier::AskForRoots(RequestId id, Verification& verification, Time now) {
   }
 }
 
-// A question that cannot be sent, or that this node answers at once, may lead to new questions.
+// Sends the questions that find the differing keys. The outer loop is needed because a question
+// that cannot be sent, or that this node answers itself at once, may lead to new questions.
 void Verifier::AskForKeys(RequestId id, Verifying& verifying, Time now) {
   const int64_t now_us = now.monotonic_us;
   if (!verifying.keys) {

@@ -1,6 +1,7 @@
-// CLUSTER VERIFY at the node that was asked, and the answers of the other nodes to it. It asks all
-// healthy members for the roots of their Merkle trees (verification.h), and then, if wanted, for
-// the keys that differ (differing_keys.h).
+// Runs CLUSTER VERIFY at the node that got the command, and answers the questions of other nodes
+// that run it. The Verifier asks all healthy members for the roots of their Merkle trees
+// (verification.h). Then, if the caller wants that, it finds the keys that differ
+// (differing_keys.h).
 #pragma once
 
 #include <cstdint>
@@ -27,17 +28,19 @@ class Verifier {
   struct Done {
     RequestId id{};
     Verified verified;
-    std::optional<DifferingKeys::Result> keys;  // if they were asked for, and some differ
+    // The keys that differ; set only if Begin had `with_keys` and some partition differs.
+    std::optional<DifferingKeys::Result> keys;
   };
 
-  // All references outlive it.
+  // `ring`, `peers` and `trees` must outlive this object.
   Verifier(const Ring& ring, Peers& peers, ComparisonService& trees, NodeId self,
            const Options& options)
       : ring_(ring), peers_(peers), trees_(trees), self_(self), options_(options) {}
 
-  // TakeDone has the result within a minute. `with_keys` may take longer.
+  // Starts a verification, and returns the id under which TakeDone gives its result. That takes at
+  // most about a minute, or longer if `with_keys` also asks for the keys that differ.
   RequestId Begin(bool with_keys, Time now);
-  // Returns nullopt if no verification has ended.
+  // Removes a verification that has ended and returns its result, or nullopt if none has ended.
   std::optional<Done> TakeDone();
 
   void On(NodeId from, const AskRoots& message, Time now);

@@ -45,7 +45,8 @@ void WriteQuorum::TakeCandidates(NodeId self, std::span<const Candidate> prefere
     if (IsPlanted(Mutation::kCountsOneSide) && i > 0) of_quorum_[i] = Levels{.w = 0};
   }
 
-  // A fallback coordinates only while owners are away: it stands in for the first of those.
+  // Finds the owner for which the local copy counts. That is this node, if it is an owner. A
+  // fallback coordinates only while owners are away, and stands in for the first unhealthy owner.
   local_hint_for_ = kNoNode;
   local_copy_.reset();
   for (size_t i = copies_.size(); i-- > 0;) {
@@ -128,7 +129,8 @@ void WriteQuorum::LocalStored(bool durable, int64_t now_us) {
     (local_hint_for_ == kNoNode ? local.at_owner : local.at_fallback) = true;
     local.durable = durable;
   }
-  // The first N healthy: owners for themselves, then others for the owners that are not.
+  // Each healthy owner is asked to store its own copy. AskForMissing then finds nodes for the
+  // copies of the owners that are not healthy.
   for (size_t i = 0; i < copies_.size(); ++i) {
     if (copies_[i].stored()) continue;
     const auto healthy_owner = [this, i](const Candidate& candidate) {
@@ -151,12 +153,12 @@ void WriteQuorum::Ask(NodeId node, size_t copy, int64_t now_us) {
   outputs_.emplace_back(Send{node, node == owner ? kNoNode : owner});
 }
 
-// Asks a healthy fallback, else the owner itself, else a fallback that is not healthy. Returns
-// false if no node is left.
+// Asks one more node to store this copy: a healthy fallback if one is left, else the copy's owner,
+// else a fallback that is not healthy. Returns false if all of these have been asked.
 bool WriteQuorum::AskNext(size_t copy, int64_t now_us) {
   const auto rank = [this, copy](const Candidate& candidate) {
     if (candidate.node == copies_[copy].owner) return 1;
-    if (candidate.owner) return 3;  // has a copy of its own to store
+    if (candidate.owner) return 3;  // another owner never stands in: it has its own copy to store
     return candidate.healthy ? 0 : 2;
   };
   const auto best = std::ranges::min_element(candidates_, {}, rank);
@@ -165,8 +167,8 @@ bool WriteQuorum::AskNext(size_t copy, int64_t now_us) {
   return true;
 }
 
-// Asks another node for each copy that is neither stored nor under way. The copy of an owner that
-// is given up is asked for only if W needs it, or during a move.
+// Asks another node for each copy that is neither stored nor on its way to a node. If the owner of
+// a copy is given up, a node is asked only if W cannot be reached otherwise, or during a move.
 void WriteQuorum::AskForMissing(int64_t now_us) {
   const auto is_stored_soon = [this](size_t i) { return copies_[i].stored() || IsAwaited(i); };
   for (const bool given_up : {false, true}) {
@@ -179,8 +181,8 @@ void WriteQuorum::AskForMissing(int64_t now_us) {
   }
 }
 
-// Asks the owners that were skipped at first, while PW needs more owners than have answered or may
-// answer yet.
+// Asks the owners that have not been asked yet because they were not healthy. It does so only while
+// PW needs more owners than those that have stored the copy or may still do so.
 void WriteQuorum::AskMoreOwners(int64_t now_us) {
   for (size_t i = 0; i < copies_.size(); ++i) {
     if (!LacksOwners(copies_[i])) continue;
@@ -199,7 +201,7 @@ WriteQuorum::Asked* WriteQuorum::Find(NodeId node) {
 void WriteQuorum::Acknowledged(NodeId node, bool durable, int64_t now_us) {
   Asked* const asked = Find(node);
   if (asked == nullptr) return;
-  // Even a node that counted as silent or failed has the copy, since it says so.
+  // The acknowledgement also counts if the node was taken for silent or failed before.
   asked->state = Asked::State::kStored;
   Copy& copy = copies_[asked->copy];
   (IsOwner(*asked) ? copy.at_owner : copy.at_fallback) = true;
@@ -228,8 +230,9 @@ void WriteQuorum::Lost(NodeId node, int64_t now_us) {
   Advance(now_us);
 }
 
-// Once the levels are reached, a busy owner gets no more time: it loses its lease like any slow
-// one, and no command fails by that.
+// The wait for the awaited owners (patient_until_us_) gets longer only if this node itself was busy
+// (kNoNode). A busy owner loses its lease like any slow owner. That makes no command fail, since
+// the levels are reached by then.
 void WriteQuorum::Postpone(int64_t by_us, NodeId node) {
   bool is_awaited = node == kNoNode;
   for (Asked& asked : asked_) {
@@ -248,8 +251,8 @@ void WriteQuorum::OnTime(int64_t now_us) {
     if (asked.state != Asked::State::kWaiting) continue;
     if (all_over || now_us >= asked.silent_at_us) {
       asked.state = Asked::State::kSilent;
-      // The hint is stored at once, even if another node is asked now: the owner may stay away
-      // long.
+      // The hint is stored at once, even if another node is asked for this copy now, since the
+      // owner may stay away for a long time.
       HintIfNeeded(copies_[asked.copy]);
     }
   }
@@ -278,7 +281,8 @@ bool WriteQuorum::IsAwaited(size_t copy) const {
   });
 }
 
-// Whether a copy at this owner itself would help one of its quorums to reach PW.
+// Whether the owner of `copy` is in a quorum that falls short of PW, even if all owners that have
+// been asked and have not failed store the write.
 bool WriteQuorum::LacksOwners(const Copy& copy) const {
   if (levels_.pw == 0 && !options_.needs_majority) return false;
   const Standings standings = Count(true);
@@ -312,7 +316,7 @@ WriteQuorum::Standings WriteQuorum::Count(bool or_may_be) const {
   for (size_t quorum = 0; quorum < kMostQuorums && of_quorum_[quorum]; ++quorum) {
     Standing& standing = standings[quorum];
     int out_of_reach = 0;
-    Standing elsewhere;  // at owners of the other quorum alone
+    Standing elsewhere;  // counts the copies for owners that are only in the other quorum
     for (size_t i = 0; i < copies_.size(); ++i) {
       const Copy copy = or_may_be ? Expected(i) : copies_[i];
       const bool counts = ((copy.quorums >> quorum) & 1) != 0;
@@ -352,7 +356,8 @@ void WriteQuorum::Decide(const WriteOutcome& outcome) {
   outputs_.emplace_back(outcome);
 }
 
-// The levels are reached. An owner that may have a lease has to get the write, or lose its lease.
+// Called when the levels are reached. Acknowledges the write as soon as each owner that may have a
+// lease has stored it, or has lost its lease (PassOver) for being too slow or out of reach.
 void WriteQuorum::AwaitOwners(int64_t now_us) {
   patient_until_us_ = std::min(patient_until_us_, now_us + options_.patience_us);
   bool waits = false;
@@ -366,7 +371,9 @@ void WriteQuorum::AwaitOwners(int64_t now_us) {
   if (!waits) Decide({});
 }
 
-// Everything that follows from what is known.
+// Takes the next steps after an input: decides the outcome if that is possible, asks more nodes
+// while the levels are not reached, and puts out hints for the copies that no node is about to
+// store.
 void WriteQuorum::Advance(int64_t now_us) {
   if (!outcome_ && !ShortOf(Count(false))) {
     AwaitOwners(now_us);

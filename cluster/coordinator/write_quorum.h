@@ -1,21 +1,21 @@
-// One write's life at its coordinator, after the local replica has made it: which nodes are asked
-// to store it, when the client gets its reply, and which owners need a hint ("Dynamo", sections
-// 4.5, 4.6).
+// Follows one write at its coordinator, after the local replica has made the write. It decides
+// which nodes are asked to store the write, when the client gets its reply, and which owners need a
+// hint ("Dynamo", sections 4.5, 4.6).
 //
 // It keeps four promises, in whatever order answers come, get lost or come twice:
-//   - acknowledged means that W of the partition's owners have a stored copy, each at itself or at
-//     a fallback that keeps it as a hint for it, and PW of them at themselves;
-//   - it also means that each awaited owner has the copy itself, or that there is a PassOver;
-//   - the outcome is decided once, and a write that was refused was not begun;
-//   - for every owner without a copy by then there is a StoreHint.
+//   - A write is acknowledged only if copies for W owners are stored, each at that owner or at a
+//     fallback with a hint for that owner. PW of these copies are at the owners themselves.
+//   - By then each *awaited* owner (one that may have a lease) has the copy, or has a PassOver.
+//   - The outcome is decided once, and a write that was refused was not begun.
+//   - A StoreHint is put out for each owner whose copy is not stored and is no longer waited for.
 //
-// Copies are counted by owner, not by node: a fallback's copy ends at the owner it stands in for,
-// so the two of them are worth one replica to a later read. While the partition moves there are two
-// quorums, of its owners before and of those after, and each level is to be reached in both. An
-// owner of one of them alone is a fallback to the other: it keeps what it has until the owners that
-// remain have it.
+// Copies are counted by owner, not by node: a fallback later hands its copy to the owner for which
+// it stands in, so these two nodes are worth one replica to a later read. While the partition
+// moves, its old owners and its new owners are two quorums, and each level (W, PW, DW) has to be
+// reached in both. An owner that is in only one quorum can count as a fallback in the other one,
+// since it keeps its copy until the owners that remain have the write.
 //
-// Time is monotonic microseconds and never goes back from call to call.
+// All times are microseconds of a monotonic clock, and never go back from call to call.
 #pragma once
 
 #include <array>
@@ -41,7 +41,8 @@ struct WriteOutcome {
   };
 
   Kind kind = Kind::kAcknowledged;
-  // Unless acknowledged: the level that was not reached, how far it was, and what it asked for.
+  // If the write has failed for lack of copies: the level that was not reached, how many copies
+  // counted for that level, and how many it needs.
   Level level = Level::kW;
   int reached = 0;
   int needed = 0;
@@ -52,101 +53,110 @@ struct WriteOutcome {
 class WriteQuorum {
  public:
   struct Options {
-    // After this time without an answer, another node is asked. It is long for a peer that works,
-    // and short beside the deadline, so that there is time for three more.
+    // If a node has not answered after this time, another node is asked. The time is long enough
+    // for a peer that works, and short enough that three more nodes can be asked before the
+    // deadline.
     int64_t rpc_timeout_us = 250'000;
     // After this time the write gets its outcome, even if answers are missing.
     int64_t deadline_us = 1'000'000;
-    // How long an awaited owner (one that may have a lease) may take once the levels are reached.
-    // So a slow coordinator, or a network that is slow for all, revokes no lease.
+    // How long the write still waits for an awaited owner (one that may have a lease) before that
+    // owner's lease is revoked. The time counts from the moment when the levels are reached, so no
+    // lease is revoked only because the coordinator, or the whole network, is slow.
     int64_t patience_us = 20'000;
-    bool needs_majority = false;  // the write is a decision
+    bool needs_majority = false;  // true for a decision, which a majority of owners must store
   };
 
-  // Ask the node to store the copy.
+  // Tells the caller to send the copy to `node`.
   struct Send {
     NodeId node;
-    NodeId hint_for;  // the owner it stands in for; kNoNode: it is one itself
+    NodeId hint_for;  // the owner for which `node` stands in, or kNoNode if `node` is an owner
     bool operator==(const Send&) const = default;
   };
-  // Keep the copy here until the owner has it.
+  // Tells the caller to store a hint at this node, so that `owner` gets the copy later.
   struct StoreHint {
     NodeId owner;
     bool operator==(const StoreHint&) const = default;
   };
-  // The write is acknowledged without this awaited owner, whose lease is to be revoked.
+  // Tells the caller to revoke the lease of this awaited owner, since the write does not wait for
+  // that owner any longer.
   struct PassOver {
     NodeId owner;
 
     bool operator==(const PassOver&) const = default;
   };
-  // WriteOutcome comes once, when outcome() is there.
+  // The outputs contain a WriteOutcome once, when outcome() gets its value, but none after GiveUp.
   using Output = std::variant<Send, StoreHint, PassOver, WriteOutcome>;
   using Outputs = boost::container::small_vector<Output, 4>;
 
-  // A write remembers at most this many healthy fallbacks, and as many that are not healthy. It
-  // does not try to mend more failures than that.
+  // A write considers at most this many healthy fallbacks, and as many that are not healthy. If all
+  // of these fail, it asks no further fallback.
   static constexpr size_t kMaxFallbacks = 8;
 
-  // `preference_list`: owners first, with the coordinator `self` in it. Decides kNoReplicas at once
-  // when it has too few healthy nodes for the levels, valid ones; otherwise the caller makes the
-  // write in its own replica, or as a hint when `local_hint_for` names an owner. The hinted copy
-  // counts only if that owner is not healthy: a former owner does not stand in for a healthy one.
+  // `preference_list` has the owners first, and contains the coordinator `self`. `levels` must be
+  // valid. If the list has too few healthy nodes for the levels, outcome() is kNoReplicas at once.
+  // Otherwise the caller makes the write in its own replica, and adds a hint if local_hint_for()
+  // names an owner. Such a hinted copy counts for the levels only if that owner is not healthy: a
+  // coordinator that is no owner any more does not stand in for a healthy owner.
   WriteQuorum(NodeId self, std::span<const Candidate> preference_list, const Levels& levels,
               const Options& options, int64_t now_us);
 
-  // Call when the owners change, or a move takes a step, but not once there is an outcome. Earlier
-  // acknowledgements count no more, and all owners are asked again. If local_hint_for names an
-  // owner then, the copy that is here is to become a hint.
+  // Begins the write again under new owners, or after a step of a move. Must not be called once
+  // there is an outcome. Earlier acknowledgements no longer count, and the owners are asked again.
+  // If local_hint_for() names an owner afterwards, the caller has to store a hint for that owner.
   void Restart(NodeId self, std::span<const Candidate> preference_list, int64_t now_us);
 
   // Ends the write as kUncertain, and asks no more nodes. Must not be called once there is an
   // outcome.
   void GiveUp();
 
-  // Returns the owner for which the coordinator stands in, or kNoNode if it is an owner itself.
+  // Returns the owner for which the coordinator stands in, or kNoNode if the coordinator is an
+  // owner itself.
   NodeId local_hint_for() const { return local_hint_for_; }
 
   const Levels& levels() const { return levels_; }
   // Whether the write needs copies that are on disk (DW).
   bool wants_durable() const { return levels_.dw > 0; }
 
-  // The result of the coordinator's own commit. Call one of these first, unless the write is
-  // refused.
+  // These two report the result of the coordinator's own commit. Call one of them before the inputs
+  // below, unless the constructor has refused the write. `durable` says that the copy is on disk.
   void LocalStored(bool durable, int64_t now_us);
   void LocalFailed();
 
-  // A peer has stored the copy; `durable`: on disk. May come again.
+  // Reports that `node` has stored the copy, on its disk if `durable`. May be called more than once
+  // for the same node.
   void Acknowledged(NodeId node, bool durable, int64_t now_us);
-  // The peer has not stored the copy. After kWrongActor it is asked once more, under its new actor.
+  // Reports that `node` has refused the copy. After its first kWrongActor the node is asked once
+  // more, under its new actor, unless the write has its outcome already.
   void Refused(NodeId node, Refusal refusal, int64_t now_us);
-  // No answer can come any more: not connected, or the connection broke.
+  // Reports that no answer can come from `node`, since there is no link to it or the link broke.
   void Lost(NodeId node, int64_t now_us);
   void OnTime(int64_t now_us);
-  // Gives the node more time to answer, if it is awaited. kNoNode stands for all nodes.
+  // Gives `node` `by_us` more time to answer. If its answer is still missing, the deadline of the
+  // write moves too. With kNoNode, all nodes get more time.
   void Postpone(int64_t by_us, NodeId node);
-  // When OnTime has something to do; nullopt: nothing any more.
+  // Returns when OnTime has to be called next, or nullopt if nothing waits for a timeout.
   std::optional<int64_t> NextDeadline() const;
 
-  // Whether an owner that answers now is quick enough to be awaited.
+  // Whether an answer that comes now is in time: the levels are not reached yet, or were reached
+  // less than Options::patience_us ago. Later writes should wait for an owner that is so quick.
   bool IsInTime(int64_t now_us) const { return now_us < patient_until_us_; }
 
-  // What to do since the last call, in order.
+  // Returns the outputs since the last call. The caller carries them out in this order.
   Outputs TakeOutputs();
   bool HasOutputs() const { return !outputs_.empty(); }
 
   const std::optional<WriteOutcome>& outcome() const { return outcome_; }
-  // Whether the write has its outcome and waits for no node. Later answers change nothing.
+  // Whether the write has its outcome and waits for no node, so that the caller may drop it.
   bool IsOver() const;
-  // Returns the owners whose copy neither they nor a fallback have acknowledged.
+  // Returns each owner for which no copy is known to be stored, at the owner or at a fallback.
   boost::container::small_vector<NodeId, 3> OwnersWithoutCopy() const;
 
  private:
-  // One of the N copies.
+  // The state of the copy that is meant for one owner.
   struct Copy {
     NodeId owner;
     uint8_t quorums;
-    bool healthy;  // when it was to be asked
+    bool healthy;  // whether the owner was healthy when the write began or was restarted
     bool awaited;
     bool given_up;
     bool at_owner = false;
@@ -169,7 +179,8 @@ class WriteQuorum {
     int at_owners = 0;
     int durable = 0;
   };
-  // One quorum of the present owners and, while the partition moves, one of the next owners.
+  // A write has one quorum of the present owners and, while the partition moves, a second quorum of
+  // the next owners.
   static constexpr size_t kMostQuorums = 2;
   using Standings = std::array<Standing, kMostQuorums>;
 
@@ -183,7 +194,8 @@ class WriteQuorum {
   void AskMoreOwners(int64_t now_us);
   bool IsAwaited(size_t copy) const;
   bool IsOutOfReach(size_t copy) const;
-  // Counts what is stored, or what is or may still be.
+  // Counts the stored copies of each quorum. With `or_may_be` it also counts the copies that have
+  // been sent to a node which has not failed, and so may still be stored.
   Standings Count(bool or_may_be) const;
   Copy Expected(size_t copy) const;
   std::optional<WriteOutcome> ShortOf(const Standings& standings) const;
@@ -194,18 +206,20 @@ class WriteQuorum {
   void Advance(int64_t now_us);
   void HintIfNeeded(Copy& copy);
 
-  Levels levels_;  // as asked for
+  Levels levels_;  // as the caller gave them, before they are fitted to each quorum
   std::array<std::optional<Levels>, kMostQuorums> of_quorum_;
   Options options_;
   int64_t deadline_us_;
-  int64_t patient_until_us_ = INT64_MAX;  // INT64_MAX until the levels are reached
+  // When the wait for the awaited owners ends; INT64_MAX until the levels are reached.
+  int64_t patient_until_us_ = INT64_MAX;
   NodeId local_hint_for_ = kNoNode;
-  std::optional<size_t> local_copy_;  // the owner that the local copy counts for, if any
+  // The index in copies_ for which the local copy counts, if any.
+  std::optional<size_t> local_copy_;
   bool stored_here_ = false;
   bool durable_here_ = false;
   boost::container::small_vector<Copy, 3> copies_;
   boost::container::small_vector<Asked, 3> asked_;
-  boost::container::small_vector<Candidate, 4> candidates_;  // not asked yet
+  boost::container::small_vector<Candidate, 4> candidates_;  // the nodes not asked yet
   Outputs outputs_;
   std::optional<WriteOutcome> outcome_;
 };

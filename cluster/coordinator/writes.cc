@@ -15,7 +15,9 @@ namespace cartwheel::cluster {
 
 namespace {
 
-// With an owner gone, fewer than a majority may be left. The team's log knows how many it needs.
+// Whether a holder of the partition is gone, that is, declared dead. Fewer than a majority of the
+// owners may be left then. So the quorum of a decision asks for no majority, and leaves it to the
+// team's log to wait for enough owners.
 bool HasGoneOwner(const Ring& ring, Partition partition) {
   return std::ranges::any_of(ring.HoldersOf(partition),
                              [&ring](NodeId node) { return ring.IsGone(node); });
@@ -60,7 +62,8 @@ std::expected<RequestId, WriteOutcome> Writes::Begin(const KeyRef& ref, const Le
 std::expected<RequestId, WriteOutcome> Writes::BeginInRegion(const KeyRef& ref,
                                                              const Levels& levels, Time now,
                                                              bool deletes, bool is_logged) {
-  // With a full disk, this node gets a write only if no other node could coordinate it.
+  // A node with a full disk refuses all writes but deletions. Other writes are routed to such a
+  // node only if no other node could coordinate them.
   if (routing_.IsFull(self_) && !deletes) {
     return std::unexpected(WriteOutcome{.kind = WriteOutcome::Kind::kNotStored});
   }
@@ -136,7 +139,8 @@ void Writes::Written(RequestId id, const Effect& effect, Block block, Time now) 
   const Partition partition = write != nullptr ? write->partition : request->partition;
   const KeyRef ref =
       write != nullptr ? KeyRef{write->database, stream_.BytesOf(write->key)} : request->ref();
-  // Outside of a log, a delta that is refused would leave a part of a block behind.
+  // If a block writes several keys and is not logged, whole copies are sent where there are any. A
+  // replica might refuse one of the deltas, and would then have only a part of the block.
   const bool sends_delta = effect.is_in_place || is_logged || !block.writes_several;
   const std::string_view delta = sends_delta ? std::string_view(effect.delta) : std::string_view();
   if (is_logged) {
@@ -176,7 +180,8 @@ void Writes::WrittenInRegion(RequestId id, const Effect& effect, std::string_vie
   if (quorum.wants_durable()) store_.SyncNextCommit();
   const NodeId owner = quorum.local_hint_for();
   if (owner == kNoNode) return;
-  // This node stands in for the owner, so its own copy gets a hint.
+  // This node is no owner, and stands in for `owner`. So it stores a hint that brings its copy to
+  // that owner later.
   request->sloppy = true;
   AddHint(owner, *request, now);
   repair_.delivery().Wake(now.monotonic_us);
@@ -284,7 +289,8 @@ void Writes::Committed(bool committed, bool durable, Time now) {
   table_.DropNeedlessDeadlines();
 }
 
-// `written` is the writes of one block, or a single write.
+// Sends the copies of `written` after the commit, or ends these writes if the commit has failed.
+// `written` holds all writes of one atomic block, or a single write.
 void Writes::SendCopies(std::span<const RequestId> written, bool committed, bool durable,
                         Time now) {
   std::optional<Outbox::Whole> whole;
@@ -297,7 +303,9 @@ void Writes::SendCopies(std::span<const RequestId> written, bool committed, bool
     }
     Request* const request = write != nullptr ? &TakeFromStream(*write) : table_.Find(id);
     if (request == nullptr || request->quorum.outcome()) continue;
-    if (!committed && request->is_logged) {  // its keys are open again on the disk
+    // The commit that has failed would have stored that the write's entry is chosen. On the disk
+    // its keys are still open, so the write ends as uncertain.
+    if (!committed && request->is_logged) {
       GiveUp(*request);
       continue;
     }
@@ -305,11 +313,13 @@ void Writes::SendCopies(std::span<const RequestId> written, bool committed, bool
     committed ? quorum.LocalStored(durable, now.monotonic_us) : quorum.LocalFailed();
     PerformOutputs(*request, now);
     request->is_sent = true;
-    // One early timer serves all deadlines of a write that ends in time.
+    // One timer is set for the earliest time at which any timeout of the write can end. A write
+    // that is over by then needs no other timer.
     request->scheduled_us = now.monotonic_us + options_.patience_us;
     table_.WakeAt(*request, request->scheduled_us);
     request->delta = {};
-    // A long string is read again if it is needed. A write to pages cannot be.
+    // A large copy is freed now, since SendRecord can read the record from the store again. The
+    // copy of a write to the pages of a large collection is kept, as it cannot be read again.
     constexpr size_t kKeptCopy = 256 << 10;
     if (request->copy.size() > kKeptCopy && !PeekIsRoot(request->copy))
       std::string().swap(request->copy);
@@ -344,7 +354,9 @@ void Writes::StoredStreamed(Stream::Write& write, NodeId node, Time now) {
   stream_.Stored(write, node, now.monotonic_us);
 }
 
-// Gives the write the quorum that it would have had from its beginning, when all owners were well.
+// Takes the write out of the stream, and returns a request with a WriteQuorum for it. The quorum is
+// made as if it had existed since the write began, when all owners were well. It then gets the
+// acknowledgements that the stream has received.
 Writes::Request& Writes::TakeFromStream(Stream::Write& write) {
   ++statistics_.writes_beside_stream;
   const auto is_in = [](Stream::Owners owners, size_t i) { return ((owners >> i) & 1) != 0; };
@@ -393,7 +405,8 @@ void Writes::LeaveStream() {
 
 // ---- what a quorum asks for
 
-// The request may be gone afterwards.
+// Carries out the outputs of the request's quorum, and sets its next timer. Erases the request if
+// it is over, so the caller must not use `request` afterwards.
 void Writes::Pump(Request& request, Time now) {
   PerformOutputs(request, now);
   table_.Schedule(request);
@@ -441,8 +454,9 @@ Replicate Writes::HeadOf(const Request& request, const WriteQuorum::Send& send) 
       .container = {}};
 }
 
-// An owner is first sent the write's own copy or delta, unless the team's log carries the write. A
-// copy that goes out later is the record as it is by then.
+// Sends the write to `send.node`, and returns false if that is not possible. In the first round of
+// sends an owner gets the write's own delta or copy, or nothing if the team's log brings it the
+// write. Later sends, and all sends to stand-ins, are left to SendRecord.
 bool Writes::SendCopy(const Request& request, const WriteQuorum::Send& send) {
   if (request.is_sent || send.hint_for != kNoNode) return SendRecord(request, send);
   if (request.is_logged && request.attempt == 0 && !request.quorum.wants_durable() &&
@@ -465,12 +479,15 @@ void Writes::OnQuiet(Time now) {
   }
 }
 
-// A node that is no owner may have dropped the record: it was borrowed, or its hints are delivered.
-// Then only the write's own copy can be sent, and no claim that the write is in what is left.
+// Sends the key's record as it is now, or the write's own copy if that is fresh or is of a large
+// collection. Returns false if nothing can be sent. A node that is no owner may have dropped the
+// record, because it was only borrowed or its hints are delivered. If the stored record lacks the
+// write, only the write's own copy is sent, since the message says that it brings the write's dots.
 bool Writes::SendRecord(const Request& request, const WriteQuorum::Send& to) {
   Replicate message = HeadOf(request, to);
   const auto send = [&](const auto& copy) { return peers_.Send(to.node, copy); };
-  // The probe of a decision rests on no record: the log has chosen all that it has read.
+  // The probe of a decision is sent without a record: the decision has read only effects that the
+  // log has chosen.
   if (request.is_logged && request.dots.empty()) return send(message);
   if ((!request.is_sent && !request.copy.empty()) || PeekIsRoot(request.copy))
     return send(ReplicateEncoded{message, request.copy});
@@ -487,7 +504,8 @@ bool Writes::SendRecord(const Request& request, const WriteQuorum::Send& to) {
     message.container = **container;
     return send(message);
   }
-  if (!request.copy.empty()) return send(ReplicateEncoded{message, request.copy});  // split since
+  // If the write still has its own copy here, the collection was split into pages after the write.
+  if (!request.copy.empty()) return send(ReplicateEncoded{message, request.copy});
   std::string copy;
   return store_.EncodeCopy(request.ref(), request.written_pages, copy) &&
          send(ReplicateEncoded{message, copy});
@@ -498,8 +516,9 @@ void Writes::Owe(NodeId owner, const Request& request, Time now) {
   if (request.dots.empty()) return;
   turn_.NoteUncommitted();
   repair_.delivery().Wake(now.monotonic_us);
-  // A node that stands in drops the record with its last hint, which may have been delivered. A
-  // record that is here all the same may be that of an earlier write, which has put it back.
+  // A node that is no owner drops a record when its last hint for it is delivered, which may have
+  // happened already. Even if a record is here, an earlier write may have put it back without this
+  // write. So the write's own copy is merged in again before a new hint refers to the record.
   if (!ring_.Owns(self_, request.partition) && !request.is_logged) {
     Container copy;
     std::string_view encoded = request.copy;
@@ -551,7 +570,7 @@ void Writes::On(NodeId from, const ReplicateReply& message, Time now) {
 
   if (message.refusal == Refusal::kStale) {
     epochs_.NoteAhead(from);
-    // The write begins again when this node knows of the new owners too.
+    // `from` has a later epoch. The write begins again (RingChanged) when this node has that too.
     if (!quorum.outcome()) return;
   }
   if (message.actor != ActorId{} && ring_.Owns(from, request->partition)) {
@@ -582,8 +601,9 @@ void Writes::RingChanged(Time now) {
   });
 }
 
-// A write that has its outcome ends under the owners that it began with. A node that has been taken
-// out knows nothing of what other nodes hold.
+// Begins the write again under the partition's new owners, unless it has its outcome already. If
+// this node has been taken out of the cluster, it cannot learn which nodes hold the write, so the
+// write ends as uncertain.
 void Writes::Restart(Request& request, Time now) {
   WriteQuorum& quorum = request.quorum;
   if (quorum.outcome()) return;
@@ -592,7 +612,7 @@ void Writes::Restart(Request& request, Time now) {
   request.BeginAttempt(ring_.EpochOf(request.partition));
   quorum.Restart(self_, CandidatesFor(request.partition, quorum.levels(), request.deletes),
                  now.monotonic_us);
-  if (request.is_logged && !request.is_sent) return;  // it waits to be chosen
+  if (request.is_logged && !request.is_sent) return;  // its entry is not chosen yet
   if (const NodeId owner = quorum.local_hint_for(); owner != kNoNode) Owe(owner, request, now);
   Pump(request, now);
 }

@@ -1,10 +1,12 @@
-// The writes that this node coordinates. While all owners are well a write goes by the Stream.
-// Otherwise, and as soon as it is late there, a WriteQuorum finds it stand-ins and leaves hints. A
-// write whose partition gets other owners begins again, with none of the answers that it had.
+// Runs the writes that this node coordinates. While all owners are well, a write is in the Stream.
+// Otherwise, or when an owner is late, the write gets a WriteQuorum, which finds stand-ins and
+// leaves hints. If the owners of its partition change, a write is sent again, and the earlier
+// answers no longer count.
 //
 // A copy leaves only after the turn's commit has stored the write here. The write of a decision is
-// *logged*: the log of its team takes it to the other owners. Once it is chosen it goes on like any
-// write, for its levels, for the owners that the log has not reached, and for other regions.
+// *logged*: the log of its team takes it to the other owners. Once its entry is chosen, it goes on
+// like any write: it waits for its levels, and is sent to the owners that the log has not reached
+// and to other regions.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -48,40 +50,43 @@ class Writes {
     Regions& regions;
   };
   struct Block {
-    uint64_t id = 0;  // the copies of writes with the same id, unless it is 0, travel as a whole
+    // The id of the write's atomic block, or 0. The copies of one block are sent together.
+    uint64_t id = 0;
     bool writes_several = false;
   };
 
-  // All references outlive it.
+  // The objects that `context` and `parts` refer to must outlive this object.
   Writes(const NodeContext& context, const Parts& parts, const WriteQuorum::Options& options);
 
-  // As Node::BeginWrite.
+  // Begins a write, or returns why it is refused. Node::BeginWrite describes the arguments.
   std::expected<RequestId, WriteOutcome> Begin(const KeyRef& ref, const Levels& levels, Time now,
                                                bool deletes, bool is_logged);
-  // The caller has made the write in the store. The effect has neither a copy nor dots if the write
-  // is a probe: its reply only has to wait for the earlier writes.
+  // Call this after making the write in the store, in the same turn as Begin. For a probe, `effect`
+  // has neither a copy nor dots: the reply of a probe only has to wait for the earlier writes.
   void Written(RequestId id, const Effect& effect, Block block, Time now);
-  // Ends a write that has begun, if there turns out to be nothing to write.
+  // Call this in place of Written if there turns out to be nothing to write. It ends the write.
   void Abandon(RequestId id);
   std::optional<WriteDone> TakeDone();
   size_t size() const { return table_.size() + stream_.size(); }
 
-  // Whether all owners are well, so that a write would go by the stream.
+  // Whether a plain write to the partition with these levels would be in the stream. That needs all
+  // owners to be well, this node to be one of them, no DW, and no move of the partition.
   bool Streams(Partition partition, const Levels& levels) const {
     return status_.in_cluster && stream_.GoalOf(partition, levels, /*is_logged=*/false).has_value();
   }
-  // Writes of this turn have copies that Committed is going to send.
+  // Whether writes of this turn have copies that Committed is still going to send.
   bool has_unsent_copies() const { return !written_.empty(); }
 
   void On(NodeId from, const ReplicateReply& message, Time now);
   void On(const LogNews::Outcome& outcome, Time now);
   void On(const LogNews::Receipt& receipt, Time now);
-  // Sends the records that had to wait for a quiet moment.
+  // Sends the records that had to wait for a moment in which no key is open (quiet.h).
   void OnQuiet(Time now);
-  // `from` has stored a copy. Returns when it was sent, or nullopt if the write is not in the
-  // stream.
+  // Notes that `from` has stored the copy of the write `id`. Returns the time at which that copy
+  // was sent. Returns nullopt, and does nothing, if the write is not in the stream.
   std::optional<int64_t> OnStoredInStream(NodeId from, RequestId id, Time now);
-  // Call before the owners or their links change, since the stream counts on both.
+  // Moves every write from the stream to a WriteQuorum. Call this before the owners or the links to
+  // them change, since the stream assumes that both stay the same.
   void LeaveStream();
   void PeerDown(NodeId peer, Time now);
   void RingChanged(Time now);
@@ -107,14 +112,14 @@ class Writes {
 
     uint64_t block = 0;  // Block::id, as given to Written
     DotList dots;
-    std::string copy;   // in its form in a message
-    std::string delta;  // the short form of the copy, until it has been sent
+    std::string copy;   // the write's copy, encoded as in a message
+    std::string delta;  // the short form of the copy, if any; cleared once it has been sent
     PageRanges written_pages;
-    bool is_in_place = false;  // so `copy` is empty
+    bool is_in_place = false;  // the delta is to be made in place (delta.h); `copy` is empty then
     bool is_logged = false;
     bool is_sent = false;
-    bool deletes = false;  // so a full disk takes it
-    bool sloppy = false;   // other nodes stand in for owners
+    bool deletes = false;  // the write is a deletion, which nodes with a full disk take too
+    bool sloppy = false;   // some owner's copy has gone to a stand-in, or has got a hint
   };
 
   std::expected<RequestId, WriteOutcome> BeginInRegion(const KeyRef& ref, const Levels& levels,
@@ -160,8 +165,9 @@ class Writes {
   WriteQuorum::Options options_;
   Stream stream_;
   RequestTable<Request> table_;
-  std::vector<RequestId> written_;                                 // of the turn
-  std::vector<std::pair<RequestId, WriteQuorum::Send>> deferred_;  // by their ids on the wire
+  std::vector<RequestId> written_;  // the writes whose copies are sent after this turn's commit
+  // The sends that wait for OnQuiet, each with the wire_id() of its request.
+  std::vector<std::pair<RequestId, WriteQuorum::Send>> deferred_;
   Spares<std::string> spare_keys_;
   Spares<std::string> spare_copies_;
   Loaded loaded_;  // scratch, reused

@@ -1,5 +1,5 @@
-// Which writes each entry of a coordinator's log carries. It turns positions in the log into news
-// of those writes (LogNews).
+// Remembers which writes are in each entry of a coordinator's log. The log only knows up to which
+// entry it is chosen or applied. This class turns that into news of the single writes (LogNews).
 #pragma once
 
 #include <boost/container/flat_map.hpp>
@@ -12,7 +12,7 @@ namespace cartwheel::cluster {
 
 class CarriedWrites {
  public:
-  // `news` outlives it.
+  // `news` must outlive this object.
   explicit CarriedWrites(LogNews& news) : news_(news) {}
 
   void Add(LogIndex index, RequestId write, int64_t now_us) {
@@ -20,17 +20,20 @@ class CarriedWrites {
   }
   void Choose(LogIndex up_to);
 
-  // Only a follower that is linked gets entries.
+  // These two keep the set of linked followers. The log sends entries to those only, so only those
+  // get receipts.
   void PeerUp(NodeId follower) { followers_[follower] = {.told = chosen_}; }
   void PeerDown(NodeId follower);
-  // `epoch` is that of the follower's ring.
+  // Notes how far the follower has applied the log. `epoch` is the epoch of the follower's ring.
   void On(NodeId follower, const LogAck& ack, uint64_t epoch);
-  // Adds a receipt to the news for each write that a follower has applied, and forgets the chosen
-  // writes from before `since_us`. The receipts of a follower that knows a later epoch wait, as the
-  // owners may have changed.
+  // Adds a receipt to the news for each chosen write that a follower has newly applied or skipped.
+  // Then it forgets the writes that have all their receipts, and the chosen writes that were added
+  // before `since_us`. The receipts of a follower whose epoch is later than `own_epoch` are held
+  // back, as the owners may have changed.
   void TellReceipts(uint64_t own_epoch, int64_t since_us);
 
-  // The term is over. The entries behind `stored` have never been committed.
+  // Call this when this node stops coordinating. Each write that is not chosen is reported as
+  // kTakenBack, or as kNotStored if its entry comes after `stored`, the last committed entry.
   void End(LogIndex stored, uint64_t own_epoch);
 
  private:

@@ -36,7 +36,8 @@ bool CatchUp::IsCurrent(Partition partition, size_t owners) {
   return vouching >= owners && context_.store.IsComplete(partition);
 }
 
-// Copies and hints that are on their way mostly bring the dots, and cost less than a comparison.
+// A comparison starts only after kOnTheirWayUs. Copies and hints that are already on their way
+// usually bring the missing dots in that time, and cost less than a comparison.
 bool CatchUp::FetchMissing(const PartitionSet& leaving, int64_t now_us) {
   constexpr int64_t kOnTheirWayUs = 500'000;
   bool misses_any = false;

@@ -1,9 +1,10 @@
-// Whether a coordinator's replica has all that its followers have.
+// Tracks whether a coordinator's replica has all writes that its followers have.
 //
-// Each follower tells its received dots once in a term, and again for a partition in which it takes
-// a write of another coordinator. The coordinator is *current* in a partition if it has the dots
-// that enough complete followers have told since their links came up. A read of them would then
-// bring nothing, so a write needs neither a read nor a clock.
+// Each follower reports its received dots (Holdings) once in a term, and again for a partition in
+// which it stores a write that another node has coordinated. The coordinator is *current* in a
+// partition if enough complete followers have reported since their links came up, and it has all
+// reported dots. A read from these followers would then bring nothing new. So a write needs no read
+// first, and no clock to be ordered after the earlier writes.
 #pragma once
 
 #include <boost/container/flat_map.hpp>
@@ -16,7 +17,7 @@ namespace cartwheel::cluster {
 
 class CatchUp {
  public:
-  // `context` outlives it.
+  // `context` must outlive this object.
   explicit CatchUp(const TeamContext& context) : context_(context) {}
 
   void On(NodeId from, const Holdings& message, int64_t now_us);
@@ -24,12 +25,13 @@ class CatchUp {
   void Forget(NodeId follower) { followers_.erase(follower); }
   void ForgetAll() { followers_.clear(); }
 
-  // `owners`: how many complete owners are needed, this one included. Also returns false while this
-  // replica lacks a dot that any follower has reported.
+  // Returns true if at least `owners` owners are known to be complete in the partition, this node
+  // being one of them, and this replica has every dot that any complete follower has reported.
   bool IsCurrent(Partition partition, size_t owners);
 
-  // Starts comparisons with the followers whose dots are still missing here: after a wait, if
-  // anti-entropy is on, but at once for `leaving` partitions. Returns false if no dots are missing.
+  // Starts a comparison with each follower that has reported dots which this replica still lacks.
+  // For the `leaving` partitions it does so at once. For the others it waits half a second first,
+  // and starts none if anti-entropy is off. Returns whether any dots are missing.
   bool FetchMissing(const PartitionSet& leaving, int64_t now_us);
 
  private:

@@ -11,8 +11,9 @@ bool Election::MayBegin(bool is_awaited, int64_t now_us) const {
          (is_awaited || now_us >= unawaited_from_us_);
 }
 
-// Two owners that cannot hear each other may both want to coordinate. The pause keeps them from
-// deposing each other all the time while no client asks.
+// Two owners that cannot reach each other may both want to coordinate. The pause that is set here
+// doubles with each attempt. It keeps them from deposing each other all the time while no decision
+// waits for a term.
 void Election::Begin(int64_t now_us) {
   constexpr int64_t kLongestPauseUs = 2 * kSecondUs;
   storage::Check(stage_ == Stage::kIdle, "an owner makes one attempt at a time");
@@ -25,7 +26,8 @@ void Election::Begin(int64_t now_us) {
   unawaited_from_us_ = now_us + pause_us_;
 }
 
-// Two candidates that have refused each other come back at different times.
+// The pause before the next attempt depends on this owner's position in the team. So two candidates
+// that have refused each other do not try again at the same moment.
 void Election::GiveUp(int64_t now_us) {
   if (std::exchange(stage_, Stage::kIdle) == Stage::kIdle) return;
   const int64_t place = std::ranges::find(team_, context_.self) - team_.begin();
@@ -73,8 +75,9 @@ void Election::Sound(const Candidate& candidate, Time now) {
   since_us_ = now_us;
 }
 
-// As TeamLog counts: a majority that has lost nothing, or else all owners. A majority has to follow
-// afterwards.
+// Whether the answers so far would give this owner the term, by the rule of TeamLog. That needs the
+// votes of a majority in which no owner has lost data, or else of all owners. In the second case a
+// majority must also be able to follow the log afterwards, and so must not be rebuilding.
 bool Election::MayWin(const Candidate& candidate) const {
   size_t counting = 1;
   size_t following = 1;
@@ -88,8 +91,9 @@ bool Election::MayWin(const Candidate& candidate) const {
           (answers_.size() == candidate.others.size() && following >= majority));
 }
 
-// The wait for `other` is shorter if a third owner has lost its link to `other`, which has then
-// probably failed. A third owner that starts or stops does not count.
+// Whether the sounding still waits for the answer of `other`. The wait is shorter if a third owner
+// has lost its link to `other`, since `other` has then probably failed. The lost link of a third
+// owner that is starting or stopping does not count.
 bool Election::IsAwaited(NodeId other, const TeamId& others, int64_t now_us) const {
   constexpr int64_t kShareOfMissed = 5;
   const bool is_missed = std::ranges::any_of(others, [&](NodeId third) {

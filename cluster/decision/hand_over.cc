@@ -10,8 +10,9 @@ std::span<const NodeId> HeirsOf(const Ring& ring, Partition partition) {
   return {};
 }
 
-// A repeated HandOver names newer plain writes, which may still be on their way here. So the dots
-// of the first one stay the goal for a while.
+// Each repeated HandOver also names newer plain writes, which may still be on their way here. If
+// each one set a new goal, this replica might never reach it. So the dots of the first HandOver
+// stay the goal for TeamOptions::deadline_us.
 void Arrivals::On(NodeId from, const HandOver& message, int64_t now_us) {
   for (const auto& [partition, epoch, word] : message.words.partitions) {
     if (epoch < context_.ring.EpochOf(partition)) continue;
@@ -55,7 +56,8 @@ bool Arrivals::OnTime(int64_t now_us) {
          }) > 0;
 }
 
-// A vnode that has lost data since has another actor.
+// A partition no longer counts if its vnode has lost data since the arrival. Such a vnode rebuilds,
+// or has another actor than at the arrival.
 PartitionSet Arrivals::Arrived() const {
   PartitionSet arrived;
   for (const auto& [partition, at] : arrived_) {

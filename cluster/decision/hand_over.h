@@ -1,11 +1,12 @@
-// A partition changes its team in one step, after its data have moved. So does every partition when
-// the home moves. No decision needs two majorities.
+// A partition changes its team at one moment, after its data have moved. The same holds for every
+// partition when the home moves to another region. So no decision needs majorities of two teams.
 //
-//   1. The former team takes a term under the epoch of that step, which seals the partition: no
-//      coordinator of that team decides on it any more. Its coordinator catches up.
-//   2. It tells the new owners its received dots and its term (HandOver). Each owner that has these
-//      dots says that the partition has arrived.
-//   3. With a majority of them the members end the step. The new team then takes a new term.
+//   1. A coordinator of the former team takes a new term under the epoch of the change. This
+//      *seals* the partition: that team decides on it no more. The coordinator then catches up.
+//   2. That coordinator sends the new owners its received dots and its term (HandOver). Each new
+//      owner that has all these dots reports that the partition has *arrived*.
+//   3. When a majority of the new owners has reported that, the members agree that the change is
+//      over. A coordinator of the new team then takes a new term.
 #pragma once
 
 #include <cstdint>
@@ -16,19 +17,21 @@
 
 namespace cartwheel::cluster {
 
-// The second step, at a new owner.
+// Step 2 above, at a new owner: waits until this replica has the dots that a HandOver names, and
+// starts a comparison to fetch those that are missing.
 class Arrivals {
  public:
-  // `context` outlives it.
+  // `context` must outlive this object.
   explicit Arrivals(const TeamContext& context) : context_(context) {}
 
   void On(NodeId from, const HandOver& message, int64_t now_us);
   void RingChanged();
-  // Returns whether the store has changed.
+  // Checks which of the awaited partitions have arrived. Returns true if the store may have
+  // changed, and so needs a commit.
   bool OnTime(int64_t now_us);
   int64_t NextDeadline() const { return awaited_.empty() ? INT64_MAX : next_us_; }
 
-  // The partitions of which this replica has all that their former team has decided.
+  // Returns the partitions in which this replica has every write that the former team has decided.
   PartitionSet Arrived() const;
 
  private:
@@ -41,12 +44,13 @@ class Arrivals {
 
   const TeamContext& context_;
   std::map<Partition, Awaited> awaited_;
-  std::map<Partition, std::pair<uint64_t, ActorId>> arrived_;  // under which epoch, at which vnode
+  // For each partition that has arrived: its epoch, and the actor of its vnode, at that moment.
+  std::map<Partition, std::pair<uint64_t, ActorId>> arrived_;
   int64_t next_us_ = 0;
 };
 
-// Returns the nodes to which the team of a partition hands it over under this ring, or none if the
-// partition stays. The team is TeamIn(partition, kOfOwners).
+// Returns the nodes to which the partition is being handed over under this ring, or no nodes if it
+// stays with its team. The team that hands it over is ring.TeamIn(partition, kOfOwners).
 std::span<const NodeId> HeirsOf(const Ring& ring, Partition partition);
 
 }  // namespace cartwheel::cluster

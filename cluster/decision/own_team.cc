@@ -136,7 +136,9 @@ void OwnTeam::On(NodeId from, TeamMessage message, Time now) {
       message.word);
 }
 
-// A peer that is silent gets no plain writes either, so the deltas of the log would not fit there.
+// Updates linked_, and tells the log of each change. A peer that has a link but does not answer
+// counts as down too. Such a peer is sent no plain writes, so it would lack the records on which
+// the deltas in the log build.
 void OwnTeam::FollowLinks() {
   const Peers& peers = context_.peers;
   if (std::exchange(peer_changes_, peers.changes()) == peers.changes()) return;
@@ -272,7 +274,8 @@ void OwnTeam::KeepFollowersInStep(Office& office, int64_t now_us) {
     for (const NodeId follower : linked_) {
       if (!catch_up_.HasHeard(follower)) AskAgain(follower);
     }
-    // Only a term that all owners promise takes in one that has lost data.
+    // An owner that has lost data follows only a term that all owners have promised. So a new term
+    // is needed once such an owner is complete again and all owners are linked.
     const auto is_complete = [this](NodeId node) {
       return context_.copies.IsCompleteIn(node, duties_.team.partitions);
     };
@@ -284,8 +287,8 @@ void OwnTeam::KeepFollowersInStep(Office& office, int64_t now_us) {
   WakeAt(office.fetch_us);
 }
 
-// Repeats HandOver until the ring changes, each time for the partitions in which this node is
-// current by then.
+// Sends HandOver to the next owners of the leaving partitions, and repeats it with growing pauses
+// until the ring changes. Each message names only the partitions in which this node is current.
 void OwnTeam::HandOverLeaving(Office& office, int64_t now_us) {
   if (now_us < office.hand_over_us) return WakeAt(office.hand_over_us);
   const TeamOptions& options = context_.options;
@@ -310,7 +313,7 @@ void OwnTeam::HandOverLeaving(Office& office, int64_t now_us) {
   }
 }
 
-// ---- any other owner
+// ---- an owner that does not coordinate
 
 void OwnTeam::Follow(Time now) {
   const int64_t now_us = now.monotonic_us;
@@ -338,7 +341,9 @@ void OwnTeam::Follow(Time now) {
   if (wants_term || election_.is_under_way()) WakeAt(now_us + context_.options.retry_us);
 }
 
-// An owner of release 0.3 finishes neither the entries of a log nor a hand-over.
+// Whether this node should take over although no decision waits here. That is so if
+// CoordinatorChoice names this node. It is also so if the choice is an owner of release 0.3 and the
+// log has unapplied entries, since that release has no log and would never get them chosen.
 bool OwnTeam::IsChosenToCoordinate() const {
   if (duties_.team.partitions.none()) return false;
   const NodeId chosen = context_.choice.Of(duties_.team, {id_.data(), id_.size()});
@@ -346,8 +351,10 @@ bool OwnTeam::IsChosenToCoordinate() const {
          (context_.peers.status().IsOfRelease03(chosen) && replica_.has_unchosen());
 }
 
-// Also tells the log the terms of the team's partitions, and whether these are complete. The
-// members of a new cluster begin by rebuilding, and clients should not wait for that.
+// Returns this node's answer to a Sounding. First it tells the log the highest term promised for
+// the team's partitions, and whether all of them are complete after a loss of data. It ends their
+// rebuild at once where nothing is missing: the members of a new cluster begin by rebuilding, and
+// clients should not have to wait for that.
 Sounded OwnTeam::OwnAnswer(uint64_t round) {
   TeamLog& log = replica_.log();
   Replica& store = context_.store;
@@ -391,8 +398,10 @@ bool OwnTeam::Stage(Time now) {
   return has_changed;
 }
 
-// The holdings go first, so the coordinator has them when it learns that its term is established.
-// A disk that fails for good is not asked to take the open entries back in every turn.
+// After a good commit, the Holdings are sent before the log's messages. So the coordinator has them
+// by the time it learns that it may decide. After a failed commit, the log is loaded again and its
+// open entries are taken back. If commits keep failing, that is tried after a pause, and not in
+// every turn.
 void OwnTeam::Committed(bool committed, Time now) {
   if (committed) {
     failed_commits_ = 0;

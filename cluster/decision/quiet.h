@@ -1,8 +1,10 @@
 // A moment is *quiet* if no key is open (replica/open_keys.h), so that the replica holds only
-// chosen effects. Repair, and whatever else shows records of an open key, waits for such a moment.
+// chosen effects. Repair waits for such a moment, and so does all other work that would show the
+// record of an open key.
 //
-// While a quiet moment is wanted no decision begins, so the moment comes after one round trip. A
-// team that stalls takes its entries back after the deadline of a write.
+// While some work waits for a quiet moment, no new decision begins. So the moment comes after one
+// round trip, when the open entries are chosen. If a team cannot get its entries chosen, it takes
+// them back after the deadline of a write.
 #pragma once
 
 #include "cluster/replica/open_keys.h"
@@ -12,17 +14,18 @@ namespace cartwheel::cluster {
 
 class Quiet {
  public:
-  // `keys` outlives it.
+  // `keys` must outlive this object.
   explicit Quiet(const OpenKeys& keys) : keys_(keys) {}
 
   bool is_now() const { return keys_.empty(); }
   bool is_wanted() const { return is_wanted_; }
 
-  // These two return true if the caller may go on. Otherwise a quiet moment is wanted from now on.
+  // The first returns whether no key at all is open, and the second whether the key `ref` is not
+  // open. After false the caller has to wait, and is_wanted() is true until NoteServed.
   bool Allows() { return Allows(is_now()); }
   bool Allows(const KeyRef& ref) { return Allows(!keys_.Has(ref)); }
 
-  // The moment has come, and those that have waited for it go on.
+  // Call this when the quiet moment has come and the work that has waited for it goes on.
   void NoteServed() { is_wanted_ = false; }
 
  private:

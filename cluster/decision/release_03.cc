@@ -14,10 +14,12 @@ Term Release03::Promised(Partition partition) {
                   counts ? team->replica().log().state().promised_to_log : kNoTerm);
 }
 
-// An owner that lost data has forgotten promises. A new owner votes before it is complete, since
-// release 0.3 needs a majority of the old owners too until then.
+// An owner that is not complete refuses, since it may have lost data and so forgotten its promises.
+// But an owner to which the partition is still moving may vote before it is complete. That is safe,
+// since until then release 0.3 needs a majority of the old owners too.
 Refusal Release03::WhyNotServe(Partition partition, Term term) {
-  // This comes first, as CompleteIfAllIsHere may take over the promises of other owners.
+  // This is computed before Promised is read, as CompleteIfAllIsHere may raise this replica's
+  // promise to that of the other owners.
   const bool votes = store_.IsComplete(partition) || collector_.CompleteIfAllIsHere(partition) ||
                      ring_.IsPreparedFor(self_, partition);
   if (term != kNoTerm && term < Promised(partition)) return Refusal::kLaterTerm;
@@ -42,7 +44,8 @@ Refusal Release03::FenceTerm(Partition partition, Term term) {
   return Refusal::kNone;
 }
 
-// That release counts on the other owners being told of each promise.
+// After a promise, this node also tells the other owners of release 0.3 the new term, since that
+// release relies on being told of each promise.
 void Release03::On(NodeId from, const AskPromise& message) {
   const auto& [partition, epoch, asked] = message;
   Refusal refusal = WhyNotServe(partition, asked);

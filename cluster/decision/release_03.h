@@ -4,9 +4,10 @@
 // reads of its decisions carry that term. It sends the copies of a block as one message, which a
 // replica takes whole or not at all.
 //
-// Such a coordinator and the team's log fence each other. The terms of a log are above those of all
-// its partitions. And this owner serves a later term of release 0.3 only when its log has nothing
-// left to apply; it then yields the log.
+// Such a coordinator and the team's log shut each other out by their terms. A new term of the log
+// is larger than all terms that were promised for the team's partitions. And this owner accepts a
+// later term of release 0.3 only when its log has no entry left to apply. It then stops following
+// the log's term (TeamLog::Yield).
 #pragma once
 
 #include <span>
@@ -17,7 +18,7 @@ namespace cartwheel::cluster {
 
 class Release03 {
  public:
-  // All outlive it.
+  // All objects that are passed by reference must outlive this object.
   Release03(NodeId self, Replica& store, const Ring& ring, Peers& peers,
             TombstoneCollector& collector, Teams& teams)
       : self_(self),
@@ -27,23 +28,25 @@ class Release03 {
         collector_(collector),
         teams_(teams) {}
 
-  // The caller has checked that the message has this node's epoch of the partition.
+  // Answers a request for a term. The caller has checked that the epoch in the message is this
+  // node's epoch of the partition.
   void On(NodeId from, const AskPromise& message);
 
-  // Returns why this replica does not serve a read or a copy with the term. If it does serve, it
-  // promises the term.
+  // Returns why this replica refuses a read or a copy that carries `term`, or kNone if it accepts.
+  // When an owner accepts a term, it also promises that term. kNoTerm is always accepted.
   Refusal Fence(Partition partition, Term term) {
     return term == kNoTerm ? Refusal::kNone : FenceTerm(partition, term);
   }
-  // Whether the copy builds on a decision that has not come here.
+  // Whether the copy builds on an earlier decision (Replicate::after) that this replica lacks.
   bool LacksEarlier(const Replicate& copy, Partition partition);
 
-  // These three take the copies of an atomic block, which came as one message. AreAhead returns
-  // whether one of them is a decision under an epoch that this node does not know yet.
+  // `messages` holds the copies of an atomic block, which came as one message. Returns whether one
+  // of the copies belongs to a decision and has an epoch that this node does not know yet.
   bool AreAhead(std::span<const Message> messages) const;
-  // Returns why this replica takes none of their decisions, ...
+  // Returns why this replica refuses all copies of decisions in the block `messages`, or kNone.
   Refusal WhyNotBlock(std::span<const Message> messages);
-  // ... and then the answer to one of them, or kNone if that is to be judged alone.
+  // Returns the refusal to send for one copy of a block, where `of_block` is the result of
+  // WhyNotBlock. Returns kNone if the copy has to be handled as if it had come alone.
   Refusal RefusalInBlock(const Replicate& copy, Refusal of_block);
 
  private:

@@ -1,4 +1,4 @@
-// What the parts of all teams of a node work on.
+// The options and objects that all teams of a node share, and the news that their logs give.
 #pragma once
 
 #include <cstdint>
@@ -17,8 +17,10 @@ namespace cartwheel::cluster {
 class Arrivals;  // hand_over.h
 
 struct TeamOptions {
-  int64_t timeout_us = 250'000;     // of each of the two questions of a take-over
-  int64_t deadline_us = 1'000'000;  // if no entry is chosen for so long, the coordinator resigns
+  // The timeout of each step of a take-over: the sounding, and the request for promises.
+  int64_t timeout_us = 250'000;
+  // A coordinator resigns if entries wait and none of them is chosen for this long.
+  int64_t deadline_us = 1'000'000;
   int64_t retry_us = 10'000;
   int64_t heartbeat_us = 100'000;
 
@@ -26,19 +28,20 @@ struct TeamOptions {
   int64_t patience_us() const { return timeout_us * 2 / 5; }
 };
 
-// What has become of the writes in the logs.
+// The logs of the teams report here what has become of their writes. Writes (writes.h) acts on it.
 struct LogNews {
   struct Outcome {
     enum class Kind : uint8_t {
       kChosen,
-      kTakenBack,  // a later coordinator may still get it chosen
-      kNotStored,  // its commit has failed
+      kTakenBack,  // undone here, but a later coordinator may still get its entry chosen
+      kNotStored,  // the commit of the write at this node has failed
     };
 
     RequestId write;
     Kind kind;
   };
-  // A follower has applied a chosen write, or is not going to get it from the log.
+  // Says that a follower has applied a chosen write (`is_applied`), or else that the follower is
+  // not going to get this write from the log.
   struct Receipt {
     RequestId write;
     NodeId follower;

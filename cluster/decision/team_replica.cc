@@ -59,8 +59,8 @@ void TeamReplica::Load(const TeamId& gone) {
   log_.emplace(context_.self, SpanOf(team_), std::move(stored->log), SpanOf(gone));
 }
 
-// A node that has missed the end of the team may have an earlier log, which must lose against
-// this one if the team comes to be again.
+// The terms are kept because the same owners may become a team again. An owner that has missed the
+// end of the team may still have an older log, which must then lose against this node's log.
 void TeamReplica::Dissolve(bool keeps_terms) {
   Resign();
   if (!keeps_terms) return disk_.Erase();
@@ -102,7 +102,8 @@ LogIndex TeamReplica::Add(const KeyRef& ref, const Effect& effect, std::string_v
                     : takes_deltas && !delta.empty() ? Form::kDelta
                                                      : Form::kCopy;
   const std::string_view body = form == Form::kCopy ? std::string_view(effect.copy) : delta;
-  // Only a failed read leaves dots without a copy, and the commit fails with it.
+  // An effect has dots but no body only after a read of the store has failed. Leaving such a write
+  // out of the entry is safe, since the turn's commit then fails too.
   if (!effect.dots.empty() && !body.empty()) entry_.Add(ref, effect.dots, effect.pages, form, body);
   has_writes_ = true;
   return log_->state().log.end() + 1;
@@ -167,7 +168,8 @@ void TeamReplica::TakeBack() {
 // ---- whole entries
 
 // Returns one entry with whole copies of the keys of `entries`, as the replica has them now. A key
-// without a record is left out: it was deleted for all owners, or is lost here.
+// without a record is left out: either all owners have seen its deletion, or this node has lost the
+// record.
 std::string TeamReplica::WholeEntryOf(std::span<const std::string_view> entries) {
   writes_.clear();
   for (const std::string_view entry : entries) ParseEntry(entry, writes_);
@@ -189,8 +191,9 @@ std::string TeamReplica::WholeEntryOf(std::span<const std::string_view> entries)
   return whole.Take();
 }
 
-// Empties the entries that are not whole, and puts the effects of them all into the last of them,
-// which borrows from `bytes`. From then on the entries travel, and are chosen, all at once.
+// Replaces the entries that are not whole. The last of them gets whole copies of the keys of them
+// all, and the others become empty. The new entry is a view into `bytes`. Moving effects to a later
+// entry is safe, since from now on these entries are sent and chosen together.
 void TeamReplica::MakeWhole(std::vector<std::string_view>& entries, std::string& bytes) {
   std::vector<std::string_view> parts;
   std::string_view* last = nullptr;
@@ -236,6 +239,7 @@ void TeamReplica::On(NodeId from, LogMessage message, Time now) {
   ApplyChosen(now);
 }
 
+// Checks the new entries of a LogAppend, and applies them at once if they are chosen on arrival.
 // Returns false if this owner cannot store the entries now.
 bool TeamReplica::TakeEntries(std::span<const std::string_view> entries, Time now) {
   writes_.clear();
@@ -279,7 +283,8 @@ bool TeamReplica::ApplyAllOrNone(Time now) {
   return false;
 }
 
-// A record that is damaged here comes back when its partition rebuilds.
+// Merges one write of an entry into the replica. A copy that is refused because the key's record is
+// damaged here counts as applied, since the rebuild of the partition brings that record back.
 TeamReplica::Applied TeamReplica::Apply(const LoggedWrite& write, Time now) {
   Replica& store = context_.store;
   if (!store.Owns(write.ref)) return Applied::kYes;
@@ -322,8 +327,9 @@ bool TeamReplica::ApplyChosen(Time now) {
   return true;
 }
 
-// The coordinator of an earlier term may not have sent its writes to the holders that the log does
-// not reach.
+// Stores hints for writes_, the writes of an entry that this node has adopted from an earlier term.
+// The hints are for the holders that the log does not reach, since the earlier coordinator may not
+// have sent them these writes.
 void TeamReplica::OweAdopted(Time now) {
   const Ring& ring = context_.ring;
   for (const LoggedWrite& write : writes_) {

@@ -1,12 +1,14 @@
 // Joins the log of one team to this node's replica and disk.
 //
 // A coordinator makes a decision in the replica at once. Its entry is *open* until it is chosen,
-// and has before-images. If the coordinator loses its term first, it *takes the entry back*: the
-// effects go into the log as whole copies, and the records are as they were.
+// and has *before-images*: the records as they were before. If the coordinator loses its term
+// first, it *takes the entry back*: it puts the effects into the log as whole copies, and restores
+// the records.
 //
-// If two owners are a majority, a follower applies the entries of a message when it gets them, all
-// or none. They may then be deltas, and the log needs only their names. Among more owners an entry
-// waits in the log until it is chosen, so it has to be whole.
+// If two owners are a majority, an entry is chosen when it reaches a follower. So the follower
+// applies the entries of a message at once, all or none. These entries may hold deltas, and the log
+// keeps only their keys and dots. If a majority is larger, an entry waits in the log until it is
+// chosen. It then has to be *whole*, that is, to hold whole copies and no deltas.
 #pragma once
 
 #include <deque>
@@ -25,15 +27,16 @@ namespace cartwheel::cluster {
 
 class TeamReplica {
  public:
-  // `context` outlives it. `has_lost_data` counts only if the disk has no log of the team: it says
-  // whether there may have been one that is lost.
+  // `context` must outlive this object. `has_lost_data` matters only if the disk has no log of the
+  // team. It then says whether this node may have had such a log and lost it.
   TeamReplica(const TeamContext& context, const TeamId& team, bool has_lost_data);
   ~TeamReplica();
 
-  // Makes the log anew from the store, as after a restart. The entries that were open there are
-  // open again, and wait for TakeBack.
+  // Loads the log from the store, as after a restart. Entries that were stored as open are open
+  // again, until TakeBack is called. `gone` lists the owners that are declared dead.
   void Load(const TeamId& gone);
-  // The team has no partition any more. Only its terms stay on the disk, or nothing.
+  // Call this when the team has no partition any more. Removes the team's entries from the disk.
+  // The team's terms stay there if `keeps_terms`, and are removed too otherwise.
   void Dissolve(bool keeps_terms);
 
   TeamLog& log() { return *log_; }
@@ -41,14 +44,16 @@ class TeamReplica {
 
   // ---- a coordinator
 
-  // The caller changes the replica while this lives, and then calls Add.
+  // While the returned object lives, each change of a record opens its key and leaves a
+  // before-image. The caller makes a decision's write during that time, and then calls Add.
   OpenKeys::Capture Capture() {
     return {context_.store.open_keys(), gathering_, OpenKeys::Capture::Kind::kOpens};
   }
   bool HasOpened(const KeyRef& ref) const {
     return context_.store.open_keys().ImagesOf(ref) == &gathering_;
   }
-  // Returns the index of the write's entry. An effect without dots only needs the term confirmed.
+  // Adds a write to this turn's entry, and returns the index of that entry. An effect without dots
+  // adds no bytes, but its entry still has to be chosen, which confirms this node's term.
   LogIndex Add(const KeyRef& ref, const Effect& effect, std::string_view delta);
   bool has_open_keys() const { return !images_.empty() || !gathering_.empty(); }
   bool has_unchosen() const {
@@ -62,13 +67,16 @@ class TeamReplica {
   // ---- any owner
 
   void On(NodeId from, LogMessage message, Time now);
-  // Returns false if an entry has to wait: a command holds one of its keys, or the disk is full.
+  // Applies the chosen entries to the replica. Returns false if an entry has to wait, because a
+  // command holds one of its keys or the disk is full.
   bool ApplyChosen(Time now);
-  // Adds the partitions that have unapplied writes in the log, which the replica may lack.
+  // Adds to `partitions` each partition that has a write in an entry which is not applied yet. The
+  // replica may lack such a write.
   void AddUnapplied(PartitionSet& partitions) const;
-  // Before the turn's commit. Returns whether the store has changed.
+  // Call this before the turn's commit. It ends the turn's entry, and writes the state of the log
+  // to the store if that state has changed. Returns whether it has written anything.
   bool Stage(Time now);
-  // After the turn's commit, if that has succeeded.
+  // Sends the log's messages. Call this after the turn's commit, and only if that has succeeded.
   void SendMessages();
 
  private:
@@ -91,9 +99,11 @@ class TeamReplica {
   std::optional<TeamLog> log_;
   uint64_t stored_rewrites_ = 0;
   bool is_unstored_ = false;
-  LogIndex own_after_ = UINT64_MAX;  // the later entries were made in this replica
-  EntryWriter entry_;                // of this turn
-  bool has_writes_ = false;          // for that entry, even if none has changed anything
+  // The entries after this index were made by this node as the coordinator, so the replica has
+  // their effects already. UINT64_MAX while this node does not coordinate.
+  LogIndex own_after_ = UINT64_MAX;
+  EntryWriter entry_;        // collects the entry of this turn
+  bool has_writes_ = false;  // Add was called for entry_, even if no write has changed anything
   BeforeImages gathering_;
   std::deque<EntryImages> images_;
   std::vector<LoggedWrite> writes_;  // scratch, reused

@@ -55,7 +55,7 @@ void PutField(const TellReceived& words, std::string& out) {
   AppendFrame(words, out);
 }
 
-// No sum of such numbers overflows.
+// Refuses a number above kMaxDotNumber (2^62 - 1), so that adding two numbers cannot overflow.
 void TakeField(ByteReader& in, uint64_t& number) {
   number = in.Varint();
   in.Require(number <= kMaxDotNumber);
@@ -100,7 +100,7 @@ bool IsSound(const LogPromise& promise) {
          });
 }
 
-// The receiver parses the entries that are new to it.
+// The entries are not checked here. TeamReplica parses those that are new to this node.
 bool IsSound(const LogAppend& append) {
   return append.start <= append.after && append.chosen <= append.after + append.entries.size();
 }

@@ -1,4 +1,4 @@
-// What owners say to each other about a team, and its bytes in a TeamTalk (wire/owner_talk.h):
+// The messages between the owners of a team. A TeamTalk (wire/owner_talk.h) carries these bytes:
 //
 //   u8 number of owners, of each: u64 id; varint epoch; u8 kind, by its place in TeamWord; then
 //   the fields of that kind as varints, in their order. Entries: varint number, of each: bytes.
@@ -19,7 +19,8 @@
 
 namespace cartwheel::cluster {
 
-// The sender wants to take over. A coordinator answers once its decisions are over.
+// Announces that the sender wants to take over (election.h). The answer is a Sounded. A coordinator
+// answers only when its decisions are over and it has resigned.
 struct Sounding {
   uint64_t round = 0;
 
@@ -29,7 +30,9 @@ struct Sounding {
 struct Sounded {
   enum class Vote : uint8_t {
     kCounts,
-    kNeedsAll,  // it has lost data and is complete again, so it follows a unanimous term
+    // The sender has lost data and is complete again, so it follows only a term that all owners
+    // have promised.
+    kNeedsAll,
     kRebuilds,
   };
 
@@ -40,8 +43,9 @@ struct Sounded {
   bool operator==(const Sounded&) const = default;
 };
 
-// A coordinator asks for Holdings, the receiver's received dots: of all partitions now, and later
-// of each partition in which the receiver takes a write that another node has coordinated.
+// A coordinator asks a follower for its received dots (Holdings). The follower sends those of all
+// the team's partitions at once. Later it sends those of a partition again whenever it stores a
+// write there that another node has coordinated.
 struct AskHoldings {
   Term term = kNoTerm;
 
@@ -56,7 +60,8 @@ struct Holdings {
   bool operator==(const Holdings&) const = default;
 };
 
-// The team decides on these partitions no more, and the sender has all that it has decided.
+// Tells a new owner that the sender's team no longer decides on the partitions in `words`, and that
+// the sender's received dots there include every write that the team has decided (hand_over.h).
 struct HandOver {
   TellReceived words{};
 
@@ -75,19 +80,21 @@ struct TeamMessage {
 };
 
 void AppendTeamMessage(const TeamId& team, uint64_t epoch, const TeamWord& word, std::string& out);
-// Returns nullopt if the bytes are ill-formed. The message borrows from them.
+// Returns the message, or nullopt if the bytes are ill-formed. The message has views into `bytes`.
 std::optional<TeamMessage> DecodeTeamMessage(std::string_view bytes);
 
 // Sends messages of any length in parts that fit into frames, and joins such parts.
 class TeamWire {
  public:
-  // `peers` outlives it.
+  // `peers` must outlive this object.
   explicit TeamWire(Peers& peers, size_t most_bytes_of_part = 64UL << 20)
       : peers_(peers), most_bytes_of_part_(most_bytes_of_part) {}
 
-  // Drops the message if the outbox for the peer has no room, or the peer is of release 0.3.
+  // Sends the message to the peer `to`. Drops it silently if the outbox for that peer has no room,
+  // or if the peer runs release 0.3.
   void Send(NodeId to, const TeamId& team, uint64_t epoch, const TeamWord& word);
-  // Returns the message if this is its last part. It is valid until the next Take or Trim.
+  // Collects the parts of a message. Returns the message with its last part, or nullopt before that
+  // or if it is ill-formed. The message is valid until the next Take or Trim.
   std::optional<TeamMessage> Take(NodeId from, const TeamTalk& part);
   void PeerDown(NodeId peer) { parts_.erase(peer); }
   void Trim();

@@ -61,8 +61,9 @@ std::map<TeamId, Duties> Teams::DutiesByTeam() const {
   return all;
 }
 
-// An owner stores the log of a team as soon as a move to that team begins. So an owner without the
-// log of a team that serves comes from release 0.3, or has lost its disk.
+// Whether this node may have lost the log of a team, if it finds none on its disk. An owner stores
+// that log as soon as a move to the team begins. So if a team has partitions and no log here, this
+// node was upgraded from release 0.3 or has lost data. Its replica shows which of the two it is.
 bool Teams::MayHaveLostLog(const Duties& duties) const {
   return !IsPlanted(Mutation::kVotesAfterLoss) &&
          std::ranges::any_of(ListOf(duties.team.partitions), [this](Partition partition) {
@@ -113,7 +114,8 @@ void Teams::RingChanged(bool in_cluster, Time now) {
       of_partition_[partition] = team.get();
     Touch(*team);
   }
-  // Where the cluster is another one now, its epochs have begun anew.
+  // Erases the stored logs of teams that cannot come again. This node may be in another cluster
+  // now, whose epochs begin anew, so the epochs in an old log would be wrong there.
   for (const TeamId& id : TeamStore::List(context_.store.engine())) {
     const bool is_known = teams_.contains(id) || dissolved_.contains(id);
     if (now.monotonic_us != 0 && !is_known && !may_come_again(id))

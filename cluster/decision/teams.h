@@ -1,5 +1,6 @@
-// The teams that this node is an owner in (docs/terms-and-leases.md). It finds the team of a
-// partition or of a message, lets decisions wait for a term, and takes the teams through a turn.
+// Keeps an OwnTeam for each team in which this node is an owner (docs/terms-and-leases.md). It
+// finds the team of a partition or of a message, lets decisions wait for a term, and calls the
+// teams before and after the commit of each turn.
 #pragma once
 
 #include <array>
@@ -35,31 +36,35 @@ class Teams {
     NodeStatistics& statistics;
   };
 
-  // The parts outlive it. Entries that were open when the last run ended are taken back.
+  // The objects that `parts` refers to must outlive this object. The constructor takes back the
+  // entries that were open when this node last stopped.
   Teams(const Parts& parts, const TeamOptions& options);
   ~Teams();
 
   // ---- decisions
 
-  // Whether a majority of the owners is healthy. With `has_room`, a full peer does not count.
+  // Whether a majority of the partition's owners is healthy, or else all owners that are not gone.
+  // With `has_room`, a peer whose disk is full does not count.
   bool ReachesMajority(Partition partition, bool has_room) const;
-  // Begins a decision and returns its term. Returns kNoTerm if the decision has to wait: by
-  // `until_us`, TakeAdmitted then gives the result under `ticket`. A decision with a term ends with
-  // Leave.
+  // Begins a decision and returns its term, or kNoTerm if the decision has to wait. In that case
+  // TakeAdmitted gives the result under `ticket` later, at about `until_us` at the latest. The
+  // caller ends each decision that has got a term with Leave.
   Term Enter(Partition partition, uint64_t ticket, int64_t until_us, Time now);
   std::vector<Admitted> TakeAdmitted() { return std::exchange(admitted_, {}); }
   void Leave(Partition partition, Term term);
-  // Whether this node decides on the partition under the term, as far as it knows.
+  // Whether this node may still decide on the partition under `term`. Another owner may have a
+  // later term that this node has not heard of yet.
   bool Holds(Partition partition, Term term) const;
   // Whether this node coordinates the partition, and a read with these levels would bring nothing.
   bool IsCurrent(Partition partition, const Levels& levels);
-  // Whether the key is open in the log of another team than that of the partition.
+  // Whether the key is open because of a decision of another team than the team of `partition`.
   bool IsOpenElsewhere(const KeyRef& ref, Partition partition) const;
-  // Whether a quiet moment is not worth waiting for.
+  // Whether some team has open keys that are not going to be closed soon (OwnTeam::IsStalled). A
+  // quiet moment (quiet.h) is then not worth waiting for.
   bool IsStalled(int64_t now_us) const;
 
-  // These four are for a partition whose term this node holds. The caller changes the replica while
-  // the Capture lives, and then adds the write.
+  // Capture, TakesDeltas, Add and Carries are for a partition whose term this node holds. The
+  // caller changes the replica while the result of Capture lives, and then calls Add.
   OpenKeys::Capture Capture(Partition partition) { return At(partition).replica().Capture(); }
   bool TakesDeltas(Partition partition) {
     return At(partition).replica().log().is_chosen_at_arrival();
@@ -67,31 +72,36 @@ class Teams {
   void Add(Partition partition, RequestId write, const KeyRef& ref, const Effect& effect,
            std::string_view delta, Time now);
   bool Carries(Partition partition, NodeId node) const;
-  // The caller removes the outcomes and receipts that it has handled.
+  // Returns what has become of the logged writes. The caller removes the news that it has handled.
   LogNews& news() { return news_; }
 
-  // This replica has taken a plain write that `by` has coordinated.
+  // Call this when this replica has stored a write that the node `by` has coordinated outside of
+  // the log. The team's coordinator is told of it, unless it is `by` itself.
   void NoteWrite(Partition partition, NodeId by);
   // Returns the team that decides on the partition or hands it over, or nullptr if this node is not
-  // in it. The caller may change the team in this turn.
+  // in that team. The team takes part in this turn's commit, so the caller may change it.
   OwnTeam* Touch(Partition partition);
 
-  // ---- what others have to know
+  // ---- what other parts of the node have to know
 
   // The partitions whose former team has handed them over to this replica.
   PartitionSet Arrived() const { return arrivals_.Arrived(); }
-  // The partitions that have writes in a log which the replica may lack.
+  // Returns the partitions for which a log has writes that are not applied yet, and that the
+  // replica may therefore lack.
   PartitionSet WithUnappliedWrites() const;
 
   // ---- inputs
 
-  // Call before the store gets this ownership, and RingChanged afterwards.
+  // Call this before the store gets the new `ownership`, and call RingChanged afterwards. A team
+  // takes its open entries back here if this node is about to lose one of the team's partitions.
   void BeforeOwnership(const Ownership& ownership);
   void RingChanged(bool in_cluster, Time now);
-  // Returns the epoch that the sender knows, or 0 unless `part` ends a well-formed message.
+  // Handles one part of a message between the owners of a team. Returns the epoch of the sender's
+  // ring if `part` ends a well-formed message, and otherwise 0.
   uint64_t On(NodeId from, const TeamTalk& part, Time now);
   void PeerDown(NodeId peer, Time now);
-  // The choice of coordinators may be another one.
+  // Makes the next OnTime advance every team. Call this when CoordinatorChoice may name other
+  // coordinators than before.
   void LookAtAll() { look_us_ = 0; }
   void AskAgain(NodeId node);
   void Postpone(int64_t by_us);
@@ -129,14 +139,15 @@ class Teams {
   Arrivals arrivals_{context_};
   std::map<TeamId, std::unique_ptr<OwnTeam>> teams_;
   std::array<OwnTeam*, kPartitions> of_partition_{};
-  // Teams that have ended, each with whether its terms stay on the disk. Kept until the commit.
+  // Teams that have ended, each with a flag that says whether its terms stay on the disk. They are
+  // kept here until a commit has stored their end.
   std::map<TeamId, std::pair<std::unique_ptr<OwnTeam>, bool>> dissolved_;
-  std::vector<OwnTeam*> touched_;  // in this turn
-  std::vector<OwnTeam*> open_;     // they may have open keys
+  std::vector<OwnTeam*> touched_;  // the teams that may have changed in this turn
+  std::vector<OwnTeam*> open_;     // the teams that had open keys after the last commit
   std::vector<Waiting> waiting_;
   std::vector<Admitted> admitted_;
   PartitionSet without_vote_;
-  uint64_t losses_ = 0;  // the count of the disk's losses that the teams have acted on
+  uint64_t losses_ = 0;  // the value of Vnodes::losses() on which the teams have last acted
   uint64_t peer_changes_ = 0;
   bool has_changed_store_ = false;
   int64_t next_us_ = 0;

@@ -12,10 +12,11 @@ namespace cartwheel::cluster {
 
 namespace {
 
-// A node that has not asked again for so long does not wait any more.
+// A waiting request is dropped if its node has not repeated it for this long.
 constexpr int64_t kStillAsksUs = 3'000'000;
-// How long a joining node waits for the members' news (MemberNews) to say whether they hold keys.
-// That takes a few rounds of news, or does not happen soon.
+// The longest time for which a request is held back until all members have reported (MemberNews)
+// whether they hold keys. The reports come within a few rounds of news, or else not for a long
+// time.
 constexpr int64_t kTellWithinUs = 5'000'000;
 
 TopologyMember MemberOf(const JoinRequest& request) {
@@ -103,8 +104,9 @@ bool Admission::IsAwaited(const NodeAddress& address) const {
   });
 }
 
-// Returns whether the node answers at the address that it names, or nullopt if not known yet.
-// This node itself passes without an answer, since not every network leads a node back to itself.
+// Returns whether the asking node answers at the address that it names, or nullopt if that is not
+// known yet. If the request is this node's own, it is enough that no other node answers there,
+// since not every network lets a node connect to its own address.
 std::optional<bool> Admission::IsThere(const Pending& pending) const {
   if (IsPlanted(Mutation::kRecordsUnreached)) return true;
   const AskedAddresses::Target* const target = addresses_.Find(pending.member.address);
@@ -116,7 +118,8 @@ std::optional<bool> Admission::IsThere(const Pending& pending) const {
 
 // ---- what a new member gets
 
-// Returns the member that was at the new node's address before, or nullptr.
+// Returns the member whose recorded address the new node `asks` has now. Returns nullptr if there
+// is no such member, or if `asks` is a member already.
 const TopologyMember* Admission::WhoseAddressItHas(const TopologyMember& asks) const {
   if (FindMember(agreed_.known().topology, asks.node) != nullptr) return nullptr;
   const auto other =
@@ -132,7 +135,8 @@ bool Admission::MayOwnAtOnce(const TopologyMember& asks) const {
           MissingOwners(agreed_.known().topology) > 0 || WhoseAddressItHas(asks) != nullptr);
 }
 
-// Returns the node as a member. `empty` says that the cluster holds no keys.
+// Returns the entry that the node `asks` gets in the topology's list of members. `empty` says that
+// the cluster holds no keys.
 TopologyMember Admission::LetIn(const TopologyMember& asks, bool empty) const {
   TopologyMember member = asks;
   // A member may change only its address.
@@ -144,7 +148,8 @@ TopologyMember Admission::LetIn(const TopologyMember& asks, bool empty) const {
   const TopologyMember* const place = WhoseAddressItHas(asks);
   if (place != nullptr && place->region == asks.region &&
       (place->weight > 0 || place->planned_weight)) {
-    // The same machine with another disk.
+    // A new node at a member's address is taken for the same machine with a new disk. So it gets
+    // that member's weight.
     member.weight = place->weight;
     member.planned_weight = place->planned_weight;
     return member;
@@ -197,7 +202,8 @@ void Admission::ProposeDue(int64_t now_us) {
     if (first == nullptr || pending.first_us < first->first_us) first = &pending;
   }
   if (first == nullptr || now_us - first->first_us < context_.options.gather_us) return;
-  // The keys of a member whose address a new node has are gone with that member.
+  // If the new node has the address of a member, that member's keys are lost with it. So these keys
+  // do not count when the cluster is checked for being empty.
   const TopologyMember* const place = WhoseAddressItHas(first->member);
   const bool empty = roster_.IsKnownEmpty(place == nullptr ? kNoNode : place->node);
   if (!empty && MayBeFoundEmpty(now_us)) {
@@ -223,8 +229,9 @@ void Admission::ForgetPending(int64_t now_us) {
   });
 }
 
-// A member that has just joined has not told yet whether it holds keys. If it holds none, the node
-// that waits can get its share at once.
+// Whether the proposal should wait, because the cluster may still turn out to be empty. A member
+// that has just joined has not reported yet whether it holds keys. If no member holds any, the
+// waiting node can get its share at once.
 bool Admission::MayBeFoundEmpty(int64_t now_us) const {
   if (roster_.SomebodyHoldsKeys()) return false;
   return std::ranges::any_of(pending_, [&](const auto& entry) {

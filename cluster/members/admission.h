@@ -1,9 +1,9 @@
 // Lets in the nodes that ask to join, and records the new addresses of members.
 //
-// A node is let in at any time if it is empty, and only at an address where a member has reached
-// it. The proposer (roster.h) gathers the requests of a moment into one change. A new member owns
-// its share at once, or nothing until an operator commits the plan. But no member waits for the
-// operator while there are too few copies (enough_owners.h).
+// A node may join at any time if it holds no keys, but only at an address where a member has
+// reached it. The proposer (roster.h) makes one change of all requests that come within a short
+// time. A new member either owns its share at once, or owns nothing until an operator runs CLUSTER
+// COMMIT. But no member waits for the operator while keys have too few copies (enough_owners.h).
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@ namespace cartwheel::cluster {
 
 class Admission {
  public:
-  // All outlive it.
+  // All arguments must outlive this object.
   Admission(MembershipContext& context, AgreedTopology& agreed, const Roster& roster,
             AskedAddresses& addresses, const OwnAddress& own_address)
       : context_(context),
@@ -30,20 +30,25 @@ class Admission {
         addresses_(addresses),
         own_address_(own_address) {}
 
-  // WhyNot returns why the node may not join, and WhyNotThere why the address of its waiting
-  // request will not do. Each reason is one line, or empty if there is none.
+  // WhyNot returns why the node may not join. WhyNotThere returns what is wrong with the address in
+  // the node's waiting request: no node answers there, or another node does. Each reason is one
+  // line, or empty if no reason is known.
   std::string WhyNot(const JoinRequest& request) const;
   std::string WhyNotThere(const JoinRequest& request) const;
-  // The request waits, as long as the node repeats it, and the node's address is checked meanwhile.
+  // Adds the request to the waiting ones, and has its address checked. The request is dropped if
+  // the node does not repeat it within three seconds.
   void Admit(const JoinRequest& request, int64_t now_us);
-  // A node has answered at the address. If its request waits, the proposer gets the request now.
+  // Call this when a node has answered at `at`. If that node has a waiting request with this
+  // address, the request is passed on to the proposer now.
   void PassOnFound(const NodeAddress& at);
   void DropAll() { pending_.clear(); }
 
   std::vector<NodeAddress> PendingAddresses() const;
-  // Whether a request names the address, and its node has not been reached there.
+  // Whether a waiting request names the address, and the asking node has not been reached there
+  // yet.
   bool IsAwaited(const NodeAddress& address) const;
-  // Returns the nodes that wait and have been reached, as a recovery would let them in.
+  // Returns the new nodes that wait to join and have been reached at their addresses. Each has the
+  // weights with which a recovery would make it a member.
   std::vector<TopologyMember> Newcomers() const;
 
   void OnTime(int64_t now_us);

@@ -111,7 +111,8 @@ void AgreedTopology::Drain() {
   Decode();
 }
 
-// Returns false if this release cannot read the record. The one before it stays in use then.
+// Makes the register's chosen record the known one. Returns false if this release cannot decode
+// that record. The earlier known record then stays in use.
 bool AgreedTopology::Decode() {
   const Record& record = register_->chosen();
   if (known_ && known_->record == record) return true;
@@ -129,7 +130,8 @@ bool AgreedTopology::Decode() {
   return true;
 }
 
-// `next` is going to replace the known topology.
+// Called before `next`, the topology of `epoch`, replaces the known one. After a recovery it notes
+// the members that were given up, or that this node is one of them.
 void AgreedTopology::FollowRecovery(const Topology& next, uint64_t epoch) {
   const auto stays_in = [this](const Topology& topology) {
     const TopologyMember* const self = FindMember(topology, context_.options.self);

@@ -1,7 +1,8 @@
 // Keeps the record that the members have agreed on (register.h). That record holds the topology.
 //
-// The *known* record is the latest one that this node can read. The *stored* record is the known
-// one as of the last commit, and only that one is acted on outside of the membership.
+// The *known* record is the latest agreed record that this node has and can decode. The *stored*
+// record is the one that was known at the last commit. Code outside of Membership acts only on the
+// stored record.
 #pragma once
 
 #include <cstdint>
@@ -21,11 +22,12 @@ class AgreedTopology {
   struct Known {
     Record record;
     Topology topology;
-    uint64_t number = 0;  // tells two records apart without a look at their bytes
+    // A local serial number, to tell two records apart without comparing their bytes.
+    uint64_t number = 0;
   };
 
-  // `stored` is the last result of TakeState, and `former` was stored with it. The chosen record in
-  // `stored` must decode as a topology.
+  // `stored` is the result of TakeState that was last committed, and `former` was committed with
+  // it. The chosen record in `stored` must decode as a topology.
   AgreedTopology(MembershipContext& context, const std::optional<Register::State>& stored,
                  FormerMembers former);
 
@@ -36,7 +38,8 @@ class AgreedTopology {
   bool is_member() const { return has_record() && !is_taken_out(); }
   bool is_taken_out() const { return known_ && !IsIn(known_->topology); }
   bool IsSingle() const { return is_member() && known_->topology.members.size() == 1; }
-  // Whether this node, of a cache, is going to join again because a recovery has left it out.
+  // Whether a recovery has left this node out, and the node is going to join again by itself. Only
+  // the node of a cache, which keeps its data in memory only, does so.
   bool joins_again() const { return joins_again_; }
   const FormerMembers& former() const { return former_; }
 
@@ -44,12 +47,13 @@ class AgreedTopology {
 
   bool has_stored() const { return stored_.has_value(); }
   const Known& stored() const;
-  // Returns nullptr if the node is in no cluster.
+  // Returns the stored topology, or nullptr if there is none or this node is no member in it.
   const Topology* topology() const {
     return stored_ && IsIn(stored_->topology) ? &stored_->topology : nullptr;
   }
   uint64_t epoch() const { return stored_ ? stored_->record.epoch : 0; }
-  // The node is in a cluster, and has not decided in this turn to leave it.
+  // Whether this node is a member by both the stored and the known record. So it is in a cluster,
+  // and has not left that cluster in this turn.
   bool is_formed() const { return topology() != nullptr && is_member(); }
   bool IsStoredLatest() const {
     return stored_ && register_ && stored_->record == register_->chosen();
@@ -57,20 +61,23 @@ class AgreedTopology {
 
   // --- Changes
 
-  // The node creates or joins a cluster with this record, or gives its cluster up.
+  // With Begin this node creates or joins the cluster that `record` describes. With Abandon it
+  // leaves its cluster and forgets the record.
   void Begin(Record record);
   void Abandon();
   bool IsReadyToPropose() const {
     return is_member() && IsStoredLatest() && !register_->is_proposing();
   }
   void Propose(Topology next, int64_t now_us);
-  // The record of a recovery holds without the agreement of the voters.
+  // Makes the record of a recovery (recovery.h) the chosen one, without the voters' agreement.
   void Impose(const Record& record, int64_t now_us);
-  // Takes a later record of this cluster from a request or a reply, which have proved the secret.
+  // Adopts the encoded record in `bytes` if it is of this cluster and later than this node's. It
+  // comes from a JoinRequest or JoinReply, whose MAC has proved that `from` has the secret.
   void Learn(NodeId from, const std::string& bytes, int64_t now_us);
   // `node` has the record of `epoch`. Asks `node` for that record if it is later than this node's.
   void HeardOf(NodeId node, uint64_t epoch);
-  // Asks `node` for its record, which is later than this node's but of an unknown epoch.
+  // Asks `node` for its record. Call this if that record is known to be later than this node's, but
+  // its epoch is not known.
   void HeardOfLater(NodeId node);
   void On(NodeId from, const RegisterMessage& message, int64_t now_us);
   void NoteFormerAnswer(const NodeAddress& at, const JoinReply& reply);
@@ -79,18 +86,20 @@ class AgreedTopology {
   int64_t NextDeadline() const { return register_ ? register_->NextDeadline() : INT64_MAX; }
 
   struct Events {
-    bool has_lost_proposal = false;  // it is not known whether the voters have agreed
+    // A proposal of this node has timed out, and it is not known whether the voters have agreed.
+    bool has_lost_proposal = false;
     bool has_joined_again = false;
   };
   // Call this after each input. It turns the register's messages into outputs, and makes the
-  // register's chosen record the known one.
+  // register's chosen record the known one. Returns the events since the last call.
   Events Settle();
 
   // --- The end of a turn
 
   bool TakeChanged();
   std::optional<Register::State> TakeState() const;
-  // The turn is committed. Returns whether the stored record is another one now.
+  // Call this after a successful commit: the known record becomes the stored one. Returns whether
+  // the stored record has changed by that.
   bool Committed();
 
  private:
@@ -108,9 +117,10 @@ class AgreedTopology {
   FormerMembers former_;
   Events events_;
   uint64_t records_known_ = 0;
-  uint64_t undecodable_epoch_ = 0;  // of a record that a later release wrote
+  // The epoch of the last record that could not be decoded, so that the warning is logged once.
+  uint64_t undecodable_epoch_ = 0;
   bool changed_ = false;
-  bool has_abandoned_ = false;  // since the last commit
+  bool has_abandoned_ = false;  // Abandon was called since the last commit
   bool joins_again_ = false;
 };
 

@@ -20,8 +20,9 @@ std::string ChangeDriver::Begin(const MemberChange& change, int64_t now_us) {
   return {};
 }
 
-// Proposes again if another member's change was chosen first. A forced move of the home may need a
-// recovery only now, if the voters were lost just before the operator's command.
+// Proposes the wanted change until the topology contains it, so again if another member's change
+// was chosen first. The need for a recovery is checked again too: if the voters were lost just
+// before the operator forced a move of the home, Begin did not know that yet.
 void ChangeDriver::OnTime(int64_t now_us) {
   if (wanted_ && NeedsRecovery(*wanted_)) RecoverWith(*wanted_, now_us);
   if (!wanted_ || !agreed_.IsReadyToPropose()) return;

@@ -12,19 +12,21 @@ namespace cartwheel::cluster {
 
 class ChangeDriver {
  public:
-  // All outlive it.
+  // All arguments must outlive this object.
   ChangeDriver(MembershipContext& context, AgreedTopology& agreed, const Roster& roster,
                RecoveryDriver& recovery)
       : context_(context), agreed_(agreed), roster_(roster), recovery_(recovery) {}
 
-  // Returns why the change cannot be made, as one line, or nothing.
+  // Returns why the change cannot be made, as one line, or an empty string if it can.
   std::string WhyNot(const MemberChange& change) const;
-  // Begins the change, or returns why it cannot be made. A later failure is only logged. A
-  // forced move of the home is a recovery if most voters do not answer.
+  // Begins the change and returns an empty string, or returns why it cannot be made. A later
+  // failure is only logged. If the change is a forced move of the home and no majority of the
+  // voters answers, it is made by a recovery (recovery.h).
   std::string Begin(const MemberChange& change, int64_t now_us);
   // Stops proposing the change. The operator may ask again.
   void Drop() { wanted_.reset(); }
-  // Whether a change that was asked for at this node is not stored here yet.
+  // Whether a change that was asked for at this node is still being proposed, or the latest agreed
+  // record is not stored here yet.
   bool is_changing() const { return wanted_ || (agreed_.is_formed() && !agreed_.IsStoredLatest()); }
 
   void OnTime(int64_t now_us);

@@ -14,13 +14,15 @@ namespace {
 
 constexpr const char* kNoMember = "it is no member";
 
-// Whether there are moves, or owners that differ from those that the weights ask for.
+// Whether moves are under way, or are still to come because the owners differ from those that the
+// weights ask for. Returns false if the moves are halted already.
 bool HasMovesToHalt(const Topology& topology) {
   return topology.halt.empty() &&
          (!topology.moves.empty() || TargetOf(topology) != topology.owners);
 }
 
-// A member that owns nothing without its plan would have to go with that plan.
+// Whether CancelPlan drops the member's planned weight. A member with weight 0 keeps its planned
+// weight, since a member with neither is taken out of the cluster.
 bool IsDroppable(const TopologyMember& member) {
   return member.weight > 0 && member.planned_weight.has_value();
 }
@@ -30,7 +32,7 @@ void Plan(TopologyMember& member, uint32_t weight) {
   if (member.weight == weight) member.planned_weight.reset();
 }
 
-// Counts the partitions that no other member has in full.
+// Counts the partitions whose data would be lost with `node`: all their other owners are gone.
 size_t PartitionsLostWith(const Topology& topology, NodeId node) {
   std::set<NodeId> gone = {node};
   for (const TopologyMember& member : topology.members) {
@@ -49,7 +51,7 @@ size_t PartitionsLostWith(const Topology& topology, NodeId node) {
   }));
 }
 
-// Each overload returns why its change cannot be made, or nothing.
+// Each overload returns why its change cannot be made, or an empty string if it can.
 struct Refusals {
   const Topology& topology;
   const Roster& roster;
@@ -100,7 +102,7 @@ struct Refusals {
   std::string operator()(const LeaveCluster& change) const {
     const TopologyMember* const member = FindMember(topology, change.node);
     if (member == nullptr) return kNoMember;
-    if (member->weight_to_be() == 0) return {};  // it leaves already
+    if (member->weight_to_be() == 0) return {};  // the member is already planned to leave
     if (!roster.IsReached(change.node))
       return "it cannot be reached; CLUSTER FORGET takes out who is dead";
     const bool is_last = std::ranges::none_of(topology.members, [&](const TopologyMember& other) {
@@ -154,7 +156,8 @@ struct Effects {
   const Topology& topology;
   const Roster& roster;
 
-  // Owners change at once while no member holds keys. Otherwise the partitions move to them.
+  // Returns kAtOnce if the owners can change without moves: some member is left to own partitions
+  // (`has_owner`), no move is under way, and no member other than `without` holds keys.
   Placing PlacingIf(bool has_owner, NodeId without) const {
     return has_owner && topology.moves.empty() && roster.IsKnownEmpty(without) ? Placing::kAtOnce
                                                                                : Placing::kByMoves;
@@ -231,7 +234,8 @@ MemberChange Pinned(MemberChange change, const Topology& topology) {
   if (auto* const cancel = std::get_if<CancelPlan>(&change))
     cancel->halts = HasMovesToHalt(topology);
   if (auto* const replace = std::get_if<ReplaceMember>(&change)) {
-    // A member that leaves already passes on the weight that it had.
+    // The new member gets the weight that the replaced member is planned to have. If the replaced
+    // member is planned to leave, its present weight is used.
     if (const TopologyMember* const member = FindMember(topology, replace->node))
       replace->weight = member->weight_to_be() > 0 ? member->weight_to_be() : member->weight;
   }

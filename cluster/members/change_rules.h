@@ -1,5 +1,6 @@
-// Says what the changes that an operator can ask for make of a topology. The functions change
-// nothing themselves.
+// The changes of the members that an operator can ask for: when each is refused, and which topology
+// it gives. The functions change nothing themselves. The *plan* consists of the planned weights and
+// the planned N in the topology, which take effect with CommitPlan.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +18,8 @@ struct CommitPlan {};
 struct ForgetMember {
   NodeId node = kNoNode;
 };
-// The next four add to the plan. With LeaveCluster a member hands on its data and is taken out.
+// LeaveCluster, ReweightMember, ReplaceMember and SetCopies only add to the plan. When the plan is
+// carried out, a member that leaves hands its data to other members, and is then taken out.
 struct LeaveCluster {
   NodeId node = kNoNode;
 };
@@ -25,40 +27,42 @@ struct ReweightMember {
   NodeId node = kNoNode;
   uint32_t weight = 0;  // 1 to kMaxWeight
 };
-// A planned member that owns nothing takes the place of another. Here `by` replaces `node`, which
-// is marked as `gone` at once if it is not reached.
+// Plans that the member `by` takes the share of the member `node`. `by` must have joined and own
+// nothing yet. If `node` cannot be reached, it is marked as `gone` (dead) at once.
 struct ReplaceMember {
   NodeId node = kNoNode;
   NodeId by = kNoNode;
-  uint32_t weight = 0;  // Pinned sets it
+  uint32_t weight = 0;  // the weight that `by` gets; Pinned sets it from the weight of `node`
 };
 struct SetCopies {
-  uint8_t n = 0;  // 1 to kMaxCopies
+  uint8_t n = 0;  // the new number of copies of each key, 1 to kMaxCopies
 };
-// With `is_forced` the region decides without waiting for the decisions of the former home.
+// Makes `region` the home. With `is_forced` that region begins to decide at once, without waiting
+// until it has the decisions of the former home.
 struct MoveHome {
   std::string region;
   bool is_forced = false;
 };
-// Halts the moves that are under way, until the next CommitPlan. If there are none, drops the plan.
-// Members whose weight is still 0 keep their planned weight.
+// Halts the moves that are under way, until the next CommitPlan. If there are no moves to halt, it
+// drops the plan instead. But members whose weight is still 0 keep their planned weight.
 struct CancelPlan {
-  bool halts = false;  // Pinned sets it
+  bool halts = false;  // true to halt the moves, false to drop the plan; Pinned sets it
 };
 using MemberChange = std::variant<CommitPlan, ForgetMember, LeaveCluster, ReweightMember,
                                   ReplaceMember, SetCopies, MoveHome, CancelPlan>;
 
-// Fixes what the change means at this moment, so that it means the same when it is tried again.
+// Returns the change with the fields filled in that depend on the present topology. So the change
+// means the same when it is proposed again on a later topology.
 MemberChange Pinned(MemberChange change, const Topology& topology);
 
-// Returns why the change cannot be made, as one line, or nothing. `self` is the node that the
-// operator has asked.
+// Returns why the change cannot be made, as one line, or an empty string if it can. `self` is the
+// node that the operator has asked.
 std::string WhyNotChange(const MemberChange& change, const Topology& topology, const Roster& roster,
                          NodeId self);
-// The same for a move of the home, whether most voters answer or not.
+// Like WhyNotChange for a move of the home, but does not require a majority of the voters.
 std::string WhyNotHome(const MoveHome& change, const Topology& topology, const Roster& roster);
 
-// Returns the topology after the change. It is the same one if the change has been made already.
+// Returns the topology after the change. It equals `topology` if the change has been made already.
 Topology Changed(const MemberChange& change, const Topology& topology, const Roster& roster);
 
 }  // namespace cartwheel::cluster

@@ -1,4 +1,4 @@
-// What time it is in the cluster, whatever this node's own clock says.
+// Gives the time of the cluster, which stays right when this node's own clock is wrong.
 //
 // The members tell each other what their clocks show. The median of the wall clocks is the
 // cluster's time: keys expire by it, and writes get their time from it. A wrong clock does no harm
@@ -6,9 +6,9 @@
 // too early. A node whose own clock is near the median uses its own clock. Each region has its own
 // median, since a long link makes the clocks at its other end seem to be behind.
 //
-// The monotonic clocks of peers are known too: by them a node tells a peer how old a message is
-// (Forward). A reading of a peer's clock is a little old when it arrives, so a message may be taken
-// for older than it is, but never for younger.
+// This class also estimates the monotonic clock of each peer. A node stamps a Forward message with
+// the receiver's clock, so that the receiver can tell how old the message is. A reading of a peer's
+// clock is a little old when it arrives, so a message may seem older than it is, but never younger.
 #pragma once
 
 #include <cstdint>
@@ -26,27 +26,28 @@ namespace cartwheel::cluster {
 
 class ClusterClock {
  public:
-  // Two clocks that are so near to the median are near enough to each other for a HybridClock.
+  // A node uses its own clock while that is at most this far from the median. Two such clocks
+  // differ by at most 500 ms, which a HybridClock accepts (kMaxOffsetMs).
   static constexpr int64_t kToleratedMs = 250;
-  // LagMs counts a clock that is further behind as only so far behind.
+  // The largest lag that LagMs reports for a slow clock, however far behind that clock is.
   static constexpr int64_t kLongestLagMs = 3'600'000;
-  // Longer than anything takes to expire.
+  // LagMs returns this while it knows too few clocks. No key has expired so many milliseconds ago.
   static constexpr int64_t kNever = int64_t{1} << 50;
 
   explicit ClusterClock(NodeId self) : self_(self) {}
 
   // Forgets the clocks of the nodes that are no members any more.
   void SetMembers(std::span<const Member> members);
-  // A peer has said what its clocks show; `now`: what this node's own show.
-  // `has_waited`: the message may have been long on its way, so it cannot show that a clock is
-  // behind.
+  // Notes that the peer's clocks showed `theirs`, in a message that is read when this node's clocks
+  // show `now`. `has_waited` says that the message may have been delayed for long. A delay makes a
+  // clock seem behind, so such a message can only raise the estimate of the peer's wall clock.
   void Heard(NodeId peer, Time theirs, Time now, bool has_waited = false);
-  // Forgets the peer's monotonic clock, which may begin anew before the peer is heard again.
+  // Forgets the peer's monotonic clock, since the peer may restart with another one.
   void LinkDown(NodeId peer);
 
-  // The cluster's time, as long as the own clocks show `own`.
+  // Returns the cluster's time at the moment when this node's clocks show `own`.
   int64_t UnixMs(Time own) const;
-  // How far the own clock is ahead of the median; below 0: behind it.
+  // Returns how far this node's wall clock is ahead of the median; negative if it is behind.
   int64_t AheadMs(Time own) const { return BaseOf(own) - MedianWith(BaseOf(own)); }
   // Returns how far the slowest known clock is behind the cluster's time, at most kLongestLagMs. A
   // key that expired so long ago has expired by that clock too. Returns kNever until the clocks of
@@ -55,7 +56,8 @@ class ClusterClock {
   // Counts the known clocks of this region, this node's included.
   size_t clocks_known() const { return near_clocks_ + 1; }
 
-  // What a peer's monotonic clock shows now, or a little less; nullopt: it has not been heard.
+  // Returns what the peer's monotonic clock shows at this node's time `now_us`, or a little less.
+  // Returns nullopt if the peer has not reported its clock since its link was last down.
   std::optional<int64_t> MonotonicOf(NodeId peer, int64_t now_us) const;
 
  private:
@@ -73,8 +75,11 @@ class ClusterClock {
     int64_t before_ = kNone;  // the largest of the window before
   };
   struct PeerClock {
-    Estimate wall_ms;  // its wall clock less this node's monotonic one, which nobody sets
-    std::optional<int64_t> ahead_us;  // its monotonic clock less this node's, when last heard
+    // The peer's wall clock minus this node's monotonic clock. So the value stays right when this
+    // node's wall clock is set.
+    Estimate wall_ms;
+    // The peer's monotonic clock minus this node's, at the peer's last report.
+    std::optional<int64_t> ahead_us;
   };
 
   static int64_t BaseOf(Time own) { return own.unix_ms - own.monotonic_us / 1000; }
@@ -82,11 +87,12 @@ class ClusterClock {
   void FindMedian();
 
   NodeId self_;
-  size_t members_ = 1;  // of this region
+  size_t members_ = 1;  // the number of members in this node's region
   size_t near_clocks_ = 0;
   std::set<NodeId> far_;
   std::map<NodeId, PeerClock> clocks_;
-  // The median is this node's own clock, clamped between `lowest_` and `highest_`.
+  // The median of the region's clocks equals this node's own clock, clamped between these two
+  // clocks of peers. FindMedian sets them.
   int64_t lowest_ = std::numeric_limits<int64_t>::min();
   int64_t highest_ = std::numeric_limits<int64_t>::max();
   int64_t slowest_ = std::numeric_limits<int64_t>::max();

@@ -37,8 +37,9 @@ CoordinatorChoice::Drawbacks CoordinatorChoice::DrawbacksOf(NodeId node, const T
   return drawbacks;
 }
 
-// An owner of release 0.3 follows no log, so it coordinates as long as it serves
-// (decision/release_03.h). The nodes of that release choose among themselves in this order.
+// Returns the owner of release 0.3 that should coordinate, or kNoNode. Such an owner cannot follow
+// a log, so it has to be the coordinator as long as it serves (decision/release_03.h). `order` is
+// the order in which the nodes of that release choose, so that all nodes choose the same owner.
 NodeId CoordinatorChoice::OfRelease03(const Team& team, std::span<const NodeId> holders) const {
   if (!peers_.status().has_release_03()) return kNoNode;
   const auto order =

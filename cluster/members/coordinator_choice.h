@@ -1,5 +1,6 @@
-// Which owner coordinates a team. Nodes that know the same choose the same, so a key has one order.
-// Safety never rests on the choice: a coordinator decides only under a term.
+// Chooses the owner that coordinates a team. Nodes with the same knowledge choose the same owner,
+// so one node puts all writes of a key in order. Safety never depends on this choice, since a
+// coordinator decides only under a term.
 #pragma once
 
 #include <compare>
@@ -14,25 +15,27 @@ namespace cartwheel::cluster {
 
 class CoordinatorChoice {
  public:
-  // All outlive it.
+  // `peers`, `copies` and `standings` must outlive this object.
   CoordinatorChoice(NodeId self, const Peers& peers, const CopiesKnown& copies,
                     const Standings& standings)
       : self_(self), peers_(peers), copies_(copies), standings_(standings) {}
 
-  // Returns the first owner by rank among those with the fewest drawbacks, or kNoNode if none takes
-  // commands. `holders` are the nodes that hold one of the team's partitions, in the order of the
-  // owner table. An owner of release 0.3 that serves comes before all others.
+  // Returns the owner with the least serious Drawbacks, and among equals the first in team.ranked.
+  // Returns kNoNode if no owner takes commands. But a healthy and complete owner of release 0.3 is
+  // preferred to all others. `holders` is used only to choose among such owners: it lists the nodes
+  // that hold one of the team's partitions, in the order of the owner table.
   NodeId Of(const Team& team, std::span<const NodeId> holders) const;
 
  private:
-  // The fields are compared in this order, so the worst drawback stands first.
+  // The reasons against an owner as the coordinator. Two Drawbacks are compared field by field, so
+  // the most serious reason comes first.
   struct Drawbacks {
     bool starts_or_stops = false;
     bool is_full = false;
     bool rebuilds = false;
     bool has_no_vote = false;
     bool is_behind = false;
-    int broken_links = 0;  // to other owners
+    int broken_links = 0;  // how many of its links to the team's other owners are broken
 
     auto operator<=>(const Drawbacks&) const = default;
   };

@@ -18,12 +18,15 @@ bool Discovery::IsLookedFor() const {
 }
 
 void Discovery::ChooseTargets() {
-  // A node that was taken out comes back when an operator says so, not because of an old list.
+  // A node that was taken out does not ask its seeds (the option cluster-join). It should join
+  // again only when an operator says so, and not because of its old configuration.
   std::vector<NodeAddress> wanted =
       agreed_.is_taken_out() ? std::vector<NodeAddress>() : context_.options.seeds;
   wanted.insert(wanted.end(), addresses_.met().begin(), addresses_.met().end());
   if (agreed_.is_member()) {
-    const bool asks_all = own_address_.IsLost();  // replies name the host that it asks from
+    // A node that does not know its own address asks the linked members too, since each reply says
+    // from which host the question came.
+    const bool asks_all = own_address_.IsLost();
     for (const TopologyMember& member : agreed_.known().topology.members) {
       if (member.node == context_.options.self || member.gone) continue;
       if (roster_.IsLinked(member.node) && !asks_all) {
@@ -33,7 +36,7 @@ void Discovery::ChooseTargets() {
       }
     }
     for (const auto& [address, node] : agreed_.former().by_address()) wanted.push_back(address);
-    // Is this node where the record has it?
+    // This node also asks at its own recorded address, to see whether it is still reached there.
     if (!agreed_.IsSingle())
       wanted.push_back(FindMember(agreed_.known().topology, context_.options.self)->address);
   }
@@ -41,11 +44,13 @@ void Discovery::ChooseTargets() {
   addresses_.Keep(wanted);
 }
 
-// `looked_for`: as IsLookedFor says.
+// Whether questions are sent to the address at present. `looked_for` is the result of IsLookedFor:
+// if it is true, all addresses are asked.
 bool Discovery::IsAsked(const NodeAddress& address, bool looked_for) const {
   if (looked_for || admission_.IsAwaited(address) || own_address_.IsInvited(address)) return true;
   if (agreed_.former().by_address().contains(address)) return true;
-  // Whether this node is where the record has it is found out once.
+  // A node without a configured host asks once at its own recorded address, to see whether it is
+  // still reached there.
   return context_.options.address.host.empty() && !addresses_.all().at(address).tried &&
          FindMember(agreed_.known().topology, context_.options.self)->address == address;
 }
@@ -56,7 +61,8 @@ void Discovery::OnTime(int64_t now_us) {
   for (auto& [address, target] : addresses_.all()) {
     if (now_us < target.next_us || !IsAsked(address, looked_for)) continue;
     target.nonce = context_.Random();
-    target.next_us = now_us + context_.options.ask_timeout_us;  // by then the question is lost
+    // Without an answer by then, the question counts as lost and is sent again.
+    target.next_us = now_us + context_.options.ask_timeout_us;
     JoinRequest request = own_address_.RequestTo(address, target.nonce);
     if (!agreed_.is_member()) request.cluster_id = joiner_.wanted_cluster();
     context_.Add(MembershipContext::Ask{.to = address, .request = std::move(request)});

@@ -1,5 +1,6 @@
-// Asks addresses for their cluster, while this node is in no cluster, is alone in one, or has no
-// link to a member. It also checks single addresses, such as those of nodes that want to join.
+// Sends JoinRequests (join.h) to find out which node and which cluster are at an address. It keeps
+// asking while this node is in no cluster, is alone in its cluster, or lacks the link to some
+// member. At other times it checks only single addresses, such as those of nodes that want to join.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +24,7 @@ class Discovery {
     Admission& admission;
     Joiner& joiner;
   };
-  // All outlive it.
+  // `context` and the objects that `parts` refers to must outlive this object.
   Discovery(MembershipContext& context, const Parts& parts)
       : context_(context),
         agreed_(parts.agreed),
@@ -37,7 +38,7 @@ class Discovery {
   void ChooseTargets();
   void OnTime(int64_t now_us);
   int64_t NextDeadline() const;
-  // The outcome of an Ask.
+  // The caller reports the result of each MembershipContext::Ask with one of these two.
   void Replied(const NodeAddress& to, const JoinReply& reply, int64_t now_us);
   void NotAnswered(const NodeAddress& to, int64_t now_us);
 

@@ -10,7 +10,8 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Whether a member of the region other than `without` has a share, and is going to keep one.
+// Whether the region has a member other than `without` whose weight is above 0, both now and after
+// the plan is carried out.
 bool KeepsOwnerIn(const Topology& topology, std::string_view region, NodeId without = kNoNode) {
   return std::ranges::any_of(topology.members, [&](const TopologyMember& member) {
     return member.region == region && member.node != without && member.weight > 0 &&

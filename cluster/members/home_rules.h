@@ -1,5 +1,6 @@
-// Which changes of a topology its regions allow (docs/regions.md). Each WhyNot returns the reason
-// for an operator, or nothing.
+// The rules that regions set for changes of a topology (docs/regions.md). Each WhyNot function
+// returns the reason against its change, as text for an operator, or an empty string if the change
+// is allowed.
 #pragma once
 
 #include <functional>
@@ -11,13 +12,15 @@
 
 namespace cartwheel::cluster {
 
-// `newcomers` are the regions of all nodes that want to join.
+// Refuses new nodes if the cluster would get more than kMaxRegions regions. `newcomers` holds the
+// region of each node that wants to join.
 std::string WhyNotRegions(const Topology& topology, std::span<const std::string_view> newcomers);
 std::string WhyNotLeaveHome(const Topology& topology, const TopologyMember& member);
 std::string WhyNotMoveHome(const Topology& topology, std::string_view region, bool is_forced,
                            const std::function<bool(NodeId)>& answers);
 
-// Unless it is forced, the new home waits for the decisions of the former one (home_arrival.h).
+// Returns the topology with `region` as its home. Unless `is_forced`, the new home decides only
+// when it has the decisions of the former home (decision/hand_over.h).
 Topology WithHome(Topology topology, std::string_view region, bool is_forced);
 
 }  // namespace cartwheel::cluster

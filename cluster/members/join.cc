@@ -8,12 +8,12 @@
 namespace cartwheel::cluster {
 namespace {
 
-// The bits of the byte that may end a request.
+// The flags in the optional byte that follows `record` in a request (see join.h).
 constexpr uint8_t kJoinsMd5 = 1;
 constexpr uint8_t kRegionFollows = 2;
 
 constexpr uint8_t kJoinFormat = 1;
-constexpr size_t kJoinMacBytes = 16;  // kept of the 32
+constexpr size_t kJoinMacBytes = 16;  // a message carries only the first 16 of the HMAC's 32 bytes
 constexpr size_t kMaxReasonBytes = 500;
 
 enum class What : uint8_t { kRequest = 1, kReply = 2 };
@@ -54,7 +54,8 @@ void Append(const JoinReply& reply, ByteWriter& out) {
       .Bytes(reply.record);
 }
 
-// Hosts, zones and reasons end up in lines that people and clients read.
+// Whether all characters are ASCII from `least` to '~'. Hosts, zones and reasons must be printable,
+// since they appear in lines of text that people and clients read.
 bool IsPrintable(std::string_view text, char least) {
   return std::ranges::all_of(text, [least](char c) { return c >= least && c <= '~'; });
 }

@@ -34,7 +34,8 @@ JoinReply JoinService::OnRequest(const JoinRequest& request, const std::string& 
   JoinRequest complete = request;
   if (complete.address.host.empty()) complete.address.host = from_host;
   if (!is_self && !request.record.empty()) agreed_.Learn(request.node, request.record, now_us);
-  // A former member may be the only node that knows the record, or the only one that is reached.
+  // A node that was taken out still sends its record to the nodes of its former cluster. It may be
+  // the only node that has this record, or the only one that the asking node can reach.
   const bool tells_as_former =
       agreed_.has_stored() && agreed_.is_taken_out() &&
       request.cluster_id == agreed_.stored().topology.cluster_id &&
@@ -63,7 +64,8 @@ JoinReply JoinService::OnRequest(const JoinRequest& request, const std::string& 
   return reply;
 }
 
-// The node asks for this cluster. `complete` is its request with the host that it was seen at.
+// Sets the verdict in `reply` for a request that names this node's cluster. `complete` is the same
+// request, but if that names no host, it has the host from which the connection came.
 void JoinService::Judge(const JoinRequest& request, const JoinRequest& complete, JoinReply& reply,
                         int64_t now_us) {
   using Verdict = JoinReply::Verdict;
@@ -71,7 +73,8 @@ void JoinService::Judge(const JoinRequest& request, const JoinRequest& complete,
   if (member != nullptr && request.node != context_.options.self) {
     reply.verdict = Verdict::kMember;
     reply.record = EncodedRecord();
-    // An address that was only seen may be that of a proxy. It is dialled, and not recorded.
+    // If the member names no host, its connection may have come through a proxy. So that address is
+    // used to try a link, but is not written to the topology.
     places_.FoundMember(request.node, complete.address);
     if (request.address.host.empty() || member->address == request.address) return;
     admission_.Admit(complete, now_us);
@@ -97,7 +100,8 @@ void JoinService::OnPassedOn(const JoinRequest& request, int64_t now_us) {
       request.cluster_id != agreed_.stored().topology.cluster_id)
     return;
   const bool is_member = FindMember(agreed_.stored().topology, request.node) != nullptr;
-  if (request.boot_nonce == 0) {  // only a place (member_places.h)
+  // No request to join: it only says where a member was found (member_places.h).
+  if (request.boot_nonce == 0) {
     if (is_member) places_.HeardOf(request.node, request.asked);
   } else if (roster_.Proposer() == context_.options.self &&
              (is_member || admission_.WhyNot(request).empty())) {
@@ -105,7 +109,8 @@ void JoinService::OnPassedOn(const JoinRequest& request, int64_t now_us) {
   }
 }
 
-// Whether the asking node takes itself for a member by an earlier record.
+// Whether the asking node has an earlier record of this cluster than this node has. By that record
+// it may still take itself for a member.
 bool JoinService::IsBehind(const JoinRequest& request) const {
   const auto record = DecodeChosen(request.record);
   return record && request.cluster_id == agreed_.stored().topology.cluster_id &&

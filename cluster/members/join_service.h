@@ -1,4 +1,5 @@
-// Answers the nodes that ask this one for its cluster.
+// Answers the JoinRequests (join.h) of other nodes: it tells them which cluster this node is in,
+// and whether they may join.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +12,7 @@ namespace cartwheel::cluster {
 
 class JoinService {
  public:
-  // All outlive it.
+  // `context`, `recovery` and the objects that `parts` refers to must outlive this object.
   JoinService(MembershipContext& context, const Discovery::Parts& parts,
               const RecoveryDriver& recovery)
       : context_(context),
@@ -24,9 +25,11 @@ class JoinService {
         joiner_(parts.joiner),
         recovery_(recovery) {}
 
-  // `from_host` is where the connection comes from. The answer can be sent at once.
+  // Returns the answer to the request. `from_host` is the host from which the connection comes. The
+  // answer can be sent at once, without waiting for the turn's commit.
   JoinReply OnRequest(const JoinRequest& request, const std::string& from_host, int64_t now_us);
-  // A member passes on a request, or the place at which it has found another member.
+  // Handles a request that a member has sent over its link. That is a request to join, meant for
+  // the proposer (roster.h), or with boot_nonce 0 the address at which a member was found.
   void OnPassedOn(const JoinRequest& request, int64_t now_us);
 
  private:

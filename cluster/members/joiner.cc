@@ -40,7 +40,8 @@ void Joiner::OnTime(int64_t now_us) {
   SayWhoIsAwaited(now_us);
 }
 
-// A cluster for which no node has answered for a while is no longer the one to be joined.
+// Whether this node is free to choose or create a cluster: it wants to join none, or no node of the
+// wanted cluster has answered for ten seconds.
 bool Joiner::HasGivenUpWanted(int64_t now_us) const {
   constexpr int64_t kGivenUpUs = 10'000'000;
   return !wanted_ || now_us - wanted_->heard_us > kGivenUpUs;
@@ -66,7 +67,8 @@ void Joiner::Create() {
                     .owners = {},
                     .ring_hash = context_.options.ring_hash};
   NodeAddress address = own_address_.Best();
-  // No other node knows of this one before it has asked or answered.
+  // This node may not know its own host yet. A placeholder does no harm: no other node knows of
+  // this node before the two have talked, and then this node learns its host.
   if (address.host.empty()) address.host = "localhost";
   topology = With(topology, {{.node = context_.options.self,
                               .address = address,
@@ -90,7 +92,8 @@ void Joiner::OpenDue(int64_t now_us) {
                true);
 }
 
-// Logs once which seeds do not answer, when the wait is longer than nodes that start together need.
+// Logs once which seeds do not answer. It does so only after founding.look_us, so that nodes which
+// start at about the same time log nothing.
 void Joiner::SayWhoIsAwaited(int64_t now_us) {
   const bool waits = founding_.waits() || (!agreed_.has_record() && !wanted_);
   if (!waits || said_who_is_awaited_ || now_us - *started_us_ < context_.options.founding.look_us)
@@ -111,13 +114,14 @@ void Joiner::SayWhoIsAwaited(int64_t now_us) {
                true);
 }
 
-// ---- joining one
+// ---- joining a cluster
 
 void Joiner::OnCluster(const NodeAddress& to, const JoinReply& reply, int64_t now_us) {
   using Verdict = JoinReply::Verdict;
   storage::Check(!agreed_.is_member(), "a member joins no cluster");
   if (agreed_.is_taken_out() && reply.verdict == Verdict::kMember && IsOld(reply)) return;
-  // The node that has answered for the wanted cluster may have given it up for another one.
+  // This node stays with the cluster that it has chosen. But the node that has last answered for
+  // that cluster may have left it for another one, and then this node follows.
   const bool may_choose = HasGivenUpWanted(now_us) || to == wanted_->at;
   if (!may_choose && reply.cluster_id != wanted_->cluster_id)
     return addresses_.TellRefusal(to, "it is of another cluster than the one that is to be joined");
@@ -135,7 +139,8 @@ void Joiner::OnCluster(const NodeAddress& to, const JoinReply& reply, int64_t no
   }
 }
 
-// Whether the reply has the record that this node knows, or an earlier one.
+// Whether the record in the reply is of this node's cluster, and is not later than the known
+// record.
 bool Joiner::IsOld(const JoinReply& reply) const {
   const auto record = DecodeChosen(reply.record);
   return record && reply.cluster_id == agreed_.known().topology.cluster_id &&
@@ -157,7 +162,7 @@ void Joiner::Join(const NodeAddress& to, const JoinReply& reply) {
 }
 
 void Joiner::OnForeignCluster(const NodeAddress& to, const JoinReply& reply, int64_t now_us) {
-  // That node asks to be let in here, and gives up its own cluster.
+  // The node at `to` already asks to join this cluster, so it is the one that gives way.
   if (admission_.IsAwaited(to)) return;
   const uint64_t own = agreed_.known().topology.cluster_id;
   const bool gives_way =
@@ -177,8 +182,8 @@ void Joiner::OnForeignCluster(const NodeAddress& to, const JoinReply& reply, int
                true);
 }
 
-// Two nodes that are each alone in a cluster agree on which of them gives way. For that each has to
-// know of the other.
+// If two nodes are each alone in a cluster, OnForeignCluster decides at each of them which one
+// gives way. It runs only on a reply, so each of the two has to ask the other.
 void Joiner::MeetBack(const JoinRequest& request, const NodeAddress& address) {
   if (request.cluster_id == 0 || request.cluster_id == agreed_.known().topology.cluster_id) return;
   const auto record = DecodeChosen(request.record);
@@ -197,7 +202,7 @@ std::string Joiner::WhyNotJoin() const {
          " members already";
 }
 
-// ---- leaving one
+// ---- leaving a cluster
 
 void Joiner::Abandon(uint64_t for_cluster, const NodeAddress& at, int64_t now_us) {
   agreed_.Abandon();
@@ -232,7 +237,8 @@ void Joiner::EndMembership() {
   context_.Say("was taken out of the cluster " + ClusterText(topology.cluster_id) + then, true);
   admission_.DropAll();
   wanted_.reset();
-  // A node that joins again keeps the record meanwhile, so it creates no cluster of its own.
+  // A node that is going to join again asks all members that are not gone. It keeps the record
+  // meanwhile, which stops it from creating a cluster of its own.
   std::vector<NodeAddress> to_meet;
   for (const TopologyMember& member : topology.members) {
     if (agreed_.joins_again() && !member.gone) to_meet.push_back(member.address);
