@@ -73,8 +73,9 @@ void KeyWriter::Make(const Change& change, const Before& before) {
   if (effect_.seen.in_pages && !minted().empty()) effect_.seen.in_pages = minted().back();
 }
 
-// Decides whether the change keeps a hidden earlier era (eras.h). If so, puts this actor's mark,
-// unless the actor has one.
+// Decides whether the change must keep the key's expired data as a hidden earlier era (eras.h), and
+// sets `spares_hidden_`. If it must, this adds the mark with which this node's actor begins to
+// write in the new era, unless the actor already has such a mark.
 void KeyWriter::FollowEra(const Change& change, const Before& before) {
   using Kind = Change::Kind;
   const Kind kind = change.kind();
@@ -101,7 +102,9 @@ void KeyWriter::FollowEra(const Change& change, const Before& before) {
   if (container.paging) pages_.FollowEras(pages_.Open(record_), container);
 }
 
-// Retracts (retraction.h) the values that Supersede is going to remove.
+// Retracts (retraction.h) the values that Supersede is going to remove, so that a concurrent change
+// of their expiry cannot bring them back. Fields of a hash are retracted only while owners are cut
+// off.
 void KeyWriter::RetractAll(const Seen* seen) {
   Container& container = record_.container;
   const auto goes = [seen](Dot dot) { return seen == nullptr || seen->context.Covers(dot); };
@@ -165,15 +168,17 @@ void KeyWriter::Delete() {
   records_.Save(record_, options_.now_ms);
 }
 
-// Returns a new dot for a write to the record.
+// Returns a new dot for a write to the record. If the record already names a dot that this actor
+// has not given out yet, the store has gone back in time, and all vnodes first take new actors.
 Dot KeyWriter::Mint() {
   if (records_.vnodes().IsBehind(record_.partition(), record_.container.context))
     records_.RotateAll();
   return items_.Mint(record_.partition());
 }
 
-// Discards the versions and items that `seen` covers, or all if it is nullptr. The removal of items
-// gets a dot of its own, because a page split may separate them from the items that replace them.
+// Discards the versions and items that `seen` covers, or all of them if `seen` is nullptr. A hidden
+// era stays if `spares_hidden_` is set. In a cluster the removal of items gets a dot of its own,
+// because a page split may put the removed items and their replacements into different pages.
 void KeyWriter::Supersede(const Seen* seen) {
   Container& container = record_.container;
   const bool had_items = container.HoldsCollection() && !container.paging;
@@ -200,8 +205,9 @@ void KeyWriter::PutValue(const Change& change) {
                           .bytes = change.bytes()});
 }
 
-// Changes the expiry of a string by replacing only the winning version with one of the same value
-// and the same value dot. Keeping the value dot ensures that a concurrent SET is not undone.
+// Changes the expiry of a string. The version that is shown is replaced by one with a new dot, but
+// with the same value and the same value dot, which names the write that set the value. So the new
+// version cannot undo a concurrent SET.
 void KeyWriter::MoveExpiryOfWinner(ExpireAt expire_at) {
   Container& container = record_.container;
   if (HasSiblingsThatUnite(container, options_.now_ms)) return MoveExpiryOfAll(expire_at);
@@ -211,7 +217,7 @@ void KeyWriter::MoveExpiryOfWinner(ExpireAt expire_at) {
   if (const Version* winner = Winner(container, now_ms); winner != nullptr) {
     moved = *winner;
     container.versions.erase(container.versions.begin() + (winner - container.versions.data()));
-  } else {  // only increments made this key, so store a "0" to carry the expiry
+  } else {  // the key has only increments, so store the value "0" to carry the expiry
     moved.value_dot = dot;
     moved.hlc = TimeOfWrite();
     moved.bytes = "0";
@@ -221,7 +227,8 @@ void KeyWriter::MoveExpiryOfWinner(ExpireAt expire_at) {
   Put(container, moved);
 }
 
-// Siblings that are shown as one value expire together.
+// Gives the new expiry to every version that has not expired. This is for siblings that are shown
+// as one combined value, and so must expire together.
 void KeyWriter::MoveExpiryOfAll(ExpireAt expire_at) {
   Container& container = record_.container;
   for (Version moved : decltype(container.versions)(container.versions)) {
@@ -260,7 +267,8 @@ void KeyWriter::ChangeElements(const ElementsChange& change) {
   if (records_.vnodes().IsBehind(record_.partition(), container.context)) records_.RotateAll();
   items_.Change(record_, change, TimeOfWrite(), is_as_read_);
   if (change.expire_at != kNoExpiry) MoveExpiryOfCollection(change.expire_at);
-  // Items that arrived after the writer's read may now have siblings.
+  // The change has not replaced items that its writer did not see, so an item may have siblings
+  // now.
   if (seen != nullptr || spares_hidden_) NoteSiblings(container);
   if (pages_.NeedsPages(record_)) {
     items_.Split(record_);
@@ -336,19 +344,22 @@ void KeyWriter::WritePaged(const Change& change, std::optional<Type> shown) {
   if (wrote_root_ || !SendsInPlace(*items)) CopyPaged(items);
 }
 
-// Makes the delta of a change that other nodes can make in place. Returns false if they cannot.
+// Tries to encode the change as a delta that other nodes apply in place, directly to their stored
+// bytes (docs/versions.md: R9). Returns false if that is not possible or not allowed.
 bool KeyWriter::SendsInPlace(const ElementsChange& change) {
   effect_.is_in_place = options_.may_be_in_place && options_.seen == nullptr &&
                         items_.EncodeInPlace(record_, change, effect_.delta);
   return effect_.is_in_place;
 }
 
-// Adds items to a draft: the hidden items of an unfinished COPY, RENAME or MOVE. A new draft begins
-// with a dot that belongs to no item. Clearing that dot later ends the draft and reveals the items.
+// Adds items to a draft, which holds the hidden items of an unfinished COPY, RENAME or MOVE. A new
+// draft begins with a dot that belongs to no item. When the root later lists that dot as cleared,
+// the draft ends and its items become visible (docs/versions.md: R15).
 void KeyWriter::WriteDraft(const ElementsChange& items) {
   if (!record_.container.paging || record_.state == StoredRecord::State::kDamaged)
     items_.Split(record_);
-  if (!record_.container.paging) return;  // the disk has failed, and so will the commit
+  // The record can only fail to be a root here if the disk has failed. Then the commit fails too.
+  if (!record_.container.paging) return;
   if (items.draft == ElementsChange::Draft::kBegins) {
     NoteDeletion(record_.container, Mint());
     records_.Save(record_, options_.now_ms);
@@ -375,11 +386,12 @@ void KeyWriter::Copy() {
 void KeyWriter::CopyPaged(const ElementsChange* change) {
   if (is_alone()) return;
   if (wrote_root_) records_.Load(record_);
-  if (!record_.container.paging) return;  // the disk has failed, and so will the commit
+  // The record can only fail to be a root here if the disk has failed. Then the commit fails too.
+  if (!record_.container.paging) return;
   Container copy = wrote_root_ ? record_.container : Container();
   if (!wrote_root_) copy.paging.emplace();
   const LargeCollection& large = *pages_.Find(record_.store_key);
-  // Send the list of drafts along, or the receiver would show their items to clients.
+  // Include the list of drafts. Without it, the receiver would show the drafts' items to clients.
   if (!large.drafts.empty()) copy.paging->cleared = EncodeCleared(large.cleared, large.drafts);
   copy.paging->pages = items_.Touched(large);
   effect_.copy.clear();

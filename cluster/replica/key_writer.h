@@ -16,14 +16,14 @@ class KeyWriter {
   KeyWriter(PageStore& pages, ItemWriter& items, HybridClock& clock, StoredRecord& record,
             const WriteOptions& options, Effect& effect);
 
-  // What the key showed before a change.
+  // The state of the key before a change, as a client would have seen it.
   struct Before {
     std::optional<Type> type;  // nullopt if the key is absent, expired or damaged
     bool is_damaged = false;
     bool is_as_read = false;  // the record is unchanged since the command read it
   };
-  // Applies one change to the record, which the caller has loaded for changing. Several calls in a
-  // row produce a single copy for other nodes.
+  // Applies one change to the record, which the caller has loaded for changing. After several
+  // calls, the effect holds a single copy for other nodes, which contains all of the changes.
   void Make(const Change& change, const Before& before);
 
  private:
@@ -63,8 +63,11 @@ class KeyWriter {
   const WriteOptions& options_;
   Effect& effect_;
   bool is_as_read_ = false;
-  bool spares_hidden_ = false;  // the change keeps the key's hidden earlier era (eras.h)
-  bool wrote_root_ = false;     // if so, the copy for other nodes must include the root
+  // Whether the change must keep the key's expired data, which are hidden as an earlier era
+  // (eras.h).
+  bool spares_hidden_ = false;
+  // Whether the key's own record was written. If so, the copy for other nodes must include it.
+  bool wrote_root_ = false;
 };
 
 }  // namespace cartwheel::cluster

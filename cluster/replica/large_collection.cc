@@ -18,8 +18,9 @@ std::vector<Scored> MembersIn(const StoredRecord& page) {
   return members;
 }
 
-// Calls `each` for the members of a page that stand outside the unchanged ranges. `begin_of` says
-// where a range begins in this page.
+// Calls `each` for the sorted set's members whose bytes in `page` lie outside the `unchanged`
+// ranges. `begin_of` selects the field that holds a range's offset in `page`: `from` for the page
+// before the edit, and `to` for the page after it.
 template <typename Each>
 void ForEachChanged(const PackedElements& page, const UnchangedItems& unchanged,
                     size_t storage::Unchanged::* begin_of, const Each& each) {
@@ -64,7 +65,8 @@ std::optional<Context::Interval> LargeCollection::DraftOf(ActorId actor) const {
   return last;
 }
 
-// A closed actor writes no more (received_dots.h), so its drafts never end and are not spared.
+// A closed actor makes no more writes (received_dots.h), so it can never finish its drafts. Their
+// dots stay in `dots`, and the deletion clears them.
 void LargeCollection::SpareDrafts(ReceivedDots& dots) const {
   for (const auto& [actor, first, last] : drafts.intervals()) {
     if (!dots.IsClosed(actor)) dots.RemoveAll(actor, first, last);

@@ -1,5 +1,5 @@
-// What a replica keeps in memory of a large collection that is in use. All of it can be made again
-// from the store.
+// The state that a replica keeps in memory for a large collection that is in use. All of this state
+// can be rebuilt from the store.
 #pragma once
 
 #include <cstdint>
@@ -18,24 +18,24 @@
 
 namespace cartwheel::cluster {
 
-// A pass over all pages, in slices, that builds the order index or the digest. Changes of the pages
-// that it has passed update the result.
+// The progress of a walk over all pages that builds the order index or the digest, one slice at a
+// time. If a page changes after the walk has visited it, the change must update that result.
 struct Survey {
   enum class State : uint8_t { kUnwanted, kUnderWay, kDone, kFailed };
   State state = State::kUnwanted;
-  ItemPlace next = 0;  // the pages that begin before this place have been passed
+  ItemPlace next = 0;  // the walk has visited the pages that begin before this place
 
-  // Whether a change of the page has to update the result. A new page that begins before `next` and
-  // reaches it counts as passed from now on.
+  // Whether the walk has visited the page with this range, so that a change of the page must update
+  // the result. If a new page begins before `next` and extends to it, `next` moves past that page.
   bool Follows(PageRange range);
   void Pass(PageRange range);
 };
 
 struct LargeCollection {
-  std::string store_key;  // of the root
+  std::string store_key;  // the store key of the root
   PageDirectory directory;
-  uint64_t stamp = 0;  // the serial number of the last change
-  // The next five members mirror the root's record.
+  uint64_t stamp = 0;  // the serial number of the collection's last change
+  // The next five members are copies of what the root's record says (see Paging and eras.h).
   Type type = Type::kString;
   ReceivedDots cleared;
   Context drafts;
@@ -43,25 +43,28 @@ struct LargeCollection {
   Context strays;
 
   Survey order_survey;
-  OrderIndex order;  // of the pages of a sorted set
+  OrderIndex order;  // the members of a sorted set, in the order of their scores
   Survey digest_survey;
-  uint64_t digest = 0;                // DigestOfLive of all pages, for WATCH
-  std::map<NodeId, PageCursor> told;  // how far each peer has reported its page changes
+  uint64_t digest = 0;  // DigestOfLive of all pages, for WATCH
+  // For each peer, a cursor that says how many of the peer's page changes this node has already got
+  // in answers to reads.
+  std::map<NodeId, PageCursor> told;
 
   Partition partition() const { return PartitionOf(SlotIn(store_key)); }
   KeyRef ref() const;
-  // Whether pages may hold items that commands are not shown.
+  // Whether the pages may hold items that commands do not see: those of a draft or of a hidden era.
   bool hides_any() const { return !drafts.empty() || eras.hides_any(); }
   // Returns the draft that the actor has begun last, or nullopt if it has none.
   std::optional<Context::Interval> DraftOf(ActorId actor) const;
-  // Takes the dots of drafts out of those that a deletion is going to clear.
+  // Removes the dots of drafts from `dots`, which a deletion is going to clear. So the deletion
+  // leaves the drafts' items in place.
   void SpareDrafts(ReceivedDots& dots) const;
   size_t memory_bytes() const;
 };
 
 // Updates `index` for a page that has changed from `before` to `after`.
 void Reindex(const StoredRecord& before, const StoredRecord& after, OrderIndex& index);
-// Returns the number of items of this type in the page. It does not leave out hidden items.
+// Returns the number of items of this type in the page, including hidden items.
 uint32_t ItemsIn(const StoredRecord& page, Type type);
 
 }  // namespace cartwheel::cluster

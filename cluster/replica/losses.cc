@@ -11,7 +11,8 @@
 namespace cartwheel::cluster {
 namespace {
 
-// At this limit all noted records are forgotten, so each can make its partition rebuild once more.
+// When so many lost records are noted, the list is emptied to limit its memory. Each of these
+// records can then make its partition rebuild once more.
 constexpr size_t kMostNotedLosses = 1 << 20;
 
 bool HasRightChecksum(std::string_view store_key, std::string_view record) {
@@ -49,8 +50,9 @@ void Losses::NoteAll(Partition partition) {
                                             : vnodes_->Renew(partition);
 }
 
-// The damaged record stands where the sound one stood, but may name any slot. So the look begins in
-// the slot before, and ends at the first sound record behind the slot.
+// A record with a damaged store key keeps its position in the store, but its key may now name any
+// slot. So the search begins in the previous slot, and ends at the first sound record of a later
+// slot.
 void Losses::LookAround(std::string_view store_key, int64_t now_ms) {
   const Slot slot = SlotIn(store_key);
   if (std::exchange(second_, now_ms / 1000) != now_ms / 1000) looked_at_.reset();

@@ -1,8 +1,9 @@
-// The records that this owner had, and that its disk has lost or damaged.
+// Keeps track of the records that this owner once had, and that its disk has lost or damaged.
 //
-// Invariant: a write that is lost here does not count as received. Otherwise its absence would read
-// as a deletion, and spread to the other owners. Nothing tells which writes a damaged record had,
-// so its whole partition forgets what it has received, and rebuilds (docs/versions.md: R5).
+// Invariant: a write that is lost here does not count as received. Otherwise its absence would look
+// like a deletion, which would spread to the other owners. It is unknown which writes a damaged
+// record held, so the whole partition forgets its received dots and rebuilds (docs/versions.md:
+// R5).
 #pragma once
 
 #include <bitset>
@@ -24,25 +25,27 @@ class Losses {
   // Both arguments must outlive this object.
   Losses(storage::Engine& engine, Vnodes& vnodes) : engine_(&engine), vnodes_(&vnodes) {}
 
-  // The record is damaged or gone. Its partition rebuilds once, however often this is noted.
+  // Notes that the record is damaged or missing, and makes its partition rebuild. Further calls for
+  // the same record do nothing until OnReplaced is called for it.
   void Note(Partition partition, std::string_view store_key);
-  // The record is written or erased, so the next damage to it is another loss.
+  // Call this when the record is written or erased. Later damage to it then counts as a new loss.
   void OnReplaced(Partition partition, std::string_view store_key) {
     if (!noted_.empty()) noted_.erase(IdOf(partition, store_key));
   }
-  // Any record of the partition may be lost.
+  // Notes that any record of the partition may be lost, and makes the partition rebuild.
   void NoteAll(Partition partition);
-  // Another replica has a write to this key that was received here, and is gone without a trace.
-  // Mostly its deletion was forgotten. But a record whose store key is damaged is not found either,
-  // so this looks for damage among the records around it, at most once a second for a slot.
+  // Call this when another replica has a write to the key that this replica has received, but no
+  // longer has any trace of. Usually the key was deleted and its tombstone forgotten. But a record
+  // whose store key is damaged cannot be found either. So this checks the records in and around the
+  // key's slot, and notes the damaged ones. Each slot is checked at most once a second.
   void LookAround(std::string_view store_key, int64_t now_ms);
 
-  // Returns the store keys that were noted in the partition since the last call.
+  // Returns the store keys of the partition's records that Note has reported since the last call.
   std::vector<std::string> TakeNoted(Partition partition);
 
-  // Whether the partition has had a loss since the start.
+  // Whether the partition has had a loss since this node started.
   bool HasAny(Partition partition) const { return partitions_[partition]; }
-  // Records that were noted since the start.
+  // The number of records that were noted as lost since this node started.
   uint64_t count() const { return count_; }
 
  private:

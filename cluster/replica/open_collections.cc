@@ -54,9 +54,11 @@ void OpenCollections::Stage(storage::Engine& engine) {
   closed_.clear();
 }
 
-// An index that took long to build stays for longer: commands on several keys need all of theirs.
+// A collection stays open after its last use for about ten times as long as its index takes to
+// build. Otherwise a command on several keys could lose one index while it waits for the next.
 void OpenCollections::Trim(size_t bytes, int64_t now_ms) {
-  constexpr uint64_t kMembersInMs = 100;  // a tenth of the members that are indexed in 1 ms
+  // A tenth of the number of members that can be added to an order index in one millisecond.
+  constexpr uint64_t kMembersInMs = 100;
   now_ms_ = now_ms;
   for (auto at = open_.end(); memory_ > bytes && at != open_.begin();) {
     Open& open = *--at;

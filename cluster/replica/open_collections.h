@@ -1,6 +1,6 @@
-// The large collections that are in memory. Their directories are stored once a turn. Those that
-// were used least are closed between two turns if memory is short, and all after a commit that
-// failed.
+// The large collections that are in memory ("open"). Their changed directories are stored once in
+// each turn. If memory is short, the least recently used collections are closed between two turns.
+// After a failed commit, all collections are closed.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -15,7 +15,7 @@ namespace cartwheel::cluster {
 
 class OpenCollections {
  public:
-  // Returns the collection, or nullptr if it is not in memory. It stays valid until the turn ends.
+  // Returns the collection, or nullptr if it is not open. The pointer is valid until the turn ends.
   LargeCollection* Find(std::string_view store_key);
   LargeCollection& Add(std::string_view store_key);
   void NoteChange(LargeCollection& large);
@@ -24,11 +24,13 @@ class OpenCollections {
   void ForEach(const Each& each) {  // `each` may close the collection that it gets
     for (auto at = open_.begin(); at != open_.end();) each(*at++);
   }
-  // Drops the collection's order index. FreeSome frees a large index in slices, as after Close.
+  // Drops the collection's order index, as Close does too. A large index is not freed at once:
+  // later calls of FreeSome free it in slices.
   void DropOrder(LargeCollection& large);
 
   void Stage(storage::Engine& engine);
-  // Closes collections that were not used for a while, until the rest takes `bytes`.
+  // Closes the least recently used collections until the others take at most `bytes` of memory.
+  // Collections that have unsaved changes or were used very recently stay open in any case.
   void Trim(size_t bytes, int64_t now_ms);
   bool has_garbage() const { return !garbage_.empty(); }
   void FreeSome();
@@ -40,12 +42,12 @@ class OpenCollections {
     size_t counted = 0;  // this collection's share of memory_
     int64_t used_ms = 0;
   };
-  // A store key holds a hash already.
+  // Uses the hash that a store key already contains, instead of computing another one.
   struct Hash {
     size_t operator()(std::string_view store_key) const { return UseHashOf(store_key); }
   };
-  std::list<Open> open_;    // the one used last first
-  std::list<Open> closed_;  // in this turn
+  std::list<Open> open_;    // the most recently used collection comes first
+  std::list<Open> closed_;  // closed in this turn, and kept until Stage so that pointers stay valid
   boost::unordered_flat_map<std::string_view, std::list<Open>::iterator, Hash> by_key_;
   std::vector<Open*> changed_;
   std::vector<OrderIndex> garbage_;

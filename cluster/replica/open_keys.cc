@@ -9,7 +9,8 @@
 namespace cartwheel::cluster {
 namespace {
 
-// The root of a large collection and its pages get the same hash.
+// Returns the hash of the key that the record belongs to. So the root of a large collection and all
+// of its pages get the same hash.
 uint64_t HashOfKeyIn(std::string_view store_key) {
   const auto parts = IsPageKey(store_key) ? DecodeStoreKey(store_key) : std::nullopt;
   return parts ? UseHashOf(KeyRef{parts->database, parts->key}) : UseHashOf(store_key);

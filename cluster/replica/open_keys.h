@@ -1,9 +1,9 @@
-// The keys that have effects of decisions which are not chosen yet, and what their records were
-// before. A coordinator makes a decision in its replica at once, and takes it back (undo.h) if it
-// loses its term first.
+// Keeps track of the open keys: those that were changed by decisions which are not chosen yet. A
+// coordinator applies a decision to its replica at once, and undoes it (undo.h) if it loses its
+// term before the decision is chosen. For that it keeps before-images: the records as they were.
 //
 // Invariant: every change of a record of an open key leaves a before-image. No copy from another
-// node is merged into an open key, since an undo would lose it.
+// node is merged into an open key, since an undo would lose that copy.
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -20,13 +20,15 @@ namespace cartwheel::cluster {
 
 struct BeforeImage {
   std::string_view store_key;
-  std::string_view record;  // empty if there was none
+  std::string_view record;  // empty if no record existed before the change
 };
 
-// Appends the images, which borrow from `bytes`. Returns false if the bytes are ill-formed.
+// Parses `bytes` and appends the images to `images`. The images are views into `bytes`. Returns
+// false if the bytes are ill-formed.
 bool ParseBeforeImages(std::string_view bytes, std::vector<BeforeImage>& images);
 
-// The records as they were before their first change since Take.
+// Collects before-images: each record as it was before its first change since the last call of
+// Take. The images are encoded one after the other:
 //
 //   for each record: bytes store key, bytes record
 class BeforeImages {
@@ -42,21 +44,23 @@ class BeforeImages {
  private:
   friend class OpenKeys;
 
-  // Returns false if the record has an image already.
+  // Adds the record, as it is stored now, as an image. Returns false if it already has an image
+  // here.
   bool Add(storage::Engine& engine, std::string_view store_key);
 
   Taken taken_;
-  boost::unordered_flat_map<uint64_t, size_t> offsets_;  // by a hash of the store key
+  // Maps the hash of a store key to the offset of that record's image in `taken_.bytes`.
+  boost::unordered_flat_map<uint64_t, size_t> offsets_;
 };
 
 class OpenKeys {
  public:
-  // While a Capture exists, every change of a record leaves its image in `images`.
+  // While a Capture exists, every record that changes gets a before-image in `images`.
   class Capture {
    public:
     enum class Kind : uint8_t {
-      kOpens,  // the keys are open until Close
-      kTrial,  // the caller keeps the changes, or undoes them, at once
+      kOpens,  // the changed keys become open, and stay open until Close
+      kTrial,  // no key becomes open: the caller keeps or undoes the changes at once
     };
 
     Capture(OpenKeys& keys, BeforeImages& images, Kind kind);
@@ -70,28 +74,31 @@ class OpenKeys {
 
   bool empty() const { return open_.empty(); }
   bool Has(const KeyRef& ref) const { return !open_.empty() && ImagesOf(ref) != nullptr; }
-  // Returns the images that a change of the key goes to, or nullptr if the key is not open.
+  // Returns the BeforeImages that receives the images of the key's further changes, or nullptr if
+  // the key is not open.
   const BeforeImages* ImagesOf(const KeyRef& ref) const;
 
-  // Call before the record changes.
+  // Call this before a record changes. It keeps a before-image if a Capture exists or if the
+  // record's key is open.
   void BeforeChange(storage::Engine& engine, std::string_view store_key) {
     if (capturing_ != nullptr || !open_.empty()) Keep(engine, store_key);
   }
 
-  // Opens the keys of stored images again, and fills in `stored.keys`. Further changes of them go
-  // to `images`.
+  // Opens the keys of images that were loaded from the disk, and fills in `stored.keys`. The
+  // before-images of further changes of these keys go to `images`.
   void Reopen(BeforeImages::Taken& stored, BeforeImages& images);
   void Close(const BeforeImages::Taken& taken);
 
  private:
   struct Open {
     BeforeImages* images = nullptr;
-    size_t count = 0;  // the number of the key's images that are not closed
+    size_t count = 0;  // the number of the key's images that have not been passed to Close
   };
 
   void Keep(storage::Engine& engine, std::string_view store_key);
 
-  // By a hash of the key. If two keys share a hash, both count as open, which only delays one.
+  // The open keys, by their hashes. If two keys share a hash, both count as open. That is harmless:
+  // it only delays work on the key that is not really open.
   boost::unordered_flat_map<uint64_t, Open> open_;
   BeforeImages* capturing_ = nullptr;
   Capture::Kind kind_ = Capture::Kind::kOpens;

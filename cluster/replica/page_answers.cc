@@ -26,7 +26,8 @@ class PageAnswer {
     told_.is_all = true;
   }
 
-  // Pages may change between two answers. So after a pass that spans answers, another pass follows.
+  // Adds the pages that have changed since the cursor. A walk over all pages may need several
+  // answers, and pages may change between two of them. So another walk follows for those changes.
   void TellChanged() {
     const PageCursor now = pages_.now();
     PageCursor& cursor = told_.cursor;
@@ -46,7 +47,8 @@ class PageAnswer {
   }
 
  private:
-  // Returns whether the pass has reached the last page, or false if the answer is full before that.
+  // Examines the changed pages from `cursor.next` on. Returns true if it has reached the last page,
+  // or false if it stopped earlier because the answer has reached its limit of pages or bytes.
   bool Pass(PageCursor& cursor) {
     if (large_.stamp <= cursor.since) return true;
     while (const auto* const entry = large_.directory.ChangedFrom(cursor.next, cursor.since)) {

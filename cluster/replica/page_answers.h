@@ -1,6 +1,7 @@
-// A replica's answer to the read of a large collection: the pages that know a write which the
-// coordinator may lack. Unless the request names places, only pages that have changed since the
-// request's cursor are looked at.
+// Builds a replica's answer to the read of a large collection. The answer holds the pages whose
+// contexts name a write that the coordinator may lack. If the request names places, only their
+// pages are examined. Otherwise the pages that have changed since the request's cursor are
+// examined.
 #pragma once
 
 #include <cstddef>
@@ -12,13 +13,16 @@
 
 namespace cartwheel::cluster {
 
-// The size of the largest collection that a node which is no owner can ask for.
+// The most bytes that a collection may have if a node that does not own it asks for all its pages.
 inline constexpr size_t kMostBorrowedBytes = 16UL << 20;
 
-// Returns PagesAsked::bases: for each actor, the number up to which all its writes were received.
+// Returns the value for PagesAsked::bases: for each actor, the number up to which all writes of
+// that actor were received.
 DotList BasesOf(const ReceivedDots& received);
 
-// The pages borrow from the engine. Refuses with kFailed if one is damaged, or with kTooLarge.
+// Returns the answer to `asked`. Its pages point into the engine's memory, so encode them before
+// the next write. Refuses with kFailed if a page is damaged, and with kTooLarge if `asked.at_once`
+// is set and the collection has more than kMostBorrowedBytes.
 std::expected<PagesTold, Refusal> TellPages(PageStore& pages, const LargeCollection& large,
                                             const PagesAsked& asked);
 

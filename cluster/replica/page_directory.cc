@@ -19,7 +19,7 @@ constexpr size_t kPagesInChunk = 32;
 constexpr size_t kStoredEntry = 24;
 constexpr uint32_t kBytesRounded = 64;
 constexpr size_t kChunkNumberAt = kDirectoriesKey.size() + 1 + 8;
-constexpr uint64_t kTakenOff = UINT64_MAX;  // times -1
+constexpr uint64_t kTakenOff = UINT64_MAX;  // -1 as an unsigned factor: adding a product subtracts
 
 class ChunkKey {
  public:
@@ -70,7 +70,8 @@ std::optional<std::vector<DirectoryEntry>> DecodeChunk(std::string_view key, std
   return entries;
 }
 
-// Counting has no branch that a processor could guess wrong.
+// Returns the first entry that ends at or after `place`. It counts the earlier entries instead of
+// searching, because counting has no branch that the processor could mispredict.
 template <typename Entries>
 auto EntryFrom(Entries& entries, ItemPlace place) {
   ptrdiff_t before = 0;
@@ -202,7 +203,7 @@ void PageDirectory::Split(size_t index) {
   std::vector<Entry>& lower = chunks_[index]->entries;
   Chunk upper{.number = NewNumber(), .entries = {lower.begin() + kPagesInChunk / 2, lower.end()}};
   lower.resize(kPagesInChunk / 2);
-  lower.shrink_to_fit();  // in a list or a stream it never grows again
+  lower.shrink_to_fit();  // in a list or a stream, this half is not expected to grow again
   for (const Entry& entry : upper.entries) sums_.Add(index, kTakenOff * entry.items);
   AddChunk(index + 1, std::move(upper));
   NoteChange(index);
@@ -230,7 +231,7 @@ uint32_t PageDirectory::NewNumber() {
 
 // ---- questions
 
-// Returns nullptr unless the page that was found last holds the place.
+// Returns the page of the last lookup if that page holds the place, or else nullptr.
 const DirectoryEntry* PageDirectory::LastFoundAt(ItemPlace place) const {
   if (last_found_.chunk >= chunks_.size()) return nullptr;
   const std::vector<Entry>& entries = chunks_[last_found_.chunk]->entries;
@@ -239,10 +240,11 @@ const DirectoryEntry* PageDirectory::LastFoundAt(ItemPlace place) const {
   return has ? &entries[last_found_.entry] : nullptr;
 }
 
-// Returns the index of the first chunk that ends at or behind the place, or chunks_.size().
+// Returns the index of the first chunk that ends at or after `place`, or chunks_.size() if none
+// does.
 size_t PageDirectory::ChunkAt(ItemPlace place) const {
   if (lasts_.empty()) return 0;
-  // Queues and streams are mostly used at their ends.
+  // Try the first and the last chunk before searching: queues and streams are mostly used there.
   if (place <= lasts_.front()) return 0;
   if (lasts_.size() > 1 && place > lasts_.end()[-2])
     return lasts_.size() - (place <= lasts_.back() ? 1 : 0);
@@ -289,7 +291,7 @@ void PageDirectory::Prefetch(ItemPlace place) const {
   const std::vector<Entry>& entries = chunks_[index]->entries;
   for (size_t i = 0; i < entries.size(); i += 2) {
     __builtin_prefetch(&entries[i]);
-    asm volatile("");  // g++ drops a function that only prefetches
+    asm volatile("");  // without this, g++ optimizes away a function that only prefetches
   }
 }
 

@@ -1,11 +1,12 @@
-// Which pages a large collection has at this replica, and how many items each holds. It finds the
-// page of a place or of a rank. Pages do not overlap, and each is of one type. Of a gap between
-// them the replica knows nothing.
+// The list of the pages that a large collection has at this replica, with the number of items in
+// each. It finds the page for a place or for a rank (an item's index). Pages do not overlap, and
+// each holds one type. A gap is a range without a page: the replica knows nothing of its places.
 //
-// The directory is stored in chunks, in the batch of its pages, and can be rebuilt from the pages.
+// The directory is stored in chunks, in the same batch as the changes of its pages. It can be
+// rebuilt from the pages. A chunk has this key and this value:
 //
 //   "pages" u8 database, u64 hash of the key, u32 number of the chunk, key  (in the keyspace kMeta)
-//   of each page: u64 first place, u64 last place, u32 items, u32 bytes; u32 checksum
+//   for each page: u64 first place, u64 last place, u32 items, u32 bytes; u32 checksum
 #pragma once
 
 #include <array>
@@ -29,50 +30,55 @@ class PageDirectory {
   struct Entry {
     PageRange range;
     uint32_t items = 0;
-    uint32_t bytes = 0;  // rounded, so that few changes of a value change the directory
-    uint64_t stamp = 0;  // numbers the page's last change; not stored, nor is `live`
-    uint64_t live = 0;   // DigestOfLive of its items, or 0 if that is not known
+    uint32_t bytes = 0;  // the page's size, rounded so that small changes need no new chunk on disk
+    uint64_t stamp = 0;  // the serial number of the page's last change; kept only in memory
+    uint64_t live = 0;   // DigestOfLive of the page's items, or 0 if unknown; only in memory
   };
 
-  // `root`: the store key of the collection's key. All pages get the stamp. Returns false, and has
-  // no pages, if nothing is stored or a chunk is damaged.
+  // Loads the directory of the collection whose root has the store key `root`. Every entry gets
+  // `stamp`. Returns false, and leaves the directory empty, if none is stored or a chunk is
+  // damaged.
   bool Load(storage::Engine& engine, std::string_view root, uint64_t stamp);
-  // Stores what has changed. An empty directory has a chunk too, until it is erased.
+  // Stores the chunks that have changed. A directory without pages is stored as one empty chunk,
+  // which stays until Erase is called.
   void Save(storage::Engine& engine, std::string_view root);
   void Erase(storage::Engine& engine, std::string_view root);
 
-  // Adds a page in a gap, or replaces the one with this range.
+  // Adds the entry of a new page, whose range must lie in a gap, or replaces the entry that has
+  // exactly the same range.
   void Set(Entry entry);
   void Remove(PageRange range);
   void Clear();
 
-  // Returns the first page that ends at or behind the place, or nullptr. Valid until a change.
+  // Returns the first page that ends at or after `place`, or nullptr if there is none. The pointer
+  // is valid until the directory changes.
   const Entry* From(ItemPlace place) const;
   const Entry* Behind(PageRange range) const {
     return range.last == UINT64_MAX ? nullptr : From(range.last + 1);
   }
   // As From, but only among the pages whose last change (Entry::stamp) is later than `since`.
   const Entry* ChangedFrom(ItemPlace place, uint64_t since) const;
-  // Returns the page that holds the place. If none does, returns the gap around the place, within
-  // QuarterOf(place), as an entry whose `stamp` is 0.
+  // Returns the page that holds the place. If no page does, it returns an entry whose `stamp` is 0
+  // and whose range is the gap around the place, limited to QuarterOf(place).
   Entry At(ItemPlace place) const;
-  // A hint for the processor that At will be asked for the place.
+  // Loads into the processor's cache the entries that At(place) is going to read.
   void Prefetch(ItemPlace place) const;
 
   // Returns how many items, of all types, are in the pages that end before the place.
   uint64_t ItemsBefore(ItemPlace place) const;
-  // Returns the page that holds a rank, and takes the items before that page off `rank`. Ranks
-  // count the items of all types, and `rank` must be below items().
+  // Returns the page that holds the item with this rank, and changes `rank` to the item's index
+  // within that page. Ranks count the items of all types, and `rank` must be below items().
   const Entry& OfRank(uint64_t& rank) const;
 
   uint64_t ItemsOf(Type type) const { return items_[static_cast<size_t>(type) - 1]; }
   uint64_t items() const { return std::reduce(items_.begin(), items_.end()); }
-  // Returns the rank of the first item, if the type is the one that is shown. A stream stands
-  // before all other types, and is hidden by each.
+  // Returns the rank of the first item of `type`, which must be the type that the key shows. Only
+  // items of a stream can come before that item: a stream has the lowest places, but every other
+  // type hides it.
   uint64_t FirstRankOf(Type type) const {
     return type == Type::kStream ? 0 : ItemsOf(Type::kStream);
   }
-  // Returns the first of kCollectionTypes that has items, or kString if none has.
+  // Returns the first type in kCollectionTypes that has items, or kString if there are no items.
   Type type() const;
   uint64_t pages() const { return pages_; }
   uint64_t bytes() const { return bytes_; }
@@ -82,7 +88,7 @@ class PageDirectory {
   struct Chunk {
     uint32_t number = 0;
     bool has_changed = false;
-    std::vector<Entry> entries{};  // at least one
+    std::vector<Entry> entries{};  // never empty
   };
   struct Position {
     size_t chunk = 0;
@@ -97,13 +103,14 @@ class PageDirectory {
   uint32_t NewNumber();
 
   std::vector<std::unique_ptr<Chunk>> chunks_;
-  std::vector<ItemPlace> lasts_;  // by chunk, like `stamps_` and `sums_`: its last place
+  // These three have one value per chunk: its last place, its latest stamp, its number of items.
+  std::vector<ItemPlace> lasts_;
   std::vector<uint64_t> stamps_;
   RunningSums sums_;
   std::vector<Chunk*> changed_;
-  std::vector<uint32_t> unused_;  // numbers of stored chunks that have no pages
-  // Caches the last lookup, since a command asks several times for one page. After a change of the
-  // directory this may point to another page, or to none.
+  std::vector<uint32_t> unused_;  // the numbers of chunks that are still stored but have no pages
+  // The result of the last lookup, kept because a command asks for the same page several times.
+  // After a change of the directory this may point to another page, or to none.
   mutable Position last_found_;
   uint32_t next_number_ = 0;
   std::array<uint64_t, std::size(kCollectionTypes)> items_{};

@@ -55,12 +55,13 @@ std::expected<PageMerger::Merged, Refusal> PageMerger::Merge(StoredRecord& recor
   root.paging.emplace();
   MergeRoot(record, std::move(root));
   pages_.AddDrafts(*large_, drafts);
-  // The key is gone here, with all that was received of it.
+  // This replica had no record of the key, so all items that it has ever received for the key were
+  // removed. Clearing all received dots records that.
   if (was_absent && merged_.was_lost && rule_ == Rule::kRemoves) cleared.Join(received());
   if (!large_->cleared.Includes(cleared)) {
     merged_.changed = true;
     pages_.Clear(*large_, cleared, /*is_all=*/false);
-    // A node that has become alone drops a root without pages.
+    // If this node no longer has peers, Clear may have erased the root because no pages were left.
     if (pages_.Find(record.store_key) == nullptr) return std::unexpected(Refusal::kStale);
   }
   const bool is_sound =
@@ -70,8 +71,9 @@ std::expected<PageMerger::Merged, Refusal> PageMerger::Merge(StoredRecord& recor
   return std::move(merged_);
 }
 
-// Before the received dots decide that an item was removed, the key's record may turn out to stand
-// under a damaged store key. Then nothing counts as received any more.
+// Whether something that is live in `theirs` was received here but has left no trace in `here`. The
+// cause may be a record whose store key is damaged, and not a removal. If LookAround finds such a
+// record, the partition forgets its received dots, so the test is repeated afterwards.
 bool PageMerger::IsLost(const Container& theirs, const Container& here) {
   if (!owns() || !HasLost(theirs, here, received())) return false;
   if (rule_ == Rule::kRestores || records_.ownership().alone) return true;
@@ -96,7 +98,8 @@ void PageMerger::MergeRoot(StoredRecord& root, Container theirs) {
   merged_.changed = true;
 }
 
-// Returns false if a page here is damaged and may not be replaced. So do CutAround and MergePart.
+// Merges one page of the other replica. Returns false if a page of this replica is damaged and may
+// not be replaced. CutAround and MergePart return false in the same case.
 bool PageMerger::MergePage(const Page& theirs) {
   for (PageRange part : PartsToMerge(theirs)) {
     const bool is_finer = part != theirs.range;
@@ -108,8 +111,9 @@ bool PageMerger::MergePage(const Page& theirs) {
   return true;
 }
 
-// Returns the pages and gaps here, as far as they lie in the other replica's page. If they are
-// many, it may return only those that PlacesWithNews names.
+// Divides the range of the other replica's page at the borders of this replica's pages and gaps,
+// and returns the parts. If there are many parts, it may return only those that contain a place
+// from PlacesWithNews.
 std::vector<PageRange> PageMerger::PartsToMerge(const Page& theirs) {
   const auto part_at = [&](ItemPlace place) {
     const PageRange here = large_->directory.At(place).range;
@@ -132,9 +136,10 @@ std::vector<PageRange> PageMerger::PartsToMerge(const Page& theirs) {
   return parts;
 }
 
-// Returns the places where their page may change something, or nullopt if it may anywhere: it can
-// span thousands of pages here. If the removals that it knows of were received here, only its own
-// items are news. One more removal, of items that were received, concerns only pages with items.
+// Returns the places at which the other replica's page may change something here, or nullopt if it
+// may do so anywhere. This saves work, since that page can span thousands of pages here. If this
+// replica has received all removals that the page knows, only the places of the page's own items
+// matter. If the copy brings one new removal, all pages here that have items matter too.
 std::optional<std::vector<ItemPlace>> PageMerger::PlacesWithNews(const Page& theirs) {
   if (!owns()) return std::nullopt;
   const Container& page = theirs.container;
@@ -195,7 +200,8 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
   merged_.was_lost |= is_lost;
   if (is_lost && rule_ != Rule::kRestores && !is_damaged)
     DropRemovedAtPeer(theirs, &here, received());
-  // As in ApplyCopy: a context that says nothing new would turn a loss here into a removal.
+  // As in ApplyCopy, do not create a page only for a context whose writes were all received before.
+  // If the disk has lost the page, that context would claim that the page's items were removed.
   const bool is_known = !exists && !is_damaged && !is_own_ && owns() && theirs.IsDeleted() &&
                         IsAllReceived(theirs.context, received());
   if (is_known && (!is_lost || rule_ != Rule::kRemoves)) {
@@ -206,8 +212,8 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
   Container both = Sync(here, theirs);
   merged_.was_lost |= rule_ == Rule::kRemoves && DigestOfLive(both) != their_live;
   if (exists && both == here) return true;
-  // Perhaps no other replica knows by how much a deletion has reset a count (R11). A comparison
-  // then brings the reset to the other owners.
+  // This replica may be the only one that knows how much of a count a deletion has reset
+  // (docs/versions.md: R11). `may_differ` leads to a comparison, which tells the other owners.
   const bool has_cleared_counts =
       !both.element_counters.empty() && large_->cleared != ReceivedDots();
   merged_.may_differ |= has_cleared_counts && DigestOfLive(both) != DigestOfLive(theirs);
@@ -219,9 +225,10 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
   return true;
 }
 
-// The dots of a page are scattered over those of its collection. Noted one by one, they would leave
-// millions of gaps while a replica is filled. So dots far from the received ones are only noted in
-// the root (Paging::strays), until owners have compared.
+// Notes the new dots of a merged page. They are scattered over all dots of the collection, so
+// noting each as received would leave millions of gaps in the received dots while a replica is
+// filled. So only dots near the received ones are noted as received. The others are noted in the
+// root (Paging::strays), and count as received after the owners have compared.
 void PageMerger::NoteNewDots(const Container& theirs, const Container& here) {
   for (const Dot dot : LiveDotsOfItems(theirs)) {
     if (here.context.Covers(dot)) continue;

@@ -1,7 +1,9 @@
-// Takes in what another replica knows of a key, if one of the two has pages (docs/versions.md: R7).
+// Merges another replica's copy of a key into this replica, for the case that at least one of the
+// two stores the key in pages (docs/versions.md: R7).
 //
-// Where they have cut the collection differently, the finer cut wins. Then each part is merged like
-// a record of its own. A key's whole record is a root and one page.
+// Where the two have split ("cut") the collection at different places, the smaller pages win, and
+// each part is merged like a record of its own. A record without pages counts as a root and one
+// page.
 #pragma once
 
 #include <cstdint>
@@ -17,28 +19,35 @@ namespace cartwheel::cluster {
 
 class PageMerger {
  public:
-  // What becomes of an item that is live at the other replica, but was received here and is gone.
+  // Says what happens to an item that is live at the other replica, and that this replica has
+  // received but no longer has. R1 and R2 are rules of docs/versions.md.
   enum class Rule : uint8_t {
-    kCopy,      // R1: it stays gone
-    kRestores,  // R2: it was lost here
-    kRemoves,   // R2: it stays gone, and a context says so
+    kCopy,      // for a copy (R1): the item stays absent here
+    kRestores,  // for a comparison (R2): the item was lost here, and is restored
+    kRemoves,   // for a comparison (R2): the item stays absent, and a context records its removal
   };
   struct Merged {
     bool changed = false;
-    bool was_lost = false;  // an item as in Rule was met; with kRemoves, any that is gone here
-    bool is_cut_otherwise = false;  // the two replicas have different page ranges
-    bool may_differ = false;        // the replicas may still differ, and no copy will show it
-    std::vector<PageRange> finer;   // pages here that the other replica has to be sent
+    // Whether the other replica has a live item that this one has received but has no trace of.
+    // With kRemoves, an item that this replica knows as removed counts too.
+    bool was_lost = false;
+    bool is_cut_otherwise = false;  // whether the two replicas have different page ranges
+    // Whether the replicas may still differ in a way that only a comparison would find.
+    bool may_differ = false;
+    // The ranges in which this replica has split a page of the other replica that has items. The
+    // other replica must be sent these smaller pages.
+    std::vector<PageRange> finer;
   };
 
   // `dots` names the writes whose whole effect is in the copy. The caller notes them as received.
   PageMerger(PageStore& pages, Rule rule, std::span<const Dot> dots = {});
 
-  // `record`: the key's, loaded to be changed. After a refusal a part may have been merged.
+  // Merges `theirs` into `record`, which is the key's record, loaded to be changed. If the result
+  // is a refusal, some pages may have been merged all the same.
   std::expected<Merged, Refusal> Merge(StoredRecord& record, const Container& theirs,
                                        int64_t now_ms);
-  // Makes a root and pages of the key's record. With `cuts`, which only a coordinator sets, the
-  // pages are cut to the page size.
+  // Turns the key's record into a root and pages. If `cuts` is true, the pages are also split so
+  // that they fit the page size. Only a coordinator passes true.
   static void Split(PageStore& pages, StoredRecord& record, bool cuts);
 
  private:
@@ -52,7 +61,9 @@ class PageMerger {
   void NoteNewDots(const Container& theirs, const Container& here);
   const ReceivedDots& received() { return records_.vnodes().Of(large_->partition()).received; }
   bool owns() const { return records_.ownership().Owns(large_->partition()); }
-  // An owner rebuilds after a loss, so a copy may take the place of the damaged page.
+  // Whether the other replica's page may replace a damaged page here. A comparison may always do
+  // so. A copy may do so only at an owner with peers, because its rebuild then brings the lost
+  // items.
   bool MayReplaceDamaged() const {
     return rule_ != Rule::kCopy || (owns() && !records_.ownership().alone);
   }
@@ -60,8 +71,9 @@ class PageMerger {
   PageStore& pages_;
   RecordStore& records_;
   Rule rule_;
-  DotList dots_;         // in order
-  bool is_own_ = false;  // Split merges this replica's own items; only Split sets `cuts_`
+  DotList dots_;  // sorted
+  // Only Split sets these two: the items are this replica's own, and pages are split by size.
+  bool is_own_ = false;
   bool cuts_ = false;
   int64_t now_ms_ = 0;
   LargeCollection* large_ = nullptr;

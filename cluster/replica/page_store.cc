@@ -25,8 +25,9 @@ std::string BehindPrefix(std::string prefix) {
   return prefix;
 }
 
-// Returns the order in which an item is shown with its counts, or nullopt if it is not shown. The
-// page has no siblings.
+// Returns the ItemOrder of an item as clients see it, or nullopt if the item is not visible. For a
+// member of a sorted set, that is its score including its increments. The page must have no
+// siblings.
 std::optional<ItemOrder> ShownOrderOf(const Container& page, Type type, std::string_view name) {
   const auto is_it = [&](const Element& each) { return each.name == name && each.type == type; };
   const auto found = std::ranges::find_if(page.elements, is_it);
@@ -44,7 +45,8 @@ bool HasItemsOfStream(const StoredRecord& page) {
 
 }  // namespace
 
-// The bare key kDirectoriesKey outlives the directories, so a start knows that there may be pages.
+// The key kDirectoriesKey, without a suffix, is written with the first root and is never deleted.
+// So a node that starts can tell from this one key whether the store may have pages.
 PageStore::PageStore(RecordStore& records, Hints& hints, uint64_t run)
     : records_(records), hints_(hints), run_(run) {
   has_any_ = records_.engine().Get(storage::Keyspace::kMeta, kDirectoriesKey).has_value();
@@ -72,7 +74,7 @@ bool PageStore::NeedsPages(const StoredRecord& record) const {
   const size_t items = is_packed ? record.packed.count
                                  : container.elements.size() + container.element_counters.size();
   if (bytes <= (items > page_bytes_ / 8 ? 4 : 16) * page_bytes_) return false;
-  constexpr size_t kMostOrdered = 128 << 10;  // each change copies them
+  constexpr size_t kMostOrdered = 128 << 10;  // limited, since each change copies the record
   constexpr size_t kBesideField = 16;
   const Type type = is_packed                    ? record.packed.type()
                     : container.elements.empty() ? Type::kString
@@ -100,7 +102,7 @@ LargeCollection& PageStore::Open(const StoredRecord& root, bool is_new) {
   if (is_new) {
     records_.engine().Put(storage::Keyspace::kMeta, kDirectoriesKey, {});
   } else if (!is_stored && (!Rebuild(large).empty() || large.directory.type() != large.type)) {
-    Distrust(large);  // a read may not write
+    Distrust(large);  // the caller may be a read, which must not write, so Stage does the repair
   }
   return large;
 }
@@ -131,7 +133,8 @@ void PageStore::Adopt(StoredRecord& damaged) {
 void PageStore::LoadRoot(const LargeCollection& large) {
   root_.store_key = large.store_key;
   records_.LoadToChange(root_);
-  if (!root_.container.paging) root_.container.paging.emplace().type = large.type;  // it was lost
+  // If the root was lost or damaged, make it a root again.
+  if (!root_.container.paging) root_.container.paging.emplace().type = large.type;
 }
 
 void PageStore::SetType(LargeCollection& large, Type type) {
@@ -213,7 +216,7 @@ void PageStore::EraseRecord(StoredRecord& record) {
   }
 }
 
-// A sweep ends when it finds no root.
+// The sweeps of the database need not be dropped here: each ends when it finds its root gone.
 void PageStore::ForgetDatabase(std::optional<Database> database) {
   if (!has_any_) return;
   const std::string prefix(kDirectoriesKey);
@@ -347,8 +350,9 @@ void PageStore::NoteChange(LargeCollection& large) {
 // Updates the order index and the digest for a changed page. Call it before the page is stored.
 void PageStore::Follow(LargeCollection& large, PageRange range, const StoredRecord& page) {
   if (page.state != StoredRecord::State::kSound && large.directory.At(range.first).stamp != 0)
-    return DropSurveys(large);  // it is damaged or lost
-  // An order index that begins with the first page grows with the set, and no command waits for it.
+    return DropSurveys(large);  // the page's earlier items are unknown: it is damaged or lost
+  // Before the first page is stored, the empty order index is complete. From then on it is updated
+  // with each change, so no command has to wait until it is built.
   if (large.directory.pages() == 0 && large.order_survey.state == Survey::State::kUnwanted)
     large.order_survey.state = Survey::State::kDone;
   const bool has_order =
@@ -381,10 +385,11 @@ Container PageStore::WithRoot(const KeyRef& ref, Page page) {
   return both;
 }
 
-// ---- a directory that is lost
+// ---- rebuilding a lost directory
 
-// Reads all pages of the slot. A damaged log can have kept both a page and some of its parts.
-// Returns such pages, and leaves them out.
+// Rebuilds the directory by walking over all pages in the key's slot. After damage to the log, the
+// store may hold both a page and some of the smaller pages into which it was split. Such a larger
+// page is left out of the directory, and its range is returned.
 std::vector<PageRange> PageStore::Rebuild(LargeCollection& large) {
   const KeyRef ref = large.ref();
   const std::string first = StoreKeyPrefix(SlotIn(large.store_key), PagesOf(ref.database), 0);
@@ -438,7 +443,8 @@ ReceivedDots PageStore::DotsAround(const LargeCollection& large) {
   for (const ActorId actor : dots.actors()) dots.RaiseBase(actor, dots.HighestOf(actor));
   for (const Context::Interval& each : large.strays.intervals())
     dots.RaiseBase(each.actor, each.last);
-  // Damage may have taken the received dots of earlier actors. None of them writes any more.
+  // On a node without peers, cover all dots of its earlier actors, because damage may have removed
+  // some from the received dots. That is safe, since these actors make no more writes.
   const Vnode& vnode = records_.vnodes().Of(large.partition());
   for (size_t i = 0; records_.ownership().alone && i < vnode.actors.size(); ++i) {
     if (vnode.actors.ActorOf(i) != vnode.actor) dots.Close(*vnode.actors.ActorOf(i));
@@ -489,8 +495,9 @@ void PageStore::Sweep(const std::string& store_key) {
   if (large != nullptr) Settle(*large);
 }
 
-// A page goes if the root says all that it would say. Counters stay: a concurrent increment has to
-// meet their sums. The items of a draft that has ended are counted from now on.
+// Removes the cleared items from one page. The page is erased if the root's cleared dots cover its
+// whole context, unless it has counters: a concurrent increment must still be merged with their
+// sums. The page is also saved if its number of visible items has changed, as after a draft ends.
 void PageStore::SweepPage(LargeCollection& large, PageRange range) {
   StoredRecord page;
   Load(large, range, page);
@@ -503,7 +510,7 @@ void PageStore::SweepPage(LargeCollection& large, PageRange range) {
     hints_.PassOn(page.store_key, large.store_key);
     Erase(large, range, page);
   } else if (page.state == StoredRecord::State::kDamaged && !records_.ownership().alone) {
-    Erase(large, range, page);  // the rebuild brings what is left of it
+    Erase(large, range, page);  // the partition's rebuild fetches the page's remaining items
   } else if (DropCleared(page.container, large.cleared) || records_.ownership().alone ||
              CountShown(large, range, page) != large.directory.At(range.first).items) {
     Save(large, range, page);
@@ -542,8 +549,9 @@ void PageStore::EndDraft(LargeCollection& large, const Context::Interval& draft)
   Clear(large, first, /*is_all=*/false);
 }
 
-// Only its writer ends a draft. So another node drops one only when all owners have all that this
-// actor wrote: otherwise one node could clear the new items, and another one the old ones.
+// Only the actor that wrote a draft can finish it. So another node drops the draft only when that
+// actor is closed, which means that all owners have all of its writes. Otherwise one node could
+// clear the draft's items while another node finishes the draft and clears the old items.
 void PageStore::DropAbandonedDrafts(LargeCollection& large) {
   const Vnode& vnode = records_.vnodes().Of(large.partition());
   const bool is_alone = records_.ownership().alone;
@@ -554,7 +562,8 @@ void PageStore::DropAbandonedDrafts(LargeCollection& large) {
   }
   if (abandoned == ReceivedDots()) return;
   LoadRoot(large);
-  NoteDeletion(root_.container, records_.vnodes().Mint(large.partition()));  // so owners compare
+  // A new dot in the root makes the other owners notice that they lack a write, and compare.
+  NoteDeletion(root_.container, records_.vnodes().Mint(large.partition()));
   records_.Save(root_, 0);
   Clear(large, abandoned, /*is_all=*/false);
 }

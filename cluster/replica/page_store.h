@@ -1,13 +1,15 @@
-// The pages of this node's large collections, and everything that changes with one: its directory,
-// the order index, its hints, and what the root says about its pages.
+// Loads and saves the pages of this node's large collections. With each page it updates the
+// collection's directory, order index and hints, and what the root says about the pages.
 //
-// Invariant: a key that has pages has a root. All that is stored changes in one batch.
+// Invariant: a key that has pages has a root. All stored parts of a change are in one batch.
 //
-// A collection is deleted by a note in its root: these dots are cleared. A sweep then removes their
-// items in slices, also after a restart. Until it ends, the directory's counts are of no use.
+// To delete a collection, the root lists the dots of its items as "cleared". A sweep then walks
+// over the pages in slices and removes these items; it continues after a restart. Until the sweep
+// ends, the directory's counts are not reliable.
 //
-// A root also names drafts and a hidden era: items that are stored, but neither shown nor
-// counted.
+// A root also names items that are stored, but neither shown nor counted: those of a draft (an
+// unfinished COPY, RENAME or MOVE) and those of a hidden era (eras.h). These keys list sweeps and
+// drafts:
 //
 //   "sweep" store key of the root  (in the keyspace kMeta, without a value)
 //   "draft" store key of the root  (the same, on a node without peers)
@@ -33,98 +35,114 @@ namespace cartwheel::cluster {
 
 class PageStore {
  public:
-  // `run` identifies this start of the node: it differs for each start, and is not 0.
+  // `run` identifies this run of the node's process: it differs after each restart, and is not 0.
   PageStore(RecordStore& records, Hints& hints, uint64_t run);
-  // Call it after damage, before any collection is open, with the store keys of all roots. Their
-  // directories are made again from the pages, and their sweeps are repeated.
+  // Call this after damage, before any collection is open, with the store keys of all roots. It
+  // deletes the stored directories, so that they are rebuilt from the pages, and restarts the
+  // sweeps.
   void StartAnew(std::span<const std::string> roots);
 
-  // A page is cut beyond so many bytes of items. The other limits follow from it.
+  // Sets the bytes of items above which a page is split. The other size limits derive from this
+  // one.
   void SetPageBytes(size_t bytes) { page_bytes_ = bytes; }
   size_t page_bytes() const { return page_bytes_; }
-  // So many pages are about a millisecond of work.
+  // The number of pages that can be processed in one slice, that is, in about a millisecond.
   size_t slice() const { return std::clamp<size_t>(page_bytes_ / 32, 1, 32); }
-  // Pages keep no order of fields. Redis keeps the order in a hash of up to `fields` fields, whose
-  // names and values have up to `bytes` bytes. So such a hash stays one record, up to 128 KiB.
+  // Redis keeps the insertion order of a hash with up to `fields` fields whose names and values
+  // have up to `bytes` bytes. Pages cannot keep that order. So such a hash stays in one record,
+  // unless it grows above 128 KiB.
   void SetOrderedHash(uint64_t fields, uint64_t bytes) {
     ordered_fields_ = fields;
     ordered_bytes_ = bytes;
   }
-  // Whether the items have outgrown the record of their key.
+  // Whether the collection has become too large for one record, and must be split into pages.
   bool NeedsPages(const StoredRecord& record) const;
 
-  // ---- collections; valid until the turn ends
+  // ---- collections; a returned LargeCollection is valid until the turn ends
 
-  // Whether a key may have pages.
+  // Whether any key in the store may have pages. If this is false, no key has pages.
   bool has_any() const { return has_any_; }
-  // `root` must have Paging. `is_new` says that the record has only now become a root.
+  // Returns the collection of this root, and loads it into memory if it is not there yet. `root`
+  // must have Paging. `is_new` says that the record has only now become a root.
   LargeCollection& Open(const StoredRecord& root, bool is_new = false);
-  // Returns nullptr if the key has no root.
+  // As Open, but by the key. Returns nullptr if the key's record is absent, damaged or no root.
   LargeCollection* Find(std::string_view store_key);
   LargeCollection* Find(const KeyRef& ref);
-  // Gives a damaged record that has pages the Paging by which it becomes their root again.
+  // If the key of a damaged record has pages, this gives the record an empty Paging, so that it is
+  // their root again when it is saved.
   void Adopt(StoredRecord& damaged);
-  // Call it after pages have changed. The root gets these strays (Paging::strays) and, unless a
-  // sweep is under way, the pages' type. A node without peers then drops a root that has no pages.
+  // Call this after pages have changed, to update the root. It adds `strays` to Paging::strays.
+  // Unless a sweep is under way, it also sets the root's type from the pages and, on a node without
+  // peers, drops a root that has no pages left.
   void Settle(LargeCollection& large, const Context& strays = {});
-  // Gives the root the type of a write. Unlike Settle, it does so during a sweep too.
+  // Stores `type` in the root as the collection's type. Unlike Settle, it does so during a sweep
+  // too.
   void SetType(LargeCollection& large, Type type);
-  // An undo has saved or erased the key's record. Returns the collection as that record has it, or
-  // nullptr if the record is no root.
+  // Call this after an undo has saved or erased the key's record. It makes the collection in memory
+  // match that record and returns the collection, or nullptr if the record is no root.
   LargeCollection* FollowRoot(const StoredRecord& record);
-  // The root has changed. If it hides other items than before, a sweep counts them anew.
+  // Call this after the root has changed. If the root's eras (eras.h) now hide other items than
+  // before, a sweep begins, which counts the visible items again.
   void FollowEras(LargeCollection& large, const Container& root);
-  // Erases a record of any kind that was loaded to be changed. A root with pages is only emptied.
+  // Erases a record that was loaded to be changed: a plain key, a page or a root. A root that still
+  // has pages is not erased: it loses everything except its Paging.
   void EraseRecord(StoredRecord& record);
-  // Drops the directories of a database (nullopt: of all) whose records were erased.
+  // Drops the directories of a database whose records were erased, or of all databases if
+  // `database` is nullopt.
   void ForgetDatabase(std::optional<Database> database);
 
-  // ---- pages; `range` is that of a page, or lies in a gap
+  // ---- pages; `range` is exactly the range of a page, or lies in a gap between pages
 
-  // Leaves the items packed where it can.
+  // Loads the page. Its items stay in their stored encoding (`page.packed`) if that is possible.
   void Load(const LargeCollection& large, PageRange range, StoredRecord& page);
-  // The same without what is hidden: what commands see.
+  // As Load, but drops the items of drafts and of a hidden era. The result is what commands see.
   void LoadShown(const LargeCollection& large, PageRange range, StoredRecord& page);
   void LoadToChange(const LargeCollection& large, PageRange range, StoredRecord& page,
                     bool leaves_packed = false);
-  // A command reads a page and then changes it. These two load the page into one shared record. The
-  // second skips its load if the first left the page packed and `is_read` says that nothing was
-  // written in between. The caller may move from the record if its items are not packed.
+  // These two load a page into one shared buffer, for a command that reads the page and then
+  // changes it. LoadAtHand works like LoadShown. LoadAtHandToChange works like LoadToChange, but
+  // skips the load if LoadAtHand has left the same page packed and `is_read` says that nothing was
+  // written since. The caller may move from the returned record if its items are not packed.
   StoredRecord& LoadAtHand(const LargeCollection& large, PageRange range);
   StoredRecord& LoadAtHandToChange(const LargeCollection& large, PageRange range,
                                    bool leaves_packed, bool is_read);
-  // Stores the page, split at each place in `cuts`. Items of a stream add a cut at the end of
-  // their places (page_range.h). Of a page that is cut, `page` keeps only the context.
+  // Stores the page, split at each place in `cuts`. A page with items of a stream is also split
+  // where the places of streams end (page_range.h). After a split, `page` holds only the context.
   void Save(LargeCollection& large, PageRange range, StoredRecord& page,
             std::span<const ItemPlace> cuts = {});
-  // An increment changes one item, so the order index and the directory need no look at the others.
-  // BeforeCounting returns nullopt if they do need one. Otherwise SaveCounted can replace Save.
+  // A fast way to save an increment of one item, which updates the order index and the directory
+  // without reading the page's other items. Call BeforeCounting before the increment, and
+  // SaveCounted after it. If BeforeCounting returns nullopt, use Save instead of SaveCounted.
   struct Counted {
     Type type;
     std::string_view name;
-    std::optional<ItemOrder> before;  // nullopt if the item was not shown
+    std::optional<ItemOrder> before;  // the item's order before, or nullopt if it was not visible
   };
   std::optional<Counted> BeforeCounting(const LargeCollection& large, StoredRecord& page, Type type,
                                         std::string_view name);
   void SaveCounted(LargeCollection& large, PageRange range, StoredRecord& page,
                    const Counted& counted);
   void Erase(LargeCollection& large, PageRange range, StoredRecord& page);
-  // The directory does not match the pages, and is made again with the turn's commit.
+  // Reports that the directory does not match the pages. It is rebuilt before this turn's commit.
   void Distrust(const LargeCollection& large) { distrusted_.insert(large.store_key); }
-  // Returns a page as it travels to another node, with its root if that is small.
+  // Wraps a page in a container, for sending it to another node. The container has the root's
+  // cleared dots and drafts. It has the rest of the root too, unless the root holds a string.
   Container WithRoot(const KeyRef& ref, Page page);
 
   // ---- sweeps
 
-  // Clears these dots, and sweeps a first slice. `is_all`: no item here has another dot.
+  // Adds `dots` to the root's cleared dots, begins a sweep that removes their items, and runs its
+  // first slice. `is_all` says that the cleared dots cover all items here, so the key shows none.
   void Clear(LargeCollection& large, const ReceivedDots& dots, bool is_all);
-  // Returns dots that cover all items here except drafts, and perhaps some that have not come yet.
+  // Returns dots that cover all items of the collection at this replica, except those of drafts.
+  // They may also cover writes that have not arrived yet.
   ReceivedDots DotsAround(const LargeCollection& large);
   bool IsSwept(std::string_view store_key) const {
     return !sweeps_.empty() && sweeps_.contains(store_key);
   }
   bool has_sweeps() const { return !sweeps_.empty(); }
-  // Runs one slice of the key's sweep, or with SweepAny of the first sweep. That sweep must exist.
+  // Sweep runs one slice of the key's sweep, which must be under way. SweepAny runs one slice of
+  // the first sweep in the list, and requires has_sweeps().
   void Sweep(const std::string& store_key);
   void SweepAny() { Sweep(std::string(sweeps_.begin()->first)); }
 
@@ -132,11 +150,14 @@ class PageStore {
 
   // Notes these dots as drafts in the root. Call it before their items are stored.
   void AddDrafts(LargeCollection& large, const Context& drafts);
-  // The items of the draft are shown from now on, once the sweep has counted them.
+  // Ends the draft, so that its items become visible. Commands see them after the sweep that this
+  // call begins has counted them.
   void EndDraft(LargeCollection& large, const Context::Interval& draft);
-  // Clears the drafts that no node can end any more. No command of this node is writing one.
+  // Deletes the drafts that no node can finish any more. This node's own drafts count as such, so
+  // call it only while no command of this node is writing a draft of the key.
   void DropAbandonedDrafts(LargeCollection& large);
-  // On a node without peers: the roots that may have drafts, until ForgetDrafted.
+  // Returns the store keys of the roots that may have drafts. Only a node without peers adds to
+  // this list. A root stays in it until ForgetDrafted is called.
   const std::set<std::string>& drafted() const { return drafted_; }
   void ForgetDrafted(const std::string& store_key);
 
@@ -147,7 +168,7 @@ class PageStore {
   OpenCollections& open() { return open_; }
   RecordStore& records() { return records_; }
   Hints& hints() { return hints_; }
-  // Returns a cursor that is past all changes of pages so far.
+  // Returns a cursor that says that all changes of pages up to now have been seen.
   PageCursor now() const { return {.run = run_, .since = stamp_}; }
 
  private:
@@ -172,7 +193,8 @@ class PageStore {
   RecordStore& records_;
   Hints& hints_;
   OpenCollections open_;
-  std::map<std::string, ItemPlace, std::less<>> sweeps_;  // by root: the next place to sweep
+  // The sweeps under way: for the store key of each root, the place at which its sweep continues.
+  std::map<std::string, ItemPlace, std::less<>> sweeps_;
   std::set<std::string> drafted_;
   std::set<std::string> distrusted_;
   size_t page_bytes_ = 1024;
@@ -182,10 +204,10 @@ class PageStore {
   uint64_t stamp_ = 0;
   bool has_any_ = false;
   StoredRecord at_hand_;
-  // Lets LoadAtHandToChange skip a second load: the number of the collection's last change, and the
-  // page's range. It is set while `at_hand_` is packed, and as LoadAtHand has left it.
+  // Says which page LoadAtHand has left packed in `at_hand_`: the collection's stamp at that time,
+  // and the page's range. If both still match, LoadAtHandToChange need not load the page again.
   std::optional<std::pair<uint64_t, PageRange>> read_;
-  StoredRecord root_;  // scratch, reused, like `other_` and `key_`
+  StoredRecord root_;  // a reused buffer, as are `other_` and `key_`
   StoredRecord other_;
   std::string key_;
 };

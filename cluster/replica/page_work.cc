@@ -52,7 +52,7 @@ bool PageWork::Finish(LargeCollection& large, Needs needs) {
   return SurveyFor(large, needs).state == Survey::State::kDone;
 }
 
-// Returns whether the survey has ended.
+// Runs one slice of the survey for `needs`. Returns true if the survey is done or has failed.
 bool PageWork::Advance(LargeCollection& large, Needs needs) {
   Survey& survey = SurveyFor(large, needs);
   if (survey.state > Survey::State::kUnderWay) return true;
@@ -82,7 +82,8 @@ bool PageWork::has_work() const {
          pages_.open().has_garbage() || NextDrafted() != nullptr;
 }
 
-// Returns a root that may have drafts and whose copy is over, or nullptr.
+// Returns the store key of a root that may have drafts and has no Hold, so that no COPY, RENAME or
+// MOVE is still writing to it. Returns nullptr if there is no such root.
 const std::string* PageWork::NextDrafted() const {
   const auto& drafted = pages_.drafted();
   const auto next =
@@ -90,7 +91,8 @@ const std::string* PageWork::NextDrafted() const {
   return next == drafted.end() ? nullptr : &*next;
 }
 
-// Advances the survey with the fewest pages, and one sweep. A sweep that is awaited goes first.
+// Each call advances one survey and one sweep: the survey of the collection with the fewest pages,
+// and preferably a sweep that a command waits for.
 void PageWork::Work() {
   pages_.open().FreeSome();
   if (const std::string* const drafted = NextDrafted()) {

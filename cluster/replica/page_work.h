@@ -1,6 +1,6 @@
-// Work on large collections that takes more than one turn: sweeps, surveys (passes that compute an
-// order index or a digest), and commands that hold a key meanwhile. A command on such a key waits.
-// Commands on other keys do not.
+// Runs the work on large collections that takes more than one turn: sweeps (page_store.h) and
+// surveys, which walk over all pages to compute an order index or a digest. It also tracks the keys
+// that a long command has locked with a Hold. Only commands on the affected keys wait.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,8 @@ class PageWork {
  public:
   explicit PageWork(PageStore& pages) : pages_(pages) {}
 
-  // While a Hold exists, other commands wait for its key, and copies of the key are refused.
+  // Locks a key. While a Hold exists, other commands on the key wait, and copies of the key from
+  // other nodes are refused.
   class Hold {
    public:
     Hold(PageWork& work, const KeyRef& ref);
@@ -32,10 +33,12 @@ class PageWork {
   };
   bool IsHeld(const KeyRef& ref) { return !held_.empty() && held_.contains(StoreKeyOf(ref)); }
   bool IsSwept(const KeyRef& ref) { return pages_.has_sweeps() && pages_.IsSwept(StoreKeyOf(ref)); }
-  // Whether any key is held or swept.
+  // Whether any key has a Hold, or a sweep that is under way.
   bool is_busy() const { return !held_.empty() || pages_.has_sweeps(); }
 
-  // Whether a command can run now. If not, the work that it waits for is under way.
+  // Returns whether a command with these `needs` can run on the key now. If it returns false, the
+  // key has a Hold, or the sweep or survey that the command needs is under way. Call it again when
+  // TakeProgress has returned true.
   bool Prepare(const KeyRef& ref, Needs needs);
   // For a command that cannot wait: finishes the key's sweep at once.
   void FinishSweep(const KeyRef& ref);
@@ -44,9 +47,10 @@ class PageWork {
   bool Finish(LargeCollection& large, Needs needs);
 
   bool has_work() const;
-  // Does one slice of each kind of work, such as a sweep and a survey.
+  // Does one slice of each kind of pending work, for example one of a sweep and one of a survey.
   void Work();
-  // Whether something has ended since the last call that commands may wait for.
+  // Returns whether a sweep, a survey or a Hold that commands may wait for has ended since the last
+  // call.
   bool TakeProgress();
 
  private:

@@ -11,9 +11,10 @@ namespace cartwheel::cluster {
 
 struct PagedCollection::OpenPage {
   PageRange range;
-  uint64_t stored = 0;  // items, before the changes
+  uint64_t stored = 0;  // the number of items that the page had before any change
   bool is_changed = false;
-  std::unique_ptr<StoredRecord> record;  // if the items borrow from it, or may be unpacked later
+  // The page's record. It is kept only if `items` points into it, or if it may be unpacked later.
+  std::unique_ptr<StoredRecord> record;
   std::unique_ptr<OwnedContainer> owned;
   std::optional<SmallCollection> items;
 };
@@ -30,7 +31,7 @@ PagedCollection::PagedCollection(PageStore& pages, PageWork& work, LargeCollecti
   if (size_ > 0) return;
   pages_.Distrust(large);
   is_damaged_ = true;
-  size_ = 1;  // as commands expect of a key that exists
+  size_ = 1;  // commands expect that an existing key has at least one item
 }
 
 PagedCollection::~PagedCollection() = default;
@@ -65,14 +66,16 @@ std::span<const ItemSiblings> PagedCollection::siblings() {
     for (const auto& [last, page] : *pages) {
       for (const ItemSiblings& item : page->items->siblings()) siblings_.push_back(item);
     }
-    if (lasts_) break;  // or each command would count those of the commands before it
+    // Skip the changed pages, or each command would report the siblings of earlier commands again.
+    if (lasts_) break;
   }
   return siblings_;
 }
 
 // ---- pages
 
-// Valid until the next page is looked at, unless it is changed. A gap is an empty page.
+// Returns the page that holds the place, or an empty page if the place is in a gap. The reference
+// may become invalid when the next page is loaded, unless this page has been changed.
 PagedCollection::OpenPage& PagedCollection::PageAt(ItemPlace place) {
   for (OpenPages* const pages : {&changed_, &decoded_}) {
     const auto found = pages->lower_bound(place);
@@ -108,8 +111,9 @@ PagedCollection::OpenPage& PagedCollection::Load(const PageDirectory::Entry& ent
   return page;
 }
 
-// Returns the page of a rank, in the order of pages, and takes the items before it off `rank`.
-// Returns nullptr after damage, or if there is no such rank.
+// Returns the page that holds the item with this rank, counted in the order of the pages, and
+// changes `rank` to the item's index within that page. Returns nullptr if damage was found, or if
+// there is no such rank.
 PagedCollection::OpenPage* PagedCollection::PageOfRank(uint64_t& rank) {
   if (is_damaged_ || rank >= size_) return nullptr;
   const PageDirectory& directory = large_->directory;
@@ -136,7 +140,7 @@ uint64_t PagedCollection::ItemsBefore(const OpenPage& page) const {
   return items;
 }
 
-// `look` may look at other pages meanwhile.
+// Calls `look` with the page's items. The page stays valid even if `look` loads other pages.
 template <typename Look>
 void PagedCollection::Visit(OpenPage& page, const Look& look) {
   std::unique_ptr<OpenPage> visited = last_.get() == &page ? std::move(last_) : nullptr;
@@ -168,7 +172,8 @@ void PagedCollection::ChangePage(OpenPage& page, const Edit& edit) {
 
 // ---- by name
 
-// Takes a sorted set's member out of `order_`. If the member stays, `edit` has to insert it again.
+// Calls `edit` on the page that holds the item `name`. A member of a sorted set is first taken out
+// of `order_`, so `edit` has to insert the member again if it stays in the set.
 template <typename Edit>
 void PagedCollection::ChangeItem(std::string_view name, const Edit& edit) {
   ChangePage(PageAt(ItemPlaceOf(type_, name)), [&](SmallCollection& items) {
@@ -227,14 +232,14 @@ void PagedCollection::Expire(std::string_view name, ExpireAt expire_at) {
   });
 }
 
-// A cursor is the beginning of a place, as in a small collection. So a scan goes on at another
-// replica, and after a cut (P38).
+// A cursor holds the leading bits of an item's place, as in a small collection, and names no page.
+// So a scan can continue at another replica, and after a page split (P38).
 ScanPlace PagedCollection::Scan(ScanPlace from, size_t count, const Each& each) {
   constexpr int kLeftOut = kPlaceBitsOfItem - kScanBitsOfItem;
   if (from > ScanPlace{1} << kScanBitsOfItem) return 0;
   const ItemPlace first = QuarterOf(type_).first;
   std::vector<std::pair<ScanPlace, Item>> found;
-  ScanPlace until = from;  // all before it is found
+  ScanPlace until = from;  // all items before this cursor are in `found`
   uint64_t rank = ItemsBefore(PageAt(first + ((std::max<ScanPlace>(from, 1) - 1) << kLeftOut)));
   while (rank < size_ && (found.size() < count || until <= std::max<ScanPlace>(from, 1))) {
     uint64_t within = rank;
@@ -309,7 +314,8 @@ Item PagedCollection::At(uint64_t rank) {
   return found;
 }
 
-// Erases from the end, as EraseEach does: ranks before the changed pages are found at once.
+// Erases from the last item backwards, as EraseEach does. Then each rank that is looked up lies
+// before the pages that were already changed, so PageOfRank need not step through those pages.
 void PagedCollection::Erase(uint64_t first, uint64_t count) {
   if (type_ == Type::kSortedSet) {
     std::vector<std::string_view> names;

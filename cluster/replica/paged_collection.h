@@ -1,7 +1,9 @@
-// A large collection as commands see it. Each page that they look at is a SmallCollection, and
-// keeps their changes of it. The directory finds pages, and the order index ranks a sorted set.
+// A large collection as commands see it. Each page that a command uses is loaded as a
+// SmallCollection, which also collects the command's changes to that page. The directory finds the
+// pages, and the order index gives the ranks in a sorted set.
 //
-// The store must not change during a command. A step uses one of these for all of its commands.
+// The store must not change during a command. An atomic block uses one object for all of its
+// commands on the key.
 #pragma once
 
 #include <cstdint>
@@ -22,14 +24,16 @@ class SmallCollection;
 
 class PagedCollection final : public ChangingCollection {
  public:
-  // `large` has items, and is not being swept. With `lasts`, this object serves more than one
-  // command, so it keeps its own copy of all that it changes.
+  // `large` must have items, and no sweep of it may be under way. Pass `lasts` as true if this
+  // object serves more than one command. It then keeps its own copy of every page and value that it
+  // changes.
   PagedCollection(PageStore& pages, PageWork& work, LargeCollection& large, bool lasts = false);
   ~PagedCollection() override;
   PagedCollection(const PagedCollection&) = delete;
   PagedCollection& operator=(const PagedCollection&) = delete;
 
-  // Call it before each further command. Returns false if the stored collection has changed.
+  // Call this before each command after the first, with the key's collection as PageStore::Find
+  // returns it now. Returns false if the stored collection has changed or is gone.
   bool Resume(LargeCollection* large);
 
   bool has_changes() const override { return !changed_.empty(); }
@@ -42,7 +46,8 @@ class PagedCollection final : public ChangingCollection {
   std::string_view Keep(std::string bytes) override;
   std::optional<uint64_t> stored_bytes() const override { return large_->directory.bytes(); }
   void ForEach(const Each& each) override { WalkPages(0, size_, each); }
-  // Calls `each` for a part of what ForEach gives.
+  // Calls `each` for `count` items from the index `first` on, in the order of the pages. For a
+  // sorted set, that is not the order of the scores.
   void WalkPages(uint64_t first, uint64_t count, const Each& each);
 
   std::optional<Item> Find(std::string_view name) override;
@@ -68,7 +73,8 @@ class PagedCollection final : public ChangingCollection {
 
  private:
   struct OpenPage;
-  using OpenPages = std::map<ItemPlace, std::unique_ptr<OpenPage>>;  // by their last places
+  // The key of this map is the last place of each page.
+  using OpenPages = std::map<ItemPlace, std::unique_ptr<OpenPage>>;
 
   OpenPage& PageAt(ItemPlace place);
   OpenPage& Load(const PageDirectory::Entry& entry);
@@ -94,8 +100,9 @@ class PagedCollection final : public ChangingCollection {
   bool is_damaged_ = false;
   uint64_t size_;
   OpenPages changed_;
-  OpenPages decoded_;               // items borrow from these
-  std::unique_ptr<OpenPage> last_;  // the page loaded last, unless it is in one of these maps
+  OpenPages decoded_;  // unpacked pages, kept because returned items point into them
+  // The page that was loaded last, unless that page has moved to `changed_` or `decoded_`.
+  std::unique_ptr<OpenPage> last_;
   ChangedOrder order_;
   std::vector<ItemSiblings> siblings_;
   std::forward_list<std::string> kept_;

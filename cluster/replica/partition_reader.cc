@@ -10,7 +10,7 @@
 
 namespace cartwheel::cluster {
 
-// Appends the record that was read last, which is in `container_`.
+// Appends to `part` the record that was read last, which is in `container_`.
 void PartitionReader::Append(const StoreKeyParts& parts, Part& part) {
   const KeyRef ref{parts.database, parts.key};
   if (parts.page) container_ = pages_->WithRoot(ref, {*parts.page, container_});
@@ -21,7 +21,8 @@ void PartitionReader::Append(const StoreKeyParts& parts, Part& part) {
 PartitionReader::Part PartitionReader::ReadPart(Partition partition, std::string_view after,
                                                 const ReceivedDots& known, size_t max_bytes,
                                                 size_t max_records) {
-  constexpr size_t kRecordsForPage = 6;  // to take in a page takes as long as so many strings
+  // A page counts as so many records, because the receiver needs that much longer to merge a page.
+  constexpr size_t kRecordsForPage = 6;
   Part part;
   part.next = after;
   KeyWalk walk(*records_, partition);
@@ -83,7 +84,8 @@ bool PartitionReader::BuildTree(Partition partition, size_t& limit) {
   return !built.IsOutgrown();
 }
 
-// Calls `each` for each leaf's sound records, in store order, with the record in `container_`.
+// Calls `each` for every undamaged record in the leaves `numbers`, in store order within a leaf.
+// During the call, the decoded record is in `container_`.
 template <typename Each>
 void PartitionReader::WalkLeaves(Partition partition, uint32_t leaves,
                                  std::span<const LeafNumber> numbers, const Each& each) {
@@ -93,14 +95,17 @@ void PartitionReader::WalkLeaves(Partition partition, uint32_t leaves,
   for (const LeafNumber number : numbers) {
     const auto slot = static_cast<Slot>(partition * kSlotsPerPartition + number / of_slot);
     const uint64_t hash = uint64_t{number % of_slot} << bits;
-    // The databases of pages are the next ones. The walk passes over those that the slot lacks.
+    // In store keys, pages have database numbers of their own, after those of the keys (PagesOf).
+    // This returns the number at which the walk stands, so the loop can skip numbers without
+    // records.
     const auto database_at = [&]() -> Database {
       if (!walk.AtKey() || walk.parts().slot != slot) return PagesOf(kMaxDatabases);
       return walk.parts().page ? PagesOf(walk.parts().database) : walk.parts().database;
     };
     const Database end = pages_->has_any() ? PagesOf(kMaxDatabases) : kMaxDatabases;
     for (Database database = 0, found = 0; database < end; ++database) {
-      // A root that has only drafts is not counted as a key.
+      // A database whose count of keys is 0 is skipped only if the store has no pages, because a
+      // root that has only drafts is not counted as a key.
       if (database < found || (!pages_->has_any() && records_->counts()[database].keys == 0))
         continue;
       for (walk.Seek(StoreKeyPrefix(slot, database, hash)); database_at() == database;
@@ -131,7 +136,7 @@ std::optional<std::vector<KeyDigest>> PartitionReader::ListLeaves(
     RecordDigest told = 0;
     for (uint32_t i = 0; i < width; ++i) told ^= tree->leaf(number * width + i);
     if (told == sum) continue;
-    // Records were lost or damaged, and the tree has not followed.
+    // The tree differs from the records, so the disk has lost or damaged records since the build.
     DropTree(partition);
     return std::nullopt;
   }
@@ -142,7 +147,8 @@ std::optional<std::vector<PartitionReader::NamedDigest>> PartitionReader::NameLe
     Partition partition, uint32_t leaves, std::span<const LeafNumber> numbers) {
   if (!ListLeaves(partition, leaves, numbers)) return std::nullopt;
   std::vector<NamedDigest> keys;
-  std::map<std::pair<Database, std::string>, size_t> named;  // pages count as their key
+  // Maps a key to its index in `keys`. A page is counted under the key that it belongs to.
+  std::map<std::pair<Database, std::string>, size_t> named;
   WalkLeaves(partition, leaves, numbers, [&](LeafNumber, const KeyWalk& walk) {
     const RecordDigest digest = DigestOfRecord(walk.store_key(), container_);
     if (digest == 0) return;

@@ -1,5 +1,5 @@
-// The records of a partition for other nodes: in store order for a new owner, and by the leaves of
-// the partition's Merkle tree for an owner that compares what both hold.
+// Reads the records of a partition for other nodes. A new owner gets them in store order. An owner
+// that compares its replica with this one gets them by the leaves of the partition's Merkle tree.
 #pragma once
 
 #include <cstddef>
@@ -21,34 +21,40 @@ class PartitionReader {
  public:
   explicit PartitionReader(PageStore& pages) : records_(&pages.records()), pages_(&pages) {}
 
-  // Records, each in its form in a message (Fetched::Item). Damaged ones are left out.
+  // Some records of a partition, each encoded for a message (Fetched::Item). Damaged records are
+  // left out.
   struct Part {
     std::string records;
     size_t count = 0;
-    std::string next;  // the `after` for the next ReadPart
+    std::string next;  // the value to pass as `after` to the next ReadPart
     bool last = false;
   };
-  // Returns the records behind the store key `after` (empty: from the first on) that have a dot
-  // which `known` lacks. Ends when it has `max_bytes` or has looked at `max_records`.
+  // Returns the records that follow the store key `after` and have a dot which `known` lacks. If
+  // `after` is empty, it begins at the partition's first record. It stops when the result has
+  // `max_bytes`, or when it has examined `max_records` records; a page counts as several records.
   Part ReadPart(Partition partition, std::string_view after, const ReceivedDots& known,
                 size_t max_bytes, size_t max_records);
-  // Returns the records with these ids, up to about `max_bytes`. `next` and `last` mean nothing.
+  // Returns the records with these ids, up to about `max_bytes`. It does not set the result's
+  // `next` and `last`.
   Part ReadKeys(Partition partition, std::span<const KeyId> ids, size_t max_bytes);
-  // The first partition from `from` on that has a record here; nullopt if none has.
+  // Returns the first partition from `from` on that has a record here, or nullopt if none has.
   std::optional<Partition> NextWithRecords(Partition from);
 
-  // nullptr: the tree has not been asked for, or is still being built.
+  // Returns the partition's Merkle tree, or nullptr if BuildTree has not finished one, or if the
+  // partition has grown too large for its tree.
   const MerkleTree* TreeOf(Partition partition) const { return records_->trees().Of(partition); }
-  // Adds up to `limit` more records to the tree, and takes their number off `limit`. Returns
-  // whether the tree is ready.
+  // Adds up to `limit` more records to the partition's Merkle tree, and subtracts their number from
+  // `limit`. Returns whether the tree is ready.
   bool BuildTree(Partition partition, size_t& limit);
   void DropTree(Partition partition) { records_->trees().Drop(partition); }
-  // Returns the digests of the live records in the leaves `numbers`, as of a tree with `leaves`
-  // leaves, which must divide the real tree's number. Returns nullopt if there is no tree, if it
-  // has fewer leaves, or if the records do not match it. A tree that does not match is dropped.
+  // Returns the digests of the live records in the leaves `numbers`. These numbers refer to a tree
+  // with `leaves` leaves, and `leaves` must divide the number of leaves of this replica's tree.
+  // Returns nullopt if this replica has no tree, if its tree has fewer leaves, or if the records do
+  // not match the tree. In the last case the tree is dropped.
   std::optional<std::vector<KeyDigest>> ListLeaves(Partition partition, uint32_t leaves,
                                                    std::span<const LeafNumber> numbers);
-  // The same with the names of the keys.
+  // NameLeaves works like ListLeaves, but returns each key with its name. The digests of a key's
+  // root and pages in these leaves are combined into one.
   struct NamedDigest {
     Database database = 0;
     std::string key;

@@ -1,5 +1,5 @@
-// Brings the records of the next requests into the processor's cache, all at once. It changes
-// nothing.
+// Loads the records that the next requests need into the processor's cache, several at a time, so
+// that the waits for memory overlap. It changes no data.
 #pragma once
 
 #include <functional>
@@ -20,13 +20,15 @@ class Prefetcher {
   explicit Prefetcher(PageStore& pages) : records_(pages.records()), pages_(pages) {}
 
   void Prefetch(std::span<const KeyRef> keys);
-  // Prefetches the pages of the last call's keys. `item_of` guesses the item that a command names.
+  // Prefetches pages of the large collections among the keys of the last call of Prefetch.
+  // `item_of` gets a key's index in that call, and returns the name of the item that the command
+  // probably uses, or an empty name if it has no guess.
   void PrefetchPages(const std::function<std::string_view(size_t key, Type type)>& item_of);
 
  private:
   RecordStore& records_;
   PageStore& pages_;
-  std::vector<std::string> store_keys_;  // reused, like `views_`
+  std::vector<std::string> store_keys_;  // a reused buffer, as is `views_`
   std::vector<std::string_view> views_;
 };
 

@@ -57,7 +57,8 @@ bool Promises::HasNumbersLeft(Partition partition, Term term) const {
          (drawn(partition) != term || (next_[partition] & kHalf) == 0);
 }
 
-// Release 0.3 gives odd numbers another meaning.
+// The numbers grow in steps of two and are even, because release 0.3 gives odd ones another
+// meaning.
 DecisionNumber Promises::Draw(Partition partition, Term term) {
   storage::Check(term != kNoTerm && term >= promised(partition), "numbers grow");
   Promise(partition, term);
@@ -65,7 +66,8 @@ DecisionNumber Promises::Draw(Partition partition, Term term) {
   return std::exchange(next_[partition], next_[partition] + 2);
 }
 
-// Promises are stored on a full disk too, since decisions such as GETDEL and pops make room.
+// Terms are stored on a full disk too, because decisions that free space, such as GETDEL and LPOP,
+// need a term.
 void Promises::Stage() {
   for (const Partition partition : unstored_) {
     std::string key(kPromisePrefix);

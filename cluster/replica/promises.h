@@ -1,8 +1,8 @@
-// For each partition, the largest term that this node knows a decision or a promise of, and the
-// numbers of its own decisions. A team's next term is above the terms of all its partitions. So
-// tokens grow, whichever team a partition has had.
+// For each partition, this keeps the largest term that this node has promised or has seen in a
+// decision. It also numbers this node's own decisions. A team's next term is above the terms of all
+// its partitions, so fencing tokens keep growing when a partition moves to another team.
 //
-// A term holds at once, and is stored with the next commit that succeeds.
+// A new term takes effect at once, and is stored with the next commit that succeeds, as:
 //
 //   "term" u16 partition    u64 term, u32 checksum seeded with the key
 #pragma once
@@ -21,19 +21,21 @@ class Promises {
  public:
   explicit Promises(storage::Engine& engine) : engine_(engine) {}
 
-  // Returns the partitions whose promise is damaged.
+  // Loads the stored terms. Returns the partitions whose stored term is damaged.
   std::vector<Partition> Load();
 
   Term promised(Partition partition) const { return has_any_ ? promised_[partition] : kNoTerm; }
-  // This node numbers no decision of an earlier term any more.
+  // Raises the partition's term to `term`, if that is larger. From then on this node gives no
+  // number to a decision under an earlier term.
   void Promise(Partition partition, Term term);
 
-  // Whether more decisions may begin under the term. The upper half of a term's numbers is kept for
-  // decisions that are under way.
+  // Whether more decisions may begin under `term`. It is false if a larger term was promised, or if
+  // half of the term's numbers are used: the other half is kept for decisions that have begun.
   bool HasNumbersLeft(Partition partition, Term term) const;
-  // Returns the next number of a term that this node has got since its start.
+  // Returns the next decision number of `term`. This node must have won the term since its process
+  // started, because the count is not stored and would begin again after a restart.
   DecisionNumber Draw(Partition partition, Term term);
-  // Returns the term of the last Draw, or kNoTerm.
+  // Returns the term of the partition's last Draw, or kNoTerm if there was none.
   Term drawn(Partition partition) const { return TermOf(next_[partition]); }
 
   bool has_unstored() const { return !unstored_.empty(); }

@@ -35,7 +35,8 @@ std::vector<Reaper::Reaped> Reaper::Reap(int64_t now_ms, size_t limit) {
   return reaped;
 }
 
-// Returns false if the record stays.
+// Removes the expired data of `record_`. Returns false if they stay: a node with peers only adds a
+// collection or counter to `expired_collections_`.
 bool Reaper::Take(int64_t now_ms) {
   if (records_->ownership().alone) {
     pages_->EraseRecord(record_);
@@ -60,7 +61,7 @@ bool Reaper::Take(int64_t now_ms) {
 void Reaper::Keep(const ExpiredCollection& expired) {
   const KeyRef ref{expired.database, expired.key};
   if (!HasTold(ref, expired.expire_at)) records_->feed().Note(ref, Cause::kExpired);
-  // Its entry in the expiry index counts too.
+  // Count the bytes of the collection's entry in the expiry index too.
   if (kept_.ids.insert(IdOfExpiry(ref, expired.expire_at)).second)
     kept_.bytes += expired.bytes + expired.key.size() + 2 * kEntryOverhead;
 }
@@ -84,7 +85,7 @@ uint64_t Reaper::CountExpired(Database database, int64_t now_ms) {
 }
 
 std::optional<int64_t> Reaper::NextExpiry() {
-  // Most turns of a store without expiries end here, without a cursor.
+  // If no key has an expiry, return early: that saves opening a cursor in each turn.
   const bool none =
       std::ranges::all_of(records_->counts(), [](const Counts& c) { return c.expires == 0; });
   if (none) return std::nullopt;

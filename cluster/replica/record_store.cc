@@ -99,7 +99,8 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
   if (!decoded) {
     record.state = StoredRecord::State::kDamaged;
     record.fault = decoded.error();
-    record.counted = !record.is_page();  // as nearly all are
+    // Assume that the damaged record was no tombstone, since nearly all records are live keys.
+    record.counted = !record.is_page();
     return NoteLoss(record.partition(), record.store_key);
   }
   if (!stored->is_sound) engine_->NoteSound(Keyspace::kData, record.store_key);
@@ -133,7 +134,8 @@ void RecordStore::PrepareToChange(StoredRecord& record, uint64_t live) {
   const bool has_tree = trees_.Follows(record.partition());
   if (!record.packed.empty() && (has_tree || !ownership_.alone)) {
     const auto digest = live != 0 ? live : DigestOfLive(record.packed);
-    digest ? void(record.live = *digest) : UnpackItems(record);  // which notes the damage
+    // There is no digest if the packed items are damaged. Then UnpackItems notes the damage.
+    digest ? void(record.live = *digest) : UnpackItems(record);
   }
   if (record.state == StoredRecord::State::kSound && has_tree) record.digest = DigestNow(record);
 }
@@ -174,7 +176,8 @@ bool RecordStore::EditItems(StoredRecord& record, std::span<const Dot> dropped,
   return true;
 }
 
-// Encodes before it writes: the versions' bytes may be views into the engine.
+// The record is encoded before anything is written to the engine, because the bytes of its versions
+// may be views into the engine, which a write invalidates.
 size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   open_keys_.BeforeChange(*engine_, record.store_key);
   DropExpired(record.container, now_ms);
@@ -212,18 +215,20 @@ void RecordStore::CountBytes(Partition partition, size_t bytes, bool is_tombston
     volume_.for_others += sign * static_cast<int64_t>(bytes + kEntryOverhead);
 }
 
-// Writes `bytes_` to the engine, whole or as an edit. To find what has changed costs more than to
-// log a short record. A string is mostly replaced, so only a long one or a HyperLogLog is edited.
+// Writes `bytes_` to the engine, either whole or as an edit, which logs only the changed bytes. A
+// short record is written whole, because finding its changed bytes costs more than logging it. Most
+// writes replace a string entirely, so only a long string or a HyperLogLog is edited.
 void RecordStore::Put(const StoredRecord& record, bool is_live) {
   constexpr size_t kEditedCollection = 256;
   constexpr size_t kEditedString = 4096;
   const bool has_string = !record.container.versions.empty();
   constexpr size_t kEditedHyperLogLog = 192;
-  constexpr size_t kBeforeValue = 64;  // at most, in a record with one version
+  // The most bytes that come before the value in a record with one version.
+  constexpr size_t kBeforeValue = 64;
   const bool is_hyperloglog = has_string && record.bytes >= kEditedHyperLogLog &&
                               std::string_view(bytes_).substr(0, kBeforeValue).contains("HYLL");
   const bool is_clearing = record.container.paging && !has_string;
-  if (!is_live || is_clearing || is_restoring_) {  // a full disk has to take these
+  if (!is_live || is_clearing || is_restoring_) {  // stored even if the disk is full
     engine_->PutRemains(Keyspace::kData, record.store_key, bytes_);
   } else if (record.is_page() || is_hyperloglog ||
              record.bytes >= (has_string ? kEditedString : kEditedCollection)) {
@@ -234,7 +239,8 @@ void RecordStore::Put(const StoredRecord& record, bool is_live) {
   }
 }
 
-// Packed items end their record.
+// Writes `bytes_`, and tells the engine which byte ranges EditItems has not changed. The packed
+// items are the last part of a record before the checksum, so their offset follows from the sizes.
 void RecordStore::PutEdited(const StoredRecord& record) {
   const size_t from =
       record.bytes - record.store_key.size() - kChecksumBytes - record.items_bytes_before;
@@ -270,8 +276,9 @@ void RecordStore::NoteChange(const StoredRecord& record, RecordDigest after) {
   }
 }
 
-// The entry of a damaged record, whose expiry nobody knows, stays until it is due; it may be the
-// very one that is to be added.
+// Moves the record's entry in the expiry index to the time `to`. The expiry of a damaged record is
+// unknown, so its old entry stays until it is due. That entry may already have the time `to`, and
+// then it must not be added and counted again.
 void RecordStore::MoveExpiry(const StoredRecord& record, ExpireAt to) {
   if (record.gone_at == to) return;
   Counts& counts = CountsToChange(record.database());
@@ -301,17 +308,19 @@ int64_t RecordStore::ExpiredForAll(int64_t now_ms) const {
   return now_ms - 2 * HybridClock::kMaxOffsetMs - clock_lag_ms_;
 }
 
-// Does the Reaper's work at once, since the Reaper may be past this time of expiry already.
+// Expired values are dropped here and not left to the Reaper, because the Reaper may already have
+// passed their time in the expiry index.
 void RecordStore::DropExpired(Container& container, int64_t now_ms) const {
   if (ownership_.alone || container.HoldsCollection()) return;
-  // An expiry without items would become that of the key's next collection (docs/versions.md: R12).
+  // Drop an expiry that is left without items. Otherwise it would apply to the next collection that
+  // is created under this key (docs/versions.md: R12).
   const bool counts = container.counter.IsLive();
   EraseElements(container.elements, [&](const Element& each) { return !counts || !IsMark(each); });
   if (counts) return;
   if (IsExpired(GoneAt(container), ExpiredForAll(now_ms))) container.versions.clear();
 }
 
-// ---- many
+// ---- whole databases
 
 bool RecordStore::EraseDatabase(Database database, bool has_pages) {
   if (counts_[database] == Counts{} && !has_pages) return false;
@@ -323,7 +332,8 @@ bool RecordStore::EraseDatabase(Database database, bool has_pages) {
   }
   trees_.DropAll();
 
-  std::vector<Slot> slots;  // gathered first: a write would end the walk
+  // Collect the slots first and delete afterwards, because a write invalidates the walk's cursor.
+  std::vector<Slot> slots;
   DatabaseWalk walk(*engine_, database, DatabaseWalk::kUnbounded);
   walk.Seek(0);
   while (walk.AtKey()) {
@@ -372,7 +382,7 @@ void RecordStore::Settle(bool committed) {
   } else {
     counts_ = committed_counts_;
     volume_ = committed_volume_;
-    expiries_.LookAgainFrom(0);  // what was removed is back
+    expiries_.LookAgainFrom(0);  // the entries that the failed batch had removed are back
     field_expiries_.LookAgainFrom(0);
     tombstones_.DistrustAll();
   }

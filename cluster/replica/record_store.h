@@ -1,8 +1,8 @@
-// The records of this node's replicas, and everything that changes with one: its entries in the
-// expiry indexes, the counts of its database, its leaf in the partition's Merkle tree, and the
-// actors that it names.
+// Loads and saves the records of this node's replicas. With each record it updates all that depends
+// on the record: its entries in the expiry indexes, the counts of its database, its leaf in the
+// partition's Merkle tree, and the partition's table of actors.
 //
-// Invariant: all of that changes together, in one batch of the engine.
+// Invariant: a record and all that depends on it change together, in one batch of the engine.
 #pragma once
 
 #include <cstdint>
@@ -31,43 +31,49 @@
 
 namespace cartwheel::cluster {
 
-// Scratch above this is given back at the next commit, so that one huge value does not cost its
-// size for ever; below it, allocating again would cost more than it saves.
+// Frees a reused buffer if it has grown above 1 MiB, so that one huge value does not occupy memory
+// for ever. A smaller buffer is kept, because allocating it again would cost more than it saves.
 inline void GiveBackLarge(std::string& scratch) {
   constexpr size_t kKept = 1 << 20;
   if (scratch.capacity() > kKept) std::string().swap(scratch);
 }
 
-// About what an engine takes for an entry, beside its key and value.
+// About how many bytes the engine needs for each entry, in addition to the entry's key and value.
 inline constexpr size_t kEntryOverhead = 48;
 
-// A key or a page, and what is stored of it. To change a record, load it, change its container, and
-// save it.
+// The record of one key or of one page, loaded into memory. To change a record, load it, change its
+// container, and save it.
 struct StoredRecord {
   enum class State : uint8_t { kAbsent, kSound, kDamaged };
 
   std::string store_key;
-  // All that is known of the key; empty if there is no record, or a damaged one. The values are
-  // views into the engine, valid until its next write.
+  // All that this replica knows of the key. It is empty if the record is absent or damaged. The
+  // bytes of its values are views into the engine, and are valid until the engine's next write.
   Container container;
-  // The items of a collection, unless `container` has them.
+  // The items of a collection, still in their stored encoding ("packed"). This is empty if the
+  // items were decoded into `container`.
   PackedElements packed;
 
-  // The record as it was loaded:
+  // The next fields describe the record as it was when it was loaded.
   State state = State::kAbsent;
-  ContainerFault fault{};  // of kDamaged
-  bool counted = false;    // it is one of its database's keys: no page, nor a context alone
+  ContainerFault fault{};  // what is damaged, if `state` is kDamaged
+  // Whether the record counts as a key of its database. Pages and tombstones do not count.
+  bool counted = false;
   bool is_tombstone = false;
-  size_t bytes = 0;                 // of store key and record
-  ExpireAt gone_at = kNoExpiry;     // the time in its entry of the expiry index
-  ExpireAt fields_due = kNoExpiry;  // the same for the expiry index of fields
-  RecordDigest digest = 0;          // if it was loaded to be changed, and its partition has a tree
+  size_t bytes = 0;                 // the size of the store key plus the record
+  ExpireAt gone_at = kNoExpiry;     // the time of the record's entry in the expiry index
+  ExpireAt fields_due = kNoExpiry;  // the time of its entry in the expiry index of fields
+  // The record's digest in the Merkle tree. It is set only if the record was loaded to be changed
+  // and its partition has a tree.
+  RecordDigest digest = 0;
 
-  // DigestOfLive of `packed`, once a node with peers has loaded it to be changed.
+  // DigestOfLive of `packed`. RecordStore::PrepareToChange sets it if the node has peers or the
+  // partition has a Merkle tree.
   uint64_t live = 0;
-  std::optional<ElementBase> base;  // of a page whose items were unpacked
-  // After RecordStore::EditItems: the size of the packed items before the edit, and the parts that
-  // the edit left alone. The size is 0 without such an edit.
+  // For a page whose items were unpacked: the base against which these items were encoded.
+  std::optional<ElementBase> base;
+  // RecordStore::EditItems sets these two fields: the size of the packed items before the edit, and
+  // the byte ranges that the edit has not changed. The size is 0 if there was no such edit.
   size_t items_bytes_before = 0;
   UnchangedItems unchanged;
 
@@ -86,45 +92,51 @@ struct StoredRecord {
 
 class RecordStore {
  public:
-  // A vnode that is damaged begins anew, and `damage` gets a line about it.
+  // Loads the vnodes from `engine`. A damaged vnode starts again under a new actor, and a line that
+  // describes the damage is appended to `damage`.
   RecordStore(storage::Engine& engine, const DatabaseCounts& counts, uint64_t actor_seed,
               const Ownership& ownership, std::vector<std::string>& damage);
 
   // Loads what is stored under record.store_key.
   void Load(StoredRecord& record) { LoadAs(record, nullptr); }
-  // Does the same, but leaves the items of a collection packed where that serves, ...
+  // As Load, but leaves the items of a collection in `record.packed` if they need no decoding.
   void LoadPacked(StoredRecord& record) { LoadAs(record, &record.packed); }
-  // ... until they are needed otherwise. May find that the record is damaged.
+  // Decodes the packed items, if there are any, into `record.container`. If their bytes are
+  // damaged, the record's state becomes kDamaged.
   void Unpack(StoredRecord& record) {
     if (!record.packed.empty()) UnpackItems(record);
   }
   // As Load, for a record that is going to change.
   void LoadToChange(StoredRecord& record);
-  // Completes a Load or LoadPacked, so that the record, unchanged so far, may be changed. `live` is
-  // DigestOfLive of its packed items, or 0 if the caller does not know that.
+  // Call this after Load or LoadPacked, before the record is changed. It computes the digests that
+  // Save needs. `live` is DigestOfLive of the packed items, or 0 if the caller does not know it.
   void PrepareToChange(StoredRecord& record, uint64_t live = 0);
-  // Loads the record of an entry of the expiry index, to be changed. Returns false if there is
-  // none: the entry was stale, and is gone.
+  // Loads, for changing, the record that an entry of the expiry index names. Returns false if the
+  // entry is stale: there is no sound record with that expiry. A stale entry is removed.
   bool LoadExpiring(std::string_view entry, StoredRecord& record);
-  // Changes a few packed items as Edit does, once between a load and a save. Returns false, and
-  // changes nothing, if the items have to be unpacked for it. The items live until the next call.
+  // Changes a few packed items without decoding the others (see Edit in packed_elements.h). Call it
+  // at most once between a load and a save. Returns false, and changes nothing, if the change needs
+  // unpacked items. The edited items are in a buffer that the next call overwrites.
   bool EditItems(StoredRecord& record, std::span<const Dot> dropped, std::optional<size_t> near,
                  std::span<const Element> puts);
-  // Stores what the container is now, but for values that have expired for every node. Returns the
-  // bytes of store key and record.
+  // Stores the record as it is now, without the values that DropExpired removes. Returns the size
+  // of the store key plus the stored record, in bytes.
   size_t Save(StoredRecord& record, int64_t now_ms);
   void Erase(const StoredRecord& record);
-  // Erases a record that is a context alone, which is neither counted nor expires, and has `bytes`
-  // with its store key.
+  // Erases a tombstone: a record that holds only a context, so it does not count as a key and has
+  // no expiry. `bytes` is the size of the store key plus the record.
   void EraseContext(std::string_view store_key, size_t bytes);
-  // Drops the values of a record that has expired for every node. One with increments stays,
-  // hidden: were they reset here, a later expiry that another owner has given the key in time would
-  // find nothing left of its count. Also drops the expiry of a collection that has no items.
+  // Drops the string values of a key that has expired on every node, and an expiry that is left of
+  // a collection without items. It does nothing on a node without peers. A key with a live counter
+  // keeps its values, hidden: another owner may have extended the expiry in time, and the key would
+  // have lost its count if the counter were reset here.
   void DropExpired(Container& container, int64_t now_ms) const;
-  // The time before which whatever expired has expired on every node, whatever the clocks say. What
-  // is removed too early here is gone everywhere, as the context that stays covers it.
+  // Returns a time so far before `now_ms` that an earlier expiry has passed on the clock of every
+  // node. Without peers it returns `now_ms`. The margin matters: a value that is removed too early
+  // here is lost on all nodes, because the context that stays covers the value's dot.
   int64_t ExpiredForAll(int64_t now_ms) const;
-  // How much later values are removed than they expire: ClusterClock::LagMs.
+  // Delays the removal of expired values by a further `lag_ms`. The caller passes how far the
+  // slowest member's clock is behind (ClusterClock::LagMs).
   void SetClockLag(int64_t lag_ms) { clock_lag_ms_ = lag_ms; }
 
   // Deletes all records of one database. If no other database has keys, it may call EraseAll
@@ -132,27 +144,30 @@ class RecordStore {
   bool EraseDatabase(Database database, bool has_pages);
   void EraseAll();
 
-  // The record is damaged, or gone though it should be here. An owner that has peers rebuilds.
+  // Reports that a record is damaged, or is missing although it should be here. If this node has
+  // peers and owns the partition, the partition then rebuilds. Otherwise nothing happens.
   void NoteLoss(Partition partition, std::string_view store_key);
   Losses& losses() { return losses_; }
   const Losses& losses() const { return losses_; }
-  // The disk went back in time as a whole. All partitions go on under new actors, and rebuild.
+  // Call this when the whole store turns out to be an older state of itself. All partitions take
+  // new actors and, if the node has peers, rebuild.
   void RotateAll();
-  // The partition begins to rebuild. This notes whether it has records from before.
+  // Call this when the partition begins to rebuild. It notes whether the partition already has
+  // records, for HoldsEarlierRecords.
   void NoteEarlierRecords(Partition partition);
   bool HoldsEarlierRecords(Partition partition) const {
     return holds_earlier_[partition] || losses_.HasAny(partition);
   }
-  // Takes the place of counts that damage has made wrong.
+  // Replaces the counts of all databases, after damage has made the stored counts wrong.
   void Recount(const DatabaseCounts& counts);
 
-  // Whether this node's replica of the partition has all that it ever acknowledged, so that it
-  // counts to R. A node that owns nothing of the partition has nothing to rebuild.
+  // Whether this node's replica of the partition has all writes that it ever acknowledged, so that
+  // its answer counts toward R. It is always true for a partition that this node does not own.
   bool IsComplete(Partition partition) const;
-  // While records are compared, none of the partition is forgotten: one that the other owner still
-  // sends would come back.
+  // While `keep` is true, no tombstone of the partition is forgotten. A comparison sets this:
+  // without the tombstone, an old record that the other owner still sends would bring the key back.
   void KeepDeletions(Partition partition, bool keep) { keeps_deletions_[partition] = keep; }
-  // Whether a deletion that all owners have seen leaves nothing behind.
+  // Whether this node may now erase those tombstones of the partition that all owners have seen.
   bool MayForgetIn(Partition partition) const {
     return ownership_.Owns(partition) && IsComplete(partition) && !keeps_deletions_[partition];
   }
@@ -160,8 +175,9 @@ class RecordStore {
   const Ownership& ownership() const { return ownership_; }
   void SetOwnership(const Ownership& ownership) { ownership_ = ownership; }
   const DatabaseCounts& counts() const { return counts_; }
-  // About how many bytes keys and records take more than at the start; may be below 0. EraseAll
-  // resets it to 0, and other deletions of whole databases are left out.
+  // About how many bytes the store keys and records have grown by since the node started. The
+  // result may be negative. EraseAll resets it to 0. The deletion of a single database is not
+  // subtracted.
   int64_t volume() const { return volume_.all; }
   // As volume(), but only for tombstones and for records that this node does not own, with
   // kEntryOverhead for each.
@@ -174,15 +190,18 @@ class RecordStore {
   Tombstones& tombstones() { return tombstones_; }
   ChangeFeed& feed() { return feed_; }
   OpenKeys& open_keys() { return open_keys_; }
-  // While this is set, Save works on a full disk too: an undo saves only what was stored before.
+  // While `is_restoring` is true, Save works on a full disk too. An undo sets it, because an undo
+  // saves only records that were stored before.
   void SetRestoring(bool is_restoring) { is_restoring_ = is_restoring; }
   ExpiryIndex& expiries() { return expiries_; }
   ExpiryIndex& field_expiries() { return field_expiries_; }
   storage::Engine& engine() const { return *engine_; }
 
-  // Before the engine's commit: the counts go into the batch. (The vnodes have to follow.)
+  // Puts the counts into the engine's batch if they have changed. Call it before the engine's
+  // commit, and call Vnodes::Stage after it.
   void StageCounts();
-  // After the engine's commit. If it failed, the counts return to those of the last commit.
+  // Call this after the engine's commit. If the commit failed, the counts go back to their values
+  // at the last successful commit.
   void Settle(bool committed);
 
  private:
@@ -220,14 +239,15 @@ class RecordStore {
   PartitionSet holds_earlier_;
   DatabaseCounts counts_;
   DatabaseCounts committed_counts_;
-  // Records without counts are damage at the next start, also where all counts are 0.
   bool counts_touched_ = false;  // if false, `counts_` equals `committed_counts_`
+  // Whether the counts must be stored even if they have not changed. A store that has records but
+  // no stored counts looks damaged at the next start, even if all its records are tombstones.
   bool counts_due_ = false;
   int64_t clock_lag_ms_ = 0;
 
   Volume volume_;
   Volume committed_volume_;
-  std::string bytes_;  // scratch, reused, like `edited_`
+  std::string bytes_;  // a reused buffer, as is `edited_`
   std::string edited_;
 };
 

@@ -17,9 +17,10 @@ namespace {
 
 using storage::Keyspace;
 
-// A scan's engine steps per key asked for, as Redis allows empty buckets per element.
+// List may take so many steps in the engine for each key that is asked for. Redis's SCAN limits the
+// empty buckets that it visits in the same way.
 constexpr size_t kScanStepsPerKey = 10;
-// A KeyPage is one message between nodes.
+// Limits the bytes of the keys in a KeyPage, because a KeyPage is sent as one message to a node.
 constexpr size_t kMaxPageBytes = 1UL << 20;
 
 bool HasRecords(storage::Engine& engine) {
@@ -66,7 +67,8 @@ Replica::Replica(storage::Engine& engine, const std::optional<DatabaseCounts>& c
     damage_.push_back("partition " + std::to_string(partition) + ": the term that it promised");
     vnodes().Rotate(partition);
   }
-  // Release 0.3 lists its decisions in doubt there. They have no before-images, and count as made.
+  // Release 0.3 lists under the key "doubts" the decisions whose outcome it does not know. They
+  // have no before-images and cannot be undone, so they count as made, and the list is dropped.
   if (engine.Get(Keyspace::kMeta, "doubts")) engine.Delete(Keyspace::kMeta, "doubts");
   for (Partition partition = 0; partition < kPartitions; ++partition)
     records_->NoteEarlierRecords(partition);
@@ -83,7 +85,8 @@ std::expected<Replica, storage::Error> Replica::Open(storage::Engine& engine,
   const auto stored = engine.Get(Keyspace::kMeta, kCountsKey);
   if (!stored) {
     if (!HasRecords(engine)) return Replica(engine, DatabaseCounts{}, options, true);
-    // Without the mark of a member either, these may be the records of another program.
+    // The store has records but no counts. If it has no stored ownership either, the records may
+    // belong to another program, so the store is refused.
     if (!engine.Get(Keyspace::kMeta, kOwnershipKey))
       return std::unexpected(CountsError(engine, CountsFault::kDamaged));
   }
@@ -170,7 +173,7 @@ void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const Wr
     const bool is_as_read = std::exchange(is_loaded, false);
     if (!is_as_read) LoadPacked(ref, record);
     const bool is_of_few = kind == Kind::kElements && ItemWriter::IsOfFew(change.elements());
-    // A whole copy is made of all that is there.
+    // If other nodes must get a whole copy, all items have to be unpacked to encode that copy.
     const bool needs_all = !is_alone() && !options.may_be_in_place;
     if (needs_all || options.seen != nullptr || !is_of_few) records_->Unpack(record);
     records_->PrepareToChange(record);
@@ -190,7 +193,8 @@ void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const Wr
   if (out.is_visible) records_->feed().Note(ref, Cause::kWrite, {out.dots.data(), out.dots.size()});
 }
 
-// A node without peers is its own majority.
+// A node without peers needs no promise from other nodes, so it begins a new term by itself when it
+// has none with numbers left.
 DecisionNumber Replica::TokenFor(const KeyRef& ref, Decision decision, int64_t now_ms) {
   if (IsPlanted(Mutation::kTakesTokensFromClock)) return clock_->Next(now_ms).bits;
   if (!is_alone()) return decision.number;
@@ -225,8 +229,8 @@ void Replica::FlushAll() {
 
 // ---- listing
 
-// Whether a listing shows the key. A record that cannot be read is listed, so that it can be found
-// and deleted; only a record that says it expired has to prove it.
+// Whether a listing shows the key. A damaged record is listed, so that a user can find and delete
+// it. The record is decoded only if a quick look says that it may be deleted or expired.
 bool Replica::IsListed(const DatabaseWalk& walk, int64_t now_ms) {
   if (!PeekMayBeHidden(walk.record())) return true;
   const ActorTable& actors = records_->ActorsOf(PartitionOf(SlotAt(walk.place())));
@@ -246,7 +250,8 @@ KeyPage Replica::List(Database database, ScanPlace from, ScanPlace until, size_t
   size_t bytes = 0;
   for (walk.Seek(from); walk.AtKey() && walk.place() < until; walk.Next()) {
     const bool full = page.keys.size() >= count || bytes >= kMaxPageBytes || walk.Spent();
-    // Going on is possible between places only, and at least one is passed in every call.
+    // Stop only between two positions, because a cursor cannot point between keys that share one.
+    // Each call finishes at least one position, so that the listing always advances.
     if (full && last && walk.place() != *last) break;
     last = walk.place();
     if (!IsListed(walk, now_ms)) continue;

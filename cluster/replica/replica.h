@@ -1,14 +1,13 @@
 // This node's own replica: it reads and writes the records of keys, and commits each turn.
 //
-// A call returns all that it found or did, in buffers that the caller owns (loaded.h, effect.h).
-// Every change that a client could see is also in the feed (change_feed.h). The Replica takes the
-// time as an argument, and decides nothing that another node would have to agree to. It owns the
-// parts that do the other work on records, and commits for them.
+// A call returns its results in buffers that the caller owns (loaded.h, effect.h). Every change
+// that a client could see is also in the feed (change_feed.h). The Replica takes the time as an
+// argument, and decides nothing that another node would have to agree to. It owns the other objects
+// that work on records, such as the Reaper and the Evictor, and commits their changes too.
 //
-// A node that is alone is the only owner of its partitions: every node that would have to see a
-// deletion before the record can be forgotten has seen it, so deletions leave nothing behind.
-// Otherwise they leave the record's context, which clients do not see, until a TombstoneSweeper
-// erases it.
+// On a node without peers a deletion erases the record, since no other owner has to learn of it. On
+// a node with peers a deletion leaves a tombstone, which holds the record's context. Clients do not
+// see the tombstone, and a TombstoneSweeper erases it later.
 #pragma once
 
 #include <cstdint>
@@ -48,9 +47,9 @@
 
 namespace cartwheel::cluster {
 
-// A page of a listing in store order: all keys of a range of places up to `next`, where to go on.
-// Places (scan_place.h) are stateless cursors, below 2^48 so that clients which keep numbers in
-// doubles do not lose bits.
+// One part of a listing of keys, in store order. The listing continues at the position `next`. A
+// position (ScanPlace, scan_place.h) is a cursor that needs no state on the server. It is below
+// 2^48, so that clients which keep numbers in doubles do not lose bits.
 struct KeyPage {
   ScanPlace next = 0;
   std::vector<std::string> keys;
@@ -63,19 +62,21 @@ class Replica {
   using Counts = cluster::Counts;
 
   struct Options {
-    // A seed from a cryptographic source, new for every start.
+    // The seed for new actors. It comes from a cryptographic source, and is new at every start.
     uint64_t actor_seed = 0;
-    // The log had holes: any committed write may be lost, while later ones are here.
+    // Whether the replay skipped damaged parts of the log. Then any committed write may be missing,
+    // even if later writes are here.
     bool may_have_lost_writes = false;
-    // With this the store finds out whether writes were lost, or its data are of an earlier time.
+    // Facts about this start of the process. From them the replica finds out whether it may have
+    // lost writes, or whether its data may be an older state (run_mark.h).
     RunStart start{};
-    // Every commit is on the disk before it returns.
+    // Whether every commit is synced to the disk before it returns.
     bool always_durable = false;
-    // What this node owned when it last stopped. A node that is alone is complete at once, so a
-    // node with peers has to say so here, not only afterwards: an empty store may have lost
-    // everything, and rebuilds until the other owners have nothing more for it. If the store has
-    // noted another ownership, this one is taken in as by Incarnations::SetOwnership: the process
-    // may have ended between the change of the topology and that call.
+    // The partitions that this node owned when it last stopped. A node with peers must pass them
+    // here, and not set them only later: a node without peers is complete at once, but the empty
+    // store of a member may have lost everything, and has to rebuild. If the store has recorded a
+    // different ownership, this one is applied as by Incarnations::SetOwnership, because the
+    // process may have ended after the topology changed and before that call.
     Ownership ownership{};
   };
   // Reads the counts and vnodes that the last commit stored. Fails on a store of a newer format.
@@ -85,7 +86,8 @@ class Replica {
   Replica(Replica&& other) noexcept;
   Replica& operator=(Replica&& other) noexcept;
   ~Replica();
-  // What was damaged of the vnodes, and healed, when the store was opened: lines for the operator.
+  // Lines for the operator that describe the damage which Open has found and repaired: in vnodes,
+  // counts or promised terms, for example.
   const std::vector<std::string>& damage() const { return damage_; }
 
   // ---- the parts
@@ -110,91 +112,100 @@ class Replica {
 
   // ---- reading
 
-  // The value that a client sees, nullopt if the key is absent or expired, or the record's damage.
-  // Its bytes are valid until the next change or Commit.
+  // The result of a read: the value that a client sees, nullopt if the key is absent or expired, or
+  // an error if the record is damaged. The value's bytes are valid until the next change or Commit.
   using Shown = std::expected<std::optional<Value>, ContainerFault>;
   Shown Load(const KeyRef& ref, int64_t now_ms, Loaded& out, Items items = Items::kUnpacked);
-  // For a caller that needs only the value.
+  // As Load, for a caller that needs only the value and has no buffer of its own.
   Shown Read(const KeyRef& ref, int64_t now_ms) { return Load(ref, now_ms, loaded_); }
-  // For a caller that needs only the container. Returns the container in `out`.
+  // Loads the key into `out` and returns its container, or an error if the record is damaged.
   std::expected<const Container*, ContainerFault> LoadContainer(const KeyRef& ref, Loaded& out);
   // Returns the large collection whose root was loaded, or nullptr if the record is no root.
   LargeCollection* LargeOf(const Loaded& loaded) {
     return loaded.container().paging ? &pages_->Open(loaded.record) : nullptr;
   }
 
-  // Appends a copy of the key as it is now, in its form in a message. Of a large collection that is
-  // the root with these `pages`. Returns false if the record is damaged.
+  // Appends the key's present record to `out`, encoded for a message to another node. For a large
+  // collection it encodes the root and the pages in the ranges `pages`. Returns false if the record
+  // is damaged.
   bool EncodeCopy(const KeyRef& ref, const PageRanges& pages, std::string& out);
-  // Returns the bytes of the key's record, without any pages, or 0 if the key has no record.
+  // Returns the size of the key's record in bytes, without any pages, or 0 if there is no record.
   size_t RecordBytes(const KeyRef& ref);
 
   // ---- writing
 
-  // Makes the changes of one key, in order. Other nodes get them as one copy. `buffer` has the
-  // key's container afterwards, without the bytes of its values.
+  // Applies the changes to one key, in order. Other nodes get all of them as one copy. Afterwards
+  // `buffer` holds the key's container, but the bytes of its values are no longer valid.
   //
   // kExpire of an absent or damaged key does nothing. kPut and kAdd replace a damaged record, and
-  // kDelete removes it. An expiry that has passed is stored all the same: the key is then hidden
-  // until it is reaped. A change may borrow bytes that Load has returned. On a node with peers, the
-  // deletion of a deleted key is no write, unless its writer has seen more than this replica has.
+  // kDelete removes it. An expiry in the past is stored like any other: the key is then hidden
+  // until the Reaper removes it. A change may point to bytes that Load has returned. On a node with
+  // peers, deleting a key that is already deleted writes nothing, unless `options.seen` names
+  // writes that this replica does not know.
   void Write(const KeyRef& ref, std::span<const Change> changes, const WriteOptions& options,
              Loaded& buffer, Effect& out);
-  // Returns a time that is later than that of every version which this replica has met.
+  // Returns a timestamp for a new write. Unless a clock is far off (hlc.h), it is later than the
+  // time of every version that this replica has written or received.
   Hlc NextTime(int64_t now_ms) { return clock_->Next(now_ms); }
 
-  // Returns a number above all that were returned for the key, or 0 on a node with peers that is
-  // making no decision.
+  // Returns a fencing token: a number above all tokens that were returned for the key before. A
+  // node with peers returns the number of `decision`, which is 0 if the command is no decision.
   DecisionNumber TokenFor(const KeyRef& ref, Decision decision, int64_t now_ms);
-  // Returns the key's container if Container::IsDecided holds, or nullptr. It costs nothing in a
-  // partition that never had a term.
+  // Returns the key's container if a decision has written the key (Container::IsDecided), or else
+  // nullptr. Outside of the home region, and in a partition that never had a term, it returns
+  // nullptr without loading anything.
   const Container* LoadIfDecided(const KeyRef& ref, Partition partition, Loaded& out);
   bool IsDecided(const KeyRef& ref, Partition partition) {
     return LoadIfDecided(ref, partition, loaded_) != nullptr;
   }
-  // Outside of the home region no key counts as decided, so plain writes need no term.
+  // Sets whether this node is in the home region. In other regions IsDecided is false for every
+  // key, so plain writes need no term there.
   void SetInHome(bool is_in_home) { is_in_home_ = is_in_home; }
 
-  // Deletes every key of one database. At once when no other database holds any; else two seeks and
-  // one range per slot that it has keys in (16384 at most), and, when keys of it expire, a reading
-  // of the whole expiry index.
+  // Deletes every key of one database. This is fast if no other database has keys. Otherwise it
+  // costs two seeks and one range deletion for each slot in which the database has keys (16384 at
+  // most). If the database has keys that expire, the whole expiry index is read too.
   void Flush(Database database);
-  // Deletes every key: one range per keyspace. It acts on this node only: keys that other nodes
-  // have may come back from there.
+  // Deletes every key, with one range deletion for each keyspace. It acts on this node only: keys
+  // that other nodes have may come back from there.
   void FlushAll();
 
-  // Keys of `database` whose places are from `from` on and before `until`, expired ones left out
-  // and damaged ones included: about `count` of them, never more than `count` plus those that share
-  // one place; possibly none while there are more, as the work per call is bounded by `count` too.
-  // `next` is `until` when nothing is left. Keys present through all pages of a listing are
-  // returned at least once.
+  // Returns about `count` keys of `database`, from the positions `from` up to but not including
+  // `until`. Expired keys are left out, and damaged ones are included. It exceeds `count` only by
+  // keys that share one position. It may return no keys although more follow, because `count` also
+  // limits the work of a call. The result's `next` is `until` when no keys are left. A key that
+  // exists during the whole listing is returned at least once.
   KeyPage List(Database database, ScanPlace from, ScanPlace until, size_t count, int64_t now_ms);
 
   const Counts& counts(Database database) const { return records_->counts()[database]; }
   bool is_alone() const { return records_->ownership().alone; }  // there is no other node
   bool Owns(Partition partition) const { return ownership().Owns(partition); }
   bool Owns(const KeyRef& ref) const { return ownership().Owns(PartitionOfKey(ref.key)); }
-  // While it is false the replica of the partition takes no hints, and forgets nothing.
+  // Whether the partition need not rebuild. While it rebuilds, the replica takes no hints and
+  // forgets no tombstones.
   bool IsComplete(Partition partition) const { return records_->IsComplete(partition); }
-  bool IsEmpty() const;  // no record at all, not even of what was deleted
+  bool IsEmpty() const;  // whether there is no record at all, not even a tombstone
 
   // ---- the commit
 
   const ChangeFeed& feed() const { return records_->feed(); }
   struct Committed {
-    std::span<const KeyEvent> feed;  // the changes that are stored now; valid until the next Commit
-    bool was_synced = false;         // SyncNextCommit made it wait for the disk
+    // The changes that this commit has stored. The span is valid until the next Commit.
+    std::span<const KeyEvent> feed;
+    bool was_synced = false;  // whether SyncNextCommit made this commit wait for the disk
   };
-  // Commits all changes since the last call, or, if the engine's commit fails, none of them: the
-  // counts return to the last commit too. The first one after Open waits for the disk once.
+  // Commits all changes since the last call. If the engine's commit fails, none of the changes is
+  // stored, and the counts go back to those of the last commit. The first Commit after Open also
+  // waits for a sync, because it stores the mark of this run (run_mark.h).
   storage::Result<Committed> Commit();
-  // The next Commit waits for the disk, whatever the engine's durability: somebody wants to be
-  // sure.
+  // Makes the next Commit wait until the log is synced to the disk, whatever the engine's setting
+  // for syncs is.
   void SyncNextCommit() {
     syncs_next_commit_ = true;
     engine().SyncNextCommit();
   }
-  // The last thing of a run, which loses nothing after that: commits, and waits for the disk.
+  // Call this last when the process shuts down. It commits, stores the mark that this run has ended
+  // cleanly (run_mark.h), and waits for the sync.
   storage::Result<void> MarkEnd();
 
   // The memory that records, directories and order indexes take.
@@ -212,7 +223,8 @@ class Replica {
   bool IsListed(const DatabaseWalk& walk, int64_t now_ms);
 
   std::vector<std::string> damage_;
-  // The parts refer to each other, so those stay where they are when the Replica moves.
+  // These parts point to each other. They are on the heap so that their addresses stay the same
+  // when the Replica is moved.
   std::unique_ptr<RecordStore> records_;
   std::unique_ptr<Hints> hints_;
   std::unique_ptr<Promises> promises_;
@@ -230,9 +242,11 @@ class Replica {
   ItemWriter items_;
   bool syncs_next_commit_ = false;
   bool is_in_home_ = true;
-  Loaded loaded_;                  // reused by the calls that bring no buffer
-  std::string text_;               // reused
-  std::deque<std::string> texts_;  // values of the counters read since the last Commit
+  Loaded loaded_;     // the buffer for calls whose caller passes none
+  std::string text_;  // a reused buffer for the value of a counter as text
+  // The values, as text, of the counters that were read since the last Commit. The results of Load
+  // point into these strings.
+  std::deque<std::string> texts_;
 };
 
 }  // namespace cartwheel::cluster

@@ -56,7 +56,8 @@ std::optional<RunMark> LoadRunMark(storage::Engine& engine) {
 }
 
 Past PastOf(std::optional<std::string_view> stored, const RunStart& start) {
-  // None: nobody has seen a commit yet, or none of a version that had other nodes.
+  // Without a mark, either nobody has seen a commit of this store yet, or the store was written by
+  // an early version that could not have peers.
   if (!stored) return Past::kGoesOn;
   const auto mark = DecodeRunMark(*stored);
   if (!mark) return Past::kMayLack;

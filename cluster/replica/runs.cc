@@ -39,7 +39,7 @@ Runs::Runs(storage::Engine& engine, const RunStart& start, bool always_durable)
   if (!start_.boot_id.empty()) past_ = PastOf(engine.Get(Keyspace::kMeta, kRunKey), start_);
   if (const auto mark = LoadRunMark(engine)) before_ = mark->run;
   own_ = {.number = before_.number + 1, .nonce = start_.nonce};
-  // What is damaged counts as nothing.
+  // If the stored list of the peers' runs is damaged, this node begins with an empty list.
   if (const auto stored = engine.Get(Keyspace::kMeta, kRunsKey)) others_ = DecodeRuns(*stored);
 }
 
@@ -64,8 +64,9 @@ Run Runs::Of(NodeId node) const {
   return found == others_.end() ? Run() : found->second;
 }
 
-// A node whose run number is not above the known one of another run takes the next number as soon
-// as it hears of that run. So that next number is noted here.
+// The peer's new run may have a number that is not above that of its earlier run, which is known
+// here. The peer then takes the next number after the known one as soon as it hears of that earlier
+// run (Follow). So that next number is noted here, and not the number in `run`.
 void Runs::Learn(NodeId node, const Run& run) {
   if (run.number == 0) return;  // the node's release does not number its runs
   Run& known = others_[node];
@@ -89,7 +90,7 @@ bool Runs::Stage() {
 bool Runs::StageEnd() {
   if (start_.boot_id.empty()) return false;
   StageMark(true);
-  is_marked_ = false;  // a commit after this marks the run as begun again
+  is_marked_ = false;  // if another commit follows, it stores the mark of a running process again
   return true;
 }
 

@@ -14,7 +14,8 @@
 namespace cartwheel::cluster {
 namespace {
 
-// What the records are, and what has to change. It is gathered first: a write would end the walk.
+// Reads all records, and lists what Salvage has to change. The changes are made only afterwards,
+// because a write would invalidate the walk's cursor.
 class Inventory {
  public:
   explicit Inventory(RecordStore& records) : records_(records) {
@@ -44,8 +45,9 @@ class Inventory {
     std::ranges::sort(indexed_);
   }
 
-  // A record may be unreadable because the number of its actor is lost. The next new actor would
-  // get that number, and the record would pass for this actor's among the other nodes.
+  // Adds one record to the lists and counts. A node with peers erases a record that it cannot read.
+  // The record may name an actor by a number that is missing from the table of actors. The next new
+  // actor would get that number, and other nodes would then take the record for that actor's write.
   void Take(const KeyWalk& walk) {
     const StoreKeyParts& parts = walk.parts();
     if (std::exchange(slot_, parts.slot) != parts.slot) roots_of_slot_.clear();
@@ -72,7 +74,7 @@ class Inventory {
   }
 
   RecordStore& records_;
-  std::vector<uint64_t> indexed_;  // ascending
+  std::vector<uint64_t> indexed_;  // IdOf each entry of the expiry index, sorted
   Slot slot_ = 0;
   std::set<std::pair<Database, std::string>> roots_of_slot_;
   Container container_;  // scratch, reused

@@ -49,7 +49,8 @@ std::string Place(std::string_view store_key) {
          (parts->page ? ", a page of key " : ", key ") + Shown(parts->key);
 }
 
-// A key that stands under another key's place cannot be found.
+// Whether the slot and the hash in `store_key` are the right ones for the key that it contains. If
+// they are not, no lookup of the key can find the record.
 bool IsOwnStoreKey(std::string_view store_key, const StoreKeyParts& parts) {
   std::string encoded;
   EncodeStoreKey({parts.database, parts.key}, encoded);

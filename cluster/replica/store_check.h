@@ -1,9 +1,10 @@
-// Judges the records of a store that somebody else reads: each record by its checksum, the expiry
-// index by the records, the counts by both.
+// Checks a store for damage. The caller reads the store and passes in its contents. Each record is
+// checked by its checksum, the expiry index against the records, and the counts against both.
 //
-// Records may come in any order, in two or three passes: the first learns how records name actors,
-// the second finds what is wrong, the third puts names to what does not fit together. It keeps 16
-// bytes for each key that expires.
+// The caller passes all contents two or three times, in any order. The first pass reads the tables
+// of actors, which are needed to decode records. The second pass finds the faults. The third names
+// the keys whose record and expiry index disagree. The check needs 16 bytes for each key that
+// expires.
 #pragma once
 
 #include <array>
@@ -24,17 +25,18 @@ namespace cartwheel::cluster {
 
 class StoreCheck {
  public:
-  // lines() keeps so many lines at most. Further ones are only counted.
+  // lines() holds at most this many lines. Further lines are only counted, in lines_left_out().
   static constexpr size_t kMaxLines = 100;
 
-  // First pass: everything that the store holds, once.
+  // The first pass: call this once for each key and value of every keyspace.
   void Learn(storage::Keyspace keyspace, std::string_view key, std::string_view value);
-  // Second pass: everything that the store holds, once.
+  // The second pass: call this once for each key and value of every keyspace.
   void Visit(storage::Keyspace keyspace, std::string_view key, std::string_view value);
   // Ends the second pass: compares the expiry index and the counts with the records.
   void Compare();
 
-  // Whether a third pass has names to give: then Name gets everything once more.
+  // Whether a third pass is needed to name the keys on which the expiry index and the records
+  // disagree. If so, call Name once for each key and value of every keyspace.
   bool WantsNames() const { return !unindexed_.empty() || !stale_.empty(); }
   void Name(storage::Keyspace keyspace, std::string_view key, std::string_view value);
 
@@ -42,15 +44,17 @@ class StoreCheck {
   uint64_t damaged_records() const { return damaged_; }
   // The number of hints. A key counts once for each node that it is hinted for.
   uint64_t hints() const { return hints_; }
-  // Records whose expiry is not in the index: they expire, but are not reclaimed by themselves.
+  // The number of records whose expiry is missing from the expiry index. Such a key expires for
+  // clients, but its record is not removed in the background.
   uint64_t unindexed_records() const { return unindexed_.size(); }
-  // Entries without their record. Damaged records leave them, and they go when their time comes.
+  // The number of entries in the expiry index that match no record. Damaged records leave such
+  // entries. They are harmless, and are removed when their time has passed.
   uint64_t stale_entries() const { return stale_.size(); }
   bool counts_agree() const { return counts_agree_; }
   bool sound() const {
     return damaged_ == 0 && foreign_ == 0 && unindexed_.empty() && counts_agree_;
   }
-  // What is wrong, a line each.
+  // Describes the faults that were found, one in each line.
   const std::vector<std::string>& lines() const { return lines_; }
   uint64_t lines_left_out() const { return lines_left_out_; }
 
@@ -73,10 +77,10 @@ class StoreCheck {
   bool counts_agree_ = true;
   uint64_t damaged_ = 0;
   uint64_t hints_ = 0;
-  uint64_t foreign_ = 0;  // what is no key of ours
-  // Hashes of expiry and store key; Compare sorts them.
-  std::vector<uint64_t> expected_;  // of records
-  std::vector<uint64_t> indexed_;   // of entries
+  uint64_t foreign_ = 0;  // the number of records whose store key is ill-formed or wrong
+  // Each value in the next four lists is a hash of an expiry and a store key. Compare sorts them.
+  std::vector<uint64_t> expected_;  // one for each record that expires
+  std::vector<uint64_t> indexed_;   // one for each entry of the expiry index
   std::vector<uint64_t> unindexed_;
   std::vector<uint64_t> stale_;
   std::vector<std::string> lines_;

@@ -1,4 +1,5 @@
-// Takes a write of another node into this replica, in whichever form it comes.
+// Applies another node's write to this replica. The write comes as a whole copy, as a delta from
+// which the whole copy is rebuilt, or as a delta that is applied in place (docs/versions.md: R9).
 #pragma once
 
 #include <cstdint>
@@ -17,11 +18,12 @@ struct IncomingCopy {
   const Container& container;
   const std::optional<Delta>& delta;
   bool is_in_place = false;
-  NodeId hint_for = kNoNode;  // this node stands in for that owner
+  NodeId hint_for = kNoNode;  // the owner that this node stands in for, or kNoNode
   Cause cause = Cause::kCopy;
 };
 
-// Returns kNeedsWhole if a delta does not fit, and otherwise refuses as CopyMerger::MergeCopy does.
+// Returns kNone if the write was applied, and kNeedsWhole if this replica cannot use the delta, so
+// that the sender must send the whole copy. Other refusals are those of CopyMerger::MergeCopy.
 Refusal TakeCopy(Replica& store, const IncomingCopy& copy, int64_t now_ms);
 
 }  // namespace cartwheel::cluster

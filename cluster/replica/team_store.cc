@@ -10,7 +10,8 @@ namespace {
 
 constexpr std::string_view kTeamPrefix = "team";
 constexpr uint8_t kTeamFormat = 1;
-// The head is written again in each turn, while an entry is open for two or three.
+// A longer text is stored in pieces. An entry stays open for two or three turns, and the head is
+// written in each turn, so a text in the head is written several times.
 constexpr size_t kMostBytesInHead = 2048;
 constexpr size_t kMostBytesInPiece = 64UL << 20;
 
@@ -106,7 +107,8 @@ void TeamStore::Erase() {
   used_slots_.clear();
 }
 
-// Slots are used again, so that the engine has few keys to flush.
+// Returns the bytes as a Text, and stores long ones as pieces. A piece takes the lowest free slot
+// number, so the same few keys are used again and the engine has few keys to flush.
 TeamStore::Text TeamStore::Keep(std::string_view bytes) {
   Text text;
   if (bytes.size() <= kMostBytesInHead) return {.bytes = std::string(bytes), .pieces = {}};

@@ -1,15 +1,16 @@
-// What an owner keeps of one team on its disk: the log, and the before-images of its open entries.
-// These change in the same batch as the records that they concern, and on a full disk too.
+// Stores a team's log, and the before-images of its open entries, on an owner's disk. Both change
+// in the same batch as the records that they concern, and are written on a full disk too.
 //
-// The head is written whenever anything changes. It has the short entries and images itself. Long
-// ones are written once, in pieces of their own.
+// One value, the head, is written again at each change. It contains short entries and images
+// directly. A long one is written only once, as pieces under keys of their own. A "text" is the
+// bytes of an entry or of its images. A "slot" here is the number of a piece, not a slot of keys.
 //
-//   "team" u8 number of owners, of each: u64 id        the head:
+//   "team" u8 number of owners, for each: u64 id       the key of the head, whose value is:
 //       u8 format, varint each: losses, promised, promised to the log, inherited term, sealed
-//       epoch, term of the log, start, applied; u8 has lost data; varint number of entries, of
-//       each a text; varint number of images, of each: varint index, a text; u32 checksum
-//       a text: varint number of pieces; with none: bytes; else of each: varint slot, u32 checksum
-//   the same, then u32 slot                            a piece
+//       epoch, term of the log, start, applied; u8 has lost data; varint number of entries, for
+//       each a text; varint number of images, for each: varint index, a text; u32 checksum
+//       a text: varint number of pieces; if 0: bytes; else for each: varint slot, u32 checksum
+//   the key of the head, then u32 slot                 the key of a piece
 #pragma once
 
 #include <cstdint>
@@ -28,7 +29,8 @@
 
 namespace cartwheel::cluster {
 
-// The before-images of the changes up to an entry. They are needed until that entry is chosen.
+// The before-images of the changes that were made up to the log entry `index`. They are needed
+// until that entry is chosen.
 struct EntryImages {
   LogIndex index = 0;
   BeforeImages::Taken taken;
@@ -38,7 +40,7 @@ class TeamStore {
  public:
   struct Loaded {
     LogState log;
-    uint64_t losses = 0;  // Vnodes::losses when it was stored
+    uint64_t losses = 0;  // the value of Vnodes::losses() when the log was stored
     std::deque<EntryImages> images{};
   };
 
@@ -47,19 +49,22 @@ class TeamStore {
 
   static std::vector<TeamId> List(storage::Engine& engine);
 
-  // Returns nullopt if nothing is stored. A log that is damaged is empty, and has lost data.
+  // Returns the stored log and images, or nullopt if nothing is stored. If they are damaged, it
+  // erases them and returns an empty log whose `has_lost_data` is true.
   std::optional<Loaded> Load();
   void Erase();
 
-  // ---- these three say what the next Stage stores
+  // ---- the next three functions decide which entries the next call of Stage stores
 
-  // Drops all entries that were added or loaded, since the log has other ones now.
+  // Drops all entries that were added or loaded. Call it when the log's entries have been replaced.
   void ForgetEntries();
-  // Drops the entries up to `start`. Returns the index of the last entry left, or else `start`.
+  // Drops the entries up to and including the index `start`. Returns the index of the last entry
+  // that is left, or `start` if none is left.
   LogIndex KeepEntriesAfter(LogIndex start);
   void AddEntry(std::string_view entry) { entries_.push_back(Keep(entry)); }
 
-  // `images` differs from the last call only by those that have left its front or joined its end.
+  // Puts the head into the engine's batch. Since the last call, `images` may only have lost
+  // elements at its front and gained elements at its end.
   void Stage(const LogState& log, uint64_t losses, const std::deque<EntryImages>& images);
   // Drops all images that were staged or loaded.
   void ForgetImages();
@@ -70,7 +75,7 @@ class TeamStore {
     uint32_t checksum;
   };
   struct Text {
-    std::string bytes;  // if it has no pieces
+    std::string bytes;  // the text itself, if `pieces` is empty
     std::vector<Piece> pieces;
   };
   struct KeptImages {
@@ -88,7 +93,7 @@ class TeamStore {
   storage::Engine& engine_;
   std::string key_;
   LogIndex start_ = 0;
-  std::deque<Text> entries_;  // behind start_
+  std::deque<Text> entries_;  // the entries from the index `start_` + 1 on
   std::deque<KeptImages> images_;
   std::set<uint32_t> used_slots_;
   std::string head_;  // scratch, reused

@@ -21,7 +21,9 @@ TombstoneSweeper::Walked TombstoneSweeper::Forget(Partition partition, const Flo
   }
   if (after.empty()) tombstones.BeginWalk(partition);
   StoredRecord record;
-  std::vector<std::string> found;  // gathered first: a write would end the walk
+  // Collect the store keys first and forget afterwards, because a write invalidates the walk's
+  // cursor.
+  std::vector<std::string> found;
   std::optional<KeyWalk> open(std::in_place, records_, partition);
   KeyWalk& walk = *open;
   for (walk.SeekBehind(after); walk.AtKey() && walked.looked_at < limit; walk.Next()) {
@@ -54,8 +56,9 @@ TombstoneSweeper::Walked TombstoneSweeper::ForgetNoted(Partition partition, cons
   return walked;
 }
 
-// Forgets what it can of one record, and notes the record again if more is left. `record` is only a
-// buffer. Returns whether the record is gone.
+// Erases a tombstone, or drops the reset counts of a record, if the floor allows it. A record that
+// stays is noted in Tombstones again, for a later try. `record` is only a buffer. Returns whether
+// the record was erased.
 bool TombstoneSweeper::ForgetIn(std::string_view store_key, const Floor& floor,
                                 StoredRecord& record) {
   record.store_key = store_key;
@@ -77,8 +80,9 @@ bool TombstoneSweeper::ForgetIn(std::string_view store_key, const Floor& floor,
   return false;
 }
 
-// As ForgetIn, for a root or a page. Nothing goes before all owners have received the dots that the
-// root has cleared, and a root goes last. Returns whether the record is gone.
+// As ForgetIn, for a root or a page. Nothing is erased before all owners have received the dots
+// that the root lists as cleared. A root is erased only after all of its pages. Returns whether the
+// record was erased.
 bool TombstoneSweeper::ForgetPaged(std::string_view store_key, const Floor& floor,
                                    StoredRecord& record) {
   const StoreKeyParts parts = *DecodeStoreKey(store_key);

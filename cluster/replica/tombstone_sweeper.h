@@ -1,5 +1,5 @@
-// Erases the tombstones that every owner has seen (docs/versions.md: R3). The caller brings the
-// floor, which says which writes every owner has received.
+// Erases the tombstones whose deletion every owner has seen (docs/versions.md: R3). The caller
+// passes the floor, which says which writes every owner has received.
 #pragma once
 
 #include <cstddef>
@@ -29,11 +29,12 @@ class TombstoneSweeper {
   TombstoneSweeper(PageStore& pages, PageWork& page_work)
       : records_(pages.records()), pages_(pages), page_work_(page_work) {}
 
-  // Looks at `limit` records at most, from behind the store key `after`, which moves along and is
-  // empty at the end.
+  // Examines at most `limit` records of the partition that follow the store key `after`, and
+  // forgets what the floor allows. Begin with an empty `after`. Each call sets `after` to the last
+  // record that it examined, or empties it when the walk over the partition has ended.
   Walked Forget(Partition partition, const Floor& floor, size_t limit, std::string& after);
-  // Looks at the records that Tombstones has noted. No other record has anything to forget, unless
-  // Tombstones::NeedsWalk holds for the partition.
+  // As Forget, but examines only the records that Tombstones has noted. No other record has
+  // anything to forget, unless Tombstones::NeedsWalk is true for the partition.
   Walked ForgetNoted(Partition partition, const Floor& floor);
 
  private:

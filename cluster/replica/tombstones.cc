@@ -20,7 +20,8 @@ void Tombstones::Note(Partition partition, std::string_view store_key) {
   ++notes_;
   if (NeedsWalk(partition)) return;
   Noted& noted = noted_[partition];
-  // A queue that runs empty again and again is noted once.
+  // Skip a key that is the last one in the list already, such as a queue that is emptied
+  // repeatedly.
   if (noted.last_size == store_key.size() && noted.store_keys.ends_with(store_key)) return;
   if (noted.store_keys.size() + store_key.size() > kMostBytesOfPartition)
     return Distrust(partition);

@@ -18,7 +18,8 @@ struct ImagesOfKey {
   std::map<PageRange, BeforeImage> pages;
 };
 
-// Returns nullopt if there was no record, or a damaged one. Its partition rebuilds then.
+// Decodes the image. Returns nullopt if the record did not exist or was damaged. In the second
+// case, the partition rebuilds anyway.
 std::optional<Container> ContainerIn(RecordStore& records, const BeforeImage& image) {
   Container container;
   const ActorTable& actors = records.ActorsOf(PartitionOf(SlotIn(image.store_key)));
@@ -27,7 +28,8 @@ std::optional<Container> ContainerIn(RecordStore& records, const BeforeImage& im
   return container;
 }
 
-// The hints of a page that goes pass on to the records that come back in its place.
+// Erases the present pages that have an image. If such a page did not exist before, its hints are
+// passed on to the root and to the earlier pages that overlap its range.
 void ErasePages(PageStore& pages, LargeCollection& large, const ImagesOfKey& images) {
   StoredRecord page;
   for (const auto& [range, image] : images.pages) {
@@ -44,7 +46,8 @@ void ErasePages(PageStore& pages, LargeCollection& large, const ImagesOfKey& ima
   }
 }
 
-// A sweep may have passed the page since, so the items that are cleared do not come back.
+// Saves the pages as their images have them, but without the items that the root lists as cleared.
+// A sweep may have passed the page since the image was taken, and would not remove them again.
 void SavePages(PageStore& pages, LargeCollection& large, const ImagesOfKey& images) {
   StoredRecord page;
   for (const auto& [range, image] : images.pages) {

@@ -1,5 +1,5 @@
-// Puts records back as their before-images (open_keys.h) have them, with all that follows from a
-// record: counts, expiries, trees, and the directory and order of a large collection.
+// Restores records from their before-images (open_keys.h). It also restores all that depends on a
+// record: counts, expiries, Merkle trees, and the directory and order index of a large collection.
 #pragma once
 
 #include <span>
@@ -9,8 +9,9 @@
 
 namespace cartwheel::cluster {
 
-// The oldest image of a record comes first, and is the one that counts. None of the keys is open.
-// The caller corrects the received dots. These changes are stored on a full disk too.
+// Restores the records in `images`. If a record has several images, the oldest must come first, and
+// only that one is used. None of the keys may still be open. The caller has to correct the received
+// dots. The restored records are stored on a full disk too.
 void Undo(PageStore& pages, std::span<const BeforeImage> images);
 
 }  // namespace cartwheel::cluster

@@ -31,7 +31,7 @@ void UsageSketch::Configure(Options options) {
   last_ms_ = passed_ms_ = 0;
   if (options.tracks == Tracks::kNothing) return;
   memory_ = std::make_unique<storage::LazyMemory>(options.cells * sizeof(uint32_t));
-  // The system grants no address space: nothing is tracked, and any key is as cold as the others.
+  // If the system refuses the memory, nothing is tracked, and all keys look equally used.
   if (memory_->data() == nullptr) memory_.reset();
 }
 
@@ -40,7 +40,8 @@ void UsageSketch::Advance(int64_t now_ms) {
   last_ms_ = now_ms;
 }
 
-// The minute that a cell stores beside its frequency. It counts from 1, so a cell of 0 is unused.
+// Returns the present minute, which a cell stores beside its frequency. Minutes count from 1, so
+// that only an unused cell is 0.
 uint32_t UsageSketch::Minute() const {
   return static_cast<uint32_t>(passed_ms_ / kMinuteMs) + 1;
 }
@@ -52,7 +53,8 @@ uint32_t UsageSketch::Decayed(uint32_t cell) const {
   return periods >= frequency ? 0 : frequency - static_cast<uint32_t>(periods);
 }
 
-// Whether this use raises the frequency: one in (frequency - kNewFrequency) * factor + 1.
+// Decides at random whether a use raises the frequency. Above kNewFrequency, the chance is one in
+// (frequency - kNewFrequency) * lfu_log_factor + 1.
 bool UsageSketch::Counts(uint32_t frequency) {
   if (frequency >= kMostFrequency) return false;
   if (frequency <= kNewFrequency) return true;
