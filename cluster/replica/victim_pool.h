@@ -1,5 +1,6 @@
-// The coldest of the records that were looked at and have not been taken yet: Redis's way to come
-// near to the coldest of all with a few random looks for each.
+// The candidates for eviction: the coldest of the records that were offered and not yet taken. A
+// colder record is a better one to evict. As in Redis, the pool lets a few random samples for each
+// eviction find records that are nearly the coldest of all.
 #pragma once
 
 #include <cstddef>
@@ -23,7 +24,7 @@ class VictimPool {
   // Adds the record, or updates its coldness. A full pool ignores the offer unless it is colder
   // than the pool's least cold record, which then makes room for a new one.
   void Offer(std::string_view store_key, uint64_t coldness);
-  // The coldest; nullopt: none is left.
+  // Removes and returns the coldest record, or returns nullopt if the pool is empty.
   std::optional<Victim> Take();
 
   size_t size() const { return victims_.size(); }
@@ -31,7 +32,7 @@ class VictimPool {
 
  private:
   size_t most_;
-  std::vector<Victim> victims_;  // the coldest last
+  std::vector<Victim> victims_;  // sorted by coldness; the coldest record is the last
 };
 
 }  // namespace cartwheel::cluster

@@ -31,7 +31,8 @@ uint8_t FormatOf(std::string_view bytes) {
   return bytes.empty() ? 0 : static_cast<uint8_t>(bytes[0]);
 }
 
-// What the checksum covers, behind the format; nullopt when it is wrong.
+// Returns the bytes between the format byte and the checksum, or nullopt if the checksum is missing
+// or wrong.
 std::optional<std::string_view> Unseal(std::string_view key, std::string_view bytes) {
   if (bytes.size() <= kChecksumBytes) return std::nullopt;
   const std::string_view covered = bytes.substr(0, bytes.size() - kChecksumBytes);
@@ -54,7 +55,7 @@ bool TakeActor(std::string_view& in, ActorId& actor) {
   return true;
 }
 
-// The length of a list that was always empty.
+// Reads the byte of the stored vnode that is always 0. Returns false if it is missing or not 0.
 bool TakeZero(std::string_view& in) {
   if (in.empty() || in[0] != 0) return false;
   in.remove_prefix(1);

@@ -23,8 +23,9 @@ constexpr std::string_view kDotsEnd = "dott";
 constexpr std::string_view kLossesKey = "losses";
 constexpr std::string_view kVnodePrefix = "vnode";
 
-// The vnodes are stored when the journal has grown by this much: at six bytes a write that is one
-// vnode for every 170 writes at most, or for every 13 turns of one write.
+// The vnodes are stored when the journal reaches this size. With six bytes a write and 1,024
+// vnodes, at most one vnode is stored for every 170 writes, or for every 13 turns if each turn has
+// only one write.
 constexpr uint64_t kMostJournalBytes = 1 << 20;
 constexpr uint64_t kBesideEntry = 64;  // about the engine's overhead for a journal entry
 
@@ -46,7 +47,7 @@ std::string EntryKey(uint64_t number) {
   return key;
 }
 
-// nullopt: not a key of this prefix.
+// Returns the partition that `key` names, or nullopt if KeyOf cannot make `key` from `prefix`.
 std::optional<Partition> PartitionIn(std::string_view key, std::string_view prefix) {
   if (key.size() != prefix.size() + 2 || !key.starts_with(prefix)) return std::nullopt;
   const auto partition = static_cast<Partition>(LoadBig<2>(key.data() + prefix.size()));
@@ -60,7 +61,7 @@ std::string NameOf(Partition partition) {
 
 }  // namespace
 
-// ---- the start
+// ---- loading, when the node starts
 
 Vnodes Vnodes::Load(storage::Engine& engine, uint64_t actor_seed,
                     std::vector<std::string>& damage) {
@@ -74,7 +75,8 @@ Vnodes Vnodes::Load(storage::Engine& engine, uint64_t actor_seed,
     vnodes.Rotate(partition);
     vnodes.At(partition).period = kFirstPeriod;
   }
-  // So that the next start does not find the same damage.
+  // The next commit replaces what is damaged, so that the node does not find the same damage when
+  // it starts again.
   vnodes.vnodes_due_ = !damaged.empty() || !journal_is_good;
   if (!journal_is_good) {
     damage.emplace_back("the journal of write numbers: all partitions go on under new actors");
@@ -156,7 +158,8 @@ bool Vnodes::Replay(std::string_view key, std::string_view bytes) {
       held.vnode.actor = *actor;
       held.vnode.counter = IsPlanted(Mutation::kForgetsNumbers) ? number - 1 : number;
       held.vnode.rebuilding = (head & kRebuildingBit) != 0;
-      // Without the gaps that failed commits left: nobody has those numbers.
+      // All numbers up to this one count as received, also those that were used in failed commits:
+      // no node has a write with such a number.
       held.vnode.received.RaiseBase(*actor, number);
     } else {
       held.vnode.received.Add({*actor, number});
@@ -165,7 +168,7 @@ bool Vnodes::Replay(std::string_view key, std::string_view bytes) {
   return true;
 }
 
-// ---- a turn
+// ---- during a turn
 
 Vnodes::Held& Vnodes::Add(Partition partition) {
   return *(held_[partition] = std::make_unique<Held>());
@@ -185,7 +188,8 @@ void Vnodes::NoteActors(Partition partition) {
   if (held.vnode.actors.size() != held.stored_actors) grown_.push_back(partition);
 }
 
-// A permutation of the seed and a counter: one process never makes an actor twice.
+// The random generator permutes a counter that begins at the seed, so one process never makes the
+// same actor twice.
 ActorId Vnodes::NewActor() {
   uint64_t actor = 0;
   while (actor == 0) actor = NextRandom(actor_state_);
@@ -256,7 +260,7 @@ void Vnodes::Rotate(Partition partition) {
 }
 
 void Vnodes::TakeNewActor(Partition partition) {
-  Of(partition);  // so that the writes of the present actor count as received
+  Of(partition);  // called for its effect: the present actor's writes become received dots
   Held& held = At(partition);
   held.vnode.actor = NewActor();
   held.vnode.counter = held.unstored = 0;
@@ -270,7 +274,8 @@ void Vnodes::TakeNewActors() {
   }
 }
 
-// Renew and Withdraw change what the journal cannot say, so the whole vnode is stored.
+// Renew and Withdraw remove received dots. The journal can only add dots, so both functions make
+// the next commit store the whole vnode.
 void Vnodes::Renew(Partition partition) {
   Held& held = At(partition);
   held.vnode.counter = 0;
@@ -296,7 +301,8 @@ void Vnodes::Withdraw(Partition partition, std::span<const Dot> dots) {
   vnodes_due_ = true;
 }
 
-// A start would take an own write of the turn's entry as proof that all writes before it are here.
+// Removes the partition's writes from this turn's journal entry. Otherwise Replay would find an own
+// write there when the node starts again, and count all earlier writes of its actor as received.
 void Vnodes::ForgetOwnOfTurn(Partition partition) {
   std::string kept;
   const char* const end = entry_.data() + entry_.size();
@@ -356,7 +362,7 @@ bool Vnodes::IsBehind(Partition partition, const Context& context) const {
   return held != nullptr && context.Highest(held->vnode.actor) > held->vnode.counter;
 }
 
-// ---- its end
+// ---- the end of a turn
 
 void Vnodes::Stage() {
   if (losses_ != stored_losses_) {
@@ -365,7 +371,8 @@ void Vnodes::Stage() {
     engine_->Put(Keyspace::kMeta, kLossesKey, scratch_);
   }
   for (const Received& each : received_) Note(each.partition, each.dot, 0);
-  // Behind the turn's writes, since the last word on a vnode holds.
+  // These notes follow the turn's writes, since Replay takes a vnode's state from its last own
+  // note.
   for (const Partition partition : restated_) NoteOwn(partition);
   StageActors();
   if (entry_.empty()) return;
@@ -386,8 +393,9 @@ void Vnodes::StageActors() {
   }
 }
 
-// Stores the vnodes that have changed, and deletes the journal. The turn's entry begins the new
-// journal, and its received dots are not in the vnodes yet: so these are stored next time too.
+// Adds the changed vnodes to the batch, and deletes the journal. This turn's entry begins the new
+// journal, and the dots that it notes as received are not in the vnodes yet. So a vnode that has
+// changed in this period is stored again at the end of the next period.
 void Vnodes::StageVnodes() {
   vnodes_staged_ = true;
   for (Partition partition = 0; partition < kPartitions; ++partition) {
@@ -414,7 +422,7 @@ void Vnodes::ForgetMinted() {
 void Vnodes::Settle(bool committed) {
   if (committed) {
     stored_losses_ = losses_;
-    restated_.clear();  // after a failure they are noted with the next commit
+    restated_.clear();  // if the commit fails, the list stays for the next commit
     if (vnodes_staged_) {
       vnodes_due_ = false;
       journal_bytes_ = 0;
@@ -426,7 +434,7 @@ void Vnodes::Settle(bool committed) {
       Held& held = At(partition);
       held.stored_actors = held.vnode.actors.size();
     }
-    grown_.clear();  // after a failure they are stored with the next commit
+    grown_.clear();  // if the commit fails, the list stays for the next commit
     for (const Received& received : received_) {
       At(received.partition).vnode.received.Add(received.dot);
     }

@@ -1,17 +1,18 @@
-// The vnodes of this node, and how they stay true on disk without being written with every record.
+// The vnodes of this node, and how they are kept on disk without being stored with every record.
 //
-// A write changes its vnode by one dot. Storing the vnode each time would double the writes, so a
-// turn stores the dots of all its writes as one entry of a journal in the keyspace kMeta, some six
-// bytes a write; when the journal has grown, the vnodes that it speaks of are stored and it is
-// deleted, all in one batch. At the start a vnode is what was stored plus what the journal says.
+// A write changes its vnode by one dot. Storing the vnode each time would double the writes. So a
+// turn stores the dots of all its writes as one entry of a journal, about six bytes a write. When
+// the journal is large, one batch stores the vnodes that have changed and deletes the journal. A
+// node that starts loads the stored vnodes and replays the journal. The keyspace kMeta holds:
 //
 //   "vnode" u16 partition    vnode_codec.h
 //   "actors" u16 partition   vnode_codec.h
 //   "losses"                 u64 how often the whole disk has lost writes
-//   "dots" u64 number        of each write: u16 partition (top bit: by the vnode itself; the next:
-//                            which rebuilds), varint actor number, varint number; u32 checksum
-//                            seeded with the key. Of an own one the vnode is known as it was then:
-//                            so a change without a write is noted as its last write once more.
+//   "dots" u64 number        a journal entry. For each write: u16 partition (top bit: the vnode's
+//                            own write; next bit: the vnode rebuilds), varint actor number,
+//                            varint write number. Then a u32 checksum seeded with the key.
+// An own write also gives the vnode's actor, counter and rebuild flag at that time. So if these
+// change without a write, the journal gets their new values in the form of an own write.
 #pragma once
 
 #include <array>
@@ -33,33 +34,39 @@ namespace cartwheel::cluster {
 
 class Vnodes {
  public:
-  // `actor_seed` is of a cryptographic source and new for every start; new actors come from it.
-  // `damage` gets a line for each damage. A damaged vnode begins anew under another actor, and the
-  // records that name actors it no longer knows are damaged too.
+  // Loads the vnodes from the engine. `actor_seed` is the seed for new actors; it must come from a
+  // cryptographic source, anew for each run of the process. Each damage that is found adds a line
+  // to `damage`. A damaged vnode goes on under a new actor and rebuilds. If its actor table is lost
+  // too, the records that name the lost actors count as damaged.
   static Vnodes Load(storage::Engine& engine, uint64_t actor_seed,
                      std::vector<std::string>& damage);
 
-  // The vnode takes a new actor, and rebuilds: when committed writes may have been lost, their dots
-  // must not be given again. This holds at once, and is stored with the next commit that succeeds.
+  // Gives the vnode a new actor, and makes it rebuild. Call it when committed writes may have been
+  // lost: their dots must not be given to other writes. The change takes effect at once, and is
+  // stored with the next commit that succeeds.
   void Rotate(Partition partition);
-  // Rotates all vnodes, also those without writes, which may have lost all. Calls NoteLossOfAll.
+  // Calls NoteLossOfAll, and rotates the vnodes of all partitions. That includes vnodes without any
+  // write, since these may have lost all their writes.
   void RotateAll();
-  // The disk may have lost anything, promises too. `losses` counts how often, over all runs.
+  // Notes that the disk may have lost any of its data, including the terms that this node has
+  // promised. `losses` returns how often that has happened, over all runs of the node.
   void NoteLossOfAll();
   uint64_t losses() const { return losses_; }
-  // The writes with these dots of the vnode's own are undone, and may come back as copies. So they
-  // are not received, and the vnode goes on as another actor, whose contexts do not cover them.
+  // Call it when the vnode's own writes with these dots have been undone. The writes may come back
+  // as copies from other nodes, so their dots no longer count as received. The vnode also takes a
+  // new actor, so that the contexts of its later writes do not cover these dots.
   void Withdraw(Partition partition, std::span<const Dot> dots);
-  // All vnodes take new actors, and need no rebuild for that. The numbers that their present actors
-  // would give next may have been given already.
+  // Gives every vnode a new actor, without a rebuild. Call it when the stored data may be old, so
+  // that the next numbers of the present actors may have been used for writes already.
   void TakeNewActors();
-  // As Rotate, but nothing counts as received any more: the partition comes to this node, or
-  // records of it were lost here. So nothing that other owners send looks removed.
+  // Does what Rotate does, and also forgets all received dots. Call it, for example, when the
+  // partition moves to this node, or when records of it were lost here. Otherwise a write that
+  // counts as received but is not in the records would look deleted when another owner sends it.
   void Renew(Partition partition);
   // Adds another replica's received dots. All those writes must be in the committed records here.
-  // This holds at once, and is stored with the next commit that succeeds.
+  // The change takes effect at once, and is stored with the next commit that succeeds.
   void JoinReceived(Partition partition, const ReceivedDots& received);
-  // Ends the rebuild: the replica has all that it ever acknowledged.
+  // Ends the rebuild. Call it when the replica has every write that it has ever acknowledged.
   void MarkComplete(Partition partition);
   void MarkAllComplete();
   bool IsRebuilding(Partition partition) const {
@@ -67,26 +74,31 @@ class Vnodes {
   }
   // Returns the vnode's present actor. A vnode that has none yet gets a new one.
   ActorId ActorOf(Partition partition);
-  // Whether the dot is one that the vnode's present actor is still to give. If another node or a
-  // client knows such a dot, this replica's data went back in time.
+  // Whether the dot has the vnode's present actor and a number that this actor has not used yet. If
+  // another node or a client knows such a dot, this replica's data have gone back to an older
+  // state.
   bool IsBehind(Partition partition, Dot dot) const;
-  // The same of any dot that the context covers.
+  // Whether the context covers any such dot: one of the present actor, with a number not used yet.
   bool IsBehind(Partition partition, const Context& context) const;
 
   const Vnode& Of(Partition partition);
-  // The table for decoding and encoding records. A caller that adds actors calls NoteActors next.
+  // Returns the actor table with which the partition's records are decoded and encoded. A caller
+  // that adds actors to the table must then call NoteActors, so that the table is stored.
   ActorTable& ActorsOf(Partition partition) { return At(partition).vnode.actors; }
   void NoteActors(Partition partition);
 
-  // The next dot of the vnode's own. If the turn's commit fails, this run does not give the number
-  // again, but the next run may. So it does not count as received until a later one is stored.
+  // Returns the dot for a new write of this vnode. If the turn's commit fails, this run of the node
+  // does not use the dot's number again, but the next run may. So after such a failure the dot does
+  // not count as received until a later dot of the vnode is stored.
   Dot Mint(Partition partition);
-  // A write of another actor is in the batch. It counts as received once that is committed.
+  // Notes that the write with this dot, made by another actor, is in the turn's batch. The write
+  // counts as received once the batch is committed.
   void Receive(Partition partition, Dot dot);
   bool IsOfTurn(Partition partition, Dot dot) const;
-  // Whether a write has arrived here. A node that is no owner knows only its own writes.
+  // Whether the write with this dot counts as received here. For a partition that this node does
+  // not own, only the node's own writes count.
   bool HasReceived(Partition partition, Dot dot) { return Of(partition).received.Has(dot); }
-  // The same with the writes of this turn, which are not committed yet.
+  // As HasReceived, but also true for the uncommitted writes that Receive has noted in this turn.
   bool HasReceivedInTurn(Partition partition, Dot dot) {
     return HasReceived(partition, dot) || IsOfTurn(partition, dot);
   }
@@ -95,15 +107,15 @@ class Vnodes {
   // ForgetReceiptsSince undoes this turn's calls of Receive since `receipts` returned that number.
   uint64_t receipts() const { return receipts_; }
   void ForgetReceiptsSince(uint64_t receipts);
-  // What will count as received once the batch is committed.
+  // Returns the partition's received dots as they will be once this turn's batch is committed.
   ReceivedDots ReceivedWithTurn(Partition partition);
 
-  // The last thing before the engine's commit: what the turn changed goes into the batch, ...
+  // Adds this turn's changes of the vnodes to the batch. Call it last before the engine's commit.
   void Stage();
-  // ... and what became of it.
+  // Ends the turn. Call it after the engine's commit, and say whether that commit has succeeded.
   void Settle(bool committed);
 
-  // Brings the vnode into the processor's cache: each record is decoded with its actors.
+  // Loads the vnode into the processor's cache, since decoding a record needs the vnode's actors.
   [[gnu::always_inline]] void Prefetch(Partition partition) const {
     const Held* const held = held_[partition].get();
     if (held == nullptr) return;
@@ -115,11 +127,12 @@ class Vnodes {
  private:
   struct Held {
     Vnode vnode;
-    size_t stored_actors = 0;  // size of the table as it is on disk
-    uint64_t period = 0;       // `period_` when the vnode last changed
-    uint64_t unstored = 0;     // the last so many numbers are of commits that have failed
+    size_t stored_actors = 0;  // the number of actors in the table that is on disk
+    uint64_t period = 0;       // the value of `period_` when the vnode last changed
+    uint64_t unstored = 0;     // how many of the actor's latest numbers were used in failed commits
   };
-  // Further from 0 than StageVnodes looks back.
+  // StageVnodes stores the vnodes that have changed in the present period or the one before it.
+  // Periods begin at 2, so that it skips a vnode that has not changed, whose Held::period is 0.
   static constexpr uint64_t kFirstPeriod = 2;
   struct Received {
     Partition partition;
@@ -154,30 +167,37 @@ class Vnodes {
 
   storage::Engine* engine_;
   uint64_t actor_state_;
-  std::array<std::unique_ptr<Held>, kPartitions> held_;  // nullptr: never written here
-  std::vector<Partition> restated_;  // changed without a write, and not stored; may repeat
-  std::vector<Partition> grown_;     // whose tables have actors that are not stored; may repeat
-  std::vector<Received> received_;   // of the turn
-  std::vector<Minted> minted_;       // of the turn
-  std::string entry_;                // of the turn
+  // The vnode of each partition, or nullptr if it has been neither loaded nor used.
+  std::array<std::unique_ptr<Held>, kPartitions> held_;
+  // The partitions whose vnode has changed without a write, and is not stored yet; a partition may
+  // be listed several times.
+  std::vector<Partition> restated_;
+  // The partitions whose actor table has actors that are not stored yet; a partition may be listed
+  // several times.
+  std::vector<Partition> grown_;
+  std::vector<Received> received_;  // the writes that Receive has noted in this turn
+  std::vector<Minted> minted_;      // where the dots begin that Mint has returned in this turn
+  std::string entry_;               // the journal entry of this turn
   std::string scratch_;
   uint64_t receipts_ = 0;
   uint64_t losses_ = 0;
   uint64_t stored_losses_ = 0;
   uint64_t next_entry_ = 0;
   uint64_t journal_bytes_ = 0;
-  uint64_t period_ = kFirstPeriod;  // grows when the vnodes take the journal's place
-  bool vnodes_due_ = false;         // in the next commit, however short the journal is
+  // Grows by one each time the vnodes are stored and the journal is deleted.
+  uint64_t period_ = kFirstPeriod;
+  bool vnodes_due_ = false;  // the next commit stores the vnodes, even if the journal is short
   bool vnodes_staged_ = false;
 };
 
-// For a check of a store from outside: the table of actors in an entry of kMeta.
+// The actor table that one entry of the keyspace kMeta holds. The check of a store (store_check.h)
+// reads the tables in this form, without a Vnodes object.
 struct ActorsEntry {
   Partition partition = 0;
   bool damaged = false;
   ActorTable actors;
 };
-// nullopt: the entry is not one that holds a table.
+// Decodes an entry of kMeta. Returns nullopt if `key` is not that of a vnode or an actor table.
 std::optional<ActorsEntry> ReadActorsEntry(std::string_view key, std::string_view value);
 
 }  // namespace cartwheel::cluster

@@ -1,9 +1,9 @@
-// No partition is to have fewer copies than N while there are members that could hold one more. If
-// fewer than N members have a weight, a member whose share is only planned gets that share at once.
-// Only changes that merely rebalance wait for the operator.
+// Keeps N copies of each partition as long as there are enough members for that. If fewer than N
+// members have a weight, a member whose weight is only planned gets that weight at once. Only
+// changes that merely rebalance the data wait for the operator.
 //
-// This holds in each region that has owners. A new region waits for the operator, since it is going
-// to get a copy of everything.
+// This rule holds in each region that has owners. A new region always waits for the operator, since
+// it is going to get a copy of all data.
 #pragma once
 
 #include <cstddef>
@@ -15,14 +15,17 @@
 
 namespace cartwheel::cluster {
 
-// How many owners more there have to be for N copies of each partition.
+// Returns how many more members need a weight so that each partition can have N copies, summed over
+// the regions.
 size_t MissingOwners(const Topology& topology);
 
-// Returns `before` with the planned weight given to members that have no weight yet, to as many as
-// owners are missing. Members that are `away` could take nothing, and are skipped.
+// Returns `before`, in which members that have no weight yet have got their planned weight, but
+// only as many members as owners are missing. Members in `away` are skipped, since they could not
+// receive data.
 Topology WithEnoughOwners(const Topology& before, const std::set<NodeId>& away, Placing placing);
 
-// For each partition: whether it has fewer owners than it could have. Gone owners do not count.
+// Returns for each partition whether it has fewer owners in some region than it could have there.
+// Owners that are gone (declared dead) do not count.
 std::vector<bool> PartitionsBelowN(const Topology& topology);
 
 }  // namespace cartwheel::cluster

@@ -1,8 +1,9 @@
 // The addresses at which other members have been found, besides those in the topology. A node may
-// come back at another address, and the topology follows only once a majority has agreed on it.
+// come back at another address, and the topology has that address only once a majority of the
+// voters has agreed on it.
 //
-// A node that answers at an address with a member's id, and proves it, is that member. So a wrong
-// address costs an attempt to dial it, and nothing more.
+// A node counts as a member only if it answers with that member's id and proves its Hello. So a
+// wrong address costs an attempt to connect, and does no other harm.
 #pragma once
 
 #include <cstddef>
@@ -17,12 +18,14 @@ namespace cartwheel::cluster {
 
 class KnownPlaces {
  public:
-  // Addresses for each member. With one more, the address that was noted longest ago is forgotten.
+  // The most addresses that are kept for one member. If one more is noted, the address that was
+  // noted longest ago is forgotten.
   static constexpr size_t kMost = 4;
 
-  // The member answered there, or says that it is there. Returns true if the address is new.
+  // Notes that the member has answered at `address`, or has said that it listens there. Returns
+  // true if the address is new.
   bool Note(NodeId node, const NodeAddress& address);
-  // The last one noted comes first.
+  // Returns the addresses that are noted for the member, the most recently noted one first.
   std::span<const NodeAddress> Of(NodeId node) const;
   // Forgets the addresses of all nodes that are not members.
   void KeepMembers(const Topology& topology);

@@ -36,7 +36,7 @@ bool IsGone(const Topology& topology, NodeId node) {
   return member == nullptr || member->gone;
 }
 
-// Such a node is not to own anything, so a partition on its way there can stay where it is.
+// A node without a weight is not meant to own anything, so no partition needs to move to it.
 bool HasNoWeight(const Topology& topology, NodeId node) {
   const TopologyMember* const member = FindMember(topology, node);
   return member == nullptr || member->weight == 0;
@@ -75,12 +75,14 @@ struct Round {
 
   size_t W(size_t owners) const { return std::clamp<size_t>(options.levels.w, 1, owners); }
   size_t R(size_t owners) const { return std::clamp<size_t>(options.levels.r, 1, owners); }
-  // So many of the owners that neither W, R nor a majority of them is left.
+  // Returns how many of `owners` owners are needed so that the remaining ones are fewer than W,
+  // than R and than a majority.
   size_t Enough(size_t owners) const {
     return owners - std::min({W(owners), R(owners), MajorityOf(owners)}) + 1;
   }
-  // Whether a majority of the owners has what the former team has decided. Where too few are left
-  // alive, all of them have to.
+  // Whether a majority of `owners` has reported that it has the former team's decisions. Owners
+  // that are gone do not count. If the others are fewer than a majority, all of them must have
+  // reported.
   bool HasTakenOver(Row owners, Partition partition) const {
     const auto is_alive = [this](NodeId owner) { return !IsGone(topology, owner); };
     const auto have = std::ranges::count_if(owners, [&](NodeId owner) {
@@ -89,7 +91,8 @@ struct Round {
     return have >= std::min<ptrdiff_t>(static_cast<ptrdiff_t>(MajorityOf(owners.size())),
                                        std::ranges::count_if(owners, is_alive));
   }
-  // Release 0.3 has no teams. It decides with a majority of the owners before and of those after.
+  // Whether one of the nodes runs release 0.3 and is not gone. That release has no teams, and so no
+  // hand-over: during a move it decides with a majority of the old and of the new owners.
   bool HasRelease03(Row nodes) const {
     return std::ranges::any_of(nodes, [this](NodeId node) {
       const auto state = states.find(node);
@@ -97,7 +100,8 @@ struct Round {
     });
   }
 
-  // Whether `is` holds for Enough of the owners, or for all that are not gone if those are fewer.
+  // Whether the predicate `is` holds for as many owners as Enough returns. Owners that are gone do
+  // not count. If the others are fewer than that number, `is` must hold for all of them.
   bool EnoughAre(Row owners, auto&& is) const {
     const auto alive = static_cast<size_t>(
         std::ranges::count_if(owners, [this](NodeId owner) { return !IsGone(topology, owner); }));
@@ -109,8 +113,9 @@ struct Round {
     return std::ranges::all_of(nodes,
                                [&](NodeId node) { return IsGone(topology, node) || are(node); });
   }
-  // Whether `are` holds for the nodes that have to know of a move: the owners that come, those that
-  // go (if `departures_too`), and enough of the owners before and of those after.
+  // Whether the predicate `are` holds for the nodes that have to know of a move: the owners that
+  // are added, those that are removed (if `departures_too`), and enough of the old and of the new
+  // owners.
   bool TheyAre(Row from, Row to, bool departures_too, auto&& are) const {
     return InEachRegion(from, to, [&](size_t, Row before, Row after) {
       return AllAre(Difference(after, before), are) &&
@@ -151,7 +156,8 @@ bool IsHandedOver(const Round& round, const Move& move) {
   return true;
 }
 
-// So the cluster stays one team, and a block may have any keys throughout.
+// Whether all partitions go from one team to one other team. They then switch together, so that the
+// cluster is one team at all times, and an atomic block may always use any keys.
 bool MoveAsOne(const Topology& topology, const OwnerTable& target) {
   return IsOneTeam(topology.owners) && IsOneTeam(target) &&
          !AreSame(RowOf(topology.owners, 0), RowOf(target, 0));
@@ -161,7 +167,7 @@ bool MaySwitch(const Round& round, const Move& move) {
   return move.step == MoveStep::kSwitch || (IsAdopted(round, move) && HaveAllArrived(round, move));
 }
 
-// A move at kPrepare is given up if one of its new owners has no weight any more.
+// Whether the move is to be abandoned: it is at kPrepare, and an owner that it adds has no weight.
 bool IsInVain(const Topology& topology, const Move& move) {
   if (move.step != MoveStep::kPrepare) return false;
   return std::ranges::any_of(Difference(move.to, RowOf(topology.owners, move.partition)),
@@ -196,7 +202,7 @@ bool GoOn(const Round& round, bool moves_as_one, Topology& next) {
   return next.moves != moves;
 }
 
-// How many partitions are on their way to each member; moves that add no owner count for kNoNode.
+// How many partitions are moving to each member. Moves that add no owner are counted under kNoNode.
 using OnTheirWay = std::map<NodeId, size_t>;
 
 std::vector<NodeId> WhoCount(Row from, Row to) {
@@ -205,9 +211,10 @@ std::vector<NodeId> WhoCount(Row from, Row to) {
   return come;
 }
 
-// After a partition's owners became fewer, those that stayed may lack writes that the former owners
-// still have to hand on. Another move would assume that they have these writes. So while the number
-// of owners is not N, a move waits until the other members keep no records for other nodes.
+// After a move has reduced the number of a partition's owners, the remaining owners may lack writes
+// that the former owners have not delivered yet. A further move would assume that they have these
+// writes. So while the number of owners is not N, this function lets a move begin only when the
+// region's members outside the move keep no records for other nodes.
 bool IsHandedOn(const Round& round, Partition partition, Row from, Row to) {
   return round.InEachRegion(from, to, [&](size_t region, Row before, Row) {
     if (before.size() == round.topology.n) return true;
@@ -242,15 +249,17 @@ bool FindsAll(const Round& round, Row from, Row to) {
   return round.R(to.size()) + have > stay;
 }
 
-// Whether each majority of fewer owners has one of each majority of the owners before.
+// Whether each majority of the new owners `to`, which are fewer, includes an added owner or shares
+// an owner with each majority of the old owners `from`.
 bool MajoritiesMeet(Row from, Row to) {
   const size_t go = Difference(from, to).size();
   const size_t have = MajorityOf(from.size()) - std::min(MajorityOf(from.size()), go);
   return MajorityOf(to.size()) + have > from.size() - go;
 }
 
-// Returns the owners after the next move: `target`, plus the owners that cannot safely go yet. Two
-// of three owners cannot go at once if a write may be at these two only.
+// Returns the owners after the next move: `target`, plus the old owners that cannot safely be
+// removed yet. For example, one move cannot remove two of three owners if a write may be stored at
+// these two only.
 std::vector<NodeId> TowardsTarget(const Round& round, Row from, Row target) {
   std::vector<NodeId> to(target.begin(), target.end());
   const bool promised = round.R(from.size()) + round.W(from.size()) > from.size();
@@ -260,7 +269,8 @@ std::vector<NodeId> TowardsTarget(const Round& round, Row from, Row target) {
     if (is_safe || to.size() == kMaxCopies) break;
     if (!IsGone(round.topology, node)) to.push_back(node);
   }
-  // If a single owner may be the only one with a write, no step is safe: go to the target at once.
+  // If no old owner can be removed safely, as when a write may be at a single owner, smaller moves
+  // do not help. The partition then moves straight to the target.
   if (AreSame(from, to)) to.assign(target.begin(), target.end());
   return to;
 }
@@ -276,7 +286,8 @@ std::vector<NodeId> TowardsTargetInEachRegion(const Round& round, Row from, Row 
   return to;
 }
 
-// Each decision of the former home is at a majority of the owners in the new one.
+// Whether, in every partition, a majority of the owners in the new home has all decisions of the
+// former home.
 bool HasHomeArrived(const Round& round) {
   return std::ranges::all_of(
       std::views::iota(Partition{0}, Partition{kPartitions}), [&](Partition partition) {
@@ -290,14 +301,15 @@ bool Begin(const Round& round, const OwnerTable& target, bool moves_as_one, Topo
   std::vector<bool> moves(kPartitions);
   for (const Move& move : round.topology.moves) {
     moves[move.partition] = true;
-    // What has arrived only waits to be adopted: more may come meanwhile.
+    // A move whose data have arrived only waits for its steps to be adopted. It does not count
+    // against MoveOptions::at_once, so other moves may begin meanwhile.
     if (move.step != MoveStep::kPrepare || HaveAllArrived(round, move)) continue;
     for (const NodeId node : WhoCount(RowOf(round.topology.owners, move.partition), move.to)) {
       ++on_their_way[node];
     }
   }
   bool begins = false;
-  // Those that lack copies first.
+  // The partitions that lack copies begin their moves first.
   std::vector<Partition> order;
   order.reserve(kPartitions);
   const std::vector<bool> below = PartitionsBelowN(round.topology);
@@ -322,7 +334,8 @@ bool Begin(const Round& round, const OwnerTable& target, bool moves_as_one, Topo
   return begins;
 }
 
-// Whether the member is gone, or has reported under the latest epoch that it keeps no records.
+// Whether the member is gone, or has reported under the latest epoch that it keeps no records for
+// other nodes.
 bool HasHandedOn(const Round& round, const TopologyMember& member) {
   if (member.gone) return true;
   const auto state = round.states.find(member.node);
@@ -402,7 +415,7 @@ Topology Halted(const Topology& topology, std::string reason) {
     const bool is_needed = reason == kCancelled && below[move.partition];
     return move.step == MoveStep::kPrepare && !is_needed;
   });
-  // It may have come from another member.
+  // The reason may come from another member, so it is made printable and cut to the allowed length.
   std::ranges::replace_if(reason, [](char c) { return c < ' ' || c > '~'; }, '?');
   reason.resize(std::min(reason.size(), kMaxHaltBytes));
   halted.halt = reason.empty() ? "for no reason that was told" : std::move(reason);

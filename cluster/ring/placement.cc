@@ -17,13 +17,13 @@
 namespace cartwheel::cluster {
 namespace {
 
-// Shares are fixed-point numbers, the same on every machine: a partition is kOne.
+// Shares are fixed-point numbers, so that every machine computes the same. kOne is one partition.
 using Fixed = uint64_t;
 constexpr int kFractionBits = 24;
 constexpr Fixed kOne = Fixed{1} << kFractionBits;
 constexpr Fixed kFraction = kOne - 1;
 
-// Members by their place in the list, sorted by id.
+// The position of a member in the list of members, which is sorted by id.
 using Index = size_t;
 
 struct Bucket {
@@ -32,7 +32,8 @@ struct Bucket {
   Fixed share = 0;
 };
 
-// Divides `total` in proportion to the weights; what is over a cap goes to the others.
+// Divides `total` among the buckets in proportion to their weights. A bucket gets at most its cap,
+// and the excess goes to the other buckets.
 void WaterFill(std::vector<Bucket>& buckets, Fixed total) {
   std::vector<Bucket*> active;
   uint64_t weights = 0;
@@ -69,7 +70,7 @@ void WaterFill(std::vector<Bucket>& buckets, Fixed total) {
 
 // The numbers that a placement derives from the members: their zones and their fair shares.
 struct Shape {
-  size_t copies = 0;    // of each partition
+  size_t copies = 0;    // the number of copies of each partition
   size_t per_zone = 0;  // the most copies of a partition in one zone
   std::vector<size_t> zone_of;
   std::vector<size_t> zone_sizes;
@@ -151,7 +152,8 @@ class Placer {
   }
 
  private:
-  // The partition's replica goes from one member to another; from nobody: a hole is filled.
+  // A replica of `partition` goes from one member to another. If `from` is empty, `to` fills a
+  // *hole*: a free position in a row that has too few owners.
   struct Move {
     Partition partition;
     std::optional<Index> from;
@@ -171,7 +173,8 @@ class Placer {
   bool Holds(Index index, Partition p) const {
     return std::ranges::find(rows_[p], index) != rows_[p].end();
   }
-  // Whether `to` may hold the partition once `from` does not.
+  // Whether the member `to` may become an owner of partition `p`, in place of `from` if one is
+  // given.
   bool MayHold(Partition p, Index to, std::optional<Index> from) const {
     if (Holds(to, p)) return false;
     const size_t zone = shape_.zone_of[to];
@@ -188,8 +191,8 @@ class Placer {
     --held_[*at];
     rows_[p].erase(at);
   }
-  // Drops owners while the partition has too many, in one zone or altogether. Of the owners in
-  // question, the one with the largest surplus goes first.
+  // Removes owners while the partition has too many, in one zone or altogether. Among the owners
+  // whose removal would help, the one with the largest surplus is removed first.
   void DropCrowded(Partition p) {
     while (true) {
       const bool too_many = rows_[p].size() > shape_.copies;
@@ -206,8 +209,9 @@ class Placer {
     }
   }
 
-  // Rounds each share down to whole partitions. The rest goes one by one to the members that
-  // already hold more than that, then to those with the largest fractions.
+  // Sets each member's quota, the number of partitions that it is to hold: its share, rounded down.
+  // The partitions that are left over go to one member each: first to members that already hold
+  // more than their quota, then to those whose shares have the largest fractions.
   void SetQuotas() {
     std::vector<Fixed> of_zone(shape_.zone_sizes.size());
     std::vector<Index> order;
@@ -293,7 +297,8 @@ class Placer {
     return !path.empty();
   }
 
-  // Returns a move to the member that is furthest below its quota and may take a partition.
+  // Returns a move of a partition from `from` to a member below its quota, or nullopt if there is
+  // none. Of the members that may take a partition, the one furthest below its quota is chosen.
   std::optional<Move> DirectMove(Index from) const {
     std::vector<Index> lacking;
     for (Index i = 0; i < members_.size(); ++i) {
@@ -308,7 +313,8 @@ class Placer {
     }
     return std::nullopt;
   }
-  // Skips `without`, the partitions that move already: MayHold sees the table before those moves.
+  // Returns a move of a partition from `from` to `to`, or nullopt if none is allowed. It skips the
+  // partitions in `without`, whose moves are planned but not applied, and so unknown to MayHold.
   std::optional<Move> BestMove(Index from, Index to, std::span<const Partition> without) const {
     std::optional<Move> best;
     for (Partition p = 0; p < kPartitions; ++p) {
@@ -334,8 +340,9 @@ class Placer {
     return moves;
   }
 
-  // The shortest sequence of moves that begins with one of `starts` and ends at a member below its
-  // quota. Empty if there is none.
+  // Returns the shortest chain of moves that begins with one of `starts` and ends at a member below
+  // its quota. Each further move takes a partition from the member that has just got one. The
+  // result is empty if there is no such chain.
   std::vector<Move> PathToDeficit(const std::vector<Move>& starts) const {
     struct Step {
       Move move;
@@ -371,12 +378,14 @@ class Placer {
     return {};
   }
 
-  // Members first in more rows than they should be change places with others of their rows, along a
-  // shortest path to one that is first in too few.
+  // Reorders the owners within rows, so that each member is the first owner in a fair part of its
+  // rows. A member that is first too often gives that position to another owner of the row. That
+  // owner may do the same in another row, until a member is reached that is first too seldom.
   void BalanceFirsts() {
     std::vector<size_t> firsts(members_.size());
     for (const auto& row : rows_) ++firsts[row.front()];
-    // firsts - held / copies, times copies.
+    // In how many rows too many the member is first: firsts - held / copies. The value is
+    // multiplied by `copies`, so that it is an integer.
     const auto surplus = [&](Index i) {
       return static_cast<int64_t>(firsts[i] * shape_.copies) - static_cast<int64_t>(held_[i]);
     };

@@ -1,13 +1,13 @@
-// Which members own what: a table of owners that is as even as the members' weights say, keeps the
-// replicas of a partition in different zones, and moves as little as possible from the table
-// before.
+// Chooses the owners of all partitions. The resulting table gives each member a share in proportion
+// to its weight, keeps the replicas of a partition in different zones, and differs as little as
+// possible from the previous table.
 //
-// It is worked out once, by the node that proposes a change of the members, and agreed on as an
-// explicit table: there is no walk over neighbouring tokens, and no rule that every version of the
-// program has to follow alike for ever. It still depends on nothing but its arguments: whole
-// numbers and hashes, so any machine comes to the same.
+// Only the node that proposes a change of the members computes the table, and the members agree on
+// the table itself. So later releases are free to compute it differently. The result still depends
+// only on the arguments: the computation uses only integers and hashes, so every machine gets the
+// same table.
 //
-// Each region is placed by itself, with n copies of its own.
+// The owners of each region are chosen separately, and each region gets n copies of its own.
 #pragma once
 
 #include <cstddef>
@@ -18,22 +18,24 @@
 
 namespace cartwheel::cluster {
 
-// How many partitions each member should hold, in the order of `members`: in proportion to its
-// weight, but no partition twice, and no more in a zone than the zone may have of each partition.
+// Returns how many partitions each member should hold, in the order of `members`. A share is in
+// proportion to the member's weight, with two limits: a member holds each partition at most once,
+// and a zone holds no more replicas of a partition than MostPerZone allows in its region.
 std::vector<double> FairShares(std::span<const Member> members, size_t n);
 
-// Returns how many replicas of one partition may be in one zone: the smallest limit under which
-// min(n, members) replicas find a place. With regions, it is the largest of their limits.
+// Returns how many replicas of one partition may be in one zone: the smallest limit that leaves
+// room for min(n, members) replicas. With several regions, it returns the largest of their limits.
 size_t MostPerZone(std::span<const Member> members, size_t n);
 
-// `before` may be empty, and may name nodes that are not among `members` or hold more or fewer
-// copies than n, filled up with kNoNode. Members are distinct and at least one, their weights
-// within bounds; n is not 0.
+// Returns the new table of owners. The previous table `before` may be empty, may name nodes that
+// are not among `members`, and may have rows with more or fewer than n owners. There must be at
+// least one member, the members must be distinct, with weights of 1..kMaxWeight, and n is not 0.
 //
-// Source: water-filling for the targets; then holes are filled and surplus is moved to deficit,
-// directly or along a shortest augmenting path (as in Ford and Fulkerson's maximum flow), so that
-// in the end each member holds its target rounded down or up. Rows are reordered last, which moves
-// no data, so that each member is first in an even share of its rows.
+// The algorithm: water-filling gives each member's share. Then rows with too few owners are filled,
+// and partitions go from members above their share to members below it, directly or along a
+// shortest augmenting path (as in Ford and Fulkerson's maximum flow). In the end each member holds
+// its share, rounded down or up. Last, the owners within each row are reordered, which moves no
+// data, so that each member is the first owner in a fair part of its rows.
 OwnerTable Place(const OwnerTable& before, std::span<const Member> members, size_t n);
 
 }  // namespace cartwheel::cluster

@@ -1,5 +1,5 @@
-// Takes the owners of a partition apart by region. The owner table has those of all regions in one
-// row, and each node counts its quorums among a part of that row (docs/regions.md).
+// Splits the owners of a partition by region. A row of the owner table has the owners of all
+// regions, but a node counts its quorums only among the owners of one region (docs/regions.md).
 //
 // Regions are numbered in the order of their names.
 #pragma once
@@ -22,13 +22,14 @@ class RegionFilter {
   size_t size() const { return names_.size(); }
   const std::string& NameOf(size_t region) const { return names_[region]; }
   size_t home() const { return home_; }
-  // Returns the home for a node that is no member.
+  // Returns the number of the node's region, or that of the home if the node is not a member.
   size_t RegionOf(NodeId node) const;
 
   std::vector<NodeId> In(size_t region, std::span<const NodeId> owners) const;
-  // Returns the owners that the nodes of a region use. These are its own, unless it has none or all
-  // of them are gone. Then they are those of the home, or of the first region that has any. So a
-  // region that is new, or is leaving, sees an ordinary move.
+  // Returns those of `owners` to which the nodes of `region` send their requests. These are the
+  // owners in `region`, unless it has none or all of them are gone (declared dead). Then they are
+  // the owners in the home, or else in the first region that has any. So when a region gets its
+  // first owners or loses its last ones, its nodes see an ordinary move.
   std::vector<NodeId> UsedBy(size_t region, std::span<const NodeId> owners) const;
 
  private:

@@ -158,8 +158,9 @@ void Ring::FindTeams(const OwnerTable& owners, std::span<const Move* const> move
   }
 }
 
-// Returns the holders that this node uses, as SetHolders does. A move that changes only owners
-// that this region does not use does not count as a move here.
+// Fills in the partition's row and its holders in each region. Returns the holders that this node's
+// region uses, ordered as by SetHolders. If a move changes only owners that this region does not
+// use, the row does not show it as a move.
 std::vector<NodeId> Ring::SetHoldersOfRegions(Partition partition, std::span<const NodeId> owners,
                                               const Move* move, const RegionFilter& filter) {
   const std::span<const NodeId> after = move == nullptr ? owners : std::span(move->to);
@@ -181,7 +182,7 @@ std::vector<NodeId> Ring::SetHoldersOfRegions(Partition partition, std::span<con
   return holders;
 }
 
-// Returns the holders: the owners that reads ask, then the others.
+// Fills in `row`, and returns the holders: the owners that reads ask, then the other ones.
 std::vector<NodeId> Ring::SetHolders(Row& row, std::span<const NodeId> owners, const Move* move) {
   const std::span<const NodeId> after = move == nullptr ? owners : std::span(move->to);
   storage::Check(owners.size() <= kMaxCopies && after.size() <= kMaxCopies,

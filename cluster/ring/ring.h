@@ -1,16 +1,16 @@
-// Which nodes hold which partition: a table of owners for a fixed list of members, and behind the
-// owners, for every partition, the order in which the other members stand in for one that fails.
+// Which nodes hold which partition. For a fixed list of members, a ring has the owners of each
+// partition, and the order in which the other members stand in for an owner that fails.
 //
-// Together that is Dynamo's preference list ("Dynamo: Amazon's Highly Available Key-value Store",
-// section 4.3), over equal arcs (section 6.2, strategy 3). Every node computes the same from the
-// same members and table, in whatever order they are given. Health has no part in it.
+// Both together are Dynamo's preference list ("Dynamo: Amazon's Highly Available Key-value Store",
+// section 4.3), over equal arcs (section 6.2, strategy 3). Every node computes the same lists from
+// the same members, in any order, and the same table. The health of nodes does not change them.
 //
-// While a partition moves (moves.h) it has two sets of owners, before and after: writes go to both,
-// reads to one of them. Each change of a partition's owners or of its step has a number, the epoch
-// of the partition, and what is asked of a replica under another one is not done.
+// While a partition moves (moves.h) it has old and new owners. Writes go to both sets, which
+// together are its *holders*, and reads go to one set. Each change of a partition's owners or of
+// its move's step gives it a new epoch, and a replica serves only requests of its own epoch.
 //
-// In a cluster with regions a ring is that of one node. Owners, holders and the preference list are
-// those of its region (region_filter.h), unless a name says otherwise.
+// In a cluster with regions, a ring is the view of one node. Owners, holders and preference lists
+// are those that this node's region uses (region_filter.h), unless a function says otherwise.
 #pragma once
 
 #include <array>
@@ -33,8 +33,8 @@ inline constexpr uint32_t kMaxWeight = 10'000;
 
 struct Member {
   NodeId node = kNoNode;
-  std::string zone;     // what fails together; may be empty
-  uint32_t weight = 1;  // of what it holds, beside others; 0..kMaxWeight
+  std::string zone;     // the name of a group of nodes that can fail together; may be empty
+  uint32_t weight = 1;  // its share of the data, relative to the other members; 0..kMaxWeight
   bool gone = false;    // declared dead: no node waits for data that only this member holds
   std::string region{kDefaultRegion};
 
@@ -44,50 +44,54 @@ struct Member {
 // The most owners that a partition has in all regions together.
 inline constexpr size_t kMaxOwners = kMaxCopies * kMaxRegions;
 
-// The owners of every partition: one row for each partition, and in a row region by region.
+// The owners of every partition, in one row for each partition. Within a row, the owners are
+// grouped by region.
 struct OwnerTable {
   size_t copies = 0;          // the width of a row: the most owners that a partition has
-  std::vector<NodeId> nodes;  // partition by partition, each filled up with kNoNode
+  std::vector<NodeId> nodes;  // all rows, one after another; kNoNode fills up a short row
 
   bool operator==(const OwnerTable&) const = default;
 };
 
 // Returns a partition's owners, without the kNoNode entries that fill up its row.
 std::span<const NodeId> RowOf(const OwnerTable& table, Partition partition);
-// `owners` is not empty. The table becomes wider where it has to, and never narrower.
+// Sets the partition's owners. `owners` must not be empty. The table becomes wider if the row does
+// not fit, and never narrower.
 void SetRow(OwnerTable& table, Partition partition, std::span<const NodeId> owners);
 // Makes the table as narrow as its longest row.
 void Tighten(OwnerTable& table);
 // Whether all partitions have the same owners.
 bool IsOneTeam(const OwnerTable& table);
 
-// How far a partition is on its way to other owners. Afterwards those are its owners, and it is not
-// on its way any more.
+// The step that a partition's move has reached. After kSwitch the move ends, and the new owners are
+// the partition's only owners.
 enum class MoveStep : uint8_t {
-  kPrepare = 1,  // writes: W of the owners before and W of those after; reads: of those before
-  kSwitch = 2,   // writes: the same; reads: of those after
+  kPrepare = 1,  // a write needs W old owners and W new owners; a read asks the old owners
+  kSwitch = 2,   // a write needs W old owners and W new owners; a read asks the new owners
 };
 struct Move {
   Partition partition = 0;
   MoveStep step = MoveStep::kPrepare;
-  std::vector<NodeId> to;  // the owners after it
+  std::vector<NodeId> to;  // the new owners: all owners that the partition has after the move
 
   bool operator==(const Move&) const = default;
 };
 
-// Each partition's owners are consecutive members, the next one's begin one member further: as even
-// as can be, blind to zones and weights, and everything moves when a member comes or goes.
+// Returns a table in which the owners of partition p are n consecutive members, beginning with the
+// p-th one and wrapping around. This spreads the partitions evenly, but ignores zones and weights,
+// and nearly all partitions change their owners when a member is added or removed.
 OwnerTable RotatedTable(std::span<const Member> members, size_t n);
 
-// The quorums that a holder's copy counts to, as bits.
-inline constexpr uint8_t kOfOwners = 1;  // the owners before a move, or without one
+// During a move a write needs two quorums: one of the old owners and one of the new owners. These
+// bits say to which of them a holder's copy counts.
+inline constexpr uint8_t kOfOwners = 1;  // the old owners, or the owners if there is no move
 inline constexpr uint8_t kOfOwnersAfter = 2;
 
-// Whose ring it is, and where the cluster decides.
+// The node from whose view a ring is built, and the region that makes the cluster's decisions.
 struct Viewpoint {
-  NodeId self = kNoNode;  // kNoNode: a node of the home
+  NodeId self = kNoNode;  // with kNoNode, the ring is that of any node in the home
   std::string home{kDefaultRegion};
-  std::string former_home{};  // empty unless the home is moving
+  std::string former_home{};  // the previous home while the home is changing; otherwise empty
 };
 
 class RegionFilter;
@@ -96,51 +100,56 @@ class Ring {
  public:
   struct Region {
     std::string name;
-    std::vector<NodeId> members{};  // by id
-    // The next two are empty in a cluster of one region.
-    std::vector<std::vector<NodeId>> holders{};  // by partition, in the order of HoldersOf
+    std::vector<NodeId> members{};  // sorted by id
+    // `holders` and `teams` are empty in a cluster of one region.
+    std::vector<std::vector<NodeId>> holders{};  // for each partition, ordered as in HoldersOf
     TeamTable teams{};
   };
   using Nodes = boost::container::small_vector<NodeId, size_t{2} * kMaxCopies>;
 
-  // The preference lists of all partitions are kept: 8 KiB a member.
+  // A ring keeps the preference lists of all partitions, which takes 8 KiB for each member.
   static constexpr size_t kMaxMembers = 512;
 
-  // Members are distinct, 1..kMaxMembers; the owners of each partition are distinct members, before
-  // and after a move. Moves are of distinct partitions. `epochs`: of each partition; empty: 0.
-  // `before`: an earlier ring, only to save time. Preference lists that stay are copied from it.
+  // `members` are 1..kMaxMembers distinct nodes. The owners of each partition are distinct members,
+  // before and after a move. A partition has at most one move. `epochs` has the epoch of each
+  // partition; if it is empty, all epochs are 0. `before` is an optional earlier ring, which only
+  // saves time: the preference lists that have not changed are copied from it.
   Ring(std::vector<Member> members, const OwnerTable& owners, std::span<const Move> moves = {},
        std::span<const uint64_t> epochs = {}, const Ring* before = nullptr,
        const Viewpoint& viewpoint = {});
 
-  // Of all regions, by id.
+  // Returns the members of all regions, sorted by id.
   std::span<const Member> members() const { return members_; }
   // The most owners that a partition has.
   size_t copies() const { return copies_; }
 
-  // The nodes that reads ask, in table order: the owners, or at kSwitch the owners after the move.
+  // Returns the nodes that reads ask, in the order of the owner table. These are the owners, and
+  // during a move the old owners at kPrepare and the new owners at kSwitch.
   std::span<const NodeId> OwnersOf(Partition partition) const {
     return PreferenceList(partition).first(rows_[partition].owners);
   }
-  // The nodes that writes go to: OwnersOf, then the other owners before or after a move.
+  // Returns the nodes that writes go to: first OwnersOf, then the other old or new owners of a
+  // move.
   std::span<const NodeId> HoldersOf(Partition partition) const;
-  // To which quorums a holder counts, by its place in HoldersOf.
+  // Returns the bits kOfOwners and kOfOwnersAfter for the node at index `holder` of HoldersOf.
   uint8_t QuorumsOf(Partition partition, size_t holder) const;
   // Whether the node is one of HoldersOf. During a move, these can be more than OwnersOf.
   bool Owns(NodeId node, Partition partition) const;
   bool IsMoving(Partition partition) const { return rows_[partition].moving; }
-  // The partition is on its way to the node, and nobody reads it there yet.
+  // Whether a move at kPrepare adds the node to the partition's owners. Reads do not ask it yet.
   bool IsPreparedFor(NodeId node, Partition partition) const;
-  // The owners that the partition's move takes away. Empty if the partition does not move.
+  // Returns the old owners that are not among the new owners, or none if the partition does not
+  // move.
   std::vector<NodeId> DeparturesOf(Partition partition) const;
-  // Larger whenever the partition's owners or its step are others.
+  // Returns the partition's epoch, which grows whenever its owners or the step of its move change.
   uint64_t EpochOf(Partition partition) const { return rows_[partition].epoch; }
   // The partitions whose holders, step or epoch differ from `before`; all if the members differ.
   PartitionSet DifferentFrom(const Ring& before) const;
-  // Every member of the region once: the holders, then the fallbacks by rendezvous hash (Thaler and
-  // Ravishankar, 1998) of partition and node, so that what a lost node held is spread over all
-  // others. The first fallbacks are one of each zone that has neither a holder nor an earlier
-  // fallback; the last are those with no weight, which are on their way in or out.
+  // Returns the holders, then all other members of the region as fallbacks. Fallbacks are ordered
+  // by a rendezvous hash (Thaler and Ravishankar, 1998) of partition and node, so that the work of
+  // a lost node is spread over all others. There are two exceptions to this order. First comes one
+  // fallback of each zone that has no holder. Last come the members that are gone or have no
+  // weight, such as those that are joining or leaving.
   std::span<const NodeId> PreferenceList(Partition partition) const {
     return std::span(lists_).subspan(partition * members_.size(), rows_[partition].listed);
   }
@@ -151,9 +160,10 @@ class Ring {
   const TeamTable& teams() const { return teams_; }
   // Returns the owners if all partitions have the same ones, and otherwise none.
   std::span<const NodeId> owners_of_all() const;
-  // Whether the partition is at MoveStep::kSwitch, where its former team hands it over.
+  // Whether the partition's move is at kSwitch, the step in which the old team hands the partition
+  // over to the new team.
   bool IsSwitched(Partition partition) const { return rows_[partition].switched; }
-  // Returns the holders that count to kOfOwners, or to kOfOwnersAfter.
+  // Returns the holders that count to `quorum`, which is kOfOwners or kOfOwnersAfter, sorted by id.
   TeamId TeamIn(Partition partition, uint8_t quorum) const;
 
   bool IsGone(NodeId node) const;
@@ -161,22 +171,24 @@ class Ring {
   // --- Regions
 
   bool has_regions() const { return regions_.size() > 1; }
-  // By name.
+  // Returns all regions, sorted by name.
   std::span<const Region> regions() const { return regions_; }
   const Region& own_region() const { return regions_[own_]; }
   const Region& home_region() const { return regions_[home_]; }
-  // Returns nullptr unless the home is moving.
+  // Returns the previous home while the home is changing to another region, and otherwise nullptr.
   const Region* former_home() const { return former_ == home_ ? nullptr : &regions_[former_]; }
-  // Whether the nodes of this region decide for the whole cluster now.
+  // Whether this node's region makes the cluster's decisions now. While the home is changing, no
+  // region does.
   bool is_home() const { return own_ == home_ && former_ == home_; }
-  // The members that are in some preference list, by id.
+  // Returns the members that are in some preference list of this ring, sorted by id: the members of
+  // this node's region, and the holders in other regions that this region uses.
   std::span<const NodeId> near() const { return near_; }
   bool IsNear(NodeId node) const;
-  // The holders in all regions that are not among HoldersOf.
+  // Returns the partition's holders in other regions, except for those that are among HoldersOf.
   std::span<const NodeId> FarHoldersOf(Partition partition) const {
     return far_.empty() ? std::span<const NodeId>() : far_[partition];
   }
-  // OwnersOf, then FarHoldersOf.
+  // Returns the nodes of OwnersOf, followed by those of FarHoldersOf.
   Nodes OwnersEverywhereOf(Partition partition) const;
   // Whether the node is a holder in any region.
   bool Keeps(NodeId node, Partition partition) const;
@@ -190,7 +202,8 @@ class Ring {
     bool switched = false;
     bool moving_anywhere = false;
     uint16_t listed = 0;
-    std::array<uint8_t, size_t{2} * kMaxCopies> quorums{};  // by holder
+    // The result of QuorumsOf for each holder.
+    std::array<uint8_t, size_t{2} * kMaxCopies> quorums{};
     uint64_t epoch = 0;
 
     bool operator==(const Row&) const = default;
@@ -215,9 +228,10 @@ class Ring {
   std::vector<Region> regions_;
   size_t own_ = 0;
   size_t home_ = 0;
-  size_t former_ = 0;  // home_ unless the home is moving
+  size_t former_ = 0;  // the index of the previous home while the home is changing; else home_
   std::vector<NodeId> near_;
-  std::vector<std::vector<NodeId>> far_;  // by partition; empty with one region
+  // For each partition, the result of FarHoldersOf; empty if there is only one region.
+  std::vector<std::vector<NodeId>> far_;
 };
 
 }  // namespace cartwheel::cluster

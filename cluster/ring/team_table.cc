@@ -27,13 +27,15 @@ const Team* TeamTable::Find(const TeamId& owners) const {
   return found == teams_.end() || found->owners != owners ? nullptr : &*found;
 }
 
-// The largest team chooses first, and takes the owner that has the fewest partitions so far.
+// Ranks the teams in the order of their numbers of partitions, the largest first. Each rank goes to
+// the owner that has the lowest `load` for it so far.
 void TeamTable::Rank() {
   std::vector<std::pair<size_t, Team*>> by_size;
   by_size.reserve(teams_.size());
   for (Team& team : teams_) by_size.emplace_back(team.partitions.count(), &team);
   std::ranges::stable_sort(by_size, std::greater(), &std::pair<size_t, Team*>::first);
-  // By a node and the one that it follows in the ranks. The first rank follows kNoNode.
+  // For a pair of nodes: in how many partitions the first node is ranked directly behind the
+  // second. A node in the first rank counts as ranked behind kNoNode.
   std::map<std::pair<NodeId, NodeId>, size_t> load;
   for (const auto& [size, team] : by_size) {
     NodeId before = kNoNode;

@@ -1,7 +1,7 @@
 // The teams of a ring. A team is a set of owners: all partitions with the same owners share one
 // coordinator, one term, one lease and one log.
 //
-// Every node computes the same table from the same owners. Health has no part in it.
+// Every node computes the same table from the same owners. The health of nodes does not change it.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -14,26 +14,26 @@
 
 namespace cartwheel::cluster {
 
-// The owners of a team, ascending.
+// The owners of a team, sorted by id.
 using TeamId = boost::container::small_vector<NodeId, 5>;
 
 TeamId TeamIdOf(std::span<const NodeId> owners);
 
 struct Team {
   TeamId owners;
-  TeamId ranked;  // the same nodes, in the order in which they coordinate
+  TeamId ranked;  // the owners again, in the order in which they are preferred as coordinator
   PartitionSet partitions;
 };
 
 class TeamTable {
  public:
   TeamTable() = default;
-  // `owners` has the team of each partition. Each node is ranked first for about as many partitions
-  // as the others, and the partitions of a node that fails spread evenly over the next ranks. A
-  // single team ranks its owners by id.
+  // `owners` has the team of each partition. The constructor ranks the owners of each team so that
+  // all nodes are first for about equally many partitions. If a node fails, its partitions spread
+  // evenly over the nodes that are ranked next. If there is only one team, its owners rank by id.
   explicit TeamTable(std::span<const TeamId> owners);
 
-  // Sorted by Team::owners.
+  // Returns all teams, sorted by Team::owners.
   std::span<const Team> all() const { return teams_; }
   const Team& Of(Partition partition) const { return teams_[index_of_[partition]]; }
   size_t IndexOf(Partition partition) const { return index_of_[partition]; }
@@ -45,7 +45,7 @@ class TeamTable {
   void Rank();
 
   std::vector<Team> teams_;
-  std::vector<uint16_t> index_of_;  // by partition
+  std::vector<uint16_t> index_of_;  // for each partition, the index of its team in `teams_`
 };
 
 }  // namespace cartwheel::cluster

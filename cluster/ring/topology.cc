@@ -17,16 +17,18 @@ namespace {
 
 constexpr uint8_t kTopologyFormat = 3;
 constexpr uint8_t kTopologyFormatOfMd5 = 4;
-// Is added to either format only while another N is planned, so earlier releases can read the rest.
+// This is added to the format number only while another N is planned, so that earlier releases can
+// read all topologies without such a plan.
 constexpr uint8_t kFormatWithPlannedN = 2;
-constexpr uint8_t kFormatWithRegions = 4;  // likewise
+constexpr uint8_t kFormatWithRegions = 4;  // added to the format number only if a region is named
 constexpr uint64_t kNoPlace = 0xffff;
-// No cluster has seen so many changes; what is added to one of them still fits.
+// The largest epoch that is decoded. No cluster makes so many changes, and adding to such an epoch
+// does not overflow.
 constexpr uint64_t kMaxEpoch = uint64_t{1} << 62;
 
 // ---- encoding
 
-// Members by their place in the list.
+// Maps the id of each member to the member's index in the list of members.
 using Places = std::unordered_map<uint64_t, uint64_t>;
 
 void Append(const TopologyMember& member, ByteWriter& out) {
@@ -63,7 +65,7 @@ TopologyMember TakeMember(ByteReader& in) {
   const uint64_t planned = in.Varint();
   member.gone = in.Flag();
   in.Require(member.node != kNoNode && weight <= kMaxWeight && planned <= kMaxWeight + 1);
-  // One form of each topology: a plan is a change.
+  // A planned weight must differ from the weight, so that each topology has only one encoding.
   in.Require(planned == 0 || planned - 1 != weight);
   in.Require(!member.address.host.empty() && member.address.host.size() <= kMaxHostBytes);
   in.Require(member.address.port != 0 && member.zone.size() <= kMaxZoneBytes);
@@ -178,7 +180,8 @@ bool IsPrintable(std::string_view text) {
 
 // ---- changes
 
-// The owners stay if N and the members with a weight are the same, and every owner has a weight.
+// Chooses the owners in `after` anew. They stay as they are if N and the members with a weight have
+// not changed, and every owner has a weight.
 void PlaceAnew(const Topology& before, Topology& after) {
   storage::Check(before.moves.empty(), "what is moving is not placed at once");
   const std::vector<Member> owning = OwningMembers(after);
@@ -202,7 +205,8 @@ void EraseGoneThatOwnNothing(Topology& topology) {
   });
 }
 
-// A home whose members are all gone has nothing to hand over.
+// Makes another region the home if no member of the home has a weight and is alive. Such a home has
+// no decisions to hand over, so the change takes effect at once.
 void KeepHome(Topology& topology) {
   if (HasOwnerIn(topology, topology.home)) return;
   for (const TopologyMember& member : topology.members) {
@@ -214,7 +218,9 @@ void KeepHome(Topology& topology) {
   }
 }
 
-// Returns the voters that regions with owners get in turn, or `before` if there is one such region.
+// Returns up to five voters, taken in rotation from the regions that have owners, the home first.
+// Within a region, the voters in `before` come first. Returns `before` if fewer than two regions
+// have owners.
 std::vector<NodeId> VotersOfRegions(const Topology& topology, const std::vector<NodeId>& before) {
   std::map<std::pair<bool, std::string_view>, std::vector<NodeId>> regions;
   for (const bool has_voted : {true, false}) {
@@ -465,9 +471,10 @@ std::vector<NodeId> VotersOf(const Topology& topology, const std::vector<NodeId>
   add([](const TopologyMember& member) { return !member.gone && member.weight > 0; });
   add([&](const TopologyMember& member) { return !member.gone && !leaves(member); });
   add([](const TopologyMember& member) { return !member.gone; });
-  // Somebody has to decide.
+  // There must be a voter, so if all members are gone, the gone ones vote.
   if (voters.empty()) add([](const TopologyMember&) { return true; });
-  // Two would need each other, and one that is lost could never be taken out.
+  // Two voters would both be needed for a majority, so a lost one could never be removed. Only the
+  // first one votes.
   if (voters.size() == 2 && !IsPlanted(Mutation::kTwoDecide)) voters.pop_back();
   std::ranges::sort(voters);
   return voters;

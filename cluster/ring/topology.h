@@ -1,18 +1,19 @@
-// What the members of a cluster agree on: which nodes they are, where they listen for each other,
-// and which of them own which partition. The register (register.h) holds one record for each epoch.
+// The topology is what the members of a cluster agree on: which nodes are members, where they
+// listen for each other, and which of them own which partition. The register (register.h) holds one
+// encoded topology for each epoch:
 //
-//   u8  format: 3, or 4 with a ring of MD5, 2 more while another N is planned, and 4 more with
-//       regions
+//   u8  format: 3, or 4 if keys are placed by MD5; plus 2 while another N is planned; plus 4 if
+//       there are regions
 //   u64 cluster id, u8 N, u8 planned N if there is one
-//   varint number of members, by ascending id; of each: u64 id, varint + bytes host, u16 port,
-//       varint + bytes zone, varint weight, varint planned weight + 1, 0: none; u8 gone
+//   varint number of members, by ascending id; for each: u64 id, varint + bytes host, u16 port,
+//       varint + bytes zone, varint weight, varint planned weight + 1 (0 without a plan), u8 gone
 //   with regions: varint + bytes of each member's region, of the home, and of the former home
-//   u8  most owners of a partition; of every partition so many u16: places in the list of members,
-//       0xffff where there are fewer
-//   of every partition varint epoch
-//   varint number of moves, by ascending partition; of each: u16 partition, u8 step, u8 number of
-//       owners after it, of each u16: its place
-//   varint + bytes why nothing is moved
+//   u8  width of the owner table; for each partition that many u16: the index of an owner in the
+//       list of members, or 0xffff to fill up the row
+//   for each partition: varint epoch
+//   varint number of moves, by ascending partition; for each: u16 partition, u8 step, u8 number of
+//       new owners, and for each of these its u16 index in the list of members
+//   varint + bytes the reason why moves are halted (Topology::halt)
 //
 // Integers are little endian.
 #pragma once
@@ -30,29 +31,32 @@
 
 namespace cartwheel::cluster {
 
-inline constexpr size_t kMaxHostBytes = 255;  // of a DNS name, RFC 1035
+inline constexpr size_t kMaxHostBytes = 255;  // the longest DNS name, by RFC 1035
 inline constexpr size_t kMaxZoneBytes = 64;
 
-// Where a node listens for the others: a name or an address, IPv6 without brackets.
+// Where a node listens for other nodes. `host` is a name or an IP address; an IPv6 address has no
+// brackets.
 struct NodeAddress {
   std::string host;
   uint16_t port = 0;
 
   auto operator<=>(const NodeAddress&) const = default;
 };
-// HOST:PORT, or [HOST]:PORT.
+// Returns the address as HOST:PORT, or as [HOST]:PORT if the host is an IPv6 address.
 std::string Text(const NodeAddress& address);
 
 struct TopologyMember {
   NodeId node = kNoNode;
   NodeAddress address{};
   std::string zone{};
-  // The member's share of the data, which it reaches by moves (moves.h). With 0 the member waits
-  // for its planned weight, or is leaving and is taken out once it holds nothing.
+  // The member's share of the data, which it gets through moves (moves.h). A member with weight 0
+  // either waits for its planned weight, or is leaving and is removed once it holds nothing.
   uint32_t weight = 1;
-  // The weight once the plan is carried out; 0: the member leaves. nullopt: no change is planned.
+  // The weight that the member gets when the plan is carried out, or nullopt if no change is
+  // planned. A planned weight of 0 means that the member is to leave.
   std::optional<uint32_t> planned_weight{};
-  // It is dead, says an operator: what it alone holds is given up. Its weight is, or is to be, 0.
+  // The member is declared dead, as a rule by an operator, and the data that only this member holds
+  // are given up. Its weight or its planned weight is 0.
   bool gone = false;
   std::string region{kDefaultRegion};
 
@@ -61,19 +65,22 @@ struct TopologyMember {
 };
 
 struct Topology {
-  uint64_t cluster_id = 0;              // random, chosen by the first node; never 0
-  uint8_t n = 0;                        // copies of a key in each region that has as many members
-  std::vector<TopologyMember> members;  // by id, at least one
+  uint64_t cluster_id = 0;  // random, chosen by the first node; never 0
+  uint8_t n = 0;            // N: the copies of a key in each region that has at least N members
+  std::vector<TopologyMember> members;  // sorted by id; there is at least one
   OwnerTable owners;
-  std::vector<uint64_t> epochs = std::vector<uint64_t>(kPartitions);  // of each partition (ring.h)
-  std::vector<Move> moves{};                                          // by partition
-  // Why moves are halted although the weights ask for them, as a part of one line for people. Empty
-  // if moves are not halted.
+  // The epoch of each partition (ring.h).
+  std::vector<uint64_t> epochs = std::vector<uint64_t>(kPartitions);
+  std::vector<Move> moves{};  // the moves under way, sorted by partition
+  // Why moves are halted although the weights ask for them, or empty if they are not halted. The
+  // text is shown to operators within a line.
   std::string halt{};
   RingHash ring_hash = RingHash::kCrc16;
-  std::optional<uint8_t> planned_n{};  // differs from `n`
-  std::string home{kDefaultRegion};    // the region that decides for the cluster
-  // While it is not empty, the home is getting this region's decisions, and makes none.
+  // The N that the plan sets, if there is one; it differs from `n`.
+  std::optional<uint8_t> planned_n{};
+  std::string home{kDefaultRegion};  // the region that decides for the cluster
+  // The previous home while the home is changing, and otherwise empty. During that change the new
+  // home gets the decisions of the previous home, and makes no decisions itself.
   std::string former_home{};
 
   bool operator==(const Topology&) const = default;
@@ -91,46 +98,48 @@ bool HasOwnerIn(const Topology& topology, std::string_view region);
 // Whether the node owns a partition, or will after a move that is under way.
 bool IsOwner(const Topology& topology, NodeId node);
 
-// Whether the owners change at once with the members, or later by moves, as they must if there are
-// keys. kAtOnce requires that no move is under way.
+// Says when a change of the members changes the owners: at once, or later through moves. A cluster
+// that has keys needs moves. kAtOnce requires that no move is under way.
 enum class Placing : uint8_t { kAtOnce, kByMoves };
 
-// Returns `before` with `members` added, or in place of the members with their ids. kAtOnce places
+// Returns `before` with `members` added; each replaces a member with the same id. kAtOnce chooses
 // the owners anew (placement.h), unless the members with a weight are the same. If a new member has
 // the address of an old one, kAtOnce removes the old one, and kByMoves marks it as gone and keeps
-// it while it owns something. If a known member comes to another's address, the two swap addresses,
-// as machines may do when they start again. A member that is gone counts as being at no address.
+// it while it owns something. If a known member comes to another member's address, the two swap
+// addresses, as machines may do when they start again. The address of a gone member counts as free.
 Topology With(const Topology& before, const std::vector<TopologyMember>& members,
               Placing placing = Placing::kAtOnce);
-// The same without the member, which is not the only one that owns something. By moves: it stays,
-// with no weight and gone, as long as it owns something.
+// Returns `before` without the member `node`, which must not be the only owner. With kByMoves, a
+// member that still owns a partition is not removed yet: it gets weight 0 and is marked as gone.
 Topology Without(const Topology& before, NodeId node, Placing placing = Placing::kAtOnce);
 
-// Something is planned, and not done yet.
+// Whether another N or another weight of a member is planned, and the plan is not carried out yet.
 bool HasPlan(const Topology& topology);
-// The same with its plan carried out. At least one member is to own something. With kByMoves a
-// member that leaves stays, with no weight, until it has handed on its data. `halt` is cleared.
+// Returns `before` with its plan carried out and `halt` cleared. At least one member must have a
+// weight afterwards. With kByMoves a member that leaves stays in the list, with weight 0, until it
+// has handed its data to other nodes.
 Topology Planned(const Topology& before, Placing placing = Placing::kAtOnce);
 
 // Sets `epoch` in `next` for each partition whose set of owners or whose move differs from
 // `before`. If the home differs, every partition gets the epoch.
 void StampEpochs(const Topology& before, Topology& next, uint64_t epoch);
 
-// The longest Topology::halt, which is printable ASCII.
+// The most bytes of Topology::halt. That text must be printable ASCII.
 inline constexpr size_t kMaxHaltBytes = 200;
 
 // `topology.owners` must be no wider than its longest row (see Tighten).
 std::string EncodeTopology(const Topology& topology);
-// Never trusts the bytes. The error says what is wrong with them, as a part of one line.
+// Accepts any bytes. If they are not a valid topology, the error is a short phrase that says why.
 std::expected<Topology, std::string> DecodeTopology(std::string_view bytes);
 
 inline constexpr size_t kMaxVoters = 5;
 
-// Returns the voters on the next record: those before that are still members, and more members, up
-// to five. A majority of five outlives two, and more would only make it slower. Of two members, the
-// earlier voter stays the only one. A member that is leaving gives way to others, and one that is
-// gone has no vote. Regions get voters in turn, the home first. So of two regions the home has the
-// majority, and of three any two have it.
+// Returns the voters that agree on the change after `topology`: those of `before` that are still
+// members, plus other members, up to five. Five voters survive the loss of two, and more would only
+// slow the agreement down. If there would be two voters, only one votes, an earlier voter by
+// preference. A member that is leaving votes only if too few others can, and a gone member only if
+// all are gone. Regions get voters in rotation, the home first. So with two regions the home has
+// the majority, and with three regions any two have it.
 std::vector<NodeId> VotersOf(const Topology& topology, const std::vector<NodeId>& before);
 
 }  // namespace cartwheel::cluster

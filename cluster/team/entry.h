@@ -1,13 +1,14 @@
-// An entry of a team's log: the writes of some decisions, in their order.
+// An entry of a team's log: the writes of some decisions, in their order. Each write has a *name*,
+// which says what it has changed, and a *body*, which is its copy or delta.
 //
 //   u8 is whole, bytes names, bodies
 //   a name:  u8 database, bytes key, varint number of dots, of each: u64 actor, varint number;
 //            varint number of page ranges, of each: u64 first, u64 last
 //   a body:  u8 form, bytes
 //
-// An entry is *whole* if every body is a whole copy, which any replica can merge. An owner whose
-// replica has the writes needs only the names to make a whole entry again. The entry of decisions
-// that change nothing has no bytes.
+// An entry is *whole* if every body is a full copy, which any replica can merge, and not a delta.
+// An owner whose replica has the writes can build a whole entry from the names alone. If the
+// decisions change nothing, their entry is the empty string.
 #pragma once
 
 #include <cstdint>
@@ -28,9 +29,10 @@ struct LoggedWrite {
 
   KeyRef ref;
   DotList dots;
-  PageRanges pages;  // in which items have changed
+  PageRanges pages;  // the ranges of places in which the write has changed items
   Form form = Form::kCopy;
-  std::string_view body{};  // in its form in a message; empty if the entry has only names
+  // The copy or delta, encoded as in a message; empty if the entry has only names.
+  std::string_view body{};
 
   bool operator==(const LoggedWrite&) const = default;
 };
@@ -39,7 +41,7 @@ class EntryWriter {
  public:
   void Add(const KeyRef& ref, const DotList& dots, const PageRanges& pages, LoggedWrite::Form form,
            std::string_view body);
-  // Returns the entry, and begins the next one.
+  // Returns the entry with the writes that were added since the last call, and begins a new entry.
   std::string Take();
 
  private:
@@ -48,11 +50,12 @@ class EntryWriter {
   bool is_whole_ = true;
 };
 
-// Appends the writes, which borrow from the entry. Returns false if the entry is ill-formed.
+// Appends the entry's writes to `writes`. Their keys and bodies are views into `entry`. Returns
+// false if the entry is ill-formed.
 bool ParseEntry(std::string_view entry, std::vector<LoggedWrite>& writes);
 
-// These two take an entry that is well-formed. NamesOfEntry returns the entry without its bodies.
-// An entry that has only names is not whole.
+// Both functions require a well-formed entry. NamesOfEntry returns the entry without its bodies.
+// IsWholeEntry returns false for such an entry, which has only names.
 bool IsWholeEntry(std::string_view entry);
 std::string_view NamesOfEntry(std::string_view entry);
 

@@ -1,5 +1,5 @@
-// What the owners of a team say to each other about its log (team_log.h). A message borrows its
-// entries.
+// The messages that the owners of a team send each other about the team's log (team_log.h). The
+// entries in a message are views: the message does not own their bytes.
 #pragma once
 
 #include <cstdint>
@@ -14,61 +14,62 @@ namespace cartwheel::cluster {
 // The number of an entry in a team's log. The first entry has the number 1.
 using LogIndex = uint64_t;
 
-// A candidate asks for a term.
+// A candidate, an owner that wants to become the coordinator, asks another owner to promise a term.
 struct LogPrepare {
   Term term = kNoTerm;
-  uint64_t epoch = 0;  // of the topology that the candidate knows
+  uint64_t epoch = 0;  // the epoch of the topology that the candidate knows
 
   bool operator==(const LogPrepare&) const = default;
 };
 
-// An owner follows no earlier term from now on, and shows its log.
+// The answer to a LogPrepare: the sender promises to follow no term before `term`, and sends its
+// log.
 struct LogPromise {
   Term term = kNoTerm;
   bool has_lost_data = false;
   Term log_term = kNoTerm;
-  LogIndex start = 0;  // the entries begin behind it
+  LogIndex start = 0;  // the index before that of the first entry in `entries`
   std::vector<std::string_view> entries{};
 
   bool operator==(const LogPromise&) const = default;
 };
 
-// The coordinator sends entries. With `after == start` they are its whole log.
+// The coordinator sends entries to a follower. If `after == start`, they are its whole log.
 struct LogAppend {
   Term term = kNoTerm;
-  uint64_t epoch = 0;         // of the topology that the coordinator knows
+  uint64_t epoch = 0;         // the epoch of the topology that the coordinator knows
   bool is_unanimous = false;  // all owners have promised the term
-  LogIndex start = 0;         // a majority has applied the entries up to here
+  LogIndex start = 0;         // a majority has applied the entries up to this index
   LogIndex chosen = 0;
-  LogIndex after = 0;  // the entries begin behind it
+  LogIndex after = 0;  // the index before that of the first entry in `entries`
   std::vector<std::string_view> entries{};
 
   bool operator==(const LogAppend&) const = default;
 };
 
-// A follower tells how far it has stored and applied the log of a term.
+// A follower tells the coordinator of `term` up to which index it has stored and applied the log.
 struct LogAck {
   Term term = kNoTerm;
   LogIndex stored = 0;
   LogIndex applied = 0;
-  LogIndex skipped = 0;  // it may never have got the entries up to here
+  LogIndex skipped = 0;  // the follower may never have got the entries up to this index
 
   bool operator==(const LogAck&) const = default;
 };
 
-// An owner does not take a LogPrepare or a LogAppend.
+// An owner refuses a LogPrepare or a LogAppend.
 struct LogRefusal {
   enum class Reason : uint8_t {
-    kLaterTerm,     // it has promised that term or a later one
-    kLaterEpoch,    // its LogState::sealed_epoch is later than the candidate's epoch
-    kGap,           // it lacks entries before those that were sent
-    kLostData,      // it has lost data, and this term cannot take it back in yet
-    kNotUnanimous,  // it has lost data, and follows once all owners have promised this term
+    kLaterTerm,     // the owner has promised or inherited this term or a later one
+    kLaterEpoch,    // the owner's LogState::sealed_epoch is later than the candidate's epoch
+    kGap,           // the owner lacks entries before those that were sent, or cannot store these
+    kLostData,      // the owner has lost data, and may not follow in this term yet
+    kNotUnanimous,  // the owner has lost data, and follows once all owners have promised the term
   };
-  Term term = kNoTerm;  // that it refuses
+  Term term = kNoTerm;  // the term of the refused message
   Reason reason = Reason::kLaterTerm;
-  Term highest_term = kNoTerm;  // a candidate needs a larger one
-  LogIndex after = 0;           // of the LogAppend
+  Term highest_term = kNoTerm;  // a candidate needs a larger term than this one
+  LogIndex after = 0;           // with Reason::kGap: the `after` of the refused LogAppend
 
   bool operator==(const LogRefusal&) const = default;
 };

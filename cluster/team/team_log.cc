@@ -49,7 +49,8 @@ void TeamLog::PeerUp(NodeId peer) {
   if (coordinates()) coordinator().followers.emplace(peer, Progress{});
 }
 
-// The peer may come back without its disk, so what it has said no longer counts.
+// The peer may come back without its data, so its promise to a candidate and its progress as a
+// follower no longer count.
 void TeamLog::PeerDown(NodeId peer) {
   linked_.erase(peer);
   std::erase_if(refusals_, [peer](const Send& send) { return send.to == peer; });
@@ -94,7 +95,8 @@ void TeamLog::On(NodeId from, const LogPrepare& message) {
 void TeamLog::On(NodeId from, const LogAppend& message) {
   if (message.term < state_.promised && !IsPlanted(Mutation::kLogFollowsOldTerm))
     return Refuse(from, message.term, LogRefusal::Reason::kLaterTerm);
-  // A promise that is still owed lets the term become unanimous, so it stays.
+  // If this owner already follows the sender in this term, its role is kept. The role may hold a
+  // promise that is not sent yet, and the coordinator needs it to have the promises of all owners.
   const auto* const before = std::get_if<Follower>(&role_);
   if (before == nullptr || before->coordinator != from || message.term != state_.promised)
     role_ = Follower{.coordinator = from};
@@ -133,7 +135,8 @@ void TeamLog::Decline(NodeId from, const LogAppend& message) {
   Refuse(from, message.term, LogRefusal::Reason::kGap, message.after);
 }
 
-// The empty log of the later term wins over every log that was made before.
+// This owner's log becomes an empty log of the later term. A candidate adopts the log with the
+// latest term, so it prefers this log to every log of an earlier term.
 void TeamLog::Yield(Term term) {
   Check(state_.applied == state_.log.end() && term > state_.promised_to_log,
         "an owner yields to a later term, with all its entries applied");
@@ -154,15 +157,17 @@ void TeamLog::Refuse(NodeId to, Term term, LogRefusal::Reason reason, LogIndex a
   refusals_.push_back({to, LogRefusal{term, reason, highest, after}});
 }
 
-// An owner that has lost data may have promised a term to any other owner, and forgotten it. A term
-// is above all such terms if it began after the loss, and every owner has promised it.
+// An owner that has lost data may have promised a term to any other owner, and forgotten it. So it
+// follows only a term that is surely above all forgotten ones: a term that began after the loss,
+// and that every owner has promised.
 std::optional<LogRefusal::Reason> TeamLog::WhyNotFollow(const LogAppend& message) const {
   if (!state_.has_lost_data || IsPlanted(Mutation::kLogFollowsAfterLoss)) return std::nullopt;
   if (!is_complete_ || message.term != promised_in_this_run_) return LogRefusal::Reason::kLostData;
   return message.is_unanimous ? std::nullopt : std::optional(LogRefusal::Reason::kNotUnanimous);
 }
 
-// Returns false if the entries do not join those that are here.
+// Adds the message's new entries to the log. Returns false if they do not continue this log, and
+// are not the coordinator's whole log either.
 bool TeamLog::Store(const LogAppend& message) {
   LogEntries& log = state_.log;
   if (message.term != log.term || message.after > log.end()) {
@@ -176,7 +181,8 @@ bool TeamLog::Store(const LogAppend& message) {
   return true;
 }
 
-// An entry that is dropped here was never chosen, or a majority has applied it.
+// Dropping the old entries is safe: an entry that `log` lacks was never chosen, or a majority has
+// applied it.
 void TeamLog::ReplaceLog(LogEntries log) {
   state_.log = std::move(log);
   state_.applied = chosen_ = skipped_ = applied_by_majority_ = state_.log.start;
@@ -234,7 +240,9 @@ void TeamLog::On(NodeId from, const LogPromise& message) {
   }
 }
 
-// If a majority has lost data, or is new, all owners together know all that is left.
+// A candidate needs the promises of a majority that has lost no data, itself included. The promises
+// of all owners are enough too, even if most have lost data or are new: together they know every
+// entry that still exists.
 void TeamLog::CoordinateIfElected() {
   Candidate& candidate = std::get<Candidate>(role_);
   const auto counts = [](bool has_lost_data) {
@@ -302,7 +310,7 @@ LogIndex TeamLog::Add(std::string entry) {
   return state_.log.end();
 }
 
-// Each message names the epoch, so an owner that stores this entry stores the epoch too.
+// Each LogAppend names the sealed epoch, so an owner that stores the seal stores the epoch too.
 void TeamLog::Seal() {
   state_.sealed_epoch = std::max(state_.sealed_epoch, epoch_);
   is_unsaved_ = true;
@@ -341,7 +349,8 @@ void TeamLog::On(NodeId from, const LogAck& message) {
   chosen_ = std::max(chosen_, ReachedByMajority(&Progress::stored, state_.log.end()));
 }
 
-// Returns the largest position that this owner and enough followers have reached.
+// Returns the largest index that a majority has reached. This owner must be in that majority, and
+// has reached `own`. `position` selects which index of the followers is meant.
 LogIndex TeamLog::ReachedByMajority(LogIndex Progress::* position, LogIndex own) const {
   if (majority_ == 1) return own;
   std::array<LogIndex, kMaxCopies> positions{};
@@ -396,7 +405,7 @@ std::vector<TeamLog::Send> TeamLog::TakeMessages() {
   return out;
 }
 
-// One answer serves all messages of the turn.
+// A follower sends one answer for all messages that it has accepted in this turn.
 void TeamLog::AddAnswer(Follower& follower, std::vector<Send>& out) const {
   const LogEntries& log = state_.log;
   const Follower::Answer owed = std::exchange(follower.owed, Follower::Answer::kNone);

@@ -2,12 +2,13 @@
 // The rules are those of Viewstamped Replication (Liskov and Cowling, 2012),
 // but an entry leaves the log as soon as a majority has applied it: repair brings it to the others.
 //
-// An entry is bytes that only the caller reads. A turn is: inputs; apply what NextChosen gives;
-// store what TakeUnsaved gives, in one commit with that; then send what TakeMessages gives. After a
-// failed commit the caller makes a new TeamLog from the stored state.
+// To this class an entry is only bytes. In each turn the caller: calls the inputs; applies the
+// entries from NextChosen; stores the state from TakeUnsaved in the same commit; then sends the
+// messages from TakeMessages. After a failed commit it makes a new TeamLog from the stored state.
 //
-// Messages may be lost, late or repeated. But no message reaches a later process of its receiver,
-// and PeerDown comes between the messages of two processes of one sender.
+// Messages may be lost, late or repeated. But the caller guarantees two things about restarts. A
+// message never reaches a receiver that has restarted since it was sent. And if a sender restarts,
+// PeerDown is called between the messages of its old process and those of its new process.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +31,7 @@ namespace cartwheel::cluster {
 // The entries that an owner holds: a prefix of the log of the coordinator of `term`.
 struct LogEntries {
   Term term = kNoTerm;
-  LogIndex start = 0;  // the entries up to here have left the log
+  LogIndex start = 0;  // the entries up to this index have been removed from the log
   std::deque<std::string> entries{};
 
   LogIndex end() const { return start + entries.size(); }
@@ -40,10 +41,13 @@ struct LogEntries {
 // What an owner keeps on its disk.
 struct LogState {
   Term promised = kNoTerm;
-  Term promised_to_log = kNoTerm;  // as `promised`, but Yield does not raise it
-  Term inherited_term = kNoTerm;   // the largest term of a team that has handed partitions over
-  uint64_t sealed_epoch = 0;       // a candidate has to know this epoch of the topology
-  bool has_lost_data = false;      // so it may have forgotten promises and entries
+  // Like `promised`, but without the terms that were promised through TeamLog::Yield.
+  Term promised_to_log = kNoTerm;
+  // The largest term in which another team has handed partitions over to this team.
+  Term inherited_term = kNoTerm;
+  // This owner refuses a candidate that knows only an earlier epoch of the topology.
+  uint64_t sealed_epoch = 0;
+  bool has_lost_data = false;  // this owner may have forgotten promises and entries
   LogEntries log{};
   LogIndex applied = 0;
 
@@ -55,13 +59,16 @@ class TeamLog {
   struct Send {
     NodeId to = kNoNode;
     LogMessage message;
-    bool is_whole_log = false;  // its receiver may lack what came before the entries
+    // The message has the sender's whole log; the receiver may lack the writes before these
+    // entries.
+    bool is_whole_log = false;
 
     bool operator==(const Send&) const = default;
   };
 
-  // `owners` includes `self`. Those that are `gone` never come back, so no majority needs them. No
-  // link is up, and this owner follows.
+  // `owners` includes `self`. The owners in `gone` never come back: if the others are fewer than a
+  // majority, all of the others count as a majority. A new TeamLog is a follower, and is linked to
+  // no peer.
   TeamLog(NodeId self, std::span<const NodeId> owners, LogState state,
           std::span<const NodeId> gone = {});
 
@@ -70,79 +77,92 @@ class TeamLog {
   void PeerUp(NodeId peer);
   void PeerDown(NodeId peer);
   void On(NodeId from, const LogMessage& message);
-  // Returns the entries that On is going to store.
+  // Returns those entries of `message` that a call of On with this message would add to the log.
   std::span<const std::string_view> NewEntriesOf(NodeId from, const LogAppend& message) const;
-  // Replaces On if the caller cannot store NewEntriesOf. The coordinator then sends its whole log.
+  // Call it instead of On if the entries from NewEntriesOf cannot be stored. It refuses the
+  // message, and the coordinator then sends its whole log.
   void Decline(NodeId from, const LogAppend& message);
-  // This owner has promised a later term to a coordinator of release 0.3, which has no log. No
-  // earlier entry is chosen afterwards with this owner's vote. All entries here must be applied.
+  // Notes that this owner has promised the later term `term` to a coordinator of release 0.3, which
+  // has no log. Afterwards this owner helps to choose no entry of an earlier term. All entries in
+  // this owner's log must have been applied before the call.
   void Yield(Term term);
-  // Gives an entry other bytes with the same effects.
+  // Replaces the entry at `index` by `entry`, which must have the same effects.
   void Rewrite(LogIndex index, std::string entry);
-  // This owner has adopted an epoch of the topology. A coordinator adds a *seal* to the log: an
-  // empty entry that makes each owner that stores it refuse candidates with an earlier epoch. The
-  // coordinator must not decide on the partitions that leave the team in that epoch.
+  // Notes that this owner has adopted an epoch of the topology. If it coordinates, it adds a *seal*
+  // to the log: an empty entry. Each owner that stores the seal refuses candidates with an earlier
+  // epoch. The coordinator must not decide on the partitions that leave the team in `epoch`.
   void SetEpoch(uint64_t epoch);
-  // An owner that has lost data has got all that the other owners had when it was linked again.
+  // Notes that this owner, after a loss of data, again has everything that the other owners had
+  // when it was linked to them again.
   void NoteComplete() { is_complete_ = true; }
-  // Another team has handed partitions over in this term. All later terms here are larger.
+  // Notes that another team has handed partitions over to this team, in its term `term`. Every term
+  // that this team begins afterwards is larger.
   void Inherit(Term term);
 
   // ---- taking over
 
-  // Returns false while this owner lacks data or an epoch that a coordinator needs.
+  // Returns false while this owner has lost data and is not complete again, or has not adopted
+  // LogState::sealed_epoch yet.
   bool MayTakeOver() const;
   // The largest term that this owner has heard of.
   Term highest_term() const;
-  // Asks the linked owners for a term above highest_term. It asks once: if they do not answer, the
-  // caller takes over again.
+  // Makes this owner a candidate, and asks the linked owners to promise `term`, which must be above
+  // highest_term. The owners are asked only once: if they do not answer, call TakeOver again.
   void TakeOver(Term term);
   void Resign() { role_ = Follower{}; }
   bool is_candidate() const { return std::holds_alternative<Candidate>(role_); }
-  // Whether it is a candidate, and an owner that it has asked may still answer.
+  // Whether this owner is a candidate, and an owner that it has asked may still answer.
   bool AwaitsPromise() const;
   bool coordinates() const { return std::holds_alternative<Coordinator>(role_); }
 
   // ---- for a coordinator only
 
   Term term() const;
-  // The other owners whose promises gave this coordinator its term. The coordinator has caught up
-  // when it has all that these owners had applied at their promise, or at any later time.
+  // Returns the other owners whose promises gave this coordinator its term. The coordinator has
+  // *caught up* when it has all writes that these owners had applied when they promised, or at any
+  // later time.
   std::span<const NodeId> voters() const;
-  // Whether this coordinator may decide on a partition that came to the team in `epoch`. If not, it
-  // has to take over again, and so catches up on that partition.
+  // Whether this coordinator may decide on a partition that came to the team in `epoch`. It may if
+  // it knew that epoch when it began its take-over. Otherwise it has to take over again, which
+  // makes it catch up on that partition too.
   bool MayDecideSince(uint64_t epoch) const;
-  // Adds the effects of decisions that ran on the replica and on the entries not yet applied. A
-  // decision that changes nothing adds an empty entry. The reply waits until the entry is applied.
+  // Appends an entry with the effects of some decisions, and returns its index. The decisions must
+  // have seen the replica and all entries that are not applied yet. A decision that changes nothing
+  // adds an empty entry. The reply to a decision has to wait until its entry is applied.
   LogIndex Add(std::string entry);
-  // Whether every later coordinator knows the epoch, and this owner has applied every earlier entry
-  // that lasts. Once it has caught up too, it can hand over the partitions that leave.
+  // Whether this coordinator has adopted `epoch` and applied its seal (see SetEpoch). Then every
+  // later coordinator knows the epoch, and each earlier entry that will ever be chosen is applied
+  // here. Once the coordinator has also caught up, it can hand over the partitions that leave.
   bool IsSealed(uint64_t epoch) const;
-  // How far a linked follower has applied the log.
+  // Returns the index up to which the follower has reported that it has applied the log, or 0 if
+  // the follower is not linked.
   LogIndex AppliedBy(NodeId follower) const;
-  // The linked owners that do not follow because they have lost data. Once such an owner is
-  // complete and all owners are linked, a new term takes it back in.
+  // Returns the linked owners that refuse to follow because they have lost data. Such an owner
+  // follows again in a new term, once it is complete and all owners are linked.
   std::vector<NodeId> Excluded() const;
-  // Sends each follower a message even without new entries, so that its log becomes empty too.
+  // Makes TakeMessages send each follower a message even without new entries. The follower learns
+  // from it which entries a majority has applied, and removes these from its log.
   void Heartbeat();
 
   // ---- outputs
 
-  // Returns the next entry to apply, or nullopt if there is none. The replica may have its effects
-  // already. The view is valid until the next input or TakeUnsaved.
+  // Returns the next chosen entry, which counts as applied from now on, or nullopt if there is
+  // none. The replica may have the entry's effects already. The view is valid until the next call
+  // of an input or of TakeUnsaved.
   std::optional<std::string_view> NextChosen();
-  // The same, but the entry does not count as applied.
+  // Returns the entry that NextChosen would return, but does not count it as applied.
   std::optional<std::string_view> PeekChosen() const;
   // Returns the state if it has changed since the last call, or else nullptr.
   const LogState* TakeUnsaved();
-  // The messages are valid until the next input.
+  // Returns the messages to send. Their entries are views that are valid until the next input.
   std::vector<Send> TakeMessages();
 
   const LogState& state() const { return state_; }
-  // Grows whenever an entry is replaced by another one at its index.
+  // Returns a counter that grows whenever one entry or the whole log is replaced.
   uint64_t rewrites() const { return rewrites_; }
   size_t majority() const { return majority_; }
-  // The coordinator and one follower are a majority, so a follower knows that an entry is chosen.
+  // Whether the coordinator and one follower are a majority. If they are, a follower knows that an
+  // entry is chosen as soon as it has stored the entry.
   bool is_chosen_at_arrival() const;
 
  private:
@@ -158,21 +178,24 @@ class TeamLog {
   };
   struct Follower {
     enum class Answer : uint8_t { kNone, kPromise, kAck };
-    NodeId coordinator = kNoNode;  // or the candidate that has its promise
+    // The owner that this one follows, or the candidate that has this owner's promise.
+    NodeId coordinator = kNoNode;
     Answer owed = Answer::kNone;
   };
   struct Candidate {
-    uint64_t epoch = 0;  // when it began
+    uint64_t epoch = 0;  // the epoch that this owner knew when it became a candidate
     bool has_asked = false;
     std::set<NodeId> awaited{};
-    std::map<NodeId, bool> promises{};  // whether the owner has lost data
+    // For each owner that has promised the term: whether that owner has lost data.
+    std::map<NodeId, bool> promises{};
     LogEntries best{};
   };
   struct Coordinator {
-    uint64_t first_epoch = 0;  // when it began to take over
-    LogIndex seal = 0;         // the entry that seals LogState::sealed_epoch
+    uint64_t first_epoch = 0;  // the epoch that this owner knew when it began to take over
+    LogIndex seal = 0;         // the index of the seal for LogState::sealed_epoch
     std::vector<NodeId> voters{};
-    std::set<NodeId> promises{};  // of the other owners, also those that came late
+    // The other owners that have promised the term, also those that did so after the take-over.
+    std::set<NodeId> promises{};
     std::map<NodeId, Progress> followers{};
     bool is_heartbeat_due = false;
   };
@@ -211,7 +234,7 @@ class TeamLog {
   LogIndex applied_by_majority_ = 0;
   Term heard_term_ = kNoTerm;
   Term promised_in_this_run_ = kNoTerm;
-  bool is_complete_ = false;  // matters only after a loss of data
+  bool is_complete_ = false;  // NoteComplete was called; matters only after a loss of data
   std::vector<Send> refusals_;
 };
 

@@ -1,5 +1,5 @@
-// What clients of one node have done that other nodes are to know: messages published, scripts and
-// libraries of functions loaded, keys that they wait for, what they listen to.
+// The messages that tell other nodes what the clients of one node do: what they publish, which
+// scripts and libraries they load, which keys they wait for, and what they subscribe to.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@ namespace cartwheel::cluster {
 // A message that a client has published at the sender, for the subscribers at the receiver. A node
 // that is not linked at that moment misses it, as Redis's subscribers do.
 struct Published {
-  bool shard = false;  // by SPUBLISH, whose channels are apart from the others
+  bool shard = false;  // sent by SPUBLISH, whose channels are separate from those of PUBLISH
   std::string_view channel{};
   std::string_view message{};
 
@@ -30,7 +30,7 @@ constexpr MessageKind<Published> KindOf(MessageType<13>) {
 
 // Asks whether the receiver knows a script. The answer is a TellScript.
 struct AskScript {
-  std::string_view name{};  // its SHA-1 in lower case, or "fcall:" and the name of a function
+  std::string_view name{};  // the script's SHA-1 in lower case, or "fcall:" and a function's name
 
   static void Fields(auto& io, auto& m) { io.Bytes(m.name); }
   bool operator==(const AskScript&) const = default;
@@ -39,8 +39,8 @@ constexpr MessageKind<AskScript> KindOf(MessageType<53>) {
   return {"AskScript", Taker::kServer};
 }
 
-// The answer to AskScript. It is also sent unasked when a client has loaded a script. For a
-// function it has no body: a TellLibrary with the function's library comes before it.
+// The answer to AskScript. It is also sent unasked when a client has loaded a script. If `name` is
+// that of a function, `body` is empty, and a TellLibrary with the function's library comes first.
 struct TellScript {
   std::string_view name{};
   bool is_known = false;
@@ -53,7 +53,7 @@ constexpr MessageKind<TellScript> KindOf(MessageType<54>) {
   return {"TellScript", Taker::kServer};
 }
 
-// A client has had all scripts forgotten.
+// A client of the sender has sent SCRIPT FLUSH, so the receiver forgets all its scripts too.
 struct ForgetScripts {
   static void Fields(auto& /*io*/, auto& /*m*/) {}
   bool operator==(const ForgetScripts&) const = default;
@@ -62,11 +62,12 @@ constexpr MessageKind<ForgetScripts> KindOf(MessageType<55>) {
   return {"ForgetScripts", Taker::kServer};
 }
 
-// The latest that the sender knows of a library of functions. To all when a client has changed it,
-// and to each node that comes to be linked.
+// The latest version that the sender knows of a library of functions. A node sends it to all peers
+// when a client has changed the library, and to each peer that gets a new link.
 struct TellLibrary {
   std::string_view name{};
-  // Its version: the larger one holds. Unix milliseconds, about, and the node where it was made.
+  // `time_ms` and `node` order the versions of a library, and the larger pair wins. They say about
+  // when (in Unix milliseconds) and at which node the version was made.
   uint64_t time_ms = 0;
   NodeId node = kNoNode;
   bool is_deleted = false;
@@ -81,14 +82,15 @@ constexpr MessageKind<TellLibrary> KindOf(MessageType<56>) {
   return {"TellLibrary", Taker::kServer};
 }
 
-// A client of the sender waits for something to take from a key that the receiver coordinates, or
-// it waits no longer.
+// A client of the sender is blocked, as by BLPOP, on a key that the receiver coordinates. With
+// `is_over`, the message says that this client waits no longer.
 struct AwaitKey {
   uint64_t wait = 0;  // the id of the wait at the sender
   KeyRef ref{};
-  uint64_t since_ms = 0;  // Unix time: the client that has waited longest comes first
+  // The Unix time at which the wait began; the client that has waited longest is served first.
+  uint64_t since_ms = 0;
   bool is_over = false;
-  Type type = Type::kList;       // that the client takes from; or a sorted set, or a stream
+  Type type = Type::kList;       // the type that the client waits for: list, sorted set or stream
   std::string_view of_stream{};  // which entries the client waits for, as the server encodes it
 
   static void Fields(auto& io, auto& m) {
@@ -105,7 +107,7 @@ constexpr MessageKind<AwaitKey> KindOf(MessageType<57>) {
   return {"AwaitKey", Taker::kServer};
 }
 
-// The key has something to take, for the client of this wait.
+// The answer to an AwaitKey: the key now has something that the client of the wait `wait` can take.
 struct KeyReady {
   uint64_t wait = 0;
   KeyRef ref{};
@@ -117,7 +119,8 @@ constexpr MessageKind<KeyReady> KindOf(MessageType<58>) {
   return {"KeyReady", Taker::kServer};
 }
 
-// Records of users, as the server's register encodes them. A new link begins with all of them.
+// The records of ACL users, as the server encodes them. On a new link a node sends the records of
+// all users.
 struct TellUsers {
   std::string_view records{};
 
@@ -130,12 +133,13 @@ constexpr MessageKind<TellUsers> KindOf(MessageType<64>) {
 
 // ---- subscribers, monitors and scripts at other nodes
 
-// What a name of publish/subscribe stands for. The numbers are part of the protocol.
+// The kind of a name that a client subscribes to. The numbers are part of the protocol between
+// nodes.
 enum class ChannelKind : uint8_t { kChannel = 0, kPattern = 1, kShard = 2 };
 inline constexpr size_t kChannelKinds = 3;
 
-// What the sender's clients listen to. A new link begins with all names that have subscribers.
-// Later messages have only the names whose count has changed.
+// What the sender's clients subscribe to, monitor and track. On a new link the sender lists all
+// names that have subscribers. Later it lists only the names whose count has changed.
 struct TellAudience {
   struct Count {
     ChannelKind kind = ChannelKind::kChannel;
@@ -148,11 +152,15 @@ struct TellAudience {
     }
     bool operator==(const Count&) const = default;
   };
-  uint64_t round = 0;     // unless it is 0, the receiver answers with AudienceKnown
-  bool monitors = false;  // a client wants the receiver's commands as Monitored
-  bool tracks = false;    // a client tracks keys, so the sender wants KeysChanged
-  bool is_full = false;   // the sender is out of memory, and so are its clients' scripts
-  // The sender's slowlog-log-slower-than, for SlowCall. Negative if the sender logs nothing.
+  uint64_t round = 0;  // if it is not 0, the receiver confirms this round with an AudienceKnown
+  // A client of the sender runs MONITOR, so the sender wants Monitored messages.
+  bool monitors = false;
+  // The sender has a tracking client or a Redis replica, so it wants KeysChanged messages.
+  bool tracks = false;
+  // The sender is out of memory, so the scripts that it forwards are treated as out of memory too.
+  bool is_full = false;
+  // The sender's option slowlog-log-slower-than: the receiver reports slower calls in a SlowCall.
+  // It is negative if the sender logs nothing.
   int64_t slow_us = 0;
   std::vector<Count> counts{};
 
@@ -166,7 +174,7 @@ constexpr MessageKind<TellAudience> KindOf(MessageType<70>) {
   return {"TellAudience", Taker::kServer};
 }
 
-// The sender has taken in every TellAudience up to the one of this round.
+// The answer to a TellAudience: the sender has applied all of these messages up to that of `round`.
 struct AudienceKnown {
   uint64_t round = 0;
 
@@ -190,7 +198,8 @@ constexpr MessageKind<Monitored> KindOf(MessageType<72>) {
   return {"Monitored", Taker::kServer};
 }
 
-// A call for the receiver's SLOWLOG, by a script that the receiver has forwarded to the sender.
+// An entry for the receiver's SLOWLOG: a slow command that a script has called at the sender. The
+// receiver had forwarded that script to the sender.
 struct SlowCall {
   static constexpr size_t kMostArguments = 32;
   static constexpr size_t kMostArgumentBytes = 256;
@@ -209,7 +218,7 @@ constexpr MessageKind<SlowCall> KindOf(MessageType<73>) {
   return {"SlowCall", Taker::kServer};
 }
 
-// A script has used keys of several slots, at the sender or at another node.
+// Says how long ago a script has used keys of several slots, at the sender or at any other node.
 struct SpanningScript {
   uint32_t seconds_ago = 0;
 
@@ -222,12 +231,12 @@ constexpr MessageKind<SpanningScript> KindOf(MessageType<74>) {
 
 // ---- changed keys, shared options and long scripts
 
-// Keys that have changed in the sender's replica, and that the receiver does not own. Without
-// keys it says that a database is being flushed.
+// Keys that have changed in the sender's replica, and that the receiver does not own. A message
+// without keys means that a database is being flushed, so any key may have changed.
 struct KeysChanged {
   struct Key {
     std::string_view name{};
-    Context::Interval write{};  // as in KeyEvent
+    Context::Interval write{};  // the dots of the write that changed the key, as in KeyEvent
     Database database = 0;
 
     static void Fields(auto& io, auto& m) {
@@ -248,7 +257,8 @@ constexpr MessageKind<KeysChanged> KindOf(MessageType<75>) {
 // The latest value that the sender knows of an option that all members share.
 struct TellOption {
   std::string_view name{};
-  // Its version, as in TellLibrary.
+  // `time_ms` and `node` order the values of an option, and the larger pair wins, as in
+  // TellLibrary.
   uint64_t time_ms = 0;
   NodeId node = kNoNode;
   std::string_view value{};
@@ -262,12 +272,14 @@ constexpr MessageKind<TellOption> KindOf(MessageType<76>) {
   return {"TellOption", Taker::kServer};
 }
 
-// Whether a script has outrun lua-time-limit at the sender. The sender reports each change.
+// Says whether a script that runs at the sender has exceeded lua-time-limit. The sender sends this
+// message each time that state changes.
 struct LongScript {
   bool runs = false;
   bool is_function = false;
   bool is_killable = false;
-  // The script's command, if a client of the receiver has sent it. For EVAL only its name.
+  // The command that started the script, if a client of the receiver has sent that command. For
+  // EVAL, this is only the command's name.
   std::vector<std::string_view> command{};
 
   static void Fields(auto& io, auto& m) {
@@ -292,7 +304,8 @@ constexpr MessageKind<KillScript> KindOf(MessageType<78>) {
 
 // ---- reports
 
-// What a node tells or asks for the sake of operators, as the server encodes it.
+// A question or an answer about the statistics that operators see. The server encodes it
+// (server/stats/report_talk.h).
 struct ReportTalk {
   std::string_view bytes{};
 

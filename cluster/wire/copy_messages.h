@@ -22,26 +22,29 @@
 
 namespace cartwheel::cluster {
 
-// A copy for the receiver's replica, or for a hint that it keeps for another owner. Writes and
-// read repairs send it.
+// Sends a copy of a key, for a write or a read repair. The receiver merges the copy into its
+// replica. If `hint_for` is set, the receiver is a stand-in, and keeps a hint for that owner.
 struct Replicate {
   RequestId id{};
   KeyRef ref{};
-  uint64_t epoch = 0;  // of the partition, as the sender knows it
-  // The receiver's incarnation that is meant, since the next one may lack what this one has. It is
-  // empty for a stand-in, whose incarnation does not matter.
+  uint64_t epoch = 0;  // the partition's epoch, as the sender knows it
+  // The actor that the sender expects the receiver's vnode to have. A vnode with another actor
+  // refuses the copy, since it may lack writes that it had under `target`. For a stand-in, whose
+  // actor does not matter, `target` is empty.
   ActorId target{};
   NodeId hint_for = kNoNode;
   bool wants_durable = false;  // the receiver syncs its log before it answers
-  DotList dots{};              // of the writes that the copy brings
+  DotList dots{};              // the dots of the writes that the copy brings
   Container container{};
-  std::optional<Delta> delta{};  // if there is one, the container has only what has changed
-  // Release 0.3 sends these two with a decision: its term, and an earlier decision on the key that
-  // is still in doubt, which the receiver has to have.
+  std::optional<Delta> delta{};  // with a delta, `container` has only what has changed
+  // Release 0.3 sends these two fields with a decision. `term` is the decision's term. `after` is
+  // the dot of an earlier decision on the key whose outcome is still open; the receiver must have
+  // that decision.
   Term term = kNoTerm;
   std::optional<Dot> after{};
-  bool is_in_place = false;  // the delta is to be made in the stored bytes (delta.h)
-  bool passes_on = false;    // the receiver sends the copy to the other owners of its region
+  // The receiver applies the delta directly to the stored bytes (delta.h).
+  bool is_in_place = false;
+  bool passes_on = false;  // the receiver sends the copy to the other owners of its region
 
   static constexpr bool kComesInRuns = true;
   static void HeadFields(auto& io, auto& m) {
@@ -67,7 +70,7 @@ struct ReplicateReply {
   RequestId id{};
   Refusal refusal = Refusal::kNone;
   bool durable = false;
-  ActorId actor{};  // the replica's present incarnation
+  ActorId actor{};  // the present actor of the sender's vnode
 
   static void Fields(auto& io, auto& m) {
     io.U64(m.id).Value(m.refusal).Bits(m.durable).U64(m.actor);
@@ -81,13 +84,15 @@ constexpr MessageKind<ReplicateReply> KindOf(MessageType<3>) {
 struct Read {
   RequestId id{};
   KeyRef ref{};
-  uint64_t epoch = 0;      // as in Replicate
-  DotList session_dots{};  // the replica tells which of these it has received
+  uint64_t epoch = 0;  // the partition's epoch, as the sender knows it
+  // Dots that the client's connection has seen; the reply says which of them the replica has
+  // received.
+  DotList session_dots{};
   // The digest of the sender's container. A complete replica with the same digest leaves its
   // container out of the reply. A replica that rebuilds ignores the digest.
   std::optional<ContainerDigest> known{};
   std::optional<PagesAsked> pages{};
-  Term term = kNoTerm;  // release 0.3 sends it with the read for a decision
+  Term term = kNoTerm;  // release 0.3 sends a decision's term with the read for that decision
 
   static void Fields(auto& io, auto& m) {
     bool has_known = m.known.has_value();
@@ -108,10 +113,12 @@ struct ReadReply {
   Refusal refusal = Refusal::kNone;  // with a refusal the other fields mean nothing
   bool complete = false;             // the replica does not rebuild
   ActorId actor{};
-  DotList received{};                    // those of the session's dots that the replica has
-  bool as_known = false;                 // `complete`, and the digest equals Read::known
-  std::optional<Container> container{};  // without it, and without as_known, there is no record
-  std::optional<PagesTold> pages{};      // if they were asked for, and the record is a root
+  DotList received{};  // those of Read::session_dots that the replica has received
+  // The replica is complete, and its container has the digest Read::known, so it is left out.
+  bool as_known = false;
+  // If this is empty and `as_known` is false, the replica has no record of the key.
+  std::optional<Container> container{};
+  std::optional<PagesTold> pages{};  // set if Read::pages asked for pages, and the record is a root
 
   static void Fields(auto& io, auto& m) {
     bool has_container = m.container && !m.as_known;
@@ -126,11 +133,11 @@ constexpr MessageKind<ReadReply> KindOf(MessageType<5>) {
   return {"ReadReply"};
 }
 
-// Asks for about `count` keys of a database, from one place to before another, in store order
-// (Replica::List).
+// Asks for about `count` keys of a database, in store order (Replica::List). The keys are from the
+// range that begins at the place `from` and ends before the place `until`. A KeyList answers.
 struct ListKeys {
   RequestId id{};
-  uint64_t epoch = 0;  // the largest of the partitions in the range, as the sender knows them
+  uint64_t epoch = 0;  // the largest epoch of the partitions in the range, as the sender knows them
   Database database = 0;
   ScanPlace from = 0;
   ScanPlace until = 0;
@@ -148,8 +155,8 @@ constexpr MessageKind<ListKeys> KindOf(MessageType<11>) {
 
 struct KeyList {
   RequestId id{};
-  uint64_t epoch = 0;          // as in ListKeys
-  bool complete = false;       // no partition of the listed places rebuilds
+  uint64_t epoch = 0;          // the largest epoch of the partitions in the range, as in ListKeys
+  bool complete = false;       // the sender rebuilds none of the partitions that it has listed
   uint64_t database_keys = 0;  // the number of the replica's keys in the whole database
   ScanPlace next = 0;          // the first place that is not listed
   std::vector<std::string_view> keys{};
@@ -164,7 +171,8 @@ constexpr MessageKind<KeyList> KindOf(MessageType<12>) {
   return {"KeyList"};
 }
 
-// Asks in which partitions the replica has received all of these writes (OwnWrites::Ranges).
+// Asks for the partitions in which the receiver has received all of `writes`. These are sorted as
+// OwnWrites::Ranges returns them. A ReceivedReply answers.
 struct AskReceived {
   RequestId id{};
   std::vector<WriteRange> writes{};
@@ -189,12 +197,13 @@ constexpr MessageKind<ReceivedReply> KindOf(MessageType<20>) {
   return {"ReceivedReply"};
 }
 
-// Whether the bytes are whole frames of messages that may travel in a Together.
+// Whether `frames` consists only of complete, valid frames of messages that a Together may contain.
 bool MayBeTogether(std::string_view frames);
 
-// Several messages that the receiver takes in as one: no client sees only a part of them done.
+// Several messages that the receiver handles as one unit, so that no client sees the effects of
+// only some of them.
 struct Together {
-  std::string_view frames{};  // FramesOf returns them one by one
+  std::string_view frames{};  // the messages' frames; FramesOf returns them one by one
 
   static void Fields(auto& io, auto& m) {
     io.Bytes(m.frames).Require([&] { return MayBeTogether(m.frames); });

@@ -1,5 +1,5 @@
-// Messages that bring a client's command from the node that the client is connected to, the
-// gateway, to one that can coordinate it, and its reply back.
+// The messages that forward a client's command from its gateway to a coordinator, and bring the
+// reply back. Further messages tell a gateway whether a node takes commands, and what its time is.
 #pragma once
 
 #include <cstdint>
@@ -29,32 +29,33 @@ struct SeenOfKeys {
     }
     bool operator==(const Named&) const = default;
   };
-  // A connection remembers no more.
+  // The most keys in `named`. A connection does not remember more keys than this.
   static constexpr size_t kMostNamed = SessionContext::kMaxKeys;
 
-  Seen of_only_key{};          // if the command has one key
-  std::vector<Named> named{};  // otherwise. Release 0.3 is not sent them
+  Seen of_only_key{};          // used if the command has exactly one key
+  std::vector<Named> named{};  // used if the command has several keys; not sent to release 0.3
 
   bool empty() const { return of_only_key.empty() && named.empty(); }
   // Returns nullptr if the key is not among the named ones.
   const Seen* Find(const KeyRef& ref) const;
   void Learn(const KeyRef& ref, const Seen& seen, bool is_only_key);
-  // The named keys stand at the end of a message, and only if there are any.
+  // Writes or reads the list `named`, which is at the end of a message and is left out if empty.
   static void NamedFields(auto& io, bool is_there, auto& named) {
     io.If(is_there, named, [&](auto& list) { io.List(list, kMostNamed).Require(!list.empty()); });
   }
   bool operator==(const SeenOfKeys&) const = default;
 };
 
-// From the gateway to the coordinator.
+// A client's command, which its gateway sends to the coordinator.
 //
-// The gateway answers its client in any case, in the end with an error. So a command makes its
-// changes within `within_us` after `sent_us`, or not at all. Otherwise it could replace what a
-// client has written since. `sent_us` is a time of the receiver's monotonic clock, as far as the
-// sender knows that clock. So the time that the message waits in the sender's queue, on its way,
-// and in the socket of a process that stands still counts too.
+// If no reply comes, the gateway finally answers its client with an error. A command that ran after
+// that could replace what a client has written since. So the command makes its changes within
+// `within_us` after `sent_us`, or not at all. `sent_us` is the time of sending on the receiver's
+// monotonic clock, as the sender estimates it. So the limit includes the time that the message
+// spends in the sender's queue, in the network, and in the socket of a paused receiver.
 struct Forward {
-  // Ascends within one run of the gateway. The same number again asks for the same result.
+  // The number of this command, which grows within one run of the gateway's process. A message that
+  // repeats a number asks for the result of the same command again.
   uint64_t sequence = 0;
   Database database = 0;
   uint8_t resp = 2;  // the protocol in which the client is to be answered: 2 or 3
@@ -62,17 +63,20 @@ struct Forward {
   SeenOfKeys session{};
   std::vector<std::string_view> arguments{};  // the command's name first
   int64_t sent_us = 0;
-  int64_t within_us = 0;  // 0: no limit, as the sender does not know the receiver's clock yet
-  // The user whose rights a script has, unless that user may do everything.
+  // A `within_us` of 0 means no time limit: the sender does not know the receiver's clock yet.
+  int64_t within_us = 0;
+  // For a script, the ACL user with whose rights it runs. It is empty if that user may do
+  // everything.
   std::optional<std::string_view> user{};
-  // Its client has an earlier write of the key under way, which has to run first. Never with a
-  // user.
+  // Whether the same client has an earlier write of the key under way, which has to run first. It
+  // is never set together with `user`.
   bool follows = false;
-  // The time that the versions of a plain SET get, by which the gateway can retract them
-  // (record/retraction.h). Never with a user, nor to release 0.3.
+  // The time that the versions of a plain SET get. With it the gateway can retract these versions
+  // (record/retraction.h). It is never set together with `user`, and not sent to release 0.3.
   Hlc stamp{};
 
-  static constexpr uint8_t kTimedType = 51;  // with sent_us and within_us
+  // The type number of a Forward that has `sent_us` and `within_us`.
+  static constexpr uint8_t kTimedType = 51;
   static constexpr bool kComesInRuns = true;
   static void Fields(auto& io, auto& m) {
     if (io.HasType(kTimedType, m.within_us != 0)) {
@@ -102,17 +106,18 @@ constexpr MessageKind<Forward> KindOf(MessageType<Forward::kTimedType>) {
   return KindOf(MessageType<6>{});
 }
 
-// What a reply means to the nodes that handle it. It travels beside the reply's bytes, which are
-// for the client alone. The numbers are part of the protocol.
+// The outcome of a command, for the nodes that handle its reply. It is sent beside the reply's
+// bytes, so that only the client has to parse these. The numbers are part of the protocol.
 enum class Status : uint8_t {
   kDone = 0,
-  kEmpty = 1,  // a null: there was nothing to show or to take
-  // Errors. Nothing was changed, unless the status is kUncertain.
+  kEmpty = 1,  // the reply is a null: there was nothing to show or to take
+  // The remaining values are errors. The command has changed nothing, except perhaps with
+  // kUncertain.
   kError = 2,
   kWrongType = 3,
   kUncertain = 4,
   kRetry = 5,     // the node could not get a term; another attempt may succeed
-  kTooLarge = 6,  // a key of another node is too large to be borrowed
+  kTooLarge = 6,  // a key that the node does not own is too large to fetch for the command
 };
 inline constexpr Status kLastStatus = Status::kTooLarge;
 
@@ -127,9 +132,9 @@ struct ReplySummary {
 
 struct ForwardReply {
   uint64_t sequence = 0;
-  std::string_view reply{};          // RESP, as the client gets it
-  SeenOfKeys seen{};                 // what the client has seen with this reply
-  std::vector<WriteRange> writes{};  // the command's writes, as OwnWrites::Ranges has them
+  std::string_view reply{};          // the reply in RESP, as the client gets it
+  SeenOfKeys seen{};                 // what the client has seen of the keys once it has this reply
+  std::vector<WriteRange> writes{};  // the command's writes, as OwnWrites::Ranges returns them
   ReplySummary summary{};
 
   static void Fields(auto& io, auto& m) {
@@ -143,7 +148,7 @@ constexpr MessageKind<ForwardReply> KindOf(MessageType<7>) {
   return {"ForwardReply", Taker::kServer};
 }
 
-// The sender has waited for its links, and takes commands.
+// The sender has finished waiting for its links after its start, and now takes forwarded commands.
 struct Started {
   static void Fields(auto& /*io*/, auto& /*m*/) {}
   bool operator==(const Started&) const = default;
@@ -152,7 +157,8 @@ constexpr MessageKind<Started> KindOf(MessageType<65>) {
   return {"Started", Taker::kServer};
 }
 
-// The sender is about to stop, so the receiver chooses other coordinators while this link stands.
+// The sender is about to stop. For as long as this link lasts, the receiver chooses other nodes as
+// coordinators.
 struct Stopping {
   static void Fields(auto& /*io*/, auto& /*m*/) {}
   bool operator==(const Stopping&) const = default;
@@ -161,7 +167,8 @@ constexpr MessageKind<Stopping> KindOf(MessageType<66>) {
   return {"Stopping", Taker::kServer};
 }
 
-// The answer to Stopping: the sender has the replies to all that it has passed to the receiver.
+// The answer to Stopping: the sender has the replies to all commands that it has forwarded to the
+// receiver.
 struct Released {
   static void Fields(auto& /*io*/, auto& /*m*/) {}
   bool operator==(const Released&) const = default;
@@ -170,7 +177,8 @@ constexpr MessageKind<Released> KindOf(MessageType<67>) {
   return {"Released", Taker::kServer};
 }
 
-// What the sender's clocks show: cluster_clock.h. With each Pong, and as soon as a link is there.
+// The times on the sender's clocks (see cluster_clock.h). A node sends this message with each Pong,
+// and as soon as a link is up.
 struct Clocks {
   int64_t monotonic_us = 0;
   int64_t unix_ms = 0;

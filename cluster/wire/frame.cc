@@ -48,7 +48,8 @@ FrameReader::Status FrameReader::Parse(std::string_view input, size_t max_frame_
   frame_ = {};
   if (!error_.empty()) return Status::kError;
   bytes_needed_ = kFrameHead;
-  // The length alone decides whether the frame is too long, however the input is cut.
+  // The limit is checked as soon as the length has arrived. So the result does not depend on how
+  // the bytes are split between calls.
   if (input.size() < kLengthBytes) return Status::kIncomplete;
   const uint64_t bytes = kFrameHead + LoadLittle<kLengthBytes>(input.data());
   if (bytes > max_frame_bytes) {

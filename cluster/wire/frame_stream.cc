@@ -8,7 +8,7 @@
 namespace cartwheel::cluster {
 namespace {
 
-// A large frame is rare: its memory is not kept for the next one.
+// The most memory that `begun_` keeps between frames. Larger frames are rare, so theirs is freed.
 constexpr size_t kKeptBytes = 256UL << 10;
 
 }  // namespace
@@ -35,7 +35,7 @@ void FrameStream::DropLast() {
   if (begun_.empty()) {
     input_.remove_prefix(last_);
   } else if (last_ > 0) {
-    // Only ever filled up to the end of one frame.
+    // `begun_` never holds more than one frame, so clearing it drops exactly that frame.
     begun_.clear();
     if (begun_.capacity() > kKeptBytes) begun_.shrink_to_fit();
   }

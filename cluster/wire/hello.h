@@ -1,4 +1,5 @@
-// The first two messages of a link: which node speaks, in which protocol, and the proof of that.
+// The first two messages of a link. A Hello says which node sends it and which protocols that node
+// speaks. A Proof shows that the sender of the Hello knows the cluster's secret.
 #pragma once
 
 #include <algorithm>
@@ -18,44 +19,50 @@ namespace cartwheel::cluster {
 inline constexpr uint16_t kOldestProtocol = 3;
 inline constexpr uint16_t kNewestProtocol = 4;
 
-// The bits of Hello::flags. Releases 0.1 and 0.2 speak version 3 too, but lack some of the first
-// bits. Release 0.3 sends a kind of message only to a node that has the bit for it.
+// The bits that release 0.3 and later releases set in Hello::flags. Releases 0.1 and 0.2 also speak
+// protocol 3, but lack some of these bits. Release 0.3 sends a kind of message only to a node that
+// has the bit for that kind.
 inline constexpr uint64_t kFlagsOfRelease03 = 0x7FF5F;
-// The node places keys by MD5. Both ends of a link have this bit, or neither.
+// This flag says that the node places keys by MD5. Two nodes link only if both have it, or neither.
 inline constexpr uint64_t kRingOfMd5 = 0x20;
 
 // Random bytes that the other end's Proof has to cover. No two connections have the same ones, so a
 // Proof that was heard on one connection is of no use on another.
 using Challenge = std::array<uint8_t, 16>;
 
-// The first message in each direction, and the only one whose form never changes but by additions
-// at its end, which older versions pass over. Nothing that it says is proven before the Proof.
+// The first message in each direction. It is the only message that a later release may extend, by
+// fields at its end, which earlier releases skip. The receiver cannot trust a Hello until it has
+// checked the sender's Proof.
 struct Hello {
   uint16_t oldest_protocol = kOldestProtocol;
   uint16_t newest_protocol = kNewestProtocol;
-  uint64_t cluster_id = 0;  // another cluster's messages are never looked at
+  uint64_t cluster_id = 0;  // a node refuses a link with a node of another cluster
   NodeId node = kNoNode;
-  // New with every start. Two that live at the same time are a cloned data directory.
+  // A number that is new each time the node starts. If two processes with one node id and different
+  // nonces run at the same time, a data directory has been cloned.
   uint64_t boot_nonce = 0;
-  uint64_t epoch = 0;  // of the topology
+  uint64_t epoch = 0;  // the epoch of the sender's topology
   uint64_t flags = kFlagsOfRelease03;
-  // Where clients reach the node. An empty host: where the other nodes do; port 0: nowhere.
+  // The port and host at which clients reach the node. An empty host means the host at which other
+  // nodes reach it. Port 0 means that the node names no such port.
   uint16_t client_port = 0;
   std::string client_host{};
   Challenge challenge{};
-  uint64_t run_number = 0;  // counts the node's starts; 0 from a release that does not count them
-  Acquaintance known{};     // what the sender knows of the receiver
+  // Counts the node's starts; a release that does not count them sends no number, which reads as 0.
+  uint64_t run_number = 0;
+  Acquaintance known{};  // what the sender knows of the receiver
   uint16_t client_tls_port = 0;
 
   static void Fields(auto& io, auto& m) {
-    // Both hosts become words in lines that clients read.
+    // `client_host` and `known.at` appear as words in replies to clients. So they may contain only
+    // printable characters, and no spaces.
     const auto is_word = [](const std::string& host) {
       return std::ranges::all_of(host, [](char c) { return c > ' ' && c <= '~'; });
     };
     io.U16(m.oldest_protocol).U16(m.newest_protocol).U64(m.cluster_id).U64(m.node);
     io.U64(m.boot_nonce).U64(m.epoch).U64(m.flags);
     io.Require(m.oldest_protocol <= m.newest_protocol && m.node != kNoNode);
-    // The Hello of an earlier release ends before one of these parts.
+    // The Hello of an earlier release may end before any of the following groups of fields.
     if (io.Continues(true))
       io.U16(m.client_port).Bytes(m.client_host).Require(is_word(m.client_host));
     if (io.Continues(true)) io.Value(m.challenge);

@@ -9,7 +9,8 @@
 namespace cartwheel::cluster {
 namespace {
 
-// The longest frame before the peer has proven its Hello: room for a question with a topology.
+// The longest frame that is accepted before the peer has proven its Hello. It has room for a
+// JoinTalk that contains a topology.
 constexpr size_t kMaxFirstBytes = 64UL << 10;
 
 std::string Name(NodeId node) {
@@ -20,7 +21,8 @@ std::string Range(const Hello& hello) {
   return std::to_string(hello.oldest_protocol) + " to " + std::to_string(hello.newest_protocol);
 }
 
-// Returns why the two nodes cannot talk, or nullopt. Both ends find a reason from the two Hellos.
+// Returns why the two nodes cannot be linked, or nullopt if they can. The reason depends only on
+// the two Hellos, so the other end can find it too.
 std::optional<std::string> WhyNotTalk(const Hello& own, const Hello& peer) {
   if (!CommonProtocol(own, peer)) {
     return Name(peer.node) + " speaks protocol " + Range(peer) + ", this node " + Range(own);
@@ -116,7 +118,8 @@ std::optional<LinkEvent> Link::OnHello(const Hello& peer) {
     own_frame_ = FrameOf(own_);
   }
   if (auto reason = WhyNotTalk(own_, peer)) {
-    // The other end is to see the reason as well. Releases before 0.3 see it only in the protocol.
+    // An acceptor still sends its Hello, so that the dialler finds the reason too. A release before
+    // 0.3 notices only a mismatch of protocols, so the Hello to it offers only the newest protocol.
     if (IsBeforeRelease03(peer)) own_.oldest_protocol = own_.newest_protocol;
     if (incoming()) output_ = FrameOf(own_);
     return Fail(std::move(*reason));
@@ -140,13 +143,15 @@ LinkEvent Link::OnSecond() {
   if (!Proves(proof->mac)) {
     return Fail("the cluster-secret of " + Name(peer_.node) + " differs from ours");
   }
-  // The dialler sends its Proof only now, so that it proves nothing to a stranger.
+  // The dialler sends its Proof only after it has checked the acceptor's Proof, so that a node
+  // without the secret never gets one from it.
   if (!incoming()) AppendFrame(Proof{ProofOf(LinkEnd::kDialler)}, output_);
   state_ = State::kEstablished;
   return Established{peer_};
 }
 
-// If the peer has used the second key, this node makes its own Proof with that key from then on.
+// Whether `given` is a valid Proof of the peer, under either key. If the peer has used the second
+// key, a dialler makes its own Proof with that key too.
 bool Link::Proves(const Mac& given) {
   const LinkEnd prover = incoming() ? LinkEnd::kDialler : LinkEnd::kAcceptor;
   if (Same(ProofOf(prover), given)) return true;

@@ -1,11 +1,11 @@
-// One connection between two nodes, without its socket: fed bytes, it yields what happened.
+// One connection between two nodes, without its socket: the caller feeds it bytes, and gets events.
 //
-// A node dials every other member and speaks on the connections that it dialled, requests and
-// replies alike, so there is one stream of frames per peer and direction. Both ends begin with a
-// Hello and a Proof (link_proof.h): the dialler with a Hello, the acceptor with both in answer, and
-// then it says nothing more on it; the dialler with its Proof, and messages behind that.
+// A node dials every other member, and sends both its requests and its replies on the connections
+// that it has dialled. So there is one stream of frames for each peer and direction. In the
+// handshake (link_proof.h) the dialler sends a Hello. The acceptor answers with a Hello and a
+// Proof, and sends nothing more. The dialler then sends its Proof, followed by its messages.
 //
-// Next gives the peer's Hello and messages only after this node has accepted that Hello and its
+// Next returns the peer's Hello and messages only after this node has accepted that Hello and its
 // Proof. No event follows a failure.
 #pragma once
 
@@ -32,16 +32,17 @@ using Acquaintances = std::map<NodeId, Acquaintance>;
 struct Established {
   Hello peer;
 };
-// A known message that is not of the handshake. It is valid until the next call of the link.
+// A message of a known kind has arrived after the handshake. `message` is valid until the next call
+// of the link.
 struct Received {
   const Message& message;
 };
-// The connection is to be closed, once what TakeOutput gives is sent.
+// The link has failed. The caller sends what TakeOutput returns, and then closes the connection.
 struct Failed {
-  std::string reason;  // a part of one line for the log, without bytes of the peer's
+  std::string reason;  // a phrase for a log line; it contains no raw bytes from the peer
 };
-// Instead of a Hello: a node that is no member asks something (join.h). The caller answers, and
-// then closes the connection. The bytes are valid until the next call of the link.
+// A node that is not a member has sent a question (join.h) instead of a Hello. The caller answers,
+// and then closes the connection. `bytes` is valid until the next call of the link.
 struct Asked {
   std::string_view bytes;
 };
@@ -52,35 +53,38 @@ class Link {
   Link(const Link&) = delete;
   Link& operator=(const Link&) = delete;
 
-  // The connection's next bytes. They must stay until Next gives nullopt, and come only then.
+  // Gives the link the connection's next bytes. They must stay valid until Next has returned
+  // nullopt, and Feed must not be called again before that.
   void Feed(std::string_view bytes);
-  // What the bytes say, one event a call; nullopt: feed more.
+  // Returns the next event from the fed bytes, or nullopt if more bytes are needed.
   std::optional<LinkEvent> Next();
-  // What this node has to say for the handshake, to be sent when Next has given nullopt, and after
-  // an event as that says. "": nothing.
+  // Returns the handshake bytes that this node has to send, or "" if there are none. Call it when
+  // Next has returned nullopt, and after the events Established and Failed.
   std::string TakeOutput() { return std::exchange(output_, {}); }
 
-  // Of the bytes fed, those that Next has not looked at: whole frames, mostly.
+  // Returns the fed bytes that Next has not read yet. They are mostly complete frames.
   std::string_view unread() const { return frames_.unread(); }
-  // Removes and returns these bytes, to be fed again later. Call it only after an event.
+  // Removes and returns the unread() bytes, so that the caller can feed them again later. Call it
+  // only after Next has returned an event.
   std::string_view TakeUnread() { return frames_.TakeUnread(); }
   // After Next has given nullopt: the length of the frame that has begun to arrive, if any.
   size_t begun_frame_bytes() const { return frames_.begun_frame_bytes(); }
 
-  // A peer that says nothing must not hold a connection for ever: Failed at the deadline of the
-  // handshake.
+  // Returns Failed if the handshake is not finished at its deadline, and otherwise nullopt. So a
+  // silent peer cannot keep a connection open for ever.
   std::optional<LinkEvent> OnTime(int64_t now_us);
-  // INT64_MAX: OnTime has nothing to do.
+  // Returns the time at which OnTime is due, or INT64_MAX if the handshake is over.
   int64_t NextDeadline() const;
 
   bool established() const { return state_ == State::kEstablished; }
-  // There is a good Hello, and not yet its Proof.
+  // Whether the peer's Hello is accepted, and its Proof has not arrived yet.
   bool awaits_proof() const { return state_ == State::kProof; }
   // How many messages of later releases the link has skipped.
   uint64_t unknown_messages() const { return unknown_messages_; }
 
  protected:
-  // `expected` is the node that this node has dialled, or kNoNode if one of `members` dials.
+  // For an outgoing link, `expected` is the node that this node has dialled. For an incoming link
+  // it is kNoNode, and the peer must be one of `members`.
   Link(Hello own, const Keys& keys, NodeId expected, std::vector<NodeId> members,
        Acquaintances known, int64_t deadline_us);
   ~Link() = default;
@@ -100,35 +104,36 @@ class Link {
 
   Hello own_;
   std::string own_frame_;
-  Mac key_;                        // the key that both ends prove that they know
-  const std::optional<Mac> also_;  // a second key that the peer may prove instead
+  Mac key_;  // the key with which this node makes its Proof, and checks the peer's
+  const std::optional<Mac> also_;  // a second key that the peer may use for its Proof instead
   const NodeId expected_;
   const std::vector<NodeId> members_;
   const Acquaintances known_;
   const int64_t deadline_us_;
   FrameStream frames_;
-  Message message_;         // the last one
-  Hello peer_;              // as it says
-  std::string peer_bytes_;  // the payload of its Hello
+  Message message_;         // the message that was decoded last
+  Hello peer_;              // the peer's Hello; it is not proven before the link is established
+  std::string peer_bytes_;  // the payload of the peer's Hello, as it arrived
   std::string output_;
   State state_ = State::kHello;
   uint64_t unknown_messages_ = 0;
 };
 
-// A link that this node dialled: it has its Hello to send at once, and speaks once established.
+// A link that this node has dialled. TakeOutput has this node's Hello at once. When the link is
+// established, this node sends its messages on the connection.
 class OutgoingLink : public Link {
  public:
-  // `own`: its challenge is of this connection alone. `deadline_us`: monotonic, of the whole
-  // handshake.
+  // `own` is this node's Hello, whose challenge must not be used on any other connection.
+  // `deadline_us` is the monotonic time by which the whole handshake must be finished.
   OutgoingLink(const Hello& own, const Keys& keys, NodeId expected, int64_t deadline_us)
       : Link(own, keys, expected, {}, {}, deadline_us) {}
 };
 
-// A link that another node dialled: gives its messages.
+// A link that another node has dialled. Next returns the messages of that node.
 class IncomingLink : public Link {
  public:
-  // `members`: ascending, this node among them. `known`: what this node's Hello says to the one of
-  // them that dials.
+  // `members` are the nodes that may dial, sorted by id, and include this node. `known` has what
+  // this node knows of each member. The entry for the dialler goes into this node's Hello.
   IncomingLink(const Hello& own, const Keys& keys, std::vector<NodeId> members, int64_t deadline_us,
                Acquaintances known = {})
       : Link(own, keys, kNoNode, std::move(members), std::move(known), deadline_us) {}

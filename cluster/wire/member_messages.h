@@ -1,4 +1,4 @@
-// The messages by which members watch each other, and agree on who they are.
+// The messages by which members check each other's health, and agree on which nodes are members.
 #pragma once
 
 #include <algorithm>
@@ -24,7 +24,7 @@ constexpr MessageKind<Ping> KindOf(MessageType<8>) {
 }
 
 struct Pong {
-  uint64_t nonce = 0;  // of the ping
+  uint64_t nonce = 0;  // the nonce of the Ping that this message answers
 
   static void Fields(auto& io, auto& m) { io.U64(m.nonce); }
   bool operator==(const Pong&) const = default;
@@ -34,16 +34,20 @@ constexpr MessageKind<Pong> KindOf(MessageType<9>) {
 }
 
 // A member's state. The member sends it to all linked members at each change, and on each new link.
-// It also repeats the state now and then, since a failed commit takes messages back.
+// It also repeats the state now and then, since the messages of a turn are dropped if the turn's
+// commit fails.
 struct MemberNews {
-  uint64_t epoch = 0;  // of the sender's topology
+  uint64_t epoch = 0;  // the epoch of the sender's topology
   bool holds_keys = false;
   bool drained = false;  // the sender keeps no records for other nodes
   uint64_t keys = 0;
-  uint64_t bytes = 0;  // of keys and values, about
-  // The partitions that move to the sender (MoveStep::kPrepare), and that it has in full.
+  uint64_t bytes = 0;  // the approximate size of the sender's keys and values
+  // The partitions that have arrived at the sender. At MoveStep::kPrepare this means that the
+  // sender has all their data, and in a hand-over (decision/hand_over.h) all decisions of the
+  // former team.
   std::vector<Partition> arrived{};
-  // Why the sender cannot take the partitions that move to it, as a part of a line for people.
+  // Why the sender cannot take the partitions that move to it, as a phrase for operators. It is
+  // empty if there is no such reason.
   std::string trouble{};
 
   static void Fields(auto& io, auto& m) {
@@ -57,7 +61,8 @@ constexpr MessageKind<MemberNews> KindOf(MessageType<14>) {
   return {"MemberNews", Taker::kServer};
 }
 
-// A message between the members' registers (register_codec.h).
+// A message of the protocol by which the members agree on the topology. register_codec.h has the
+// format of `bytes`.
 struct RegisterTalk {
   std::string_view bytes{};
 
@@ -68,8 +73,8 @@ constexpr MessageKind<RegisterTalk> KindOf(MessageType<15>) {
   return {"RegisterTalk", Taker::kServer};
 }
 
-// A node's request to join, or the answer (join.h). It is the first message on a connection, or a
-// member passes it on over a link.
+// A node's request to join a cluster, or the answer to it (join.h). The joining node sends it as
+// the first message on a connection, instead of a Hello. A member may pass it on over a link.
 struct JoinTalk {
   std::string_view bytes{};
 
@@ -80,7 +85,7 @@ constexpr MessageKind<JoinTalk> KindOf(MessageType<16>) {
   return {"JoinTalk", Taker::kServer};
 }
 
-// A message between the members' failure detectors, where a datagram would not do (swim_codec.h).
+// A gossip message (swim_codec.h) that is sent over a link, where a datagram is not enough.
 struct SwimTalk {
   std::string_view bytes{};
 

@@ -1,7 +1,7 @@
-// All messages between nodes, as one variant. It follows from the kinds that the included headers
-// declare (message_kind.h), in the order of their type numbers.
+// All messages between nodes, as one variant. The variant is built at compile time from the KindOf
+// functions (message_kind.h) of the included headers, in the order of their type numbers.
 //
-// A decoded message borrows from its frame: keys, arguments, replies and values are views into it.
+// In a decoded message, keys, arguments, replies and values are views into the message's frame.
 #pragma once
 
 #include <boost/mp11/algorithm.hpp>
@@ -22,7 +22,7 @@
 
 namespace cartwheel::cluster {
 
-// A message of a later release. The receiver counts it, and passes over it.
+// A message of a kind that only a later release knows. The receiver counts it, and skips it.
 struct UnknownMessage {
   uint8_t type = 0;
   bool operator==(const UnknownMessage&) const = default;
@@ -60,7 +60,7 @@ inline constexpr Taker kTakerOf = KindOf(MessageType<kTypeOf<M>>{}).taker;
 template <typename Part, typename M>
 concept TakerOf = requires(Part& part, const M& message) { part.On(NodeId{}, message, Time{}); };
 
-// Hands a message to the one of the parts that takes its kind.
+// Calls On of the one object among `parts` that has an On for this kind of message.
 template <typename M, typename... Parts>
 void HandToTaker(NodeId from, const M& message, Time now, Parts&... parts) {
   static_assert((int{TakerOf<Parts, M>} + ...) == 1, "a kind of message has exactly one taker");

@@ -8,8 +8,8 @@
 namespace cartwheel::cluster {
 namespace {
 
-// A message that comes in runs takes over the memory of the one before it. Its Fields have to set
-// every member.
+// A kind with kComesInRuns often arrives many times in a row. If `out` holds that kind already, it
+// is overwritten in place to reuse its memory. So the Fields of such a kind must set every member.
 template <typename M>
 void TakeMessage(MessageReader& in, Message& out) {
   M* message = nullptr;
@@ -31,7 +31,8 @@ constexpr auto kMessageRows = [] {
   return rows;
 }();
 
-// The argument behind the name of a forwarded command is its key, as a rule.
+// Returns the first argument after the command's name in a Forward, which is usually the command's
+// key. Returns nullopt if there is no such argument, or the bytes are ill-formed.
 std::optional<KeyRef> FirstArgumentOf(const Frame& timed_forward) {
   constexpr size_t kTimesAndSequence = 3 * sizeof(uint64_t);
   constexpr size_t kProtocolAndLevels = 7;
@@ -83,14 +84,15 @@ std::expected<Message, std::string> DecodeMessage(const Frame& frame) {
   std::expected<Message, std::string> message;
   if (auto decoded = DecodeMessage(frame, *message); !decoded)
     message = std::unexpected(std::move(decoded).error());
-  return message;  // one object, so that nothing is moved
+  return message;  // both paths return this one object, so the compiler need not move it
 }
 
 std::string_view NameOfMessage(uint8_t type) {
   return kMessageRows[type].name;
 }
 
-// The handshake is over by then, and no Together is within another.
+// A Together may not contain a Hello or a Proof, which belong to the handshake, or another
+// Together.
 bool MayBeTogether(std::string_view frames) {
   for (FrameReader reader; !frames.empty(); frames.remove_prefix(reader.consumed())) {
     if (reader.Parse(frames) != FrameReader::Status::kComplete) return false;

@@ -1,6 +1,6 @@
-// Messages as frames. The Fields of a message are its format (message_kind.h). A message has
-// exactly one encoded form, and other bytes are refused. Only a Hello may end with fields that a
-// later release has added.
+// Encodes messages as frames, and decodes them. A message's function Fields defines its format
+// (message_kind.h). A message has exactly one encoded form, and other bytes are refused. Only a
+// Hello may end with fields that a later release has added.
 #pragma once
 
 #include <expected>
@@ -23,17 +23,18 @@ bool AppendFrame(const M& message, std::string& out) {
   return EndFrame(writer.type(), begin, out);
 }
 
-// A Replicate whose container is encoded already, so that several copies share that work.
-// head.container and head.delta are not looked at.
+// A Replicate whose container is encoded already, so that a copy for several nodes is encoded only
+// once. head.container and head.delta are ignored.
 struct ReplicateEncoded {
   const Replicate& head;
-  std::string_view container;  // by EncodeToMessage, or by one of the next two
+  std::string_view container;  // made by EncodeToMessage, AppendDelta or AppendDeltaInPlace
 };
 bool AppendFrame(const ReplicateEncoded& message, std::string& out);
 void AppendDelta(const Container& changed, const Delta& delta, std::string& out);
 void AppendDeltaInPlace(const Container& changed, const Delta& delta, std::string& out);
 
-// A Fetched, Swap or Swapped whose records are encoded already. head.items is not looked at.
+// A message of the kind Fetched, Swap or Swapped whose records are encoded already. head.items is
+// ignored.
 template <KnownMessage M>
 struct WithRecords {
   const M& head;
@@ -47,15 +48,17 @@ bool AppendFrame(const WithRecords<M>& message, std::string& out) {
   return EndFrame(kTypeOf<M>, begin, out);
 }
 
-// Never trusts the bytes. An error is one line for the log: the peer does not speak the protocol.
+// Decodes a frame, and accepts any bytes. An error means that the peer does not follow the
+// protocol; its text is one line for the log. An unknown type number gives an UnknownMessage.
 std::expected<Message, std::string> DecodeMessage(const Frame& frame);
-// The same into a message whose memory is reused. After an error `out` means nothing.
+// Decodes a frame into `out`, whose memory is reused. After an error, `out` must not be read.
 std::expected<void, std::string> DecodeMessage(const Frame& frame, Message& out);
 
-// Returns the name of a type number for people, or "unknown message".
+// Returns the name of the kind of message that has this type number, or "unknown message".
 std::string_view NameOfMessage(uint8_t type);
 
-// Returns the frames of a decoded Together. All of them decode.
+// Returns the frames within a Together that DecodeMessage has returned. DecodeMessage has checked
+// these frames, so decoding them cannot fail.
 std::vector<Frame> FramesOf(const Together& message);
 
 // Replaces `keys` with views of the keys in the next `count` frames of `input`, without decoding

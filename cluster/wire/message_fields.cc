@@ -2,7 +2,7 @@
 
 namespace cartwheel::cluster {
 
-// It travels as a container without versions, elements and resets.
+// A Seen is encoded as a container without versions, elements and resets.
 MessageReader& MessageReader::Value(Seen& seen) {
   if (rest_.starts_with(kEmptyContainer)) {
     rest_.remove_prefix(kEmptyContainer.size());

@@ -1,17 +1,19 @@
-// The fields that messages are made of. A message lists its fields once, and that list runs with a
-// MessageWriter to make the bytes, or with a MessageReader to fill the struct.
+// The fields that messages are made of. A message lists its fields once, in its function Fields.
+// That function runs with a MessageWriter to make the bytes, or a MessageReader to fill the struct.
 //
-// Both have these, and return themselves:
+// Both classes have these functions, which return the object itself, so that calls can be chained:
 //   U8, U16, U64, Varint   a number or an enum; fixed widths are little endian
 //   Bits                   one byte with a bit for each flag, the first flag lowest
-//   LastBits               the same at the end of a message, and left out if no flag is set
-//   Bytes                  varint length, the bytes
-//   List                   varint count, each element as a Value
-//   Numbers                ascending numbers of leaves: varint count, varint distances
-//   Value                  a field whose type says its format
-//   If                     a field that is there if a flag says so; otherwise it is read as empty
+//   LastBits               Bits at the end of a message, left out if no flag is set
+//   Bytes                  varint length, then the bytes
+//   List                   varint count, then each element as a Value
+//   Numbers                ascending numbers within a Merkle tree: varint count, then for each
+//                          number a varint with its distance from the previous one
+//   Value                  a field whose C++ type determines its format
+//   If                     a field that is present only if a flag is set; else it is read as empty
 //   Require, Set           the reader checks a condition, or sets a field; the writer does nothing
-// Continues tells whether the message goes on with its optional end.
+// Continues returns whether optional fields follow at the end: the writer returns its argument,
+// and the reader whether bytes are left.
 #pragma once
 
 #include <algorithm>
@@ -39,7 +41,7 @@
 
 namespace cartwheel::cluster {
 
-// The writer sees a field as const, and the reader does not.
+// Matches `Plain` with or without const: the writer gets const fields, and the reader mutable ones.
 template <typename T, typename Plain>
 concept FieldOf = std::same_as<std::remove_const_t<T>, Plain>;
 
@@ -102,11 +104,12 @@ class CompoundFields {
   Io& TermIf(bool is_there, auto& term) {
     return io().If(is_there, term, [&](auto& it) { TermNumber(it).Require(it != kNoTerm); });
   }
-  // No clock shows more, and sums of larger times would overflow.
+  // A time in microseconds, from 0 to below 2^60. No clock shows a larger time, and sums of larger
+  // times could overflow.
   Io& Microseconds(auto& time_us) {
     return io().U64(time_us).Require(static_cast<uint64_t>(time_us) < uint64_t{1} << 60);
   }
-  // The size of a Merkle tree.
+  // The number of leaves of a Merkle tree, which must be a power of two within the allowed range.
   Io& Leaves(auto& leaves) {
     io().Varint(leaves);
     return io().Require(std::has_single_bit(leaves) && leaves >= kFewestLeaves &&
@@ -123,12 +126,13 @@ class CompoundFields {
     return Ascending(writes,
                      [](const WriteRange& it) { return std::pair(it.partition, it.actor); });
   }
-  // A Value at the end of a message, which is left out if there is none.
+  // An optional Value at the end of a message. If `optional` is empty, it takes no bytes.
   Io& Last(auto& optional) {
     return io().If(io().Continues(optional.has_value()), optional,
                    [&](auto& value) { io().Value(value); });
   }
-  // The delta behind a container, which then has only what has changed (delta.h).
+  // An optional delta (delta.h) at the end of a message. If it is present, the container before it
+  // has only what has changed.
   Io& LastDelta(auto& delta, bool is_in_place) {
     return io().If(io().Continues(delta.has_value()), delta,
                    [&](auto& it) { DeltaFields(it, is_in_place); });
@@ -149,7 +153,8 @@ class CompoundFields {
   Io& io() { return static_cast<Io&>(*this); }
 };
 
-// Records that have their form in a message already. The writer takes them in place of a List.
+// Records that are encoded for a message already. MessageWriter::List accepts them in place of a
+// list of records.
 struct EncodedRecords {
   size_t count = 0;
   std::string_view bytes;
@@ -227,7 +232,8 @@ class MessageWriter : public CompoundFields<MessageWriter> {
   static bool Continues(bool has_more) { return has_more; }
   MessageWriter& Require(const auto& /*condition*/) { return *this; }
   MessageWriter& Set(const auto& /*field*/, const auto& /*value*/) { return *this; }
-  // For a message with a second type number. Returns whether it has that one.
+  // For a kind of message with two type numbers. If `has_it` is true, the frame gets the number
+  // `type`. Returns `has_it`; the reader's HasType returns whether the frame has that number.
   bool HasType(uint8_t type, bool has_it) {
     if (has_it) type_ = type;
     return has_it;
@@ -247,8 +253,8 @@ class MessageWriter : public CompoundFields<MessageWriter> {
   uint8_t type_;
 };
 
-// Reads fields until the first fault, after which they mean nothing. It never trusts the bytes.
-// Views borrow from the bytes.
+// Reads fields from a payload, and accepts any bytes. After the first ill-formed field ok() is
+// false, and the values that were read must not be used. Views point into the payload.
 class MessageReader : public CompoundFields<MessageReader>, private ByteReader {
  public:
   explicit MessageReader(std::string_view payload, uint8_t type = 0)
@@ -277,7 +283,8 @@ class MessageReader : public CompoundFields<MessageReader>, private ByteReader {
     return *this;
   }
   MessageReader& Bytes(auto& bytes) { return Set(bytes, ByteReader::Bytes()); }
-  // The count is not believed: the list grows only with the elements that are there.
+  // The count in the message may be false, so it reserves only a little memory. Beyond that, the
+  // list grows only with the elements that are really read.
   MessageReader& ListOf(auto& list, auto fields_of_each, size_t most = SIZE_MAX) {
     constexpr uint64_t kMostReserved = 256;
     list.clear();
@@ -324,7 +331,8 @@ class MessageReader : public CompoundFields<MessageReader>, private ByteReader {
     ByteReader::Require(holds);
     return *this;
   }
-  // For a condition that costs something, or that needs sound fields.
+  // Evaluates `holds` only if all fields so far were well-formed. Use it for a condition that is
+  // expensive, or that is safe only on valid fields.
   MessageReader& Require(std::predicate auto holds) { return Require(ok() && holds()); }
   template <typename T>
   MessageReader& Set(T& field, const auto& value) {

@@ -7,9 +7,9 @@
 //   };
 //   constexpr MessageKind<Ping> KindOf(MessageType<8>) { return {"Ping"}; }
 //
-// Fields is the message's format, for writing and for reading (message_fields.h). KindOf gives it
-// its type number and its name, and puts it into the variant Message (message.h). A number is never
-// used for anything else, and two kinds with one number do not compile.
+// Fields defines the message's format, for both writing and reading (message_fields.h). KindOf
+// gives the message its type number and its name, and puts it into the variant Message (message.h).
+// A type number is never reused for another kind, and two kinds with one number do not compile.
 #pragma once
 
 #include <cstddef>
@@ -18,7 +18,8 @@
 
 namespace cartwheel::cluster {
 
-// The asking node chooses it, and the answer repeats it. It is unique within one connection.
+// The id of a request. The asking node chooses it, and the answer repeats it. It is unique within
+// one connection.
 enum class RequestId : uint64_t {};
 
 inline constexpr size_t kMessageTypes = 128;
@@ -27,14 +28,15 @@ template <size_t kNumber>
   requires(kNumber < kMessageTypes)
 struct MessageType {};
 
-// The layer that handles a kind of message. A kind of the Node needs exactly one part with an
-// `On(NodeId, const M&, Time)`, or the Node does not compile.
+// The layer that handles a kind of message: the cluster's Node, or the server. For a kind with
+// kNode, exactly one part of the Node must have an `On(NodeId, const M&, Time)`, or the Node does
+// not compile.
 enum class Taker : uint8_t { kNode, kServer };
 
 template <typename M>
 struct MessageKind {
   using Struct = M;
-  std::string_view name;  // for people
+  std::string_view name;  // the kind's name, as error messages show it
   Taker taker = Taker::kNode;
 };
 

@@ -1,5 +1,6 @@
-// What the owners of a partition say to each other in order to read alone (read_leases.h), to
-// decide (decision/), and to acknowledge many copies at once. Only release 0.3 asks for promises.
+// The messages that the owners of a partition send each other for local reads (read_leases.h), for
+// decisions (decision/), and to acknowledge many copies at once. Only nodes of release 0.3 send
+// AskPromise.
 #pragma once
 
 #include <cstdint>
@@ -18,19 +19,20 @@
 
 namespace cartwheel::cluster {
 
-// Has the receiver received other writes than the sender?
+// The sender wants a lease for these partitions. It asks whether the receiver's received dots
+// differ from its own.
 struct LeaseRequest {
   struct OfPartition {
     Partition partition = 0;
     uint64_t epoch = 0;
-    uint64_t digest = 0;  // of the sender's received dots
+    uint64_t digest = 0;  // the digest of the sender's received dots
 
     static void Fields(auto& io, auto& m) { io.Value(m.partition).Varint(m.epoch).U64(m.digest); }
     bool operator==(const OfPartition&) const = default;
   };
 
   uint64_t round = 0;
-  std::vector<OfPartition> partitions{};  // ascending
+  std::vector<OfPartition> partitions{};  // sorted by partition
 
   static void Fields(auto& io, auto& m) {
     io.U64(m.round).Ascending(m.partitions, &OfPartition::partition);
@@ -41,11 +43,13 @@ constexpr MessageKind<LeaseRequest> KindOf(MessageType<59>) {
   return {"LeaseRequest"};
 }
 
-// Names only partitions in which the sender is complete, and at the epoch of the question.
+// The answer to a LeaseRequest. It lists only the partitions in which the sender is complete and
+// has the same epoch as the request.
 struct LeaseReply {
   struct OfPartition {
     Partition partition = 0;
-    std::optional<ReceivedDots> received{};  // unless they have the digest of the question
+    // The sender's received dots; left out if their digest equals the one in the request.
+    std::optional<ReceivedDots> received{};
 
     static void Fields(auto& io, auto& m) {
       bool differs = m.received.has_value();
@@ -56,9 +60,10 @@ struct LeaseReply {
     bool operator==(const OfPartition&) const = default;
   };
 
-  uint64_t round = 0;                     // 0: there was no question
-  bool passes_over = false;               // the sender's writes do not wait for the receiver
-  std::vector<OfPartition> partitions{};  // ascending
+  uint64_t round = 0;  // the round of the LeaseRequest, or 0 if the message is sent unasked
+  // The sender's writes do not wait for the receiver, so the receiver's lease is revoked.
+  bool passes_over = false;
+  std::vector<OfPartition> partitions{};  // sorted by partition
 
   static void Fields(auto& io, auto& m) {
     io.U64(m.round).Bits(m.passes_over).Ascending(m.partitions, &OfPartition::partition);
@@ -69,7 +74,8 @@ constexpr MessageKind<LeaseReply> KindOf(MessageType<60>) {
   return {"LeaseReply"};
 }
 
-// With kNoTerm the sender only asks which term is promised, and that a decider resigns.
+// A node of release 0.3 asks the receiver to promise `term` for the partition. With kNoTerm it only
+// asks which term is promised, and asks a coordinator of release 0.3 to resign.
 struct AskPromise {
   Partition partition = 0;
   uint64_t epoch = 0;
@@ -89,7 +95,8 @@ struct TellPromise {
   Term asked = kNoTerm;
   Term promised = kNoTerm;
   Refusal refusal = Refusal::kNone;
-  std::optional<ReceivedDots> received{};  // what the sender had when it made the promise
+  // The sender's received dots at the time when it made the promise.
+  std::optional<ReceivedDots> received{};
 
   static void Fields(auto& io, auto& m) {
     io.Value(m.partition).TermNumber(m.asked).TermNumber(m.promised).Value(m.refusal);
@@ -101,7 +108,8 @@ constexpr MessageKind<TellPromise> KindOf(MessageType<62>) {
   return {"TellPromise"};
 }
 
-// Stands for one ReplicateReply without a refusal for each id.
+// Acknowledges several Replicate messages at once. It means the same as a ReplicateReply without a
+// refusal for each of `ids`.
 struct Stored {
   bool durable = false;
   std::vector<uint64_t> ids{};
@@ -113,7 +121,8 @@ constexpr MessageKind<Stored> KindOf(MessageType<63>) {
   return {"Stored"};
 }
 
-// A message about a team, or a part of it (decision/team_talk.h).
+// A message about a team (decision/team_talk.h). A long message is sent in several parts, and
+// `is_last` marks the last part.
 struct TeamTalk {
   bool is_last = true;
   std::string_view bytes{};
@@ -125,13 +134,19 @@ constexpr MessageKind<TeamTalk> KindOf(MessageType<80>) {
   return {"TeamTalk"};
 }
 
-// What bears on the choice of coordinators (members/standings.h). Each list ascends.
+// What the sender knows that matters for the choice of coordinators (members/standings.h). Each
+// list is sorted in ascending order.
 struct Standing {
-  uint64_t sequence = 0;            // grows with each message of the sender
-  std::vector<NodeId> unreached{};  // the members of the sender's region that do not answer it
-  std::vector<NodeId> behind{};     // they are back, and the sender still has hints for them
-  std::vector<NodeId> missing_receiver{};  // members that say that they do not reach the receiver
-  std::vector<Partition> without_vote{};   // the sender has lost its part in the log of their teams
+  uint64_t sequence = 0;  // grows with each Standing that the sender sends
+  // The members of the sender's region that do not answer the sender.
+  std::vector<NodeId> unreached{};
+  // The members that answer again after an absence, and for which the sender still has hints.
+  std::vector<NodeId> behind{};
+  // The members that have told the sender that they do not reach the receiver.
+  std::vector<NodeId> missing_receiver{};
+  // The partitions of the teams in whose log the sender has lost data, so that its vote does not
+  // count.
+  std::vector<Partition> without_vote{};
 
   static void Fields(auto& io, auto& m) {
     io.Varint(m.sequence).Ascending(m.unreached).Ascending(m.behind);
@@ -143,7 +158,8 @@ constexpr MessageKind<Standing> KindOf(MessageType<81>) {
   return {"Standing"};
 }
 
-// The sender keeps no hints and tombstones within these horizons (repair/horizons.h).
+// The sender's horizons (repair/horizons.h). The sender keeps no hints and no tombstones for the
+// writes within a partition's horizon.
 struct TellHorizons {
   struct OfPartition {
     Partition partition = 0;
@@ -155,7 +171,7 @@ struct TellHorizons {
     bool operator==(const OfPartition&) const = default;
   };
 
-  std::vector<OfPartition> partitions{};  // ascending
+  std::vector<OfPartition> partitions{};  // sorted by partition
 
   static void Fields(auto& io, auto& m) { io.Ascending(m.partitions, &OfPartition::partition); }
   bool operator==(const TellHorizons&) const = default;

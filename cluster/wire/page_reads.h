@@ -1,5 +1,6 @@
-// What a read of a large collection asks a replica besides the key's root, and what it is told: the
-// pages that know a write which the coordinator lacks (docs/versions.md: R13).
+// The parts of Read and ReadReply that are for a large collection. Besides the key's root, the
+// coordinator asks a replica for the pages that have a write which the coordinator lacks
+// (docs/versions.md: R13).
 #pragma once
 
 #include <cstdint>
@@ -11,12 +12,14 @@
 
 namespace cartwheel::cluster {
 
-// How far a replica has sent its changed pages. A *stamp* is the number of a change of a page,
-// counted within one `run` of that replica.
+// How far a replica has sent its changed pages to a coordinator. The replica numbers the changes of
+// its pages, and such a number is a *stamp*. Stamps are comparable only within one `run` of the
+// replica.
 struct PageCursor {
   uint64_t run = 0;
-  uint64_t since = 0;  // all changes up to this stamp
-  // During a pass over the pages: also the changes up to stamp `began`, before the place `next`.
+  uint64_t since = 0;  // the replica has sent all changes up to this stamp
+  // One walk over the pages may take several answers. During such a walk, the pages before the
+  // place `next` have also been sent with their changes up to the stamp `began`.
   uint64_t began = 0;
   ItemPlace next = 0;
 
@@ -27,10 +30,13 @@ struct PageCursor {
 };
 
 struct PagesAsked {
-  DotList bases{};                  // the coordinator has received each actor's writes up to these
-  std::vector<ItemPlace> places{};  // asks only for the pages of these places; empty asks for all
+  // For each actor, the dot up to which the coordinator has received all its writes.
+  DotList bases{};
+  // Asks only for the pages that hold these places; if it is empty, asks for all pages.
+  std::vector<ItemPlace> places{};
   PageCursor cursor{};
-  bool at_once = false;  // the coordinator is no owner, and cannot keep a part
+  // Asks for all pages in one answer: the coordinator is no owner, and so cannot store a part.
+  bool at_once = false;
 
   static void Fields(auto& io, auto& m) {
     io.List(m.bases).List(m.places).Value(m.cursor).Bits(m.at_once);
@@ -39,9 +45,10 @@ struct PagesAsked {
 };
 
 struct PagesTold {
-  PageCursor cursor{};  // of the run 0 if places were asked for
+  // Where the next question continues; its `run` is 0 if places were asked for.
+  PageCursor cursor{};
   bool is_all = false;
-  Container pages{};  // a root that only carries the pages
+  Container pages{};  // a container in the form of a root, which holds nothing but the pages
 
   static void Fields(auto& io, auto& m) {
     io.Value(m.cursor).Bits(m.is_all).Value(m.pages);
