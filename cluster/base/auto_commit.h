@@ -6,9 +6,12 @@
 namespace cartwheel::cluster {
 
 enum class AutoCommit : uint8_t {
-  kWhenEmpty,  // yes while no member holds keys; afterwards the share is only planned
-  kYes,        // also when keys have to be moved
-  kNo,         // only planned, unless owners are missing or the node replaces a member
+  // The node gets its share at once if no member holds keys. Otherwise the share is only planned.
+  kWhenEmpty,
+  kYes,  // the node gets its share at once, even if keys have to be moved
+  // The node's share is only planned, unless the cluster has too few owners or the node replaces a
+  // member.
+  kNo,
 };
 
 }  // namespace cartwheel::cluster

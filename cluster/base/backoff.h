@@ -1,5 +1,6 @@
-// How long to wait before the next attempt: each time twice as long, up to a bound, and less by a
-// random part, so that nodes which lost each other at once do not come back at once.
+// Says how long to wait before the next attempt. The delay doubles with each attempt, up to a
+// bound. A random part is taken off each delay, so that nodes which lost their links at the same
+// moment do not all try again at the same moment.
 #pragma once
 
 #include <cstdint>
@@ -13,9 +14,10 @@ class Backoff {
 
   explicit Backoff(uint64_t seed) : random_state_(seed) {}
 
-  // Returns half to all of the current delay, and doubles the delay up to kLongestMs.
+  // Returns a random time between half of the current delay and all of it. Then doubles the current
+  // delay, up to kLongestMs.
   int64_t NextDelayMs();
-  // It worked: the next delay is the first one again.
+  // Call when an attempt has succeeded. The delay then begins again at kFirstMs.
   void Reset() { delay_ms_ = kFirstMs; }
 
  private:

@@ -1,4 +1,5 @@
-// Fields of encoded structs: integers, little endian or as varints, and bytes with their length.
+// Writes and reads the fields of encoded structs. A field is an integer, little endian or as a
+// varint, or a string of bytes with its length in front.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +11,8 @@
 
 namespace cartwheel::cluster {
 
-// Appends field by field; `Writer` is the class that derives from this one.
+// Appends one field after the other to a string. `Writer` is the class that derives from this one.
+// Each function returns that `Writer`, so that calls can be chained.
 template <typename Writer>
 class FieldWriter {
   friend Writer;
@@ -52,7 +54,8 @@ class ByteWriter : public FieldWriter<ByteWriter> {
   explicit ByteWriter(std::string& out) : FieldWriter(out) {}
 };
 
-// Reads until the first fault, after which everything is 0 or empty.
+// Reads one field after the other. After the first field that is cut off or invalid, ok() is false,
+// and each further read returns 0 or an empty string.
 class ByteReader {
  public:
   explicit ByteReader(std::string_view bytes) : rest_(bytes) {}

@@ -1,4 +1,4 @@
-// How notices and errors name a cluster and how many are in it.
+// The texts with which log messages and errors show a cluster's id and its number of members.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
-// A queue of deadlines that are mostly added in order, as those of requests with the same timeout.
-// A deadline goes to the end of the first lane that stays sorted with it, or else into a heap.
+// A queue of deadlines that is fast if they are mostly added in ascending order, as the deadlines
+// of requests with the same timeout are. It has three sorted FIFO queues, the *lanes*. A new
+// deadline is appended to the first lane that stays sorted with it, or else goes into a heap.
 #pragma once
 
 #include <array>
@@ -14,7 +15,8 @@
 
 namespace cartwheel::cluster {
 
-// Entries come out in the order of (time, what), whatever the order in which they were put in.
+// Each entry is a time and a `What`, which says what is due, such as the id of a request. Entries
+// come out sorted by time and then by `What`, whatever the order in which they were added.
 template <typename What>
 class DeadlineQueue {
  public:
@@ -34,7 +36,8 @@ class DeadlineQueue {
     return first == nullptr ? std::nullopt : std::optional(first->first);
   }
 
-  // Takes one that is due; nullopt: none is.
+  // Removes the earliest entry and returns its `What`, if that entry is due at `now_us`. Returns
+  // nullopt if no entry is due.
   std::optional<What> TakeDue(int64_t now_us) {
     const Entry* const first = First();
     if (first == nullptr || first->first > now_us) return std::nullopt;
@@ -48,8 +51,8 @@ class DeadlineQueue {
     return what;
   }
 
-  // Drops the first entries of each lane while `is_over` holds, so that no timer is set for them.
-  // Entries in the heap stay.
+  // Drops entries from the front of each lane as long as `is_over` returns true for their `What`,
+  // so that the caller sets no timer for work that has ended. Entries in the heap are not dropped.
   void DropWhile(const auto& is_over) {
     for (Lane& lane : lanes_) {
       while (!lane.empty() && is_over(lane.front().second)) lane.pop_front();

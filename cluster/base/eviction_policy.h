@@ -1,4 +1,4 @@
-// What goes when there is no more room, by Redis's names.
+// Says which keys a full node evicts. The policies are those of Redis's `maxmemory-policy`.
 #pragma once
 
 #include <cstdint>
@@ -6,12 +6,13 @@
 namespace cartwheel::cluster {
 
 enum class EvictionPolicy : uint8_t {
-  kNoEviction,      // nothing: commands that need room are refused
-  kVolatileTtl,     // of the keys that expire, the next ones
-  kAllKeysRandom,   // any
-  kAllKeysLru,      // those not used for longest
-  kAllKeysLfu,      // those used least often
-  kVolatileRandom,  // the same of the keys that expire
+  kNoEviction,     // evicts no key, and refuses the commands that need room
+  kVolatileTtl,    // evicts the keys that expire soonest, and none without an expiry
+  kAllKeysRandom,  // evicts keys at random
+  kAllKeysLru,     // evicts the keys that have not been used for the longest time
+  kAllKeysLfu,     // evicts the keys that are used least often
+  // The next three are like the kAllKeys policies, but evict only keys that have an expiry.
+  kVolatileRandom,
   kVolatileLru,
   kVolatileLfu,
 };

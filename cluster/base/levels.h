@@ -1,6 +1,6 @@
-// How many replicas a request waits for: Dynamo's N, R and W ("Dynamo", section 4.5), and Riak's
-// stricter PR, PW and DW. Each is a number of the N owners of the key's partition; 0 asks for
-// nothing.
+// The levels say how many replicas a request waits for. They are Dynamo's N, R and W ("Dynamo",
+// section 4.5), and Riak's stricter PR, PW and DW. No level is larger than N, the number of owners
+// of the key's partition. PR, PW and DW may be 0, which means that they add no condition.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,7 @@
 
 namespace cartwheel::cluster {
 
-// Bounds what one request keeps per replica.
+// The largest allowed N. It bounds the state that one request keeps for its replicas.
 inline constexpr uint8_t kMaxCopies = 7;
 
 enum class Level : uint8_t { kR, kW, kPR, kPW, kDW, kRegions };
@@ -22,26 +22,30 @@ constexpr size_t MajorityOf(size_t owners) {
 }
 
 struct Levels {
-  uint8_t n = 3;   // owners of a partition
-  uint8_t r = 2;   // replicas that answer a read, fallbacks included
-  uint8_t w = 2;   // owners whose copy is stored, be it at a fallback that stands in for one
-  uint8_t pr = 0;  // of R, owners themselves
-  uint8_t pw = 0;  // of W, owners themselves
-  uint8_t dw = 0;  // of W, stored on disk
+  uint8_t n = 3;   // how many owners a partition has
+  uint8_t r = 2;   // how many replicas must answer a read; stand-ins count too
+  uint8_t w = 2;   // how many copies of a write must be stored, at owners or at their stand-ins
+  uint8_t pr = 0;  // how many of the answers to a read must come from owners, not from stand-ins
+  uint8_t pw = 0;  // how many of the copies of a write must be at owners, not at stand-ins
+  uint8_t dw = 0;  // how many of the copies of a write must be on disk
   // The next three matter only in a cluster with regions (docs/regions.md).
-  uint8_t regions = 1;           // how many must have a write before it is acknowledged
+  uint8_t regions = 1;           // how many regions must have a write before it is acknowledged
   bool decides_locally = false;  // decisions are made in the client's region, not in the home
-  bool writes_in_home = false;   // all writes go to the home, decisions too. Only gateways know it
+  // All writes, decisions included, run in the home region. This field is not sent with a forwarded
+  // command, so only the client's gateway knows it.
+  bool writes_in_home = false;
 
   // Returns these levels with N, R, W, PR, PW and DW cut down to `owners`, for a cluster of fewer
   // than N members. A node alone is a cluster with N=1.
   Levels Over(size_t owners) const;
-  // The same for a decision, which needs more than half of the owners themselves.
+  // Like Over, but for a decision: it also raises R, W, PR and PW to at least a majority of
+  // `owners`.
   Levels OverMajority(size_t owners) const;
   bool operator==(const Levels&) const = default;
 };
 
-// The error names a level that is out of bounds: "W must be between 1 and N=3, not 4".
+// Checks that each level is within its bounds. If one is not, the error names that level, as in
+// "W must be between 1 and N=3, not 4".
 std::expected<void, std::string> Validate(const Levels& levels);
 
 }  // namespace cartwheel::cluster

@@ -36,7 +36,8 @@ bool SameBytes(std::string_view a, std::string_view b) {
   return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
 }
 
-// Looking up the algorithm and making a context would cost twice as much as the digest.
+// The algorithm and the OpenSSL context are kept between calls. To look up the algorithm and make a
+// context in each call would cost twice as much as the digest itself.
 std::array<uint8_t, 16> Md5(std::string_view bytes) {
   static const EVP_MD* const kAlgorithm = EVP_MD_fetch(nullptr, "MD5", "-fips");
   thread_local const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> kContext(EVP_MD_CTX_new(),

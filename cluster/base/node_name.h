@@ -1,4 +1,4 @@
-// Node ids as people read them.
+// Turns node ids into text for people to read.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +13,9 @@ inline bool IsDrawn(NodeId node) {
   return static_cast<uint64_t>(node) >= 1'000'000'000;
 }
 
-// A small id comes from a hand-written list, and is shown in decimal. An id that was drawn at
-// random is shown as the first 16 digits of the id in CLUSTER NODES.
+// Returns the id as text. A small id comes from a hand-written list of members, and is shown in
+// decimal. An id that was drawn at random is shown as 16 hexadecimal digits, which are the first 16
+// digits of the node's id in CLUSTER NODES.
 inline std::string Text(NodeId node) {
   auto number = static_cast<uint64_t>(node);
   if (!IsDrawn(node)) return std::to_string(number);

@@ -1,7 +1,8 @@
-// Entries that are added in the order of their ids, and that end in about that order.
+// Holds entries that are added in the order of their ids, and that end in about that order. An
+// entry is *open* until it has ended. These entries have nothing to do with those of a team's log.
 //
-// They stand in one vector, so adding one allocates nothing and finding one hashes nothing. An
-// entry that has ended keeps its place until Compact.
+// All entries are in one vector, so adding one rarely allocates and finding one needs no hash. An
+// entry that has ended stays in the vector until Compact removes it.
 #pragma once
 
 #include <algorithm>
@@ -20,7 +21,8 @@ class OpenEntries {
  public:
   using Id = decltype(Entry::id);
 
-  // The caller gives the entry an id above all earlier ones. Pointers to other entries end here.
+  // Appends a new entry. The caller must give it an id above all earlier ones. The call invalidates
+  // all pointers and references to other entries.
   Entry& Add() {
     ++open_;
     return entries_.emplace_back();
@@ -29,7 +31,8 @@ class OpenEntries {
   // is none.
   Entry* From(Id id) {
     if (entries_.empty() || id > entries_.back().id) return nullptr;
-    // The ids of the newest entries mostly have no gaps.
+    // The ids of the newest entries mostly have no gaps. So first guess the position from the
+    // distance to the last id, and search only if the guess is wrong.
     const uint64_t behind = static_cast<uint64_t>(entries_.back().id) - static_cast<uint64_t>(id);
     Entry* entry = behind < entries_.size() ? &entries_.back() - behind : entries_.data();
     if (entry->id != id) entry = &*std::ranges::lower_bound(entries_, id, {}, &Entry::id);
@@ -43,8 +46,8 @@ class OpenEntries {
     entry.has_ended = true;
     --open_;
   }
-  // Removes the ended entries if they are most of all, and returns whether it did. Call it in each
-  // turn.
+  // Removes the ended entries if no entry is open, or if the ended ones are many and far outnumber
+  // the open ones. Returns whether it has removed any. Call it once in each turn.
   bool Compact() {
     constexpr size_t kFew = 64;
     const size_t used = entries_.size();
@@ -57,7 +60,7 @@ class OpenEntries {
 
   size_t size() const { return open_; }
   bool empty() const { return open_ == 0; }
-  // Includes entries that have ended.
+  // Returns all entries in the vector, including those that have ended but are not removed yet.
   std::vector<Entry>& all() { return entries_; }
   const std::vector<Entry>& all() const { return entries_; }
 

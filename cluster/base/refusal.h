@@ -1,4 +1,5 @@
-// Why a replica did not do what a coordinator asked of it. It is certain that it did nothing.
+// The reasons why a replica refuses a request of another node. After a refusal it is certain that
+// the replica has done nothing of what was asked.
 #pragma once
 
 #include <cstdint>
@@ -7,21 +8,22 @@
 namespace cartwheel::cluster {
 
 enum class Refusal : uint8_t {
-  kNone = 0,        // it did it
-  kWrongActor = 1,  // its replica is another incarnation than the message was meant for
-  kFull = 2,        // disk or memory
-  kRebuilding = 3,  // it takes no hints before it has rebuilt its own data
-  kBusy = 4,        // a queue has reached its limit
-  kFailed = 5,      // its disk failed, or what it has of the key is damaged
-  kClockAhead = 6,  // only earlier releases send it: the copy's time is far ahead of their clock
-  kStale = 7,       // it knows of a later change of the partition's owners than the sender
-  kNeedsWhole = 8,  // it lacks what the delta is made of
+  kNone = 0,        // no refusal: the replica has done what was asked
+  kWrongActor = 1,  // the message is meant for another actor, or the node is not an owner
+  kFull = 2,        // the node's disk or memory is full
+  kRebuilding = 3,  // the replica is rebuilding, and cannot serve this request until it is done
+  kBusy = 4,        // the node cannot serve the request now, for example because it is leaving
+  kFailed = 5,      // the node's disk has failed, or its record of the key is damaged
+  // The copy's time is far ahead of the replica's clock. Only earlier releases send this refusal.
+  kClockAhead = 6,
+  kStale = 7,       // the replica knows a later epoch of the partition than the sender does
+  kNeedsWhole = 8,  // the replica lacks the data that a delta builds on, and needs the whole copy
   kTooLarge = 9,    // the collection is too large to be sent at once
-  kLaterTerm = 10,  // it has promised a later term than that of the decision
+  kLaterTerm = 10,  // the replica has promised a later term than the term of the decision
 };
 inline constexpr Refusal kLastRefusal = Refusal::kLaterTerm;
 
-// A few words for the log.
+// Returns a few words that describe the refusal, for messages to operators.
 std::string_view Describe(Refusal refusal);
 
 }  // namespace cartwheel::cluster

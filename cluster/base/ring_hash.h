@@ -1,7 +1,8 @@
-// What gives a key its place on the ring: Redis's CRC16, or MD5 as in "Dynamo", section 4.1.
+// The hash function that gives a key its slot on the ring: Redis's CRC16, or MD5 as in "Dynamo",
+// section 4.1.
 //
-// The choice holds for a whole process, which is one node. It is made before the first key is
-// looked at and never changes, since the place is a part of each stored key.
+// The choice is global to the process, which is one node. It is made before the first key is hashed
+// and never changes, since each key is stored under a name that contains its slot.
 #pragma once
 
 #include <cstdint>

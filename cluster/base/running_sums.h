@@ -1,5 +1,6 @@
-// Counts in a row, and the sum of those before each, in logarithmic time (Fenwick, "A New Data
-// Structure for Cumulative Frequency Tables", 1994). A count that comes or goes takes linear time.
+// A sequence of counts. Changing a count, and summing all counts before an index, take logarithmic
+// time (Fenwick, "A New Data Structure for Cumulative Frequency Tables", 1994). Inserting or
+// erasing a count takes linear time.
 #pragma once
 
 #include <bit>
@@ -19,7 +20,8 @@ class RunningSums {
     counts_.erase(counts_.begin() + static_cast<ptrdiff_t>(index));
     tree_.clear();
   }
-  // `more` wraps if the count shrinks.
+  // Adds `more` to the count at `index`. To subtract, pass the negative difference as an unsigned
+  // number: the addition wraps around.
   void Add(size_t index, uint64_t more) {
     counts_[index] += more;
     for (; index < tree_.size(); index |= index + 1) tree_[index] += more;
@@ -31,7 +33,9 @@ class RunningSums {
     for (; index > 0; index &= index - 1) sum += tree_[index - 1];
     return sum;
   }
-  // Returns the index of the count that holds `rank`, and takes the counts before it off `rank`.
+  // Think of each count as a group of that many items, with all items numbered from 0. Returns the
+  // index of the group that holds item number `rank`, and sets `rank` to the item's number within
+  // that group.
   size_t Find(uint64_t& rank) const {
     Build();
     size_t index = 0;
@@ -53,7 +57,7 @@ class RunningSums {
   }
 
   std::vector<uint64_t> counts_;
-  mutable std::vector<uint64_t> tree_;  // empty until it is needed
+  mutable std::vector<uint64_t> tree_;  // the Fenwick tree; empty until Before or Find builds it
 };
 
 }  // namespace cartwheel::cluster

@@ -1,4 +1,4 @@
-// Keeps the memory of strings and vectors from one request for the next.
+// A pool of used strings or vectors, so that the next request can reuse their memory.
 #pragma once
 
 #include <cstddef>
@@ -10,7 +10,7 @@ namespace cartwheel::cluster {
 template <typename Buffer>
 class Spares {
  public:
-  // Returns an empty one.
+  // Returns an empty buffer. It comes from the pool, with its capacity, unless the pool is empty.
   Buffer Take() {
     if (kept_.empty()) return {};
     Buffer buffer = std::move(kept_.back());

@@ -1,5 +1,6 @@
-// LEB128: seven bits a byte, the lowest first, the top bit set on all but the last. Only the
-// shortest form is read, so that each number has only one encoding.
+// Integers of variable length in the format LEB128. Each byte holds seven bits of the number, the
+// lowest bits first. The top bit is set in each byte except the last. The reader accepts only the
+// shortest form, so that each number has only one encoding.
 #pragma once
 
 #include <cstddef>
@@ -10,7 +11,7 @@ namespace cartwheel::cluster {
 
 inline constexpr size_t kMaxVarintBytes = 10;
 
-// Writes at most kMaxVarintBytes. Returns the end.
+// Writes `number` at `at`, in at most kMaxVarintBytes. Returns the position after the last byte.
 inline char* PutVarint(uint64_t number, char* at) {
   while (number >= 0x80) {
     *at++ = static_cast<char>(number | 0x80);
@@ -25,10 +26,13 @@ inline void AppendVarint(uint64_t number, std::string& out) {
   out.append(bytes, PutVarint(number, bytes));
 }
 
-// Returns the end, or nullptr when there is no varint in its shortest form before `end`.
+// Reads the varint at `at` into `number`, and returns the position after it. Returns nullptr if the
+// varint is cut off by `end`, is not in its shortest form, or does not fit into 64 bits.
 inline const char* TakeVarint(const char* at, const char* end, uint64_t& number) {
-  constexpr int kTopBit = 63;  // the tenth byte holds it alone
-  uint64_t taken = 0;  // a store to `number` might change the bytes, for all a compiler knows
+  constexpr int kTopBit = 63;  // the tenth byte may hold only this bit of the number
+  // The bits gather in a local variable for speed. The compiler would have to assume that each
+  // store to `number` may change the input bytes.
+  uint64_t taken = 0;
   for (int shift = 0; at != end; shift += 7) {
     const uint64_t byte = static_cast<uint8_t>(*at++);
     taken |= (byte & 0x7f) << shift;

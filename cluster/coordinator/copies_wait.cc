@@ -24,7 +24,7 @@ std::vector<NodeId> CopiesWait::BeginRound(std::span<const NodeId> healthy, int6
   next_round_us_ = INT64_MAX;
   round_until_us_ = now_us + options_.rpc_timeout_us;
   healthy_.assign(healthy.begin(), healthy.end());
-  // Other regions are asked only if this one cannot have as many replicas.
+  // Nodes of other regions are asked only if the client wants more copies than this region keeps.
   if (terms_.replicas < ring_.copies())
     std::erase_if(healthy_, [this](NodeId node) { return !ring_.IsNear(node); });
   std::vector<NodeId> to_ask;
@@ -72,8 +72,9 @@ std::optional<int64_t> CopiesWait::NextDeadline() const {
   return std::min(InRound() ? round_until_us_ : next_round_us_, terms_.until_us);
 }
 
-// A wait for a number of replicas ends as soon as they are found. Any other wait needs a whole
-// round.
+// Ends the wait if its goal is reached, or else schedules the next round once this one is over. A
+// wait with `terms_.replicas` above 0 ends as soon as that many replicas are found, even in the
+// middle of a round. Any other wait needs all answers of the round.
 void CopiesWait::Advance(int64_t now_us) {
   if (IsOver() || !InRound()) return;
   const size_t found = replicas();

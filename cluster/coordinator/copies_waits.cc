@@ -46,9 +46,10 @@ void CopiesWaits::Pump(Request& request, Time now) {
   wait.IsOver() ? table_.NoteDone(request) : table_.Schedule(request);
 }
 
-// What other nodes have written counts as received once it is committed. No node can have heard of
-// what this node has written in this turn. An answer about the disk leaves after the turn's commit,
-// or not at all.
+// Returns the partitions in which this node has all writes that `question` names. The answer is
+// safe before the turn's commit: writes of other nodes count as received only once they are
+// committed, and no node can ask yet about this node's own writes of this turn. If the question is
+// about the disk, the commit syncs, and the answer is sent only if that commit succeeds.
 std::vector<Partition> CopiesWaits::AnswerTo(const AskReceived& question) const {
   if (question.on_disk && !has_disk_) return {};
   Replica& store = context_.store;

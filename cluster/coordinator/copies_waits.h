@@ -1,5 +1,5 @@
-// WAIT and WAITAOF: the waits of this node's clients for copies of their writes, and this node's
-// answers to the waits of other nodes.
+// WAIT and WAITAOF. This class runs the waits of this node's clients for copies of their writes. It
+// also answers other nodes that ask, for their clients, which writes this node has.
 #pragma once
 
 #include <cstdint>
@@ -18,24 +18,25 @@ namespace cartwheel::cluster {
 struct WaitDone {
   RequestId id{};
   size_t replicas = 0;
-  bool has_copy = false;  // the first one, which `replicas` leaves out
+  bool has_copy = false;  // there is at least one copy; `replicas` does not count that first copy
 };
 
 class CopiesWaits {
  public:
-  // All references outlive it.
+  // Everything that the arguments refer to must outlive this object.
   CopiesWaits(const NodeContext& context, const Routing& routing,
               const CopiesWait::Options& options, bool has_disk)
       : context_(context), routing_(routing), options_(options), has_disk_(has_disk) {}
 
   RequestId Begin(const OwnWrites& writes, const CopiesWait::Terms& terms, Time now);
-  // Ends a wait before its time. Returns how many replicas are known to hold the writes.
+  // Ends a wait early, so that TakeDone never reports it. Returns how many copies besides the first
+  // one are known to hold the writes.
   size_t End(RequestId id);
   std::optional<WaitDone> TakeDone();
   size_t size() const { return table_.size(); }
 
   void On(NodeId from, const AskReceived& message, Time now);
-  // Returns false if the answer is for no wait.
+  // Returns false if the answer belongs to no wait that is under way.
   bool On(NodeId from, const ReceivedReply& message, Time now);
   void PeerDown(NodeId peer, Time now);
   void OnTime(Time now);

@@ -1,5 +1,5 @@
-// The messages that wait for a quiet moment (decision/quiet.h), because they would show or change a
-// record of an open key.
+// Holds the messages from other nodes that would show or change the record of an open key. They
+// wait here for a quiet moment, in which no key is open (decision/quiet.h).
 #pragma once
 
 #include <deque>
@@ -17,7 +17,8 @@ class DeferredMessages {
     std::string frame;
   };
 
-  // A message past the limit is lost, and its sender's timeout sees to that.
+  // Keeps a copy of the message. If more than 64 MiB are waiting already, the message is dropped,
+  // and its sender runs into a timeout.
   template <typename M>
   void Add(NodeId from, const M& message) {
     constexpr size_t kMostBytes = 64UL << 20;
@@ -32,8 +33,8 @@ class DeferredMessages {
     return std::exchange(messages_, {});
   }
 
-  // Drops the peer's messages: after a restart it would mistake the answers for those to new
-  // requests.
+  // Drops the peer's messages. After a restart the peer uses the same request ids again, and would
+  // mistake the answers to these messages for answers to its new requests.
   void PeerDown(NodeId peer) {
     std::erase_if(messages_, [peer](const Deferred& each) { return each.from == peer; });
     bytes_ = 0;

@@ -75,7 +75,9 @@ void DifferingKeys::EndStep(int64_t now_us) {
   }
 }
 
-// Finds the leaves that differ, with all trees folded to the smallest. Returns false if none do.
+// Puts the leaves on which the owners differ into numbers_, and returns false if there are none.
+// The trees may differ in size, so each is first reduced to the size of the smallest one, by XOR of
+// neighbouring leaves.
 bool DifferingKeys::FindLeaves() {
   size_t fewest = kMostLeaves;
   for (const auto& [node, answer] : answers_) fewest = std::min(fewest, answer.leaves.size());

@@ -1,10 +1,12 @@
-// CLUSTER VERIFY KEYS: which keys the owners of some partitions hold differently.
+// CLUSTER VERIFY KEYS: finds the keys on which the owners of some partitions differ.
 //
-// One partition after the other: its owners are asked for the leaves of their Merkle trees, then
-// for the keys in those that differ, and half a second later for these again, as writes may have
-// been on their way. Nothing is changed anywhere. What is found is bounded; REPAIR is for the rest.
+// The partitions are checked one after the other. First the owners are asked for the leaves of
+// their Merkle trees, and then for the keys in the leaves that differ. Half a second later they are
+// asked for these keys again, since writes may have been on their way. Only keys that differ both
+// times are reported, up to the limits in Options. No data are changed: that is the work of CLUSTER
+// REPAIR.
 //
-// Time is monotonic microseconds and never goes back from call to call.
+// Times are in microseconds of the monotonic clock, and never go back from one call to the next.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +28,7 @@ struct DifferingKey {
   Partition partition = 0;
   Database database = 0;
   std::string key;
-  // What each owner has of it; 0: nothing.
+  // Each owner with the digest of its record of the key. The digest is 0 if it has no record.
   std::vector<std::pair<NodeId, RecordDigest>> at;
   bool operator==(const DifferingKey&) const = default;
 };
@@ -35,22 +37,23 @@ class DifferingKeys {
  public:
   struct Options {
     size_t most_partitions = 32;
-    size_t most_leaves = 64;  // of each partition
+    size_t most_leaves = 64;  // how many differing leaves of each partition are examined
     size_t most_keys = 1'000;
     int64_t pause_us = 500'000;
     int64_t answer_within_us = 5'000'000;
   };
   struct Result {
-    std::vector<DifferingKey> keys;  // by partition, database and name
-    std::vector<Partition> unknown;  // an owner refused or did not answer
+    std::vector<DifferingKey> keys;  // sorted by partition, database and name
+    std::vector<Partition> unknown;  // partitions for which an owner refused or did not answer
     bool more = false;               // a limit was reached, so more keys may differ
     bool operator==(const Result&) const = default;
   };
-  // `ring` outlives it, and may change between calls. Ids of questions are `first_id` and on.
+  // `ring` must outlive this object, and may change between calls. The questions get request ids
+  // that count upwards from `first_id` + 1.
   DifferingKeys(const Ring& ring, std::vector<Partition> partitions, uint64_t first_id,
                 const Options& options, int64_t now_us);
 
-  // Returns the questions to send now, each with its node.
+  // Returns the questions that the caller should send now, each with the node to send it to.
   std::vector<std::pair<NodeId, AskDigests>> TakeQuestions() {
     return std::exchange(questions_, {});
   }
@@ -82,11 +85,11 @@ class DifferingKeys {
   std::vector<Partition> partitions_;
   uint64_t id_;
   Options options_;
-  size_t next_ = 0;  // of partitions_
+  size_t next_ = 0;  // the index in partitions_ of the partition that is being checked
   Step step_ = Step::kLeaves;
   int64_t deadline_us_ = 0;
   uint32_t leaves_ = kMostLeaves;    // how many leaves the compared trees have
-  std::vector<LeafNumber> numbers_;  // the leaves that differ
+  std::vector<LeafNumber> numbers_;  // the numbers of the leaves that differ
   std::set<NodeId> awaited_;
   std::map<NodeId, Answer> answers_;
   std::vector<std::pair<NodeId, AskDigests>> questions_;

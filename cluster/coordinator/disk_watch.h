@@ -1,5 +1,6 @@
-// Tells the peers while this node's disk is full. Such a node costs them no more than one that is
-// away: they ask it last for copies of values, and other nodes coordinate the writes.
+// Notices when this node's disk becomes full or has room again, and tells the peers. The peers then
+// treat a full node much like an absent one: they send it copies of values only as a last resort,
+// and choose other nodes to coordinate the writes.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +13,7 @@ namespace cartwheel::cluster {
 
 class DiskWatch {
  public:
-  // `store` and `peers` outlive it.
+  // `store` and `peers` must outlive this object.
   DiskWatch(NodeId self, Replica& store, Peers& peers)
       : self_(self), store_(store), peers_(peers) {}
 

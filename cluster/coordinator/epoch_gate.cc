@@ -7,7 +7,8 @@
 namespace cartwheel::cluster {
 namespace {
 
-// A parked message is dropped after this time: the topology that it waits for is not going to come.
+// A parked message is dropped after this time. If the new ring that the message waits for has not
+// arrived by then, it is unlikely to come.
 constexpr int64_t kParkedForUs = 1'000'000;
 constexpr size_t kMostParkedBytes = 16UL << 20;
 
@@ -40,7 +41,7 @@ std::deque<EpochGate::Parked> EpochGate::TakeParked(Time now) {
 }
 
 // Drops the peer's parked messages. After a restart the peer uses the same request ids again, and
-// would mistake the answers for those to its new requests.
+// would mistake the answers to these messages for answers to its new requests.
 void EpochGate::PeerDown(NodeId peer) {
   if (IsPlanted(Mutation::kAnswersTheDead)) return;
   std::erase_if(parked_, [&](const Parked& parked) {

@@ -1,6 +1,7 @@
-// Owners change while requests are under way (ring.h), so a question to a replica carries the epoch
-// of its partition. A node that knows a later epoch refuses the question. A node that does not know
-// the epoch yet keeps the message until it does.
+// Compares the epoch of an incoming request with this node's epoch of the partition. Owners change
+// while requests are under way (ring.h), so each request to a replica carries an epoch. If this
+// node knows a later epoch, it refuses the request as stale. If it does not know the request's
+// epoch yet, it *parks* the message: it keeps it for up to a second, until the ring changes.
 #pragma once
 
 #include <cstddef>
@@ -40,7 +41,8 @@ class EpochGate {
     AppendFrame(message, parked.frame);
     Keep(std::move(parked));
   }
-  // Call after the ring has changed. The caller handles these messages as if they came now.
+  // Removes and returns the parked messages that are not too old. Call after the ring has changed.
+  // The caller handles these messages as if they had just arrived.
   std::deque<Parked> TakeParked(Time now);
   void PeerDown(NodeId peer);
 

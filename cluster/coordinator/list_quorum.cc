@@ -69,7 +69,8 @@ void ListQuorum::Lost(NodeId node, int64_t) {
   Advance();
 }
 
-// A listing that has enough answers does not wait for a busy node any longer than for a silent one.
+// A single busy node extends only the final deadline, and not patient_until_us_. So a listing that
+// has enough answers does not wait longer for a busy node than for a silent one.
 void ListQuorum::Postpone(int64_t by_us, NodeId node) {
   const auto is_awaited = [node](const Asked& asked) {
     return asked.waiting && asked.node == node;
@@ -78,8 +79,8 @@ void ListQuorum::Postpone(int64_t by_us, NodeId node) {
   if (node == kNoNode && patient_until_us_ != INT64_MAX) patient_until_us_ += by_us;
 }
 
-// Like a read, a listing stops waiting for silent nodes after the timeout if enough others have
-// answered. If not, it waits until the deadline.
+// Like a read, a listing stops waiting for silent nodes at patient_until_us_ if enough other nodes
+// have answered. If too few have answered, it waits until deadline_us_.
 void ListQuorum::OnTime(int64_t now_us) {
   if (IsOver() || now_us < patient_until_us_) return;
   hurries_ = true;
@@ -109,7 +110,9 @@ void ListQuorum::Advance() {
                          })};
 }
 
-// A listing needs R members, as any may stand in, and PR owners of every partition in the range.
+// Returns the failure if too few nodes have answered, or nullopt if enough have. For R any members
+// count, since each member may be a stand-in. PR must be reached among the owners of every
+// partition in the listed range.
 std::optional<ReadOutcome> ListQuorum::TooFew() const {
   const auto has_answered = [this](NodeId node) {
     const auto asked = std::ranges::find(asked_, node, &Asked::node);
@@ -126,7 +129,8 @@ std::optional<ReadOutcome> ListQuorum::TooFew() const {
   return std::nullopt;
 }
 
-// The members' pages end at different places. The united page ends where the shortest one does.
+// Unites the members' pages into keys_. Their pages end at different positions. The united page
+// ends at the earliest of these, since only up to there has every member listed all its keys.
 void ListQuorum::Unite() {
   std::vector<Listed> all;
   for (const Asked& asked : asked_) {
@@ -161,7 +165,7 @@ bool ListQuorum::AllOwnersList(Partition partition, std::span<const NodeId> list
   return complete >= levels_.r;
 }
 
-// A partition of which no owner has answered is not counted.
+// The estimate leaves out the keys of each partition of which no owner has answered.
 uint64_t ListQuorum::EstimateKeys() const {
   uint64_t keys = 0;
   uint64_t partitions = 0;
@@ -177,7 +181,8 @@ uint64_t ListQuorum::EstimateKeys() const {
       keys += asked.answer->database_keys;
       for (Partition i = 0; i < kPartitions; ++i) partitions += ring_.Owns(asked.node, i) ? 1 : 0;
     }
-    if (partitions > 0) break;  // those that rebuild know less than they should
+    // Rebuilding nodes may lack keys, so their counts are used only if no complete owner answered.
+    if (partitions > 0) break;
   }
   return partitions == 0 ? 0 : (keys * answered + partitions / 2) / partitions;
 }

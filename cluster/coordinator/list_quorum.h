@@ -1,14 +1,14 @@
-// One page of a listing over all nodes, at the node that its client is connected to: what every
-// member that can be reached lists from one place on becomes one list.
+// Collects one *page* of a listing of keys, such as one reply to SCAN, at the client's gateway.
+// Each reachable member lists its keys from the same position on, and this class unites the lists.
 //
-// All members are asked, rather than R of each partition: a page is then one round trip whatever
-// the ring looks like, and stand-ins need not be worked out, as they answer too. Each member lists
-// only its share, so that together they list about as many keys as were asked for.
+// All members are asked, rather than R of each partition. So a page takes one round trip whatever
+// the ring looks like, and stand-ins answer too without being chosen. Each member lists only its
+// share of the wanted number of keys, so that the united page has about that number.
 //
-// Replicas may differ. A key on which the complete owners of its partition agree, R of them at
-// least, is there; any other has to be looked at with a read, which repairs it as well.
+// Replicas may differ. A key exists for certain if all complete owners that have answered list it,
+// and these are at least R. The caller checks any other key with a read, which also repairs it.
 //
-// Time is monotonic microseconds and never goes back from call to call.
+// Times are in microseconds of the monotonic clock, and never go back from one call to the next.
 #pragma once
 
 #include <cstddef>
@@ -27,50 +27,54 @@
 
 namespace cartwheel::cluster {
 
-// Of about `count` keys in the whole cluster, how many each of its members has to list.
+// Returns how many keys each member has to list, so that the united page has about `count` keys.
 size_t ShareOfPage(const Ring& ring, size_t count);
 
 class ListQuorum {
  public:
   struct Answer {
     KeyPage page;
-    bool complete = true;        // no partition of the page rebuilds at the node
-    uint64_t database_keys = 0;  // that the replica has in the whole database
+    bool complete = true;        // the node is not rebuilding any partition that the page covers
+    uint64_t database_keys = 0;  // how many keys the node has in the whole database
   };
   struct Key {
     std::string key;
-    bool agreed = false;  // the key exists; if false, a read has to find out
+    bool agreed = false;  // the key exists for certain; if false, a read has to find out
 
     bool operator==(const Key&) const = default;
   };
 
-  // `asked`: members that can be reached. `ring` outlives it. Levels are valid.
+  // `asked` are the reachable members, to which the caller sends the question. `ring` must outlive
+  // this object, and `levels` must pass Validate.
   ListQuorum(const Ring& ring, std::span<const NodeId> asked, const Levels& levels, ScanPlace from,
              ScanPlace until, const ReadQuorum::Options& options, int64_t now_us);
 
-  // Call when the owners change, but not once there is an outcome. The nodes in `asked` are asked
-  // instead, and earlier answers count no more.
+  // Begins the listing again: it now waits for the nodes in `asked`, and forgets all earlier
+  // answers. Call when the owners change, but not after the listing has an outcome.
   void Restart(std::span<const NodeId> asked);
 
-  // Only the first answer of a node counts, and none that was not asked for.
+  // Takes the answer of `node`. A second answer of a node, or one that is not awaited, is ignored.
   void Answered(NodeId node, Answer answer, int64_t now_us);
-  // No answer can come any more.
+  // Call when `node` can no longer answer, for example because its link is down.
   void Lost(NodeId node, int64_t now_us);
   void OnTime(int64_t now_us);
-  // Gives the node more time to answer, if it is awaited. kNoNode stands for all nodes.
+  // Extends the deadline by `by_us` if the listing waits for `node`. With kNoNode it is always
+  // extended.
   void Postpone(int64_t by_us, NodeId node);
-  // Returns nullopt if the listing is over.
+  // Returns when OnTime has work next, or nullopt if the listing is over.
   std::optional<int64_t> NextDeadline() const;
 
   // The outcome is set once, when each node has answered or is not waited for any more.
   const std::optional<ReadOutcome>& outcome() const { return outcome_; }
   bool IsOver() const { return outcome_.has_value(); }
 
-  // If the outcome is kAnswered: the keys before next(), in store order.
+  // The keys of the page, in the order of the store. The page ends before next(), where the next
+  // page begins. Both are valid only if the outcome is kAnswered.
   const std::vector<Key>& keys() const { return keys_; }
   ScanPlace next() const { return next_; }
-  // About how many keys the database has, from the counts of the nodes whose answers are complete,
-  // scaled by the partitions that they own. Exact while replicas are equal and all nodes answer.
+  // Returns an estimate of the number of keys in the database. It is the sum of the key counts of
+  // the nodes that do not rebuild, scaled by how many partitions these nodes own. The number is
+  // exact if the replicas are equal and all nodes answer.
   uint64_t database_keys() const { return database_keys_; }
 
  private:
@@ -89,11 +93,12 @@ class ListQuorum {
 
   const Ring& ring_;
   Levels asked_for_;
-  Levels levels_;  // asked_for_, fitted to the number of owners
+  Levels levels_;  // asked_for_, with each level cut down to the number of owners
   ScanPlace from_;
-  int64_t patient_until_us_;  // until then it waits for all nodes, even if enough have answered
+  // Until this time the listing waits for all nodes, even if enough of them have answered.
+  int64_t patient_until_us_;
   int64_t deadline_us_;
-  bool hurries_ = false;  // enough answers are all that it waits for
+  bool hurries_ = false;  // patient_until_us_ has passed, so enough answers end the listing
   std::vector<Asked> asked_;
   std::optional<ReadOutcome> outcome_;
   std::vector<Key> keys_;

@@ -36,7 +36,7 @@ std::vector<NodeId> Listings::HealthyNear() const {
   return healthy;
 }
 
-// The largest epoch of the partitions that are listed.
+// Returns the largest epoch among the partitions that the question covers.
 uint64_t Listings::EpochOf(const ListKeys& question) const {
   uint64_t epoch = 0;
   const Partition last = PartitionOf(SlotAt(question.until - 1));
@@ -66,7 +66,8 @@ ListQuorum::Answer Listings::Answer(const ListKeys& asked, Time now) const {
   answer.page = store.List(asked.database, asked.from, asked.until,
                            std::min(asked.count, kMostKeys), now.unix_ms);
   answer.database_keys = store.counts(asked.database).keys;
-  // Expired keys stay for a second here, and a flush does not see them.
+  // A `count` of 0 asks only for the number of keys, as DBSIZE does. Expired keys are left out of
+  // that number: they stay stored for about a second, and FLUSHDB does not delete them.
   if (asked.count == 0)
     answer.database_keys -= store.reaper().CountExpired(asked.database, now.unix_ms);
   const Partition last = PartitionOf(SlotAt(std::max(answer.page.next, asked.from + 1) - 1));
@@ -81,7 +82,9 @@ void Listings::Pump(Request& request) {
   request.quorum.IsOver() ? table_.NoteDone(request) : table_.Schedule(request);
 }
 
-// A listing with a stale epoch is answered too. The answer names this node's epoch.
+// Answers another node's request for a list of keys. Unlike a read, a request with an outdated
+// epoch is not refused. The answer carries this node's epoch, from which the sender sees that it is
+// behind.
 void Listings::On(NodeId from, const ListKeys& message, Time now) {
   const uint64_t own = EpochOf(message);
   if (epochs_.Admit(from, message, own, now) == EpochGate::Verdict::kParked) return;
@@ -141,7 +144,9 @@ void Listings::OnTime(Time now) {
   }
 }
 
-// After a failed commit, listings that showed its changes begin again or fail, unless reported.
+// If the commit has failed, this node's own answers of the turn may show changes that are lost.
+// Such a listing begins again, or fails if it has an outcome already. A listing that has been
+// reported to the caller is left alone.
 void Listings::Committed(bool committed, Time now) {
   table_.DropNeedlessDeadlines();
   for (const RequestId id : std::exchange(listed_in_turn_, {})) {

@@ -1,5 +1,5 @@
-// Lists of keys, for SCAN, KEYS and DBSIZE: those that this node gathers from the members of its
-// region, and its own share of those that other nodes gather.
+// Lists of keys, for SCAN, KEYS and DBSIZE. This class gathers such lists from the members of this
+// node's region. It also answers other nodes that ask for this node's keys.
 #pragma once
 
 #include <cstdint>
@@ -17,17 +17,17 @@ namespace cartwheel::cluster {
 struct ListDone {
   RequestId id{};
   ReadOutcome outcome;
-  const ListQuorum* list = nullptr;  // valid until the next event is taken
+  const ListQuorum* list = nullptr;  // the listed keys; valid until the next Node::NextEvent
 };
 
 class Listings {
  public:
-  // All references outlive it.
+  // Everything that the arguments refer to must outlive this object.
   Listings(const NodeContext& context, const Routing& routing, EpochGate& epochs,
            const ReadQuorum::Options& options)
       : context_(context), routing_(routing), epochs_(epochs), options_(options) {}
 
-  // As Node::BeginList.
+  // Begins a listing. Node::BeginList describes the arguments.
   RequestId Begin(Database database, ScanPlace from, ScanPlace until, size_t count,
                   const Levels& levels, Time now);
   std::optional<ListDone> TakeDone();
@@ -50,7 +50,9 @@ class Listings {
 
     ListQuorum quorum;
     ListKeys question;
-    bool failed = false;  // this node's answer has not been kept, or it is in no cluster
+    // Set if this node's own answer showed changes whose commit failed, or if this node is no
+    // longer in a cluster.
+    bool failed = false;
   };
 
   std::vector<NodeId> HealthyNear() const;
@@ -65,7 +67,8 @@ class Listings {
   EpochGate& epochs_;
   ReadQuorum::Options options_;
   RequestTable<Request> table_;
-  std::vector<RequestId> listed_in_turn_;  // answered here with what the turn has staged
+  // The listings whose answer from this node may show changes that this turn has not committed yet.
+  std::vector<RequestId> listed_in_turn_;
 };
 
 }  // namespace cartwheel::cluster

@@ -64,7 +64,9 @@ std::optional<RequestId> Node::BeginRead(const KeyRef& ref, const Levels& levels
   const RequestId id =
       reads_.Begin(ref, levels, session, now, std::move(places), needs_majority, needs_knowledge);
   if (repair_.horizons().empty()) return id;
-  // A replica behind the horizon may hold deleted keys. The gateway has not heard of that yet.
+  // If this replica rebuilds and is behind the horizon, it may still hold deleted keys. Its gateway
+  // may have sent the command here without knowing that. So the read fails if another owner is a
+  // better coordinator.
   const Partition partition = PartitionOfKey(ref.key);
   if (store_.Owns(partition) && !store_.IsComplete(partition) &&
       repair_.horizons().IsBehind(partition, store_.vnodes().Of(partition).received) &&
@@ -124,7 +126,9 @@ void Node::PeerDown(NodeId peer, Time now) {
   turn_.NoteUncommitted(regions_.PeerDown(peer, now));
   verifier_.PeerDown(peer, now);
   gossip_.Doubt(peer, now.monotonic_us);
-  const Outbox::Whole whole(peers_.outbox());  // a block's new requests travel together
+  // The requests that go to other nodes instead of the lost peer are sent as one message for each
+  // node, so that the keys of an atomic block stay together.
+  const Outbox::Whole whole(peers_.outbox());
   writes_.PeerDown(peer, now);
   reads_.PeerDown(peer, now);
   listings_.PeerDown(peer, now);
@@ -191,7 +195,8 @@ void Node::OnTime(Time now) {
   waits_.OnTime(now);
 }
 
-// The deferred messages go first, since their senders wait.
+// Does the work that has waited for a quiet moment, in which no key is open (decision/quiet.h). The
+// deferred messages are handled first, since their senders are waiting for answers.
 void Node::WorkInQuiet(Time now) {
   quiet_.NoteServed();
   for (const auto& [from, frame] : deferred_.Take()) {
@@ -207,7 +212,8 @@ void Node::WorkInQuiet(Time now) {
   repair_.OnTime(now);
 }
 
-// Hands on what the last input has set off in the teams.
+// Call after each input to teams_. Passes the new outcomes of logged writes on to writes_, and
+// drops this node's leases if writes have been taken back.
 void Node::FollowTeams(Time now) {
   std::vector<LogNews::Outcome>& outcomes = teams_.news().outcomes;
   for (const LogNews::Outcome& outcome : outcomes) writes_.On(outcome, now);
@@ -242,7 +248,8 @@ void Node::BeforeCommit(Time now) {
   standings_.Look(store_.hints());
 }
 
-// The entries of the logs leave behind the copies of the turn, on which their deltas may build.
+// The order matters: writes_ sends the turn's copies before teams_ sends the entries of its logs,
+// because a delta in an entry may build on one of those copies.
 void Node::Committed(bool committed, bool durable, Time now) {
   turn_.BeginNext();
   if (!committed) {
@@ -294,7 +301,8 @@ bool Node::MustWaitForQuiet(const M& message) {
   }
 }
 
-// The Node's own On comes first. Otherwise exactly one part takes the message.
+// Passes the message to the Node's own On function for its type, if there is one, and otherwise to
+// the one part that has such a function. A message that must not see open keys may be deferred.
 template <typename M>
 void Node::Route(NodeId from, const M& message, Time now) {
   if constexpr (!KnownMessage<M>) {
@@ -310,7 +318,8 @@ void Node::Route(NodeId from, const M& message, Time now) {
   }
 }
 
-// The id says which part has sent the copy.
+// Handles the answer to a copy. The request id tells whether the RegionStream, the delivery of
+// hints or a write has sent the copy. A reply without an id says whether the peer's disk is full.
 void Node::On(NodeId from, const ReplicateReply& message, Time now) {
   if (message.id == RequestId{})
     return peers_.status().SetFull(from, message.refusal == Refusal::kFull);
@@ -336,7 +345,8 @@ void Node::On(NodeId from, const Stored& message, Time now) {
   if (last_sent_us) peers_.latency().NoteAnswer(from, now.monotonic_us - *last_sent_us);
 }
 
-// What these messages cause is sent as a whole too, such as requests that begin again.
+// Handles several messages that were sent as one unit, such as the copies of an atomic block. The
+// messages that this node sends in response also go to each peer as one unit.
 void Node::On(NodeId from, const Together& message, Time now) {
   const Outbox::Whole whole(peers_.outbox());
   std::vector<Message> messages;
@@ -367,7 +377,8 @@ void Node::On(NodeId from, const TeamTalk& message, Time now) {
   if (quiet_.is_wanted() && quiet_.is_now()) WorkInQuiet(now);
 }
 
-// A read that is under way may have counted this replica's answer.
+// The peer's horizons may show that replicas of this node are behind, and must rebuild. The reads
+// of those partitions that are under way then fail, since they may have counted this node's answer.
 void Node::On(NodeId from, const TellHorizons& message, Time now) {
   turn_.NoteUncommitted();
   const PartitionSet rebuilding = repair_.horizons().On(from, message);

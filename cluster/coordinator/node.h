@@ -1,12 +1,13 @@
-// A member's share in its cluster: it coordinates reads and writes over the replicas of a key, is a
-// replica itself, stands in for owners that are away, and hands over what they missed ("Dynamo",
-// sections 4.3 to 4.6). Its parts do that work. The Node hands them messages, links, time and the
-// commit.
+// The work of one member in its cluster. The Node coordinates reads and writes over the replicas of
+// a key, is a replica itself, stands in for absent owners, and later sends them what they missed
+// ("Dynamo", sections 4.3 to 4.6). Its *parts*, such as Reads and Writes, do that work. The Node
+// passes messages, changes of links, the time and the result of each commit on to them.
 //
 // The Node knows keys, containers and peers; its caller knows the client's command and makes the
-// reply. A turn is: inputs (messages, links, time, requests); BeforeCommit; the caller's commit of
-// the store; Committed; then the peers' output may be sent and events are final. So no copy is
-// sent, and none acknowledged, that is not stored here.
+// reply. In each turn the caller passes in the inputs (messages, links, time, requests), calls
+// BeforeCommit, commits the store, and calls Committed. Only then may it send the messages for the
+// peers, and only then are the turn's events final. So this node never sends or acknowledges a copy
+// that it has not stored.
 #pragma once
 
 #include <cstddef>
@@ -36,7 +37,8 @@
 
 namespace cartwheel::cluster {
 
-// What the store of a member has to know of the ring.
+// Returns what the store of the member `self` needs to know of the ring: which partitions it owns,
+// which of these are still moving to it, and whether it is the only member.
 Ownership OwnershipOf(const Ring& ring, NodeId self);
 
 class Node {
@@ -53,14 +55,15 @@ class Node {
     ReadLeases::Options lone_reads;
     TeamOptions teams;
     RegionStream::Options regions;
-    // The most requests under way at once, for the clients of all gateways. Past it none begins.
+    // The most requests that this node coordinates at once, for its own clients and for those of
+    // other gateways together. At this limit the Begin functions refuse new requests.
     size_t max_requests = 65'536;
     bool has_disk = true;
   };
-  // What became of a request, once for each.
+  // The result of a request. NextEvent returns one Event for each request.
   using Event = std::variant<ReadDone, WriteDone, ListDone, WaitDone, Verifier::Done>;
 
-  // `store` outlives it; self is a member of the ring.
+  // `store` must outlive the Node. `options.self` must be a member of `ring`.
   Node(Replica& store, Ring ring, const Options& options);
   ~Node();
 
@@ -68,13 +71,15 @@ class Node {
   const Ring& ring() const { return ring_; }
   // False if this node was taken out of its cluster, or is in none yet. All requests then fail.
   bool in_cluster() const { return status_.in_cluster; }
-  // This node's disk is full: the node serves only reads and deletions, and has told its peers so.
+  // Whether this node's disk is full. The node then serves only reads and deletions, and has told
+  // its peers that it is full.
   bool is_full() const { return disk_.is_full(); }
   const NodeStatistics& statistics() const { return statistics_; }
-  // How many copies there are, and whether clients can be served with those levels.
+  // Returns how many complete copies the partitions have, as far as this node knows, and whether
+  // enough nodes answer to serve clients with `levels`.
   CopiesCount CountCopies(const Levels& levels) const;
 
-  // --- The parts
+  // --- The parts of the Node
 
   Peers& peers() { return peers_; }
   const Peers& peers() const { return peers_; }
@@ -96,72 +101,81 @@ class Node {
   Verifier& verifier() { return verifier_; }
   Regions& regions() { return regions_; }
 
-  // Whether a block may have keys of several slots of one team.
+  // Sets whether an atomic block may have keys in several slots, if these belong to one team. If
+  // not, all keys of a block must be in one slot.
   void JoinSlots(bool joins) { joins_slots_ = joins; }
-  // The partitions that were on their way to this node, or handed over to it, and are here.
+  // Returns the partitions whose transfer to this node is finished, in ascending order. The node
+  // has fetched all their records for a move, or has all decisions of their former team.
   std::vector<Partition> Arrived() const;
 
-  // --- What a client wants. Each returns nullopt, or Busy, if too many requests are under way.
+  // --- Requests of clients. A Begin function returns nullopt, or Busy, if too many are under way.
 
-  // Merges what R replicas know. `session` is what the client has seen of the key, or nullptr. For
-  // a large collection and `places`, see page_catch_up.h. The key must not be open. The last two
-  // arguments are as in ReadQuorum::Options.
+  // Begins a read, which merges the copies of R replicas. The key must not be open. `session` is
+  // what the client has seen of the key, or nullptr. If the key is a large collection, `places`
+  // names the places that the command needs (page_catch_up.h). ReadQuorum::Options describes the
+  // last two arguments.
   std::optional<RequestId> BeginRead(const KeyRef& ref, const Levels& levels,
                                      const Context* session, Time now,
                                      std::vector<ItemPlace> places = {},
                                      bool needs_majority = false, bool needs_knowledge = false);
-  // Begins a write: the caller then makes it in the store and calls Writes::Written, all in one
-  // turn. After an error the caller must not make the write. `deletes`: the write is a deletion,
-  // which full disks take too. `is_logged`: the write is a decision's, and this node holds the term
-  // of its team.
+  // BeginWrite begins a write. In the same turn the caller then makes the write in the store and
+  // calls Writes::Written. If BeginWrite returns an error, the caller must not make the write.
+  // `deletes` says that the write is a deletion, which nodes with a full disk take too. `is_logged`
+  // says that the write belongs to a decision and goes through the team's log; this node must then
+  // hold the team's term.
   struct Busy {};
   std::expected<RequestId, std::variant<WriteOutcome, Busy>> BeginWrite(const KeyRef& ref,
                                                                         const Levels& levels,
                                                                         Time now,
                                                                         bool deletes = false,
                                                                         bool is_logged = false);
-  // Lists about `count` keys of a database from one place to before another, and the keys that the
-  // database has.
+  // Begins to list about `count` keys of a database, from the position `from` up to, but not
+  // including, `until`. The result also estimates how many keys the whole database has.
   std::optional<RequestId> BeginList(Database database, ScanPlace from, ScanPlace until,
                                      size_t count, const Levels& levels, Time now);
-  // Waits until owners hold a client's own writes.
+  // Begins a WAIT or WAITAOF, which ends when enough owners hold `writes`, or its time is over.
   std::optional<RequestId> BeginWait(const OwnWrites& writes, const CopiesWait::Terms& terms,
                                      Time now);
-  // Returns nullopt if no request is done.
+  // Returns the result of the next request that is done, or nullopt if there is none.
   std::optional<Event> NextEvent();
   size_t requests_under_way() const {
     return reads_.size() + writes_.size() + listings_.size() + waits_.size();
   }
 
-  // --- What comes from elsewhere
+  // --- Other inputs: the ring, links, messages and time
 
-  // Sets the members and the owners; self is a member. This node rebuilds a new partition from its
-  // other owners, and lets a former one go once its owners have it. `ownership` is this node's
-  // share, and is empty while it is in no cluster. Changes the store.
+  // Sets the members and the owners. This node must be a member of `ring`. It fetches each
+  // partition that it gains from the other owners, and deletes one that it loses once the new
+  // owners have the data. `ownership` names the partitions that this node owns: none while it is in
+  // no cluster. The call changes the store, so the turn needs a commit.
   void SetRing(Ring ring, const Ownership& ownership, Time now);
-  // Returns the nodes whose messages since the last call have shown a later change of the owners.
+  // Returns the nodes that know a newer ring than this node, as their messages since the last call
+  // have shown.
   std::vector<NodeId> TakeAhead() { return epochs_.TakeAhead(); }
   void PeerUp(NodeId peer, Time now);
   void PeerDown(NodeId peer, Time now);
-  // Ignores messages from nodes that are no members, and those for the server (message_kind.h).
+  // Handles a message from another node. Ignores it if the sender is not a member, or if its kind
+  // is one that the server handles and not the Node (message_kind.h).
   void OnMessage(NodeId from, const Message& message, Time now);
   void OnTime(Time now);
-  // `node` has been busy for `by_us`, and could not answer. Every request that waits for it gets
-  // that much longer. kNoNode means that this node was busy: then all requests get longer.
+  // Call when `node` has been too busy to answer for `by_us`. The timeouts of the requests that
+  // wait for it are extended by that time. kNoNode means that this node itself was busy: then the
+  // timeouts of all reads, writes and listings are extended.
   void Postpone(int64_t by_us, NodeId node);
-  // Monotonic time of the next OnTime that has work.
+  // Returns the monotonic time at which OnTime has work next.
   int64_t NextDeadline() const;
 
   // --- The end of a turn
 
   void BeforeCommit(Time now);
-  // What became of the turn's commit. `durable`: it is on disk, as it is whenever a write or a copy
-  // of the turn wanted it (Replica::SyncNextCommit), if there is a disk.
+  // Call after the turn's commit. `committed` says that the commit succeeded, and `durable` that it
+  // was also synced to disk. On a node with a disk, a commit is synced whenever a write or a copy
+  // of the turn has asked for that (Replica::SyncNextCommit).
   void Committed(bool committed, bool durable, Time now);
-  // Whether the Node has work that needs a commit. If so at the end of a turn, it needs another
-  // one.
+  // Whether the Node has work that needs a commit. If this is still true at the end of a turn, the
+  // caller must run another turn at once.
   bool has_staged() const { return turn_.has_staged() || teams_.has_work(); }
-  // The caller has changed the store for a request.
+  // Call after changing the store for a request, so that the Node knows that a commit is needed.
   void NoteUncommitted() { turn_.NoteUncommitted(); }
 
  private:
@@ -180,7 +194,8 @@ class Node {
   void On(NodeId from, const AskPromise& message, Time now);
   void On(NodeId from, const TeamTalk& message, Time now);
   void On(NodeId from, const TellHorizons& message, Time now);
-  // Release 0.3 tells of its promises. The log learns of them when it is refused.
+  // A node of release 0.3 reports a term that it has promised. This is ignored: the team's log
+  // learns of such a promise when that node refuses one of the log's messages.
   void On(NodeId /*from*/, const TellPromise& /*message*/, Time /*now*/) {}
   void On(NodeId from, const Standing& message, Time now);
   void On(NodeId from, const RebuildingReplicas& message, Time now);
@@ -200,14 +215,14 @@ class Node {
   DeferredMessages deferred_;
   RequestNumbers numbers_;
   NodeStatistics statistics_;
-  std::optional<bool> was_alone_;  // Ownership::alone at the last SetRing
+  std::optional<bool> was_alone_;  // the value of Ownership::alone at the last SetRing
   bool joins_slots_ = true;
-  uint64_t taken_back_ = 0;  // writes taken back, as of the last FollowTeams
-  uint64_t completed_ = 0;   // partitions that became complete, as of the last BeforeCommit
+  uint64_t taken_back_ = 0;  // statistics_.writes_taken_back at the last FollowTeams
+  uint64_t completed_ = 0;   // how many partitions had become complete by the last BeforeCommit
   const NodeContext context_{options_.self, store_, ring_,    peers_,     status_,
                              turn_,         quiet_, numbers_, statistics_};
 
-  // Each part uses only those before it.
+  // The parts of the Node. Each part uses only the parts that are declared before it.
   EpochGate epochs_{statistics_};
   DiskWatch disk_{options_.self, store_, peers_};
   Repair repair_{context_, options_.repair};

@@ -1,4 +1,5 @@
-// The data that all parts of a Node work on. It has no way back to the Node, or to another part.
+// The data that all parts of a Node share. Through these data a part can reach neither the Node nor
+// another part.
 #pragma once
 
 #include <cstdint>
@@ -13,10 +14,11 @@
 
 namespace cartwheel::cluster {
 
-// The inputs between two commits of the store.
+// The state of the current turn: its number, and whether it has work that needs a commit.
 class TurnState {
  public:
-  // The store has a change, or a message leaves only if the commit succeeds.
+  // Notes that the turn needs a commit, because the store has changed or because a message may be
+  // sent only after a successful commit. Does nothing if `is_so` is false.
   void NoteUncommitted(bool is_so = true) { has_staged_ |= is_so; }
   bool has_staged() const { return has_staged_; }
   uint64_t number() const { return number_; }
@@ -33,12 +35,14 @@ class TurnState {
 // What the ring says about this node.
 struct SelfStatus {
   bool in_cluster = true;
-  bool owns_nothing = false;  // though it is in a cluster: it has not begun to own, or it leaves
-  // A leaving node is taken out once it has handed on all its data. A later copy would be lost.
+  // The node is in a cluster but owns no partition: it has none yet, or it is leaving.
+  bool owns_nothing = false;
+  // The node owns nothing and has the weight 0. It is taken out of the cluster once it has handed
+  // on all its data. So it refuses to be a stand-in: a copy that it took now could be lost.
   bool is_leaving = false;
 };
 
-// Gives each request of a node, of whatever kind, an id of its own.
+// Gives each request that this node coordinates a unique id. All kinds of request share it.
 class RequestNumbers {
  public:
   RequestId Take() { return RequestId{next_++}; }

@@ -23,7 +23,7 @@ DotList LiveDots(const Container& record) {
   return live;
 }
 
-// Cuts `page` where one of the owner's pages begins or ends.
+// Splits `page` into parts, at each place where one of the pages `of_owner` begins or ends.
 std::vector<Page> CutLike(const Page& page, std::span<const Page> of_owner) {
   std::vector<ItemPlace> cuts;
   for (const Page& other : of_owner) {
@@ -36,7 +36,8 @@ std::vector<Page> CutLike(const Page& page, std::span<const Page> of_owner) {
   return Cut(page.container, page.range, cuts);
 }
 
-// Returns the parts of the `hinted` pages that had forgotten items, without these items.
+// Finds the parts of the stand-ins' pages (`hinted`) with items that the owner has deleted and
+// forgotten. Returns only those parts, with these items removed.
 std::vector<Page> PagesWithDeletions(std::span<const Page> hinted, std::span<const Page> of_owner,
                                      const ReceivedDots& received) {
   const Container nothing;

@@ -1,8 +1,9 @@
-// The records that stand-ins hold of a key, in a read whose coordinator is no complete owner.
+// Keeps a read from bringing back a deleted value that a stand-in still holds. It collects the
+// stand-ins' records of one key, for a read whose coordinator is not a complete owner.
 //
-// A hint can outlast the deletion of its value: the owners forget the deletion once all of them
-// have seen it. Only an owner's received dots tell such a value from one that is new. So the read
-// asks the owners about the dots that stand-ins hold (docs/versions.md: R14).
+// A stand-in can keep a hinted value after the owners have deleted it and forgotten the tombstone.
+// Such a value looks like a new one, except that the owners have received its dot. So the read asks
+// the owners which of the stand-ins' dots they have received (docs/versions.md: R14).
 #pragma once
 
 #include <optional>
@@ -16,21 +17,22 @@ namespace cartwheel::cluster {
 
 class OldHints {
  public:
-  // Takes in a stand-in's record, with its pages. Returns whether there are more dots to ask about
-  // now.
+  // Adds a stand-in's record, with its pages. Returns true if the record has live dots that were
+  // not in dots() before, so that the owners have to be asked about them.
   bool Add(const Container& record);
   const DotList& dots() const { return dots_; }
 
-  // `received`: those of dots() that the complete owner with this record and these pages has
-  // received. Returns that owner's record plus the deletions that the owner has forgotten, or
-  // nullopt if there are none.
+  // `record` is the answer of a complete owner, with its pages, and `received` lists those of
+  // dots() that this owner has received. If the owner has received a write and has no trace of it,
+  // it has deleted the value and forgotten the deletion. Returns `record` with such deletions
+  // added, or nullopt if there are none.
   std::optional<Container> WithDeletions(const Container& record,
                                          std::span<const Dot> received) const;
 
  private:
   OwnedContainer all_;
   DotList dots_;
-  ReceivedDots asked_;  // the same as dots_, for looking up
+  ReceivedDots asked_;  // the same dots as dots_, in a form that is fast to search
 };
 
 }  // namespace cartwheel::cluster

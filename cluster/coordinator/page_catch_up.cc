@@ -7,8 +7,9 @@
 
 namespace cartwheel::cluster {
 
-// A command also decides by whether the key exists, and whether it removes the last item. A few
-// pages tell neither, so they are enough only if the collection has many more items.
+// Whether it is enough to fetch only the pages of `wanted.places`. A command's result also depends
+// on whether the key exists, and on whether the command removes the last item. A few pages show
+// neither, so they are enough only if the collection has many more items than they can hold.
 bool PageCatchUp::MayAskForPlaces(const LargeCollection* large, const Wanted& wanted) const {
   if (large == nullptr || wanted.places.empty() || store_.pages().IsSwept(large->store_key))
     return false;

@@ -27,7 +27,7 @@ bool ReadLeases::Allows(Partition partition, const Levels& levels, int64_t now_u
   if (levels.pr > 0 || levels.r > options_.levels.r) return false;
   if (levels.r == 1 || store_.is_alone()) return IsRead(partition);
   if (!enabled_ || !store_.Owns(partition)) return false;
-  __builtin_prefetch(&everywhere_[partition]);  // the caller looks at it after the record
+  __builtin_prefetch(&everywhere_[partition]);  // the caller calls IsEverywhere soon afterwards
   const size_t team = ring_.teams().IndexOf(partition);
   Lease& lease = leases_[team];
   if (lease.wanted_until_us == 0) wanted_.push_back(team);
@@ -53,7 +53,7 @@ bool ReadLeases::IsEverywhere(Partition partition, const Context& context) const
   });
 }
 
-// Whether this replica counts in a quorum read.
+// Whether this replica's answer would count as that of a complete owner in a quorum read.
 bool ReadLeases::IsRead(Partition partition) const {
   return store_.Owns(partition) && store_.IsComplete(partition) &&
          std::ranges::count(ring_.OwnersOf(partition), self_) > 0;
@@ -88,7 +88,8 @@ void ReadLeases::BeginRound(int64_t now_us) {
     if (until_us <= now_us) until_us = 0;
     return until_us == 0;
   });
-  // While no client reads, the leases need no reserve for answers that are late.
+  // While no client reads, rounds are 2.5 times as far apart. A late answer may then leave a gap
+  // between two leases, but no read is there to suffer from it.
   const bool is_idle = last_read_us + options_.holds_for_us < now_us;
   next_round_us_ = now_us + options_.ask_every_us * (is_idle ? 5 : 2) / 2;
   std::erase_if(rounds_, [&](const Round& round) {
@@ -122,7 +123,7 @@ void ReadLeases::Ask(int64_t now_us) {
     Question& question = round.questions.emplace_back(
         Question{partition, options_.levels.Over(owners.size()).r, others, {}, {}});
     store_.vnodes().Of(partition).received.AppendBases(question.common);
-    Confirm(round, question, now_us);  // this owner is one of R
+    Confirm(round, question, now_us);  // this owner itself is the first of the R confirmations
     const LeaseRequest::OfPartition asked{partition, ring_.EpochOf(partition),
                                           DigestOfReceived(partition)};
     for (const NodeId owner : owners) {
@@ -200,7 +201,7 @@ void ReadLeases::Forget() {
   for (Bases& bases : everywhere_) bases.clear();
 }
 
-// The teams have other numbers now.
+// A new ring numbers the teams anew, so all state that is indexed by team is dropped.
 void ReadLeases::RingChanged() {
   Forget();
   for (const size_t team : std::exchange(wanted_, {})) leases_[team] = {};

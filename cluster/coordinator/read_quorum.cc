@@ -100,7 +100,8 @@ void ReadQuorum::Answered(NodeId node, const Answer& answer, int64_t now_us) {
   asked->actor = answer.actor;
   if (!asked->complete && rebuilding_ == nullptr) rebuilding_ = std::make_unique<Rebuilding>();
   if (asked->owner) {
-    // An owner's received dots count only once its container is merged too.
+    // An owner's received dots count only once its container is merged too. So those of a
+    // rebuilding owner are set aside until MergeRebuilding.
     if (asked->complete || merged_rebuilding_) {
       Confirm(answer.received);
     } else {
@@ -146,14 +147,15 @@ bool ReadQuorum::HaveAllAnswered() const {
          });
 }
 
-// Containers only grow as they merge: an answer that differs from the merge once is never equal to
-// it again. So the number of the merge tells which nodes lack something in the end.
+// merged_ only grows: an answer that lacks a part of it once is never equal to it again. So the
+// read need not keep the answers. In the end, a node lacks something exactly if the number that was
+// returned for its answer is not merge_.
 uint64_t ReadQuorum::Merge(const Container& container) {
-  // Replicas mostly agree.
+  // Replicas mostly agree, and then there is nothing to merge.
   if (SameKnowledge(merged_.get(), container)) return merge_;
   const bool is_first = merged_.get().context.empty() && !merged_.get().paging;
   Container both = is_first ? container : Sync(merged_.get(), container);
-  both.own_contiguous = false;  // the merge is no replica's record
+  both.own_contiguous = false;  // this flag is only for a replica's own record, not for a merge
   const bool is_all = SameKnowledge(both, container);
   if (!SameKnowledge(both, merged_.get())) {
     merged_ = OwnedContainer(std::move(both));
@@ -176,7 +178,8 @@ void ReadQuorum::MergeRebuilding() {
   Merge(rebuilding_->all.get());
 }
 
-// Whether the session's writes would be known if the answers of rebuilding replicas were merged.
+// Whether the read would have all writes that the client has seen, if it merged the answers of the
+// rebuilding replicas too.
 bool ReadQuorum::RebuildingKnowSession() const {
   if (rebuilding_ == nullptr) return false;
   const Container both = Sync(merged_.get(), rebuilding_->all.get());
@@ -261,7 +264,8 @@ int ReadQuorum::OwnersOutOfReach() const {
   return static_cast<int>(asked + not_asked);
 }
 
-// Whether each owner that is out of reach has a fallback already, so that one more would not count.
+// Whether there are as many fallbacks that have answered or are awaited as there are unreachable
+// owners. One more fallback would then not count towards R.
 bool ReadQuorum::FallbacksSuffice() const {
   const auto fallbacks = std::ranges::count_if(
       asked_, [](const Asked& each) { return !each.owner && each.MayCount(); });
@@ -294,8 +298,9 @@ void ReadQuorum::AskMore(int64_t now_us) {
   while (const auto shortfall = ShortOf(Count(&Asked::MayCount))) {
     if (!AskNext(shortfall->level == Level::kPR || FallbacksSuffice(), now_us)) break;
   }
-  // If enough replicas have answered, if need be with those that rebuild, but the session has seen
-  // more than they have, all other candidates are asked.
+  // If enough replicas have answered, but their answers lack a write that the client has seen, all
+  // remaining candidates are asked. Rebuilding replicas count as enough only when no answer is
+  // awaited.
   const bool enough =
       !ShortOf(Count(&Asked::Counts)) || (!IsWaiting() && !ShortOf(Count(&Asked::Answered)));
   if (!enough || SessionKnown(merged())) return;
@@ -303,8 +308,8 @@ void ReadQuorum::AskMore(int64_t now_us) {
   }
 }
 
-// Runs after each input: decides the outcome if the answers suffice, or else asks more nodes. With
-// an outcome and no answer awaited, it finishes the read.
+// Runs after each input. It decides the outcome if the answers suffice, or else asks more nodes. If
+// there is an outcome and no answer is awaited, it finishes the read.
 void ReadQuorum::Advance(int64_t now_us) {
   if (!outcome_) {
     const bool enough = !ShortOf(Count(&Asked::Counts));
@@ -319,10 +324,11 @@ void ReadQuorum::Advance(int64_t now_us) {
   if (outcome_ && !over_ && !IsWaiting()) Finish();
 }
 
-// No node is left to wait for but the silent ones, and those only while there is no answer to give.
+// Decides the outcome when no node is awaited any more, or at the deadline. If the answers are too
+// few and a healthy node has merely timed out, the read waits for that node until the deadline.
 //
-// An owner that rebuilds may have lost the very decision that an absent owner has. So it counts to
-// the majority of a decision only if no owner is absent.
+// An owner that rebuilds may have lost the very decision that an absent owner has. So it counts
+// towards the majority of a decision only if all owners have answered.
 void ReadQuorum::AdvanceAtEnd(bool deadline) {
   const auto short_of_complete = ShortOf(Count(&Asked::Counts));
   const auto is_absent = [](const Asked& asked) { return asked.owner && !asked.Answered(); };
@@ -331,7 +337,8 @@ void ReadQuorum::AdvanceAtEnd(bool deadline) {
                                   std::ranges::any_of(candidates_, &Candidate::owner));
   const auto short_of_any = needs_complete ? short_of_complete : ShortOf(Count(&Asked::Answered));
   if (short_of_any) {
-    // A node that was not healthy was asked only in case it is back, so the read gives up on it.
+    // Only a node that was healthy may still answer. An unhealthy node was asked just in case it is
+    // back, so the read does not wait for it until the deadline.
     const bool may_come = std::ranges::any_of(asked_, [](const Asked& asked) {
       return asked.healthy && asked.state == Asked::State::kSilent;
     });
@@ -357,7 +364,8 @@ void ReadQuorum::Decide(const ReadOutcome& outcome) {
   outputs_.emplace_back(*outcome_);
 }
 
-// Whether the node's answer lacks a part of the merge. A node that rebuilds may have more besides.
+// Whether the node's answer lacks a part of the merge. The answer of a rebuilding node may also
+// have writes that are not in the merge, so a test for equality would not do for it.
 bool ReadQuorum::Lacks(const Asked& asked) const {
   if (asked.complete) return asked.merge != merge_;
   const auto found =
@@ -371,7 +379,8 @@ void ReadQuorum::Finish() {
   candidates_.clear();
   for (const Asked& asked : asked_) {
     if (!asked.Answered() || !asked.owner || !Lacks(asked)) continue;
-    // An owner that has forgotten the key's deletion need not get it again.
+    // The key is deleted and this owner has no record of it, so it needs no tombstone. It may well
+    // have forgotten that tombstone already.
     if (!asked.has_record && merged().IsDeleted()) continue;
     outputs_.emplace_back(Repair{asked.node, asked.actor});
   }

@@ -14,8 +14,10 @@
 namespace cartwheel::cluster {
 namespace {
 
-// An answer that lacks a replacement of all items (R15) may be older than the replacement's pages,
-// so the read begins again. A replica whose answer still lacks the replacement is stale.
+// COPY and RENAME replace all items of a large collection by one write to the root, which changes
+// `cleared` (docs/versions.md: R15). If two answers differ in `cleared`, one of them may be older
+// than the new pages, so the read begins again. It does so at most this often: a replica that still
+// differs then has simply missed the write.
 constexpr uint64_t kMostAttemptsForCleared = 2;
 bool DiffersInCleared(const Container* answer, const Container& others) {
   return answer != nullptr && answer->paging && others.paging &&
@@ -50,7 +52,8 @@ RequestId Reads::Begin(const KeyRef& ref, const Levels& levels, const Context* s
   ReadQuorum::Options options = options_;
   options.needs_majority = needs_majority;
   options.needs_knowledge = needs_knowledge;
-  // The time is halved, since a plain write may still go on without a majority.
+  // A read of a majority gets half of the time. If it fails, a plain write still has time left to
+  // go on without a majority.
   if (options.needs_majority) options.deadline_us /= 2;
   Request& request =
       Add(std::make_unique<Request>(candidates, levels, seen, options, now.monotonic_us), ref,
@@ -72,7 +75,8 @@ Reads::Request& Reads::Add(std::unique_ptr<Request> request, const KeyRef& ref,
   return table_.Add(numbers_.Take(), std::move(request));
 }
 
-// A node in no cluster has no replica to ask.
+// Adds a read that has failed from the start. It serves a node that is in no cluster, and so has no
+// replica to ask.
 RequestId Reads::FailedRead(const KeyRef& ref, const Levels& levels, Time now) {
   const Candidates self = {Candidate{.node = self_, .owner = true}};
   Request& request =
@@ -83,8 +87,9 @@ RequestId Reads::FailedRead(const KeyRef& ref, const Levels& levels, Time now) {
   return request.id;
 }
 
-// Healthy nodes come first. Among owners this node leads, since its answer costs nothing, and the
-// others follow by how fast they usually answer.
+// Returns the nodes in the order in which a read asks them: healthy nodes first, and among these
+// the owners before the fallbacks. Among the owners this node is first, since its answer needs no
+// message. The other owners follow by how fast they usually answer.
 Reads::Candidates Reads::CandidatesFor(Partition partition) const {
   Candidates candidates;
   const size_t owners = ring_.OwnersOf(partition).size();
@@ -93,7 +98,8 @@ Reads::Candidates Reads::CandidatesFor(Partition partition) const {
                           .owner = candidates.size() < owners,
                           .healthy = node == self_ || peers_.IsHealthy(node)});
   }
-  // The order is the same for all keys of a team, so that a read of several sees a block whole.
+  // Owners that are equally fast follow the team's ranking. So a command that reads several keys of
+  // a team asks the same owners for each key, and sees all writes of an atomic block or none.
   const TeamId& team = ring_.teams().Of(partition).ranked;
   const auto rank = [&](const Candidate& candidate) {
     const int64_t answer =
@@ -110,8 +116,9 @@ Reads::Candidates Reads::CandidatesFor(Partition partition) const {
   return candidates;
 }
 
-// A replica that rebuilds is not trusted, except for its own new writes. The read may overtake
-// their copies on the way to other owners, so these writes are added to `seen`.
+// The answer of a rebuilding replica normally does not count. But the read must not miss this
+// replica's own recent writes, whose copies may not have reached the other owners yet. So these
+// writes are added to `seen`, the writes that the read's result has to include.
 void Reads::SeeOwnWrites(const KeyRef& ref, Partition partition, Context& seen) {
   const auto own = store_.LoadContainer(ref, loaded_);
   if (!own) return;
@@ -124,8 +131,9 @@ void Reads::SeeOwnWrites(const KeyRef& ref, Partition partition, Context& seen) 
   }
 }
 
-// A command meets what this stand-in holds of the key, whichever nodes answer the read. Its pages
-// are loaded only if there is an owner to ask about them.
+// This node is no owner, but may hold a hinted record of the key. The command will see that record
+// whichever nodes answer the read, so the owners must be asked whether it is outdated
+// (old_hints.h). The record's pages are loaded only if there is a healthy owner to ask about them.
 void Reads::NoteOwnHint(Request& request, const Candidates& candidates) {
   const auto own = store_.LoadContainer(request.ref(), loaded_);
   if (!own) return;
@@ -140,7 +148,8 @@ void Reads::NoteOwnHint(Request& request, const Candidates& candidates) {
   request.pages.is_too_large = !told && told.error() == Refusal::kTooLarge;
 }
 
-// Returns whether the owners have to be asked about more dots.
+// Adds a stand-in's record to the read's OldHints. Returns true if the record has new dots, which
+// the owners have to be asked about.
 bool Reads::NoteOldHint(Request& request, const Container& record) {
   if ((record.IsDeleted() && !record.paging) || IsPlanted(Mutation::kBelievesOldHints))
     return false;
@@ -171,9 +180,10 @@ void Reads::RemoveIfOver(Request& request) {
   table_.Erase(request.id);
 }
 
-// ---- what the quorum asks for
+// ---- carrying out the outputs of a ReadQuorum
 
-// The request may be gone afterwards.
+// Carries out all outputs of the request's quorum, and schedules its next deadline. If the request
+// is over, the call may destroy it.
 void Reads::Pump(Request& request, Time now) {
   while (request.quorum.HasOutputs()) {
     for (const ReadQuorum::Output& output : request.quorum.TakeOutputs()) {
@@ -190,8 +200,9 @@ void Reads::Pump(Request& request, Time now) {
   RemoveIfOver(request);
 }
 
-// A node that is taken out loses its links a moment before it learns why. So a node that owns
-// nothing waits for that news before it reports a failure.
+// Counts the outcome, and marks the read as done. A node that is taken out of its cluster loses its
+// links a moment before it learns why. So if a read fails on a node that owns nothing, the report
+// waits for up to a second: the client's error can then name the real cause.
 void Reads::NoteOutcome(Request& request, const ReadOutcome& outcome, Time now) {
   constexpr int64_t kWordComesWithinUs = 1'000'000;
   statistics_.degraded_reads += outcome.degraded ? 1 : 0;
@@ -223,7 +234,8 @@ void Reads::Ask(Request& request, NodeId node, Time now) {
   if (!sent) quorum.Lost(node, now.monotonic_us);
 }
 
-// Returns the digest of this node's answer, if any. A replica that has the same sends no container.
+// Returns the digest of this node's own answer, or nullopt if that answer is missing or not usable.
+// The digest goes with the question, so that a replica with the same copy need not send it.
 const std::optional<ContainerDigest>& Reads::Known(Request& request) {
   const ReadQuorum& quorum = request.quorum;
   if (!request.known && quorum.Knows(self_)) {
@@ -255,7 +267,9 @@ void Reads::AnswerOwn(Request& request, Time now) {
 
 void Reads::RepairReplica(Request& request, NodeId node, ActorId actor, Time now) {
   const ReadQuorum& quorum = request.quorum;
-  // Hints and comparisons bring pages. A node that borrows them has just come to know all.
+  // A merge with several pages is not sent as a repair: hints and comparisons repair pages. The
+  // merge has that many only on a coordinator that is no owner, and has fetched the whole
+  // collection.
   const OptionalPaging& paging = quorum.merged().paging;
   if (paging && paging->pages.size() > 1) return;
 
@@ -285,13 +299,17 @@ void Reads::On(NodeId from, const ReadReply& message, Time now) {
   }
   if (message.refusal == Refusal::kStale) {
     epochs_.NoteAhead(from);
-    if (!request->quorum.outcome()) return;  // it begins again when this node knows the epoch too
+    // Without an outcome, the read waits. RingChanged begins it again when this node learns the new
+    // epoch too.
+    if (!request->quorum.outcome()) return;
   }
 
   const bool is_paged = request->pages.is_paged || (message.container && message.container->paging);
   if (is_paged && !CatchUp(*request, from, message, now)) return;
   peers_.latency().NoteAnswer(from, now.monotonic_us - request->began_us);
-  // A replica may claim to match a digest only if it was sent one, and does not rebuild.
+  // `as_known` says that the replica has the same copy as this node. That is valid only if this
+  // node has sent a digest and the replica is complete. Otherwise the answer is treated like a
+  // refusal.
   const bool in_vain = message.as_known && !(message.complete && request->known);
   if (message.refusal != Refusal::kNone || in_vain) {
     request->quorum.Lost(from, now.monotonic_us);
@@ -301,7 +319,8 @@ void Reads::On(NodeId from, const ReadReply& message, Time now) {
   Pump(*request, now);
 }
 
-// Returns false if the read has to begin again instead.
+// Passes the answer to the read's quorum, without the values that the owners have deleted and
+// forgotten. Returns false if the read has to begin again instead.
 bool Reads::TakeAnswer(Request& request, NodeId from, const ReadReply& message, Time now) {
   ReadQuorum& quorum = request.quorum;
   const bool is_owner = ring_.Owns(from, request.partition);
@@ -311,10 +330,12 @@ bool Reads::TakeAnswer(Request& request, NodeId from, const ReadReply& message, 
   std::optional<Container> with_pages;
   if (message.pages && container != nullptr && !owns)
     container = &with_pages.emplace(Sync(*container, message.pages->pages));
-  // A stand-in, and an owner that rebuilds, may hold what was deleted and forgotten (R14).
+  // A stand-in, and an owner that rebuilds, may hold values that the other owners have deleted, and
+  // whose tombstones they have forgotten (docs/versions.md: R14).
   const bool may_be_old = container != nullptr &&
                           (is_owner ? !message.complete : !IsPlanted(Mutation::kBelievesOldHints));
-  // An owner is sent only the pages that it lacks. A root alone shows no item as deleted.
+  // If this node is an owner, it gets only the pages that it lacks, and `container` is just the
+  // root. A root has no items, so it cannot show which items the answering owner has deleted.
   const bool has_all_items = container == nullptr || !container->paging || with_pages;
   std::optional<Container> kept;
   if (may_be_old && owns && store_.IsComplete(request.partition)) {
@@ -340,7 +361,9 @@ bool Reads::TakeAnswer(Request& request, NodeId from, const ReadReply& message, 
   return true;
 }
 
-// Returns whether the answer is one for the quorum. If not, the request may be gone.
+// Handles the pages in an answer about a large collection (page_catch_up.h). Returns true if the
+// caller should now pass the answer to the quorum. If it returns false, `request` may have been
+// destroyed.
 bool Reads::CatchUp(Request& request, NodeId from, const ReadReply& message, Time now) {
   using Next = PageCatchUp::Next;
   ReadQuorum& quorum = request.quorum;
@@ -378,8 +401,9 @@ bool Reads::CatchUp(Request& request, NodeId from, const ReadReply& message, Tim
   return false;
 }
 
-// The read that has asked the peer for pages asks no more, so the reads of its key that have waited
-// ask themselves. If that read is gone, `leader` is nullptr, and the reads of all keys ask.
+// Call when `leader`, the read that was fetching pages from `peer`, has stopped doing so. The other
+// reads of its key that have waited for it now ask the peer themselves. If that read no longer
+// exists, `leader` is nullptr, and the waiting reads of all keys ask the peer.
 void Reads::WakePageReads(NodeId peer, const Request* leader, Time now) {
   for (const auto& [asked, id] : std::exchange(catch_up_.waiting(), {})) {
     Request* const other = table_.FindByWire(id);
@@ -423,13 +447,16 @@ std::optional<KeyRef> Reads::KeyOf(const ReadReply& message) {
   return request == nullptr ? std::nullopt : std::optional(request->ref());
 }
 
-// This node's answer showed changes whose commit has failed. The caller sees to a reported read.
+// Call when this node's own answer showed changes whose commit has failed. The read begins again,
+// or fails if it has an outcome already. If the read has been reported, the Node's caller deals
+// with the failure (ReadDone::uncommitted).
 void Reads::ReadAgain(Request& request, Time now) {
   if (request.stage == RequestHead::Stage::kReported) return;
   request.quorum.outcome() ? void(request.failed = true) : Restart(request, now);
 }
 
-// A read that has its outcome ends under the owners that it began with.
+// Begins the read again with the current owners. A read that has an outcome already does not begin
+// again; if its report was delayed, it is reported now.
 void Reads::Restart(Request& request, Time now) {
   if (std::exchange(request.told_at_us, 0) != 0) return table_.NoteDone(request);
   if (request.quorum.outcome() || request.failed) return;

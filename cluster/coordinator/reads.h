@@ -1,6 +1,6 @@
-// The reads that this node coordinates. Each asks the replicas that its ReadQuorum names, merges
-// their answers, and repairs those that are behind. A read whose partition gets other owners begins
-// again, with none of the answers that it had.
+// The reads that this node coordinates. Each read asks the replicas that its ReadQuorum names,
+// merges their answers, and repairs the owners that lack writes. If the owners of its partition
+// change, a read without an outcome discards its answers and begins again.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -24,19 +24,20 @@ namespace cartwheel::cluster {
 struct ReadDone {
   RequestId id{};
   ReadOutcome outcome;
-  const Container* merged = nullptr;  // valid until the next event is taken
+  const Container* merged = nullptr;  // the merged answers; valid until the next Node::NextEvent
   bool uncommitted = false;           // `merged` may show changes that are not committed yet
-  bool is_too_large = false;          // a collection, for this node, which is no owner
-  bool have_all_answered = false;     // all members answered; set only with session_missed
-  bool is_sloppy = false;             // a stand-in had to be counted
+  bool is_too_large = false;          // the collection is too large to fetch to this non-owner
+  // All members have answered. This is set only if `outcome.session_missed` is true.
+  bool have_all_answered = false;
+  bool is_sloppy = false;  // fewer than R owners have answered
 };
 
 class Reads {
  public:
-  // All references outlive it.
+  // Everything that the arguments refer to must outlive this object.
   Reads(const NodeContext& context, EpochGate& epochs, const ReadQuorum::Options& options);
 
-  // As Node::BeginRead.
+  // Begins a read. Node::BeginRead describes the arguments.
   RequestId Begin(const KeyRef& ref, const Levels& levels, const Context* session, Time now,
                   std::vector<ItemPlace> places, bool needs_majority, bool needs_knowledge);
   bool ReadsPages(RequestId id) { return table_.Find(id)->pages.is_paged; }
@@ -46,8 +47,9 @@ class Reads {
   void On(NodeId from, const ReadReply& message, Time now);
   void PeerDown(NodeId peer, Time now);
   void RingChanged(Time now);
-  // The reads of these partitions that have no outcome yet get none: this replica is too old to run
-  // their commands on.
+  // Fails the reads of these partitions that have no outcome yet: they are reported with
+  // kNothingRead. Call when this node's replicas of the partitions are too outdated to run commands
+  // on.
   void FailIn(const PartitionSet& partitions);
   // Returns the key of the read that an answer is for, or nullopt if that read is over.
   std::optional<KeyRef> KeyOf(const ReadReply& message);
@@ -72,11 +74,15 @@ class Reads {
     Partition partition = 0;
 
     PageCatchUp::Wanted pages;
-    std::optional<ContainerDigest> known;  // of this node's answer; peers with the same send none
-    std::unique_ptr<OldHints> old_hints;   // nullptr if no stand-in has anything
-    uint64_t shows_turn = 0;               // this node answered with what that turn had staged
-    int64_t told_at_us = 0;                // when a kTooFew outcome is reported; 0 for at once
-    bool failed = false;                   // this node's answer has not been kept
+    // The digest of this node's own answer. A peer with the same digest sends no container.
+    std::optional<ContainerDigest> known;
+    std::unique_ptr<OldHints> old_hints;  // the stand-ins' records; nullptr if they have none
+    // The number of the last turn whose uncommitted changes this node's answer may show, or 0.
+    uint64_t shows_turn = 0;
+    int64_t told_at_us = 0;  // when to report a delayed kTooFew outcome; 0 if none
+    // The read is reported with kNothingRead: this node is in no cluster, its replica is outdated,
+    // or its own answer showed changes whose commit failed.
+    bool failed = false;
     bool has_repaired = false;
   };
 
@@ -112,10 +118,11 @@ class Reads {
   ReadQuorum::Options options_;
   RequestTable<Request> table_;
   PageCatchUp catch_up_{store_};
-  std::vector<RequestId> read_of_turn_;  // answered here with what the turn has staged
+  // The reads whose answer from this node may show changes that this turn has not committed yet.
+  std::vector<RequestId> read_of_turn_;
   Spares<std::string> spare_keys_;
-  Loaded loaded_;        // scratch, reused
-  std::string encoded_;  // scratch, reused
+  Loaded loaded_;        // a temporary buffer, kept so that its memory is reused
+  std::string encoded_;  // a temporary buffer, kept so that its memory is reused
 };
 
 }  // namespace cartwheel::cluster

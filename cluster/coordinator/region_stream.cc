@@ -11,11 +11,12 @@
 namespace cartwheel::cluster {
 namespace {
 
-// About what a copy takes beside its key and its record, in a message or in this node's memory.
+// About how many bytes a copy needs besides its key and its record, in a message or in memory.
 constexpr size_t kRegionCopyOverhead = 64;
 constexpr int64_t kLookAtCopiesEveryUs = 250'000;
 
-// A record that is small now may have pages when it is sent again, and then needs all of them.
+// Returns the ranges of pages that must be sent if the copy is sent again. For a copy without pages
+// that is the full range, since the key may have grown into a large collection by then.
 PageRanges PagesOfCopy(const Container& copy) {
   if (!copy.paging) return {PageRange{}};
   PageRanges pages;
@@ -54,7 +55,8 @@ void RegionStream::Send(RequestId write, const KeyRef& ref, const Effect& effect
               .bytes = bytes,
               .since_ms = now.unix_ms,
               .passes_on = true};
-    // A node that stands in keeps the record only as long as it has a hint.
+    // A node that is no owner keeps the record only while a hint refers to it. It may need the
+    // record to send it again, so it stores the hint at once.
     const bool owns = parts_.store.Owns(partition);
     if (!owns) parts_.store.foreign().AddHint(peer, ref, effect.dots, now.unix_ms, copy.pages);
     Replicate head = HeadOf(copy, parts_.peers.status().ActorAt(peer, partition));
@@ -66,8 +68,9 @@ void RegionStream::Send(RequestId write, const KeyRef& ref, const Effect& effect
   }
 }
 
-// The copy may be old, and show values that the owners have deleted and forgotten since. Only a
-// complete owner can tell that (docs/versions.md: R1), so any other one gets this node's record.
+// The copy may be old, and hold values that the owners have since deleted and forgotten. Only a
+// complete owner can recognize such values (docs/versions.md: R1). So an owner that is not known to
+// be complete gets this node's record instead of the copy.
 void RegionStream::PassOn(const Replicate& message, Partition partition, Time now) {
   if (IsPlanted(Mutation::kPassesNothingOn)) return;
   for (const NodeId peer : parts_.ring.HoldersOf(partition)) {
@@ -92,8 +95,9 @@ void RegionStream::PassOn(const Replicate& message, Partition partition, Time no
   }
 }
 
-// Whether the peer is healthy and its link is not behind. A copy whose answer later answers have
-// overtaken is lost, and says nothing about the link.
+// Whether a new copy may be sent to the peer: the peer is healthy and its link is not behind. The
+// test of age skips unanswered copies that were sent before an answered one. Such a copy is lost,
+// so its age does not show that the link is slow.
 bool RegionStream::Admits(NodeId peer, int64_t now_us) {
   if (!parts_.peers.IsHealthy(peer)) return false;
   const Line& line = lines_[peer];
@@ -103,7 +107,7 @@ bool RegionStream::Admits(NodeId peer, int64_t now_us) {
          (oldest == line.under_way.end() || now_us < oldest->sent_us + patience_us);
 }
 
-// Gives the copy its id.
+// Gives the copy a new request id, and returns the message for it, still without the container.
 Replicate RegionStream::HeadOf(Copy& copy, ActorId target) {
   copy.id = RequestId{next_id_++};
   return {.id = copy.id,
@@ -139,7 +143,9 @@ void RegionStream::SendRecord(NodeId peer, Copy copy, Time now) {
   Track(peer, std::move(copy), is_sent, now);
 }
 
-// Stores a hint for the peer. If the peer no longer keeps the key, present owners get the hints.
+// Stores a hint for a copy that has not reached the peer. If the peer no longer owns the key, the
+// hints are for the current owners instead: those in other regions if the copy was to leave this
+// region, or else those in this region.
 void RegionStream::Owe(NodeId peer, const Copy& copy, Time now) {
   for (const RequestId write : copy.writes) parts_.waits.Missed(write);
   if (IsPlanted(Mutation::kOwesRegionsNothing)) return;
@@ -187,8 +193,8 @@ void RegionStream::DropAnswered(Line& line) {
   }
 }
 
-// While two regions write one key, each refuses the deltas of the other. One record then brings all
-// writes of the key that were refused in a turn.
+// While two regions write the same key, each refuses the deltas of the other, so one key can have
+// many refused copies. They are combined here, so that each peer gets the key's record only once.
 void RegionStream::SendRefusedAgain(Time now) {
   std::map<std::tuple<NodeId, Database, std::string>, Copy> by_key;
   for (const auto& [peer, copy] : std::exchange(refused_, {})) {
@@ -232,7 +238,9 @@ void RegionStream::OnTime(Time now) {
   }
 }
 
-// The copies of a failed commit have not left. Those that were sent again get their timeout.
+// If the commit has failed, the copies of this turn were never sent, so they are dropped. Records
+// that were sent by SendRecord are the exception: they stay until their timeout, and then become
+// hints, since they may carry writes of earlier turns.
 void RegionStream::Committed(bool committed) {
   const RequestId first{std::exchange(first_id_of_turn_, next_id_)};
   if (committed) return;
@@ -242,7 +250,8 @@ void RegionStream::Committed(bool committed) {
   }
 }
 
-// The store knows the age of its hints to the minute.
+// The store knows the age of its hints only to the minute. So Line::hinted_since_ms is used instead
+// where it is later, because it is exact.
 RegionStream::Lag RegionStream::LagOf(const Ring::Region& region, Time now) const {
   Lag lag;
   int64_t oldest_ms = now.unix_ms;

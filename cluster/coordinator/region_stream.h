@@ -1,12 +1,14 @@
-// Takes this node's writes to the other regions, where no client waits for them (docs/regions.md).
+// Sends this node's writes to the other regions, as a rule in the background (docs/regions.md).
 //
-// One copy crosses to each region, to the owner that coordinates the key there. That owner stores
-// it, answers, and passes it on to the other owners of its region, again through its RegionStream.
+// One copy goes to each region, to the owner that coordinates the key there. That owner stores it,
+// answers, and passes it on to the other owners of its region, again through its RegionStream.
 //
-// A delta that does not fit at the receiver is followed by the record as it is by then. A copy that
-// cannot be sent, is refused otherwise, or gets no answer becomes a hint. So does each new copy
-// while the link is behind: memory stays bounded, and a key that is written often crosses once.
-// What is under way when this process ends leaves a gap that a comparison closes (anti_entropy.h).
+// If the receiver cannot apply a delta, this node sends the key's current record instead. A copy
+// that cannot be sent, is refused for another reason, or gets no answer becomes a hint. So does
+// each new copy while the link is *behind*, that is, while too many bytes or too old copies are
+// unanswered. Thus memory stays bounded, and a key that is written often is sent only once. Copies
+// that are under way when this process ends may be lost; a comparison brings those writes later
+// (anti_entropy.h).
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -32,16 +34,17 @@ namespace cartwheel::cluster {
 
 class RegionStream {
  public:
-  // Each holds for one peer. The times come on top of its round trip.
+  // Each limit applies to each peer separately. For a peer in another region, the round trip to it
+  // is added to both times.
   struct Options {
     size_t most_bytes_under_way = 16UL << 20;
-    int64_t behind_after_us = 500'000;  // the link is behind if a copy has no answer for so long
+    int64_t behind_after_us = 500'000;  // a copy unanswered for this long puts the link behind
     int64_t timeout_us = 5'000'000;
   };
-  // What this node has not brought to a region yet.
+  // A summary of the writes that this node has not yet delivered to one region.
   struct Lag {
-    int64_t ms = 0;      // the age of the oldest write
-    uint64_t bytes = 0;  // a hint counts as an average copy
+    int64_t ms = 0;      // the age of the oldest of these writes
+    uint64_t bytes = 0;  // their size; each hint is counted with the average size of a copy
     uint64_t hints = 0;
   };
   struct Parts {
@@ -57,34 +60,42 @@ class RegionStream {
 
   static bool IsItsId(RequestId id) { return (static_cast<uint64_t>(id) >> 61) == kIdBits >> 61; }
 
-  // The parts outlive it. Its functions may change the store.
+  // The objects in `parts` must outlive this object. Its functions may change the store, since they
+  // store hints.
   RegionStream(const Parts& parts, NodeId self, const Options& options)
       : parts_(parts), self_(self), options_(options) {}
 
-  // Sends a write of this turn. `delta` is what the owners of this region get instead of the copy.
+  // Sends a write of this turn to each other region. If `delta` is not empty, it is sent instead of
+  // the whole copy. It is the same delta that the owners in this node's region get.
   void Send(RequestId write, const KeyRef& ref, const Effect& effect, std::string_view delta,
             Time now);
-  // Passes on a copy from another region, which this replica has taken in this turn.
+  // Passes a copy from another region on to the other owners in this node's region. This replica
+  // must have stored the copy in this turn.
   void PassOn(const Replicate& message, Partition partition, Time now);
   void Answered(NodeId from, const ReplicateReply& reply, Time now);
   void PeerDown(NodeId peer, Time now);
   void OnTime(Time now);
   int64_t NextDeadline() const { return next_look_us_; }
-  // Call in a quiet moment, since it sends records as they are now.
+  // For each copy that was refused because its receiver needs the whole record, sends the current
+  // record. Call only while no key is open (decision/quiet.h), so that the records hold only chosen
+  // effects.
   void SendRefusedAgain(Time now);
   bool has_refused() const { return !refused_.empty(); }
   void Committed(bool committed);
 
   Lag LagOf(const Ring::Region& region, Time now) const;
-  uint64_t bytes_sent() const { return bytes_sent_; }  // to other regions
+  // Returns how many bytes of copies this node has sent to other regions.
+  uint64_t bytes_sent() const { return bytes_sent_; }
 
  private:
   static constexpr uint64_t kIdBits = uint64_t{3} << 61;
 
-  // What it takes to send a copy again. Its bytes are not kept.
+  // The facts that are needed to send a copy again, or to store a hint for it. The bytes of the
+  // copy itself are not kept.
   struct Copy {
     RequestId id{};
-    boost::container::small_vector<RequestId, 1> writes{};  // that RegionWaits may wait for
+    // The writes that this copy carries. RegionWaits is told whether they have reached the region.
+    boost::container::small_vector<RequestId, 1> writes{};
     Database database = 0;
     std::string key;
     DotList dots;
@@ -99,10 +110,10 @@ class RegionStream {
     KeyRef ref() const { return {database, key}; }
   };
   struct Line {
-    std::deque<Copy> under_way;  // by id; the first has no answer
+    std::deque<Copy> under_way;  // sorted by id; the first copy is always unanswered
     size_t bytes = 0;
     RequestId last_answered{};
-    int64_t hinted_since_ms = 0;  // when the peer got a hint while it had none
+    int64_t hinted_since_ms = 0;  // the time of the write that began the current backlog of hints
   };
 
   bool Admits(NodeId peer, int64_t now_us);
@@ -121,7 +132,7 @@ class RegionStream {
   uint64_t first_id_of_turn_ = next_id_;
   int64_t next_look_us_ = INT64_MAX;
   uint64_t bytes_sent_ = 0;
-  int64_t typical_bytes_ = 0;  // of a copy, smoothed
+  int64_t typical_bytes_ = 0;  // a moving average of the size of a copy
 };
 
 }  // namespace cartwheel::cluster

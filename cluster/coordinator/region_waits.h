@@ -1,5 +1,6 @@
-// The writes whose clients wait for other regions (DYN.QUORUM REGIONS). The outcome of such a write
-// in this region is held back until a node in each of enough other regions has stored it.
+// The writes whose clients wait for other regions (DYN.QUORUM REGIONS). When such a write has
+// succeeded in this region, its outcome is held back until enough other regions have stored it. One
+// node in a region is enough for that region to count.
 #pragma once
 
 #include <cstddef>
@@ -18,14 +19,17 @@ class RegionWaits {
  public:
   using Done = std::pair<RequestId, WriteOutcome>;
 
-  // `needed` and `possible` are numbers of regions, this one included. Time is monotonic.
+  // Begins the wait of a write. `needed` is how many regions must store it, and `possible` how many
+  // can; both include this region. `until_us` is the deadline, on the monotonic clock.
   void Begin(RequestId write, size_t needed, size_t possible, int64_t until_us);
-  // The write is not made after all, or writes nothing.
+  // Drops the wait without an outcome. Call if the write is not made after all, or changes nothing.
   void Abandon(RequestId write) { waits_.erase(write); }
-  // One more region has stored the write, or is not going to say so.
+  // Call Reached when one more region has stored the write. Call Missed when a region is not going
+  // to confirm the write, because its copy has become a hint.
   void Reached(RequestId write);
   void Missed(RequestId write);
-  // Takes the outcome in this region. Returns false if the write waits for no other region.
+  // Takes the outcome that the write has in this region. Returns true if this class keeps it, so
+  // that TakeDone reports the write. Returns false if the write waits for no other region.
   bool Holds(RequestId write, const WriteOutcome& outcome);
 
   void OnTime(int64_t now_us);

@@ -33,7 +33,9 @@ bool Regions::IsSilent(NodeId node, const Ring::Region& region) const {
          !(&region == &ring_.own_region() ? peers_.IsHealthy(node) : absences_.IsSettled(node));
 }
 
-// Fewer than W silent nodes of a region cannot have had a write acknowledged among themselves.
+// Whether some region may have acknowledged a write that this node cannot learn of. That takes a
+// silent owner which is not given up, and at least `w` silent nodes in that region. With fewer, one
+// of the `w` nodes that stored the write still answers.
 bool Regions::MissesWriters(Partition partition, size_t w) const {
   const auto is_missed_in = [&](const Ring::Region& region) {
     const auto holders = &region == &ring_.own_region() ? ring_.HoldersOf(partition)
@@ -76,7 +78,8 @@ std::optional<WriteOutcome> Regions::RefusalOf(Partition partition, const Levels
                       static_cast<int>(needed)};
 }
 
-// A copy that is sent again as a whole takes two round trips.
+// The wait gets two extra round trips: one for the delta, and one for the whole record in case the
+// receiver refuses the delta.
 void Regions::Await(RequestId write, Partition partition, const Levels& levels, int64_t deadline_us,
                     Time now) {
   const size_t keeping = others_.CountOf(partition).keeping;

@@ -1,7 +1,8 @@
-// What a node does about the other regions (docs/regions.md): it takes its writes there, lets
-// clients wait for that, and knows which node decides for the whole cluster.
+// The part of a Node that deals with the other regions (docs/regions.md). It sends this node's
+// writes to them, lets clients wait until the writes have arrived, and knows which node of the home
+// region makes the decisions on a key.
 //
-// Node tells it of writes, messages, links and time, in the same turns as its other parts.
+// The Node passes writes, messages, changes of links and the time to it, as to its other parts.
 #pragma once
 
 #include <cstdint>
@@ -27,33 +28,39 @@ class Regions {
     HintDelivery& delivery;
   };
 
-  // The parts outlive it.
+  // The objects in `parts` must outlive this object.
   Regions(const Parts& parts, NodeId self, const RegionStream::Options& options);
 
-  // Returns the node of the home that decides about the partition, or this node if the home cannot
-  // be reached. Returns nullopt if this node's region decides.
+  // Returns the node in the home region that coordinates the partition's decisions, or this node if
+  // no owner in the home can be reached. Returns nullopt if this node's region decides: it is the
+  // home, or `levels` have decides_locally without writes_in_home.
   std::optional<NodeId> FarCoordinatorOf(Partition partition, const Levels& levels) const;
   bool ReachesAnother(Partition partition) const { return others_.CountOf(partition).reached > 1; }
-  // Whether a read of the healthy owners of this region shows all writes that `w` nodes of any
-  // region have stored, but for the latest ones from afar, and those of owners that are given up.
+  // Whether a read of this region's healthy owners would show every write of the partition that `w`
+  // nodes of any region have stored. Two kinds of writes may still be missing: the very latest ones
+  // of other regions, and those that only given-up owners have.
   bool HearsAllWriters(Partition partition, size_t w) const;
-  // Returns the rivals (effect.h) of a write that this node makes now. There are none while a peer
-  // runs release 0.3, which knows neither eras nor retractions (docs/versions.md: R17).
+  // Returns which owners may change a key's expiry without knowing of a write that this node makes
+  // now (Rivals in effect.h). Returns kNone while any peer runs release 0.3, which lacks the rules
+  // for such changes (docs/versions.md: R17).
   Rivals RivalsOf(Partition partition, size_t w) const;
 
-  // --- A write of this node, in this order
+  // --- The steps of a write that this node coordinates, in the order of their calls
 
   bool AreAwaited(const Levels& levels) const { return levels.regions > 1 && ring_.has_regions(); }
-  // Returns the refusal of an awaited write, if too few regions can be reached.
+  // For a write that must wait for other regions (AreAwaited): returns the outcome that refuses it
+  // if too few regions can be reached, or nullopt if it may begin.
   std::optional<WriteOutcome> RefusalOf(Partition partition, const Levels& levels) const;
-  // `deadline_us` is the time that the write may take in one region.
+  // Makes the write wait for as many regions as `levels` ask for. `deadline_us` is the duration
+  // that a write may take within one region; the time for the way to the other regions is added
+  // here.
   void Await(RequestId write, Partition partition, const Levels& levels, int64_t deadline_us,
              Time now);
   void Written(RequestId write, const KeyRef& ref, const Effect& effect, std::string_view delta,
                Time now);
   RegionWaits& waits() { return waits_; }
 
-  // --- What comes from elsewhere. Those that return true may have changed the store.
+  // --- Links, time and the ring. A result of true means that the call may have changed the store.
 
   bool PeerDown(NodeId peer, Time now);
   bool OnTime(Time now);

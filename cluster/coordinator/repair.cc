@@ -28,7 +28,8 @@ void Repair::PeerUp(NodeId peer, Time now) {
   horizons_.TellAll(peer);
   TakeBackReturned(now);
   eviction_.PeerUp(peer, now.monotonic_us);
-  // This node and the peer may each have evicted keys without the other.
+  // While the link was down, this node and the peer may each have evicted keys that the other still
+  // has. A comparison finds these keys.
   if (eviction_.totals().chosen > 0) anti_entropy_.schedule().CompareWith(peer, now.monotonic_us);
   copies_.PeerUp(peer);
   TellRebuilding(now);
@@ -38,8 +39,9 @@ void Repair::PeerUp(NodeId peer, Time now) {
   delivery_.Wake(now.monotonic_us);
 }
 
-// The horizons come to cover the hints that were dropped, but for the last ones. A comparison
-// brings those, and all writes to an owner that does not rebuild.
+// Ends the given-up state of members that answer again. First FloorOf raises the horizons, so that
+// they cover the writes whose hints were dropped, except the latest ones. A comparison then brings
+// the member those latest writes, or all that it has missed if it does not rebuild.
 void Repair::TakeBackReturned(Time now) {
   for (const NodeId member : absences_.Returned()) {
     for (Partition partition = 0; partition < kPartitions; ++partition)

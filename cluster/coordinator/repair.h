@@ -1,8 +1,9 @@
 // The work in the background that makes replicas equal (cluster/repair/). This class owns those
-// jobs, and hands each of them its share of the messages, links, time and commits.
+// jobs, and passes messages, changes of links, the time and the results of commits on to them.
 //
-// The jobs know nothing of the teams' logs. So the Node calls OnTime, and On for messages that show
-// or change records, only while no key is open (decision/quiet.h).
+// The jobs know nothing of the teams' logs, and must not see effects that may be taken back. So the
+// Node calls OnTime only while no key is open (decision/quiet.h). The same holds for On, if the
+// message shows or changes records.
 #pragma once
 
 #include <cstddef>
@@ -54,20 +55,21 @@ class Repair {
   SharedEviction& eviction() { return eviction_; }
   const SharedEviction& eviction() const { return eviction_; }
   const CopiesKnown& copies() const { return copies_; }
-  // The partitions whose replica here may lack what others know. They do not count to R.
+  // Returns how many partitions this node is rebuilding. Its replicas of these may lack writes, so
+  // their answers normally do not count towards R.
   size_t RebuildingPartitions() const { return Rebuilding().size(); }
 
   void PeerUp(NodeId peer, Time now);
   void PeerDown(NodeId peer, Time now);
   void RingChanged(const PartitionSet& changed, Time now);
-  // Tells the peers which partitions rebuild here, if that has changed.
+  // Tells the peers which partitions this node is rebuilding, if that list has changed.
   void TellRebuilding(Time now);
   void OnTime(Time now);
   int64_t NextDeadline() const;
   void BeforeCommit() { horizons_.Stage(); }
   void Committed(bool committed, Time now);
 
-  // The answer to the delivery of a hint.
+  // Handles a peer's answer to a record that this node has sent it because of a hint.
   void On(NodeId from, const ReplicateReply& message, Time now);
   void On(NodeId from, const Fetched& message, Time now);
   void On(NodeId from, const TellReceived& message, Time /*now*/) {
@@ -81,14 +83,16 @@ class Repair {
   void On(NodeId from, const M& message, Time now) {
     turn_.NoteUncommitted();
     anti_entropy_.On(from, message, now);
-    if (store_.pages().has_any()) delivery_.Wake(now.monotonic_us);  // pages may be owed now
+    // The comparison may have left hints for pages of large collections.
+    if (store_.pages().has_any()) delivery_.Wake(now.monotonic_us);
   }
   template <typename M>
     requires TakerOf<SharedEviction, M>
   void On(NodeId from, const M& message, Time now) {
     turn_.NoteUncommitted(!kIsAmong<M, Used>);
     eviction_.On(from, message, now);
-    if (kIsAmong<M, EvictRequest>) delivery_.Wake(now.monotonic_us);  // tombstones may be owed now
+    // The eviction may have left hints for its tombstones.
+    if (kIsAmong<M, EvictRequest>) delivery_.Wake(now.monotonic_us);
   }
   template <typename M>
     requires kIsAmong<M, AskFormer, FormerReply>

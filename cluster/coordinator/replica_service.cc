@@ -14,7 +14,8 @@ namespace cartwheel::cluster {
 
 namespace {
 
-// Whether the copy comes from a write, and not from a read repair, a hint or a RegionStream.
+// Whether the copy was sent by the coordinator of a write, and not by a read repair, the delivery
+// of a hint or a RegionStream. A read repair has no id, and IsDelivery is true for both others.
 bool IsOfWrite(const Replicate& copy) {
   return copy.id != RequestId{} && !HintDelivery::IsDelivery(copy.id);
 }
@@ -49,7 +50,8 @@ Refusal ReplicaService::ApplyCopy(NodeId from, const Replicate& message, Partiti
                                   Time now) {
   const bool owner = ring_.Owns(self_, partition);
   if (message.hint_for == kNoNode) {
-    // The fence keeps a decision from an incarnation that must not have it.
+    // A copy must name this replica's current actor, unless it has a term, as the decisions of
+    // release 0.3 have. For those, Fence below checks whether this replica may take the copy.
     const bool is_meant =
         message.target == store_.vnodes().ActorOf(partition) || message.term != kNoTerm;
     if (!owner || !is_meant) return Refusal::kWrongActor;
@@ -107,8 +109,9 @@ void ReplicaService::Committed(bool committed, bool durable) {
   SendAnswers(committed, durable);
 }
 
-// Answers to copies that came as a whole go back as a whole: if one answer were late, its key alone
-// would go to a stand-in.
+// Sends the acknowledgements of this turn's copies, or refusals if the commit has failed. The
+// answers to copies that came in one Together go back in one message. If one of them came late, the
+// coordinator would send that key of the atomic block to a stand-in without the other keys.
 void ReplicaService::SendAnswers(bool committed, bool durable) {
   for (auto at = answers_.begin(); at != answers_.end();) {
     const NodeId to = at->to;
@@ -134,14 +137,15 @@ void ReplicaService::SendAnswers(bool committed, bool durable) {
   answers_.clear();
 }
 
-// ---- the copies of a block
+// ---- the copies of an atomic block
 
 ReplicaService::Block ReplicaService::BeginBlock(std::span<const Message> messages) {
   return {.refusal = WhyNotBlock(messages), .first_answer = answers_.size()};
 }
 
-// With a full disk this replica would take the deletions of a block without its values. If one copy
-// is meant for another incarnation, all are sent again.
+// Returns why this replica refuses all copies of a block, or kNone. With a full disk it refuses all
+// if any needs room, or it would store the block's deletions without its values. If one copy names
+// another actor than this replica's, it refuses all too, so that they are sent again together.
 Refusal ReplicaService::WhyNotBlock(std::span<const Message> messages) {
   const auto needs_room = [](const Message& each) {
     const auto* const copy = std::get_if<Replicate>(&each);
@@ -215,7 +219,8 @@ void ReplicaService::On(NodeId from, const Read& message, Time now) {
 
 void ReplicaService::On(NodeId from, const Fetch& message, Time now) {
   constexpr uint64_t kMostPartBytes = 4UL << 20;
-  // A part takes about half a millisecond here and at the receiver. The clients of both nodes wait.
+  // The answer to a Fetch carries one part of a partition. A part of this size takes about half a
+  // millisecond here and at the receiver, and the clients of both nodes wait during that time.
   constexpr size_t kRecordsPerPart = 100;
   const uint64_t own = ring_.EpochOf(message.partition);
   Fetched reply{.id = message.id};

@@ -28,13 +28,14 @@ class ReplicaService {
     Release03& release_03;
     Regions& regions;
   };
-  // The copies among messages that came as a whole.
+  // The state for the copies that arrived in one Together message, such as those of an atomic
+  // block.
   struct Block {
-    Refusal refusal;  // why this replica takes none of them
+    Refusal refusal;  // why this replica takes none of the copies; kNone if it may take them
     size_t first_answer;
   };
 
-  // All references outlive it.
+  // Everything that the arguments refer to must outlive this object.
   ReplicaService(const NodeContext& context, const Parts& parts);
 
   void On(NodeId from, const Replicate& message, Time now);
@@ -43,21 +44,21 @@ class ReplicaService {
   void On(NodeId from, const AskWord& message, Time now);
   void Committed(bool committed, bool durable);
 
-  // ---- messages that came as a whole, in this order
+  // ---- the steps for the messages of one Together, in the order of their calls
 
   Block BeginBlock(std::span<const Message> messages);
-  // Returns true if the message is a copy that has been refused with its block. Otherwise the
-  // caller handles it like any message.
+  // Returns true if `message` is a copy and is refused because its block is refused. The refusal
+  // has then been sent. If it returns false, the caller handles the message like any other.
   bool Refuses(NodeId from, const Message& message, const Block& block);
   void EndBlock(const Block& block);
 
  private:
-  // An acknowledgement that waits for the commit.
+  // The acknowledgement of a copy. It is sent only after the turn's commit.
   struct Answer {
     NodeId to;
     RequestId id;
     ActorId actor;
-    bool follows = false;  // its copy came as a whole with that of the answer before it
+    bool follows = false;  // its copy came in the same Together as that of the previous answer
   };
 
   Refusal ApplyCopy(NodeId from, const Replicate& message, Partition partition, Time now);
@@ -74,11 +75,12 @@ class ReplicaService {
   TurnState& turn_;
   NodeStatistics& statistics_;
   Parts parts_;
-  std::vector<Answer> answers_;  // of the turn
-  // Reads that were answered with what the turn has staged.
+  std::vector<Answer> answers_;  // the acknowledgements that wait for this turn's commit
+  // The reads of other nodes whose answers may show uncommitted changes of this turn. If the commit
+  // fails, these reads get a refusal instead.
   std::vector<std::pair<NodeId, RequestId>> shown_;
-  Loaded loaded_;        // scratch, reused
-  std::string encoded_;  // scratch, reused
+  Loaded loaded_;        // a temporary buffer, kept so that its memory is reused
+  std::string encoded_;  // a temporary buffer, kept so that its memory is reused
 };
 
 }  // namespace cartwheel::cluster

@@ -1,5 +1,6 @@
-// The requests of one kind that are under way, with their deadlines. A request is reported once,
-// when its outcome is known. It stays until its quorum is over too, for the answers that come late.
+// The requests of one kind that are under way, with their deadlines. A request is *reported* to the
+// caller once, when its outcome is known. It stays in the table until its quorum waits for no node
+// any more, so that late answers can still be handled.
 #pragma once
 
 #include <algorithm>
@@ -16,19 +17,21 @@
 
 namespace cartwheel::cluster {
 
-// What a request of any kind has.
+// The fields that all kinds of request have in common.
 struct RequestHead {
   static constexpr int kAttemptShift = 48;
   static constexpr uint64_t kMostAttempts = 1U << 13;
 
-  // Returns the id that the request's messages carry. It has the attempt in its upper bits.
+  // Returns the id that the request's messages carry: `id` with the number of the attempt in its
+  // upper bits. So an answer to an earlier attempt can be recognized.
   RequestId wire_id() const {
     return RequestId{static_cast<uint64_t>(id) | (attempt % kMostAttempts) << kAttemptShift};
   }
   static RequestId IdIn(RequestId wire_id) {
     return RequestId{static_cast<uint64_t>(wire_id) & ((uint64_t{1} << kAttemptShift) - 1)};
   }
-  // Answers to the earlier attempts no longer count.
+  // Begins a new attempt of the request under the given epoch. Answers to earlier attempts no
+  // longer count.
   void BeginAttempt(uint64_t under_epoch) {
     ++attempt;
     epoch = under_epoch;
@@ -38,12 +41,12 @@ struct RequestHead {
   enum class Stage : uint8_t { kWaits, kDone, kReported };
   RequestId id{};
   Stage stage = Stage::kWaits;
-  uint64_t epoch = 0;  // of its partition, or the largest of its partitions
+  uint64_t epoch = 0;  // the epoch of the request's partition; for a listing, the largest epoch
   uint64_t attempt = 0;
-  int64_t scheduled_us = 0;  // when the next look at its deadlines is due; 0 if none is
+  int64_t scheduled_us = 0;  // when TakeDue is to return this request; 0 if it is not scheduled
 };
 
-// A Request is a RequestHead with a member `quorum` and a function IsOver.
+// `Request` must derive from RequestHead, and have a member `quorum` and a function IsOver.
 template <typename Request>
 class RequestTable {
  public:
@@ -60,7 +63,8 @@ class RequestTable {
     const auto found = by_id_.find(id);
     return found == by_id_.end() ? nullptr : found->second.get();
   }
-  // Returns the request of an answer, or nullptr if that attempt is over.
+  // Returns the request to which an answer with this id belongs. Returns nullptr if the request no
+  // longer exists, or has begun another attempt since.
   Request* FindByWire(RequestId wire_id) {
     Request* const request = Find(RequestHead::IdIn(wire_id));
     return request != nullptr && request->wire_id() == wire_id ? request : nullptr;
@@ -105,13 +109,16 @@ class RequestTable {
 
   // ---- the end of a request
 
-  // Only the first call for a request has an effect.
+  // Queues the request for TakeDone, because its outcome is known. Further calls for the same
+  // request do nothing.
   void NoteDone(Request& request) {
     if (request.stage != RequestHead::Stage::kWaits) return;
     request.stage = RequestHead::Stage::kDone;
     done_.push_back(request.id);
   }
-  // Returns the next request to report, or nullptr. It stays at least until TakeLastReported.
+  // Returns the next request whose outcome is to be reported, or nullptr if there is none. MayErase
+  // is false for that request until TakeLastReported is called, so the caller can still use its
+  // data.
   Request* TakeDone() {
     while (!done_.empty()) {
       Request* const request = Find(done_.front());

@@ -6,10 +6,11 @@
 
 namespace cartwheel::cluster {
 
-// An owner that rebuilds does not know what it lacks, and may hold what was deleted: its decisions
-// and overwrites would be wrong. So a complete owner coordinates instead, if there is one. If this
-// node holds earlier records, it takes the other owners as complete until they say otherwise. A
-// full disk takes no write.
+// An owner that rebuilds does not know which writes it lacks, and may hold deleted values. Its
+// decisions and overwrites would be wrong, so a complete owner coordinates instead, if there is
+// one. Normally another owner counts as complete only once it has said so. But if this node holds
+// records from before its rebuild, which may be outdated, the other owners count as complete until
+// they say otherwise.
 NodeId Routing::NearestOwnerOf(const KeyRef& ref, bool writes) const {
   const Partition partition = PartitionOfKey(ref.key);
   const auto owners = ring_.OwnersOf(partition);
@@ -29,7 +30,8 @@ NodeId Routing::NearestOwnerOf(const KeyRef& ref, bool writes) const {
     if (complete == owners.end()) complete = std::ranges::find_if(owners, is_complete);
     if (complete != owners.end()) return *complete;
   }
-  // A node whose disk is full may not know the latest owners yet.
+  // From here on, owners with a full disk are avoided even for reads: such a node may not know the
+  // latest owners yet.
   const auto is_fit = [this](NodeId node) { return Serves(node) && !IsFull(node); };
   if (owns && is_fit(self_)) return self_;
   auto fit = std::ranges::find_if(owners, [&](NodeId node) {

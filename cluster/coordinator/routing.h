@@ -21,10 +21,10 @@ class Routing {
     const CoordinatorChoice& choice;
     const TombstoneCollector& collector;
     const Regions& regions;
-    const bool& joins_slots;  // otherwise each slot counts as a team of its own
+    const bool& joins_slots;  // if false, keys of different slots never count as keys of one team
   };
 
-  // All references outlive it.
+  // Everything that the arguments refer to must outlive this object.
   Routing(const NodeContext& context, const Parts& parts)
       : self_(context.self),
         store_(context.store),
@@ -32,40 +32,45 @@ class Routing {
         peers_(context.peers),
         parts_(parts) {}
 
-  // Returns a healthy owner of the key: a complete one if possible, and this node before others. If
-  // no owner can be reached, this node stands in for one. For a write it prefers an owner whose
-  // disk is not full. A peer that stops is never chosen, and one that starts only for want of a
+  // Returns the owner that should coordinate a command on the key: a healthy one, complete if
+  // possible, and this node before others. If no owner can be reached, it returns this node, which
+  // then stands in. With `writes` it prefers an owner whose disk is not full. A peer that is
+  // shutting down is never chosen. A peer that is still starting is chosen only if there is no
   // better one.
   NodeId NearestOwnerOf(const KeyRef& ref, bool writes = false) const;
-  // The coordinator of all writes of the key: that of its team. All nodes that know the same choose
-  // the same, so a key has one order, whichever nodes its clients ask.
+  // Returns the coordinator of the key's team in this region, which runs all writes of the key.
+  // Nodes that know the same about the cluster choose the same coordinator. So the key's writes
+  // have one order, whichever gateways the clients use.
   NodeId CoordinatorOf(const KeyRef& ref) const;
-  // Returns the key's coordinator in the home region, unless the levels ask for this node's region.
-  // Returns this node if the home cannot be reached.
+  // Returns the key's coordinator in the home region, or the one in this node's region if `levels`
+  // have decides_locally without writes_in_home. Returns this node if the home is needed and cannot
+  // be reached.
   NodeId CoordinatorOf(const KeyRef& ref, const Levels& levels) const;
-  // Whether this node is the one in the whole cluster to tell what happens at all owners of a key.
-  // While the home cannot be reached, each other region has such a node too.
+  // Whether this node is the one node of the cluster that acts on an event which happens at every
+  // owner of the key, such as its expiry. So the event is announced only once. While the home
+  // cannot be reached, each other region has such a node too.
   bool SpeaksForAllOwners(const KeyRef& ref) const {
     return CoordinatorOf(ref) == self_ && CoordinatorOf(ref, Levels()) == self_;
   }
-  // Returns how many partitions are of the teams that have chosen this node.
+  // Returns the number of partitions whose teams have this node as their coordinator.
   size_t CountCoordinated() const;
-  // Returns the owners of the key, CoordinatorOf first if that is one of them.
+  // Returns the owners of the key. If the key's coordinator is an owner, it comes first.
   std::vector<NodeId> OwnersInOrder(const KeyRef& ref) const;
 
-  // Whether one term covers the keys, here and in the home, so that a block on them is whole.
+  // Whether the keys belong to one team, both in this region and in the home. One term then covers
+  // all of them, so that an atomic block can use them together.
   bool AreOfOneTeam(std::string_view key, std::string_view other) const;
   bool AreOfOneTeam(std::span<const std::string_view> keys) const;
-  // Whether AreOfOneTeam holds for all keys.
+  // Whether any two keys belong to one team, in the sense of AreOfOneTeam.
   bool IsOneTeam() const;
 
   bool IsHealthy(NodeId node) const { return node == self_ || peers_.IsHealthy(node); }
   bool IsFull(NodeId node) const { return peers_.status().IsFull(node); }
-  // Whether the node is a good choice as a coordinator.
+  // Whether the node is healthy, and is neither starting nor shutting down.
   bool Serves(NodeId node) const {
     return IsHealthy(node) && peers_.status().PhaseOf(node) == PeerPhase::kServes;
   }
-  // The healthy members, this node too, ascending.
+  // Returns the healthy members, including this node, in ascending order of their ids.
   std::vector<NodeId> Healthy() const;
 
  private:

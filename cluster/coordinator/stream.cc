@@ -115,8 +115,8 @@ std::vector<RequestId> Stream::All() const {
   return ids;
 }
 
-// A write that reaches its levels after this call is late no sooner than patience_us from now. So
-// one check in each patience_us misses no write.
+// A write that reaches its levels after this call becomes overdue patience_us from now at the
+// earliest. So the next check is at most patience_us away, and Stored need not schedule one.
 std::vector<RequestId> Stream::TakeLate(int64_t now_us) {
   std::vector<RequestId> late;
   if (now_us < NextDeadline()) return late;
@@ -132,9 +132,10 @@ std::vector<RequestId> Stream::TakeLate(int64_t now_us) {
   return late;
 }
 
-// Under overload all turns are long, and a quorum for each write would make them longer. So a write
-// stays in the stream, as if it were sent later. A write that has reached its levels gives a busy
-// peer no more time.
+// Under overload all turns are long, so all writes would seem late, and a WriteQuorum for each
+// would make the turns longer still. So the writes stay in the stream, as if they had been sent
+// `by_us` later. But a write that has reached its levels gives a busy peer no extra time:
+// reached_us moves only if this node itself was busy.
 void Stream::Postpone(int64_t by_us, NodeId node) {
   const auto waits_for_node = [&](const Write& write) {
     const auto owners = ring_.OwnersOf(write.partition);

@@ -61,7 +61,8 @@ void Verification::EndRound(int64_t now_us) {
     OfPartition& of = partitions_[i];
     if (of.state == State::kEqual || of.state == State::kDifferent) continue;
     const State state = Judge(static_cast<Partition>(i));
-    // A partition that begins to move while its records are read is no better known for it.
+    // kUnknown and kMoving both mean that the round could not compare the partition. So a change
+    // from one of them to the other does not restart the count of rounds.
     const auto says_nothing = [](State each) {
       return each == State::kUnknown || each == State::kMoving;
     };
