@@ -218,7 +218,8 @@ void Node::FollowTeams(Time now) {
   std::vector<LogNews::Outcome>& outcomes = teams_.news().outcomes;
   for (const LogNews::Outcome& outcome : outcomes) writes_.On(outcome, now);
   outcomes.clear();
-  if (std::exchange(taken_back_, statistics_.writes_taken_back) != taken_back_) leases_.Forget();
+  const auto taken_back = statistics_.writes_taken_back;
+  if (std::exchange(taken_back_, taken_back) != taken_back) leases_.Forget();
   turn_.NoteUncommitted(teams_.has_work());
 }
 

@@ -241,7 +241,8 @@ void Teams::Advance(OwnTeam& team, Time now) {
 }
 
 void Teams::FollowLosses(Time now) {
-  if (std::exchange(losses_, context_.store.vnodes().losses()) == losses_) return;
+  const auto losses = context_.store.vnodes().losses();
+  if (std::exchange(losses_, losses) == losses) return;
   for (const auto& [id, team] : teams_) {
     team->StartAnew(now);
     Touch(*team);
@@ -290,8 +291,8 @@ void Teams::OnTime(Time now) {
   if (now_us < NextDeadline()) return;
   has_changed_store_ |= arrivals_.OnTime(now_us);
   FollowLosses(now);
-  const bool has_other_links =
-      std::exchange(peer_changes_, context_.peers.changes()) != peer_changes_;
+  const auto peer_changes = context_.peers.changes();
+  const bool has_other_links = std::exchange(peer_changes_, peer_changes) != peer_changes;
   const bool looks_at_all = has_other_links || now_us >= look_us_;
   if (looks_at_all) look_us_ = NextBeat(now_us, kLookEveryUs);
   next_us_ = INT64_MAX;
