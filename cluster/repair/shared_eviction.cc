@@ -128,19 +128,22 @@ void SharedEviction::DropLate(int64_t now_us) {
       asked_, [now_us](const auto& asked) { return now_us >= asked.second.until_us; });
 }
 
-// Returns a random partition that this node owns, so that all keys have the same chance, or nullopt
-// if it finds none. If the policy evicts only keys with an expiry and the last choice found no key,
-// it prefers a partition that has a key with an expiry.
+// Returns a partition that this node owns and that does not move, or nullopt if it finds none. The
+// choice is random, so that all keys have the same chance. If the policy evicts only keys with an
+// expiry and the last choice found no key, it prefers a partition that has a key with an expiry.
 std::optional<Partition> SharedEviction::NextPartition() {
+  const auto may_evict_in = [this](Partition partition) {
+    return ring_.Owns(self_, partition) && !ring_.IsMoving(partition);
+  };
   const uint64_t random = NextRandom(random_state_);
   if (found_none_ && TakesOnlyWhatExpires(terms_.policy)) {
     const auto partition = store_.evictor().PartitionNextToExpire(random);
-    if (partition && ring_.Owns(self_, *partition)) return partition;
+    if (partition && may_evict_in(*partition)) return partition;
   }
   constexpr int kTries = 64;
   for (int i = 0; i < kTries; ++i) {
     const auto partition = static_cast<Partition>(NextRandom(random_state_) % kPartitions);
-    if (ring_.Owns(self_, partition) && !ring_.IsMoving(partition)) return partition;
+    if (may_evict_in(partition)) return partition;
   }
   return std::nullopt;
 }

@@ -292,6 +292,16 @@ TEST_F(SharedEvictionTest, OfAPolicyForWhatExpiresTheRestStays) {
   for (size_t i = 0; i < 10; ++i) EXPECT_FALSE(Has(kX, "soon" + std::to_string(i))) << i;
 }
 
+TEST_F(SharedEvictionTest, AKeyWithAnExpiryIsNotEvictedWhileItsPartitionMoves) {
+  SetPolicy(EvictionPolicy::kVolatileLru);
+  Put(kA, Key(0), now().unix_ms + 3'600'000);
+  Run(20 * kSecondUs);
+  SetRing(State::kPrepare);
+  Need(kA, 1'000'000);
+  Run(5 * kSecondUs);
+  EXPECT_TRUE(Has(kA, Key(0)));
+}
+
 TEST_F(SharedEvictionTest, WhenTheFirstOwnerIsGoneTheNextDecides) {
   SetPolicy(EvictionPolicy::kAllKeysLru);
   Fill();
