@@ -10,7 +10,6 @@ Verification::Verification(const Ring& ring, const Options& options, int64_t now
 void Verification::BeginRound(std::span<const NodeId> members, int64_t now_us) {
   next_round_us_ = INT64_MAX;
   round_until_us_ = now_us + options_.round_us;
-  asked_.clear();
   roots_.clear();
   for (const NodeId node : members) asked_[node] = false;
   if (asked_.empty()) EndRound(now_us);
@@ -56,6 +55,7 @@ Verification::State Verification::Judge(Partition partition) const {
 
 void Verification::EndRound(int64_t now_us) {
   next_round_us_ = now_us + options_.pause_us;
+  asked_.clear();  // an answer that comes late must not end this round a second time
   bool is_open = false;
   for (size_t i = 0; i < kPartitions; ++i) {
     OfPartition& of = partitions_[i];

@@ -121,6 +121,20 @@ TEST_F(VerificationTest, WhoDoesNotAnswerIsNotWaitedForForEver) {
   EXPECT_LE(now_us_, 64 * kSecond);
 }
 
+TEST_F(VerificationTest, AnAnswerAfterTheEndOfARoundDoesNotCountItAgain) {
+  const Ring ring = RingOf();
+  Begin(ring);
+  int rounds = 0;
+  for (; Round(); ++rounds) {
+    Answer(kA, Roots(7));
+    Answer(kB, Roots(8));
+    now_us_ = verification_->NextDeadline();
+    verification_->OnTime(now_us_);
+    Answer(kC, {});
+  }
+  EXPECT_EQ(rounds, Verification::Options{}.rounds_to_differ);
+}
+
 TEST_F(VerificationTest, TreesThatAreBuiltMeanwhileAreWaitedFor) {
   const Ring ring = RingOf();
   Begin(ring);
