@@ -27,7 +27,10 @@ namespace cartwheel::cluster {
 class HintDelivery {
  public:
   struct Options {
-    size_t max_under_way = 64;               // the most unanswered deliveries to one peer nearby
+    // The most unanswered deliveries to one peer nearby. While an owner is away, evictions can
+    // become hints for the other owners too (SharedEviction::WillCompare). So hints must travel as
+    // fast as a full cache evicts keys.
+    size_t max_under_way = 1024;
     size_t max_bytes_under_way = 2UL << 20;  // the most unanswered bytes to such a peer, roughly
     int64_t retry_us = 1'000'000;            // the pause after a refusal or a timeout
     int64_t timeout_us = 5'000'000;          // how long a peer may take until its next answer

@@ -48,9 +48,6 @@ cluster::Node::Options NodeOptions(const ClusterOptions& options, const Config& 
   node.repair.anti_entropy.max_bytes_per_second = config.cluster_repair_bandwidth;
   node.repair.anti_entropy.eviction_policy = PolicyOf(config);
   node.repair.absences.budget_bytes = AbsenceBudgetOf(config);
-  // While an owner is away, each eviction is a hint for the other owners too, until these have
-  // confirmed the first (SharedEviction::WillCompare). So hints must travel as fast as keys go.
-  node.repair.hints.max_under_way = 1024;
   node.repair.retirement.every_us = ClosesEvery(config);
   node.gossip.boot_nonce = options.boot_nonce;
   node.repair.eviction.seed = options.boot_nonce ^ static_cast<uint64_t>(options.self);
