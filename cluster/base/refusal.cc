@@ -8,7 +8,7 @@ std::string_view Describe(Refusal refusal) {
     case Refusal::kWrongActor: return "meant for another incarnation of the replica";
     case Refusal::kFull: return "no room";
     case Refusal::kRebuilding: return "rebuilding its data";
-    case Refusal::kBusy: return "too much queued";
+    case Refusal::kBusy: return "busy, or not ready yet";
     case Refusal::kFailed: return "its disk failed or its record is damaged";
     case Refusal::kClockAhead: return "the copy's clock is ahead of its own";
     case Refusal::kStale: return "asked under owners that are others by now";

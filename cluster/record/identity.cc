@@ -83,7 +83,8 @@ std::expected<Identity, storage::Error> LoadIdentity(
 }
 
 Identity DeriveIdentity(std::string_view shared_secret) {
-  // The id and the secret are hashed with different seeds, so that one does not reveal the other.
+  // The id and the secret are hashed with different seeds, so that they differ. The hash must stay
+  // XXH3, or nodes of different releases would refuse each other's tokens.
   constexpr XXH64_hash_t kIdSeed = 1;
   constexpr XXH64_hash_t kSecretSeed = 2;
   char bytes[kIdentityRandomBytes];

@@ -54,7 +54,7 @@ std::expected<Identity, storage::Error> LoadIdentity(
     storage::Engine& engine, std::span<const uint8_t, kIdentityRandomBytes> random);
 
 // Derives an identity from the cluster's secret. The same secret gives the same identity on every
-// node, and the identity is as hard to guess as the secret.
+// node. The hash is not a cryptographic one, so the secret has to be long and random.
 Identity DeriveIdentity(std::string_view shared_secret);
 
 }  // namespace cartwheel::cluster

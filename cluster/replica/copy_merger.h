@@ -61,7 +61,8 @@ class CopyMerger {
   std::optional<OwnedContainer> WholeCopyOf(const KeyRef& ref, const Container& changed,
                                             const Delta& delta);
   // Applies a delta directly to the stored record or pages (delta.h), with the same result as
-  // MergeCopy of the whole copy. Returns false, and changes nothing, if that is not possible here.
+  // MergeCopy of the whole copy. Returns false if that is not possible here. Nothing has changed
+  // then, unless a later page of the delta turned out to be damaged (delta_applier.h).
   bool MakeInPlace(const KeyRef& ref, const Container& changed, const Delta& delta,
                    std::span<const Dot> dots, int64_t now_ms);
   // Returns another replica's container without the versions that were deleted here, and whose
