@@ -22,7 +22,8 @@ std::string_view HashTag(std::string_view key);
 
 // The slot that clients know.
 Slot RedisSlotOf(std::string_view key);
-// The slot on the ring: the same, or the first 14 bits of the MD5 of the hash tag.
+// Returns the key's slot on the ring. That is RedisSlotOf, unless the ring's hash is MD5: then it
+// is the first 14 bits of the MD5 of the hash tag.
 Slot SlotOf(std::string_view key);
 
 // One of the equal arcs of the ring: the slots whose number divided by kSlotsPerPartition it is.

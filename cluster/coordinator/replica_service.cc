@@ -110,8 +110,8 @@ void ReplicaService::Committed(bool committed, bool durable) {
 }
 
 // Sends the acknowledgements of this turn's copies, or refusals if the commit has failed. The
-// answers to copies that came in one Together go back in one message. If one of them came late, the
-// coordinator would send that key of the atomic block to a stand-in without the other keys.
+// copies of an atomic block come in one message (Together), and their answers go back in one. If
+// one answer came late, the coordinator would send that key to a stand-in without the other keys.
 void ReplicaService::SendAnswers(bool committed, bool durable) {
   for (auto at = answers_.begin(); at != answers_.end();) {
     const NodeId to = at->to;

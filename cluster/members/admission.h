@@ -39,7 +39,7 @@ class Admission {
   // the node does not repeat it within three seconds.
   void Admit(const JoinRequest& request, int64_t now_us);
   // Call this when a node has answered at `at`. If that node has a waiting request with this
-  // address, the request is passed on to the proposer now.
+  // address, the request is passed on now, provided that another node is known as the proposer.
   void PassOnFound(const NodeAddress& at);
   void DropAll() { pending_.clear(); }
 

@@ -52,7 +52,8 @@ class Gossip {
   // Outgoing packets carry this id, and incoming packets with another id are refused.
   void SetCluster(uint64_t cluster_id) { cluster_id_ = cluster_id; }
   void SetKeys(const Keys& keys) { keys_ = keys; }
-  // Outgoing packets carry this epoch of this node's topology.
+  // Sets the number of this node's stored topology (AgreedTopology::epoch), which outgoing packets
+  // carry. It is not the epoch of a partition.
   void SetEpoch(uint64_t epoch) { epoch_ = epoch; }
   // Sets the members of the cluster. Swim gets the new list at the next OnTime.
   void SetMembers(std::span<const Member> members);

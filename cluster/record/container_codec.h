@@ -4,18 +4,22 @@
 //           form: nothing is live, or something expires; 8 a collection has siblings)
 //   context: varint number of actors, of each: actor, varint number of intervals, of each: varint
 //           distance of its first number from the last one before it (0 at first), varint length-1
-//   versions: varint number, of each: actor, varint number, u64 hlc, u8 type << 4 | flags (1 other
-//           value dot, 2 expiry), [actor, varint number], [u48 expiry], varint length, bytes
-//   counter: varint number of entries, of each: actor, varint first number, total: varint distance
-//           from the first number, varint added, varint taken, and reset: varint number, and if it
-//           is not 0 varint added, varint taken
+//   versions: varint number, of each: actor, varint number, u64 hlc, u8 type << 4 | flags, [actor,
+//           varint number], [u48 expiry], varint length, bytes. Flag 1: Version::value_dot differs
+//           from the version's dot, and follows. Flag 2: an expiry follows
+//   counter: varint number of entries, of each (Counter::Entry):
+//           first     actor, varint number
+//           total     varint distance from the first number, varint added, varint taken
+//           reset     varint number; unless it is 0: varint added, varint taken
+//           reset_by  only in an item's counter with a reset: varint number; unless it is 0: actor
+//
+// That is format 2, of a string or a tombstone. The later formats append to it:
 //   format 3, of a collection: varint number of its counters, of each: u8 type, varint length and
-//           name, counter; and the elements (element_codec.h). Behind the sums of a reset these
-//           counters have the varint number of `reset_by`, and its actor if that is not 0
+//           name, counter; and the elements (element_codec.h)
 //   format 4, of a root: as format 3, whose elements are expiries; varint length and the dots that
-//           are cleared, with the drafts (pages.h). Then in the stored form: u8 type, and the
-//           strays as a context. In a message: varint number of pages, of each: u64 first place,
-//           u64 last place, container
+//           are cleared, with the drafts, which are collections that are not shown yet (pages.h).
+//           Then in the stored form: u8 type, and the strays as a context. In a message: varint
+//           number of pages, of each: u64 first place, u64 last place, container
 //   formats 5 and 6: as 3 and 4. 5 is for stream items or fields that expire, 6 for a stream's
 //           stored root. So release 0.2, which lacks these, sees that a later release wrote them
 //   u32     stored form only: RecordChecksum of all that

@@ -138,7 +138,9 @@ class SmallCollection final : public ChangingCollection {
   Type type_;
   Options options_;
   uint64_t size_ = 0;
-  ItemOrder next_order_ = 0;  // the order for the next new item of a hash or a set
+  // The sort key (Element::order) for the next new item of a hash or a set. It counts up, so these
+  // items stay in the order in which they were added.
+  ItemOrder next_order_ = 0;
   ElementsChange change_;
   // The elements as they are stored. Once `is_copy_` is set, commands see `copy_` instead, in which
   // changes, siblings and increments are applied. The copy is made only when it is needed.

@@ -99,9 +99,10 @@ std::vector<NodeId> PartitionFetcher::SourcesOf(Partition partition) const {
   return sources;
 }
 
-// Returns the owners in other regions that still need a pass. There are none during a move, or
-// after a pass over a complete source. Until one of these owners has had its pass, the result
-// includes those that are not healthy, so that the job waits for the first one that comes back.
+// Returns the owners in other regions from which the job has yet to fetch the partition, without
+// those that are gone. There are none during a move, or once the job has fetched from a complete
+// replica. Until it has fetched from one owner in another region, the result includes those that
+// are not healthy, so that the job waits for the first one that comes back.
 std::vector<NodeId> PartitionFetcher::FarSourcesOf(Partition partition, const Job& job) const {
   if (!job.passed.empty() || ring_.IsMoving(partition)) return {};
   std::vector<NodeId> sources;

@@ -260,7 +260,8 @@ bool SharedEviction::WillCompare(NodeId owner, Partition partition) const {
 }
 
 // Sends the choice to the other owners whose links have room. The node that has asked always gets
-// an answer: an empty one if no key was chosen, or if it does not own the chosen partition.
+// an answer. It is empty if no key was chosen, if that node does not own the chosen partition, or
+// if its link has no room.
 void SharedEviction::TellOwners(const Choice& choice, NodeId asker, RequestId id, int64_t now_us) {
   const auto tell = [&](NodeId owner) {
     if (owner != self_ && !choice.doomed.empty() && peers_.outbox().HasRoom(owner))

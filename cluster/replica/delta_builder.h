@@ -32,7 +32,8 @@ class DeltaBuilder {
 
  private:
   size_t pages_ = 0;
-  Container record_;  // this member and the next two are reused buffers
+  Container record_;  // a buffer that AppendOfRecord reuses
+  // These two hold what AddPage has gathered since ClearPages. AppendOfPages encodes them.
   Container root_;
   Delta delta_;
 };

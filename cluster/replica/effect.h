@@ -35,7 +35,7 @@ enum class Rivals : uint8_t {
 struct WriteOptions {
   int64_t now_ms = 0;
   // The versions of the key that the writer has seen, which the write replaces. If this is nullptr,
-  // the write replaces all versions that this replica has.
+  // the write replaces all versions that this replica has, but for those of a hidden era (eras.h).
   const Seen* seen = nullptr;
   // One timestamp, from Replica::NextTime, for all keys that a transaction writes. So if two
   // concurrent transactions write the same keys, all these keys show the values of the same

@@ -286,8 +286,8 @@ std::vector<NodeId> TowardsTargetInEachRegion(const Round& round, Row from, Row 
   return to;
 }
 
-// Whether, in every partition, a majority of the owners in the new home has all decisions of the
-// former home.
+// Whether the new home has all decisions of the former home. In every partition, a majority of the
+// new home's owners must have reported so, or all that are not gone if those are fewer.
 bool HasHomeArrived(const Round& round) {
   return std::ranges::all_of(
       std::views::iota(Partition{0}, Partition{kPartitions}), [&](Partition partition) {
@@ -309,7 +309,7 @@ bool Begin(const Round& round, const OwnerTable& target, bool moves_as_one, Topo
     }
   }
   bool begins = false;
-  // The partitions that lack copies begin their moves first.
+  // The partitions with fewer than N owners that are not gone begin their moves first.
   std::vector<Partition> order;
   order.reserve(kPartitions);
   const std::vector<bool> below = PartitionsBelowN(round.topology);

@@ -90,7 +90,8 @@ struct Topology {
 const TopologyMember* FindMember(const Topology& topology, NodeId node);
 // Returns all members, in the form that Ring takes.
 std::vector<Member> RingMembers(const Topology& topology);
-// Returns the RingMembers with a weight above 0, as Place takes them. They may own nothing yet.
+// Returns the RingMembers with a weight above 0, among which Place (placement.h) divides the
+// partitions. Some of them may own nothing yet.
 std::vector<Member> OwningMembers(const Topology& topology);
 Ring RingOf(const Topology& topology);
 // Whether a member of the region has a weight, and is not gone.
