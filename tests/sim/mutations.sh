@@ -45,6 +45,7 @@ look_in_seeds() {  # a mutation, and the options
     passes-nothing-on | owes-regions-nothing | forgets-before-regions | decides-outside-home) runs=('--regions --seeds 500') ;;
     *-past-horizon | forwards-one-keys-session | removes-expired-unheard | knows-no-rivals) runs=('--absence --seeds 300') ;;
     applies-any-effect) runs=('--nodes 3 --seeds 250') ;;
+    splits-steps) runs=("$* --nodes 5 --seeds 250 --moves") ;;
     keeps-repairs-secret) runs=('--feed --nodes 5 --seeds 100') ;;
     creates-alone | serves-alone | leaves-copies-missing | stays-halted) runs=('--birth --seeds 400') ;;
     merges-all-items | shares-dots | continues-reset-counts | forgets-counts-early | trusts-early-words | keeps-hidden | \
