@@ -33,7 +33,9 @@ void TeamTable::Rank() {
   std::vector<std::pair<size_t, Team*>> by_size;
   by_size.reserve(teams_.size());
   for (Team& team : teams_) by_size.emplace_back(team.partitions.count(), &team);
-  std::ranges::stable_sort(by_size, std::greater(), &std::pair<size_t, Team*>::first);
+  std::ranges::sort(by_size, [](const auto& a, const auto& b) {
+    return a.first != b.first ? a.first > b.first : a.second->owners < b.second->owners;
+  });
   // For a pair of nodes: in how many partitions the first node is ranked directly behind the
   // second. A node in the first rank counts as ranked behind kNoNode.
   std::map<std::pair<NodeId, NodeId>, size_t> load;
