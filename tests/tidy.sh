@@ -30,6 +30,7 @@ no-exceptions%^(resp|storage|cluster|server)/.*\.(cc|h)$%-%(^|[^a-z_])(throw[ ;(
 no-shared-ptr%^(resp|storage|cluster|server)/%^server/text/log\.cc%std::(shared_ptr|make_shared|weak_ptr)
 numbers-by-from-chars%^(resp|storage|cluster|server)/%^server/text/text\.cc%[^_a-z](atoi|atol|atoll|atof|strtol|strtoll|strtoul|strtoull|strtod|stoi|stol|stoll|stoul|stoull|stod|stof|sscanf)\(
 no-unsafe-strings%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%[^_a-z](strcpy|strcat|sprintf|vsprintf|gets)\(
+clang-refuses-stable-algorithms%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%(stable_sort|stable_partition|inplace_merge)\(
 the-row-knows-the-command%^server/%^server/table/%(\.|->)(handler|parse) [=!]= [A-Z]|[cC]ommand(\.|->)(name|group) [=!]=|[cC]ommand [=!]= &k
 no-leftovers%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%(^|[^A-Za-z_])(TODO|FIXME|XXX|HACK)([^A-Za-z_]|$)
 tests-do-not-sleep%^tests/.*\.(cc|h)$%^tests/(process|bench)/%sleep_for|sleep_until|[^_a-z]u?sleep\(|nanosleep
@@ -116,6 +117,7 @@ no-exceptions%server/x.cc%  throw 1;
 no-shared-ptr%server/x.cc%std::shared_ptr<int> p;
 numbers-by-from-chars%server/x.cc%int n = atoi(text);
 no-unsafe-strings%server/x.cc%  strcpy(to, from);
+clang-refuses-stable-algorithms%cluster/x.cc%  std::ranges::stable_sort(teams);
 the-row-knows-the-command%server/x.cc%  if (command.name == "set") return;
 no-leftovers%server/x.cc%// TODO finish
 tests-do-not-sleep%tests/server/x.cc%std::this_thread::sleep_for(1s);
