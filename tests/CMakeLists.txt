@@ -136,6 +136,9 @@ foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipe
   set_tests_properties(process.${suite} PROPERTIES LABELS process TIMEOUT 600
     ENVIRONMENT CARTWHEEL_SERVER=$<TARGET_FILE:cartwheel-server>)
 endforeach()
+if(CARTWHEEL_SANITIZE)  # which reserves terabytes of addresses
+  set_tests_properties(process.operating.AddressSpace PROPERTIES DISABLED TRUE)
+endif()
 
 # What depends on sockets, once more with I/O threads.
 if(TARGET process_tests)
