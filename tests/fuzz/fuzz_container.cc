@@ -10,10 +10,12 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "cluster/record/container_codec.h"
 #include "cluster/record/packed_elements.h"
+#include "cluster/record/pages.h"
 #include "cluster/record/record_checksum.h"
 #include "tests/canary.h"
 #include "tests/fuzz/fuzzing.h"
@@ -45,7 +47,12 @@ class ExactBuffer {
   std::vector<char> bytes_;
 };
 
-void CheckStored(const Container& container, ActorTable& actors) {
+void CheckStored(Container container, ActorTable& actors) {
+  // A message and a merge list the pages in their root, but each page is stored as its own record.
+  if (container.paging) {
+    for (const auto& page : std::exchange(container.paging->pages, {}))
+      CheckStored(page.container, actors);
+  }
   std::string record;
   EncodeStored(kStoreKey, container, actors, record);
   Container again;
