@@ -5,13 +5,21 @@
 
 #include "cluster/record/pages.h"
 #include "cluster/wire/message_codec.h"
-#include "tests/cluster/random_containers.h"
 
 namespace cartwheel::cluster {
 namespace {
 
+// It has each part that the container of a small key can have.
 Container AContainer() {
-  Container container = RandomContainers(3, 30).states().back();
+  constexpr ActorId kOne{7};
+  constexpr ActorId kOther{9};
+  Container container;
+  Put(container, Version{{kOne, 1}, {kOne, 1}, Hlc::At(1000), Type::kString, kNoExpiry, "value"});
+  NoteDeletion(container, {kOther, 2});
+  Put(container, Version{{kOther, 4}, {kOther, 2}, Hlc::At(2000), Type::kString, 5000, "sibling"});
+  Increment(container, {kOne, 2}, -3);
+  Put(container, Element{.dot = {kOne, 300}, .hlc = {}, .type = Type::kSet, .name = "member"});
+  IncrementField(container, "field", {kOther, 6}, 5);
   container.own_contiguous = false;
   return container;
 }
