@@ -58,9 +58,19 @@ class Forgetting : public testing::Test {
     return at == std::string::npos ? -1 : std::atoll(info.c_str() + at + field.size() + 2);
   }
   int64_t Forgotten(int node) { return Info(node, "dynamo", "deletions_forgotten"); }
-  [[nodiscard]] bool AwaitForgotten(int node, int64_t before) {
-    return Eventually([&] { return Forgotten(node) - before >= static_cast<int64_t>(Keys()); },
-                      kPatience);
+  bool HasNoRecord(int node) {
+    Client client = nodes_.Connect(node);
+    for (size_t i = 0; i < Keys(); ++i) client.Append({"DYN.KEYINFO", "key" + std::to_string(i)});
+    size_t absent = 0;
+    for (size_t i = 0; i < Keys(); ++i) absent += client.Read().starts_with("[state, absent,");
+    return absent == Keys();
+  }
+  // The count alone does not say that all keys are forgotten: a copy of a tombstone that comes late
+  // is stored, and forgotten a second time.
+  [[nodiscard]] bool AwaitForgotten(int node) {
+    return Eventually(
+        [&] { return Forgotten(node) >= static_cast<int64_t>(Keys()) && HasNoRecord(node); },
+        kPatience);
   }
   int64_t Dataset(int node) { return Info(node, "memory", "used_memory_dataset"); }
   // A flush, which comes by itself ten seconds after the last write, takes the deletions out of
@@ -124,7 +134,7 @@ TEST_F(Forgetting, DeletedKeysLeaveNothing) {
   const auto began = std::chrono::steady_clock::now();
   CallForEach(2, [](const std::string& key) { return Words{"DEL", key}; }, "1");
   const std::chrono::duration<double> deleted = std::chrono::steady_clock::now() - began;
-  for (const int node : {1, 2, 3}) ASSERT_TRUE(AwaitForgotten(node, 0)) << Forgotten(node);
+  for (const int node : {1, 2, 3}) ASSERT_TRUE(AwaitForgotten(node)) << Forgotten(node);
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
   std::cout << Keys() << " keys: deleted in " << deleted.count() << " s, forgotten "
             << took.count() - deleted.count() << " s later\n";
@@ -140,7 +150,7 @@ TEST_F(Forgetting, ExpiredKeysLeaveNothing) {
   const int64_t empty = Dataset(1);
   CallForEach(1, [](const std::string& key) { return Words{"SET", key, "v", "PX", "1500"}; }, "OK");
   const auto began = std::chrono::steady_clock::now();
-  for (const int node : {1, 2, 3}) ASSERT_TRUE(AwaitForgotten(node, 0)) << Forgotten(node);
+  for (const int node : {1, 2, 3}) ASSERT_TRUE(AwaitForgotten(node)) << Forgotten(node);
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
   std::cout << Keys() << " keys: forgotten " << took.count() << " s after the last was written\n";
   ShowMemory("forgotten");
@@ -157,7 +167,7 @@ TEST_F(Forgetting, DeletionsWaitForWhoIsAway) {
   CallForEach(1, [](const std::string& key) { return Words{"DEL", key}; }, "1");
   EXPECT_EQ(Forgotten(1), 0);
   nodes_.Start(3);
-  for (const int node : {1, 2, 3}) ASSERT_TRUE(AwaitForgotten(node, 0)) << Forgotten(node);
+  for (const int node : {1, 2, 3}) ASSERT_TRUE(AwaitForgotten(node)) << Forgotten(node);
   ExpectNothingLeft();
 }
 
@@ -166,15 +176,18 @@ TEST_F(Forgetting, DeletionsWaitForWhoIsAway) {
 TEST_F(ForgettingWhoIsGone, WhatANodeCountedBeforeItLostItsDiskIsForgotten) {
   using Words = std::vector<std::string>;
   CallForEach(3, [](const std::string& key) { return Words{"INCR", key}; }, "1");
-  EXPECT_EQ(nodes_.Stop(3), 0);
-  for (const auto& entry : std::filesystem::directory_iterator(nodes_.at(3).data())) {
+  // The increments are the coordinator's, whichever node the client was connected to.
+  const int lost = std::ranges::max(
+      {1, 2, 3}, {}, [&](int node) { return Info(node, "dynamo", "coordinated_here"); });
+  EXPECT_EQ(nodes_.Stop(lost), 0);
+  for (const auto& entry : std::filesystem::directory_iterator(nodes_.at(lost).data())) {
     std::filesystem::remove_all(entry.path());
   }
-  nodes_.Start(3);
+  nodes_.Start(lost);
   const std::string keys = std::to_string(Keys());
-  ASSERT_TRUE(Eventually([&] { return nodes_.Connect(3).Call({"DBSIZE"}) == keys; }, kPatience));
+  ASSERT_TRUE(Eventually([&] { return nodes_.Connect(lost).Call({"DBSIZE"}) == keys; }, kPatience));
   CallForEach(1, [](const std::string& key) { return Words{"DEL", key}; }, "1");
-  for (const int node : {1, 2, 3}) ASSERT_TRUE(AwaitForgotten(node, 0)) << Forgotten(node);
+  for (const int node : {1, 2, 3}) ASSERT_TRUE(AwaitForgotten(node)) << Forgotten(node);
   ExpectNothingLeft();
 }
 
