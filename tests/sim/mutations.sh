@@ -14,7 +14,7 @@ test_of() {
     turnclock) echo server LoneRead ;;
     keeps-part-of-entry) echo server Clusters/OpenEntries ;;
     keeps-foreign-writes-secret) echo server ChoiceOfCoordinator ;;
-    hands-over-no-term | moves-home-at-once) echo cluster TeamOfThree ;;
+    hands-over-no-term | moves-home-at-once | amnesia) echo cluster TeamOfThree ;;
     skips-source | leaver) echo cluster Moves ;;
     oneside) echo cluster MovingWrite ;;
     forks) echo cluster Container ;;
@@ -35,7 +35,7 @@ look_in_seeds() {  # a mutation, and the options
     log-*) runs=('--log --seeds 20000') ;;
     splits-without-* | merges-into-coarser | shares-removal-dots | tests-last-number | takes-any-delta | \
       clears-only-received | forgets-sweeps | tells-only-live-pages | skips-changes) runs=('--pages --seeds 3000') ;;
-    nowait | forever | unread* | anyepoch | unconfirmed | amnesia | clocks | skips-adoption | moves-without-hand-over)
+    nowait | forever | unread* | anyepoch | unconfirmed | clocks | skips-adoption | moves-without-hand-over)
       runs=('--locks --seeds 3000') ;;
     shows-open-keys | forgets-before-images | keeps-undone-received | takes-nothing-back) runs=('--order --nodes 3 --seeds 1000') ;;
     serves-previous-epoch | skips-switch | answers-the-dead) runs=('--small-moves --seeds 4000') ;;

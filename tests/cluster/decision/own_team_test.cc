@@ -45,6 +45,25 @@ TEST_F(TeamOfThree, ARestartTakesAnOpenEntryBack) {
   EXPECT_EQ(ValueAt(kA, 1), "old");
 }
 
+// X may have been the only follower with the last entries of A.
+TEST_F(TeamOfThree, AnOwnerThatHasLostItsDiskMakesNoMajorityForATerm) {
+  const auto has_term = [this](size_t at) {
+    return TeamsOf(at).Touch(Moving())->term() != kNoTerm;
+  };
+  ASSERT_TRUE(has_term(kA));
+  Stop(kX);
+  Stop(kA);
+  machines_[kX] = {};
+  Start(kX, State::kBefore);
+  Run(5 * kSecondUs);
+  EXPECT_FALSE(has_term(kX));
+  EXPECT_FALSE(has_term(kY));
+
+  Start(kA, State::kBefore);
+  Run(10 * kSecondUs);
+  EXPECT_TRUE(has_term(kA) || has_term(kX) || has_term(kY));
+}
+
 // A finishes a decision, so both others sound at once. Y has the answer of X from before.
 TEST_F(TeamOfThree, AnOwnerThatHasGivenWayLetsTheOtherOneFinishItsDecision) {
   const auto enter = [this](size_t at) {
