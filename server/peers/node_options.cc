@@ -29,6 +29,16 @@ int64_t ClosesEvery(const Config& config) {
   return compares_us == 0 ? kMostUs : std::clamp(compares_us, kLeastUs, kMostUs);
 }
 
+// A peer has at least dyn-rpc-timeout to answer a ping before it counts as silent. The first ping
+// that it misses leaves up to one interval after its last message.
+cluster::Peers::Options PeerOptions(int64_t rpc_timeout_us) {
+  cluster::Peers::Options peers;
+  const int64_t intervals = (rpc_timeout_us + peers.ping_every_us - 1) / peers.ping_every_us;
+  peers.silent_intervals = std::max(peers.silent_intervals, 1 + intervals);
+  peers.accused_answers_within_us = std::max(peers.accused_answers_within_us, rpc_timeout_us);
+  return peers;
+}
+
 }  // namespace
 
 cluster::Node::Options NodeOptions(const ClusterOptions& options, const Config& config) {
@@ -37,6 +47,7 @@ cluster::Node::Options NodeOptions(const ClusterOptions& options, const Config& 
   node.has_disk = !config.memory_only();
   node.write.rpc_timeout_us = node.read.rpc_timeout_us = options.rpc_timeout_us;
   node.write.deadline_us = node.read.deadline_us = options.deadline_us;
+  node.peers = PeerOptions(options.rpc_timeout_us);
   node.teams.timeout_us = options.rpc_timeout_us;
   node.teams.deadline_us = options.deadline_us;
   node.repair.fetcher.levels = node.lone_reads.levels = options.levels;

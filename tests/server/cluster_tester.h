@@ -27,6 +27,8 @@ class ClusterTester {
                          const std::vector<ClientAddress>& addresses = {}) {
     options_.cluster_id = 1;
     options_.levels = levels;
+    options_.rpc_timeout_us = config.dyn_rpc_timeout * 1000;
+    options_.deadline_us = config.dyn_deadline * 1000;
     for (size_t i = 0; i < nodes; ++i) options_.members.push_back({.node = IdOf(i), .zone = ""});
     for (size_t i = 0; i < nodes; ++i) {
       options_.self = IdOf(i);

@@ -235,5 +235,41 @@ TEST_F(Stopping, ShutdownNowDoesNotWait) {
   EXPECT_TRUE(server().parts().lifecycle.may_stop());
 }
 
+// Three nodes with a dyn-rpc-timeout of five seconds.
+class Patient : public testing::Test {
+ protected:
+  static Config WithLongTimeouts() {
+    Config config = ServerTester::InMemory();
+    config.dyn_rpc_timeout = 5'000;
+    config.dyn_deadline = 20'000;
+    return config;
+  }
+  bool Answers(size_t peer) {
+    const cluster::Peers& peers = cluster_.at(nodes_[0]).server().parts().member.node().peers();
+    return peers.health().Answers(ClusterTester::IdOf(peer));
+  }
+
+  ClusterTester cluster_{3, {}, WithLongTimeouts()};
+  const std::vector<size_t> nodes_ = cluster_.NodesFor("k");
+};
+
+TEST_F(Patient, ADecisionWaitsForTheOnlyFollowerWhileTheOtherOneRestarts) {
+  cluster_.CutOff(nodes_[2]);
+  EXPECT_EQ(cluster_.Run(nodes_[0], "SET k v NX"), "OK");
+  cluster_.Stall(nodes_[1]);
+  cluster_.at(nodes_[0]).Receive("client", "GETDEL k\r\n");
+  cluster_.Advance(4'000 * kMillisecond);
+  cluster_.Resume(nodes_[1]);
+  EXPECT_EQ(cluster_.at(nodes_[0]).Take("client"), "$1\r\nv\r\n");
+}
+
+TEST_F(Patient, APeerCountsAsSilentSoonAfterTheTimeoutAndNotBefore) {
+  cluster_.Freeze(nodes_[1]);
+  cluster_.Advance(4'900 * kMillisecond);
+  EXPECT_TRUE(Answers(nodes_[1]));
+  cluster_.Advance(1'200 * kMillisecond);
+  EXPECT_FALSE(Answers(nodes_[1]));
+}
+
 }  // namespace
 }  // namespace cartwheel::server::availability_test
