@@ -106,8 +106,13 @@ std::shared_ptr<const State> MemoryBaseStore::Contents::Get() const {
 }
 
 void MemoryBaseStore::Contents::Set(std::shared_ptr<const State> state) {
+  uint64_t bytes = 0;
+  for (const Keys& keys : state->keyspaces) {
+    for (const auto& [key, value] : keys) bytes += key.size() + value.size();
+  }
   const std::scoped_lock lock(mutex_);
   state_ = std::move(state);
+  bytes_ = bytes;
 }
 
 void MemoryBaseStore::FailFlushes(const FlushFault& fault) {
@@ -148,14 +153,6 @@ Result<void> MemoryBaseStore::Flush(const FlushPlan& plan, const HowToFlush& how
   contents_.Set(std::move(state));
   if (fault) return std::unexpected(Error{fault->kind, "base store: told to fail"});
   return {};
-}
-
-uint64_t MemoryBaseStore::bytes_on_disk() const {
-  uint64_t bytes = 0;
-  for (const Keys& keys : contents_.Get()->keyspaces) {
-    for (const auto& [key, value] : keys) bytes += key.size() + value.size();
-  }
-  return bytes;
 }
 
 }  // namespace cartwheel::storage

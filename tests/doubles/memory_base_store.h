@@ -28,10 +28,12 @@ class MemoryBaseStore : public BaseStore {
    public:
     std::shared_ptr<const State> Get() const;
     void Set(std::shared_ptr<const State> state);
+    uint64_t bytes() const { return bytes_; }
 
    private:
     mutable std::mutex mutex_;
     std::shared_ptr<const State> state_ = std::make_shared<State>();
+    std::atomic<uint64_t> bytes_ = 0;  // the size of all keys and values in state_
   };
 
   // `contents` outlives the store.
@@ -61,7 +63,7 @@ class MemoryBaseStore : public BaseStore {
   bool GrowAfterFailure() override;
   void ReleasePages() override { ++releases_; }
   uint64_t releases() const { return releases_; }
-  uint64_t bytes_on_disk() const override;
+  uint64_t bytes_on_disk() const override { return contents_.bytes(); }
   uint64_t free_bytes() const override { return 0; }
 
  private:
