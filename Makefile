@@ -277,7 +277,7 @@ kubernetes-test: ## the chart under load in KUBE_CONTEXT: upgraded, scaled, with
 	@tests/kubernetes/run.py --context "$(KUBE_CONTEXT)" --image "$(DOCKER_IMAGE)" $(KUBERNETES)
 
 ##@ Measure
-# BENCH has options for the script, for example BENCH="-n 3".
+# BENCH has options for the script, for example BENCH="-n 3". CARTWHEEL_SERVER names another binary to measure.
 WHAT ?= applications
 bench: bench-$(WHAT) ## one benchmark of those below; without WHAT, the first
 bench-%:
@@ -285,6 +285,7 @@ bench-%:
 
 bench-applications: server ## CPU for the work of applications, on one node and three, beside each installed peer
 	@.ci/install-packages $(BENCH_PACKAGES) $(TEST_PACKAGES)
+	@redis-compat/setup
 	$(call compile,release,bench_load)
 	@python3 tests/bench/applications.py $(BENCH)
 

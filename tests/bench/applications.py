@@ -18,12 +18,13 @@ import statistics
 import subprocess
 import sys
 import time
+from collections.abc import Callable
 
 import bench
 from chart import bar_chart
 from cluster import LOAD, cartwheel_cluster
 from servers import CARTWHEEL, Server
-from workloads import LIMITER, WORKLOADS, Data, Workload
+from workloads import LIMITER, WORKLOADS, Data, JobQueue, Workload
 
 CLIENTS = 48
 ONE, THREE = "one node", "three nodes"
@@ -36,6 +37,13 @@ class System:
         self.name, self.servers, self.ports = name, servers, ports
         self.runs = 0  # the seed, so that a run does not repeat the keys of the last one
 
+    def coordinator_port(self) -> int:
+        """Returns the port to which Sentinel would send a client."""
+        if len(self.ports) == 1:
+            return self.ports[0]
+        ask = ["redis-cli", "-p", str(self.ports[0]), "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "bench"]
+        return int(subprocess.check_output(ask).split()[-1])
+
     def fill(self, data: Data) -> float:
         """Returns the MiB that the data take."""
         before = self._memory_mib()
@@ -43,19 +51,28 @@ class System:
         self._await_idle()
         return self._memory_mib() - before
 
-    def measure(self, workload: Workload, milliseconds: int) -> float | None:
+    def measure(self, workload: Workload | JobQueue, milliseconds: int) -> float | None:
         """Returns the microseconds of CPU for one operation, or None if the system lacks the command."""
+        if isinstance(workload, JobQueue):
+            return self._cost_of(lambda: self._run_jobs(workload))
         command = re.split("[ ;]", workload.operation)[0]
         if self.servers[0].call(command).startswith("ERR unknown command"):
             return None
         if workload.setup:
             self._load(workload.data, workload.setup, ["--requests", str(CLIENTS)])
             self._await_idle()
+        options = ["--milliseconds", str(milliseconds), "--pipeline", str(workload.pipeline)]
+        return self._cost_of(lambda: self._load(workload.data, workload.operation, options))
+
+    def _cost_of(self, work: Callable[[], int]) -> float:
         before = self._cpu_seconds()
-        operations = self._load(workload.data, workload.operation,
-                                ["--milliseconds", str(milliseconds), "--pipeline", str(workload.pipeline)])
+        operations = work()
         self._await_idle()
         return (self._cpu_seconds() - before) / operations * 1e6
+
+    def _run_jobs(self, queue: JobQueue) -> int:
+        subprocess.run([*queue.command, str(self.coordinator_port()), str(queue.data.count)], check=True, timeout=600)
+        return queue.data.count
 
     def _load(self, data: Data, operation: str, options: list[str]) -> int:
         self.runs += 1
@@ -137,7 +154,7 @@ def print_head(cells: list[str]) -> None:
     print("|" + "---|" * len(cells))
 
 
-def median_costs(systems: list[System], workload: Workload, options: argparse.Namespace) -> dict[str, float]:
+def median_costs(systems: list[System], workload: Workload | JobQueue, options: argparse.Namespace) -> dict[str, float]:
     runs: dict[str, list[float]] = {}
     for repetition in range(options.n):
         for system in systems if repetition % 2 == 0 else reversed(systems):
@@ -147,7 +164,8 @@ def median_costs(systems: list[System], workload: Workload, options: argparse.Na
     return {name: statistics.median(costs) for name, costs in runs.items()}
 
 
-def run(ones: list[System], threes: list[System], workloads: list[Workload], options: argparse.Namespace) -> None:
+def run(ones: list[System], threes: list[System], workloads: list[Workload | JobQueue],
+        options: argparse.Namespace) -> None:
     systems = ones + threes
     for system in systems:
         system.servers[0].call("SCRIPT", "LOAD", LIMITER)

@@ -9,7 +9,7 @@ import tempfile
 import time
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-CARTWHEEL = os.path.join(ROOT, "build", "cartwheel-server")
+CARTWHEEL = os.environ.get("CARTWHEEL_SERVER", os.path.join(ROOT, "build", "cartwheel-server"))
 sys.path.insert(0, os.path.join(ROOT, "redis-compat"))
 from lib.certificates import make_certificates  # noqa: E402, F401
 from lib.server_process import free_port  # noqa: E402

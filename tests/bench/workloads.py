@@ -1,6 +1,7 @@
-"""The work that applications do, as operations of bench_load (load.cc), and the data that they need."""
+"""The work that applications do, as operations of bench_load (load.cc) or as real programs, and its data."""
 import hashlib
 from dataclasses import dataclass
+from pathlib import Path
 
 LIMITER = "local n = redis.call('incr', KEYS[1]) if n == 1 then redis.call('pexpire', KEYS[1], 60000) end return n"
 LIMITER_SHA = hashlib.sha1(LIMITER.encode()).hexdigest()
@@ -28,6 +29,16 @@ def made_by_the_run(keys: int, value_bytes: int = 100) -> Data:
     return Data("", keys, "", value_bytes)
 
 
+@dataclass(frozen=True)
+class JobQueue:
+    """A program that adds jobs and works them off. An operation is one job."""
+    name: str
+    command: tuple[str | Path, ...]  # gets the port and the number of jobs
+    data: Data = made_by_the_run(5000)
+    pipeline: int = 1
+
+
+QUEUES = Path(__file__).resolve().parent / "queues"
 STRINGS = Data("a million strings of 100 bytes", MILLION, "SET key:@next @value")
 BLOBS = Data("20,000 strings of 10 KB", 20_000, "SET blob:@next @value", 10_000)
 HASHES = Data("200,000 hashes of 10 fields", 200_000,
@@ -36,7 +47,7 @@ BOARD = Data("a sorted set of a million members", MILLION, "ZADD board @any memb
 HASH = Data("a hash of a million fields", MILLION, "HSET hash field:@next @value", 12)
 BACKLOG = Data("a list of 200,000 items", 200_000, "RPUSH backlog @value")
 
-WORKLOADS = [
+WORKLOADS: list[Workload | JobQueue] = [
     Workload("GET", "GET key:@key", STRINGS, 16),
     Workload("GET", "GET key:@key", STRINGS),
     Workload("SET", "SET key:@key @value", STRINGS, 16),
@@ -68,4 +79,6 @@ WORKLOADS = [
     Workload("MULTI of 3 commands",
              "MULTI; HSET seen:@key at @value; HINCRBY seen:@key visits 1; EXPIRE seen:@key 3600; EXEC",
              made_by_the_run(100_000, 20)),
+    JobQueue("BullMQ job", ("node", QUEUES / "bullmq.cjs")),
+    JobQueue("Sidekiq job", ("ruby", QUEUES / "sidekiq.rb")),
 ]
