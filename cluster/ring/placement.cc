@@ -127,14 +127,19 @@ Shape ShapeOf(std::span<const Member> members, size_t n) {
 class Placer {
  public:
   Placer(const OwnerTable& before, std::span<const Member> sorted_members, size_t n)
-      : members_(sorted_members), shape_(ShapeOf(sorted_members, n)), held_(members_.size()) {
+      : members_(sorted_members),
+        shape_(ShapeOf(sorted_members, n)),
+        held_(members_.size()),
+        holdings_(members_.size()),
+        full_in_zone_(shape_.zone_sizes.size()),
+        preferred_(members_.size()) {
     for (Partition p = 0; p < kPartitions && before.copies > 0; ++p) {
       for (const NodeId node : std::span(before.nodes).subspan(p * before.copies, before.copies)) {
         if (const auto index = Find(node)) rows_[p].push_back(*index);
       }
     }
-    for (const auto& row : rows_) {
-      for (const Index index : row) ++held_[index];
+    for (Partition p = 0; p < kPartitions; ++p) {
+      for (const Index index : rows_[p]) NoteChange(p, index);
     }
   }
 
@@ -170,16 +175,19 @@ class Placer {
     return static_cast<size_t>(std::ranges::count_if(
         rows_[p], [&](Index index) { return shape_.zone_of[index] == zone; }));
   }
-  bool Holds(Index index, Partition p) const {
-    return std::ranges::find(rows_[p], index) != rows_[p].end();
+  // Returns all partitions, in the order in which the member takes them: the largest Hash first.
+  std::span<const Partition> PreferredBy(Index index) const {
+    std::vector<Partition>& order = preferred_[index];
+    if (!order.empty()) return order;
+    std::array<std::pair<uint64_t, Partition>, kPartitions> ranked;
+    for (Partition p = 0; p < kPartitions; ++p) ranked[p] = {~Hash(p, index), p};
+    std::ranges::sort(ranked);
+    for (const auto& [rank, p] : ranked) order.push_back(p);
+    return order;
   }
-  // Whether the member `to` may become an owner of partition `p`, in place of `from` if one is
-  // given.
-  bool MayHold(Partition p, Index to, std::optional<Index> from) const {
-    if (Holds(to, p)) return false;
-    const size_t zone = shape_.zone_of[to];
-    const size_t leaves = from && shape_.zone_of[*from] == zone ? 1 : 0;
-    return InZone(p, zone) - leaves < shape_.per_zone;
+  // Whether the member may become one more owner of the partition.
+  bool MayHold(Partition p, Index index) const {
+    return !holdings_[index][p] && !full_in_zone_[shape_.zone_of[index]][p];
   }
   bool HasDeficit(Index index) const { return held_[index] < quotas_[index]; }
   // How far the member is above its fair share, in units of Fixed. Negative if it is below.
@@ -187,9 +195,16 @@ class Placer {
     return static_cast<int64_t>(held_[index] * kOne) - static_cast<int64_t>(shape_.shares[index]);
   }
 
-  void Drop(Partition p, std::vector<Index>::iterator at) {
-    --held_[*at];
-    rows_[p].erase(at);
+  // Call it after the member has joined or left the partition's row.
+  void NoteChange(Partition p, Index index) {
+    holdings_[index].flip(p);
+    holdings_[index][p] ? ++held_[index] : --held_[index];
+    const size_t zone = shape_.zone_of[index];
+    full_in_zone_[zone][p] = InZone(p, zone) >= shape_.per_zone;
+  }
+  void Drop(Partition p, Index index) {
+    std::erase(rows_[p], index);
+    NoteChange(p, index);
   }
   // Removes owners while the partition has too many, in one zone or altogether. Among the owners
   // whose removal would help, the one with the largest surplus is removed first.
@@ -205,7 +220,7 @@ class Placer {
         }
       }
       if (worst == rows_[p].end()) return;
-      Drop(p, worst);
+      Drop(p, *worst);
     }
   }
 
@@ -244,11 +259,11 @@ class Placer {
     auto& row = rows_[move.partition];
     if (move.from) {
       *std::ranges::find(row, *move.from) = move.to;
-      --held_[*move.from];
+      NoteChange(move.partition, *move.from);
     } else {
       row.push_back(move.to);
     }
-    ++held_[move.to];
+    NoteChange(move.partition, move.to);
   }
 
   void FillHoles() {
@@ -262,7 +277,7 @@ class Placer {
   void FillHole(Partition p) {
     std::vector<Move> starts;
     for (Index i = 0; i < members_.size(); ++i) {
-      if (MayHold(p, i, std::nullopt)) starts.push_back({p, std::nullopt, i});
+      if (MayHold(p, i)) starts.push_back({p, std::nullopt, i});
     }
     storage::Check(!starts.empty(), "a partition's zones have room for its copies");
     std::ranges::sort(starts, {}, [&](const Move& start) {
@@ -314,15 +329,14 @@ class Placer {
     return std::nullopt;
   }
   // Returns a move of a partition from `from` to `to`, or nullopt if none is allowed. It skips the
-  // partitions in `without`, whose moves are planned but not applied, and so unknown to MayHold.
+  // partitions in `without`, whose moves are planned but not applied yet.
   std::optional<Move> BestMove(Index from, Index to, std::span<const Partition> without) const {
-    std::optional<Move> best;
-    for (Partition p = 0; p < kPartitions; ++p) {
-      if (!Holds(from, p) || !MayHold(p, to, from)) continue;
-      if (std::ranges::find(without, p) != without.end()) continue;
-      if (!best || Hash(best->partition, to) < Hash(p, to)) best = Move{p, from, to};
-    }
-    return best;
+    PartitionSet movable = holdings_[from] & ~holdings_[to];
+    if (shape_.zone_of[from] != shape_.zone_of[to]) movable &= ~full_in_zone_[shape_.zone_of[to]];
+    for (const Partition p : without) movable.reset(p);
+    if (movable.none()) return std::nullopt;
+    const auto is_movable = [&movable](Partition p) { return movable.test(p); };
+    return Move{*std::ranges::find_if(PreferredBy(to), is_movable), from, to};
   }
   // Returns one move to each member that is not `reached` and may take a partition of `from`.
   std::vector<Move> MovesFrom(Index from, const std::vector<bool>& reached,
@@ -431,7 +445,12 @@ class Placer {
   std::span<const Member> members_;
   Shape shape_;
   std::array<std::vector<Index>, kPartitions> rows_;
+  // For each member: how many rows name it, and which ones.
   std::vector<size_t> held_;
+  std::vector<PartitionSet> holdings_;
+  // For each zone: the partitions of which it has as many copies as it may have.
+  std::vector<PartitionSet> full_in_zone_;
+  mutable std::vector<std::vector<Partition>> preferred_;  // what PreferredBy has worked out
   std::vector<size_t> quotas_;
 };
 
