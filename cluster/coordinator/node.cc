@@ -36,7 +36,8 @@ void Node::NoteStatus(bool in_cluster, const Ownership& ownership) {
   const auto own = std::ranges::find(ring_.members(), options_.self, &Member::node);
   status_.in_cluster = in_cluster;
   status_.owns_nothing = in_cluster && !ownership.alone && ownership.owned.none();
-  status_.is_leaving = status_.owns_nothing && own != ring_.members().end() && own->weight == 0;
+  status_.is_leaving = status_.owns_nothing && own != ring_.members().end() && own->weight == 0 &&
+                       !own->has_planned_weight;
 }
 
 CopiesCount Node::CountCopies(const Levels& levels) const {

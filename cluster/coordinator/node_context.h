@@ -37,8 +37,9 @@ struct SelfStatus {
   bool in_cluster = true;
   // The node is in a cluster but owns no partition: it has none yet, or it is leaving.
   bool owns_nothing = false;
-  // The node owns nothing and has the weight 0. It is taken out of the cluster once it has handed
-  // on all its data. So it refuses to be a stand-in: a copy that it took now could be lost.
+  // The node owns nothing, has the weight 0, and is not planned to get another. It is taken out of
+  // the cluster once it has handed on all its data. So it refuses to be a stand-in: a copy that it
+  // took now could be lost.
   bool is_leaving = false;
 };
 

@@ -335,12 +335,14 @@ bool Begin(const Round& round, const OwnerTable& target, bool moves_as_one, Topo
 }
 
 // Whether the member is gone, or has reported under the latest epoch that it keeps no records for
-// other nodes.
+// other nodes. Under an earlier epoch it may have been planned to join, and so have stood in for an
+// owner since its report.
 bool HasHandedOn(const Round& round, const TopologyMember& member) {
   if (member.gone) return true;
+  uint64_t latest = std::ranges::max(round.topology.epochs);
+  for (const auto& [node, state] : round.states) latest = std::max(latest, state.epoch);
   const auto state = round.states.find(member.node);
-  return state != round.states.end() && state->second.drained &&
-         state->second.epoch >= std::ranges::max(round.topology.epochs);
+  return state != round.states.end() && state->second.drained && state->second.epoch >= latest;
 }
 
 bool TakeOut(const Round& round, Topology& next) {

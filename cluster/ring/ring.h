@@ -37,6 +37,7 @@ struct Member {
   uint32_t weight = 1;  // its share of the data, relative to the other members; 0..kMaxWeight
   bool gone = false;    // declared dead: no node waits for data that only this member holds
   std::string region{kDefaultRegion};
+  bool has_planned_weight = false;  // CLUSTER COMMIT is going to change `weight`
 
   bool operator==(const Member&) const = default;
 };

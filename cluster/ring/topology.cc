@@ -284,7 +284,8 @@ std::vector<Member> RingMembers(const Topology& topology) {
                        .zone = member.zone,
                        .weight = member.weight,
                        .gone = member.gone,
-                       .region = member.region});
+                       .region = member.region,
+                       .has_planned_weight = member.planned_weight.has_value()});
   }
   return members;
 }

@@ -299,6 +299,18 @@ TEST_F(Moves, WhoOwnsNothingIsTakenOutOnceItHasHandedOnWhatItKeeps) {
   EXPECT_TRUE(IsSettled(topology_));
 }
 
+TEST_F(Moves, AReportFromBeforeAPlanWasCancelledTakesNoMemberOut) {
+  Topology topology = Of(3);
+  topology.members.push_back(MemberNumber(9, 0));
+  epoch_ = 6;
+  Begin(topology);
+  states_[NodeId{9}].drained = true;
+  states_[NodeId{9}].epoch = 5;
+  EXPECT_FALSE(Next()) << "it may have been planned to join then, and stood in for an owner";
+  states_[NodeId{9}].epoch = 6;
+  EXPECT_TRUE(Next());
+}
+
 TEST_F(Moves, WhoIsGoneIsTakenOutAtOnceAndWhoIsPlannedStays) {
   Topology topology = Of(3);
   topology.members.push_back(MemberNumber(8, 0));

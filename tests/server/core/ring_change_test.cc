@@ -76,6 +76,23 @@ TEST_F(RingChange, AMemberThatLeavesAndHasHandedAllOnTakesNoWriteForItsOwners) {
   EXPECT_GT(Hints(2), 0U);
 }
 
+// CLUSTER COMMIT gives the members of an empty cluster their partitions at once.
+TEST_F(RingChange, AMemberThatIsPlannedToJoinTakesAWriteBeforeItHearsOfTheCommit) {
+  cluster::Topology planned = OwnedBy({0});
+  planned.members[2].weight = 0;
+  planned.members[2].planned_weight = 1;
+  for (size_t i = 0; i < kNodes; ++i)
+    nodes_.at(i).server().parts().member.node_driver().SetTopology(&planned, nodes_.at(i).now());
+  nodes_.Advance(8 * kSecond);
+  ChangeTo({2}, 0);
+  ChangeTo({2}, 1);
+  nodes_.at(1).Receive("client", "SET a 1\r\n");
+  nodes_.Settle();
+  ChangeTo({2});
+  EXPECT_EQ(nodes_.at(1).Take("client"), "+OK\r\n");
+  EXPECT_EQ(At(2, "a"), "1");
+}
+
 TEST_F(RingChange, NewOwnersGetWhatTheyLack) {
   ChangeTo({0});
   EXPECT_EQ(nodes_.Run(0, "SET a 1"), "OK");
