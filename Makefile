@@ -33,7 +33,7 @@ drop_warned = touch build/warned && xargs -rd '\n' rm -f < build/warned && rm -f
   docs-check nightly asan asan-unit tsan fuzz fuzz-seeds sim sim-mutations compat compat-quick crash locks moves soak soak-outage \
   loss upgrade-test watch-test package-test docker-test docker-upgrade-test kubernetes-test bench bench-applications \
   bench-node bench-threads bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction \
-  bench-migration bench-regions bench-dynamo
+  bench-migration bench-regions bench-dynamo bench-census
 
 help:
 	@sed -nE 's/^##@ (.*)/\n\1/p; s/^bench-([a-z]+):.*## /    WHAT=\1\t/p; s/^([a-z-]+):.*## /  \1\t/p' Makefile | \
@@ -288,6 +288,10 @@ bench-applications: server ## CPU for the work of applications, on one node and 
 	@redis-compat/setup
 	$(call compile,release,bench_load)
 	@python3 tests/bench/applications.py $(BENCH)
+
+bench-census: server ## CPU for every command on small and large data, on one node and three, beside a peer; the worst first
+	@.ci/install-packages $(BENCH_PACKAGES)
+	@python3 tests/bench/census.py $(BENCH)
 
 bench-node: server ## one node beside redis-server: rate and p99, TLS, appendfsync always, memory, a restart
 	@.ci/install-packages $(BENCH_PACKAGES)
