@@ -66,6 +66,20 @@ void SetDenseRank(std::string& bytes, size_t index, uint8_t rank) {
                  group);
 }
 
+// Spreads eight ranks at a time from six bytes over eight. The load begins two bytes early, so that
+// the last one stays within `bytes`.
+Ranks DenseRanks(std::string_view bytes) {
+  Ranks ranks;
+  for (size_t i = 0; i < kRegisters; i += 8) {
+    uint64_t word = LoadLittle<8>(bytes.data() + GroupAt(i) - 2) >> 16;
+    word = (word & 0xFF'FFFF) | (word >> 24) << 32;
+    word = (word & 0x0000'0FFF'0000'0FFF) | (word & 0x00FF'F000'00FF'F000) << 4;
+    word = (word & 0x003F'003F'003F'003F) | (word & 0x0FC0'0FC0'0FC0'0FC0) << 2;
+    StoreLittle<8>(word, reinterpret_cast<char*>(&ranks[i]));
+  }
+  return ranks;
+}
+
 // ---- sparse
 
 struct Run {
@@ -243,7 +257,8 @@ Register FindRegister(std::string_view bytes, size_t index) {
 
 bool JoinInto(std::string_view bytes, Ranks& ranks) {
   if (IsDense(bytes)) {
-    for (size_t i = 0; i < kRegisters; ++i) ranks[i] = std::max(ranks[i], DenseRank(bytes, i));
+    const Ranks dense = DenseRanks(bytes);
+    for (size_t i = 0; i < kRegisters; ++i) ranks[i] = std::max(ranks[i], dense[i]);
     return true;
   }
   Run run;
@@ -296,15 +311,30 @@ std::string Encode(const Ranks& ranks, size_t most_sparse_bytes) {
   if (first == kRegisters && bytes.size() <= most_sparse_bytes) return bytes;
   bytes = Head(/*is_dense=*/true);
   bytes.resize(kDenseBytes);
-  for (size_t i = 0; i < kRegisters; ++i) SetDenseRank(bytes, i, ranks[i]);
+  char* const dense = bytes.data();
+  for (size_t i = 0; i < kRegisters; i += 4) {
+    StoreLittle<3>(ranks[i] | ranks[i + 1] << kRankBits | ranks[i + 2] << 2 * kRankBits |
+                       ranks[i + 3] << 3 * kRankBits,
+                   dense + GroupAt(i));
+  }
   return bytes;
 }
 
 uint64_t Estimate(const Ranks& ranks) {
   constexpr double kAlpha = 0.721347520444481703680;  // 1 / (2 ln 2)
   constexpr auto kAll = static_cast<double>(kRegisters);
-  std::array<int, kRankMask + 1> with_rank{};
-  for (const uint8_t rank : ranks) ++with_rank[rank];
+  // Neighbours mostly have the same rank. With a table for each of four, no increment has to wait
+  // for the one before it.
+  std::array<std::array<int, kRankMask + 1>, 4> tables{};
+  for (size_t i = 0; i < kRegisters; i += 4) {
+    ++tables[0][ranks[i]];
+    ++tables[1][ranks[i + 1]];
+    ++tables[2][ranks[i + 2]];
+    ++tables[3][ranks[i + 3]];
+  }
+  auto& with_rank = tables[0];
+  for (size_t rank = 0; rank < with_rank.size(); ++rank)
+    with_rank[rank] += tables[1][rank] + tables[2][rank] + tables[3][rank];
   double sum = kAll * Tau((kAll - with_rank[kHighestRank]) / kAll);
   for (int rank = kHighestRank - 1; rank > 0; --rank) sum = (sum + with_rank[rank]) / 2;
   sum += kAll * Sigma(with_rank[0] / kAll);

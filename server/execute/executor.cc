@@ -392,7 +392,8 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
                            : 0,
               .container = container,
               .pages = pages,
-              .identities = &identities_},
+              .identities = &identities_,
+              .estimates = &estimates_},
       out);
   if (const auto* const restore = std::get_if<RestoreOp>(&request.operation);
       restore != nullptr && changes_[0].kind() != cluster::Change::Kind::kNone)

@@ -26,6 +26,7 @@
 #include "server/config/config.h"
 #include "server/execute/key_view.h"
 #include "server/execute/sliced_copy.h"
+#include "server/ops/estimate_cache.h"
 #include "server/stats/conflict_log.h"
 #include "server/stats/statistics.h"
 #include "server/table/command.h"
@@ -89,7 +90,8 @@ class Executor {
         conflicts_(conflicts),
         config_(config),
         identities_(identities),
-        random_state_(seed) {}
+        random_state_(seed),
+        estimates_(seed) {}
 
   // In a cluster: reports each use of a key to `eviction`, so that other owners learn of it too.
   void TellUses(cluster::SharedEviction& eviction) { eviction_ = &eviction; }
@@ -168,6 +170,7 @@ class Executor {
   cluster::SharedEviction* eviction_ = nullptr;
   Notifications* notifications_ = nullptr;
   uint64_t random_state_;
+  EstimateCache estimates_;
   bool uncommitted_ = false;
 
   // The remaining members are scratch space for one operation, reused by the next.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/record/hyperloglog.h"
+#include "server/ops/estimate_cache.h"
 #include "server/ops/parsers.h"
 #include "server/ops/string_value.h"
 #include "server/text/text.h"
@@ -87,9 +88,18 @@ void Apply(const PfCountOp&, const OpInput& in, OpOutput& out) {
   const auto stored =
       in.values.size() == 1 && hll::IsOne(first) ? hll::StoredEstimate(first) : std::nullopt;
   if (stored) return out.reply.Integer(static_cast<int64_t>(*stored));
-  hll::Ranks ranks{};
-  if (JoinHyperLogLogs(in, ranks, out))
-    out.reply.Integer(static_cast<int64_t>(hll::Estimate(ranks)));
+  for (const auto& value : in.values) {
+    if (!CheckHyperLogLog(value, out)) return;
+  }
+  const uint64_t digest = in.estimates == nullptr ? 0 : in.estimates->DigestOf(in.values);
+  auto estimate = in.estimates == nullptr ? std::nullopt : in.estimates->Find(digest);
+  if (!estimate) {
+    hll::Ranks ranks{};
+    if (!JoinHyperLogLogs(in, ranks, out)) return;
+    estimate = hll::Estimate(ranks);
+    if (in.estimates != nullptr) in.estimates->Put(digest, *estimate);
+  }
+  out.reply.Integer(static_cast<int64_t>(*estimate));
 }
 
 void Apply(const PfMergeOp& op, const OpInput& in, OpOutput& out) {

@@ -28,6 +28,8 @@
 
 namespace cartwheel::server {
 
+class EstimateCache;
+
 // How the first key was used, for whoever asks (OBJECT).
 struct KeyUse {
   bool tracks_frequency = false;
@@ -64,6 +66,7 @@ struct OpInput {
   const cluster::Container* container = nullptr;
   const InPages* pages = nullptr;  // if it is a root that shows them
   const cluster::Identities* identities = nullptr;
+  EstimateCache* estimates = nullptr;  // optional: it saves work, and changes no reply
 };
 
 struct OpOutput {

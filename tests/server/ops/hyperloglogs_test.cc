@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/ops/estimate_cache.h"
 #include "tests/server/cluster_tester.h"
 #include "tests/server/op_tester.h"
 
@@ -40,6 +41,31 @@ TEST(PfCount, RefusesOtherStringsAndDamagedOnes) {
   EXPECT_THAT(redis.Run(ParsePfCount, "PFCOUNT long"), StartsWith("-INVALIDOBJ"));
   EXPECT_THAT(redis.Run(ParsePfMerge, "PFMERGE to long", kAllKeys), StartsWith("-INVALIDOBJ"));
   EXPECT_EQ(redis.Get("to"), std::nullopt);
+}
+
+TEST(PfCount, FollowsEachChangeOfItsKeys) {
+  ServerTester redis;
+  for (int i = 1; i <= 20; ++i) {
+    redis.Run("c", "PFADD " + std::string(i % 2 == 0 ? "even " : "odd ") + std::to_string(i));
+    for (int time = 0; time < 2; ++time) {
+      EXPECT_EQ(redis.Run("c", "PFCOUNT even"), "(integer) " + std::to_string(i / 2));
+      EXPECT_EQ(redis.Run("c", "PFCOUNT even odd"), "(integer) " + std::to_string(i));
+    }
+  }
+}
+
+TEST(PfCount, TakesTheEstimateOfTheSameBytesFromTheCache) {
+  std::string bytes = cluster::hyperloglog::Empty();
+  const std::optional<cluster::Value> values[] = {cluster::Value{.bytes = bytes}};
+  EstimateCache estimates(1);
+  estimates.Put(estimates.DigestOf(values), 42);
+  std::string text;
+  resp::ReplyWriter reply(text, resp::Protocol::kResp2);
+  OpOutput out{.changes = {}, .reply = reply};
+  Apply(PfCountOp{},
+        {.keys = {}, .values = values, .now_ms = 0, .max_string_bytes = 0, .estimates = &estimates},
+        out);
+  EXPECT_EQ(text, ":42\r\n");
 }
 
 // Each side has an owner, and a node that can stand in.
