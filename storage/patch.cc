@@ -15,8 +15,11 @@ constexpr size_t kAnchor = 16;  // so many equal bytes begin a range
 
 size_t CommonLength(std::string_view a, std::string_view b) {
   const size_t most = std::min(a.size(), b.size());
+  constexpr size_t kLongBlock = 1024;
   constexpr size_t kBlock = 32;
   size_t length = 0;
+  while (length + kLongBlock <= most && std::memcmp(&a[length], &b[length], kLongBlock) == 0)
+    length += kLongBlock;
   while (length + kBlock <= most && std::memcmp(&a[length], &b[length], kBlock) == 0)
     length += kBlock;
   while (length + 4 <= most && std::memcmp(&a[length], &b[length], 4) == 0) length += 4;

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "cluster/base/encoding.h"
 #include "server/ops/string_value.h"
 
 namespace cartwheel::server {
@@ -51,10 +52,30 @@ std::optional<BitSpan> Resolve(const BitRange& range, std::string_view bytes) {
   return BitSpan{.first = first * 8, .last = last * 8 + 7};
 }
 
+// Counts the ones of each byte in that byte, and adds these counts up for all words of a block. The
+// compiler does that for several words at once. std::popcount would be a call for each word, since
+// not every processor has the instruction.
+constexpr uint64_t kWordsOfBlock = 16;  // a byte's sum stays below 256
+uint64_t CountOnesOfBlock(const char* block) {
+  uint64_t sums = 0;
+  for (uint64_t i = 0; i < kWordsOfBlock; ++i) {
+    uint64_t word = 0;
+    std::memcpy(&word, block + i * sizeof(word), sizeof(word));
+    word -= word >> 1 & 0x5555'5555'5555'5555;
+    word = (word & 0x3333'3333'3333'3333) + (word >> 2 & 0x3333'3333'3333'3333);
+    sums += (word + (word >> 4)) & 0x0F0F'0F0F'0F0F'0F0F;
+  }
+  sums = (sums & 0x00FF'00FF'00FF'00FF) + (sums >> 8 & 0x00FF'00FF'00FF'00FF);
+  return sums * 0x0001'0001'0001'0001 >> 48;
+}
+
 uint64_t CountOnes(std::string_view bytes, const BitSpan& span) {
   uint64_t ones = 0;
   for (uint64_t bit = span.first; bit <= span.last;) {
-    if (span.HoldsWordAt(bit)) {
+    if (span.HoldsWordAt(bit + (kWordsOfBlock - 1) * kWordBits)) {
+      ones += CountOnesOfBlock(bytes.data() + bit / 8);
+      bit += kWordsOfBlock * kWordBits;
+    } else if (span.HoldsWordAt(bit)) {
       ones += static_cast<uint64_t>(std::popcount(WordAt(bytes, bit)));
       bit += kWordBits;
     } else {
@@ -79,13 +100,19 @@ std::optional<uint64_t> FindFirst(bool wanted, std::string_view bytes, const Bit
   return std::nullopt;
 }
 
-// Calls change(byte of `result`, byte of `source`) for all of the result. A source ends in zeros.
+// Replaces the bits of `result` by change(bits of `result`, bits of `source`), a word at a time
+// where it can. A source ends in zeros.
 template <typename Change>
 void ChangeBytes(std::string& result, std::string_view source, Change change) {
-  for (size_t i = 0; i < source.size(); ++i)
-    result[i] = static_cast<char>(change(result[i], source[i]));
-  for (size_t i = source.size(); i < result.size(); ++i)
-    result[i] = static_cast<char>(change(result[i], 0));
+  char* const bytes = result.data();
+  size_t at = 0;
+  for (; at + sizeof(uint64_t) <= source.size(); at += sizeof(uint64_t)) {
+    const uint64_t word =
+        change(cluster::LoadLittle<8>(bytes + at), cluster::LoadLittle<8>(&source[at]));
+    cluster::StoreLittle<8>(word, bytes + at);
+  }
+  for (; at < result.size(); ++at)
+    bytes[at] = static_cast<char>(change(bytes[at], at < source.size() ? source[at] : 0));
 }
 
 std::string CombineBits(BitOpOp::Function function, std::span<const std::optional<Value>> sources,
@@ -106,15 +133,15 @@ std::string CombineBits(BitOpOp::Function function, std::span<const std::optiona
     case kAnd: return fold(sources, std::bit_and());
     case kOr: return fold(sources, std::bit_or());
     case kXor: return fold(sources, std::bit_xor());
-    case kDiff: return with_first([](int others, int first) { return first & ~others; });
-    case kDiff1: return with_first([](int others, int first) { return others & ~first; });
+    case kDiff: return with_first([](auto others, auto first) { return first & ~others; });
+    case kDiff1: return with_first([](auto others, auto first) { return others & ~first; });
     case kAndOr: return with_first(std::bit_and());
     case kNot:
     case kOne: break;
   }
   std::string result(length, '\0');
   if (function == kNot) {
-    ChangeBytes(result, BytesOf(sources[0]), [](int /*zero*/, int first) { return ~first; });
+    ChangeBytes(result, BytesOf(sources[0]), [](auto /*zero*/, auto first) { return ~first; });
     return result;
   }
   std::string twice(length, '\0');

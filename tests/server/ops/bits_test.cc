@@ -123,6 +123,14 @@ TEST_F(BitCount, CountsTheWholeStringWithoutARange) {
   EXPECT_EQ(Run(""), Number(0));
 }
 
+TEST_F(BitCount, LongRangesAreCountedToTheBit) {
+  redis_.Put("a", std::string(300, '\xff') + std::string(300, '\x81'));
+  EXPECT_EQ(Run(""), Number(3000));
+  EXPECT_EQ(Run("3 1026 BIT"), Number(1024));
+  EXPECT_EQ(Run("8 1030 BIT"), Number(1023));
+  EXPECT_EQ(Run("299 -2"), Number(8 + 598));
+}
+
 TEST_F(BitCount, RangesAreInBytesUnlessBitIsSaid) {
   redis_.Put("a", "foobar");
   EXPECT_EQ(Run("0 0"), Number(4));
@@ -307,6 +315,17 @@ TEST_F(BitOp, CombinesBitByBit) {
   EXPECT_EQ(redis_.Get("d"), "\x06\xf0");
   EXPECT_EQ(Run("NOT d a"), Number(2));
   EXPECT_EQ(redis_.Get("d"), std::string("\xf3\x00", 2));
+}
+
+TEST_F(BitOp, CombinesWholeWordsAndTheBytesBehindThem) {
+  redis_.Put("a", std::string(21, '\x0c'));
+  redis_.Put("b", std::string(19, '\x0a'));
+  EXPECT_EQ(Run("XOR d a b"), Number(21));
+  EXPECT_EQ(redis_.Get("d"), std::string(19, '\x06') + "\x0c\x0c");
+  EXPECT_EQ(Run("DIFF d a b"), Number(21));
+  EXPECT_EQ(redis_.Get("d"), std::string(19, '\x04') + "\x0c\x0c");
+  EXPECT_EQ(Run("NOT d b"), Number(19));
+  EXPECT_EQ(redis_.Get("d"), std::string(19, '\xf5'));
 }
 
 TEST_F(BitOp, ShorterSourcesEndInZeros) {
