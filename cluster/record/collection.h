@@ -23,6 +23,8 @@
 
 namespace cartwheel::cluster {
 
+class PendingIndex;
+
 class Collection {
  public:
   using Each = std::function<void(const Item&)>;
@@ -85,6 +87,12 @@ class Collection {
   // itself counts too. In a sorted set all members must have the same score. In a stream, the items
   // are compared in the order that their names give (stream_item.h).
   virtual uint64_t CountBefore(std::string_view member, bool with_equal) = 0;
+
+  // ---- a stream
+
+  // Returns the index of the pending entries, or nullptr if the caller has to look at each of them.
+  // If a large stream has many of them and no index yet, it begins to build one for later calls.
+  virtual const PendingIndex* IndexOfPending() { return nullptr; }
 
   // ---- a list
 

@@ -29,6 +29,7 @@ struct PageRange {
   ItemPlace last = UINT64_MAX;
 
   bool Has(ItemPlace place) const { return first <= place && place <= last; }
+  bool Overlaps(PageRange other) const { return first <= other.last && other.first <= last; }
   auto operator<=>(const PageRange&) const = default;
 };
 

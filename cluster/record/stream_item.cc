@@ -5,8 +5,8 @@
 
 #include <xxhash.h>
 
+#include "cluster/base/byte_fields.h"
 #include "cluster/base/encoding.h"
-#include "cluster/record/page_range.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -128,6 +128,13 @@ StreamName ReadStreamName(std::string_view name) {
   return read;
 }
 
+std::string_view ConsumerOfPending(std::string_view value) {
+  ByteReader in(value);
+  in.Varint();
+  in.Varint();
+  return in.Rest();
+}
+
 ItemOrder OrderOfStreamItem(std::string_view name) {
   const StreamName read = ReadStreamName(name);
   switch (read.part) {
@@ -140,6 +147,10 @@ ItemOrder OrderOfStreamItem(std::string_view name) {
     case kHead: break;
   }
   return kLastStreamPlace;
+}
+
+PageRange PlacesOfPending() {
+  return {PlaceBits().Add(0b01, 2).place(), PlaceBits().Add(1, 1).place() - 1};
 }
 
 }  // namespace cartwheel::cluster

@@ -27,6 +27,7 @@
 #include <string_view>
 
 #include "cluster/record/item.h"
+#include "cluster/record/page_range.h"
 
 namespace cartwheel::cluster {
 
@@ -65,7 +66,12 @@ inline StreamPart PartOfStreamItem(std::string_view name) {
   return name.empty() ? StreamPart{} : static_cast<StreamPart>(name[0]);
 }
 
+// The value of a pending entry has two numbers, and then the name of its consumer.
+std::string_view ConsumerOfPending(std::string_view value);
+
 // Returns the item's order, which is also its place (page_range.h).
 ItemOrder OrderOfStreamItem(std::string_view name);
+// The places of all pending entries.
+PageRange PlacesOfPending();
 
 }  // namespace cartwheel::cluster

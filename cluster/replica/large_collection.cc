@@ -7,10 +7,13 @@
 namespace cartwheel::cluster {
 namespace {
 
+SmallCollection ShownItemsOf(const StoredRecord& page, Type type) {
+  return page.packed.empty() ? SmallCollection(&page.container, type, {})
+                             : SmallCollection(page.packed, {});
+}
+
 std::vector<Scored> MembersIn(const StoredRecord& page) {
-  SmallCollection items = page.packed.empty()
-                              ? SmallCollection(&page.container, Type::kSortedSet, {})
-                              : SmallCollection(page.packed, {});
+  SmallCollection items = ShownItemsOf(page, Type::kSortedSet);
   std::vector<Scored> members;
   members.reserve(items.size());
   items.ForEach(
@@ -18,7 +21,7 @@ std::vector<Scored> MembersIn(const StoredRecord& page) {
   return members;
 }
 
-// Calls `each` for the sorted set's members whose bytes in `page` lie outside the `unchanged`
+// Calls `each` for the elements whose bytes in `page` lie outside the `unchanged`
 // ranges. `begin_of` selects the field that holds a range's offset in `page`: `from` for the page
 // before the edit, and `to` for the page after it.
 template <typename Each>
@@ -26,10 +29,7 @@ void ForEachChanged(const PackedElements& page, const UnchangedItems& unchanged,
                     size_t storage::Unchanged::* begin_of, const Each& each) {
   size_t from = 0;
   const auto walk_until = [&](size_t end) {
-    for (PackedWalk walk(page, from); walk.end() < end && walk.Next();) {
-      const Element element = walk.Read();
-      each(Scored{element.order, element.name});
-    }
+    for (PackedWalk walk(page, from); walk.end() < end && walk.Next();) each(walk.Read());
   };
   for (const storage::Unchanged& range : unchanged) {
     walk_until(range.*begin_of);
@@ -57,6 +57,17 @@ KeyRef LargeCollection::ref() const {
   return {parts.database, parts.key};
 }
 
+// The index of pending entries makes each later change of one dearer, so a few do without it. Their
+// number is estimated by whole pages.
+bool LargeCollection::Uses(Needs needs) const {
+  constexpr uint64_t kFewPending = 128;
+  if (needs == Needs::kOrder) return type == Type::kSortedSet;
+  if (needs != Needs::kPending) return needs == Needs::kDigest;
+  const auto [first, last] = PlacesOfPending();
+  return type == Type::kStream &&
+         directory.ItemsBefore(last + 1) - directory.ItemsBefore(first) > kFewPending;
+}
+
 std::optional<Context::Interval> LargeCollection::DraftOf(ActorId actor) const {
   std::optional<Context::Interval> last;
   for (const Context::Interval& draft : drafts.intervals()) {
@@ -75,15 +86,15 @@ void LargeCollection::SpareDrafts(ReceivedDots& dots) const {
 
 size_t LargeCollection::memory_bytes() const {
   return sizeof(LargeCollection) + store_key.size() + directory.memory_bytes() +
-         order.memory_bytes();
+         order.memory_bytes() + pending.memory_bytes();
 }
 
 void Reindex(const StoredRecord& before, const StoredRecord& after, OrderIndex& index) {
   if (after.is_edited() && !before.packed.empty()) {
     ForEachChanged(before.packed, after.unchanged, &storage::Unchanged::from,
-                   [&index](const Scored& member) { index.Erase(member); });
+                   [&index](const Element& each) { index.Erase({each.order, each.name}); });
     return ForEachChanged(after.packed, after.unchanged, &storage::Unchanged::to,
-                          [&index](const Scored& member) { index.Insert(member); });
+                          [&index](const Element& each) { index.Insert({each.order, each.name}); });
   }
   const std::vector<Scored> old = MembersIn(before);
   auto next = old.begin();
@@ -92,6 +103,17 @@ void Reindex(const StoredRecord& before, const StoredRecord& after, OrderIndex& 
     next != old.end() && *next == member ? void(++next) : index.Insert(member);
   }
   while (next != old.end()) index.Erase(*next++);
+}
+
+void Reindex(const StoredRecord& before, const StoredRecord& after, PendingIndex& index) {
+  const auto erase = [&index](const auto& item) { index.Erase(item.name, item.value); };
+  const auto insert = [&index](const auto& item) { index.Insert(item.name, item.value); };
+  if (after.is_edited() && !before.packed.empty() && after.packed.type() == Type::kStream) {
+    ForEachChanged(before.packed, after.unchanged, &storage::Unchanged::from, erase);
+    return ForEachChanged(after.packed, after.unchanged, &storage::Unchanged::to, insert);
+  }
+  ShownItemsOf(before, Type::kStream).ForEach(erase);
+  ShownItemsOf(after, Type::kStream).ForEach(insert);
 }
 
 uint32_t ItemsIn(const StoredRecord& page, Type type) {

@@ -11,14 +11,16 @@
 #include "cluster/base/node_id.h"
 #include "cluster/record/eras.h"
 #include "cluster/record/order_index.h"
+#include "cluster/record/pending_index.h"
 #include "cluster/record/received_dots.h"
+#include "cluster/replica/needs.h"
 #include "cluster/replica/page_directory.h"
 #include "cluster/replica/record_store.h"
 #include "cluster/wire/page_reads.h"
 
 namespace cartwheel::cluster {
 
-// The progress of a walk over all pages that builds the order index or the digest, one slice at a
+// The progress of a walk over all pages that builds an index or the digest, one slice at a
 // time. If a page changes after the walk has visited it, the change must update that result.
 struct Survey {
   enum class State : uint8_t { kUnwanted, kUnderWay, kDone, kFailed };
@@ -44,6 +46,8 @@ struct LargeCollection {
 
   Survey order_survey;
   OrderIndex order;  // the members of a sorted set, in the order of their scores
+  Survey pending_survey;
+  PendingIndex pending;
   Survey digest_survey;
   uint64_t digest = 0;  // DigestOfLive of all pages, for WATCH
   // For each peer, a cursor that says how many of the peer's page changes this node has already got
@@ -54,6 +58,8 @@ struct LargeCollection {
   KeyRef ref() const;
   // Whether the pages may hold items that commands do not see: those of a draft or of a hidden era.
   bool hides_any() const { return !drafts.empty() || eras.hides_any(); }
+  // Whether a command with these `needs` uses the result of a survey of this collection.
+  bool Uses(Needs needs) const;
   // Returns the draft that the actor has begun last, or nullopt if it has none.
   std::optional<Context::Interval> DraftOf(ActorId actor) const;
   // Removes the dots of drafts from `dots`, which a deletion is going to clear. So the deletion
@@ -62,8 +68,9 @@ struct LargeCollection {
   size_t memory_bytes() const;
 };
 
-// Updates `index` for a page that has changed from `before` to `after`.
+// These update `index` for a page that has changed from `before` to `after`.
 void Reindex(const StoredRecord& before, const StoredRecord& after, OrderIndex& index);
+void Reindex(const StoredRecord& before, const StoredRecord& after, PendingIndex& index);
 // Returns the number of items of this type in the page, including hidden items.
 uint32_t ItemsIn(const StoredRecord& page, Type type);
 

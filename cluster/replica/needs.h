@@ -7,8 +7,9 @@ namespace cartwheel::cluster {
 
 enum class Needs : uint8_t {
   kNothing,
-  kOrder,   // the order index of a sorted set, for ranks and ranges
-  kDigest,  // a hash over all items, for WATCH and DYN.VERSION
+  kOrder,    // the order index of a sorted set, for ranks and ranges
+  kDigest,   // a hash over all items, for WATCH and DYN.VERSION
+  kPending,  // the index of a stream's pending entries, if these are many
 };
 
 }  // namespace cartwheel::cluster

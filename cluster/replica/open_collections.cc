@@ -30,17 +30,20 @@ void OpenCollections::NoteChange(LargeCollection& large) {
 
 void OpenCollections::Close(LargeCollection& large) {
   const auto at = by_key_.at(large.store_key);
-  DropOrder(large);
+  DropIndexes(large);
   if (std::exchange(at->has_changed, true)) std::erase(changed_, &*at);
   memory_ -= at->counted;
   by_key_.erase(large.store_key);
   closed_.splice(closed_.begin(), open_, at);
 }
 
-void OpenCollections::DropOrder(LargeCollection& large) {
-  OrderIndex order = std::exchange(large.order, {});
-  if (order.FreeSome()) garbage_.push_back(std::move(order));
-  large.order_survey = {};
+void OpenCollections::DropIndexes(LargeCollection& large) {
+  const auto drop = [this](OrderIndex index) {
+    if (index.FreeSome()) garbage_.push_back(std::move(index));
+  };
+  drop(std::exchange(large.order, {}));
+  drop(std::exchange(large.pending, {}).Release());
+  large.order_survey = large.pending_survey = {};
 }
 
 void OpenCollections::Stage(storage::Engine& engine) {

@@ -24,9 +24,9 @@ class OpenCollections {
   void ForEach(const Each& each) {  // `each` may close the collection that it gets
     for (auto at = open_.begin(); at != open_.end();) each(*at++);
   }
-  // Drops the collection's order index, as Close does too. A large index is not freed at once:
+  // Drops the collection's indexes, as Close does too. A large index is not freed at once:
   // later calls of FreeSome free it in slices.
-  void DropOrder(LargeCollection& large);
+  void DropIndexes(LargeCollection& large);
 
   void Stage(storage::Engine& engine);
   // Closes the least recently used collections until the others take at most `bytes` of memory.

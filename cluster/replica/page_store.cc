@@ -347,7 +347,7 @@ void PageStore::NoteChange(LargeCollection& large) {
   open_.NoteChange(large);
 }
 
-// Updates the order index and the digest for a changed page. Call it before the page is stored.
+// Updates the indexes and the digest for a changed page. Call it before the page is stored.
 void PageStore::Follow(LargeCollection& large, PageRange range, const StoredRecord& page) {
   if (page.state != StoredRecord::State::kSound && large.directory.At(range.first).stamp != 0)
     return DropSurveys(large);  // the page's earlier items are unknown: it is damaged or lost
@@ -357,20 +357,22 @@ void PageStore::Follow(LargeCollection& large, PageRange range, const StoredReco
     large.order_survey.state = Survey::State::kDone;
   const bool has_order =
       large.order_survey.Follows(range) && TypeAt(range.first) == Type::kSortedSet;
+  const bool has_pending = large.pending_survey.Follows(range) && range.Overlaps(PlacesOfPending());
   const bool has_digest = large.digest_survey.Follows(range);
-  if (!has_order && !has_digest) return;
+  if (!has_order && !has_pending && !has_digest) return;
   LoadShown(large, range, other_);
   std::optional<StoredRecord> without_hidden;
   if (large.hides_any()) Hide(large, without_hidden.emplace(page));
   const StoredRecord& shown = without_hidden ? *without_hidden : page;
   if (has_order) Reindex(other_, shown, large.order);
+  if (has_pending) Reindex(other_, shown, large.pending);
   if (!has_digest) return;
   records_.Unpack(other_);
   large.digest ^= DigestOfLive(other_.container) ^ DigestOfLive(shown.container);
 }
 
 void PageStore::DropSurveys(LargeCollection& large) {
-  open_.DropOrder(large);
+  open_.DropIndexes(large);
   large.digest_survey = {};
   large.digest = 0;
 }

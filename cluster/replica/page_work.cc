@@ -7,7 +7,9 @@ namespace cartwheel::cluster {
 namespace {
 
 Survey& SurveyFor(LargeCollection& large, Needs needs) {
-  return needs == Needs::kOrder ? large.order_survey : large.digest_survey;
+  return needs == Needs::kOrder     ? large.order_survey
+         : needs == Needs::kPending ? large.pending_survey
+                                    : large.digest_survey;
 }
 
 }  // namespace
@@ -35,10 +37,13 @@ bool PageWork::Prepare(const KeyRef& ref, Needs needs) {
     return false;
   }
   LargeCollection* const large = needs == Needs::kNothing ? nullptr : pages_.Find(ref);
-  if (large == nullptr || (needs == Needs::kOrder && large->type != Type::kSortedSet)) return true;
-  if (SurveyFor(*large, needs).state != Survey::State::kUnderWay && Advance(*large, needs))
+  return large == nullptr || !large->Uses(needs) || Begin(*large, needs);
+}
+
+bool PageWork::Begin(LargeCollection& large, Needs needs) {
+  if (SurveyFor(large, needs).state != Survey::State::kUnderWay && Advance(large, needs))
     return true;
-  surveys_.emplace(large->store_key, needs);
+  surveys_.emplace(large.store_key, needs);
   return false;
 }
 
@@ -61,7 +66,8 @@ bool PageWork::Advance(LargeCollection& large, Needs needs) {
   const StoredRecord none;
   StoredRecord page;
   for (size_t left = pages_.slice(); left > 0 && survey.state == Survey::State::kUnderWay; --left) {
-    const PageDirectory::Entry* const next = large.directory.From(survey.next);
+    const bool is_past = needs == Needs::kPending && survey.next > PlacesOfPending().last;
+    const PageDirectory::Entry* const next = is_past ? nullptr : large.directory.From(survey.next);
     survey.Pass(next == nullptr ? PageRange{} : next->range);
     if (next == nullptr || next->items == 0) continue;
     pages_.LoadShown(large, next->range, page);
@@ -70,6 +76,8 @@ bool PageWork::Advance(LargeCollection& large, Needs needs) {
     if (page.state == StoredRecord::State::kAbsent) pages_.Distrust(large);
     if (needs == Needs::kDigest) {
       large.digest ^= DigestOfLive(page.container);
+    } else if (needs == Needs::kPending) {
+      Reindex(none, page, large.pending);
     } else if (TypeAt(next->range.first) == Type::kSortedSet) {
       Reindex(none, page, large.order);
     }

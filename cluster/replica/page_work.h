@@ -40,6 +40,8 @@ class PageWork {
   // key has a Hold, or the sweep or survey that the command needs is under way. Call it again when
   // TakeProgress has returned true.
   bool Prepare(const KeyRef& ref, Needs needs);
+  // Begins the survey for `needs` unless it has begun. Returns whether it is done or has failed.
+  bool Begin(LargeCollection& large, Needs needs);
   // For a command that cannot wait: finishes the key's sweep at once.
   void FinishSweep(const KeyRef& ref);
   // For a command that cannot wait: computes the order index or the digest at once. Returns false

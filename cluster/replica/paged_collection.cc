@@ -176,6 +176,7 @@ void PagedCollection::ChangePage(OpenPage& page, const Edit& edit) {
 // of `order_`, so `edit` has to insert the member again if it stays in the set.
 template <typename Edit>
 void PagedCollection::ChangeItem(std::string_view name, const Edit& edit) {
+  may_change_pending_ |= PartOfStreamItem(name) == StreamPart::kPending;
   ChangePage(PageAt(ItemPlaceOf(type_, name)), [&](SmallCollection& items) {
     const std::string_view lasting = Lasting(name);
     if (type_ == Type::kSortedSet) {
@@ -328,6 +329,7 @@ void PagedCollection::Erase(uint64_t first, uint64_t count) {
     OpenPage* const page = PageOfRank(within);
     if (page == nullptr) return;
     const uint64_t here = std::min(count, within + 1);
+    may_change_pending_ |= page->range.Overlaps(PlacesOfPending());
     ChangePage(*page, [&](SmallCollection& items) { items.Erase(within + 1 - here, here); });
     count -= here;
   }
@@ -349,6 +351,14 @@ uint64_t PagedCollection::CountBefore(std::string_view member, bool with_equal) 
   }
   const std::string bound = std::string(member).append(with_equal ? 1 : 0, '\0');
   return HasOrder() ? order_.CountBefore(large_->order, {OrderOf(At(0).score), bound}) : 0;
+}
+
+// ---- a stream
+
+const PendingIndex* PagedCollection::IndexOfPending() {
+  const bool is_ready = large_->Uses(Needs::kPending) && work_.Begin(*large_, Needs::kPending) &&
+                        large_->pending_survey.state == Survey::State::kDone;
+  return is_ready && !may_change_pending_ ? &large_->pending : nullptr;
 }
 
 // ---- a list

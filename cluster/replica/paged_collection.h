@@ -68,6 +68,8 @@ class PagedCollection final : public ChangingCollection {
   uint64_t CountBelow(double score, bool with_equal) override;
   uint64_t CountBefore(std::string_view member, bool with_equal) override;
 
+  const PendingIndex* IndexOfPending() override;
+
   void Insert(uint64_t rank, std::span<const std::string_view> values) override;
   void Replace(uint64_t rank, std::string_view value) override;
 
@@ -98,6 +100,7 @@ class PagedCollection final : public ChangingCollection {
   Type type_;
   bool lasts_;
   bool is_damaged_ = false;
+  bool may_change_pending_ = false;  // the stored index of pending entries may lack a change
   uint64_t size_;
   OpenPages changed_;
   OpenPages decoded_;  // unpacked pages, kept because returned items point into them

@@ -40,7 +40,7 @@ void ErasePages(PageStore& pages, LargeCollection& large, const ImagesOfKey& ima
     if (!image.record.empty() || !pages.hints().IsOwed(image.store_key)) continue;
     pages.hints().PassOn(image.store_key, large.store_key);
     for (const auto& [other, earlier] : images.pages) {
-      if (!earlier.record.empty() && other.first <= range.last && range.first <= other.last)
+      if (!earlier.record.empty() && other.Overlaps(range))
         pages.hints().PassOn(image.store_key, earlier.store_key);
     }
   }

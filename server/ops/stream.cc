@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/record/pending_index.h"
+
 namespace cartwheel::server {
 
 using cluster::StreamPart;
@@ -207,8 +209,8 @@ uint64_t Stream::CountConsumers(const StreamGroup& group) {
 
 uint64_t Stream::DeleteConsumer(const StreamGroup& group, std::string_view name) {
   std::vector<StreamId> ids;
-  ForEachPending(group, {}, [&](const PendingEntry& pending) {
-    if (pending.consumer == name) ids.push_back(pending.id);
+  ForEachPendingOf(group, name, {}, [&](const PendingEntry& pending) {
+    ids.push_back(pending.id);
     return true;
   });
   for (const StreamId id : ids) RemovePending(group, id);
@@ -236,6 +238,39 @@ void Stream::ForEachPending(const StreamGroup& group, IdRange range,
                  [&some](const cluster::Item& item) { some.push_back(PendingIn(item)); });
     if (!std::ranges::all_of(some, each)) return;
   }
+}
+
+void Stream::ForEachPendingOf(const StreamGroup& group, std::string_view consumer, IdRange range,
+                              const std::function<bool(const PendingEntry&)>& each) {
+  if (const cluster::PendingIndex* const index = items_.IndexOfPending()) {
+    return index->ForEachId(group.number, consumer, range.first, [&](StreamId id) {
+      const auto pending = id <= range.last ? FindPending(group, id) : std::nullopt;
+      return pending && each(*pending);
+    });
+  }
+  ForEachPending(group, range, [&](const PendingEntry& pending) {
+    return pending.consumer != consumer || each(pending);
+  });
+}
+
+std::map<std::string_view, uint64_t> Stream::CountPendingByConsumer(const StreamGroup& group) {
+  std::map<std::string_view, uint64_t> counts;
+  if (const cluster::PendingIndex* const index = items_.IndexOfPending()) {
+    index->ForEachConsumer(
+        group.number, [&](std::string_view consumer, uint64_t count) { counts[consumer] = count; });
+    return counts;
+  }
+  ForEachPending(group, {}, [&counts](const PendingEntry& pending) {
+    ++counts[pending.consumer];
+    return true;
+  });
+  return counts;
+}
+
+IdRange Stream::PendingIds(const StreamGroup& group) {
+  const Ranks ranks = RanksOf(StreamPart::kPending, group.number);
+  return {PendingIn(items_.At(ranks.first)).id,
+          PendingIn(items_.At(ranks.first + ranks.count - 1)).id};
 }
 
 bool Stream::RemovePending(const StreamGroup& group, StreamId id) {

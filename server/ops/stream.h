@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -72,6 +73,16 @@ class Stream {
   // Calls `each` in the order of ids, until it returns false.
   void ForEachPending(const StreamGroup& group, IdRange range,
                       const std::function<bool(const PendingEntry&)>& each);
+  // The same for the pending entries of one consumer.
+  void ForEachPendingOf(const StreamGroup& group, std::string_view consumer, IdRange range,
+                        const std::function<bool(const PendingEntry&)>& each);
+  // Returns the number of pending entries of each consumer that has any.
+  std::map<std::string_view, uint64_t> CountPendingByConsumer(const StreamGroup& group);
+  // Whether the two functions above have an index. Otherwise each call looks at all pending
+  // entries.
+  bool HasIndexOfPending() { return items_.IndexOfPending() != nullptr; }
+  // Returns the first and the last pending id. The group must have pending entries.
+  IdRange PendingIds(const StreamGroup& group);
   void PutPending(const StreamGroup& group, const PendingEntry& pending) {
     Put(ItemOf(group.number, pending));
   }

@@ -38,15 +38,9 @@ void PlaceGroup(const XGroupOp& op, std::optional<StreamGroup> group, Stream& st
 }
 
 void ReplyPendingSummary(const StreamGroup& group, Stream& stream, resp::ReplyWriter& reply) {
-  std::map<std::string_view, int64_t> consumers;
-  IdRange ids{kLastStreamId, {}};
-  int64_t count = 0;
-  stream.ForEachPending(group, {}, [&](const PendingEntry& pending) {
-    ids = {std::min(ids.first, pending.id), pending.id};
-    ++consumers[pending.consumer];
-    ++count;
-    return true;
-  });
+  const auto consumers = stream.CountPendingByConsumer(group);
+  const auto count = static_cast<int64_t>(stream.CountPending(group));
+  const IdRange ids = count == 0 ? IdRange{} : stream.PendingIds(group);
   reply.Array(4);
   reply.Integer(count);
   for (const StreamId id : {ids.first, ids.last})
@@ -55,7 +49,7 @@ void ReplyPendingSummary(const StreamGroup& group, Stream& stream, resp::ReplyWr
   for (const auto& [name, entries] : consumers) {
     reply.Array(2);
     reply.Bulk(name);
-    reply.BulkInteger(entries);
+    reply.BulkInteger(static_cast<int64_t>(entries));
   }
 }
 
@@ -159,12 +153,13 @@ void Apply(const XPendingOp& op, const OpInput& in, OpOutput& out) {
   if (!group) return;
   if (!op.most) return ReplyPendingSummary(*group, stream, out.reply);
   std::vector<PendingEntry> found;
-  stream.ForEachPending(*group, op.range, [&](const PendingEntry& pending) {
+  const auto take = [&](const PendingEntry& pending) {
     if (found.size() == *op.most) return false;
-    const bool is_meant = !op.consumer || pending.consumer == *op.consumer;
-    if (is_meant && IsIdle(pending, op.least_idle_ms, in.now_ms)) found.push_back(pending);
+    if (IsIdle(pending, op.least_idle_ms, in.now_ms)) found.push_back(pending);
     return true;
-  });
+  };
+  op.consumer ? stream.ForEachPendingOf(*group, *op.consumer, op.range, take)
+              : stream.ForEachPending(*group, op.range, take);
   out.reply.Array(found.size());
   for (const PendingEntry& pending : found) {
     out.reply.Array(4);

@@ -140,11 +140,21 @@ void StreamReport::WritePending(std::span<const PendingEntry> entries, bool with
 std::map<std::string_view, StreamReport::Owed> StreamReport::OwedByConsumer(
     const StreamGroup& group, uint64_t most) {
   std::map<std::string_view, Owed> all;
-  stream_.ForEachPending(group, {}, [&](const PendingEntry& pending) {
-    Owed& owed = all[pending.consumer];
-    if (owed.count++ < most) owed.first.push_back(pending);
-    return true;
-  });
+  if (!stream_.HasIndexOfPending()) {  // one look at each entry serves all consumers
+    stream_.ForEachPending(group, {}, [&](const PendingEntry& pending) {
+      Owed& owed = all[pending.consumer];
+      if (owed.count++ < most) owed.first.push_back(pending);
+      return true;
+    });
+    return all;
+  }
+  for (const auto& [consumer, count] : stream_.CountPendingByConsumer(group)) {
+    Owed& owed = all[consumer] = {.count = count, .first = {}};
+    stream_.ForEachPendingOf(group, consumer, {}, [&](const PendingEntry& pending) {
+      owed.first.push_back(pending);
+      return owed.first.size() < most;
+    });
+  }
   return all;
 }
 
@@ -161,14 +171,14 @@ void StreamReport::WriteGroups() {
 }
 
 void StreamReport::WriteConsumers(const StreamGroup& group) {
-  auto owed = OwedByConsumer(group, 0);
+  auto counts = stream_.CountPendingByConsumer(group);
   const std::vector<StreamConsumer> consumers = stream_.Consumers(group);
   const auto ms_since = [this](int64_t at_ms) { return std::max<int64_t>(in_.now_ms - at_ms, 0); };
   reply_.Array(consumers.size());
   for (const StreamConsumer& consumer : consumers) {
     reply_.Map(4);
     AddName(consumer.name);
-    AddNumber("pending", owed[consumer.name].count);
+    AddNumber("pending", counts[consumer.name]);
     AddNumber("idle", ms_since(consumer.seen_ms));
     AddNumber("inactive", consumer.active_ms < 0 ? -1 : ms_since(consumer.active_ms));
   }

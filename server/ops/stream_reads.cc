@@ -97,10 +97,11 @@ bool ReadAlone(const XReadOp& op, size_t key, const OpInput& in, OpOutput& out) 
 void ReadHistory(const XReadOp& op, StreamId after, const StreamGroup& group, Stream& stream,
                  std::string_view key, const OpInput& in, OpOutput& out) {
   std::vector<PendingEntry> history;
-  stream.ForEachPending(group, {.first = *IdAfter(after)}, [&](const PendingEntry& pending) {
-    if (pending.consumer == op.consumer) history.push_back(pending);
-    return history.size() < op.most;
-  });
+  stream.ForEachPendingOf(group, op.consumer, {.first = *IdAfter(after)},
+                          [&](const PendingEntry& pending) {
+                            history.push_back(pending);
+                            return history.size() < op.most;
+                          });
   BeginEntriesOf(key, history.size(), out.reply);
   for (PendingEntry& pending : history) {
     const auto entry = stream.FindEntry(pending.id);

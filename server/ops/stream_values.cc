@@ -114,11 +114,10 @@ StreamConsumer ConsumerIn(const cluster::Item& item) {
 
 PendingEntry PendingIn(const cluster::Item& item) {
   ByteReader in(item.value);
-  PendingEntry pending{.id = cluster::ReadStreamName(item.name).id,
-                       .delivered_ms = TakeCount(in),
-                       .deliveries = TakeCount(in)};
-  pending.consumer = in.Rest();
-  return pending;
+  return {.id = cluster::ReadStreamName(item.name).id,
+          .consumer = cluster::ConsumerOfPending(item.value),
+          .delivered_ms = TakeCount(in),
+          .deliveries = TakeCount(in)};
 }
 
 void ReplyEntry(const StreamEntry& entry, resp::ReplyWriter& reply) {

@@ -376,7 +376,7 @@ TEST_F(Deltas, OfAnIncrementAreRefusedByAReplicaThatLacksAnEarlierCount) {
 TEST_F(LargeInACluster, AReadGoesToAnotherOwnerWhileTheOrderIndexIsBuilt) {
   Run("ZADD k" + NumberedItems(0, 3000, true));
   const Parts& parts = At(2).server().parts();
-  parts.replica.pages().open().DropOrder(*parts.replica.pages().Find({0, "k"}));
+  parts.replica.pages().open().DropIndexes(*parts.replica.pages().Find({0, "k"}));
   const uint64_t before = parts.cluster_calls->hops().passed_on;
   At(2).Receive("c", "ZRANK k m77\r\n");
   cluster_.Settle();

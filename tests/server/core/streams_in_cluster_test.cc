@@ -1,10 +1,13 @@
 // Streams and their consumer groups, with clients at different nodes and through faults.
+#include <map>
 #include <string>
+#include <vector>
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tests/random.h"
 #include "tests/server/cluster_tester.h"
 #include "tests/server/one_line.h"
 
@@ -124,6 +127,59 @@ TEST_P(Streams, AStreamInPagesIsReadTrimmedAndCopied) {
   EXPECT_EQ(Say(3, "XPENDING {s}t g"), R"([400 "1-0" "400-0" [["a" "400"]]])");
   EXPECT_EQ(Say(4, "XADD s 1 f v"), "\"1-0\"");
   EXPECT_EQ(Say(0, "XINFO GROUPS s"), "[]");
+}
+
+// The model is a map from each pending id to its consumer.
+TEST_P(Streams, ManyPendingEntriesAreFoundByTheirConsumers) {
+  constexpr int kEntries = 600;
+  std::map<int, std::string> pending;
+  const auto fill = fmt::format(
+      "EVAL \"for i = 1, {} do redis.call('xadd', KEYS[1], i, 'f', i) end\" 1 s", kEntries);
+  Say(0, fill);
+  Say(0, "XGROUP CREATE s g 0");
+  Say(0, "XREADGROUP GROUP g c0 STREAMS s >");
+  for (int id = 1; id <= kEntries; ++id) pending[id] = "c0";
+  const auto ids_in = [](const resp::Reply& reply) {
+    std::vector<std::string> ids;
+    for (const resp::Reply& entry : reply.elements) ids.push_back(entry.elements[0].text);
+    return ids;
+  };
+  Random random(7);
+  for (size_t step = 0; step < 150; ++step) {
+    const int id = 1 + static_cast<int>(random.Below(kEntries));
+    const std::string consumer = fmt::format("c{}", random.Below(3));
+    const std::string ask = fmt::format("XPENDING s g {} + 20 {}", id, consumer);
+    const bool acknowledges = random.Below(3) == 0;
+    std::string change = acknowledges ? "XACK s g" : fmt::format("XCLAIM s g {} 0", consumer);
+    const int count = random.Below(4) == 0 ? 12 : 1;  // many are changed in unpacked pages
+    for (int each = id; each < id + count; ++each) {
+      change += fmt::format(" {}", each);
+      if (acknowledges) pending.erase(each);
+      if (pending.contains(each)) pending[each] = consumer;
+    }
+    std::vector<std::string> expected;
+    std::map<std::string, int> counts;
+    for (const auto& [each, owner] : pending) {
+      ++counts[owner];
+      if (each >= id && owner == consumer && expected.size() < 20)
+        expected.push_back(fmt::format("{}-0", each));
+    }
+    for (const std::string& line : {std::string("MULTI"), change, ask}) Say(step, line);
+    const resp::Reply in_block = cluster_.Ask(step % GetParam(), "client", "EXEC");
+    ASSERT_EQ(ids_in(in_block.elements.at(1)), expected) << step;
+    ASSERT_EQ(ids_in(cluster_.Ask((step + 1) % GetParam(), "client", ask)), expected) << step;
+    const resp::Reply summary = cluster_.Ask(step % GetParam(), "client", "XPENDING s g");
+    std::map<std::string, int> told;
+    for (const resp::Reply& each : summary.elements.at(3).elements)
+      told[each.elements[0].text] = std::stoi(each.elements[1].text);
+    ASSERT_EQ(told, counts) << step;
+    ASSERT_EQ(summary.elements[1].text, fmt::format("{}-0", pending.begin()->first));
+    ASSERT_EQ(summary.elements[2].text, fmt::format("{}-0", pending.rbegin()->first));
+  }
+  const cluster::LargeCollection* const large =
+      cluster_.at(cluster_.NodesFor("s")[0]).server().parts().replica.pages().Find({0, "s"});
+  ASSERT_NE(large, nullptr);
+  EXPECT_EQ(large->pending_survey.state, cluster::Survey::State::kDone);
 }
 
 INSTANTIATE_TEST_SUITE_P(Nodes, Streams, testing::Values(1, 3, 5),
