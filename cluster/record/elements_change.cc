@@ -5,15 +5,22 @@
 namespace cartwheel::cluster {
 
 void ElementsChange::OwnAll() {
-  const auto own = [this](std::string_view& bytes) {
-    if (!bytes.empty()) bytes = Own(std::string(bytes));
+  const auto for_each_text = [this](const auto& each) {
+    for (Put& put : puts) {
+      each(put.name);
+      each(put.value);
+    }
+    for (Added& increment : added) each(increment.name);
+    for (std::string_view& name : reset) each(name);
   };
-  for (Put& put : puts) {
-    own(put.name);
-    own(put.value);
-  }
-  for (Added& each : added) own(each.name);
-  for (std::string_view& name : reset) own(name);
+  size_t bytes = 0;
+  for_each_text([&bytes](std::string_view text) { bytes += text.size(); });
+  if (bytes == 0) return;
+  std::string& all = owned_.emplace_front();
+  all.reserve(bytes);
+  for_each_text([&all](std::string_view& text) {
+    text = std::string_view(all.append(text)).substr(all.size() - text.size());
+  });
 }
 
 void ElementsChange::Follow(ElementsChange next) {

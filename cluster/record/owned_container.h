@@ -23,6 +23,8 @@ class OwnedContainer {
   ~OwnedContainer() = default;
 
   const Container& get() const { return container_; }
+  // The caller has to keep alive the bytes of whatever it adds.
+  Container& get() { return container_; }
 
  private:
   Container container_;

@@ -64,6 +64,7 @@ class Change {
   bool vanishes() const { return vanishes_; }
   int64_t delta() const { return delta_; }
   const ElementsChange& elements() const { return *elements_; }
+  ElementsChange& elements() { return *elements_; }
   ElementsChange TakeElements() { return std::move(*elements_); }
   std::string_view bytes() const { return owns_ ? std::string_view(owned_) : borrowed_; }
 

@@ -13,8 +13,11 @@ struct PagedCollection::OpenPage {
   PageRange range;
   uint64_t stored = 0;  // the number of items that the page had before any change
   bool is_changed = false;
-  // The page's record. It is kept only if `items` points into it, or if it may be unpacked later.
+  // `items` shows the packed items if there are any, and otherwise the container of `record`.
+  PackedElements packed;
   std::unique_ptr<StoredRecord> record;
+  // In an atomic block, a page that changes gets a copy of its bytes in one of these two.
+  std::string owned_packed;
   std::unique_ptr<OwnedContainer> owned;
   std::optional<SmallCollection> items;
 };
@@ -39,6 +42,7 @@ PagedCollection::~PagedCollection() = default;
 bool PagedCollection::Resume(LargeCollection* large) {
   last_.reset();
   decoded_.clear();
+  reverted_.clear();
   large_ = large;
   return large != nullptr && large->stamp == stamp_;
 }
@@ -92,10 +96,10 @@ PagedCollection::OpenPage& PagedCollection::Load(const PageDirectory::Entry& ent
   page.range = entry.range;
   page.stored = entry.items;
   StoredRecord* record = &pages_.LoadAtHand(*large_, entry.range);
-  const bool is_packed = !record->packed.empty();
-  if (!is_packed || lasts_) {
-    page.record = is_packed ? std::make_unique<StoredRecord>(*record)
-                            : std::make_unique<StoredRecord>(std::move(*record));
+  page.packed = record->packed;
+  const bool is_packed = !page.packed.empty();
+  if (!is_packed) {
+    page.record = std::make_unique<StoredRecord>(std::move(*record));
     record = page.record.get();
   }
   const SmallCollection::Options options{.counts = !pages_.records().ownership().alone};
@@ -155,19 +159,27 @@ void PagedCollection::ChangePage(OpenPage& page, const Edit& edit) {
     changed_[page.range.last] = last_.get() == &page
                                     ? std::move(last_)
                                     : std::move(decoded_.extract(page.range.last).mapped());
-    if (lasts_) {
-      pages_.records().Unpack(*page.record);
-      page.owned = std::make_unique<OwnedContainer>(page.record->container);
-      page.items.emplace(&page.owned->get(), type_,
-                         SmallCollection::Options{.counts = !pages_.records().ownership().alone});
-      is_damaged_ = page.items->size() != page.stored;
-      if (is_damaged_) return;
-    }
+    if (lasts_) OwnBytes(page);
   }
   size_ -= page.items->size();
   edit(*page.items);
   size_ += page.items->size();
   is_damaged_ = page.items->is_damaged();
+  // Items without a change remember the name that was looked for last, which outlives no command.
+  if (lasts_ && !page.items->has_changes())
+    reverted_.push_back(std::move(changed_.extract(page.range.last).mapped()));
+}
+
+// Makes the items independent of the store, which may go on while an atomic block is paused.
+void PagedCollection::OwnBytes(OpenPage& page) {
+  const SmallCollection::Options options{.counts = !pages_.records().ownership().alone};
+  if (page.packed.empty()) {
+    page.owned = std::make_unique<OwnedContainer>(page.record->container);
+    page.items.emplace(&page.owned->get(), type_, options);
+  } else {
+    page.packed.bytes = page.owned_packed = page.packed.bytes;
+    page.items.emplace(page.packed, options);
+  }
 }
 
 // ---- by name

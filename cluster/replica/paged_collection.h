@@ -86,6 +86,7 @@ class PagedCollection final : public ChangingCollection {
   void Visit(OpenPage& page, const Look& look);
   template <typename Edit>
   void ChangePage(OpenPage& page, const Edit& edit);
+  void OwnBytes(OpenPage& page);
   template <typename Edit>
   void ChangeItem(std::string_view name, const Edit& edit);
   std::string_view Lasting(std::string_view bytes) {
@@ -104,6 +105,7 @@ class PagedCollection final : public ChangingCollection {
   uint64_t size_;
   OpenPages changed_;
   OpenPages decoded_;  // unpacked pages, kept because returned items point into them
+  std::vector<std::unique_ptr<OpenPage>> reverted_;  // pages that have left `changed_`, likewise
   // The page that was loaded last, unless that page has moved to `changed_` or `decoded_`.
   std::unique_ptr<OpenPage> last_;
   ChangedOrder order_;

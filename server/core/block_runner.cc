@@ -242,7 +242,10 @@ BlockRunner::State BlockRunner::End(ScriptEngine::State state) {
     return State::kEnded;
   }
   paused_ = state == ScriptEngine::State::kPaused;
-  if (paused_) return State::kPaused;
+  if (paused_) {
+    view_.Pause(now_.unix_ms());
+    return State::kPaused;
+  }
   ended_.is_error_counted = engine_->reply_counted();
   ended_.reply.bytes += engine_->TakeReply();
   return State::kEnded;

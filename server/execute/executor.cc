@@ -326,8 +326,7 @@ void Executor::AddCollection(const Pass& pass, const cluster::KeyRef& ref,
             .get());
   }
   if (may_have_pages) {
-    if (auto* const paged = view->Paged(ref, pass.options.now.unix_ms))
-      return collections_.push_back(paged);
+    if (auto* const paged = view->Paged(ref, *value, found)) return collections_.push_back(paged);
     if (auto* const grown = view->Grown(ref)) return collections_.push_back(grown);
   }
   if (value && stored != nullptr && stored->packed() != nullptr) {

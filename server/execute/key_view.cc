@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <tuple>
 #include <utility>
 
 #include "cluster/record/small_collection.h"
@@ -17,12 +18,18 @@ int64_t IntegerOrZero(std::string_view text) {
   return number;
 }
 
-void AddElements(cluster::ElementsChange change, std::vector<Change>& changes) {
+void AddElements(Change change, std::vector<Change>& changes) {
+  if (change.kind() == Change::Kind::kNone) return;
   const auto before = std::ranges::find(changes, Change::Kind::kElements, &Change::kind);
-  if (before == changes.end()) return changes.push_back(Change::Elements(std::move(change)));
-  cluster::ElementsChange both = before->TakeElements();
-  both.Follow(std::move(change));
-  *before = Change::Elements(std::move(both));
+  if (before == changes.end()) return changes.push_back(std::move(change));
+  before->elements().Follow(change.TakeElements());
+  if (before->elements().empty()) *before = Change();
+}
+
+// Whether nothing that the key had before matters after the change.
+bool ReplacesAll(const Change& change) {
+  return change.kind() == Change::Kind::kPut || change.kind() == Change::Kind::kDelete ||
+         (change.kind() == Change::Kind::kElements && change.elements().replaces);
 }
 
 }  // namespace
@@ -35,12 +42,20 @@ cluster::Replica::Shown KeyView::Load(const cluster::KeyRef& ref, int64_t now_ms
     found = {.stored = &buffer};
     return replica_.Load(ref, now_ms, buffer, items);
   }
-  const Entry& entry = at->second;
-  found = {.changed = entry.collection == nullptr ? nullptr : &entry.collection->container};
+  Entry& entry = at->second;
+  Copy(ref, entry, now_ms);
+  found = {.changed = entry.collection == nullptr ? nullptr : &entry.collection->container.get()};
   if (entry.value && cluster::IsExpired(entry.value->expire_at, now_ms)) return std::nullopt;
   if (entry.paged != nullptr && !entry.paged->Resume(replica_.pages().Find(ref)))
     return std::unexpected(cluster::ContainerFault::kChanged);
   return entry.value;
+}
+
+cluster::PagedCollection* KeyView::Paged(const cluster::KeyRef& ref, const cluster::Value& value,
+                                         const Found& found) {
+  Entry& entry = EntryOf(ref);
+  if (!std::exchange(entry.is_copied, true)) CopyStored(value, *found.stored, entry);
+  return entry.paged.get();
 }
 
 cluster::SmallCollection* KeyView::Grown(const cluster::KeyRef& ref) {
@@ -50,12 +65,13 @@ cluster::SmallCollection* KeyView::Grown(const cluster::KeyRef& ref) {
   if (found == entries_.end() || found->second.collection == nullptr) return nullptr;
   const Entry& entry = found->second;
   Changing& collection = *entry.collection;
-  const bool has_many = collection.container.elements.size() > kManyItems ||
-                        collection.container.element_counters.size() > kManyCounters;
+  const cluster::Container& container = collection.container.get();
+  const bool has_many =
+      container.elements.size() > kManyItems || container.element_counters.size() > kManyCounters;
   if (collection.grown == nullptr && has_many &&
       std::ranges::count(entry.changes, Change::Kind::kElements, &Change::kind) > 0) {
     collection.grown = std::make_unique<cluster::SmallCollection>(
-        &collection.container, entry.value->type,
+        &container, entry.value->type,
         cluster::SmallCollection::Options{
             .counts = !replica_.is_alone(), .next_number = collection.next_number, .lasts = true});
   }
@@ -80,68 +96,91 @@ uint64_t KeyView::next_number(const cluster::KeyRef& ref) const {
   return changes ? found->second.collection->next_number : 1;
 }
 
-// Of a damaged record the block sees nothing: an operation that reads has failed before it changes.
-KeyView::Entry& KeyView::EntryOf(const cluster::KeyRef& ref, int64_t now_ms) {
-  const auto found = entries_.find(ref);
-  if (found != entries_.end()) return found->second;
-  const auto added = entries_.try_emplace({ref.database, std::string(ref.key)}).first;
-  in_order_.push_back(&*added);
-  Entry& entry = added->second;
-  const auto value = replica_.Load(ref, now_ms, loaded_);
-  if (!value || !*value) return entry;
-  entry.bytes = (*value)->bytes;
-  entry.value = **value;
+KeyView::Entry& KeyView::EntryOf(const cluster::KeyRef& ref) {
+  auto at = entries_.lower_bound(ref);
+  if (at != entries_.end() && !KeyBefore()(ref, at->first)) return at->second;
+  at = entries_.emplace_hint(at, std::piecewise_construct, std::tuple(ref.database, ref.key),
+                             std::tuple());
+  in_order_.push_back(&*at);
+  return at->second;
+}
+
+// Fills the entry with what the replica holds, and makes the key's first change in it. Of a damaged
+// record the block sees nothing: an operation that reads has failed before it changes.
+void KeyView::Copy(const cluster::KeyRef& ref, Entry& entry, int64_t now_ms) {
+  if (std::exchange(entry.is_copied, true)) return;
+  cluster::Change first = entry.changes.empty() ? cluster::Change() : std::move(entry.changes[0]);
+  entry.changes.clear();
+  if (!ReplacesAll(first)) {
+    const auto value = replica_.Load(ref, now_ms, loaded_);
+    if (value && *value) CopyStored(**value, loaded_, entry);
+  }
+  Make(entry, std::move(first), now_ms);
+}
+
+void KeyView::CopyStored(const cluster::Value& value, const cluster::Loaded& stored, Entry& entry) {
+  entry.bytes = value.bytes;
+  entry.value = value;
   entry.value->bytes = entry.bytes;
-  if (entry.value->type == cluster::Type::kString) return entry;
-  if (cluster::LargeCollection* const large = replica_.LargeOf(loaded_)) {
+  if (value.type == cluster::Type::kString) return;
+  if (cluster::LargeCollection* const large = replica_.LargeOf(stored)) {
     entry.paged = std::make_unique<cluster::PagedCollection>(replica_.pages(), replica_.page_work(),
                                                              *large, /*lasts=*/true);
-    entry.hold = std::make_unique<cluster::PageWork::Hold>(replica_.page_work(), ref);
-    return entry;
+    return;
   }
   entry.collection = std::make_unique<Changing>();
-  entry.collection->base = cluster::OwnedContainer(loaded_.container());
-  entry.collection->container = entry.collection->base.get();
-  return entry;
+  entry.collection->container = cluster::OwnedContainer(stored.container());
 }
 
 void KeyView::Keep(const cluster::KeyRef& ref, int64_t now_ms) {
   replica_.page_work().FinishSweep(ref);
-  Entry& entry = EntryOf(ref, now_ms);
+  Entry& entry = EntryOf(ref);
+  Copy(ref, entry, now_ms);
   if (entry.seen) return;
   const auto container = replica_.LoadContainer(ref, loaded_);
   if (container) entry.seen = cluster::SeenOf(**container);
-  if (entry.hold == nullptr && container && (*container)->paging) {
-    entry.hold = std::make_unique<cluster::PageWork::Hold>(replica_.page_work(), ref);
+}
+
+void KeyView::Pause(int64_t now_ms) {
+  for (; paused_with_ < in_order_.size(); ++paused_with_) {
+    auto& [key, entry] = *in_order_[paused_with_];
+    const cluster::KeyRef ref{key.first, key.second};
+    Copy(ref, entry, now_ms);
+    if (replica_.pages().Find(ref) != nullptr)
+      entry.hold = std::make_unique<cluster::PageWork::Hold>(replica_.page_work(), ref);
   }
 }
 
 void KeyView::Change(const cluster::KeyRef& ref, cluster::Change change, int64_t now_ms) {
   using Kind = Change::Kind;
   if (change.kind() == Kind::kNone) return;
-  std::string bytes;
-  // Before the store is read again:
-  if (change.kind() == Kind::kPut) bytes = change.bytes();
-  cluster::ElementsChange elements;
-  if (change.kind() == Kind::kElements) {
-    elements = change.TakeElements();
-    elements.OwnAll();
-  }
-  Entry& entry = EntryOf(ref, now_ms);
+  if (change.kind() == Kind::kElements) change.elements().OwnAll();
+  Entry& entry = EntryOf(ref);
   if (entry.changes.empty()) ++changed_;
+  if (!entry.is_copied && entry.changes.empty() &&
+      (change.kind() == Kind::kElements || change.kind() == Kind::kExpire))
+    return entry.changes.push_back(std::move(change));
+  entry.is_copied |= ReplacesAll(change);
+  Copy(ref, entry, now_ms);
+  Make(entry, std::move(change), now_ms);
+}
+
+void KeyView::Make(Entry& entry, cluster::Change change, int64_t now_ms) {
   switch (change.kind()) {
-    case Kind::kNone: return;
-    case Kind::kPut: return Put(entry, std::move(bytes), change.expire_at(), change.type(), now_ms);
-    case Kind::kDelete:
+    using enum Change::Kind;
+    case kNone: return;
+    case kPut:
+      return Put(entry, std::string(change.bytes()), change.expire_at(), change.type(), now_ms);
+    case kDelete:
       entry.value.reset();
       entry.collection.reset();
       entry.paged.reset();
       entry.changes.clear();
       entry.changes.push_back(std::move(change));
       return;
-    case Kind::kExpire: return Expire(entry, change.expire_at());
-    case Kind::kAdd: return Add(entry, change.delta(), now_ms);
-    case Kind::kElements: return ChangeElements(entry, std::move(elements), now_ms);
+    case kExpire: return Expire(entry, change.expire_at());
+    case kAdd: return Add(entry, change.delta(), now_ms);
+    case kElements: return ChangeElements(entry, std::move(change), now_ms);
   }
 }
 
@@ -173,19 +212,25 @@ void KeyView::Expire(Entry& entry, cluster::ExpireAt expire_at) {
 
 // All that the block does to the collection becomes one change. What it has put itself, and removes
 // again, never comes.
-void KeyView::ChangeElements(Entry& entry, cluster::ElementsChange change, int64_t now_ms) {
-  if (change.replaces) {
+void KeyView::ChangeElements(Entry& entry, cluster::Change change, int64_t now_ms) {
+  cluster::ElementsChange& elements = change.elements();
+  if (elements.replaces) {
     // So that later commands can name the items of one that is stored whole, as by SUNIONSTORE.
-    for (size_t i = 0; i < change.puts.size(); ++i) change.puts[i].number = i + 1;
+    for (size_t i = 0; i < elements.puts.size(); ++i) elements.puts[i].number = i + 1;
     entry.paged.reset();
     entry.changes.clear();
     entry.collection = std::make_unique<Changing>();
-    entry.value = cluster::Value{
-        .type = change.type, .bytes = {}, .expire_at = change.expire_at, .written_at_ms = now_ms};
+    entry.value = cluster::Value{.type = elements.type,
+                                 .bytes = {},
+                                 .expire_at = elements.expire_at,
+                                 .written_at_ms = now_ms};
   }
+  // The collection is missing only if the disk has failed to give the record a second time. The
+  // turn's commit fails then.
+  if (entry.collection == nullptr) return;
   Changing& collection = *entry.collection;
-  cluster::MakeInView(change, collection.container);
-  for (const auto& put : change.puts) {
+  cluster::MakeInView(elements, collection.container.get());
+  for (const auto& put : elements.puts) {
     collection.next_number = std::max(collection.next_number, put.number + 1);
   }
   AddElements(std::move(change), entry.changes);
@@ -227,7 +272,7 @@ std::vector<KeyView::Changed> KeyView::changes() const {
     const auto& [key, entry] = *each;
     if (entry.collection != nullptr) {
       if (const auto grown = std::move(entry.collection->grown))
-        AddElements(grown->TakeChange(), entry.changes);
+        AddElements(Change::Elements(grown->TakeChange()), entry.changes);
     }
     const bool has_paged = entry.paged != nullptr && entry.paged->has_changes();
     if (entry.changes.empty() && !has_paged) continue;
@@ -248,7 +293,7 @@ void KeyView::Clear() {
   entries_.clear();
   in_order_.clear();
   notices_.clear();
-  changed_ = 0;
+  changed_ = paused_with_ = 0;
   loaded_.Trim();
 }
 

@@ -3,6 +3,10 @@
 //
 // Nothing of an atomic block reaches the replica before it has ended. So it can be paused, stopped,
 // or begin again, and nobody sees a part of it.
+//
+// A block changes most of its keys once, and does not look at them again. So the view only keeps a
+// key's first change. It copies the stored key, and makes the change in that copy, when the block
+// comes back to the key or is paused.
 #pragma once
 
 #include <expected>
@@ -53,10 +57,9 @@ class KeyView {
   cluster::Replica::Shown Load(const cluster::KeyRef& ref, int64_t now_ms, cluster::Loaded& buffer,
                                cluster::Items items, Found& found);
   // Returns the key's large collection, which keeps the block's changes of its items itself, or
-  // nullptr if the key has none.
-  cluster::PagedCollection* Paged(const cluster::KeyRef& ref, int64_t now_ms) {
-    return EntryOf(ref, now_ms).paged.get();
-  }
+  // nullptr if the key has none. `value` and `found` are what Load has just given for the key.
+  cluster::PagedCollection* Paged(const cluster::KeyRef& ref, const cluster::Value& value,
+                                  const Found& found);
   // Returns the key's collection if the block has changed it and it has many items, or nullptr.
   // Like a large collection it keeps further changes of its items itself, so that a command does
   // not cost as much as all items.
@@ -70,6 +73,9 @@ class KeyView {
   // The key stays as it is now, whatever becomes of it in the store: the block is paused. What
   // others write meanwhile stands beside what it writes. A large collection is held instead.
   void Keep(const cluster::KeyRef& ref, int64_t now_ms);
+  // Call this each time before the replica goes on while the block is paused. The view then needs
+  // no more of the replica than the large collections, which it holds.
+  void Pause(int64_t now_ms);
 
   // Until it is called with nullptr, `on_load` hears of each key that is loaded.
   void TellLoads(std::function<void(const cluster::KeyRef&)> on_load) {
@@ -94,13 +100,14 @@ class KeyView {
  private:
   // A collection with the changes of the block.
   struct Changing {
-    cluster::OwnedContainer base;  // the bytes of what was there
-    cluster::Container container;
+    cluster::OwnedContainer container;  // it owns the bytes of what was stored
     uint64_t next_number = 1;
     std::unique_ptr<cluster::SmallCollection>
         grown;  // of `container`, which no longer changes then
   };
   struct Entry {
+    // Until this is set, the entry has nothing but the key's first change.
+    bool is_copied = false;
     std::optional<cluster::Value> value;  // its bytes are those below
     std::string bytes;
     mutable std::vector<cluster::Change> changes;  // changes() adds those of a grown collection
@@ -110,16 +117,20 @@ class KeyView {
     mutable std::vector<cluster::Change> with_paged;  // as changes() has made them
     std::unique_ptr<cluster::PageWork::Hold> hold;
   };
-  Entry& EntryOf(const cluster::KeyRef& ref, int64_t now_ms);
+  Entry& EntryOf(const cluster::KeyRef& ref);
+  void Copy(const cluster::KeyRef& ref, Entry& entry, int64_t now_ms);
+  void CopyStored(const cluster::Value& value, const cluster::Loaded& stored, Entry& entry);
+  static void Make(Entry& entry, cluster::Change change, int64_t now_ms);
   static void Put(Entry& entry, std::string bytes, cluster::ExpireAt expire_at, cluster::Type type,
                   int64_t now_ms);
   static void Expire(Entry& entry, cluster::ExpireAt expire_at);
-  static void ChangeElements(Entry& entry, cluster::ElementsChange change, int64_t now_ms);
+  static void ChangeElements(Entry& entry, cluster::Change change, int64_t now_ms);
   static void Add(Entry& entry, int64_t delta, int64_t now_ms);
 
   cluster::Replica& replica_;
   KeyMap<Entry> entries_;
-  std::vector<const KeyMap<Entry>::value_type*> in_order_;  // the same, the oldest first
+  std::vector<KeyMap<Entry>::value_type*> in_order_;  // the same, the oldest first
+  size_t paused_with_ = 0;                            // the number of entries at the last pause
   size_t changed_ = 0;
   Notices notices_;
   Lane lane_;

@@ -108,6 +108,23 @@ TEST_F(KeyViewTest, AValueMayBeMadeOfWhatAnotherKeyHas) {
   EXPECT_EQ(Read(), "(none)");
 }
 
+TEST_F(KeyViewTest, AFirstChangeShowsWhenTheBlockComesBackToItsKey) {
+  store_.Write(kKey, Change::Put("v", 0), kNow);
+  view_.Change(kKey, Change::Expire(kNow + 5), kNow);
+  EXPECT_THAT(Kinds(), ElementsAre(Kind::kExpire));
+  EXPECT_EQ(Read(), "v");
+  EXPECT_EQ(Read(kKey, kNow + 6), "(none)");
+  EXPECT_THAT(Kinds(), ElementsAre(Kind::kExpire));
+}
+
+TEST_F(KeyViewTest, AChangedKeyStaysAsItWasDuringAPause) {
+  store_.Write(kKey, Change::Put("then", 0), kNow);
+  view_.Change(kKey, Change::Expire(kNow + 5), kNow);
+  view_.Pause(kNow);
+  store_.Write(kKey, Change::Put("now", 0), kNow);
+  EXPECT_EQ(Read(), "then");
+}
+
 TEST_F(KeyViewTest, AKeptKeyStaysAsItWas) {
   store_.Write(kKey, Change::Put("then", 0), kNow);
   view_.Keep(kKey, kNow);
