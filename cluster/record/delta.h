@@ -38,11 +38,13 @@ struct Delta {
   bool operator==(const Delta&) const = default;
 };
 
-// Whether the container is a small collection without siblings, era marks, a string or a counter of
-// the key. DigestOfItems is then enough to compare two such containers.
-inline bool HasOnlyItems(const Container& container) {
-  return container.HoldsCollection() && !container.paging && !container.has_siblings &&
-         container.versions.empty() && container.counter.empty() && !HasMarks(container);
+// Whether the container is a small collection or a page without siblings, era marks, a string or a
+// counter of the key. DigestOfItems is then enough to compare two such containers. A page may have
+// nothing but counters that are reset. The record of a key may not, since that key is deleted.
+inline bool HasOnlyItems(const Container& container, bool is_page) {
+  return (container.HoldsCollection() || (is_page && !container.element_counters.empty())) &&
+         !container.paging && !container.has_siblings && container.versions.empty() &&
+         container.counter.empty() && !HasMarks(container);
 }
 
 // Returns the digest for Delta::digest. `encoded` is the whole copy as EncodeToMessage writes it.

@@ -69,9 +69,9 @@ bool DeltaApplier::FitsPage(LargeCollection& large, const Page& changed, const D
   pages_->LoadToChange(large, changed.range, page_, /*leaves_packed=*/true);
   if (HasWrite(page_, changed.container, dots)) return true;
   if (!AreNew(page_, changed.container)) return false;
-  return page_.packed.empty()
-             ? HasOnlyItems(page_.container) && DigestOfItems(page_.container) == delta.digest
-             : page_.live == delta.digest;
+  return page_.packed.empty() ? HasOnlyItems(page_.container, /*is_page=*/true) &&
+                                    DigestOfItems(page_.container) == delta.digest
+                              : page_.live == delta.digest;
 }
 
 DeltaApplier::Made DeltaApplier::MakeInPage(LargeCollection& large, const Page& changed,
@@ -107,7 +107,7 @@ bool DeltaApplier::MakeInPlace(StoredRecord& record, const Container& changed, c
                                Dot last) {
   if (!AreNew(record, changed)) return false;
   if (!changed.element_counters.empty()) records_->Unpack(record);
-  const bool is_made = record.packed.empty() ? MakeUnpacked(record.container, changed, delta, last)
+  const bool is_made = record.packed.empty() ? MakeUnpacked(record, changed, delta, last)
                                              : MakePacked(record, changed, delta);
   if (!is_made) return false;
   record.container.context.Join(changed.context);
@@ -123,9 +123,10 @@ bool DeltaApplier::MakePacked(StoredRecord& record, const Container& changed, co
                              {changed.elements.data(), changed.elements.size()});
 }
 
-bool DeltaApplier::MakeUnpacked(Container& own, const Container& changed, const Delta& delta,
+bool DeltaApplier::MakeUnpacked(StoredRecord& record, const Container& changed, const Delta& delta,
                                 Dot last) {
-  if (!HasOnlyItems(own)) return false;
+  Container& own = record.container;
+  if (!HasOnlyItems(own, record.is_page())) return false;
   if (DigestOfItems(own) != delta.digest && !IsPlanted(Mutation::kAppliesAnyEffect)) return false;
   Drop(own, {delta.dropped.data(), delta.dropped.size()});
   for (const Element& element : changed.elements) own.elements.push_back(element);

@@ -33,7 +33,8 @@ class DeltaApplier {
   bool AreNew(const StoredRecord& record, const Container& changed) const;
   bool MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta, Dot last);
   bool MakePacked(StoredRecord& record, const Container& changed, const Delta& delta);
-  static bool MakeUnpacked(Container& own, const Container& changed, const Delta& delta, Dot last);
+  static bool MakeUnpacked(StoredRecord& record, const Container& changed, const Delta& delta,
+                           Dot last);
 
   PageStore* pages_;
   RecordStore* records_;

@@ -13,7 +13,8 @@ namespace cartwheel::cluster {
 
 class DeltaBuilder {
  public:
-  static constexpr size_t kMostPages = 4;
+  // A write to more pages sends them whole. This bounds the memory that the builder keeps.
+  static constexpr size_t kMostPages = 128;
 
   // What a write has done to one record or page.
   struct Part {

@@ -142,7 +142,8 @@ void ItemWriter::ChangeUnpacked(StoredRecord& record, const ElementsChange& chan
   records_->Unpack(record);
   Container& container = record.container;
   const bool counts = !change.added.empty() || !container.element_counters.empty();
-  if (counts && IsShort(change) && HasOnlyItems(container)) in_place_ = DigestOfItems(container);
+  if (counts && IsShort(change) && HasOnlyItems(container, record.is_page()))
+    in_place_ = DigestOfItems(container);
   Drop(container, change.dropped);
   for (const std::string_view name : change.reset) ResetCount(container, change.type, name);
   PutAll(container, new_elements_);
@@ -157,7 +158,7 @@ void ItemWriter::ChangeUnpacked(StoredRecord& record, const ElementsChange& chan
                                : IncrementScore(container, added.name, dot, added.score);
   }
   if (container.has_siblings) NoteSiblings(container);
-  if (!container.HoldsCollection()) in_place_.reset();
+  if (!HasOnlyItems(container, record.is_page())) in_place_.reset();
 }
 
 void ItemWriter::Split(StoredRecord& record) {
