@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <utility>
 
 #include "storage/checksum.h"
@@ -54,6 +55,15 @@ bool ReadLeases::IsEverywhere(Partition partition, const Context& context) const
 }
 
 // Whether this replica's answer would count as that of a complete owner in a quorum read.
+// The partitions of a team share their owners and their lease, so one of them stands for all.
+bool ReadLeases::AllowsAll(const Levels& levels, int64_t now_us) {
+  const Vnodes& vnodes = store_.vnodes();
+  return Allows(0, levels, now_us) &&
+         std::ranges::none_of(
+             std::views::iota(Partition{0}, Partition{kPartitions}),
+             [&](Partition each) { return vnodes.IsRebuilding(each) || ring_.IsMoving(each); });
+}
+
 bool ReadLeases::IsRead(Partition partition) const {
   return store_.Owns(partition) && store_.IsComplete(partition) &&
          std::ranges::count(ring_.OwnersOf(partition), self_) > 0;

@@ -51,6 +51,8 @@ class ReadLeases {
   // must be taken from the clock after the request has arrived. If the read needs a lease, the call
   // also makes this node ask for the team's lease, and renew it for wanted_for_us.
   bool Allows(Partition partition, const Levels& levels, int64_t now_us);
+  // The same for a read of all partitions. The cluster must be one team.
+  bool AllowsAll(const Levels& levels, int64_t now_us);
 
   // Returns the partitions for which too few owners have confirmed that this node lacks no write.
   // These partitions keep this node from getting a lease that it has asked for.

@@ -9,6 +9,7 @@
 // partition through one node has a range for each partition, 60 KiB together.
 #pragma once
 
+#include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <compare>
 #include <cstddef>
@@ -48,6 +49,11 @@ class OwnWrites {
   bool complete() const { return complete_; }
   // Returns one range for each actor, sorted by partition and then by actor.
   std::vector<WriteRange> Ranges() const;
+  // Whether `holds` is true of the range of each actor, and no write has gone unnoted.
+  bool AreAll(const auto& holds) const {
+    return complete_ &&
+           std::ranges::all_of(of_actor_, [&](const auto& each) { return holds(each.second); });
+  }
 
   // From now on, also keeps the latest writes one by one, exactly as Note gets them. Unlike Ranges,
   // they include no writes of other connections. CLIENT TRACKING NOLOOP needs that.

@@ -144,6 +144,23 @@ size_t Replica::RecordBytes(const KeyRef& ref) {
   return record ? record->size() : 0;
 }
 
+std::optional<size_t> Replica::SoundBytes(const KeyRef& ref) {
+  StoredRecord& record = loaded_.record;
+  EncodeStoreKey(ref, record.store_key);
+  const auto found = engine().Find(Keyspace::kData, record.store_key);
+  if (!found) return 0;
+  const size_t bytes = found->value.size();
+  if (found->is_sound) return bytes;
+  records_->LoadPacked(record);
+  return record.state == StoredRecord::State::kDamaged ? std::nullopt : std::optional(bytes);
+}
+
+bool Replica::MayExpire(const KeyRef& ref) {
+  EncodeStoreKey(ref, loaded_.record.store_key);
+  const auto record = engine().Get(Keyspace::kData, loaded_.record.store_key);
+  return record && PeekMayBeHidden(*record);
+}
+
 bool Replica::EncodeCopy(const KeyRef& ref, const PageRanges& pages, std::string& out) {
   if (!LoadContainer(ref, loaded_)) return false;
   if (const LargeCollection* const large = LargeOf(loaded_)) {

@@ -192,6 +192,15 @@ void ClusterCalls::AwaitAll(Session& session, ReplyId blocking) {
   clients_.Hold(session, AwaitsCalls{blocking});
 }
 
+void ClusterCalls::NoteBlockHasRun(const Origin& origin) {
+  const auto* const attempt = std::get_if<ForDecision>(&origin);
+  if (attempt == nullptr) return;
+  const auto [session, call] = ClientOf(*attempt);
+  if (call == nullptr) return;
+  for (const uint64_t hash : call->updates) session->updating.Remove(hash);
+  call->updates.clear();
+}
+
 // ---- beginning a call
 
 void ClusterCalls::Run(Session& session, const Command& command, Args args, Now now) {
@@ -294,21 +303,35 @@ void ClusterCalls::NoteReadsElsewhere(Session& session, Args args) {
 
 void ClusterCalls::Walk(Session& session, const Command& command, KeyspaceRequest request,
                         Now now) {
-  if (session.view != nullptr) {
-    const KeyspaceWalk walk(request, session.database, session.protocol,
-                            cluster::NextRandom(random_state_));
-    return session.writer().Raw(WalkHere(walk, replica_, session.view, now).bytes);
-  }
-  if (request.kind == WalkKind::kFlushDb || request.kind == WalkKind::kFlushAll) VoidCaches();
   const bool is_summed = request.kind == WalkKind::kDbSize || request.kind == WalkKind::kScan ||
                          request.kind == WalkKind::kKeys;
   const bool is_surveyed =
       request.kind == WalkKind::kDbSize && session.survey == Survey::kKnowsNodes;
-  if (is_surveyed || (is_summed && member_.AddsUp(session)))
-    request.share.emplace(member_.MapFor(session));
+  const bool is_of_share = is_surveyed || (is_summed && member_.AddsUp(session));
+  if (session.view != nullptr ||
+      (!request.Flushes() && !is_of_share && MayListLocally(session, now))) {
+    const KeyspaceWalk walk(request, session.database, session.protocol,
+                            cluster::NextRandom(random_state_));
+    return session.writer().Raw(
+        WalkHere(walk, replica_, session.view, /*in_cluster=*/true, now).bytes);
+  }
+  if (request.Flushes()) VoidCaches();
+  if (is_of_share) request.share.emplace(member_.MapFor(session));
   fan_out_.BeginWalk(Reserve(session, &command), request, OptionsOf(session),
                      cluster::NextRandom(random_state_), driver_.TimeOf(now));
   AwaitAll(session);
+}
+
+// Whether this replica alone may say which keys exist. As a local read, it then has every
+// acknowledged write. It must also have the client's own writes, in case its lease is being
+// revoked.
+bool ClusterCalls::MayListLocally(Session& session, Now now) {
+  const auto is_here = [this](const cluster::WriteRange& range) {
+    return replica_.vnodes().HasReceived(range.partition, {range.actor, range.last});
+  };
+  return session.replies.awaited() == 0 && routing().IsOneTeam() && replica_.open_keys().empty() &&
+         driver_.node().leases().AllowsAll(session.present_levels(), now.monotonic_us) &&
+         session.seen.writes().AreAll(is_here);
 }
 
 // Tells the tracking clients of this node and of its healthy peers to drop their whole caches.
@@ -551,15 +574,20 @@ void ClusterCalls::Deliver(CallResult& result, Now now, cluster::Time time) {
 // Returns false if the client has forwarded a write behind another one on a key of this refused
 // decision. A second attempt of the decision could then run after a later write of the pipeline.
 bool ClusterCalls::MayRetry(const ForDecision& attempt) {
+  const auto [session, call] = ClientOf(attempt);
+  return call == nullptr || std::ranges::none_of(call->updates, [session](uint64_t hash) {
+           return session->updating.Find(hash)->has_follower;
+         });
+}
+
+// Returns the session and the call that wait for the decision. The call is nullptr if no client of
+// this node waits for it.
+std::pair<Session*, PendingCall*> ClusterCalls::ClientOf(const ForDecision& attempt) {
   const DecisionAttempts::Decision* const decision = router_.attempts().Find(attempt.decision);
   const auto* const place =
       decision == nullptr ? nullptr : std::get_if<ReplyPlace>(&decision->client);
   Session* const session = place == nullptr ? nullptr : clients_.Find(place->session);
-  const PendingCall* const call =
-      session == nullptr ? nullptr : session->replies.CallOf(place->reply);
-  return call == nullptr || std::ranges::none_of(call->updates, [session](uint64_t hash) {
-           return session->updating.Find(hash)->has_follower;
-         });
+  return {session, session == nullptr ? nullptr : session->replies.CallOf(place->reply)};
 }
 
 void ClusterCalls::LiftBarrier(ReplyPlace barrier, Now now) {

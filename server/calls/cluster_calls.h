@@ -56,6 +56,9 @@ class ClusterCalls final : public Calls {
   // Delays the session's next request until all its calls are answered. If one of these calls may
   // block, such as BLPOP or WAIT, `blocking` is the id of that call's reserved reply.
   void AwaitAll(Session& session, ReplyId blocking = kNoReply);
+  // Call with what Coordinator::EndBlock returns. If the block is of a client of this node, the
+  // client's later commands on its keys no longer wait for its reply.
+  void NoteBlockHasRun(const Origin& origin);
 
   // Fills the place that ReplyQueue::ReserveBarrier has reserved, so that the replies and pushes
   // behind that place can be sent. Does nothing if the client is gone.
@@ -100,7 +103,9 @@ class ClusterCalls final : public Calls {
   bool TakeEvents(cluster::Time now);
   bool TakeResults(Now now, cluster::Time time);
   void Deliver(CallResult& result, Now now, cluster::Time time);
+  bool MayListLocally(Session& session, Now now);
   bool MayRetry(const ForDecision& attempt);
+  std::pair<Session*, PendingCall*> ClientOf(const ForDecision& attempt);
   void Give(Session& session, ReplyId id, Reply&& reply, Now now);
   void EndBlocking(Session& session, bool found_item);
 

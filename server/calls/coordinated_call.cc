@@ -36,6 +36,7 @@ void CallTable::Remove(CoordinatedCall& call) {
   static_cast<CallProgress&>(call) = {};
   call.request.keys.clear();
   call.request.more_keys.clear();
+  call.partitions.clear();
   call.request.operation = {};
   spares_.push_back(std::move(ended));
 }

@@ -93,7 +93,6 @@ struct CallProgress {
   // The call is in the lines (key_lines.h) of its first `line_keys` keys.
   uint8_t line_keys = 0;
   int rounds = 0;  // how often an atomic block has asked for more keys
-  mutable std::optional<cluster::Partition> first_partition;  // cached by PartitionOf
 };
 
 struct CoordinatedCall : CallProgress {
@@ -114,9 +113,9 @@ struct CoordinatedCall : CallProgress {
   CallStage Fail(std::string_view error) { return Fail(ErrorReply(error)); }
 
   cluster::Partition PartitionOf(size_t key) const {
-    if (key != 0) return cluster::PartitionOfKey(request.keys[key].key);
-    if (!first_partition) first_partition = cluster::PartitionOfKey(request.keys[0].key);
-    return *first_partition;
+    while (partitions.size() <= key)
+      partitions.push_back(cluster::PartitionOfKey(request.keys[partitions.size()].key));
+    return partitions[key];
   }
 
   // Whether the command names one key, and has used no other.
@@ -127,6 +126,8 @@ struct CoordinatedCall : CallProgress {
   KeptCommand kept;
   std::vector<std::string_view> args;  // views into `kept`
   OperationRequest request;            // borrows from `args`
+  mutable std::vector<cluster::Partition>
+      partitions;  // of the first keys, as PartitionOf needs them
 };
 
 // A call leaves this table once it has run, and its object is reused. So while no call has to wait,

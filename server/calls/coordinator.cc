@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <ranges>
 #include <set>
 #include <utility>
 #include <variant>
@@ -200,7 +201,6 @@ bool Coordinator::Resume(cluster::Time now) {
 }
 
 void Coordinator::OnCommit(bool committed) {
-  freshness_.Trim();
   terms_.Trim();
   writes_.Trim();
   pending_.Trim();
@@ -248,14 +248,22 @@ std::optional<Coordinator::Block> Coordinator::NextBlock(cluster::Time now) {
   return std::nullopt;
 }
 
-void Coordinator::EndBlock(CallId id, Reply reply, const KeyView& view,
-                           std::span<const StoredKey> undeclared, cluster::Time now) {
+std::optional<Origin> Coordinator::EndBlock(CallId id, Reply reply, const KeyView& view,
+                                            std::span<const StoredKey> undeclared,
+                                            cluster::Time now) {
   CoordinatedCall& call = calls_.at(id);
   calls_.SetRunningBlock(nullptr);
   AddTo(call.request, undeclared);
-  if (!terms_.HoldsTerm(call)) return Advance(call, call.Fail(kDeposed), now);
+  const Origin origin = call.result.origin;
   call.result.reply = std::move(reply);
-  Advance(call, writes_.WriteBlock(call, view, now), now);
+  const CallStage next =
+      terms_.HoldsTerm(call) ? writes_.WriteBlock(call, view, now) : call.Fail(kDeposed);
+  const bool is_logged =
+      next == CallStage::kHasWritten &&
+      std::ranges::all_of(std::views::iota(size_t{0}, call.request.keys.size()),
+                          [&](size_t key) { return terms_.IsLogged(call, key); });
+  Advance(call, next, now);
+  return is_logged ? std::optional(origin) : std::nullopt;
 }
 
 void Coordinator::FailBlock(CallId id, Reply error) {

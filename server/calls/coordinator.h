@@ -96,8 +96,11 @@ class Coordinator {
   // Call when the block has run, with the keys that MayUse has allowed in `undeclared`. Writes the
   // changes in `view` to the replica. The client gets `reply` when the log entry with these changes
   // is chosen, and the owners that a write waits for have the changes.
-  void EndBlock(CallId id, Reply reply, const KeyView& view, std::span<const StoredKey> undeclared,
-                cluster::Time now);
+  //
+  // Returns the block's origin if the block is in the log now with all of its keys. It never runs
+  // again then, and later commands on these keys come behind it.
+  std::optional<Origin> EndBlock(CallId id, Reply reply, const KeyView& view,
+                                 std::span<const StoredKey> undeclared, cluster::Time now);
   // Ends the block with `error`. None of its changes is made.
   void FailBlock(CallId id, Reply error);
   // Adds `keys` to the block, which runs again from its beginning when this replica is up to date

@@ -1,6 +1,7 @@
 #include "server/calls/freshness.h"
 
 #include <algorithm>
+#include <ranges>
 #include <variant>
 
 #include "storage/mutation.h"
@@ -33,35 +34,40 @@ bool Freshness::IsCurrent(const CoordinatedCall& call, cluster::Partition partit
   return node_.teams().IsCurrent(partition, levels);
 }
 
+// The reply of an update may depend on keys that it only reads. With several keys the stream of
+// writes must be in use, in which that reply waits behind the earlier writes of the whole team.
 bool Freshness::MaySkipRead(const CoordinatedCall& call) {
-  if (!IsPlainWrite(call.ordering) || call.request.keys.size() != 1) return false;
-  const cluster::Partition partition = call.PartitionOf(0);
-  return IsCurrent(call, partition) && HasReceived(call.SeenOf(0), partition) &&
-         IsTrusted(call.request.keys[0], partition);
+  const size_t keys = call.request.keys.size();
+  if (!IsPlainWrite(call.ordering) || keys == 0) return false;
+  const auto needs_no_read = [&](size_t key) {
+    const cluster::Partition partition = call.PartitionOf(key);
+    if (keys > 1 && !(node_.ring().teams().AreOfOne(partition, call.PartitionOf(0)) &&
+                      node_.writes().Streams(partition, call.options.levels)))
+      return false;
+    if (!IsCurrent(call, partition) || !HasReceived(call.SeenOf(key), partition)) return false;
+    return KnowsMissingKeys(partition) ||
+           (store_.IsComplete(partition) && store_.RecordBytes(call.request.keys[key]) > 0);
+  };
+  return std::ranges::all_of(std::views::iota(size_t{0}, keys), needs_no_read);
 }
 
-bool Freshness::NeedsNoRead(const CoordinatedCall& call, size_t key, cluster::Time now) {
-  const cluster::KeyRef& ref = call.request.keys[key];
+bool Freshness::NeedsNoRead(const CoordinatedCall& call, size_t key) {
   const cluster::Partition partition = call.PartitionOf(key);
-  if (!IsCurrent(call, partition) || !HasReceived(call.SeenOf(key), partition) ||
-      !store_.Load(ref, now.unix_ms, loaded_, cluster::Items::kMayStayPacked))
-    return false;
+  if (!IsCurrent(call, partition) || !HasReceived(call.SeenOf(key), partition)) return false;
   // A blocking pop writes nothing to a key that seems to be missing. So it does no harm if the
-  // record is only damaged, and the pop can do without the check of IsTrusted.
+  // record is only damaged, and the pop can do without KnowsMissingKeys.
   const bool only_pops = call.command->HasFlag(kBlocking) && call.command->keys.flags_of_rest == 0;
-  return only_pops || IsTrusted(ref, partition);
+  const auto bytes = store_.SoundBytes(call.request.keys[key]);
+  return bytes && (*bytes > 0 || only_pops || KnowsMissingKeys(partition));
 }
 
 bool Freshness::MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef& ref) {
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  if (!IsCurrent(call, partition) || store_.page_work().IsHeld(ref) ||
-      !store_.LoadContainer(ref, loaded_))
-    return false;
-  // A record that seems to be missing may be damaged (see IsTrusted), so the key has to be read
-  // from the other owners. This holds only in the block's first run. Otherwise a script that makes
-  // new keys in each run might never end.
-  return call.rounds > 0 || loaded_.record.bytes > 0 ||
-         store_.reader().TreeOf(partition) != nullptr;
+  if (!IsCurrent(call, partition) || store_.page_work().IsHeld(ref)) return false;
+  // A key that only seems to be missing has to be read from the other owners. This holds only in
+  // the block's first run. Otherwise a script that makes new keys in each run might never end.
+  const auto bytes = store_.SoundBytes(ref);
+  return bytes && (*bytes > 0 || call.rounds > 0 || KnowsMissingKeys(partition));
 }
 
 // Whether this replica has received all writes that a client has seen of a key. `seen` is nullptr
@@ -76,11 +82,17 @@ bool Freshness::HasReceived(const cluster::Seen* seen, cluster::Partition partit
              });
 }
 
-// Returns false if the key has no record here and the partition's Merkle tree is not built yet.
-// Until the tree is built, the record may only seem to be missing, because its store key is
-// damaged. Only a read of the other owners would show that.
-bool Freshness::IsTrusted(const cluster::KeyRef& ref, cluster::Partition partition) {
-  return store_.reader().TreeOf(partition) != nullptr || store_.RecordBytes(ref) > 0;
+// Whether a key of the partition that has no record here is really missing. A record whose store
+// key is damaged only seems to be missing, until the build of the partition's Merkle tree reads it
+// and makes the partition rebuild. If there is no tree yet, each call builds a part of it, so the
+// commands on new keys soon need no read of the other owners.
+bool Freshness::KnowsMissingKeys(cluster::Partition partition) {
+  const cluster::Trees& trees = store_.records().trees();
+  if (!trees.IsBuilt(partition) && !store_.is_alone()) {
+    size_t records = 128;  // these take about as much CPU time as the read
+    store_.reader().BuildTree(partition, records);
+  }
+  return trees.IsBuilt(partition) && store_.IsComplete(partition);
 }
 
 }  // namespace cartwheel::server

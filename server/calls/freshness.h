@@ -22,24 +22,21 @@ class Freshness {
   // Whether the call is an increment that may run without a read. The increments of different nodes
   // add up in a merge, so a complete replica need not first read the increments that it lacks.
   bool CountsLocally(const CoordinatedCall& call);
-  // Whether the call is a plain update of one key that may run without a read.
+  // Whether the call is a plain update that may run without a read.
   bool MaySkipRead(const CoordinatedCall& call);
   // Whether a decision may use its key with the index `key` without a read.
-  bool NeedsNoRead(const CoordinatedCall& call, size_t key, cluster::Time now);
+  bool NeedsNoRead(const CoordinatedCall& call, size_t key);
   // Whether an atomic block may use a key that it has not declared without a read. The caller has
   // to check that the block still has its term.
   bool MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef& ref);
 
-  void Trim() { loaded_.Trim(); }
-
  private:
   bool IsCurrent(const CoordinatedCall& call, cluster::Partition partition);
   bool HasReceived(const cluster::Seen* seen, cluster::Partition partition);
-  bool IsTrusted(const cluster::KeyRef& ref, cluster::Partition partition);
+  bool KnowsMissingKeys(cluster::Partition partition);
 
   cluster::Node& node_;
   cluster::Replica& store_;
-  cluster::Loaded loaded_;  // scratch, reused
 };
 
 }  // namespace cartwheel::server

@@ -74,7 +74,8 @@ KeyspaceWalk::Page ListHere(const KeyspaceWalk::List& list, cluster::Replica& re
 
 }  // namespace
 
-Reply WalkHere(KeyspaceWalk walk, cluster::Replica& replica, KeyView* view, Now now) {
+Reply WalkHere(KeyspaceWalk walk, cluster::Replica& replica, KeyView* view, bool in_cluster,
+               Now now) {
   KeyspaceWalk::Step step = walk.Begin(false);
   while (!std::holds_alternative<KeyspaceWalk::Done>(step)) {
     if (const auto* flush = std::get_if<KeyspaceWalk::DeleteAll>(&step)) {
@@ -85,6 +86,8 @@ Reply WalkHere(KeyspaceWalk walk, cluster::Replica& replica, KeyView* view, Now 
     } else {
       const auto& list = std::get<KeyspaceWalk::List>(step);
       KeyspaceWalk::Page page = ListHere(list, replica, now);
+      if (in_cluster && list.count == 0)
+        page.database_keys -= replica.reaper().CountExpired(list.database, now.unix_ms());
       if (view != nullptr) ShowChanges(list, replica, *view, now, page);
       step = walk.Listed(std::move(page));
     }

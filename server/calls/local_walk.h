@@ -1,5 +1,5 @@
 // Runs a walk over the keyspace, such as KEYS or FLUSHDB, on this node's replica alone: for a node
-// without peers, and for a script in a cluster that is one team.
+// without peers, and in a cluster that is one team for a script or under a lease.
 #pragma once
 
 #include "cluster/replica/replica.h"
@@ -12,6 +12,9 @@ namespace cartwheel::server {
 
 // Runs the walk to its end, and returns its reply. If a script asks, `view` holds the changes that
 // the script has made so far, and the walk must only read. Otherwise `view` is nullptr.
-Reply WalkHere(KeyspaceWalk walk, cluster::Replica& replica, KeyView* view, Now now);
+// `in_cluster`: expired keys stay stored for a while, also after FLUSHDB, so DBSIZE leaves them
+// out.
+Reply WalkHere(KeyspaceWalk walk, cluster::Replica& replica, KeyView* view, bool in_cluster,
+               Now now);
 
 }  // namespace cartwheel::server

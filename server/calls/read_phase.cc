@@ -124,7 +124,7 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
   boost::container::small_vector<size_t, 4> wanted;
   for (size_t key = 0; key < keys; ++key) {
     if (call.access == Access::kRead || !parts_.terms.IsLogged(call, key) ||
-        !parts_.freshness.NeedsNoRead(call, key, now))
+        !parts_.freshness.NeedsNoRead(call, key))
       wanted.push_back(key);
   }
   if (wanted.empty()) wanted.push_back(0);

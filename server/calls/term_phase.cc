@@ -98,7 +98,7 @@ CallStage TermPhase::OnHasTerm(CoordinatedCall& call, cluster::Time now) {
   if (parts_.quiet.HoldsDecisions(now)) return parts_.quiet.Hold(call);
   bool runs = call.access != Access::kRead;
   for (size_t key = 0; runs && key < call.request.keys.size(); ++key)
-    runs = IsLogged(call, key) && parts_.freshness.NeedsNoRead(call, key, now);
+    runs = IsLogged(call, key) && parts_.freshness.NeedsNoRead(call, key);
   if (!runs) return CallStage::kRead;
   if (parts_.queue.MustWaitForWork(call)) return CallStage::kParked;
   call.decision->has_read = false;
@@ -201,6 +201,7 @@ bool TermPhase::MayBeHeldStill(const cluster::KeyRef& ref, cluster::Term term, c
            cluster::IsExpired(version.expire_at, now.unix_ms) &&
            !cluster::IsExpired(version.expire_at, now.unix_ms - cluster::HybridClock::kMaxOffsetMs);
   };
+  if (!store_.MayExpire(ref)) return false;
   const auto* const record = store_.LoadIfDecided(ref, cluster::PartitionOfKey(ref.key), loaded_);
   return record != nullptr && std::ranges::any_of(record->versions, may_live);
 }

@@ -1,8 +1,7 @@
 #include "server/calls/write_phase.h"
 
 #include <algorithm>
-#include <map>
-#include <set>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <utility>
 #include <variant>
 
@@ -104,7 +103,7 @@ CallStage WritePhase::WriteBlock(CoordinatedCall& call, const KeyView& view, clu
   const cluster::Decision decision = parts_.terms.DrawDecision(call, 0);
   Plan plan;
   if (view.has_changes()) {
-    std::map<cluster::KeyRef, size_t, KeyBefore> keys;
+    boost::unordered_flat_map<cluster::KeyRef, size_t, KeyHash> keys(call.request.keys.size());
     for (size_t i = 0; i < call.request.keys.size(); ++i) keys.emplace(call.request.keys[i], i);
     for (const KeyView::Changed& changed : view.changes()) {
       const auto key = keys.emplace(changed.ref, call.request.keys.size());
@@ -226,7 +225,10 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
       continue;
     }
     node_.writes().Written(ids[i], effect_, block, now);
-    if (pending == nullptr) pending = &parts_.pending.Add(call.options);
+    if (pending == nullptr) {
+      pending = &parts_.pending.Add(call.options);
+      pending->writes.reserve(ids.size() - i);
+    }
     PendingWrites::AddWrite(*pending, ids[i], call.request.keys[plan[i].key], partition, effect_);
   }
   if (pending != nullptr) return AwaitWrites(call, *pending);

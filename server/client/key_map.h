@@ -1,6 +1,7 @@
 // A map by database and key, which is looked up with a KeyRef.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -21,6 +22,13 @@ struct KeyBefore {
   static auto Tied(const cluster::KeyRef& ref) { return std::tuple(ref.database, ref.key); }
   static auto Tied(const StoredKey& key) {
     return std::tuple(key.first, std::string_view(key.second));
+  }
+};
+
+// For hash tables whose order reaches no output.
+struct KeyHash {
+  size_t operator()(const cluster::KeyRef& ref) const {
+    return std::hash<std::string_view>()(ref.key) + ref.database;
   }
 };
 

@@ -84,7 +84,10 @@ std::optional<BlockRunner::Ended> BlockRunner::Run(const Command& command, Args 
   view_.Clear();
   view_.SetLane(options.lane);
   published_.clear();
-  known_keys_.clear();
+  constexpr size_t kKeptKeys = 256;  // a table is cleared in the time of its capacity
+  known_keys_.size() > kKeptKeys ? void(known_keys_ = decltype(known_keys_)())
+                                 : known_keys_.clear();
+  undeclared_names_.clear();
   read_only_ = allows_oom_ = has_written_through_ = overdue_ = false;
   began_us_ = telemetry_.lap_us();
   session_.database = options.database;
@@ -379,16 +382,15 @@ bool BlockRunner::TakeKey(const cluster::KeyRef& ref) {
   const std::span<const cluster::KeyRef> declared = *options_.keys;
   NoteSlotOf(ref.key);
   if (!declared.empty() && ref == declared[0]) return true;
-  if (known_keys_.empty()) {
-    for (const cluster::KeyRef& each : declared) known_keys_.emplace(each.database, each.key);
-  }
+  if (known_keys_.empty()) known_keys_.insert(declared.begin(), declared.end());
   if (known_keys_.contains(ref)) return true;
   const std::string_view first = !declared.empty() ? declared[0].key
                                  : ended_.undeclared.empty()
                                      ? ref.key
                                      : std::string_view(ended_.undeclared[0].second);
   if (!member_.node().routing().AreOfOneTeam(first, ref.key)) return false;
-  known_keys_.insert(ended_.undeclared.emplace_back(ref.database, ref.key));
+  ended_.undeclared.emplace_back(ref.database, ref.key);
+  known_keys_.insert({ref.database, undeclared_names_.emplace_front(ref.key)});
   ended_.must_run_again |= !options_.is_up_to_date(ref);
   return true;
 }

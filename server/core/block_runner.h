@@ -6,10 +6,11 @@
 // Resume then gives the script another slice of time.
 #pragma once
 
+#include <boost/unordered/unordered_flat_set.hpp>
+#include <forward_list>
 #include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -171,7 +172,9 @@ class BlockRunner final : ScriptHost {
   std::optional<cluster::Slot> script_slot_;  // of the running script's keys so far
   Paused what_;
   Ended ended_;
-  std::set<StoredKey, KeyBefore> known_keys_;  // declared or not; filled when a script needs it
+  // Its keys, declared or not. This is filled when a script needs it.
+  boost::unordered_flat_set<cluster::KeyRef, KeyHash> known_keys_;
+  std::forward_list<std::string> undeclared_names_;  // `known_keys_` points into these
   std::vector<std::vector<std::string>> published_;  // its PUBLISH commands, deferred until it ends
   std::vector<size_t> key_indexes_;                  // scratch, reused
 };

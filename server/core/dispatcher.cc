@@ -382,6 +382,8 @@ void Dispatcher::RunCommand(Session& session, const Command& command, Args args,
   if (tracking.has_clients()) tracking.ReadFeed(session.id);
   EndReply(session);
   clients.Send(session);
+  if (command.program != Program::kNone || command.HasTrait(kRunsQueue))
+    parts_.scripts.RunBeforeNextRequest(session, now);
   if (!clients.watches().empty()) clients.watches().ReadFeed();
   if (clients.changed_keys().follows_any()) parts_.calls.ServeBlocked(now);
 }

@@ -116,6 +116,12 @@ bool Scripts::RunCoordinated(Now now) {
   return has_run;
 }
 
+void Scripts::RunBeforeNextRequest(Session& session, Now now) {
+  if (cluster_ == nullptr || !RunCoordinated(now)) return;
+  // The client's next requests wait for a paused script, and do not get BUSY.
+  if (blocks_.paused() && session.replies.awaited() > 0) cluster_->AwaitAll(session);
+}
+
 void Scripts::EndCoordinated(uint64_t call, BlockRunner::Ended ended, Now now) {
   Coordinator& coordinator = cluster_->coordinator();
   const cluster::Time time = member_.node_driver().TimeOf(now);
@@ -125,7 +131,9 @@ void Scripts::EndCoordinated(uint64_t call, BlockRunner::Ended ended, Now now) {
     blocks_.ForgetView();  // releases any keys that the block holds
     return coordinator.AddKeys(call, ended.undeclared, time);
   }
-  coordinator.EndBlock(call, std::move(ended.reply), blocks_.view(), ended.undeclared, time);
+  const auto logged =
+      coordinator.EndBlock(call, std::move(ended.reply), blocks_.view(), ended.undeclared, time);
+  if (logged) cluster_->NoteBlockHasRun(*logged);
   blocks_.ForgetView();
   blocks_.Publish(now);
 }

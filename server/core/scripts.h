@@ -44,6 +44,9 @@ class Scripts {
   void Resume(Now now);
   // Runs the blocks whose keys this node coordinates. Returns false if there was none.
   bool RunCoordinated(Now now);
+  // Call when a request of the client may have begun a block. If this node coordinates the block,
+  // it runs now. So the blocks of a pipeline share a turn, and with it a commit and a round trip.
+  void RunBeforeNextRequest(Session& session, Now now);
   const SpanningScripts& spanning() const { return spanning_; }
   LongScripts& long_scripts() { return long_scripts_; }
 

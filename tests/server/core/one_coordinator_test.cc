@@ -325,9 +325,10 @@ TEST_P(Updates, NeedNoReadUnderTheLease) {
   Run(nodes_[1], "HSET k a 1");
   cluster_.Advance(100'000);
   const uint64_t before = Count(nodes_[0], "quorum_reads:");
+  const uint64_t without_read = Count(nodes_[0], "updates_without_read:");
   for (const size_t node : nodes_) EXPECT_EQ(Run(node, "HSET k a 2"), "(integer) 0");
   EXPECT_EQ(Count(nodes_[0], "quorum_reads:"), before);
-  EXPECT_EQ(Count(nodes_[0], "updates_without_read:"), nodes_.size());
+  EXPECT_EQ(Count(nodes_[0], "updates_without_read:"), without_read + nodes_.size());
 }
 
 INSTANTIATE_TEST_SUITE_P(Clusters, Updates, testing::Values(3, 5),
