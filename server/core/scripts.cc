@@ -118,6 +118,7 @@ bool Scripts::RunCoordinated(Now now) {
 
 void Scripts::RunBeforeNextRequest(Session& session, Now now) {
   if (cluster_ == nullptr || !RunCoordinated(now)) return;
+  telemetry_.Lap();  // the next request's time begins here
   // The client's next requests wait for a paused script, and do not get BUSY.
   if (blocks_.paused() && session.replies.awaited() > 0) cluster_->AwaitAll(session);
 }

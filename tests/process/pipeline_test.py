@@ -30,6 +30,18 @@ def random_pipeline(dice):
             yield random_command(dice)
 
 
+def pipeline_with_scripts(dice):
+    """All scripts declare one key, and so keep their order. The keys that they use are undeclared."""
+    for command in random_pipeline(dice):
+        is_on_keys = command[0] not in ("FLUSHALL", "MULTI", "EXEC", "SELECT")
+        if is_on_keys and dice.random() < 0.4:
+            yield ("EVAL", "return redis.pcall(unpack(ARGV))", 1, "common", *command)
+        else:
+            yield command
+        if command[0] == "EXEC":
+            yield dice.choice([("DBSIZE",), ("KEYS", f"s:{dice.randrange(3)}")])
+
+
 def replies(node, commands):
     connection = redis.Connection("127.0.0.1", node.port, socket_timeout=600)
     try:
@@ -44,13 +56,19 @@ def replies(node, commands):
 
 
 class Order(unittest.TestCase):
-    def test_five_nodes_answer_as_one_redis(self):
+    def compare(self, size, make_pipeline):
         lab = self.enterContext(Lab())
-        reference, nodes = lab.redis(), lab.cluster(5, *PATIENT)
+        reference, nodes = lab.redis(), lab.cluster(size, *PATIENT)
         for seed in range(60):
-            commands = list(random_pipeline(random.Random(seed)))
-            self.assertEqual(list(zip(commands, replies(nodes[seed % 5], commands), strict=True)),
+            commands = list(make_pipeline(random.Random(seed)))
+            self.assertEqual(list(zip(commands, replies(nodes[seed % size], commands), strict=True)),
                              list(zip(commands, replies(reference, commands), strict=True)), f"seed {seed}")
+
+    def test_five_nodes_answer_as_one_redis(self):
+        self.compare(5, random_pipeline)
+
+    def test_three_nodes_answer_as_one_redis_with_scripts_between_the_commands(self):
+        self.compare(3, pipeline_with_scripts)
 
 
 if __name__ == "__main__":
