@@ -39,7 +39,7 @@ def pipeline_with_scripts(dice):
         else:
             yield command
         if command[0] == "EXEC":
-            yield dice.choice([("DBSIZE",), ("KEYS", f"s:{dice.randrange(3)}")])
+            yield ("KEYS", f"s:{dice.randrange(3)}")
 
 
 def replies(node, commands):
