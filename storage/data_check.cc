@@ -26,8 +26,10 @@ Result<void> DataCheck::ReadTheLog() {
       switch (operation->kind) {
         case LogOperation::Kind::kPut:
           changes_.Put(operation->keyspace, operation->key, operation->value);
+          if (!edits_.empty()) edits_.erase({operation->keyspace, std::string(operation->key)});
           break;
-        case LogOperation::Kind::kEdit: Edit(*operation); break;
+        case LogOperation::Kind::kEdit:
+        case LogOperation::Kind::kSplice: Edit(*operation); break;
         case LogOperation::Kind::kDelete:
           changes_.Delete(operation->keyspace, operation->key);
           break;
@@ -49,34 +51,38 @@ Result<void> DataCheck::ReadTheLog() {
   return {};
 }
 
+// Applying each edit at once would copy a long value for each of its splices.
 void DataCheck::Edit(const LogOperation& edit) {
-  const WriteBatch::Found before = changes_.Find(edit.keyspace, edit.key);
+  edits_[{edit.keyspace, std::string(edit.key)}].emplace_back(edit.kind, edit.value);
+}
+
+void DataCheck::VisitEdited(Keyspace keyspace, std::string_view key, std::string_view value,
+                            const VisitRecord& visit) const {
+  const auto edits = edits_.empty() ? edits_.end() : edits_.find({keyspace, std::string(key)});
+  if (edits == edits_.end()) return visit(keyspace, key, value);
+  std::string edited(value);
   std::string after;
-  if (before.state == WriteBatch::State::kUntouched) {
-    patches_[{edit.keyspace, std::string(edit.key)}].emplace_back(edit.value);
-  } else if (ApplyPatch(before.value, edit.value, after)) {
-    changes_.Put(edit.keyspace, edit.key, after);
+  for (const auto& [kind, change] : edits->second) {
+    if (kind == LogOperation::Kind::kEdit) {
+      if (ApplyPatch(edited, change, after)) edited.swap(after);
+    } else if (const auto splicing = DecodeLoggedSplicing(edited, change)) {
+      splicing->ApplyTo(edited);
+    }
   }
+  visit(keyspace, key, edited);
 }
 
 Result<void> DataCheck::VisitRecords(const VisitRecord& visit) const {
   const auto of_base = CheckBase(
       directory_.data_file(), [&](Keyspace keyspace, std::string_view key, std::string_view value) {
-        if (changes_.Find(keyspace, key).state != WriteBatch::State::kUntouched) return;
-        const auto patches = patches_.find({keyspace, std::string(key)});
-        if (patches == patches_.end()) return visit(keyspace, key, value);
-        std::string before(value);
-        std::string after;
-        for (const std::string& patch : patches->second) {
-          if (ApplyPatch(before, patch, after)) before.swap(after);
-        }
-        visit(keyspace, key, before);
+        if (changes_.Find(keyspace, key).state == WriteBatch::State::kUntouched)
+          VisitEdited(keyspace, key, value, visit);
       });
   if (!of_base) return std::unexpected(of_base.error());
   for (size_t i = 0; i < kKeyspaceCount; ++i) {
     const auto keyspace = static_cast<Keyspace>(i);
     for (const auto& [key, value] : changes_.entries(keyspace)) {
-      if (value) visit(keyspace, key, *value);
+      if (value) VisitEdited(keyspace, key, *value, visit);
     }
   }
   return {};

@@ -37,6 +37,8 @@ class DataCheck {
   explicit DataCheck(DataDirectory directory) : directory_(std::move(directory)) {}
   Result<void> ReadTheLog();
   void Edit(const LogOperation& edit);
+  void VisitEdited(Keyspace keyspace, std::string_view key, std::string_view value,
+                   const VisitRecord& visit) const;
 
   DataDirectory directory_;
   BaseCheck base_;
@@ -44,8 +46,9 @@ class DataCheck {
   size_t segments_ = 0;
   bool log_goes_on_ = false;
   WriteBatch changes_;  // of the log
-  // Patches of values that only the base store has.
-  std::map<std::pair<Keyspace, std::string>, std::vector<std::string>> patches_;
+  // The patches and splicings of each key, since its last whole value.
+  using Edits = std::vector<std::pair<LogOperation::Kind, std::string>>;
+  std::map<std::pair<Keyspace, std::string>, Edits> edits_;
 };
 
 }  // namespace cartwheel::storage

@@ -134,6 +134,7 @@ Result<void> DurableEngine::Replay(LogPosition end, std::string_view payload, Lo
         table_.Restore(operation->keyspace, operation->key, operation->value);
         break;
       case LogOperation::Kind::kEdit: ReplayEdit(*operation); break;
+      case LogOperation::Kind::kSplice: ReplaySplice(*operation); break;
       case LogOperation::Kind::kDelete: table_.Delete(operation->keyspace, operation->key); break;
       case LogOperation::Kind::kDeleteRange:
         table_.DeleteRange(operation->keyspace, operation->key, operation->value);
@@ -158,6 +159,17 @@ void DurableEngine::ReplayEdit(const LogOperation& edit) {
   std::string after;
   if (before && ApplyPatch(*before, edit.value, after))
     table_.Restore(edit.keyspace, edit.key, after);
+  reader_->EndTurn();
+}
+
+// As ReplayEdit.
+void DurableEngine::ReplaySplice(const LogOperation& splice) {
+  const auto before = Get(splice.keyspace, splice.key);
+  if (const auto splicing = before ? DecodeLoggedSplicing(*before, splice.value) : std::nullopt) {
+    if (!table_.WrittenSinceSeal(splice.keyspace, splice.key))
+      table_.Restore(splice.keyspace, splice.key, *before);
+    table_.Splice(splice.keyspace, splice.key, *splicing);
+  }
   reader_->EndTurn();
 }
 
@@ -201,9 +213,29 @@ void DurableEngine::Edit(Keyspace keyspace, std::string_view key, std::string_vi
   PutAsPatch(keyspace, key, value, std::nullopt);
 }
 
-void DurableEngine::Splice(Keyspace keyspace, std::string_view key, std::string_view value,
-                           std::span<const Unchanged> unchanged) {
+void DurableEngine::EditAround(Keyspace keyspace, std::string_view key, std::string_view value,
+                               std::span<const Unchanged> unchanged) {
   PutAsPatch(keyspace, key, value, unchanged);
+}
+
+// The first splice after a seal copies and logs the whole value, as the next flush has to write it
+// anyway. So a flush reads no entry that changes, and a replay finds the value in the log.
+void DurableEngine::Splice(Keyspace keyspace, std::string_view key, const Splicing& splicing) {
+  auto before = table_.WrittenSinceSeal(keyspace, key);
+  if (!before) {
+    before = Get(keyspace, key);
+    Check(before || failed_read_, "only a value that is there is spliced");
+    if (!before) return;
+    Put(keyspace, key, *before);
+    before = table_.WrittenSinceSeal(keyspace, key);
+  }
+  batch_.CopyIfReferredTo(*before);
+  patch_.clear();
+  AppendLoggedSplicing(*before, splicing, patch_);
+  batch_.Splice(keyspace, key, patch_);
+  table_.Splice(keyspace, key, splicing);
+  ++writes_;
+  if (patch_.capacity() > LogBatch::kLargeValueBytes) std::string().swap(patch_);
 }
 
 // Only a value that the log has since the last seal is patched, so a replay rarely reads the base.

@@ -50,8 +50,9 @@ class DurableEngine : public Engine {
   std::unique_ptr<Cursor> NewCursor(Keyspace keyspace) override;
   void Put(Keyspace keyspace, std::string_view key, std::string_view value) override;
   void Edit(Keyspace keyspace, std::string_view key, std::string_view value) override;
-  void Splice(Keyspace keyspace, std::string_view key, std::string_view value,
-              std::span<const Unchanged> unchanged) override;
+  void EditAround(Keyspace keyspace, std::string_view key, std::string_view value,
+                  std::span<const Unchanged> unchanged) override;
+  void Splice(Keyspace keyspace, std::string_view key, const Splicing& splicing) override;
   void PutRemains(Keyspace keyspace, std::string_view key, std::string_view value) override;
   void Delete(Keyspace keyspace, std::string_view key) override;
   void DeleteRange(Keyspace keyspace, std::string_view begin, std::string_view end) override;
@@ -74,6 +75,7 @@ class DurableEngine : public Engine {
  private:
   Result<void> Replay(LogPosition end, std::string_view payload, LogPosition covers);
   void ReplayEdit(const LogOperation& edit);
+  void ReplaySplice(const LogOperation& splice);
   void PutAsPatch(Keyspace keyspace, std::string_view key, std::string_view value,
                   std::optional<std::span<const Unchanged>> unchanged);
   Result<void> CommitBatch();

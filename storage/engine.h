@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "storage/patch.h"
+#include "storage/splicing.h"
 
 namespace cartwheel::storage {
 
@@ -166,9 +167,16 @@ class Engine : public Reader {
     Put(keyspace, key, value);
   }
   // As Edit, for a caller that knows which bytes are unchanged. A wrong range only costs log.
-  virtual void Splice(Keyspace keyspace, std::string_view key, std::string_view value,
-                      std::span<const Unchanged> /*unchanged*/) {
+  virtual void EditAround(Keyspace keyspace, std::string_view key, std::string_view value,
+                          std::span<const Unchanged> /*unchanged*/) {
     Edit(keyspace, key, value);
+  }
+  // Changes the key's value where it lies, so that the cost is that of the splices. The caller has
+  // just read that value. It ends with a checksum, as for Edit. No splice may be a view of it.
+  virtual void Splice(Keyspace keyspace, std::string_view key, const Splicing& splicing) {
+    std::string value(Get(keyspace, key).value_or(""));
+    splicing.ApplyTo(value);
+    Put(keyspace, key, value);
   }
   // As Put, for what is left of something that was deleted: like deletions it goes on when the
   // disk is full.
@@ -191,7 +199,8 @@ class Engine : public Reader {
   // Waits until everything committed would survive a power loss, whatever the durability.
   virtual Result<void> Sync() { return {}; }
 
-  // The last committed state, unmoved by later commits. Must not outlive the engine.
+  // The last committed state, unmoved by later commits. Must not outlive the engine. Ends the
+  // validity of values and cursors.
   virtual std::unique_ptr<Reader> NewSnapshot() = 0;
 
   // The time, several times a second: starts what is due in helper threads (syncs, flushes) and

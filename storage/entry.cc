@@ -13,7 +13,7 @@ Entry* Entry::New(std::string_view key, std::optional<std::string_view> value, u
   const size_t value_bytes = value ? value->size() : 0;
   constexpr size_t kMost = std::numeric_limits<uint32_t>::max();
   Check(key.size() <= kMost && value_bytes <= kMost, "keys and values are below 4 GiB");
-  void* const block = std::malloc(sizeof(Entry) + key.size() + value_bytes);
+  void* const block = std::malloc(MemoryOf(key.size(), value_bytes));
   Check(block != nullptr, "there is memory");
   return NewIn(block, key, value, sequence);
 }
@@ -31,6 +31,12 @@ Entry* Entry::NewIn(void* block, std::string_view key, std::optional<std::string
   std::memcpy(to, key.data(), key.size());
   if (!bytes.empty()) std::memcpy(to + key.size(), bytes.data(), bytes.size());
   return entry;
+}
+
+void Entry::Splice(const Splicing& splicing) {
+  Check(splicing.kept <= value_bytes_ && HasRoomFor(splicing), "a splice stays within its entry");
+  splicing.WriteTo(reinterpret_cast<char*>(this + 1) + key_bytes_);
+  value_bytes_ = static_cast<uint32_t>(splicing.SizeAfter());
 }
 
 void Entry::Free(Entry* entry) {

@@ -1,7 +1,8 @@
 // A key with its value, or with its absence, as one write left them: one block of memory.
 //
-// Key, value and sequence never change, so that a helper thread can read an entry while the owner's
-// thread puts a newer one in its place. The ordinal and the flags are the owner's thread's alone.
+// Key and sequence never change, and neither does the value once its generation is sealed. So a
+// helper thread can read an entry while the owner's thread puts a newer one in its place. The
+// ordinal and the flags are the owner's thread's alone.
 #pragma once
 
 #include <bit>
@@ -11,6 +12,7 @@
 #include <string_view>
 
 #include "storage/slabs.h"
+#include "storage/splicing.h"
 
 namespace cartwheel::storage {
 
@@ -39,6 +41,11 @@ class Entry {
     const size_t step = std::bit_floor(bytes - 1) / 4;
     return (bytes + step - 1) & ~(step - 1);
   }
+  // Whether the value still takes the same memory() after the splicing, which Splice requires.
+  bool HasRoomFor(const Splicing& splicing) const {
+    return MemoryOf(key_bytes_, splicing.SizeAfter()) == memory();
+  }
+  void Splice(const Splicing& splicing);
 
   // The base store has it too and no layer needs it: it may be evicted.
   bool clean() const { return (owner_flags_ & kClean) != 0; }

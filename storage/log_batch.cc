@@ -25,10 +25,25 @@ void LogBatch::Put(Keyspace keyspace, std::string_view key, std::string_view val
 }
 
 void LogBatch::Edit(Keyspace keyspace, std::string_view key, std::string_view patch) {
+  AppendChange(LogOperation::Kind::kEdit, keyspace, key, patch);
+}
+
+void LogBatch::Splice(Keyspace keyspace, std::string_view key, std::string_view logged_splicing) {
+  AppendChange(LogOperation::Kind::kSplice, keyspace, key, logged_splicing);
+}
+
+void LogBatch::AppendChange(LogOperation::Kind kind, Keyspace keyspace, std::string_view key,
+                            std::string_view change) {
   puts_ |= keyspace == Keyspace::kData;
-  AppendOperationHead(LogOperation::Kind::kEdit, keyspace, key.size(), patch.size(), bytes_);
-  bytes_.append(key).append(patch);
+  AppendOperationHead(kind, keyspace, key.size(), change.size(), bytes_);
+  bytes_.append(key).append(change);
   EndOperation();
+}
+
+void LogBatch::CopyIfReferredTo(std::string_view value) {
+  for (Large& large : large_) {
+    if (large.value.data() == value.data()) large.value = copies_.emplace_front(large.value);
+  }
 }
 
 // Keys and bounds are copied whatever their size: the caller's may be gone before the turn ends.
@@ -61,6 +76,7 @@ void LogBatch::Clear() {
     bytes_.clear();
   }
   large_.clear();
+  copies_.clear();
   ends_.clear();
   large_bytes_ = 0;
   last_end_ = 0;

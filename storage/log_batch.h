@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <forward_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,6 +24,9 @@ class LogBatch {
   // `remains`: it is what is left of something deleted.
   void Put(Keyspace keyspace, std::string_view key, std::string_view value, bool remains = false);
   void Edit(Keyspace keyspace, std::string_view key, std::string_view patch);
+  void Splice(Keyspace keyspace, std::string_view key, std::string_view logged_splicing);
+  // Call this before the bytes of a value change that may have been put into this batch.
+  void CopyIfReferredTo(std::string_view value);
   void Delete(Keyspace keyspace, std::string_view key);
   void DeleteRange(Keyspace keyspace, std::string_view begin, std::string_view end);
   // Keeps the buffer's memory up to a bound.
@@ -61,11 +65,14 @@ class LogBatch {
     size_t large = 0;  // the number of large values before it
   };
 
+  void AppendChange(LogOperation::Kind kind, Keyspace keyspace, std::string_view key,
+                    std::string_view change);
   void EndOperation();
   Payload Between(End from, End to) const;
 
   std::string bytes_;
   std::vector<Large> large_;
+  std::forward_list<std::string> copies_;  // of large values that have changed since
   std::vector<End> ends_;
   uint64_t large_bytes_ = 0;
   uint64_t last_end_ = 0;  // of a record, in bytes()

@@ -150,7 +150,7 @@ std::optional<LogOperation> TakeOperation(std::string_view& payload) {
   operation.keyspace = static_cast<Keyspace>(head >> kKeyspaceShift);
   if (std::to_underlying(operation.keyspace) >= kKeyspaceCount) return std::nullopt;
   const bool deletes = operation.kind == LogOperation::Kind::kDelete;
-  if (operation.kind < LogOperation::Kind::kPut || operation.kind > LogOperation::Kind::kEdit) {
+  if (operation.kind < LogOperation::Kind::kPut || operation.kind > LogOperation::Kind::kSplice) {
     return std::nullopt;
   }
   const auto key_bytes = TakeVarint(rest);

@@ -66,11 +66,12 @@ bool IsSoundRecord(const char* header, std::string_view payload);
 
 // One change of a batch; views.
 struct LogOperation {
-  enum class Kind : uint8_t { kPut = 1, kDelete = 2, kDeleteRange = 3, kEdit = 4 };
+  enum class Kind : uint8_t { kPut = 1, kDelete = 2, kDeleteRange = 3, kEdit = 4, kSplice = 5 };
   Kind kind = Kind::kPut;
   Keyspace keyspace = Keyspace::kData;
-  std::string_view key;    // of a range: its begin
-  std::string_view value;  // of a put; of a range: its end; of an edit: its patch (patch.h)
+  std::string_view key;  // of a range: its begin
+  // Of a put; of a range: its end; of an edit: its patch (patch.h); of a splice: see splicing.h.
+  std::string_view value;
 };
 
 // Appends what comes before the key: value_bytes unless it is a deletion.

@@ -3,6 +3,8 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <ranges>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -31,6 +33,7 @@ class MemoryEngine : public Engine {
     Table(keyspace).Write(key, value, committed_ + 1, Replaced());
     batch_open_ = true;
   }
+  void Splice(Keyspace keyspace, std::string_view key, const Splicing& splicing) override;
   void Delete(Keyspace keyspace, std::string_view key) override {
     Table(keyspace).Write(key, std::nullopt, committed_ + 1, Replaced());
     batch_open_ = true;
@@ -43,6 +46,7 @@ class MemoryEngine : public Engine {
   Result<void> Commit() override {
     if (!batch_open_) return {};
     batch_open_ = false;
+    spliced_.clear();
     const uint64_t before = committed_++;
     ++pins_[committed_].readers;
     Unpin(before);
@@ -65,11 +69,20 @@ class MemoryEngine : public Engine {
     std::vector<VersionTable::Replaced> replaced;
   };
 
+  // A splice of the open batch in a committed value. No snapshot exists while there is one.
+  struct Spliced {
+    Keyspace keyspace;
+    std::string key;
+    std::string inverse;  // an encoded Splicing
+  };
+
+  void CopySplicedValues();
   std::vector<VersionTable::Replaced>& Replaced() { return pins_.rbegin()->second.replaced; }
 
   std::array<VersionTable, kKeyspaceCount> tables_;
   uint64_t committed_ = 0;
   bool batch_open_ = false;
+  std::vector<Spliced> spliced_;
   std::map<uint64_t, Pin> pins_;  // by commit; the last one is `committed_`
 };
 
@@ -107,7 +120,30 @@ void MemoryEngine::Unpin(uint64_t sequence) {
   pins_.erase(pin);
 }
 
+void MemoryEngine::Splice(Keyspace keyspace, std::string_view key, const Splicing& splicing) {
+  const auto before = Get(keyspace, key);
+  Check(before && splicing.kept <= before->size(), "only a value that is there is spliced");
+  const bool has_snapshots = pins_.size() > 1 || pins_.begin()->second.readers > 1;
+  if (has_snapshots) return Engine::Splice(keyspace, key, splicing);
+  std::string inverse;
+  splicing.InverseFor(*before).EncodeTo(inverse);
+  if (Table(keyspace).Splice(key, VersionTable::kNewest, splicing) <= committed_)
+    spliced_.push_back({keyspace, std::string(key), std::move(inverse)});
+  batch_open_ = true;
+}
+
+// Gives the spliced values versions of the open batch, and restores the committed ones.
+void MemoryEngine::CopySplicedValues() {
+  for (const auto& [keyspace, key, inverse] : spliced_) {
+    if (const auto value = Get(keyspace, key)) Put(keyspace, key, *value);
+  }
+  for (const auto& [keyspace, key, inverse] : spliced_ | std::views::reverse)
+    Table(keyspace).Splice(key, committed_, *Splicing::Decode(inverse));
+  spliced_.clear();
+}
+
 std::unique_ptr<Reader> MemoryEngine::NewSnapshot() {
+  CopySplicedValues();
   return std::make_unique<MemorySnapshot>(*this);
 }
 

@@ -10,9 +10,9 @@
 namespace cartwheel::storage {
 namespace {
 
-// Values larger than this are read from the base store each time: one costs as much memory as
-// hundreds of small ones, and little of its reading time is the search for it.
-constexpr size_t kMaxCachedValueBytes = 64 << 10;
+// A larger value is cached only if it pushes out no other: it costs as much memory as hundreds of
+// small ones. Without an entry, each read of a few bytes has to verify all of them.
+constexpr size_t kLargeCachedValueBytes = 64 << 10;
 // A place and an item of a sorted run (layer.h).
 constexpr uint64_t kLayerBytesPerKey = sizeof(Entry*) + sizeof(SortedRuns::Item);
 // What may be cached beyond the limit until the end of the turn.
@@ -84,8 +84,10 @@ void MemoryTable::Prefetch(Keyspace keyspace, std::span<const std::string_view> 
 
 void MemoryTable::Cache(Keyspace keyspace, std::string_view key, uint64_t hash,
                         std::string_view value) {
-  if (keyspace != Keyspace::kData || value.size() > kMaxCachedValueBytes) return;
-  if (limit_ != 0 && bytes() > limit_ + limit_ / kCacheSlackShare) return;
+  const bool has_room = value.size() > kLargeCachedValueBytes
+                            ? bytes() + value.size() <= limit_ / 2
+                            : bytes() <= limit_ + limit_ / kCacheSlackShare;
+  if (keyspace != Keyspace::kData || (limit_ != 0 && !has_room)) return;
   // Of the present: no deleted range covers the key, or Find would have known it.
   Entry* entry = pool_.New(key, value, sequence_);
   entry->set_clean();
@@ -101,11 +103,66 @@ std::string_view MemoryTable::Put(Keyspace keyspace, std::string_view key, std::
 
 std::optional<std::string_view> MemoryTable::ReplacedSinceSeal() {
   const Write& write = writes_.back();
-  if (!write.in_place || write.before->is_tombstone()) return std::nullopt;
-  const RangeMap& ranges = hidden(write.keyspace);
-  if (!ranges.empty() && ranges.Hides(write.before->key(), write.before->sequence()))
+  if (!write.in_place || write.before->is_tombstone() || IsHidden(write.keyspace, *write.before))
     return std::nullopt;
   return write.before->value();
+}
+
+bool MemoryTable::IsHidden(Keyspace keyspace, const Entry& entry) {
+  const RangeMap& ranges = hidden(keyspace);
+  return !ranges.empty() && ranges.Hides(entry.key(), entry.sequence());
+}
+
+std::optional<std::string_view> MemoryTable::WrittenSinceSeal(Keyspace keyspace,
+                                                              std::string_view key) {
+  const Entry* const entry = index(keyspace).Find(key, HashIndex::HashOf(key));
+  if (entry == nullptr || !IsActive(*entry) || entry->is_tombstone() || IsHidden(keyspace, *entry))
+    return std::nullopt;
+  return entry->value();
+}
+
+// Blocks grow by a share of their size, so a value that grows is copied ever more seldom.
+void MemoryTable::Splice(Keyspace keyspace, std::string_view key, const Splicing& splicing) {
+  Entry* const entry = index(keyspace).Find(key, HashIndex::HashOf(key));
+  Check(entry != nullptr && IsActive(*entry), "no other thread reads an entry that is spliced");
+  if (!entry->HasRoomFor(splicing)) {
+    std::string value;
+    value.reserve(splicing.SizeAfter());
+    splicing.ApplyTo(value.append(entry->value().substr(0, splicing.kept)));
+    Entry* const larger = Add(keyspace, key, value);
+    if (entry->sound()) larger->set_sound();
+    return;
+  }
+  BeginTurn();
+  if (entry->sequence() <= turn_began_after_) {
+    splicing.InverseFor(entry->value())
+        .EncodeTo(spliced_.emplace_back(Spliced{entry, keyspace, {}}).inverse);
+    CountChange(keyspace, 1);
+  }
+  entry->Splice(splicing);
+}
+
+void MemoryTable::TakeBackSplices() {
+  for (const Spliced& each : spliced_ | std::views::reverse) {
+    each.entry->Splice(*Splicing::Decode(each.inverse));
+    CountChange(each.keyspace, -1);
+  }
+  spliced_.clear();
+}
+
+// Turns the splices of the open turn into writes of new entries, so that the old ones can be
+// sealed.
+void MemoryTable::CopySplicedEntries() {
+  for (const auto& [entry, keyspace, inverse] : spliced_) {
+    if (!entry->superseded() && !IsHidden(keyspace, *entry))
+      Put(keyspace, entry->key(), entry->value());
+  }
+  TakeBackSplices();
+}
+
+void MemoryTable::CountChange(Keyspace keyspace, int64_t changes) {
+  active_->changes += static_cast<uint64_t>(changes);
+  if (keyspace == Keyspace::kData) active_->data_changes += static_cast<uint64_t>(changes);
 }
 
 void MemoryTable::Delete(Keyspace keyspace, std::string_view key) {
@@ -147,8 +204,7 @@ void MemoryTable::Place(Write& write) {
     ++active_->keys;
   }
   active_->bytes += entry->memory();
-  ++active_->changes;
-  if (write.keyspace == Keyspace::kData) ++active_->data_changes;
+  CountChange(write.keyspace, 1);
 }
 
 // As if it had not been placed, but for the layer's place for a new key. The last write first.
@@ -163,8 +219,7 @@ void MemoryTable::TakeBack(const Write& write) {
     keys.Remove(entry, hash);
   }
   active_->bytes -= entry->memory();
-  --active_->changes;
-  if (write.keyspace == Keyspace::kData) --active_->data_changes;
+  CountChange(write.keyspace, -1);
   if (write.in_place) {
     active_->layer(write.keyspace).Restore(write.before);
     active_->bytes += write.before->memory();
@@ -211,6 +266,7 @@ void MemoryTable::NotePlaces() {
 void MemoryTable::EndTurn() {
   writes_.clear();
   deletions_.clear();
+  spliced_.clear();
   for (auto& before : ranges_before_) before.reset();
 }
 
@@ -232,6 +288,7 @@ void MemoryTable::Accept() {
 }
 
 void MemoryTable::Undo() {
+  TakeBackSplices();
   TakeBackTurn();
   for (const Write& write : writes_) Free(write.entry);
   for (size_t i = 0; i < kKeyspaceCount; ++i) {
@@ -241,6 +298,7 @@ void MemoryTable::Undo() {
 }
 
 void MemoryTable::Seal(LogPosition end) {
+  CopySplicedEntries();
   TakeBackTurn();
 
   if (!active_->empty()) {

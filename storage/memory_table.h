@@ -65,9 +65,13 @@ class MemoryTable {
   }
   // Returns the value that the last Put replaced, if it was written since the last Seal.
   std::optional<std::string_view> ReplacedSinceSeal();
+  // Returns the key's value, if it was written since the last Seal.
+  std::optional<std::string_view> WrittenSinceSeal(Keyspace keyspace, std::string_view key);
+  // Changes such a value. It stays in its entry unless it needs a block of another size.
+  void Splice(Keyspace keyspace, std::string_view key, const Splicing& splicing);
   void Delete(Keyspace keyspace, std::string_view key);
   void DeleteRange(Keyspace keyspace, std::string_view begin, std::string_view end);
-  bool turn_open() const { return !writes_.empty() || !deletions_.empty(); }
+  bool turn_open() const { return !writes_.empty() || !deletions_.empty() || !spliced_.empty(); }
   // Ends the turn: its writes stand, or never happened.
   void Accept();
   void Undo();
@@ -109,6 +113,12 @@ class MemoryTable {
     Keyspace keyspace;
     bool in_place;  // `before` was in the active layer and `entry` has its ordinal
   };
+  // A splice of the open turn in an entry of an earlier turn.
+  struct Spliced {
+    Entry* entry;
+    Keyspace keyspace;
+    std::string inverse;  // an encoded Splicing
+  };
   struct RangeDeletion {
     Keyspace keyspace;
     uint64_t sequence;
@@ -130,6 +140,10 @@ class MemoryTable {
   void Place(Write& write);
   void TakeBack(const Write& write);
   void TakeBackTurn();
+  void TakeBackSplices();
+  void CopySplicedEntries();
+  bool IsHidden(Keyspace keyspace, const Entry& entry);
+  void CountChange(Keyspace keyspace, int64_t changes);
   void Free(Entry* entry);
 
   void StartSweep();
@@ -151,6 +165,7 @@ class MemoryTable {
   std::vector<Write> writes_;     // of the open turn
   std::vector<uint64_t> hashes_;  // scratch, reused
   std::vector<RangeDeletion> deletions_;
+  std::vector<Spliced> spliced_;
   std::array<std::optional<RangesBefore>, kKeyspaceCount> ranges_before_;
   std::array<size_t, kKeyspaceCount> places_before_{};  // entries of the active layers
 

@@ -81,6 +81,15 @@ void VersionTable::DeleteRange(std::string_view begin, std::string_view end, uin
   }
 }
 
+uint64_t VersionTable::Splice(std::string_view key, uint64_t sequence, const Splicing& splicing) {
+  Version* version = index_.at(key)->second.get();
+  while (version->sequence > sequence) version = version->older.get();
+  bytes_ -= Bytes(*version);
+  splicing.ApplyTo(*version->value);
+  bytes_ += Bytes(*version);
+  return version->sequence;
+}
+
 void VersionTable::Insert(std::string_view key, std::string_view value, uint64_t sequence) {
   auto version = std::make_unique<Version>(Version{sequence, std::string(value), nullptr});
   bytes_ += KeyBytes(key) + Bytes(*version);

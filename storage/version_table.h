@@ -44,6 +44,9 @@ class VersionTable {
              std::vector<Replaced>& replaced);
   void DeleteRange(std::string_view begin, std::string_view end, uint64_t sequence,
                    std::vector<Replaced>& replaced);
+  // Changes the value that is seen at `sequence`, for all that see it. Returns that value's own
+  // sequence.
+  uint64_t Splice(std::string_view key, uint64_t sequence, const Splicing& splicing);
 
   // Frees a replaced version, once.
   void Drop(const Replaced& version);

@@ -248,7 +248,8 @@ void RecordStore::PutEdited(const StoredRecord& record) {
   UnchangedItems unchanged;
   for (const storage::Unchanged& items : record.unchanged)
     unchanged.push_back({from + items.from, to + items.to, items.bytes});
-  engine_->Splice(Keyspace::kData, record.store_key, bytes_, {unchanged.data(), unchanged.size()});
+  engine_->EditAround(Keyspace::kData, record.store_key, bytes_,
+                      {unchanged.data(), unchanged.size()});
 }
 
 void RecordStore::Erase(const StoredRecord& record) {

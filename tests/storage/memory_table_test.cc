@@ -395,10 +395,12 @@ TEST_F(MemoryTableTest, TheClockPassesOverWhatIsReadAgainAndAgain) {
   EXPECT_EQ(CountKnown(kHot), kHot);
 }
 
-TEST_F(MemoryTableTest, LargeValuesAreNotCached) {
-  const std::string large((64 << 10) + 1, 'v');
-  table_.Cache(kData, "a", HashIndex::HashOf("a"), large);
-  EXPECT_EQ(StateOf("a"), State::kUnknown);
+TEST_F(MemoryTableTest, LargeValuesAreCachedOnlyInHalfOfTheLimit) {
+  const std::string large(300 << 10, 'v');
+  table_.SetLimit(2 * table_.bytes() + (1 << 20));
+  for (const char* key : {"a", "b"}) table_.Cache(kData, key, HashIndex::HashOf(key), large);
+  EXPECT_NE(StateOf("a"), State::kUnknown);
+  EXPECT_EQ(StateOf("b"), State::kUnknown);
 }
 
 TEST_F(MemoryTableTest, AGenerationThatASnapshotReadsIsKept) {

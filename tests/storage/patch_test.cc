@@ -122,7 +122,7 @@ TEST(Edits, WithKnownRangesAreReplayedAndOnlyRightOnesSaveLog) {
     EXPECT_TRUE(machine.engine().Commit());
     const uint64_t before = machine.engine().persistence().log_bytes;
     value.replace(990, 10, Bytes(random, 10));
-    machine.engine().Splice(kData, "k", value, {&range, 1});
+    machine.engine().EditAround(kData, "k", value, {&range, 1});
     EXPECT_TRUE(machine.engine().Commit());
     return machine.engine().persistence().log_bytes - before;
   };

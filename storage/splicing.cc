@@ -1,0 +1,95 @@
+#include "storage/splicing.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <cstring>
+
+#include "storage/varint.h"
+
+namespace cartwheel::storage {
+namespace {
+
+// Twice the largest value. It bounds the memory that ill-formed bytes can ask for.
+constexpr uint64_t kMostSplicedBytes = 1 << 30;
+
+void AppendNumber(uint64_t number, std::string& out) {
+  char bytes[kMostVarintBytes];
+  out.append(bytes, static_cast<size_t>(PutVarint(number, bytes) - bytes));
+}
+
+std::string_view LastBytesOf(std::string_view value) {
+  constexpr size_t kLastBytes = 8;
+  return value.substr(value.size() - std::min(value.size(), kLastBytes));
+}
+
+}  // namespace
+
+size_t Splicing::SizeAfter() const {
+  return splices.empty() ? kept : std::max(kept, splices.back().end());
+}
+
+void Splicing::WriteTo(char* value) const {
+  size_t size = kept;
+  for (const Splice& splice : splices) {
+    if (splice.offset > size) std::memset(value + size, 0, splice.offset - size);
+    splice.bytes.copy(value + splice.offset, splice.bytes.size());
+    size = std::max(size, splice.end());
+  }
+}
+
+void Splicing::ApplyTo(std::string& value) const {
+  value.resize(SizeAfter());
+  WriteTo(value.data());
+}
+
+Splicing Splicing::InverseFor(std::string_view value) const {
+  Splicing inverse{.kept = kept, .splices = {}};
+  inverse.splices.reserve(splices.size() + 1);
+  const std::string_view staying = value.substr(0, kept);
+  for (const Splice& splice : splices) {
+    if (splice.offset >= staying.size()) break;
+    inverse.splices.push_back({splice.offset, staying.substr(splice.offset, splice.bytes.size())});
+  }
+  if (value.size() > kept) inverse.splices.push_back({kept, value.substr(kept)});
+  return inverse;
+}
+
+void Splicing::EncodeTo(std::string& out) const {
+  AppendNumber(kept, out);
+  for (const Splice& splice : splices) {
+    AppendNumber(splice.offset, out);
+    AppendNumber(splice.bytes.size(), out);
+    out.append(splice.bytes);
+  }
+}
+
+std::optional<Splicing> Splicing::Decode(std::string_view bytes) {
+  const auto kept = TakeVarint(bytes);
+  if (!kept) return std::nullopt;
+  Splicing splicing{.kept = *kept, .splices = {}};
+  for (size_t end = 0; !bytes.empty(); end = splicing.splices.back().end()) {
+    const auto offset = TakeVarint(bytes);
+    const uint64_t length = TakeVarint(bytes).value_or(UINT64_MAX);
+    const auto fresh = TakeBytes(bytes, length);
+    if (!offset || *offset < end || !fresh || fresh->empty()) return std::nullopt;
+    splicing.splices.push_back({*offset, *fresh});
+  }
+  if (splicing.SizeAfter() > kMostSplicedBytes) return std::nullopt;
+  return splicing;
+}
+
+void AppendLoggedSplicing(std::string_view before, const Splicing& splicing, std::string& out) {
+  AppendNumber(before.size(), out);
+  splicing.EncodeTo(out.append(LastBytesOf(before)));
+}
+
+std::optional<Splicing> DecodeLoggedSplicing(std::string_view before, std::string_view bytes) {
+  const std::string_view last = LastBytesOf(before);
+  if (TakeVarint(bytes) != before.size() || TakeBytes(bytes, last.size()) != last)
+    return std::nullopt;
+  auto splicing = Splicing::Decode(bytes);
+  if (splicing && splicing->kept > before.size()) return std::nullopt;
+  return splicing;
+}
+
+}  // namespace cartwheel::storage
