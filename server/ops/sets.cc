@@ -6,6 +6,7 @@
 #include <unordered_set>
 #include <vector>
 
+#include "server/ops/member_finder.h"
 #include "server/ops/parsers.h"
 #include "server/text/text.h"
 
@@ -42,16 +43,23 @@ Collection* SmallestOf(Collections sets) {
   return *std::ranges::min_element(sets, {}, [](const Collection* set) { return set->size(); });
 }
 
-bool IsInAll(Collections sets, const Collection* known, std::string_view member) {
-  return std::ranges::all_of(
-      sets, [&](Collection* set) { return set == known || set->Find(member).has_value(); });
+std::vector<MemberFinder> FindersOf(Collections sets, const Collection* but = nullptr) {
+  std::vector<MemberFinder> finders;
+  for (Collection* const set : sets) {
+    if (set != but) finders.emplace_back(*set);
+  }
+  return finders;
+}
+
+bool IsInAll(std::span<MemberFinder> sets, std::string_view member) {
+  return std::ranges::all_of(sets, [&](MemberFinder& set) { return set.Find(member).has_value(); });
 }
 
 // Members are looked up in each of the other sets; the smallest is gone through.
 std::vector<std::string_view> Intersect(Collections sets) {
   Collection* const smallest = SmallestOf(sets);
-  return Choose(*smallest,
-                [&](std::string_view member) { return IsInAll(sets, smallest, member); });
+  std::vector<MemberFinder> others = FindersOf(sets, smallest);
+  return Choose(*smallest, [&](std::string_view member) { return IsInAll(others, member); });
 }
 
 std::vector<std::string_view> Unite(Collections sets) {
@@ -66,10 +74,10 @@ std::vector<std::string_view> Unite(Collections sets) {
 }
 
 std::vector<std::string_view> Subtract(Collections sets) {
-  const Collections others = sets.subspan(1);
+  std::vector<MemberFinder> others = FindersOf(sets.subspan(1));
   return Choose(*sets[0], [&](std::string_view member) {
     return std::ranges::none_of(others,
-                                [&](Collection* set) { return set->Find(member).has_value(); });
+                                [&](MemberFinder& set) { return set.Find(member).has_value(); });
   });
 }
 
@@ -271,14 +279,15 @@ void Apply(const SInterCardOp& op, const OpInput& in, OpOutput& out) {
 uint64_t CountCommonMembers(Collections sets, uint64_t limit) {
   Collection* const smallest = SmallestOf(sets);
   if (limit == 0 || limit >= smallest->size()) return Intersect(sets).size();
+  std::vector<MemberFinder> others = FindersOf(sets, smallest);
   uint64_t common = 0;
   const auto count = [&](const Item& item) {
-    common += IsInAll(sets, smallest, item.name) ? 1 : 0;
+    if (common < limit && IsInAll(others, item.name)) ++common;
   };
   cluster::ScanPlace from = smallest->Scan(0, limit, count);
   for (uint64_t step = limit; from != 0 && common < limit; step *= 2)
     from = smallest->Scan(from, step, count);
-  return std::min(common, limit);
+  return common;
 }
 
 }  // namespace cartwheel::server

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "server/ops/collection_value.h"
+#include "server/ops/member_finder.h"
 #include "server/ops/parsers.h"
 #include "server/ops/sorted_sets.h"
 #include "server/text/text.h"
@@ -110,6 +111,7 @@ struct Operand {
   size_t place;  // among the keys of the command
   double weight = 1;
   bool only_counts = false;
+  MemberFinder finder{*set};
 
   double ScoreOf(const Item& item) const {
     return weight * (only_counts || set->type() == cluster::Type::kSet ? 1 : item.score);
@@ -133,13 +135,13 @@ double Aggregated(Aggregate aggregate, double score, double other) {
 }
 
 // As in Redis, a product that is no number makes the whole sum 0, unless it is the first.
-std::vector<Item> IntersectScores(Aggregate aggregate, std::span<const Operand> sources) {
+std::vector<Item> IntersectScores(Aggregate aggregate, std::span<Operand> sources) {
   std::vector<Item> members;
   const Operand& first = sources[0];
   first.set->ForEach([&](const Item& item) {
     double score = ZeroIfNaN(first.ScoreOf(item));
-    for (const Operand& other : sources.subspan(1)) {
-      const std::optional<Item> found = other.set->Find(item.name);
+    for (Operand& other : sources.subspan(1)) {
+      const std::optional<Item> found = other.finder.Find(item.name);
       if (!found) return;
       score = Aggregated(aggregate, score, other.ScoreOf(*found));
     }
@@ -166,12 +168,12 @@ std::vector<Item> UniteScores(Aggregate aggregate, std::span<const Operand> sour
   return members;
 }
 
-std::vector<Item> SubtractScores(std::span<const Operand> sources) {
+std::vector<Item> SubtractScores(std::span<Operand> sources) {
   std::vector<Item> members;
   const Operand& first = sources[0];
   first.set->ForEach([&](const Item& item) {
-    const bool is_elsewhere = std::ranges::any_of(sources.subspan(1), [&](const Operand& other) {
-      return other.set->Find(item.name).has_value();
+    const bool is_elsewhere = std::ranges::any_of(sources.subspan(1), [&](Operand& other) {
+      return other.finder.Find(item.name).has_value();
     });
     if (!is_elsewhere) members.push_back({.name = item.name, .score = first.ScoreOf(item)});
   });
