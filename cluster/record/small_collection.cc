@@ -1,7 +1,9 @@
 #include "cluster/record/small_collection.h"
 
 #include <algorithm>
+#include <boost/container/small_vector.hpp>
 #include <boost/unordered/unordered_flat_map.hpp>
+#include <ranges>
 #include <utility>
 
 #include "cluster/record/eras.h"
@@ -277,8 +279,15 @@ void SmallCollection::Range(uint64_t first, uint64_t count, const Each& each) {
 }
 
 void SmallCollection::RangeBack(uint64_t first, uint64_t count, const Each& each) {
+  if (first >= size_) return;
+  if (IsPacked()) {
+    boost::container::small_vector<Item, kFewItems> last;
+    count = std::min(count, first + 1);
+    Range(first + 1 - count, count, [&last](const Item& item) { last.push_back(item); });
+    for (const Item& item : std::views::reverse(last)) each(item);
+    return;
+  }
   const std::span<const Element> items = Items();
-  if (first >= items.size()) return;
   for (uint64_t i = first + 1; i > 0 && count > 0; --i, --count) each(Show(items[i - 1]));
 }
 
@@ -505,6 +514,7 @@ void SmallCollection::Erase(uint64_t first, uint64_t count) {
 }
 
 void SmallCollection::EraseEach(std::span<const uint64_t> ranks) {
+  if (ranks.size() == 1) return Erase(ranks[0], 1);
   const std::span<const Element> items = Items();
   for (const uint64_t rank : ranks) {
     NoteGone(items[rank]);

@@ -84,7 +84,7 @@ std::vector<uint64_t> RanksOfValue(Collection& list, std::string_view value, boo
       ranks.push_back(from_end ? last - passed : passed);
     ++passed;
   };
-  for (uint64_t begin = 0, count = 128; begin < compared && ranks.size() < wanted;
+  for (uint64_t begin = 0, count = 4; begin < compared && ranks.size() < wanted;
        begin += count, count *= 2) {
     const uint64_t here = std::min(count, compared - begin);
     from_end ? list.RangeBack(last - begin, here, look) : list.Range(begin, here, look);
