@@ -27,7 +27,7 @@ DotList LiveDots(const Container& record) {
 std::vector<Page> CutLike(const Page& page, std::span<const Page> of_owner) {
   std::vector<ItemPlace> cuts;
   for (const Page& other : of_owner) {
-    for (const ItemPlace cut : {other.range.first, other.range.last + 1}) {
+    for (const ItemPlace cut : {other.range.first, other.range.last.next()}) {
       if (cut > page.range.first && cut <= page.range.last) cuts.push_back(cut);
     }
   }

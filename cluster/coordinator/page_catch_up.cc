@@ -58,7 +58,7 @@ PageCatchUp::Taken PageCatchUp::Take(NodeId peer, const KeyRef& ref, Wanted& wan
       std::tie(told.cursor.since, told.cursor.next) > std::tie(known.since, known.next);
   if (is_ahead) known = told.cursor;
   if (told.is_all) return {Next::kCounts, merged};
-  return {is_ahead || known.next == 0 ? Next::kAsksAgain : Next::kWaits, merged};
+  return {is_ahead || known.next == kFirstPlace ? Next::kAsksAgain : Next::kWaits, merged};
 }
 
 }  // namespace cartwheel::cluster

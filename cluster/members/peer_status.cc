@@ -10,9 +10,12 @@ namespace cartwheel::cluster {
 // peers stay there, since a Hello may come before the topology that makes its sender a member.
 void PeerStatus::SetPeers(std::span<const NodeId> peers) {
   for (const auto& [node, said] : peers_) {
-    if (std::ranges::find(peers, node) == peers.end()) of_release_03_.erase(node);
+    if (std::ranges::find(peers, node) != peers.end()) continue;
+    of_release_03_.erase(node);
+    of_later_release_.erase(node);
   }
   peers_.SetPeers(peers);
+  NoteReleases();
 }
 
 void PeerStatus::LinkUp(NodeId peer) {
@@ -33,7 +36,14 @@ void PeerStatus::SetFull(NodeId node, bool is_full) {
 
 void PeerStatus::SetOfRelease03(NodeId node, bool is_of_it) {
   is_of_it ? void(of_release_03_.insert(node)) : void(of_release_03_.erase(node));
+  is_of_it ? void(of_later_release_.erase(node)) : void(of_later_release_.insert(node));
+  NoteReleases();
   ++changes_;
+}
+
+void PeerStatus::NoteReleases() {
+  are_all_later_ = std::ranges::all_of(
+      peers_, [this](const auto& peer) { return of_later_release_.contains(peer.first); });
 }
 
 }  // namespace cartwheel::cluster

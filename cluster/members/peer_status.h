@@ -52,6 +52,8 @@ class PeerStatus {
     return has_release_03() && of_release_03_.contains(node);
   }
   bool has_release_03() const { return !of_release_03_.empty(); }
+  // Also true while a peer has not said its release since this node has started.
+  bool may_have_release_03() const { return !are_all_later_; }
   uint64_t changes() const { return changes_; }
 
   // Returns the actor of the peer's replica, or an empty actor if the peer has not named one.
@@ -73,9 +75,13 @@ class PeerStatus {
     std::array<ActorId, kPartitions> actors{};
   };
 
+  void NoteReleases();
+
   NodeId self_;
   PeerTable<Said> peers_;
   boost::container::flat_set<NodeId> of_release_03_;
+  boost::container::flat_set<NodeId> of_later_release_;
+  bool are_all_later_ = true;
   bool is_full_ = false;
   PeerPhase own_phase_ = PeerPhase::kServes;
   uint64_t changes_ = 0;

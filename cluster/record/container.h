@@ -38,6 +38,7 @@ struct Version {
   Dot value_dot;
   Hlc hlc;  // the time of the write that gave the value
   Type type = Type::kString;
+  bool is_sparse = false;  // `bytes` is a table (sparse_string.h)
   ExpireAt expire_at = kNoExpiry;
   std::string_view bytes;  // the value; a view into the record or message that was decoded
 
@@ -118,6 +119,11 @@ struct Container {
     return has_items || (!element_counters.empty() && IsAnyLive(element_counters));
   }
   bool HoldsPagedCollection() const;
+  // Whether the key is one version of a string, and nothing is counted or hidden beside it.
+  bool IsOneString() const {
+    return versions.size() == 1 && !counter.IsLive() && elements.empty() &&
+           element_counters.empty() && !paging;
+  }
   // Empties the container, but keeps the capacity of its vectors.
   void clear();
   bool operator==(const Container&) const = default;
@@ -132,9 +138,9 @@ struct Page {
 };
 
 struct Paging {
-  // Empty, or the *cleared* dots and the *drafts*, encoded as pages.h says. An item with a cleared
-  // dot is deleted, even if a page still holds it (docs/versions.md: R11). The items of a draft are
-  // not shown yet (R15).
+  // Empty, or the *cleared* dots and the *drafts*, encoded as cleared.h says. An item with a
+  // cleared dot is deleted, even if a page still holds it (docs/versions.md: R11). The items of a
+  // draft are not shown yet (R15).
   std::string cleared;
   // Only in a message: the pages that travel with the root.
   std::vector<Page> pages;

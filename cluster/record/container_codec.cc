@@ -9,12 +9,13 @@
 
 #include "cluster/base/encoding.h"
 #include "cluster/base/varint.h"
+#include "cluster/record/cleared.h"
 #include "cluster/record/container_reader.h"
 #include "cluster/record/dot.h"
 #include "cluster/record/element_codec.h"
 #include "cluster/record/packed_elements.h"
-#include "cluster/record/pages.h"
 #include "cluster/record/record_checksum.h"
+#include "cluster/record/spliced_record.h"
 #include "cluster/record/value.h"
 #include "storage/check.h"
 
@@ -27,7 +28,7 @@ enum ContainerFlags : uint8_t {
   kMayBeHidden = 4,
   kHasSiblings = 8,
 };
-enum VersionFlags : uint8_t { kOtherValueDot = 1, kHasExpiry = 2 };
+enum VersionFlags : uint8_t { kOtherValueDot = 1, kHasExpiry = 2, kIsSparse = 4 };
 
 constexpr int kTypeShift = 4;
 constexpr size_t kHlcBytes = 8;
@@ -47,6 +48,7 @@ bool HasElements(const Container& container) {
 // a stream has kLaterRootFormat only in the stored form.
 uint8_t FormatOf(const Container& container, bool is_stored) {
   if (!HasElements(container)) return kContainerFormat;
+  if (container.paging && HasTrims(container.paging->cleared)) return kTrimmedRootFormat;
   if (container.paging)
     return is_stored && container.paging->type == Type::kStream ? kLaterRootFormat : kRootFormat;
   const auto is_later = [](const Element& each) {
@@ -91,7 +93,7 @@ size_t MostBytes(const Container& container) {
   if (!HasElements(container)) return most;
   if (const OptionalPaging& paging = container.paging) {
     most += kMostHead + paging->cleared.size() + paging->strays.intervals().size() * kMostInterval;
-    for (const Page& page : paging->pages) most += sizeof(PageRange) + MostBytes(page.container);
+    for (const Page& page : paging->pages) most += kMostRangeBytes + MostBytes(page.container);
   }
   for (const ElementCounter& each : container.element_counters) {
     most += 1 + 2 * kMaxVarintBytes + each.name.size();
@@ -149,7 +151,8 @@ char* PutVersion(const Actors& actors, const Version& version, char* at) {
   StoreLittle<kHlcBytes>(version.hlc.bits, at);
   at += kHlcBytes;
   *at++ = static_cast<char>(static_cast<uint8_t>(version.type) << kTypeShift |
-                            (other_value_dot ? kOtherValueDot : 0) | (expires ? kHasExpiry : 0));
+                            (other_value_dot ? kOtherValueDot : 0) | (expires ? kHasExpiry : 0) |
+                            (version.is_sparse ? kIsSparse : 0));
   if (other_value_dot) at = PutDot(actors, version.value_dot, at);
   if (expires) {
     StoreLittle<kExpiryBytes>(static_cast<uint64_t>(version.expire_at), at);
@@ -215,9 +218,10 @@ char* PutContainer(const Actors& actors, const Container& container, uint8_t fla
   }
   at = PutVarint(paging->pages.size(), at);
   for (const Page& page : paging->pages) {
-    StoreLittle<8>(page.range.first, at);
-    StoreLittle<8>(page.range.last, at + 8);
-    at = PutContainer(actors, page.container, 0, at + sizeof(PageRange));
+    PutRange(page.range, [&at](uint64_t word) {
+      StoreLittle<sizeof(word)>(word, std::exchange(at, at + sizeof(word)));
+    });
+    at = PutContainer(actors, page.container, 0, at);
   }
   return at;
 }
@@ -254,9 +258,9 @@ void TakeVersion(ContainerReader& in, Version& version) {
   version.hlc.bits = in.Little<kHlcBytes>();
   const uint64_t head = in.Little<1>();
   version.type = static_cast<Type>(head >> kTypeShift);
-  if (version.type != Type::kString || (head & 0x0f & ~(kOtherValueDot | kHasExpiry)) != 0) {
-    in.Fail(ContainerFault::kMalformed);
-  }
+  version.is_sparse = (head & kIsSparse) != 0;
+  in.Require(version.type == Type::kString &&
+             (head & 0x0f & ~(kOtherValueDot | kHasExpiry | kIsSparse)) == 0);
   version.value_dot = version.dot;
   if ((head & kOtherValueDot) != 0) {
     version.value_dot = in.TakeDot();
@@ -332,7 +336,7 @@ void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
   const uint64_t head = in.Little<1>();
   if (!in.ok()) return;
   const uint64_t format = head >> 4;
-  if (format > kLaterRootFormat) return in.Fail(ContainerFault::kNewerFormat);
+  if (format > kNewestFormat) return in.Fail(ContainerFault::kNewerFormat);
   const bool has_items = format == kElementsFormat || format == kLaterElementsFormat;
   if (has_items) known_flags |= kHasSiblings;
   if (format < kContainerFormat || (head & 0x0f & ~known_flags) != 0) {
@@ -364,7 +368,7 @@ void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
 void TakePages(ContainerReader& in, std::vector<Page>& pages) {
   for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
     auto& [range, page] = pages.emplace_back();
-    range = {in.Little<8>(), in.Little<8>()};
+    range = TakeRange([&in] { return in.Little<8>(); });
     TakeContainer(in, 0, page);
     in.Require(range.first <= range.last && !page.paging && page.versions.empty());
     for (const Element& each : page.elements) {
@@ -384,6 +388,26 @@ size_t Seal(std::string_view store_key, char* begin, char* end) {
   const auto covered = static_cast<size_t>(end - begin);
   StoreLittle<kChecksumBytes>(RecordChecksum(store_key, {begin, covered}), end);
   return covered + kChecksumBytes;
+}
+
+bool EndsWithChecksum(std::string_view store_key, std::string_view record) {
+  const std::string_view covered = CoveredBy(record);
+  return !covered.empty() && LoadLittle<kChecksumBytes>(covered.data() + covered.size()) ==
+                                 RecordChecksum(store_key, covered);
+}
+
+[[gnu::noinline]] std::expected<void, ContainerFault> DecodeSpliced(std::string_view record,
+                                                                    const ActorTable& actors,
+                                                                    Container& out) {
+  const auto parts = SplicedRecord::Split(record);
+  if (!parts || PeekIsSpliced(parts->head)) return std::unexpected(ContainerFault::kMalformed);
+  if (const auto head = DecodeSound(parts->head, actors, out, nullptr); !head) return head;
+  if (!out.IsOneString() || !out.versions[0].bytes.empty()) {
+    out.clear();
+    return std::unexpected(ContainerFault::kMalformed);
+  }
+  out.versions[0].bytes = parts->value;
+  return {};
 }
 
 }  // namespace
@@ -424,16 +448,20 @@ void EncodeStored(std::string_view store_key, const Container& container,
   });
 }
 
+bool HasRightChecksum(std::string_view store_key, std::string_view record) {
+  if (!PeekIsSpliced(record)) return EndsWithChecksum(store_key, record);
+  const auto parts = SplicedRecord::Split(record);
+  return parts && EndsWithChecksum(store_key, parts->head) && parts->HasRightDigest();
+}
+
 std::expected<void, ContainerFault> DecodeStored(std::string_view store_key,
                                                  std::string_view record, const ActorTable& actors,
                                                  Container& out, PackedElements* packed) {
-  const std::string_view covered = CoveredBy(record);
   // A later format may keep its checksum elsewhere. So the checksum of such a record is not
   // checked, and DecodeSound reports kNewerFormat.
   const bool has_checksum =
-      !covered.empty() && static_cast<uint8_t>(record[0]) >> 4 <= kLaterRootFormat;
-  if (!has_checksum || LoadLittle<kChecksumBytes>(covered.data() + covered.size()) ==
-                           RecordChecksum(store_key, covered))
+      !CoveredBy(record).empty() && static_cast<uint8_t>(record[0]) >> 4 <= kNewestFormat;
+  if (!has_checksum || HasRightChecksum(store_key, record))
     return DecodeSound(record, actors, out, packed);
   out.clear();
   if (packed != nullptr) packed->clear();
@@ -444,6 +472,8 @@ std::expected<void, ContainerFault> DecodeSound(std::string_view record, const A
                                                 Container& out, PackedElements* packed) {
   out.clear();
   if (packed != nullptr) packed->clear();
+  if (PeekIsSpliced(record)) [[unlikely]]
+    return DecodeSpliced(record, actors, out);
   ContainerReader in(CoveredBy(record), &actors);
   TakeContainer(in, kOwnContiguous | kHasCounter | kMayBeHidden, out, packed);
   const bool may_be_hidden =

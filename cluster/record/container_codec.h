@@ -6,7 +6,8 @@
 //           distance of its first number from the last one before it (0 at first), varint length-1
 //   versions: varint number, of each: actor, varint number, u64 hlc, u8 type << 4 | flags, [actor,
 //           varint number], [u48 expiry], varint length, bytes. Flag 1: Version::value_dot differs
-//           from the version's dot, and follows. Flag 2: an expiry follows
+//           from the version's dot, and follows. Flag 2: an expiry follows. Flag 4: the bytes are
+//           a table (sparse_string.h)
 //   counter: varint number of entries, of each (Counter::Entry):
 //           first     actor, varint number
 //           total     varint distance from the first number, varint added, varint taken
@@ -17,12 +18,15 @@
 //   format 3, of a collection: varint number of its counters, of each: u8 type, varint length and
 //           name, counter; and the elements (element_codec.h)
 //   format 4, of a root: as format 3, whose elements are expiries; varint length and the dots that
-//           are cleared, with the drafts, which are collections that are not shown yet (pages.h).
+//           are cleared, with the drafts, which are collections that are not shown yet (cleared.h).
 //           Then in the stored form: u8 type, and the strays as a context. In a message: varint
-//           number of pages, of each: u64 first place, u64 last place, container
+//           number of pages, of each: its range (page_range.h), container
 //   formats 5 and 6: as 3 and 4. 5 is for stream items or fields that expire, 6 for a stream's
 //           stored root. So release 0.2, which lacks these, sees that a later release wrote them
+//   format 8: as 4, for a root whose cleared dots have trims, which release 0.3 lacks
 //   u32     stored form only: RecordChecksum of all that
+//
+// Format 7 is another stored form of a long string (spliced_record.h).
 //
 // The number of the last decision is encoded as a part of the context: as an interval of the actor
 // kDeciders from 1 to that number. So a release without decisions can read such a record, and keeps
@@ -53,6 +57,8 @@ inline constexpr uint8_t kElementsFormat = 3;
 inline constexpr uint8_t kRootFormat = 4;
 inline constexpr uint8_t kLaterElementsFormat = 5;
 inline constexpr uint8_t kLaterRootFormat = 6;
+inline constexpr uint8_t kTrimmedRootFormat = 8;
+inline constexpr uint8_t kNewestFormat = kTrimmedRootFormat;
 
 enum class ContainerFault : uint8_t {
   kTooShort,
@@ -82,6 +88,8 @@ void EncodeStored(std::string_view store_key, const Container& container,
 std::expected<void, ContainerFault> DecodeStored(std::string_view store_key,
                                                  std::string_view record, const ActorTable& actors,
                                                  Container& out, PackedElements* packed = nullptr);
+// Whether the record, which may be any bytes, has the checksum that it needs under this store key.
+bool HasRightChecksum(std::string_view store_key, std::string_view record);
 // Works like DecodeStored, but skips the checksum. Use it only if the checksum is known to match.
 std::expected<void, ContainerFault> DecodeSound(std::string_view record, const ActorTable& actors,
                                                 Container& out, PackedElements* packed);
@@ -96,7 +104,7 @@ bool PeekMayBeHidden(std::string_view record);
 // Whether the record is the root of a key with pages. It reads only the first byte, unverified.
 inline bool PeekIsRoot(std::string_view record) {
   const int format = record.empty() ? 0 : static_cast<uint8_t>(record[0]) >> 4;
-  return format == kRootFormat || format == kLaterRootFormat;
+  return format == kRootFormat || format == kLaterRootFormat || format == kTrimmedRootFormat;
 }
 
 // The bytes of an empty container in a message: the format, 0 actors and 0 versions.

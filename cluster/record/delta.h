@@ -6,6 +6,7 @@
 // A delta that is made *in place* is for a change of a few items in one record, or in each of a few
 // pages. Its digest is that of the items before the change (DigestOfItems). A receiver with the
 // same items changes them as the coordinator did, and neither of them builds the whole copy.
+// Splices of a long string are made in place too. They need no digest: a dot names the bytes.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +31,9 @@ struct Delta {
   // The dots of the elements that the write removed. If there is a `patch`, the dot of the version
   // to which the patch applies.
   DotList dropped{};
-  std::string_view patch{};  // the changes to the bytes of a string (storage/patch.h), or empty
+  // The changes to the bytes of a string, or empty: a storage::Splicing in a delta that is made in
+  // place, and else as in storage/patch.h.
+  std::string_view patch{};
   // The next two fields are used only in a delta that is made in place.
   std::vector<ItemPlace> cuts{};  // the places at which the page is split, if it has become full
   std::vector<Delta> of_more_pages{};  // the deltas for the second and later pages of the container

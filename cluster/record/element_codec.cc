@@ -133,7 +133,7 @@ Element TakeElement(ContainerReader& in, const ElementBase& base) {
   if ((flags & kClockFollows) != 0) element.hlc = TakeElementClock(head, base.hlc);
   if (base.type == Type::kList) name_length = head.rest().empty() ? 0 : head.Varint();
   if (base.has_expiries) element.expire_at = static_cast<ExpireAt>(head.Little<kExpiryBytes>());
-  head.Require(base.type != Type::kStream || element.order <= kLastStreamPlace);
+  head.Require(base.type != Type::kStream || element.order <= kOrderOfStreamHead);
   head.Require(head.rest().empty() && name_length <= bytes.size());
   head.Require(base.type != Type::kExpiry || bytes.empty());
   const std::string_view name = bytes.substr(0, name_length);

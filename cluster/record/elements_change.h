@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "cluster/record/dot.h"
 #include "cluster/record/hlc.h"
@@ -49,6 +50,8 @@ struct ElementsChange {
   ExpireAt expire_at = kNoExpiry;  // of the collection, if `replaces` is set
   boost::container::small_vector<Dot, 1> dropped;
   boost::container::small_vector<ItemPlace, 1> dropped_at;  // the place of each `dropped` element
+  // All items that are stored in these ranges of a large list or stream go, before any is put.
+  std::vector<PageRange> trimmed;
   // A hint for Edit (packed_elements.h): the byte offset of the packed item that was read last.
   // That is mostly the dropped item or the last item of the collection.
   std::optional<size_t> found_at;
@@ -97,7 +100,8 @@ struct ElementsChange {
 
   bool is_unseen() const { return draft == Draft::kBegins || draft == Draft::kGoesOn; }
   bool empty() const {
-    return !replaces && dropped.empty() && puts.empty() && added.empty() && reset.empty();
+    return !replaces && dropped.empty() && puts.empty() && added.empty() && reset.empty() &&
+           trimmed.empty();
   }
 
  private:

@@ -12,7 +12,7 @@ namespace {
 
 // One step of an edit. Without `put`, the bytes from `begin` to `end` are removed. With `put`, that
 // element is inserted at `begin`.
-struct Splice {
+struct EditStep {
   size_t begin = 0;
   size_t end = 0;
   const Element* put = nullptr;
@@ -20,9 +20,9 @@ struct Splice {
   std::string_view name{};
   ExpireAt expire_at = kNoExpiry;
 };
-using Splices = boost::container::small_vector<Splice, 4>;
+using EditSteps = boost::container::small_vector<EditStep, 4>;
 
-Splice RemovalOf(const Element& element, const PackedWalk& at) {
+EditStep RemovalOf(const Element& element, const PackedWalk& at) {
   return {.begin = at.begin(),
           .end = at.end(),
           .order = element.order,
@@ -30,22 +30,22 @@ Splice RemovalOf(const Element& element, const PackedWalk& at) {
           .expire_at = element.expire_at};
 }
 
-// Adds a splice for each dropped item. Returns false if one is missing or the bytes are damaged.
+// Adds a step for each dropped item. Returns false if one is missing or the bytes are damaged.
 bool FindDropped(const PackedElements& packed, std::span<const Dot> dropped,
-                 std::optional<size_t> near, Splices& splices) {
+                 std::optional<size_t> near, EditSteps& steps) {
   if (near && dropped.size() == 1) {
     PackedWalk walk(packed, *near);
     if (const Element element = walk.Next() ? walk.Read() : Element{}; element.dot == dropped[0]) {
-      splices.push_back(RemovalOf(element, walk));
+      steps.push_back(RemovalOf(element, walk));
       return true;
     }
   }
   PackedWalk walk(packed);
-  while (splices.size() < dropped.size() && walk.Next()) {
+  while (steps.size() < dropped.size() && walk.Next()) {
     if (std::ranges::find(dropped, walk.ReadDot()) != dropped.end())
-      splices.push_back(RemovalOf(walk.Read(), walk));
+      steps.push_back(RemovalOf(walk.Read(), walk));
   }
-  return splices.size() == dropped.size() && !walk.is_damaged();
+  return steps.size() == dropped.size() && !walk.is_damaged();
 }
 
 // Returns the byte offset from which to search for the position of a new item of a stream. A new
@@ -64,9 +64,9 @@ bool IsLastAndBefore(const PackedElements& packed, size_t item, ItemOrder order)
 
 // Returns the byte offset at which `put` is to be inserted. The common cases are tried first: the
 // new item takes the position of a dropped one, or is the first or the last item.
-size_t PlaceOf(const PackedElements& packed, const Element& put, const Splices& splices,
+size_t PlaceOf(const PackedElements& packed, const Element& put, const EditSteps& steps,
                std::optional<size_t> near) {
-  for (const Splice& each : splices) {
+  for (const EditStep& each : steps) {
     if (each.end > each.begin && each.order == put.order && each.name == put.name)
       return each.begin;
   }
@@ -79,8 +79,8 @@ size_t PlaceOf(const PackedElements& packed, const Element& put, const Splices& 
   }
   // If `put` has a higher order than the first dropped item, as after a score was raised, it
   // belongs behind that item. The search can then begin there.
-  const bool is_higher = !splices.empty() && splices[0].order != 0 && splices[0].order < put.order;
-  PackedWalk walk(packed, is_higher                        ? splices[0].begin
+  const bool is_higher = !steps.empty() && steps[0].order != 0 && steps[0].order < put.order;
+  PackedWalk walk(packed, is_higher                        ? steps[0].begin
                           : packed.type() == Type::kStream ? NearEndOfStream(packed, put.order)
                                                            : 0);
   while (walk.end() < packed.bytes.size() && walk.Next()) {
@@ -306,16 +306,16 @@ std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const
         packed.type() == Type::kHash ? WithRoomForExpiries(packed, bytes) : std::nullopt;
     return widened ? Edit(*widened, dropped, std::nullopt, puts, actors, out) : std::nullopt;
   }
-  Splices splices;
-  if (!FindDropped(packed, dropped, near, splices)) return std::nullopt;
+  EditSteps steps;
+  if (!FindDropped(packed, dropped, near, steps)) return std::nullopt;
   size_t most = packed.bytes.size() + puts.size() * kMostElementFrame;
   for (const Element& put : puts) {
-    const size_t place = PlaceOf(packed, put, splices, near);
-    splices.push_back({.begin = place, .end = place, .put = &put});
+    const size_t place = PlaceOf(packed, put, steps, near);
+    steps.push_back({.begin = place, .end = place, .put = &put});
     most += put.name.size() + put.value.size();
   }
   // At the same offset, an insertion comes before a removal.
-  std::ranges::sort(splices, [](const Splice& a, const Splice& b) {
+  std::ranges::sort(steps, [](const EditStep& a, const EditStep& b) {
     if (a.begin != b.begin || a.end != b.end)
       return std::tie(a.begin, a.end) < std::tie(b.begin, b.end);
     return a.put != nullptr && b.put != nullptr && StandsBefore(*a.put, *b.put);
@@ -328,12 +328,12 @@ std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const
         unchanged->push_back({copied, static_cast<size_t>(at - begin), end - copied});
       at = PutBytes(packed.bytes.substr(copied, end - copied), at);
     };
-    for (const Splice& splice : splices) {
-      copy_until(splice.begin);
-      if (splice.put != nullptr) {
-        at = PutElement(StoredActors(actors), *splice.put, packed.base, at);
+    for (const EditStep& step : steps) {
+      copy_until(step.begin);
+      if (step.put != nullptr) {
+        at = PutElement(StoredActors(actors), *step.put, packed.base, at);
       }
-      copied = splice.end;
+      copied = step.end;
     }
     copy_until(packed.bytes.size());
     return at - begin;
@@ -344,7 +344,7 @@ std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const
   // All fields are scanned for the earliest expiry only if the field that had it was removed, or if
   // no field had an expiry before.
   const bool keeps_first = edited.fields_due != kNoExpiry &&
-                           std::ranges::count(splices, edited.fields_due, &Splice::expire_at) == 0;
+                           std::ranges::count(steps, edited.fields_due, &EditStep::expire_at) == 0;
   if (!keeps_first) return FindFieldsDue(edited) ? std::optional(edited) : std::nullopt;
   for (const Element& put : puts) edited.fields_due = EarlierOf(edited.fields_due, put.expire_at);
   return edited;

@@ -10,9 +10,10 @@ namespace cartwheel::cluster {
 
 ItemPlace ItemPlaceOf(Type type, std::string_view name, ItemOrder order) {
   constexpr int kLeftOut = 64 - kPlaceBitsOfItem;
-  if (type == Type::kStream) return order != 0 ? order : OrderOfStreamItem(name);
-  if (type == Type::kList) return std::max(order >> kLeftOut, kLastStreamPlace + 1);
-  return QuarterOf(type).first | XXH3_64bits(name.data(), name.size()) >> kLeftOut;
+  if (type == Type::kStream) return PlaceOfStreamItem(name);
+  if (type == Type::kList) return std::max(ItemPlace(order >> kLeftOut), kFirstListPlace);
+  return ItemPlace(QuarterOf(type).first.coarse |
+                   XXH3_64bits(name.data(), name.size()) >> kLeftOut);
 }
 
 ScanPlace ScanPlaceOfItem(std::string_view name) {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <utility>
 
-#include "cluster/base/byte_fields.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -20,21 +20,26 @@ size_t StoredBytesOf(const ElementCounter& counter) {
   return counter.name.size() + kEntry * counter.counter.entries().size();
 }
 
+// Returns the place at which a page can be cut between two items, if there is one.
+std::optional<ItemPlace> CutBetween(ItemPlace before, ItemPlace behind, Cuts allowed) {
+  if (before.coarse != behind.coarse) return ItemPlace(behind.coarse);
+  return before == behind || allowed == Cuts::kCoarse ? std::nullopt : std::optional(behind);
+}
+
 // If the newest element of a list or stream was pushed at an end of the page, returns a cut between
 // that element and the older ones. Later pushes go beside the newest element, so the older page
 // needs no room to grow and can stay full. Otherwise returns no cut.
-std::vector<ItemPlace> CutBesidePush(const Elements& elements) {
+std::optional<ItemPlace> CutBesidePush(const Elements& elements, Cuts allowed) {
   if (elements.size() < 2 || elements.front().type != elements.back().type) return {};
   const bool is_stream = elements.front().type == Type::kStream;
   if (!is_stream && elements.front().type != Type::kList) return {};
   const auto newest = std::ranges::max_element(elements, {}, &Element::dot);
   // A stream's head sorts behind its entries. It goes into the same page as the newest entry.
   const auto last =
-      elements.end() - (is_stream && elements.back().order == kLastStreamPlace ? 2 : 1);
+      elements.end() - (is_stream && elements.back().order == kOrderOfStreamHead ? 2 : 1);
   if (newest != last && (is_stream || newest != elements.begin())) return {};
   const auto behind = newest == elements.begin() ? newest + 1 : newest;
-  if (behind->place() == (behind - 1)->place()) return {};
-  return {behind->place()};
+  return CutBetween((behind - 1)->place(), behind->place(), allowed);
 }
 
 }  // namespace
@@ -84,7 +89,7 @@ std::vector<Page> Cut(const Container& page, PageRange range, std::span<const It
   }
   for (size_t i = 0; i < parts.size(); ++i) {
     parts[i].range = {i == 0 ? range.first : cuts[i - 1],
-                      i == cuts.size() ? range.last : cuts[i] - 1};
+                      i == cuts.size() ? range.last : cuts[i].previous()};
     Container& part = parts[i].container;
     if (IsPlanted(Mutation::kSplitsWithoutContext) && StoredBytesOfItems(part) == 0) continue;
     part.context = page.context;
@@ -104,13 +109,13 @@ Container PartOf(const Container& page, PageRange range) {
   return std::move(Cut(page, range, {}).front().container);
 }
 
-std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes) {
+std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes, Cuts allowed) {
   const size_t total = StoredBytesOfItems(page);
   if (total <= page_bytes) return {};
   std::vector<ItemPlace> cuts;
   const size_t parts = total / (page_bytes - page_bytes / 4) + 1;
-  if (parts == 2) cuts = CutBesidePush(page.elements);
-  if (!cuts.empty()) return cuts;
+  if (const auto cut = parts == 2 ? CutBesidePush(page.elements, allowed) : std::nullopt)
+    return {*cut};
   std::vector<std::pair<ItemPlace, size_t>> items;
   items.reserve(page.elements.size() + page.element_counters.size());
   for (const Element& each : page.elements) items.emplace_back(each.place(), StoredBytesOf(each));
@@ -121,8 +126,8 @@ std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes) {
   for (size_t i = 1; i < items.size(); ++i) {
     const auto [place, bytes] = items[i];
     const bool is_full = filled >= total / parts || filled + bytes > page_bytes;
-    if (is_full && place != items[i - 1].first) {
-      cuts.push_back(place);
+    if (const auto cut = is_full ? CutBetween(items[i - 1].first, place, allowed) : std::nullopt) {
+      cuts.push_back(*cut);
       filled = 0;
     }
     filled += bytes;
@@ -149,48 +154,12 @@ DotList LiveDotsOfItems(const Container& page) {
   return dots;
 }
 
-ReceivedDots DecodeCleared(std::string_view cleared) {
-  ReceivedDots dots;
-  if (cleared.empty() || !ReceivedDots::TakeFrom(cleared, dots)) return {};
-  return dots;
-}
-
-Context DecodeDrafts(std::string_view cleared) {
-  ReceivedDots dots;
-  if (cleared.empty() || !ReceivedDots::TakeFrom(cleared, dots)) return {};
-  Context drafts;
-  for (ByteReader in(cleared); !in.empty();) {
-    const Context::Interval draft{in.Name<ActorId>(), in.Varint(), in.Varint()};
-    const bool fits_a_set = draft.last - draft.first < ReceivedDots::kMaxAboveBases / 2;
-    if (!in.ok() || !fits_a_set || !drafts.AppendInterval(draft)) return {};
-  }
-  return drafts;
-}
-
-std::string EncodeCleared(const ReceivedDots& cleared, const Context& drafts) {
-  std::string of_drafts;
-  for (const auto& [actor, first, last] : drafts.intervals()) {
-    if (!cleared.Has({actor, first})) ByteWriter(of_drafts).Name(actor).Varint(first).Varint(last);
-  }
-  std::string bytes;
-  if (cleared != ReceivedDots() || !of_drafts.empty()) cleared.EncodeTo(bytes);
-  return bytes + of_drafts;
-}
-
-std::string JoinCleared(std::string_view a, std::string_view b) {
-  ReceivedDots cleared = DecodeCleared(a);
-  cleared.Join(DecodeCleared(b));
-  Context drafts = DecodeDrafts(a);
-  drafts.Join(DecodeDrafts(b));
-  return EncodeCleared(cleared, drafts);
-}
-
-bool HasDrafts(const Container& root) {
-  return root.paging && !DecodeDrafts(root.paging->cleared).empty();
-}
-
-bool DropCleared(Container& page, const ReceivedDots& cleared) {
-  return DropIf(page, [&cleared](Dot dot) { return cleared.Has(dot); });
+// Trims are of lists and streams, which have no counters.
+bool DropCleared(Container& page, const Cleared& cleared) {
+  const auto is_trimmed = [&cleared](const Element& each) { return cleared.HasTrimmed(each); };
+  const bool has_trimmed = cleared.trims() > 0 && EraseElements(page.elements, is_trimmed) > 0;
+  if (has_trimmed && page.has_siblings) NoteSiblings(page);
+  return DropIf(page, [&cleared](Dot dot) { return cleared.everywhere().Has(dot); }) || has_trimmed;
 }
 
 bool DropIf(Container& page, const std::function<bool(Dot)>& goes) {

@@ -5,15 +5,16 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "cluster/record/cleared.h"
 #include "cluster/record/container.h"
 #include "cluster/record/dot_list.h"
-#include "cluster/record/received_dots.h"
 
 namespace cartwheel::cluster {
 
@@ -36,7 +37,9 @@ bool AreCutsOf(PageRange range, std::span<const ItemPlace> cuts);
 Container PartOf(const Container& page, PageRange range);
 // Returns the places at which to cut a page whose items take more than `page_bytes`. The cuts leave
 // room for more items. Returns no places if the page is small enough, or cannot be cut.
-std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes);
+enum class Cuts : uint8_t { kCoarse, kFineIfNeeded };
+std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes,
+                              Cuts allowed = Cuts::kFineIfNeeded);
 // Returns an estimate of the bytes that the container's elements and their counters take in a
 // record.
 size_t StoredBytesOfItems(const Container& container);
@@ -44,18 +47,9 @@ size_t StoredBytesOfItems(const Container& container);
 // Returns the dots of the elements, and of the last increment of each live counter entry.
 DotList LiveDotsOfItems(const Container& page);
 
-// The functions below read and write Paging::cleared. It begins with the *cleared* dots, whose
-// items are deleted (docs/versions.md: R11). Then it has, for each *draft*, a collection that is
-// not shown yet (R15): u64 actor, varint first number, varint last number. A draft has ended once
-// its first dot is cleared, and EncodeCleared then leaves it out.
-ReceivedDots DecodeCleared(std::string_view cleared);
-Context DecodeDrafts(std::string_view cleared);
-std::string EncodeCleared(const ReceivedDots& cleared, const Context& drafts = {});
-std::string JoinCleared(std::string_view a, std::string_view b);
-bool HasDrafts(const Container& root);
 // Removes the elements for which `goes(dot)` is true, and resets the counter entries of items for
 // whose last increment it is true. Returns whether it has changed anything.
 bool DropIf(Container& page, const std::function<bool(Dot)>& goes);
-bool DropCleared(Container& page, const ReceivedDots& cleared);
+bool DropCleared(Container& page, const Cleared& cleared);
 
 }  // namespace cartwheel::cluster

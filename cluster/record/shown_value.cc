@@ -71,6 +71,7 @@ std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std:
   Value value;
   if (winner != nullptr) {
     value = {.type = winner->type,
+             .is_sparse = winner->is_sparse,
              .bytes = winner->bytes,
              .expire_at = winner->expire_at,
              .written_at_ms = winner->hlc.unix_ms()};

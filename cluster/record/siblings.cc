@@ -8,6 +8,7 @@
 #include "cluster/record/eras.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/small_collection.h"
+#include "cluster/record/string_bytes.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -164,7 +165,7 @@ void ListHeads(const Container& container, int64_t now_ms, std::vector<SiblingHe
   // The union hides no sibling, so there is no conflict.
   if (HasSiblingsThatUnite(container, now_ms)) return;
   for (const Version& version : LiveValues(container, now_ms)) {
-    out.push_back({version.value_dot, version.hlc, version.bytes.size()});
+    out.push_back({version.value_dot, version.hlc, LengthOf(version)});
   }
 }
 

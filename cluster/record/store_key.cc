@@ -2,9 +2,11 @@
 
 #include <bit>
 #include <cstring>
+#include <utility>
 
 #include <xxhash.h>
 
+#include "cluster/base/byte_fields.h"
 #include "cluster/base/encoding.h"
 
 namespace cartwheel::cluster {
@@ -12,6 +14,7 @@ namespace {
 
 constexpr size_t kDatabaseAt = 2;
 constexpr size_t kHashAt = 3;
+constexpr uint64_t kGoldenRatio = 0x9e37'79b9'7f4a'7c15;
 
 void StorePrefix(Slot slot, Database database, uint64_t hash, char* at) {
   StoreBig<2>(slot, at);
@@ -35,14 +38,18 @@ void EncodeStoreKey(const KeyRef& ref, std::string& out) {
 
 // Neighbours lie together. The places of a list are dense: 2^22 pushes go once around the hashes.
 void EncodePageKey(std::string_view root, PageRange range, std::string& out) {
-  const uint64_t offset = std::rotl(range.first, QuarterOf(Type::kList).Has(range.first) ? 24 : 2);
-  out.resize(root.size() + sizeof(PageRange));
-  StorePrefix(SlotIn(root), PagesOf(static_cast<Database>(root[kDatabaseAt])),
-              LoadBig<8>(root.data() + kHashAt) + offset, out.data());
-  char* const at = out.data() + kStoreKeyPrefix;
-  StoreBig<8>(range.first, at);
-  StoreBig<8>(range.last, at + 8);
-  root.copy(at + sizeof(PageRange), root.size(), kStoreKeyPrefix);
+  const ItemPlace first = range.first;
+  const uint64_t offset = std::rotl(first.coarse, QuarterOf(Type::kList).Has(first) ? 24 : 2) +
+                          std::byteswap(first.fine) * kGoldenRatio;
+  out.resize_and_overwrite(root.size() + kMostRangeBytes, [&](char* begin, size_t) {
+    StorePrefix(SlotIn(root), PagesOf(static_cast<Database>(root[kDatabaseAt])),
+                LoadBig<8>(root.data() + kHashAt) + offset, begin);
+    char* at = begin + kStoreKeyPrefix;
+    PutRange(range, [&at](uint64_t word) {
+      StoreBig<sizeof(word)>(word, std::exchange(at, at + sizeof(word)));
+    });
+    return PutBytes(root.substr(kStoreKeyPrefix), at) - begin;
+  });
 }
 
 std::optional<StoreKeyParts> DecodeStoreKey(std::string_view bytes) {
@@ -53,23 +60,22 @@ std::optional<StoreKeyParts> DecodeStoreKey(std::string_view bytes) {
                       .key = bytes.substr(kStoreKeyPrefix)};
   if (parts.slot >= kSlotCount || parts.database >= PagesOf(kMaxDatabases)) return std::nullopt;
   if (parts.database < kMaxDatabases) return parts;
-  if (parts.key.size() < sizeof(PageRange)) return std::nullopt;
-  const PageRange range{LoadBig<8>(parts.key.data()), LoadBig<8>(parts.key.data() + 8)};
-  if (!IsPageRange(range)) return std::nullopt;
+  ByteReader in(parts.key);
+  parts.page = TakeRange([&in] { return std::byteswap(in.U64()); });
+  if (!in.ok() || !IsPageRange(*parts.page)) return std::nullopt;
   parts.database -= kMaxDatabases;
-  parts.page = range;
-  parts.key.remove_prefix(sizeof(PageRange));
+  parts.key = in.Rest();
   return parts;
 }
 
 // The same key of two databases is two keys.
 uint64_t UseHashOf(std::string_view store_key) {
   return LoadBig<8>(store_key.data() + kHashAt) +
-         static_cast<uint8_t>(store_key[kDatabaseAt]) * uint64_t{0x9e3779b97f4a7c15};
+         static_cast<uint8_t>(store_key[kDatabaseAt]) * kGoldenRatio;
 }
 
 uint64_t UseHashOf(const KeyRef& ref) {
-  return XXH3_64bits(ref.key.data(), ref.key.size()) + ref.database * uint64_t{0x9e3779b97f4a7c15};
+  return XXH3_64bits(ref.key.data(), ref.key.size()) + ref.database * kGoldenRatio;
 }
 
 std::string StoreKeyPrefix(Slot slot, Database database, uint64_t hash) {

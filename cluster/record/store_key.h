@@ -4,8 +4,9 @@
 // So a slot is one contiguous range of the store (a partition too, and later a Merkle leaf), and
 // within one slot and database keys stand in hash order, which a stateless SCAN cursor can name.
 //
-// Pages stand behind the keys of their slot: slot, 16 + database, the hash plus an offset, first
-// and last place, the key. The offset spreads a large collection over the slot's Merkle leaves.
+// Pages stand behind the keys of their slot: slot, 16 + database, the hash plus an offset, the
+// range (page_range.h), the key. The offset spreads a large collection over the slot's Merkle
+// leaves.
 #pragma once
 
 #include <cstdint>

@@ -44,10 +44,8 @@ class PlaceBits {
 
   // Adds the lowest `bits` of the number.
   PlaceBits& Add(uint64_t number, int bits) {
-    const int taken = std::min(bits, left_);
-    if (taken == 0) return *this;
-    left_ -= taken;
-    place_ |= (number >> (bits - taken) & ((uint64_t{1} << taken) - 1)) << left_;
+    const int coarse_bits = AddTo(place_.coarse, coarse_left_, number, bits);
+    if (coarse_bits < bits) AddTo(place_.fine, fine_left_, number, bits - coarse_bits);
     return *this;
   }
   // Adds a group number in Elias's gamma code: group 0 takes one bit, groups 1 and 2 take three.
@@ -70,12 +68,23 @@ class PlaceBits {
     return AddNumber(id.sequence);
   }
   // Adds the hash of a name. An empty name adds no bits, so that it gets the lowest place: the
-  // names from FirstNameOf have to sort first.
+  // names from FirstNameOf have to sort first. A hash gives no fine bits, since those would
+  // not ascend with the names.
   PlaceBits& AddHash(std::string_view text) {
-    return text.empty() ? *this : Add(XXH3_64bits(text.data(), text.size()), 64);
+    if (!text.empty())
+      AddTo(place_.coarse, coarse_left_, XXH3_64bits(text.data(), text.size()), 64);
+    return *this;
   }
 
  private:
+  // Adds as many of the bits as `word` has `left`, and returns how many those were.
+  static int AddTo(uint64_t& word, int& left, uint64_t number, int bits) {
+    const int taken = std::min(bits, left);
+    if (taken == 0) return 0;
+    left -= taken;
+    word |= (number >> (bits - taken) & UINT64_MAX >> (64 - taken)) << left;
+    return taken;
+  }
   // Adds the number's length in bits, and then its bits without the leading 1.
   PlaceBits& AddNumber(uint64_t number) {
     constexpr uint64_t kLong = 31;
@@ -84,8 +93,9 @@ class PlaceBits {
     return bits == 0 ? *this : Add(number, static_cast<int>(bits) - 1);
   }
 
-  ItemPlace place_ = 0;
-  int left_ = kPlaceBitsOfStream;
+  ItemPlace place_;
+  int coarse_left_ = kPlaceBitsOfStream;
+  int fine_left_ = 64;
 };
 
 }  // namespace
@@ -135,7 +145,7 @@ std::string_view ConsumerOfPending(std::string_view value) {
   return in.Rest();
 }
 
-ItemOrder OrderOfStreamItem(std::string_view name) {
+ItemPlace PlaceOfStreamItem(std::string_view name) {
   const StreamName read = ReadStreamName(name);
   switch (read.part) {
     using enum StreamPart;
@@ -146,11 +156,11 @@ ItemOrder OrderOfStreamItem(std::string_view name) {
     case kEntry: return PlaceBits().Add(1, 1).AddId(read.id).place();
     case kHead: break;
   }
-  return kLastStreamPlace;
+  return ItemPlace(kOrderOfStreamHead);
 }
 
 PageRange PlacesOfPending() {
-  return {PlaceBits().Add(0b01, 2).place(), PlaceBits().Add(1, 1).place() - 1};
+  return {PlaceBits().Add(0b01, 2).place(), PlaceBits().Add(1, 1).place().previous()};
 }
 
 }  // namespace cartwheel::cluster

@@ -14,11 +14,11 @@
 //   consumer   group number, name      group number, hash of the name
 //   pending    group number, id        group number, id
 //   entry      id                      id
-//   head       (nothing)               the last place of streams, kLastStreamPlace
+//   head       (nothing)               kOrderOfStreamHead
 //
-// A place has 59 bits, so it holds only the first bits of an id. Entries with a time in this
-// century have a place of their own up to the sequence number 4,095. Items with one place share a
-// page.
+// A stream has 59 of a place's coarse bits. They are enough for an entry with a time in this
+// century up to the sequence number 4,095. A longer id goes on in the 64 fine bits. Ids share a
+// place, and so a page, only if both of their numbers are huge.
 #pragma once
 
 #include <compare>
@@ -69,8 +69,11 @@ inline StreamPart PartOfStreamItem(std::string_view name) {
 // The value of a pending entry has two numbers, and then the name of its consumer.
 std::string_view ConsumerOfPending(std::string_view value);
 
-// Returns the item's order, which is also its place (page_range.h).
-ItemOrder OrderOfStreamItem(std::string_view name);
+ItemPlace PlaceOfStreamItem(std::string_view name);
+// Items with the same order stand in the order of their names, which is that of their places.
+inline ItemOrder OrderOfStreamItem(std::string_view name) {
+  return PlaceOfStreamItem(name).coarse;
+}
 // The places of all pending entries.
 PageRange PlacesOfPending();
 

@@ -23,6 +23,20 @@ Change Change::PutOwned(std::string bytes, ExpireAt expire_at, Type type) {
   return change;
 }
 
+Change Change::PutSparse(std::string table, ExpireAt expire_at) {
+  Change change = PutOwned(std::move(table), expire_at);
+  change.is_sparse_ = true;
+  return change;
+}
+
+Change Change::Splice(Splices splices, ExpireAt expire_at) {
+  Change change;
+  change.kind_ = Kind::kSplice;
+  change.expire_at_ = expire_at;
+  change.splices_ = std::make_unique<Splices>(std::move(splices));
+  return change;
+}
+
 Change Change::Delete() {
   Change change;
   change.kind_ = Kind::kDelete;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/record/elements_change.h"
+#include "cluster/record/splices.h"
 #include "cluster/record/type.h"
 
 namespace cartwheel::cluster {
@@ -27,10 +28,15 @@ struct KeyRef {
 // says; a collection has none.
 struct Value {
   Type type = Type::kString;
+  bool is_sparse = false;  // `bytes` is a table (sparse_string.h)
   std::string_view bytes;
   ExpireAt expire_at = kNoExpiry;
   int64_t written_at_ms = 0;  // of the last write that changed the value
+  // What an atomic block has written into the string, and `bytes` does not have yet.
+  const Splices* unstored = nullptr;
 
+  // Whether `bytes` is the string. The functions of string_bytes.h read the others too.
+  bool is_plain() const { return !is_sparse && unstored == nullptr; }
   bool operator==(const Value&) const = default;
 };
 
@@ -40,6 +46,7 @@ class Change {
   enum class Kind : uint8_t {
     kNone,      // the key stays as it is
     kPut,       // it becomes `type`, `bytes`, `expire_at`
+    kSplice,    // the string that it is, or "", gets `splices`; its expiry becomes `expire_at`
     kDelete,    // it goes
     kExpire,    // the value stays, its expiry becomes `expire_at`
     kAdd,       // the integer that it is, or 0, becomes larger by `delta`; its expiry stays
@@ -49,6 +56,8 @@ class Change {
   Change() = default;
   static Change Put(std::string_view borrowed, ExpireAt expire_at, Type type = Type::kString);
   static Change PutOwned(std::string bytes, ExpireAt expire_at, Type type = Type::kString);
+  static Change PutSparse(std::string table, ExpireAt expire_at);
+  static Change Splice(Splices splices, ExpireAt expire_at);
   static Change Delete();
   // A deletion that no client has asked for: the last item has gone, or the key has expired.
   static Change Vanish();
@@ -61,6 +70,10 @@ class Change {
   Kind kind() const { return kind_; }
   Type type() const { return type_; }
   ExpireAt expire_at() const { return expire_at_; }
+  void set_expire_at(ExpireAt expire_at) { expire_at_ = expire_at; }
+  bool is_sparse() const { return is_sparse_; }
+  const Splices& splices() const { return *splices_; }
+  Splices& splices() { return *splices_; }
   bool vanishes() const { return vanishes_; }
   int64_t delta() const { return delta_; }
   const ElementsChange& elements() const { return *elements_; }
@@ -72,12 +85,14 @@ class Change {
   Kind kind_ = Kind::kNone;
   Type type_ = Type::kString;
   bool owns_ = false;
+  bool is_sparse_ = false;
   bool vanishes_ = false;
   ExpireAt expire_at_ = kNoExpiry;
   int64_t delta_ = 0;
   std::string_view borrowed_;
   std::string owned_;
   std::unique_ptr<ElementsChange> elements_;
+  std::unique_ptr<Splices> splices_;
 };
 
 }  // namespace cartwheel::cluster

@@ -239,7 +239,8 @@ std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::MergePaged(
     for (const Page& page : theirs.paging->pages) brought.Join(page.container.context);
     const bool is_behind = records_.vnodes().IsBehind(partition, brought);
     if (is_behind) records_.RotateAll();
-    if ((incarnations_.RotateIfBehind(partition, DecodeCleared(theirs.paging->cleared)) ||
+    if ((incarnations_.RotateIfBehind(partition,
+                                      DecodeCleared(theirs.paging->cleared).Anywhere()) ||
          is_behind) &&
         gone)
       return std::unexpected(Refusal::kRebuilding);

@@ -27,9 +27,6 @@
 
 namespace cartwheel::cluster {
 
-// The limit for all values of one record: Redis's limit for a value, which the engine can store.
-inline constexpr size_t kMostRecordBytes = size_t{512} << 20;
-
 class CopyMerger {
  public:
   // All arguments must outlive the merger.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "cluster/record/apply.h"
 #include "cluster/record/pages.h"
@@ -28,8 +29,29 @@ DeltaApplier::Made DeltaApplier::MakeInRecord(StoredRecord& record, const Contai
   records_->LoadPacked(record);
   records_->PrepareToChange(record);
   if (HasWrite(record, changed, dots)) return Made::kEarlier;
+  if (!delta.patch.empty()) return MakeInString(record, changed, delta, now_ms);
   if (!MakeInPlace(record, changed, delta, dots.back())) return Made::kRefused;
   records_->Save(record, now_ms);
+  return Made::kNow;
+}
+
+// Merges `changed` like the whole copy. If its version is the only one to stay, that version gets
+// the bytes of the one that it was made from.
+DeltaApplier::Made DeltaApplier::MakeInString(StoredRecord& record, const Container& changed,
+                                              const Delta& delta, int64_t now_ms) {
+  if (!record.container.IsOneString() || !changed.IsOneString()) return Made::kRefused;
+  const Version old = record.container.versions[0];
+  const auto splicing = storage::Splicing::Decode(delta.patch);
+  if (!splicing || splicing->kept != old.bytes.size() || splicing->SizeAfter() > kMostRecordBytes ||
+      delta.dropped != DotList{old.dot})
+    return Made::kRefused;
+  auto merged = ApplyCopy(&record.container, changed,
+                          records_->vnodes().Of(record.partition()).received, Floor());
+  if (!merged || !merged->IsOneString() || merged->versions[0] != changed.versions[0])
+    return Made::kRefused;
+  merged->versions[0].bytes = old.bytes;
+  record.container = *std::move(merged);
+  records_->SaveSpliced(record, splicing->splices, now_ms);
   return Made::kNow;
 }
 
@@ -37,7 +59,7 @@ DeltaApplier::Made DeltaApplier::MakeInRecord(StoredRecord& record, const Contai
 // first, which MakeInPage itself checks before it changes anything.
 DeltaApplier::Made DeltaApplier::MakeInPages(LargeCollection& large, std::span<const Page> changed,
                                              const Delta& delta, std::span<const Dot> dots) {
-  const auto is_cleared = [&large](Dot dot) { return large.cleared.Has(dot); };
+  const auto is_cleared = [&large](Dot dot) { return large.cleared.HasAnywhere(dot); };
   if (changed.size() != 1 + delta.of_more_pages.size() || large.hides_any() ||
       pages_->IsSwept(large.store_key) || std::ranges::any_of(dots, is_cleared))
     return Made::kRefused;
@@ -93,11 +115,20 @@ DeltaApplier::Made DeltaApplier::MakeInPage(LargeCollection& large, const Page& 
   return Made::kNow;
 }
 
+// Whether no element or increment of `changed` has been here before, and has been removed since.
 bool DeltaApplier::AreNew(const StoredRecord& record, const Container& changed) const {
-  return std::ranges::all_of(changed.elements, [&](const Element& each) {
-    return each.type != Type::kExpiry && !record.container.context.Covers(each.dot) &&
-           !records_->vnodes().Of(record.partition()).received.Has(each.dot);
-  });
+  const Context& context = record.container.context;
+  const ReceivedDots& received = records_->vnodes().Of(record.partition()).received;
+  const auto is_new = [&](const Element& each) {
+    return each.type != Type::kExpiry && !context.Covers(each.dot) && !received.Has(each.dot);
+  };
+  const auto is_late = [&](const Counter::Entry& entry) {
+    return entry.IsLive() && !context.Covers(entry.last()) && received.Has(entry.last());
+  };
+  return std::ranges::all_of(changed.elements, is_new) &&
+         std::ranges::none_of(changed.element_counters, [&](const ElementCounter& each) {
+           return std::ranges::any_of(each.counter.entries(), is_late);
+         });
 }
 
 // Applies the delta to the loaded record, or returns false if the record's items differ from those

@@ -1,7 +1,7 @@
-// Applies a delta, the coordinator's change of a few items, directly to the record or pages here
-// (delta.h), and saves them. It refuses the delta, and changes nothing, if the items here differ
-// from those that the coordinator had before the change. Only a damaged page
-// can make it refuse a delta after it has changed other pages.
+// Applies a delta, the coordinator's change of a few items or bytes, directly to the record or
+// pages here (delta.h), and saves them. It refuses the delta, and changes nothing, if the items
+// here differ from those that the coordinator had before the change. Only a damaged page can make
+// it refuse a delta after it has changed other pages.
 #pragma once
 
 #include <cstdint>
@@ -30,6 +30,8 @@ class DeltaApplier {
                   std::span<const Dot> dots);
   bool FitsPage(LargeCollection& large, const Page& changed, const Delta& delta,
                 std::span<const Dot> dots);
+  Made MakeInString(StoredRecord& record, const Container& changed, const Delta& delta,
+                    int64_t now_ms);
   bool AreNew(const StoredRecord& record, const Container& changed) const;
   bool MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta, Dot last);
   bool MakePacked(StoredRecord& record, const Container& changed, const Delta& delta);

@@ -96,7 +96,8 @@ void ForeignRecords::DropBorrowed(const std::string& store_key) {
     records_.LoadToChange(record);
     if (!hints_.IsOwed(record.store_key)) EraseMoved(record);
   };
-  for (const PageDirectory::Entry* page = large == nullptr ? nullptr : large->directory.From(0);
+  for (const PageDirectory::Entry* page = large == nullptr ? nullptr
+                                                           : large->directory.From(kFirstPlace);
        page != nullptr;) {
     const PageRange range = page->range;
     EncodePageKey(store_key, range, record.store_key);

@@ -182,6 +182,7 @@ bool ItemWriter::EncodeInPlace(const StoredRecord& record, const ElementsChange&
 
 void ItemWriter::ChangePages(LargeCollection& large, const ElementsChange& change,
                              const Terms& terms) {
+  for (const PageRange range : change.trimmed) Trim(large, range);
   if (const auto place = OnlyPlaceOf(change)) {
     ChangePage(large, large.directory.At(*place).range, change, terms);
   } else {
@@ -248,7 +249,8 @@ std::vector<ItemPlace> ItemWriter::SavePage(LargeCollection& large, PageRange ra
   // is really split.
   const bool is_full = page.bytes > page.store_key.size() + pages_->page_bytes();
   std::vector<ItemPlace> cuts =
-      CutsOf(page.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0));
+      CutsOf(page.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0),
+             keeps_to_release_03_ ? Cuts::kCoarse : Cuts::kFineIfNeeded);
   // A split moves the page's counters out of `page` and into the new pages. A delta would be built
   // from `page` and needs these counters, so this change gets no delta.
   if (!cuts.empty() && !page.container.element_counters.empty()) in_place_.reset();
@@ -264,7 +266,7 @@ std::vector<ItemPlace> ItemWriter::SavePage(LargeCollection& large, PageRange ra
 void ItemWriter::RemoveAll(LargeCollection& large) {
   const Partition partition = large.partition();
   if (records_->ownership().alone)
-    return pages_->Clear(large, pages_->DotsAround(large), /*is_all=*/true);
+    return pages_->Clear(large, Cleared(pages_->DotsAround(large)), /*is_all=*/true);
   const PageDirectory& directory = large.directory;
   const uint64_t with_items =
       large.eras.hides_any() ? directory.pages() : std::min(directory.items(), directory.pages());
@@ -272,21 +274,69 @@ void ItemWriter::RemoveAll(LargeCollection& large) {
     RemoveIf(large, [](Dot) { return true; });
     return pages_->SetType(large, Type::kString);
   }
-  // The deletion gets a dot in the root, and that dot is among the cleared ones. No page is
-  // forgotten before all owners have the cleared dots, so the resets of counters stay until all
-  // owners have the deletion.
+  MintInRoot(large);
+  ReceivedDots received = records_->vnodes().ReceivedWithTurn(partition);
+  if (HasStrays(large, received) && !IsPlanted(Mutation::kClearsOnlyReceived))
+    RemoveIf(large, [&received](Dot dot) { return !received.Has(dot); });
+  large.SpareDrafts(received);
+  pages_->Clear(large, Cleared(std::move(received)), /*is_all=*/true);
+}
+
+// As RemoveAll, for the items in a range. A trim stays in the root until a later one includes it,
+// so their number is limited. If the root cannot take this one, the items go by writes to their
+// pages.
+void ItemWriter::Trim(LargeCollection& large, PageRange range) {
+  constexpr size_t kMostTrims = 8;
+  const Partition partition = large.partition();
+  const bool is_alone = records_->ownership().alone;
+  const auto of_present_dots = [&] {
+    ReceivedDots dots =
+        is_alone ? pages_->DotsAround(large) : records_->vnodes().ReceivedWithTurn(partition);
+    large.SpareDrafts(dots);
+    return Cleared::OfTrim(range, std::move(dots));
+  };
+  Cleared all = large.cleared;
+  all.Join(of_present_dots());
+  const bool knows_dots =
+      is_alone || (records_->ownership().Owns(partition) &&
+                   !HasStrays(large, records_->vnodes().ReceivedWithTurn(partition)));
+  if (keeps_to_release_03_ || !knows_dots || all.trims() > kMostTrims)
+    return RemoveIn(large, range);
+  MintInRoot(large);
+  pages_->BeginClearing(large, of_present_dots());
+}
+
+void ItemWriter::RemoveIn(LargeCollection& large, PageRange range) {
+  const auto goes = [&](const Element& each) {
+    return range.Has(each.place()) && !large.drafts.Covers(each.dot);
+  };
+  const PageDirectory::Entry* next = large.directory.From(range.first);
+  while (next != nullptr && next->range.Overlaps(range)) {
+    const PageRange of_page = next->range;
+    if (next->items > 0) {
+      pages_->LoadToChange(large, of_page, page_);
+      EraseElements(page_.container.elements, goes);
+      if (page_.container.has_siblings) NoteSiblings(page_.container);
+      NoteDeletion(page_.container, Mint(large.partition()));
+      SavePage(large, of_page, page_);
+    }
+    next = large.directory.Behind(of_page);
+  }
+}
+
+// A removal by cleared dots gets a dot in the root, and that dot is among the cleared ones. No page
+// is forgotten before all owners have the cleared dots, so the resets of counters stay until all
+// owners have the removal.
+void ItemWriter::MintInRoot(LargeCollection& large) {
   page_.store_key = large.store_key;
   records_->LoadToChange(page_);
-  NoteDeletion(page_.container, Mint(partition));
+  NoteDeletion(page_.container, Mint(large.partition()));
   records_->Save(page_, 0);
-  ReceivedDots received = records_->vnodes().ReceivedWithTurn(partition);
-  const bool has_strays =
-      !records_->IsComplete(partition) || !IsAllReceived(large.strays, received);
-  if (has_strays && !IsPlanted(Mutation::kClearsOnlyReceived)) {
-    RemoveIf(large, [&received](Dot dot) { return !received.Has(dot); });
-  }
-  large.SpareDrafts(received);
-  pages_->Clear(large, received, /*is_all=*/true);
+}
+
+// Whether an item here may have a dot that is not among `received`.
+bool ItemWriter::HasStrays(const LargeCollection& large, const ReceivedDots& received) const {
+  return !records_->IsComplete(large.partition()) || !IsAllReceived(large.strays, received);
 }
 
 void ItemWriter::RemoveShown(LargeCollection& large) {
@@ -308,7 +358,7 @@ void ItemWriter::RemoveIf(LargeCollection& large, const std::function<bool(Dot)>
     return true;
   };
   if (large.eras.hides_any()) {  // the directory does not count the hidden items
-    for (const PageDirectory::Entry* next = large.directory.From(0); next != nullptr;) {
+    for (const PageDirectory::Entry* next = large.directory.From(kFirstPlace); next != nullptr;) {
       const PageRange range = next->range;
       has_changed(range);
       next = large.directory.Behind(range);

@@ -11,6 +11,7 @@
 #include "cluster/record/dot_list.h"
 #include "cluster/record/elements_change.h"
 #include "cluster/replica/delta_builder.h"
+#include "cluster/replica/effect.h"
 #include "cluster/replica/page_store.h"
 
 namespace cartwheel::cluster {
@@ -20,10 +21,12 @@ class ItemWriter {
   explicit ItemWriter(PageStore& pages) : pages_(&pages), records_(&pages.records()) {}
 
   // Call before each write. `follows` says that the write is sent in one copy with the previous
-  // write, so the pages which that one changed stay noted. If `retracts_at_ms` holds the current
-  // time, the write retracts the hash fields that it removes (retraction.h).
-  void Begin(bool follows, std::optional<int64_t> retracts_at_ms) {
-    retracts_at_ms_ = retracts_at_ms;
+  // write, so the pages which that one changed stay noted. While owners are cut off, the write
+  // retracts the hash fields that it removes (retraction.h).
+  void Begin(bool follows, const WriteOptions& options) {
+    retracts_at_ms_ =
+        options.rivals == Rivals::kUnheard ? std::optional(options.now_ms) : std::nullopt;
+    keeps_to_release_03_ = options.keeps_to_release_03;
     minted_.clear();
     in_place_.reset();
     delta_.ClearPages();
@@ -76,6 +79,10 @@ class ItemWriter {
   void ChangeUnpacked(StoredRecord& record, const ElementsChange& change);
   const StoredRecord& ChangePage(LargeCollection& large, PageRange range,
                                  const ElementsChange& change, const Terms& terms);
+  void Trim(LargeCollection& large, PageRange range);
+  void RemoveIn(LargeCollection& large, PageRange range);
+  void MintInRoot(LargeCollection& large);
+  bool HasStrays(const LargeCollection& large, const ReceivedDots& received) const;
   std::vector<ItemPlace> SavePage(LargeCollection& large, PageRange range, StoredRecord& page,
                                   const std::optional<PageStore::Counted>& counted = std::nullopt);
 
@@ -83,6 +90,7 @@ class ItemWriter {
   RecordStore* records_;
   DotList minted_;
   std::optional<int64_t> retracts_at_ms_;
+  bool keeps_to_release_03_ = false;
   // The digest of the items (DigestOfItems) before the last change. It is nullopt if other nodes
   // cannot apply that change in place.
   std::optional<uint64_t> in_place_;

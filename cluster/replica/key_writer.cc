@@ -8,6 +8,7 @@
 #include "cluster/record/retraction.h"
 #include "cluster/record/shown_dots.h"
 #include "cluster/record/shown_value.h"
+#include "cluster/record/string_bytes.h"
 #include "cluster/wire/message_codec.h"
 #include "storage/mutation.h"
 #include "storage/patch.h"
@@ -36,17 +37,23 @@ void KeyWriter::Make(const Change& change, const Before& before) {
   using Kind = Change::Kind;
   const bool follows = !effect_.dots.empty();
   const bool is_cut_off = options_.rivals == Rivals::kUnheard;
-  items_.Begin(follows, is_cut_off ? std::optional(options_.now_ms) : std::nullopt);
+  items_.Begin(follows, options_);
   wrote_root_ &= follows;
   is_as_read_ = before.is_as_read;
+  spares_hidden_ = false;
   if (change.kind() == Kind::kExpire && !before.type) return;
   effect_.delta.clear();
   if (before.is_damaged) pages_.Adopt(record_);
   if (change.kind() == Kind::kElements && change.elements().is_unseen()) {
     WriteDraft(change.elements());
+  } else if ((change.kind() == Kind::kSplice || change.kind() == Kind::kExpire) &&
+             SplicesInPlace(change, before)) {
+    effect_.is_visible = true;
+  } else if (change.kind() == Kind::kSplice) {
+    const Value string = before.type == Type::kString ? *before.value : Value{};
+    return Make(AsPut(string, change, !options_.keeps_to_release_03), before);
   } else {
     const Seen* const seen = options_.seen;
-    spares_hidden_ = false;
     const bool has_eras = is_cut_off || HasMarks(record_.container);
     if (has_eras) FollowEra(change, before);
     const bool is_paged =
@@ -129,7 +136,7 @@ void KeyWriter::WriteRecord(const Change& change, std::optional<Type> shown) {
         replaced = record_.container.versions[0];
       if (options_.rivals == Rivals::kUnheard) RetractAll(seen);
       Supersede(seen);
-      PutValue(change);
+      PutValue(change.bytes(), change.is_sparse(), change.expire_at());
       break;
     case Change::Kind::kExpire:
       if (record_.bytes > 4 * pages_.page_bytes() && record_.container.versions.size() == 1)
@@ -145,12 +152,44 @@ void KeyWriter::WriteRecord(const Change& change, std::optional<Type> shown) {
       if (options_.rivals != Rivals::kNone && shown && !spares_hidden_) RetractAll(seen);
       return Delete();
     case Change::Kind::kElements: return ChangeElements(change.elements());
+    case Change::Kind::kSplice:  // Make has turned it into a kPut
     case Change::Kind::kNone: return;
   }
 
   Copy();
   if (replaced && !is_alone()) MakeDelta(*replaced);
   records_.Save(record_, options_.now_ms);
+}
+
+// Makes splices or a new expiry of a long string without a look at its other bytes, here and at the
+// other owners. Returns false, and changes nothing, if the record has to be written whole.
+bool KeyWriter::SplicesInPlace(const Change& change, const Before& before) {
+  Container& container = record_.container;
+  if (before.type != Type::kString || !container.IsOneString() ||
+      container.versions[0].bytes.size() <= 4 * pages_.page_bytes() || options_.seen != nullptr ||
+      options_.keeps_to_release_03 || !(is_alone() || options_.may_be_in_place) ||
+      IsExpired(change.expire_at(), options_.now_ms))
+    return false;
+  const Version old = container.versions[0];
+  storage::Splicing splicing{.kept = old.bytes.size(), .splices = {}};
+  std::optional<Splices> of_table;
+  if (change.kind() == Change::Kind::kSplice) {
+    if (old.is_sparse) of_table = SplicesOfSparse(old.bytes, change.splices());
+    if (old.is_sparse ? !of_table : LeavesWideGap(old.bytes.size(), change.splices())) return false;
+    splicing.splices = of_table ? of_table->List() : change.splices().List();
+    if (options_.rivals == Rivals::kUnheard) RetractAll(nullptr);
+    Supersede(nullptr);
+    PutValue(old.bytes, old.is_sparse, change.expire_at());
+  } else {
+    MoveExpiryOfWinner(change.expire_at());
+  }
+  records_.SaveSpliced(record_, splicing.splices, options_.now_ms);
+  if (is_alone()) return true;
+  std::string patch;
+  splicing.EncodeTo(patch);
+  AppendDeltaInPlace(container, {.dropped = {old.dot}, .patch = patch}, effect_.delta);
+  effect_.is_in_place = true;
+  return true;
 }
 
 void KeyWriter::Delete() {
@@ -193,16 +232,16 @@ void KeyWriter::Supersede(const Seen* seen) {
     NoteDeletion(container, Mint());
 }
 
-void KeyWriter::PutValue(const Change& change) {
+void KeyWriter::PutValue(std::string_view bytes, bool is_sparse, ExpireAt expire_at) {
   const Dot dot = Mint();
   const DecisionNumber number = decision();
   if (number != 0) NoteDecision(record_.container, number);
   Put(record_.container, {.dot = dot,
                           .value_dot = number == 0 ? dot : Dot{kDeciders, number},
                           .hlc = TimeOfWrite(),
-                          .type = change.type(),
-                          .expire_at = change.expire_at(),
-                          .bytes = change.bytes()});
+                          .is_sparse = is_sparse,
+                          .expire_at = expire_at,
+                          .bytes = bytes});
 }
 
 // Changes the expiry of a string. The version that is shown is replaced by one with a new dot, but
@@ -292,9 +331,10 @@ void KeyWriter::WritePaged(const Change& change, std::optional<Type> shown) {
   const ElementsChange* const items =
       change.kind() == Kind::kElements ? &change.elements() : nullptr;
   // Copy the new value, because its bytes may point into a record that is changed below.
-  const Change put = change.kind() == Kind::kPut
-                         ? Change::PutOwned(std::string(change.bytes()), change.expire_at())
-                         : Change();
+  const Change put = change.kind() != Kind::kPut ? Change()
+                     : change.is_sparse()
+                         ? Change::PutSparse(std::string(change.bytes()), change.expire_at())
+                         : Change::PutOwned(std::string(change.bytes()), change.expire_at());
   if (!record_.container.paging || record_.state == StoredRecord::State::kDamaged) {
     items_.Split(record_);
     wrote_root_ = true;
@@ -341,6 +381,7 @@ void KeyWriter::WritePaged(const Change& change, std::optional<Type> shown) {
                      {.now = TimeOfWrite(),
                       .is_read = is_as_read_ && !replaces,
                       .is_late = seen != nullptr || (replaces && !is_alone())});
+  wrote_root_ |= !items->trimmed.empty();
   if (wrote_root_ || !SendsInPlace(*items)) CopyPaged(items);
 }
 

@@ -18,7 +18,8 @@ class KeyWriter {
 
   // The state of the key before a change, as a client would have seen it.
   struct Before {
-    std::optional<Type> type;  // nullopt if the key is absent, expired or damaged
+    std::optional<Type> type;      // nullopt if the key is absent, expired or damaged
+    const Value* value = nullptr;  // the value of that type, or nullptr
     bool is_damaged = false;
     bool is_as_read = false;  // the record is unchanged since the command read it
   };
@@ -30,9 +31,10 @@ class KeyWriter {
   void FollowEra(const Change& change, const Before& before);
   void RetractAll(const Seen* seen);
   void WriteRecord(const Change& change, std::optional<Type> shown);
+  bool SplicesInPlace(const Change& change, const Before& before);
   void Delete();
   void Supersede(const Seen* seen);
-  void PutValue(const Change& change);
+  void PutValue(std::string_view bytes, bool is_sparse, ExpireAt expire_at);
   void MoveExpiryOfWinner(ExpireAt expire_at);
   void MoveExpiryOfAll(ExpireAt expire_at);
   void MoveExpiryOfCollection(ExpireAt expire_at);

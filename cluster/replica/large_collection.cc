@@ -48,8 +48,8 @@ bool Survey::Follows(PageRange range) {
 }
 
 void Survey::Pass(PageRange range) {
-  next = range.last + 1;
-  if (next == 0) state = State::kDone;
+  next = range.last.next();
+  if (next == kFirstPlace) state = State::kDone;
 }
 
 KeyRef LargeCollection::ref() const {
@@ -65,7 +65,7 @@ bool LargeCollection::Uses(Needs needs) const {
   if (needs != Needs::kPending) return needs == Needs::kDigest;
   const auto [first, last] = PlacesOfPending();
   return type == Type::kStream &&
-         directory.ItemsBefore(last + 1) - directory.ItemsBefore(first) > kFewPending;
+         directory.ItemsBefore(last.next()) - directory.ItemsBefore(first) > kFewPending;
 }
 
 std::optional<Context::Interval> LargeCollection::DraftOf(ActorId actor) const {

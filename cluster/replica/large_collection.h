@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster/base/node_id.h"
+#include "cluster/record/cleared.h"
 #include "cluster/record/eras.h"
 #include "cluster/record/order_index.h"
 #include "cluster/record/pending_index.h"
@@ -25,7 +26,7 @@ namespace cartwheel::cluster {
 struct Survey {
   enum class State : uint8_t { kUnwanted, kUnderWay, kDone, kFailed };
   State state = State::kUnwanted;
-  ItemPlace next = 0;  // the walk has visited the pages that begin before this place
+  ItemPlace next{};  // the walk has visited the pages that begin before this place
 
   // Whether the walk has visited the page with this range, so that a change of the page must update
   // the result. If a new page begins before `next` and extends to it, `next` moves past that page.
@@ -39,7 +40,7 @@ struct LargeCollection {
   uint64_t stamp = 0;  // the serial number of the collection's last change
   // The next five members are copies of what the root's record says (see Paging and eras.h).
   Type type = Type::kString;
-  ReceivedDots cleared;
+  Cleared cleared;
   Context drafts;
   Eras eras;
   Context strays;

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "cluster/base/encoding.h"
-#include "cluster/record/record_checksum.h"
+#include "cluster/record/container_codec.h"
 #include "cluster/record/store_key.h"
 #include "storage/checksum.h"
 #include "storage/mutation.h"
@@ -14,13 +14,6 @@ namespace {
 // When so many lost records are noted, the list is emptied to limit its memory. Each of these
 // records can then make its partition rebuild once more.
 constexpr size_t kMostNotedLosses = 1 << 20;
-
-bool HasRightChecksum(std::string_view store_key, std::string_view record) {
-  if (record.size() <= kChecksumBytes) return false;
-  const std::string_view covered = record.substr(0, record.size() - kChecksumBytes);
-  return LoadLittle<kChecksumBytes>(covered.data() + covered.size()) ==
-         RecordChecksum(store_key, covered);
-}
 
 }  // namespace
 

@@ -27,14 +27,22 @@ bool ParseBeforeImages(std::string_view bytes, std::vector<BeforeImage>& images)
   return in.ok();
 }
 
-bool BeforeImages::Add(storage::Engine& engine, std::string_view store_key) {
+bool BeforeImages::Add(storage::Engine& engine, std::string_view store_key,
+                       const storage::Splicing* splicing) {
   std::string& bytes = taken_.bytes;
-  const auto [first, is_new] = offsets_.try_emplace(UseHashOf(store_key), bytes.size());
-  if (!is_new && ByteReader(std::string_view(bytes).substr(first->second)).Bytes() == store_key)
+  const auto [whole, is_new] = offsets_.try_emplace(UseHashOf(store_key), bytes.size());
+  if (!is_new && ByteReader(std::string_view(bytes).substr(whole->second)).Bytes() == store_key)
     return false;
-  first->second = bytes.size();
-  ByteWriter(bytes).Bytes(store_key).Bytes(
-      engine.Get(storage::Keyspace::kData, store_key).value_or(""));
+  whole->second = bytes.size();
+  const std::string_view record = engine.Get(storage::Keyspace::kData, store_key).value_or("");
+  if (splicing == nullptr) {
+    ByteWriter(bytes).Bytes(store_key).Bytes(record);
+    return true;
+  }
+  offsets_.erase(whole);
+  std::string image(1, '\0');
+  splicing->InverseFor(record).EncodeTo(image);
+  ByteWriter(bytes).Bytes(store_key).Bytes(image);
   return true;
 }
 
@@ -55,16 +63,17 @@ const BeforeImages* OpenKeys::ImagesOf(const KeyRef& ref) const {
   return found == open_.end() ? nullptr : found->second.images;
 }
 
-void OpenKeys::Keep(storage::Engine& engine, std::string_view store_key) {
+void OpenKeys::Keep(storage::Engine& engine, std::string_view store_key,
+                    const storage::Splicing* splicing) {
   if (capturing_ != nullptr && kind_ == Capture::Kind::kTrial) {
-    capturing_->Add(engine, store_key);
+    capturing_->Add(engine, store_key, splicing);
     return;
   }
   const uint64_t key = HashOfKeyIn(store_key);
   if (capturing_ == nullptr && !open_.contains(key)) return;
   Open& open = open_[key];
   if (capturing_ != nullptr) open.images = capturing_;
-  if (!open.images->Add(engine, store_key)) return;
+  if (!open.images->Add(engine, store_key, splicing)) return;
   open.images->taken_.keys.push_back(key);
   ++open.count;
 }

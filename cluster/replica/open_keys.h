@@ -21,6 +21,10 @@ namespace cartwheel::cluster {
 struct BeforeImage {
   std::string_view store_key;
   std::string_view record;  // empty if no record existed before the change
+
+  // The image of a splice is not the whole record, but a 0 and the storage::Splicing that undoes
+  // it.
+  bool is_of_splice() const { return record.starts_with('\0'); }
 };
 
 // Parses `bytes` and appends the images to `images`. The images are views into `bytes`. Returns
@@ -28,7 +32,8 @@ struct BeforeImage {
 bool ParseBeforeImages(std::string_view bytes, std::vector<BeforeImage>& images);
 
 // Collects before-images: each record as it was before its first change since the last call of
-// Take. The images are encoded one after the other:
+// Take. Until a record has such an image, each of its splices leaves one of its own. The images are
+// encoded one after the other:
 //
 //   for each record: bytes store key, bytes record
 class BeforeImages {
@@ -45,11 +50,11 @@ class BeforeImages {
   friend class OpenKeys;
 
   // Adds the record, as it is stored now, as an image. Returns false if it already has an image
-  // here.
-  bool Add(storage::Engine& engine, std::string_view store_key);
+  // here. `splicing` is the change if that is one, and else nullptr.
+  bool Add(storage::Engine& engine, std::string_view store_key, const storage::Splicing* splicing);
 
   Taken taken_;
-  // Maps the hash of a store key to the offset of that record's image in `taken_.bytes`.
+  // Maps the hash of a store key to the offset of the image of that whole record in `taken_.bytes`.
   boost::unordered_flat_map<uint64_t, size_t> offsets_;
 };
 
@@ -79,9 +84,10 @@ class OpenKeys {
   const BeforeImages* ImagesOf(const KeyRef& ref) const;
 
   // Call this before a record changes. It keeps a before-image if a Capture exists or if the
-  // record's key is open.
-  void BeforeChange(storage::Engine& engine, std::string_view store_key) {
-    if (capturing_ != nullptr || !open_.empty()) Keep(engine, store_key);
+  // record's key is open. Pass `splicing` if that is the change.
+  void BeforeChange(storage::Engine& engine, std::string_view store_key,
+                    const storage::Splicing* splicing = nullptr) {
+    if (capturing_ != nullptr || !open_.empty()) Keep(engine, store_key, splicing);
   }
 
   // Opens the keys of images that were loaded from the disk, and fills in `stored.keys`. The
@@ -95,7 +101,7 @@ class OpenKeys {
     size_t count = 0;  // the number of the key's images that have not been passed to Close
   };
 
-  void Keep(storage::Engine& engine, std::string_view store_key);
+  void Keep(storage::Engine& engine, std::string_view store_key, const storage::Splicing* splicing);
 
   // The open keys, by their hashes. If two keys share a hash, both count as open. That is harmless:
   // it only delays work on the key that is not really open.

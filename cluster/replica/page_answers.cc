@@ -33,7 +33,7 @@ class PageAnswer {
     PageCursor& cursor = told_.cursor;
     cursor = asked_.cursor.run == now.run ? asked_.cursor : PageCursor{.run = now.run};
     do {
-      if (cursor.next == 0) cursor.began = now.since;
+      if (cursor.next == kFirstPlace) cursor.began = now.since;
       if (!Pass(cursor)) return;
       cursor = {.run = now.run, .since = cursor.began};
     } while (cursor.since < now.since);
@@ -56,8 +56,8 @@ class PageAnswer {
           looked_at_ >= 16 * pages_.slice() || bytes_ >= 4 * pages_.slice() * pages_.page_bytes();
       if (is_enough && !asked_.at_once) return false;
       LookAt(*entry);
-      cursor.next = entry->range.last + 1;
-      if (cursor.next == 0) break;
+      cursor.next = entry->range.last.next();
+      if (cursor.next == kFirstPlace) break;
     }
     return true;
   }

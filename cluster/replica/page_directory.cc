@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "cluster/base/byte_fields.h"
 #include "cluster/base/encoding.h"
 #include "cluster/record/record_checksum.h"
 #include "cluster/record/store_key.h"
@@ -16,7 +17,9 @@ namespace {
 using DirectoryEntry = PageDirectory::Entry;
 
 constexpr size_t kPagesInChunk = 32;
-constexpr size_t kStoredEntry = 24;
+constexpr size_t kMostStoredEntry = kMostRangeBytes + 2 * sizeof(uint32_t);
+// A search in a chunk first looks at the last entry of each run of so many.
+constexpr size_t kEntriesInRun = 4;
 constexpr uint32_t kBytesRounded = 64;
 constexpr size_t kChunkNumberAt = kDirectoriesKey.size() + 1 + 8;
 constexpr uint64_t kTakenOff = UINT64_MAX;  // -1 as an unsigned factor: adding a product subtracts
@@ -37,15 +40,15 @@ class ChunkKey {
 
 void PutChunk(storage::Engine& engine, std::string_view key,
               std::span<const DirectoryEntry> entries) {
-  char bytes[kPagesInChunk * kStoredEntry + kChecksumBytes];
+  char bytes[kPagesInChunk * kMostStoredEntry + kChecksumBytes];
   bytes[0] = 0;
   char* at = bytes;
+  const auto put = [&at](uint64_t word) {
+    StoreLittle<sizeof(word)>(word, std::exchange(at, at + sizeof(word)));
+  };
   for (const DirectoryEntry& entry : entries) {
-    StoreLittle<8>(entry.range.first, at);
-    StoreLittle<8>(entry.range.last, at + 8);
-    StoreLittle<4>(entry.items, at + 16);
-    StoreLittle<4>(entry.bytes, at + 20);
-    at += kStoredEntry;
+    PutRange(entry.range, put);
+    put(uint64_t{entry.bytes} << 32 | entry.items);
   }
   StoreLittle<kChecksumBytes>(RecordChecksum(key, {bytes, at}), at);
   engine.Edit(storage::Keyspace::kMeta, key, {bytes, at + kChecksumBytes});
@@ -53,30 +56,36 @@ void PutChunk(storage::Engine& engine, std::string_view key,
 
 std::optional<std::vector<DirectoryEntry>> DecodeChunk(std::string_view key, std::string_view bytes,
                                                        uint64_t stamp) {
-  if (bytes.size() % kStoredEntry != kChecksumBytes || bytes.size() > kPagesInChunk * kStoredEntry)
-    return std::nullopt;
+  if (bytes.size() < kChecksumBytes) return std::nullopt;
   bytes.remove_suffix(kChecksumBytes);
   if (LoadLittle<kChecksumBytes>(bytes.data() + bytes.size()) != RecordChecksum(key, bytes))
     return std::nullopt;
   std::vector<DirectoryEntry> entries;
-  entries.reserve(bytes.size() / kStoredEntry);
-  for (; !bytes.empty(); bytes.remove_prefix(kStoredEntry)) {
-    const PageRange range{LoadLittle<8>(bytes.data()), LoadLittle<8>(&bytes[8])};
+  entries.reserve(bytes.size() / (3 * sizeof(uint64_t)));
+  for (ByteReader in(bytes); !in.empty();) {
+    const PageRange range = TakeRange([&in] { return in.U64(); });
     const bool follows = entries.empty() || entries.back().range.last < range.first;
-    if (!follows || !IsPageRange(range)) return std::nullopt;
-    entries.push_back({range, static_cast<uint32_t>(LoadLittle<4>(&bytes[16])),
-                       static_cast<uint32_t>(LoadLittle<4>(&bytes[20])), stamp});
+    entries.push_back({range, static_cast<uint32_t>(in.Little<4>()),
+                       static_cast<uint32_t>(in.Little<4>()), stamp});
+    if (!in.ok() || !follows || !IsPageRange(range) || entries.size() == kPagesInChunk)
+      return std::nullopt;
   }
   return entries;
 }
 
-// Returns the first entry that ends at or after `place`. It counts the earlier entries instead of
-// searching, because counting has no branch that the processor could mispredict.
+// Returns the first entry that ends at or after `place`. It counts the earlier runs and entries
+// instead of searching, because counting has no branch that the processor could mispredict.
 template <typename Entries>
 auto EntryFrom(Entries& entries, ItemPlace place) {
-  ptrdiff_t before = 0;
-  for (const DirectoryEntry& each : entries) before += each.range.last < place ? 1 : 0;
-  return entries.begin() + before;
+  const auto is_before = [&](size_t i) { return entries[i].range.last.coarse < place.coarse; };
+  size_t run = 0;
+  for (size_t i = kEntriesInRun - 1; i < entries.size(); i += kEntriesInRun)
+    run += is_before(i) ? kEntriesInRun : 0;
+  size_t before = run;
+  for (size_t i = run; i < std::min(run + kEntriesInRun - 1, entries.size()); ++i)
+    before += is_before(i) ? 1 : 0;
+  while (before < entries.size() && entries[before].range.last < place) ++before;
+  return entries.begin() + static_cast<ptrdiff_t>(before);
 }
 
 }  // namespace
@@ -250,9 +259,11 @@ size_t PageDirectory::ChunkAt(ItemPlace place) const {
     return lasts_.size() - (place <= lasts_.back() ? 1 : 0);
   size_t index = 0;
   for (size_t left = lasts_.size(); left > 1; left -= left / 2) {
-    index += lasts_[index + left / 2] < place ? left / 2 : 0;
+    index += lasts_[index + left / 2].coarse < place.coarse ? left / 2 : 0;
   }
-  return index + (lasts_[index] < place ? 1 : 0);
+  index += lasts_[index].coarse < place.coarse ? 1 : 0;
+  if (place <= lasts_[index]) return index;
+  return static_cast<size_t>(std::ranges::lower_bound(lasts_, place) - lasts_.begin());
 }
 
 const DirectoryEntry* PageDirectory::From(ItemPlace place) const {
@@ -274,14 +285,14 @@ DirectoryEntry PageDirectory::At(ItemPlace place) const {
   if (const Entry* const found = LastFoundAt(place)) return *found;
   PageRange gap = QuarterOf(place);
   const size_t index = ChunkAt(place);
-  if (index > 0) gap.first = std::max(gap.first, lasts_[index - 1] + 1);
+  if (index > 0) gap.first = std::max(gap.first, lasts_[index - 1].next());
   if (index == chunks_.size()) return {.range = gap};
   const std::vector<Entry>& entries = chunks_[index]->entries;
   const auto at = EntryFrom(entries, place);
   last_found_ = {index, static_cast<size_t>(at - entries.begin())};
   if (at->range.Has(place)) return *at;
-  gap.last = std::min(gap.last, at->range.first - 1);
-  if (at != entries.begin()) gap.first = std::max(gap.first, (at - 1)->range.last + 1);
+  gap.last = std::min(gap.last, at->range.first.previous());
+  if (at != entries.begin()) gap.first = std::max(gap.first, (at - 1)->range.last.next());
   return {.range = gap};
 }
 
@@ -289,8 +300,8 @@ void PageDirectory::Prefetch(ItemPlace place) const {
   const size_t index = ChunkAt(place);
   if (index == chunks_.size()) return;
   const std::vector<Entry>& entries = chunks_[index]->entries;
-  for (size_t i = 0; i < entries.size(); i += 2) {
-    __builtin_prefetch(&entries[i]);
+  for (const Entry& entry : entries) {
+    __builtin_prefetch(&entry.range.last);
     asm volatile("");  // without this, g++ optimizes away a function that only prefetches
   }
 }
@@ -299,8 +310,9 @@ uint64_t PageDirectory::ItemsBefore(ItemPlace place) const {
   const size_t index = ChunkAt(place);
   uint64_t items = sums_.Before(index);
   if (index == chunks_.size()) return items;
-  for (const Entry& entry : chunks_[index]->entries)
-    items += entry.range.last < place ? entry.items : 0;
+  const std::vector<Entry>& entries = chunks_[index]->entries;
+  for (const Entry& entry : std::span(entries.begin(), EntryFrom(entries, place)))
+    items += entry.items;
   return items;
 }
 

@@ -6,7 +6,7 @@
 // rebuilt from the pages. A chunk has this key and this value:
 //
 //   "pages" u8 database, u64 hash of the key, u32 number of the chunk, key  (in the keyspace kMeta)
-//   for each page: u64 first place, u64 last place, u32 items, u32 bytes; u32 checksum
+//   for each page: its range (page_range.h), u32 items, u32 bytes; u32 checksum
 #pragma once
 
 #include <array>
@@ -54,7 +54,7 @@ class PageDirectory {
   // is valid until the directory changes.
   const Entry* From(ItemPlace place) const;
   const Entry* Behind(PageRange range) const {
-    return range.last == UINT64_MAX ? nullptr : From(range.last + 1);
+    return range.last == kLastPlace ? nullptr : From(range.last.next());
   }
   // As From, but only among the pages whose last change (Entry::stamp) is later than `since`.
   const Entry* ChangedFrom(ItemPlace place, uint64_t since) const;

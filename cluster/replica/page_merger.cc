@@ -28,7 +28,7 @@ void PageMerger::Split(PageStore& pages, StoredRecord& record, bool cuts) {
   LargeCollection& large = *(merger.large_ = &pages.Open(record, /*is_new=*/true));
   for (const Page& page : items) merger.MergePage(page);
   std::string store_key;
-  for (const auto* page = large.directory.From(0); page != nullptr;
+  for (const auto* page = large.directory.From(kFirstPlace); page != nullptr;
        page = large.directory.Behind(page->range)) {
     EncodePageKey(large.store_key, page->range, store_key);
     pages.hints().PassOn(large.store_key, store_key);
@@ -50,14 +50,14 @@ std::expected<PageMerger::Merged, Refusal> PageMerger::Merge(StoredRecord& recor
 
   Container root = AsPaged(theirs);
   const std::vector<Page> pages = std::move(root.paging->pages);
-  ReceivedDots cleared = DecodeCleared(root.paging->cleared);
+  Cleared cleared = DecodeCleared(root.paging->cleared);
   const Context drafts = DecodeDrafts(root.paging->cleared);
   root.paging.emplace();
   MergeRoot(record, std::move(root));
   pages_.AddDrafts(*large_, drafts);
   // This replica had no record of the key, so all items that it has ever received for the key were
   // removed. Clearing all received dots records that.
-  if (was_absent && merged_.was_lost && rule_ == Rule::kRemoves) cleared.Join(received());
+  if (was_absent && merged_.was_lost && rule_ == Rule::kRemoves) cleared.Join(Cleared(received()));
   if (!large_->cleared.Includes(cleared)) {
     merged_.changed = true;
     pages_.Clear(*large_, cleared, /*is_all=*/false);
@@ -122,7 +122,7 @@ std::vector<PageRange> PageMerger::PartsToMerge(const Page& theirs) {
   };
   std::vector<PageRange> parts = {part_at(theirs.range.first)};
   while (parts.back().last != theirs.range.last) {
-    parts.push_back(part_at(parts.back().last + 1));
+    parts.push_back(part_at(parts.back().last.next()));
     if (parts.size() != kQuarters + pages_.slice()) continue;
     const auto places = PlacesWithNews(theirs);
     if (!places) continue;
@@ -177,7 +177,7 @@ bool PageMerger::CutAround(PageRange range) {
   }
   std::vector<ItemPlace> cuts;
   if (here.range.first < range.first) cuts.push_back(range.first);
-  if (range.last < here.range.last) cuts.push_back(range.last + 1);
+  if (range.last < here.range.last) cuts.push_back(range.last.next());
   pages_.Save(*large_, here.range, page_, cuts);
   return true;
 }
@@ -215,12 +215,13 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
   // This replica may be the only one that knows how much of a count a deletion has reset
   // (docs/versions.md: R11). `may_differ` leads to a comparison, which tells the other owners.
   const bool has_cleared_counts =
-      !both.element_counters.empty() && large_->cleared != ReceivedDots();
+      !both.element_counters.empty() && !large_->cleared.everywhere().actors().empty();
   merged_.may_differ |= has_cleared_counts && DigestOfLive(both) != DigestOfLive(theirs);
   NoteNewDots(theirs, here);
   page_.container = std::move(both);
   pages_.Save(*large_, range, page_,
-              cuts_ ? CutsOf(page_.container, pages_.page_bytes()) : std::vector<ItemPlace>());
+              cuts_ ? CutsOf(page_.container, pages_.page_bytes(), Cuts::kCoarse)
+                    : std::vector<ItemPlace>());
   merged_.changed = true;
   return true;
 }

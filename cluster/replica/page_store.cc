@@ -1,6 +1,5 @@
 #include "cluster/replica/page_store.h"
 
-#include "cluster/record/apply.h"
 #include "cluster/record/owned_container.h"
 #include "cluster/record/pages.h"
 #include "cluster/replica/key_walk.h"
@@ -168,7 +167,7 @@ LargeCollection* PageStore::FollowRoot(const StoredRecord& record) {
     return nullptr;
   }
   LargeCollection& large = Open(record);
-  ReceivedDots cleared = DecodeCleared(paging->cleared);
+  Cleared cleared = DecodeCleared(paging->cleared);
   if (large.cleared != cleared) DropSurveys(large);
   large.cleared = std::move(cleared);
   large.drafts = DecodeDrafts(paging->cleared);
@@ -280,7 +279,7 @@ void PageStore::Save(LargeCollection& large, PageRange range, StoredRecord& page
   const bool is_empty = page.packed.empty() && page.container.IsDeleted();
   if (is_empty && records_.ownership().alone) return Erase(large, range, page);
   std::vector<ItemPlace> with_end;
-  if (const ItemPlace end = kLastStreamPlace + 1;
+  if (const ItemPlace end = kFirstListPlace;
       range.first < end && range.last >= end && HasItemsOfStream(page)) {
     records_.Unpack(page);
     std::ranges::set_union(cuts, std::span(&end, 1), std::back_inserter(with_end));
@@ -406,8 +405,9 @@ std::vector<PageRange> PageStore::Rebuild(LargeCollection& large) {
     const uint32_t items = walk.Read(other_.container) ? CountShown(large, range, other_) : 1;
     found.push_back({range, items, static_cast<uint32_t>(walk.bytes()), large.stamp});
   }
-  std::ranges::sort(found, {}, [](const auto& each) {
-    return std::pair(each.range.last - each.range.first, each.range.first);
+  // A page comes before all that include it.
+  std::ranges::sort(found, [](const auto& a, const auto& b) {
+    return std::pair(a.range.last, b.range.first) < std::pair(b.range.last, a.range.first);
   });
   DropSurveys(large);
   large.directory.Clear();
@@ -434,7 +434,7 @@ void PageStore::FillGaps(LargeCollection& large, PageRange overlapped) {
       Save(large, part, page);
     }
     if (part.last == rest.last) return;
-    rest.first = part.last + 1;
+    rest.first = part.last.next();
   }
 }
 
@@ -455,14 +455,20 @@ ReceivedDots PageStore::DotsAround(const LargeCollection& large) {
   return dots;
 }
 
-void PageStore::Clear(LargeCollection& large, const ReceivedDots& dots, bool is_all) {
-  large.cleared.Join(dots);
+void PageStore::Clear(LargeCollection& large, const Cleared& dots, bool is_all) {
   if (is_all) large.type = Type::kString;
+  BeginClearing(large, dots);
+  Sweep(large.store_key);
+}
+
+void PageStore::BeginClearing(LargeCollection& large, const Cleared& dots) {
+  std::vector<PageRange> ranges = large.cleared.RangesWithNews(dots);
+  if (ranges.empty()) ranges.emplace_back();
+  large.cleared.Join(dots);
   SaveCleared(large);
   DropSurveys(large);
   NoteChange(large);
-  BeginSweep(large.store_key);
-  Sweep(large.store_key);
+  for (const PageRange range : ranges) BeginSweep(large.store_key, range);
 }
 
 void PageStore::SaveCleared(LargeCollection& large) {
@@ -473,24 +479,28 @@ void PageStore::SaveCleared(LargeCollection& large) {
   records_.Save(root_, 0);
 }
 
-void PageStore::BeginSweep(const std::string& store_key) {
+void PageStore::BeginSweep(const std::string& store_key, PageRange range) {
   records_.engine().Put(storage::Keyspace::kMeta, SweepKey(store_key), {});
-  sweeps_[store_key] = 0;
+  std::vector<PageRange>& ranges = sweeps_[store_key];
+  std::erase_if(ranges, [range](PageRange each) { return range.Includes(each); });
+  ranges.push_back(range);
 }
 
 void PageStore::Sweep(const std::string& store_key) {
   const auto sweep = sweeps_.find(store_key);
+  std::vector<PageRange>& ranges = sweep->second;
   LargeCollection* const large = Find(store_key);
-  const PageDirectory::Entry* next =
-      large == nullptr ? nullptr : large->directory.From(sweep->second);
-  for (size_t left = 4 * slice(); next != nullptr && left > 0; --left) {
+  for (size_t left = 4 * slice(); large != nullptr && !ranges.empty();) {
+    const PageDirectory::Entry* const next = large->directory.From(ranges.back().first);
+    if (next == nullptr || !next->range.Overlaps(ranges.back())) {
+      ranges.pop_back();
+      continue;
+    }
+    if (left-- == 0) return;
     const PageRange range = next->range;
     SweepPage(*large, range);
-    next = large->directory.Behind(range);
-  }
-  if (next != nullptr) {
-    sweep->second = next->range.first;
-    return;
+    range.last < ranges.back().last ? void(ranges.back().first = range.last.next())
+                                    : ranges.pop_back();
   }
   records_.engine().Delete(storage::Keyspace::kMeta, SweepKey(store_key));
   sweeps_.erase(sweep);
@@ -505,7 +515,7 @@ void PageStore::SweepPage(LargeCollection& large, PageRange range) {
   Load(large, range, page);
   const Container& container = page.container;
   const bool goes =
-      container.element_counters.empty() && IsAllReceived(container.context, large.cleared);
+      container.element_counters.empty() && large.cleared.HasAllOf(range, container.context);
   if (!goes || records_.trees().Follows(large.partition())) records_.Unpack(page);
   records_.PrepareToChange(page);
   if (goes) {
@@ -531,7 +541,7 @@ std::set<std::string> PageStore::LoadMarked(std::string_view prefix) {
 
 void PageStore::LoadMarks() {
   sweeps_.clear();
-  for (const std::string& store_key : LoadMarked(kSweepsKey)) sweeps_.emplace(store_key, 0);
+  for (const std::string& store_key : LoadMarked(kSweepsKey)) sweeps_[store_key].emplace_back();
   drafted_ = LoadMarked(kDraftsKey);
 }
 
@@ -548,7 +558,7 @@ void PageStore::AddDrafts(LargeCollection& large, const Context& drafts) {
 void PageStore::EndDraft(LargeCollection& large, const Context::Interval& draft) {
   ReceivedDots first;
   first.Add({draft.actor, draft.first});
-  Clear(large, first, /*is_all=*/false);
+  Clear(large, Cleared(std::move(first)), /*is_all=*/false);
 }
 
 // Only the actor that wrote a draft can finish it. So another node drops the draft only when that
@@ -567,7 +577,7 @@ void PageStore::DropAbandonedDrafts(LargeCollection& large) {
   // A new dot in the root makes the other owners notice that they lack a write, and compare.
   NoteDeletion(root_.container, records_.vnodes().Mint(large.partition()));
   records_.Save(root_, 0);
-  Clear(large, abandoned, /*is_all=*/false);
+  Clear(large, Cleared(std::move(abandoned)), /*is_all=*/false);
 }
 
 void PageStore::ForgetDrafted(const std::string& store_key) {

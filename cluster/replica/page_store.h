@@ -3,9 +3,9 @@
 //
 // Invariant: a key that has pages has a root. All stored parts of a change are in one batch.
 //
-// To delete a collection, the root lists the dots of its items as "cleared". A sweep then walks
-// over the pages in slices and removes these items; it continues after a restart. Until the sweep
-// ends, the directory's counts are not reliable.
+// To delete a collection, or many items at one of its ends, the root lists their dots as "cleared".
+// A sweep then walks over the pages in slices and removes these items; it continues after a
+// restart. Until the sweep ends, the directory's counts are not reliable.
 //
 // A root also names items that are stored, but neither shown nor counted: those of a draft (an
 // unfinished COPY, RENAME or MOVE) and those of a hidden era (eras.h). These keys list sweeps and
@@ -133,7 +133,9 @@ class PageStore {
 
   // Adds `dots` to the root's cleared dots, begins a sweep that removes their items, and runs its
   // first slice. `is_all` says that the cleared dots cover all items here, so the key shows none.
-  void Clear(LargeCollection& large, const ReceivedDots& dots, bool is_all);
+  void Clear(LargeCollection& large, const Cleared& dots, bool is_all);
+  // As Clear, but the sweep runs no slice yet. So the collection stays, even if no item does.
+  void BeginClearing(LargeCollection& large, const Cleared& dots);
   // Returns dots that cover all items of the collection at this replica, except those of drafts.
   // They may also cover writes that have not arrived yet.
   ReceivedDots DotsAround(const LargeCollection& large);
@@ -184,7 +186,7 @@ class PageStore {
   void FillGaps(LargeCollection& large, PageRange overlapped);
   void SweepPage(LargeCollection& large, PageRange range);
   void SaveCleared(LargeCollection& large);
-  void BeginSweep(const std::string& store_key);
+  void BeginSweep(const std::string& store_key, PageRange range = {});
   void Hide(const LargeCollection& large, StoredRecord& page);
   uint32_t CountShown(const LargeCollection& large, PageRange range, const StoredRecord& page);
   std::set<std::string> LoadMarked(std::string_view prefix);
@@ -193,8 +195,8 @@ class PageStore {
   RecordStore& records_;
   Hints& hints_;
   OpenCollections open_;
-  // The sweeps under way: for the store key of each root, the place at which its sweep continues.
-  std::map<std::string, ItemPlace, std::less<>> sweeps_;
+  // The sweeps under way: for the store key of each root, the ranges that are left to sweep.
+  std::map<std::string, std::vector<PageRange>, std::less<>> sweeps_;
   std::set<std::string> drafted_;
   std::set<std::string> distrusted_;
   size_t page_bytes_ = 1024;

@@ -13,6 +13,7 @@ struct PagedCollection::OpenPage {
   PageRange range;
   uint64_t stored = 0;  // the number of items that the page had before any change
   bool is_changed = false;
+  bool is_trimmed = false;  // it stands for many stored pages, whose items are all gone
   // `items` shows the packed items if there are any, and otherwise the container of `record`.
   PackedElements packed;
   std::unique_ptr<StoredRecord> record;
@@ -59,6 +60,7 @@ std::string_view PagedCollection::Keep(std::string bytes) {
 ElementsChange PagedCollection::TakeChange() {
   ElementsChange all;
   all.type = type_;
+  all.trimmed = trimmed_;
   for (const auto& [last, page] : changed_) all.Join(page->items->change());
   if (changed_.size() == 1) all.found_at = changed_.begin()->second->items->change().found_at;
   return all;
@@ -166,7 +168,7 @@ void PagedCollection::ChangePage(OpenPage& page, const Edit& edit) {
   size_ += page.items->size();
   is_damaged_ = page.items->is_damaged();
   // Items without a change remember the name that was looked for last, which outlives no command.
-  if (lasts_ && !page.items->has_changes())
+  if (lasts_ && !page.items->has_changes() && !page.is_trimmed)
     reverted_.push_back(std::move(changed_.extract(page.range.last).mapped()));
 }
 
@@ -250,10 +252,11 @@ void PagedCollection::Expire(std::string_view name, ExpireAt expire_at) {
 ScanPlace PagedCollection::Scan(ScanPlace from, size_t count, const Each& each) {
   constexpr int kLeftOut = kPlaceBitsOfItem - kScanBitsOfItem;
   if (from > ScanPlace{1} << kScanBitsOfItem) return 0;
-  const ItemPlace first = QuarterOf(type_).first;
+  const uint64_t first = QuarterOf(type_).first.coarse;
   std::vector<std::pair<ScanPlace, Item>> found;
   ScanPlace until = from;  // all items before this cursor are in `found`
-  uint64_t rank = ItemsBefore(PageAt(first + ((std::max<ScanPlace>(from, 1) - 1) << kLeftOut)));
+  uint64_t rank =
+      ItemsBefore(PageAt(ItemPlace(first + ((std::max<ScanPlace>(from, 1) - 1) << kLeftOut))));
   while (rank < size_ && (found.size() < count || until <= std::max<ScanPlace>(from, 1))) {
     uint64_t within = rank;
     OpenPage* const page = PageOfRank(within);
@@ -263,7 +266,7 @@ ScanPlace PagedCollection::Scan(ScanPlace from, size_t count, const Each& each) 
       if (place >= from) found.emplace_back(place, item);
     });
     rank += page->items->size();
-    until = ((page->range.last + 1 - first) >> kLeftOut) + 1;
+    until = ((page->range.last.coarse + 1 - first) >> kLeftOut) + 1;
   }
   for (const auto& [place, item] : found) {
     if (place < until || rank >= size_) each(item);
@@ -336,6 +339,7 @@ void PagedCollection::Erase(uint64_t first, uint64_t count) {
     for (const std::string_view name : names) Remove(name);
     return;
   }
+  if (count > 2 * pages_.slice()) count -= TrimPages(first, count);
   while (count > 0) {
     uint64_t within = first + count - 1;
     OpenPage* const page = PageOfRank(within);
@@ -345,6 +349,50 @@ void PagedCollection::Erase(uint64_t first, uint64_t count) {
     ChangePage(*page, [&](SmallCollection& items) { items.Erase(within + 1 - here, here); });
     count -= here;
   }
+}
+
+// If the items fill many pages at an end of a list or stream, this removes all pages between the
+// first and the last item's without a look at them. Returns how many items those pages had.
+uint64_t PagedCollection::TrimPages(uint64_t first, uint64_t count) {
+  const auto range_of_rank = [this](uint64_t rank) {
+    const OpenPage* const page = PageOfRank(rank);
+    return page == nullptr ? PageRange{} : page->range;
+  };
+  const ItemPlace before = range_of_rank(first).last;
+  const ItemPlace behind = range_of_rank(first + count - 1).first;
+  if (is_damaged_ || large_->hides_any() || before >= behind || before.next() == behind) return 0;
+  const PageRange between{before.next(), behind.previous()};
+  const PageDirectory& directory = large_->directory;
+  const PageDirectory::Entry* next = directory.From(between.first);
+  for (size_t pages = 0; next != nullptr && pages < 2 * pages_.slice(); ++pages)
+    next = directory.Behind(next->range);
+  const auto changed = changed_.lower_bound(between.first);
+  if (next == nullptr || !between.Includes(next->range) ||
+      (changed != changed_.end() && changed->second->range.Overlaps(between)))
+    return 0;
+  const auto trimmed = RangeOfTrim(first, count, between);
+  if (!trimmed) return 0;
+  trimmed_.push_back(*trimmed);
+  OpenPage& page = *(changed_[between.last] = std::make_unique<OpenPage>());
+  page.range = between;
+  page.stored = directory.ItemsBefore(between.last.next()) - directory.ItemsBefore(between.first);
+  page.is_changed = page.is_trimmed = true;
+  page.items.emplace(nullptr, type_, SmallCollection::Options{});
+  size_ -= page.stored;
+  return page.stored;
+}
+
+// Returns `pages` with all places up to the end of the list or the entries at which the items lie,
+// or nullopt if they lie at none. The next trim at that end then includes this one.
+std::optional<PageRange> PagedCollection::RangeOfTrim(uint64_t first, uint64_t count,
+                                                      PageRange pages) {
+  if (type_ == Type::kList && first == 0) return PageRange{kFirstListPlace, pages.last};
+  if (type_ == Type::kList && first + count == size_)
+    return PageRange{pages.first, QuarterOf(type_).last};
+  const std::string entries = FirstNameOf(StreamPart::kEntry);
+  if (type_ == Type::kStream && first == CountBefore(entries, /*with_equal=*/false))
+    return PageRange{PlaceOfStreamItem(entries), pages.last};
+  return std::nullopt;
 }
 
 void PagedCollection::EraseEach(std::span<const uint64_t> ranks) {

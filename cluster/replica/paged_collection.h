@@ -93,6 +93,8 @@ class PagedCollection final : public ChangingCollection {
     return lasts_ ? Keep(std::string(bytes)) : bytes;
   }
   bool HasOrder();
+  uint64_t TrimPages(uint64_t first, uint64_t count);
+  std::optional<PageRange> RangeOfTrim(uint64_t first, uint64_t count, PageRange pages);
 
   PageStore& pages_;
   PageWork& work_;
@@ -108,6 +110,7 @@ class PagedCollection final : public ChangingCollection {
   std::vector<std::unique_ptr<OpenPage>> reverted_;  // pages that have left `changed_`, likewise
   // The page that was loaded last, unless that page has moved to `changed_` or `decoded_`.
   std::unique_ptr<OpenPage> last_;
+  std::vector<PageRange> trimmed_;  // as in ElementsChange
   ChangedOrder order_;
   std::vector<ItemSiblings> siblings_;
   std::forward_list<std::string> kept_;

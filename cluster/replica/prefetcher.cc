@@ -28,7 +28,7 @@ void Prefetcher::PrefetchPages(const std::function<std::string_view(size_t, Type
   for (size_t i = 0; i < views_.size(); ++i) {
     const LargeCollection* const large = pages_.open().Find(views_[i]);
     if (large == nullptr || large->type <= Type::kList) continue;
-    ItemPlace place = kLastStreamPlace;  // most commands on a stream look at its end
+    ItemPlace place(kOrderOfStreamHead);  // most commands on a stream look at its end
     if (large->type != Type::kStream) {
       const std::string_view item = item_of(i, large->type);
       if (item.empty()) continue;

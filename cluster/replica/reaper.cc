@@ -42,7 +42,8 @@ bool Reaper::Take(int64_t now_ms) {
     pages_->EraseRecord(record_);
     LargeCollection* const large =
         record_.container.paging ? pages_->Find(record_.store_key) : nullptr;
-    if (large != nullptr) pages_->Clear(*large, pages_->DotsAround(*large), /*is_all=*/true);
+    if (large != nullptr)
+      pages_->Clear(*large, Cleared(pages_->DotsAround(*large)), /*is_all=*/true);
     return true;
   }
   if (record_.container.HoldsCollection() || record_.container.counter.IsLive()) {

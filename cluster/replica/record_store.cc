@@ -1,12 +1,14 @@
 #include "cluster/replica/record_store.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "cluster/record/eras.h"
 #include "cluster/record/hlc.h"
 #include "cluster/record/record_checksum.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/small_collection.h"
+#include "cluster/record/spliced_record.h"
 #include "cluster/replica/database_walk.h"
 #include "cluster/replica/key_walk.h"
 #include "storage/check.h"
@@ -28,7 +30,8 @@ Database StoredRecord::database() const {
   return static_cast<Database>(store_key[2]) % kMaxDatabases;
 }
 std::string_view StoredRecord::key() const {
-  return std::string_view(store_key).substr(kStoreKeyPrefix + (is_page() ? sizeof(PageRange) : 0));
+  return is_page() ? DecodeStoreKey(store_key)->key
+                   : std::string_view(store_key).substr(kStoreKeyPrefix);
 }
 
 void StoredRecord::Trim() {
@@ -188,18 +191,51 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   is_packed ? EncodeStored(record.store_key, record.container, record.packed, actors, bytes_)
             : EncodeStored(record.store_key, record.container, actors, bytes_,
                            record.base ? &*record.base : nullptr);
+  const bool is_live = is_packed || !record.container.IsDeleted();
+  const size_t bytes = NoteSaved(record, is_live, bytes_.size());
+  Put(record, is_live);
+  return bytes;
+}
+
+// The first splice gives the record the form that later ones need (spliced_record.h).
+void RecordStore::SaveSpliced(StoredRecord& record, std::span<const storage::Splice> splices,
+                              int64_t now_ms) {
+  Container& container = record.container;
+  DropExpired(container, now_ms);
+  if (container.IsDeleted()) return void(Save(record, now_ms));
+  if (trees_.Follows(record.partition())) NoteChange(record, DigestNow(record));
+  const std::string_view value = std::exchange(container.versions[0].bytes, {});
+  std::string& head = edited_;
+  EncodeStored(record.store_key, container, vnodes_.ActorsOf(record.partition()), head);
+  const std::string_view stored = engine_->Get(Keyspace::kData, record.store_key).value_or("");
+  if (const auto before = PeekIsSpliced(stored) ? SplicedRecord::Split(stored) : std::nullopt) {
+    const storage::Splicing splicing = SplicingOf(*before, splices, head, bytes_);
+    open_keys_.BeforeChange(*engine_, record.store_key, &splicing);
+    engine_->Splice(Keyspace::kData, record.store_key, splicing);
+    NoteSaved(record, /*is_live=*/true, splicing.SizeAfter());
+    return;
+  }
+  open_keys_.BeforeChange(*engine_, record.store_key);
+  EncodeSpliced(value, splices, head, bytes_);
+  engine_->Edit(Keyspace::kData, record.store_key, bytes_);
+  NoteSaved(record, /*is_live=*/true, bytes_.size());
+}
+
+// Updates what depends on a record that is written, and returns the same as Save. It reads the
+// names of items, so it comes before the write ends their validity.
+size_t RecordStore::NoteSaved(StoredRecord& record, bool is_live, size_t record_bytes) {
+  const Partition partition = record.partition();
+  const bool is_packed = !record.packed.empty();
   vnodes_.NoteActors(partition);
   MoveExpiry(record, is_packed ? record.packed.expire_at : GoneAt(record.container));
   const ExpireAt fields_due = FieldsDueOf(record);
   MoveFieldsDue(record, fields_due);
   record.fields_due = fields_due;
-  const bool is_live = is_packed || !record.container.IsDeleted();
   const bool counted = is_live && !record.is_page();
-  Put(record, is_live);
   if (!is_packed && Tombstones::HasAny(record.container))
     tombstones_.Note(partition, record.store_key);
   losses_.OnReplaced(partition, record.store_key);
-  const size_t bytes = record.store_key.size() + bytes_.size();
+  const size_t bytes = record.store_key.size() + record_bytes;
 
   CountBytes(partition, record.bytes, record.is_tombstone, -1);
   CountBytes(partition, bytes, !is_live, 1);

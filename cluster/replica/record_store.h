@@ -41,6 +41,9 @@ inline void GiveBackLarge(std::string& scratch) {
 // About how many bytes the engine needs for each entry, in addition to the entry's key and value.
 inline constexpr size_t kEntryOverhead = 48;
 
+// The limit for all values of one record: Redis's limit for a value, which the engine can store.
+inline constexpr size_t kMostRecordBytes = size_t{512} << 20;
+
 // The record of one key or of one page, loaded into memory. To change a record, load it, change its
 // container, and save it.
 struct StoredRecord {
@@ -122,6 +125,9 @@ class RecordStore {
   // Stores the record as it is now, without the values that DropExpired removes. Returns the size
   // of the store key plus the stored record, in bytes.
   size_t Save(StoredRecord& record, int64_t now_ms);
+  // As Save, for a container that IsOneString, whose version has the bytes of the stored version.
+  // These get the splices. The version is left without bytes.
+  void SaveSpliced(StoredRecord& record, std::span<const storage::Splice> splices, int64_t now_ms);
   void Erase(const StoredRecord& record);
   // Erases a tombstone: a record that holds only a context, so it does not count as a key and has
   // no expiry. `bytes` is the size of the store key plus the record.
@@ -219,6 +225,7 @@ class RecordStore {
   void UnpackItems(StoredRecord& record);
   static RecordDigest DigestNow(const StoredRecord& record);
   void Put(const StoredRecord& record, bool is_live);
+  size_t NoteSaved(StoredRecord& record, bool is_live, size_t record_bytes);
   void PutEdited(const StoredRecord& record);
   void NoteChange(const StoredRecord& record, RecordDigest after);
   void MoveExpiry(const StoredRecord& record, ExpireAt to);

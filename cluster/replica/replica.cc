@@ -195,7 +195,8 @@ void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const Wr
     if (needs_all || options.seen != nullptr || !is_of_few) records_->Unpack(record);
     records_->PrepareToChange(record);
     const Shown shown = Look(buffer, options.now_ms);
-    if (buffer.siblings.size() > 1 && (kind == Kind::kPut || kind == Kind::kDelete))
+    if (buffer.siblings.size() > 1 &&
+        (kind == Kind::kPut || kind == Kind::kSplice || kind == Kind::kDelete))
       out.replaced = buffer.siblings;
     const bool is_unseen =
         kind == Kind::kExpire || (kind == Kind::kElements && change.elements().is_unseen());
@@ -203,7 +204,9 @@ void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const Wr
         !reaper_.HasTold(ref, record.gone_at))
       records_->feed().Note(ref, Cause::kExpiredAtWrite);
     if (kind != Kind::kDelete) evictor_.NoteWrite(record, options.now_ms);
-    writer.Make(change, {.type = shown && *shown ? std::optional((*shown)->type) : std::nullopt,
+    const Value* const value = shown && *shown ? &**shown : nullptr;
+    writer.Make(change, {.type = value != nullptr ? std::optional(value->type) : std::nullopt,
+                         .value = value,
                          .is_damaged = !shown,
                          .is_as_read = is_as_read});
   }

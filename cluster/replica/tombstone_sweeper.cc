@@ -93,10 +93,9 @@ bool TombstoneSweeper::ForgetPaged(std::string_view store_key, const Floor& floo
     pages_.DropAbandonedDrafts(*large);
     return false;
   }
-  const auto all_have = [&](ActorId actor) {
-    return large->cleared.HighestOf(actor) <= floor(actor);
-  };
-  if (!std::ranges::all_of(large->cleared.actors(), all_have)) return false;
+  const ReceivedDots cleared = large->cleared.Anywhere();
+  const auto all_have = [&](ActorId actor) { return cleared.HighestOf(actor) <= floor(actor); };
+  if (!std::ranges::all_of(cleared.actors(), all_have)) return false;
   if (!parts.page && large->directory.pages() > 0) return false;
   record.store_key = store_key;
   records_.LoadToChange(record);

@@ -2,8 +2,10 @@
 
 #include <map>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "cluster/record/container_codec.h"
 #include "cluster/record/pages.h"
@@ -14,6 +16,7 @@ namespace cartwheel::cluster {
 namespace {
 
 struct ImagesOfKey {
+  std::vector<std::string_view> splices;  // the splicings that undo changes before that of `root`
   std::optional<BeforeImage> root;
   std::map<PageRange, BeforeImage> pages;
 };
@@ -60,15 +63,30 @@ void SavePages(PageStore& pages, LargeCollection& large, const ImagesOfKey& imag
   }
 }
 
+// Returns the key's record as it was before its first splice. If the record has been damaged since,
+// so is the result.
+std::string BeforeSplices(RecordStore& records, std::string_view store_key,
+                          const ImagesOfKey& images) {
+  std::string record(images.root
+                         ? images.root->record
+                         : records.engine().Get(storage::Keyspace::kData, store_key).value_or(""));
+  for (const std::string_view encoded : images.splices | std::views::reverse) {
+    if (const auto inverse = storage::Splicing::Decode(encoded)) inverse->ApplyTo(record);
+  }
+  return record;
+}
+
 void UndoKey(PageStore& pages, const std::string& store_key, const ImagesOfKey& images) {
   RecordStore& records = pages.records();
   LargeCollection* large = pages.Find(store_key);
   if (large != nullptr) ErasePages(pages, *large, images);
   StoredRecord root;
   root.store_key = store_key;
-  if (images.root) {
+  if (images.root || !images.splices.empty()) {
+    const std::string record = BeforeSplices(records, store_key, images);
     records.LoadToChange(root);
-    std::optional<Container> before = ContainerIn(records, *images.root);
+    std::optional<Container> before = ContainerIn(records, {store_key, record});
+    if (!before && !images.splices.empty()) records.NoteLoss(root.partition(), store_key);
     if (before) {
       root.container = *std::move(before);
       records.Save(root, 0);
@@ -97,7 +115,9 @@ void Undo(PageStore& pages, std::span<const BeforeImage> images) {
     EncodeStoreKey(ref, store_key);
     ImagesOfKey& of_key = by_key[store_key];
     if (parts.page) of_key.pages.try_emplace(*parts.page, image);
-    if (!parts.page && !of_key.root) of_key.root = image;
+    if (parts.page || of_key.root) continue;
+    image.is_of_splice() ? of_key.splices.push_back(image.record.substr(1))
+                         : void(of_key.root = image);
   }
   pages.records().SetRestoring(true);
   for (const auto& [root, of_key] : by_key) UndoKey(pages, root, of_key);

@@ -9,8 +9,8 @@
 
 namespace cartwheel::cluster {
 
-// Restores the records in `images`. If a record has several images, the oldest must come first, and
-// only that one is used. None of the keys may still be open. The caller has to correct the received
+// Restores the records in `images`. If a record has several images, the oldest must come first.
+// None of the keys may still be open. The caller has to correct the received
 // dots. The restored records are stored on a full disk too.
 void Undo(PageStore& pages, std::span<const BeforeImage> images);
 

@@ -17,7 +17,7 @@ void TakeName(ByteReader& in, LoggedWrite& write) {
     write.dots.push_back(dot);
   }
   for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
-    const PageRange range{in.U64(), in.U64()};
+    const PageRange range = TakeRange([&in] { return in.U64(); });
     in.Require(range.first <= range.last);
     write.pages.push_back(range);
   }
@@ -37,7 +37,7 @@ void EntryWriter::Add(const KeyRef& ref, const DotList& dots, const PageRanges& 
   names.U8(ref.database).Bytes(ref.key).Varint(dots.size());
   for (const Dot dot : dots) names.Name(dot.actor).Varint(dot.number);
   names.Varint(pages.size());
-  for (const PageRange range : pages) names.U64(range.first).U64(range.last);
+  for (const PageRange range : pages) PutRange(range, [&names](uint64_t word) { names.U64(word); });
   ByteWriter(bodies_).U8(static_cast<uint8_t>(form)).Bytes(body);
   is_whole_ &= form == LoggedWrite::Form::kCopy;
 }

@@ -72,6 +72,9 @@ class CompoundFields {
     io().U64(dot.actor).Varint(dot.number);
     return io().Require(dot.actor != ActorId{} && dot.number > 0 && dot.number <= kMaxDotNumber);
   }
+  Io& Value(FieldOf<ItemPlace> auto& place) {
+    return Place(place, [this](uint64_t& number) { io().U64(number); });
+  }
   Io& Value(FieldOf<WriteRange> auto& range) {
     uint64_t more = range.last - range.first;
     Value(range.partition).U64(range.actor).Varint(range.first).Varint(more);
@@ -99,6 +102,15 @@ class CompoundFields {
     return io().Require([&] { return Validate(levels).has_value(); });
   }
 
+  // A place without fine bits is one `number`, as in release 0.3. Any other place is kUnusedPlace,
+  // and then both of its parts.
+  Io& Place(auto& place, const auto& number) {
+    const auto is_short = [&place] { return place.fine == 0 && place != kUnusedPlace; };
+    uint64_t first = is_short() ? place.coarse : kUnusedPlace.coarse;
+    number(first);
+    if (first != kUnusedPlace.coarse) return io().Set(place.coarse, first).Set(place.fine, 0);
+    return io().U64(place.coarse).U64(place.fine).Require(!is_short());
+  }
   Io& DatabaseNumber(auto& database) { return io().U8(database).Require(database < kMaxDatabases); }
   Io& TermNumber(auto& term) { return io().Varint(term).Require(term <= kMaxTerm); }
   Io& TermIf(bool is_there, auto& term) {

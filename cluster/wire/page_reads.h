@@ -21,10 +21,11 @@ struct PageCursor {
   // One walk over the pages may take several answers. During such a walk, the pages before the
   // place `next` have also been sent with their changes up to the stamp `began`.
   uint64_t began = 0;
-  ItemPlace next = 0;
+  ItemPlace next{};
 
   static void Fields(auto& io, auto& m) {
-    io.U64(m.run).Varint(m.since).Varint(m.began).Varint(m.next);
+    io.U64(m.run).Varint(m.since).Varint(m.began);
+    io.Place(m.next, [&io](uint64_t& number) { io.Varint(number); });
   }
   bool operator==(const PageCursor&) const = default;
 };

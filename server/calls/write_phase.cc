@@ -198,7 +198,8 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
   cluster::WriteOptions options{
       .now_ms = now.unix_ms,
       .time = has_stamp ? call.options.stamp : store_.NextTime(now.unix_ms),
-      .decision = decision};
+      .decision = decision,
+      .keeps_to_release_03 = node_.peers().status().may_have_release_03()};
   const cluster::Writes::Block block{.id = plan.size() > 1 ? call.id : 0,
                                      .writes_several = plan.size() > 1};
   PendingWrites::Call* pending = nullptr;

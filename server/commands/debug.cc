@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "cluster/record/hyperloglog.h"
+#include "cluster/record/string_bytes.h"
 #include "cluster/replica/replica.h"
 #include "server/client/clients.h"
 #include "server/config/config.h"
@@ -68,7 +69,7 @@ std::string DigestOfValue(const cluster::Value& value, cluster::Collection& item
                                 item.name, item.value));
   });
   if (value.type != cluster::Type::kList) std::ranges::sort(parts);
-  std::string all = fmt::format("{} {}", NameOf(value.type), value.bytes);
+  std::string all = fmt::format("{} {}", NameOf(value.type), cluster::WholeBytesOf(value));
   for (const std::string& part : parts) all += part;
   return Sha1Hex(all);
 }

@@ -10,6 +10,7 @@
 #include "cluster/base/slot.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/siblings.h"
+#include "cluster/record/string_bytes.h"
 #include "cluster/replica/replica.h"
 #include "server/client/session.h"
 #include "server/client/telemetry.h"
@@ -38,9 +39,9 @@ std::string_view StateOf(const cluster::Container& container, bool shown) {
 
 std::string VersionText(const cluster::Version& version, const cluster::Version* winner,
                         int64_t now_ms) {
-  std::string text =
-      fmt::format("{} written at {}, {} bytes, expires {}", TextOf(version.dot),
-                  TextOf(version.hlc), version.bytes.size(), ExpiryText(version.expire_at, now_ms));
+  std::string text = fmt::format("{} written at {}, {} bytes, expires {}", TextOf(version.dot),
+                                 TextOf(version.hlc), cluster::LengthOf(version),
+                                 ExpiryText(version.expire_at, now_ms));
   if (version.value_dot != version.dot) text += ", value of " + TextOf(version.value_dot);
   if (&version == winner) text += ", shown";
   return text;

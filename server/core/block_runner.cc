@@ -244,11 +244,11 @@ BlockRunner::State BlockRunner::End(ScriptEngine::State state) {
     Fail(kTooLongInTransaction);
     return State::kEnded;
   }
-  paused_ = state == ScriptEngine::State::kPaused;
-  if (paused_) {
-    view_.Pause(now_.unix_ms());
-    return State::kPaused;
-  }
+  const bool was_paused = std::exchange(paused_, state == ScriptEngine::State::kPaused);
+  // Also after the last slice: a string that the script sees may have expired by now, so a splice
+  // of it would find no bytes.
+  if (was_paused || paused_) view_.Pause(now_.unix_ms());
+  if (paused_) return State::kPaused;
   ended_.is_error_counted = engine_->reply_counted();
   ended_.reply.bytes += engine_->TakeReply();
   return State::kEnded;

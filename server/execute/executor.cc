@@ -5,6 +5,7 @@
 #include "cluster/base/rendezvous.h"
 #include "cluster/record/pages.h"
 #include "cluster/record/shown_value.h"
+#include "cluster/record/string_bytes.h"
 #include "cluster/repair/shared_eviction.h"
 #include "server/execute/key_events.h"
 #include "server/text/damaged_record.h"
@@ -170,8 +171,18 @@ bool Executor::Decide(const Pass& pass, const Source& source) {
   }
   if (!(source.merged.empty() ? ReadValues(pass, source.view) : ReadMerged(pass, source.merged)))
     return false;
+  for (std::optional<cluster::Value>& value : values_) {
+    if (value && !value->is_plain() && !ReadsStringsInParts(pass.request.operation)) [[unlikely]]
+      MakePlain(*value);
+  }
   Apply(pass);
   return true;
+}
+
+void Executor::MakePlain(cluster::Value& string) {
+  string.bytes = whole_strings_.emplace_front(cluster::WholeBytesOf(string));
+  string.is_sparse = false;
+  string.unstored = nullptr;
 }
 
 bool Executor::DecideOnContainer(const Pass& pass) {
@@ -233,6 +244,7 @@ bool Executor::MakeReady(const Pass& pass, const KeyView* view) {
 // Clears the previous operation's values, and reserves space for the next one's `collections`.
 void Executor::ForgetValues(size_t collections) {
   values_.clear();
+  whole_strings_.clear();
   if (collections_.empty() && collections == 0) return;
   collections_.clear();
   small_.clear();
@@ -255,16 +267,13 @@ bool Executor::ReadValues(const Pass& pass, KeyView* view) {
   ForgetValues(absent_is ? request.keys.size() : 0);
   if (!MakeReady(pass, view)) return false;
   if (is_blind) return true;
-  // Packed items live in `loaded_`, which the next key overwrites. So an operation on several
-  // collections unpacks them.
-  const auto items = !absent_is || request.keys.size() == 1 ? cluster::Items::kMayStayPacked
-                                                            : cluster::Items::kUnpacked;
+  constexpr auto kItems = cluster::Items::kMayStayPacked;
   const int64_t now_ms = pass.options.now.unix_ms;
   for (const cluster::KeyRef& ref : request.keys) {
     PrefetchFrom(request.keys, values_.size());
     KeyView::Found found{.stored = &loaded_};
-    const auto value = view != nullptr ? view->Load(ref, now_ms, loaded_, items, found)
-                                       : replica_.Load(ref, now_ms, loaded_, items);
+    const auto value = view != nullptr ? view->Load(ref, now_ms, loaded_, kItems, found)
+                                       : replica_.Load(ref, now_ms, loaded_, kItems);
     if (!value) {
       pass.reply.Error(DamagedRecord(ref, value.error()));
       return false;

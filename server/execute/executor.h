@@ -8,6 +8,7 @@
 
 #include <deque>
 #include <expected>
+#include <forward_list>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -144,6 +145,7 @@ class Executor {
   bool ReadValues(const Pass& pass, KeyView* view);
   bool ReadMerged(const Pass& pass, std::span<const cluster::Container* const> merged);
   bool MakeReady(const Pass& pass, const KeyView* view);
+  void MakePlain(cluster::Value& string);
   void PrefetchFrom(std::span<const cluster::KeyRef> keys, size_t next);
   void ForgetValues(size_t collections);
   void AddCollection(const Pass& pass, const cluster::KeyRef& ref, const KeyView::Found& found,
@@ -178,7 +180,8 @@ class Executor {
   cluster::Effect effect_;
   std::vector<size_t> key_indexes_;
   std::vector<std::optional<cluster::Value>> values_;
-  std::vector<std::string> texts_;  // the values of counters as text, for ReadMerged
+  std::vector<std::string> texts_;                // the values of counters as text, for ReadMerged
+  std::forward_list<std::string> whole_strings_;  // what MakePlain has made
   std::vector<cluster::Change> changes_;
   std::vector<OpEvent> events_;
   std::vector<std::string> more_keys_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/record/small_collection.h"
+#include "cluster/record/string_bytes.h"
 
 namespace cartwheel::server {
 namespace {
@@ -32,6 +33,17 @@ bool ReplacesAll(const Change& change) {
          (change.kind() == Change::Kind::kElements && change.elements().replaces);
 }
 
+bool IsSpliceOrExpiry(const Change& change) {
+  return change.kind() == Change::Kind::kSplice || change.kind() == Change::Kind::kExpire;
+}
+
+// Makes one change of two, for each of which IsSpliceOrExpiry. Both kinds name the expiry.
+void Follow(Change& first, Change next) {
+  if (first.kind() == Change::Kind::kExpire) return void(first = std::move(next));
+  if (next.kind() == Change::Kind::kSplice) first.splices().Join(next.splices());
+  first.set_expire_at(next.expire_at());
+}
+
 }  // namespace
 
 cluster::Replica::Shown KeyView::Load(const cluster::KeyRef& ref, int64_t now_ms,
@@ -43,12 +55,33 @@ cluster::Replica::Shown KeyView::Load(const cluster::KeyRef& ref, int64_t now_ms
     return replica_.Load(ref, now_ms, buffer, items);
   }
   Entry& entry = at->second;
+  if (!entry.is_copied && IsSpliceOrExpiry(entry.changes[0])) {
+    found = {};
+    if (const auto string = ShowUncopiedString(ref, entry.changes[0], now_ms, buffer))
+      return cluster::IsExpired(string->expire_at, now_ms) ? std::nullopt : string;
+  }
   Copy(ref, entry, now_ms);
   found = {.changed = entry.collection == nullptr ? nullptr : &entry.collection->container.get()};
   if (entry.value && cluster::IsExpired(entry.value->expire_at, now_ms)) return std::nullopt;
   if (entry.paged != nullptr && !entry.paged->Resume(replica_.pages().Find(ref)))
     return std::unexpected(cluster::ContainerFault::kChanged);
   return entry.value;
+}
+
+// Returns the stored string with the change, or nullopt if the key is no string.
+std::optional<cluster::Value> KeyView::ShowUncopiedString(const cluster::KeyRef& ref,
+                                                          const cluster::Change& change,
+                                                          int64_t now_ms, cluster::Loaded& buffer) {
+  auto value =
+      replica_.Load(ref, now_ms, buffer, cluster::Items::kMayStayPacked).value_or(std::nullopt);
+  if (change.kind() == Change::Kind::kSplice) {
+    if (!value) value.emplace();
+    value->unstored = &change.splices();
+    value->written_at_ms = now_ms;
+  }
+  if (!value || value->type != cluster::Type::kString) return std::nullopt;
+  value->expire_at = change.expire_at();
+  return value;
 }
 
 cluster::PagedCollection* KeyView::Paged(const cluster::KeyRef& ref, const cluster::Value& value,
@@ -119,8 +152,9 @@ void KeyView::Copy(const cluster::KeyRef& ref, Entry& entry, int64_t now_ms) {
 }
 
 void KeyView::CopyStored(const cluster::Value& value, const cluster::Loaded& stored, Entry& entry) {
-  entry.bytes = value.bytes;
+  entry.bytes = cluster::WholeBytesOf(value);
   entry.value = value;
+  entry.value->is_sparse = false;
   entry.value->bytes = entry.bytes;
   if (value.type == cluster::Type::kString) return;
   if (cluster::LargeCollection* const large = replica_.LargeOf(stored)) {
@@ -158,8 +192,10 @@ void KeyView::Change(const cluster::KeyRef& ref, cluster::Change change, int64_t
   Entry& entry = EntryOf(ref);
   if (entry.changes.empty()) ++changed_;
   if (!entry.is_copied && entry.changes.empty() &&
-      (change.kind() == Kind::kElements || change.kind() == Kind::kExpire))
+      (change.kind() == Kind::kElements || IsSpliceOrExpiry(change)))
     return entry.changes.push_back(std::move(change));
+  if (!entry.is_copied && IsSpliceOrExpiry(change) && IsSpliceOrExpiry(entry.changes[0]))
+    return Follow(entry.changes[0], std::move(change));
   entry.is_copied |= ReplacesAll(change);
   Copy(ref, entry, now_ms);
   Make(entry, std::move(change), now_ms);
@@ -170,7 +206,13 @@ void KeyView::Make(Entry& entry, cluster::Change change, int64_t now_ms) {
     using enum Change::Kind;
     case kNone: return;
     case kPut:
-      return Put(entry, std::string(change.bytes()), change.expire_at(), change.type(), now_ms);
+      return Put(entry,
+                 cluster::WholeBytesOf({.is_sparse = change.is_sparse(), .bytes = change.bytes()}),
+                 change.expire_at(), change.type(), now_ms);
+    case kSplice:
+      if (!entry.value || cluster::IsExpired(entry.value->expire_at, now_ms)) entry.bytes.clear();
+      change.splices().ApplyTo(entry.bytes);
+      return Put(entry, std::move(entry.bytes), change.expire_at(), change.type(), now_ms);
     case kDelete:
       entry.value.reset();
       entry.collection.reset();

@@ -6,7 +6,8 @@
 //
 // A block changes most of its keys once, and does not look at them again. So the view only keeps a
 // key's first change. It copies the stored key, and makes the change in that copy, when the block
-// comes back to the key or is paused.
+// comes back to the key or is paused. Splices and expiries of a string add up to one such change,
+// which Load shows on top of the stored bytes.
 #pragma once
 
 #include <expected>
@@ -118,6 +119,9 @@ class KeyView {
     std::unique_ptr<cluster::PageWork::Hold> hold;
   };
   Entry& EntryOf(const cluster::KeyRef& ref);
+  std::optional<cluster::Value> ShowUncopiedString(const cluster::KeyRef& ref,
+                                                   const cluster::Change& change, int64_t now_ms,
+                                                   cluster::Loaded& buffer);
   void Copy(const cluster::KeyRef& ref, Entry& entry, int64_t now_ms);
   void CopyStored(const cluster::Value& value, const cluster::Loaded& stored, Entry& entry);
   static void Make(Entry& entry, cluster::Change change, int64_t now_ms);

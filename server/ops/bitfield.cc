@@ -1,8 +1,7 @@
 // BITFIELD: integers of any width up to 64 bits at any bit of a string, highest bit first.
 #include <algorithm>
+#include <array>
 #include <optional>
-#include <string>
-#include <utility>
 
 #include "server/ops/bits.h"
 #include "server/ops/string_value.h"
@@ -10,30 +9,41 @@
 namespace cartwheel::server {
 namespace {
 
-using cluster::Change;
 using cluster::Value;
 using Step = BitFieldOp::Step;
 
-// A field's bits, right-aligned; bits past the end of the string are zero.
-uint64_t ReadField(std::string_view bytes, const Step& step) {
-  uint64_t field = 0;
-  for (uint64_t bit = step.offset; bit < step.offset + step.bits; ++bit) {
-    const uint64_t byte = bit / 8 < bytes.size() ? static_cast<uint8_t>(bytes[bit / 8]) : 0;
-    field = field << 1 | (byte >> (7 - bit % 8) & 1);
+// The bytes of a string that hold the field of one step. Those past its end are zero.
+class FieldBytes {
+ public:
+  FieldBytes(const StringEditor& string, const Step& step) : step_(step) {
+    string.Read(step.offset / 8, {bytes_.data(), size()});
   }
-  return field;
-}
 
-// The string holds the whole field.
-void WriteField(std::string& bytes, const Step& step, uint64_t field) {
-  for (unsigned i = 0; i < step.bits; ++i) {
-    const uint64_t bit = step.offset + i;
-    const auto mask = static_cast<uint8_t>(0x80 >> (bit % 8));
-    const auto cleared = static_cast<uint8_t>(static_cast<uint8_t>(bytes[bit / 8]) & ~mask);
-    const bool one = (field >> (step.bits - 1U - i) & 1) != 0;
-    bytes[bit / 8] = static_cast<char>(one ? cleared | mask : cleared);
+  // The field's bits, right-aligned.
+  uint64_t Get() const {
+    uint64_t field = 0;
+    for (uint64_t bit = first_bit(); bit < first_bit() + step_.bits; ++bit)
+      field = field << 1 | (static_cast<uint8_t>(bytes_[bit / 8]) >> (7 - bit % 8) & 1);
+    return field;
   }
-}
+  void Set(uint64_t field, StringEditor& string) {
+    const uint64_t differing = field ^ Get();
+    if (differing << (64U - step_.bits) == 0) return;
+    for (unsigned i = 0; i < step_.bits; ++i) {
+      const uint64_t bit = first_bit() + i;
+      if ((differing >> (step_.bits - 1U - i) & 1) != 0)
+        bytes_[bit / 8] = static_cast<char>(bytes_[bit / 8] ^ 0x80 >> bit % 8);
+    }
+    string.Write(step_.offset / 8, {bytes_.data(), size()});
+  }
+
+ private:
+  uint64_t first_bit() const { return step_.offset % 8; }
+  size_t size() const { return (first_bit() + step_.bits + 7) / 8; }
+
+  const Step& step_;
+  std::array<char, 1 + sizeof(uint64_t)> bytes_{};
+};
 
 // The low bits of `number` as the number that the step's type sees in them.
 int64_t Truncate(const Step& step, uint64_t number) {
@@ -88,12 +98,14 @@ std::optional<int64_t> Limit(const Step& step, const Wanted& wanted) {
   return wanted.fit == Wanted::Fit::kTooBig ? max : min;
 }
 
-void ApplyWrite(const Step& step, std::string& bytes, resp::ReplyWriter& reply) {
-  const int64_t old = Truncate(step, ReadField(bytes, step));
+void ApplyStep(const Step& step, StringEditor& string, resp::ReplyWriter& reply) {
+  FieldBytes field(string, step);
+  const int64_t old = Truncate(step, field.Get());
+  if (step.kind == Step::Kind::kGet) return reply.Integer(old);
   const bool is_set = step.kind == Step::Kind::kSet;
   const auto next = Limit(step, is_set ? WantedBySet(step) : WantedByIncrement(step, old));
   if (!next) return reply.Null();
-  WriteField(bytes, step, static_cast<uint64_t>(*next));
+  field.Set(static_cast<uint64_t>(*next), string);
   reply.Integer(is_set ? old : *next);
 }
 
@@ -107,10 +119,6 @@ size_t BytesWritten(const BitFieldOp& op) {
   return bytes;
 }
 
-void ApplyReads(const BitFieldOp& op, std::string_view bytes, resp::ReplyWriter& reply) {
-  for (const Step& step : op.steps) reply.Integer(Truncate(step, ReadField(bytes, step)));
-}
-
 }  // namespace
 
 // Steps see the effects of those before them. As in Redis the string grows to hold every field that
@@ -118,22 +126,13 @@ void ApplyReads(const BitFieldOp& op, std::string_view bytes, resp::ReplyWriter&
 void Apply(const BitFieldOp& op, const OpInput& in, OpOutput& out) {
   const std::optional<Value>& value = in.values[0];
   if (!CheckString(value, out)) return;
-  const std::string_view old = BytesOf(value);
+  StringEditor string(value);
+  if (const size_t written = BytesWritten(op); written > string.length())
+    string.Write(written - 1, {"\0", 1});
   out.reply.Array(op.steps.size());
-  const size_t written = BytesWritten(op);
-  if (written == 0) return ApplyReads(op, old, out.reply);
-
-  std::string bytes(old);
-  if (bytes.size() < written) bytes.resize(written);
-  for (const Step& step : op.steps) {
-    if (step.kind == Step::Kind::kGet) {
-      out.reply.Integer(Truncate(step, ReadField(bytes, step)));
-    } else {
-      ApplyWrite(step, bytes, out.reply);
-    }
-  }
-  if (value && bytes == old) return;
-  out.changes[0] = Change::PutOwned(std::move(bytes), ExpiryOf(value));
+  for (const Step& step : op.steps) ApplyStep(step, string, out.reply);
+  if (!string.has_changes()) return;
+  out.changes[0] = string.TakeChange();
   out.Tell(kSetBitEvent);
 }
 

@@ -37,11 +37,18 @@ struct BitSpan {
   uint64_t last;
 
   bool HoldsWordAt(uint64_t bit) const { return bit % 8 == 0 && bit + kWordBits - 1 <= last; }
+  uint64_t first_byte() const { return first / 8; }
+  uint64_t end_byte() const { return last / 8 + 1; }
+  // Returns the bits that lie in the string's `part` at `offset`, counted from the part's first.
+  BitSpan Within(uint64_t offset, std::string_view part) const {
+    return {std::max(first, offset * 8) - offset * 8,
+            std::min(last - offset * 8, part.size() * 8 - 1)};
+  }
 };
 
 // The bits that `range` selects; nullopt for none. A position before the start is the start.
-std::optional<BitSpan> Resolve(const BitRange& range, std::string_view bytes) {
-  const auto total = static_cast<int64_t>(bytes.size()) * (range.in_bits ? 8 : 1);
+std::optional<BitSpan> Resolve(const BitRange& range, const Value& string) {
+  const auto total = static_cast<int64_t>(cluster::LengthOf(string)) * (range.in_bits ? 8 : 1);
   const int64_t start = std::max<int64_t>(0, range.start < 0 ? range.start + total : range.start);
   const int64_t end =
       std::min(total - 1, std::max<int64_t>(0, range.end < 0 ? range.end + total : range.end));
@@ -52,32 +59,38 @@ std::optional<BitSpan> Resolve(const BitRange& range, std::string_view bytes) {
   return BitSpan{.first = first * 8, .last = last * 8 + 7};
 }
 
-// Counts the ones of each byte in that byte, and adds these counts up for all words of a block. The
-// compiler does that for several words at once. std::popcount would be a call for each word, since
-// not every processor has the instruction.
-constexpr uint64_t kWordsOfBlock = 16;  // a byte's sum stays below 256
-uint64_t CountOnesOfBlock(const char* block) {
-  uint64_t sums = 0;
-  for (uint64_t i = 0; i < kWordsOfBlock; ++i) {
+[[gnu::always_inline]] inline uint64_t CountOnesOfWords(const char* bytes, uint64_t words) {
+  uint64_t ones = 0;
+#pragma GCC unroll 4
+  for (uint64_t i = 0; i < words; ++i) {
     uint64_t word = 0;
-    std::memcpy(&word, block + i * sizeof(word), sizeof(word));
-    word -= word >> 1 & 0x5555'5555'5555'5555;
-    word = (word & 0x3333'3333'3333'3333) + (word >> 2 & 0x3333'3333'3333'3333);
-    sums += (word + (word >> 4)) & 0x0F0F'0F0F'0F0F'0F0F;
+    std::memcpy(&word, bytes + i * sizeof(word), sizeof(word));
+    ones += static_cast<uint64_t>(__builtin_popcountll(word));
   }
-  sums = (sums & 0x00FF'00FF'00FF'00FF) + (sums >> 8 & 0x00FF'00FF'00FF'00FF);
-  return sums * 0x0001'0001'0001'0001 >> 48;
+  return ones;
+}
+
+// Not every x86 processor has an instruction for that, so the compiler would make a call of it.
+#if defined(__x86_64__)
+[[gnu::target("popcnt")]] uint64_t CountOnesByInstruction(const char* bytes, uint64_t words) {
+  return CountOnesOfWords(bytes, words);
+}
+#endif
+
+uint64_t CountOnes(const char* bytes, uint64_t words) {
+#if defined(__x86_64__)
+  if (__builtin_cpu_supports("popcnt")) return CountOnesByInstruction(bytes, words);
+#endif
+  return CountOnesOfWords(bytes, words);
 }
 
 uint64_t CountOnes(std::string_view bytes, const BitSpan& span) {
   uint64_t ones = 0;
   for (uint64_t bit = span.first; bit <= span.last;) {
-    if (span.HoldsWordAt(bit + (kWordsOfBlock - 1) * kWordBits)) {
-      ones += CountOnesOfBlock(bytes.data() + bit / 8);
-      bit += kWordsOfBlock * kWordBits;
-    } else if (span.HoldsWordAt(bit)) {
-      ones += static_cast<uint64_t>(std::popcount(WordAt(bytes, bit)));
-      bit += kWordBits;
+    if (span.HoldsWordAt(bit)) {
+      const uint64_t words = (span.last + 1 - bit) / kWordBits;
+      ones += CountOnes(bytes.data() + bit / 8, words);
+      bit += words * kWordBits;
     } else {
       ones += BitAt(bytes, bit) ? 1 : 0;
       ++bit;
@@ -96,6 +109,31 @@ std::optional<uint64_t> FindFirst(bool wanted, std::string_view bytes, const Bit
       if (BitAt(bytes, bit) == wanted) return bit;
       ++bit;
     }
+  }
+  return std::nullopt;
+}
+
+std::optional<uint64_t> FindFirstOne(const Value& string, const BitSpan& span) {
+  std::optional<uint64_t> first;
+  cluster::ForEachPart(string, span.first_byte(), span.end_byte(),
+                       [&](uint64_t offset, std::string_view part) {
+                         if (first && *first < offset * 8) return;
+                         if (const auto found = FindFirst(true, part, span.Within(offset, part)))
+                           first = offset * 8 + *found;
+                       });
+  return first;
+}
+
+// A sparse string has no parts for its zeros, so this reads all bytes, a few at a time.
+std::optional<uint64_t> FindFirstZero(const Value& string, const BitSpan& span) {
+  if (string.is_plain()) return FindFirst(false, string.bytes, span);
+  constexpr uint64_t kAtOnce = 256;
+  std::string part;
+  for (uint64_t offset = span.first_byte(); offset < span.end_byte(); offset += part.size()) {
+    part.resize(std::min(kAtOnce, span.end_byte() - offset));
+    cluster::ReadPart(string, offset, part);
+    if (const auto found = FindFirst(false, part, span.Within(offset, part)))
+      return offset * 8 + *found;
   }
   return std::nullopt;
 }
@@ -160,27 +198,25 @@ std::string CombineBits(BitOpOp::Function function, std::span<const std::optiona
 void Apply(const SetBitOp& op, const OpInput& in, OpOutput& out) {
   const std::optional<Value>& value = in.values[0];
   if (!CheckString(value, out)) return;
-  const std::string_view old = BytesOf(value);
-  const uint64_t byte = op.offset / 8;
-  const bool grows = byte >= old.size();
-  const bool old_bit = !grows && BitAt(old, op.offset);
+  StringEditor string(value);
+  const uint64_t offset = op.offset / 8;
+  char byte = 0;
+  string.Read(offset, {&byte, 1});
+  const bool old_bit = BitAt({&byte, 1}, op.offset % 8);
   out.reply.Integer(old_bit ? 1 : 0);
-  if (!grows && old_bit == op.bit) return;
-
-  std::string bytes(old);
-  if (grows) bytes.resize(byte + 1);
-  const auto mask = static_cast<uint8_t>(0x80 >> (op.offset % 8));
-  const auto cleared = static_cast<uint8_t>(static_cast<uint8_t>(bytes[byte]) & ~mask);
-  bytes[byte] = static_cast<char>(op.bit ? cleared | mask : cleared);
-  out.changes[0] = Change::PutOwned(std::move(bytes), ExpiryOf(value));
+  if (offset < string.length() && old_bit == op.bit) return;
+  if (old_bit != op.bit) byte = static_cast<char>(byte ^ 0x80 >> op.offset % 8);
+  string.Write(offset, {&byte, 1});
+  out.changes[0] = string.TakeChange();
   out.Tell(kSetBitEvent);
 }
 
 void Apply(const GetBitOp& op, const OpInput& in, OpOutput& out) {
   const std::optional<Value>& value = in.values[0];
   if (!CheckString(value, out)) return;
-  const bool bit = value && op.offset / 8 < value->bytes.size() && BitAt(value->bytes, op.offset);
-  out.reply.Integer(bit ? 1 : 0);
+  char byte = 0;
+  if (value) cluster::ReadPart(*value, op.offset / 8, {&byte, 1});
+  out.reply.Integer(BitAt({&byte, 1}, op.offset % 8) ? 1 : 0);
 }
 
 void Apply(const BitCountOp& op, const OpInput& in, OpOutput& out) {
@@ -189,8 +225,14 @@ void Apply(const BitCountOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckString(value, out)) return;
   // Before the start and backwards at once is empty here, though both ends would clamp to 0.
   const bool backwards = op.range.start < 0 && op.range.end < 0 && op.range.start > op.range.end;
-  const auto span = backwards ? std::nullopt : Resolve(op.range, value->bytes);
-  out.reply.Integer(span ? static_cast<int64_t>(CountOnes(value->bytes, *span)) : 0);
+  const auto span = backwards ? std::nullopt : Resolve(op.range, *value);
+  if (!span) return out.reply.Integer(0);
+  uint64_t ones = 0;
+  cluster::ForEachPart(*value, span->first_byte(), span->end_byte(),
+                       [&](uint64_t offset, std::string_view part) {
+                         ones += CountOnes(part, span->Within(offset, part));
+                       });
+  out.reply.Integer(static_cast<int64_t>(ones));
 }
 
 // Without a given end the string counts as followed by zeros for ever; with one, it does not.
@@ -198,9 +240,9 @@ void Apply(const BitPosOp& op, const OpInput& in, OpOutput& out) {
   const std::optional<Value>& value = in.values[0];
   if (!value) return out.reply.Integer(op.bit ? -1 : 0);
   if (!CheckString(value, out)) return;
-  const auto span = Resolve(op.range, value->bytes);
+  const auto span = Resolve(op.range, *value);
   if (!span) return out.reply.Integer(-1);
-  const auto found = FindFirst(op.bit, value->bytes, *span);
+  const auto found = op.bit ? FindFirstOne(*value, *span) : FindFirstZero(*value, *span);
   if (found) return out.reply.Integer(static_cast<int64_t>(*found));
   const bool zeros_follow = !op.bit && !op.range.end_given;
   out.reply.Integer(zeros_follow ? static_cast<int64_t>(span->last + 1) : -1);

@@ -9,6 +9,7 @@
 #include "cluster/record/shown_value.h"
 #include "cluster/record/siblings.h"
 #include "cluster/record/small_collection.h"
+#include "cluster/record/string_bytes.h"
 #include "server/ops/encodings.h"
 #include "server/ops/expiry.h"
 #include "server/ops/parsers.h"
@@ -55,13 +56,16 @@ void ReplySiblings(const std::vector<cluster::Version>& siblings, int64_t now_ms
   const bool values_only = reply.protocol() == resp::Protocol::kResp2;
   reply.Array(siblings.size());
   for (const cluster::Version& sibling : siblings) {
+    const std::string whole =
+        sibling.is_sparse ? cluster::WholeBytesOf({.is_sparse = true, .bytes = sibling.bytes}) : "";
+    const std::string_view bytes = sibling.is_sparse ? whole : sibling.bytes;
     if (values_only) {
-      reply.Bulk(sibling.bytes);
+      reply.Bulk(bytes);
       continue;
     }
     reply.Map(3);
     reply.Bulk("value");
-    reply.Bulk(sibling.bytes);
+    reply.Bulk(bytes);
     reply.Bulk("hlc");
     reply.Bulk(TextOf(sibling.hlc));
     reply.Bulk("ttl");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/record/string_bytes.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
@@ -26,11 +27,12 @@ bool HasOnlyIntegers(Collection& set) {
   return only_integers;
 }
 
-std::string_view EncodingOfString(std::string_view bytes) {
+std::string_view EncodingOfString(const cluster::Value& string) {
   constexpr size_t kLongestInteger = 20;
   constexpr size_t kLongestEmbedded = 44;
-  if (bytes.size() <= kLongestInteger && ParseInteger(bytes)) return "int";
-  return bytes.size() <= kLongestEmbedded ? "embstr" : "raw";
+  const uint64_t length = cluster::LengthOf(string);
+  if (length <= kLongestInteger && ParseInteger(cluster::WholeBytesOf(string))) return "int";
+  return length <= kLongestEmbedded ? "embstr" : "raw";
 }
 
 }  // namespace
@@ -50,7 +52,7 @@ std::string_view NameOf(Encoding encoding) {
 
 std::string_view NameOfEncoding(const cluster::Value& value, cluster::Collection* collection,
                                 const EncodingLimits& limits) {
-  if (value.type == cluster::Type::kString) return EncodingOfString(value.bytes);
+  if (value.type == cluster::Type::kString) return EncodingOfString(value);
   return NameOf(EncodingOf(*collection, limits));
 }
 

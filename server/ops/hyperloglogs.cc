@@ -37,6 +37,17 @@ bool JoinHyperLogLogs(const OpInput& in, hll::Ranks& ranks, OpOutput& out) {
   return true;
 }
 
+// Writes the few bytes in which `after` differs from `before`, which has the same size.
+void WriteDifferences(uint64_t offset, std::string_view before, std::string_view after,
+                      StringEditor& string) {
+  constexpr size_t kFewBytes = 16;
+  if (before == after) return;
+  if (after.size() <= kFewBytes) return string.Write(offset, after);
+  const size_t half = after.size() / 2;
+  WriteDifferences(offset, before.substr(0, half), after.substr(0, half), string);
+  WriteDifferences(offset + half, before.substr(half), after.substr(half), string);
+}
+
 }  // namespace
 
 ParseResult ParsePfAdd(Args args, const ParseContext& context, OperationRequest& request) {
@@ -79,8 +90,14 @@ void Apply(const PfAddOp& op, const OpInput& in, OpOutput& out) {
       return out.reply.Error(kDamagedHyperLogLog);
   }
   out.ReplyCount(changed.empty() ? 0 : 1, kPfAddEvent);
-  if (!changed.empty())
+  if (changed.empty()) return;
+  if (value && hll::IsDense(value->bytes)) {
+    StringEditor string(value);
+    WriteDifferences(0, value->bytes, changed, string);
+    out.changes[0] = string.TakeChange();
+  } else {
     out.changes[0] = cluster::Change::PutOwned(std::move(changed), ExpiryOf(value));
+  }
 }
 
 void Apply(const PfCountOp&, const OpInput& in, OpOutput& out) {

@@ -64,6 +64,21 @@ bool MergesWithUnread(const Operation& operation) {
       operation);
 }
 
+bool ReadsStringsInParts(const Operation& operation) {
+  return std::visit(
+      []<typename Op>(const Op& op) {
+        if constexpr (kIsOneOf<Op, SetOp>) {
+          return !op.return_old && op.condition < SetOp::Condition::kIfEqual;
+        } else {
+          return kIsOneOf<Op, AppendOp, StrLenOp, GetRangeOp, SetRangeOp, SetBitOp, GetBitOp,
+                          BitCountOp, BitPosOp, BitFieldOp, SetNxOp, MSetNxOp, MSetExOp, DelOp,
+                          DeleteExpiredOp, ExistsOp, TypeOp, TtlOp, ExpireOp, PersistOp, RenameOp,
+                          CopyOp, MoveOp, SwapOp, ObjectOp, MemoryUsageOp, RestoreOp>;
+        }
+      },
+      operation);
+}
+
 std::optional<cluster::Type> AbsentIs(const Operation& operation) {
   return std::visit(
       []<typename Op>(const Op&) -> std::optional<cluster::Type> {

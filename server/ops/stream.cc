@@ -106,9 +106,9 @@ bool Stream::HasRoomAt(StreamId id) {
   const bool is_usual = id.ms >> 40 != 0 && id.ms >> 42 == 0 && id.sequence < 1024;
   if (is_usual || !LastEntry()) return true;
   const auto place_of = [](StreamId of) {
-    return cluster::OrderOfStreamItem(cluster::NameOfEntry(of));
+    return cluster::PlaceOfStreamItem(cluster::NameOfEntry(of));
   };
-  const cluster::ItemOrder place = place_of(id);
+  const cluster::ItemPlace place = place_of(id);
   if (place_of(LastEntry()->id) != place) return true;
   for (uint64_t most = 16;; most *= 16) {
     const std::vector<StreamEntry> last = Entries({}, most, /*from_end=*/true);

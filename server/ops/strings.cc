@@ -5,12 +5,12 @@
 #include <utility>
 
 #include <fmt/format.h>
-#include <xxhash.h>
 
 #include "server/ops/expiry.h"
 #include "server/ops/repeats.h"
 #include "server/ops/string_value.h"
 #include "server/text/text.h"
+#include "storage/checksum.h"
 
 namespace cartwheel::server {
 
@@ -33,8 +33,9 @@ void ReplyBytes(const OptionalValue& value, OpOutput& out) {
 
 constexpr size_t kDigestDigits = 16;
 
+// Redis's digest is XXH3-64 too.
 std::string DigestText(std::string_view bytes) {
-  return fmt::format("{:0{}x}", XXH3_64bits(bytes.data(), bytes.size()), kDigestDigits);
+  return fmt::format("{:0{}x}", storage::ChecksumOf(bytes, /*seed=*/0), kDigestDigits);
 }
 
 bool ConditionHolds(SetOp::Condition condition, std::string_view compared,
@@ -204,47 +205,46 @@ void Apply(const MSetExOp& op, const OpInput& in, OpOutput& out) {
 
 void Apply(const AppendOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckString(in.values[0], out)) return;
-  const std::string_view old = BytesOf(in.values[0]);
-  if (!CheckLength(old.size(), op.suffix.size(), in, out)) return;
-  std::string bytes;
-  bytes.reserve(old.size() + op.suffix.size());
-  bytes.append(old).append(op.suffix);
+  StringEditor string(in.values[0]);
+  if (!CheckLength(string.length(), op.suffix.size(), in, out)) return;
+  string.Write(string.length(), op.suffix);
   out.Tell({kStringEvents, "append"});
-  out.reply.Integer(static_cast<int64_t>(bytes.size()));
-  out.changes[0] = Change::PutOwned(std::move(bytes), ExpiryOf(in.values[0]));
+  out.reply.Integer(static_cast<int64_t>(string.length()));
+  out.changes[0] = string.TakeChange();
 }
 
 void Apply(const StrLenOp&, const OpInput& in, OpOutput& out) {
   if (!CheckString(in.values[0], out)) return;
-  out.reply.Integer(static_cast<int64_t>(BytesOf(in.values[0]).size()));
+  out.reply.Integer(in.values[0] ? static_cast<int64_t>(cluster::LengthOf(*in.values[0])) : 0);
 }
 
 void Apply(const GetRangeOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckString(in.values[0], out)) return;
-  const std::string_view bytes = BytesOf(in.values[0]);
-  const auto size = static_cast<int64_t>(bytes.size());
+  const cluster::Value string = in.values[0].value_or(cluster::Value{});
+  const auto size = static_cast<int64_t>(cluster::LengthOf(string));
   // Clamping would make one byte of two ends before the first byte, as Redis does for 0 -100.
   if (op.start < 0 && op.end < 0 && op.start > op.end) return out.reply.Bulk("");
   const int64_t start = std::max<int64_t>(op.start < 0 ? size + op.start : op.start, 0);
   const int64_t end = std::min(std::max<int64_t>(op.end < 0 ? size + op.end : op.end, 0), size - 1);
   if (start > end) return out.reply.Bulk("");
-  out.reply.Bulk(bytes.substr(static_cast<size_t>(start), static_cast<size_t>(end - start) + 1));
+  const auto offset = static_cast<size_t>(start);
+  const auto length = static_cast<size_t>(end - start) + 1;
+  if (string.is_plain()) return out.reply.Bulk(string.bytes.substr(offset, length));
+  std::string part(length, '\0');
+  cluster::ReadPart(string, offset, part);
+  out.reply.Bulk(part);
 }
 
 void Apply(const SetRangeOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckString(in.values[0], out)) return;
-  const std::string_view old = BytesOf(in.values[0]);
-  if (op.patch.empty()) return out.reply.Integer(static_cast<int64_t>(old.size()));
-  if (!CheckLength(static_cast<uint64_t>(op.offset), op.patch.size(), in, out)) return;
-  const auto offset = static_cast<size_t>(op.offset);
-  std::string bytes;
-  bytes.reserve(std::max(old.size(), offset + op.patch.size()));
-  bytes.append(old);
-  if (bytes.size() < offset + op.patch.size()) bytes.resize(offset + op.patch.size());
-  bytes.replace(offset, op.patch.size(), op.patch);
+  StringEditor string(in.values[0]);
+  if (op.patch.empty()) return out.reply.Integer(static_cast<int64_t>(string.length()));
+  const auto offset = static_cast<uint64_t>(op.offset);
+  if (!CheckLength(offset, op.patch.size(), in, out)) return;
+  string.Write(offset, op.patch);
   out.Tell({kStringEvents, "setrange"});
-  out.reply.Integer(static_cast<int64_t>(bytes.size()));
-  out.changes[0] = Change::PutOwned(std::move(bytes), ExpiryOf(in.values[0]));
+  out.reply.Integer(static_cast<int64_t>(string.length()));
+  out.changes[0] = string.TakeChange();
 }
 
 void Apply(const IncrByOp& op, const OpInput& in, OpOutput& out) {

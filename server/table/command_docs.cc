@@ -75,10 +75,10 @@ constexpr std::string_view kComplexity = R"(
 | DEL, UNLINK, SET over a collection, expiry, eviction | O(1), then O(n) in slices | O(n); UNLINK O(1) |
 | RENAME, RENAMENX, MOVE | O(n) in slices; at once in a script or transaction | O(1) |
 | COPY | the same | O(n) |
-| LTRIM | O(removed items) | O(removed blocks of items) |
+| LTRIM, XTRIM | O(1) for the whole pages that go, then O(removed pages) in slices | O(removed blocks of items) |
 | WATCH in a cluster | the first one at a node: O(n) | O(1) |
 | a command on several keys that are on different nodes | O(n) of each collection that its node does not own | refused by Redis Cluster |
-| APPEND, SETBIT, SETRANGE | O(n) in memory; the log gets only the change, and so do other owners if a [delta](versions.md#r9-deltas) fits | O(1) |
+| APPEND, SETBIT, SETRANGE | O(1), but O(n) for the first one [after a flush](strings.md) | O(1) |
 )";
 
 // "client|id" as CLIENT ID.

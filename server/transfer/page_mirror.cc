@@ -34,7 +34,7 @@ std::optional<std::vector<ChangedRun>> PageMirror::Follow(const cluster::PageDir
   std::vector<Page> before = std::exchange(pages_, {});
   pages_.reserve(directory.pages());
   auto old = before.begin();
-  for (const auto* entry = directory.From(0); entry != nullptr;
+  for (const auto* entry = directory.From(cluster::kFirstPlace); entry != nullptr;
        entry = directory.Behind(entry->range)) {
     for (; old != before.end() && old->range.first <= entry->range.last && !old->Is(*entry); ++old)
       Drop(*old, run());

@@ -14,9 +14,11 @@ Container AContainer() {
   constexpr ActorId kOne{7};
   constexpr ActorId kOther{9};
   Container container;
-  Put(container, Version{{kOne, 1}, {kOne, 1}, Hlc::At(1000), Type::kString, kNoExpiry, "value"});
+  Put(container,
+      Version{{kOne, 1}, {kOne, 1}, Hlc::At(1000), Type::kString, false, kNoExpiry, "value"});
   NoteDeletion(container, {kOther, 2});
-  Put(container, Version{{kOther, 4}, {kOther, 2}, Hlc::At(2000), Type::kString, 5000, "sibling"});
+  Put(container,
+      Version{{kOther, 4}, {kOther, 2}, Hlc::At(2000), Type::kString, false, 5000, "sibling"});
   Increment(container, {kOne, 2}, -3);
   Put(container, Element{.dot = {kOne, 300}, .hlc = {}, .type = Type::kSet, .name = "member"});
   IncrementField(container, "field", {kOther, 6}, 5);
@@ -41,7 +43,7 @@ Container ARootWithAPage() {
   page.own_contiguous = false;
   Container root;
   root.paging.emplace().pages.push_back({QuarterOf(Type::kSet), page});
-  root.paging->cleared = EncodeCleared(SomeReceived());
+  root.paging->cleared = EncodeCleared(Cleared(SomeReceived()));
   return root;
 }
 
@@ -67,8 +69,12 @@ std::vector<Message> SampleMessages() {
             .run_number = 4,
             .known = {.run = {2, 77}, .goes_on = true, .linked_ms = 5, .at = "db2:1"}},
       Replicate{.container = ARootWithAPage(), .delta = Delta{5, {{ActorId{7}, 2}}, "patch"}},
-      Read{.pages = PagesAsked{{{ActorId{7}, 2}}, {1, UINT64_MAX}, {1, 2, 3, 4}, true}},
-      ReadReply{.as_known = true, .pages = PagesTold{{1, 2, 3, 4}, true, ARootWithAPage()}},
+      Read{.pages = PagesAsked{{{ActorId{7}, 2}},
+                               {ItemPlace(1), ItemPlace(UINT64_MAX)},
+                               {1, 2, 3, ItemPlace(4)},
+                               true}},
+      ReadReply{.as_known = true,
+                .pages = PagesTold{{1, 2, 3, ItemPlace(4)}, true, ARootWithAPage()}},
       Replicate{.id = RequestId{1},
                 .ref = {3, "key"},
                 .epoch = 300,
@@ -248,7 +254,7 @@ std::vector<Message> SampleMessages() {
                 .is_in_place = true},
       Replicate{.container = ARootWithAPage(),
                 .delta = Delta{.digest = 5,
-                               .cuts = {9, 12},
+                               .cuts = {ItemPlace(9), ItemPlace(12)},
                                .of_more_pages = {{.digest = 6, .dropped = {{ActorId{7}, 2}}}}},
                 .is_in_place = true},
       AwaitKey{.wait = 7, .ref = {3, "list"}, .since_ms = 1'700'000'000'000},

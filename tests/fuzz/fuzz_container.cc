@@ -17,6 +17,7 @@
 #include "cluster/record/packed_elements.h"
 #include "cluster/record/pages.h"
 #include "cluster/record/record_checksum.h"
+#include "cluster/record/spliced_record.h"
 #include "tests/canary.h"
 #include "tests/fuzz/fuzzing.h"
 
@@ -107,7 +108,8 @@ void CheckRecord(std::string_view record, ActorTable& actors) {
     encoded.back() ^= 1;
   Require(actors.size() == known, "what decodes names no new actor");
   CheckPacked(record, actors, &container);
-  if (!container.elements.empty()) return CheckStored(container, actors);
+  if (!container.elements.empty() || cartwheel::cluster::PeekIsSpliced(record))
+    return CheckStored(container, actors);
   Require(encoded == record, "a container has one stored form");
 }
 
@@ -156,6 +158,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   for (const uint64_t id : {7, 3, 9, 1}) actors.NumberOf(ActorId{id});
   CheckRecord(ExactBuffer(input).view(), actors);
   CheckRecord(ExactBuffer(Sealed(std::string(input))).view(), actors);
+  std::string spliced;
+  cartwheel::cluster::EncodeSpliced("a value", {}, Sealed(std::string(input)), spliced);
+  CheckRecord(ExactBuffer(spliced).view(), actors);
   CheckMessage(ExactBuffer(input).view());
   return 0;
 }

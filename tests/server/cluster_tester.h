@@ -36,6 +36,7 @@ class ClusterTester {
       servers_.push_back(std::make_unique<ServerTester>(config, options_));
     }
     for (size_t a = 0; a < nodes; ++a) {
+      LearnReleases(a);
       for (size_t b = a + 1; b < nodes; ++b) Heal(a, b);
     }
     Settle();
@@ -74,6 +75,7 @@ class ClusterTester {
     ++options_.boot_nonce;
     const int64_t passed_us = at(node).now().monotonic_us - ServerTester::kStartMonotonicUs;
     servers_[node] = std::make_unique<ServerTester>(ServerTester::InMemory(), options_);
+    LearnReleases(node);
     at(node).Advance(waits_for_links ? 0 : passed_us);
   }
   // The key's owners first, the others behind them.
@@ -183,6 +185,12 @@ class ClusterTester {
     std::vector<std::pair<size_t, std::string>> waiting{};  // from whom, and what
   };
 
+  void LearnReleases(size_t node) {
+    for (size_t peer = 0; peer < servers_.size(); ++peer) {
+      if (peer != node)
+        at(node).server().parts().member.LearnProtocol(IdOf(peer), cluster::kNewestProtocol);
+    }
+  }
   bool StandsStill(size_t node) const { return frozen_.contains(node) || stalled_.contains(node); }
   bool Reaches(size_t from, size_t to) const {
     return links_.contains(std::minmax(from, to)) && !muted_.contains({from, to});

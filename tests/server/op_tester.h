@@ -231,6 +231,11 @@ class OpTester {
       case cluster::Change::Kind::kPut:
         keys_[key] = {std::string(change.bytes()), change.expire_at(), change.type()};
         break;
+      case cluster::Change::Kind::kSplice:
+        if (Find(ref) == nullptr) keys_[key] = {};
+        change.splices().ApplyTo(keys_[key].bytes);
+        keys_[key].expire_at = change.expire_at();
+        break;
       case cluster::Change::Kind::kDelete: keys_.erase(key); break;
       case cluster::Change::Kind::kExpire:
         EXPECT_NE(Find(ref), nullptr) << "expiry of an absent key: " << ref.key;

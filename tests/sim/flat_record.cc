@@ -13,7 +13,7 @@ std::optional<cluster::Container> FlatRecord(cluster::Replica& store, std::strin
   if (large == nullptr) return flat;
   flat.paging.reset();
   cluster::StoredRecord page;
-  for (const auto* at = large->directory.From(0); at != nullptr;
+  for (const auto* at = large->directory.From(cluster::kFirstPlace); at != nullptr;
        at = large->directory.Behind(at->range)) {
     store.pages().LoadToChange(*large, at->range, page);
     if (page.state != cluster::StoredRecord::State::kSound) return std::nullopt;

@@ -38,12 +38,16 @@ constexpr std::string_view kKinds = "SCLEZHX";
 constexpr size_t kKeysOfKind = 3;
 const Patterns kOnOneKey = {"SET S V",
                             "APPEND S V",
+                            "SETRANGE S 300 V",
+                            "SETBIT S 140000 1",
+                            "BITCOUNT S",
                             "GET S",
                             "DEL S",
                             "INCR C",
                             "GET C",
                             "RPUSH L V V V V",
                             "LPOP L",
+                            "LTRIM L -2 -1",
                             "LRANGE L 0 -1",
                             "DEL L",
                             "SADD E M M",
@@ -568,6 +572,8 @@ class World {
       if (word == "V") word = NewValue();
       if (word == "M") word = "m" + std::to_string(random_.Below(12));
       if (word == "I") word = "1-" + std::to_string(random_.Below(6));
+      if (options_.seed % 2 == 0 && (word.starts_with("1-") || word.starts_with("2-")))
+        word.insert(0, "2026122912000");  // a long id
       if (word.size() == 1 && kKinds.contains(word[0])) word = Key(word[0]);
     }
     return words;

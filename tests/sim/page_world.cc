@@ -181,7 +181,10 @@ class World {
              {"LREM", key, "0", name()},
              {"LSET", key, number, name()},
              {"LINSERT", key, "AFTER", name(), name()},
-             {"RPOPLPUSH", key, key}};
+             {"RPOPLPUSH", key, key},
+             {"RPUSH", key, name(), name(), name(), name(), name(), name(), name(), name()},
+             random_.Percent(50) ? Words{"LTRIM", key, "-" + number, "-1"}
+                                 : Words{"LTRIM", key, "0", number}};
     } else if (type == "set") {
       all = {{"SADD", key, name(), name(), name()},
              {"SADD", key, name()},

@@ -15,18 +15,18 @@ namespace {
 void ExpectPages(const PageDirectory& directory, const std::map<PageRange, uint32_t>& pages) {
   ASSERT_EQ(directory.pages(), pages.size());
   uint64_t items = 0;
-  ItemPlace gap = 0;
+  ItemPlace gap;
   for (const auto& [range, count] : pages) {
     ASSERT_EQ(directory.From(gap)->range, range);
     ASSERT_EQ(directory.At(gap).range,
-              (gap == range.first ? range : PageRange{gap, range.first - 1}));
+              (gap == range.first ? range : PageRange{gap, range.first.previous()}));
     ASSERT_EQ(directory.ItemsBefore(range.last), items);
     for (uint64_t i = 0; i < count; ++i) {
       uint64_t rank = items++;
       ASSERT_EQ(directory.OfRank(rank).range, range);
       ASSERT_EQ(rank, i);
     }
-    gap = range.last + 1;
+    gap = range.last.next();
   }
   ASSERT_EQ(directory.From(gap), nullptr);
   ASSERT_EQ(directory.items(), items);
@@ -42,8 +42,10 @@ TEST(PageDirectory, FindsPagesGapsAndRanksAlsoAfterItWasStored) {
   std::map<PageRange, uint32_t> pages;
   for (int round = 0; round < 60; ++round) {
     for (int i = 0; i < 200; ++i) {
-      const ItemPlace first = 10 * random.Below(300);
-      const PageRange range{first, first + 9};
+      const uint64_t first = 10 * random.Below(300);
+      const PageRange range = first < 2000
+                                  ? PageRange::Coarse(first, first + 9)
+                                  : PageRange{ItemPlace(2000, first), ItemPlace(2000, first + 9)};
       if (round % 20 < 5) {
         directory.Set({.range = range,
                        .items = pages[range] = static_cast<uint32_t>(random.Below(3)),

@@ -91,6 +91,7 @@ void LoneReplicaProperty::Write(KeptReplica& store, const Change& change) {
       if (at != model_.end()) model_.erase(at);
       break;
     case Change::Kind::kElements:  // collections_test.cc
+    case Change::Kind::kSplice:    // long_strings_test.cc
     case Change::Kind::kNone: break;
   }
   EXPECT_EQ(store.Write({database, key}, change, now_), changed);
@@ -174,7 +175,7 @@ void LoneReplicaProperty::ExpectSameKeys(KeptReplica& store, Database database) 
     ASSERT_EQ(read->has_value(), IsLive(value));
     if (!read->has_value()) continue;
     const int64_t written_at_ms = value.only_counted ? now_ : value.written_at_ms;
-    const Value expected{Type::kString, value.bytes, value.expire_at, written_at_ms};
+    const Value expected{Type::kString, false, value.bytes, value.expire_at, written_at_ms};
     EXPECT_EQ(**read, expected);
   }
   EXPECT_EQ(store.counts(database), counts);

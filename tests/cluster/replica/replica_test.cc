@@ -64,7 +64,7 @@ TEST_F(LoneReplicaTest, AnEmptyStoreHoldsNothing) {
 
 TEST_F(LoneReplicaTest, AWrittenValueIsReadBack) {
   EXPECT_TRUE(Put(3, "key", "bytes", kNow + 9));
-  EXPECT_EQ(Read(3, "key"), (Value{Type::kString, "bytes", kNow + 9, kNow}));
+  EXPECT_EQ(Read(3, "key"), (Value{Type::kString, false, "bytes", kNow + 9, kNow}));
   EXPECT_EQ(store_.counts(3), (Counts{.keys = 1, .expires = 1}));
 }
 
@@ -107,14 +107,14 @@ TEST_F(LoneReplicaTest, ExpiredRecordsCountUntilTheyAreReaped) {
 TEST_F(LoneReplicaTest, AnExpiryCanBeSetMovedAndTakenAway) {
   Put(0, "key", "bytes");
   EXPECT_TRUE(store_.Write({0, "key"}, Change::Expire(kNow + 50), kNow + 1));
-  EXPECT_EQ(Read(0, "key"), (Value{Type::kString, "bytes", kNow + 50, kNow}));
+  EXPECT_EQ(Read(0, "key"), (Value{Type::kString, false, "bytes", kNow + 50, kNow}));
   EXPECT_EQ(store_.reaper().NextExpiry(), kNow + 51);
   EXPECT_TRUE(store_.Write({0, "key"}, Change::Expire(kNow + 90), kNow + 2));
   EXPECT_EQ(store_.reaper().NextExpiry(), kNow + 91);
   EXPECT_TRUE(store_.Write({0, "key"}, Change::Expire(kNoExpiry), kNow + 3));
   EXPECT_EQ(store_.reaper().NextExpiry(), std::nullopt);
   EXPECT_EQ(store_.counts(0), (Counts{.keys = 1, .expires = 0}));
-  EXPECT_EQ(Read(0, "key"), (Value{Type::kString, "bytes", kNoExpiry, kNow}));
+  EXPECT_EQ(Read(0, "key"), (Value{Type::kString, false, "bytes", kNoExpiry, kNow}));
 }
 
 TEST_F(LoneReplicaTest, AnExpiryOfAnAbsentOrExpiredKeyDoesNothing) {

@@ -39,6 +39,13 @@ TEST(MessageCodec, EveryMessageComesBackAsItWas) {
   }
 }
 
+TEST(MessageCodec, PlacesWithFineBitsComeBack) {
+  for (const ItemPlace place : {ItemPlace(7, 1), kUnusedPlace, kLastPlace}) {
+    const Message message = Read{.pages = PagesAsked{{}, {place}, {1, 2, 3, place}, true}};
+    EXPECT_EQ(Decoded(Encoded(message)), message);
+  }
+}
+
 TEST(MessageCodec, EveryKindHasASample) {
   std::set<size_t> kinds;
   for (const Message& message : SampleMessages()) kinds.insert(message.index());

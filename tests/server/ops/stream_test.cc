@@ -28,16 +28,16 @@ std::string Request(const std::vector<std::string>& args) {
 }
 
 TEST(StreamLimits, OnePlaceTakesOnlySoManyEntries) {
-  constexpr uint64_t kInMicroseconds = 1'700'000'000'000'000;
+  constexpr uint64_t kHuge = uint64_t{1} << 63;
   cluster::SmallCollection items(nullptr, cluster::Type::kStream, {});
   Stream stream(items);
   stream.Add({1, 1}, kField);
   for (uint64_t sequence = 1; sequence < Stream::kMostEntriesInPlace; ++sequence)
-    stream.Add({kInMicroseconds, sequence}, kField);
-  EXPECT_TRUE(stream.HasRoomAt({kInMicroseconds, 70'000}));
-  stream.Add({kInMicroseconds, 70'000}, kField);
-  EXPECT_FALSE(stream.HasRoomAt({kInMicroseconds, 70'001}));
-  EXPECT_TRUE(stream.HasRoomAt({kInMicroseconds + 1000, 0}));
+    stream.Add({kHuge, kHuge + sequence}, kField);
+  EXPECT_TRUE(stream.HasRoomAt({kHuge, kHuge + 70'000}));
+  stream.Add({kHuge, kHuge + 70'000}, kField);
+  EXPECT_FALSE(stream.HasRoomAt({kHuge, kHuge + 70'001}));
+  EXPECT_TRUE(stream.HasRoomAt({kHuge + 1, 0}));
 
   ServerTester redis;
   auto entries = std::make_unique<cluster::ElementsChange>(items.TakeChange());
@@ -47,7 +47,8 @@ TEST(StreamLimits, OnePlaceTakesOnlySoManyEntries) {
   cluster::Effect effect;
   redis.server().parts().replica.Write({0, "s"}, {&change, 1}, {.now_ms = redis.now().unix_ms()},
                                        loaded, effect);
-  EXPECT_THAT(redis.Run("client", "XADD s 1700000000000000-* f v"), HasSubstr("too many entries"));
+  EXPECT_THAT(redis.Run("client", "XADD s 9223372036854775808-* f v"),
+              HasSubstr("too many entries"));
   EXPECT_EQ(redis.Run("client", "XLEN s"), "(integer) 65537");
 }
 

@@ -1,0 +1,111 @@
+#include "cluster/record/spliced_record.h"
+
+#include <algorithm>
+#include <array>
+
+#include <xxhash.h>
+
+#include "cluster/base/byte_fields.h"
+#include "cluster/base/encoding.h"
+#include "storage/checksum.h"
+
+namespace cartwheel::cluster {
+namespace {
+
+constexpr size_t kValueAt = 1;
+constexpr size_t kValueDigestBytes = 8;
+constexpr size_t kHeadSizeBytes = 4;
+constexpr size_t kHashedBlockBytes = 1024;
+
+char FirstByteFor(std::string_view head) {
+  return static_cast<char>(kSplicedFormat << 4 | (head[0] & 0x0f));
+}
+
+// A seed would make XXH3 compute a new secret for each block, so the offset comes in afterwards.
+uint64_t HashOfBlock(size_t offset, std::string_view block) {
+  if (block.empty()) return 0;
+  const uint64_t hash = storage::ChecksumOf(block, 0);
+  return XXH3_64bits_withSeed(&hash, sizeof(hash), offset);
+}
+
+uint64_t DigestOfValue(std::string_view value) {
+  uint64_t digest = 0;
+  for (size_t offset = 0; offset < value.size(); offset += kHashedBlockBytes)
+    digest ^= HashOfBlock(offset, value.substr(offset, kHashedBlockBytes));
+  return digest;
+}
+
+// Visits the blocks that change: those with a splice, and all from the old end to the new one.
+uint64_t DigestAfter(const SplicedRecord& before, std::span<const storage::Splice> splices,
+                     size_t size) {
+  const std::string_view value = before.value;
+  uint64_t digest = before.digest;
+  std::array<char, kHashedBlockBytes> block;
+  for (size_t offset = 0; !splices.empty(); offset += block.size()) {
+    const size_t next_change = std::min(splices.front().offset, value.size());
+    offset = std::max(offset, next_change - next_change % block.size());
+    const size_t end = std::min(offset + block.size(), size);
+    const std::string_view old = value.substr(std::min(offset, value.size()), block.size());
+    std::fill(std::ranges::copy(old, block.begin()).out, block.begin() + (end - offset), 0);
+    for (const storage::Splice& splice : splices) {
+      if (splice.offset >= end) break;
+      const size_t from = std::max(splice.offset, offset);
+      splice.bytes.copy(&block[from - offset], end - from, from - splice.offset);
+    }
+    while (!splices.empty() && splices.front().end() <= end) splices = splices.subspan(1);
+    digest ^= HashOfBlock(offset, old) ^ HashOfBlock(offset, {block.data(), end - offset});
+  }
+  return digest;
+}
+
+size_t SizeAfter(std::string_view value, std::span<const storage::Splice> splices) {
+  return splices.empty() ? value.size() : std::max(value.size(), splices.back().end());
+}
+
+void AppendEnd(uint64_t digest, std::string_view head, std::string& out) {
+  ByteWriter(out).U64(digest);
+  ByteWriter(out.append(head)).Little<kHeadSizeBytes>(head.size());
+}
+
+}  // namespace
+
+std::optional<SplicedRecord> SplicedRecord::Split(std::string_view record) {
+  constexpr size_t kFrameBytes = kValueAt + kValueDigestBytes + kHeadSizeBytes;
+  if (record.size() <= kFrameBytes) return std::nullopt;
+  const uint64_t head_bytes = LoadLittle<kHeadSizeBytes>(&record[record.size() - kHeadSizeBytes]);
+  if (head_bytes == 0 || head_bytes > record.size() - kFrameBytes) return std::nullopt;
+  ByteReader in(record.substr(kValueAt));
+  const SplicedRecord parts{.value = in.Take(record.size() - kFrameBytes - head_bytes),
+                            .digest = in.U64(),
+                            .head = in.Take(head_bytes)};
+  if (record[0] != FirstByteFor(parts.head)) return std::nullopt;
+  return parts;
+}
+
+bool SplicedRecord::HasRightDigest() const {
+  return DigestOfValue(value) == digest;
+}
+
+void EncodeSpliced(std::string_view value, std::span<const storage::Splice> splices,
+                   std::string_view head, std::string& out) {
+  const size_t size = SizeAfter(value, splices);
+  out.reserve(kValueAt + size + kValueDigestBytes + head.size() + kHeadSizeBytes);
+  out.assign(1, FirstByteFor(head)).append(value).resize(kValueAt + size);
+  for (const auto& [offset, bytes] : splices) bytes.copy(&out[kValueAt + offset], bytes.size());
+  AppendEnd(DigestOfValue(std::string_view(out).substr(kValueAt)), head, out);
+}
+
+storage::Splicing SplicingOf(const SplicedRecord& before, std::span<const storage::Splice> splices,
+                             std::string_view head, std::string& scratch) {
+  const size_t size = SizeAfter(before.value, splices);
+  AppendEnd(DigestAfter(before, splices, size), head, scratch.assign(1, FirstByteFor(head)));
+  storage::Splicing splicing{.kept = kValueAt + before.value.size(), .splices = {}};
+  splicing.splices.reserve(splices.size() + 2);
+  splicing.splices.push_back({0, std::string_view(scratch).substr(0, kValueAt)});
+  for (const auto& [offset, bytes] : splices)
+    splicing.splices.push_back({kValueAt + offset, bytes});
+  splicing.splices.push_back({kValueAt + size, std::string_view(scratch).substr(kValueAt)});
+  return splicing;
+}
+
+}  // namespace cartwheel::cluster

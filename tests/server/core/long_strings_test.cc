@@ -1,0 +1,179 @@
+// A small change of a long string is a splice at every owner, and a sparse one takes little room.
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "cluster/record/spliced_record.h"
+#include "cluster/record/store_key.h"
+#include "tests/random.h"
+#include "tests/server/cluster_tester.h"
+#include "tests/server/large_collections.h"
+
+namespace cartwheel::server::long_strings_test {
+namespace {
+
+using testing::StartsWith;
+
+constexpr int64_t kSecond = 1'000'000;
+
+class LongStrings : public testing::TestWithParam<size_t> {
+ protected:
+  LongStrings() : cluster_(GetParam(), {}, WithPagesOf(32)), nodes_(cluster_.NodesFor("{t}")) {
+    Run(0, "SET {t}first 1 NX");  // owner 0 takes over
+    cluster_.Advance(kSecond);
+  }
+
+  std::string Run(size_t node, std::string_view line) { return cluster_.Run(nodes_[node], line); }
+  ServerTester& At(size_t node) { return cluster_.at(nodes_[node]); }
+  std::string RecordAt(size_t owner, std::string_view key) {
+    std::string store_key;
+    cluster::EncodeStoreKey({0, key}, store_key);
+    return std::string(At(owner).engine().Get(storage::Keyspace::kData, store_key).value_or(""));
+  }
+  void ExpectAtEachOwner(const std::string& key, const std::string& value) {
+    for (size_t owner = 0; owner < 3; ++owner)
+      EXPECT_TRUE(cluster_.Ask(nodes_[owner], "client", "DYN.QUORUM R 1 GET " + key).text == value)
+          << owner;
+  }
+
+  ClusterTester cluster_;
+  std::vector<size_t> nodes_;
+};
+
+std::string AnyCommand(Random& random, uint64_t bytes) {
+  const uint64_t at = random.Below(bytes);
+  const uint64_t bit = at * 8 + random.Below(8);
+  const uint64_t near = at + random.Below(random.Percent(50) ? 20 : bytes);
+  const std::vector<std::string> all = {
+      fmt::format("SETBIT {{t}}k {} {}", bit, random.Below(2)),
+      fmt::format("SETBIT {{t}}k {} 1", random.Below(100)),
+      fmt::format("GETBIT {{t}}k {}", random.Below(100)),
+      fmt::format("SETRANGE {{t}}k {} v{}", at, bit),
+      fmt::format("APPEND {{t}}k v{}", bit),
+      fmt::format("BITFIELD {{t}}k INCRBY i13 {0} 77 GET u63 {0} SET i64 {1} -2", bit, bit + 5),
+      fmt::format("GETRANGE {{t}}k {} {}", at, near),
+      fmt::format("BITCOUNT {{t}}k {} {} BIT", bit, near * 8),
+      fmt::format("BITPOS {{t}}k {} {}", random.Below(2), random.Percent(50) ? at : 0),
+      fmt::format("EXPIREAT {{t}}k {}", 4'000'000'000 + at),
+      "EXPIRETIME {t}k",
+      "PERSIST {t}k",
+      "BITCOUNT {t}k",
+      "STRLEN {t}k",
+      "DIGEST {t}k",
+      "COPY {t}k {t}copy REPLACE",
+      random.Percent(20) ? "DEL {t}k" : "DIGEST {t}copy"};
+  return all[random.Below(all.size())];
+}
+
+// The model gets its string whole before each command, so it is never sparse and has no splices.
+TEST_P(LongStrings, AnswerLikePlainOnesAloneAndInTransactions) {
+  Random random(GetParam());
+  ServerTester model;
+  const auto in_model = [&model](const std::string& line) {
+    const resp::Reply before = model.Send("client", "GET {t}k");
+    if (!before.text.empty()) model.SendArgs("client", {"SET", "{t}k", before.text, "KEEPTTL"});
+    return model.Send("client", line);
+  };
+  for (int i = 0; i < 400; ++i) {
+    const size_t node = nodes_[random.Below(nodes_.size())];
+    const uint64_t bytes = i % 200 < 100 ? 30'000 : 600;
+    if (random.Percent(60)) {
+      const std::string line = AnyCommand(random, bytes);
+      ASSERT_TRUE(cluster_.Ask(node, "client", line) == in_model(line)) << i << line;
+      continue;
+    }
+    std::vector<resp::Reply> replies;
+    cluster_.Run(node, "MULTI");
+    for (int j = 0; j < 5; ++j) {
+      const std::string line = AnyCommand(random, bytes);
+      cluster_.Run(node, line);
+      replies.push_back(in_model(line));
+    }
+    ASSERT_TRUE(cluster_.Ask(node, "client", "EXEC").elements == replies) << i;
+  }
+  ExpectAtEachOwner("{t}k", model.Send("client", "GET {t}k").text);
+}
+
+TEST_P(LongStrings, SendOnlyWhatHasChanged) {
+  std::string value(20'000, 'a');
+  Run(0, "SET {t}k " + value);
+  const std::string script =
+      "EVAL \"redis.call('setrange', KEYS[1], 1, 'c') redis.call('append', KEYS[1], 'd') "
+      "redis.call('expire', KEYS[1], 99) redis.call('incr', KEYS[2])\" 2 {t}k {t}n";
+  const auto& statistics = At(1).server().parts().member.node().statistics();
+  for (const std::string& line :
+       {std::string("SETRANGE {t}k 0 b"), std::string("EXPIRE {t}k 100"), script}) {
+    const size_t before = cluster_.bytes_between_nodes;
+    const uint64_t in_place = statistics.changes_in_place;
+    Run(0, line);
+    EXPECT_LT(cluster_.bytes_between_nodes - before, 1500U) << line;
+    EXPECT_EQ(statistics.changes_in_place, in_place + 1) << line;
+  }
+  ExpectAtEachOwner("{t}k", value.replace(0, 2, "bc") + "d");
+  EXPECT_TRUE(cluster::PeekIsSpliced(RecordAt(2, "{t}k")));
+}
+
+TEST_P(LongStrings, ComeWholeToAnOwnerThatHasMissedASplice) {
+  Run(0, "SETRANGE {t}k 999 a");
+  cluster_.CutOff(nodes_[2]);
+  Run(0, "SETRANGE {t}k 0 b");
+  for (const size_t other : {0U, 1U}) cluster_.Heal(nodes_[other], nodes_[2]);
+  Run(0, "SETRANGE {t}k 1 c");
+  cluster_.HealAll();
+  cluster_.Advance(2 * kSecond);
+  ExpectAtEachOwner("{t}k", "bc" + std::string(997, '\0') + "a");
+}
+
+TEST_P(LongStrings, LoseTheSplicesOfAnEntryThatIsTakenBack) {
+  const std::string value = "b" + std::string(999, 'a');
+  Run(0, "SET {t}k " + std::string(1000, 'a'));
+  Run(0, "SETRANGE {t}k 0 b");
+  const std::string append = "EVAL \"return redis.call('append', KEYS[1], 'x')\" 1 {t}k\r\n";
+  At(0).Receive("unlucky", append + append);
+  At(0).EndTurn();
+  At(0).Receive("unlucky", append + "EVAL \"redis.call('set', KEYS[1], 'y')\" 1 {t}k\r\n");
+  At(0).EndTurn();
+  At(0).TakePeerOutput();
+  cluster_.CutOff(nodes_[0]);
+  ASSERT_THAT(At(0).Take("unlucky"), StartsWith("-UNCERTAIN"));
+  EXPECT_TRUE(At(0).server().parts().replica.Read({0, "{t}k"}, 0).value()->bytes == value);
+  EXPECT_EQ(Run(1, "SETNX {t}other 1"), "(integer) 1");
+  cluster_.HealAll();
+  cluster_.Advance(2 * kSecond);
+  ExpectAtEachOwner("{t}k", value);
+}
+
+TEST_P(LongStrings, ThatAreSparseTakeNoRoomForTheirZeros) {
+  for (uint64_t user = 1; user <= 200; ++user)
+    ASSERT_EQ(Run(user % 3, fmt::format("SETBIT {{t}}k {} 1", user * 21'000'000)), "(integer) 0");
+  Run(1, "RENAME {t}k {t}day");
+  for (size_t owner = 0; owner < 3; ++owner) {
+    EXPECT_LT(RecordAt(owner, "{t}day").size(), 8000U);
+    EXPECT_EQ(Run(owner, "DYN.QUORUM R 1 BITCOUNT {t}day"), "(integer) 200");
+  }
+  EXPECT_EQ(Run(2, "STRLEN {t}day"), "(integer) 525000001");
+  EXPECT_EQ(Run(2, "BITPOS {t}day 1"), "(integer) 21000000");
+}
+
+TEST_P(LongStrings, KeepTheFormsOfRelease03WhileAMemberHasIt) {
+  // The owners choose such a member as their coordinator, so that one has to know of another.
+  for (size_t node = 0; node < nodes_.size(); ++node) {
+    At(node).server().parts().member.LearnProtocol(
+        ClusterTester::IdOf(node + 1 == nodes_.size() ? nodes_[0] : nodes_.back()),
+        cluster::kOldestProtocol);
+  }
+  for (const char* line : {"SETBIT {t}k 800000 1", "SETBIT {t}k 5 1", "EXPIRE {t}k 100"}) {
+    Run(0, line);
+    EXPECT_GT(RecordAt(0, "{t}k").size(), 100'000U);
+    EXPECT_FALSE(cluster::PeekIsSpliced(RecordAt(0, "{t}k")));
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Nodes, LongStrings, testing::Values(3, 5),
+                         testing::PrintToStringParamName());
+
+}  // namespace
+}  // namespace cartwheel::server::long_strings_test
