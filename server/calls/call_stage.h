@@ -41,7 +41,7 @@ constexpr bool MayFollow(CallStage stage, CallStage next) {
     case kNew: return is(kFollows, kStart, kBlockIsReady, kHasReply);
     case kFollows: return is(kParked);
     case kParked: return is(kStart, kWriteSlice);
-    case kStart: return is(kParked, kAskForTerm, kRead, kRun);
+    case kStart: return is(kParked, kAskForTerm, kRead, kRun, kBlockIsReady);
     case kAwaitsQuiet: return is(kStart, kHasRead);
     case kAskForTerm: return is(kAwaitsTerm, kHasTerm, kStart, kHasReply);
     case kAwaitsTerm: return is(kHasTerm, kStart, kHasReply);

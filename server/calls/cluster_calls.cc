@@ -193,9 +193,7 @@ void ClusterCalls::AwaitAll(Session& session, ReplyId blocking) {
 }
 
 void ClusterCalls::NoteBlockHasRun(const Origin& origin) {
-  const auto* const attempt = std::get_if<ForDecision>(&origin);
-  if (attempt == nullptr) return;
-  const auto [session, call] = ClientOf(*attempt);
+  const auto [session, call] = ClientOf(origin);
   if (call == nullptr) return;
   for (const uint64_t hash : call->updates) session->updating.Remove(hash);
   call->updates.clear();
@@ -351,10 +349,28 @@ void ClusterCalls::Watch(Session& session, const Command& command, Args keys, No
       args.push_back(key);
   }
   if (args.size() == 1) return session.writer().Ok();
+  if (args.size() == 2 && WatchLocally(session, args, now)) return;
   const CallOptions options{.database = session.database, .levels = session.present_levels()};
   fan_out_.Scatter(Reserve(session, &command), *FindCommand(args[0]), args, options,
                    driver_.TimeOf(now));
   AwaitAll(session);
+}
+
+// Reads the state of one key under the lease. Returns false if the owners have to be asked.
+bool ClusterCalls::WatchLocally(Session& session, Args args, Now now) {
+  CallOptions options = OptionsOf(session);
+  options.session = &session.seen;
+  Reply state;
+  resp::ReplyWriter writer(state.bytes, session.protocol);
+  writer.Array(1);
+  const size_t head = state.bytes.size();
+  if (session.replies.awaited() > 0 ||
+      !router_.ReadLocally(*FindCommand(args[0]), args, options, driver_.TimeOf(now), writer) ||
+      !ErrorTextOf(std::string_view(state.bytes).substr(head)).empty())
+    return false;
+  TakeStates(session.transaction, state);
+  session.writer().Ok();
+  return true;
 }
 
 // In a transaction, or after the client's input has ended, WAIT and WAITAOF must not block. They
@@ -580,12 +596,14 @@ bool ClusterCalls::MayRetry(const ForDecision& attempt) {
          });
 }
 
-// Returns the session and the call that wait for the decision. The call is nullptr if no client of
+// Returns the session and the call that wait for the reply. The call is nullptr if no client of
 // this node waits for it.
-std::pair<Session*, PendingCall*> ClusterCalls::ClientOf(const ForDecision& attempt) {
-  const DecisionAttempts::Decision* const decision = router_.attempts().Find(attempt.decision);
-  const auto* const place =
-      decision == nullptr ? nullptr : std::get_if<ReplyPlace>(&decision->client);
+std::pair<Session*, PendingCall*> ClusterCalls::ClientOf(const Origin& origin) {
+  if (const auto* const attempt = std::get_if<ForDecision>(&origin)) {
+    const DecisionAttempts::Decision* const decision = router_.attempts().Find(attempt->decision);
+    return decision == nullptr ? std::pair<Session*, PendingCall*>() : ClientOf(decision->client);
+  }
+  const auto* const place = std::get_if<ReplyPlace>(&origin);
   Session* const session = place == nullptr ? nullptr : clients_.Find(place->session);
   return {session, session == nullptr ? nullptr : session->replies.CallOf(place->reply)};
 }

@@ -103,9 +103,10 @@ class ClusterCalls final : public Calls {
   bool TakeEvents(cluster::Time now);
   bool TakeResults(Now now, cluster::Time time);
   void Deliver(CallResult& result, Now now, cluster::Time time);
+  bool WatchLocally(Session& session, Args args, Now now);
   bool MayListLocally(Session& session, Now now);
   bool MayRetry(const ForDecision& attempt);
-  std::pair<Session*, PendingCall*> ClientOf(const ForDecision& attempt);
+  std::pair<Session*, PendingCall*> ClientOf(const Origin& origin);
   void Give(Session& session, ReplyId id, Reply&& reply, Now now);
   void EndBlocking(Session& session, bool found_item);
 

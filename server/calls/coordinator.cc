@@ -129,6 +129,7 @@ CallStage Coordinator::Start(CoordinatedCall& call, cluster::Time now) {
   if (IsSecondAttempt(call)) return CallStage::kRead;
   if (call.decision || terms_.BeginDecision(call, now)) return CallStage::kAskForTerm;
   if (call.access == Access::kBlindWrite || freshness_.CountsLocally(call)) return CallStage::kRun;
+  if (reads_.ReadsBlockLocally(call, now)) return CallStage::kBlockIsReady;
   call.skips_read = freshness_.MaySkipRead(call);
   return call.skips_read ? CallStage::kRun : CallStage::kRead;
 }
@@ -262,8 +263,9 @@ std::optional<Origin> Coordinator::EndBlock(CallId id, Reply reply, const KeyVie
       next == CallStage::kHasWritten &&
       std::ranges::all_of(std::views::iota(size_t{0}, call.request.keys.size()),
                           [&](size_t key) { return terms_.IsLogged(call, key); });
+  const bool is_over = is_logged || call.command->HasFlag(kReadOnly);
   Advance(call, next, now);
-  return is_logged ? std::optional(origin) : std::nullopt;
+  return is_over ? std::optional(origin) : std::nullopt;
 }
 
 void Coordinator::FailBlock(CallId id, Reply error) {

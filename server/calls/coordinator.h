@@ -59,7 +59,7 @@ class Coordinator {
   // has seen of the keys, in place of `options.session`.
   Begun Begin(const Origin& origin, const Command& command, Args args, const CallOptions& options,
               const cluster::SeenOfKeys* seen, cluster::Time now);
-  // Answers the read of one key, or of independent keys as in MGET, from this replica alone.
+  // Answers a read from this replica alone, if leases cover all of its keys.
   // Returns false if the caller has to use Begin instead. `options.session` must be set.
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
                    resp::ReplyWriter& reply) {
@@ -97,8 +97,8 @@ class Coordinator {
   // changes in `view` to the replica. The client gets `reply` when the log entry with these changes
   // is chosen, and the owners that a write waits for have the changes.
   //
-  // Returns the block's origin if the block is in the log now with all of its keys. It never runs
-  // again then, and later commands on these keys come behind it.
+  // Returns the block's origin if the block only reads, or is in the log now with all of its keys.
+  // It never runs again then, and later commands on these keys come behind it.
   std::optional<Origin> EndBlock(CallId id, Reply reply, const KeyView& view,
                                  std::span<const StoredKey> undeclared, cluster::Time now);
   // Ends the block with `error`. None of its changes is made.

@@ -39,20 +39,16 @@ bool IsAheadOfQuorum(const cluster::LargeCollection* own, const cluster::Contain
 
 bool ReadPhase::ReadLocally(const Command& command, Args args, const CallOptions& options,
                             cluster::Time now, resp::ReplyWriter& reply) {
-  const KeyPositions& keys = command.keys;
-  const bool has_one_key = keys.first == 1 && (keys.last == 1 || args.size() == 2);
-  const bool has_only_keys = command.gather == Gather::kElements || command.gather == Gather::kSum;
-  if (!(has_one_key || has_only_keys) || keys.by_patterns || parts_.queue.keeps_any_order())
+  if (command.parse == nullptr || command.keys.by_patterns || parts_.queue.keeps_any_order() ||
+      MayBlock(command, args) || !executor_.Parse(command, args, options.database, local_request_))
     return false;
-  const Args names = args.subspan(1, has_one_key ? 1 : args.size() - 1);
-  for (const std::string_view name : names) {
-    if (!parts_.freshness.MayReadLocally({options.database, name}, command.needs, options, now))
-      return false;
+  const auto& keys = local_request_.keys;
+  for (const cluster::KeyRef& ref : keys) {
+    if (!parts_.freshness.MayReadLocally(ref, command.needs, options, now)) return false;
   }
-  if (!executor_.Parse(command, args, options.database, local_request_)) return false;
+  const bool has_one_key = keys.size() == 1;
   const auto learn = [this, &options](const cluster::KeyRef& ref, const cluster::Container& read) {
-    if (!node_.leases().IsEverywhere(cluster::PartitionOfKey(ref.key), read.context))
-      options.session->Learn(ref, cluster::SeenOf(read));
+    NoteLocalRead(ref, read, *options.session);
   };
   const RunOptions::OnLoad on_load = learn;
   const size_t reply_began = reply.size();
@@ -61,13 +57,41 @@ bool ReadPhase::ReadLocally(const Command& command, Args args, const CallOptions
       {.now = now, .only_plans = true, .on_load = has_one_key ? nullptr : &on_load}, reply);
   // The record or one of its pages may be damaged here. The reply is taken back, so that the caller
   // asks the other owners, which may have an intact copy.
-  if (outcome.is_unreadable || (outcome.summary.is_error() && outcome.last_read->paging)) {
+  const auto may_be_of_page = [&] {
+    return has_one_key ? static_cast<bool>(outcome.last_read->paging)
+                       : outcome.summary.status != Status::kWrongType;
+  };
+  if (outcome.is_unreadable || (outcome.summary.is_error() && may_be_of_page())) {
     reply.TakeBack(reply_began, reply.size());
     return false;
   }
-  parts_.counts.lone_reads += names.size();
-  if (has_one_key) learn({options.database, args[1]}, *outcome.last_read);
+  parts_.counts.lone_reads += keys.size();
+  if (has_one_key) learn(keys[0], *outcome.last_read);
   return true;
+}
+
+bool ReadPhase::ReadsBlockLocally(const CoordinatedCall& call, cluster::Time now) {
+  const auto may_read = [&](const cluster::KeyRef& ref) {
+    return parts_.freshness.MayReadLocally(ref, call.command->needs, call.options, now) &&
+           store_.SoundBytes(ref);
+  };
+  if (!IsBlock(*call.command) || !call.command->HasFlag(kReadOnly) ||
+      call.options.session == nullptr || parts_.queue.keeps_any_order() ||
+      !std::ranges::all_of(call.request.keys, may_read))
+    return false;
+  for (const cluster::KeyRef& ref : call.request.keys) {
+    if (store_.Load(ref, now.unix_ms, loaded_, cluster::Items::kMayStayPacked))
+      NoteLocalRead(ref, loaded_.container(), *call.options.session);
+  }
+  parts_.counts.lone_reads += call.request.keys.size();
+  return true;
+}
+
+// The session need not remember a write that every owner has.
+void ReadPhase::NoteLocalRead(const cluster::KeyRef& ref, const cluster::Container& read,
+                              cluster::SessionContext& session) {
+  if (!node_.leases().IsEverywhere(cluster::PartitionOfKey(ref.key), read.context))
+    session.Learn(ref, cluster::SeenOf(read));
 }
 
 // ---- asking the replicas

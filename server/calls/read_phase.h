@@ -40,6 +40,9 @@ class ReadPhase {
   // Answers a read from this replica alone, or returns false. See Coordinator::ReadLocally.
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
                    resp::ReplyWriter& reply);
+  // Whether the call is a read-only script of this node's client that can run at once, because the
+  // lease covers all of its keys. If so, they count as read.
+  bool ReadsBlockLocally(const CoordinatedCall& call, cluster::Time now);
   // Notes in the client's session that a read of the call's partitions is under way. The client's
   // later writes to these partitions then wait for the read, also those that other nodes
   // coordinate.
@@ -64,6 +67,8 @@ class ReadPhase {
     size_t key;
   };
 
+  void NoteLocalRead(const cluster::KeyRef& ref, const cluster::Container& read,
+                     cluster::SessionContext& session);
   bool NeedsKnowledge(const CoordinatedCall& call) const;
   bool ReadsAlone(const CoordinatedCall& call, cluster::Time now);
   std::optional<CallStage> CheckOutcome(CoordinatedCall& call, cluster::Time now);

@@ -157,6 +157,33 @@ TEST_F(LocalListing, NeedsNoOtherNodeUnderALease) {
   EXPECT_EQ(AtOnce("SCAN 0 MATCH a COUNT 100000"), "*2\r\n$1\r\n0\r\n*1\r\n$1\r\na\r\n");
 }
 
+TEST_F(LocalListing, IsLikeReadsOfSeveralKeys) {
+  cluster_.Run(nodes_[0], "SADD s x y");
+  cluster_.Run(nodes_[0], "SADD t y z");
+  EXPECT_EQ(AtOnce("SINTER s t"), "*1\r\n$1\r\ny\r\n");
+  EXPECT_EQ(AtOnce("OBJECT ENCODING a"), "$3\r\nint\r\n");
+  EXPECT_EQ(AtOnce("SINTER s a").substr(0, 10), "-WRONGTYPE");
+  cluster_.Mute(nodes_[0], nodes_[1]);
+  cluster_.Run(nodes_[0], "SADD t x");
+  cluster_.Advance(300'000);
+  EXPECT_EQ(AtOnce("SINTER s t"), "");
+}
+
+TEST_F(LocalListing, IsLikeWatchAndReadOnlyScripts) {
+  const std::string get = "EVAL_RO \"return redis.call('get', KEYS[1])\" 1 a";
+  EXPECT_EQ(AtOnce(get + "\r\n" + get + "\r\nWATCH a"), "$1\r\n1\r\n$1\r\n1\r\n+OK\r\n");
+  cluster_.Run(nodes_[0], "SET a 2");
+  for (const char* line : {"MULTI", "GET a"}) cluster_.Run(nodes_[1], line);
+  EXPECT_EQ(cluster_.Run(nodes_[1], "EXEC"), "(nil array)");
+  EXPECT_EQ(AtOnce("WATCH a"), "+OK\r\n");
+  for (const char* line : {"MULTI", "GET a"}) cluster_.Run(nodes_[1], line);
+  EXPECT_EQ(cluster_.Run(nodes_[1], "EXEC"), "1) \"2\"");
+  cluster_.Mute(nodes_[0], nodes_[1]);
+  cluster_.Run(nodes_[0], "SET a 3");
+  cluster_.Advance(300'000);
+  EXPECT_EQ(AtOnce(get), "");
+}
+
 TEST_F(LocalListing, EndsWithTheLease) {
   cluster_.Mute(nodes_[0], nodes_[1]);
   cluster_.Run(nodes_[0], "SET c 3");
