@@ -3,7 +3,8 @@
 
 Each case (census_cases.py) runs on 10, 10,000 and 100,000 items; a string has 10 bytes an item. It runs alone, and in a
 transaction with a second key. One node stands beside the peer, and three nodes beside the peer with two replicas. One
-client sends pipelines to the coordinator. Only the main threads count, so a flush falls on no other case.
+client sends pipelines to the coordinator. Only the main threads count, so a flush falls on no other case. It fails if a
+row passes a limit and is of no kind in census_exceptions.py.
 
     make bench WHAT=census BENCH="--beside valkey-server"
     make bench WHAT=census BENCH="--only '^hash: H.*EXPIRE' --most 0,0"      prints all rows of these cases
@@ -17,6 +18,7 @@ from dataclasses import dataclass
 from applications import print_head, print_row, start_systems
 from census_cases import LEFT_OUT, SHAPES
 from census_client import Client, Refused
+from census_exceptions import EXCEPTIONS
 from servers import CARTWHEEL
 
 # The cost of a case may grow this much faster than the peer's, from the last size but one to the last.
@@ -104,14 +106,22 @@ def rows_of(shape, nodes, clients, options):
             yield row
 
 
-def report(rows, most):
-    """Prints the rows that pass a limit, and returns their number."""
-    bad = sorted((row for row in rows if row.findings(most)), key=lambda row: -row.ratio)
+def print_rows(rows, most):
     print_head(["case", "nodes", "form", "items", "CPU us/op", "peer", "ratio", "finding"])
-    for row in bad:
+    for row in rows:
         print_row([row.case, str(row.nodes), "block" if row.in_block else "alone", f"{row.items:,}",
                    f"{row.ours_us:.1f}", f"{row.peer_us:.1f}", f"{row.ratio:.1f}", ", ".join(row.findings(most))])
-    print(f"\n{len(rows) - len(bad)} of {len(rows)} rows are within the limits")
+
+
+def report(rows, most):
+    """Prints the rows that pass a limit, and returns how many of them are no exception."""
+    over = sorted((row for row in rows if row.findings(most)), key=lambda row: -row.ratio)
+    bad = [row for row in over if not any(kind.has(row) for kind in EXCEPTIONS)]
+    print_rows(bad, most)
+    print("\nThe worst row of each exception:\n")
+    print_rows(filter(None, (next(filter(kind.has, over), None) for kind in EXCEPTIONS)), most)
+    print(f"\n{len(rows) - len(over)} of {len(rows)} rows are within the limits, "
+          f"{len(over) - len(bad)} are exceptions, and {len(bad)} are neither")
     return len(bad)
 
 

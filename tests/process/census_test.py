@@ -5,9 +5,10 @@ import unittest
 from lab import PATIENT, ROOT, Lab
 
 sys.path.insert(0, str(ROOT / "tests" / "bench"))
-from census import commands_without_case, forms_of, operations_of  # noqa: E402
+from census import Row, commands_without_case, forms_of, operations_of  # noqa: E402
 from census_cases import SHAPES  # noqa: E402
 from census_client import Client, Refused  # noqa: E402
+from census_exceptions import EXCEPTIONS  # noqa: E402
 
 
 class Cases(unittest.TestCase):
@@ -25,6 +26,14 @@ class Cases(unittest.TestCase):
         self.assertEqual(commands_without_case(client), [])
         without_streams = [shape for shape in SHAPES if shape.name != "stream"]
         self.assertLess({"XADD", "XINFO GROUPS"}, set(commands_without_case(client, without_streams)))
+
+    def test_each_exception_has_a_case_and_a_reason_in_the_manual(self):
+        manual = (ROOT / "docs" / "performance.md").read_text()
+        rows = [Row(f"{shape.name}: {case}", 3, form, 100_000)
+                for shape in SHAPES for case in shape.cases for form in forms_of(case)]
+        for kind in EXCEPTIONS:
+            self.assertTrue(any(map(kind.has, rows)), kind.name)
+            self.assertTrue(f"\n| {kind.name} | " in manual, kind.name)
 
     def test_no_case_gets_an_error_on_one_node_or_three(self):
         for client in self.client_of([self.lab.cartwheel()]), self.client_of(self.lab.cluster(3, *PATIENT)):
