@@ -37,7 +37,9 @@ struct FoundCell {
 // Returns the word's cell, or the free cell that it would get, or nullopt if there is neither.
 // `number_at` reads the number of the cell at an offset.
 std::optional<FoundCell> FindCell(uint64_t cells, uint64_t word, const auto& number_at) {
-  const uint64_t hash = XXH3_64bits(&word, sizeof(word));
+  std::array<char, sizeof(word)> bytes;
+  StoreLittle<sizeof(word)>(word, bytes.data());
+  const uint64_t hash = XXH3_64bits(bytes.data(), bytes.size());
   uint64_t cell = (hash >> 32) * cells >> 32;
   for (uint64_t left = cells; left > 0; --left, cell = cell + 1 == cells ? 0 : cell + 1) {
     const uint64_t number = number_at(OffsetOfCell(cell));

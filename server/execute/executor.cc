@@ -15,6 +15,20 @@
 namespace cartwheel::server {
 namespace {
 
+constexpr std::string_view kTooManyZeros =
+    "ERR the command needs all bytes of sparse strings that are longer than 1 GiB together";
+
+bool IsInParts(const std::optional<cluster::Value>& value) {
+  return value && !value->is_plain();
+}
+
+// Sparse strings take next to no room, so a short command on a few of them could take all memory.
+bool AreTooLongAsPlain(std::span<const std::optional<cluster::Value>> values) {
+  uint64_t bytes = 0;
+  for (const auto& value : values) bytes += IsInParts(value) ? cluster::LengthOf(*value) : 0;
+  return bytes > 1 << 30 && values.size() > 1;
+}
+
 constexpr size_t kMostKeyShown = 100;
 
 bool AsksForIdleTime(const Operation& operation) {
@@ -171,9 +185,15 @@ bool Executor::Decide(const Pass& pass, const Source& source) {
   }
   if (!(source.merged.empty() ? ReadValues(pass, source.view) : ReadMerged(pass, source.merged)))
     return false;
-  for (std::optional<cluster::Value>& value : values_) {
-    if (value && !value->is_plain() && !ReadsStringsInParts(pass.request.operation)) [[unlikely]]
-      MakePlain(*value);
+  if (std::ranges::any_of(values_, IsInParts) && !ReadsStringsInParts(pass.request.operation))
+      [[unlikely]] {
+    if (AreTooLongAsPlain(values_)) {
+      pass.reply.Error(kTooManyZeros);
+      return false;
+    }
+    for (std::optional<cluster::Value>& value : values_) {
+      if (IsInParts(value)) MakePlain(*value);
+    }
   }
   Apply(pass);
   return true;

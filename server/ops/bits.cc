@@ -153,18 +153,18 @@ void ChangeBytes(std::string& result, std::string_view source, Change change) {
     bytes[at] = static_cast<char>(change(bytes[at], at < source.size() ? source[at] : 0));
 }
 
-std::string CombineBits(BitOpOp::Function function, std::span<const std::optional<Value>> sources,
-                        size_t length) {
+std::string CombineParts(BitOpOp::Function function, std::span<const std::string_view> sources,
+                         size_t length) {
   using enum BitOpOp::Function;
-  const auto fold = [length](std::span<const std::optional<Value>> some, auto change) {
-    std::string result(BytesOf(some[0]));
+  const auto fold = [length](std::span<const std::string_view> some, auto change) {
+    std::string result(some[0]);
     result.resize(length);
-    for (const auto& source : some.subspan(1)) ChangeBytes(result, BytesOf(source), change);
+    for (const std::string_view source : some.subspan(1)) ChangeBytes(result, source, change);
     return result;
   };
   const auto with_first = [&](auto change) {
     std::string others = fold(sources.subspan(1), std::bit_or());
-    ChangeBytes(others, BytesOf(sources[0]), change);
+    ChangeBytes(others, sources[0], change);
     return others;
   };
   switch (function) {
@@ -179,16 +179,41 @@ std::string CombineBits(BitOpOp::Function function, std::span<const std::optiona
   }
   std::string result(length, '\0');
   if (function == kNot) {
-    ChangeBytes(result, BytesOf(sources[0]), [](auto /*zero*/, auto first) { return ~first; });
+    ChangeBytes(result, sources[0], [](auto /*zero*/, auto first) { return ~first; });
     return result;
   }
   std::string twice(length, '\0');
-  for (const auto& source : sources) {
-    const std::string_view bytes = BytesOf(source);
+  for (const std::string_view bytes : sources) {
     for (size_t i = 0; i < bytes.size(); ++i) {
       twice[i] = static_cast<char>(twice[i] | (result[i] & bytes[i]));
       result[i] = static_cast<char>((result[i] | bytes[i]) & ~twice[i]);
     }
+  }
+  return result;
+}
+
+// Goes part by part, so the zeros of sparse sources never exist at once.
+std::string CombineBits(BitOpOp::Function function, std::span<const std::optional<Value>> sources,
+                        size_t length) {
+  const size_t most = std::clamp<size_t>((4 << 20) / sources.size(), kWordBits, 16 << 10);
+  std::vector<std::string> read(sources.size());
+  std::vector<std::string_view> parts(sources.size());
+  std::string result;
+  result.reserve(length);
+  while (result.size() < length) {
+    const size_t offset = result.size();
+    const size_t bytes = std::min(most, length - offset);
+    for (size_t i = 0; i < sources.size(); ++i) {
+      const Value source = sources[i].value_or(Value{});
+      if (source.is_plain()) {
+        parts[i] = source.bytes.substr(std::min(offset, source.bytes.size()), bytes);
+        continue;
+      }
+      read[i].resize(bytes);
+      cluster::ReadPart(source, offset, read[i]);
+      parts[i] = read[i];
+    }
+    result += CombineParts(function, parts, bytes);
   }
   return result;
 }
@@ -252,7 +277,8 @@ void Apply(const BitOpOp& op, const OpInput& in, OpOutput& out) {
   const auto sources = in.values.subspan(1);
   if (std::ranges::any_of(sources, HoldsOtherType)) return out.ReplyWrongType();
   size_t longest = 0;
-  for (const auto& source : sources) longest = std::max(longest, BytesOf(source).size());
+  for (const auto& source : sources)
+    longest = std::max<size_t>(longest, source ? cluster::LengthOf(*source) : 0);
   out.reply.Integer(static_cast<int64_t>(longest));
   if (longest == 0) {
     if (in.values[0]) out.changes[0] = Change::Delete();

@@ -71,9 +71,9 @@ bool ReadsStringsInParts(const Operation& operation) {
           return !op.return_old && op.condition < SetOp::Condition::kIfEqual;
         } else {
           return kIsOneOf<Op, AppendOp, StrLenOp, GetRangeOp, SetRangeOp, SetBitOp, GetBitOp,
-                          BitCountOp, BitPosOp, BitFieldOp, SetNxOp, MSetNxOp, MSetExOp, DelOp,
-                          DeleteExpiredOp, ExistsOp, TypeOp, TtlOp, ExpireOp, PersistOp, RenameOp,
-                          CopyOp, MoveOp, SwapOp, ObjectOp, MemoryUsageOp, RestoreOp>;
+                          BitCountOp, BitPosOp, BitFieldOp, BitOpOp, SetNxOp, MSetNxOp, MSetExOp,
+                          DelOp, DeleteExpiredOp, ExistsOp, TypeOp, TtlOp, ExpireOp, PersistOp,
+                          RenameOp, CopyOp, MoveOp, SwapOp, ObjectOp, MemoryUsageOp, RestoreOp>;
         }
       },
       operation);

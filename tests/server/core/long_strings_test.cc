@@ -158,6 +158,22 @@ TEST_P(LongStrings, ThatAreSparseTakeNoRoomForTheirZeros) {
   EXPECT_EQ(Run(2, "BITPOS {t}day 1"), "(integer) 21000000");
 }
 
+TEST_P(LongStrings, ThatAreSparseCannotFillTheMemoryInOneCommand) {
+  Run(0, "SETBIT {t}k 4000000000 1");
+  for (const char* key : {"{t}a", "{t}b"}) Run(0, std::string("COPY {t}k ") + key);
+  EXPECT_THAT(Run(2, "MGET {t}k {t}a {t}b"), StartsWith("(error) ERR the command needs all bytes"));
+}
+
+TEST_P(LongStrings, AreCombinedInAnyForm) {
+  Run(0, "SETBIT {t}sparse 800000 1");
+  Run(0, "SETBIT {t}sparse 7 1");
+  Run(0, "SET {t}plain a");
+  EXPECT_EQ(Run(1, "BITOP XOR {t}k {t}plain {t}sparse {t}none"), "(integer) 100001");
+  EXPECT_EQ(Run(2, "GETRANGE {t}k 0 0"), "\"`\"");
+  EXPECT_EQ(Run(2, "BITPOS {t}k 1 1"), "(integer) 800000");
+  EXPECT_EQ(Run(2, "BITCOUNT {t}k"), "(integer) 3");
+}
+
 TEST_P(LongStrings, KeepTheFormsOfRelease03WhileAMemberHasIt) {
   // The owners choose such a member as their coordinator, so that one has to know of another.
   for (size_t node = 0; node < nodes_.size(); ++node) {
