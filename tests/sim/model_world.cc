@@ -569,7 +569,8 @@ class World {
     std::istringstream pattern(patterns[random_.Below(patterns.size())]);
     Words words;
     for (std::string word; pattern >> word; words.push_back(word)) {
-      if (word == "V") word = NewValue();
+      const bool is_long = options_.seed % 3 != 0 && words.size() > 1 && words[1].ends_with('S');
+      if (word == "V") word = NewValue().append(is_long ? 260 : 0, '.');  // so that it is spliced
       if (word == "M") word = "m" + std::to_string(random_.Below(12));
       if (word == "I") word = "1-" + std::to_string(random_.Below(6));
       if (options_.seed % 2 == 0 && (word.starts_with("1-") || word.starts_with("2-")))
