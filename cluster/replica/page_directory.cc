@@ -255,7 +255,7 @@ size_t PageDirectory::ChunkAt(ItemPlace place) const {
   if (lasts_.empty()) return 0;
   // Try the first and the last chunk before searching: queues and streams are mostly used there.
   if (place <= lasts_.front()) return 0;
-  if (lasts_.size() > 1 && place > lasts_.end()[-2])
+  if (lasts_.size() == 1 || place > lasts_.end()[-2])
     return lasts_.size() - (place <= lasts_.back() ? 1 : 0);
   size_t index = 0;
   for (size_t left = lasts_.size(); left > 1; left -= left / 2) {
