@@ -24,8 +24,9 @@ char FirstByteFor(std::string_view head) {
 // A seed would make XXH3 compute a new secret for each block, so the offset comes in afterwards.
 uint64_t HashOfBlock(size_t offset, std::string_view block) {
   if (block.empty()) return 0;
-  const uint64_t hash = storage::ChecksumOf(block, 0);
-  return XXH3_64bits_withSeed(&hash, sizeof(hash), offset);
+  std::array<char, sizeof(uint64_t)> hash;
+  StoreLittle<sizeof(uint64_t)>(storage::ChecksumOf(block, 0), hash.data());
+  return XXH3_64bits_withSeed(hash.data(), hash.size(), offset);
 }
 
 uint64_t DigestOfValue(std::string_view value) {
