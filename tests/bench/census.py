@@ -7,7 +7,7 @@ client sends pipelines to the coordinator. Only the main threads count, so a flu
 row passes a limit and is of no kind in census_exceptions.py.
 
     make bench WHAT=census BENCH="--beside valkey-server"
-    make bench WHAT=census BENCH="--only '^hash: H.*EXPIRE' --most 0,0"      prints all rows of these cases
+    make bench WHAT=census BENCH="--only '^hash: H.*EXPIRE' --most 0,0"      prints their rows, if no exceptions
 """
 import argparse
 import contextlib
