@@ -30,6 +30,19 @@ inline void AppendVarint(uint64_t number, std::string& out) {
 // varint is cut off by `end`, is not in its shortest form, or does not fit into 64 bits.
 inline const char* TakeVarint(const char* at, const char* end, uint64_t& number) {
   constexpr int kTopBit = 63;  // the tenth byte may hold only this bit of the number
+  // Most numbers take one byte or two.
+  if (end - at >= 2) [[likely]] {
+    const uint64_t low = static_cast<uint8_t>(at[0]);
+    const uint64_t high = static_cast<uint8_t>(at[1]);
+    if (low < 0x80) {
+      number = low;
+      return at + 1;
+    }
+    if (high > 0 && high < 0x80) {
+      number = (low & 0x7f) | high << 7;
+      return at + 2;
+    }
+  }
   // The bits gather in a local variable for speed. The compiler would have to assume that each
   // store to `number` may change the input bytes.
   uint64_t taken = 0;

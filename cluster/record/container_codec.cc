@@ -302,15 +302,19 @@ void TakeCounter(ContainerReader& in, bool of_item, Counter& counter) {
 }
 
 void TakeElementCounters(ContainerReader& in, ElementCounters& counters) {
-  for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
-    const Type type{in.Byte()};
-    ElementCounter counter{.type = type, .name = std::string(in.Bytes(in.Varint())), .counter = {}};
-    const bool comes_next =
-        counters.empty() ||
-        std::tie(counters.back().type, counters.back().name) < std::tie(counter.type, counter.name);
-    in.Require(comes_next && (type == Type::kHash || type == Type::kSortedSet));
-    TakeCounter(in, /*of_item=*/true, counter.counter);
-    if (in.ok()) counters.push_back(std::move(counter));
+  constexpr uint64_t kMostReserved = 256;  // the count may be damaged
+  const uint64_t count = in.Varint();
+  if (count == 0) return;
+  counters.reserve(std::min(count, kMostReserved));
+  for (uint64_t i = 0; i < count && in.ok(); ++i) {
+    ElementCounter& each = counters.emplace_back();
+    each.type = Type{in.Byte()};
+    each.name = in.Bytes(in.Varint());
+    const bool comes_next = i == 0 || std::tie(counters[i - 1].type, counters[i - 1].name) <
+                                          std::tie(each.type, each.name);
+    in.Require(comes_next && (each.type == Type::kHash || each.type == Type::kSortedSet));
+    TakeCounter(in, /*of_item=*/true, each.counter);
+    if (!in.ok()) counters.pop_back();
   }
 }
 

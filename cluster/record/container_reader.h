@@ -3,8 +3,8 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string_view>
+#include <utility>
 
 #include "cluster/base/encoding.h"
 #include "cluster/base/varint.h"
@@ -20,14 +20,14 @@ class ContainerReader {
   ContainerReader(std::string_view bytes, const ActorTable* actors)
       : at_(bytes.data()), end_(bytes.data() + bytes.size()), actors_(actors) {}
 
-  bool ok() const { return !fault_.has_value(); }
-  ContainerFault fault() const { return *fault_; }
+  bool ok() const { return is_ok_; }
+  ContainerFault fault() const { return fault_; }
   std::string_view rest() const { return {at_, end_}; }
   void SkipRest() { at_ = end_; }
   const ActorTable* actors() const { return actors_; }
 
   void Fail(ContainerFault fault) {
-    if (ok()) fault_ = fault;
+    if (std::exchange(is_ok_, false)) fault_ = fault;
     at_ = end_;
   }
   void Require(bool holds) {
@@ -43,7 +43,13 @@ class ContainerReader {
   [[gnu::always_inline]] uint64_t Varint() {
     // Nearly all varints take only one byte.
     if (at_ != end_ && static_cast<uint8_t>(*at_) < 0x80) return static_cast<uint8_t>(*at_++);
-    return LongVarint();
+    const auto [number, end] = LongVarint(at_, end_);
+    if (end == nullptr) [[unlikely]] {
+      Fail(at_ == end_ ? ContainerFault::kTooShort : ContainerFault::kMalformed);
+      return 0;
+    }
+    at_ = end;
+    return number;
   }
   template <size_t kBytes>
   uint64_t Little() {
@@ -70,21 +76,19 @@ class ContainerReader {
   }
 
  private:
-  [[gnu::noinline]] uint64_t LongVarint() {
+  // Static, so that a reader that is a local variable can stay in registers.
+  [[gnu::noinline]] static std::pair<uint64_t, const char*> LongVarint(const char* at,
+                                                                       const char* end) {
     uint64_t number = 0;
-    const char* const end = TakeVarint(at_, end_, number);
-    if (end == nullptr) [[unlikely]] {
-      Fail(at_ == end_ ? ContainerFault::kTooShort : ContainerFault::kMalformed);
-      return 0;
-    }
-    at_ = end;
-    return number;
+    const char* const behind = TakeVarint(at, end, number);
+    return {number, behind};
   }
 
   const char* at_;
   const char* end_;
   const ActorTable* actors_;
-  std::optional<ContainerFault> fault_;
+  bool is_ok_ = true;
+  ContainerFault fault_ = ContainerFault::kMalformed;
 };
 
 }  // namespace cartwheel::cluster

@@ -117,7 +117,7 @@ ElementBase TakeElementBase(ContainerReader& in, uint8_t type_byte) {
   return base;
 }
 
-Element TakeElement(ContainerReader& in, const ElementBase& base) {
+[[gnu::flatten]] Element TakeElement(ContainerReader& in, const ElementBase& base) {
   std::string_view bytes = in.Bytes(in.Varint());
   const auto flags = static_cast<uint8_t>(bytes.empty() ? 0 : bytes[0]);
   const size_t head_length = flags & kHeadLength;

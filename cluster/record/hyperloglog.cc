@@ -80,6 +80,16 @@ Ranks DenseRanks(std::string_view bytes) {
   return ranks;
 }
 
+// The inverse of DenseRanks.
+void PutDenseRanks(const Ranks& ranks, char* bytes) {
+  for (size_t i = 0; i < kRegisters; i += 8) {
+    uint64_t word = LoadLittle<8>(reinterpret_cast<const char*>(&ranks[i]));
+    word = (word & 0x003F'003F'003F'003F) | (word & 0x3F00'3F00'3F00'3F00) >> 2;
+    word = (word & 0x0000'0FFF'0000'0FFF) | (word & 0x0FFF'0000'0FFF'0000) >> 4;
+    StoreLittle<6>((word & 0xFF'FFFF) | (word >> 32) << 24, bytes + GroupAt(i));
+  }
+}
+
 // ---- sparse
 
 struct Run {
@@ -311,12 +321,7 @@ std::string Encode(const Ranks& ranks, size_t most_sparse_bytes) {
   if (first == kRegisters && bytes.size() <= most_sparse_bytes) return bytes;
   bytes = Head(/*is_dense=*/true);
   bytes.resize(kDenseBytes);
-  char* const dense = bytes.data();
-  for (size_t i = 0; i < kRegisters; i += 4) {
-    StoreLittle<3>(ranks[i] | ranks[i + 1] << kRankBits | ranks[i + 2] << 2 * kRankBits |
-                       ranks[i + 3] << 3 * kRankBits,
-                   dense + GroupAt(i));
-  }
+  PutDenseRanks(ranks, bytes.data());
   return bytes;
 }
 

@@ -31,8 +31,8 @@ EditStep RemovalOf(const Element& element, const PackedWalk& at) {
 }
 
 // Adds a step for each dropped item. Returns false if one is missing or the bytes are damaged.
-bool FindDropped(const PackedElements& packed, std::span<const Dot> dropped,
-                 std::optional<size_t> near, EditSteps& steps) {
+[[gnu::flatten]] bool FindDropped(const PackedElements& packed, std::span<const Dot> dropped,
+                                  std::optional<size_t> near, EditSteps& steps) {
   if (near && dropped.size() == 1) {
     PackedWalk walk(packed, *near);
     if (const Element element = walk.Next() ? walk.Read() : Element{}; element.dot == dropped[0]) {
@@ -257,6 +257,7 @@ Item PackedWalk::ReadNamed() {
   }
   return {.name = all.substr(head, length),
           .value = all.substr(head + length),
+          .score = packed_.type() == Type::kSortedSet ? ScoreOf(order()) : 0,
           .expire_at = packed_.base.has_expiries ? expire_at() : kNoExpiry};
 }
 

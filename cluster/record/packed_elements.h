@@ -123,8 +123,7 @@ class PackedWalk {
   size_t end() const { return static_cast<size_t>(end_ - packed_.bytes.data()); }
   std::string_view body() const { return {body_, end_}; }  // the item without its length prefix
   Element Read();
-  // Returns the current item as commands see it, at less cost than Read. It is only for a hash, a
-  // set or a stream.
+  // Returns the current item as commands see it, at less cost than Read. It is not for a list.
   Item ReadNamed();
   // Returns the same as Read().dot, at less cost.
   Dot ReadDot();

@@ -175,10 +175,23 @@ void SmallCollection::MergeSiblings() {
 }
 
 void SmallCollection::AddCounts() {
-  for (const ElementCounter& each : container_->element_counters) {
-    if (each.type != type_ || !each.counter.IsLive()) continue;
-    CopyItems();
-    auto place = Look(each.name);
+  const ElementCounters& counters = container_->element_counters;
+  const auto is_shown = [this](const ElementCounter& each) {
+    return each.type == type_ && each.counter.IsLive();
+  };
+  if (std::ranges::none_of(counters, is_shown)) return;
+  CopyItems();
+  // For each counter, the index of its item in `copy_`.
+  boost::container::small_vector<std::optional<size_t>, kFewItems> places(counters.size());
+  for (size_t i = 0; i < copy_.size(); ++i) {
+    const ElementCounter* const counter = FindCounter(counters, copy_[i].type, copy_[i].name);
+    if (counter != nullptr) places[static_cast<size_t>(counter - counters.data())] = i;
+  }
+  copy_.reserve(copy_.size() + counters.size());
+  for (size_t i = 0; i < counters.size(); ++i) {
+    const ElementCounter& each = counters[i];
+    if (!is_shown(each)) continue;
+    std::optional<size_t>& place = places[i];
     if (!place) {
       place = copy_.size();
       Append({.dot = {}, .hlc = {}, .type = type_, .order = next_order_++, .name = each.name});
@@ -262,9 +275,8 @@ void SmallCollection::Range(uint64_t first, uint64_t count, const Each& each) {
   if (IsPacked()) {
     PackedWalk walk(packed_);
     walk.Advance(first);
-    const bool is_named = type_ != Type::kList && type_ != Type::kSortedSet;
     for (uint64_t i = 0; i < count && walk.Next(); ++i) {
-      const Item item = is_named ? walk.ReadNamed() : Show(walk.Read());
+      const Item item = type_ == Type::kList ? Show(walk.Read()) : walk.ReadNamed();
       if (i == 0 && type_ == Type::kStream) bookmark_ = {first, walk.begin(), item.name};
       each(item);
     }

@@ -249,10 +249,11 @@ void PageStore::LoadToChange(const LargeCollection& large, PageRange range, Stor
   PrepareToChange(large, range, page, leaves_packed);
 }
 
-StoredRecord& PageStore::LoadAtHand(const LargeCollection& large, PageRange range) {
+const StoredRecord& PageStore::LoadAtHand(const LargeCollection& large, PageRange range) {
   LoadShown(large, range, at_hand_);
   read_.reset();
-  if (!at_hand_.packed.empty()) read_.emplace(large.stamp, range);
+  if (at_hand_.state == StoredRecord::State::kSound && !large.hides_any())
+    read_.emplace(large.stamp, range);
   return at_hand_;
 }
 

@@ -101,9 +101,9 @@ class PageStore {
                     bool leaves_packed = false);
   // These two load a page into one shared buffer, for a command that reads the page and then
   // changes it. LoadAtHand works like LoadShown. LoadAtHandToChange works like LoadToChange, but
-  // skips the load if LoadAtHand has left the same page packed and `is_read` says that nothing was
-  // written since. The caller may move from the returned record if its items are not packed.
-  StoredRecord& LoadAtHand(const LargeCollection& large, PageRange range);
+  // skips the load if LoadAtHand has left the same page whole and `is_read` says that nothing was
+  // written since.
+  const StoredRecord& LoadAtHand(const LargeCollection& large, PageRange range);
   StoredRecord& LoadAtHandToChange(const LargeCollection& large, PageRange range,
                                    bool leaves_packed, bool is_read);
   // Stores the page, split at each place in `cuts`. A page with items of a stream is also split
@@ -206,7 +206,7 @@ class PageStore {
   uint64_t stamp_ = 0;
   bool has_any_ = false;
   StoredRecord at_hand_;
-  // Says which page LoadAtHand has left packed in `at_hand_`: the collection's stamp at that time,
+  // Says which page LoadAtHand has left whole in `at_hand_`: the collection's stamp at that time,
   // and the page's range. If both still match, LoadAtHandToChange need not load the page again.
   std::optional<std::pair<uint64_t, PageRange>> read_;
   StoredRecord root_;  // a reused buffer, as are `other_` and `key_`

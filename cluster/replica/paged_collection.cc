@@ -14,9 +14,9 @@ struct PagedCollection::OpenPage {
   uint64_t stored = 0;  // the number of items that the page had before any change
   bool is_changed = false;
   bool is_trimmed = false;  // it stands for many stored pages, whose items are all gone
-  // `items` shows the packed items if there are any, and otherwise the container of `record`.
+  // `items` shows the packed items if there are any, and otherwise those of `decoded`.
   PackedElements packed;
-  std::unique_ptr<StoredRecord> record;
+  std::unique_ptr<Container> decoded;
   // In an atomic block, a page that changes gets a copy of its bytes in one of these two.
   std::string owned_packed;
   std::unique_ptr<OwnedContainer> owned;
@@ -97,17 +97,15 @@ PagedCollection::OpenPage& PagedCollection::Load(const PageDirectory::Entry& ent
   OpenPage& page = *last_;
   page.range = entry.range;
   page.stored = entry.items;
-  StoredRecord* record = &pages_.LoadAtHand(*large_, entry.range);
-  page.packed = record->packed;
+  const StoredRecord& record = pages_.LoadAtHand(*large_, entry.range);
+  page.packed = record.packed;
   const bool is_packed = !page.packed.empty();
-  if (!is_packed) {
-    page.record = std::make_unique<StoredRecord>(std::move(*record));
-    record = page.record.get();
-  }
+  // A copy costs less than to decode the page again for its change.
+  if (!is_packed) page.decoded = std::make_unique<Container>(record.container);
   const SmallCollection::Options options{.counts = !pages_.records().ownership().alone};
-  is_packed ? page.items.emplace(record->packed, options)
-            : page.items.emplace(&record->container, type_, options);
-  if (record->state == StoredRecord::State::kDamaged) {
+  is_packed ? page.items.emplace(record.packed, options)
+            : page.items.emplace(page.decoded.get(), type_, options);
+  if (record.state == StoredRecord::State::kDamaged) {
     is_damaged_ = true;
   } else if (page.items->size() != entry.items) {
     is_damaged_ = true;
@@ -176,7 +174,7 @@ void PagedCollection::ChangePage(OpenPage& page, const Edit& edit) {
 void PagedCollection::OwnBytes(OpenPage& page) {
   const SmallCollection::Options options{.counts = !pages_.records().ownership().alone};
   if (page.packed.empty()) {
-    page.owned = std::make_unique<OwnedContainer>(page.record->container);
+    page.owned = std::make_unique<OwnedContainer>(*page.decoded);
     page.items.emplace(&page.owned->get(), type_, options);
   } else {
     page.packed.bytes = page.owned_packed = page.packed.bytes;

@@ -199,6 +199,24 @@ TEST_F(PackedElementsTest, AFieldIsShownAlikeWithoutItsDotAndClock) {
   }
 }
 
+TEST_F(PackedElementsTest, AScoreIsShownAlikeWithoutItsDotAndClock) {
+  container_.clear();
+  uint64_t number = 0;
+  for (const double score : {-1e300, -70'000.0, -0.5, 0.0, 3.0, 1.7e12, 0x1p60}) {
+    Element member = Field(++number, "member", "");
+    member.type = Type::kSortedSet;
+    member.order = OrderOf(score);
+    member.name = std::string_view("abcdefg").substr(0, number);
+    Put(container_, member);
+  }
+  const PackedElements packed = Stored();
+  PackedWalk walk(packed);
+  for (const Element& member : container_.elements) {
+    ASSERT_TRUE(walk.Next());
+    EXPECT_EQ(walk.ReadNamed(), (Item{.name = member.name, .score = ScoreOf(member.order)}));
+  }
+}
+
 TEST_F(PackedElementsTest, DamagedItemsAreNoticed) {
   PackedElements packed = Stored();
   packed.bytes.remove_suffix(1);
