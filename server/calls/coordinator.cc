@@ -74,6 +74,7 @@ CallStage Coordinator::Parse(CoordinatedCall& call) {
   if (IsBlock(*call.command)) {
     call.access = Access::kUpdate;
     std::vector<size_t> indexes;
+    indexes.reserve(call.args.size());
     KeyIndexesOf(*call.command, call.args, indexes);
     for (const size_t index : indexes)
       call.request.keys.push_back({call.options.database, call.args[index]});

@@ -1,6 +1,7 @@
 #include "server/calls/key_queue.h"
 
 #include <algorithm>
+#include <ranges>
 #include <span>
 #include <utility>
 
@@ -63,8 +64,9 @@ bool KeyQueue::MustWaitForWork(const CoordinatedCall& call) {
   if (!store_.pages().has_any()) return false;
   const cluster::Needs needs = call.command->needs;
   if (needs == cluster::Needs::kNothing && !store_.page_work().is_busy()) return false;
-  return !std::ranges::all_of(call.request.keys, [&](const cluster::KeyRef& ref) {
-    return !store_.Owns(ref) || store_.page_work().Prepare(ref, needs);
+  const std::vector<cluster::KeyRef>& keys = call.request.keys;
+  return !std::ranges::all_of(std::views::iota(size_t{0}, keys.size()), [&](size_t key) {
+    return !store_.Owns(call.PartitionOf(key)) || store_.page_work().Prepare(keys[key], needs);
   });
 }
 

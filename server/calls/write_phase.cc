@@ -105,7 +105,9 @@ CallStage WritePhase::WriteBlock(CoordinatedCall& call, const KeyView& view, clu
   if (view.has_changes()) {
     boost::unordered_flat_map<cluster::KeyRef, size_t, KeyHash> keys(call.request.keys.size());
     for (size_t i = 0; i < call.request.keys.size(); ++i) keys.emplace(call.request.keys[i], i);
-    for (const KeyView::Changed& changed : view.changes()) {
+    const std::vector<KeyView::Changed> changes = view.changes();
+    plan.reserve(changes.size());
+    for (const KeyView::Changed& changed : changes) {
       const auto key = keys.emplace(changed.ref, call.request.keys.size());
       if (key.second) {  // the call lacks this key, as after a COPY to another database
         call.request.keys.push_back(
@@ -152,6 +154,7 @@ void WritePhase::AddProbe(const CoordinatedCall& call, Plan& plan) {
 CallStage WritePhase::Write(CoordinatedCall& call, const Plan& plan, cluster::Decision decision,
                             Notices notices, cluster::Time now) {
   RequestIds ids;
+  ids.reserve(plan.size());
   if (auto refusal = BeginQuorums(call, plan, now, ids)) return call.Fail(*std::move(refusal));
   const CallStage next = MakeAll(call, plan, ids, decision, now);
   executor_.Announce(std::move(notices));
