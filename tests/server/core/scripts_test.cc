@@ -121,6 +121,16 @@ TEST_F(SlowScript, EndsByItself) {
   EXPECT_EQ(redis_.Run("c", "GET k"), "\"v\"");
 }
 
+TEST_F(SlowScript, KeepsTheBytesOfAStringThatExpiresMeanwhile) {
+  ASSERT_EQ(redis_.Run("c", "DEBUG SET-ACTIVE-EXPIRE 0"), "OK");
+  redis_.Run("c", "SET k " + std::string(5000, 'x') + " PX 1");
+  redis_.Exchange("slow", Request("for i = 1, 3000000 do end redis.call('append', 'k', '!') "
+                                  "return redis.call('persist', 'k')"));
+  for (int i = 0; i < 1000 && redis_.server().parts().blocks.paused(); ++i) redis_.Advance(1000);
+  EXPECT_EQ(redis_.Take("slow"), ":1\r\n");
+  EXPECT_EQ(redis_.Run("c", "GETRANGE k 4999 -1"), "\"x!\"");
+}
+
 TEST_F(SlowScript, EndsWithAnErrorInATransaction) {
   EXPECT_THAT(
       redis_.Exchange("slow", "MULTI\r\n" + Request("while true do end") + "SET k v\r\nEXEC\r\n"),
