@@ -24,7 +24,7 @@ from servers import CARTWHEEL
 # The cost of a case may grow this much faster than the peer's, from the last size but one to the last.
 MOST_GROWTH = 3
 LONGEST_HOLD_US = 20_000
-# A row over its limit is measured twice, and this often if it is near the limit. The least costs count.
+# A row over its limit is measured twice, and this often if it is near the limit or grows. The least costs count.
 ATTEMPTS = 3
 
 
@@ -38,11 +38,18 @@ class Row:
     peer_us: float = float("inf")
     ours_holds_us: float = 0
     peer_holds_us: float = 0
-    growth: float = 1
+    smaller: "Row | None" = None  # the same case on less data, if growth is to be judged
 
     @property
     def ratio(self):
         return self.ours_us / self.peer_us
+
+    @property
+    def growth(self):
+        """A peer that seems to get cheaper with more data counts as unchanged."""
+        if self.smaller is None:
+            return 1
+        return self.ours_us / self.smaller.ours_us / max(1, self.peer_us / self.smaller.peer_us)
 
     def findings(self, most):
         found = {"costs": self.ratio > most[self.nodes], "grows": self.growth > MOST_GROWTH,
@@ -81,7 +88,8 @@ def measure(row, clients, operations, options):
             return False
         row.ours_us = min(row.ours_us, ours.cost_us(our_operation, options.milliseconds))
         most = options.most[row.nodes]
-        if row.ratio <= most or (attempt > 0 and row.ratio >= 1.5 * most):
+        is_clear = row.ratio <= most or (attempt > 0 and row.ratio >= 1.5 * most)
+        if is_clear and row.growth <= MOST_GROWTH:
             break
     if row.ours_us > LONGEST_HOLD_US:
         row.ours_holds_us, row.peer_holds_us = ours.hold_us(our_operation), peer.hold_us(peer_operation)
@@ -97,12 +105,12 @@ def rows_of(shape, nodes, clients, options):
             client.fill(shape, items)
         for case, in_block in ((case, in_block) for case in cases for in_block in forms_of(case)):
             row = Row(f"{shape.name}: {operations_of(case, False)[0]}", nodes, in_block, items)
+            if items == options.items[-1]:
+                row.smaller = smaller.get((case, in_block))
             if not measure(row, clients, operations_of(case, in_block), options):
                 print(f"left out, as the peer lacks it: {case}", file=sys.stderr)
                 continue
-            before, smaller[case, in_block] = smaller.get((case, in_block)), row
-            if before and items == options.items[-1]:
-                row.growth = row.ratio / before.ratio
+            smaller[case, in_block] = row
             yield row
 
 
