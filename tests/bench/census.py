@@ -46,10 +46,7 @@ class Row:
 
     @property
     def growth(self):
-        """A peer that seems to get cheaper with more data counts as unchanged."""
-        if self.smaller is None:
-            return 1
-        return self.ours_us / self.smaller.ours_us / max(1, self.peer_us / self.smaller.peer_us)
+        return self.ratio / self.smaller.ratio if self.smaller else 1
 
     def findings(self, most):
         found = {"costs": self.ratio > most[self.nodes], "grows": self.growth > MOST_GROWTH,
