@@ -15,30 +15,24 @@ bool Contains(std::span<const NodeId> nodes, NodeId node) {
   return std::ranges::find(nodes, node) != nodes.end();
 }
 
-// `taken` counts the moves that the next topology begins, advances or ends. `left` counts the moves
-// that it leaves unchanged.
-struct Steps {
-  size_t taken = 0;
-  size_t left = 0;
-};
-Steps StepsTo(const Topology& topology, const Topology& next) {
-  Steps steps;
-  for (const Move& move : topology.moves) {
-    const auto after = std::ranges::lower_bound(next.moves, move.partition, {}, &Move::partition);
-    const bool same = after != next.moves.end() && *after == move;
-    same ? ++steps.left : ++steps.taken;
-  }
-  for (const Move& move : next.moves) {
-    const bool begins =
-        !std::ranges::binary_search(topology.moves, move.partition, {}, &Move::partition);
-    if (begins) ++steps.taken;
-  }
-  return steps;
-}
-
 bool IsOnItsWay(const Topology& topology, const Move& move, NodeId node) {
   const auto owners = RowOf(topology.owners, move.partition);
   return move.step == MoveStep::kPrepare && Contains(move.to, node) && !Contains(owners, node);
+}
+
+// While a member still fetches a partition, takes the fetched ones out of `states`. The next step
+// then switches none of them. It still ends the switches, during which no team decides.
+void HoldBackFetched(const Topology& topology, MemberStates& states) {
+  MemberStates without = states;
+  bool is_fetching = false;
+  for (const Move& move : topology.moves) {
+    for (const NodeId node : move.to) {
+      if (IsOnItsWay(topology, move, node) &&
+          std::erase(without[node].arrived, move.partition) == 0)
+        is_fetching = true;
+    }
+  }
+  if (is_fetching) states = std::move(without);
 }
 
 // Returns the members that have to take part in a move: first the new owners, then the owners that
@@ -79,7 +73,9 @@ void MoveDriver::OnTime(int64_t now_us) {
   if (now_us < next_move_us_) return;
   next_move_us_ = now_us + context_.options.move_every_us;
   WatchMoves(now_us);
-  auto next = NextStep(roster_.StatesOfMembers());
+  MemberStates states = roster_.StatesOfMembers();
+  if (now_us - moved_us_ < context_.options.gather_moves_us) HoldBackFetched(topology, states);
+  auto next = NextStep(states);
   std::string trouble = TroubleOfArrivals();
   if (trouble.empty()) trouble = WhyStuck(next ? *next : topology, now_us);
   if (!trouble.empty()) {
@@ -88,15 +84,16 @@ void MoveDriver::OnTime(int64_t now_us) {
                  true);
     return agreed_.Propose(Halted(topology, trouble), now_us);
   }
-  if (!next || IsToGatherMore(*next, now_us)) return;
+  if (!next) return;
   moved_us_ = now_us;
   SayProgress(*next);
   agreed_.Propose(*std::move(next), now_us);
 }
 
 int64_t MoveDriver::NextDeadline() const {
-  const bool has_work = agreed_.is_member() && (HasMovesToMake() || said_that_it_moves_);
-  return has_work && roster_.CanPropose() ? next_move_us_ : INT64_MAX;
+  // HasMovesToMake may place all partitions, for which only the proposer's clients should wait.
+  if (!agreed_.is_member() || !roster_.CanPropose()) return INT64_MAX;
+  return HasMovesToMake() || said_that_it_moves_ ? next_move_us_ : INT64_MAX;
 }
 
 void MoveDriver::Stop() {
@@ -163,13 +160,6 @@ std::optional<Topology> MoveDriver::NextStep(const MemberStates& states) {
   if (next || !agreed_.known().topology.moves.empty() || !is_old) return next;
   move_target_.reset();
   return NextMoves(agreed_.known().topology, OwnersToBe(), states, options);
-}
-
-bool MoveDriver::IsToGatherMore(const Topology& next, int64_t now_us) const {
-  if (now_us - moved_us_ >= context_.options.gather_moves_us) return false;
-  const Steps steps = StepsTo(agreed_.known().topology, next);
-  const size_t few = std::min(context_.options.moves_per_step, context_.options.moves_at_once / 4);
-  return steps.left > 0 && steps.taken < few;
 }
 
 void MoveDriver::SayProgress(const Topology& next) {

@@ -15,6 +15,11 @@ namespace {
 // count as one against Options::streams.
 constexpr size_t kFarPassesInStream = 16;
 
+// A pass costs its two nodes several turns and commits, however little it brings. A move of nearly
+// empty partitions would so take all their CPU time without reaching `max_bytes_per_second`. Under
+// such a limit, each pass of a move therefore takes at least this long.
+constexpr int64_t kLeastUsOfPass = 2000;
+
 // Returns the time that `bytes` take at this rate. A rate of 0 means no limit, and gives 0.
 int64_t CostUs(uint64_t bytes, uint64_t bytes_per_second) {
   if (bytes_per_second == 0) return 0;
@@ -384,6 +389,8 @@ void PartitionFetcher::On(NodeId from, const Fetched& message, Time now) {
   }
   pass.after = message.next;
   pass.last = message.last;
+  if (pass.last && ring_.IsMoving(partition))
+    allowed_us_ = std::max(allowed_us_, pass.asked_us + kLeastUsOfPass);
   AskNext(now.monotonic_us);
 }
 

@@ -237,6 +237,21 @@ TEST_F(MovingData, SmallRecordsCountForTheLimitAsWhatTheyCost) {
   EXPECT_TRUE(HasArrived());
 }
 
+TEST_F(MovingData, UnderALimitEvenAnEmptyPassTakesTime) {
+  fetcher.max_bytes_per_second = 1 << 30;
+  Stop(kB);
+  Start(kB, State::kBefore);
+  Run(kSecondUs);
+  SetRing(State::kPrepare);
+  for (int i = 0; i < 10; ++i) {  // while the time stands still
+    machines_[kB].node->OnTime(now());
+    Settle();
+  }
+  EXPECT_FALSE(HasArrived());
+  Run(kSecondUs / 10);
+  EXPECT_TRUE(HasArrived());
+}
+
 TEST_F(MovingData, WhatWasGivenUpAndBeginsAgainIsBroughtAnew) {
   Fill(10);
   SetRing(State::kPrepare);

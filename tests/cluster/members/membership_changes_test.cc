@@ -396,6 +396,31 @@ TEST_F(MembershipChanges, APlanIsCancelled) {
   EXPECT_TRUE(HasPlan(TopologyAt(0))) << "who owns nothing keeps its plan";
 }
 
+TEST_F(MembershipChanges, PartitionsThatAreFetchedTogetherSwitchInOneStep) {
+  world_.moves_at_once = kPartitions;
+  world_.arrives_within_us = 600'000;
+  FormPlanned(4);
+  AllHoldKeys();
+  Join();
+  ASSERT_EQ(world_.node(0).Request(CommitPlan{}, world_.now_us()), "");
+  const auto at_step = [this](MoveStep step) {
+    return std::ranges::count(TopologyAt(0).moves, step, &Move::step);
+  };
+  for (int i = 0; i < 200 && at_step(MoveStep::kSwitch) == 0; ++i) world_.RunFor(kSecond / 100);
+  EXPECT_GT(at_step(MoveStep::kSwitch), kPartitions / 2);
+  EXPECT_EQ(at_step(MoveStep::kPrepare), 0);
+}
+
+TEST_F(MembershipChanges, ASlowFetchHoldsOtherPartitionsBackForASecondOnly) {
+  world_.arrives_within_us = 4 * kSecond;
+  FormPlanned(4);
+  AllHoldKeys();
+  Join();
+  ASSERT_EQ(Commit(0), "");
+  world_.RunFor(kSecond);
+  EXPECT_GT(std::ranges::count(TopologyAt(0).moves, MoveStep::kSwitch, &Move::step), 0);
+}
+
 TEST_F(MembershipChanges, MovesAreCancelledAndACommitGoesOnWithThem) {
   world_.moves_at_once = 50;
   FormPlanned(4);
