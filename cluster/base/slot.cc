@@ -1,6 +1,7 @@
 #include "cluster/base/slot.h"
 
 #include <array>
+#include <bit>
 #include <cstddef>
 
 #include "cluster/base/mac.h"
@@ -86,8 +87,11 @@ std::vector<Partition> ListOf(const PartitionSet& partitions) {
   std::vector<Partition> list;
   const size_t count = partitions.count();
   list.reserve(count);
-  for (Partition partition = 0; list.size() < count; ++partition) {
-    if (partitions[partition]) list.push_back(partition);
+  constexpr int kWordBits = 64;
+  PartitionSet rest = partitions;
+  for (int first = 0; list.size() < count; first += kWordBits, rest >>= kWordBits) {
+    for (uint64_t word = (rest & PartitionSet(UINT64_MAX)).to_ullong(); word != 0; word &= word - 1)
+      list.push_back(static_cast<Partition>(first + std::countr_zero(word)));
   }
   return list;
 }

@@ -90,13 +90,14 @@ NodeId Routing::CoordinatorOf(const KeyRef& ref, const Levels& levels) const {
   return far ? *far : CoordinatorOf(ref);
 }
 
+// The order of a partition's holders only decides among nodes of release 0.3, which this one is
+// not.
 size_t Routing::CountCoordinated() const {
   size_t count = 0;
-  for (Partition partition = 0; partition < kPartitions; ++partition) {
-    const bool is_chosen =
-        store_.Owns(partition) &&
-        parts_.choice.Of(ring_.teams().Of(partition), ring_.HoldersOf(partition)) == self_;
-    count += is_chosen ? 1 : 0;
+  for (const Team& team : ring_.teams().all()) {
+    if (parts_.choice.Of(team, {team.owners.data(), team.owners.size()}) != self_) continue;
+    for (const Partition partition : ListOf(team.partitions))
+      count += store_.Owns(partition) ? 1 : 0;
   }
   return count;
 }
