@@ -127,9 +127,15 @@ bool Container::Has(const Element& element) const {
 }
 
 bool Container::IsConsistent() const {
+  // Mostly one actor has written all elements, so the context is one interval.
+  const Context::Interval first =
+      context.empty() ? Context::Interval{{}, 1, 0} : context.intervals()[0];
   for (size_t i = 0; i < elements.size(); ++i) {
     if (i > 0 && !StandsBefore(elements[i - 1], elements[i])) return false;
-    if (!context.Covers(elements[i].dot)) return false;
+    const Dot dot = elements[i].dot;
+    const bool is_in_first =
+        dot.actor == first.actor && first.first <= dot.number && dot.number <= first.last;
+    if (!is_in_first && !context.Covers(dot)) return false;
   }
   const auto covers = [this](const Counter::Entry& entry) {
     return context.Covers(entry.first) && context.Covers(entry.last());

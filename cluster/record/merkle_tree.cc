@@ -55,7 +55,7 @@ uint64_t DigestOfLive(Dot element) {
   return HashOfFields(kOfVersion, {static_cast<uint64_t>(element.actor), element.number});
 }
 
-std::optional<uint64_t> DigestOfLive(const PackedElements& packed) {
+[[gnu::flatten]] std::optional<uint64_t> DigestOfLive(const PackedElements& packed) {
   uint64_t live = 0;
   PackedWalk walk(packed);
   while (walk.Next()) live ^= DigestOfLive(walk.ReadDot());

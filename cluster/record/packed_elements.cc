@@ -30,9 +30,19 @@ EditStep RemovalOf(const Element& element, const PackedWalk& at) {
           .expire_at = element.expire_at};
 }
 
+// Returns the byte offset of the item that a list or stream most likely loses: a pop takes the
+// first or the last item, and each write of a stream replaces its head, which comes last.
+size_t LikelyEndWith(const PackedElements& packed, Dot dropped) {
+  PackedWalk walk(packed);
+  return walk.Next() && walk.ReadDot() != dropped && walk.Advance(packed.count - 1) ? walk.begin()
+                                                                                    : 0;
+}
+
 // Adds a step for each dropped item. Returns false if one is missing or the bytes are damaged.
 [[gnu::flatten]] bool FindDropped(const PackedElements& packed, std::span<const Dot> dropped,
                                   std::optional<size_t> near, EditSteps& steps) {
+  const bool changes_at_ends = packed.type() == Type::kList || packed.type() == Type::kStream;
+  if (!near && changes_at_ends && dropped.size() == 1) near = LikelyEndWith(packed, dropped[0]);
   if (near && dropped.size() == 1) {
     PackedWalk walk(packed, *near);
     if (const Element element = walk.Next() ? walk.Read() : Element{}; element.dot == dropped[0]) {
@@ -285,6 +295,7 @@ Dot PackedWalk::ReadDot() {
 }
 
 bool Unpack(const PackedElements& packed, Elements& elements) {
+  elements.reserve(elements.size() + packed.count + 1);  // with an expiry or a new item
   PackedWalk walk(packed);
   while (walk.Next()) elements.push_back(walk.Read());
   return UnpackExpiries(packed, elements) && !walk.is_damaged();

@@ -291,12 +291,11 @@ void ReceivedDots::EncodeTo(std::string& out) const {
   out.push_back(static_cast<char>(kReceivedFormat));
   AppendVarint(of_actor_.size(), out);
   for (const auto& [actor, of_actor] : of_actor_) {
-    char id[kActorBytes];
-    StoreLittle<kActorBytes>(static_cast<uint64_t>(actor), id);
-    out.append(id, kActorBytes);
-    AppendVarint(of_actor.base, out);
     const auto runs = of_actor.above ? of_actor.above->Runs() : std::vector<Above::Run>();
-    AppendVarint(runs.size(), out);
+    char head[kActorBytes + 2 * kMaxVarintBytes];
+    StoreLittle<kActorBytes>(static_cast<uint64_t>(actor), head);
+    const char* const end = PutVarint(runs.size(), PutVarint(of_actor.base, head + kActorBytes));
+    out.append(head, static_cast<size_t>(end - head));
     uint64_t before = of_actor.base;
     for (const Above::Run& run : runs) {
       AppendVarint(run.first - before, out);

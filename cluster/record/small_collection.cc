@@ -15,6 +15,9 @@ namespace {
 // A command that looks for more than kFewLookups names among more than kFewItems gets an index.
 constexpr size_t kFewItems = 64;
 constexpr size_t kFewLookups = 4;
+// To decode an item costs about as much as to pass it this often. So a command decodes all items
+// only after this many walks through the packed ones.
+constexpr size_t kFewWalks = 16;
 // Scan returns a collection of up to this many items in one call, whatever count was asked for.
 // Redis does the same with small collections.
 constexpr size_t kScannedAtOnce = 512;
@@ -103,7 +106,7 @@ SmallCollection::~SmallCollection() = default;
 
 std::optional<size_t> SmallCollection::LookInPacked(std::string_view name) {
   if (looked_for_ == name) return found_rank_;
-  if (++lookups_ > kFewLookups) {
+  if (++lookups_ > kFewWalks) {
     UnpackItems();
     return Look(name);
   }
@@ -145,7 +148,7 @@ void SmallCollection::UnpackItems() {
 }
 
 const Element& SmallCollection::OfRank(uint64_t rank) {
-  if (!IsPacked() || ++lookups_ > kFewLookups) return Items()[rank];
+  if (!IsPacked() || ++lookups_ > kFewWalks) return Items()[rank];
   PackedWalk walk(packed_);
   walk.Advance(rank + 1);
   looked_for_.reset();

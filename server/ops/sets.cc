@@ -1,9 +1,9 @@
 #include "server/ops/sets.h"
 
 #include <algorithm>
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <optional>
 #include <string>
-#include <unordered_set>
 #include <vector>
 
 #include "server/ops/member_finder.h"
@@ -64,8 +64,9 @@ std::vector<std::string_view> Intersect(Collections sets) {
 
 std::vector<std::string_view> Unite(Collections sets) {
   std::vector<std::string_view> members;
-  std::unordered_set<std::string_view> seen;
+  boost::unordered_flat_set<std::string_view> seen;
   for (Collection* const set : sets) {
+    if (set->size() > seen.size()) seen.reserve(set->size());
     set->ForEach([&](const Item& item) {
       if (seen.insert(item.name).second) members.push_back(item.name);
     });

@@ -1,12 +1,12 @@
 #include "server/ops/sorted_set_combinations.h"
 
 #include <algorithm>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cmath>
 #include <optional>
 #include <span>
 #include <string>
 #include <tuple>
-#include <unordered_map>
 #include <utility>
 
 #include "server/ops/collection_value.h"
@@ -152,8 +152,9 @@ std::vector<Item> IntersectScores(Aggregate aggregate, std::span<Operand> source
 
 std::vector<Item> UniteScores(Aggregate aggregate, std::span<const Operand> sources) {
   std::vector<Item> members;
-  std::unordered_map<std::string_view, size_t> places;
+  boost::unordered_flat_map<std::string_view, size_t> places;
   for (const Operand& source : sources) {
+    if (source.set->size() > places.size()) places.reserve(source.set->size());
     source.set->ForEach([&](const Item& item) {
       const double score = ZeroIfNaN(source.ScoreOf(item));
       const auto [place, is_new] = places.try_emplace(item.name, members.size());
