@@ -145,7 +145,8 @@ ElementBase TakeElementBase(ContainerReader& in, uint8_t type_byte) {
   return element;
 }
 
-void TakeElementsOfType(ContainerReader& in, uint8_t type_byte, Elements& elements) {
+[[gnu::flatten]] void TakeElementsOfType(ContainerReader& in, uint8_t type_byte,
+                                         Elements& elements) {
   // No element is shorter. This bounds `count`, which may be damaged, by the bytes that are left.
   constexpr size_t kFewestBytes = 3;
   const uint64_t count = in.Varint();

@@ -294,7 +294,7 @@ Dot PackedWalk::ReadDot() {
   return {base.dot.actor, base.dot.number + FromZigZag(code >> 1)};
 }
 
-bool Unpack(const PackedElements& packed, Elements& elements) {
+[[gnu::flatten]] bool Unpack(const PackedElements& packed, Elements& elements) {
   elements.reserve(elements.size() + packed.count + 1);  // with an expiry or a new item
   PackedWalk walk(packed);
   while (walk.Next()) elements.push_back(walk.Read());

@@ -1,7 +1,6 @@
 #include "cluster/record/store_key.h"
 
 #include <bit>
-#include <cstring>
 #include <utility>
 
 #include <xxhash.h>
@@ -29,11 +28,10 @@ ScanPlace PlaceOfKey(std::string_view key) {
 }
 
 void EncodeStoreKey(const KeyRef& ref, std::string& out) {
-  out.resize(kStoreKeyPrefix + ref.key.size());
-  StorePrefix(SlotOf(ref.key), ref.database, XXH3_64bits(ref.key.data(), ref.key.size()),
-              out.data());
-  // An empty key may have no data() at all, which memcpy does not allow.
-  if (!ref.key.empty()) std::memcpy(out.data() + kStoreKeyPrefix, ref.key.data(), ref.key.size());
+  out.resize_and_overwrite(kStoreKeyPrefix + ref.key.size(), [&ref](char* begin, size_t) {
+    StorePrefix(SlotOf(ref.key), ref.database, XXH3_64bits(ref.key.data(), ref.key.size()), begin);
+    return PutBytes(ref.key, begin + kStoreKeyPrefix) - begin;
+  });
 }
 
 // Neighbours lie together. The places of a list are dense: 2^22 pushes go once around the hashes.

@@ -20,7 +20,9 @@ const Command* FindForwarded(Args args) {
 }
 
 std::string EncodeTransaction(const ForwardedTransaction& transaction) {
+  constexpr size_t kUsualBytes = 240;
   std::string program;
+  program.reserve(kUsualBytes);
   cluster::ByteWriter writer(program);
   writer.Varint(transaction.watched.size());
   for (const auto& [ref, state] : transaction.watched) {
