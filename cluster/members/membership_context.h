@@ -53,9 +53,10 @@ class MembershipContext {
     int64_t gather_us = 200'000;
     int64_t move_every_us = 100'000;  // the least time between two steps of the moves
     // Every step of the moves makes each member sync several times, and its clients wait for the
-    // syncs. So a partition that has been fetched waits for the others that are being fetched,
-    // until this time has passed since the last step.
+    // syncs. So a step that has fewer than moves_per_step partitions waits for other moves that are
+    // under way, until this time has passed since the last step.
     int64_t gather_moves_us = 1'000'000;
+    size_t moves_per_step = 64;
     // Moves that make no progress for this time are halted.
     int64_t move_stuck_us = 60'000'000;
     HaltWatch::Options halts;  // the pauses after which halted moves begin again

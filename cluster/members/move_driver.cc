@@ -15,13 +15,35 @@ bool Contains(std::span<const NodeId> nodes, NodeId node) {
   return std::ranges::find(nodes, node) != nodes.end();
 }
 
+// `taken` counts the moves that the next topology begins, advances or ends. `left` counts the moves
+// that it leaves unchanged.
+struct Steps {
+  size_t taken = 0;
+  size_t left = 0;
+};
+Steps StepsTo(const Topology& topology, const Topology& next) {
+  Steps steps;
+  for (const Move& move : topology.moves) {
+    const auto after = std::ranges::lower_bound(next.moves, move.partition, {}, &Move::partition);
+    const bool same = after != next.moves.end() && *after == move;
+    same ? ++steps.left : ++steps.taken;
+  }
+  for (const Move& move : next.moves) {
+    const bool begins =
+        !std::ranges::binary_search(topology.moves, move.partition, {}, &Move::partition);
+    if (begins) ++steps.taken;
+  }
+  return steps;
+}
+
 bool IsOnItsWay(const Topology& topology, const Move& move, NodeId node) {
   const auto owners = RowOf(topology.owners, move.partition);
   return move.step == MoveStep::kPrepare && Contains(move.to, node) && !Contains(owners, node);
 }
 
 // While a member still fetches a partition, takes the fetched ones out of `states`. The next step
-// then switches none of them. It still ends the switches, during which no team decides.
+// then switches none of them. Otherwise each step that ends switches would begin others, and so
+// call for one more step.
 void HoldBackFetched(const Topology& topology, MemberStates& states) {
   MemberStates without = states;
   bool is_fetching = false;
@@ -84,7 +106,7 @@ void MoveDriver::OnTime(int64_t now_us) {
                  true);
     return agreed_.Propose(Halted(topology, trouble), now_us);
   }
-  if (!next) return;
+  if (!next || IsToGatherMore(*next, now_us)) return;
   moved_us_ = now_us;
   SayProgress(*next);
   agreed_.Propose(*std::move(next), now_us);
@@ -160,6 +182,13 @@ std::optional<Topology> MoveDriver::NextStep(const MemberStates& states) {
   if (next || !agreed_.known().topology.moves.empty() || !is_old) return next;
   move_target_.reset();
   return NextMoves(agreed_.known().topology, OwnersToBe(), states, options);
+}
+
+bool MoveDriver::IsToGatherMore(const Topology& next, int64_t now_us) const {
+  if (now_us - moved_us_ >= context_.options.gather_moves_us) return false;
+  const Steps steps = StepsTo(agreed_.known().topology, next);
+  const size_t few = std::min(context_.options.moves_per_step, context_.options.moves_at_once / 4);
+  return steps.left > 0 && steps.taken < few;
 }
 
 void MoveDriver::SayProgress(const Topology& next) {

@@ -58,6 +58,7 @@ class MoveDriver {
   void GoOnDue(int64_t now_us);
   const OwnerTable& OwnersToBe();
   std::optional<Topology> NextStep(const MemberStates& states);
+  bool IsToGatherMore(const Topology& next, int64_t now_us) const;
   void SayProgress(const Topology& next);
   void WatchMoves(int64_t now_us);
   std::string TroubleOfArrivals() const;
