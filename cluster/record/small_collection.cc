@@ -186,9 +186,10 @@ void SmallCollection::AddCounts() {
   CopyItems();
   // For each counter, the index of its item in `copy_`.
   boost::container::small_vector<std::optional<size_t>, kFewItems> places(counters.size());
-  for (size_t i = 0; i < copy_.size(); ++i) {
+  for (size_t i = 0, left = counters.size(); i < copy_.size() && left > 0; ++i) {
     const ElementCounter* const counter = FindCounter(counters, copy_[i].type, copy_[i].name);
-    if (counter != nullptr) places[static_cast<size_t>(counter - counters.data())] = i;
+    if (counter == nullptr) continue;
+    if (!std::exchange(places[static_cast<size_t>(counter - counters.data())], i)) --left;
   }
   copy_.reserve(copy_.size() + counters.size());
   for (size_t i = 0; i < counters.size(); ++i) {
