@@ -4,10 +4,10 @@
 Each case (census_cases.py) runs on 10, 10,000 and 100,000 items; a string has 10 bytes an item. It runs alone, and in a
 transaction with a second key. One node stands beside the peer, and three nodes beside the peer with two replicas. One
 client sends pipelines to the coordinator. Only the main threads count, so a flush falls on no other case. It fails if a
-row passes a limit and is of no kind in census_exceptions.py.
+row passes a limit and no kind in census_exceptions.py excuses it.
 
     make bench WHAT=census BENCH="--beside valkey-server"
-    make bench WHAT=census BENCH="--only '^hash: H.*EXPIRE' --most 0,0"      prints their rows, if no exceptions
+    make bench WHAT=census BENCH="--only '^hash: H.*EXPIRE' --most 0,0"      prints their rows
 """
 import argparse
 import contextlib
@@ -121,10 +121,11 @@ def print_rows(rows, most):
 def report(rows, most):
     """Prints the rows that pass a limit, and returns how many of them are no exception."""
     over = sorted((row for row in rows if row.findings(most)), key=lambda row: -row.ratio)
-    bad = [row for row in over if not any(kind.has(row) for kind in EXCEPTIONS)]
+    bad = [row for row in over if not any(kind.excuses(row, most) for kind in EXCEPTIONS)]
     print_rows(bad, most)
     print("\nThe worst row of each exception:\n")
-    print_rows(filter(None, (next(filter(kind.has, over), None) for kind in EXCEPTIONS)), most)
+    worst = (next((row for row in over if kind.excuses(row, most)), None) for kind in EXCEPTIONS)
+    print_rows(filter(None, worst), most)
     print(f"\n{len(rows) - len(over)} of {len(rows)} rows are within the limits, "
           f"{len(over) - len(bad)} are exceptions, and {len(bad)} are neither")
     return len(bad)

@@ -35,6 +35,16 @@ class Cases(unittest.TestCase):
             self.assertTrue(any(map(kind.has, rows)), kind.name)
             self.assertTrue(f"\n| {kind.name} | " in manual, kind.name)
 
+    def test_an_exception_has_a_limit_of_its_own(self):
+        def is_excused(case, items, ratio):
+            row = Row(case, 1, False, items, ours_us=ratio, peer_us=1)
+            return any(kind.excuses(row, {1: 3}) for kind in EXCEPTIONS)
+
+        self.assertTrue(is_excused("list: DUMP k", 10_000, 15))
+        self.assertFalse(is_excused("list: DUMP k", 100_000, 150))
+        self.assertTrue(is_excused("string: WATCH k; UNWATCH", 100_000, 150))
+        self.assertFalse(is_excused("string: WATCH k; UNWATCH", 10_000, 150))
+
     def test_no_case_gets_an_error_on_one_node_or_three(self):
         for client in self.client_of([self.lab.cartwheel()]), self.client_of(self.lab.cluster(3, *PATIENT)):
             for shape in SHAPES:
