@@ -63,9 +63,13 @@ size_t SizeAfter(std::string_view value, std::span<const storage::Splice> splice
   return splices.empty() ? value.size() : std::max(value.size(), splices.back().end());
 }
 
+uint64_t LastFourOf(std::string_view bytes) {
+  return LoadLittle<kHeadSizeBytes>(&bytes[bytes.size() - kHeadSizeBytes]);
+}
+
 void AppendEnd(uint64_t digest, std::string_view head, std::string& out) {
   ByteWriter(out).U64(digest);
-  ByteWriter(out.append(head)).Little<kHeadSizeBytes>(head.size());
+  ByteWriter(out.append(head)).Little<kHeadSizeBytes>(head.size() ^ LastFourOf(head));
 }
 
 }  // namespace
@@ -73,7 +77,8 @@ void AppendEnd(uint64_t digest, std::string_view head, std::string& out) {
 std::optional<SplicedRecord> SplicedRecord::Split(std::string_view record) {
   constexpr size_t kFrameBytes = kValueAt + kValueDigestBytes + kHeadSizeBytes;
   if (record.size() <= kFrameBytes) return std::nullopt;
-  const uint64_t head_bytes = LoadLittle<kHeadSizeBytes>(&record[record.size() - kHeadSizeBytes]);
+  const uint64_t head_bytes =
+      LastFourOf(record) ^ LastFourOf(record.substr(0, record.size() - kHeadSizeBytes));
   if (head_bytes == 0 || head_bytes > record.size() - kFrameBytes) return std::nullopt;
   ByteReader in(record.substr(kValueAt));
   const SplicedRecord parts{.value = in.Take(record.size() - kFrameBytes - head_bytes),

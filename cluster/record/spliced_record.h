@@ -5,7 +5,7 @@
 //   the value
 //   u64     the digest of the value
 //   the *head*: a record of format 2 (container_codec.h), whose one version has no bytes
-//   u32     the size of the head
+//   u32     the size of the head XOR its checksum, since a patch knows its base by these bytes
 //
 // The digest is the XOR of a hash of each block of 1 KiB, so a splice hashes only its own blocks.
 // The head's checksum covers the store key.

@@ -7,6 +7,7 @@
 
 #include "cluster/record/container_codec.h"
 #include "cluster/record/splices.h"
+#include "storage/patch.h"
 #include "tests/random.h"
 
 namespace cartwheel::cluster::spliced_record_test {
@@ -51,6 +52,22 @@ TEST(SplicedRecord, IsAfterEachSplicingWhatItWouldBeIfEncodedAnew) {
     ASSERT_TRUE(decoded.versions[0].bytes == value);
     ASSERT_EQ(PeekMayBeHidden(record), expire_at != kNoExpiry);
   }
+}
+
+TEST(SplicedRecord, TakesNoPatchOfAnotherVersion) {
+  ActorTable actors;
+  const auto version = [&actors](uint64_t number) {
+    std::string record;
+    EncodeSpliced(std::string(3000, 'a') + std::to_string(number), {},
+                  HeadOf(number, kNoExpiry, actors), record);
+    return record;
+  };
+  std::string patch;
+  std::string patched;
+  ASSERT_EQ(version(2).size(), version(3).size());
+  ASSERT_TRUE(storage::MakePatch(version(3), version(4), patch));
+  EXPECT_TRUE(storage::ApplyPatch(version(3), patch, patched));
+  EXPECT_FALSE(storage::ApplyPatch(version(2), patch, patched));
 }
 
 TEST(SplicedRecord, WithAnyWrongBitOrKeyOrOrderOfBlocksIsRefused) {
