@@ -322,12 +322,13 @@ void ClusterCalls::Walk(Session& session, const Command& command, KeyspaceReques
 
 // Whether this replica alone may say which keys exist. As a local read, it then has every
 // acknowledged write. It must also have the client's own writes, in case its lease is being
-// revoked.
+// revoked. A follower lists a deleted large collection until its sweep ends.
 bool ClusterCalls::MayListLocally(Session& session, Now now) {
   const auto is_here = [this](const cluster::WriteRange& range) {
     return replica_.vnodes().HasReceived(range.partition, {range.actor, range.last});
   };
   return session.replies.awaited() == 0 && routing().IsOneTeam() && replica_.open_keys().empty() &&
+         !replica_.pages().has_sweeps() &&
          driver_.node().leases().AllowsAll(session.present_levels(), now.monotonic_us) &&
          session.seen.writes().AreAll(is_here);
 }

@@ -146,7 +146,7 @@ class LocalListing : public testing::Test {
     return cluster_.at(nodes_[1]).Exchange("client", line + "\r\n");
   }
 
-  ClusterTester cluster_{3};
+  ClusterTester cluster_{3, {}, WithPagesOf(32)};
   std::vector<size_t> nodes_;
 };
 
@@ -189,6 +189,17 @@ TEST_F(LocalListing, EndsWithTheLease) {
   cluster_.Run(nodes_[0], "SET c 3");
   cluster_.Advance(300'000);
   EXPECT_EQ(AtOnce("KEYS c*"), "");
+}
+
+TEST_F(LocalListing, ShowsNoDeletedCollectionWhileItsPagesGo) {
+  cluster_.Run(nodes_[0], "RPUSH large" + NumberedItems(0, 2000));
+  ASSERT_EQ(AtOnce("KEYS l*"), "*1\r\n$5\r\nlarge\r\n");
+  ASSERT_EQ(cluster_.Run(nodes_[0], "DEL large"), "(integer) 1");
+  ASSERT_TRUE(cluster_.at(nodes_[1]).server().parts().replica.pages().has_sweeps());
+  std::string reply = AtOnce("KEYS l*");
+  cluster_.Advance(kSecond);
+  reply += cluster_.at(nodes_[1]).Take("client");
+  EXPECT_EQ(reply, "*0\r\n");
 }
 
 TEST_F(LocalListing, ShowsNoKeyOfAnOpenEntry) {
