@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 namespace cartwheel::cluster {
 namespace {
@@ -9,6 +10,24 @@ namespace {
 void ForEachStoredPart(const Value& string, uint64_t first, uint64_t end, const EachPart& each) {
   if (string.is_sparse) return ForEachSparsePart(string.bytes, first, end, each);
   if (first < string.bytes.size()) each(first, string.bytes.substr(first, end - first));
+}
+
+void TellWithin(storage::Splice part, uint64_t first, uint64_t end, const EachPart& each) {
+  first = std::max<uint64_t>(first, part.offset);
+  if (first < std::min<uint64_t>(end, part.end()))
+    each(first, part.bytes.substr(first - part.offset, end - first));
+}
+
+// Calls `each` for the bytes of `stored` that no splice replaces.
+void TellUncovered(storage::Splice stored, std::span<const storage::Splice> splices,
+                   const EachPart& each) {
+  uint64_t first = stored.offset;
+  auto next = std::ranges::upper_bound(splices, first, {}, &storage::Splice::end);
+  for (; next != splices.end() && next->offset < stored.end(); ++next) {
+    TellWithin(stored, first, next->offset, each);
+    first = next->end();
+  }
+  TellWithin(stored, first, stored.end(), each);
 }
 
 }  // namespace
@@ -33,13 +52,19 @@ void ReadPart(const Value& string, uint64_t offset, std::span<char> part) {
 
 void ForEachPart(const Value& string, uint64_t first, uint64_t end, const EachPart& each) {
   if (string.unstored == nullptr) return ForEachStoredPart(string, first, end, each);
-  constexpr uint64_t kAtOnce = 64 << 10;
-  std::string part;
-  for (end = std::min(end, LengthOf(string)); first < end; first += part.size()) {
-    part.resize(std::min(kAtOnce, end - first));
+  end = std::min(end, LengthOf(string));
+  if (first >= end) return;
+  constexpr uint64_t kShortRange = 4 << 10;  // is not worth a look at all splices
+  if (end - first <= kShortRange) {
+    std::string part(end - first, '\0');
     ReadPart(string, first, part);
-    each(first, part);
+    return each(first, part);
   }
+  const std::vector<storage::Splice> splices = string.unstored->List();
+  for (const storage::Splice& splice : splices) TellWithin(splice, first, end, each);
+  ForEachStoredPart(string, first, end, [&](uint64_t offset, std::string_view bytes) {
+    TellUncovered({offset, bytes}, splices, each);
+  });
 }
 
 std::string WholeBytesOf(const Value& string) {
@@ -52,21 +77,22 @@ std::string WholeBytesOf(const Value& string) {
   return bytes;
 }
 
-Change AsPut(const Value& string, const Change& change, bool may_become_sparse) {
-  const Splices& splices = change.splices();
-  if (const auto of_table =
-          string.is_sparse ? SplicesOfSparse(string.bytes, splices) : std::nullopt) {
-    std::string table(string.bytes);
-    of_table->ApplyTo(table);
-    return Change::PutSparse(std::move(table), change.expire_at());
+void StoredString::Splice(const Splices& splices) {
+  if (const auto of_table = is_sparse ? SplicesOfSparse(bytes, splices) : std::nullopt)
+    return of_table->ApplyTo(bytes);
+  if (!is_sparse && !LeavesWideGap(bytes.size(), splices)) return splices.ApplyTo(bytes);
+  if (auto table = MakeSparse(bytes, is_sparse, splices)) {
+    *this = {.is_sparse = true, .bytes = *std::move(table)};
+  } else {
+    *this = {.bytes = WholeBytesOf({.is_sparse = is_sparse, .bytes = bytes, .unstored = &splices})};
   }
-  if (string.is_sparse || (may_become_sparse && LeavesWideGap(string.bytes.size(), splices))) {
-    if (auto table = MakeSparse(string.bytes, string.is_sparse, splices))
-      return Change::PutSparse(*std::move(table), change.expire_at());
-  }
-  Value spliced = string;
-  spliced.unstored = &splices;
-  return Change::PutOwned(WholeBytesOf(spliced), change.expire_at());
+}
+
+Change AsPut(const Value& string) {
+  StoredString copy{.is_sparse = string.is_sparse, .bytes = std::string(string.bytes)};
+  if (string.unstored != nullptr) copy.Splice(*string.unstored);
+  return copy.is_sparse ? Change::PutSparse(std::move(copy.bytes), string.expire_at)
+                        : Change::PutOwned(std::move(copy.bytes), string.expire_at);
 }
 
 }  // namespace cartwheel::cluster

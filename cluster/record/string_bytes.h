@@ -20,8 +20,16 @@ void ReadPart(const Value& string, uint64_t offset, std::span<char> part);
 void ForEachPart(const Value& string, uint64_t first, uint64_t end, const EachPart& each);
 std::string WholeBytesOf(const Value& string);
 
-// Returns the kPut that has the effect of the kSplice `change` on `string`. The result is sparse if
-// that saves enough room, and `string` is sparse or `may_become_sparse` is set.
-Change AsPut(const Value& string, const Change& change, bool may_become_sparse);
+// The bytes of a string as a record has them.
+struct StoredString {
+  bool is_sparse = false;
+  std::string bytes{};
+
+  // Afterwards the string is sparse if that saves enough room.
+  void Splice(const Splices& splices);
+};
+
+// Returns a kPut of the string and its expiry. It has its own bytes, with the unstored splices.
+Change AsPut(const Value& string);
 
 }  // namespace cartwheel::cluster

@@ -1,5 +1,6 @@
 #include "cluster/replica/key_writer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "cluster/record/container_codec.h"
@@ -50,8 +51,14 @@ void KeyWriter::Make(const Change& change, const Before& before) {
              SplicesInPlace(change, before)) {
     effect_.is_visible = true;
   } else if (change.kind() == Kind::kSplice) {
-    const Value string = before.type == Type::kString ? *before.value : Value{};
-    return Make(AsPut(string, change, !options_.keeps_to_release_03), before);
+    Value string = before.type == Type::kString ? *before.value : Value{};
+    string.expire_at = change.expire_at();
+    string.unstored = &change.splices();
+    return Make(AsPut(string), before);
+  } else if (change.is_sparse() && options_.keeps_to_release_03 &&
+             std::ranges::none_of(record_.container.versions, &Version::is_sparse)) {
+    const Value string{.is_sparse = true, .bytes = change.bytes()};
+    return Make(Change::PutOwned(WholeBytesOf(string), change.expire_at()), before);
   } else {
     const Seen* const seen = options_.seen;
     const bool has_eras = is_cut_off || HasMarks(record_.container);

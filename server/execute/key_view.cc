@@ -152,9 +152,8 @@ void KeyView::Copy(const cluster::KeyRef& ref, Entry& entry, int64_t now_ms) {
 }
 
 void KeyView::CopyStored(const cluster::Value& value, const cluster::Loaded& stored, Entry& entry) {
-  entry.bytes = cluster::WholeBytesOf(value);
+  entry.bytes = value.bytes;
   entry.value = value;
-  entry.value->is_sparse = false;
   entry.value->bytes = entry.bytes;
   if (value.type == cluster::Type::kString) return;
   if (cluster::LargeCollection* const large = replica_.LargeOf(stored)) {
@@ -206,13 +205,18 @@ void KeyView::Make(Entry& entry, cluster::Change change, int64_t now_ms) {
     using enum Change::Kind;
     case kNone: return;
     case kPut:
-      return Put(entry,
-                 cluster::WholeBytesOf({.is_sparse = change.is_sparse(), .bytes = change.bytes()}),
-                 change.expire_at(), change.type(), now_ms);
-    case kSplice:
-      if (!entry.value || cluster::IsExpired(entry.value->expire_at, now_ms)) entry.bytes.clear();
-      change.splices().ApplyTo(entry.bytes);
-      return Put(entry, std::move(entry.bytes), change.expire_at(), change.type(), now_ms);
+      Put(entry, std::string(change.bytes()), change.expire_at(), change.type(), now_ms);
+      entry.value->is_sparse = change.is_sparse();
+      return;
+    case kSplice: {
+      cluster::StoredString string;
+      if (entry.value && !cluster::IsExpired(entry.value->expire_at, now_ms))
+        string = {.is_sparse = entry.value->is_sparse, .bytes = std::move(entry.bytes)};
+      string.Splice(change.splices());
+      Put(entry, std::move(string.bytes), change.expire_at(), change.type(), now_ms);
+      entry.value->is_sparse = string.is_sparse;
+      return;
+    }
     case kDelete:
       entry.value.reset();
       entry.collection.reset();
@@ -324,6 +328,9 @@ std::vector<KeyView::Changed> KeyView::changes() const {
       if (!entry.changes.empty())
         entry.with_paged.push_back(Change::Expire(entry.value->expire_at));
     }
+    // A sparse put owns its table, so it is made once, and not for each splice.
+    if (entry.value && entry.value->is_sparse && entry.changes[0].kind() == Change::Kind::kPut)
+      entry.changes[0] = Change::PutSparse(entry.bytes, entry.value->expire_at);
     changed.push_back({.ref = {key.first, key.second},
                        .changes = has_paged ? entry.with_paged : entry.changes,
                        .seen = entry.seen ? &*entry.seen : nullptr});

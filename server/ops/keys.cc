@@ -34,10 +34,7 @@ std::optional<int64_t> AbsoluteMs(int64_t base_ms, int64_t time, bool seconds) {
 // The bytes of a key are copied: the store may move them once the first of the changes is made.
 Change CopyOf(const OpInput& in, size_t key) {
   const Value& value = *in.values[key];
-  if (value.is_sparse && value.unstored == nullptr)
-    return Change::PutSparse(std::string(value.bytes), value.expire_at);
-  if (value.type == cluster::Type::kString)
-    return Change::PutOwned(cluster::WholeBytesOf(value), value.expire_at);
+  if (value.type == cluster::Type::kString) return cluster::AsPut(value);
   auto copy = cluster::ElementsChange::Replacing(value.type, value.expire_at);
   in.collections[key]->ForEach([&](const cluster::Item& item) { copy.Append(item); });
   return Change::Elements(std::move(copy));
@@ -54,8 +51,8 @@ uint64_t BytesOfCopy(const OpInput& in, size_t key, uint64_t most) {
   constexpr uint64_t kBytesBesideItem = 16;
   uint64_t bytes = in.keys[key].key.size();
   if (!in.values[key]) return bytes;
-  if (in.values[key]->type == cluster::Type::kString)
-    return bytes + cluster::LengthOf(*in.values[key]);
+  if (const Value& value = *in.values[key]; value.type == cluster::Type::kString)
+    return bytes + (value.is_sparse ? value.bytes.size() : cluster::LengthOf(value));
   cluster::Collection& items = *in.collections[key];
   for (uint64_t first = 0; first < items.size() && bytes <= most; first += kItemsAtOnce) {
     items.Range(first, kItemsAtOnce, [&](const cluster::Item& item) {

@@ -69,11 +69,12 @@ bool ReadsStringsInParts(const Operation& operation) {
       []<typename Op>(const Op& op) {
         if constexpr (kIsOneOf<Op, SetOp>) {
           return !op.return_old && op.condition < SetOp::Condition::kIfEqual;
+        } else if constexpr (requires { Op::kAbsentIs; }) {
+          return !kIsOneOf<Op, SortOp, DumpOp>;
         } else {
           return kIsOneOf<Op, AppendOp, StrLenOp, GetRangeOp, SetRangeOp, SetBitOp, GetBitOp,
                           BitCountOp, BitPosOp, BitFieldOp, BitOpOp, SetNxOp, MSetNxOp, MSetExOp,
-                          DelOp, DeleteExpiredOp, ExistsOp, TypeOp, TtlOp, ExpireOp, PersistOp,
-                          RenameOp, CopyOp, MoveOp, SwapOp, ObjectOp, MemoryUsageOp, RestoreOp>;
+                          DelOp, DeleteExpiredOp, ExistsOp, TypeOp, TtlOp, ExpireOp, PersistOp>;
         }
       },
       operation);

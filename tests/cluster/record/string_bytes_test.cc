@@ -32,7 +32,10 @@ void ExpectToRead(const Value& value, const std::string& plain, Random& random) 
   ReadPart(value, first, part);
   ASSERT_TRUE(part == expected);
   part.assign(part.size(), '\0');
+  std::string told = part;
   ForEachPart(value, first, first + part.size(), [&](uint64_t offset, std::string_view bytes) {
+    EXPECT_FALSE(told.substr(offset - first, bytes.size()).contains('x')) << offset;
+    told.replace(offset - first, bytes.size(), bytes.size(), 'x');
     part.replace(offset - first, bytes.size(), bytes);
   });
   ASSERT_TRUE(part == expected);
@@ -43,14 +46,14 @@ TEST(StringBytes, AreThoseOfAPlainStringWhileItIsSparseAndAfterItHasFilled) {
   std::string plain(40'000, '\0');
   Splices last;
   last.Write(plain.size() - 1, {"\0", 1});
-  Change stored = AsPut({}, Change::Splice(std::move(last), kNoExpiry), true);
+  Change stored = AsPut({.bytes = {}, .unstored = &last});
   int sparse_writes = 0;
   for (int i = 0; i < 600; ++i) {
     Value value{.is_sparse = stored.is_sparse(), .bytes = stored.bytes()};
     ASSERT_NO_FATAL_FAILURE(ExpectToRead(value, plain, random));
-    const Change change = Change::Splice(WriteSome(random, plain.size(), plain), kNoExpiry);
-    Change next = AsPut(value, change, true);
-    value.unstored = &change.splices();
+    const Splices splices = WriteSome(random, plain.size(), plain);
+    value.unstored = &splices;
+    Change next = AsPut(value);
     ASSERT_NO_FATAL_FAILURE(ExpectToRead(value, plain, random));
     sparse_writes += next.is_sparse() ? 1 : 0;
     stored = std::move(next);
@@ -59,18 +62,25 @@ TEST(StringBytes, AreThoseOfAPlainStringWhileItIsSparseAndAfterItHasFilled) {
   EXPECT_FALSE(stored.is_sparse());
 }
 
-TEST(StringBytes, BecomeSparseOnlyIfAllowedAndBehindAWideGap) {
-  const auto is_sparse = [](size_t bytes, uint64_t offset, bool is_allowed) {
+TEST(StringBytes, BecomeSparseOnlyBehindAWideGap) {
+  const auto is_sparse = [](size_t bytes, uint64_t offset) {
     Splices splices;
     splices.Write(offset, "x");
-    return AsPut({.bytes = std::string(bytes, 'a')}, Change::Splice(std::move(splices), kNoExpiry),
-                 is_allowed)
-        .is_sparse();
+    return AsPut({.bytes = std::string(bytes, 'a'), .unstored = &splices}).is_sparse();
   };
-  EXPECT_TRUE(is_sparse(100, 100'000, true));
-  EXPECT_FALSE(is_sparse(100, 100'000, false));
-  EXPECT_FALSE(is_sparse(100, 1'000, true));
-  EXPECT_FALSE(is_sparse(50'000, 100'000, true));
+  EXPECT_TRUE(is_sparse(100, 100'000));
+  EXPECT_FALSE(is_sparse(100, 1'000));
+  EXPECT_FALSE(is_sparse(50'000, 100'000));
+}
+
+TEST(StringBytes, HaveNoPartsForTheZerosBetweenUnstoredSplices) {
+  Splices splices;
+  splices.Write(1, "x");
+  splices.Write(1'000'000, "y");
+  size_t bytes = 0;
+  ForEachPart({.bytes = "abc", .unstored = &splices}, 0, 2'000'000,
+              [&bytes](uint64_t, std::string_view part) { bytes += part.size(); });
+  EXPECT_EQ(bytes, 4U);
 }
 
 TEST(StringBytes, OfADamagedTableStayWithinIt) {
@@ -82,8 +92,8 @@ TEST(StringBytes, OfADamagedTableStayWithinIt) {
     const Value value{.is_sparse = true, .bytes = table};
     std::string plain = WholeBytesOf(value);
     ASSERT_EQ(plain.size(), LengthOf(value));
-    const Change next =
-        AsPut(value, Change::Splice(WriteSome(random, 500, plain), kNoExpiry), true);
+    const Splices splices = WriteSome(random, 500, plain);
+    const Change next = AsPut({.is_sparse = true, .bytes = table, .unstored = &splices});
     ASSERT_EQ(LengthOf(Value{.is_sparse = next.is_sparse(), .bytes = next.bytes()}), plain.size());
   }
 }

@@ -158,10 +158,24 @@ TEST_P(LongStrings, ThatAreSparseTakeNoRoomForTheirZeros) {
   EXPECT_EQ(Run(2, "BITPOS {t}day 1"), "(integer) 21000000");
 }
 
+TEST_P(LongStrings, StaySparseInATransaction) {
+  Run(0, "SETBIT {t}k 8000000 1");
+  for (const char* line :
+       {"MULTI", "SETBIT {t}k 5 1", "RENAME {t}k {t}day", "SETBIT {t}day 99 1", "EXPIRE {t}day 99",
+        "SETBIT {t}k 9000000 1", "SETBIT {t}k 1 1", "SETBIT {t}k 2 1", "EXEC"})
+    Run(1, line);
+  for (const std::string key : {"{t}k", "{t}day"}) {
+    EXPECT_LT(RecordAt(2, key).size(), 1000U) << key;
+    EXPECT_EQ(Run(2, "BITCOUNT " + key), "(integer) 3") << key;
+  }
+  EXPECT_EQ(Run(2, "TTL {t}day"), "(integer) 99");
+}
+
 TEST_P(LongStrings, ThatAreSparseCannotFillTheMemoryInOneCommand) {
   Run(0, "SETBIT {t}k 4000000000 1");
   for (const char* key : {"{t}a", "{t}b"}) Run(0, std::string("COPY {t}k ") + key);
   EXPECT_THAT(Run(2, "MGET {t}k {t}a {t}b"), StartsWith("(error) ERR the command needs all bytes"));
+  EXPECT_THAT(Run(2, "SUNION {t}k {t}a {t}b"), StartsWith("(error) WRONGTYPE"));
 }
 
 TEST_P(LongStrings, AreCombinedInAnyForm) {

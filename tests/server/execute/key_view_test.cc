@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "cluster/record/string_bytes.h"
 #include "storage/memory_engine.h"
 #include "tests/doubles/kept_replica.h"
 
@@ -96,6 +97,22 @@ TEST_F(KeyViewTest, IncrementsThatTogetherAreNoIntegerAreAllMade) {
   EXPECT_EQ(Read(), "-8");
   Make();
   EXPECT_EQ(Stored(), "-8");
+}
+
+TEST_F(KeyViewTest, APausedBlockKeepsAStringSparse) {
+  const auto splice_at = [](uint64_t offset) {
+    cluster::Splices splices;
+    splices.Write(offset, "x");
+    return Change::Splice(std::move(splices), 0);
+  };
+  store_.Write(kKey, splice_at(100'000), kNow);
+  view_.Keep(kKey, kNow);
+  EXPECT_LT(Read().size(), 1000U);
+  for (uint64_t offset = 0; offset < 200; ++offset) view_.Change(kKey, splice_at(offset), kNow);
+  Make();
+  const cluster::Value stored = **store_.Read(kKey, kNow);
+  EXPECT_TRUE(stored.is_sparse);
+  EXPECT_TRUE(WholeBytesOf(stored) == std::string(200, 'x') + std::string(99'800, '\0') + "x");
 }
 
 TEST_F(KeyViewTest, AValueMayBeMadeOfWhatAnotherKeyHas) {
