@@ -70,9 +70,10 @@ class ReceivedDots::Above {
       return HasAll({run.first, next - 1}) && HasAll({next, run.last});
     }
     const auto found = bitmaps_.find(HighOf(run.first));
+    // In CRoaring 0.2, roaring_bitmap_contains_range overlooks some gaps, and aborts at others.
     return found != bitmaps_.end() &&
-           roaring_bitmap_contains_range(found->second.get(), LowOf(run.first),
-                                         uint64_t{LowOf(run.last)} + 1);
+           roaring_bitmap_range_cardinality(found->second.get(), LowOf(run.first),
+                                            uint64_t{LowOf(run.last)} + 1) > run.last - run.first;
   }
   bool Add(uint64_t number) {
     return roaring_bitmap_add_checked(At(HighOf(number)), LowOf(number));
@@ -127,9 +128,8 @@ class ReceivedDots::Above {
   }
   std::vector<Run> Runs() const {
     std::vector<Run> runs;
-    for (const auto& [high, bitmap] : bitmaps_) {
-      roaring_iterate64(bitmap.get(), AppendTo, uint64_t{high} << kLowBits, &runs);
-    }
+    for (const auto& [high, bitmap] : bitmaps_)
+      AppendRuns(*bitmap, uint64_t{high} << kLowBits, runs);
     return runs;
   }
   bool operator==(const Above& other) const {
@@ -144,14 +144,19 @@ class ReceivedDots::Above {
     if (bitmap == nullptr) bitmap.reset(roaring_bitmap_create());
     return bitmap.get();
   }
-  static bool AppendTo(uint64_t number, void* to) {
-    auto& runs = *static_cast<std::vector<Run>*>(to);
-    if (!runs.empty() && runs.back().last + 1 == number) {
-      runs.back().last = number;
-    } else {
-      runs.push_back({number, number});
+  // Jumps to the end of a long run, since a few bytes of a message can name billions of numbers.
+  void AppendRuns(const roaring_bitmap_t& bitmap, uint64_t offset, std::vector<Run>& runs) const {
+    constexpr uint64_t kLongRun = 64;
+    roaring_uint32_iterator_t at;
+    for (roaring_init_iterator(&bitmap, &at); at.has_value; roaring_advance_uint32_iterator(&at)) {
+      const uint64_t number = offset + at.current_value;
+      if (runs.empty() || runs.back().last + 1 != number) runs.push_back({number, number});
+      Run& run = runs.back();
+      run.last = number;
+      if (run.last - run.first < kLongRun) continue;
+      run.last = std::min(LastAfter(number), offset + UINT32_MAX);
+      roaring_move_uint32_iterator_equalorlarger(&at, LowOf(run.last));
     }
-    return true;
   }
 
   std::map<uint32_t, Bitmap> bitmaps_;

@@ -1,6 +1,8 @@
 #include "cluster/record/received_dots.h"
 
 #include <set>
+#include <utility>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -250,6 +252,56 @@ TEST(ReceivedDots, RunsThatCrossTheBoundsOfABitmapComeBack) {
   EXPECT_EQ(decoded, dots);
   decoded.RaiseBase(kA, kHuge - 4);
   EXPECT_EQ(decoded.BaseOf(kA), kHuge + 2);
+}
+
+TEST(ReceivedDots, LongRunsComeBackHoweverTheyWereAdded) {
+  Random random(1);
+  for (int round = 0; round < 60; ++round) {
+    ReceivedDots dots;
+    uint64_t last = random.Percent(50) ? 0 : (uint64_t{1} << 32) - random.Below(100'000);
+    for (int run = 0; run < 20; ++run) {
+      const uint64_t first = last + 2 + random.Below(random.Percent(80) ? 2 : 100'000);
+      const bool is_range = random.Percent(50);
+      last = first + random.Below(random.Percent(70) ? 200 : is_range ? 3'000'000 : 9000);
+      if (random.Percent(20)) last |= is_range ? 0xffff : 0x3f;
+      if (is_range) dots.AddAll(kA, first, last);
+      for (uint64_t number = first; !is_range && number <= last; ++number) dots.Add({kA, number});
+    }
+    std::string bytes;
+    dots.EncodeTo(bytes);
+    std::string_view rest = bytes;
+    ReceivedDots again;
+    ASSERT_TRUE(ReceivedDots::TakeFrom(rest, again)) << round;
+    ASSERT_TRUE(again == dots) << round;
+  }
+}
+
+// Roaring keeps each 65,536 numbers in a container of their own, as an array, as bits or as runs.
+TEST(ReceivedDots, ARangeWithOneMissingNumberIsNotThereInAnyKindOfContainer) {
+  Random random(1);
+  for (int round = 0; round < 60; ++round) {
+    ReceivedDots dots;
+    const bool by_ranges = random.Percent(50);
+    const uint64_t longest = random.Percent(50) ? 5 : 3000;
+    std::vector<std::pair<uint64_t, uint64_t>> runs;
+    for (uint64_t last = 0; runs.size() < 12;) {
+      const uint64_t more = random.Below(longest);
+      uint64_t first = last + 2 + random.Below(2);
+      if (random.Percent(30))
+        first = ((first + 0x10000) | 0xffff) - (random.Percent(50) ? more : 0);
+      last = first + more;
+      runs.emplace_back(first, last);
+      if (by_ranges) dots.AddAll(kA, first, last);
+      for (uint64_t number = first; number <= last; ++number) dots.Add({kA, number});
+    }
+    for (const auto& [first, last] : runs) {
+      const uint64_t within = first + random.Below(last - first + 1);
+      EXPECT_TRUE(dots.HasAll(kA, first, within) && dots.HasAll(kA, within, last)) << round;
+      EXPECT_FALSE(dots.HasAll(kA, first - 1, within)) << round;
+      for (uint64_t more = 1; more < 5; ++more)
+        EXPECT_FALSE(dots.HasAll(kA, within, last + more)) << round << " " << within << " " << last;
+    }
+  }
 }
 
 TEST(ReceivedDots, EveryPrefixIsRefusedAndEveryFlippedBitDecodesToWhatEncodesAlike) {
