@@ -69,7 +69,8 @@ uint64_t LastFourOf(std::string_view bytes) {
 
 void AppendEnd(uint64_t digest, std::string_view head, std::string& out) {
   ByteWriter(out).U64(digest);
-  ByteWriter(out.append(head)).Little<kHeadSizeBytes>(head.size() ^ LastFourOf(head));
+  out += head;
+  ByteWriter(out).Little<kHeadSizeBytes>(head.size() ^ LastFourOf(out));
 }
 
 }  // namespace
