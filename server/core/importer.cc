@@ -91,9 +91,8 @@ void Importer::Work(Now now) {
 }
 
 bool Importer::Exchange(Now now) {
-  using enum Loader::Target;
   const Now time = member_.ClusterTime(now);
-  import_->TakeReplies(time.unix_ms(), member_.has_peers() ? kCluster : kAlone,
+  import_->TakeReplies(time.unix_ms(), {.is_cluster = member_.has_peers(), .owners = config_.dyn_n},
                        replica_.pages().open());
   const bool more = import_->Work(time, status_);
   status_.counts = import_->counts();
@@ -113,6 +112,7 @@ void Importer::End(Now now) {
     counts += fmt::format("; left out: {} {}", count, what);
   if (status_.state == ImportState::kDone) {
     lifecycle_.set_loading(false);
+    if (!status_.remark.empty()) LogWarning(status_.remark);
     return LogNotice("the import is done: " + counts);
   }
   LogWarning("the import is not complete: " + status_.error + " (" + counts + ")");

@@ -24,6 +24,13 @@ std::string WhyNoFence(const SourceInfo& info, const std::vector<FlatReply>& ans
   return "";
 }
 
+std::string WhyLate(size_t uncertain_keys) {
+  if (uncertain_keys == 0) return "the import does not catch up with the source";
+  return "an owner that does not answer may have uncertain writes of " +
+         std::to_string(uncertain_keys) +
+         " keys; try again when it is back, or after CLUSTER FORGET";
+}
+
 }  // namespace
 
 Cutover::Cutover(const Shard::Shared& shared, std::list<Shard>& shards, bool fences, Now now)
@@ -51,7 +58,8 @@ void Cutover::AskForState(Part& part) const {
                                             : part.client.Try({"PING"});
 }
 
-std::optional<std::string> Cutover::Work(Now now) {
+std::optional<std::string> Cutover::Work(Now now, size_t uncertain_keys) {
+  uncertain_keys_ = uncertain_keys;
   bool is_asking = false;
   for (Part& part : parts_) {
     const auto answers = part.client.Take(now.monotonic_us);
@@ -109,7 +117,8 @@ void Cutover::GoOn(Now now) {
   if (std::exchange(steps_, steps) != steps && is_copying())
     until_us_ = now.monotonic_us + kFencedStepUs;
   if (copier.failures() != failures_before_) Abort(copier.trouble());
-  if (now.monotonic_us > until_us_) Abort("the import does not catch up with the source");
+  if (now.monotonic_us > until_us_) Abort(WhyLate(uncertain_keys_));
+  if (error_.empty() && uncertain_keys_ > 0) return;
   if (!error_.empty()) {
     const bool is_fenced = fences_ && is_urgent();
     stage_ = is_fenced ? Stage::kUnfencing : Stage::kOver;

@@ -26,7 +26,7 @@ class Cutover {
   Cutover(const Shard::Shared& shared, std::list<Shard>& shards, bool fences, Now now);
 
   // Returns nullopt until it is over; then why it has failed, or "".
-  std::optional<std::string> Work(Now now);
+  std::optional<std::string> Work(Now now, size_t uncertain_keys);
   // Makes it fail, unless it has failed already.
   void Abort(const std::string& why);
 
@@ -56,6 +56,7 @@ class Cutover {
   Stage stage_ = Stage::kLooking;
   int64_t asked_us_;
   int64_t until_us_;
+  size_t uncertain_keys_ = 0;  // no stage ends while there are any (write_queue.h)
   uint64_t steps_ = 0;
   uint64_t failures_before_;  // of the copier
   std::string error_;

@@ -97,6 +97,11 @@ bool FileImport::Work(Now now, ImportStatus& status) {
   }
   ShowProgress(now);
   status.state = pass_ == Pass::kChecks ? kChecking : pass_ == Pass::kOver ? kDone : kLoading;
+  if (pass_ == Pass::kOver && CountUncertainKeys() > 0)
+    status.remark = fmt::format(
+        "an owner that does not answer may have uncertain writes of {} keys; import again when it "
+        "is back",
+        CountUncertainKeys());
   if (more) return *more;
   status.state = kFailed;
   status.error = more.error();
@@ -112,7 +117,7 @@ std::expected<bool, std::string> FileImport::EndPass(Now now) {
     pass_ = Pass::kAsksForKeys;
     return false;
   }
-  if (!loader_->Finish()) return false;
+  if (!loader_->Finish() || WaitsForOwners(now)) return false;
   std::set<StoredKey> doubts = loader_->queue().TakeDoubts();
   if (doubts.empty() && pass_ == Pass::kLoads) {
     pass_ = Pass::kOver;
@@ -130,6 +135,17 @@ std::expected<bool, std::string> FileImport::EndPass(Now now) {
     read_at_us_ = now.monotonic_us + repetitions_ * kRepeatAfterUs;
   }
   return true;
+}
+
+// A node that was only slow answers soon. The import ends without one that is dead.
+bool FileImport::WaitsForOwners(Now now) {
+  constexpr int64_t kLongestWaitUs = 5'000'000;
+  if (CountUncertainKeys() == 0) {
+    waits_until_us_.reset();
+    return false;
+  }
+  if (!waits_until_us_) waits_until_us_ = now.monotonic_us + kLongestWaitUs;
+  return now.monotonic_us < *waits_until_us_;
 }
 
 void FileImport::Begin(Pass pass, std::set<StoredKey> wanted) {

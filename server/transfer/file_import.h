@@ -7,6 +7,7 @@
 #pragma once
 
 #include <expected>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -37,6 +38,7 @@ class FileImport final : public Import {
   enum class Pass : uint8_t { kChecks, kAsksForKeys, kDeletes, kLoads, kOver };
 
   std::expected<bool, std::string> EndPass(Now now);
+  bool WaitsForOwners(Now now);
   void Begin(Pass pass, std::set<StoredKey> wanted = {});
   std::expected<bool, std::string> Read(ImportedFile& file, int64_t now_ms);
   std::expected<bool, std::string> EndFile(ImportedFile& file);
@@ -49,6 +51,7 @@ class FileImport final : public Import {
   Pass pass_ = Pass::kChecks;
   int repetitions_ = 0;
   int64_t read_at_us_ = 0;
+  std::optional<int64_t> waits_until_us_;
   size_t next_ = 0;  // the file that is read
   SourceReader reader_;
 };

@@ -30,6 +30,12 @@ std::string Import::Failure() const {
   return "";
 }
 
+size_t Import::CountUncertainKeys() const {
+  size_t keys = 0;
+  for (const Writer& each : writers_) keys += each.loader.queue().uncertain_keys();
+  return keys;
+}
+
 bool Import::AreIdleBut(const Loader& loader) const {
   return std::ranges::all_of(writers_, [&loader](const Writer& each) {
     return &each.loader == &loader || each.loader.queue().is_idle();

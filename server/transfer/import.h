@@ -70,6 +70,7 @@ class Import {
   // Returns the first error of any loader's queue, or "".
   std::string Failure() const;
   bool AreIdleBut(const Loader& loader) const;
+  size_t CountUncertainKeys() const;  // write_queue.h
 
   Tally tally_;
   std::optional<Progress> progress_;

@@ -103,7 +103,7 @@ Loader::Loader(Source source, int databases, Tally& tally)
 void Loader::SetTarget(Target target, cluster::OpenCollections& large) {
   large_ = &large;
   target_ = target;
-  if (target != Target::kAlone) queue_.UseGroups();
+  if (target.is_cluster) queue_.UseCluster(target.owners);
 }
 
 void Loader::BeginAgain(bool only_deletes, std::set<StoredKey> wanted) {
@@ -330,7 +330,7 @@ void Loader::SwapDatabases(Args args) {
 }
 
 void Loader::RunOnKeys(ReplayedCommand& replayed, int64_t now_ms) {
-  if (target_ == Target::kCluster) WriteSumOfScore(replayed);
+  if (target_.is_cluster) WriteSumOfScore(replayed);
   std::vector<std::string_view> args(replayed.args.begin(), replayed.args.end());
   const Command* const command = FindByArgs(args);
   if (command == nullptr || command->parse == nullptr ||
@@ -364,7 +364,7 @@ void Loader::RunOnKeys(ReplayedCommand& replayed, int64_t now_ms) {
 Loader::Write::Grouping Loader::GroupingOf(const Command& command, const Write& write) const {
   using enum Write::Grouping;
   if (command.keys.by_patterns) return kClosesAll;
-  if (target_ == Target::kAlone || write.keys.empty()) return kNever;
+  if (!target_.is_cluster || write.keys.empty()) return kNever;
   const bool is_at_ends =
       (command.acl & (kAclList | kAclStream)) != 0 && !command.HasTrait(kMovesKey | kCopiesKey);
   std::string store_key;

@@ -35,7 +35,10 @@ class Loader {
     kCopies,    // whole keys from a running source
   };
   // The nodes that get the writes.
-  enum class Target : uint8_t { kAlone, kCluster };
+  struct Target {
+    bool is_cluster = false;
+    int owners = 1;  // the cluster's N
+  };
   // Takes the keys whose writes the loader must leave alone.
   class Detour {
    public:
@@ -117,7 +120,7 @@ class Loader {
   uint64_t databases_;
   cluster::Database database_ = 0;  // of the commands
   Tally& tally_;
-  Target target_ = Target::kAlone;
+  Target target_;
   cluster::OpenCollections* large_ = nullptr;  // is set unless the target is kAlone
   Detour* detour_ = nullptr;
   Others others_ = Others::kNone;

@@ -97,7 +97,7 @@ std::optional<std::string> RedisImport::CutOver(Now now) {
   if (!cutover_) cutover_.emplace(shared_, shards_, *wants_fence_, now);
   if (const std::string why = Failure(); !why.empty()) cutover_->Abort(why);
   if (HasOtherPrimaries()) cutover_->Abort("the source's primaries have just changed; try again");
-  auto outcome = cutover_->Work(now);
+  auto outcome = cutover_->Work(now, CountUncertainKeys());
   if (!outcome) return std::nullopt;
   cutover_.reset();
   wants_fence_.reset();

@@ -1,6 +1,7 @@
 #include "server/transfer/write_queue.h"
 
 #include <algorithm>
+#include <ranges>
 
 namespace cartwheel::server {
 namespace {
@@ -31,7 +32,7 @@ bool WriteQueue::has_room() const {
 
 void WriteQueue::Add(Write write, Args args) {
   Sent sent = Prepare(std::move(write), args);
-  if (uses_groups_ && sent.write.kind == WriteKind::kChange) return Gather(std::move(sent));
+  if (owners_ && sent.write.kind == WriteKind::kChange) return Gather(std::move(sent));
   SendGathered();
   Send(std::move(sent));
 }
@@ -129,8 +130,28 @@ std::string WriteQueue::TakeRequests(int64_t now_us) {
       Send(std::move(sent));
     }
   }
-  if (sent_.empty()) SendGathered();
+  if (sent_.empty()) {
+    SendProbes(now_us);
+    SendGathered();
+  }
   return std::exchange(requests_, {});
+}
+
+void WriteQueue::SendProbes(int64_t now_us) {
+  constexpr size_t kMostProbes = 32;
+  constexpr int64_t kProbeAgainUs = 1'000'000;
+  if (std::exchange(has_probe_failed_, false)) probe_at_us_ = now_us + kProbeAgainUs;
+  if (now_us < probe_at_us_) return;
+  for (const StoredKey& key : uncertain_ | std::views::take(kMostProbes)) {
+    const std::string all = std::to_string(owners_.value_or(1));
+    const std::string_view read[] = {"dyn.quorum", "r", all, "pr", all, "exists", key.second};
+    Send(Prepare({WriteKind::kProbe, key.first, {key}}, read));
+  }
+}
+
+void WriteQueue::SettleProbe(const StoredKey& key, bool failed) {
+  has_probe_failed_ |= failed;
+  if (!failed) doubts_.insert(uncertain_.extract(key));
 }
 
 void WriteQueue::OnReplies(std::string_view bytes, int64_t now_ms) {
@@ -161,6 +182,10 @@ std::optional<FlatReply> WriteQueue::NextReplyOfGroup(size_t commands) {
 
 void WriteQueue::Settle(Sent& sent, const FlatReply& reply, int64_t now_ms) {
   const Write& write = sent.write;
+  if (write.kind == WriteKind::kProbe) return SettleProbe(write.keys[0], reply.is_error);
+  if (reply.is_error && reply.text.starts_with("UNCERTAIN"))
+    uncertain_.insert(write.keys.begin(), write.keys.end());
+  if (uncertain_.size() > kMostDoubts) return Fail("more than a million writes are uncertain");
   if (reply.is_error && !(write.may_find_other_type && reply.text.starts_with("WRONGTYPE"))) {
     if (IsRepeatable(write.kind) && MayPass(reply.text) && ++sent.attempts < kMostWriteAttempts)
       return refused_.push_back(std::move(sent));
@@ -178,14 +203,17 @@ void WriteQueue::Settle(Sent& sent, const FlatReply& reply, int64_t now_ms) {
 }
 
 bool WriteQueue::IsInDoubt(const Write& write) const {
-  return std::ranges::any_of(write.keys,
-                             [this](const StoredKey& key) { return doubts_.contains(key); });
+  return std::ranges::any_of(write.keys, [this](const StoredKey& key) {
+    return doubts_.contains(key) || (takes_all_doubts_ && uncertain_.contains(key));
+  });
 }
 
 // In the order of the replies, so a doubt also reaches the writes that were sent before it arose.
 void WriteQueue::FollowDoubts(const Write& write, bool failed, int64_t now_ms) {
   if (write.replaces && !failed) {
-    for (const StoredKey& key : write.keys) doubts_.erase(key);
+    for (const StoredKey& key : write.keys) {
+      if (!uncertain_.contains(key)) doubts_.erase(key);
+    }
   } else if (failed || IsInDoubt(write) ||
              (takes_all_doubts_ && now_ms + kClocksDifferMs >= write.good_until_ms)) {
     doubts_.insert(write.keys.begin(), write.keys.end());

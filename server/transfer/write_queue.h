@@ -5,6 +5,9 @@
 // after its key has expired here, or that uses a key in doubt. A write that replaces a key ends the
 // doubt.
 //
+// A write that got UNCERTAIN may show later, and a write that has not seen it does not replace it.
+// So its keys are *uncertain* until a read of all their owners has succeeded, and in doubt then.
+//
 // In a cluster each command on a collection waits for the one before it, and for two round trips.
 // So changes gather while earlier requests are under way, and those of one collection, or of keys
 // that commands such as RPOPLPUSH join, leave as one transaction, a *group*. Changes of the same
@@ -34,6 +37,7 @@ class WriteQueue {
       kSize,     // DBSIZE; can be repeated
       kValue,    // can be repeated, and no other request under way has its key
       kChange,
+      kProbe,  // reads an uncertain key
     };
     enum class Grouping : uint8_t {
       kNever,
@@ -54,8 +58,8 @@ class WriteQueue {
   enum class Doubts : uint8_t { kOfPassingErrors, kOfAllErrors };
   explicit WriteQueue(Doubts doubts) : takes_all_doubts_(doubts == Doubts::kOfAllErrors) {}
 
-  // Changes are gathered and grouped from now on.
-  void UseGroups() { uses_groups_ = true; }
+  // Changes are gathered and grouped from now on. `owners` is the cluster's N.
+  void UseCluster(int owners) { owners_ = owners; }
   void Add(Write write, Args args);
   void Add(Write write, std::initializer_list<std::string_view> args) {
     Add(std::move(write), Args(args.begin(), args.size()));
@@ -78,6 +82,7 @@ class WriteQueue {
   uint64_t offset() const { return offset_; }      // up to which all replies are here
   const std::set<StoredKey>& doubts() const { return doubts_; }
   std::set<StoredKey> TakeDoubts() { return std::exchange(doubts_, {}); }
+  size_t uncertain_keys() const { return uncertain_.size(); }
   const std::string& error() const { return error_; }
 
  private:
@@ -95,13 +100,15 @@ class WriteQueue {
   std::optional<size_t> GroupFor(const Write& write) const;
   void SendGathered();
   void Send(Sent sent);
+  void SendProbes(int64_t now_us);
+  void SettleProbe(const StoredKey& key, bool failed);
   std::optional<FlatReply> NextReplyOfGroup(size_t commands);
   void Settle(Sent& sent, const FlatReply& reply, int64_t now_ms);
   bool IsInDoubt(const Write& write) const;
   void FollowDoubts(const Write& write, bool failed, int64_t now_ms);
 
   bool takes_all_doubts_;
-  bool uses_groups_ = false;
+  std::optional<int> owners_;  // in a cluster
   std::vector<Sent> gathered_;
   boost::unordered_flat_map<StoredKey, size_t> open_groups_;  // their places in gathered_
   std::string requests_;
@@ -118,6 +125,9 @@ class WriteQueue {
   bool found_keys_ = false;
   uint64_t offset_ = 0;
   std::set<StoredKey> doubts_;
+  std::set<StoredKey> uncertain_;
+  bool has_probe_failed_ = false;
+  int64_t probe_at_us_ = 0;
   std::string error_;
 };
 

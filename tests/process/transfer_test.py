@@ -52,6 +52,21 @@ class Live(WithRedis):
         nodes[2]("LSET", "key:7", 12345, "another")
         self.assertEqual(differing_keys(self.source, nodes[2]), [(0, b"key:7")])
 
+    def test_an_uncertain_write_does_not_outlive_the_deletion_of_its_key(self):
+        nodes = self.lab.cluster(3, "--dyn-deadline", 4000)
+        port = int(nodes[0]("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "any")[1])
+        coordinator, importer, _ = sorted(nodes, key=lambda node: node.port != port)
+        self.follow(importer)
+        until(lambda: importer("DBSIZE") == 2000)
+        coordinator.process.send_signal(signal.SIGSTOP)
+        for command in [("HSET", "late", "field", 1), ("DEL", "late"), ("INCR", "done")]:
+            self.source(*command)
+            until(lambda: importer.info("import_keys_in_doubt") or importer.info("import_commands") > 1)
+        until(lambda: importer("EXISTS", "done"))
+        coordinator.process.send_signal(signal.SIGCONT)
+        importer("DYN.IMPORT", "CUTOVER")
+        self.assert_equal_to_source(coordinator)
+
     def test_commands_on_busy_collections_are_grouped_and_come_to_the_same(self):
         nodes, dice = self.lab.cluster(3), random.Random(1)
         self.follow(nodes[0])
@@ -214,7 +229,7 @@ class Files(WithRedis):
         operator.send_command("DYN.IMPORT", "FILE", str(self.source.export()))
         until(lambda: importer.info("import_keys"))
         victim.kill()
-        self.assertEqual(operator.read_response(), b"OK")
+        self.assertRegex(operator.read_response(), rb"^OK$|^OK.*uncertain writes of \d+ keys; import again")
         self.assert_equal_to_source(importer)
 
 

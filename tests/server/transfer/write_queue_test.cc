@@ -29,7 +29,7 @@ TEST(WriteQueue, ARefusedValueIsRepeatedInItsDatabase) {
   EXPECT_TRUE(queue.is_settled());
 }
 
-TEST(WriteQueue, AnUncertainChangeIsNotRepeatedAndItsDoubtSpreads) {
+TEST(WriteQueue, ARefusedChangeIsNotRepeatedAndItsDoubtSpreads) {
   WriteQueue queue(WriteQueue::Doubts::kOfAllErrors);
   queue.Add({Kind::kChange, 0, {kA}}, {"incr", "a"});
   queue.Add({Kind::kChange, 0, {kA, kB}}, {"copy", "a", "b"});
@@ -37,7 +37,7 @@ TEST(WriteQueue, AnUncertainChangeIsNotRepeatedAndItsDoubtSpreads) {
   queue.Add({.keys = {kA}, .replaces = true}, {"del", "a"});
   queue.Mark(9);
   queue.TakeRequests(0);
-  queue.OnReplies("-UNCERTAIN\r\n:1\r\n:", 0);
+  queue.OnReplies("-NOREPLICAS\r\n:1\r\n:", 0);
   EXPECT_EQ(queue.offset(), 7U);
   EXPECT_EQ(queue.doubts(), (std::set{kA, kB}));
   queue.OnReplies("1\r\n", 0);
@@ -56,15 +56,15 @@ class WriteGroups : public testing::Test {
  protected:
   using Grouping = WriteQueue::Write::Grouping;
 
-  WriteGroups() { queue_.UseGroups(); }
+  WriteGroups() { queue_.UseCluster(3); }
   void Push(const StoredKey& key, std::string_view item) {
     queue_.Add({.database = key.first, .keys = {key}, .grouping = Grouping::kOpens},
                {"rpush", key.second, item});
   }
   // The requests that leave now, separated by commas.
-  std::string Requests() {
+  std::string Requests(int64_t now_us = 0) {
     IncomingReplies requests;
-    requests.Feed(queue_.TakeRequests(0));
+    requests.Feed(queue_.TakeRequests(now_us));
     std::vector<std::string> lines;
     while (const auto request = requests.Next())
       lines.push_back(fmt::format("{}", fmt::join(request->items, " ")));
@@ -73,6 +73,33 @@ class WriteGroups : public testing::Test {
 
   WriteQueue queue_{WriteQueue::Doubts::kOfAllErrors};
 };
+
+TEST_F(WriteGroups, AnUncertainChangeIsNotRepeatedAndIsReplacedOnlyAfterAllOwnersWereRead) {
+  Push(kA, "1");
+  queue_.Add({.keys = {kA}, .replaces = true}, {"del", "a"});
+  Requests();
+  queue_.OnReplies("-UNCERTAIN\r\n:0\r\n", 0);
+  EXPECT_EQ(queue_.doubts(), std::set{kA});
+  EXPECT_EQ(Requests(), "dyn.quorum r 3 pr 3 exists a");
+  queue_.OnReplies("-CLUSTERDOWN\r\n", 0);
+  EXPECT_EQ(Requests(), "");
+  EXPECT_EQ(queue_.uncertain_keys(), 1U);
+  queue_.Add({.keys = {kA}, .replaces = true}, {"del", "a"});
+  EXPECT_EQ(Requests(1'000'000), "dyn.quorum r 3 pr 3 exists a, del a");
+  queue_.OnReplies(":1\r\n:1\r\n", 0);
+  EXPECT_TRUE(queue_.is_idle() && queue_.doubts().empty() && queue_.uncertain_keys() == 0);
+}
+
+TEST_F(WriteGroups, AnUncertainValueIsInDoubtThoughItWasRepeated) {
+  queue_.Add({Kind::kValue, 0, {kA}}, {"restore", "a"});
+  Requests();
+  queue_.OnReplies("-UNCERTAIN\r\n", 0);
+  EXPECT_EQ(Requests(), "restore a");
+  queue_.OnReplies("+OK\r\n", 0);
+  EXPECT_EQ(Requests(), "dyn.quorum r 3 pr 3 exists a");
+  queue_.OnReplies(":1\r\n", 0);
+  EXPECT_EQ(queue_.doubts(), std::set{kA});
+}
 
 TEST_F(WriteGroups, ChangesOfOneCollectionGatherWhileOthersAreUnderWay) {
   Push(kA, "1");
