@@ -1,8 +1,9 @@
 // The input as a peer's bytes. Its first byte says how the rest is taken: even, as it came from the
 // connection; odd, as types, lengths and payloads that are put into frames with checksums made
 // right, since no mutation guesses one. Read in one piece and in random pieces the frames must be
-// the same; what decodes must encode to the same bytes again. Every call gets its bytes in a new
-// buffer of exactly their size, so that ASan sees stale views and reads past the end.
+// the same; what decodes must encode to the same bytes again, or with items to the same message.
+// Every call gets its bytes in a new buffer of exactly their size, so that ASan sees stale views
+// and reads past the end.
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
@@ -39,6 +40,26 @@ std::string Encoded(const Message& message) {
   return out;
 }
 
+bool HasItems(const Container& container) {
+  return !container.elements.empty() ||
+         (container.paging &&
+          std::ranges::any_of(container.paging->pages, HasItems, &Page::container));
+}
+
+// Items are encoded as distances from a base that their writer may choose (element_codec.h).
+constexpr auto kCarriesItems = []<typename Kind>(const Kind& message) {
+  if constexpr (std::is_same_v<Kind, Replicate>) {
+    return HasItems(message.container);
+  } else if constexpr (std::is_same_v<Kind, ReadReply>) {
+    return (message.container && HasItems(*message.container)) ||
+           (message.pages && HasItems(message.pages->pages));
+  } else if constexpr (requires { message.items[0].container; }) {
+    return std::ranges::any_of(message.items, HasItems, &Fetched::Item::container);
+  } else {
+    return false;
+  }
+};
+
 void CheckMessage(const Frame& frame, std::string_view bytes) {
   const auto message = DecodeMessage(frame);
   if (!message) {
@@ -73,6 +94,11 @@ void CheckMessage(const Frame& frame, std::string_view bytes) {
         sent.size() == kFirstHello || sent.size() == unproven || sent.size() == uncounted;
     Require(sent.starts_with(all) || (is_earlier && all.starts_with(sent)),
             "a Hello begins with what it decodes to");
+  } else if (std::visit(kCarriesItems, *message)) {
+    FrameReader reader;
+    Require(reader.Parse(encoded, encoded.size()) == Status::kComplete &&
+                DecodeMessage(reader.frame()) == message,
+            "a message with items survives its encoding");
   } else {
     Require(encoded == bytes, "a message has one encoded form");
   }
