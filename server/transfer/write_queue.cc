@@ -130,10 +130,8 @@ std::string WriteQueue::TakeRequests(int64_t now_us) {
       Send(std::move(sent));
     }
   }
-  if (sent_.empty()) {
-    SendProbes(now_us);
-    SendGathered();
-  }
+  if (sent_.empty()) SendProbes(now_us);
+  if (sent_.empty()) SendGathered();
   return std::exchange(requests_, {});
 }
 
@@ -149,9 +147,13 @@ void WriteQueue::SendProbes(int64_t now_us) {
   }
 }
 
+// A write that is under way already has not seen what the probe has found, and must end no doubt.
 void WriteQueue::SettleProbe(const StoredKey& key, bool failed) {
   has_probe_failed_ |= failed;
-  if (!failed) doubts_.insert(uncertain_.extract(key));
+  const bool is_overtaken = std::ranges::any_of(sent_, [&key](const Sent& each) {
+    return each.write.replaces && std::ranges::count(each.write.keys, key) > 0;
+  });
+  if (!failed && !is_overtaken) doubts_.insert(uncertain_.extract(key));
 }
 
 void WriteQueue::OnReplies(std::string_view bytes, int64_t now_ms) {

@@ -52,17 +52,19 @@ class Live(WithRedis):
         nodes[2]("LSET", "key:7", 12345, "another")
         self.assertEqual(differing_keys(self.source, nodes[2]), [(0, b"key:7")])
 
-    def test_an_uncertain_write_does_not_outlive_the_deletion_of_its_key(self):
-        nodes = self.lab.cluster(3, "--dyn-deadline", 4000)
+    def test_a_deletion_ends_no_doubt_while_an_owner_may_have_an_uncertain_write(self):
+        nodes = self.lab.cluster(3, "--dyn-deadline", 4000, "--dyn-rpc-timeout", 1000)
         port = int(nodes[0]("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "any")[1])
         coordinator, importer, _ = sorted(nodes, key=lambda node: node.port != port)
         self.follow(importer)
         until(lambda: importer("DBSIZE") == 2000)
         coordinator.process.send_signal(signal.SIGSTOP)
-        for command in [("HSET", "late", "field", 1), ("DEL", "late"), ("INCR", "done")]:
-            self.source(*command)
-            until(lambda: importer.info("import_keys_in_doubt") or importer.info("import_commands") > 1)
-        until(lambda: importer("EXISTS", "done"))
+        self.source("HSET", "late", "field", 1)
+        until(lambda: importer.info("import_keys_in_doubt"))
+        self.source("DEL", "late")
+        self.source("SET", "done", 1)
+        until(lambda: importer.info("import_commands") == 3 and importer.info("import_lag_bytes") == 0)
+        self.assertGreater(importer.info("import_keys_in_doubt"), 0)
         coordinator.process.send_signal(signal.SIGCONT)
         importer("DYN.IMPORT", "CUTOVER")
         self.assert_equal_to_source(coordinator)

@@ -85,9 +85,23 @@ TEST_F(WriteGroups, AnUncertainChangeIsNotRepeatedAndIsReplacedOnlyAfterAllOwner
   EXPECT_EQ(Requests(), "");
   EXPECT_EQ(queue_.uncertain_keys(), 1U);
   queue_.Add({.keys = {kA}, .replaces = true}, {"del", "a"});
-  EXPECT_EQ(Requests(1'000'000), "dyn.quorum r 3 pr 3 exists a, del a");
-  queue_.OnReplies(":1\r\n:1\r\n", 0);
+  EXPECT_EQ(Requests(1'000'000), "dyn.quorum r 3 pr 3 exists a");
+  queue_.OnReplies(":1\r\n", 0);
+  EXPECT_EQ(Requests(), "del a");
+  queue_.OnReplies(":1\r\n", 0);
   EXPECT_TRUE(queue_.is_idle() && queue_.doubts().empty() && queue_.uncertain_keys() == 0);
+}
+
+TEST_F(WriteGroups, AWriteThatLeavesBeforeTheOwnersHaveAnsweredEndsNoDoubt) {
+  Push(kA, "1");
+  Requests();
+  queue_.OnReplies("-UNCERTAIN\r\n", 0);
+  Requests();
+  queue_.Add({.keys = {kA}, .replaces = true}, {"del", "a"});
+  queue_.Add({Kind::kSetting}, {"ping"});
+  EXPECT_EQ(Requests(), "del a, ping");
+  queue_.OnReplies(":1\r\n:0\r\n+PONG\r\n", 0);
+  EXPECT_EQ(queue_.doubts(), std::set{kA});
 }
 
 TEST_F(WriteGroups, AnUncertainValueIsInDoubtThoughItWasRepeated) {
@@ -183,7 +197,7 @@ TEST_F(WriteGroups, ARepeatedValueDoesNotTakeGatheredChangesToAnotherDatabase) {
   queue_.Add({Kind::kValue, 0, {kA}}, {"set", "a", "0"});
   Requests();
   Push({1, "b"}, "item");
-  queue_.OnReplies("+OK\r\n-UNCERTAIN\r\n+OK\r\n+OK\r\n", 0);
+  queue_.OnReplies("+OK\r\n-NOREPLICAS\r\n+OK\r\n+OK\r\n", 0);
   EXPECT_EQ(Requests(), "select 1, set a 1");
   queue_.OnReplies("+OK\r\n+OK\r\n", 0);
   EXPECT_EQ(Requests(), "rpush b item");
