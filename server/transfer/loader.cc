@@ -45,6 +45,15 @@ std::vector<std::string> CommandThatAdds(const std::string& key,
   return args;
 }
 
+// A SET does not replace the writes that a new coordinator has missed, so an earlier INCR would be
+// added to its value. MSETEX has the same options, and reads first unless the coordinator is
+// current.
+std::vector<std::string_view> AsSetThatReads(Args set) {
+  std::vector<std::string_view> args = {"msetex", "1"};
+  args.insert(args.end(), set.begin() + 1, set.end());
+  return args;
+}
+
 // Returns why the command of one primary of a Redis Cluster cannot run here, or "".
 std::string WhyNotAmongPrimaries(Args args) {
   if (IsNamed(args[0], {"restore-asking", "trimslots", "sflush", "cluster"}))
@@ -191,7 +200,9 @@ void Loader::PutWhole(const RdbPiece& piece, StoredKey key, const std::string& e
   if (!in.ok())
     return queue_.Fail(NameOfKey(piece.database, piece.key) + " is damaged or too long");
   const std::string_view args[] = {"set", piece.key, value, "pxat", expiry};
-  queue_.Add(std::move(write), Args(args).first(piece.expire_at ? 5 : 3));
+  const Args set = Args(args).first(piece.expire_at ? 5 : 3);
+  if (source_ == Source::kCopies) return queue_.Add(std::move(write), AsSetThatReads(set));
+  queue_.Add(std::move(write), set);
 }
 
 void Loader::PutItems(const RdbPiece& piece, const StoredKey& key, int64_t now_ms) {
@@ -356,6 +367,7 @@ void Loader::RunOnKeys(ReplayedCommand& replayed, int64_t now_ms) {
     replayed.args[at] = NoteExpiry(write.keys[0], *ParseInteger(args[at]), now_ms);
     args[at] = replayed.args[at];
   }
+  if (target_.is_cluster && args[0] == "set") args = AsSetThatReads(args);
   queue_.Add(std::move(write), args);
 }
 
