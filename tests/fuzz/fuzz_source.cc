@@ -60,8 +60,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   [[maybe_unused]] static const auto kLog = OpenLog("/dev/null", LogLevel::kWarning);
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   std::string whole = RequestsFor(bytes, size);
-  // The planted fault: a write is lost if its expiry has nineteen digits. No seed has such a one.
-  if (cartwheel::kIsCanary && whole.contains("pxat\r\n$19\r\n")) whole.pop_back();
+  // The planted fault: a write is lost if its expiry has fifteen digits. No seed has such a one.
+  if (cartwheel::kIsCanary && whole.contains("pxat\r\n$15\r\n")) whole.pop_back();
   cartwheel::fuzz::Require(whole == RequestsFor(bytes, 1 + size % 7), "cuts change nothing");
   ShakeHands(bytes);
   std::ignore = ParseHttpRequest(bytes);
