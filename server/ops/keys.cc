@@ -51,8 +51,9 @@ uint64_t BytesOfCopy(const OpInput& in, size_t key, uint64_t most) {
   constexpr uint64_t kBytesBesideItem = 16;
   uint64_t bytes = in.keys[key].key.size();
   if (!in.values[key]) return bytes;
+  // The zeros of a sparse string count, because its copy has them while a member may be of 0.3.
   if (const Value& value = *in.values[key]; value.type == cluster::Type::kString)
-    return bytes + (value.is_sparse ? value.bytes.size() : cluster::LengthOf(value));
+    return bytes + cluster::LengthOf(value);
   cluster::Collection& items = *in.collections[key];
   for (uint64_t first = 0; first < items.size() && bytes <= most; first += kItemsAtOnce) {
     items.Range(first, kItemsAtOnce, [&](const cluster::Item& item) {

@@ -52,8 +52,6 @@ TEST_P(SwapDb, AClientThatWaitsIsServed) {
 
 TEST_P(SwapDb, DatabasesThatAreTooLargeStayAsTheyAre) {
   Say({"SET a 1", "SETRANGE large 70000000 x"});
-  EXPECT_EQ(Say({"SWAPDB 0 1", "SWAPDB 0 1"}), "OK OK") << "a sparse string is small";
-  Say({"BITOP NOT large large"});
   EXPECT_EQ(Say({"SWAPDB 0 1", "DBSIZE", "SWAPDB 0 16", "SWAPDB x 0"}), "-ERR 2 -ERR -ERR");
 }
 
