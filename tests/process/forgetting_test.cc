@@ -19,7 +19,7 @@
 namespace cartwheel::forgetting_test {
 namespace {
 
-constexpr std::chrono::minutes kPatience{5};
+constexpr std::chrono::minutes kPatience{CARTWHEEL_SLOWDOWN > 1 ? 15 : 5};
 
 size_t Keys() {
   const char* const asked = std::getenv("CARTWHEEL_REPAIR_KEYS");
@@ -176,9 +176,12 @@ TEST_F(Forgetting, DeletionsWaitForWhoIsAway) {
 TEST_F(ForgettingWhoIsGone, WhatANodeCountedBeforeItLostItsDiskIsForgotten) {
   using Words = std::vector<std::string>;
   CallForEach(3, [](const std::string& key) { return Words{"INCR", key}; }, "1");
-  // The increments are the coordinator's, whichever node the client was connected to.
-  const int lost = std::ranges::max(
-      {1, 2, 3}, {}, [&](int node) { return Info(node, "dynamo", "coordinated_here"); });
+  // The increments are the coordinator's, whichever node the client was connected to. A
+  // decision shows which node that is.
+  EXPECT_EQ(nodes_.Connect(3).Call({"SETNX", "key0", "v"}), "0");
+  const auto decisions_of = [&](int node) { return Info(node, "dynamo", "decisions"); };
+  const int lost = std::ranges::max({1, 2, 3}, {}, decisions_of);
+  ASSERT_GT(decisions_of(lost), 0);
   EXPECT_EQ(nodes_.Stop(lost), 0);
   for (const auto& entry : std::filesystem::directory_iterator(nodes_.at(lost).data())) {
     std::filesystem::remove_all(entry.path());
