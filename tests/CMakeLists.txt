@@ -111,12 +111,13 @@ cartwheel_canary(redis_model property_tests RedisModel.TheServerAnswersAsTheMode
 # Real processes, ports and signals; the only tests that may wait.
 find_library(HIREDIS_LIBRARY hiredis REQUIRED)
 cartwheel_tests(process server ${HIREDIS_LIBRARY})
+# Sanitizers cost time and memory; bounds on either are wider under them.
+set(slowdown 1)
+if(CARTWHEEL_SANITIZE)
+  set(slowdown 10)
+endif()
+set(process_environment CARTWHEEL_SERVER=$<TARGET_FILE:cartwheel-server> CARTWHEEL_SLOWDOWN=${slowdown})
 if(TARGET process_tests)
-  # Sanitizers cost time and memory; bounds on either are wider under them.
-  set(slowdown 1)
-  if(CARTWHEEL_SANITIZE)
-    set(slowdown 10)
-  endif()
   target_compile_definitions(process_tests PRIVATE CARTWHEEL_SLOWDOWN=${slowdown})
   target_sources(process_tests PRIVATE sim/lock_history.cc)
   add_dependencies(process_tests cartwheel-server)
@@ -133,8 +134,7 @@ foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipe
   string(REPLACE . "_test.py;" arguments ${suite})
   add_test(NAME process.${suite} COMMAND /usr/bin/python3 -B ${arguments}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/process)
-  set_tests_properties(process.${suite} PROPERTIES LABELS process TIMEOUT 600
-    ENVIRONMENT CARTWHEEL_SERVER=$<TARGET_FILE:cartwheel-server>)
+  set_tests_properties(process.${suite} PROPERTIES LABELS process TIMEOUT 600 ENVIRONMENT "${process_environment}")
 endforeach()
 if(CARTWHEEL_SANITIZE)  # which reserves terabytes of addresses
   set_tests_properties(process.operating.AddressSpace PROPERTIES DISABLED TRUE)
@@ -150,7 +150,7 @@ endif()
 add_test(NAME process.io_threads.Connections COMMAND /usr/bin/python3 -B connections_test.py
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/process)
 set_tests_properties(${threaded_tests} process.io_threads.Connections PROPERTIES LABELS process TIMEOUT 600
-  ENVIRONMENT "CARTWHEEL_IO_THREADS=1;CARTWHEEL_SERVER=$<TARGET_FILE:cartwheel-server>")
+  ENVIRONMENT "CARTWHEEL_IO_THREADS=1;${process_environment}")
 
 add_executable(bench_load EXCLUDE_FROM_ALL bench/load.cc)
 target_compile_options(bench_load PRIVATE -O2)

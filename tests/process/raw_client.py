@@ -1,10 +1,11 @@
 """A client that does nothing by itself: it sends, reads and closes when a test says so."""
+import os
 import socket
 import ssl
 import struct
 
 # Long enough for a loaded machine. A test that waits so long has found a connection that hangs.
-PATIENCE_S = 30
+PATIENCE_S = 30 * int(os.environ.get("CARTWHEEL_SLOWDOWN", 1))
 
 
 def request(*words):
