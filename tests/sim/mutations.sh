@@ -18,6 +18,7 @@ test_of() {
     skips-source | leaver) echo cluster Moves ;;
     oneside) echo cluster MovingWrite ;;
     forks) echo cluster Container ;;
+    splits-steps) echo cluster Peers ;;
     keeps-removed) echo cluster AntiEntropyTest ;;
     closes-unasked) echo cluster ActorRetirementTest ;;
     trusts-own-clock) echo cluster ClusterClockTest ;;
@@ -45,7 +46,6 @@ look_in_seeds() {  # a mutation, and the options
     passes-nothing-on | owes-regions-nothing | forgets-before-regions | decides-outside-home) runs=('--regions --seeds 500') ;;
     *-past-horizon | forwards-one-keys-session | removes-expired-unheard | knows-no-rivals) runs=('--absence --seeds 300') ;;
     applies-any-effect) runs=('--nodes 3 --seeds 250') ;;
-    splits-steps) runs=("$* --nodes 5 --seeds 250 --moves") ;;
     keeps-repairs-secret) runs=('--feed --nodes 5 --seeds 100') ;;
     creates-alone | serves-alone | leaves-copies-missing | stays-halted) runs=('--birth --seeds 400') ;;
     merges-all-items | shares-dots | continues-reset-counts | forgets-counts-early | trusts-early-words | keeps-hidden | \
