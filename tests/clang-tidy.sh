@@ -2,7 +2,7 @@
 # clang-tidy over the sources that users run. A file's verdict is kept by a hash of everything it includes, so
 # that only what changed is looked at again. With SINCE, a commit, only files that changed since then are looked at.
 #
-# Most of a run's time is its headers', so up to ten sources of a folder are looked at as one.
+# Most of a run's time is its headers', so the sources of a folder are looked at as one.
 #   tests/clang-tidy.sh JOBS [SINCE]
 #   tests/clang-tidy.sh --self-test      whether a planted fault is found in the midst of others
 set -euo pipefail
@@ -10,7 +10,6 @@ cd "$(dirname "$0")/.."
 export root=$PWD
 read -ra libraries <<< "$(pkg-config --cflags libuv spdlog luajit)"
 export flags="-std=c++23 -I$PWD ${libraries[*]}"
-most=10
 
 # Looks at the sources named in a file.
 tidy() {
@@ -29,11 +28,11 @@ key_of() {
 }
 
 check_batch() {
-  local batch=$1 cache=$2 file
+  local batch=$1
   tidy "$batch" || { echo "clang-tidy: in $(tr '\n' ' ' < "$batch")"; return 1; }
-  while read -r file; do touch "$cache/$(key_of "$file")"; done < "$batch"
+  xargs -d '\n' touch < "$batch.verdicts"
 }
-export -f tidy key_of check_batch
+export -f tidy check_batch
 
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
@@ -94,10 +93,12 @@ candidates() {
 # Files of one folder include the same, and their names do not clash.
 looked_at=0
 while read -r file; do
-  [[ ! -e $cache/$(key_of "$file") ]] || continue
-  echo "$file" >> "$scratch/todo-$(dirname "$file" | tr / -)"
+  verdict=$cache/$(key_of "$file")
+  [[ ! -e $verdict ]] || continue
+  batch=$scratch/$(dirname "$file" | tr / -).batch
+  echo "$file" >> "$batch"
+  echo "$verdict" >> "$batch.verdicts"
   looked_at=$((looked_at + 1))
 done < <(candidates)
-find "$scratch" -name 'todo-*' -exec split -l "$most" {} {}.batch- \;
-find "$scratch" -name '*.batch-??' | sort | xargs -r -P "$jobs" -I{} bash -c 'check_batch "$@"' _ {} "$cache"
+find "$scratch" -name '*.batch' | sort | xargs -r -P "$jobs" -I{} bash -c 'check_batch "$@"' _ {}
 echo "clang-tidy: nothing found in $looked_at files"
