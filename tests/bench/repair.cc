@@ -156,8 +156,8 @@ class TwoOwners {
     const int64_t began_us = now_us_;
     AntiEntropy& asks = sides_[0]->node.repair().anti_entropy();
     const uint64_t compared = asks.totals().compared;
-    asks.CompareNow(partition, now_us_);
-    while (asks.asked_for() > 0) Advance();
+    asks.schedule().CompareNow(partition, now_us_);
+    while (asks.schedule().asked_for() > 0) Advance();
     cost_.took_us = now_us_ - began_us;
     while (!on_their_way_.empty()) Advance();  // that it has ended
     if (asks.totals().failed > 0) Die("the comparison failed");
