@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/record/apply.h"
 #include "cluster/record/container_codec.h"
 #include "cluster/record/shown_dots.h"
 #include "cluster/record/store_key.h"

@@ -1,6 +1,7 @@
 #include "tests/sim/lock_history.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <deque>
 #include <map>
 #include <utility>
@@ -11,7 +12,7 @@ namespace cartwheel::sim {
 namespace {
 
 constexpr size_t kMostLockCalls = 48;
-constexpr ptrdiff_t kMostOpenCalls = 10;
+constexpr std::ptrdiff_t kMostOpenCalls = 10;
 
 // Changes `held` as one server would. Returns whether that server could have given the reply.
 bool RunOnOneServer(const LockCall& call, std::string& held) {
