@@ -327,6 +327,15 @@ bool Reads::TakeAnswer(Request& request, NodeId from, const ReadReply& message, 
   const bool owns = ring_.Owns(self_, request.partition);
   if (is_owner) peers_.status().LearnActor(from, request.partition, message.actor);
   const Container* container = message.container ? &*message.container : nullptr;
+  // On a new link, evictions that this node has missed come before the answer, but may come after
+  // this node's own. The other owner may have no tombstone that would take the evicted value out.
+  if (owns && container == nullptr && !message.as_known && request.known && !quorum.outcome() &&
+      !quorum.merged().IsDeleted()) {
+    const auto own = store_.LoadContainer(request.ref(), loaded_);
+    if (own && (*own)->IsDeleted() && request.attempt == 0 &&
+        DigestOf(**own, encoded_) != *request.known)
+      return false;
+  }
   std::optional<Container> with_pages;
   if (message.pages && container != nullptr && !owns)
     container = &with_pages.emplace(Sync(*container, message.pages->pages));

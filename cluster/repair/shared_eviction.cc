@@ -338,8 +338,14 @@ void SharedEviction::On(NodeId from, const Evict& message, Time now) {
   if (message.id != RequestId{}) found_none_ = message.items.empty();
   // This node also keeps the eviction for the other owners, to repeat it on a new link. An owner
   // that has missed it may come back and read from this node before its link to the chooser is up.
+  // The chooser may notice an absence later than this node, and keeps no hints until then. It needs
+  // a few unanswered pings at most.
+  constexpr int64_t kChooserNoticesUs = 3 * kSecondUs;
+  const PeerHealth& health = peers_.health();
   for (const NodeId owner : ring_.HoldersOf(message.partition)) {
-    if (owner != from && peers_.health().Answers(owner) && !message.items.empty())
+    const bool may_seem_present =
+        health.Answers(owner) || now.monotonic_us < health.HeardAt(owner) + kChooserNoticesUs;
+    if (owner != from && owner != self_ && may_seem_present && !message.items.empty())
       unconfirmed_.Add(owner, {now.monotonic_us, message.partition, DoomedOf(message.items)});
   }
   const size_t gone = LetGo(message.partition, message.items, now);

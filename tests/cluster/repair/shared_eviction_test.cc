@@ -343,6 +343,35 @@ TEST_F(SharedEvictionTest, AnyOwnerBringsThemToAnOwnerThatComesBack) {
   EXPECT_FALSE(Has(kX, Name(0)));
 }
 
+TEST_F(SharedEvictionTest, AnOwnerThatNoticesTheAbsenceBeforeTheChooserBringsThemToo) {
+  SetPolicy(EvictionPolicy::kAllKeysLru);
+  Fill();
+  Cut(kY, kX);
+  Tell(kY, Name(0), DotsAt(kY, Name(0)));
+  Mend(kY, kX);
+  Settle();
+  EXPECT_FALSE(Has(kX, Name(0)));
+}
+
+TEST_F(SharedEvictionTest, AReadThatTheyOvertakeDoesNotShowTheEvictedValue) {
+  SetPolicy(EvictionPolicy::kAllKeysLru);
+  const std::string key = Key(0);
+  Put(kA, key);
+  Run(20 * kSecondUs);
+  const Evict evict{.partition = Moving(),
+                    .epoch = RingAt(State::kBefore).EpochOf(Moving()),
+                    .items = {{.ref = {0, key}, .dots = DotsAt(kX, key)}}};
+  Cut(kX, kA);
+  Node& node = *machines_[kX].node;
+  const RequestId id = BeginRead(kX, 0);
+  node.OnMessage(IdOf(kY), evict, now());
+  node.OnMessage(IdOf(kY), ReadReply{.id = id, .complete = true}, now());
+  const auto done = node.reads().TakeDone();
+  EXPECT_TRUE(!done || done->merged->IsDeleted());
+  Settle();
+  EXPECT_TRUE(done || OutcomeOfRead(kX, id));
+}
+
 TEST_F(SharedEvictionTest, ANewLinkRepeatsNoEvictionThatAPingHasConfirmed) {
   SetPolicy(EvictionPolicy::kAllKeysLru);
   Fill();
