@@ -168,6 +168,8 @@ void PlayedRelease03::OnReply(Peer& peer, cluster::RequestId id, Refusal refusal
     Answer(peer, team, follower.ack);
   } else if (refusal == Refusal::kLaterTerm) {
     Answer(peer, team, LogRefusal{sent.term, LogRefusal::Reason::kLaterTerm, sent.term + 1});
+    peer.later_terms.push_back(std::move(peer.answers.back()));
+    peer.answers.pop_back();
   } else {
     Answer(peer, team, LogRefusal{sent.term, LogRefusal::Reason::kGap, sent.term, sent.after});
   }
@@ -196,6 +198,17 @@ PlayedRelease03::FramesByPeer PlayedRelease03::TakeAnswers() {
   FramesByPeer all;
   for (auto& [node, peer] : upgraded_) {
     for (std::string& frame : std::exchange(peer.answers, {}))
+      all.emplace_back(node, std::move(frame));
+  }
+  // At a later term the node takes its open entries back, which release 0.3 cannot do. Another peer
+  // may have stored such an entry for good, so its answer comes first.
+  const auto owes_answer = [](const auto& peer) {
+    return std::ranges::any_of(peer.second.teams,
+                               [](const auto& team) { return !team.second.awaited.empty(); });
+  };
+  if (std::ranges::any_of(upgraded_, owes_answer)) return all;
+  for (auto& [node, peer] : upgraded_) {
+    for (std::string& frame : std::exchange(peer.later_terms, {}))
       all.emplace_back(node, std::move(frame));
   }
   return all;

@@ -63,6 +63,7 @@ class PlayedRelease03 {
     std::map<cluster::TeamId, Follower> teams;
     std::string output;
     std::vector<std::string> answers;
+    std::vector<std::string> later_terms;  // answers too, which wait for those of other peers
   };
 
   void Translate(Peer& peer, const cluster::TeamMessage& message);
