@@ -298,8 +298,8 @@ void Interpreter::Tidy() {
 }
 
 size_t Interpreter::Measure() {
-  if (heap_.used() < kSmallHeapBytes) lua_gc(lua_, LUA_GCCOLLECT, 0);
-  return heap_.used();
+  if (heap_.used() < kSmallHeapBytes && heap_.used() != measured_) lua_gc(lua_, LUA_GCCOLLECT, 0);
+  return measured_ = heap_.used();
 }
 
 void Interpreter::PaceCollector() {

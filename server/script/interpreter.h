@@ -52,7 +52,8 @@ class Interpreter {
   // To be called after each run: undoes what the script has changed, and sees that memory is freed.
   void Tidy();
   void PaceCollector();
-  // Returns the bytes of the heap. A small heap is mostly garbage, and is collected first.
+  // Returns the bytes of the heap. A small heap is mostly garbage, and is collected first if it has
+  // changed since the last call.
   size_t Measure();
 
   LuaRun& run() { return run_; }
@@ -70,6 +71,7 @@ class Interpreter {
   LuaRun run_;
   LuaRandom random_;
   bool settings_changed_ = false;
+  size_t measured_ = 0;  // what Measure has returned last
   FunctionLibrary* loading_ = nullptr;
   size_t collected_bytes_ = 0;  // what the last full collection left
   lua_State* lua_;

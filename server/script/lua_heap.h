@@ -39,7 +39,7 @@ class LuaHeap {
       exceeded_ = true;
       return nullptr;
     }
-    void* resized = std::realloc(block, new_size);
+    void* const resized = block == nullptr ? std::malloc(new_size) : std::realloc(block, new_size);
     if (resized != nullptr) used_ += new_size - old_size;
     return resized;
   }

@@ -1,5 +1,8 @@
 // redis.*, as scripts see it.
 #include <charconv>
+#include <cmath>
+#include <cstdint>
+#include <iterator>
 
 #include <lua.hpp>
 
@@ -25,9 +28,13 @@ constexpr int kRedisVersionNumber = 0x070400;
 
 // Pushes the number as clients write it: Lua's own text has fewer digits.
 void PushNumberText(lua_State* lua, double value) {
+  constexpr double kLargestWhole = 0x1p53;
   char digits[32];
-  const auto end =
-      std::to_chars(digits, digits + sizeof(digits), value, std::chars_format::general, 17).ptr;
+  const bool is_whole =
+      value != 0 && std::abs(value) <= kLargestWhole && value == std::trunc(value);
+  const char* const end =
+      is_whole ? std::to_chars(digits, std::end(digits), static_cast<int64_t>(value)).ptr
+               : std::to_chars(digits, std::end(digits), value, std::chars_format::general, 17).ptr;
   lua_pushlstring(lua, digits, static_cast<size_t>(end - digits));
 }
 
@@ -42,10 +49,11 @@ bool ReadCommand(lua_State* lua, std::vector<std::string_view>& words) {
   }
   size_t bytes = 0;
   for (int i = 1; i <= count; ++i) {
-    if (lua_type(lua, i) == LUA_TNUMBER) {
+    const int type = lua_type(lua, i);
+    if (type == LUA_TNUMBER) {
       PushNumberText(lua, lua_tonumber(lua, i));
       lua_replace(lua, i);
-    } else if (lua_type(lua, i) != LUA_TSTRING) {
+    } else if (type != LUA_TSTRING) {
       PushError(lua, "Lua redis lib command arguments must be strings or integers");
       return false;
     }
