@@ -1,7 +1,9 @@
 #include "cluster/members/copies_known.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
+#include <vector>
 
 namespace cartwheel::cluster {
 
@@ -42,9 +44,18 @@ CopiesCount CopiesKnown::Count(const Ring& ring, const std::function<bool(NodeId
   for (const NodeId node : ring.near()) answering[node] = answers(node);
   const auto nodes = static_cast<size_t>(
       std::ranges::count_if(answering, [](const auto& each) { return each.second; }));
+  std::vector<NodeId> well;
+  for (const auto& [node, is_answering] : answering) {
+    if (is_answering && IsCompleteIn(node, PartitionSet().set())) well.push_back(node);
+  }
+  const auto is_well = [&well](NodeId node) { return std::ranges::find(well, node) != well.end(); };
+  std::optional<size_t> owners_of_well;  // of the last partition whose owners were all well
   CopiesCount count{.least = SIZE_MAX, .can_serve = true};
   for (Partition partition = 0; partition < kPartitions; ++partition) {
     const auto owners = ring.OwnersOf(partition);
+    if (std::ranges::all_of(owners, is_well) && !owners.empty() &&
+        std::exchange(owners_of_well, owners.size()) == owners.size())
+      continue;
     size_t alive = 0;
     size_t complete = 0;
     for (const NodeId owner : owners) {

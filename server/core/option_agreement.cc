@@ -66,7 +66,10 @@ void OptionAgreement::TellIfChanged() {
 std::vector<OptionAgreement::Difference> OptionAgreement::Differences() const {
   std::vector<Difference> differences;
   if (theirs_.empty()) return differences;
-  for (const auto& [name, own] : Own().values) {
+  const OptionValues ours = Own().values;
+  if (std::ranges::all_of(theirs_, [&ours](const auto& peer) { return peer.second == ours; }))
+    return differences;
+  for (const auto& [name, own] : ours) {
     Difference difference{name, {{member_.options().self, own}}};
     bool differs = false;
     for (const auto& [peer, values] : theirs_) {
