@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """The CPU time of every command on data beside a peer, the worst first. A command that has no case is an error.
 
-Each case (census_cases.py) runs on 10, 10,000 and 100,000 items; a string has 10 bytes an item. It runs alone, and in a
-transaction with a second key. One node stands beside the peer, and three nodes beside the peer with two replicas. One
-client sends pipelines to the coordinator. Only the main threads count, so a flush falls on no other case. It fails if a
-row passes a limit and no kind in census_exceptions.py excuses it.
+Each case (census_cases.py) runs on 10, 200, 10,000 and 100,000 items; a string has 10 bytes an item. It runs alone, and
+in a transaction with a second key. One node stands beside the peer, and three nodes beside the peer with two replicas.
+One client sends pipelines to the coordinator. Only the main threads count, so a flush falls on no other case. It fails
+if a row passes a limit and no kind in census_exceptions.py excuses it.
 
     make bench WHAT=census BENCH="--beside valkey-server"
     make bench WHAT=census BENCH="--only '^hash: H.*EXPIRE' --most 0,0"      prints their rows
@@ -138,7 +138,7 @@ def numbers(text):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--only", default="", help="a regular expression for 'SHAPE: CASE'")
-    parser.add_argument("--items", type=numbers, default="10,10000,100000")
+    parser.add_argument("--items", type=numbers, default="10,200,10000,100000")
     parser.add_argument("--nodes", type=int, choices=[1, 3], help="default: both")
     parser.add_argument("--most", type=lambda text: dict(zip((1, 3), numbers(text), strict=True)), default="3,4",
                         help="the largest ratios that pass, on one node and on three (default 3,4)")

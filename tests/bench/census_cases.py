@@ -149,6 +149,11 @@ SHAPES = [
         HINCRBYFLOAT j f{i} 0.5
         HINCRBY k f{i} 1
         HINCRBY k f{n} 1; HDEL k f{n}"""),
+    Shape("hash of counters", "HINCRBY {key}", "f{i} 1", at_once=1, lines="""
+        HGET k f{i}
+        HGETALL k
+        HINCRBY k f{i} 1
+        HMSET k f{i} {n} f1 {n} f2 {n} f3 {n} f4 {n} f5 {n} f6 {n} f7 {n} f8 {n} f9 {n}"""),
     Shape("list", "RPUSH {key}", "{i}", ON_ANY_TYPE + """
         LLEN k
         LINDEX k {i}
@@ -164,6 +169,7 @@ SHAPES = [
         RPUSH k {n}; LPOP k
         LPUSHX k {n}; RPOP k
         RPUSHX k {n}; LPOP k
+        LLEN k; RPUSH k {n}; LPOP k
         LTRIM k 0 {size}; LPUSH k {n}
         LPOP k 2; RPUSH k {n} {n}
         RPOP k 2; LPUSH k {n} {n}
@@ -175,6 +181,10 @@ SHAPES = [
         BLMOVE k j LEFT RIGHT 1; BLMOVE j k LEFT RIGHT 1
         RPOPLPUSH k j; RPOPLPUSH j k
         BRPOPLPUSH k j 1; BRPOPLPUSH j k 1"""),
+    Shape("list that was longer", "RPUSH {key}", "{i}", then=f"RPUSH k{' x' * 5000}; RPOP k 5000", lines="""
+        RENAME k d; RENAME d k
+        RPUSH k {n}; LPOP k
+        RPOPLPUSH k j; RPOPLPUSH j k"""),
     Shape("set", "SADD {key}", "m{i}", ON_ANY_TYPE + """
         SCARD k
         SISMEMBER k m{i}

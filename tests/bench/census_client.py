@@ -30,6 +30,7 @@ class Client:
         self.numbers = itertools.count(10_000_000)
         self.dice = random.Random(1)
         self.items, self.dump = 0, b""
+        self.keys = {}
         self._exchange(encode([b"SCRIPT", b"LOAD", SCRIPT.encode()]) +
                        encode([b"FUNCTION", b"LOAD", b"REPLACE", LIBRARY.encode()]))
 
@@ -43,6 +44,7 @@ class Client:
     def fill(self, shape, items):
         self.items = items
         self.run("FLUSHALL")
+        self._name_anew(b"k", b"j")
         for key in "kj":
             commands = []
             for first in range(0, items, shape.at_once):
@@ -52,7 +54,7 @@ class Client:
             for first in range(0, len(commands), step):
                 self._exchange(b"".join(commands[first:first + step]))
         self.run(shape.then or "PING")
-        self.dump = self.connection.ask(b"DUMP", b"k")[1]
+        self.dump = self.connection.ask(b"DUMP", self.keys[b"k"])[1]
 
     def run(self, operation, times=1):
         self._exchange(b"".join(request for _ in range(times) for request in self._requests(operation)), operation)
@@ -60,6 +62,7 @@ class Client:
     def cost_us(self, operation, milliseconds):
         """Returns the CPU time of all servers for one operation. The first one counts only if it fills the time."""
         self.run("DEL d")
+        self._name_anew(b"d")
         before, began = self._cpu_us_when_idle(), time.monotonic()
         self.run(operation)
         fitting = int(milliseconds / 1000 / (time.monotonic() - began))
@@ -88,11 +91,16 @@ class Client:
             before = _cpu_us(self.pids[0])
         return longest
 
+    def _name_anew(self, *keys):
+        """In a cluster a deleted key remembers its pages and decisions for a while. No case is to inherit them."""
+        self.keys |= {key: b"%s:%x" % (key, next(self.numbers)) for key in keys}
+
     def _requests(self, operation):
         n = next(self.numbers)
         text = operation.format(i=self.dice.randrange(self.items), n=n, size=self.items, whole="@whole", dump="@dump")
         large = {b"@dump": self.dump, b"@whole": b"%0*d" % (BYTES_OF_ITEM, n) * self.items if "@whole" in text else b""}
-        return [encode([large.get(word, word) for word in command.split()]) for command in text.encode().split(b";")]
+        words = large | self.keys
+        return [encode([words.get(word, word) for word in command.split()]) for command in text.encode().split(b";")]
 
     def _exchange(self, requests, what="the set-up"):
         self.connection.send(requests + END)
