@@ -140,12 +140,17 @@ void ReplicaService::SendAnswers(bool committed, bool durable) {
 // ---- the copies of an atomic block
 
 ReplicaService::Block ReplicaService::BeginBlock(std::span<const Message> messages) {
-  return {.refusal = WhyNotBlock(messages), .first_answer = answers_.size()};
+  const Refusal refusal = WhyNotBlock(messages);
+  return {.refusal = refusal,
+          .of_release_03 =
+              refusal == Refusal::kNone ? parts_.release_03.WhyNotBlock(messages) : Refusal::kNone,
+          .first_answer = answers_.size()};
 }
 
 // Returns why this replica refuses all copies of a block, or kNone. With a full disk it refuses all
 // if any needs room, or it would store the block's deletions without its values. If one copy names
 // another actor than this replica's, it refuses all too, so that they are sent again together.
+// So it does if one of the deltas does not fit.
 Refusal ReplicaService::WhyNotBlock(std::span<const Message> messages) {
   const auto needs_room = [](const Message& each) {
     const auto* const copy = std::get_if<Replicate>(&each);
@@ -159,16 +164,22 @@ Refusal ReplicaService::WhyNotBlock(std::span<const Message> messages) {
            copy->target != store_.vnodes().ActorOf(PartitionOfKey(copy->ref.key));
   };
   if (std::ranges::any_of(messages, is_for_another)) return Refusal::kWrongActor;
-  return parts_.release_03.WhyNotBlock(messages);
+  const auto needs_whole = [this](const Message& each) {
+    const auto* const copy = std::get_if<Replicate>(&each);
+    return copy != nullptr && copy->is_in_place && IsOfWrite(*copy) && copy->term == kNoTerm &&
+           !store_.merger().FitsInPlace(copy->ref, copy->container, *copy->delta,
+                                        {copy->dots.data(), copy->dots.size()});
+  };
+  return std::ranges::any_of(messages, needs_whole) ? Refusal::kNeedsWhole : Refusal::kNone;
 }
 
 bool ReplicaService::Refuses(NodeId from, const Message& message, const Block& block) {
   const auto* const copy = std::get_if<Replicate>(&message);
-  if (copy == nullptr || block.refusal == Refusal::kNone) return false;
-  Refusal refusal = block.refusal;
-  if (refusal == Refusal::kWrongActor && !IsOfWrite(*copy)) return false;
-  if (refusal != Refusal::kFull && refusal != Refusal::kWrongActor)
-    refusal = parts_.release_03.RefusalInBlock(*copy, refusal);
+  if (copy == nullptr) return false;
+  Refusal refusal =
+      IsOfWrite(*copy) || block.refusal == Refusal::kFull ? block.refusal : Refusal::kNone;
+  if (block.of_release_03 != Refusal::kNone)
+    refusal = parts_.release_03.RefusalInBlock(*copy, block.of_release_03);
   if (refusal == Refusal::kNone) return false;
   AnswerCopy(from, copy->id, PartitionOfKey(copy->ref.key), refusal);
   return true;

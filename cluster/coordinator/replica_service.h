@@ -31,7 +31,8 @@ class ReplicaService {
   // The state for the copies that arrived in one Together message, such as those of an atomic
   // block.
   struct Block {
-    Refusal refusal;  // why this replica takes none of the copies; kNone if it may take them
+    Refusal refusal;        // why this replica takes none of the copies; kNone if it may take them
+    Refusal of_release_03;  // the same for the copies of a decision of release 0.3
     size_t first_answer;
   };
 

@@ -38,7 +38,10 @@ Stream::Write& Stream::Add(RequestId id, const KeyRef& ref) {
   return write;
 }
 
-void Stream::SetCopy(Write& write, std::string_view copy, std::string_view delta) {
+void Stream::SetCopy(Write& write, const DotList& dots, std::string_view copy,
+                     std::string_view delta) {
+  write.dots = dots;
+  if (!dots.empty()) ++changes_[write.partition];
   write.copy = Keep(copy);
   write.delta = Keep(delta);
 }
@@ -95,7 +98,7 @@ void Stream::Advance(Write& write) {
   if (write.goal.needed > 0 || write.goal.awaited != 0) return;
   if (!std::exchange(write.is_acknowledged, true))
     acknowledged_.push_back({write.id, write.goal.missing == 0});
-  if (write.goal.missing == 0) writes_.End(write);
+  if (write.goal.missing == 0) Remove(write);
 }
 
 std::optional<Stream::Acknowledged> Stream::TakeAcknowledged() {

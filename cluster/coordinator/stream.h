@@ -13,6 +13,7 @@
 // Invariant: the ring does not change while the stream has a write. Time is monotonic microseconds.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -87,7 +88,7 @@ class Stream {
   // Appends a write, and sets only its id, database and key: the caller fills in the other fields.
   // A reference to a Write is valid until the next Add or Trim.
   Write& Add(RequestId id, const KeyRef& ref);
-  void SetCopy(Write& write, std::string_view copy, std::string_view delta);
+  void SetCopy(Write& write, const DotList& dots, std::string_view copy, std::string_view delta);
   // Call after the write's commit. Sends its copy to the other owners, unless the write is logged,
   // and begins its timeouts. Returns the owners to which the copy could not be sent.
   Owners Send(Write& write, int64_t now_us);
@@ -95,7 +96,12 @@ class Stream {
   void Stored(Write& write, NodeId node, int64_t now_us);
   // Removes the write from the stream. Call when a WriteQuorum takes the write over, or when the
   // write was not made after all.
-  void Remove(Write& write) { writes_.End(write); }
+  void Remove(Write& write) {
+    if (!write.dots.empty()) --changes_[write.partition];
+    writes_.End(write);
+  }
+  // Whether the stream has a write that has changed the partition.
+  bool HasAnyOf(Partition partition) const { return changes_[partition] > 0; }
 
   // Returns the write with this id, or nullptr if it is not in the stream.
   Write* Find(RequestId id) { return writes_.Find(id); }
@@ -134,7 +140,8 @@ class Stream {
   NodeId self_;
   const WriteQuorum::Options& options_;
   OpenEntries<Write> writes_;
-  std::string bytes_;  // the keys, copies and deltas of the writes
+  std::array<uint32_t, kPartitions> changes_{};  // how many of them have dots, by partition
+  std::string bytes_;                            // the keys, copies and deltas of the writes
   std::vector<Acknowledged> acknowledged_;
   size_t taken_ = 0;  // how many of acknowledged_ have been returned
   int64_t next_look_us_ = INT64_MAX;

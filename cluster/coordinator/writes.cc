@@ -140,7 +140,8 @@ void Writes::Written(RequestId id, const Effect& effect, Block block, Time now) 
   const KeyRef ref =
       write != nullptr ? KeyRef{write->database, stream_.BytesOf(write->key)} : request->ref();
   // If a block writes several keys and is not logged, whole copies are sent where there are any. A
-  // replica might refuse one of the deltas, and would then have only a part of the block.
+  // replica checks ahead only the deltas that are made in place. If it refused another one, it
+  // would have only a part of the block.
   const bool sends_delta = effect.is_in_place || is_logged || !block.writes_several;
   const std::string_view delta = sends_delta ? std::string_view(effect.delta) : std::string_view();
   if (is_logged) {
@@ -157,8 +158,7 @@ void Writes::WrittenInRegion(RequestId id, const Effect& effect, std::string_vie
                              Block block, Time now) {
   if (Stream::Write* const write = stream_.Find(id)) {
     if (effect.copy.size() + delta.size() <= Stream::kMostCopyBytes) {
-      stream_.SetCopy(*write, effect.copy, delta);
-      write->dots = effect.dots;
+      stream_.SetCopy(*write, effect.dots, effect.copy, delta);
       write->pages = effect.pages;
       write->block = block.id;
       write->is_in_place = effect.is_in_place;
@@ -491,7 +491,9 @@ bool Writes::SendRecord(const Request& request, const WriteQuorum::Send& to) {
   if (request.is_logged && request.dots.empty()) return send(message);
   if ((!request.is_sent && !request.copy.empty()) || PeekIsRoot(request.copy))
     return send(ReplicateEncoded{message, request.copy});
-  if (!quiet_.Allows(request.ref())) {
+  // The keys of a plain write wait together, so that they are sent together.
+  const bool has_other_keys = request.block != 0 && !request.is_logged;
+  if (!(has_other_keys ? quiet_.Allows() : quiet_.Allows(request.ref()))) {
     deferred_.emplace_back(message.id, to);
     return peers_.health().IsLinked(to.node);
   }

@@ -74,6 +74,10 @@ class Writes {
   bool Streams(Partition partition, const Levels& levels) const {
     return status_.in_cluster && stream_.GoalOf(partition, levels, /*is_logged=*/false).has_value();
   }
+  // Whether a write that has changed the partition may still be under way to some owner.
+  bool MayHaveAnyOf(Partition partition) const {
+    return table_.size() > 0 || stream_.HasAnyOf(partition);
+  }
   // Whether writes of this turn have copies that Committed is still going to send.
   bool has_unsent_copies() const { return !written_.empty(); }
 

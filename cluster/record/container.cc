@@ -1,6 +1,7 @@
 #include "cluster/record/container.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <tuple>
 #include <utility>
@@ -130,15 +131,16 @@ bool Container::IsConsistent() const {
   // Mostly one actor has written all elements, so the context is one interval.
   const Context::Interval first =
       context.empty() ? Context::Interval{{}, 1, 0} : context.intervals()[0];
+  const auto is_covered = [&](Dot dot) {
+    return (dot.actor == first.actor && first.first <= dot.number && dot.number <= first.last) ||
+           context.Covers(dot);
+  };
   for (size_t i = 0; i < elements.size(); ++i) {
     if (i > 0 && !StandsBefore(elements[i - 1], elements[i])) return false;
-    const Dot dot = elements[i].dot;
-    const bool is_in_first =
-        dot.actor == first.actor && first.first <= dot.number && dot.number <= first.last;
-    if (!is_in_first && !context.Covers(dot)) return false;
+    if (!is_covered(elements[i].dot)) return false;
   }
-  const auto covers = [this](const Counter::Entry& entry) {
-    return context.Covers(entry.first) && context.Covers(entry.last());
+  const auto covers = [&](const Counter::Entry& entry) {
+    return is_covered(entry.first) && is_covered(entry.last());
   };
   for (const ElementCounter& each : element_counters) {
     if (!std::ranges::all_of(each.counter.entries(), covers)) return false;
@@ -327,8 +329,15 @@ void PutAll(Container& container, std::span<const Element> elements) {
   }
   for (const Element& element : elements) Note(container, element.dot);
   Elements& all = container.elements;
+  const auto kept = std::ssize(all);
   all.insert(all.end(), elements.begin(), elements.end());
-  PutInOrder(all);
+  const auto added = all.begin() + kept;
+  if (!std::is_sorted(added, all.end(), StandsBefore)) std::sort(added, all.end(), StandsBefore);
+  if (kept == 0 || StandsBefore(*std::prev(added), *added)) return;
+  Elements merged;
+  merged.reserve_back(all.size());
+  std::merge(all.begin(), added, added, all.end(), std::back_inserter(merged), StandsBefore);
+  all = std::move(merged);
 }
 
 void Drop(Container& container, std::span<const Dot> dots) {

@@ -64,11 +64,7 @@ uint8_t FormatOf(const PackedElements& packed) {
 
 [[gnu::noinline]] bool MayAnyPartBeHidden(const Container& container) {
   return container.paging || container.IsDeleted() || ExpiryOfCollection(container) != kNoExpiry ||
-         std::ranges::any_of(container.element_counters,
-                             [](const ElementCounter& each) {
-                               return !std::ranges::all_of(each.counter.entries(),
-                                                           &Counter::Entry::IsLive);
-                             }) ||
+         HasResetEntry(container.element_counters) ||
          std::ranges::any_of(container.versions,
                              [](const Version& version) { return version.expire_at != kNoExpiry; });
 }
@@ -79,6 +75,12 @@ bool MayBeHidden(const Container& container) {
   const bool is_one_string = container.versions.size() == 1 && !HasElements(container);
   return is_one_string ? container.versions[0].expire_at != kNoExpiry
                        : MayAnyPartBeHidden(container);
+}
+
+// The same for a collection whose items are `packed`, and whose counters are in `container`.
+bool MayBeHidden(const Container& container, const PackedElements& packed) {
+  return packed.expire_at != kNoExpiry ||
+         (!container.element_counters.empty() && HasResetEntry(container.element_counters));
 }
 
 uint8_t StoredFlags(const Container& container) {
@@ -182,7 +184,8 @@ char* PutCounter(const Actors& actors, const Counter& counter, bool of_item, cha
 }
 
 template <typename Actors>
-char* PutElementCounters(const Actors& actors, const ElementCounters& counters, char* at) {
+[[gnu::flatten]] char* PutElementCounters(const Actors& actors, const ElementCounters& counters,
+                                          char* at) {
   at = PutVarint(counters.size(), at);
   for (const ElementCounter& each : counters) {
     *at++ = static_cast<char>(each.type);
@@ -301,21 +304,27 @@ void TakeCounter(ContainerReader& in, bool of_item, Counter& counter) {
   }
 }
 
-void TakeElementCounters(ContainerReader& in, ElementCounters& counters) {
-  constexpr uint64_t kMostReserved = 256;  // the count may be damaged
+[[gnu::flatten]] void TakeElementCounters(ContainerReader& in, ElementCounters& counters) {
+  constexpr uint64_t kMostReserved = 1024;  // the count may be damaged
   const uint64_t count = in.Varint();
   if (count == 0) return;
-  counters.reserve(std::min(count, kMostReserved));
-  for (uint64_t i = 0; i < count && in.ok(); ++i) {
+  counters.reserve(std::min(count, kMostReserved) + 1);
+  ContainerReader own = in;  // a local variable stays in registers
+  std::pair<Type, std::string_view> before{Type::kString, {}};
+  for (uint64_t i = 0; i < count && own.ok(); ++i) {
+    const Type type{own.Byte()};
+    const std::string_view name = own.Bytes(own.Varint());
+    const bool comes_next = type == before.first ? before.second < name : before.first < type;
+    own.Require(comes_next && (type == Type::kHash || type == Type::kSortedSet));
+    before = {type, name};
     ElementCounter& each = counters.emplace_back();
-    each.type = Type{in.Byte()};
-    each.name = in.Bytes(in.Varint());
-    const bool comes_next = i == 0 || std::tie(counters[i - 1].type, counters[i - 1].name) <
-                                          std::tie(each.type, each.name);
-    in.Require(comes_next && (each.type == Type::kHash || each.type == Type::kSortedSet));
-    TakeCounter(in, /*of_item=*/true, each.counter);
-    if (!in.ok()) counters.pop_back();
+    each.type = type;
+    each.name.resize_and_overwrite(name.size(),
+                                   [name](char* at, size_t) { return PutBytes(name, at) - at; });
+    TakeCounter(own, /*of_item=*/true, each.counter);
+    if (!own.ok()) counters.pop_back();
   }
+  in = own;
 }
 
 // Reads the Paging of a root, except for the pages that a message carries. TakePages reads those.
@@ -331,6 +340,16 @@ void TakePaging(ContainerReader& in, Container& root) {
   DecisionNumber none = 0;
   TakeContext(in, paging.strays, none);
   in.Require(none == 0);
+}
+
+// Points `packed` at the items that `in` has yet to read. Returns false if they have to be decoded.
+bool StaysPacked(const ContainerReader& in, const Container& so_far, PackedElements& packed) {
+  PeekElements(in.rest(), *in.actors(), packed);
+  const ElementCounters& counters = so_far.element_counters;
+  if (!counters.empty() &&
+      (counters.front().type != packed.type() || counters.back().type != packed.type()))
+    packed.clear();
+  return !packed.empty();
 }
 
 // Reads one container. If `packed` is not nullptr and the items of a collection can stay packed,
@@ -354,12 +373,12 @@ void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
   if ((head & kHasCounter) != 0) TakeCounter(in, /*of_item=*/false, out.counter);
   if (format >= kElementsFormat) {
     TakeElementCounters(in, out.element_counters);
-    const bool is_plain = has_items && out.element_counters.empty() && out.versions.empty() &&
-                          out.counter.empty() && (head & kHasSiblings) == 0;
-    if (packed != nullptr && is_plain && in.ok()) {
-      PeekElements(in.rest(), *in.actors(), *packed);
-      if (!packed->empty())
-        return format == FormatOf(*packed) ? in.SkipRest() : in.Fail(ContainerFault::kMalformed);
+    const bool is_plain =
+        has_items && out.versions.empty() && out.counter.empty() && (head & kHasSiblings) == 0;
+    if (packed != nullptr && is_plain && in.ok() && StaysPacked(in, out, *packed)) {
+      in.Require(format == FormatOf(*packed) &&
+                 (out.element_counters.empty() || out.IsConsistent()));
+      return in.SkipRest();
     }
     TakeElements(in, out.elements);
     out.has_siblings = (head & kHasSiblings) != 0;
@@ -441,13 +460,13 @@ void EncodeStored(std::string_view store_key, const Container& container, ActorT
 void EncodeStored(std::string_view store_key, const Container& container,
                   const PackedElements& packed, ActorTable& actors, std::string& out) {
   const uint8_t flags = (container.own_contiguous ? kOwnContiguous : 0) |
-                        (packed.expire_at != kNoExpiry ? kMayBeHidden : 0);
+                        (MayBeHidden(container, packed) ? kMayBeHidden : 0);
   out.resize_and_overwrite(MostBytes(container) + MostBytes(packed), [&](char* begin, size_t) {
     char* at = begin;
     *at++ = static_cast<char>(FormatOf(packed) << 4 | flags);
     at = PutContext(StoredActors(actors), container.context.intervals(), container.decision, at);
     at = PutVarint(0, at);  // the number of versions
-    at = PutVarint(0, at);  // the number of item counters
+    at = PutElementCounters(StoredActors(actors), container.element_counters, at);
     return Seal(store_key, begin, PutPacked(packed, at));
   });
 }
@@ -481,7 +500,7 @@ std::expected<void, ContainerFault> DecodeSound(std::string_view record, const A
   ContainerReader in(CoveredBy(record), &actors);
   TakeContainer(in, kOwnContiguous | kHasCounter | kMayBeHidden, out, packed);
   const bool may_be_hidden =
-      packed != nullptr && !packed->empty() ? packed->expire_at != kNoExpiry : MayBeHidden(out);
+      packed != nullptr && !packed->empty() ? MayBeHidden(out, *packed) : MayBeHidden(out);
   if (in.ok() && PeekMayBeHidden(record) != may_be_hidden) in.Fail(ContainerFault::kMalformed);
   if (in.ok() && !in.rest().empty()) in.Fail(ContainerFault::kMalformed);
   if (in.ok()) return {};

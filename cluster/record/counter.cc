@@ -92,7 +92,7 @@ void Counter::Join(const Counter& other) {
 
 Counter Counter::WithoutResets() const {
   Counter totals = *this;
-  for (Entry& entry : totals.entries_) entry = {entry.first, entry.total, {}};
+  totals.DropResets();
   return totals;
 }
 
@@ -116,11 +116,6 @@ double Counter::SumOfScores(double base) const {
     if (std::isfinite(added)) base += added;  // skips infinity and NaN, which a peer might send
   }
   return base;
-}
-
-bool Counter::IsLive() const {
-  return std::any_of(entries_.begin(), entries_.end(),
-                     [](const Entry& entry) { return entry.IsLive(); });
 }
 
 bool Counter::AppendEntry(const Entry& entry) {

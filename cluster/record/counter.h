@@ -87,6 +87,9 @@ class Counter {
   // Returns a copy whose entries have their totals but no resets. The copy names the increments
   // that a client has seen, so that a later SET or DEL by the client resets exactly those.
   Counter WithoutResets() const;
+  void DropResets() {
+    for (Entry& entry : entries_) entry = {entry.first, entry.total, {}};
+  }
 
   // Returns the entry that began with the write `first`, or nullptr if there is none.
   const Entry* Find(Dot first) const;
@@ -95,7 +98,12 @@ class Counter {
   int64_t Sum(int64_t base = 0) const;
   double SumOfScores(double base) const;
   // Whether any increment is not reset. If so, the key or item exists, even if the sum is 0.
-  bool IsLive() const;
+  bool IsLive() const {
+    for (const Entry& entry : entries_) {
+      if (entry.IsLive()) return true;
+    }
+    return false;
+  }
 
   // Sorted by `first`.
   std::span<const Entry> entries() const { return {entries_.data(), entries_.size()}; }

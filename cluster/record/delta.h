@@ -3,10 +3,10 @@
 // The receiver makes the whole copy from the delta and its own record, and compares a digest. So a
 // delta gives exactly the whole copy, or is refused (P33).
 //
-// A delta that is made *in place* is for a change of a few items in one record, or in each of a few
-// pages. Its digest is that of the items before the change (DigestOfItems). A receiver with the
-// same items changes them as the coordinator did, and neither of them builds the whole copy.
-// Splices of a long string are made in place too. They need no digest: a dot names the bytes.
+// A delta that is made *in place* is for a change of items or the expiry in one record, or of items
+// in a few pages. Its digest is that of the items before the change (DigestOfItems). A receiver
+// with the same items changes them as the coordinator did, and neither of them builds the whole
+// copy. Splices of a long string are made in place too. They need no digest: a dot names the bytes.
 #pragma once
 
 #include <cstdint>

@@ -7,7 +7,8 @@ namespace cartwheel::cluster {
 namespace {
 
 bool CountsBefore(const ElementCounter& counter, std::pair<Type, std::string_view> element) {
-  return std::pair(counter.type, std::string_view(counter.name)) < element;
+  return counter.type != element.first ? counter.type < element.first
+                                       : counter.name < element.second;
 }
 
 template <typename Counters>
@@ -37,6 +38,11 @@ ElementCounters SyncCounters(const ElementCounters& a, const Context& of_a,
   auto ours = a.begin();
   auto theirs = b.begin();
   while (ours != a.end() || theirs != b.end()) {
+    if (ours != a.end() && theirs != b.end() && *ours == *theirs && !ours->counter.empty()) {
+      both.push_back(*ours++);
+      ++theirs;
+      continue;
+    }
     const bool in_a =
         ours != a.end() && (theirs == b.end() || !CountsBefore(*theirs, {ours->type, ours->name}));
     const bool in_b = theirs != b.end() &&
@@ -62,13 +68,19 @@ void ResetCounters(ElementCounters& counters, const ElementCounters& seen) {
 
 ElementCounters WithoutResets(const ElementCounters& counters) {
   ElementCounters totals = counters;
-  for (ElementCounter& each : totals) each.counter = each.counter.WithoutResets();
+  for (ElementCounter& each : totals) each.counter.DropResets();
   return totals;
 }
 
 bool IsAnyLive(const ElementCounters& counters) {
   return std::ranges::any_of(counters,
                              [](const ElementCounter& each) { return each.counter.IsLive(); });
+}
+
+bool HasResetEntry(const ElementCounters& counters) {
+  return std::ranges::any_of(counters, [](const ElementCounter& each) {
+    return !std::ranges::all_of(each.counter.entries(), &Counter::Entry::IsLive);
+  });
 }
 
 }  // namespace cartwheel::cluster

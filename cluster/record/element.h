@@ -121,5 +121,7 @@ inline void NoteResetsKnownTo(ElementCounters& counters, Dot write) {
 }
 ElementCounters WithoutResets(const ElementCounters& counters);
 bool IsAnyLive(const ElementCounters& counters);
+// Whether an entry of a counter is completely reset, and so waits to be forgotten.
+bool HasResetEntry(const ElementCounters& counters);
 
 }  // namespace cartwheel::cluster

@@ -4,23 +4,26 @@
 
 namespace cartwheel::cluster {
 
+// A string that grows within its capacity leaves its bytes where they are.
+std::string_view ElementsChange::OwnCopy(std::string_view bytes) {
+  constexpr size_t kLeastRoom = 127;
+  constexpr size_t kMostRoom = 16 << 10;
+  if (bytes.empty()) return {};
+  const size_t capacity = owned_.empty() ? 0 : owned_.front().capacity();
+  if (capacity == 0 || capacity - owned_.front().size() < bytes.size())
+    owned_.emplace_front().reserve(
+        std::max(bytes.size(), std::clamp(2 * capacity, kLeastRoom, kMostRoom)));
+  const std::string_view all = owned_.front().append(bytes);
+  return all.substr(all.size() - bytes.size());
+}
+
 void ElementsChange::OwnAll() {
-  const auto for_each_text = [this](const auto& each) {
-    for (Put& put : puts) {
-      each(put.name);
-      each(put.value);
-    }
-    for (Added& increment : added) each(increment.name);
-    for (std::string_view& name : reset) each(name);
-  };
-  size_t bytes = 0;
-  for_each_text([&bytes](std::string_view text) { bytes += text.size(); });
-  if (bytes == 0) return;
-  std::string& all = owned_.emplace_front();
-  all.reserve(bytes);
-  for_each_text([&all](std::string_view& text) {
-    text = std::string_view(all.append(text)).substr(all.size() - text.size());
-  });
+  for (Put& put : puts) {
+    put.name = OwnCopy(put.name);
+    put.value = OwnCopy(put.value);
+  }
+  for (Added& increment : added) increment.name = OwnCopy(increment.name);
+  for (std::string_view& name : reset) name = OwnCopy(name);
 }
 
 void ElementsChange::Follow(ElementsChange next) {

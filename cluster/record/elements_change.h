@@ -47,7 +47,9 @@ struct ElementsChange {
   // R15). The change that ends the draft has no items, and replaces what the key held.
   enum class Draft : uint8_t { kNone, kBegins, kGoesOn, kEnds };
   Draft draft = Draft::kNone;
-  ExpireAt expire_at = kNoExpiry;  // of the collection, if `replaces` is set
+  // The collection's new expiry. Without `replaces` only a small collection can get one, and
+  // kNoExpiry leaves its expiry as it is.
+  ExpireAt expire_at = kNoExpiry;
   boost::container::small_vector<Dot, 1> dropped;
   boost::container::small_vector<ItemPlace, 1> dropped_at;  // the place of each `dropped` element
   // All items that are stored in these ranges of a large list or stream go, before any is put.
@@ -73,6 +75,8 @@ struct ElementsChange {
     if (bytes.empty()) return {};  // most items have only a name or only a value
     return owned_.emplace_front(std::move(bytes));
   }
+  // As Own, for a copy of the bytes. Many short copies share one allocation.
+  std::string_view OwnCopy(std::string_view bytes);
   // Adds an item at the end of a collection that is written anew, and copies the item's bytes.
   // `before` is the number of items in earlier slices.
   void Append(const Item& item, uint64_t before = 0) {
@@ -81,8 +85,8 @@ struct ElementsChange {
     if (type == Type::kList) order = kMiddlePlace + order * kPlaceStep;
     if (type == Type::kStream) order = OrderOfStreamItem(item.name);
     puts.push_back({.order = order,
-                    .name = Own(std::string(item.name)),
-                    .value = Own(std::string(item.value)),
+                    .name = OwnCopy(item.name),
+                    .value = OwnCopy(item.value),
                     .expire_at = item.expire_at});
   }
 

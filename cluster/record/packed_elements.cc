@@ -1,11 +1,14 @@
 #include "cluster/record/packed_elements.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <boost/container/small_vector.hpp>
 #include <tuple>
 #include <utility>
 
 #include "cluster/record/eras.h"
+#include "cluster/record/packed_search.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -38,9 +41,50 @@ size_t LikelyEndWith(const PackedElements& packed, Dot dropped) {
                                                                                     : 0;
 }
 
+// Rules out most items that have none of some dots by one byte each: the first of the dot's code,
+// or of the order's code if the dot follows from the order (element_codec.h).
+class DotSieve {
+ public:
+  DotSieve(const ElementBase& base, std::span<const Dot> dots)
+      : order_at_(base.has_names_and_values() ? 2 : 1),
+        has_long_orders_(base.type == Type::kList || base.type == Type::kSortedSet),
+        has_one_plain_dot_(base.type == Type::kSortedSet) {
+    for (const Dot dot : dots) {
+      const uint64_t distance = ZigZag(dot.number - base.dot.number);
+      wanted_[(dot.actor == base.dot.actor ? distance << 1 : dot.number << 1 | 1) & kCode] |=
+          kAsDot;
+      wanted_[(base.type == Type::kList ? distance << 1 : distance) & kCode] |= kAsOrder;
+    }
+  }
+
+  // `item` is as PackedWalk::body returns it.
+  bool MayHave(std::string_view item) const {
+    const auto byte = [item](size_t at) { return static_cast<uint8_t>(item[at]); };
+    size_t at = order_at_;
+    if (at >= item.size() || (at == 2 && byte(1) > kCode) || (has_long_orders_ && byte(at) == 1))
+      return true;
+    if ((byte(0) & kDotFollows) == 0)
+      return has_one_plain_dot_ || (wanted_[byte(at) & kCode] & kAsOrder) != 0;
+    while (++at < item.size()) {
+      if (byte(at - 1) <= kCode) return (wanted_[byte(at) & kCode] & kAsDot) != 0;
+    }
+    return true;
+  }
+
+ private:
+  static constexpr uint8_t kCode = 0x7f;  // the bits of a varint's byte that hold its number
+  enum : uint8_t { kAsDot = 1, kAsOrder = 2 };
+
+  size_t order_at_;
+  bool has_long_orders_;    // an order may be a 1 and more bytes
+  bool has_one_plain_dot_;  // an item without a dot has that of the base, whatever its order
+  std::array<uint8_t, kCode + 1> wanted_{};
+};
+
 // Adds a step for each dropped item. Returns false if one is missing or the bytes are damaged.
 [[gnu::flatten]] bool FindDropped(const PackedElements& packed, std::span<const Dot> dropped,
                                   std::optional<size_t> near, EditSteps& steps) {
+  if (dropped.empty()) return true;
   const bool changes_at_ends = packed.type() == Type::kList || packed.type() == Type::kStream;
   if (!near && changes_at_ends && dropped.size() == 1) near = LikelyEndWith(packed, dropped[0]);
   if (near && dropped.size() == 1) {
@@ -51,20 +95,12 @@ size_t LikelyEndWith(const PackedElements& packed, Dot dropped) {
     }
   }
   PackedWalk walk(packed);
+  const DotSieve sieve(packed.base, dropped);
   while (steps.size() < dropped.size() && walk.Next()) {
-    if (std::ranges::find(dropped, walk.ReadDot()) != dropped.end())
+    if (sieve.MayHave(walk.body()) && std::ranges::find(dropped, walk.ReadDot()) != dropped.end())
       steps.push_back(RemovalOf(walk.Read(), walk));
   }
   return steps.size() == dropped.size() && !walk.is_damaged();
-}
-
-// Returns the byte offset from which to search for the position of a new item of a stream. A new
-// entry mostly comes last, or just before the stream's head. So the result is the offset of the
-// last item but one if that item's order is below `order`. Otherwise it is 0.
-size_t NearEndOfStream(const PackedElements& packed, ItemOrder order) {
-  PackedWalk walk(packed);
-  return packed.count > 1 && walk.Advance(packed.count - 1) && walk.order() < order ? walk.begin()
-                                                                                    : 0;
 }
 
 bool IsLastAndBefore(const PackedElements& packed, size_t item, ItemOrder order) {
@@ -87,18 +123,15 @@ size_t PlaceOf(const PackedElements& packed, const Element& put, const EditSteps
     walk.Advance(packed.count - 1);
     if (StandsBefore(walk.Read(), put)) return packed.bytes.size();
   }
-  // If `put` has a higher order than the first dropped item, as after a score was raised, it
-  // belongs behind that item. The search can then begin there.
-  const bool is_higher = !steps.empty() && steps[0].order != 0 && steps[0].order < put.order;
-  PackedWalk walk(packed, is_higher                        ? steps[0].begin
-                          : packed.type() == Type::kStream ? NearEndOfStream(packed, put.order)
-                                                           : 0);
-  while (walk.end() < packed.bytes.size() && walk.Next()) {
-    const ItemOrder order = walk.order();
-    if (order < put.order) continue;
-    if (order > put.order || StandsBefore(put, walk.Read())) return walk.begin();
-  }
-  return packed.bytes.size();
+  const auto is_before = [&put](PackedWalk& item) {
+    const ItemOrder order = item.order();
+    return order < put.order || (order == put.order && !StandsBefore(put, item.Read()));
+  };
+  // A new entry of a stream mostly comes last, or just before the stream's head.
+  if (PackedWalk walk(packed); packed.type() == Type::kStream && packed.count > 1 &&
+                               walk.Advance(packed.count - 1) && is_before(walk) && walk.Next())
+    return is_before(walk) ? walk.end() : walk.begin();
+  return PartitionPointOf(packed, is_before).at;
 }
 
 // Sets `packed.fields_due` to the earliest expiry of a field. Returns false if the items are
@@ -179,10 +212,11 @@ bool PackedWalk::Advance(uint64_t items) {
     const uint64_t passable = left_ == 0 ? 0 : std::min(items, left_) - 1;
     const char* at = end_;
     uint64_t passed = 0;
-    for (; passed < passable && at != limit_; ++passed) {
-      const ptrdiff_t length = static_cast<uint8_t>(*at);
-      if (length == 0 || length >= 0x80 || length >= limit_ - at) break;
-      at += 1 + length;
+    for (ptrdiff_t room = limit_ - at; passed < passable && room > 0; ++passed) {
+      const ptrdiff_t step = 1 + ptrdiff_t{std::bit_cast<int8_t>(*at)};
+      room -= step;
+      if (step <= 1 || room <= 0) break;
+      at += step;
     }
     end_ = at;
     left_ -= passed;
@@ -254,19 +288,23 @@ Element PackedWalk::Read() {
   return element;
 }
 
-Item PackedWalk::ReadNamed() {
+std::string_view PackedWalk::ReadName() {
   const std::string_view all = body();
   const size_t head = 1 + (static_cast<uint8_t>(all[0]) & kHeadLength);
   uint64_t length = all.size() - head;
   const bool has_name =
       head <= all.size() && (!packed_.base.has_names_and_values() ||
                              TakeVarint(body_ + 1, body_ + head, length) != nullptr);
-  if (!has_name || length > all.size() - head) [[unlikely]] {
-    is_damaged_ = true;
-    return {};
-  }
-  return {.name = all.substr(head, length),
-          .value = all.substr(head + length),
+  if (has_name && length <= all.size() - head) [[likely]]
+    return {body_ + head, length};
+  is_damaged_ = true;
+  return {end_, end_};
+}
+
+[[gnu::flatten]] Item PackedWalk::ReadNamed() {
+  const std::string_view name = ReadName();
+  return {.name = name,
+          .value = {name.data() + name.size(), end_},
           .score = packed_.type() == Type::kSortedSet ? ScoreOf(order()) : 0,
           .expire_at = packed_.base.has_expiries ? expire_at() : kNoExpiry};
 }
@@ -360,6 +398,17 @@ std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const
   if (!keeps_first) return FindFieldsDue(edited) ? std::optional(edited) : std::nullopt;
   for (const Element& put : puts) edited.fields_due = EarlierOf(edited.fields_due, put.expire_at);
   return edited;
+}
+
+void EditExpiry(PackedElements& packed, const Element* expiry, ActorTable& actors,
+                std::string& out) {
+  packed.expiry_bytes = {};
+  packed.expire_at = kNoExpiry;
+  if (expiry == nullptr) return;
+  out.resize(2 * kMostElementFrame);  // for the base and the element
+  packed.expiry_bytes = {out.data(), PutElementsOfType(StoredActors(actors), {expiry, 1},
+                                                       /*type_follows=*/true, out.data())};
+  if (expiry->order != kNeverExpires) packed.expire_at = static_cast<ExpireAt>(expiry->order);
 }
 
 }  // namespace cartwheel::cluster

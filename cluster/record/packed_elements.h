@@ -2,7 +2,8 @@
 // command on one item of a hundred searches these bytes, changes a few of them and copies the rest.
 // That is cheaper than to decode all items and encode them again.
 //
-// This works only for a collection with one type, no siblings and no counters. Others are decoded.
+// This works only for a collection with one type and no siblings. Others are decoded, and so are
+// the counters of the items.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -125,6 +126,8 @@ class PackedWalk {
   Element Read();
   // Returns the current item as commands see it, at less cost than Read. It is not for a list.
   Item ReadNamed();
+  // Returns the same as ReadNamed().name, at less cost.
+  std::string_view ReadName();
   // Returns the same as Read().dot, at less cost.
   Dot ReadDot();
 
@@ -155,6 +158,10 @@ bool UnpackExpiries(const PackedElements& packed, Elements& elements);
 // first item of the collection, not from the beginning of the record.
 using UnchangedItems = boost::container::small_vector<storage::Unchanged, 3>;
 
+// Edit walks over the items for each one that it puts. For more than this many, it is cheaper to
+// unpack them.
+inline constexpr size_t kFewChanges = 16;
+
 // Changes a few packed items: removes those with the dots `dropped`, and inserts `puts`. Overwrites
 // `out` with the new bytes, and returns the new items, whose `bytes` are a view into `out`. Returns
 // nullopt if a dropped item is not found, or if a hash loses its last field that expires. `near` is
@@ -164,5 +171,10 @@ std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const
                                    std::optional<size_t> near, std::span<const Element> puts,
                                    ActorTable& actors, std::string& out,
                                    UnchangedItems* unchanged = nullptr);
+
+// Replaces the collection's expiries with `expiry`, or with none if that is nullptr. Overwrites
+// `out`, into which `packed.expiry_bytes` then points.
+void EditExpiry(PackedElements& packed, const Element* expiry, ActorTable& actors,
+                std::string& out);
 
 }  // namespace cartwheel::cluster

@@ -74,18 +74,27 @@ bool ShowsPages(const Container& container, int64_t now_ms) {
 
 std::vector<Page> Cut(const Container& page, PageRange range, std::span<const ItemPlace> cuts) {
   std::vector<Page> parts(cuts.size() + 1);
-  const auto part_at = [&](ItemPlace place) -> Container& {
-    return parts[static_cast<size_t>(std::ranges::upper_bound(cuts, place) - cuts.begin())]
-        .container;
+  const auto index_at = [cuts](ItemPlace place) {
+    return static_cast<size_t>(std::ranges::upper_bound(cuts, place) - cuts.begin());
   };
+  // The place of a stream's item is dear to work out. Its order is the coarse part of that place.
+  const auto is_coarse = [](ItemPlace border) { return border.fine == 0; };
+  const bool are_coarse = is_coarse(range.first) && is_coarse(range.last.next()) &&
+                          std::ranges::all_of(cuts, is_coarse);
+  std::vector<std::pair<const Element*, size_t>> placed;
+  placed.reserve(page.elements.size());
+  std::vector<size_t> counts(parts.size());
   for (const Element& element : page.elements) {
     if (element.type == Type::kExpiry) continue;
-    const ItemPlace place = element.place();
-    if (range.Has(place)) part_at(place).elements.push_back(element);
+    const ItemPlace place =
+        are_coarse && element.type == Type::kStream ? ItemPlace(element.order) : element.place();
+    if (range.Has(place)) ++counts[placed.emplace_back(&element, index_at(place)).second];
   }
+  for (size_t i = 0; i < parts.size(); ++i) parts[i].container.elements.reserve(counts[i]);
+  for (const auto& [element, part] : placed) parts[part].container.elements.push_back(*element);
   for (const ElementCounter& counter : page.element_counters) {
     const ItemPlace place = counter.place();
-    if (range.Has(place)) part_at(place).element_counters.push_back(counter);
+    if (range.Has(place)) parts[index_at(place)].container.element_counters.push_back(counter);
   }
   for (size_t i = 0; i < parts.size(); ++i) {
     parts[i].range = {i == 0 ? range.first : cuts[i - 1],

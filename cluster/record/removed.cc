@@ -13,7 +13,8 @@ bool WasRemoved(const Version& version, const Container* record, const ReceivedD
 }
 
 bool WasRemoved(const Element& element, const Container* record, const ReceivedDots& received) {
-  if (record != nullptr && record->Has(element)) return false;
+  if (record != nullptr && record->context.Covers(element.dot) && record->Has(element))
+    return false;
   return received.Has(element.dot) && !IsPlanted(Mutation::kIgnoresReceived);
 }
 

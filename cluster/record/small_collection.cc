@@ -3,10 +3,14 @@
 #include <algorithm>
 #include <boost/container/small_vector.hpp>
 #include <boost/unordered/unordered_flat_map.hpp>
+#include <charconv>
+#include <limits>
 #include <ranges>
 #include <utility>
 
+#include "cluster/record/counter_finder.h"
 #include "cluster/record/eras.h"
+#include "cluster/record/packed_search.h"
 #include "cluster/record/shown_value.h"
 
 namespace cartwheel::cluster {
@@ -41,6 +45,22 @@ Element NewElementOf(const ElementsChange::Put& put, Type type) {
           .order = put.order,
           .name = put.name,
           .value = put.value};
+}
+
+// Returns what an item is that has only increments, before they are added.
+Element ZeroOf(Type type, std::string_view name, ItemOrder order_in_hash) {
+  const bool is_field = type == Type::kHash;
+  return {.dot = {},
+          .hlc = {},
+          .type = type,
+          .order = is_field ? order_in_hash : OrderOf(0),
+          .name = name,
+          .value = is_field ? "0" : ""};
+}
+
+std::string_view DigitsOf(int64_t number, ElementsChange& owner) {
+  char digits[std::numeric_limits<int64_t>::digits10 + 2];
+  return owner.OwnCopy({digits, std::to_chars(digits, std::end(digits), number).ptr});
 }
 
 // Sorts the elements. Mostly only a few new elements at the end are out of order, and an insertion
@@ -91,12 +111,16 @@ SmallCollection::SmallCollection(const Container* container, Type type, const Op
   size_ = items_.size();
   if (!items_.empty()) next_order_ = items_.back().order + 1;
   if (container->has_siblings) MergeSiblings();
-  if (!container->element_counters.empty()) AddCounts();
+  if (!container->element_counters.empty()) NoteCounters();
 }
 
-SmallCollection::SmallCollection(const PackedElements& packed, const Options& options)
+SmallCollection::SmallCollection(const PackedElements& packed, const Container* rest,
+                                 const Options& options)
     : packed_(packed), type_(packed.type()), options_(options), size_(packed.count) {
   change_.type = type_;
+  if (rest == nullptr || rest->element_counters.empty()) return;
+  container_ = rest;
+  NoteCounters();
 }
 
 SmallCollection::SmallCollection(SmallCollection&&) noexcept = default;
@@ -104,13 +128,45 @@ SmallCollection::~SmallCollection() = default;
 
 // ---- reading the items
 
+// Whether `count` items from the rank `first` on are packed, and have kept their ranks. They have
+// if the change only adds a few items behind them, as before the trim of a capped collection.
+bool SmallCollection::AreAsPacked(uint64_t first, uint64_t count) const {
+  if (packed_.empty() || lacks_counts_) return false;
+  if (change_.empty()) return true;
+  PackedWalk walk(packed_);
+  if (!change_.dropped.empty() || change_.puts.size() > kFewChanges || count == 0 ||
+      !walk.Advance(first) || !walk.Advance(count))
+    return false;
+  return std::ranges::all_of(change_.puts,
+                             [last = walk.order()](const auto& put) { return put.order > last; });
+}
+
+// A new item has the index that CopyItems would give it.
 std::optional<size_t> SmallCollection::LookInPacked(std::string_view name) {
-  if (looked_for_ == name) return found_rank_;
-  if (++lookups_ > kFewWalks) {
+  const auto put = std::ranges::find(change_.puts, name, &ElementsChange::Put::name);
+  if (put != change_.puts.end()) {
+    has_looked_ = false;
+    found_ = NewElementOf(*put, type_);
+    return packed_.count + static_cast<size_t>(put - change_.puts.begin());
+  }
+  SeekInPacked(name);
+  if (lookups_ > kFewWalks) {
     UnpackItems();
     return Look(name);
   }
-  looked_for_ = name;
+  if (!found_rank_ || std::ranges::count(change_.dropped, found_.dot) == 0) return found_rank_;
+  // The item is removed. If it is put again, it comes behind the last one.
+  PackedWalk walk(packed_, found_at_, *found_rank_);
+  if (walk.Advance(packed_.count - *found_rank_))
+    next_order_ = std::max(next_order_, walk.order() + 1);
+  return found_rank_ = std::nullopt;
+}
+
+void SmallCollection::SeekInPacked(std::string_view name) {
+  if (has_looked_ && std::string_view(looked_for_.data(), looked_for_.size()) == name) return;
+  ++lookups_;
+  has_looked_ = true;
+  looked_for_.assign(name.begin(), name.end());
   // The search may begin at the bookmark only for an entry of a stream. Groups and consumers are
   // sorted by a hash, so one with a larger name may come before the bookmark.
   const bool is_behind =
@@ -121,12 +177,11 @@ std::optional<size_t> SmallCollection::LookInPacked(std::string_view name) {
       walk.SeekName(name).transform([&from](size_t passed) { return from.rank + passed; });
   if (!found_rank_ && type_ != Type::kHash && type_ != Type::kSet) {
     is_damaged_ = is_damaged_ || walk.is_damaged();
-    return std::nullopt;
+    return;
   }
   NoteFound(walk);
   // Right for a new item: if the name was not found, `found_` is the last item.
-  next_order_ = found_.order + 1;
-  return found_rank_;
+  next_order_ = std::max(next_order_, found_.order + 1);
 }
 
 void SmallCollection::NoteFound(PackedWalk& walk) {
@@ -148,10 +203,10 @@ void SmallCollection::UnpackItems() {
 }
 
 const Element& SmallCollection::OfRank(uint64_t rank) {
-  if (!IsPacked() || ++lookups_ > kFewWalks) return Items()[rank];
+  if (!AreAsPacked(rank, 1) || ++lookups_ > kFewWalks) return Items()[rank];
   PackedWalk walk(packed_);
   walk.Advance(rank + 1);
-  looked_for_.reset();
+  has_looked_ = false;
   NoteFound(walk);
   return found_;
 }
@@ -177,39 +232,95 @@ void SmallCollection::MergeSiblings() {
   is_untidy_ = true;
 }
 
-void SmallCollection::AddCounts() {
+// Adds to `size_` the items that have nothing but increments.
+void SmallCollection::NoteCounters() {
   const ElementCounters& counters = container_->element_counters;
-  const auto is_shown = [this](const ElementCounter& each) {
-    return each.type == type_ && each.counter.IsLive();
-  };
-  if (std::ranges::none_of(counters, is_shown)) return;
-  CopyItems();
-  // For each counter, the index of its item in `copy_`.
-  boost::container::small_vector<std::optional<size_t>, kFewItems> places(counters.size());
-  for (size_t i = 0, left = counters.size(); i < copy_.size() && left > 0; ++i) {
-    const ElementCounter* const counter = FindCounter(counters, copy_[i].type, copy_[i].name);
-    if (counter == nullptr) continue;
-    if (!std::exchange(places[static_cast<size_t>(counter - counters.data())], i)) --left;
+  if (!IsAnyLive(counters)) return;
+  lacks_counts_ = true;
+  if (is_copy_) return AddCounts();
+  if (counters.size() <= kFewLookups || size_ == 0) {
+    for (const ElementCounter& each : counters)
+      size_ += each.type == type_ && each.counter.IsLive() && FindStored(each.name) == nullptr;
+    lookups_ = 0;
+    return;
   }
-  copy_.reserve(copy_.size() + counters.size());
+  CounterFinder finder(counters, type_);
+  size_t left = finder.size();
+  PackedWalk walk(packed_);
+  while (left > 0 && walk.Next()) left -= finder.Find(walk.ReadName()).has_value();
+  for (size_t i = 0; left > 0 && i < items_.size(); ++i)
+    left -= finder.Find(items_[i].name).has_value();
+  is_damaged_ = is_damaged_ || walk.is_damaged();
+  size_ += left;
+}
+
+// Returns the item's element as it is stored, or nullptr if it has none.
+const Element* SmallCollection::FindStored(std::string_view name) {
+  if (!packed_.empty()) {
+    SeekInPacked(name);
+    return found_rank_ ? &found_ : nullptr;
+  }
+  ++lookups_;
+  const auto found = std::ranges::find(items_, name, &Element::name);
+  return found == items_.end() ? nullptr : &*found;
+}
+
+// As Find, while the items lack their counts.
+std::optional<Item> SmallCollection::FindAndCount(std::string_view name) {
+  const Element* const stored = FindStored(name);
+  const ElementCounter* counted =
+      container_ == nullptr ? nullptr : FindCounter(container_->element_counters, type_, name);
+  if (counted != nullptr && !counted->counter.IsLive()) counted = nullptr;
+  const auto added = std::ranges::find(change_.added, name, &ElementsChange::Added::name);
+  if (stored == nullptr && counted == nullptr && added == change_.added.end()) return std::nullopt;
+  Element element = stored != nullptr
+                        ? *stored
+                        : ZeroOf(type_, counted != nullptr ? counted->name : added->name, 0);
+  if (counted != nullptr) AddSum(counted->counter, element);
+  Item item = Show(element);
+  for (const ElementsChange::Added& each : std::ranges::subrange(added, change_.added.end())) {
+    if (each.name != name) continue;
+    item.score += each.score;
+    if (type_ == Type::kHash)
+      item.value = DigitsOf(IntegerIn(item.value).value_or(0) + each.integer, change_);
+  }
+  return item;
+}
+
+void SmallCollection::AddSum(const Counter& counter, Element& element) {
+  if (type_ == Type::kSortedSet) {
+    element.order = OrderOf(counter.SumOfScores(ScoreOf(element.order)));
+  } else if (const auto base = IntegerIn(element.value)) {
+    element.value = DigitsOf(counter.Sum(*base), change_);
+  }
+}
+
+// Adds the stored increments to the items in `copy_`, and then makes those of `change_` again.
+void SmallCollection::AddCounts() {
+  lacks_counts_ = false;
+  const auto increments = std::exchange(change_.added, {});
+  const ElementCounters none;
+  const ElementCounters& counters = container_ == nullptr ? none : container_->element_counters;
+  if (!is_copy_) size_ = packed_.empty() ? items_.size() : packed_.count;
+  copy_.reserve(size_ + counters.size() + 1);
+  CopyItems();
+  CounterFinder finder(counters, type_);
+  boost::container::small_vector<bool, kFewItems> has_element(counters.size());
+  for (size_t i = 0, left = finder.size(); i < copy_.size() && left > 0; ++i) {
+    const auto counter = copy_[i].type == kGap ? std::nullopt : finder.Find(copy_[i].name);
+    if (!counter || std::exchange(has_element[*counter], true)) continue;
+    AddSum(counters[*counter].counter, copy_[i]);
+    --left;
+  }
   for (size_t i = 0; i < counters.size(); ++i) {
     const ElementCounter& each = counters[i];
-    if (!is_shown(each)) continue;
-    std::optional<size_t>& place = places[i];
-    if (!place) {
-      place = copy_.size();
-      Append({.dot = {}, .hlc = {}, .type = type_, .order = next_order_++, .name = each.name});
-      if (type_ == Type::kSortedSet) copy_.back().order = OrderOf(0);
-      if (type_ == Type::kHash) copy_.back().value = "0";
-    }
-    Element& element = copy_[*place];
-    if (type_ == Type::kSortedSet) {
-      element.order = OrderOf(each.counter.SumOfScores(ScoreOf(element.order)));
-      is_untidy_ = true;
-    } else if (const auto base = IntegerIn(element.value)) {
-      element.value = Keep(std::to_string(each.counter.Sum(*base)));
-    }
+    if (has_element[i] || each.type != type_ || !each.counter.IsLive()) continue;
+    AddSum(each.counter, copy_.emplace_back(ZeroOf(type_, each.name, next_order_++)));
+    ++size_;
   }
+  is_untidy_ |= type_ == Type::kSortedSet;
+  for (const ElementsChange::Added& each : increments)
+    type_ == Type::kHash ? AddInteger(each.name, each.integer) : AddScore(each.name, each.score);
 }
 
 // Fills copy_ with the items, and applies the changes that so far are only in change_.
@@ -230,6 +341,7 @@ void SmallCollection::CopyItems() {
 }
 
 std::span<const Element> SmallCollection::UntidyItems() {
+  if (lacks_counts_) AddCounts();
   if (!packed_.empty()) UnpackItems();
   if (!is_copy_ && !change_.empty()) CopyItems();
   return is_copy_ ? std::span<const Element>(copy_) : items_;
@@ -248,7 +360,8 @@ std::span<const Element> SmallCollection::Items() {
 }
 
 std::optional<size_t> SmallCollection::Look(std::string_view name) {
-  if (IsPacked()) return LookInPacked(name);
+  if (lacks_counts_) AddCounts();
+  if (!packed_.empty()) return LookInPacked(name);
   const std::span<const Element> items = UntidyItems();
   if (index_ == nullptr && items.size() > kFewItems && ++lookups_ > kFewLookups) {
     index_ = std::make_unique<Index>(items);
@@ -261,6 +374,8 @@ std::optional<size_t> SmallCollection::Look(std::string_view name) {
 }
 
 std::optional<Item> SmallCollection::Find(std::string_view name) {
+  if (lacks_counts_ && lookups_ < kFewWalks && change_.added.size() < kFewChanges)
+    return FindAndCount(name);
   const auto place = Look(name);
   if (!place) return std::nullopt;
   return Show(Found(*place));
@@ -276,7 +391,7 @@ Item SmallCollection::At(uint64_t rank) {
 }
 
 void SmallCollection::Range(uint64_t first, uint64_t count, const Each& each) {
-  if (IsPacked()) {
+  if (AreAsPacked(first, count)) {
     PackedWalk walk(packed_);
     walk.Advance(first);
     for (uint64_t i = 0; i < count && walk.Next(); ++i) {
@@ -296,7 +411,7 @@ void SmallCollection::Range(uint64_t first, uint64_t count, const Each& each) {
 
 void SmallCollection::RangeBack(uint64_t first, uint64_t count, const Each& each) {
   if (first >= size_) return;
-  if (IsPacked()) {
+  if (AreAsPacked(first, 1)) {
     boost::container::small_vector<Item, kFewItems> last;
     count = std::min(count, first + 1);
     Range(first + 1 - count, count, [&last](const Item& item) { last.push_back(item); });
@@ -327,9 +442,20 @@ ScanPlace SmallCollection::Scan(ScanPlace from, size_t count, const Each& each) 
   return shown == found.size() ? 0 : found[shown].first;
 }
 
+// Returns how many packed items come before the first one for whose walk `is_before` is false.
+template <typename IsBefore>
+uint64_t SmallCollection::CountInPacked(const IsBefore& is_before) {
+  const PackedPoint point = PartitionPointOf(packed_, is_before);
+  is_damaged_ = is_damaged_ || point.is_damaged;
+  return point.rank;
+}
+
 uint64_t SmallCollection::CountBelow(double score, bool with_equal) {
-  const std::span<const Element> items = Items();
   const ItemOrder order = OrderOf(score);
+  if (IsPacked())
+    return CountInPacked(
+        [=](PackedWalk& at) { return with_equal ? at.order() <= order : at.order() < order; });
+  const std::span<const Element> items = Items();
   const auto end = with_equal ? std::ranges::upper_bound(items, order, {}, &Element::order)
                               : std::ranges::lower_bound(items, order, {}, &Element::order);
   return static_cast<uint64_t>(end - items.begin());
@@ -337,10 +463,13 @@ uint64_t SmallCollection::CountBelow(double score, bool with_equal) {
 
 uint64_t SmallCollection::CountBefore(std::string_view member, bool with_equal) {
   if (type_ == Type::kStream) return CountBeforeInStream(member, with_equal);
+  const auto is_before = [=](std::string_view name) {
+    return with_equal ? name <= member : name < member;
+  };
+  if (IsPacked())
+    return CountInPacked([&](PackedWalk& at) { return is_before(at.ReadNamed().name); });
   const std::span<const Element> items = Items();
-  const auto end = std::ranges::partition_point(items, [&](const Element& element) {
-    return element.name < member || (with_equal && element.name == member);
-  });
+  const auto end = std::ranges::partition_point(items, is_before, &Element::name);
   return static_cast<uint64_t>(end - items.begin());
 }
 
@@ -354,14 +483,10 @@ uint64_t SmallCollection::CountBeforeInStream(std::string_view name, bool with_e
     const std::span<const Element> items = Items();
     return static_cast<uint64_t>(std::ranges::partition_point(items, is_before) - items.begin());
   }
-  uint64_t count = 0;
-  PackedWalk walk(packed_);
-  for (; walk.Next(); ++count) {
-    const ItemOrder here = walk.order();
-    if (here > order || (here == order && !is_before(walk.Read()))) break;
-  }
-  is_damaged_ = is_damaged_ || walk.is_damaged();
-  return count;
+  return CountInPacked([&](PackedWalk& at) {
+    const ItemOrder here = at.order();
+    return here < order || (here == order && is_before(at.Read()));
+  });
 }
 
 // ---- changes
@@ -461,7 +586,7 @@ void SmallCollection::Expire(std::string_view name, ExpireAt expire_at) {
 std::string_view SmallCollection::WithoutCounts(const Element& shown) const {
   const bool may_be_counted =
       !change_.added.empty() || (container_ != nullptr && !container_->element_counters.empty());
-  if (!may_be_counted) return shown.value;
+  if (!may_be_counted || !packed_.empty()) return shown.value;
   const auto put = std::ranges::find(change_.puts, shown.dot.number, &ElementsChange::Put::number);
   if (IsNew(shown) && put != change_.puts.end()) return put->value;
   const auto stored = std::ranges::find(items_, shown.dot, &Element::dot);
@@ -480,21 +605,32 @@ void SmallCollection::AddInteger(std::string_view name, int64_t delta) {
   name = Lasting(name);
   const auto item = Find(name);
   const auto base = item ? IntegerIn(item->value) : 0;
-  const int64_t sum = base.value_or(0) + delta;
-  Count({.name = name, .integer = delta}, {.name = name,
-                                           .value = Keep(std::to_string(sum)),
-                                           .expire_at = item ? item->expire_at : kNoExpiry});
+  Count({.name = name, .integer = delta},
+        {.name = name,
+         .value = DigitsOf(base.value_or(0) + delta, change_),
+         .expire_at = item ? item->expire_at : kNoExpiry},
+        /*is_new=*/!item);
 }
 
 void SmallCollection::AddScore(std::string_view name, double delta) {
   name = Lasting(name);
   const auto item = Find(name);
-  Count({.name = name, .score = delta}, {.name = name, .score = (item ? item->score : 0) + delta});
+  Count({.name = name, .score = delta}, {.name = name, .score = (item ? item->score : 0) + delta},
+        /*is_new=*/!item);
 }
 
 // Notes an increment; `sum` is the item after it. The item is put with the sum as its value, and
 // gets no counter, if `options_.counts` is off or this command or atomic block has put the item.
-void SmallCollection::Count(const ElementsChange::Added& added, const Item& sum) {
+void SmallCollection::Count(const ElementsChange::Added& added, const Item& sum, bool is_new) {
+  const auto was_not_put = [&] {
+    const Element* const element = packed_.empty() ? FindStored(added.name) : nullptr;
+    return element == nullptr || !IsNew(*element);
+  };
+  if (options_.counts && !is_copy_ && (lacks_counts_ || change_.empty()) && was_not_put()) {
+    lacks_counts_ = true;
+    size_ += is_new ? 1 : 0;
+    return change_.added.push_back(added);
+  }
   const auto place = Look(added.name);
   const bool is_put = place && IsNew(Found(*place)) && Found(*place).dot.number != 0;
   if (!options_.counts || is_put) return Put(sum);
@@ -518,9 +654,17 @@ void SmallCollection::Count(const ElementsChange::Added& added, const Item& sum)
 }
 
 void SmallCollection::Erase(uint64_t first, uint64_t count) {
-  if (count == 1) {
-    NoteGone(Element(OfRank(first)));
-    return RemoveAt(first);
+  if (AreAsPacked(first, count)) {
+    PackedWalk walk(packed_);
+    walk.Advance(first);
+    has_looked_ = false;
+    for (uint64_t i = 0; i < count && walk.Next(); ++i) {
+      NoteFound(walk);
+      NoteGone(found_);
+    }
+    is_damaged_ = is_damaged_ || walk.is_damaged();
+    size_ -= count;
+    return;
   }
   const std::span<const Element> items = Items();
   for (uint64_t i = first; i < first + count; ++i) {

@@ -8,6 +8,7 @@
 // increments.
 #pragma once
 
+#include <boost/container/small_vector.hpp>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -37,8 +38,9 @@ class SmallCollection final : public ChangingCollection {
   };
   // `container` must outlive the collection. It is nullptr if the key does not exist.
   SmallCollection(const Container* container, Type type, const Options& options);
-  // For a container that holds only these packed items. Their bytes must outlive the collection.
-  SmallCollection(const PackedElements& packed, const Options& options);
+  // For a record whose items are packed. `rest` has their counters, and may be nullptr if there are
+  // none. It must outlive the collection, and so must the bytes of the items.
+  SmallCollection(const PackedElements& packed, const Container* rest, const Options& options);
   SmallCollection(SmallCollection&&) noexcept;
   ~SmallCollection() override;
 
@@ -81,13 +83,17 @@ class SmallCollection final : public ChangingCollection {
  private:
   class Index;
 
-  // Whether the items are still packed and unchanged. A command on one item then looks for the item
-  // in the packed bytes, without decoding the others.
-  bool IsPacked() const { return !packed_.empty() && change_.empty(); }
+  // Whether the items are still packed and unchanged, so that a rank can be found in their bytes. A
+  // name is found there after a change too.
+  bool IsPacked() const { return !packed_.empty() && change_.empty() && !lacks_counts_; }
+  bool AreAsPacked(uint64_t first, uint64_t count) const;
   std::optional<size_t> LookInPacked(std::string_view name);
+  void SeekInPacked(std::string_view name);
   void NoteFound(PackedWalk& walk);
   void UnpackItems();
   uint64_t CountBeforeInStream(std::string_view name, bool with_equal);
+  template <typename IsBefore>
+  uint64_t CountInPacked(const IsBefore& is_before);
 
   // Returns the items as commands see them, with all changes, sorted and without gaps.
   std::span<const Element> Items();
@@ -97,15 +103,20 @@ class SmallCollection final : public ChangingCollection {
   // Returns the item's index in UntidyItems() or in the packed items, or nullopt if it is absent.
   std::optional<size_t> Look(std::string_view name);
   // Returns the element at the index that the last call of Look has returned.
-  const Element& Found(size_t place) { return IsPacked() ? found_ : UntidyItems()[place]; }
+  const Element& Found(size_t place) { return packed_.empty() ? UntidyItems()[place] : found_; }
 
   Item Show(const Element& element);
   void CopyItems();
   void MergeSiblings();
+
+  void NoteCounters();
+  const Element* FindStored(std::string_view name);
+  std::optional<Item> FindAndCount(std::string_view name);
   void AddCounts();
+  void AddSum(const Counter& counter, Element& element);
 
   std::string_view Lasting(std::string_view bytes) {
-    return options_.lasts ? Keep(std::string(bytes)) : bytes;
+    return options_.lasts ? change_.OwnCopy(bytes) : bytes;
   }
   Element New(ElementsChange::Put put);
   std::string_view WithoutCounts(const Element& shown) const;
@@ -114,7 +125,7 @@ class SmallCollection final : public ChangingCollection {
   void ReplaceAt(size_t place, const Element& element);
   void RemoveAt(size_t place);
   void NoteGone(const Element& element);
-  void Count(const ElementsChange::Added& added, const Item& sum);
+  void Count(const ElementsChange::Added& added, const Item& sum, bool is_new);
 
   const Container* container_ = nullptr;
   // If the key has era marks: its visible part, to which `container_` points.
@@ -122,7 +133,8 @@ class SmallCollection final : public ChangingCollection {
   PackedElements packed_;  // the packed items; empty once they are decoded into `unpacked_`
   std::vector<Element> unpacked_;
   // The name that was last looked for in the packed items. The next fields cache the result.
-  std::optional<std::string_view> looked_for_;
+  bool has_looked_ = false;
+  boost::container::small_vector<char, 40> looked_for_;
   std::optional<size_t> found_rank_;
   size_t found_at_ = 0;  // the byte offset of `found_` in the packed items
   Element found_;
@@ -148,6 +160,9 @@ class SmallCollection final : public ChangingCollection {
   std::vector<Element> copy_;
   std::vector<ItemSiblings> siblings_;
   bool is_copy_ = false;
+  // Whether increments, stored or in `change_`, are not yet added to the items. Find and further
+  // increments leave it so, and work out their one item. `change_` then has nothing else.
+  bool lacks_counts_ = false;
   bool is_untidy_ = false;
   size_t lookups_ = 0;
   std::unique_ptr<Index> index_;

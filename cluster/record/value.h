@@ -75,6 +75,11 @@ class Change {
   const Splices& splices() const { return *splices_; }
   Splices& splices() { return *splices_; }
   bool vanishes() const { return vanishes_; }
+  // Whether nothing that the key had before matters after the change.
+  bool replaces_all() const {
+    return kind_ == Kind::kPut || kind_ == Kind::kDelete ||
+           (kind_ == Kind::kElements && elements_->replaces);
+  }
   int64_t delta() const { return delta_; }
   const ElementsChange& elements() const { return *elements_; }
   ElementsChange& elements() { return *elements_; }

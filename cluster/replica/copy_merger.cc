@@ -13,6 +13,15 @@
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
+namespace {
+
+// Calls `each` with the container of a delta, or with each of its pages if it has any.
+void ForEachPart(const Container& changed, const auto& each) {
+  if (!changed.paging) return each(changed);
+  for (const Page& page : changed.paging->pages) each(page.container);
+}
+
+}  // namespace
 
 // ---- copies
 
@@ -93,34 +102,45 @@ std::optional<OwnedContainer> CopyMerger::WholeCopyOf(const KeyRef& ref, const C
   return OwnedContainer(*std::move(whole));
 }
 
-bool CopyMerger::MakeInPlace(const KeyRef& ref, const Container& changed, const Delta& delta,
-                             std::span<const Dot> dots, int64_t now_ms) {
+// Whether this replica takes any delta of the key now. If so, record_ has the key's store key.
+bool CopyMerger::TakesDeltas(const KeyRef& ref, const Container& changed,
+                             std::span<const Dot> dots) {
   if (refuses_values_ || records_.ownership().alone || TakesNoCopy(ref) || dots.empty())
     return false;
-  StoredRecord& record = record_;
-  EncodeStoreKey(ref, record.store_key);
-  const Partition partition = record.partition();
-  boost::container::small_vector<const Container*, 2> parts;
-  if (!changed.paging) parts.push_back(&changed);
-  for (size_t i = 0; changed.paging && i < changed.paging->pages.size(); ++i)
-    parts.push_back(&changed.paging->pages[i].container);
-  const auto is_behind = [&](const Container* part) {
-    return records_.vnodes().IsBehind(partition, part->context);
-  };
-  if (!records_.ownership().Owns(partition) || std::ranges::any_of(parts, is_behind)) return false;
+  EncodeStoreKey(ref, record_.store_key);
+  const Partition partition = record_.partition();
+  bool is_behind = false;
+  ForEachPart(changed, [&](const Container& part) {
+    is_behind |= records_.vnodes().IsBehind(partition, part.context);
+  });
+  return records_.ownership().Owns(partition) && !is_behind;
+}
+
+bool CopyMerger::FitsInPlace(const KeyRef& ref, const Container& changed, const Delta& delta,
+                             std::span<const Dot> dots) {
+  if (!TakesDeltas(ref, changed, dots)) return false;
+  if (!changed.paging) return deltas_.FitsRecord(record_, changed, delta, dots);
+  LargeCollection* const large = pages_.Find(record_.store_key);
+  return large != nullptr && deltas_.FitsPages(*large, changed.paging->pages, delta, dots);
+}
+
+bool CopyMerger::MakeInPlace(const KeyRef& ref, const Container& changed, const Delta& delta,
+                             std::span<const Dot> dots, int64_t now_ms) {
+  if (!TakesDeltas(ref, changed, dots)) return false;
+  const Partition partition = record_.partition();
   auto made = DeltaApplier::Made::kRefused;
   if (!changed.paging) {
-    made = deltas_.MakeInRecord(record, changed, delta, dots, now_ms);
-  } else if (LargeCollection* const large = pages_.Find(record.store_key)) {
+    made = deltas_.MakeInRecord(record_, changed, delta, dots, now_ms);
+  } else if (LargeCollection* const large = pages_.Find(record_.store_key)) {
     made = deltas_.MakeInPages(*large, changed.paging->pages, delta, dots);
   }
   if (made == DeltaApplier::Made::kRefused) return false;
   if (made == DeltaApplier::Made::kNow) records_.feed().Note(ref, Cause::kCopy, dots);
-  for (const Container* const part : parts) {
-    ObserveClocks(*part, now_ms);
-    ObserveTerm(partition, *part);
-    ReceiveAll(partition, part->context, dots);
-  }
+  ForEachPart(changed, [&](const Container& part) {
+    ObserveClocks(part, now_ms);
+    ObserveTerm(partition, part);
+    ReceiveAll(partition, part.context, dots);
+  });
   return true;
 }
 

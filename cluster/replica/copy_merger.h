@@ -62,6 +62,9 @@ class CopyMerger {
   // then, unless a later page of the delta turned out to be damaged (delta_applier.h).
   bool MakeInPlace(const KeyRef& ref, const Container& changed, const Delta& delta,
                    std::span<const Dot> dots, int64_t now_ms);
+  // Whether MakeInPlace would take the delta. Nothing is changed.
+  bool FitsInPlace(const KeyRef& ref, const Container& changed, const Delta& delta,
+                   std::span<const Dot> dots);
   // Returns another replica's container without the versions that were deleted here, and whose
   // tombstones are forgotten. Call it only on a complete owner: other nodes cannot tell these.
   Container WithoutForgotten(const KeyRef& ref, Container theirs, int64_t now_ms);
@@ -103,6 +106,7 @@ class CopyMerger {
   void OnCommit();
 
  private:
+  bool TakesDeltas(const KeyRef& ref, const Container& changed, std::span<const Dot> dots);
   bool TakesNoCopy(const KeyRef& ref) const {
     return page_work_.IsHeld(ref) || records_.open_keys().Has(ref);
   }

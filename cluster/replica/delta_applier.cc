@@ -1,10 +1,12 @@
 #include "cluster/replica/delta_applier.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <utility>
 
 #include "cluster/record/apply.h"
+#include "cluster/record/eras.h"
 #include "cluster/record/pages.h"
 #include "storage/mutation.h"
 
@@ -21,6 +23,23 @@ bool HasWrite(const StoredRecord& record, const Container& changed, std::span<co
   });
 }
 
+// Returns the last dot of the write that has changed this page.
+Dot LastDotIn(const Page& changed, std::span<const Dot> dots) {
+  const ActorId writer = dots.back().actor;
+  return {writer, changed.container.context.Highest(writer)};
+}
+
+const Delta& DeltaOfPage(const Delta& delta, size_t page) {
+  return page == 0 ? delta : delta.of_more_pages[page - 1];
+}
+
+// Returns the new expiry that a delta brings, or nullptr. It replaces all earlier ones.
+const Element* ExpiryIn(const Container& changed) {
+  const Elements& all = changed.elements;
+  return all.empty() || all.back().type != Type::kExpiry || IsMark(all.back()) ? nullptr
+                                                                               : &all.back();
+}
+
 }  // namespace
 
 DeltaApplier::Made DeltaApplier::MakeInRecord(StoredRecord& record, const Container& changed,
@@ -35,47 +54,50 @@ DeltaApplier::Made DeltaApplier::MakeInRecord(StoredRecord& record, const Contai
   return Made::kNow;
 }
 
-// Merges `changed` like the whole copy. If its version is the only one to stay, that version gets
-// the bytes of the one that it was made from.
+bool DeltaApplier::FitsRecord(StoredRecord& record, const Container& changed, const Delta& delta,
+                              std::span<const Dot> dots) {
+  records_->LoadPacked(record);
+  records_->PrepareToChange(record);
+  if (HasWrite(record, changed, dots)) return true;
+  return delta.patch.empty() ? FitsItems(record, changed, delta, dots.back())
+                             : MergedString(record, changed, delta).has_value();
+}
+
 DeltaApplier::Made DeltaApplier::MakeInString(StoredRecord& record, const Container& changed,
                                               const Delta& delta, int64_t now_ms) {
-  if (!record.container.IsOneString() || !changed.IsOneString()) return Made::kRefused;
-  const Version old = record.container.versions[0];
-  const auto splicing = storage::Splicing::Decode(delta.patch);
-  if (!splicing || splicing->kept != old.bytes.size() || splicing->SizeAfter() > kMostRecordBytes ||
-      delta.dropped != DotList{old.dot})
-    return Made::kRefused;
-  auto merged = ApplyCopy(&record.container, changed,
-                          records_->vnodes().Of(record.partition()).received, Floor());
-  if (!merged || !merged->IsOneString() || merged->versions[0] != changed.versions[0])
-    return Made::kRefused;
-  merged->versions[0].bytes = old.bytes;
+  auto merged = MergedString(record, changed, delta);
+  if (!merged) return Made::kRefused;
   record.container = *std::move(merged);
-  records_->SaveSpliced(record, splicing->splices, now_ms);
+  records_->SaveSpliced(record, storage::Splicing::Decode(delta.patch)->splices, now_ms);
   return Made::kNow;
 }
 
-// All pages must accept the delta before any is changed. FitsPage checks that for all pages but the
-// first, which MakeInPage itself checks before it changes anything.
+// Merges `changed` like the whole copy. If its version is the only one to stay, that version gets
+// the bytes of the one that it was made from. Otherwise returns nullopt.
+std::optional<Container> DeltaApplier::MergedString(const StoredRecord& record,
+                                                    const Container& changed,
+                                                    const Delta& delta) const {
+  if (!record.container.IsOneString() || !changed.IsOneString()) return std::nullopt;
+  const Version& old = record.container.versions[0];
+  const auto splicing = storage::Splicing::Decode(delta.patch);
+  if (!splicing || splicing->kept != old.bytes.size() || splicing->SizeAfter() > kMostRecordBytes ||
+      delta.dropped != DotList{old.dot})
+    return std::nullopt;
+  auto merged = ApplyCopy(&record.container, changed,
+                          records_->vnodes().Of(record.partition()).received, Floor());
+  if (!merged || !merged->IsOneString() || merged->versions[0] != changed.versions[0])
+    return std::nullopt;
+  merged->versions[0].bytes = old.bytes;
+  return merged;
+}
+
+// All pages must accept the delta before any is changed. MakeInPage itself checks the first one.
 DeltaApplier::Made DeltaApplier::MakeInPages(LargeCollection& large, std::span<const Page> changed,
                                              const Delta& delta, std::span<const Dot> dots) {
-  const auto is_cleared = [&large](Dot dot) { return large.cleared.HasAnywhere(dot); };
-  if (changed.size() != 1 + delta.of_more_pages.size() || large.hides_any() ||
-      pages_->IsSwept(large.store_key) || std::ranges::any_of(dots, is_cleared))
-    return Made::kRefused;
-  const auto delta_of = [&](size_t i) -> const Delta& {
-    return i == 0 ? delta : delta.of_more_pages[i - 1];
-  };
-  for (size_t i = 0; i < changed.size(); ++i) {
-    const PageRange range = changed[i].range;
-    if (large.directory.At(range.first).range != range || !AreCutsOf(range, delta_of(i).cuts))
-      return Made::kRefused;
-    if (i > 0 && (range <= changed[i - 1].range || !FitsPage(large, changed[i], delta_of(i), dots)))
-      return Made::kRefused;
-  }
+  if (!FitsPages(large, changed, delta, dots, /*first_checked=*/1)) return Made::kRefused;
   Made made = Made::kEarlier;
   for (size_t i = 0; i < changed.size(); ++i) {
-    const Made of_page = MakeInPage(large, changed[i], delta_of(i), dots);
+    const Made of_page = MakeInPage(large, changed[i], DeltaOfPage(delta, i), dots);
     if (of_page == Made::kRefused && made == Made::kNow)
       // This page is damaged, but earlier pages have changed, so the feed has to name the key.
       records_->feed().Note(large.ref(), Cause::kCopy, dots);
@@ -85,15 +107,25 @@ DeltaApplier::Made DeltaApplier::MakeInPages(LargeCollection& large, std::span<c
   return made;
 }
 
-// Whether MakeInPage would accept the delta for this page. The page is not changed.
-bool DeltaApplier::FitsPage(LargeCollection& large, const Page& changed, const Delta& delta,
-                            std::span<const Dot> dots) {
-  pages_->LoadToChange(large, changed.range, page_, /*leaves_packed=*/true);
-  if (HasWrite(page_, changed.container, dots)) return true;
-  if (!AreNew(page_, changed.container)) return false;
-  return page_.packed.empty() ? HasOnlyItems(page_.container, /*is_page=*/true) &&
-                                    DigestOfItems(page_.container) == delta.digest
-                              : page_.live == delta.digest;
+// The items of the pages before the index `first_checked` are not compared.
+bool DeltaApplier::FitsPages(LargeCollection& large, std::span<const Page> changed,
+                             const Delta& delta, std::span<const Dot> dots, size_t first_checked) {
+  const auto is_cleared = [&large](Dot dot) { return large.cleared.HasAnywhere(dot); };
+  if (changed.size() != 1 + delta.of_more_pages.size() || large.hides_any() ||
+      pages_->IsSwept(large.store_key) || std::ranges::any_of(dots, is_cleared))
+    return false;
+  for (size_t i = 0; i < changed.size(); ++i) {
+    const auto& [range, items] = changed[i];
+    if (large.directory.At(range.first).range != range ||
+        !AreCutsOf(range, DeltaOfPage(delta, i).cuts) || (i > 0 && range <= changed[i - 1].range))
+      return false;
+    if (i < first_checked) continue;
+    pages_->LoadToChange(large, range, page_, /*leaves_packed=*/true);
+    if (!HasWrite(page_, items, dots) &&
+        !FitsItems(page_, items, DeltaOfPage(delta, i), LastDotIn(changed[i], dots)))
+      return false;
+  }
+  return true;
 }
 
 DeltaApplier::Made DeltaApplier::MakeInPage(LargeCollection& large, const Page& changed,
@@ -107,7 +139,7 @@ DeltaApplier::Made DeltaApplier::MakeInPage(LargeCollection& large, const Page& 
     const ElementCounter& item = items.element_counters[0];
     counted = pages_->BeforeCounting(large, page_, item.type, item.name);
   }
-  if (!MakeInPlace(page_, items, delta, dots.back())) return Made::kRefused;
+  if (!MakeInPlace(page_, items, delta, LastDotIn(changed, dots))) return Made::kRefused;
   if (!delta.cuts.empty()) records_->Unpack(page_);
   if (page_.state == StoredRecord::State::kDamaged) return Made::kRefused;
   counted ? pages_->SaveCounted(large, range, page_, *counted)
@@ -120,7 +152,8 @@ bool DeltaApplier::AreNew(const StoredRecord& record, const Container& changed) 
   const Context& context = record.container.context;
   const ReceivedDots& received = records_->vnodes().Of(record.partition()).received;
   const auto is_new = [&](const Element& each) {
-    return each.type != Type::kExpiry && !context.Covers(each.dot) && !received.Has(each.dot);
+    return (each.type != Type::kExpiry || &each == ExpiryIn(changed)) &&
+           !context.Covers(each.dot) && !received.Has(each.dot);
   };
   const auto is_late = [&](const Counter::Entry& entry) {
     return entry.IsLive() && !context.Covers(entry.last()) && received.Has(entry.last());
@@ -131,41 +164,61 @@ bool DeltaApplier::AreNew(const StoredRecord& record, const Container& changed) 
          });
 }
 
-// Applies the delta to the loaded record, or returns false if the record's items differ from those
-// that the coordinator had. With the same items, a merge of the whole copy would drop and add just
-// the items that the delta names, so the result is the same. `last` is the write's last dot.
+// Whether the record or page has the items that the coordinator had before the change. A merge of
+// the whole copy would then drop and add just the items that the delta names, so the result is the
+// same. `last` is the write's last dot in this record.
+bool DeltaApplier::FitsItems(const StoredRecord& record, const Container& changed,
+                             const Delta& delta, Dot last) const {
+  if (!changed.context.Covers(last) || !AreNew(record, changed)) return false;
+  const std::optional<uint64_t> digest = record.DigestForDelta();
+  return digest && (*digest == delta.digest || IsPlanted(Mutation::kAppliesAnyEffect));
+}
+
+// Applies the delta to the loaded record, or returns false if it does not fit.
 bool DeltaApplier::MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta,
                                Dot last) {
-  if (!AreNew(record, changed)) return false;
-  if (!changed.element_counters.empty()) records_->Unpack(record);
-  const bool is_made = record.packed.empty() ? MakeUnpacked(record, changed, delta, last)
-                                             : MakePacked(record, changed, delta);
-  if (!is_made) return false;
-  record.container.context.Join(changed.context);
-  NoteDecision(record.container, changed.decision);
-  return true;
-}
-
-bool DeltaApplier::MakePacked(StoredRecord& record, const Container& changed, const Delta& delta) {
-  const auto is_of_type = [&](const Element& each) { return each.type == record.packed.type(); };
-  if (!std::ranges::all_of(changed.elements, is_of_type)) return false;
-  if (record.live != delta.digest && !IsPlanted(Mutation::kAppliesAnyEffect)) return false;
-  return records_->EditItems(record, {delta.dropped.data(), delta.dropped.size()}, std::nullopt,
-                             {changed.elements.data(), changed.elements.size()});
-}
-
-bool DeltaApplier::MakeUnpacked(StoredRecord& record, const Container& changed, const Delta& delta,
-                                Dot last) {
+  if (!FitsItems(record, changed, delta, last)) return false;
   Container& own = record.container;
-  if (!HasOnlyItems(own, record.is_page())) return false;
-  if (DigestOfItems(own) != delta.digest && !IsPlanted(Mutation::kAppliesAnyEffect)) return false;
-  Drop(own, {delta.dropped.data(), delta.dropped.size()});
-  for (const Element& element : changed.elements) own.elements.push_back(element);
-  if (!changed.elements.empty()) PutInOrder(own.elements);
+  if (!MakePacked(record, changed, delta)) {
+    records_->Unpack(record);
+    if (record.state == StoredRecord::State::kDamaged) return false;
+    MakeUnpacked(own, changed, delta);
+  }
   for (const ElementCounter& each : changed.element_counters)
     MakeCounter(own.element_counters, each.type, each.name).counter.Join(each.counter);
   NoteResetsKnownTo(own.element_counters, last);
+  own.context.Join(changed.context);
+  NoteDecision(own, changed.decision);
   return true;
+}
+
+// Returns false, and changes nothing, if the delta needs unpacked items.
+bool DeltaApplier::MakePacked(StoredRecord& record, const Container& changed, const Delta& delta) {
+  const Element* const expiry = ExpiryIn(changed);
+  const std::span puts(changed.elements.data(),
+                       changed.elements.size() - (expiry == nullptr ? 0 : 1));
+  const std::span dropped(delta.dropped.data(), delta.dropped.size());
+  const size_t changes = std::max(puts.size(), dropped.size());
+  const auto is_of_type = [&](const auto& each) { return each.type == record.packed.type(); };
+  if (record.packed.empty() || changes > kFewChanges || !std::ranges::all_of(puts, is_of_type) ||
+      !std::ranges::all_of(changed.element_counters, is_of_type))
+    return false;
+  if ((changes > 0 || expiry == nullptr) &&
+      !records_->EditItems(record, dropped, std::nullopt, puts))
+    return false;
+  if (expiry != nullptr) records_->EditExpiry(record, expiry);
+  return true;
+}
+
+void DeltaApplier::MakeUnpacked(Container& own, const Container& changed, const Delta& delta) {
+  if (ExpiryIn(changed) != nullptr)
+    EraseElements(own.elements, [](const Element& each) { return each.type == Type::kExpiry; });
+  Drop(own, {delta.dropped.data(), delta.dropped.size()});
+  if (changed.elements.empty()) return;
+  Elements merged;
+  merged.reserve_back(own.elements.size() + changed.elements.size());
+  std::ranges::merge(own.elements, changed.elements, std::back_inserter(merged), StandsBefore);
+  own.elements = std::move(merged);
 }
 
 }  // namespace cartwheel::cluster

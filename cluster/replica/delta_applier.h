@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "cluster/record/delta.h"
@@ -23,20 +24,26 @@ class DeltaApplier {
                     std::span<const Dot> dots, int64_t now_ms);
   Made MakeInPages(LargeCollection& large, std::span<const Page> changed, const Delta& delta,
                    std::span<const Dot> dots);
+  // Whether MakeInRecord or MakeInPages would take the delta. Nothing is changed.
+  bool FitsRecord(StoredRecord& record, const Container& changed, const Delta& delta,
+                  std::span<const Dot> dots);
+  bool FitsPages(LargeCollection& large, std::span<const Page> changed, const Delta& delta,
+                 std::span<const Dot> dots, size_t first_checked = 0);
   void OnCommit() { page_.Trim(); }
 
  private:
   Made MakeInPage(LargeCollection& large, const Page& changed, const Delta& delta,
                   std::span<const Dot> dots);
-  bool FitsPage(LargeCollection& large, const Page& changed, const Delta& delta,
-                std::span<const Dot> dots);
   Made MakeInString(StoredRecord& record, const Container& changed, const Delta& delta,
                     int64_t now_ms);
+  std::optional<Container> MergedString(const StoredRecord& record, const Container& changed,
+                                        const Delta& delta) const;
   bool AreNew(const StoredRecord& record, const Container& changed) const;
+  bool FitsItems(const StoredRecord& record, const Container& changed, const Delta& delta,
+                 Dot last) const;
   bool MakeInPlace(StoredRecord& record, const Container& changed, const Delta& delta, Dot last);
   bool MakePacked(StoredRecord& record, const Container& changed, const Delta& delta);
-  static bool MakeUnpacked(StoredRecord& record, const Container& changed, const Delta& delta,
-                           Dot last);
+  static void MakeUnpacked(Container& own, const Container& changed, const Delta& delta);
 
   PageStore* pages_;
   RecordStore* records_;

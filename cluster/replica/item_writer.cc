@@ -35,8 +35,6 @@ std::optional<ItemPlace> OnlyPlaceOf(const ElementsChange& change) {
   return is_one ? only : std::nullopt;
 }
 
-constexpr size_t kFewChanges = 8;
-
 bool CountsOneItem(const ElementsChange& change) {
   return change.added.size() == 1 && change.puts.empty() && change.dropped.empty() &&
          change.reset.empty();
@@ -67,13 +65,7 @@ std::map<PageRange, ElementsChange> ByPage(const ElementsChange& change,
 // ---- one record
 
 bool ItemWriter::IsOfFew(const ElementsChange& change) {
-  return IsShort(change) && change.added.empty() && change.reset.empty();
-}
-
-bool ItemWriter::IsShort(const ElementsChange& change) {
-  return !change.replaces && change.expire_at == kNoExpiry &&
-         std::max({change.dropped.size(), change.puts.size(), change.added.size(),
-                   change.reset.size()}) <= kFewChanges;
+  return !change.replaces && std::max(change.dropped.size(), change.puts.size()) <= kFewChanges;
 }
 
 // Each new element gets a dot of its own. In a cluster the removals get one more dot, which they
@@ -82,32 +74,66 @@ bool ItemWriter::IsShort(const ElementsChange& change) {
 void ItemWriter::Change(StoredRecord& record, const ElementsChange& change, Hlc now, bool is_read) {
   const size_t minted_before = minted_.size();
   MakeElements(record.partition(), change, now);
-  in_place_.reset();
   const bool retracts = retracts_at_ms_ && change.type == Type::kHash && !change.dropped.empty();
+  in_place_ =
+      change.replaces || retracts || !may_be_in_place_ ? std::nullopt : record.DigestForDelta();
   if (retracts) RetractFields(record, change);
   if (record.packed.empty() || !ChangePacked(record, change, is_read))
     ChangeUnpacked(record, change);
-  if (retracts) in_place_.reset();
+  ChangeCounters(record, change);
+  if (record.packed.empty() && !HasOnlyItems(record.container, record.is_page())) in_place_.reset();
   const bool removes_others = !records_->ownership().alone &&
                               !(change.dropped.empty() && change.reset.empty()) &&
                               !OnlyPlaceOf(change) && !IsPlanted(Mutation::kSharesRemovalDots);
   if (minted_.size() == minted_before || removes_others)
     NoteDeletion(record.container, Mint(record.partition()));
+  if (change.expire_at != kNoExpiry && !record.is_page())
+    MoveExpiry(record, Mint(record.partition()), change.expire_at);
   NoteResetsKnownTo(record.container.element_counters, minted_.back());
+}
+
+// The expiry is stored as an element. In a cluster PERSIST stores one too ("never expires"), so
+// that it wins over a concurrent EXPIRE. Release 0.3 takes no expiry in place.
+void ItemWriter::MoveExpiry(StoredRecord& record, Dot dot, ExpireAt expire_at) {
+  const bool begins_write = minted_.size() == 1;
+  if (begins_write && may_be_in_place_) in_place_ = record.DigestForDelta();
+  if (keeps_to_release_03_) in_place_.reset();
+  const bool is_stored = expire_at != kNoExpiry || !records_->ownership().alone;
+  const ItemOrder order =
+      expire_at == kNoExpiry ? kNeverExpires : static_cast<ItemOrder>(expire_at);
+  const Element expiry{.dot = dot, .hlc = {}, .type = Type::kExpiry, .order = order};
+  new_elements_.push_back(expiry);
+  Container& container = record.container;
+  if (!record.packed.empty()) {
+    records_->EditExpiry(record, is_stored ? &expiry : nullptr);
+    NoteDeletion(container, dot);
+    return NoteResetsKnownTo(container.element_counters, dot);
+  }
+  const Eras eras(container);
+  EraseElements(container.elements, [&](const Element& each) {
+    return each.type == Type::kExpiry &&
+           !(eras.hides_any() && (IsMark(each) || eras.Hides(each.dot)));
+  });
+  is_stored ? Put(container, expiry) : NoteDeletion(container, dot);
+  NoteResetsKnownTo(container.element_counters, dot);
 }
 
 void ItemWriter::MakeElements(Partition partition, const ElementsChange& change, Hlc now) {
   const bool has_times = HasTimedItems(change.type);
   new_elements_.clear();
+  if (change.puts.empty()) return;
+  Dot dot = records_->vnodes().Mint(partition, change.puts.size());
   for (const ElementsChange::Put& put : change.puts) {
+    minted_.push_back(dot);
     const bool is_timed = has_times || (change.type == Type::kList && IsWholePath(put.name));
-    new_elements_.push_back({.dot = Mint(partition),
+    new_elements_.push_back({.dot = dot,
                              .hlc = is_timed && put.time == Hlc{} ? now : put.time,
                              .type = change.type,
                              .expire_at = put.expire_at,
                              .order = put.order,
                              .name = put.name,
                              .value = put.value});
+    ++dot.number;
   }
 }
 
@@ -128,37 +154,40 @@ void ItemWriter::RetractFields(StoredRecord& record, const ElementsChange& chang
 
 // Makes the change in the record's encoded bytes. Returns false if ChangeUnpacked has to make it.
 bool ItemWriter::ChangePacked(StoredRecord& record, const ElementsChange& change, bool is_read) {
-  const uint64_t live = record.live;
   if (!records_->EditItems(record, {change.dropped.data(), change.dropped.size()},
                            is_read ? change.found_at : std::nullopt, new_elements_))
     return false;
-  in_place_ = live;
   // The container of a packed record has no elements, so only its context gets the new dots.
   for (const Element& element : new_elements_) NoteDeletion(record.container, element.dot);
   return true;
 }
 
+// Release 0.3 changes a hash without counters only in its packed bytes. If those cannot take the
+// change, it would refuse the delta after it has changed earlier pages.
 void ItemWriter::ChangeUnpacked(StoredRecord& record, const ElementsChange& change) {
   records_->Unpack(record);
   Container& container = record.container;
-  const bool counts = !change.added.empty() || !container.element_counters.empty();
-  if (counts && IsShort(change) && HasOnlyItems(container, record.is_page()))
-    in_place_ = DigestOfItems(container);
+  const bool is_packed_at_03 = keeps_to_release_03_ && change.type == Type::kHash &&
+                               container.element_counters.empty() && change.added.empty();
+  if (record.state == StoredRecord::State::kDamaged || is_packed_at_03) in_place_.reset();
   Drop(container, change.dropped);
-  for (const std::string_view name : change.reset) ResetCount(container, change.type, name);
   PutAll(container, new_elements_);
   if (IsPlanted(Mutation::kSharesDots) && !new_elements_.empty()) {
     for (Element& each : container.elements) {
       if (each.dot == new_elements_.back().dot) each.dot = new_elements_.front().dot;
     }
   }
+  if (container.has_siblings) NoteSiblings(container);
+}
+
+void ItemWriter::ChangeCounters(StoredRecord& record, const ElementsChange& change) {
+  Container& container = record.container;
+  for (const std::string_view name : change.reset) ResetCount(container, change.type, name);
   for (const ElementsChange::Added& added : change.added) {
     const Dot dot = Mint(record.partition());
     change.type == Type::kHash ? IncrementField(container, added.name, dot, added.integer)
                                : IncrementScore(container, added.name, dot, added.score);
   }
-  if (container.has_siblings) NoteSiblings(container);
-  if (!HasOnlyItems(container, record.is_page())) in_place_.reset();
 }
 
 void ItemWriter::Split(StoredRecord& record) {
@@ -186,13 +215,8 @@ void ItemWriter::ChangePages(LargeCollection& large, const ElementsChange& chang
   if (const auto place = OnlyPlaceOf(change)) {
     ChangePage(large, large.directory.At(*place).range, change, terms);
   } else {
-    const auto parts = ByPage(change, large.directory);
-    for (const auto& [range, part] : parts) {
-      const StoredRecord& page = ChangePage(large, range, part, terms);
-      // A counter that is reset names the last dot of the write, and that dot is not known before
-      // the last page is changed. So a write to several pages gets no delta if one has counters.
-      if (parts.size() > 1 && !page.container.element_counters.empty()) delta_.ClearPages();
-    }
+    for (const auto& [range, part] : ByPage(change, large.directory))
+      ChangePage(large, range, part, terms);
   }
   if (change.replaces) pages_->SetType(large, change.type);
   pages_->Settle(large);
@@ -214,8 +238,8 @@ void ItemWriter::AddToDraft(LargeCollection& large, const ElementsChange& change
   ChangePages(large, change, {.now = now, .is_late = true});
 }
 
-const StoredRecord& ItemWriter::ChangePage(LargeCollection& large, PageRange range,
-                                           const ElementsChange& change, const Terms& terms) {
+void ItemWriter::ChangePage(LargeCollection& large, PageRange range, const ElementsChange& change,
+                            const Terms& terms) {
   StoredRecord& page = pages_->LoadAtHandToChange(
       large, range, /*leaves_packed=*/IsOfFew(change) && !terms.is_late, terms.is_read);
   const auto counted = CountsOneItem(change)
@@ -231,13 +255,12 @@ const StoredRecord& ItemWriter::ChangePage(LargeCollection& large, PageRange ran
   Change(page, change, terms.now, terms.is_read);
   if (terms.is_late || large.eras.hides_any()) NoteSiblings(page.container);
   if (terms.is_late || large.hides_any() || pages_->IsSwept(large.store_key)) in_place_.reset();
-  if (page.packed.bytes.size() > pages_->page_bytes()) records_->Unpack(page);
+  if (!page.packed.empty() && page.BytesOfItems() > pages_->page_bytes()) records_->Unpack(page);
   const std::vector<ItemPlace> cuts = SavePage(large, range, page, counted);
   const bool has_all_pages = delta_.pages() + 1 == touched_.size();
   if (!records_->ownership().alone && in_place_ && has_all_pages &&
       delta_.pages() < DeltaBuilder::kMostPages)
     delta_.AddPage(range, {page.container, change, new_elements_, *in_place_}, cuts);
-  return page;
 }
 
 // Saves the page, and splits it if it is too large. Returns the places at which it was split.
@@ -248,9 +271,10 @@ std::vector<ItemPlace> ItemWriter::SavePage(LargeCollection& large, PageRange ra
   // CutsOf only estimates the bytes. A page that is known to be full gets a lower limit, so that it
   // is really split.
   const bool is_full = page.bytes > page.store_key.size() + pages_->page_bytes();
-  std::vector<ItemPlace> cuts =
-      CutsOf(page.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0),
-             keeps_to_release_03_ ? Cuts::kCoarse : Cuts::kFineIfNeeded);
+  std::vector<ItemPlace> cuts;
+  if (page.packed.empty())
+    cuts = CutsOf(page.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0),
+                  keeps_to_release_03_ ? Cuts::kCoarse : Cuts::kFineIfNeeded);
   // A split moves the page's counters out of `page` and into the new pages. A delta would be built
   // from `page` and needs these counters, so this change gets no delta.
   if (!cuts.empty() && !page.container.element_counters.empty()) in_place_.reset();

@@ -27,6 +27,8 @@ class ItemWriter {
     retracts_at_ms_ =
         options.rivals == Rivals::kUnheard ? std::optional(options.now_ms) : std::nullopt;
     keeps_to_release_03_ = options.keeps_to_release_03;
+    may_be_in_place_ = options.may_be_in_place;
+    new_elements_.clear();
     minted_.clear();
     in_place_.reset();
     delta_.ClearPages();
@@ -40,8 +42,10 @@ class ItemWriter {
   // Makes the change in the loaded record, which the caller then saves. `is_read` says that the
   // record has not changed since the command read it.
   void Change(StoredRecord& record, const ElementsChange& change, Hlc now, bool is_read);
-  // If the write has only changed a few items, in `record` or in each of a few pages, this appends
-  // its delta to `out` and returns true. Otherwise it returns false, and appends nothing.
+  // Sets the expiry of a collection in its loaded record or root. `dot` is the last one minted.
+  void MoveExpiry(StoredRecord& record, Dot dot, ExpireAt expire_at);
+  // If the write has only changed items and the expiry in `record`, or items in a few pages, this
+  // appends its delta to `out` and returns true. Otherwise it returns false, and appends nothing.
   bool EncodeInPlace(const StoredRecord& record, const ElementsChange& change, std::string& out);
   // Turns the record of a collection into a root and pages, and saves them.
   void Split(StoredRecord& record);
@@ -72,13 +76,13 @@ class ItemWriter {
   void OnCommit();
 
  private:
-  static bool IsShort(const ElementsChange& change);
   void MakeElements(Partition partition, const ElementsChange& change, Hlc now);
   void RetractFields(StoredRecord& record, const ElementsChange& change);
   bool ChangePacked(StoredRecord& record, const ElementsChange& change, bool is_read);
   void ChangeUnpacked(StoredRecord& record, const ElementsChange& change);
-  const StoredRecord& ChangePage(LargeCollection& large, PageRange range,
-                                 const ElementsChange& change, const Terms& terms);
+  void ChangeCounters(StoredRecord& record, const ElementsChange& change);
+  void ChangePage(LargeCollection& large, PageRange range, const ElementsChange& change,
+                  const Terms& terms);
   void Trim(LargeCollection& large, PageRange range);
   void RemoveIn(LargeCollection& large, PageRange range);
   void MintInRoot(LargeCollection& large);
@@ -91,6 +95,7 @@ class ItemWriter {
   DotList minted_;
   std::optional<int64_t> retracts_at_ms_;
   bool keeps_to_release_03_ = false;
+  bool may_be_in_place_ = false;
   // The digest of the items (DigestOfItems) before the last change. It is nullopt if other nodes
   // cannot apply that change in place.
   std::optional<uint64_t> in_place_;

@@ -150,6 +150,8 @@ void KeyWriter::WriteRecord(const Change& change, std::optional<Type> shown) {
         replaced = record_.container.versions[0];
       shown == Type::kString ? MoveExpiryOfWinner(change.expire_at())
                              : MoveExpiryOfCollection(change.expire_at());
+      if (shown != Type::kString && SendsInPlace({}))
+        return void(records_.Save(record_, options_.now_ms));
       break;
     case Change::Kind::kAdd:
       if (!shown) Supersede(nullptr);
@@ -202,7 +204,8 @@ bool KeyWriter::SplicesInPlace(const Change& change, const Before& before) {
 void KeyWriter::Delete() {
   const Seen* const seen = options_.seen;
   Container& container = record_.container;
-  const bool in_vain = record_.state != StoredRecord::State::kDamaged && container.IsDeleted() &&
+  const bool in_vain = record_.state != StoredRecord::State::kDamaged && record_.packed.empty() &&
+                       container.IsDeleted() &&
                        (seen == nullptr || container.context.Includes(seen->context));
   if (in_vain && !is_alone()) return;
   const bool is_of_string = !container.versions.empty();
@@ -227,7 +230,9 @@ Dot KeyWriter::Mint() {
 // because a page split may put the removed items and their replacements into different pages.
 void KeyWriter::Supersede(const Seen* seen) {
   Container& container = record_.container;
-  const bool had_items = container.HoldsCollection() && !container.paging;
+  const bool had_items =
+      !record_.packed.empty() || (container.HoldsCollection() && !container.paging);
+  record_.packed.clear();  // they are packed only if all go (Replica::NeedsItems)
   if (spares_hidden_) {
     DiscardShown(container, seen);
   } else if (seen == nullptr || IsPlanted(Mutation::kSupersedesUnseen)) {
@@ -286,22 +291,6 @@ void KeyWriter::MoveExpiryOfAll(ExpireAt expire_at) {
   }
 }
 
-// Sets the expiry of a collection, which is stored as an element. In a cluster PERSIST stores such
-// an element too ("never expires"), so that it wins over a concurrent EXPIRE.
-void KeyWriter::MoveExpiryOfCollection(ExpireAt expire_at) {
-  Container& container = record_.container;
-  const Eras eras(container);
-  EraseElements(container.elements, [&](const Element& each) {
-    return each.type == Type::kExpiry &&
-           !(eras.hides_any() && (IsMark(each) || eras.Hides(each.dot)));
-  });
-  const Dot dot = Mint();
-  if (expire_at == kNoExpiry && is_alone()) return NoteDeletion(container, dot);
-  const ItemOrder order =
-      expire_at == kNoExpiry ? kNeverExpires : static_cast<ItemOrder>(expire_at);
-  Put(container, {.dot = dot, .hlc = {}, .type = Type::kExpiry, .order = order});
-}
-
 void KeyWriter::ChangeElements(const ElementsChange& change) {
   const Seen* const seen = options_.seen;
   Container& container = record_.container;
@@ -312,7 +301,6 @@ void KeyWriter::ChangeElements(const ElementsChange& change) {
   }
   if (records_.vnodes().IsBehind(record_.partition(), container.context)) records_.RotateAll();
   items_.Change(record_, change, TimeOfWrite(), is_as_read_);
-  if (change.expire_at != kNoExpiry) MoveExpiryOfCollection(change.expire_at);
   // The change has not replaced items that its writer did not see, so an item may have siblings
   // now.
   if (seen != nullptr || spares_hidden_) NoteSiblings(container);
@@ -422,6 +410,7 @@ void KeyWriter::WriteDraft(const ElementsChange& items) {
 // Drops expired versions, and encodes the record for other nodes. Call this before saving the
 // record, because the versions' bytes may point into the engine's memory, which a save changes.
 void KeyWriter::Copy() {
+  if (!is_alone()) records_.Unpack(record_);
   records_.DropExpired(record_.container, options_.now_ms);
   for (ElementCounter& each : record_.container.element_counters)
     each.counter.NoteResetsKnownTo(minted().back());
@@ -449,7 +438,9 @@ void KeyWriter::CopyPaged(const ElementsChange* change) {
 }
 
 void KeyWriter::MakeDelta(Container copy, const ElementsChange& change) {
-  if (change.replaces || spares_hidden_ || effect_.copy.size() < pages_.page_bytes() / 8) return;
+  if (change.replaces || change.expire_at != kNoExpiry || spares_hidden_ ||
+      effect_.copy.size() < pages_.page_bytes() / 8)
+    return;
   KeepChanged(copy.paging ? copy.paging->pages[0].container : copy, change, minted().front());
   AppendDelta(copy,
               {.digest = DigestOfCopy(effect_.copy),

@@ -37,7 +37,7 @@ class KeyWriter {
   void PutValue(std::string_view bytes, bool is_sparse, ExpireAt expire_at);
   void MoveExpiryOfWinner(ExpireAt expire_at);
   void MoveExpiryOfAll(ExpireAt expire_at);
-  void MoveExpiryOfCollection(ExpireAt expire_at);
+  void MoveExpiryOfCollection(ExpireAt expire_at) { items_.MoveExpiry(record_, Mint(), expire_at); }
   void ChangeElements(const ElementsChange& change);
 
   void WritePaged(const Change& change, std::optional<Type> shown);

@@ -9,7 +9,7 @@ namespace {
 
 SmallCollection ShownItemsOf(const StoredRecord& page, Type type) {
   return page.packed.empty() ? SmallCollection(&page.container, type, {})
-                             : SmallCollection(page.packed, {});
+                             : SmallCollection(page.packed, &page.container, {});
 }
 
 std::vector<Scored> MembersIn(const StoredRecord& page) {
@@ -90,7 +90,9 @@ size_t LargeCollection::memory_bytes() const {
 }
 
 void Reindex(const StoredRecord& before, const StoredRecord& after, OrderIndex& index) {
-  if (after.is_edited() && !before.packed.empty()) {
+  const bool has_counters =
+      !before.container.element_counters.empty() || !after.container.element_counters.empty();
+  if (after.is_edited() && !before.packed.empty() && !has_counters) {
     ForEachChanged(before.packed, after.unchanged, &storage::Unchanged::from,
                    [&index](const Element& each) { index.Erase({each.order, each.name}); });
     return ForEachChanged(after.packed, after.unchanged, &storage::Unchanged::to,
@@ -117,8 +119,8 @@ void Reindex(const StoredRecord& before, const StoredRecord& after, PendingIndex
 }
 
 uint32_t ItemsIn(const StoredRecord& page, Type type) {
-  return static_cast<uint32_t>(
-      page.packed.empty() ? SmallCollection(&page.container, type, {}).size() : page.packed.count);
+  const bool is_plain = !page.packed.empty() && page.container.element_counters.empty();
+  return static_cast<uint32_t>(is_plain ? page.packed.count : ShownItemsOf(page, type).size());
 }
 
 }  // namespace cartwheel::cluster

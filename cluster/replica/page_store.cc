@@ -27,11 +27,14 @@ std::string BehindPrefix(std::string prefix) {
 // Returns the ItemOrder of an item as clients see it, or nullopt if the item is not visible. For a
 // member of a sorted set, that is its score including its increments. The page must have no
 // siblings.
-std::optional<ItemOrder> ShownOrderOf(const Container& page, Type type, std::string_view name) {
-  const auto is_it = [&](const Element& each) { return each.name == name && each.type == type; };
-  const auto found = std::ranges::find_if(page.elements, is_it);
-  const auto order = found == page.elements.end() ? std::nullopt : std::optional(found->order);
-  const ElementCounter* const counted = FindCounter(page.element_counters, type, name);
+std::optional<ItemOrder> ShownOrderOf(const StoredRecord& page, Type type, std::string_view name) {
+  std::optional<ItemOrder> order;
+  if (PackedWalk walk(page.packed); page.packed.type() == type && walk.SeekName(name))
+    order = walk.order();
+  for (const Element& each : page.container.elements) {
+    if (each.name == name && each.type == type) order = each.order;
+  }
+  const ElementCounter* const counted = FindCounter(page.container.element_counters, type, name);
   if (counted == nullptr || !counted->counter.IsLive()) return order;
   if (type != Type::kSortedSet) return order.value_or(0);
   return OrderOf(counted->counter.SumOfScores(order ? ScoreOf(*order) : 0));
@@ -69,9 +72,9 @@ void PageStore::StartAnew(std::span<const std::string> roots) {
 bool PageStore::NeedsPages(const StoredRecord& record) const {
   const Container& container = record.container;
   const bool is_packed = !record.packed.empty();
-  const size_t bytes = is_packed ? record.packed.bytes.size() : StoredBytesOfItems(container);
-  const size_t items = is_packed ? record.packed.count
-                                 : container.elements.size() + container.element_counters.size();
+  const size_t bytes = record.BytesOfItems();
+  const size_t items = (is_packed ? record.packed.count : container.elements.size()) +
+                       container.element_counters.size();
   if (bytes <= (items > page_bytes_ / 8 ? 4 : 16) * page_bytes_) return false;
   constexpr size_t kMostOrdered = 128 << 10;  // limited, since each change copies the record
   constexpr size_t kBesideField = 16;
@@ -304,19 +307,18 @@ void PageStore::Save(LargeCollection& large, PageRange range, StoredRecord& page
 }
 
 std::optional<PageStore::Counted> PageStore::BeforeCounting(const LargeCollection& large,
-                                                            StoredRecord& page, Type type,
+                                                            const StoredRecord& page, Type type,
                                                             std::string_view name) {
-  records_.Unpack(page);
   if (page.state != StoredRecord::State::kSound || page.container.has_siblings ||
       large.hides_any() || IsSwept(large.store_key) ||
       large.digest_survey.state != Survey::State::kUnwanted)
     return std::nullopt;
-  return Counted{type, name, ShownOrderOf(page.container, type, name)};
+  return Counted{type, name, ShownOrderOf(page, type, name)};
 }
 
 void PageStore::SaveCounted(LargeCollection& large, PageRange range, StoredRecord& page,
                             const Counted& counted) {
-  const auto after = ShownOrderOf(page.container, counted.type, counted.name);
+  const auto after = ShownOrderOf(page, counted.type, counted.name);
   if (large.order_survey.Follows(range) && counted.type == Type::kSortedSet) {
     if (counted.before) large.order.Erase({*counted.before, counted.name});
     if (after) large.order.Insert({*after, counted.name});

@@ -118,8 +118,8 @@ class PageStore {
     std::string_view name;
     std::optional<ItemOrder> before;  // the item's order before, or nullopt if it was not visible
   };
-  std::optional<Counted> BeforeCounting(const LargeCollection& large, StoredRecord& page, Type type,
-                                        std::string_view name);
+  std::optional<Counted> BeforeCounting(const LargeCollection& large, const StoredRecord& page,
+                                        Type type, std::string_view name);
   void SaveCounted(LargeCollection& large, PageRange range, StoredRecord& page,
                    const Counted& counted);
   void Erase(LargeCollection& large, PageRange range, StoredRecord& page);

@@ -13,11 +13,10 @@ struct PagedCollection::OpenPage {
   PageRange range;
   uint64_t stored = 0;  // the number of items that the page had before any change
   bool is_changed = false;
-  bool is_trimmed = false;  // it stands for many stored pages, whose items are all gone
-  // `items` shows the packed items if there are any, and otherwise those of `decoded`.
+  // `items` shows the packed items, if there are any, and what `decoded` has.
   PackedElements packed;
-  std::unique_ptr<Container> decoded;
-  // In an atomic block, a page that changes gets a copy of its bytes in one of these two.
+  std::unique_ptr<Container> decoded;  // nullptr if the page has nothing but packed items
+  // In an atomic block, a page that changes gets a copy of its bytes in these two.
   std::string owned_packed;
   std::unique_ptr<OwnedContainer> owned;
   std::optional<SmallCollection> items;
@@ -43,13 +42,14 @@ PagedCollection::~PagedCollection() = default;
 bool PagedCollection::Resume(LargeCollection* large) {
   last_.reset();
   decoded_.clear();
-  reverted_.clear();
   large_ = large;
   return large != nullptr && large->stamp == stamp_;
 }
 
 bool PagedCollection::is_damaged() const {
-  return is_damaged_ || (last_ != nullptr && last_->items->is_damaged());
+  const auto is_of_damage = [](const auto& each) { return each.second->items->is_damaged(); };
+  return is_damaged_ || (last_ != nullptr && last_->items->is_damaged()) ||
+         std::ranges::any_of(decoded_, is_of_damage);
 }
 
 std::string_view PagedCollection::Keep(std::string bytes) {
@@ -92,7 +92,7 @@ PagedCollection::OpenPage& PagedCollection::PageAt(ItemPlace place) {
 }
 
 PagedCollection::OpenPage& PagedCollection::Load(const PageDirectory::Entry& entry) {
-  is_damaged_ = is_damaged();
+  is_damaged_ = is_damaged_ || (last_ != nullptr && last_->items->is_damaged());
   if (last_ == nullptr) last_ = std::make_unique_for_overwrite<OpenPage>();
   OpenPage& page = *last_;
   page.range = entry.range;
@@ -101,9 +101,10 @@ PagedCollection::OpenPage& PagedCollection::Load(const PageDirectory::Entry& ent
   page.packed = record.packed;
   const bool is_packed = !page.packed.empty();
   // A copy costs less than to decode the page again for its change.
-  if (!is_packed) page.decoded = std::make_unique<Container>(record.container);
+  if (!is_packed || !record.container.element_counters.empty())
+    page.decoded = std::make_unique<Container>(record.container);
   const SmallCollection::Options options{.counts = !pages_.records().ownership().alone};
-  is_packed ? page.items.emplace(record.packed, options)
+  is_packed ? page.items.emplace(record.packed, page.decoded.get(), options)
             : page.items.emplace(page.decoded.get(), type_, options);
   if (record.state == StoredRecord::State::kDamaged) {
     is_damaged_ = true;
@@ -111,7 +112,7 @@ PagedCollection::OpenPage& PagedCollection::Load(const PageDirectory::Entry& ent
     is_damaged_ = true;
     pages_.Distrust(*large_);
   }
-  if (!is_packed) decoded_[entry.range.last] = std::move(last_);
+  if (page.decoded != nullptr) decoded_[entry.range.last] = std::move(last_);
   return page;
 }
 
@@ -165,9 +166,6 @@ void PagedCollection::ChangePage(OpenPage& page, const Edit& edit) {
   edit(*page.items);
   size_ += page.items->size();
   is_damaged_ = page.items->is_damaged();
-  // Items without a change remember the name that was looked for last, which outlives no command.
-  if (lasts_ && !page.items->has_changes() && !page.is_trimmed)
-    reverted_.push_back(std::move(changed_.extract(page.range.last).mapped()));
 }
 
 // Makes the items independent of the store, which may go on while an atomic block is paused.
@@ -178,7 +176,7 @@ void PagedCollection::OwnBytes(OpenPage& page) {
     page.items.emplace(&page.owned->get(), type_, options);
   } else {
     page.packed.bytes = page.owned_packed = page.packed.bytes;
-    page.items.emplace(page.packed, options);
+    page.items.emplace(page.packed, page.decoded.get(), options);
   }
 }
 
@@ -371,10 +369,11 @@ uint64_t PagedCollection::TrimPages(uint64_t first, uint64_t count) {
   const auto trimmed = RangeOfTrim(first, count, between);
   if (!trimmed) return 0;
   trimmed_.push_back(*trimmed);
+  // One empty page stands for all of those pages.
   OpenPage& page = *(changed_[between.last] = std::make_unique<OpenPage>());
   page.range = between;
   page.stored = directory.ItemsBefore(between.last.next()) - directory.ItemsBefore(between.first);
-  page.is_changed = page.is_trimmed = true;
+  page.is_changed = true;
   page.items.emplace(nullptr, type_, SmallCollection::Options{});
   size_ -= page.stored;
   return page.stored;

@@ -107,7 +107,6 @@ class PagedCollection final : public ChangingCollection {
   uint64_t size_;
   OpenPages changed_;
   OpenPages decoded_;  // unpacked pages, kept because returned items point into them
-  std::vector<std::unique_ptr<OpenPage>> reverted_;  // pages that have left `changed_`, likewise
   // The page that was loaded last, unless that page has moved to `changed_` or `decoded_`.
   std::unique_ptr<OpenPage> last_;
   std::vector<PageRange> trimmed_;  // as in ElementsChange

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/record/delta.h"
 #include "cluster/record/eras.h"
 #include "cluster/record/hlc.h"
+#include "cluster/record/pages.h"
 #include "cluster/record/record_checksum.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/small_collection.h"
@@ -32,6 +34,17 @@ Database StoredRecord::database() const {
 std::string_view StoredRecord::key() const {
   return is_page() ? DecodeStoreKey(store_key)->key
                    : std::string_view(store_key).substr(kStoreKeyPrefix);
+}
+
+std::optional<uint64_t> StoredRecord::DigestForDelta() const {
+  if (!packed.empty())
+    return container.element_counters.empty() ? live : live ^ DigestOfItems(container);
+  return HasOnlyItems(container, is_page()) ? std::optional(DigestOfItems(container))
+                                            : std::nullopt;
+}
+
+size_t StoredRecord::BytesOfItems() const {
+  return (packed.empty() ? 0 : packed.bytes.size()) + StoredBytesOfItems(container);
 }
 
 void StoredRecord::Trim() {
@@ -136,7 +149,8 @@ void RecordStore::LoadToChange(StoredRecord& record) {
 void RecordStore::PrepareToChange(StoredRecord& record, uint64_t live) {
   const bool has_tree = trees_.Follows(record.partition());
   if (!record.packed.empty() && (has_tree || !ownership_.alone)) {
-    const auto digest = live != 0 ? live : DigestOfLive(record.packed);
+    const auto digest =
+        live != 0 ? live : live_digests_.Of(record.packed, record.container.context);
     // There is no digest if the packed items are damaged. Then UnpackItems notes the damage.
     digest ? void(record.live = *digest) : UnpackItems(record);
   }
@@ -144,8 +158,10 @@ void RecordStore::PrepareToChange(StoredRecord& record, uint64_t live) {
 }
 
 RecordDigest RecordStore::DigestNow(const StoredRecord& record) {
-  return record.packed.empty() ? DigestOfRecord(record.store_key, record.container)
-                               : DigestOfRecord(record.store_key, record.live);
+  const Container& container = record.container;
+  if (record.packed.empty()) return DigestOfRecord(record.store_key, container);
+  const uint64_t of_counters = container.element_counters.empty() ? 0 : DigestOfLive(container);
+  return DigestOfRecord(record.store_key, record.live ^ of_counters);
 }
 
 bool RecordStore::LoadExpiring(std::string_view entry, StoredRecord& record) {
@@ -179,6 +195,21 @@ bool RecordStore::EditItems(StoredRecord& record, std::span<const Dot> dropped,
   return true;
 }
 
+void RecordStore::EditExpiry(StoredRecord& record, const Element* expiry) {
+  PackedElements& packed = record.packed;
+  if (!record.is_edited()) {
+    record.items_bytes_before = packed.bytes.size();
+    record.unchanged.assign(1, {0, 0, packed.bytes.size()});
+  }
+  if (!ownership_.alone || trees_.Follows(record.partition())) {
+    Elements before;
+    UnpackExpiries(packed, before);
+    for (const Element& each : before) record.live ^= DigestOfLive(each.dot);
+    if (expiry != nullptr) record.live ^= DigestOfLive(expiry->dot);
+  }
+  cluster::EditExpiry(packed, expiry, vnodes_.ActorsOf(record.partition()), edited_expiry_);
+}
+
 // The record is encoded before anything is written to the engine, because the bytes of its versions
 // may be views into the engine, which a write invalidates.
 size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
@@ -191,6 +222,9 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   is_packed ? EncodeStored(record.store_key, record.container, record.packed, actors, bytes_)
             : EncodeStored(record.store_key, record.container, actors, bytes_,
                            record.base ? &*record.base : nullptr);
+  // The digests of pages are in their directory.
+  if (record.is_edited() && !ownership_.alone && !record.is_page())
+    live_digests_.Note(record.packed, record.container.context, record.live);
   const bool is_live = is_packed || !record.container.IsDeleted();
   const size_t bytes = NoteSaved(record, is_live, bytes_.size());
   Put(record, is_live);
@@ -232,7 +266,8 @@ size_t RecordStore::NoteSaved(StoredRecord& record, bool is_live, size_t record_
   MoveFieldsDue(record, fields_due);
   record.fields_due = fields_due;
   const bool counted = is_live && !record.is_page();
-  if (!is_packed && Tombstones::HasAny(record.container))
+  if (is_packed ? HasResetEntry(record.container.element_counters)
+                : Tombstones::HasAny(record.container))
     tombstones_.Note(partition, record.store_key);
   losses_.OnReplaced(partition, record.store_key);
   const size_t bytes = record.store_key.size() + record_bytes;

@@ -21,6 +21,7 @@
 #include "cluster/replica/change_feed.h"
 #include "cluster/replica/counts.h"
 #include "cluster/replica/expiry_index.h"
+#include "cluster/replica/live_digests.h"
 #include "cluster/replica/losses.h"
 #include "cluster/replica/open_keys.h"
 #include "cluster/replica/ownership.h"
@@ -54,7 +55,7 @@ struct StoredRecord {
   // bytes of its values are views into the engine, and are valid until the engine's next write.
   Container container;
   // The items of a collection, still in their stored encoding ("packed"). This is empty if the
-  // items were decoded into `container`.
+  // items were decoded into `container`, which has their counters in either case.
   PackedElements packed;
 
   // The next fields describe the record as it was when it was loaded.
@@ -70,8 +71,8 @@ struct StoredRecord {
   // and its partition has a tree.
   RecordDigest digest = 0;
 
-  // DigestOfLive of `packed`. RecordStore::PrepareToChange sets it if the node has peers or the
-  // partition has a Merkle tree.
+  // DigestOfLive of `packed`, so without the counters. RecordStore::PrepareToChange sets it if the
+  // node has peers or the partition has a Merkle tree.
   uint64_t live = 0;
   // For a page whose items were unpacked: the base against which these items were encoded.
   std::optional<ElementBase> base;
@@ -88,6 +89,12 @@ struct StoredRecord {
   Database database() const;
   std::string_view key() const;
   KeyRef ref() const { return {database(), key()}; }
+
+  // Returns the digest with which a delta that is made in place names the items (delta.h), or
+  // nullopt if no such delta can be made on this record. Call PrepareToChange first.
+  std::optional<uint64_t> DigestForDelta() const;
+  // About how many bytes the items and their counters take when they are stored.
+  size_t BytesOfItems() const;
 
   // Frees the buffers if a huge name or collection has made them large. Call it between turns.
   void Trim();
@@ -122,6 +129,9 @@ class RecordStore {
   // unpacked items. The edited items are in a buffer that the next call overwrites.
   bool EditItems(StoredRecord& record, std::span<const Dot> dropped, std::optional<size_t> near,
                  std::span<const Element> puts);
+  // Replaces the expiries of a packed collection with `expiry`, or with none if that is nullptr. It
+  // may follow EditItems, but not come before it.
+  void EditExpiry(StoredRecord& record, const Element* expiry);
   // Stores the record as it is now, without the values that DropExpired removes. Returns the size
   // of the store key plus the stored record, in bytes.
   size_t Save(StoredRecord& record, int64_t now_ms);
@@ -254,8 +264,10 @@ class RecordStore {
 
   Volume volume_;
   Volume committed_volume_;
-  std::string bytes_;  // a reused buffer, as is `edited_`
+  LiveDigests live_digests_;
+  std::string bytes_;  // a reused buffer, as are the next two
   std::string edited_;
+  std::string edited_expiry_;
 };
 
 }  // namespace cartwheel::cluster

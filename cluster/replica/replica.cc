@@ -177,6 +177,17 @@ bool Replica::EncodeCopy(const KeyRef& ref, const PageRanges& pages, std::string
 
 // ---- writing
 
+// Whether the write has to decode the items that the key has.
+bool Replica::NeedsItems(const Change& change, const WriteOptions& options) const {
+  using Kind = Change::Kind;
+  if (options.seen != nullptr) return true;
+  // In a cut, a write retracts the fields that it replaces, or hides them.
+  if (change.replaces_all()) return options.rivals == Rivals::kUnheard;
+  const bool is_of_few = change.kind() == Kind::kExpire || (change.kind() == Kind::kElements &&
+                                                            ItemWriter::IsOfFew(change.elements()));
+  return !is_of_few || !(is_alone() || options.may_be_in_place);
+}
+
 void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const WriteOptions& options,
                     Loaded& buffer, Effect& out) {
   using Kind = Change::Kind;
@@ -189,10 +200,7 @@ void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const Wr
     if (kind == Kind::kNone) continue;
     const bool is_as_read = std::exchange(is_loaded, false);
     if (!is_as_read) LoadPacked(ref, record);
-    const bool is_of_few = kind == Kind::kElements && ItemWriter::IsOfFew(change.elements());
-    // If other nodes must get a whole copy, all items have to be unpacked to encode that copy.
-    const bool needs_all = !is_alone() && !options.may_be_in_place;
-    if (needs_all || options.seen != nullptr || !is_of_few) records_->Unpack(record);
+    if (NeedsItems(change, options)) records_->Unpack(record);
     records_->PrepareToChange(record);
     const Shown shown = Look(buffer, options.now_ms);
     if (buffer.siblings.size() > 1 &&

@@ -223,6 +223,7 @@ class Replica {
 
   const Ownership& ownership() const { return records_->ownership(); }
   void LoadPacked(const KeyRef& ref, StoredRecord& record);
+  bool NeedsItems(const Change& change, const WriteOptions& options) const;
   Shown Look(Loaded& loaded, int64_t now_ms);
   bool IsListed(const DatabaseWalk& walk, int64_t now_ms);
 

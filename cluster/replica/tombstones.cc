@@ -9,11 +9,8 @@
 namespace cartwheel::cluster {
 
 bool Tombstones::HasAny(const Container& container) {
-  const auto has_reset = [](const ElementCounter& each) {
-    return !std::ranges::all_of(each.counter.entries(), &Counter::Entry::IsLive);
-  };
   return container.IsDeleted() || (container.paging && HasDrafts(container)) ||
-         std::ranges::any_of(container.element_counters, has_reset);
+         HasResetEntry(container.element_counters);
 }
 
 void Tombstones::Note(Partition partition, std::string_view store_key) {

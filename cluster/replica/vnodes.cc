@@ -196,16 +196,17 @@ ActorId Vnodes::NewActor() {
   return ActorId{actor};
 }
 
-Dot Vnodes::Mint(Partition partition) {
+Dot Vnodes::Mint(Partition partition, uint64_t count) {
   Held& held = At(partition);
   Vnode& vnode = held.vnode;
   if (vnode.actor == ActorId{}) vnode.actor = NewActor();
-  ++vnode.counter;
-  const Dot first{vnode.actor, vnode.counter - std::exchange(held.unstored, 0)};
+  const Dot dot{vnode.actor, vnode.counter + 1};
+  vnode.counter += count;
+  const Dot first{vnode.actor, dot.number - std::exchange(held.unstored, 0)};
   if (minted_.empty() || minted_.back().first.actor != first.actor)
     minted_.push_back({partition, first});
   NoteOwn(partition);
-  return {vnode.actor, vnode.counter};
+  return dot;
 }
 
 void Vnodes::Receive(Partition partition, Dot dot) {

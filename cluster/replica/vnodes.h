@@ -89,8 +89,9 @@ class Vnodes {
 
   // Returns the dot for a new write of this vnode. If the turn's commit fails, this run of the node
   // does not use the dot's number again, but the next run may. So after such a failure the dot does
-  // not count as received until a later dot of the vnode is stored.
-  Dot Mint(Partition partition);
+  // not count as received until a later dot of the vnode is stored. With a `count` above 1,
+  // the next numbers are the caller's too.
+  Dot Mint(Partition partition, uint64_t count = 1);
   // Notes that the write with this dot, made by another actor, is in the turn's batch. The write
   // counts as received once the batch is committed.
   void Receive(Partition partition, Dot dot);

@@ -207,6 +207,7 @@ class MessageWriter : public CompoundFields<MessageWriter> {
     out_.append(records.bytes);
     return *this;
   }
+  MessageWriter& List(const DotList& dots);
   MessageWriter& Numbers(const std::vector<uint32_t>& numbers) {
     uint32_t before = 0;
     return ListOf(numbers,

@@ -104,6 +104,7 @@ std::optional<BlockRunner::Ended> BlockRunner::Run(const Command& command, Args 
 
 std::optional<BlockRunner::Ended> BlockRunner::TakeEnded(State state) {
   if (state == State::kPaused) return std::nullopt;
+  if (!view_.spoiled_by().empty()) Abandon(std::string(view_.spoiled_by()));
   // The Lua code makes a script's reply, so no error of it means more than Status::kError.
   if (!ErrorTextOf(ended_.reply.bytes).empty()) ended_.reply.summary.status = Status::kError;
   return std::exchange(ended_, {});
@@ -326,6 +327,7 @@ void BlockRunner::Log(ScriptLogLevel level, std::string_view text) {
 std::string BlockRunner::WhyNotCall(const Command* command, Args args) {
   const bool runs =
       command != nullptr && (command->parse != nullptr || command->handler != nullptr);
+  if (!view_.spoiled_by().empty()) return view_.spoiled_by();
   if (command == nullptr) return "ERR Unknown Redis command called from script";
   if (!runs || !ArityMatches(*command, args.size())) {
     return "ERR Wrong number of args calling Redis command from script";
@@ -467,6 +469,7 @@ BlockRunner::State BlockRunner::RunTransaction(Args args) {
     for (const auto& command : transaction->commands) {
       CallQueued(command, database, ended_.reply.bytes);
       if (overdue_) return Abandon(kTooLongInTransaction);
+      if (!view_.spoiled_by().empty()) break;
       if (ended_.reply.bytes.size() > ExecReplySize::kMostBytes)
         return Abandon(ExecReplySize::kNotRun);
     }

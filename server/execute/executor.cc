@@ -112,6 +112,7 @@ Outcome Executor::Run(OperationRequest& request, const Source& source, const Run
     outcome.last_read = &loaded_.container();
     return outcome;
   }
+  if (source.view != nullptr && pass.access != Access::kRead) NoteEdits(request, *source.view);
   // The first write invalidates the values that were read. So a change must own its bytes or point
   // into the request, never into these values.
   for (size_t key = 0; key < changes_.size(); ++key) {
@@ -126,6 +127,28 @@ Outcome Executor::Run(OperationRequest& request, const Source& source, const Run
   }
   if (!outcome.notices.empty()) Announce(std::exchange(outcome.notices, {}));
   return outcome;
+}
+
+// Tells the view of the edits that its collections keep themselves.
+void Executor::NoteEdits(const OperationRequest& request, KeyView& view) {
+  const auto keeps_edits = [this](const cluster::ChangingCollection* each) {
+    return each->has_changes() && IsOfView(*each);
+  };
+  if (std::ranges::none_of(collections_, keeps_edits)) return;
+  view.NoteChange();
+  const auto damaged = std::ranges::find_if(collections_, &cluster::ChangingCollection::is_damaged);
+  if (damaged == collections_.end()) return;
+  view.Spoil(DamagedRecord(request.keys[static_cast<size_t>(damaged - collections_.begin())],
+                           cluster::ContainerFault::kMalformed));
+}
+
+// Whether the collection belongs to the KeyView of an atomic block, and so keeps its edits itself.
+bool Executor::IsOfView(const cluster::ChangingCollection& collection) const {
+  const auto is_it = [&collection](const cluster::SmallCollection& each) {
+    return &each == &collection;
+  };
+  return paged_.empty() && small_.size() < collections_.size() &&
+         std::ranges::none_of(small_, is_it);
 }
 
 // Leaves the notices with whatever makes the changes: the view, the sliced copy, or the Outcome.
@@ -320,7 +343,7 @@ bool Executor::ReadMerged(const Pass& pass, std::span<const cluster::Container* 
   for (size_t i = 0; i < merged.size(); ++i) {
     if (!is_stored(merged[i])) {
       values_.push_back(cluster::ShownValue(*merged[i], now_ms, texts_[i]));
-      if (absent_is) AddSmall(*merged[i], *absent_is, 1);
+      if (absent_is) AddSmall(merged[i], *absent_is, 1);
       continue;
     }
     const auto value = replica_.Load(request.keys[i], now_ms, loaded_);
@@ -358,25 +381,28 @@ void Executor::AddCollection(const Pass& pass, const cluster::KeyRef& ref,
     if (auto* const paged = view->Paged(ref, *value, found)) return collections_.push_back(paged);
     if (auto* const grown = view->Grown(ref)) return collections_.push_back(grown);
   }
-  if (value && stored != nullptr && stored->packed() != nullptr) {
-    return collections_.push_back(&small_.emplace_back(
-        *stored->packed(), cluster::SmallCollection::Options{.counts = !replica_.is_alone()}));
+  const cluster::PackedElements* const packed =
+      value && stored != nullptr ? stored->packed() : nullptr;
+  if (packed != nullptr && view != nullptr && pass.access != Access::kRead) {
+    if (auto* const kept = view->Packed(ref, *value, *stored)) return collections_.push_back(kept);
   }
   const cluster::Container* container = stored != nullptr ? &stored->container() : found.changed;
-  if (container == nullptr) {
-    container = &containers_.emplace_back();
-  } else if (pass.request.keys.size() > 1) {  // copy, since the next key overwrites `loaded_`
+  if (!value || (packed != nullptr && container->element_counters.empty())) container = nullptr;
+  // The container is copied, since the next key overwrites `loaded_`.
+  if (container != nullptr && pass.request.keys.size() > 1)
     container = &containers_.emplace_back(*container);
-  }
-  AddSmall(*container, absent_is, view != nullptr ? view->next_number(ref) : 1);
+  if (packed == nullptr)
+    return AddSmall(container, absent_is, view != nullptr ? view->next_number(ref) : 1);
+  collections_.push_back(&small_.emplace_back(
+      *packed, container, cluster::SmallCollection::Options{.counts = !replica_.is_alone()}));
 }
 
-void Executor::AddSmall(const cluster::Container& container, cluster::Type absent_is,
+void Executor::AddSmall(const cluster::Container* container, cluster::Type absent_is,
                         uint64_t next_number) {
   const std::optional<cluster::Value>& value = values_.back();
   const bool is_collection = value && value->type != cluster::Type::kString;
   collections_.push_back(
-      &small_.emplace_back(is_collection ? &container : nullptr, value ? value->type : absent_is,
+      &small_.emplace_back(is_collection ? container : nullptr, value ? value->type : absent_is,
                            cluster::SmallCollection::Options{.counts = !replica_.is_alone(),
                                                              .next_number = next_number}));
 }
@@ -484,16 +510,10 @@ void Executor::TakeCollectionChanges() {
   for (size_t i = 0; i < collections_.size(); ++i) {
     cluster::ChangingCollection& collection = *collections_[i];
     if (!collection.has_changes() || changes_[i].kind() != cluster::Change::Kind::kNone) continue;
-    // A collection that belongs to the KeyView of an atomic block keeps its edits itself.
-    const auto is_it = [&collection](const cluster::SmallCollection& each) {
-      return &each == &collection;
-    };
-    const bool is_of_block = paged_.empty() && small_.size() < collections_.size() &&
-                             std::ranges::none_of(small_, is_it);
     if (collection.size() == 0) {
       // As in Redis, removing the last item deletes the key.
       if (values_[i]) changes_[i] = cluster::Change::Vanish();
-    } else if (!is_of_block) {
+    } else if (!IsOfView(collection)) {
       // std::make_unique would move the change once more, which costs 1.5 % of an HSET.
       std::unique_ptr<cluster::ElementsChange> change(new auto(collection.TakeChange()));
       change->replaces = !values_[i] && !IsPlanted(Mutation::kKeepsHidden);

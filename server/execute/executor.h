@@ -150,12 +150,14 @@ class Executor {
   void ForgetValues(size_t collections);
   void AddCollection(const Pass& pass, const cluster::KeyRef& ref, const KeyView::Found& found,
                      KeyView* view, cluster::Type absent_is);
-  void AddSmall(const cluster::Container& container, cluster::Type absent_is, uint64_t next_number);
+  void AddSmall(const cluster::Container* container, cluster::Type absent_is, uint64_t next_number);
   void Apply(const Pass& pass, const cluster::Container* container = nullptr,
              const InPages* pages = nullptr);
   bool CopiesInSlices(const Pass& pass) const;
   void EndOnCollections(const Pass& pass, size_t reply_began);
   void TakeCollectionChanges();
+  void NoteEdits(const OperationRequest& request, KeyView& view);
+  bool IsOfView(const cluster::ChangingCollection& collection) const;
   void MakeNotices(const Pass& pass, KeyView* view);
   void AddMoreKeys(OperationRequest& request);
   void NoteRead(const Pass& pass, const cluster::KeyRef& ref, bool found,

@@ -22,15 +22,24 @@ int64_t IntegerOrZero(std::string_view text) {
 void AddElements(Change change, std::vector<Change>& changes) {
   if (change.kind() == Change::Kind::kNone) return;
   const auto before = std::ranges::find(changes, Change::Kind::kElements, &Change::kind);
-  if (before == changes.end()) return changes.push_back(std::move(change));
+  // The items come before the expiry, which a paused script may have passed when it ends.
+  if (before == changes.end())
+    return void(changes.insert(std::ranges::find(changes, Change::Kind::kExpire, &Change::kind),
+                               std::move(change)));
   before->elements().Follow(change.TakeElements());
   if (before->elements().empty()) *before = Change();
 }
 
-// Whether nothing that the key had before matters after the change.
-bool ReplacesAll(const Change& change) {
-  return change.kind() == Change::Kind::kPut || change.kind() == Change::Kind::kDelete ||
-         (change.kind() == Change::Kind::kElements && change.elements().replaces);
+// Makes one change of a small collection's items and its new expiry, which other nodes can then
+// make in place.
+void JoinExpiry(std::vector<Change>& changes) {
+  const auto items = std::ranges::find(changes, Change::Kind::kElements, &Change::kind);
+  const auto expiry = std::ranges::find(changes, Change::Kind::kExpire, &Change::kind);
+  if (items == changes.end() || expiry == changes.end() ||
+      expiry->expire_at() == cluster::kNoExpiry)
+    return;
+  items->elements().expire_at = expiry->expire_at();
+  changes.erase(expiry);
 }
 
 bool IsSpliceOrExpiry(const Change& change) {
@@ -111,16 +120,20 @@ cluster::SmallCollection* KeyView::Grown(const cluster::KeyRef& ref) {
   return collection.grown.get();
 }
 
+cluster::SmallCollection* KeyView::Packed(const cluster::KeyRef& ref, const cluster::Value& value,
+                                          const cluster::Loaded& stored) {
+  constexpr size_t kFewItems = 8;  // they are soon unpacked, if the block comes back to the key
+  if (stored.packed()->count <= kFewItems) return nullptr;
+  Entry& entry = EntryOf(ref);
+  entry.is_copied = true;
+  CopyStored(value, stored, entry);
+  return entry.collection->grown.get();
+}
+
 bool KeyView::IsHeldByOther(const cluster::KeyRef& ref) const {
   if (!replica_.page_work().IsHeld(ref)) return false;
   const auto found = entries_.find(ref);
   return found == entries_.end() || found->second.hold == nullptr;
-}
-
-bool KeyView::has_changes() const {
-  return changed_ > 0 || std::ranges::any_of(entries_, [](const auto& each) {
-           return each.second.paged != nullptr && each.second.paged->has_changes();
-         });
 }
 
 uint64_t KeyView::next_number(const cluster::KeyRef& ref) const {
@@ -144,8 +157,11 @@ void KeyView::Copy(const cluster::KeyRef& ref, Entry& entry, int64_t now_ms) {
   if (std::exchange(entry.is_copied, true)) return;
   cluster::Change first = entry.changes.empty() ? cluster::Change() : std::move(entry.changes[0]);
   entry.changes.clear();
-  if (!ReplacesAll(first)) {
-    const auto value = replica_.Load(ref, now_ms, loaded_);
+  if (!first.replaces_all()) {
+    const bool needs_items = first.kind() == Change::Kind::kElements;
+    const auto value =
+        replica_.Load(ref, now_ms, loaded_,
+                      needs_items ? cluster::Items::kUnpacked : cluster::Items::kMayStayPacked);
     if (value && *value) CopyStored(**value, loaded_, entry);
   }
   Make(entry, std::move(first), now_ms);
@@ -162,7 +178,14 @@ void KeyView::CopyStored(const cluster::Value& value, const cluster::Loaded& sto
     return;
   }
   entry.collection = std::make_unique<Changing>();
-  entry.collection->container = cluster::OwnedContainer(stored.container());
+  if (stored.packed() == nullptr || !stored.container().element_counters.empty())
+    entry.collection->container = cluster::OwnedContainer(stored.container());
+  if (stored.packed() == nullptr) return;
+  cluster::PackedElements packed = *stored.packed();
+  packed.bytes = entry.collection->packed = packed.bytes;
+  entry.collection->grown = std::make_unique<cluster::SmallCollection>(
+      packed, &entry.collection->container.get(),
+      cluster::SmallCollection::Options{.counts = !replica_.is_alone(), .lasts = true});
 }
 
 void KeyView::Keep(const cluster::KeyRef& ref, int64_t now_ms) {
@@ -189,13 +212,13 @@ void KeyView::Change(const cluster::KeyRef& ref, cluster::Change change, int64_t
   if (change.kind() == Kind::kNone) return;
   if (change.kind() == Kind::kElements) change.elements().OwnAll();
   Entry& entry = EntryOf(ref);
-  if (entry.changes.empty()) ++changed_;
+  has_changes_ = true;
   if (!entry.is_copied && entry.changes.empty() &&
       (change.kind() == Kind::kElements || IsSpliceOrExpiry(change)))
     return entry.changes.push_back(std::move(change));
   if (!entry.is_copied && IsSpliceOrExpiry(change) && IsSpliceOrExpiry(entry.changes[0]))
     return Follow(entry.changes[0], std::move(change));
-  entry.is_copied |= ReplacesAll(change);
+  entry.is_copied |= change.replaces_all();
   Copy(ref, entry, now_ms);
   Make(entry, std::move(change), now_ms);
 }
@@ -313,12 +336,14 @@ std::vector<cluster::KeyRef> KeyView::keys() const {
 
 std::vector<KeyView::Changed> KeyView::changes() const {
   std::vector<Changed> changed;
-  changed.reserve(changed_);
+  changed.reserve(in_order_.size());
   for (const auto* const each : in_order_) {
     const auto& [key, entry] = *each;
     if (entry.collection != nullptr) {
       if (const auto grown = std::move(entry.collection->grown))
         AddElements(Change::Elements(grown->TakeChange()), entry.changes);
+      // During a pause the collection may have expired, or become large.
+      if (paused_with_ == 0 && !entry.seen) JoinExpiry(entry.changes);
     }
     const bool has_paged = entry.paged != nullptr && entry.paged->has_changes();
     if (entry.changes.empty() && !has_paged) continue;
@@ -342,7 +367,9 @@ void KeyView::Clear() {
   entries_.clear();
   in_order_.clear();
   notices_.clear();
-  changed_ = paused_with_ = 0;
+  paused_with_ = 0;
+  has_changes_ = false;
+  spoiled_by_.clear();
   loaded_.Trim();
 }
 

@@ -65,6 +65,10 @@ class KeyView {
   // Like a large collection it keeps further changes of its items itself, so that a command does
   // not cost as much as all items.
   cluster::SmallCollection* Grown(const cluster::KeyRef& ref);
+  // As Grown, for a command that may change a collection which Load has just found packed in
+  // `stored`. Its items stay packed for as long as the commands allow.
+  cluster::SmallCollection* Packed(const cluster::KeyRef& ref, const cluster::Value& value,
+                                   const cluster::Loaded& stored);
   // Whether the key is held, and not by this block.
   bool IsHeldByOther(const cluster::KeyRef& ref) const;
   // Of the next element that the block gives the key.
@@ -89,7 +93,13 @@ class KeyView {
 
   // Returns the keys that may differ from those of the replica.
   std::vector<cluster::KeyRef> keys() const;
-  bool has_changes() const;
+  bool has_changes() const { return has_changes_; }
+  // Call when a command has changed a collection that keeps its changes itself.
+  void NoteChange() { has_changes_ = true; }
+  // Call when such a command has failed halfway, as on a damaged page. Its edits cannot be taken
+  // back, so the block has to end with this `error`, and make no change.
+  void Spoil(std::string error) { spoiled_by_ = std::move(error); }
+  const std::string& spoiled_by() const { return spoiled_by_; }  // empty if the view is sound
   // In the order in which the block came to the keys, which is the order in which blocked clients
   // are served. Only Clear may follow.
   std::vector<Changed> changes() const;
@@ -103,8 +113,8 @@ class KeyView {
   struct Changing {
     cluster::OwnedContainer container;  // it owns the bytes of what was stored
     uint64_t next_number = 1;
-    std::unique_ptr<cluster::SmallCollection>
-        grown;  // of `container`, which no longer changes then
+    std::string packed;  // the stored items, unless they are in `container`
+    std::unique_ptr<cluster::SmallCollection> grown;  // of both, which no longer change then
   };
   struct Entry {
     // Until this is set, the entry has nothing but the key's first change.
@@ -135,7 +145,8 @@ class KeyView {
   KeyMap<Entry> entries_;
   std::vector<KeyMap<Entry>::value_type*> in_order_;  // the same, the oldest first
   size_t paused_with_ = 0;                            // the number of entries at the last pause
-  size_t changed_ = 0;
+  bool has_changes_ = false;
+  std::string spoiled_by_;
   Notices notices_;
   Lane lane_;
   std::function<void(const cluster::KeyRef&)> on_load_;

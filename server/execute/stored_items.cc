@@ -27,7 +27,8 @@ std::unique_ptr<cluster::ChangingCollection> OpenItems(cluster::Replica& store,
   }
   const cluster::SmallCollection::Options options;
   if (loaded.packed() != nullptr)
-    return std::make_unique<cluster::SmallCollection>(*loaded.packed(), options);
+    return std::make_unique<cluster::SmallCollection>(*loaded.packed(), &loaded.container(),
+                                                      options);
   return std::make_unique<cluster::SmallCollection>(&loaded.container(), type, options);
 }
 

@@ -43,6 +43,17 @@ class PackedElementsTest : public ::testing::Test {
     return packed;
   }
 
+  void ExpectEachItemToGoAndComeBack() {
+    const PackedElements packed = Stored();
+    for (const Element& item : std::span(container_.elements.data(), packed.count)) {
+      std::array<std::string, 2> bytes;
+      const auto without = Edit(packed, {&item.dot, 1}, std::nullopt, {}, actors_, bytes[0]);
+      ASSERT_TRUE(without) << item.dot.number;
+      EXPECT_EQ(Edit(*without, {}, std::nullopt, {&item, 1}, actors_, bytes[1]).value().bytes,
+                packed.bytes);
+    }
+  }
+
   static constexpr std::array<std::string_view, 3> kNames = {"first", "second", "third"};
   ActorTable actors_;
   Container container_;
@@ -68,8 +79,7 @@ TEST_F(PackedElementsTest, TheExpiryIsKnownWithoutALookAtTheItems) {
   EXPECT_EQ(all, container_.elements);
 }
 
-// Other nodes compare it with the digest of their unpacked items.
-TEST_F(PackedElementsTest, TheDigestIsThatOfTheUnpackedItems) {
+TEST_F(PackedElementsTest, HaveTheDigestAndTheDotsOfTheUnpackedItems) {
   for (const Type type : kCollectionTypes) {
     container_.clear();
     for (uint64_t i = 1; i <= 40; ++i) {
@@ -87,10 +97,11 @@ TEST_F(PackedElementsTest, TheDigestIsThatOfTheUnpackedItems) {
     }
     Put(container_, {.dot = {kActor, 99}, .hlc = {}, .type = Type::kExpiry, .order = 5000});
     EXPECT_EQ(DigestOfLive(Stored()), DigestOfLive(container_));
+    ExpectEachItemToGoAndComeBack();
   }
 }
 
-TEST_F(PackedElementsTest, WhatHasSiblingsOrCountsIsDecoded) {
+TEST_F(PackedElementsTest, WhatHasSiblingsIsDecodedAndCountsLeaveTheItemsPacked) {
   const auto is_packed = [this] {
     EncodeStored(kStoreKey, container_, actors_, record_);
     Container decoded;
@@ -106,7 +117,7 @@ TEST_F(PackedElementsTest, WhatHasSiblingsOrCountsIsDecoded) {
   EXPECT_FALSE(is_packed());
   container_ = plain;
   IncrementField(container_, "first", {kActor, 11}, 1);
-  EXPECT_FALSE(is_packed());
+  EXPECT_TRUE(is_packed());
 }
 
 TEST_F(PackedElementsTest, AChangeThatNamesAnItemWhichIsNotThereIsRefused) {
@@ -116,7 +127,7 @@ TEST_F(PackedElementsTest, AChangeThatNamesAnItemWhichIsNotThereIsRefused) {
   EXPECT_FALSE(Edit(packed, dots, std::nullopt, {}, actors_, bytes));
   const auto edited = Edit(packed, std::span(dots).first(1), std::nullopt, {}, actors_, bytes);
   ASSERT_TRUE(edited);
-  SmallCollection left(*edited, {});
+  SmallCollection left(*edited, nullptr, {});
   EXPECT_EQ(left.size(), 2U);
   EXPECT_FALSE(left.Find("second"));
   EXPECT_TRUE(left.Find("third"));
@@ -220,13 +231,13 @@ TEST_F(PackedElementsTest, AScoreIsShownAlikeWithoutItsDotAndClock) {
 TEST_F(PackedElementsTest, DamagedItemsAreNoticed) {
   PackedElements packed = Stored();
   packed.bytes.remove_suffix(1);
-  SmallCollection one(packed, {});
+  SmallCollection one(packed, nullptr, {});
   EXPECT_TRUE(one.Find("first"));
   EXPECT_FALSE(one.is_damaged());
   EXPECT_FALSE(one.Find("third"));
   EXPECT_TRUE(one.is_damaged());
 
-  SmallCollection all(packed, {});
+  SmallCollection all(packed, nullptr, {});
   EXPECT_EQ(all.At(2), Item{});
   EXPECT_TRUE(all.is_damaged());
 }

@@ -70,7 +70,8 @@ class World {
   bool RunPacked() {
     const auto value = store_.Load(kKey, kNow, store_.loaded, Items::kMayStayPacked);
     if (!value || !*value || store_.loaded.packed() == nullptr) return false;
-    SmallCollection collection(*store_.loaded.packed(), {.counts = !store_.is_alone()});
+    SmallCollection collection(*store_.loaded.packed(), &store_.loaded.container(),
+                               {.counts = !store_.is_alone()});
     if (random_.Percent(30)) Compare(collection);
     ChangeBoth(collection);
     if (random_.Percent(30)) Compare(collection);

@@ -261,6 +261,21 @@ TEST_F(Slices, ADamagedRecordIsAnErrorUntilTheKeyIsReplaced) {
   }
 }
 
+TEST_F(Slices, AScriptThatFailsHalfwayOnADamagedPageChangesNothing) {
+  Run("DEL k");
+  Run("SADD k" + NumberedItems(0, 500));
+  redis_.Advance(kAWhile);
+  for (const std::string& record : Records()) {
+    if (cluster::IsPageKey(record)) redis_.engine().Put(Keyspace::kData, record, "!damaged");
+  }
+  Run("SADD small a b c d e f g h i");
+  EXPECT_THAT(Run("EVAL \"redis.call('set', 'first', 1) redis.pcall('smove', 'small', 'k', 'a') "
+                  "return 1\" 0"),
+              HasSubstr("(key k)"));
+  EXPECT_EQ(Run("SCARD small"), "(integer) 9");
+  EXPECT_EQ(Run("EXISTS first"), "(integer) 0");
+}
+
 }  // namespace
 
 }  // namespace cartwheel::server::slices_test

@@ -142,6 +142,17 @@ TEST_F(KeyViewTest, AChangedKeyStaysAsItWasDuringAPause) {
   EXPECT_EQ(Read(), "then");
 }
 
+TEST_F(KeyViewTest, APausedBlockWritesTheItemsBeforeTheirExpiry) {
+  auto members = cluster::ElementsChange::Replacing(cluster::Type::kSet);
+  for (int i = 0; i < 20; ++i) members.Append({.name = std::to_string(i)});
+  store_.Write(kKey, Change::Elements(std::move(members)), kNow);
+  const auto value = store_.Load(kKey, kNow, store_.loaded, cluster::Items::kMayStayPacked);
+  view_.Packed(kKey, **value, store_.loaded)->Put({.name = "new"});
+  view_.Change(kKey, Change::Expire(kNow + 5), kNow);
+  view_.Pause(kNow);
+  EXPECT_THAT(Kinds(), ElementsAre(Kind::kElements, Kind::kExpire));
+}
+
 TEST_F(KeyViewTest, AKeptKeyStaysAsItWas) {
   store_.Write(kKey, Change::Put("then", 0), kNow);
   view_.Keep(kKey, kNow);
