@@ -55,6 +55,16 @@ bool ReadsGroupsOfSeveralTeams(const Command& command, Args args, const cluster:
   return !routing.AreOfOneTeam(args.subspan(clause.first_key, clause.keys));
 }
 
+bool FollowsAllCalls(const Command& command, Args args) {
+  return command.HasTrait(kAfterEarlierCalls) || ReadsByPattern(command, args);
+}
+
+// Whether the command is of a kind that can begin while calls on its keys are under way.
+bool CanOverlap(const Session& session, const Command& command, Args args) {
+  return command.parse != nullptr && !FollowsAllCalls(command, args) && !MayBlock(command, args) &&
+         !session.transaction.is_open && !session.updating.Has(UpdatingKeys::kKeysOfScript);
+}
+
 CallOptions OptionsOf(Session& session) {
   return {.database = session.database,
           .protocol = session.protocol,
@@ -120,8 +130,9 @@ bool ClusterCalls::HoldIfNeeded(Session& session, const Command& command, Args a
   // slow reply between these pushes would delay the later ones. So the command waits, unless it is
   // one that a subscriber may send.
   const bool is_barred = session.replies.has_barrier() && !command.HasTrait(kWhileSubscribed);
-  if (!is_barred && (!MustFollowEarlier(session, command, args) ||
-                     MayFollowAtCoordinator(session, command, args)))
+  if (!is_barred &&
+      (!MustFollowEarlier(session, command, args) ||
+       MayFollowAtCoordinator(session, command, args) || PassesProbes(session, command, args)))
     return false;
   AwaitAll(session);
   return true;
@@ -130,7 +141,7 @@ bool ClusterCalls::HoldIfNeeded(Session& session, const Command& command, Args a
 // Returns whether the command must wait for the client's earlier calls. As a rule, an update that
 // is under way delays only the commands and transactions that use one of its keys.
 bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& command, Args args) {
-  if (command.HasTrait(kAfterEarlierCalls)) return true;
+  if (FollowsAllCalls(command, args)) return true;
   const bool updates_any = !session.updating.empty();
   if (command.HasTrait(kRunsQueue)) {
     const auto must_follow = [&](const QueuedCommand& queued) {
@@ -171,9 +182,7 @@ bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& comm
 // decision among such writes cannot be tried again (MayRetry). So writes overlap with a decision
 // only while no recent decision was refused (are_calm).
 bool ClusterCalls::MayFollowAtCoordinator(Session& session, const Command& command, Args args) {
-  if (command.parse == nullptr || command.HasTrait(kAfterEarlierCalls) || MayBlock(command, args) ||
-      session.transaction.is_open || session.updating.Has(UpdatingKeys::kKeysOfScript))
-    return false;
+  if (!CanOverlap(session, command, args)) return false;
   KeyIndexesOf(command, args, key_indexes_);
   const Router::Route route = router_.RouteOf(command, args, key_indexes_, OptionsOf(session));
   if (!route.keeps_order) return false;
@@ -186,6 +195,23 @@ bool ClusterCalls::MayFollowAtCoordinator(Session& session, const Command& comma
     return updates == nullptr || (updates->ordered_at == route.node && updates->calls < most &&
                                   (is_calm || !updates->has_decision));
   });
+}
+
+// Returns whether the client's calls that are under way on the command's keys are all decisions
+// that have run at this node and changed nothing. The command then runs at once. As with forwarded
+// decisions, that is so only while none was refused, and they are not tried again after this.
+bool ClusterCalls::PassesProbes(Session& session, const Command& command, Args args) {
+  if (!CanOverlap(session, command, args) || !router_.attempts().are_calm()) return false;
+  KeyIndexesOf(command, args, key_indexes_);
+  const auto is_free = [&](size_t index) {
+    const auto* const updates = session.updating.Find(UpdatingKeys::HashOf(args[index]));
+    return !session.seen.IsAsking(cluster::PartitionOfKey(args[index])) &&
+           (updates == nullptr || updates->ordered_at == driver_.options().self);
+  };
+  if (!std::ranges::all_of(key_indexes_, is_free)) return false;
+  for (const size_t index : key_indexes_)
+    session.updating.NoteFollower(UpdatingKeys::HashOf(args[index]));
+  return true;
 }
 
 void ClusterCalls::AwaitAll(Session& session, ReplyId blocking) {
@@ -254,12 +280,18 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
     case kAtNode:
       is_update = router_.BeginAt(route.node, place, command, args, options, time);
       break;
-    case kDecision: is_update = router_.BeginDecision(place, command, args, options, time); break;
+    case kDecision: {
+      // A decision that has written nothing may still be refused, and would then run again.
+      const auto begun = router_.BeginDecision(place, command, args, options, time);
+      is_update = begun != Coordinator::Begun::kHasWritten;
+      route.keeps_order |= begun == Coordinator::Begun::kHasProbed;
+      break;
+    }
     case kByKey: fan_out_.Scatter(place, command, args, options, time); break;
   }
   if (only_reads) NoteReadsElsewhere(session, args);
   if (is_update) NoteUpdate(session, call, args, route, options.follows);
-  const bool is_ordered = detour != cluster::kNoNode || command.keys.by_patterns ||
+  const bool is_ordered = detour != cluster::kNoNode || ReadsByPattern(command, args) ||
                           (is_update && (session.exec.is_running || call.updates.empty()));
   if (is_update && command.program != Program::kNone)
     session.updating.Add(call.updates.emplace_back(UpdatingKeys::kKeysOfScript));

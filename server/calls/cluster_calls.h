@@ -95,6 +95,7 @@ class ClusterCalls final : public Calls {
              Now now);
   bool MustFollowEarlier(const Session& session, const Command& command, Args args);
   bool MayFollowAtCoordinator(Session& session, const Command& command, Args args);
+  bool PassesProbes(Session& session, const Command& command, Args args);
   void NoteUpdate(Session& session, PendingCall& call, Args args, const Router::Route& route,
                   bool follows);
   void VoidCaches();

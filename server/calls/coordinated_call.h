@@ -62,9 +62,10 @@ struct CallReads {
   // Whether the call's changes depend on what it reads. The empty answer of a stand-in then does
   // not count for the quorum (docs/versions.md: R14).
   bool needs_knowledge = false;
-  bool is_uncommitted = false;  // a read has shown a change that is not committed yet
-  bool is_sloppy = false;       // fewer than R owners answered
-  bool is_too_large = false;    // this node is no owner of a key that is too large to fetch
+  bool is_first_to_ask = false;  // no earlier read of the client was under way (NoteAsking)
+  bool is_uncommitted = false;   // a read has shown a change that is not committed yet
+  bool is_sloppy = false;        // fewer than R owners answered
+  bool is_too_large = false;     // this node is no owner of a key that is too large to fetch
   bool found_none_without_owner = false;  // only stand-ins answered, and they lack a key
 };
 

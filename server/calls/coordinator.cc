@@ -59,7 +59,7 @@ Coordinator::Begun Coordinator::Begin(const Origin& origin, const Command& comma
   const bool stands_in_line =
       starts && seen != nullptr && StandsInLine(command, call.ordering, keys);
   Advance(call, stands_in_line && queue_.MustFollow(call) ? CallStage::kFollows : first, now);
-  if (last_written_ == id) return Begun::kHasWritten;
+  if (last_run_.first == id) return last_run_.second;
   if (calls_.Find(id) == nullptr || call.has_run) return Begun::kOther;
   if (stands_in_line) queue_.JoinLines(call);
   return call.decision || call.access != Access::kRead ? Begun::kUpdatesLater : Begun::kOther;
@@ -140,8 +140,8 @@ void Coordinator::End(CoordinatedCall& call) {
   if (IsSecondAttempt(call)) EndSecondAttempt(call, store_);
   if (call.stage == CallStage::kHasReply) {
     results_.push_back(std::move(call.result));
-  } else if (call.has_changed_keys) {
-    last_written_ = call.id;
+  } else {
+    last_run_ = {call.id, call.has_changed_keys ? Begun::kHasWritten : Begun::kHasProbed};
   }
   queue_.NoteHasRun(call);
   calls_.Remove(call);

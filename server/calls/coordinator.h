@@ -41,6 +41,7 @@ class Coordinator {
   enum class Begun : uint8_t {
     kUpdatesLater,  // the call has yet to change its keys, so its client's later commands wait
     kHasWritten,
+    kHasProbed,  // the call has run and changed nothing, and its reply waits for the other owners
     kOther,
   };
 
@@ -141,8 +142,8 @@ class Coordinator {
   CallCounts counts_;
   CallTable calls_;
   PendingWrites pending_{node_.ring()};
-  std::deque<CallId> ready_;  // the atomic blocks that are in the stage kBlockIsReady
-  CallId last_written_ = 0;   // the last call that has made its changes
+  std::deque<CallId> ready_;             // the atomic blocks that are in the stage kBlockIsReady
+  std::pair<CallId, Begun> last_run_{};  // the last call that has run and waits for its writes
 
   // Each of the following members refers only to members that are declared before it.
   Freshness freshness_{node_, store_};
@@ -152,7 +153,7 @@ class Coordinator {
   ReadPhase reads_{
       node_, store_, executor_, config_, {calls_, freshness_, queue_, quiet_, terms_, counts_}};
   WritePhase writes_{
-      node_, store_, executor_, config_, {queue_, quiet_, terms_, pending_, counts_}};
+      node_, store_, executor_, config_, {freshness_, queue_, quiet_, terms_, pending_, counts_}};
 };
 
 }  // namespace cartwheel::server

@@ -18,6 +18,27 @@ bool Freshness::MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs,
          HasReceived(options.session->Find(ref), partition);
 }
 
+bool Freshness::HasAllSeen(const CoordinatedCall& call) {
+  return std::ranges::all_of(
+      std::views::iota(size_t{0}, call.request.keys.size()),
+      [&](size_t key) { return HasReceived(call.SeenOf(key), call.PartitionOf(key)); });
+}
+
+// The session need not remember a write that every owner has.
+void Freshness::NoteLocalRead(const cluster::KeyRef& ref, const cluster::Container& read,
+                              cluster::SessionContext& session) {
+  if (!node_.leases().IsEverywhere(cluster::PartitionOfKey(ref.key), read.context))
+    session.Learn(ref, cluster::SeenOf(read));
+}
+
+// The gateway of a forwarded call may be no owner, and may have to ask stand-ins next time. So its
+// session remembers every write.
+void Freshness::NoteLocalRead(CoordinatedCall& call, const cluster::KeyRef& ref,
+                              const cluster::Container& read) {
+  if (call.options.session != nullptr) return NoteLocalRead(ref, read, *call.options.session);
+  NoteSeen(ref, cluster::SeenOf(read), nullptr, call.has_one_key(), call.result);
+}
+
 bool Freshness::CountsLocally(const CoordinatedCall& call) {
   if (!std::holds_alternative<IncrByOp>(call.request.operation)) return false;
   const cluster::Partition partition = call.PartitionOf(0);

@@ -19,6 +19,13 @@ class Freshness {
   // set.
   bool MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs, const CallOptions& options,
                       cluster::Time now);
+  // Whether this replica has all that the call's client has seen of the call's keys.
+  bool HasAllSeen(const CoordinatedCall& call);
+  // Lets the client's session remember the record that a local read has shown.
+  void NoteLocalRead(const cluster::KeyRef& ref, const cluster::Container& read,
+                     cluster::SessionContext& session);
+  void NoteLocalRead(CoordinatedCall& call, const cluster::KeyRef& ref,
+                     const cluster::Container& read);
   // Whether the call is an increment that may run without a read. The increments of different nodes
   // add up in a merge, so a complete replica need not first read the increments that it lacks.
   bool CountsLocally(const CoordinatedCall& call);

@@ -39,35 +39,58 @@ bool IsAheadOfQuorum(const cluster::LargeCollection* own, const cluster::Contain
 
 bool ReadPhase::ReadLocally(const Command& command, Args args, const CallOptions& options,
                             cluster::Time now, resp::ReplyWriter& reply) {
-  if (command.parse == nullptr || command.keys.by_patterns || parts_.queue.keeps_any_order() ||
+  if (command.parse == nullptr || ReadsByPattern(command, args) || parts_.queue.keeps_any_order() ||
       MayBlock(command, args) || !executor_.Parse(command, args, options.database, local_request_))
     return false;
   const auto& keys = local_request_.keys;
   for (const cluster::KeyRef& ref : keys) {
     if (!parts_.freshness.MayReadLocally(ref, command.needs, options, now)) return false;
   }
-  const bool has_one_key = keys.size() == 1;
   const auto learn = [this, &options](const cluster::KeyRef& ref, const cluster::Container& read) {
-    NoteLocalRead(ref, read, *options.session);
+    parts_.freshness.NoteLocalRead(ref, read, *options.session);
   };
+  if (!RunOnReplica(local_request_, learn, now, reply)) return false;
+  parts_.counts.lone_reads += keys.size();
+  return true;
+}
+
+// Runs a read on this replica's records as they are stored, and calls `learn` with each. Returns
+// nullopt if a record or one of its pages may be damaged here. The reply is taken back then, so
+// that the caller asks the other owners, which may have an intact copy.
+template <typename Learn>
+std::optional<ReplySummary> ReadPhase::RunOnReplica(OperationRequest& request, const Learn& learn,
+                                                    cluster::Time now, resp::ReplyWriter& reply) {
+  const bool has_one_key = request.keys.size() == 1;
   const RunOptions::OnLoad on_load = learn;
   const size_t reply_began = reply.size();
   const Outcome outcome = executor_.Run(
-      local_request_, {},
-      {.now = now, .only_plans = true, .on_load = has_one_key ? nullptr : &on_load}, reply);
-  // The record or one of its pages may be damaged here. The reply is taken back, so that the caller
-  // asks the other owners, which may have an intact copy.
+      request, {}, {.now = now, .only_plans = true, .on_load = has_one_key ? nullptr : &on_load},
+      reply);
   const auto may_be_of_page = [&] {
     return has_one_key ? static_cast<bool>(outcome.last_read->paging)
                        : outcome.summary.status != Status::kWrongType;
   };
   if (outcome.is_unreadable || (outcome.summary.is_error() && may_be_of_page())) {
     reply.TakeBack(reply_began, reply.size());
-    return false;
+    return std::nullopt;
   }
-  parts_.counts.lone_reads += keys.size();
-  if (has_one_key) learn(keys[0], *outcome.last_read);
-  return true;
+  if (has_one_key) learn(request.keys[0], *outcome.last_read);
+  return outcome.summary;
+}
+
+// As ReadLocally, for a call that has the lease: one that was forwarded, or has had to wait.
+std::optional<CallStage> ReadPhase::AnswerAlone(CoordinatedCall& call, cluster::Time now) {
+  if (call.decision || ReadsByPattern(*call.command, call.args) ||
+      !parts_.freshness.HasAllSeen(call))
+    return std::nullopt;
+  const auto learn = [this, &call](const cluster::KeyRef& ref, const cluster::Container& read) {
+    parts_.freshness.NoteLocalRead(call, ref, read);
+  };
+  resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);
+  const auto summary = RunOnReplica(call.request, learn, now, reply);
+  if (!summary) return std::nullopt;
+  call.result.reply.summary = *summary;
+  return call.Finish(executor_.uncommitted() || node_.has_staged());
 }
 
 bool ReadPhase::ReadsBlockLocally(const CoordinatedCall& call, cluster::Time now) {
@@ -81,17 +104,10 @@ bool ReadPhase::ReadsBlockLocally(const CoordinatedCall& call, cluster::Time now
     return false;
   for (const cluster::KeyRef& ref : call.request.keys) {
     if (store_.Load(ref, now.unix_ms, loaded_, cluster::Items::kMayStayPacked))
-      NoteLocalRead(ref, loaded_.container(), *call.options.session);
+      parts_.freshness.NoteLocalRead(ref, loaded_.container(), *call.options.session);
   }
   parts_.counts.lone_reads += call.request.keys.size();
   return true;
-}
-
-// The session need not remember a write that every owner has.
-void ReadPhase::NoteLocalRead(const cluster::KeyRef& ref, const cluster::Container& read,
-                              cluster::SessionContext& session) {
-  if (!node_.leases().IsEverywhere(cluster::PartitionOfKey(ref.key), read.context))
-    session.Learn(ref, cluster::SeenOf(read));
 }
 
 // ---- asking the replicas
@@ -110,7 +126,7 @@ bool ReadPhase::NeedsKnowledge(const CoordinatedCall& call) const {
 // Whether a read may be served by this replica alone, which needs the lease for all of its keys. If
 // only some keys were read here, the reply could show a part of an atomic block: the keys read here
 // from before the block, and the keys that other owners answer for from after it.
-bool ReadPhase::ReadsAlone(const CoordinatedCall& call, cluster::Time now) {
+bool ReadPhase::ReadsAlone(CoordinatedCall& call, cluster::Time now) {
   if (call.access != Access::kRead) return false;
   cluster::SessionContext* const session = call.options.session;
   const size_t keys = call.request.keys.size();
@@ -119,7 +135,7 @@ bool ReadPhase::ReadsAlone(const CoordinatedCall& call, cluster::Time now) {
   for (size_t key = 0; key < keys; ++key) {
     const cluster::Partition partition = call.PartitionOf(key);
     has_leases &= node_.leases().Allows(partition, call.options.levels, now.monotonic_us);
-    is_asking |= session != nullptr && session->IsAsking(partition);
+    is_asking |= session != nullptr && !call.reads.is_first_to_ask && session->IsAsking(partition);
   }
   if (has_leases && !is_asking) {
     parts_.counts.lone_reads += keys;
@@ -131,9 +147,10 @@ bool ReadPhase::ReadsAlone(const CoordinatedCall& call, cluster::Time now) {
   return false;
 }
 
-void ReadPhase::NoteAsking(const CoordinatedCall& call) {
+void ReadPhase::NoteAsking(CoordinatedCall& call) {
   if (call.options.session == nullptr) return;
   auto& asking = call.options.session->asking();
+  call.reads.is_first_to_ask |= !asking;
   if (!asking) asking = cluster::SessionContext::Asking{};
   for (size_t key = 0; key < call.request.keys.size(); ++key)
     asking->partitions.set(call.PartitionOf(key));
@@ -170,7 +187,10 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
   // With R=1 the read begins with this replica. It asks other replicas only if the client has seen
   // a write that this replica lacks.
   cluster::Levels levels = call.options.levels;
-  if (ReadsAlone(call, now)) levels.r = 1;
+  if (ReadsAlone(call, now)) {
+    if (const auto next = AnswerAlone(call, now)) return *next;
+    levels.r = 1;
+  }
   // The requests for all keys travel to each peer in one message. So the peer answers for all keys
   // from the same state of its replica.
   const cluster::Outbox::Whole whole(node_.peers().outbox());

@@ -46,7 +46,7 @@ class ReadPhase {
   // Notes in the client's session that a read of the call's partitions is under way. The client's
   // later writes to these partitions then wait for the read, also those that other nodes
   // coordinate.
-  static void NoteAsking(const CoordinatedCall& call);
+  static void NoteAsking(CoordinatedCall& call);
 
   CallStage Begin(CoordinatedCall& call, cluster::Time now);
   // Returns the call if `done` ends the last of its reads, or else nullptr.
@@ -67,10 +67,12 @@ class ReadPhase {
     size_t key;
   };
 
-  void NoteLocalRead(const cluster::KeyRef& ref, const cluster::Container& read,
-                     cluster::SessionContext& session);
+  template <typename Learn>
+  std::optional<ReplySummary> RunOnReplica(OperationRequest& request, const Learn& learn,
+                                           cluster::Time now, resp::ReplyWriter& reply);
+  std::optional<CallStage> AnswerAlone(CoordinatedCall& call, cluster::Time now);
   bool NeedsKnowledge(const CoordinatedCall& call) const;
-  bool ReadsAlone(const CoordinatedCall& call, cluster::Time now);
+  bool ReadsAlone(CoordinatedCall& call, cluster::Time now);
   std::optional<CallStage> CheckOutcome(CoordinatedCall& call, cluster::Time now);
   bool AwaitsCopy(CoordinatedCall& call, cluster::Time now);
   static std::optional<CallStage> CheckSession(CoordinatedCall& call);

@@ -96,15 +96,13 @@ bool Router::BeginAt(cluster::NodeId coordinator, const Origin& origin, const Co
          Coordinator::Begun::kUpdatesLater;
 }
 
-// The client's later commands have to wait unless the decision has already made its changes here. A
-// decision that has written nothing may still be refused, and would then run again after them.
-bool Router::BeginDecision(const Origin& client, const Command& command, Args args,
-                           const CallOptions& options, cluster::Time now) {
+Coordinator::Begun Router::BeginDecision(const Origin& client, const Command& command, Args args,
+                                         const CallOptions& options, cluster::Time now) {
   const int64_t way_us =
       node_.ring().has_regions() ? node_.peers().latency().LongestRoundTrip() : 0;
   const uint64_t decision = attempts_.Add(client, command, args, options,
                                           now.monotonic_us + cluster_.deadline_us + way_us);
-  return Attempt(decision, command, args, options, now) != Coordinator::Begun::kHasWritten;
+  return Attempt(decision, command, args, options, now);
 }
 
 Coordinator::Begun Router::Attempt(uint64_t decision, const Command& command, Args args,

@@ -56,14 +56,14 @@ class Router {
   cluster::NodeId CoordinatorOf(const Command& command, Ordering ordering,
                                 const cluster::KeyRef& ref, const cluster::Levels& levels);
 
-  // BeginAt and BeginDecision begin a call. They return whether the client's later commands on the
-  // same keys have to wait for its reply. `seen` is what a client of another node has seen of the
-  // keys.
+  // BeginAt and BeginDecision begin a call. BeginAt returns whether the client's later commands on
+  // the same keys have to wait for its reply. `seen` is what a client of another node has seen of
+  // the keys.
   bool BeginAt(cluster::NodeId coordinator, const Origin& origin, const Command& command, Args args,
                const CallOptions& options, cluster::Time now,
                const cluster::SeenOfKeys* seen = nullptr);
-  bool BeginDecision(const Origin& client, const Command& command, Args args,
-                     const CallOptions& options, cluster::Time now);
+  Coordinator::Begun BeginDecision(const Origin& client, const Command& command, Args args,
+                                   const CallOptions& options, cluster::Time now);
   // Answers a read from this replica alone, or returns false. See Coordinator::ReadLocally.
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
                    resp::ReplyWriter reply);

@@ -55,6 +55,11 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
       return CallStage::kRead;
     }
     ++parts_.counts.updates_without_read;
+    if (plan.empty() && IsLikeLocalRead(call, now)) {
+      parts_.freshness.NoteLocalRead(call, call.request.keys[0], *outcome.last_read);
+      executor_.Announce(std::move(outcome.notices));
+      return OnWritesDone(call, executor_.uncommitted() || node_.has_staged());
+    }
     if (plan.empty())
       return Write(call, {{.key = 0, .changes = {}}}, {}, std::move(outcome.notices), now);
   }
@@ -88,6 +93,15 @@ bool WritePhase::MayAnswerUnchanged(const CoordinatedCall& call, const Outcome& 
   return !outcome.is_unreadable && !outcome.wants_more_keys && outcome.copy == nullptr &&
          !outcome.summary.is_error() &&
          node_.writes().Streams(call.PartitionOf(0), call.options.levels);
+}
+
+// Whether an update that has changed nothing needs no probe. The lease shows that this replica is
+// up to date, and the other owners have stored all that this node has written to the partition.
+bool WritePhase::IsLikeLocalRead(const CoordinatedCall& call, cluster::Time now) {
+  const cluster::Partition partition = call.PartitionOf(0);
+  return call.has_one_key() && call.options.levels.regions == 1 &&
+         !node_.writes().MayHaveAnyOf(partition) &&
+         node_.leases().Allows(partition, call.options.levels, now.monotonic_us);
 }
 
 CallStage WritePhase::WriteFirstAttempt(CoordinatedCall& call, cluster::Time now) {
@@ -205,12 +219,13 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
       .keeps_to_release_03 = node_.peers().status().may_have_release_03()};
   const cluster::Writes::Block block{.id = plan.size() > 1 ? call.id : 0,
                                      .writes_several = plan.size() > 1};
+  const bool takes_plain_deltas =
+      !block.writes_several || (!call.decision && GoesAsOne(call, plan));
   PendingWrites::Call* pending = nullptr;
   for (size_t i = 0; i < ids.size(); ++i) {
     const cluster::Partition partition = call.PartitionOf(plan[i].key);
     const bool is_logged = parts_.terms.IsLogged(call, plan[i].key);
-    const bool takes_delta =
-        is_logged ? node_.teams().TakesDeltas(partition) : !block.writes_several;
+    const bool takes_delta = is_logged ? node_.teams().TakesDeltas(partition) : takes_plain_deltas;
     options.may_be_in_place = takes_delta && plan[i].changes.size() == 1 && store_.Owns(partition);
     options.rivals = node_.regions().RivalsOf(partition, call.options.levels.w);
     // Each partition numbers its own decisions. `decision` has the number for the partition of the
@@ -237,6 +252,18 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
   }
   if (pending != nullptr) return AwaitWrites(call, *pending);
   return OnWritesDone(call, executor_.uncommitted() || node_.has_staged());
+}
+
+// Whether the copies of a plain write of several keys go to the same owners in one message, and
+// each owner takes all of their deltas or none. An owner of release 0.3 would take some.
+bool WritePhase::GoesAsOne(const CoordinatedCall& call, const Plan& plan) const {
+  const auto goes_with_first = [&](const Planned& each) {
+    const cluster::Partition partition = call.PartitionOf(each.key);
+    return node_.ring().teams().AreOfOne(partition, call.PartitionOf(plan[0].key)) &&
+           node_.writes().Streams(partition, call.options.levels);
+  };
+  return !node_.peers().status().may_have_release_03() &&
+         std::ranges::all_of(plan, goes_with_first);
 }
 
 CallStage WritePhase::AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pending) {

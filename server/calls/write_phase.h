@@ -11,6 +11,7 @@
 
 #include "cluster/coordinator/node.h"
 #include "server/calls/coordinated_call.h"
+#include "server/calls/freshness.h"
 #include "server/calls/key_queue.h"
 #include "server/calls/pending_writes.h"
 #include "server/calls/term_phase.h"
@@ -23,6 +24,7 @@ namespace cartwheel::server {
 class WritePhase {
  public:
   struct Parts {
+    Freshness& freshness;
     KeyQueue& queue;
     QuietQueue& quiet;
     TermPhase& terms;
@@ -67,6 +69,7 @@ class WritePhase {
   using RequestIds = boost::container::small_vector<cluster::RequestId, 2>;
 
   bool MayAnswerUnchanged(const CoordinatedCall& call, const Outcome& outcome) const;
+  bool IsLikeLocalRead(const CoordinatedCall& call, cluster::Time now);
   CallStage WriteFirstAttempt(CoordinatedCall& call, cluster::Time now);
   void AddProbe(const CoordinatedCall& call, Plan& plan);
   CallStage Write(CoordinatedCall& call, const Plan& plan, cluster::Decision decision,
@@ -75,6 +78,7 @@ class WritePhase {
                                     cluster::Time now, RequestIds& ids);
   CallStage MakeAll(CoordinatedCall& call, const Plan& plan, const RequestIds& ids,
                     cluster::Decision decision, cluster::Time now);
+  bool GoesAsOne(const CoordinatedCall& call, const Plan& plan) const;
   void Make(CoordinatedCall& call, const Planned& planned, cluster::WriteOptions options);
   std::optional<cluster::Seen> SeenElsewhere(const CoordinatedCall& call, const Planned& planned);
   static CallStage AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pending);

@@ -22,6 +22,7 @@ class UpdatingKeys {
   struct Updates {
     uint32_t calls = 0;
     // The node that keeps the order of the key's calls, or kNoNode if further ones have to wait.
+    // It is this node if they have all run here.
     cluster::NodeId ordered_at = cluster::kNoNode;
     // These two hold of any call since the key last had none.
     bool has_decision = false;
@@ -36,6 +37,10 @@ class UpdatingKeys {
   void Remove(uint64_t hash) {
     const auto found = keys_.find(hash);
     if (--found->second.calls == 0) keys_.erase(found);
+  }
+  void NoteFollower(uint64_t hash) {
+    if (const auto found = keys_.find(hash); found != keys_.end())
+      found->second.has_follower = true;
   }
   // Returns nullptr if no call updates the key.
   const Updates* Find(uint64_t hash) const {

@@ -62,11 +62,6 @@ bool AreOfOneSlot(Args keys) {
       keys, [&](std::string_view key) { return cluster::SlotOf(key) == cluster::SlotOf(keys[0]); });
 }
 
-bool ReadsByPattern(const Command& command, Args args) {
-  const auto is_pattern = [](std::string_view arg) { return arg.contains('*'); };
-  return command.keys.by_patterns && std::ranges::any_of(args.subspan(2), is_pattern);
-}
-
 std::expected<BlockArgs, std::string> ParseBlockArgs(const Command& command, Args args) {
   const auto count = ParseInteger(args[2]);
   if (!count) {

@@ -4,6 +4,7 @@
 // number of keys, the keys, and further arguments. For EVAL the program is the script's text.
 #pragma once
 
+#include <algorithm>
 #include <expected>
 #include <optional>
 #include <string>
@@ -71,7 +72,10 @@ std::optional<ForwardedTransaction> DecodeTransaction(std::string_view program);
 bool AreOfOneSlot(Args keys);
 // Whether the command makes names of keys from a pattern, as SORT does. These keys can be on any
 // node of a cluster, so a block cannot read them there.
-bool ReadsByPattern(const Command& command, Args args);
+inline bool ReadsByPattern(const Command& command, Args args) {
+  const auto is_pattern = [](std::string_view arg) { return arg.contains('*'); };
+  return command.keys.by_patterns && std::ranges::any_of(args.subspan(2), is_pattern);
+}
 // Whether the command uses keys that it does not name.
 inline bool FindsKeys(const Command& command, Args args) {
   return command.HasTrait(kListsKeys) || ReadsByPattern(command, args);

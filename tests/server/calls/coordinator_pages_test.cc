@@ -1,6 +1,7 @@
 // What clients and operators see of large collections in a cluster. tests/sim/page_world.h has the
 // rules of their replicas.
 #include <string>
+#include <vector>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -239,10 +240,27 @@ class Deltas : public LargeInACluster {
     At(0).Take("client");
     return said.at(ClusterTester::IdOf(nodes_[1])).size();
   }
+  // Builds the missing Merkle trees from the records.
+  void BuildTrees() { cluster_.Run(nodes_[0], "operator", "CLUSTER VERIFY"); }
   uint64_t RootAt(size_t owner) {
     return At(owner).server().parts().replica.reader().TreeOf(cluster::PartitionOfKey("k"))->Root();
   }
   uint64_t Refused() { return At(1).server().parts().member.node().statistics().deltas_refused; }
+  uint64_t MadeInPlace() {
+    return At(1).server().parts().member.node().statistics().changes_in_place;
+  }
+  // All that the owner's record has of the key, as another node would get it.
+  std::string RecordAt(size_t owner) {
+    std::string copy;
+    EXPECT_TRUE(
+        At(owner).server().parts().replica.EncodeCopy({0, "k"}, {cluster::PageRange{}}, copy));
+    return copy;
+  }
+  std::string RunAsBlock(const std::vector<std::string>& lines) {
+    Run("MULTI");
+    for (const std::string& line : lines) Run(line);
+    return Run("EXEC");
+  }
 };
 
 TEST_F(Deltas, OfAnItemOrALongStringAreSmall) {  // P39
@@ -264,7 +282,7 @@ TEST_F(Deltas, OfAFewItemsAreMadeInPlaceAndLeaveTheOwnersEqual) {
   for (const int items : {20, 3000}) {
     Run("DEL k");
     Run("SADD k" + NumberedItems(0, items));
-    Run("CLUSTER VERIFY");  // builds the Merkle trees, which follow each change from now on
+    BuildTrees();  // builds the Merkle trees, which follow each change from now on
     const uint64_t before = follower.statistics().changes_in_place;
     for (const std::string line : {"SREM k m7", "SADD k m7", "SPOP k"}) Run(line);
     EXPECT_EQ(follower.statistics().changes_in_place, before + 3);
@@ -285,7 +303,7 @@ TEST_F(Deltas, SplitAFullPageAtEveryOwnerAlike) {
     cluster_.Advance(25 * kSecond);
     const auto add = [&](int i) { Run(command + " " + std::to_string(i) + std::string(30, 'x')); };
     for (int i = 0; i < 300; ++i) add(i);
-    Run("CLUSTER VERIFY");
+    BuildTrees();
     const uint64_t pages = pages_at(0);
     const uint64_t before = follower.statistics().changes_in_place;
     for (int i = 300; i < 500; ++i) add(i);
@@ -301,7 +319,7 @@ TEST_F(Deltas, SplitAFullPageAtEveryOwnerAlike) {
 TEST_F(Deltas, OfSeveralPagesAreMadeInPlace) {
   const cluster::Node& follower = At(1).server().parts().member.node();
   Run("SADD k" + NumberedItems(0, 3000));
-  Run("CLUSTER VERIFY");
+  BuildTrees();
   const uint64_t before = follower.statistics().changes_in_place;
   for (const std::string line : {"SADD k a b c", "SREM k m1 m2 m3 a", "SPOP k 2"}) Run(line);
   EXPECT_EQ(follower.statistics().changes_in_place, before + 3);
@@ -326,6 +344,116 @@ TEST_F(Deltas, OfSeveralPagesAreRefusedWholeIfOnePageDiffers) {
     EXPECT_EQ(Refused(), refused + 1);
     EXPECT_EQ(StoredAt(1), 3000U);
     EXPECT_THAT(Run("DYN.QUORUM R 1 LPOS k missed", 1), HasSubstr("(integer)"));
+  }
+}
+
+TEST_F(Deltas, OfACollectionsExpiryAreSmall) {
+  Run("ZADD k" + NumberedItems(0, 150, true));
+  BuildTrees();
+  for (const std::string line : {"EXPIRE k 100", "EXPIRE k 50", "PERSIST k", "ZINCRBY k 1 m7",
+                                 "EXPIRE k 70", "PERSIST k", "EXPIRE k 1"}) {
+    SCOPED_TRACE(line);
+    EXPECT_LE(BytesOf(line), 200U);
+    EXPECT_EQ(RecordAt(1), RecordAt(0));
+    EXPECT_EQ(RootAt(1), RootAt(0));
+  }
+  EXPECT_EQ(Refused(), 0U);
+  ExpectNothingLeft();
+}
+
+TEST_F(Deltas, OfAnExpiryAreRefusedByAnOwnerThatHasMissedAWrite) {
+  Run("SADD k" + NumberedItems(0, 100));
+  Run("SADD k last");
+  cluster_.CutOff(nodes_[1]);
+  Run("SREM k m7");
+  DropHints();
+  cluster_.HealAll();
+  BytesOf("EXPIRE k 100");
+  EXPECT_EQ(Refused(), 1U);
+  EXPECT_EQ(RecordAt(1), RecordAt(0));
+}
+
+TEST_F(Deltas, OfABlockHaveItsItemsAndItsExpiry) {
+  for (const int items : {3, 150}) {
+    Run("DEL k");
+    Run("ZADD k" + NumberedItems(0, items, true));
+    const uint64_t before = MadeInPlace();
+    RunAsBlock({"ZREMRANGEBYSCORE k 0 1", "ZADD k 999 new", "ZCARD k", "EXPIREAT k 9000000001"});
+    EXPECT_EQ(Run("DYN.QUORUM R 1 EXPIRETIME k", 1), "(integer) 9000000001");
+    RunAsBlock({"EXPIREAT k 9000000000", "ZADD k -1 new"});
+    EXPECT_EQ(Run("DYN.QUORUM R 1 EXPIRETIME k", 1), "(integer) 9000000000");
+    EXPECT_EQ(MadeInPlace(), before + 2);
+    EXPECT_EQ(RecordAt(1), RecordAt(0));
+    RunAsBlock({"EXPIRE k 5", "ZADD k 7 other", "PERSIST k"});
+    EXPECT_EQ(Run("DYN.QUORUM R 1 TTL k", 1), "(integer) -1");
+    EXPECT_EQ(StoredAt(1), static_cast<size_t>(items));
+  }
+}
+
+TEST_F(Deltas, OfManyItemsAndOfPagesWithCountersAreMadeInPlace) {
+  for (const int items : {100, 3000}) {
+    Run("DEL k");
+    cluster_.Advance(25 * kSecond);
+    Run("ZADD k" + NumberedItems(0, items, true));
+    const uint64_t before = MadeInPlace();
+    Run("ZREM k" + NumberedItems(40, 80));
+    for (int i = 0; i < 5; ++i) Run("ZINCRBY k 1 m" + std::to_string(i));
+    Run("ZREM k" + NumberedItems(0, 30));
+    EXPECT_EQ(MadeInPlace(), before + 7);
+    EXPECT_EQ(RecordAt(1), RecordAt(0));
+  }
+}
+
+TEST_F(Deltas, OfIncrementsLeaveTheOwnersEqual) {
+  for (const int items : {50, 3000}) {
+    Run("DEL k");
+    cluster_.Advance(25 * kSecond);
+    Run("ZADD k" + NumberedItems(0, items, true));
+    BuildTrees();
+    for (const std::string line :
+         {"ZINCRBY k -10 m7", "ZINCRBY k -1 new", "ZADD k -2 m8", "ZINCRBY k -1 m7", "ZREM k m0"})
+      EXPECT_LE(BytesOf(line), 200U) << line;
+    EXPECT_EQ(Run("DYN.QUORUM R 1 ZRANGE k 0 3", 1), "1) \"m7\"\n2) \"m8\"\n3) \"new\"\n4) \"m1\"");
+    EXPECT_EQ(StoredAt(1), static_cast<size_t>(items));
+    const uint64_t followed = RootAt(1);
+    At(0).server().parts().replica.records().trees().DropAll();
+    BuildTrees();
+    EXPECT_EQ(followed, RootAt(0));
+  }
+  EXPECT_EQ(Refused(), 0U);
+}
+
+TEST_F(Deltas, OfAPlainWriteOfSeveralKeysAreSmall) {
+  Run("SADD k" + NumberedItems(0, 100));
+  Run("SADD d" + NumberedItems(100, 3000));
+  EXPECT_LE(BytesOf("SMOVE k d m7"), 400U);
+  EXPECT_EQ(StoredAt(1, "k"), 99U);
+  EXPECT_EQ(StoredAt(1, "d"), 2901U);
+  EXPECT_EQ(Refused(), 0U);
+}
+
+TEST_F(Deltas, OfAPlainWriteOfSeveralKeysAreTakenAllOrNone) {
+  Run("SADD k" + NumberedItems(0, 100));
+  Run("SADD d a b");
+  cluster_.CutOff(nodes_[1]);
+  Run("SADD d missed");
+  DropHints();
+  cluster_.HealAll();
+  At(0).Receive("client", "DYN.QUORUM R 1 SMOVE k d m7\r\n");
+  At(0).EndTurn();
+  cluster_.Mute(nodes_[1], nodes_[0]);
+  cluster_.Settle();
+  EXPECT_EQ(Refused(), 2U);
+  EXPECT_EQ(StoredAt(1, "k"), 100U);
+  EXPECT_EQ(StoredAt(1, "d"), 2U);
+}
+
+TEST_F(Deltas, OfAFieldsExpiryKeepItsValueBesideAnyCounter) {
+  Run("HSET k a hello b 1");
+  for (const std::string line : {"HINCRBY k b 1", "HDEL k b"}) {
+    Run(line);
+    Run("HEXPIRE k 100 FIELDS 1 a");
+    EXPECT_EQ(Run("DYN.QUORUM R 1 HGET k a", 1), "\"hello\"") << line;
   }
 }
 

@@ -106,6 +106,64 @@ TEST_P(RoundTrips, AnUpdateOfSeveralKeysOfOneTeamNeedsNoRead) {
   EXPECT_EQ(StatisticsOf(0).reads, reads);
 }
 
+TEST_P(RoundTrips, ASortWithoutPatternsWaitsForNoOtherCommand) {
+  Run(0, "RPUSH {t}a 2 1");
+  EXPECT_THAT(AfterOneRoundTrip("RPUSH {t}a 3\r\nSORT {t}a STORE {t}b\r\nRPUSH {t}b 4\r\n"),
+              ElementsAre("(integer) 3", "(integer) 3", "(integer) 4"));
+}
+
+TEST_P(RoundTrips, DecisionsThatChangeNothingShareOneWithTheCommandsBehindThem) {
+  Run(0, "SET {t}plain 1");
+  for (int i = 0; i < 100; ++i) Run(0, "SET {t}first 1 NX");  // none is refused
+  EXPECT_THAT(AfterOneRoundTrip("LPOP {t}q\r\nLPOP {t}q\r\nRPUSH {t}q a\r\nLPOP {t}q\r\n"),
+              ElementsAre("(nil)", "(nil)", "(integer) 1", "\"a\""));
+}
+
+TEST_P(RoundTrips, ADecisionThatChangedNothingDoesNotRunAgainBehindALaterWrite) {
+  for (int i = 0; i < 100; ++i) Run(0, "SET {t}first 1 NX");
+  Owner(0).Receive("client", "LPOP {t}q\r\nRPUSH {t}q a\r\n");
+  Owner(0).EndTurn();
+  Owner(0).TakePeerOutput();
+  cluster_.CutOff(nodes_[0]);
+  cluster_.HealAll();
+  cluster_.Advance(2 * kSecond);
+  EXPECT_THAT(Replies(), ElementsAre(StartsWith("(error)"), testing::_));
+  EXPECT_EQ(Run(1, "LLEN {t}q"), "(integer) 1");
+}
+
+TEST_P(RoundTrips, AnUpdateThatChangesNothingNeedsNoneUnderALease) {
+  Run(0, "SADD {t}s a");
+  Run(0, "SADD {t}s a");  // which asks for the lease
+  cluster_.Advance(200'000);
+  EXPECT_EQ(Owner(0).Exchange("client", "SADD {t}s a\r\n"), ":0\r\n");
+  // Only this node has the member so far.
+  ASSERT_EQ(Owner(0).Exchange("other", "SADD {t}s b\r\n"), "");
+  EXPECT_EQ(Owner(0).Exchange("client", "SADD {t}s b\r\n"), "");
+  cluster_.Settle();
+  EXPECT_THAT(Replies(), ElementsAre("(integer) 0"));
+  cluster_.Stall(nodes_[1]);
+  cluster_.Stall(nodes_[2]);
+  Owner(0).Advance(240'000);  // the lease ends, and the owners still count as well
+  EXPECT_EQ(Owner(0).Exchange("client", "SADD {t}s a\r\n"), "");
+}
+
+TEST_P(RoundTrips, AReadThatWasForwardedOrHasWaitedAsksNoReplicaUnderALease) {
+  const auto read = [this] {
+    EXPECT_EQ(Run(nodes_.size() - 1, "LLEN {t}none"), "(integer) 0");
+    Owner(0).Receive("client", "RPUSH {t}q a b\r\nLPOP {t}q 2\r\nLLEN {t}q\r\n");
+    cluster_.Settle();
+    EXPECT_EQ(Replies().at(2), "(integer) 0");
+  };
+  const auto reads = [this] {
+    return StatisticsOf(0).reads + StatisticsOf(1).reads + StatisticsOf(2).reads;
+  };
+  read();  // which asks for the leases
+  cluster_.Advance(200'000);
+  const uint64_t before = reads();
+  read();
+  EXPECT_EQ(reads(), before);
+}
+
 TEST_P(RoundTrips, AChangeOfManyPagesIsMadeInPlace) {
   Run(0, "SADD {t}s" + NumberedItems(0, 2000));
   const uint64_t in_place = StatisticsOf(1).changes_in_place;
