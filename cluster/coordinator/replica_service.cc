@@ -150,7 +150,7 @@ ReplicaService::Block ReplicaService::BeginBlock(std::span<const Message> messag
 // Returns why this replica refuses all copies of a block, or kNone. With a full disk it refuses all
 // if any needs room, or it would store the block's deletions without its values. If one copy names
 // another actor than this replica's, it refuses all too, so that they are sent again together.
-// So it does if one of the deltas does not fit.
+// If one delta does not fit, it refuses all and asks for whole copies.
 Refusal ReplicaService::WhyNotBlock(std::span<const Message> messages) {
   const auto needs_room = [](const Message& each) {
     const auto* const copy = std::get_if<Replicate>(&each);

@@ -282,7 +282,7 @@ TEST_F(Deltas, OfAFewItemsAreMadeInPlaceAndLeaveTheOwnersEqual) {
   for (const int items : {20, 3000}) {
     Run("DEL k");
     Run("SADD k" + NumberedItems(0, items));
-    BuildTrees();  // builds the Merkle trees, which follow each change from now on
+    BuildTrees();  // they follow each change from now on
     const uint64_t before = follower.statistics().changes_in_place;
     for (const std::string line : {"SREM k m7", "SADD k m7", "SPOP k"}) Run(line);
     EXPECT_EQ(follower.statistics().changes_in_place, before + 3);
