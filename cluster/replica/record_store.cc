@@ -214,10 +214,10 @@ void RecordStore::EditExpiry(StoredRecord& record, const Element* expiry) {
 // may be views into the engine, which a write invalidates.
 size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   open_keys_.BeforeChange(*engine_, record.store_key);
-  DropExpired(record.container, now_ms);
+  const bool is_packed = !record.packed.empty();
+  if (!is_packed) DropExpired(record.container, now_ms);
   const Partition partition = record.partition();
   if (trees_.Follows(partition)) NoteChange(record, DigestNow(record));
-  const bool is_packed = !record.packed.empty();
   ActorTable& actors = vnodes_.ActorsOf(partition);
   is_packed ? EncodeStored(record.store_key, record.container, record.packed, actors, bytes_)
             : EncodeStored(record.store_key, record.container, actors, bytes_,
@@ -303,8 +303,10 @@ void RecordStore::Put(const StoredRecord& record, bool is_live) {
     engine_->PutRemains(Keyspace::kData, record.store_key, bytes_);
   } else if (record.is_page() || is_hyperloglog ||
              record.bytes >= (has_string ? kEditedString : kEditedCollection)) {
-    record.is_edited() ? PutEdited(record)
-                       : engine_->Edit(Keyspace::kData, record.store_key, bytes_);
+    // PutEdited knows only of unchanged items, so it would log a record of counters whole.
+    const bool is_mostly_items =
+        record.is_edited() && 2 * record.packed.bytes.size() > bytes_.size();
+    is_mostly_items ? PutEdited(record) : engine_->Edit(Keyspace::kData, record.store_key, bytes_);
   } else {
     engine_->Put(Keyspace::kData, record.store_key, bytes_);
   }
