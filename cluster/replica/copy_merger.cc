@@ -136,11 +136,13 @@ bool CopyMerger::MakeInPlace(const KeyRef& ref, const Container& changed, const 
   }
   if (made == DeltaApplier::Made::kRefused) return false;
   if (made == DeltaApplier::Made::kNow) records_.feed().Note(ref, Cause::kCopy, dots);
+  Context brought;
   ForEachPart(changed, [&](const Container& part) {
     ObserveClocks(part, now_ms);
     ObserveTerm(partition, part);
-    ReceiveAll(partition, part.context, dots);
+    if (changed.paging) brought.Join(part.context);
   });
+  ReceiveAll(partition, changed.paging ? brought : changed.context, dots);
   return true;
 }
 
@@ -341,9 +343,9 @@ void CopyMerger::ObserveTerm(Partition partition, const Container& copy) {
 void CopyMerger::ReceiveAll(Partition partition, const Context& brought,
                             std::span<const Dot> dots) {
   if (!records_.ownership().Owns(partition)) return;
+  const ReceivedDots& received = records_.vnodes().Of(partition).received;
   for (const Dot& dot : dots) {
-    if (brought.Covers(dot) && !records_.vnodes().HasReceived(partition, dot))
-      records_.vnodes().Receive(partition, dot);
+    if (brought.Covers(dot) && !received.Has(dot)) records_.vnodes().Receive(partition, dot);
   }
 }
 

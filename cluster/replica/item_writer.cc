@@ -275,11 +275,16 @@ std::vector<ItemPlace> ItemWriter::SavePage(LargeCollection& large, PageRange ra
   if (page.packed.empty())
     cuts = CutsOf(page.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0),
                   keeps_to_release_03_ ? Cuts::kCoarse : Cuts::kFineIfNeeded);
-  // A split moves the page's counters out of `page` and into the new pages. A delta would be built
-  // from `page` and needs these counters, so this change gets no delta.
-  if (!cuts.empty() && !page.container.element_counters.empty()) in_place_.reset();
-  counted&& cuts.empty() ? pages_->SaveCounted(large, range, page, *counted)
-                         : pages_->Save(large, range, page, cuts);
+  if (cuts.empty()) {
+    counted ? pages_->SaveCounted(large, range, page, *counted) : pages_->Save(large, range, page);
+  } else {
+    // A split takes the counters out of `page`, and the delta needs them. Release 0.3 sends no
+    // such delta, and gets none.
+    ElementCounters counters = page.container.element_counters;
+    if (keeps_to_release_03_ && !counters.empty()) in_place_.reset();
+    pages_->Save(large, range, page, cuts);
+    page.container.element_counters = std::move(counters);
+  }
   touched_.push_back(range);
   return cuts;
 }

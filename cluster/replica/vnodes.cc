@@ -244,13 +244,13 @@ void Vnodes::NoteOwn(Partition partition) {
   Note(partition, {vnode.actor, vnode.counter}, kOwnBit | (vnode.rebuilding ? kRebuildingBit : 0));
 }
 
-void Vnodes::Note(Partition partition, Dot dot, uint64_t flags) {
+[[gnu::flatten]] void Vnodes::Note(Partition partition, Dot dot, uint64_t flags) {
   char bytes[2 + 2 * kMaxVarintBytes];
   StoreBig<2>(partition | flags, bytes);
   Held& held = At(partition);
   char* end = PutVarint(held.vnode.actors.NumberOf(dot.actor), bytes + 2);
   end = PutVarint(dot.number, end);
-  entry_.append(bytes, end);
+  entry_.append(bytes, static_cast<size_t>(end - bytes));
   held.period = period_;
   NoteActors(partition);
 }

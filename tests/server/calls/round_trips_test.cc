@@ -172,6 +172,31 @@ TEST_P(RoundTrips, AChangeOfManyPagesIsMadeInPlace) {
   EXPECT_EQ(Run(1, "DYN.QUORUM R 1 SCARD {t}s"), "(integer) 2010");
 }
 
+TEST_P(RoundTrips, AFollowerNotesEachDotOfAChangeOfManyPagesOnce) {
+  Run(0, "SADD {t}s" + NumberedItems(0, 2000));
+  const uint64_t receipts = ReplicaOf(1).vnodes().receipts();
+  Run(0, "SADD {t}s" + NumberedItems(2000, 2050));
+  EXPECT_EQ(ReplicaOf(1).vnodes().receipts(), receipts + 50);
+}
+
+TEST_P(RoundTrips, AnIncrementThatSplitsItsPageIsMadeInPlace) {
+  for (int i = 0; i < 300; ++i) Run(0, fmt::format("ZADD {{t}}z {0} m{0}", i));
+  const auto pages = [this](size_t owner) {
+    return ReplicaOf(owner).pages().Find(cluster::KeyRef{0, "{t}z"})->directory.pages();
+  };
+  const uint64_t pages_before = pages(0);
+  const uint64_t in_place = StatisticsOf(1).changes_in_place;
+  for (int i = 0; i < 300; ++i) Run(0, fmt::format("ZINCRBY {{t}}z {} m{}", 1000 - 2 * i, i));
+  ASSERT_GT(pages(0), pages_before);
+  EXPECT_EQ(StatisticsOf(1).changes_in_place, in_place + 300);
+  EXPECT_EQ(Run(0, "ZRANK {t}z m0"), "(integer) 299");
+  const std::string all = "DYN.QUORUM R 1 ZRANGE {t}z 0 -1 WITHSCORES";
+  for (const size_t follower : {1, 2}) {
+    EXPECT_EQ(pages(follower), pages(0));
+    EXPECT_EQ(Run(follower, all), Run(0, all));
+  }
+}
+
 TEST_P(RoundTrips, CountersThatComeAndGoAreChangedInPlace) {
   const auto come_and_go = [this](int first, int end) {
     for (int i = first; i < end; ++i) {
@@ -182,8 +207,7 @@ TEST_P(RoundTrips, CountersThatComeAndGoAreChangedInPlace) {
   come_and_go(0, 300);
   const uint64_t in_place = StatisticsOf(1).changes_in_place;
   come_and_go(300, 400);
-  // A page with counters that is split goes whole.
-  EXPECT_GT(StatisticsOf(1).changes_in_place, in_place + 140);
+  EXPECT_EQ(StatisticsOf(1).changes_in_place, in_place + 200);
   for (size_t owner = 0; owner < 3; ++owner)
     EXPECT_EQ(Run(owner, "DYN.QUORUM R 1 HMGET {t}h f397 f398 f399"),
               "1) (nil)\n2) \"1\"\n3) \"1\"");
