@@ -78,6 +78,32 @@ void SortAfterChange(std::span<Element> elements) {
   }
 }
 
+// Returns the value of a list's item, at less cost than Read. The head of such an item has only
+// varints (element_codec.h). If they are as few as its flags allow, none is the length of a name.
+std::string_view ReadValueInList(PackedWalk& walk) {
+  const std::string_view body = walk.body();
+  const auto flags = static_cast<uint8_t>(body[0]);
+  const size_t head = flags & kHeadLength;
+  const auto varints =
+      std::ranges::count_if(body.substr(1, head), [](uint8_t byte) { return byte < 0x80; });
+  const int fewest =
+      1 + ((flags & kDotFollows) != 0 ? 1 : 0) + ((flags & kClockFollows) != 0 ? 1 : 0);
+  return head < body.size() && varints == fewest ? body.substr(1 + head) : walk.Read().value;
+}
+
+// Returns the last `count` items of `packed` and the puts of `change` together, in their order.
+// Returns none if the bytes are damaged.
+auto LastWithPuts(const PackedElements& packed, const ElementsChange& change, uint64_t count) {
+  boost::container::small_vector<Element, 2 * kFewLookups> last;
+  PackedWalk walk(packed);
+  walk.Advance(packed.count - std::min(count, packed.count));
+  while (walk.Next()) last.push_back(walk.Read());
+  for (const ElementsChange::Put& put : change.puts) last.push_back(NewElementOf(put, change.type));
+  SortAfterChange({last.data(), last.size()});
+  last.erase(last.begin(), last.end() - static_cast<ptrdiff_t>(walk.is_damaged() ? 0 : count));
+  return last;
+}
+
 }  // namespace
 
 class SmallCollection::Index {
@@ -129,16 +155,20 @@ SmallCollection::~SmallCollection() = default;
 // ---- reading the items
 
 // Whether `count` items from the rank `first` on are packed, and have kept their ranks. They have
-// if the change only adds a few items behind them, as before the trim of a capped collection.
+// if the change only touches a few items behind them, as at the other end of a queue.
 bool SmallCollection::AreAsPacked(uint64_t first, uint64_t count) const {
   if (packed_.empty() || lacks_counts_) return false;
   if (change_.empty()) return true;
   PackedWalk walk(packed_);
-  if (!change_.dropped.empty() || change_.puts.size() > kFewChanges || count == 0 ||
+  if (std::max(change_.dropped.size(), change_.puts.size()) > kFewChanges || count == 0 ||
       !walk.Advance(first) || !walk.Advance(count))
     return false;
-  return std::ranges::all_of(change_.puts,
-                             [last = walk.order()](const auto& put) { return put.order > last; });
+  const ItemOrder last = walk.order();
+  const auto is_behind = [&](ItemPlace place) {
+    return type_ == Type::kList && place > ItemPlaceOf(type_, {}, last);
+  };
+  return std::ranges::all_of(change_.dropped_at, is_behind) &&
+         std::ranges::all_of(change_.puts, [last](const auto& put) { return put.order > last; });
 }
 
 // A new item has the index that CopyItems would give it.
@@ -191,7 +221,7 @@ void SmallCollection::NoteFound(PackedWalk& walk) {
 }
 
 // Items that cannot be read become empty elements.
-void SmallCollection::UnpackItems() {
+[[gnu::flatten]] void SmallCollection::UnpackItems() {
   unpacked_.reserve(packed_.count);
   PackedWalk walk(packed_);
   while (walk.Next()) unpacked_.push_back(walk.Read());
@@ -235,16 +265,17 @@ void SmallCollection::MergeSiblings() {
 // Adds to `size_` the items that have nothing but increments.
 void SmallCollection::NoteCounters() {
   const ElementCounters& counters = container_->element_counters;
-  if (!IsAnyLive(counters)) return;
+  CounterFinder finder(counters, type_);
+  if (finder.size() == 0) return;
   lacks_counts_ = true;
   if (is_copy_) return AddCounts();
-  if (counters.size() <= kFewLookups || size_ == 0) {
+  if (size_ == 0) return void(size_ = finder.size());
+  if (finder.size() <= kFewLookups) {
     for (const ElementCounter& each : counters)
       size_ += each.type == type_ && each.counter.IsLive() && FindStored(each.name) == nullptr;
     lookups_ = 0;
     return;
   }
-  CounterFinder finder(counters, type_);
   size_t left = finder.size();
   PackedWalk walk(packed_);
   while (left > 0 && walk.Next()) left -= finder.Find(walk.ReadName()).has_value();
@@ -287,7 +318,7 @@ std::optional<Item> SmallCollection::FindAndCount(std::string_view name) {
   return item;
 }
 
-void SmallCollection::AddSum(const Counter& counter, Element& element) {
+[[gnu::flatten]] void SmallCollection::AddSum(const Counter& counter, Element& element) {
   if (type_ == Type::kSortedSet) {
     element.order = OrderOf(counter.SumOfScores(ScoreOf(element.order)));
   } else if (const auto base = IntegerIn(element.value)) {
@@ -302,9 +333,9 @@ void SmallCollection::AddCounts() {
   const ElementCounters none;
   const ElementCounters& counters = container_ == nullptr ? none : container_->element_counters;
   if (!is_copy_) size_ = packed_.empty() ? items_.size() : packed_.count;
-  copy_.reserve(size_ + counters.size() + 1);
-  CopyItems();
   CounterFinder finder(counters, type_);
+  copy_.reserve(size_ + finder.size() + 1);
+  CopyItems();
   boost::container::small_vector<bool, kFewItems> has_element(counters.size());
   for (size_t i = 0, left = finder.size(); i < copy_.size() && left > 0; ++i) {
     const auto counter = copy_[i].type == kGap ? std::nullopt : finder.Find(copy_[i].name);
@@ -395,11 +426,20 @@ void SmallCollection::Range(uint64_t first, uint64_t count, const Each& each) {
     PackedWalk walk(packed_);
     walk.Advance(first);
     for (uint64_t i = 0; i < count && walk.Next(); ++i) {
-      const Item item = type_ == Type::kList ? Show(walk.Read()) : walk.ReadNamed();
+      const Item item =
+          type_ == Type::kList ? Item{.value = ReadValueInList(walk)} : walk.ReadNamed();
       if (i == 0 && type_ == Type::kStream) bookmark_ = {first, walk.begin(), item.name};
       each(item);
     }
     is_damaged_ = is_damaged_ || walk.is_damaged();
+    return;
+  }
+  // Each XADD of a block looks at the end of its stream.
+  if (!packed_.empty() && !lacks_counts_ && change_.dropped.empty() && first < size_ &&
+      count == size_ - first && std::max<size_t>(count, change_.puts.size()) <= kFewLookups) {
+    const auto last = LastWithPuts(packed_, change_, count);
+    is_damaged_ = is_damaged_ || last.empty();
+    for (const Element& element : last) each(Show(element));
     return;
   }
   const std::span<const Element> items = Items();

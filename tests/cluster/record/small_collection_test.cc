@@ -22,14 +22,38 @@ std::string TextOf(const Item& item) {
   return std::string(item.name) + "=" + std::string(item.value) + std::to_string(item.score) + " ";
 }
 
+std::string TextOf(Collection& items, uint64_t first, uint64_t count) {
+  std::string text;
+  items.Range(first, count, [&text](const Item& item) { text += TextOf(item); });
+  return text;
+}
+
+// As Step, for a list.
+std::string StepInList(Collection& list, Random& random) {
+  const uint64_t rank =
+      random.Percent(50) ? random.Below(list.size()) : random.Below(2) * (list.size() - 1);
+  const std::string name = NameOf(random.Below(100));
+  const std::string_view value = name;
+  switch (random.Below(6)) {
+    case 0: list.Erase(rank, 1); break;
+    case 1: list.Insert(rank + random.Below(2), {&value, 1}); break;
+    case 2: list.Replace(rank, value); break;
+    case 3: return TextOf(list.At(rank));
+    case 4: return TextOf(list, list.size() - 2, 2);
+    default: return TextOf(list, rank, 3);
+  }
+  return std::to_string(list.size());
+}
+
 // Makes one call, and returns its result. The names that it passes end with the call, as a
 // command's do.
 std::string Step(Collection& items, Random& random) {
+  if (items.type() == Type::kList) return StepInList(items, random);
   const bool has_scores = items.type() == Type::kSortedSet;
   const std::string name = NameOf(random.Below(6) * 16);
   const uint64_t rank = random.Below(items.size());
   const double score = has_scores ? static_cast<double>(rank) : 0;
-  switch (random.Below(12)) {
+  switch (random.Below(13)) {
     case 0: items.Erase(rank, std::min<uint64_t>(items.size() - rank, random.Below(4))); break;
     case 1: return TextOf(items.At(rank));
     case 2: return has_scores ? std::to_string(items.CountBelow(score, random.Percent(50))) : "";
@@ -48,6 +72,7 @@ std::string Step(Collection& items, Random& random) {
       items.Range(rank, 3, note);
       return text;
     }
+    case 11: return TextOf(items, items.size() - 2, 2);
     case 4:
     case 5: return items.Remove(name) ? "removed" : "absent";
     case 6:
@@ -91,6 +116,9 @@ class PackedItems : public testing::Test {
                           : IncrementScore(container_, name, dot, 5);
       if (i % 4 == 0) ResetCount(container_, type, name);
     }
+    Pack();
+  }
+  void Pack() {
     EncodeStored("key", container_, actors_, record_);
     ASSERT_TRUE(DecodeStored("key", record_, actors_, rest_, &packed_));
     ASSERT_EQ(packed_.count, kItems);
@@ -112,6 +140,26 @@ TEST_F(PackedItems, AnswerAndChangeAsDecodedOnes) {
       ASSERT_EQ(Story({packed_, &rest_, options}, seed), Story({&container_, type, options}, seed))
           << seed;
     }
+  }
+}
+
+// The items have all forms of a head: with a dot, an actor, a clock, an odd order, and a name.
+TEST_F(PackedItems, OfAListAnswerAndChangeAsDecodedOnes) {
+  for (uint64_t i = 0; i < kItems; ++i) {
+    Element item{.dot = {ActorId{i % 5 == 4 ? 8U : 7U}, i < 20 ? i + 1 : 1000 * i},
+                 .hlc = Hlc::At(i % 2 == 0 ? 0 : 5000),
+                 .type = Type::kList,
+                 .order = kMiddlePlace + i * kPlaceStep + (i % 7 == 6 ? 3 : 0),
+                 .value = names_.OwnCopy(NameOf(i))};
+    if (i % 3 == 2) item.name = names_.OwnCopy(WholePathOf(item));
+    Put(container_, item);
+  }
+  Pack();
+  const SmallCollection::Options options{.lasts = true};
+  for (uint64_t seed = 0; seed < 2000; ++seed) {
+    ASSERT_EQ(Story({packed_, &rest_, options}, seed),
+              Story({&container_, Type::kList, options}, seed))
+        << seed;
   }
 }
 
