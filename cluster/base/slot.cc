@@ -69,7 +69,7 @@ Slot RedisSlotOf(std::string_view key) {
   return Crc16(HashTag(key)) % kSlotCount;
 }
 
-Slot SlotOf(std::string_view key) {
+[[gnu::flatten]] Slot SlotOf(std::string_view key) {
   if (ring_hash_in_use == RingHash::kCrc16) return RedisSlotOf(key);
   const auto digest = Md5(HashTag(key));
   return static_cast<Slot>(digest[0] << 6 | digest[1] >> 2);

@@ -321,22 +321,25 @@ void Put(Container& container, const Element& element) {
   }
 }
 
-void PutAll(Container& container, std::span<const Element> elements) {
+[[gnu::flatten]] void PutAll(Container& container, std::span<const Element> elements) {
   constexpr size_t kFew = 8;
   if (elements.size() <= kFew) {
     for (const Element& element : elements) Put(container, element);
     return;
   }
-  for (const Element& element : elements) Note(container, element.dot);
+  // The last dot extends the interval of the first over all others.
+  Note(container, elements.front().dot);
+  Note(container, elements.back().dot);
   Elements& all = container.elements;
   const auto kept = std::ssize(all);
   all.insert(all.end(), elements.begin(), elements.end());
   const auto added = all.begin() + kept;
-  if (!std::is_sorted(added, all.end(), StandsBefore)) std::sort(added, all.end(), StandsBefore);
+  const auto before = [](const Element& a, const Element& b) { return StandsBefore(a, b); };
+  if (!std::is_sorted(added, all.end(), before)) std::sort(added, all.end(), before);
   if (kept == 0 || StandsBefore(*std::prev(added), *added)) return;
   Elements merged;
   merged.reserve_back(all.size());
-  std::merge(all.begin(), added, added, all.end(), std::back_inserter(merged), StandsBefore);
+  std::merge(all.begin(), added, added, all.end(), std::back_inserter(merged), before);
   all = std::move(merged);
 }
 

@@ -229,7 +229,7 @@ char* PutContainer(const Actors& actors, const Container& container, uint8_t fla
   return at;
 }
 
-void TakeContext(ContainerReader& in, Context& context, DecisionNumber& decision) {
+[[gnu::flatten]] void TakeContext(ContainerReader& in, Context& context, DecisionNumber& decision) {
   ActorId before{};
   for (uint64_t actors = in.Varint(); actors > 0 && in.ok(); --actors) {
     const ActorId actor = in.Actor();
@@ -389,7 +389,10 @@ void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
 }
 
 void TakePages(ContainerReader& in, std::vector<Page>& pages) {
-  for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
+  constexpr uint64_t kMostReserved = 128;  // the count may be damaged
+  const uint64_t count = in.Varint();
+  pages.reserve(std::min(count, kMostReserved));
+  for (uint64_t left = count; left > 0 && in.ok(); --left) {
     auto& [range, page] = pages.emplace_back();
     range = TakeRange([&in] { return in.Little<8>(); });
     TakeContainer(in, 0, page);

@@ -22,10 +22,11 @@ bool Contains(const Context::Interval& outer, const Context::Interval& inner) {
 }  // namespace
 
 bool Context::Covers(Dot dot) const {
-  return std::any_of(intervals_.begin(), intervals_.end(), [dot](const Interval& interval) {
+  for (const Interval& interval : intervals_) {
     const bool from = interval.first <= dot.number || IsPlanted(Mutation::kContextsAreMaxima);
-    return interval.actor == dot.actor && from && dot.number <= interval.last;
-  });
+    if (interval.actor == dot.actor && from && dot.number <= interval.last) return true;
+  }
+  return false;
 }
 
 bool Context::Includes(const Context& other) const {

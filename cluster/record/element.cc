@@ -18,8 +18,8 @@ auto PlaceOfCounter(Counters& counters, Type type, std::string_view name) {
 
 }  // namespace
 
-const ElementCounter* FindCounter(const ElementCounters& counters, Type type,
-                                  std::string_view name) {
+[[gnu::flatten]] const ElementCounter* FindCounter(const ElementCounters& counters, Type type,
+                                                   std::string_view name) {
   const auto at = PlaceOfCounter(counters, type, name);
   return at == counters.end() || at->type != type || at->name != name ? nullptr : &*at;
 }
@@ -77,7 +77,7 @@ bool IsAnyLive(const ElementCounters& counters) {
                              [](const ElementCounter& each) { return each.counter.IsLive(); });
 }
 
-bool HasResetEntry(const ElementCounters& counters) {
+[[gnu::flatten]] bool HasResetEntry(const ElementCounters& counters) {
   return std::ranges::any_of(counters, [](const ElementCounter& each) {
     return !std::ranges::all_of(each.counter.entries(), &Counter::Entry::IsLive);
   });

@@ -107,7 +107,7 @@ char* PutElementOrder(const ElementBase& base, ItemOrder order, char* at) {
   return PutVarint(ZigZag(static_cast<uint64_t>(steps)) << 1, at);
 }
 
-ElementBase TakeElementBase(ContainerReader& in, uint8_t type_byte) {
+[[gnu::flatten]] ElementBase TakeElementBase(ContainerReader& in, uint8_t type_byte) {
   const Type type = TypeOfByte(type_byte);
   ElementBase base(type);
   base.has_expiries = type_byte == kExpiringFields;

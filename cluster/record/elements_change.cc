@@ -5,7 +5,7 @@
 namespace cartwheel::cluster {
 
 // A string that grows within its capacity leaves its bytes where they are.
-std::string_view ElementsChange::OwnCopy(std::string_view bytes) {
+[[gnu::flatten]] std::string_view ElementsChange::OwnCopy(std::string_view bytes) {
   constexpr size_t kLeastRoom = 127;
   constexpr size_t kMostRoom = 16 << 10;
   if (bytes.empty()) return {};

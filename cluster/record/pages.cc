@@ -20,6 +20,21 @@ size_t StoredBytesOf(const ElementCounter& counter) {
   return counter.name.size() + kEntry * counter.counter.entries().size();
 }
 
+// Returns the element's place, of which only the coarse bits need be right if `is_coarse`. The
+// place of a stream's item is dear to work out, but its order has those bits.
+ItemPlace PlaceAmongCuts(const Element& element, bool is_coarse) {
+  return is_coarse && element.type == Type::kStream ? ItemPlace(element.order) : element.place();
+}
+
+// Returns the elements whose types have places in the range, and perhaps others.
+std::span<const Element> ElementsNear(const Elements& elements, PageRange range) {
+  if (elements.empty()) return {};
+  const Type type = elements.front().type;
+  const bool is_elsewhere = type == elements.back().type && type != Type::kExpiry &&
+                            !QuarterOf(type == Type::kStream ? Type::kList : type).Overlaps(range);
+  return {elements.data(), is_elsewhere ? 0 : elements.size()};
+}
+
 // Returns the place at which a page can be cut between two items, if there is one.
 std::optional<ItemPlace> CutBetween(ItemPlace before, ItemPlace behind, Cuts allowed) {
   if (before.coarse != behind.coarse) return ItemPlace(behind.coarse);
@@ -48,10 +63,15 @@ Container AsPaged(Container container) {
   if (container.paging) return container;
   Paging& paging = container.paging.emplace();
   if (container.context.empty()) return container;
-  paging.pages.push_back({{}, PartOf(container, {})});
-  EraseElements(container.elements, [](const Element& each) { return each.type != Type::kExpiry; });
-  container.element_counters.clear();
-  container.has_siblings = false;
+  Container& page = paging.pages.emplace_back().container;
+  page.context = container.context;
+  page.own_contiguous = container.own_contiguous;
+  page.element_counters.swap(container.element_counters);
+  page.elements.swap(container.elements);
+  for (; !page.elements.empty() && page.elements.back().type == Type::kExpiry;
+       page.elements.pop_back())
+    container.elements.push_front(page.elements.back());
+  if (std::exchange(container.has_siblings, false)) NoteSiblings(page);
   return container;
 }
 
@@ -77,17 +97,16 @@ std::vector<Page> Cut(const Container& page, PageRange range, std::span<const It
   const auto index_at = [cuts](ItemPlace place) {
     return static_cast<size_t>(std::ranges::upper_bound(cuts, place) - cuts.begin());
   };
-  // The place of a stream's item is dear to work out. Its order is the coarse part of that place.
   const auto is_coarse = [](ItemPlace border) { return border.fine == 0; };
   const bool are_coarse = is_coarse(range.first) && is_coarse(range.last.next()) &&
                           std::ranges::all_of(cuts, is_coarse);
   std::vector<std::pair<const Element*, size_t>> placed;
-  placed.reserve(page.elements.size());
+  const std::span<const Element> elements = ElementsNear(page.elements, range);
+  placed.reserve(elements.size());
   std::vector<size_t> counts(parts.size());
-  for (const Element& element : page.elements) {
+  for (const Element& element : elements) {
     if (element.type == Type::kExpiry) continue;
-    const ItemPlace place =
-        are_coarse && element.type == Type::kStream ? ItemPlace(element.order) : element.place();
+    const ItemPlace place = PlaceAmongCuts(element, are_coarse);
     if (range.Has(place)) ++counts[placed.emplace_back(&element, index_at(place)).second];
   }
   for (size_t i = 0; i < parts.size(); ++i) parts[i].container.elements.reserve(counts[i]);
@@ -127,10 +146,11 @@ std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes, Cuts all
     return {*cut};
   std::vector<std::pair<ItemPlace, size_t>> items;
   items.reserve(page.elements.size() + page.element_counters.size());
-  for (const Element& each : page.elements) items.emplace_back(each.place(), StoredBytesOf(each));
+  for (const Element& each : page.elements)
+    items.emplace_back(PlaceAmongCuts(each, allowed == Cuts::kCoarse), StoredBytesOf(each));
   for (const ElementCounter& each : page.element_counters)
     items.emplace_back(each.place(), StoredBytesOf(each));
-  std::ranges::sort(items);
+  if (!std::ranges::is_sorted(items)) std::ranges::sort(items);
   size_t filled = items.front().second;
   for (size_t i = 1; i < items.size(); ++i) {
     const auto [place, bytes] = items[i];

@@ -24,8 +24,8 @@ bool WasRemoved(const Counter::Entry& entry, const Counter* counter, const Recei
   return received.Has(entry.last()) && !IsPlanted(Mutation::kIgnoresReceived);
 }
 
-void DropRemovedAtPeer(Container& container, const Container* at_peer,
-                       const ReceivedDots& peer_received) {
+[[gnu::flatten]] void DropRemovedAtPeer(Container& container, const Container* at_peer,
+                                        const ReceivedDots& peer_received) {
   const auto gone = std::remove_if(
       container.versions.begin(), container.versions.end(),
       [&](const Version& version) { return WasRemoved(version, at_peer, peer_received); });

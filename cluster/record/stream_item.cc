@@ -44,8 +44,13 @@ class PlaceBits {
 
   // Adds the lowest `bits` of the number.
   PlaceBits& Add(uint64_t number, int bits) {
+    if (bits <= coarse_left_) [[likely]] {
+      coarse_left_ -= bits;
+      place_.coarse |= (number & ((uint64_t{1} << bits) - 1)) << coarse_left_;
+      return *this;
+    }
     const int coarse_bits = AddTo(place_.coarse, coarse_left_, number, bits);
-    if (coarse_bits < bits) AddTo(place_.fine, fine_left_, number, bits - coarse_bits);
+    AddTo(place_.fine, fine_left_, number, bits - coarse_bits);
     return *this;
   }
   // Adds a group number in Elias's gamma code: group 0 takes one bit, groups 1 and 2 take three.
@@ -126,7 +131,7 @@ std::string NameOfEntry(StreamId id) {
   return WithStreamId(FirstNameOf(StreamPart::kEntry), id);
 }
 
-StreamName ReadStreamName(std::string_view name) {
+[[gnu::flatten]] StreamName ReadStreamName(std::string_view name) {
   using enum StreamPart;
   if (name.empty()) return {};
   StreamName read{.part = static_cast<StreamPart>(name[0])};
@@ -145,7 +150,7 @@ std::string_view ConsumerOfPending(std::string_view value) {
   return in.Rest();
 }
 
-ItemPlace PlaceOfStreamItem(std::string_view name) {
+[[gnu::flatten]] ItemPlace PlaceOfStreamItem(std::string_view name) {
   const StreamName read = ReadStreamName(name);
   switch (read.part) {
     using enum StreamPart;

@@ -281,7 +281,7 @@ const DirectoryEntry* PageDirectory::ChangedFrom(ItemPlace place, uint64_t since
   return nullptr;
 }
 
-DirectoryEntry PageDirectory::At(ItemPlace place) const {
+[[gnu::flatten]] DirectoryEntry PageDirectory::At(ItemPlace place) const {
   if (const Entry* const found = LastFoundAt(place)) return *found;
   PageRange gap = QuarterOf(place);
   const size_t index = ChunkAt(place);

@@ -13,7 +13,7 @@ namespace cartwheel::cluster {
 
 PageMerger::PageMerger(PageStore& pages, Rule rule, std::span<const Dot> dots)
     : pages_(pages), records_(pages.records()), rule_(rule), dots_(dots.begin(), dots.end()) {
-  std::ranges::sort(dots_);
+  if (!std::ranges::is_sorted(dots_)) std::ranges::sort(dots_);
 }
 
 void PageMerger::Split(PageStore& pages, StoredRecord& record, bool cuts) {
@@ -231,10 +231,13 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
 // filled. So only dots near the received ones are noted as received. The others are noted in the
 // root (Paging::strays), and count as received after the owners have compared.
 void PageMerger::NoteNewDots(const Container& theirs, const Container& here) {
+  const bool is_owner = owns();
+  const ReceivedDots& known = received();
+  if (is_owner && IsAllReceived(theirs.context, known)) return;
   for (const Dot dot : LiveDotsOfItems(theirs)) {
     if (here.context.Covers(dot)) continue;
-    if (owns() && (received().Has(dot) || std::ranges::binary_search(dots_, dot))) continue;
-    if (owns() && dot.number <= received().BaseOf(dot.actor) + pages_.slice() * pages_.slice()) {
+    if (is_owner && (std::ranges::binary_search(dots_, dot) || known.Has(dot))) continue;
+    if (is_owner && dot.number <= known.BaseOf(dot.actor) + pages_.slice() * pages_.slice()) {
       records_.vnodes().Receive(large_->partition(), dot);
     } else if (!strays_.Covers(dot)) {
       Context around;
