@@ -162,7 +162,9 @@ bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& comm
   const auto is_being_read = [&](std::string_view key) {
     return session.seen.IsAsking(cluster::PartitionOfKey(key));
   };
-  if ((command.HasFlag(kWrite) || IsBlock(command)) && names_any(is_being_read)) return true;
+  if (session.seen.is_asking() && (command.HasFlag(kWrite) || IsBlock(command)) &&
+      names_any(is_being_read))
+    return true;
   const bool is_script = command.program != Program::kNone;
   if (is_script && session.seen.is_asking()) return true;
   if (!updates_any) return false;

@@ -110,20 +110,10 @@ void DumpSet(Collection& set, std::string& out) {
 // ---- sorted sets
 
 // Whole numbers up to 2^62 in all their digits.
-std::string ScoreInListpack(double score) {
+void AddScore(double score, ListpackWriter& listpack) {
   constexpr double kLargestWhole = 1UL << 62;
   const bool whole = std::abs(score) <= kLargestWhole && std::trunc(score) == score;
-  return whole ? std::to_string(static_cast<int64_t>(score)) : FormatScore(score);
-}
-
-void DumpSmallSortedSet(Collection& set, std::string& out) {
-  ListpackWriter listpack;
-  EachItemOf(set, [&](const Item& item) {
-    listpack.Add(item.name);
-    listpack.Add(ScoreInListpack(item.score));
-  });
-  AppendRdbObject(RdbObject::kSortedSetListpack, out);
-  PayloadBudget().Append(listpack.Finish(), set.size(), out);
+  whole ? listpack.AddInteger(static_cast<int64_t>(score)) : listpack.Add(FormatScore(score));
 }
 
 // From the highest score down.
@@ -138,16 +128,6 @@ void DumpSortedSet(Collection& set, std::string& out) {
 }
 
 // ---- hashes
-
-void DumpSmallHash(Collection& hash, std::string& out) {
-  ListpackWriter listpack;
-  EachItemOf(hash, [&](const Item& item) {
-    listpack.Add(item.name);
-    listpack.Add(item.value);
-  });
-  AppendRdbObject(RdbObject::kHashListpack, out);
-  PayloadBudget().Append(listpack.Finish(), hash.size(), out);
-}
 
 void DumpHashForValkey(Collection& hash, std::string& out) {
   AppendRdbObject(RdbObject::kHashExpiringInValkey, out);
@@ -179,12 +159,21 @@ void DumpHash(Collection& hash, const EncodingLimits& limits, std::string& out) 
   });
 }
 
-bool FitsEveryListpack(Collection& collection) {
+// ---- small hashes and sorted sets
+
+// A collection is dumped as a large one if some server could not read its listpack.
+void DumpSmall(Collection& collection, const EncodingLimits& limits, std::string& out) {
+  const bool is_hash = collection.type() == cluster::Type::kHash;
+  ListpackWriter listpack;
   bool fits = true;
-  EachItemOf(collection, [&fits](const Item& item) {
+  EachItemOf(collection, [&](const Item& item) {
     fits = fits && !HasTwoFormsInListpack(item.name) && !HasTwoFormsInListpack(item.value);
+    listpack.Add(item.name);
+    is_hash ? listpack.Add(item.value) : AddScore(item.score, listpack);
   });
-  return fits;
+  if (!fits) return is_hash ? DumpHash(collection, limits, out) : DumpSortedSet(collection, out);
+  AppendRdbObject(is_hash ? RdbObject::kHashListpack : RdbObject::kSortedSetListpack, out);
+  PayloadBudget().Append(listpack.Finish(), collection.size(), out);
 }
 
 }  // namespace
@@ -198,12 +187,7 @@ void AppendDumped(Collection& collection, const EncodingLimits& limits, std::str
     case Encoding::kStream:
       return AppendDumpedStream(collection, limits.has_short_back_lengths, out);
     case Encoding::kListpackEx: return DumpHash(collection, limits, out);
-    case Encoding::kListpack:
-      if (type == cluster::Type::kSortedSet)
-        return FitsEveryListpack(collection) ? DumpSmallSortedSet(collection, out)
-                                             : DumpSortedSet(collection, out);
-      return FitsEveryListpack(collection) ? DumpSmallHash(collection, out)
-                                           : DumpHash(collection, limits, out);
+    case Encoding::kListpack: return DumpSmall(collection, limits, out);
     case Encoding::kHashtable:
       return type == cluster::Type::kSet ? DumpSet(collection, out)
                                          : DumpHash(collection, limits, out);

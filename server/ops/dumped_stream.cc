@@ -1,6 +1,7 @@
 #include "server/ops/dumped_stream.h"
 
 #include <algorithm>
+#include <boost/container/small_vector.hpp>
 #include <map>
 #include <set>
 #include <utility>
@@ -22,6 +23,8 @@ constexpr int64_t kEntryIsDeleted = 1;
 constexpr int64_t kEntryHasFieldsOfNode = 2;
 constexpr size_t kRawIdBytes = 16;
 
+using EntryTexts = boost::container::small_vector<std::string_view, 16>;  // fields and values
+
 // ---- writing
 
 void AppendRawId(StreamId id, std::string& out) {
@@ -36,8 +39,8 @@ void AppendIdAsLengths(StreamId id, std::string& out) {
   AppendRdbLength(id.sequence, out);
 }
 
-std::vector<std::string_view> TextsOf(const StreamEntry& entry) {
-  std::vector<std::string_view> texts;
+EntryTexts TextsOf(const StreamEntry& entry) {
+  EntryTexts texts;
   entry.ForEachText([&texts](std::string_view text) { texts.push_back(text); });
   texts.resize(texts.size() + texts.size() % 2);
   return texts;
@@ -45,17 +48,15 @@ std::vector<std::string_view> TextsOf(const StreamEntry& entry) {
 
 std::string ListpackOfNode(std::span<const StreamEntry> entries, bool has_short_back_lengths) {
   ListpackWriter node(has_short_back_lengths);
-  const auto add = [&node](uint64_t number) {
-    node.Add(std::to_string(static_cast<int64_t>(number)));
-  };
-  const std::vector<std::string_view> first = TextsOf(entries[0]);
+  const auto add = [&node](uint64_t number) { node.AddInteger(static_cast<int64_t>(number)); };
+  const EntryTexts first = TextsOf(entries[0]);
   add(entries.size());
   add(0);  // deleted
   add(first.size() / 2);
   for (size_t i = 0; i < first.size(); i += 2) node.Add(first[i]);
   add(0);
   for (const StreamEntry& entry : entries) {
-    const std::vector<std::string_view> texts = TextsOf(entry);
+    const EntryTexts texts = TextsOf(entry);
     bool is_like_first = texts.size() == first.size();
     for (size_t i = 0; is_like_first && i < texts.size(); i += 2)
       is_like_first = texts[i] == first[i];
@@ -252,7 +253,7 @@ void DumpedStreamReader::ReadEntry(StreamId base, std::span<const std::string_vi
   const uint64_t flags = texts.Number();
   const StreamId id{base.ms + texts.Number(), base.sequence + texts.Number()};
   const bool has_own_fields = (flags & kEntryHasFieldsOfNode) == 0;
-  std::vector<std::string_view> pairs;
+  EntryTexts pairs;
   for (uint64_t i = 0, count = has_own_fields ? texts.Count() : fields.size();
        i < count && in_.ok(); ++i) {
     pairs.push_back(has_own_fields ? texts.Text() : fields[i]);
@@ -266,7 +267,7 @@ void DumpedStreamReader::ReadEntry(StreamId base, std::span<const std::string_vi
   in_.Require(
       std::ranges::all_of(pairs, [this](auto text) { return text.size() <= max_string_bytes_; }));
   if (++entries_ == 1) first_entry_ = id;
-  Add(ItemOf(id, 0, pairs));
+  Add(ItemOf(id, 0, {pairs.data(), pairs.size()}));
 }
 
 void DumpedStreamReader::ReadHead(bool is_part) {

@@ -11,12 +11,17 @@ namespace {
 using cluster::Collection;
 using cluster::Item;
 
-size_t LongestIn(Collection& collection) {
+// Returns the form of a listpack that holds the items, or `otherwise` if they pass these limits.
+Encoding ListpackOr(Encoding otherwise, Collection& collection, uint64_t items, uint64_t bytes) {
+  if (collection.size() > items) return otherwise;
   size_t longest = 0;
+  bool expires = false;
   collection.ForEach([&](const Item& item) {
     longest = std::max({longest, item.name.size(), item.value.size()});
+    expires |= item.expire_at != cluster::kNoExpiry;
   });
-  return longest;
+  if (longest > bytes) return otherwise;
+  return expires ? Encoding::kListpackEx : Encoding::kListpack;
 }
 
 bool HasOnlyIntegers(Collection& set) {
@@ -83,15 +88,10 @@ Encoding EncodingOf(Collection& collection, const EncodingLimits& limits) {
       return size <= limits.set_integers && HasOnlyIntegers(collection) ? Encoding::kIntset
                                                                         : Encoding::kHashtable;
     case cluster::Type::kSortedSet:
-      return size <= limits.zset_entries && LongestIn(collection) <= limits.zset_value
-                 ? Encoding::kListpack
-                 : Encoding::kSkiplist;
+      return ListpackOr(Encoding::kSkiplist, collection, limits.zset_entries, limits.zset_value);
     case cluster::Type::kStream: return Encoding::kStream;
     default:
-      if (size > limits.hash_entries || LongestIn(collection) > limits.hash_value)
-        return Encoding::kHashtable;
-      return FirstExpiryIn(collection) == cluster::kNoExpiry ? Encoding::kListpack
-                                                             : Encoding::kListpackEx;
+      return ListpackOr(Encoding::kHashtable, collection, limits.hash_entries, limits.hash_value);
   }
 }
 

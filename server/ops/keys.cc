@@ -36,6 +36,7 @@ Change CopyOf(const OpInput& in, size_t key) {
   const Value& value = *in.values[key];
   if (value.type == cluster::Type::kString) return cluster::AsPut(value);
   auto copy = cluster::ElementsChange::Replacing(value.type, value.expire_at);
+  copy.puts.reserve(in.collections[key]->size());
   in.collections[key]->ForEach([&](const cluster::Item& item) { copy.Append(item); });
   return Change::Elements(std::move(copy));
 }

@@ -24,28 +24,20 @@ constexpr uint8_t kInteger24 = 0xf2;
 constexpr uint8_t kInteger32 = 0xf3;
 constexpr uint8_t kInteger64 = 0xf4;
 
-void AppendListpackInteger(int64_t integer, std::string& out) {
-  cluster::ByteWriter writer(out);
-  const auto bits = static_cast<uint64_t>(integer);
-  if (integer >= 0 && integer < kString6) {
-    writer.U8(static_cast<uint8_t>(bits));
-  } else if (FitsInBits(integer, 13)) {
-    writer.U8(static_cast<uint8_t>(kInteger13 | (bits >> 8 & 0x1f))).Little<1>(bits);
-  } else if (FitsInBits(integer, 16)) {
-    writer.U8(kInteger16).Little<2>(bits);
-  } else if (FitsInBits(integer, 24)) {
-    writer.U8(kInteger24).Little<3>(bits);
-  } else if (FitsInBits(integer, 32)) {
-    writer.U8(kInteger32).Little<4>(bits);
-  } else {
-    writer.U8(kInteger64).Little<8>(bits);
-  }
+// Returns an entry's first byte, and how many of the integer's bytes follow it.
+std::pair<uint8_t, size_t> FormOfInteger(int64_t integer) {
+  if (integer >= 0 && integer < kString6) return {integer, 0};
+  if (FitsInBits(integer, 13)) return {kInteger13 | (integer >> 8 & 0x1f), 1};
+  if (FitsInBits(integer, 16)) return {kInteger16, 2};
+  if (FitsInBits(integer, 24)) return {kInteger24, 3};
+  if (FitsInBits(integer, 32)) return {kInteger32, 4};
+  return {kInteger64, 8};
 }
 
 void AppendListpackString(std::string_view text, std::string& out) {
   cluster::ByteWriter writer(out);
   if (text.size() < 1U << 6) {
-    writer.U8(static_cast<uint8_t>(kString6 | text.size()));
+    out.push_back(static_cast<char>(kString6 | text.size()));
   } else if (text.size() < 1U << 12) {
     writer.U8(static_cast<uint8_t>(kString12 | text.size() >> 8)).Little<1>(text.size());
   } else {
@@ -112,14 +104,20 @@ void ListpackWriter::Start() {
   count_ = 0;
 }
 
-void ListpackWriter::Add(std::string_view entry) {
+[[gnu::flatten]] void ListpackWriter::Add(std::string_view entry) {
+  if (const std::optional<int64_t> integer = ParseInteger(entry)) return AddInteger(*integer);
   const size_t start = bytes_.size();
-  if (const std::optional<int64_t> integer = ParseInteger(entry)) {
-    AppendListpackInteger(*integer, bytes_);
-  } else {
-    AppendListpackString(entry, bytes_);
-  }
+  AppendListpackString(entry, bytes_);
   AppendBackLength(bytes_.size() - start, has_short_back_lengths_, bytes_);
+  ++count_;
+}
+
+void ListpackWriter::AddInteger(int64_t integer) {
+  const auto [first, bytes] = FormOfInteger(integer);
+  char entry[1 + sizeof(integer) + 1] = {static_cast<char>(first)};
+  cluster::StoreLittle<sizeof(integer)>(static_cast<uint64_t>(integer), entry + 1);
+  entry[1 + bytes] = static_cast<char>(1 + bytes);  // the length that is read from behind
+  bytes_.append(entry, 1 + bytes + 1);
   ++count_;
 }
 

@@ -27,6 +27,7 @@ class ListpackWriter {
   }
 
   void Add(std::string_view entry);
+  void AddInteger(int64_t integer);
   uint64_t count() const { return count_; }
   // The size of what Finish returns.
   size_t size() const { return bytes_.size() + 1; }

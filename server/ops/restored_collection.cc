@@ -103,7 +103,8 @@ class DumpedReader {
   size_t payload_bytes_;  // with the byte of the type
   PayloadBudget budget_;
   cluster::ElementsChange elements_;
-  std::optional<std::string> name_;  // whose value or score comes next
+  std::string name_;
+  bool has_name_ = false;  // the value or score of `name_` comes next
 };
 
 void DumpedReader::Read(RdbObject object) {
@@ -174,13 +175,13 @@ void DumpedReader::ExpiringListpack() {
 bool DumpedReader::Add(std::string_view text) {
   if (elements_.type == Type::kList) return AddItem({.value = text});
   if (elements_.type == Type::kSet) return AddItem({.name = text});
-  if (!name_) {
+  has_name_ = !has_name_;
+  if (has_name_) {
     name_ = text;
     return true;
   }
-  const std::string name = *std::exchange(name_, std::nullopt);
-  if (elements_.type == Type::kHash) return AddItem({.name = name, .value = text});
-  return AddItem({.name = name, .score = ParseDumpedScore(text)});
+  if (elements_.type == Type::kHash) return AddItem({.name = name_, .value = text});
+  return AddItem({.name = name_, .score = ParseDumpedScore(text)});
 }
 
 bool DumpedReader::AddItem(const cluster::Item& item) {
@@ -198,19 +199,21 @@ bool DumpedReader::ExpireLast(uint64_t at_ms) {
   return true;
 }
 
-// By sorting: names that a client has chosen can be slow in a table of hashes.
+// By sorting: names that a client has chosen can be slow in a table of hashes. Their hashes only
+// save most comparisons of the names.
 bool DumpedReader::HasDuplicates() const {
   if (elements_.type == Type::kList) return false;
-  std::vector<std::string_view> names;
+  std::vector<std::pair<uint64_t, std::string_view>> names;
   names.reserve(elements_.puts.size());
-  for (const auto& put : elements_.puts) names.push_back(put.name);
+  for (const auto& put : elements_.puts)
+    names.emplace_back(cluster::ScanPlaceOfItem(put.name), put.name);
   std::ranges::sort(names);
   return std::ranges::adjacent_find(names) != names.end();
 }
 
 std::expected<cluster::ElementsChange, std::string_view> DumpedReader::Finish() {
   if (!budget_.FitsIn(payload_bytes_)) return std::unexpected(kDumpTooManyItems);
-  const bool at_end = in_.ok() && in_.empty() && !name_;
+  const bool at_end = in_.ok() && in_.empty() && !has_name_;
   if (!at_end || elements_.puts.empty() || HasDuplicates()) return std::unexpected(kDumpBadFormat);
   return std::move(elements_);
 }

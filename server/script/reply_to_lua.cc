@@ -58,7 +58,7 @@ class ReplyConverter {
   }
 
   template <typename T>
-  static T Number(std::string_view text) {
+  [[gnu::flatten]] static T Number(std::string_view text) {
     T value{};
     std::from_chars(text.data(), text.data() + text.size(), value);
     return value;

@@ -83,7 +83,7 @@ bool MatchElement(std::string_view pattern, size_t& at, char c) {
 
 }  // namespace
 
-std::optional<int64_t> ParseInteger(std::string_view text) {
+[[gnu::flatten]] std::optional<int64_t> ParseInteger(std::string_view text) {
   return resp::ParseInteger(text);
 }
 
