@@ -48,7 +48,9 @@ ClusterMap::Node Sentinel::PrimaryFor(const Session& session) const {
   const cluster::NodeId self = member_.node().self();
   const cluster::NodeId last = primary_ == cluster::kNoNode ? self : primary_;
   const auto choice = ChoiceOfMajority();
-  const bool may_name = choice && (choice != self || last == self);
+  // A cut makes links silent. So a successor need not wait (see Inspect) if the link has closed.
+  const bool may_name =
+      choice && (choice != self || last == self || !member_.node().peers().health().IsLinked(last));
   ClusterMap::Node node = member_.NodeFor(may_name ? *choice : last, session);
   if (node.address.port == 0) node = member_.NodeFor(self, session);
   node.healthy = may_name;

@@ -38,6 +38,14 @@ TEST_F(AsSentinels, AllNodesNameTheCoordinatorAndThenItsSuccessor) {
   EXPECT_EQ(Ask(2, "SENTINEL replicas any"), "*0\r\n");
 }
 
+TEST_F(AsSentinels, TheSuccessorOfAKilledNodeNeverNamesThatNode) {
+  nodes_.Advance(200'000);
+  nodes_.CutOff(0);
+  for (int i = 0; i < 10; ++i, nodes_.Advance(50'000))
+    EXPECT_THAT(Ask(1, "SENTINEL get-master-addr-by-name any"), testing::Not(HasSubstr("\na\r")));
+  EXPECT_EQ(Ask(1, "SENTINEL get-master-addr-by-name any"), "*2\r\n$1\r\nb\r\n$1\r\n2\r\n");
+}
+
 TEST_F(AsSentinels, ANodeThatIsCutOffNamesNoPrimary) {
   nodes_.at(1).Exchange("listener", "PSUBSCRIBE *\r\n");
   nodes_.Advance(200'000);
