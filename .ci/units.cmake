@@ -13,7 +13,7 @@ set(UNIT_STARTS
   cluster/replica/page_m
   server/calls/coordinated server/calls/forwarder server/calls/k server/calls/re
   server/commands/d
-  server/core/i server/core/room
+  server/core/i server/core/room server/core/sp
   server/ops/l server/ops/stream
   server/shell/uv_p
   server/transfer/n
@@ -25,6 +25,14 @@ set(SOURCES_ALONE
   server/watch/http.cc  # Beast is slow to compile
   storage/checksum.cc)  # its macros
 
+# The SLP vectorizer of g++ 12 miscompiles a loop that a coroutine resumes in: a std::vector gets undefined pointers.
+set(SOURCES_WITH_COROUTINES "^server/(spanning/|core/spanning_)")
+function(cartwheel_options_of file path)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND path MATCHES "${SOURCES_WITH_COROUTINES}")
+    set_source_files_properties(${file} PROPERTIES COMPILE_OPTIONS -fno-tree-slp-vectorize)
+  endif()
+endfunction()
+
 # Adds sources, given by absolute paths, to a target.
 function(cartwheel_sources target)
   set(units)
@@ -32,6 +40,7 @@ function(cartwheel_sources target)
     file(RELATIVE_PATH path ${PROJECT_SOURCE_DIR} ${source})
     if(NOT CARTWHEEL_UNITY OR path IN_LIST SOURCES_ALONE)
       target_sources(${target} PRIVATE ${source})
+      cartwheel_options_of(${source} ${path})
       continue()
     endif()
     cmake_path(GET path PARENT_PATH folder)
@@ -42,6 +51,7 @@ function(cartwheel_sources target)
       endif()
     endforeach()
     list(APPEND units ${unit})
+    cartwheel_options_of(${PROJECT_BINARY_DIR}/units/${unit}${target}.cc ${path})
     # The path is relative, so that the compiler cache serves the unit in any checkout.
     string(APPEND text_of_${unit} "#include \"${path}\"\n")
   endforeach()

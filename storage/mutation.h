@@ -133,6 +133,14 @@ enum class Mutation : uint8_t {
   kRemovesExpiredUnheard,  // an expired collection goes though another region may have lifted that
   kKnowsNoRivals,  // R17: a write removes what has expired, and retracts nothing, in a cut too
   kForwardsOneKeysSession,  // P10: a connection forgets what a forwarded block has written
+  kPreparesWithoutHold,     // a spanning block goes on after it has lost a hold
+  kCommitsUnderOldTerm,     // a branch outlives its term
+  kAnswersWithoutEnding,    // a block that may still commit counts as aborted
+  kForgetsBeforeApplied,    // an outcome goes while intents remain
+  kReadsPastIntent,         // a read does not wait for an intent
+  kWritesPastIntent,        // a write does not wait for an intent
+  kNoIntentForReadKey,      // a key that a block has only read gets no intent
+  kAppliesAnyIntent,        // the intent of an aborted block is applied
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -256,6 +264,14 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "removes-expired-unheard",
     "knows-no-rivals",
     "forwards-one-keys-session",
+    "prepares-without-hold",
+    "commits-under-old-term",
+    "answers-without-ending",
+    "forgets-before-applied",
+    "reads-past-intent",
+    "writes-past-intent",
+    "no-intent-for-read-key",
+    "applies-any-intent",
 });
 
 #ifdef CARTWHEEL_MUTATIONS

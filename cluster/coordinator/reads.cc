@@ -171,7 +171,8 @@ std::optional<ReadDone> Reads::TakeDone() {
                   .is_too_large = request->pages.is_too_large,
 
                   .have_all_answered = quorum.outcome()->session_missed && quorum.HaveAllAnswered(),
-                  .is_sloppy = quorum.IsSloppy()};
+                  .is_sloppy = quorum.IsSloppy(),
+                  .intent = request->intent};
 }
 
 void Reads::RemoveIfOver(Request& request) {
@@ -251,6 +252,8 @@ void Reads::AnswerOwn(Request& request, Time now) {
       store_.open_keys().Has(request.ref()) && !IsPlanted(Mutation::kShowsOpenKeys);
   if (!container || is_open) return quorum.Lost(self_, now.monotonic_us);
   if ((*container)->paging) request.pages.is_paged = true;
+  if (store_.Owns(request.partition))
+    request.intent = std::max(request.intent, store_.block_records().IntentOn(request.ref()));
 
   const DotList received = store_.vnodes().ReceivedOf(request.partition, quorum.session_dots());
   if (turn_.has_staged()) {
@@ -304,6 +307,7 @@ void Reads::On(NodeId from, const ReadReply& message, Time now) {
     if (!request->quorum.outcome()) return;
   }
 
+  request->intent = std::max(request->intent, message.intent);
   const bool is_paged = request->pages.is_paged || (message.container && message.container->paging);
   if (is_paged && !CatchUp(*request, from, message, now)) return;
   peers_.latency().NoteAnswer(from, now.monotonic_us - request->began_us);

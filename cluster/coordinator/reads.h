@@ -29,7 +29,8 @@ struct ReadDone {
   bool is_too_large = false;          // the collection is too large to fetch to this non-owner
   // All members have answered. This is set only if `outcome.session_missed` is true.
   bool have_all_answered = false;
-  bool is_sloppy = false;  // fewer than R owners have answered
+  bool is_sloppy = false;                   // fewer than R owners have answered
+  IntentState intent = IntentState::kNone;  // the most that an owner has said
 };
 
 class Reads {
@@ -84,6 +85,7 @@ class Reads {
     // or its own answer showed changes whose commit failed.
     bool failed = false;
     bool has_repaired = false;
+    IntentState intent = IntentState::kNone;
   };
 
   Request& Add(std::unique_ptr<Request> request, const KeyRef& ref, Partition partition);

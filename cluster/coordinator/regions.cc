@@ -16,7 +16,7 @@ Regions::Regions(const Parts& parts, NodeId self, const RegionStream::Options& o
       others_(ring_, peers_, parts.choice),
       stream_({store_, ring_, parts.peers, others_, parts.collector, parts.delivery, waits_}, self,
               options) {
-  store_.SetInHome(ring_.is_home());
+  store_.SetRegion(ring_.own_region().name, ring_.is_home());
 }
 
 std::optional<NodeId> Regions::FarCoordinatorOf(Partition partition, const Levels& levels) const {

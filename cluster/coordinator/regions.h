@@ -65,7 +65,7 @@ class Regions {
   bool PeerDown(NodeId peer, Time now);
   bool OnTime(Time now);
   int64_t NextDeadline() const;
-  void RingChanged() { store_.SetInHome(ring_.is_home()); }
+  void RingChanged() { store_.SetRegion(ring_.own_region().name, ring_.is_home()); }
 
   RegionStream& stream() { return stream_; }
   const RegionStream& stream() const { return stream_; }

@@ -212,6 +212,8 @@ void ReplicaService::On(NodeId from, const Read& message, Time now) {
   } else {
     reply.actor = store_.vnodes().ActorOf(partition);
     reply.received = store_.vnodes().ReceivedOf(partition, message.session_dots);
+    if (store_.Owns(partition) && !peers_.status().IsOfRelease03(from))
+      reply.intent = store_.block_records().IntentOn(message.ref);
     reply.as_known =
         reply.complete && message.known && *message.known == DigestOf(**container, encoded_);
     const bool tells = !reply.as_known && (!(*container)->context.empty() || (*container)->paging);

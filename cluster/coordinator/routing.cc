@@ -45,9 +45,17 @@ NodeId Routing::NearestOwnerOf(const KeyRef& ref, bool writes) const {
 
 bool Routing::AreOfOneTeam(std::string_view key, std::string_view other) const {
   if (IsOneTeam() || SlotOf(key) == SlotOf(other)) return true;
-  const Partition one = PartitionOfKey(key);
-  const Partition another = PartitionOfKey(other);
-  return parts_.joins_slots && ring_.teams().AreOfOne(one, another) &&
+  return parts_.joins_slots && HaveOneTeam(PartitionOfKey(key), PartitionOfKey(other));
+}
+
+bool Routing::IsAllWellAtHome() const {
+  return ring_.is_home() && std::ranges::all_of(ring_.near(), [this](NodeId node) {
+           return ring_.IsGone(node) || (Serves(node) && !IsFull(node));
+         });
+}
+
+bool Routing::HaveOneTeam(Partition one, Partition another) const {
+  return ring_.teams().AreOfOne(one, another) &&
          (!ring_.has_regions() || ring_.home_region().teams.AreOfOne(one, another));
 }
 

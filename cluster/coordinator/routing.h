@@ -63,6 +63,12 @@ class Routing {
   bool AreOfOneTeam(std::span<const std::string_view> keys) const;
   // Whether any two keys belong to one team, in the sense of AreOfOneTeam.
   bool IsOneTeam() const;
+  // As AreOfOneTeam, but whatever `joins_slots` says.
+  bool HaveOneTeam(Partition one, Partition another) const;
+  // Whether a block may use keys of several teams. A node of release 0.3 would not take part.
+  bool MaySpan() const { return !peers_.status().has_release_03(); }
+  // Whether this node is in the home, and all members there serve.
+  bool IsAllWellAtHome() const;
 
   bool IsHealthy(NodeId node) const { return node == self_ || peers_.IsHealthy(node); }
   bool IsFull(NodeId node) const { return peers_.status().IsFull(node); }

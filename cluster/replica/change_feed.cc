@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "cluster/record/block_record.h"
+
 namespace cartwheel::cluster {
 namespace {
 
@@ -12,6 +14,7 @@ constexpr size_t kKeptKeyBytes = 1024;
 }  // namespace
 
 void ChangeFeed::Note(const KeyRef& ref, Cause cause, std::span<const Dot> dots) {
+  if (IsBlockRecord(ref.key)) return;
   if (open_.size == open_.events.size()) open_.events.emplace_back();
   KeyEvent& event = open_.events[open_.size++];
   event.cause = cause;

@@ -171,7 +171,7 @@ std::optional<uint64_t> Evictor::ColdnessOf(const KeyWalk& walk, const Terms& te
   const bool may_go = walk.MayBeHidden() ? walk.Read(record_.container) && MayGo(partition, terms)
                                          : !TakesOnlyWhatExpires(terms.policy) &&
                                                records_->ownership().Owns(partition);
-  if (!may_go) return std::nullopt;
+  if (!may_go || IsBlockRecord(walk.parts().key)) return std::nullopt;
   if (terms.policy == EvictionPolicy::kVolatileTtl) {
     return ColdnessOfExpiry(GoneAt(record_.container));
   }

@@ -35,6 +35,17 @@ std::optional<ItemPlace> OnlyPlaceOf(const ElementsChange& change) {
   return is_one ? only : std::nullopt;
 }
 
+// Another owner may have worked out the change, and removed items that have not arrived here yet.
+// With their dots in the context, they are dropped when they arrive.
+void CoverDropped(const ElementsChange& change, Context& context) {
+  for (const Dot dot : change.dropped) {
+    if (context.Covers(dot)) continue;
+    Context one;
+    one.Append(dot);
+    context.Join(one);
+  }
+}
+
 bool CountsOneItem(const ElementsChange& change) {
   return change.added.size() == 1 && change.puts.empty() && change.dropped.empty() &&
          change.reset.empty();
@@ -80,6 +91,7 @@ void ItemWriter::Change(StoredRecord& record, const ElementsChange& change, Hlc 
   if (retracts) RetractFields(record, change);
   if (record.packed.empty() || !ChangePacked(record, change, is_read))
     ChangeUnpacked(record, change);
+  if (is_late_) CoverDropped(change, record.container.context);
   ChangeCounters(record, change);
   if (record.packed.empty() && !HasOnlyItems(record.container, record.is_page())) in_place_.reset();
   const bool removes_others = !records_->ownership().alone &&

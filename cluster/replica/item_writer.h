@@ -27,6 +27,7 @@ class ItemWriter {
     retracts_at_ms_ =
         options.rivals == Rivals::kUnheard ? std::optional(options.now_ms) : std::nullopt;
     keeps_to_release_03_ = options.keeps_to_release_03;
+    is_late_ = options.seen != nullptr;
     may_be_in_place_ = options.may_be_in_place;
     new_elements_.clear();
     minted_.clear();
@@ -94,6 +95,7 @@ class ItemWriter {
   RecordStore* records_;
   DotList minted_;
   std::optional<int64_t> retracts_at_ms_;
+  bool is_late_ = false;  // the change may have been worked out on another state of the key
   bool keeps_to_release_03_ = false;
   bool may_be_in_place_ = false;
   // The digest of the items (DigestOfItems) before the last change. It is nullopt if other nodes

@@ -21,6 +21,10 @@ namespace {
 
 using storage::Keyspace;
 
+bool IsKeyOfClients(const StoredRecord& record) {
+  return !record.is_page() && !record.is_block_record();
+}
+
 ExpireAt FieldsDueOf(const StoredRecord& record) {
   if (!record.packed.empty()) return record.packed.fields_due;
   return record.container.elements.empty() ? kNoExpiry : FieldsDue(record.container);
@@ -116,13 +120,13 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
     record.state = StoredRecord::State::kDamaged;
     record.fault = decoded.error();
     // Assume that the damaged record was no tombstone, since nearly all records are live keys.
-    record.counted = !record.is_page();
+    record.counted = IsKeyOfClients(record);
     return NoteLoss(record.partition(), record.store_key);
   }
   if (!stored->is_sound) engine_->NoteSound(Keyspace::kData, record.store_key);
   record.state = StoredRecord::State::kSound;
   record.is_tombstone = record.packed.empty() && record.container.IsDeleted();
-  record.counted = !record.is_page() && !record.is_tombstone;
+  record.counted = IsKeyOfClients(record) && !record.is_tombstone;
   record.gone_at = record.packed.empty() ? GoneAt(record.container) : record.packed.expire_at;
   record.fields_due = FieldsDueOf(record);
 }
@@ -265,7 +269,8 @@ size_t RecordStore::NoteSaved(StoredRecord& record, bool is_live, size_t record_
   const ExpireAt fields_due = FieldsDueOf(record);
   MoveFieldsDue(record, fields_due);
   record.fields_due = fields_due;
-  const bool counted = is_live && !record.is_page();
+  const bool counted = is_live && IsKeyOfClients(record);
+  if (record.is_block_record()) block_records_.Note(record.key(), is_live);
   if (is_packed ? HasResetEntry(record.container.element_counters)
                 : Tombstones::HasAny(record.container))
     tombstones_.Note(partition, record.store_key);
@@ -274,7 +279,7 @@ size_t RecordStore::NoteSaved(StoredRecord& record, bool is_live, size_t record_
 
   CountBytes(partition, record.bytes, record.is_tombstone, -1);
   CountBytes(partition, bytes, !is_live, 1);
-  counts_due_ |= !is_live;
+  counts_due_ |= !is_live || record.is_block_record();
   if (counted && !record.counted) ++CountsToChange(record.database()).keys;
   if (!counted && record.counted) Decrement(CountsToChange(record.database()).keys);
   return bytes;
@@ -332,6 +337,7 @@ void RecordStore::Erase(const StoredRecord& record) {
   MoveExpiry(record, kNoExpiry);
   MoveFieldsDue(record, kNoExpiry);
   engine_->Delete(Keyspace::kData, record.store_key);
+  if (record.is_block_record()) block_records_.Note(record.key(), /*is_live=*/false);
   losses_.OnReplaced(record.partition(), record.store_key);
   CountBytes(record.partition(), record.bytes, record.is_tombstone, -1);
   if (record.counted) Decrement(CountsToChange(record.database()).keys);
@@ -423,6 +429,7 @@ bool RecordStore::EraseDatabase(Database database, bool has_pages) {
   }
   if (counts_[database].expires > 0) expiries_.RemoveDatabase(database);
   field_expiries_.RemoveDatabase(database);
+  if (database == 0) block_records_.EraseAll();
   CountsToChange(database) = {};
   return false;
 }
@@ -431,6 +438,7 @@ void RecordStore::EraseAll() {
   engine_->DeleteRange(Keyspace::kData, {}, {});
   expiries_.RemoveAll();
   field_expiries_.RemoveAll();
+  block_records_.EraseAll();
   trees_.DropAll();
   counts_ = {};
   counts_touched_ = true;
@@ -459,6 +467,7 @@ void RecordStore::Settle(bool committed) {
     expiries_.LookAgainFrom(0);  // the entries that the failed batch had removed are back
     field_expiries_.LookAgainFrom(0);
     tombstones_.DistrustAll();
+    block_records_.Load();
   }
   GiveBackLarge(bytes_);
   GiveBackLarge(edited_);

@@ -18,6 +18,7 @@
 #include "cluster/record/merkle_tree.h"
 #include "cluster/record/packed_elements.h"
 #include "cluster/record/store_key.h"
+#include "cluster/replica/block_records.h"
 #include "cluster/replica/change_feed.h"
 #include "cluster/replica/counts.h"
 #include "cluster/replica/expiry_index.h"
@@ -61,7 +62,7 @@ struct StoredRecord {
   // The next fields describe the record as it was when it was loaded.
   State state = State::kAbsent;
   ContainerFault fault{};  // what is damaged, if `state` is kDamaged
-  // Whether the record counts as a key of its database. Pages and tombstones do not count.
+  // Whether the record counts as a key of its database. Pages, tombstones and block records do not.
   bool counted = false;
   bool is_tombstone = false;
   size_t bytes = 0;                 // the size of the store key plus the record
@@ -86,6 +87,9 @@ struct StoredRecord {
   Partition partition() const { return PartitionOf(slot()); }
   bool is_edited() const { return items_bytes_before != 0 && !packed.empty(); }
   bool is_page() const { return IsPageKey(store_key); }
+  bool is_block_record() const {
+    return IsBlockRecord(std::string_view(store_key).substr(kStoreKeyPrefix));
+  }
   Database database() const;
   std::string_view key() const;
   KeyRef ref() const { return {database(), key()}; }
@@ -204,6 +208,7 @@ class RecordStore {
   Trees& trees() { return trees_; }
   const Trees& trees() const { return trees_; }
   Tombstones& tombstones() { return tombstones_; }
+  BlockRecords& block_records() { return block_records_; }
   ChangeFeed& feed() { return feed_; }
   OpenKeys& open_keys() { return open_keys_; }
   // While `is_restoring` is true, Save works on a full disk too. An undo sets it, because an undo
@@ -246,6 +251,7 @@ class RecordStore {
   ExpiryIndex field_expiries_;
   Vnodes vnodes_;
   Losses losses_{*engine_, vnodes_};
+  BlockRecords block_records_{*engine_};
   Trees trees_;
   Tombstones tombstones_;
   Ownership ownership_;

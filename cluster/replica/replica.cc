@@ -260,6 +260,7 @@ void Replica::FlushAll() {
 // Whether a listing shows the key. A damaged record is listed, so that a user can find and delete
 // it. The record is decoded only if a quick look says that it may be deleted or expired.
 bool Replica::IsListed(const DatabaseWalk& walk, int64_t now_ms) {
+  if (IsBlockRecord(walk.key())) return false;
   if (!PeekMayBeHidden(walk.record())) return true;
   const ActorTable& actors = records_->ActorsOf(PartitionOf(SlotAt(walk.place())));
   Container& container = loaded_.record.container;

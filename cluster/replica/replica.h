@@ -95,6 +95,7 @@ class Replica {
   RecordStore& records() const { return *records_; }
   Vnodes& vnodes() const { return records_->vnodes(); }
   OpenKeys& open_keys() const { return records_->open_keys(); }
+  BlockRecords& block_records() const { return records_->block_records(); }
   PageStore& pages() const { return *pages_; }
   PageWork& page_work() const { return *page_work_; }
   Hints& hints() const { return *hints_; }
@@ -162,9 +163,12 @@ class Replica {
   bool IsDecided(const KeyRef& ref, Partition partition) {
     return LoadIfDecided(ref, partition, loaded_) != nullptr;
   }
-  // Sets whether this node is in the home region. In other regions IsDecided is false for every
+  // Sets the region of this node. Outside of the home IsDecided is false for every
   // key, so plain writes need no term there.
-  void SetInHome(bool is_in_home) { is_in_home_ = is_in_home; }
+  void SetRegion(std::string_view name, bool is_home) {
+    is_in_home_ = is_home;
+    block_records().SetRegion(name, is_home);
+  }
 
   // Deletes every key of one database. This is fast if no other database has keys. Otherwise it
   // costs two seeks and one range deletion for each slot in which the database has keys (16384 at

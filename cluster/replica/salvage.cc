@@ -29,6 +29,7 @@ class Inventory {
   std::vector<std::pair<ExpireAt, std::string>> unindexed;
   std::vector<std::pair<ExpireAt, std::string>> with_expiring_fields;
   std::vector<std::string> roots;
+  std::vector<std::string> block_records;
 
  private:
   static uint64_t IdOf(ExpireAt expire_at, std::string_view store_key) {
@@ -61,6 +62,10 @@ class Inventory {
     if (const ExpireAt due = is_sound ? FieldsDue(container_) : kNoExpiry; due != kNoExpiry)
       with_expiring_fields.emplace_back(due, walk.store_key());
     if (parts.page) return;
+    if (IsBlockRecord(parts.key)) {
+      if (is_sound && !container_.IsDeleted()) block_records.emplace_back(parts.key);
+      return;
+    }
     if (!is_sound || !container_.IsDeleted()) ++counts[parts.database].keys;
     if (!is_sound || container_.paging) roots_of_slot_.emplace(parts.database, parts.key);
     if (!is_sound) return;
@@ -91,6 +96,9 @@ void Salvage(PageStore& pages) {
     records.expiries().Add(gone_at, store_key);
   for (const auto& [due, store_key] : inventory.with_expiring_fields)
     records.field_expiries().Add(due, store_key);
+  records.block_records().EraseAll();
+  for (const std::string& name : inventory.block_records)
+    records.block_records().Note(name, /*is_live=*/true);
   records.Recount(inventory.counts);
   pages.StartAnew(inventory.roots);
 }

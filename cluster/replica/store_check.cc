@@ -5,6 +5,7 @@
 
 #include <xxhash.h>
 
+#include "cluster/record/block_record.h"
 #include "cluster/record/identity.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/store_key.h"
@@ -102,7 +103,8 @@ void StoreCheck::VisitRecord(std::string_view key, std::string_view value) {
     return Say("damaged: " + Place(key) + ": not where this key belongs");
   }
   const auto gone_at = GoneAtOf(key, value);
-  if (!parts->page && (!gone_at || !container_.IsDeleted())) ++found_[parts->database].keys;
+  if (!parts->page && !IsBlockRecord(parts->key) && (!gone_at || !container_.IsDeleted()))
+    ++found_[parts->database].keys;
   if (!gone_at) {
     ++damaged_;
     return Say("damaged: " + Place(key) + ": " + std::string(Describe(gone_at.error())));

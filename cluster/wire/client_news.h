@@ -218,7 +218,7 @@ constexpr MessageKind<SlowCall> KindOf(MessageType<73>) {
   return {"SlowCall", Taker::kServer};
 }
 
-// Says how long ago a script has used keys of several slots, at the sender or at any other node.
+// Says how long ago a script has used keys of several slots. Only release 0.3 sends and heeds it.
 struct SpanningScript {
   uint32_t seconds_ago = 0;
 

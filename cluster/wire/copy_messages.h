@@ -10,6 +10,7 @@
 #include "cluster/base/refusal.h"
 #include "cluster/base/scan_place.h"
 #include "cluster/base/slot.h"
+#include "cluster/record/block_record.h"
 #include "cluster/record/container.h"
 #include "cluster/record/container_digest.h"
 #include "cluster/record/delta.h"
@@ -119,10 +120,18 @@ struct ReadReply {
   // If this is empty and `as_known` is false, the replica has no record of the key.
   std::optional<Container> container{};
   std::optional<PagesTold> pages{};  // set if Read::pages asked for pages, and the record is a root
+  IntentState intent = IntentState::kNone;  // always kNone for a node of release 0.3
 
   static void Fields(auto& io, auto& m) {
     bool has_container = m.container && !m.as_known;
-    io.U64(m.id).Value(m.refusal).Bits(m.complete).U64(m.actor).List(m.received);
+    bool is_pending = m.intent == IntentState::kPending;
+    bool is_overdue = m.intent == IntentState::kOverdue;
+    io.U64(m.id).Value(m.refusal).Bits(m.complete, is_overdue, is_pending);
+    io.Require(!is_pending || !is_overdue);
+    io.Set(m.intent, is_pending   ? IntentState::kPending
+                     : is_overdue ? IntentState::kOverdue
+                                  : IntentState::kNone);
+    io.U64(m.actor).List(m.received);
     io.Bits(m.as_known, has_container).Require(!m.as_known || !has_container);
     io.If(has_container, m.container, [&](auto& container) { io.Value(container); });
     io.Last(m.pages);

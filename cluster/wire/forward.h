@@ -116,10 +116,10 @@ enum class Status : uint8_t {
   kError = 2,
   kWrongType = 3,
   kUncertain = 4,
-  kRetry = 5,     // the node could not get a term; another attempt may succeed
-  kTooLarge = 6,  // a key that the node does not own is too large to fetch for the command
+  kRetry = 5,  // the node could not get a term; another attempt may succeed
+  kSpans = 6,  // the command needs keys of other teams, and has to run as a spanning block
 };
-inline constexpr Status kLastStatus = Status::kTooLarge;
+inline constexpr Status kLastStatus = Status::kSpans;
 
 struct ReplySummary {
   Status status = Status::kDone;

@@ -15,6 +15,7 @@ enum class CallStage : uint8_t {
   kParked,       // waits for work on a large collection, or behind an earlier call on its keys
   kStart,        // chooses whether to ask for a term, to read first, or to run at once
   kAwaitsQuiet,  // waits until no key is open (quiet_queue.h)
+  kAwaitsBlock,  // waits for a spanning block that has one of its keys (holds.h)
   kAskForTerm,
   kAwaitsTerm,
   kHasTerm,
@@ -43,18 +44,22 @@ constexpr bool MayFollow(CallStage stage, CallStage next) {
     case kParked: return is(kStart, kWriteSlice);
     case kStart: return is(kParked, kAskForTerm, kRead, kRun, kBlockIsReady);
     case kAwaitsQuiet: return is(kStart, kHasRead);
+    case kAwaitsBlock: return is(kStart);
     case kAskForTerm: return is(kAwaitsTerm, kHasTerm, kStart, kHasReply);
     case kAwaitsTerm: return is(kHasTerm, kStart, kHasReply);
     case kHasTerm:
       return has_lost_term || is(kParked, kAwaitsQuiet, kRead, kRun, kBlockIsReady, kHasReply);
-    case kRead: return is(kAwaitsQuiet, kAwaitsReads, kHasReply);
+    case kRead: return is(kAwaitsQuiet, kAwaitsBlock, kAwaitsReads, kHasReply);
     case kAwaitsReads: return is(kHasRead);
     case kHasRead:
-      return has_lost_term ||
-             is(kParked, kAwaitsQuiet, kRead, kAwaitsCopy, kRun, kBlockIsReady, kHasReply);
+      return has_lost_term || is(kParked, kAwaitsQuiet, kAwaitsBlock, kRead, kAwaitsCopy, kRun,
+                                 kBlockIsReady, kHasReply);
     case kAwaitsCopy: return is(kRead);
-    case kRun: return has_lost_term || is(kAwaitsQuiet, kRead, kWriteSlice, kHasWritten, kHasReply);
-    case kBlockIsReady: return has_lost_term || is(kAwaitsQuiet, kBlockRuns, kHasReply);
+    case kRun:
+      return has_lost_term ||
+             is(kAwaitsQuiet, kAwaitsBlock, kRead, kWriteSlice, kHasWritten, kHasReply);
+    case kBlockIsReady:
+      return has_lost_term || is(kAwaitsQuiet, kAwaitsBlock, kBlockRuns, kHasReply);
     case kBlockRuns: return is(kAskForTerm, kRead, kHasWritten, kHasReply);
     case kWriteSlice: return is(kParked, kWriteSlice, kAwaitsSlice, kHasReply);
     case kAwaitsSlice: return is(kWriteSlice, kHasReply);

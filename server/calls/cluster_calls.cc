@@ -46,11 +46,11 @@ constexpr Command kDeleteExpiredFields = {
     .group = "hash",
     .summary = "Deletes fields that have expired."};
 
-// Returns true for an XREADGROUP whose streams belong to several teams. Such a command is refused:
-// a decision protects only the keys of one team, so an entry in a stream of another team could be
-// given to two consumers.
+// Returns true for an XREADGROUP whose streams belong to several teams. Beside release 0.3 it is
+// refused: a decision protects only the keys of one team, so an entry in a stream of another team
+// could be given to two consumers.
 bool ReadsGroupsOfSeveralTeams(const Command& command, Args args, const cluster::Routing& routing) {
-  if (command.keys.streams_at == 0 || !command.HasFlag(kWrite)) return false;
+  if (command.keys.streams_at == 0 || !command.HasFlag(kWrite) || routing.MaySpan()) return false;
   const StreamsClause clause = FindStreamsClause(args);
   return !routing.AreOfOneTeam(args.subspan(clause.first_key, clause.keys));
 }
@@ -100,7 +100,7 @@ void TakeReplyOfWatchedExec(RunningExec& exec, Reply& reply) {
   WatchedExec& watched = *exec.watched;
   if (watched.stage == WatchedExec::Stage::kChecking) {
     if (reply.summary.status != Status::kDone) watched.refusal = reply.bytes;
-  } else if (reply.summary.status == Status::kTooLarge) {
+  } else if (reply.summary.status == Status::kSpans) {
     watched.stage = WatchedExec::Stage::kUnchecked;
   } else {
     return exec.watched.reset();
@@ -289,12 +289,19 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
       route.keeps_order |= begun == Coordinator::Begun::kHasProbed;
       break;
     }
+    case kSpans:
+    case kMaySpan:
+      router_.BeginKept(route, place, command, args, options, time);
+      is_update = true;
+      break;
     case kByKey: fan_out_.Scatter(place, command, args, options, time); break;
   }
   if (only_reads) NoteReadsElsewhere(session, args);
   if (is_update) NoteUpdate(session, call, args, route, options.follows);
-  const bool is_ordered = detour != cluster::kNoNode || ReadsByPattern(command, args) ||
-                          (is_update && (session.exec.is_running || call.updates.empty()));
+  const bool is_ordered =
+      detour != cluster::kNoNode || ReadsByPattern(command, args) ||
+      (route.kind == Router::Route::Kind::kSpans && command.program != Program::kNone) ||
+      (is_update && (session.exec.is_running || call.updates.empty()));
   if (is_update && command.program != Program::kNone)
     session.updating.Add(call.updates.emplace_back(UpdatingKeys::kKeysOfScript));
   // While a client's reads ask other owners, its later reads of these partitions must ask too, even
@@ -602,6 +609,7 @@ bool ClusterCalls::TakeResults(Now now, cluster::Time time) {
 void ClusterCalls::Deliver(CallResult& result, Now now, cluster::Time time) {
   if (const auto* const attempt = std::get_if<ForDecision>(&result.origin)) {
     const Status status = result.reply.summary.status;
+    if (status == Status::kSpans && routing().MaySpan()) return router_.Span(attempt->decision);
     const auto client = router_.attempts().Answered(attempt->decision, status,
                                                     status == Status::kRetry && MayRetry(*attempt),
                                                     now.monotonic_us);
@@ -617,9 +625,28 @@ void ClusterCalls::Deliver(CallResult& result, Now now, cluster::Time time) {
     fan_out_.On(*key, std::move(result.reply), time);
   } else if (const auto* const wait = std::get_if<ForWait>(&result.origin)) {
     blocking_.waits().Tried(wait->wait, std::move(result.reply));
+  } else if (std::holds_alternative<ForStep>(result.origin)) {
+    step_results_.push_back(std::move(result));
   } else {
     forwarded_.Answer(result);
   }
+}
+
+void ClusterCalls::EndSpanning(uint64_t decision, Reply reply, cluster::Time now) {
+  const DecisionAttempts::Decision* const found = router_.attempts().Find(decision);
+  if (found == nullptr) return;
+  if (reply.summary.status != Status::kRetry)
+    return results_.push_back({ForDecision{decision}, std::move(reply)});
+  const DecisionAttempts::Decision kept = *found;
+  router_.attempts().Answered(decision, Status::kRetry, /*may_retry=*/false, now.monotonic_us);
+  std::vector<std::string_view> args;
+  kept.args.List(args);
+  KeyIndexesOf(*kept.command, args, key_indexes_);
+  const Router::Route route = router_.RouteApart(*kept.command, args, key_indexes_, kept.options);
+  if (route.kind == Router::Route::Kind::kByKey)
+    return fan_out_.Scatter(std::get<ReplyPlace>(kept.client), *kept.command, args, kept.options,
+                            now);
+  router_.BeginAt(route.node, kept.client, *kept.command, args, kept.options, now);
 }
 
 // Returns false if the client has forwarded a write behind another one on a key of this refused

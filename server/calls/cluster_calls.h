@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "cluster/base/slack.h"
@@ -59,6 +60,18 @@ class ClusterCalls final : public Calls {
   // Call with what Coordinator::EndBlock returns. If the block is of a client of this node, the
   // client's later commands on its keys no longer wait for its reply.
   void NoteBlockHasRun(const Origin& origin);
+
+  // ---- for the layer of spanning blocks (server/spanning/)
+
+  Router& router() { return router_; }
+  FanOut& fan_out() { return fan_out_; }
+  // Returns the results whose origin is a ForStep.
+  CallResults TakeStepResults() { return std::exchange(step_results_, {}); }
+  // Takes the reply to a command of Router::TakeSpanning. After Status::kRetry, which only a plain
+  // write may get, the command runs again without a block.
+  void EndSpanning(uint64_t decision, Reply reply, cluster::Time now);
+
+  // ---- replies
 
   // Fills the place that ReplyQueue::ReserveBarrier has reserved, so that the replies and pushes
   // behind that place can be sent. Does nothing if the client is gone.
@@ -118,6 +131,7 @@ class ClusterCalls final : public Calls {
   Telemetry& telemetry_;
   uint64_t random_state_;
   CallResults results_;
+  CallResults step_results_;
   Coordinator coordinator_;
   Router router_{driver_, replica_, coordinator_, results_};
   ForwardedCalls forwarded_{driver_, router_, coordinator_, results_};

@@ -20,6 +20,7 @@
 #include "server/calls/kept_command.h"
 #include "server/calls/origin.h"
 #include "server/calls/pending_writes.h"
+#include "server/execute/block_step.h"
 #include "server/execute/executor.h"
 #include "server/table/command.h"
 #include "storage/check.h"
@@ -56,6 +57,7 @@ struct CallReads {
   // The merged answer of a call with a single key. It is valid only while the ReadDone is handled.
   const cluster::Container* only = nullptr;
   std::optional<cluster::ReadOutcome> failure;
+  cluster::IntentState intent = cluster::IntentState::kNone;  // on any of the keys
   Missed missed = Missed::kNothing;
   int64_t awaits_copy_until_us = 0;  // when the wait for another region's copy ends
   bool has_asked_twice = false;      // the read was repeated after Missed::kByAllNodes
@@ -81,6 +83,8 @@ struct CallProgress {
   std::unique_ptr<cluster::SeenOfKeys>
       seen;  // what a client of another node has seen of the keys, or nullptr
   std::optional<CallTerm> decision;
+  std::unique_ptr<StepHead> step;  // if the call is a step of a spanning block
+  int64_t met_block_ms = 0;        // when the call first found a hold or an intent in its way
   CallReads reads;
   std::unique_ptr<SlicedCopy> copy;
   CallResult result;

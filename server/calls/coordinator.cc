@@ -78,12 +78,22 @@ CallStage Coordinator::Parse(CoordinatedCall& call) {
     KeyIndexesOf(*call.command, call.args, indexes);
     for (const size_t index : indexes)
       call.request.keys.push_back({call.options.database, call.args[index]});
+    if (call.command->HasTrait(kCarriesStep)) return ParseStep(call);
     return indexes.empty() ? CallStage::kBlockIsReady : CallStage::kStart;
   }
   const auto parsed =
       executor_.Parse(*call.command, call.args, call.options.database, call.request);
   if (!parsed) return call.Fail(parsed.error());
   call.access = AccessOf(call.request.operation);
+  return CallStage::kStart;
+}
+
+CallStage Coordinator::ParseStep(CoordinatedCall& call) {
+  std::vector<cluster::KeyRef>& keys = call.request.keys;
+  auto head = StepHead::Decode(call.args[1]);
+  if (!head || head->databases.size() != keys.size()) return call.Fail(kNotForwardable);
+  for (size_t i = 0; i < keys.size(); ++i) keys[i].database = head->databases[i];
+  call.step = std::make_unique<StepHead>(*std::move(head));
   return CallStage::kStart;
 }
 
@@ -104,6 +114,7 @@ void Coordinator::Advance(CoordinatedCall& call, CallStage next, cluster::Time n
       case kWriteSlice: next = writes_.WriteSlice(call, now); break;
 
       case kParked: return queue_.Park(call);
+      case kAwaitsBlock: return AwaitBlock(call);
       case kAwaitsCopy: return reads_.AwaitCopy(call);
       case kBlockIsReady: return ready_.push_back(call.id);
       case kNew:
@@ -133,6 +144,13 @@ CallStage Coordinator::Start(CoordinatedCall& call, cluster::Time now) {
   if (reads_.ReadsBlockLocally(call, now)) return CallStage::kBlockIsReady;
   call.skips_read = freshness_.MaySkipRead(call);
   return call.skips_read ? CallStage::kRun : CallStage::kRead;
+}
+
+// The call gives its term up while it waits, so that it delays no take-over.
+void Coordinator::AwaitBlock(CoordinatedCall& call) {
+  terms_.LeaveTerm(call);
+  call.skips_read = false;
+  if (call.access == Access::kRead) ReadPhase::NoteAsking(call);
 }
 
 void Coordinator::End(CoordinatedCall& call) {
@@ -192,7 +210,13 @@ bool Coordinator::Resume(cluster::Time now) {
     if (call.decision) call.decision->until_us = terms_.EndOfWait(now);
     Advance(call, next, now);
   }
-  if (!after_copies.empty() || !after_quiet.empty()) return true;
+  const std::vector<CallId> after_blocks = holds_.TakeDue(now);
+  for (const CallId id : after_blocks) {
+    CoordinatedCall& call = calls_.at(id);
+    if (call.decision) call.decision->until_us = terms_.EndOfWait(now);
+    Advance(call, CallStage::kStart, now);
+  }
+  if (!after_copies.empty() || !after_quiet.empty() || !after_blocks.empty()) return true;
   const std::set<CallId> resumed = queue_.TakeResumed();
   for (const CallId id : resumed) {
     CoordinatedCall& call = calls_.at(id);
@@ -245,21 +269,25 @@ std::optional<Coordinator::Block> Coordinator::NextBlock(cluster::Time now) {
                  .keys = call.request.keys,
                  .user = call.options.user,
                  .gateway = peer == nullptr ? node_.self() : peer->gateway,
-                 .lane = terms_.LaneOf(call)};
+                 .lane = terms_.LaneOf(call),
+                 .step = call.step.get(),
+                 .term = call.decision ? call.decision->term : cluster::kNoTerm};
   }
   return std::nullopt;
 }
 
-std::optional<Origin> Coordinator::EndBlock(CallId id, Reply reply, const KeyView& view,
-                                            std::span<const StoredKey> undeclared,
+std::optional<Origin> Coordinator::EndBlock(CallId id, Reply reply,
+                                            std::span<const KeyView::Changed> changes,
+                                            Notices notices, std::span<const StoredKey> undeclared,
                                             cluster::Time now) {
   CoordinatedCall& call = calls_.at(id);
   calls_.SetRunningBlock(nullptr);
   AddTo(call.request, undeclared);
   const Origin origin = call.result.origin;
   call.result.reply = std::move(reply);
-  const CallStage next =
-      terms_.HoldsTerm(call) ? writes_.WriteBlock(call, view, now) : call.Fail(kDeposed);
+  const CallStage next = terms_.HoldsTerm(call)
+                             ? writes_.WriteBlock(call, changes, std::move(notices), now)
+                             : call.Fail(kDeposed);
   const bool is_logged =
       next == CallStage::kHasWritten &&
       std::ranges::all_of(std::views::iota(size_t{0}, call.request.keys.size()),
@@ -269,20 +297,22 @@ std::optional<Origin> Coordinator::EndBlock(CallId id, Reply reply, const KeyVie
   return is_over ? std::optional(origin) : std::nullopt;
 }
 
-void Coordinator::FailBlock(CallId id, Reply error) {
+void Coordinator::AnswerBlock(CallId id, Reply reply) {
   CoordinatedCall& call = calls_.at(id);
-  call.Enter(call.Fail(std::move(error)));
+  call.result.reply = std::move(reply);
+  call.Enter(call.Finish(/*uncommitted=*/false));
   End(call);
 }
 
 void Coordinator::AddKeys(CallId id, std::span<const StoredKey> keys, cluster::Time now) {
   CoordinatedCall& call = calls_.at(id);
   calls_.SetRunningBlock(nullptr);
-  if (++call.rounds > kMostRounds) return FailBlock(id, ErrorReply(kAsksForEver));
+  if (++call.rounds > kMostRounds) return AnswerBlock(id, ErrorReply(kAsksForEver));
   const bool has_no_key = call.request.keys.empty();
   AddTo(call.request, keys);
-  // A script that has declared no key runs at its client's node. If that node does not own the
-  // first key that the script uses, it cannot get a term. The script then goes on without one.
+  // Beside release 0.3, a script that has declared no key runs at its client's node. If that node
+  // does not own the first key that the script uses, it cannot get a term. The script then goes on
+  // without one.
   if (has_no_key && !store_.Owns(call.PartitionOf(0))) {
     ++counts_.undecided_writes;
     call.ordering = Ordering::kMerges;

@@ -11,6 +11,7 @@
 // changes are one commit here, and one message to each other node.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -22,6 +23,7 @@
 #include "resp/reply_writer.h"
 #include "server/calls/coordinated_call.h"
 #include "server/calls/freshness.h"
+#include "server/calls/holds.h"
 #include "server/calls/key_queue.h"
 #include "server/calls/pending_writes.h"
 #include "server/calls/read_phase.h"
@@ -73,7 +75,7 @@ class Coordinator {
   void On(const cluster::WriteDone& done, cluster::Time now);
 
   // An atomic block that can run now. `args` and `keys` point into the call, and are valid until
-  // EndBlock, FailBlock or AddKeys is called for the block.
+  // EndBlock, AnswerBlock or AddKeys is called for the block.
   struct Block {
     CallId id = 0;
     const Command* command = nullptr;
@@ -84,44 +86,47 @@ class Coordinator {
     std::optional<std::string> user;
     cluster::NodeId gateway = cluster::kNoNode;  // the node of the block's client
     Lane lane{};
+    const StepHead* step = nullptr;
+    cluster::Term term = cluster::kNoTerm;
   };
   std::optional<Block> NextBlock(cluster::Time now);
   // Returns whether the running block may use this replica's copy of a key that the block has not
   // declared, without a read of other replicas. If not, the caller has to call AddKeys, and the
   // block runs again.
   bool MayUse(CallId id, const cluster::KeyRef& ref, cluster::Time now) {
-    return terms_.MayUse(calls_.at(id), ref, now);
+    return holds_.IsFree(ref) && terms_.MayUse(calls_.at(id), ref, now);
   }
   // Whether this replica has every acknowledged key, so that the block may list them.
   bool MayUseAll(CallId id) { return terms_.MayUseAll(calls_.at(id)); }
   // Call when the block has run, with the keys that MayUse has allowed in `undeclared`. Writes the
-  // changes in `view` to the replica. The client gets `reply` when the log entry with these changes
+  // `changes` to the replica. The client gets `reply` when the log entry with these changes
   // is chosen, and the owners that a write waits for have the changes.
   //
   // Returns the block's origin if the block only reads, or is in the log now with all of its keys.
   // It never runs again then, and later commands on these keys come behind it.
-  std::optional<Origin> EndBlock(CallId id, Reply reply, const KeyView& view,
-                                 std::span<const StoredKey> undeclared, cluster::Time now);
-  // Ends the block with `error`. None of its changes is made.
-  void FailBlock(CallId id, Reply error);
+  std::optional<Origin> EndBlock(CallId id, Reply reply, std::span<const KeyView::Changed> changes,
+                                 Notices notices, std::span<const StoredKey> undeclared,
+                                 cluster::Time now);
+  // Ends the block at once with `reply`. None of its changes is made.
+  void AnswerBlock(CallId id, Reply reply);
   // Adds `keys` to the block, which runs again from its beginning when this replica is up to date
   // for these keys too. The block fails instead if it has asked for more keys too often.
   void AddKeys(CallId id, std::span<const StoredKey> keys, cluster::Time now);
 
   // Call OnPagesReady when work on the pages of a large collection has ended. The next Resume then
-  // starts the parked calls again. Resume also continues the calls that wait for open keys or for
-  // another region's copy, and returns whether it has continued any call.
+  // starts the parked calls again. Resume also continues the calls that wait for open keys, for
+  // spanning blocks or for another region's copy, and returns whether it has continued any call.
   void OnPagesReady() { queue_.OnPagesReady(); }
   bool Resume(cluster::Time now);
-  // Returns the earliest time at which a call's wait for a copy from another region ends. Call
-  // Resume at that time.
-  int64_t NextDeadline() const { return reads_.NextDeadline(); }
+  // Returns the next time at which Resume has to be called.
+  int64_t NextDeadline() const { return std::min(reads_.NextDeadline(), holds_.NextDeadline()); }
 
   void OnCommit(bool committed);
   // Continues the decisions whose wait for a term has ended, with or without a term. Returns
   // whether there were any.
   bool TakeAdmitted(cluster::Time now);
 
+  Holds& holds() { return holds_; }
   const CallCounts& counts() const { return counts_; }
   size_t calls_under_way() const { return calls_.all().size() + pending_.size(); }
   // Whether a call is under way that `gateway` has forwarded, and that arrived by `arrived_by_us`.
@@ -129,9 +134,11 @@ class Coordinator {
 
  private:
   CallStage Parse(CoordinatedCall& call);
+  static CallStage ParseStep(CoordinatedCall& call);
 
   void Advance(CoordinatedCall& call, CallStage next, cluster::Time now);
   CallStage Start(CoordinatedCall& call, cluster::Time now);
+  void AwaitBlock(CoordinatedCall& call);
   void End(CoordinatedCall& call);
 
   cluster::Node& node_;
@@ -149,11 +156,18 @@ class Coordinator {
   Freshness freshness_{node_, store_};
   KeyQueue queue_{node_, store_, calls_};
   QuietQueue quiet_{node_};
+  Holds holds_{store_.block_records(), config_};
   TermPhase terms_{node_, store_, config_, {calls_, freshness_, queue_, quiet_, counts_}};
-  ReadPhase reads_{
-      node_, store_, executor_, config_, {calls_, freshness_, queue_, quiet_, terms_, counts_}};
-  WritePhase writes_{
-      node_, store_, executor_, config_, {freshness_, queue_, quiet_, terms_, pending_, counts_}};
+  ReadPhase reads_{node_,
+                   store_,
+                   executor_,
+                   config_,
+                   {calls_, freshness_, queue_, quiet_, holds_, terms_, counts_}};
+  WritePhase writes_{node_,
+                     store_,
+                     executor_,
+                     config_,
+                     {freshness_, queue_, quiet_, holds_, terms_, pending_, counts_}};
 };
 
 }  // namespace cartwheel::server

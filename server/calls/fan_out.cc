@@ -50,13 +50,15 @@ void FanOut::On(const ForGatherer& part, Reply reply) {
 
 // ---- walks over the keyspace
 
-void FanOut::BeginWalk(ReplyPlace place, const KeyspaceRequest& request, const CallOptions& options,
-                       uint64_t random, cluster::Time now) {
+void FanOut::BeginWalk(const Origin& origin, const KeyspaceRequest& request,
+                       const CallOptions& options, uint64_t random, cluster::Time now,
+                       std::vector<UnwrittenKey> unwritten) {
   const uint64_t id = next_id_++;
   Walk& walk =
       walks_
-          .emplace(id, Walk{place, options,
-                            KeyspaceWalk(request, options.database, options.protocol, random)})
+          .emplace(id, Walk{origin, options,
+                            KeyspaceWalk(request, options.database, options.protocol, random),
+                            std::move(unwritten)})
           .first->second;
   walk.options.session = nullptr;  // what the client has seen of the keys does not matter
   Go(id, walk.walk.Begin(true), now);
@@ -66,12 +68,12 @@ void FanOut::Go(uint64_t id, KeyspaceWalk::Step step, cluster::Time now) {
   Walk& walk = walks_.at(id);
   if (auto* const done = std::get_if<KeyspaceWalk::Done>(&step)) {
     done->reply.uncommitted = walk.parts.uncommitted;
-    results_.push_back({walk.place, std::move(done->reply)});
+    results_.push_back({walk.origin, std::move(done->reply)});
     walks_.erase(id);
     return;
   }
   if (const auto* const ask = std::get_if<KeyspaceWalk::Ask>(&step)) return Ask(id, *ask, now);
-  const auto& list = std::get<KeyspaceWalk::List>(step);
+  const KeyspaceWalk::List& list = walk.list = std::get<KeyspaceWalk::List>(step);
   const auto request =
       node_.BeginList(list.database, list.from, list.until, list.count, walk.options.levels, now);
   if (!request) return Go(id, walk.walk.Failed(ErrorReply(kTooManyRequests)), now);
@@ -88,11 +90,12 @@ void FanOut::On(const cluster::ListDone& done, cluster::Time now) {
     return Go(id, walk.walk.Failed(ErrorReply(error)), now);
   }
   walk.parts.uncommitted = node_.has_staged() || executor_.uncommitted();
-  Go(id,
-     walk.walk.Listed({.keys = done.list->keys(),
-                       .next = done.list->next(),
-                       .database_keys = done.list->database_keys()}),
-     now);
+  KeyspaceWalk::Page page{.keys = done.list->keys(),
+                          .next = done.list->next(),
+                          .database_keys = done.list->database_keys()};
+  for (const auto& [key, is_created] : walk.unwritten)
+    page.ShowUnwritten(walk.list, key, is_created);
+  Go(id, walk.walk.Listed(std::move(page)), now);
 }
 
 void FanOut::Ask(uint64_t id, const KeyspaceWalk::Ask& ask, cluster::Time now) {

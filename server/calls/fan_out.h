@@ -6,12 +6,19 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <string>
 #include <vector>
 
 #include "server/calls/keyspace_walk.h"
 #include "server/calls/router.h"
 
 namespace cartwheel::server {
+
+// A key that a spanning block has created or deleted. A walk of that block has to show this.
+struct UnwrittenKey {
+  std::string key;
+  bool is_created;
+};
 
 class FanOut {
  public:
@@ -24,8 +31,8 @@ class FanOut {
   void Scatter(ReplyPlace place, const Command& command, Args args, const CallOptions& options,
                cluster::Time now);
   // Begins a command on the whole keyspace. `random` decides where RANDOMKEY looks for a key.
-  void BeginWalk(ReplyPlace place, const KeyspaceRequest& request, const CallOptions& options,
-                 uint64_t random, cluster::Time now);
+  void BeginWalk(const Origin& origin, const KeyspaceRequest& request, const CallOptions& options,
+                 uint64_t random, cluster::Time now, std::vector<UnwrittenKey> unwritten = {});
   void Forget(const cluster::SessionContext& session);
 
   void On(const ForGatherer& part, Reply reply);
@@ -49,9 +56,11 @@ class FanOut {
     Parts parts;
   };
   struct Walk {
-    ReplyPlace place;
+    Origin origin;
     CallOptions options;
     KeyspaceWalk walk;
+    std::vector<UnwrittenKey> unwritten;
+    KeyspaceWalk::List list{};  // the last one
     Parts parts{};
   };
 

@@ -14,6 +14,8 @@ bool Freshness::MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs,
   return node_.leases().Allows(partition, options.levels, now.monotonic_us) &&
          !options.session->IsAsking(partition) &&
          (!store_.open_keys().Has(ref) || IsPlanted(Mutation::kShowsOpenKeys)) &&
+         (store_.block_records().IntentOn(ref) != cluster::IntentState::kPending ||
+          IsPlanted(Mutation::kReadsPastIntent)) &&
          (!store_.pages().has_any() || store_.page_work().Prepare(ref, needs)) &&
          HasReceived(options.session->Find(ref), partition);
 }

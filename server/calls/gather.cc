@@ -19,6 +19,19 @@ std::vector<std::vector<std::string_view>> SplitByKey(const Command& command, Ar
   return parts;
 }
 
+std::vector<std::string_view> WithOnlyKey(const Command& command, Args args, size_t key) {
+  std::vector<size_t> keys;
+  KeyIndexesOf(command, args, keys);
+  std::vector<std::string_view> one(args.begin(),
+                                    args.begin() + static_cast<ptrdiff_t>(keys.front()));
+  if (command.keys.count_at != 0) one[static_cast<size_t>(command.keys.count_at)] = "1";
+  one.push_back(args[keys[key]]);
+  Args rest = args.subspan(keys.back() + 1);
+  if (command.keys.streams_at != 0) rest = rest.subspan(key, 1);  // the stream's id
+  one.insert(one.end(), rest.begin(), rest.end());
+  return one;
+}
+
 Reply GatherReplies(const Command& command, std::span<const Reply> replies,
                     resp::Protocol protocol) {
   const auto failed = std::ranges::find_if(replies, &ReplySummary::is_error, &Reply::summary);

@@ -16,6 +16,9 @@ namespace cartwheel::server {
 // `args`.
 std::vector<std::vector<std::string_view>> SplitByKey(const Command& command, Args args);
 
+// Returns a pop from several keys, or an XREAD, as if it named only its key with the index `key`.
+std::vector<std::string_view> WithOnlyKey(const Command& command, Args args, size_t key);
+
 // Returns the reply to the whole command. If a part has failed, the reply is the error of the first
 // failed part, since a partial answer must never look complete. But if some keys may have been
 // written, the error is UNCERTAIN.

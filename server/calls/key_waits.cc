@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/calls/gather.h"
 #include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
 #include "server/table/command.h"
@@ -28,14 +29,9 @@ bool ReadsAllKeys(const Command& command) {
 std::vector<std::string> ForOneKey(const Command& command, const std::vector<std::string>& args,
                                    size_t key) {
   if (MovesElement(command) || ReadsAllKeys(command)) return args;
-  std::vector<size_t> keys;
   const std::vector<std::string_view> views(args.begin(), args.end());
-  KeyIndexesOf(command, views, keys);
-  std::vector<std::string> one(args.begin(), args.begin() + static_cast<ptrdiff_t>(keys.front()));
-  if (command.keys.count_at != 0) one[static_cast<size_t>(command.keys.count_at)] = "1";
-  one.push_back(args[keys[key]]);
-  one.insert(one.end(), args.begin() + static_cast<ptrdiff_t>(keys.back()) + 1, args.end());
-  return one;
+  const std::vector<std::string_view> one = WithOnlyKey(command, views, key);
+  return {one.begin(), one.end()};
 }
 
 // Whether the reply says that the attempt was refused and did nothing, for example because no

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/record/store_key.h"
+#include "cluster/replica/counts.h"
 #include "resp/reply_values.h"
 #include "server/ops/collections.h"
 #include "server/peers/cluster_errors.h"
@@ -28,6 +29,14 @@ size_t PageOf(const KeyspaceRequest& request) {
 }
 
 }  // namespace
+
+void KeyspaceWalk::Page::ShowUnwritten(const List& list, std::string_view key, bool is_created) {
+  is_created ? void(++database_keys) : cluster::Decrement(database_keys);
+  const cluster::ScanPlace place = cluster::PlaceOfKey(key);
+  if (list.count == 0 || place < list.from || place >= next) return;
+  std::erase_if(keys, [key](const auto& each) { return each.key == key; });
+  if (is_created) keys.push_back({.key = std::string(key), .agreed = true});
+}
 
 KeyspaceWalk::KeyspaceWalk(const KeyspaceRequest& request, cluster::Database database,
                            resp::Protocol protocol, uint64_t random)

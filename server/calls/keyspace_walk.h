@@ -55,6 +55,10 @@ class KeyspaceWalk {
     std::vector<cluster::ListQuorum::Key> keys;
     cluster::ScanPlace next = 0;
     uint64_t database_keys = 0;
+
+    // Corrects the result of `list` by a key that a block has created or deleted, and not yet
+    // written.
+    void ShowUnwritten(const List& list, std::string_view key, bool is_created);
   };
 
   // `random` decides where RANDOMKEY looks for a key.

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/record/store_key.h"
 #include "server/ops/encodings.h"
 
 namespace cartwheel::server {
@@ -32,13 +31,6 @@ std::vector<Reply> TypesOf(const KeyspaceWalk::Ask& ask, cluster::Replica& repli
   return replies;
 }
 
-cluster::ScanPlace PlaceOfKey(const cluster::KeyRef& ref) {
-  std::string store_key;
-  cluster::EncodeStoreKey(ref, store_key);
-  const cluster::StoreKeyParts parts = *cluster::DecodeStoreKey(store_key);
-  return cluster::PlaceOf(parts.slot, parts.hash);
-}
-
 // Corrects `page` by the script's changes in `view`: adds the keys that the script has created, and
 // removes the keys that it has deleted.
 void ShowChanges(const KeyspaceWalk::List& list, cluster::Replica& replica, KeyView& view, Now now,
@@ -49,15 +41,7 @@ void ShowChanges(const KeyspaceWalk::List& list, cluster::Replica& replica, KeyV
     const bool was_there = !stored || *stored;
     const auto value = ValueOf(ref, replica, &view, now);
     const bool is_there = !value || *value;
-    if (is_there == was_there) continue;
-    is_there ? ++page.database_keys : --page.database_keys;
-    const cluster::ScanPlace place = PlaceOfKey(ref);
-    if (list.count == 0 || place < list.from || place >= page.next) continue;
-    if (is_there) {
-      page.keys.push_back({.key = std::string(ref.key), .agreed = true});
-    } else {
-      std::erase_if(page.keys, [&ref](const auto& each) { return each.key == ref.key; });
-    }
+    if (is_there != was_there) page.ShowUnwritten(list, ref.key, is_there);
   }
 }
 

@@ -42,7 +42,13 @@ struct ForDecision {
 struct ForWait {
   uint64_t wait;
 };
-using Origin = std::variant<ReplyPlace, ForPeer, ForGatherer, ForWalk, ForDecision, ForWait>;
+// The origin of a step of a spanning block (spanning/step_calls.h).
+struct ForStep {
+  uint64_t round;
+  size_t part;
+};
+using Origin =
+    std::variant<ReplyPlace, ForPeer, ForGatherer, ForWalk, ForDecision, ForWait, ForStep>;
 
 using WriteRanges = boost::container::small_vector<cluster::WriteRange, 1>;
 

@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "cluster/record/block_record.h"
+
 namespace cartwheel::server {
 
 PendingWrites::Call& PendingWrites::Add(const CallOptions& options) {
@@ -67,7 +69,7 @@ void PendingWrites::Forget(const cluster::SessionContext& session) {
 
 void NoteSeen(const cluster::KeyRef& ref, const cluster::Seen& seen,
               cluster::SessionContext* session, bool has_one_key, CallResult& result) {
-  if (seen.empty()) return;
+  if (seen.empty() || cluster::IsBlockRecord(ref.key)) return;
   if (session != nullptr) return session->Learn(ref, seen);
   if (!std::holds_alternative<ForPeer>(result.origin)) return;
   if (result.seen == nullptr) result.seen = std::make_unique<cluster::SeenOfKeys>();

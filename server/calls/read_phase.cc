@@ -159,6 +159,7 @@ void ReadPhase::NoteAsking(CoordinatedCall& call) {
 CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
   CallReads& reads = call.reads;
   storage::Check(reads.awaited == 0, "a call has one round of reads under way");
+  if (const auto next = parts_.holds.CheckBeforeRead(call, now)) return *next;
   const size_t keys = call.request.keys.size();
   // A decision reads only the keys for which this replica may not be current, but at least one key.
   // Other calls read all their keys.
@@ -237,6 +238,7 @@ CoordinatedCall* ReadPhase::On(const cluster::ReadDone& done) {
                                                                  : CallReads::Missed::kBySomeNodes);
   }
   reads.is_sloppy |= done.is_sloppy;
+  reads.intent = std::max(reads.intent, done.intent);
   reads.is_too_large |= done.is_too_large;
 
   if (done.uncommitted) NoteUncommitted(call);
@@ -323,6 +325,7 @@ std::optional<CallStage> ReadPhase::CheckOutcome(CoordinatedCall& call, cluster:
   const bool adds = call.command->HasFlag(kDenyOom) && call.request.keys.size() == 1;
   if (reads.found_none_without_owner && !adds && !config_.cluster_allow_reads_when_down)
     return call.Fail(kNoOwner);
+  if (const auto next = parts_.holds.CheckAfterRead(call, now)) return next;
   if (AwaitsCopy(call, now)) return CallStage::kAwaitsCopy;
   return CheckSession(call);
 }

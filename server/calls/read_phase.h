@@ -14,6 +14,7 @@
 #include "server/calls/coordinated_call.h"
 #include "server/calls/freshness.h"
 #include "server/calls/given_up_copies.h"
+#include "server/calls/holds.h"
 #include "server/calls/key_queue.h"
 #include "server/calls/term_phase.h"
 #include "server/config/config.h"
@@ -28,6 +29,7 @@ class ReadPhase {
     Freshness& freshness;
     KeyQueue& queue;
     QuietQueue& quiet;
+    Holds& holds;
     TermPhase& terms;
     CallCounts& counts;
   };

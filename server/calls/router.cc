@@ -22,8 +22,35 @@ Router::Router(NodeDriver& driver, cluster::Replica& store, Coordinator& coordin
 
 // ---- where a command runs
 
+// A plain write has to go on without a majority, and outside of the home it must not wait for
+// another region. So it is a spanning block only while all is well.
 Router::Route Router::RouteOf(const Command& command, Args args, std::span<const size_t> keys,
                               const CallOptions& options) {
+  Route route = RouteApart(command, args, keys, options);
+  const cluster::Routing& routing = node_.routing();
+  if ((keys.size() <= 1 && !IsBlock(command)) || routing.IsOneTeam() || !routing.MaySpan())
+    return route;
+  const bool has_teams = HasSeveralTeams(args, keys) || ReadsByPattern(command, args);
+  const bool is_atomic =
+      IsBlock(command) || route.kind == Route::Kind::kDecision ||
+      (command.HasFlag(kWrite) && keys.size() <= kMostKeysOfBlock && routing.IsAllWellAtHome());
+  if (has_teams && is_atomic) return {Route::Kind::kSpans};
+  const bool borrows = has_teams && command.gather == Gather::kNever;
+  if (route.kind == Route::Kind::kAtNode && (IsBlock(command) || borrows))
+    route.kind = Route::Kind::kMaySpan;
+  return route;
+}
+
+bool Router::HasSeveralTeams(Args args, std::span<const size_t> keys) const {
+  const cluster::Routing& routing = node_.routing();
+  return keys.size() > 1 && !routing.IsOneTeam() &&
+         !std::ranges::all_of(keys.subspan(1), [&](size_t index) {
+           return routing.AreOfOneTeam(args[keys[0]], args[index]);
+         });
+}
+
+Router::Route Router::RouteApart(const Command& command, Args args, std::span<const size_t> keys,
+                                 const CallOptions& options) {
   const bool writes = !command.HasFlag(kReadOnly);
   const Ordering ordering = OrderingOf(command, args);
   if (keys.empty()) {
@@ -98,16 +125,37 @@ bool Router::BeginAt(cluster::NodeId coordinator, const Origin& origin, const Co
 
 Coordinator::Begun Router::BeginDecision(const Origin& client, const Command& command, Args args,
                                          const CallOptions& options, cluster::Time now) {
+  return Attempt(Keep(client, command, args, options, now), command, args, options, now);
+}
+
+void Router::BeginKept(const Route& route, const Origin& client, const Command& command, Args args,
+                       const CallOptions& options, cluster::Time now) {
+  const uint64_t decision = Keep(client, command, args, options, now);
+  if (route.kind == Route::Kind::kSpans) return Span(decision);
+  Send(route.node, ForDecision{decision}, command, args, options, now);
+}
+
+uint64_t Router::Keep(const Origin& client, const Command& command, Args args,
+                      const CallOptions& options, cluster::Time now) {
   const int64_t way_us =
       node_.ring().has_regions() ? node_.peers().latency().LongestRoundTrip() : 0;
-  const uint64_t decision = attempts_.Add(client, command, args, options,
-                                          now.monotonic_us + cluster_.deadline_us + way_us);
-  return Attempt(decision, command, args, options, now);
+  return attempts_.Add(client, command, args, options,
+                       now.monotonic_us + cluster_.deadline_us + way_us);
+}
+
+void Router::Span(uint64_t decision) {
+  ++hops_.spanning;
+  spanning_.push_back(decision);
 }
 
 Coordinator::Begun Router::Attempt(uint64_t decision, const Command& command, Args args,
                                    const CallOptions& options, cluster::Time now) {
   KeyIndexesOf(command, args, key_indexes_);
+  if (HasSeveralTeams(args, key_indexes_) && node_.routing().MaySpan() &&
+      OrderingOf(command, args) == Ordering::kLinearizable) {
+    Span(decision);
+    return Coordinator::Begun::kUpdatesLater;
+  }
   const cluster::KeyRef ref{options.database, key_indexes_.empty() ? "" : args[key_indexes_[0]]};
   return Send(node_.routing().CoordinatorOf(ref, options.levels), ForDecision{decision}, command,
               args, options, now);
@@ -244,6 +292,7 @@ void Router::OnTime(cluster::Time now) {
 }
 
 int64_t Router::NextDeadline() const {
+  if (!spanning_.empty()) return 0;
   return std::min(
       {forwarder_.NextDeadline(), attempts_.NextDeadline(), long_receiver_.NextDeadline()});
 }

@@ -10,6 +10,7 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "server/calls/coordinator.h"
@@ -26,7 +27,9 @@ class Router {
     enum class Kind : uint8_t {
       kAtNode,
       kDecision,
-      kByKey,  // the keys have several coordinators, and the command is split (fan_out.h)
+      kByKey,    // the keys have several coordinators, and the command is split (fan_out.h)
+      kSpans,    // the keys are of several teams, and the command runs as a spanning block
+      kMaySpan,  // as kAtNode, but the node may reply Status::kSpans
     };
     Kind kind = Kind::kAtNode;
     cluster::NodeId node = cluster::kNoNode;
@@ -39,6 +42,7 @@ class Router {
   struct Hops {
     uint64_t coordinated_here = 0;
     uint64_t passed_on = 0;
+    uint64_t spanning = 0;  // the commands that have run as spanning blocks
   };
 
   // All references must outlive this object.
@@ -48,6 +52,9 @@ class Router {
   // Returns where the command has to run. `keys` holds the indexes of the command's keys in `args`.
   Route RouteOf(const Command& command, Args args, std::span<const size_t> keys,
                 const CallOptions& options);
+  // As RouteOf, for a command that does not become a spanning block.
+  Route RouteApart(const Command& command, Args args, std::span<const size_t> keys,
+                   const CallOptions& options);
   // A read of a large sorted set may have to wait until this node has built the set's order index,
   // as after a restart. In that case this function begins to build the index, and returns another
   // owner that can serve the read. Returns kNoNode if the read need not wait, or no other owner can
@@ -64,6 +71,13 @@ class Router {
                const cluster::SeenOfKeys* seen = nullptr);
   Coordinator::Begun BeginDecision(const Origin& client, const Command& command, Args args,
                                    const CallOptions& options, cluster::Time now);
+  // Begins a call whose route is kSpans or kMaySpan. It is kept among the attempts().
+  void BeginKept(const Route& route, const Origin& client, const Command& command, Args args,
+                 const CallOptions& options, cluster::Time now);
+  // Span hands one of the attempts() over to the caller of TakeSpanning, which runs it as a
+  // spanning block.
+  void Span(uint64_t decision);
+  std::vector<uint64_t> TakeSpanning() { return std::exchange(spanning_, {}); }
   // Answers a read from this replica alone, or returns false. See Coordinator::ReadLocally.
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
                    resp::ReplyWriter reply);
@@ -92,6 +106,9 @@ class Router {
                           const cluster::SeenOfKeys* seen = nullptr);
   Coordinator::Begun Attempt(uint64_t decision, const Command& command, Args args,
                              const CallOptions& options, cluster::Time now);
+  uint64_t Keep(const Origin& client, const Command& command, Args args, const CallOptions& options,
+                cluster::Time now);
+  bool HasSeveralTeams(Args args, std::span<const size_t> keys) const;
   std::string_view WhyNotSend(Args args) const;
   void Forward(cluster::NodeId coordinator, const Origin& origin, const Command& command, Args args,
                const CallOptions& options, cluster::Time now);
@@ -106,6 +123,7 @@ class Router {
   Forwarder forwarder_;
   LongReplyReceiver long_receiver_;
   DecisionAttempts attempts_;
+  std::vector<uint64_t> spanning_;
   Hops hops_;
   std::vector<size_t> key_indexes_;  // scratch, reused
 };

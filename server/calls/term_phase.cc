@@ -72,13 +72,16 @@ CallStage TermPhase::AskForTerm(CoordinatedCall& call, cluster::Time now) {
   if (node_.peers().status().has_release_03() &&
       node_.peers().status().IsOfRelease03(node_.routing().CoordinatorOf(call.request.keys[0])))
     return GoOnUndecided(call, kNoDecider);
-  // A decision is refused if this node does not own its first key, or if the keys of a script are
-  // of several teams. That happens if the gateway's view of the owners differs from this node's.
+  // A decision is refused if this node does not own its first key, or if its keys are of several
+  // teams. That happens if the gateway's view of the owners differs from this node's. Beside
+  // release 0.3 there are no spanning blocks, and only a script is refused for its keys.
   const auto is_of_team = [&](size_t key) {
     return node_.ring().teams().AreOfOne(call.PartitionOf(key), first);
   };
   const bool spans_teams =
-      IsBlock(*call.command) && !call.command->HasTrait(kCarriesTransaction) &&
+      !is_plain &&
+      (node_.routing().MaySpan() || call.step != nullptr ||
+       call.command->program != Program::kNone) &&
       !std::ranges::all_of(std::views::iota(size_t{1}, call.request.keys.size()), is_of_team);
   if (!is_plain && (!store_.Owns(first) || spans_teams)) return call.Fail(ErrorReply(kNoDecider));
   decision.term = node_.teams().Enter(wanted, call.id, decision.until_us, now);
@@ -113,7 +116,9 @@ void TermPhase::LeaveTerm(CoordinatedCall& call) {
 // Handles a call that cannot have a term. A plain write starts again without a term, since it must
 // never depend on a majority. A decision fails with `failure`, unless `dyn-undecided` is set.
 CallStage TermPhase::GoOnUndecided(CoordinatedCall& call, const Failure& failure) {
-  if (call.ordering == Ordering::kLinearizable && !config_.dyn_undecided)
+  // Without a term, two nodes could give different verdicts on a block, or both apply an intent.
+  const bool recovers = call.step != nullptr && call.step->branch.number == 0;
+  if (call.ordering == Ordering::kLinearizable && (!config_.dyn_undecided || recovers))
     return call.Fail(ErrorReply(failure));
   ++parts_.counts.undecided_writes;
   LeaveTerm(call);

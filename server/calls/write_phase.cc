@@ -18,8 +18,10 @@ namespace cartwheel::server {
 // ---- running
 
 std::optional<CallStage> WritePhase::CheckBeforeRun(CoordinatedCall& call, cluster::Time now) {
-  if (now.monotonic_us < call.options.until_us || IsPlanted(Mutation::kRunsLateCommands))
-    return parts_.terms.CheckBeforeRun(call, now);
+  if (now.monotonic_us < call.options.until_us || IsPlanted(Mutation::kRunsLateCommands)) {
+    const auto next = parts_.holds.CheckBeforeRun(call, now);
+    return next ? next : parts_.terms.CheckBeforeRun(call, now);
+  }
   // The call is too late. It must not run, since its gateway may have told the client of a failure.
   ++parts_.counts.late_commands;
   return call.Fail(ErrorReply(kTooLate));
@@ -113,17 +115,19 @@ CallStage WritePhase::WriteFirstAttempt(CoordinatedCall& call, cluster::Time now
   return Write(call, plan, {}, {}, now);
 }
 
-CallStage WritePhase::WriteBlock(CoordinatedCall& call, const KeyView& view, cluster::Time now) {
+CallStage WritePhase::WriteBlock(CoordinatedCall& call, std::span<const KeyView::Changed> changes,
+                                 Notices notices, cluster::Time now) {
   const cluster::Decision decision = parts_.terms.DrawDecision(call, 0);
   Plan plan;
-  if (view.has_changes()) {
+  if (!changes.empty()) {
     boost::unordered_flat_map<cluster::KeyRef, size_t, KeyHash> keys(call.request.keys.size());
     for (size_t i = 0; i < call.request.keys.size(); ++i) keys.emplace(call.request.keys[i], i);
-    const std::vector<KeyView::Changed> changes = view.changes();
     plan.reserve(changes.size());
     for (const KeyView::Changed& changed : changes) {
       const auto key = keys.emplace(changed.ref, call.request.keys.size());
       if (key.second) {  // the call lacks this key, as after a COPY to another database
+        if (call.step == nullptr && !parts_.holds.IsFree(changed.ref))
+          return call.Fail(ErrorReply(kHoldsLost));
         call.request.keys.push_back(
             {changed.ref.database, call.request.more_keys.emplace_back(changed.ref.key)});
       }
@@ -132,7 +136,7 @@ CallStage WritePhase::WriteBlock(CoordinatedCall& call, const KeyView& view, clu
   }
   call.has_changed_keys = !plan.empty();
   AddProbe(call, plan);
-  return Write(call, plan, decision, view.notices(), now);
+  return Write(call, plan, decision, std::move(notices), now);
 }
 
 CallStage WritePhase::WriteSlice(CoordinatedCall& call, cluster::Time now) {
@@ -186,7 +190,7 @@ std::optional<Reply> WritePhase::BeginQuorums(const CoordinatedCall& call, const
   });
   // `dyn-read-only` is checked again here. The call may have begun before the option was set, or at
   // a gateway that did not know of the option yet.
-  if (config_.dyn_read_only &&
+  if (config_.dyn_read_only && !(call.step != nullptr && call.step->settles()) &&
       std::ranges::any_of(plan, [](const Planned& planned) { return !planned.changes.empty(); }))
     return ErrorReply(kOnlyReads);
   // CheckBeforeRun has looked for open keys, but an atomic block can still write one. The block may

@@ -12,6 +12,7 @@
 #include "cluster/coordinator/node.h"
 #include "server/calls/coordinated_call.h"
 #include "server/calls/freshness.h"
+#include "server/calls/holds.h"
 #include "server/calls/key_queue.h"
 #include "server/calls/pending_writes.h"
 #include "server/calls/term_phase.h"
@@ -27,6 +28,7 @@ class WritePhase {
     Freshness& freshness;
     KeyQueue& queue;
     QuietQueue& quiet;
+    Holds& holds;
     TermPhase& terms;
     PendingWrites& pending;
     CallCounts& counts;
@@ -40,9 +42,10 @@ class WritePhase {
   // Returns nullopt if the call may run now, and otherwise its next stage.
   std::optional<CallStage> CheckBeforeRun(CoordinatedCall& call, cluster::Time now);
   CallStage Run(CoordinatedCall& call, cluster::Time now);
-  // Writes the changes that an atomic block has gathered in `view`. The block's reply must already
-  // be in `call.result`.
-  CallStage WriteBlock(CoordinatedCall& call, const KeyView& view, cluster::Time now);
+  // Writes the changes that an atomic block has gathered. The block's reply must already be in
+  // `call.result`.
+  CallStage WriteBlock(CoordinatedCall& call, std::span<const KeyView::Changed> changes,
+                       Notices notices, cluster::Time now);
   // Writes the next slice of the copy of a large collection. Each slice is a write with a quorum of
   // its own.
   CallStage WriteSlice(CoordinatedCall& call, cluster::Time now);

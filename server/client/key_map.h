@@ -14,6 +14,10 @@ namespace cartwheel::server {
 
 using StoredKey = std::pair<cluster::Database, std::string>;
 
+inline cluster::KeyRef RefOf(const StoredKey& key) {
+  return {key.first, key.second};
+}
+
 struct KeyBefore {
   using is_transparent = void;
   bool operator()(const auto& a, const auto& b) const { return Tied(a) < Tied(b); }

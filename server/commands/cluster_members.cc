@@ -11,7 +11,6 @@
 #include "server/config/cluster_config.h"
 #include "server/config/config.h"
 #include "server/core/oversight.h"
-#include "server/core/scripts.h"
 #include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
 #include "server/peers/node_driver.h"
@@ -63,10 +62,6 @@ void ReplyUnless(CommandContext& context, const std::string& reason) {
   }
 }
 
-bool HasSpanningScripts(const Member& member, const Scripts& scripts, Now now) {
-  return member.node().routing().IsOneTeam() && scripts.spanning().AreInUse(now.monotonic_us);
-}
-
 }  // namespace
 
 void ClusterMeet(CommandContext& context, const Member& member) {
@@ -88,8 +83,7 @@ void ClusterJoin(CommandContext& context, const Member& member) {
   ReplyUnless(context, members->Meet(*address));
 }
 
-void ClusterPlan(CommandContext& context, const Config& config, const Member& member,
-                 const Scripts& scripts) {
+void ClusterPlan(CommandContext& context, const Config& config, const Member& member) {
   const MembershipDriver* const members = TakeMembers(context, member);
   const auto as_json = members == nullptr ? std::nullopt : TakeJsonWord(context);
   if (!as_json) return;
@@ -99,7 +93,6 @@ void ClusterPlan(CommandContext& context, const Config& config, const Member& me
       .why_not = members->membership().changes().WhyNot(cluster::CommitPlan{}),
       .bandwidth = config.cluster_move_bandwidth,
       .told = {},
-      .has_spanning_scripts = HasSpanningScripts(member, scripts, context.now),
       .levels = {.r = static_cast<uint8_t>(config.dyn_r), .w = static_cast<uint8_t>(config.dyn_w)}};
   for (const cluster::TopologyMember& member : topology->members) {
     const auto* const news = members->membership().roster().NewsOf(member.node);
@@ -146,21 +139,12 @@ void ClusterWait(CommandContext& context, const Member& member, Oversight& overs
       context.now);
 }
 
-void ClusterCommit(CommandContext& context, const Member& member, const Scripts& scripts) {
+void ClusterCommit(CommandContext& context, const Member& member) {
   MembershipDriver* const members = TakeMembers(context, member);
   if (members == nullptr) return;
   const bool is_confirmed = context.args.size() > 2;
   if (context.args.size() > 3 || (is_confirmed && !EqualsIgnoreCase(context.args[2], "yes"))) {
     return context.reply.Error("ERR CLUSTER COMMIT takes YES, or nothing");
-  }
-  const cluster::Membership& membership = members->membership();
-  if (!is_confirmed && HasSpanningScripts(member, scripts, context.now) &&
-      membership.changes().WhyNot(cluster::CommitPlan{}).empty() &&
-      EndsOneTeam(*membership.topology())) {
-    return context.reply.Error(
-        "ERR clients have sent scripts on keys of several slots within the last day. After this "
-        "change no node owns all keys, and such scripts get CROSSSLOT. CLUSTER COMMIT YES carries "
-        "it out anyway");
   }
   ReplyUnless(context, members->Request(cluster::CommitPlan{}, context.now));
 }

@@ -98,7 +98,7 @@ void FunctionFlush(CommandContext& context, SharedFunctions& functions) {
 }
 
 void FunctionKill(CommandContext& context, Scripts& scripts) {
-  const auto error = scripts.long_scripts().Kill(true);
+  const auto error = scripts.Kill(true);
   error ? context.reply.Error(*error) : context.reply.Ok();
 }
 

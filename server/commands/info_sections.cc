@@ -382,6 +382,9 @@ void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   text.Add("passed_over", node.leases().passed_over());
   text.Add("one_coordinator", node.routing().IsOneTeam() ? 1 : 0);
   text.Add("decisions", counts.decisions);
+  text.Add("spanning_blocks", calls.hops().spanning);
+  text.Add("held_keys", calls.coordinator().holds().size());
+  text.Add("block_records", calls.coordinator().holds().records());
   text.Add("undecided_writes", counts.undecided_writes);
   text.Add("dropped_doubts", node.statistics().writes_taken_back);
   text.Add("take_overs", node.statistics().take_overs);

@@ -7,6 +7,7 @@
 #include "server/client/session.h"
 #include "server/commands/operator_log.h"
 #include "server/core/block_runner.h"
+#include "server/peers/cluster_errors.h"
 #include "server/peers/member.h"
 #include "server/table/handlers.h"
 
@@ -37,8 +38,7 @@ void SwapDb(CommandContext& context, const Config& config, BlockRunner& blocks,
     context.reply.Raw(blocks.Run(kSwapBlock, args, options, context.now)->reply.bytes);
     return blocks.WriteAlone(context.now);
   }
-  if (!cluster_calls->routing().IsOneTeam())
-    return context.reply.Error("ERR SWAPDB needs a cluster in which every node has all keys");
+  if (!cluster_calls->routing().IsOneTeam()) return context.reply.Error(kSwapNeedsOneTeam);
   cluster_calls->RunBlock(session, kSwapBlock, args, &context.command, context.now);
   cluster_calls->AwaitAll(session);
 }

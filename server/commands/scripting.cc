@@ -32,7 +32,7 @@ void ScriptFlush(CommandContext& context, Scripts& scripts) {
 }
 
 void ScriptKill(CommandContext& context, Scripts& scripts) {
-  const auto error = scripts.long_scripts().Kill(false);
+  const auto error = scripts.Kill(false);
   error ? context.reply.Error(*error) : context.reply.Ok();
 }
 

@@ -408,9 +408,9 @@ constexpr Option kOptions[] = {
      "Local reads: an owner answers reads from its own copy while it has a lease from the other "
      "owners. With no, every read asks R replicas, and writes wait for W copies only."},
     {"dyn-one-coordinator", kCluster, kAnyTime, BoolField{&Config::dyn_one_coordinator},
-     "Scripts and transactions may use any keys that have the same owners, as all keys of three "
-     "nodes have. With no, a script needs keys of one slot, which is sure to work in a larger "
-     "cluster too."},
+     "Scripts and transactions on keys with the same owners run at one node. With no, those on "
+     "several slots "
+     "run as spanning blocks, as most of them would in a larger cluster."},
     {"dyn-undecided", kCluster, kAnyTime, BoolField{&Config::dyn_undecided},
      "SET NX, pops, transactions and scripts go on without a majority of the key's owners. Two "
      "clients can then get the same lock or item. With no, the reply is NOREPLICAS."},

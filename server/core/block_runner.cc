@@ -6,7 +6,7 @@
 #include "cluster/base/slot.h"
 #include "server/core/client_words.h"
 #include "server/execute/stored_items.h"
-#include "server/text/log.h"
+#include "server/peers/cluster_errors.h"
 
 namespace cartwheel::server {
 namespace {
@@ -50,21 +50,16 @@ std::optional<std::string> WhyNotKill(const cluster::LongScript& script, bool fu
          "SHUTDOWN NOSAVE command.";
 }
 
-BlockRunner::BlockRunner(const Config& config, cluster::Replica& replica, Executor& executor,
-                         Invoker& invoker, Clients& clients, const Audience& audience,
-                         Telemetry& telemetry, AccessControl& access, Room& room,
-                         const Member& member)
-    : config_(config),
+BlockRunner::BlockRunner(const BlockSession::Parts& parts, cluster::Replica& replica,
+                         Executor& executor)
+    : config_(parts.config),
       replica_(replica),
       executor_(executor),
-      invoker_(invoker),
-      clients_(clients),
-      audience_(audience),
-      telemetry_(telemetry),
-      access_(access),
-      room_(room),
-      member_(member),
-      session_(0, Endpoint{.address = std::string(kScriptAddress), .local_address = {}}, Now{}),
+      invoker_(parts.invoker),
+      clients_(parts.clients),
+      telemetry_(parts.telemetry),
+      member_(parts.member),
+      block_(parts),
       view_(replica) {}
 
 BlockRunner::~BlockRunner() = default;
@@ -83,18 +78,14 @@ std::optional<BlockRunner::Ended> BlockRunner::Run(const Command& command, Args 
   now_ = now;
   view_.Clear();
   view_.SetLane(options.lane);
-  published_.clear();
   constexpr size_t kKeptKeys = 256;  // a table is cleared in the time of its capacity
   known_keys_.size() > kKeptKeys ? void(known_keys_ = decltype(known_keys_)())
                                  : known_keys_.clear();
   undeclared_names_.clear();
-  read_only_ = allows_oom_ = has_written_through_ = overdue_ = false;
+  spans_ = has_written_through_ = overdue_ = false;
   began_us_ = telemetry_.lap_us();
-  session_.database = options.database;
-  session_.caller = options.caller;
-  FindUser();
-  session_.protocol = options.protocol;
-  session_.view = &view_;
+  block_.Begin({options.database, options.protocol, options.user, options.caller, options.gateway},
+               view_, now);
   const bool is_script = command.program != Program::kNone;
   const State state = is_script                        ? RunScript(command, args)
                       : command.HasTrait(kCarriesSwap) ? RunSwap(args)
@@ -104,9 +95,11 @@ std::optional<BlockRunner::Ended> BlockRunner::Run(const Command& command, Args 
 
 std::optional<BlockRunner::Ended> BlockRunner::TakeEnded(State state) {
   if (state == State::kPaused) return std::nullopt;
-  if (!view_.spoiled_by().empty()) Abandon(std::string(view_.spoiled_by()));
+  if (spans_ || !view_.spoiled_by().empty())
+    Abandon(spans_ ? std::string(kCrossSlot) : view_.spoiled_by());
   // The Lua code makes a script's reply, so no error of it means more than Status::kError.
   if (!ErrorTextOf(ended_.reply.bytes).empty()) ended_.reply.summary.status = Status::kError;
+  if (spans_) ended_.reply.summary.status = Status::kSpans;
   return std::exchange(ended_, {});
 }
 
@@ -120,15 +113,6 @@ void BlockRunner::WriteAlone(Now now) {
   view_.Clear();
 }
 
-// Appends the reply of the last command.
-void BlockRunner::TakeOutput(std::string& reply) {
-  constexpr size_t kKeptBytes = 1 << 20;
-  std::string& output = session_.replies.output();
-  reply += output;
-  output.clear();
-  if (output.capacity() > kKeptBytes) std::string().swap(output);
-}
-
 // ---- scripts
 
 BlockRunner::State BlockRunner::RunScript(const Command& command, Args args) {
@@ -138,9 +122,7 @@ BlockRunner::State BlockRunner::RunScript(const Command& command, Args args) {
   auto state = ScriptEngine::State::kEnded;
   const auto parts = ParseBlockArgs(command, args);
   if (parts) {
-    script_slot_.reset();
-    for (const std::string_view key : parts->keys) NoteSlotOf(key);
-    state = BeginScript(command, args, *parts, slice_us, error);
+    state = block_.BeginScript(MakeEngine(), command, args, *parts, *this, slice_us, error);
   } else {
     error = parts.error();
   }
@@ -163,79 +145,15 @@ BlockRunner::State BlockRunner::RunScript(const Command& command, Args args) {
   return End(state);
 }
 
-// Unless there is an error, the reply is the engine's.
-ScriptEngine::State BlockRunner::BeginScript(const Command& command, Args args,
-                                             const BlockArgs& parts, int64_t slice_us,
-                                             std::string& error) {
-  ScriptEngine& engine = MakeEngine();
-  const bool read_only = (command.flags & kReadOnly) != 0;
-  const ScriptEngine::Run run{
-      .keys = parts.keys, .args = parts.rest, .protocol = options_.protocol};
-  const auto may_run = [&](const ScriptFlags& flags) {
-    error = WhyNotRun(flags, read_only);
-    read_only_ = read_only || flags.no_writes;
-    allows_oom_ = flags.allow_oom;
-    return error.empty();
-  };
-  if (command.program == Program::kFunction) {
-    const ScriptFunction* const function = engine.functions().Find(args[1]);
-    if (function == nullptr) {
-      error = kNoSuchFunction;
-    } else if (may_run(function->flags)) {
-      return engine.Begin(*function, run, *this, slice_us);
-    }
-    return ScriptEngine::State::kEnded;
-  }
-  const Script* script = nullptr;
-  if (command.program == Program::kSha) {
-    script = engine.Find(args[1]);
-    if (script == nullptr) error = kNoMatchingScript;
-  } else if (const auto loaded = engine.Load(args[1]); loaded) {
-    script = *loaded;
-  } else {
-    error = "ERR " + loaded.error();
-  }
-  if (script == nullptr) return ScriptEngine::State::kEnded;
-  read_only_ = read_only;
-  allows_oom_ = false;
-  // Only a script whose first line says what it does is held to that.
-  if (script->flags().declared && !may_run(script->flags())) return ScriptEngine::State::kEnded;
-  return engine.Begin(*script, run, *this, slice_us);
-}
-
-std::string BlockRunner::WhyNotRun(const ScriptFlags& flags, bool read_only) {
-  if (flags.no_cluster && options_.keys) {
-    return "ERR Can not run script on cluster, 'no-cluster' flag is set.";
-  }
-  if (read_only && !flags.no_writes) {
-    return "ERR Can not execute a script with write flag using *_ro command.";
-  }
-  if (!flags.no_writes && !member_.WhyNoWrites().empty()) return std::string(member_.WhyNoWrites());
-  if (!flags.allow_oom && !flags.no_writes && !WhyNoRoom(*FindCommand("set"), {}).empty()) {
-    return "OOM allow-oom flag is not set on the script, can not run it when used memory > "
-           "'maxmemory'";
-  }
-  return {};
-}
-
-// A script does not get around the limit of the node that it was sent to.
-std::string_view BlockRunner::WhyNoRoom(const Command& command, Args args) {
-  return audience_.IsFull(options_.gateway) ? kOutOfMemory
-                                            : room_.WhyNone(session_, command, args, now_);
-}
-
 // The time of a script is that of its beginning.
 std::optional<BlockRunner::Ended> BlockRunner::Resume() {
-  FindUser();  // another node may have deleted it meanwhile
+  block_.FindUser();
   return TakeEnded(End(engine_->Resume(kSliceUs)));
 }
 
-void BlockRunner::FindUser() {
-  session_.user = options_.user ? &access_.UserNamed(*options_.user) : nullptr;
-}
-
 BlockRunner::State BlockRunner::End(ScriptEngine::State state) {
-  if (state == ScriptEngine::State::kPaused && !options_.may_pause) {
+  if (state == ScriptEngine::State::kPaused && (!options_.may_pause || spans_)) {
+    paused_ = false;
     engine_->Kill();
     while (engine_->Resume(kSliceUs) == ScriptEngine::State::kPaused) {
     }
@@ -264,7 +182,7 @@ std::optional<std::string> BlockRunner::Kill(bool function) {
   if (auto error = WhyNotKill(long_script(), function)) return error;
   engine_->Kill();
   view_.Clear();
-  published_.clear();
+  block_.DropDeferred();
   return std::nullopt;
 }
 
@@ -276,12 +194,12 @@ void BlockRunner::Call(Args args, resp::Protocol protocol, std::string& reply) {
     args = InWordsOfTable(config_.renamed_commands, args, words);
   const Command* const command = args.empty() ? nullptr : FindByArgs(args);
   if (const std::string error = WhyNotCall(command, args); !error.empty()) {
-    telemetry_.CountRefused(command, error);
+    if (!spans_) telemetry_.CountRefused(command, error);
     return resp::ReplyWriter(reply, protocol).Error(error);
   }
   if (options_.keys && command->publishes()) {
     clients_.monitors().Feed(session_, *command, args, now_);
-    return Defer(args, protocol, reply);
+    return block_.Defer(args, protocol, reply);
   }
   session_.protocol = protocol;
   const bool needs_store = command->HasTrait(kNeedsReplica);
@@ -303,67 +221,19 @@ void BlockRunner::Call(Args args, resp::Protocol protocol, std::string& reply) {
   invoker_.Call(session_, *command, args, now);
   if (finds_keys) view_.TellLoads(nullptr);
   session_.view = &view_;
-  TakeOutput(reply);
+  block_.TakeOutput(reply);
 }
 
-std::optional<bool> BlockRunner::MayCall(Args args) {
-  std::vector<std::string_view> words;
-  args = InWordsOfTable(config_.renamed_commands, args, words);
-  const Command* const command = args.empty() ? nullptr : FindByArgs(args);
-  if (command == nullptr) return std::nullopt;
-  return session_.user == nullptr || !session_.user->Check(*command, args);
-}
-
-void BlockRunner::Log(ScriptLogLevel level, std::string_view text) {
-  switch (level) {
-    case ScriptLogLevel::kDebug: return LogDebug(text);
-    case ScriptLogLevel::kVerbose: return LogVerbose(text);
-    case ScriptLogLevel::kNotice: return LogNotice(text);
-    case ScriptLogLevel::kWarning: return LogWarning(text);
-  }
-}
-
-// The order of the checks and their texts are Redis's.
 std::string BlockRunner::WhyNotCall(const Command* command, Args args) {
-  const bool runs =
-      command != nullptr && (command->parse != nullptr || command->handler != nullptr);
   if (!view_.spoiled_by().empty()) return view_.spoiled_by();
-  if (command == nullptr) return "ERR Unknown Redis command called from script";
-  if (!runs || !ArityMatches(*command, args.size())) {
-    return "ERR Wrong number of args calling Redis command from script";
+  std::string error = block_.WhyNotCall(command, args, view_.has_changes() || has_written_through_);
+  if (!error.empty() || !options_.keys) return error;
+  if (FindsKeys(*command, args) && !member_.node().routing().IsOneTeam()) {
+    Span();
+    return "ERR '" + std::string(command->name) +
+           "' is not allowed from a script in a cluster unless one node has all keys";
   }
-  if ((command->flags & kNoScript) != 0) {
-    return "ERR This Redis command is not allowed from script";
-  }
-  if (session_.user != nullptr) {
-    std::string error =
-        access_.WhyDenied(session_, *command, args, AccessControl::Place::kScript, now_);
-    if (!error.empty()) return error;
-  }
-  if (read_only_ && (command->flags & (kWrite | kMayReplicate)) != 0) {
-    return "ERR Write commands are not allowed from read-only scripts.";
-  }
-  if (command->HasFlag(kWrite) && !member_.WhyNoWrites().empty())
-    return std::string(member_.WhyNoWrites());
-  // A script that has written something is not stopped halfway.
-  if ((command->flags & kDenyOom) != 0 && !allows_oom_ && !view_.has_changes() &&
-      !has_written_through_) {
-    if (const std::string_view error = WhyNoRoom(*command, args); !error.empty()) {
-      return std::string(error);
-    }
-  }
-  if (!options_.keys) return {};
-  const bool needs_all_keys = command->HasTrait(kListsKeys);
-  const bool is_one_team = member_.node().routing().IsOneTeam();
-  if (command->HasTrait(kNeedsReplica) || (needs_all_keys && !is_one_team)) {
-    return "ERR '" + std::string(command->name) + "' is not allowed from a script in a cluster" +
-           (needs_all_keys ? " unless one node has all keys" : "");
-  }
-  if (needs_all_keys && !TakeAllKeys()) return std::string(kLacksKeys);
-  if (ReadsByPattern(*command, args) && !is_one_team) {
-    return "ERR a pattern in BY or GET of SORT is not allowed from a script in a cluster unless "
-           "one node has all keys";
-  }
+  if (command->HasTrait(kListsKeys) && !TakeAllKeys()) return std::string(kLacksKeys);
   return WhyNotKeys(*command, args);
 }
 
@@ -382,7 +252,6 @@ std::string BlockRunner::WhyNotKeys(const Command& command, Args args) {
 // Notes the key if the block has not declared it. Returns false if the block may not use it.
 bool BlockRunner::TakeKey(const cluster::KeyRef& ref) {
   const std::span<const cluster::KeyRef> declared = *options_.keys;
-  NoteSlotOf(ref.key);
   if (!declared.empty() && ref == declared[0]) return true;
   if (known_keys_.empty()) known_keys_.insert(declared.begin(), declared.end());
   if (known_keys_.contains(ref)) return true;
@@ -390,7 +259,11 @@ bool BlockRunner::TakeKey(const cluster::KeyRef& ref) {
                                  : ended_.undeclared.empty()
                                      ? ref.key
                                      : std::string_view(ended_.undeclared[0].second);
-  if (!member_.node().routing().AreOfOneTeam(first, ref.key)) return false;
+  const cluster::Routing& routing = member_.node().routing();
+  const bool is_of_team = routing.AreOfOneTeam(first, ref.key);
+  // Among several teams, a block without a declared key runs at any node.
+  const bool is_here = is_of_team && (!declared.empty() || routing.IsOneTeam());
+  if (!is_here && (Span() || !is_of_team)) return false;
   ended_.undeclared.emplace_back(ref.database, ref.key);
   known_keys_.insert({ref.database, undeclared_names_.emplace_front(ref.key)});
   ended_.must_run_again |= !options_.is_up_to_date(ref);
@@ -404,30 +277,12 @@ bool BlockRunner::TakeAllKeys() {
   return options_.keys->empty() ? TakeKey({session_.database, ""}) : options_.has_all_keys();
 }
 
-void BlockRunner::NoteSlotOf(std::string_view key) {
-  if (!options_.keys || ended_.spans_slots) return;
-  const cluster::Slot slot = cluster::SlotOf(key);
-  ended_.spans_slots = script_slot_.value_or(slot) != slot;
-  script_slot_ = slot;
-}
-
-// A script that may run again must not publish twice: what it says goes out at its end.
-void BlockRunner::Defer(Args args, resp::Protocol protocol, std::string& reply) {
-  published_.emplace_back(args.begin(), args.end());
-  const auto kind = FindCommand(args[0])->channels == Channels::kPublishesToShard
-                        ? PubSub::Kind::kShard
-                        : PubSub::Kind::kChannel;
-  const size_t receivers =
-      clients_.pub_sub().ReceiverCount(kind, args[1]) + audience_.ReceiversElsewhere(kind, args[1]);
-  resp::ReplyWriter(reply, protocol).Integer(static_cast<int64_t>(receivers));
-}
-
-void BlockRunner::Publish(Now now) {
-  for (const auto& command : std::exchange(published_, {})) {
-    const std::vector<std::string_view> args(command.begin(), command.end());
-    invoker_.CallUncounted(session_, *FindCommand(args[0]), args, now);
-    session_.replies.Drop(0);
-  }
+// Ends the block without changes, so that its gateway runs it as a spanning block. Returns false,
+// and does nothing, beside a node of release 0.3.
+bool BlockRunner::Span() {
+  spans_ = member_.node().routing().MaySpan();
+  if (spans_) view_.Spoil(std::string(kCrossSlot));
+  return spans_;
 }
 
 // ---- SWAPDB
@@ -458,6 +313,7 @@ BlockRunner::State BlockRunner::RunTransaction(Args args) {
   if (!transaction) {
     reply.Error("ERR another node passed on a transaction that this one cannot read");
   } else if (!TakeOtherKeys(*transaction)) {
+    if (!member_.node().routing().IsOneTeam()) Span();
     return Abandon(kLacksKeys);
   } else if (!std::ranges::all_of(transaction->watched,
                                   [this](const auto& each) { return IsUnchanged(each); })) {
@@ -497,7 +353,7 @@ BlockRunner::State BlockRunner::Abandon(std::string_view error) {
   view_.Clear();
   ended_.undeclared.clear();
   ended_.must_run_again = false;
-  published_.clear();
+  block_.DropDeferred();
   ended_.reply.bytes.clear();
   Fail(error);
   return State::kEnded;
@@ -517,7 +373,7 @@ void BlockRunner::CallQueued(Args args, cluster::Database& database, std::string
   if (!runs || !ArityMatches(*command, args.size())) {
     return resp::ReplyWriter(reply, options_.protocol).Error("ERR this node has no such command");
   }
-  if (command->publishes()) return Defer(args, options_.protocol, reply);
+  if (command->publishes()) return block_.Defer(args, options_.protocol, reply);
   if (database != options_.database) {
     KeyIndexesOf(*command, args, key_indexes_);
     for (const size_t index : key_indexes_) TakeKey({database, args[index]});
@@ -531,7 +387,7 @@ void BlockRunner::CallQueued(Args args, cluster::Database& database, std::string
   invoker_.CallUncounted(session_, *command, args, now_);
   if (reads_by_pattern) view_.TellLoads(nullptr);
   database = session_.database;
-  TakeOutput(reply);
+  block_.TakeOutput(reply);
 }
 
 }  // namespace cartwheel::server

@@ -19,10 +19,8 @@
 #include "cluster/base/slot.h"
 #include "cluster/wire/client_news.h"
 #include "server/client/clients.h"
-#include "server/core/access_control.h"
-#include "server/core/audience.h"
+#include "server/core/block_session.h"
 #include "server/core/invoker.h"
-#include "server/core/room.h"
 #include "server/execute/block.h"
 #include "server/execute/database_swap.h"
 #include "server/execute/executor.h"
@@ -31,10 +29,6 @@
 #include "server/text/now.h"
 
 namespace cartwheel::server {
-
-inline constexpr std::string_view kNoMatchingScript =
-    "NOSCRIPT No matching script. Please use EVAL.";
-inline constexpr std::string_view kNoSuchFunction = "ERR Function not found";
 
 // Returns the error that other commands get while a long script or function runs.
 std::string_view BusyError(bool is_function);
@@ -59,20 +53,16 @@ class BlockRunner final : ScriptHost {
     Lane lane{};
   };
   struct Ended {
-    Reply reply;
-    bool is_error_counted = false;      // the reply is a command's error that was already counted
+    Reply reply;                    // has Status::kSpans if the block needs keys of another team
+    bool is_error_counted = false;  // the reply is a command's error that was already counted
     std::vector<StoredKey> undeclared;  // the keys that the block used besides Options::keys
     // One of these keys may be out of date in this replica. So the caller drops the reply and the
     // changes, brings the keys up to date, and runs the block again.
     bool must_run_again = false;
-    // In a cluster: a script has declared or used keys of several slots.
-    bool spans_slots = false;
   };
 
   // All arguments must outlive this object.
-  BlockRunner(const Config& config, cluster::Replica& replica, Executor& executor, Invoker& invoker,
-              Clients& clients, const Audience& audience, Telemetry& telemetry,
-              AccessControl& access, Room& room, const Member& member);
+  BlockRunner(const BlockSession::Parts& parts, cluster::Replica& replica, Executor& executor);
   ~BlockRunner() override;
 
   // Run begins a block, with `args` in the form of EVAL (block.h). Resume continues a paused one.
@@ -90,7 +80,7 @@ class BlockRunner final : ScriptHost {
   // On a node without peers: writes the block's changes to the replica, and frees the view.
   void WriteAlone(Now now);
   // In a cluster: sends the messages that the block has published.
-  void Publish(Now now);
+  void Publish(Now now) { block_.Publish(now); }
 
   // ---- a paused script
 
@@ -120,62 +110,50 @@ class BlockRunner final : ScriptHost {
   enum class State : uint8_t { kEnded, kPaused };
 
   void Call(Args args, resp::Protocol protocol, std::string& reply) override;
-  std::optional<bool> MayCall(Args args) override;
-  void Log(ScriptLogLevel level, std::string_view text) override;
+  std::optional<bool> MayCall(Args args) override { return block_.MayCall(args); }
+  void Log(ScriptLogLevel level, std::string_view text) override { BlockSession::Log(level, text); }
 
   std::optional<Ended> TakeEnded(State state);
-  void FindUser();
   void Fail(std::string_view error);
   State RunScript(const Command& command, Args args);
   State RunTransaction(Args args);
   State RunSwap(Args args);
   State Abandon(std::string_view error);
-  void TakeOutput(std::string& reply);
   bool TakeOtherKeys(const ForwardedTransaction& transaction);
   void CallQueued(Args args, cluster::Database& database, std::string& reply);
   State End(ScriptEngine::State state);
-  std::string WhyNotRun(const ScriptFlags& flags, bool read_only);
-  ScriptEngine::State BeginScript(const Command& command, Args args, const BlockArgs& parts,
-                                  int64_t slice_us, std::string& error);
-  std::string_view WhyNoRoom(const Command& command, Args args);
   std::string WhyNotCall(const Command* command, Args args);
   std::string WhyNotKeys(const Command& command, Args args);
   bool TakeKey(const cluster::KeyRef& ref);
   bool TakeAllKeys();
-  void NoteSlotOf(std::string_view key);
+  bool Span();
   bool IsUnchanged(const ForwardedTransaction::Watched& watched);
-  void Defer(Args args, resp::Protocol protocol, std::string& reply);
 
   const Config& config_;
   cluster::Replica& replica_;
   Executor& executor_;
   Invoker& invoker_;
   Clients& clients_;
-  const Audience& audience_;
   Telemetry& telemetry_;
-  AccessControl& access_;
-  Room& room_;
   const Member& member_;
   std::unique_ptr<ScriptEngine> engine_;
-  Session session_;  // runs the commands of every block
+  BlockSession block_;
+  Session& session_ = block_.session();
 
   // The state of the running block.
   KeyView view_;
   Options options_;
   Now now_;
-  int64_t began_us_ = 0;  // by Telemetry's stopwatch
-  bool read_only_ = false;
-  bool allows_oom_ = false;
+  int64_t began_us_ = 0;              // by Telemetry's stopwatch
   bool overdue_ = false;              // a script in the transaction ran too long, and was ended
   bool has_written_through_ = false;  // some of the block's changes are in the replica already
   bool paused_ = false;
-  std::optional<cluster::Slot> script_slot_;  // of the running script's keys so far
+  bool spans_ = false;  // the block needs keys of another team
   Paused what_;
   Ended ended_;
   // Its keys, declared or not. This is filled when a script needs it.
   boost::unordered_flat_set<cluster::KeyRef, KeyHash> known_keys_;
   std::forward_list<std::string> undeclared_names_;  // `known_keys_` points into these
-  std::vector<std::vector<std::string>> published_;  // its PUBLISH commands, deferred until it ends
   std::vector<size_t> key_indexes_;                  // scratch, reused
 };
 

@@ -11,6 +11,14 @@
 
 namespace cartwheel::server {
 
+std::string WhyOptionIsDenied(const Session& session, const Command& command, Args args) {
+  const std::string_view option =
+      session.user == nullptr ? "" : session.user->DeniedOptionOf(command, args);
+  if (option.empty()) return {};
+  return "ERR " + std::string(option) +
+         " option of SORT denied due to insufficient ACL permissions.";
+}
+
 Invoker::Invoker(const Parts& parts, Executor& executor) : parts_(parts), executor_(executor) {}
 
 Invoker::~Invoker() = default;
@@ -74,10 +82,7 @@ bool Invoker::IsDenied(CommandContext& context) {
   if (session.exec.is_running)
     error = parts_.access.WhyDenied(session, context.command, context.args,
                                     AccessControl::Place::kExec, context.now);
-  const std::string_view option = session.user->DeniedOptionOf(context.command, context.args);
-  if (error.empty() && !option.empty())
-    error = "ERR " + std::string(option) +
-            " option of SORT denied due to insufficient ACL permissions.";
+  if (error.empty()) error = WhyOptionIsDenied(session, context.command, context.args);
   if (!error.empty()) context.reply.Error(error);
   return !error.empty();
 }

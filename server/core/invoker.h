@@ -9,6 +9,9 @@
 
 namespace cartwheel::server {
 
+// Returns the error if the session's user may not read the keys that a SORT pattern names, or "".
+std::string WhyOptionIsDenied(const Session& session, const Command& command, Args args);
+
 class Invoker {
  public:
   // Both arguments must outlive this object. The objects in `parts` need not be constructed yet.

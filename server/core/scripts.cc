@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/core/spanning_blocks.h"
 #include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/node_driver.h"
@@ -60,7 +61,8 @@ void Scripts::Forward(CommandContext& context) {
   Session& session = context.session;
   const auto parts = ParseBlockArgs(context.command, context.args);
   if (!parts) return context.reply.Error(parts.error());
-  if (!cluster_->routing().AreOfOneTeam(parts->keys)) return context.reply.Error(kCrossSlot);
+  if (!cluster_->routing().MaySpan() && !cluster_->routing().AreOfOneTeam(parts->keys))
+    return context.reply.Error(kCrossSlot);
   std::vector<std::string_view> args(context.args.begin(), context.args.end());
   if (context.command.program == Program::kText) {
     const auto loaded = blocks_.MakeEngine().Load(args[1]);
@@ -83,13 +85,17 @@ bool Scripts::RunCoordinated(Now now) {
   while (const auto block = coordinator.NextBlock(time)) {
     has_run = true;
     if (blocks_.paused()) {
-      coordinator.FailBlock(block->id, ErrorReply(BusyError(blocks_.paused_block().is_function)));
+      coordinator.AnswerBlock(block->id, ErrorReply(BusyError(blocks_.paused_block().is_function)));
+      continue;
+    }
+    if (block->step != nullptr) {
+      spanning_->branches().Run(*block, time);
       continue;
     }
     if (block->gateway != member_.node().self() && IsUnknown(*block->command, block->args)) {
       // The gateway tells the text, and tries again.
       member_.node().peers().SendAnyway(block->gateway, cluster::AskScript{block->args[1]});
-      coordinator.FailBlock(block->id, ErrorReply(kNoMatchingScript, Status::kRetry));
+      coordinator.AnswerBlock(block->id, ErrorReply(kNoMatchingScript, Status::kRetry));
       continue;
     }
     const BlockRunner::Options options{
@@ -126,14 +132,17 @@ void Scripts::RunBeforeNextRequest(Session& session, Now now) {
 void Scripts::EndCoordinated(uint64_t call, BlockRunner::Ended ended, Now now) {
   Coordinator& coordinator = cluster_->coordinator();
   const cluster::Time time = member_.node_driver().TimeOf(now);
-  traces_.EndBlock(ended.must_run_again, now);
-  if (ended.spans_slots) spanning_.Note(member_.node().peers(), now.monotonic_us);
+  const bool spans = ended.reply.summary.status == Status::kSpans;
+  traces_.EndBlock(ended.must_run_again || spans, now);
+  if (spans) return coordinator.AnswerBlock(call, std::move(ended.reply));
   if (ended.must_run_again) {
     blocks_.ForgetView();  // releases any keys that the block holds
     return coordinator.AddKeys(call, ended.undeclared, time);
   }
-  const auto logged =
-      coordinator.EndBlock(call, std::move(ended.reply), blocks_.view(), ended.undeclared, time);
+  const KeyView& view = blocks_.view();
+  const auto changes = view.has_changes() ? view.changes() : std::vector<KeyView::Changed>();
+  const auto logged = coordinator.EndBlock(call, std::move(ended.reply), changes, view.notices(),
+                                           ended.undeclared, time);
   if (logged) cluster_->NoteBlockHasRun(*logged);
   blocks_.ForgetView();
   blocks_.Publish(now);
@@ -149,6 +158,11 @@ void Scripts::Resume(Now now) {
   paused.call != 0 ? EndCoordinated(paused.call, *std::move(ended), now)
                    : EndHere(paused, *std::move(ended), now);
   if (is_flush_due_) Forget();
+}
+
+std::optional<std::string> Scripts::Kill(bool function) {
+  if (spanning_ != nullptr && spanning_->Kill(function)) return std::nullopt;
+  return long_scripts_.Kill(function);
 }
 
 void Scripts::EndHere(const Paused& paused, BlockRunner::Ended ended, Now now) {
@@ -251,11 +265,6 @@ void Scripts::ForgetEverywhere() {
   }
 }
 
-void Scripts::PeerUp(cluster::NodeId peer, Now now) {
-  spanning_.PeerUp(peer, member_.node().peers(), now.monotonic_us);
-  long_scripts_.PeerUp(peer);
-}
-
 void Scripts::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {
   if (const auto* const asked = std::get_if<cluster::AskScript>(&message)) {
     Tell(from, asked->name);
@@ -269,8 +278,6 @@ void Scripts::OnMessage(cluster::NodeId from, const cluster::Message& message, N
     functions_.On(*library);
   } else if (std::holds_alternative<cluster::ForgetScripts>(message)) {
     Forget();
-  } else if (const auto* const spanning = std::get_if<cluster::SpanningScript>(&message)) {
-    spanning_.On(*spanning, now.monotonic_us);
   } else if (const auto* const script = std::get_if<cluster::LongScript>(&message)) {
     long_scripts_.On(from, *script, now);
   } else if (const auto* const kill = std::get_if<cluster::KillScript>(&message)) {

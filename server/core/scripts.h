@@ -15,7 +15,6 @@
 #include "server/core/block_runner.h"
 #include "server/core/long_scripts.h"
 #include "server/core/shared_functions.h"
-#include "server/core/spanning_scripts.h"
 #include "server/core/traces.h"
 #include "server/peers/member.h"
 #include "server/peers/script_search.h"
@@ -23,12 +22,14 @@
 
 namespace cartwheel::server {
 
+class SpanningBlocks;
+
 class Scripts {
  public:
-  // All arguments must outlive this object. `cluster` is nullptr on a node without peers.
+  // All arguments must outlive this object. The pointers are nullptr on a node without peers.
   Scripts(const Config& config, BlockRunner& blocks, SharedFunctions& functions,
           cluster::Replica& replica, Member& member, Clients& clients, Telemetry& telemetry,
-          Traces& traces, ClusterCalls* cluster)
+          Traces& traces, ClusterCalls* cluster, SpanningBlocks* spanning)
       : blocks_(blocks),
         functions_(functions),
         replica_(replica),
@@ -37,6 +38,7 @@ class Scripts {
         telemetry_(telemetry),
         traces_(traces),
         cluster_(cluster),
+        spanning_(spanning),
         long_scripts_(config, blocks, member) {}
 
   void Run(CommandContext& context);
@@ -47,7 +49,8 @@ class Scripts {
   // Call when a request of the client may have begun a block. If this node coordinates the block,
   // it runs now. So the blocks of a pipeline share a turn, and with it a commit and a round trip.
   void RunBeforeNextRequest(Session& session, Now now);
-  const SpanningScripts& spanning() const { return spanning_; }
+  // Runs SCRIPT KILL, or FUNCTION KILL. Returns the error if it has killed nothing.
+  std::optional<std::string> Kill(bool function);
   LongScripts& long_scripts() { return long_scripts_; }
 
   // ---- which scripts are known
@@ -63,7 +66,6 @@ class Scripts {
   // Turns EVALSHA into EVAL, for a transaction or a node of release 0.3. Otherwise the hash
   // travels. Returns false if this node does not know the script.
   bool NameAsText(const Command& command, std::vector<std::string_view>& args);
-  void PeerUp(cluster::NodeId peer, Now now);
   void OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);
 
  private:
@@ -91,10 +93,10 @@ class Scripts {
   Telemetry& telemetry_;
   Traces& traces_;
   ClusterCalls* cluster_;
+  SpanningBlocks* spanning_;
   Paused paused_;
   bool is_flush_due_ = false;  // once the paused block has ended
   ScriptSearch search_;
-  SpanningScripts spanning_;
   LongScripts long_scripts_;
 };
 

@@ -7,6 +7,7 @@
 #include "cluster/wire/message_codec.h"
 #include "server/calls/local_calls.h"
 #include "server/client/client_eviction.h"
+#include "server/core/spanning_blocks.h"
 #include "server/execute/stored_items.h"
 #include "server/peers/node_driver.h"
 #include "storage/mutation.h"
@@ -40,11 +41,14 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       key_news_(options_.config, member_, clients_, audience_, replica_.feed()),
       traces_(options_.config, member_, audience_, clients_.monitors(), telemetry_),
       invoker_(parts_, executor_),
-      blocks_(options_.config, replica_, executor_, invoker_, clients_, audience_, telemetry_,
-              access_, room_, member_),
+      blocks_(PartsOfBlocks(), replica_, executor_),
       functions_(replica_.engine(), member_, blocks_),
+      spanning_(cluster_calls_ == nullptr
+                    ? nullptr
+                    : std::make_unique<SpanningBlocks>(PartsOfBlocks(), replica_, executor_,
+                                                       blocks_, *cluster_calls_, options_.seed)),
       scripts_(options_.config, blocks_, functions_, replica_, member_, clients_, telemetry_,
-               traces_, cluster_calls_),
+               traces_, cluster_calls_, spanning_.get()),
       transactions_(options_.config, clients_, telemetry_, invoker_, scripts_, cluster_calls_),
       dispatcher_(parts_, invoker_),
       upkeep_(options_.config, replica_, member_, clients_, *calls_, room_, pauses_, telemetry_,
@@ -85,6 +89,10 @@ std::unique_ptr<Calls> Server::NewCalls() {
   return std::make_unique<LocalCalls>(replica_, executor_, clients_, telemetry_, options_.seed);
 }
 
+BlockSession::Parts Server::PartsOfBlocks() {
+  return {options_.config, invoker_, clients_, audience_, telemetry_, access_, room_, member_};
+}
+
 // ---- clients
 
 Session& Server::Connect(Endpoint endpoint, Now now) {
@@ -114,6 +122,7 @@ void Server::Receive(Session& session, std::string_view bytes, Now now) {
 
 void Server::Disconnect(Session& session) {
   calls_->Forget(session);
+  if (spanning_ != nullptr) spanning_->Forget(session.seen);
   clients_.Remove(session);
 }
 
@@ -122,7 +131,7 @@ void Server::AdvanceCalls(Now now) {
   if (cluster_calls_ == nullptr) return;
   do {
     cluster_calls_->TakeReplies(now);
-  } while (scripts_.RunCoordinated(now));
+  } while (scripts_.RunCoordinated(now) || spanning_->Work(now));
 }
 
 // ---- other members
@@ -133,7 +142,7 @@ void Server::PeerUp(cluster::NodeId peer, Now now) {
   cluster_calls_->PeerUp(now);
   functions_.PeerUp(peer);
   access_.PeerUp(peer);
-  scripts_.PeerUp(peer, now);
+  scripts_.long_scripts().PeerUp(peer);
   shared_options_.PeerUp(peer);
   audience_.PeerUp(peer);
   oversight_.PeerUp(peer);
@@ -147,6 +156,7 @@ void Server::PeerDown(cluster::NodeId peer, Now now) {
   access_.PeerDown(peer, now);
   member_.PeerDown(peer, now);
   cluster_calls_->PeerDown(peer, now);
+  spanning_->branches().PeerDown(peer);
   audience_.PeerDown(peer, now);
   oversight_.PeerDown(peer);
   scripts_.long_scripts().PeerDown(peer);
@@ -253,6 +263,7 @@ int64_t Server::NextDeadline() const {
   return std::min({next_inspection_us_, upkeep_.NextDeadline(), transfers_.NextDeadline(),
                    member_.NextDeadline(), calls_->NextDeadline(), audience_.NextDeadline(),
                    pauses_.NextDeadline(),
+                   spanning_ == nullptr ? INT64_MAX : spanning_->NextDeadline(),
                    pauses_.is_stalled() ? INT64_MAX : clients_.NextDeadline()});
 }
 

@@ -105,6 +105,7 @@ class Server {
 
  private:
   std::unique_ptr<Calls> NewCalls();
+  BlockSession::Parts PartsOfBlocks();
   void AdvanceCalls(Now now);
   storage::Result<cluster::Replica::Committed> Commit(Now now);
 
@@ -132,6 +133,7 @@ class Server {
   Invoker invoker_;
   BlockRunner blocks_;
   SharedFunctions functions_;
+  std::unique_ptr<SpanningBlocks> spanning_;  // on a node with peers
   Scripts scripts_;
   Transactions transactions_;
   Dispatcher dispatcher_;

@@ -14,10 +14,6 @@
 namespace cartwheel::server {
 namespace {
 
-// A transaction on more keys of several slots runs command by command. As one block it would need a
-// request for each key at once, and could leave none for other clients (Node::Options).
-constexpr size_t kMostKeysOfBlock = 16'384;
-
 bool RunsOnAnyNode(const Command& command) {
   return command.parse != nullptr ? !command.HasTrait(kNeedsReplica)
                                   : command.HasTrait(kRunsOnAnyNode);
@@ -93,8 +89,8 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
     auto& command = transaction.commands.emplace_back(queued.args.begin(), queued.args.end());
     const bool finds_keys = FindsKeys(*queued.command, command);
     const bool selects = queued.command->HasTrait(kSelects);
-    const bool can_travel =
-        finds_keys ? routing.IsOneTeam() : selects || RunsOnAnyNode(*queued.command);
+    const bool can_travel = finds_keys ? routing.IsOneTeam() || routing.MaySpan()
+                                       : selects || RunsOnAnyNode(*queued.command);
     if (!can_travel || queued.levels) return false;
     uses_other_databases |= selects;
     uses_other_keys |= finds_keys || IsBlock(*queued.command);
@@ -108,8 +104,9 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
     for (const size_t index : key_indexes_) keys.push_back(command[index]);
   }
   if (keys.empty() || bytes > kMaxReplicatedBytes / 2) return false;
-  const bool is_whole =
-      keys.size() <= kMostKeysOfBlock ? routing.AreOfOneTeam(keys) : AreOfOneSlot(keys);
+  const bool is_whole = keys.size() <= kMostKeysOfBlock
+                            ? routing.MaySpan() || routing.AreOfOneTeam(keys)
+                            : AreOfOneSlot(keys);
   if (!is_whole && (uses_other_databases || !MayRunOnSeveralTeams(transaction))) return false;
   std::ranges::sort(keys);
   const auto [end, last] = std::ranges::unique(keys);
@@ -140,9 +137,9 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   return true;
 }
 
-// Returns whether a transaction on several teams may still run as one block. It may if it watches
-// keys, so that no command comes between their check and its writes. Only the team of the first
-// watched key then gets a majority, so no command may need a majority for another team.
+// Returns whether a transaction on several teams may run as one block beside release 0.3. It may if
+// it watches keys, so that no command comes between their check and its writes. Only the team of
+// the first watched key then gets a majority, so no command may need a majority for another team.
 bool Transactions::MayRunOnSeveralTeams(const ForwardedTransaction& transaction) {
   if (transaction.watched.empty() || IsPlanted(Mutation::kIgnoresWatch)) return false;
   const std::string_view first = transaction.watched[0].ref.key;

@@ -4,6 +4,7 @@
 
 #include "cluster/base/byte_fields.h"
 #include "cluster/base/slot.h"
+#include "server/execute/block_step.h"
 #include "server/text/errors.h"
 #include "server/text/text.h"
 
@@ -11,10 +12,12 @@ namespace cartwheel::server {
 
 const Command* FindForwarded(Args args) {
   if (args.empty()) return nullptr;
-  const Command* const command = args[0] == kTransactionBlock.name ? &kTransactionBlock
-                                 : args[0] == kSwapBlock.name      ? &kSwapBlock
-                                 : args[0] == kLastIds.name        ? &kLastIds
-                                                                   : FindByArgs(args);
+  const Command* command = nullptr;
+  for (const Command* const internal :
+       {&kTransactionBlock, &kSwapBlock, &kLastIds, &kRunStep, &kOtherStep}) {
+    if (args[0] == internal->name) command = internal;
+  }
+  if (command == nullptr) command = FindByArgs(args);
   if (command == nullptr || !ArityMatches(*command, args.size())) return nullptr;
   return command->parse != nullptr || IsBlock(*command) ? command : nullptr;
 }

@@ -49,6 +49,10 @@ inline constexpr Command kLastIds = {.name = "lastids",
                                      .group = "stream",
                                      .summary = "Returns the last ids of streams."};
 
+// A transaction or plain write on more keys of several slots is not atomic. As one block it would
+// need a request for each key at once, and could leave none for other clients (Node::Options).
+inline constexpr size_t kMostKeysOfBlock = 16'384;
+
 // Whether the command runs as an atomic block.
 inline bool IsBlock(const Command& command) {
   return command.keys.count_at != 0 && command.parse == nullptr;

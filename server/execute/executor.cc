@@ -18,6 +18,9 @@ namespace {
 constexpr std::string_view kTooManyZeros =
     "ERR the command needs all bytes of sparse strings that are longer than 1 GiB together";
 
+constexpr std::string_view kReservedKey =
+    R"(ERR keys that begin with "\xffcartwheel:block:{" are reserved for the server)";
+
 bool IsInParts(const std::optional<cluster::Value>& value) {
   return value && !value->is_plain();
 }
@@ -69,7 +72,11 @@ std::expected<void, std::string> Executor::Parse(const Command& command, Args ar
   KeyIndexesOf(command, args, key_indexes_);
   request.keys.clear();
   if (!request.more_keys.empty()) request.more_keys.clear();
-  for (const size_t index : key_indexes_) request.keys.push_back({database, args[index]});
+  for (const size_t index : key_indexes_) {
+    if (cluster::IsBlockRecord(args[index])) [[unlikely]]
+      return std::unexpected(std::string(kReservedKey));
+    request.keys.push_back({database, args[index]});
+  }
   return command.parse(args,
                        {.databases = config_.databases,
                         .max_string_bytes = config_.proto_max_bulk_len,

@@ -207,6 +207,12 @@ void KeyView::Pause(int64_t now_ms) {
   }
 }
 
+bool KeyView::Resume(const cluster::KeyRef& ref) {
+  const auto at = entries_.find(ref);
+  return at == entries_.end() || at->second.paged == nullptr ||
+         at->second.paged->Resume(replica_.pages().Find(ref));
+}
+
 void KeyView::Change(const cluster::KeyRef& ref, cluster::Change change, int64_t now_ms) {
   using Kind = Change::Kind;
   if (change.kind() == Kind::kNone) return;

@@ -81,6 +81,9 @@ class KeyView {
   // Call this each time before the replica goes on while the block is paused. The view then needs
   // no more of the replica than the large collections, which it holds.
   void Pause(int64_t now_ms);
+  // A view also lasts over turns without Pause, if its keys show nothing new. Then call this before
+  // a key is used again. Returns false if work in the background has changed the key's pages.
+  bool Resume(const cluster::KeyRef& ref);
 
   // Until it is called with nullptr, `on_load` hears of each key that is loaded.
   void TellLoads(std::function<void(const cluster::KeyRef&)> on_load) {

@@ -17,22 +17,6 @@ namespace {
 
 constexpr std::string_view kNewEntries = ">";
 
-// Returns the error for an id that this command cannot take, or "".
-std::string WhyNotReadFrom(const XReadOp& op, std::string_view id) {
-  if (op.group && (id == "$" || id == "+")) {
-    return "ERR The " + std::string(id) +
-           " ID is meaningless in the context of XREADGROUP: you want to read the history of this "
-           "consumer by specifying a proper ID, or use the > ID to get new messages. The " +
-           std::string(id) + " ID would just return an empty result set.";
-  }
-  if (!op.group && id == kNewEntries) {
-    return "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> "
-           "<consumer> option.";
-  }
-  const bool is_good = id == kNewEntries || id == "$" || id == "+" || ParseStreamId(id);
-  return is_good ? "" : std::string(kInvalidStreamId);
-}
-
 // Returns false, with the error replied, if a key or an id is wrong. `of_first` gets the group of
 // the first key.
 bool CheckStreams(const XReadOp& op, const OpInput& in, OpOutput& out, StreamGroup& of_first) {
@@ -200,6 +184,21 @@ ParseResult ParseXReadOf(Args args, bool has_group, OperationRequest& request) {
 }
 
 }  // namespace
+
+std::string WhyNotReadFrom(const XReadOp& op, std::string_view id) {
+  if (op.group && (id == "$" || id == "+")) {
+    return "ERR The " + std::string(id) +
+           " ID is meaningless in the context of XREADGROUP: you want to read the history of this "
+           "consumer by specifying a proper ID, or use the > ID to get new messages. The " +
+           std::string(id) + " ID would just return an empty result set.";
+  }
+  if (!op.group && id == kNewEntries) {
+    return "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> "
+           "<consumer> option.";
+  }
+  const bool is_good = id == kNewEntries || id == "$" || id == "+" || ParseStreamId(id);
+  return is_good ? "" : std::string(kInvalidStreamId);
+}
 
 ParseResult ParseXRead(Args args, const ParseContext&, OperationRequest& request) {
   return ParseXReadOf(args, /*has_group=*/false, request);

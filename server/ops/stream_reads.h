@@ -42,6 +42,9 @@ struct StreamsClause {
 };
 StreamsClause FindStreamsClause(Args args);
 
+// Returns the error if the command cannot read from `id`, which is one of its ids, or else "".
+std::string WhyNotReadFrom(const XReadOp& op, std::string_view id);
+
 // "$" means the last id at the time at which the command began. So a command that is going to wait
 // has LastIdsOp run, and takes that reply into its arguments.
 bool NeedsLastIds(const XReadOp& op);

@@ -75,10 +75,21 @@ inline constexpr std::string_view kBehindSession =
 inline constexpr std::string_view kNotForwardable =
     "ERR another node passed on what this one cannot run; are all of the same version?";
 
+inline constexpr std::string_view kInDoubt =
+    "NOREPLICAS a block on this key and on keys of other nodes cannot end, since too few of their "
+    "owners can be reached; nothing was done";
+// The gateway begins the block anew after this error.
+inline constexpr Failure kHoldsLost = {
+    "TRYAGAIN other commands have taken the keys of this one again and again; nothing was done",
+    Status::kRetry};
+
+// A client gets this error only while a member runs release 0.3, or is not well.
 inline constexpr Failure kTooLargeToBorrow = {
     "CROSSSLOT the keys are on different nodes, and one holds a collection of more than 16 MiB; "
     "give them one hash tag",
-    Status::kTooLarge};
+    Status::kSpans};
+inline constexpr std::string_view kSwapNeedsOneTeam =
+    "ERR SWAPDB needs a cluster in which every node has all keys";
 inline constexpr std::string_view kCrossSlot =
     "CROSSSLOT Keys in request don't hash to the same slot";
 

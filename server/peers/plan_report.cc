@@ -158,19 +158,13 @@ bool SplitsOneTeam(const OwnerTable& before, const OwnerTable& after) {
   return before.copies > 1 && cluster::IsOneTeam(before) && !cluster::IsOneTeam(after);
 }
 
-std::string WhatNext(const cluster::Topology& topology, const PlanFacts& facts, bool needs_yes) {
+std::string WhatNext(const cluster::Topology& topology, const PlanFacts& facts) {
   if (!HasPlan(topology) && topology.halt.empty()) return "CLUSTER CANCEL stops it\n";
   if (!facts.why_not.empty()) return "CLUSTER COMMIT cannot be done now: " + facts.why_not + '\n';
-  return needs_yes ? "clients have sent such scripts within the last day: CLUSTER COMMIT YES "
-                     "carries it out\n"
-                   : "CLUSTER COMMIT carries it out\n";
+  return "CLUSTER COMMIT carries it out\n";
 }
 
 }  // namespace
-
-bool EndsOneTeam(const cluster::Topology& topology) {
-  return SplitsOneTeam(OwnersInHome(topology), OwnersInHome(AfterPlan(topology)));
-}
 
 std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,
                        const PlanFacts& facts) {
@@ -202,13 +196,12 @@ std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,
     text += fmt::format("with dyn-r {} and dyn-w {}, a read can miss an acknowledged write\n",
                         facts.levels.r, facts.levels.w);
   }
-  const bool ends_one_team = SplitsOneTeam(OwnersInHome(topology), OwnersInHome(after));
-  if (ends_one_team) {
+  if (SplitsOneTeam(OwnersInHome(topology), OwnersInHome(after))) {
     text +=
-        "no node will own all keys any more: a script on keys of several slots will get "
-        "CROSSSLOT\n";
+        "no node will own all keys any more: scripts and transactions on keys of several slots "
+        "will be slower\n";
   }
-  return text + WhatNext(topology, facts, ends_one_team && facts.has_spanning_scripts);
+  return text + WhatNext(topology, facts);
 }
 
 std::string PlanJson(const cluster::Topology& topology, const ClusterMap& map,

@@ -21,12 +21,8 @@ struct PlanFacts {
   std::string why_not;     // it cannot be done now; empty: it can
   uint64_t bandwidth = 0;  // bytes a second that come to a member; 0: no limit
   std::map<cluster::NodeId, Told> told;
-  bool has_spanning_scripts = false;  // clients send scripts on keys of several slots
-  cluster::Levels levels{};           // R and W as the options have them
+  cluster::Levels levels{};  // R and W as the options have them
 };
-
-// Whether the cluster is one team now, and will be several once the plan is carried out.
-bool EndsOneTeam(const cluster::Topology& topology);
 
 // `map.nodes` are the topology's members.
 std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,

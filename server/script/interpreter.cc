@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include <lua.hpp>
 
@@ -90,6 +91,7 @@ int RewriteAsLua51(lua_State* lua) {
 }
 
 constexpr luaL_Reg kSandboxFunctions[] = {
+    {"announce", AnnounceCommand},
     {"as_51", RewriteAsLua51},
     {"assert", Assert},
     {"check_size", CheckJsonSize},
@@ -213,8 +215,9 @@ void Interpreter::EnterSandbox(Purpose purpose) {
   PushLoadingRedisLibrary(lua_);
   lua_setfield(lua_, -2, "loading_redis");
 
-  storage::Check(lua_pcall(lua_, 1, 5, 0) == 0, "the sandbox is complete");
+  storage::Check(lua_pcall(lua_, 1, 6, 0) == 0, "the sandbox is complete");
   lua_replace(lua_, LUA_GLOBALSINDEX);  // what is compiled from here on sees the sandbox
+  pause_for_commands_ = luaL_ref(lua_, LUA_REGISTRYINDEX);
   set_loading_ = luaL_ref(lua_, LUA_REGISTRYINDEX);
   restore_ = luaL_ref(lua_, LUA_REGISTRYINDEX);
   run_.Attach(lua_, luaL_ref(lua_, LUA_REGISTRYINDEX));
@@ -275,6 +278,12 @@ void Interpreter::SetLoading(FunctionLibrary* library) {
   lua_rawgeti(lua_, LUA_REGISTRYINDEX, set_loading_);
   lua_pushboolean(lua_, library != nullptr ? 1 : 0);
   lua_call(lua_, 1, 0);
+}
+
+void Interpreter::PauseForCommands() {
+  if (pause_for_commands_ == 0) return;
+  lua_rawgeti(lua_, LUA_REGISTRYINDEX, std::exchange(pause_for_commands_, 0));
+  lua_call(lua_, 0, 0);
 }
 
 void Interpreter::Tidy() {

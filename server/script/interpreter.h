@@ -48,6 +48,8 @@ class Interpreter {
   // Takes nullptr when that is over.
   void SetLoading(FunctionLibrary* library);
   FunctionLibrary* loading() const { return loading_; }
+  // From now on all scripts are paused before each command (ScriptHost::Announce).
+  void PauseForCommands();
 
   // To be called after each run: undoes what the script has changed, and sees that memory is freed.
   void Tidy();
@@ -79,6 +81,7 @@ class Interpreter {
   int globals_ = 0;
   int restore_ = 0;
   int set_loading_ = 0;
+  int pause_for_commands_ = 0;  // 0 again once it has been called
 };
 
 // Pushes the strings as a table.

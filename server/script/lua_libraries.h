@@ -12,5 +12,7 @@ void PushMessagePackLibrary(lua_State* lua);  // cmsgpack
 void PushRedisLibrary(lua_State* lua);
 void AddDebuggerStubs(lua_State* lua);  // to the table on the top: what functions do not have
 void PushLoadingRedisLibrary(lua_State* lua);
+// Takes the arguments of redis.call, announces the command to the host, and pauses the script.
+int AnnounceCommand(lua_State* lua);
 
 }  // namespace cartwheel::server

@@ -123,9 +123,13 @@ void LuaRun::Tick(lua_State* lua) {
   if (paused_) return;
   if (SliceUs() < slice_us_) return;
   if (lua_isyieldable(lua) == 0) return RunOn(lua);
-  paused_ = true;
   Locate(lua);
-  lua_yield(lua, 0);
+  Pause(lua);
+}
+
+int LuaRun::Pause(lua_State* lua) {
+  paused_ = true;
+  return lua_yield(lua, 0);
 }
 
 // Since the first look of the slice: most scripts end before they need one.

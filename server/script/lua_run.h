@@ -58,6 +58,8 @@ class LuaRun {
   bool doomed() const { return overdue_ || heap_.exceeded(); }
   // Notes the position of an error.
   void Locate(lua_State* lua);
+  // Pauses the script. A function of C has to return the result at once.
+  int Pause(lua_State* lua);
   // A coroutine that cannot be yielded was to be paused. Raises an error if that lasts too long.
   void RunOn(lua_State* lua);
   // For functions that call back: Lua does not count how deep its calls are nested in C, and the

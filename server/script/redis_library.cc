@@ -225,6 +225,14 @@ void AddLogAndVersion(lua_State* lua) {
 
 }  // namespace
 
+// Wrong arguments are left to redis.call, which follows.
+int AnnounceCommand(lua_State* lua) {
+  LuaRun& run = Interpreter::Of(lua).run();
+  if (lua_isyieldable(lua) == 0 || !ReadCommand(lua, run.words)) return 0;
+  run.host()->Announce(run.words, run.protocol());
+  return run.Pause(lua);
+}
+
 void PushRedisLibrary(lua_State* lua) {
   lua_newtable(lua);
   AddFunctions(lua, {{"call", [](lua_State* state) { return CallCommand(state, true); }},

@@ -10,8 +10,8 @@
 namespace cartwheel::server {
 
 // Gets what C++ adds to the globals as its argument. Returns the table of globals, functions that
-// call a script's function, restore settings, and are told whether a library is loaded, and at last
-// the environment of scripts.
+// call a script's function, restore settings, are told whether a library is loaded, and make
+// scripts pause before commands, and at last the environment of scripts.
 inline constexpr std::string_view kSandbox = R"lua(
 local native = ...
 local collectgarbage, error, load, type, unpack = collectgarbage, error, load, type, unpack
@@ -272,12 +272,22 @@ local function set_loading(loading)
   environment_meta.__index = loading and while_loading or globals
 end
 
+local function pause_for_commands()
+  for _, name in pairs({'call', 'pcall'}) do
+    local announce, run = native.announce, native.redis[name]
+    native.redis[name] = function(...)
+      announce(...)
+      return run(...)
+    end
+  end
+end
+
 -- The first result is false for an error. The handler sees the stack as it was.
 local function call(called, ...)
   return xpcall(called, native.locate, ...)
 end
 
-return globals, call, restore, set_loading, environment
+return globals, call, restore, set_loading, pause_for_commands, environment
 )lua";
 
 }  // namespace cartwheel::server

@@ -101,6 +101,7 @@ lua_State* ScriptEngine::Start(Interpreter& interpreter, Interpreter::Function f
                                std::string_view name, const Run& run, ScriptHost& host) {
   storage::Check(running_ == nullptr, "one script runs at a time");
   running_ = &interpreter;
+  if (options_.pauses_for_commands) interpreter.PauseForCommands();
   function_ = function;
   name_ = name;
   protocol_ = run.protocol;

@@ -47,6 +47,7 @@ class ScriptEngine {
     // with an error.
     size_t max_memory_bytes = 256 << 20;
     size_t max_reply_bytes = 512 << 20;
+    bool pauses_for_commands = false;  // so that the host can wait for other nodes
   };
 
   explicit ScriptEngine(const Options& options);

@@ -24,7 +24,7 @@
 namespace cartwheel::server {
 namespace {
 
-using Verdict = cluster::LinkPair::Verdict;
+using LinkVerdict = cluster::LinkPair::Verdict;
 
 // While nodes start together, each meets others that are not there yet. That is nobody's trouble.
 constexpr int64_t kPatienceUs = 5'000'000;
@@ -342,9 +342,9 @@ std::optional<std::string> UvPeers::HearOfSelf(const cluster::Hello& hello) {
 std::optional<std::string> UvPeers::OnOutgoing(UvPeerLink& link, const cluster::Hello& hello) {
   if (auto refused = HearOfSelf(hello)) return refused;
   Peer& peer = Find(link.id());
-  const Verdict verdict = peer.links.OnOutgoing(hello.boot_nonce, loop_.now().monotonic_us);
-  if (verdict == Verdict::kCloned) return RunsTwice(hello.node);
-  if (verdict == Verdict::kReplacesOther) std::exchange(peer.incoming, nullptr)->Close();
+  const LinkVerdict verdict = peer.links.OnOutgoing(hello.boot_nonce, loop_.now().monotonic_us);
+  if (verdict == LinkVerdict::kCloned) return RunsTwice(hello.node);
+  if (verdict == LinkVerdict::kReplacesOther) std::exchange(peer.incoming, nullptr)->Close();
   loop_.server().parts().member.LearnProtocol(hello.node, hello.newest_protocol);
   loop_.server().parts().member.LearnClientAddress(
       hello.node, {hello.client_host, hello.client_port, hello.client_tls_port});
@@ -367,14 +367,14 @@ std::optional<std::string> UvPeers::OnIncoming(UvPeerIncoming& connection,
   // So that the server hears of the break: what came before on an earlier one may be incomplete.
   cluster::LinkPair without = peer.links;
   const int64_t now_us = loop_.now().monotonic_us;
-  const Verdict verdict = without.OnIncoming(hello.boot_nonce, now_us);
-  if (verdict == Verdict::kCloned) return RunsTwice(hello.node);
+  const LinkVerdict verdict = without.OnIncoming(hello.boot_nonce, now_us);
+  if (verdict == LinkVerdict::kCloned) return RunsTwice(hello.node);
   peer.links.LostIncoming();
   Update(peer, "it has dialled anew");
   if (peer.incoming != nullptr) peer.incoming->Close();
   peer.incoming = &connection;
   peer.links = without;
-  if (verdict == Verdict::kReplacesOther) peer.link->BreakSoon("it has started anew");
+  if (verdict == LinkVerdict::kReplacesOther) peer.link->BreakSoon("it has started anew");
   return std::nullopt;
 }
 

@@ -50,8 +50,8 @@ inline constexpr Command kClusterRows[] = {
          "who agree on it within a round trip. Keys are then moved while clients go on; CLUSTER "
          "PLAN and INFO show how far they are. Refused while a member that has to take part "
          "cannot be reached, with the reason. A node that waits for the others of cluster-join to "
-         "create a cluster begins without them. YES is needed if no node would own all keys any "
-         "more, and clients have sent a script on keys of several slots within the last day."},
+         "create a cluster begins without them. YES changes nothing; release 0.3 needs it for some "
+         "plans."},
     {.name = "cluster|copies",
      .arity = 3,
      .flags = kAdmin | kStale | kNoAsyncLoading,

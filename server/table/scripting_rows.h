@@ -11,9 +11,7 @@ constexpr KeyPositions KeysByCount(uint32_t flags) {
 }
 
 inline constexpr std::string_view kScriptInCluster =
-    "In a cluster with more nodes than copies its keys need the same owners, as keys of one slot "
-    "have, else -CROSSSLOT, and it  "
-    "cannot call KEYS, SCAN or DBSIZE. In no cluster can it call FLUSHALL or FLUSHDB.";
+    "In a cluster it cannot call FLUSHALL or FLUSHDB.";
 
 inline constexpr Command kScriptingRows[] = {
     {.name = "eval",

@@ -69,6 +69,7 @@ enum Trait : uint32_t {
   // The internal commands that carry a block without a script (execute/block.h).
   kCarriesTransaction = 1U << 24,
   kCarriesSwap = 1U << 25,
+  kCarriesStep = 1U << 26,  // of a spanning block (execute/block_step.h)
 };
 
 }  // namespace cartwheel::server

@@ -137,8 +137,8 @@ std::string Assess(const SourceFacts& source, const Config& config, bool is_one_
   });
   if (uses_blocks && !is_one_team)
     findings.differences.emplace_back(
-        "Scripts or transactions are in use. No node here has all keys, so the keys of each need "
-        "one hash tag, as in a Redis Cluster.");
+        "Scripts or transactions are in use. No node here has all keys, so they are much slower "
+        "unless the keys of each have one hash tag.");
   std::string text = findings.obstacles.empty()
                          ? "YES: the commands and keys that the source shows work here.\n"
                          : "NO: the application uses what does not exist here.\n";

@@ -175,7 +175,7 @@ class Watch(unittest.TestCase):
             self.assertTrue(prometheus.query(query.replace("$job", "cartwheel").replace("$__rate_interval", "1m")), query)
 
     def test_jobs_that_fail_and_what_an_operator_did(self):
-        nodes = self.lab.cluster(3, "--dyn-one-coordinator", "no", each=lambda _: ["--metrics-port", free_port()])
+        nodes = self.lab.cluster(3, "--cluster-redirect", "yes", each=lambda _: ["--metrics-port", free_port()])
         page = Page(self.lab, f"http://{address_of(nodes[0])}/")
         page.shows("#verdict", "3 nodes are up")
         nodes[1]("FLUSHALL")

@@ -118,20 +118,24 @@ class ClusterTester {
 
   // Until nobody has anything to say.
   void Settle() {
-    for (bool busy = true; busy;) {
-      busy = false;
-      for (size_t from = 0; from < servers_.size(); ++from) {
-        if (StandsStill(from)) continue;
-        at(from).EndTurn();
-        for (const auto& [to, bytes] : at(from).server().TakeDatagrams()) {
-          busy = DeliverDatagram(from, static_cast<size_t>(to) - 1, bytes) || busy;
-        }
-        for (auto& [to, bytes] : at(from).TakePeerOutput()) {
-          busy = Deliver(from, static_cast<size_t>(to) - 1, bytes) || busy;
-          if (says_twice_.contains(from)) Deliver(from, static_cast<size_t>(to) - 1, bytes);
-        }
+    while (Hop()) {
+    }
+  }
+  // Each node ends a turn, and what it says is delivered. Returns false if none has said anything.
+  bool Hop() {
+    bool busy = false;
+    for (size_t from = 0; from < servers_.size(); ++from) {
+      if (StandsStill(from)) continue;
+      at(from).EndTurn();
+      for (const auto& [to, bytes] : at(from).server().TakeDatagrams()) {
+        busy = DeliverDatagram(from, static_cast<size_t>(to) - 1, bytes) || busy;
+      }
+      for (auto& [to, bytes] : at(from).TakePeerOutput()) {
+        busy = Deliver(from, static_cast<size_t>(to) - 1, bytes) || busy;
+        if (says_twice_.contains(from)) Deliver(from, static_cast<size_t>(to) - 1, bytes);
       }
     }
+    return busy;
   }
 
   // What a node has said reaches the others, and what they answer reaches it: its next turn is the

@@ -159,25 +159,15 @@ TEST(ClusterWait, EndsWithTheMoveOrSaysWhatIsMissing) {
             "(error) TIMEOUT some keys have 2 of 3 copies on nodes that answer");
 }
 
-TEST(ClusterCommit, WantsAYesToEndTheOneCoordinatorOfScriptsOnSeveralSlots) {
-  Formed cluster(4, Formed::LastComesLate{});
-  ASSERT_EQ(cluster.Run(1, "EVAL \"return 1\" 2 a b"), "(integer) 1");
-  for (size_t node = 0; node < 4; ++node) {
-    EXPECT_THAT(cluster.Run(node, "CLUSTER COMMIT"),
-                AllOf(StartsWith("(error) ERR clients have sent"), HasSubstr("COMMIT YES")));
+TEST(ClusterCommit, EndsTheOneTeamOfScriptsOnSeveralSlotsWithOrWithoutAYes) {
+  for (const char* commit : {"CLUSTER COMMIT", "CLUSTER COMMIT yes"}) {
+    Formed cluster(4, Formed::LastComesLate{});
+    ASSERT_EQ(cluster.Run(1, "EVAL \"return 1\" 2 a b"), "(integer) 1");
+    EXPECT_THAT(cluster.Run(2, "CLUSTER PLAN"), HasSubstr("several slots will be slower"));
+    EXPECT_EQ(cluster.Run(2, "CLUSTER COMMIT now"),
+              "(error) ERR CLUSTER COMMIT takes YES, or nothing");
+    EXPECT_EQ(cluster.Run(2, commit), "OK");
   }
-  EXPECT_THAT(cluster.Run(2, "CLUSTER PLAN"), HasSubstr("CLUSTER COMMIT YES carries it out"));
-  EXPECT_EQ(cluster.Run(2, "CLUSTER COMMIT now"),
-            "(error) ERR CLUSTER COMMIT takes YES, or nothing");
-  EXPECT_EQ(cluster.Run(2, "CLUSTER COMMIT yes"), "OK");
-}
-
-TEST(ClusterCommit, WantsAYesThoughOneOfFourNodesWouldOwnAllKeys) {
-  Formed cluster(4, Formed::LastComesLate{});
-  ASSERT_EQ(cluster.Run(1, "EVAL \"return 1\" 2 a b"), "(integer) 1");
-  ASSERT_EQ(cluster.Run(0, "CLUSTER REWEIGHT " + IdOf(cluster, 1) + " 1000"), "OK");
-  cluster.Advance(kSecond);
-  EXPECT_THAT(cluster.Run(0, "CLUSTER COMMIT"), HasSubstr("COMMIT YES"));
 }
 
 TEST(ClusterCommit, NeedsNoYesIfAllNodesStillOwnAllKeys) {

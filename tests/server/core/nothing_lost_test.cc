@@ -210,7 +210,12 @@ TEST_F(Upgrading, NoNodeDeposesACoordinatorOfRelease03ForAGatewayThatMissesIt) {
 
 class Borrowing : public Nodes {
  protected:
-  Borrowing() : Nodes(5) {}
+  // A plain write borrows only while its gateway takes some member to be unwell.
+  Borrowing() : Nodes(5) {
+    for (const size_t gateway : {1U, 4U})
+      At(gateway).server().parts().member.node().peers().status().SetPhase(
+          ClusterTester::IdOf(nodes_[3]), cluster::PeerPhase::kStarts);
+  }
   const std::string own_ = KeyAt("own", 4);
 };
 

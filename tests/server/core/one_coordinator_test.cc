@@ -230,7 +230,8 @@ TEST_F(OneCoordinator, ServesABlockedClientFromTheKeyThatWasFilledFirst) {
 
 TEST_F(OneCoordinator, CanBeTurnedOff) {
   Run(1, "CONFIG SET dyn-one-coordinator no");
-  EXPECT_THAT(Run(1, kAddJob), StartsWith("(error) CROSSSLOT"));
+  EXPECT_THAT(Run(1, kAddJob), StartsWith("(integer)"));
+  EXPECT_EQ(Count(1, "spanning_blocks:"), 1U);
   EXPECT_EQ(Count(1, "one_coordinator:"), 0U);
   EXPECT_EQ(Count(2, "one_coordinator:"), 1U);
 }
@@ -264,7 +265,9 @@ TEST_F(SeveralTeams, RunAScriptOnTheKeysOfOneOfThem) {
               "(integer) " + std::to_string(2 * node + 2));
   }
   const std::string other = KeyWhere(/*has_same_owners=*/false);
-  EXPECT_THAT(Run(0, script + "2 k " + other + ' ' + other), StartsWith("(error) CROSSSLOT"));
+  EXPECT_EQ(Count(0, "spanning_blocks:"), 0U);
+  EXPECT_EQ(Run(0, script + "2 k " + other + ' ' + other), "(integer) 1");
+  EXPECT_EQ(Count(0, "spanning_blocks:"), 1U);
 }
 
 TEST_F(SeveralTeams, RunATransactionOnTheKeysOfOneOfThemAsOneDecision) {

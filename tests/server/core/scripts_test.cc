@@ -373,7 +373,7 @@ TEST(BlocksInCluster, AScriptThatOneNodeKnowsRunsAtAll) {
   }
 }
 
-TEST(BlocksInCluster, KeysThatAScriptDoesNotDeclareAreServedIfTheyAreOfItsTeam) {
+TEST(BlocksInCluster, KeysThatAScriptDoesNotDeclareAreServed) {
   ClusterTester cluster(5);
   cluster.Run(0, "SET {t}a one");
   cluster.Run(0, "SET {t}b two");
@@ -384,11 +384,10 @@ TEST(BlocksInCluster, KeysThatAScriptDoesNotDeclareAreServedIfTheyAreOfItsTeam) 
   }
   std::string other = "elsewhere";
   while (cluster.NodesFor(other)[0] == cluster.NodesFor("t")[0]) other += '0';
-  EXPECT_THAT(RunScript(cluster, 0, "return redis.call('get', '" + other + "')", "1 {t}a"),
-              AllOf(HasSubstr("do not hash to the same slot"), HasSubstr("'" + other + "'")));
-  EXPECT_THAT(RunScript(cluster, 0, "return 1", "2 t " + other), StartsWith("(error) CROSSSLOT"));
-  EXPECT_THAT(RunScript(cluster, 0, "return redis.call('keys', '*')"),
-              HasSubstr("'keys' is not allowed from a script in a cluster"));
+  cluster.Run(0, "SET " + other + " three");
+  EXPECT_EQ(RunScript(cluster, 0, "return redis.call('get', '" + other + "')", "1 {t}a"),
+            "\"three\"");
+  EXPECT_EQ(RunScript(cluster, 0, "return #redis.call('keys', '*')"), "(integer) 3");
 }
 
 TEST(BlocksInCluster, WhatAScriptPublishesIsHeardOnce) {
@@ -476,8 +475,10 @@ TEST(BlocksInCluster, APatternOfSortNeverTakesAKeyOfOtherNodesForMissing) {
   cluster.at(0).Receive("c", "MULTI\r\nLLEN list\r\nSORT list GET of*\r\nEXEC\r\n");
   cluster.Advance(100'000);
   EXPECT_EQ(cluster.at(0).Take("c"), "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:8\r\n" + values);
-  EXPECT_THAT(cluster.Run(0, "EVAL \"return redis.call('sort', KEYS[1], 'get', 'of*')\" 1 list"),
-              HasSubstr("a pattern in BY or GET of SORT is not allowed"));
+  EXPECT_EQ(
+      cluster.Run(0,
+                  "EVAL \"return table.concat(redis.call('sort', KEYS[1], 'get', 'of*'))\" 1 list"),
+      "\"vvvvvvvv\"");
   EXPECT_EQ(cluster.Run(0, "EVAL \"return #redis.call('sort', KEYS[1], 'by', 'nosort')\" 1 list"),
             "(integer) 8");
 }

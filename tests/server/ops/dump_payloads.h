@@ -1,7 +1,7 @@
 // Payloads of DUMP as hexadecimal digits, and what they hold.
 //
-//   EXPECT_EQ(Holds(FromHex("0201016100...")), "set a");
-//   EXPECT_EQ(Holds(WithFooter("02010161")), "set a");
+//   EXPECT_EQ(HeldBy(FromHex("0201016100...")), "set a");
+//   EXPECT_EQ(HeldBy(WithFooter("02010161")), "set a");
 #pragma once
 
 #include <cstddef>
@@ -57,7 +57,7 @@ inline OwnedItems ItemsOf(const cluster::ElementsChange& elements) {
 }
 
 // "string abc", "list a 1", "set a b", "zset a 1.5 b 2", "hash field value", or the error.
-inline std::string Holds(std::string_view payload, size_t longest = kStringLimit) {
+inline std::string HeldBy(std::string_view payload, size_t longest = kStringLimit) {
   const auto value = DecodeRedisDump(payload, longest);
   if (!value) return value.error();
   if (const auto* const text = std::get_if<std::string>(&*value)) return "string " + *text;

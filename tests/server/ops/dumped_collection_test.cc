@@ -95,7 +95,7 @@ TEST(DumpedSet, OfIntegersIsSorted) {
 
 TEST(DumpedSet, OfTextsIsInItsOrder) {
   EXPECT_EQ(DumpOfSet({"only one"}), "0201086f6e6c79206f6e650a00d12893a2384d6428");
-  EXPECT_EQ(Holds(FromHex(DumpOfSet({"c", "a", "b"}))), "set c a b");
+  EXPECT_EQ(HeldBy(FromHex(DumpOfSet({"c", "a", "b"}))), "set c a b");
 }
 
 TEST(DumpedSet, OfMoreIntegersThanTheLimitIsATable) {

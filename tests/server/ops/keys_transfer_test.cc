@@ -186,7 +186,7 @@ TEST(Dump, OfACollectionFollowsTheLimitsOfItsForms) {
   EXPECT_NE(small, large);
   for (const std::string& reply : {small, large}) {
     const size_t start = reply.find('\n') + 1;
-    EXPECT_EQ(Holds(reply.substr(start, reply.size() - start - 2)), "hash field value");
+    EXPECT_EQ(HeldBy(reply.substr(start, reply.size() - start - 2)), "hash field value");
   }
 }
 

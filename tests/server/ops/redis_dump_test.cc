@@ -56,7 +56,7 @@ TEST(RedisDump, GivesTheSameBytesAsRedis) {
 
 TEST(RedisDump, TakesThePayloadsOfRedis) {
   for (const auto& [value, payload] : PayloadsOfRedis()) {
-    EXPECT_EQ(Holds(FromHex(payload)), "string " + value);
+    EXPECT_EQ(HeldBy(FromHex(payload)), "string " + value);
   }
 }
 
@@ -65,22 +65,22 @@ TEST(RedisDump, EveryFlippedBitIsAWrongVersionOrChecksum) {
   for (size_t bit = 0; bit < payload.size() * 8; ++bit) {
     std::string damaged = payload;
     damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << (bit % 8)));
-    EXPECT_EQ(Holds(damaged), kDumpVersionOrChecksum) << bit;
+    EXPECT_EQ(HeldBy(damaged), kDumpVersionOrChecksum) << bit;
   }
 }
 
 TEST(RedisDump, EveryTruncationIsAWrongVersionOrChecksum) {
   const std::string payload = DumpOfString("some value");
   for (size_t size = 0; size < payload.size(); ++size) {
-    EXPECT_EQ(Holds(payload.substr(0, size)), kDumpVersionOrChecksum);
+    EXPECT_EQ(HeldBy(payload.substr(0, size)), kDumpVersionOrChecksum);
   }
 }
 
 TEST(RedisDump, VersionsThatAreKnownAreTaken) {
   for (const uint8_t of_redis_or_valkey : {1, 9, 11, 12, 14, 80, 81}) {
-    EXPECT_EQ(Holds(WithFooter("000161", of_redis_or_valkey)), "string a");
+    EXPECT_EQ(HeldBy(WithFooter("000161", of_redis_or_valkey)), "string a");
   }
-  EXPECT_EQ(Holds(WithFooter("000161", 100)), kDumpVersionOrChecksum);
+  EXPECT_EQ(HeldBy(WithFooter("000161", 100)), kDumpVersionOrChecksum);
 }
 
 TEST(RedisDump, BytesThatAreNoValueBehindARightChecksumAreABadFormat) {
@@ -92,7 +92,7 @@ TEST(RedisDump, BytesThatAreNoValueBehindARightChecksumAreABadFormat) {
            "00056162",  // fewer bytes than the length says
            "00016162",  // more
        }) {
-    EXPECT_EQ(Holds(WithFooter(hex)), kDumpBadFormat) << hex;
+    EXPECT_EQ(HeldBy(WithFooter(hex)), kDumpBadFormat) << hex;
   }
 }
 
@@ -103,8 +103,8 @@ TEST(RedisDump, StreamsAreTaken) {
         "020401ff0101010101000001000a00ff55ab626ac035db",
         "1b0110000000000000000100000000000000011d1d0000000a0001010001010181660200010201000100018176"
         "020401ff010101010100000100406440640000000e00577306f12d036ad7"}) {
-    EXPECT_EQ(Holds(FromHex(stream)), "stream " + cluster::NameOfEntry({1, 1}) + " " +
-                                          cluster::FirstNameOf(cluster::StreamPart::kHead));
+    EXPECT_EQ(HeldBy(FromHex(stream)), "stream " + cluster::NameOfEntry({1, 1}) + " " +
+                                           cluster::FirstNameOf(cluster::StreamPart::kHead));
   }
 }
 
@@ -112,17 +112,17 @@ TEST(RedisDump, TypesThatDoNotExistHereAreNamed) {
   const std::string refusal =
       "ERR Only strings, lists, sets, sorted sets, hashes and streams can be restored: the payload "
       "holds ";
-  EXPECT_EQ(Holds(WithFooter("0761")), refusal + "the value of a module");
-  EXPECT_EQ(Holds(WithFooter("1c61", 14)), refusal + "an array");
-  EXPECT_EQ(Holds(WithFooter("1661", 12)), refusal + "a hash of a release candidate of Redis 7.4");
-  EXPECT_EQ(Holds(WithFooter("1d61", 14)), refusal + "a value of an unknown type");
+  EXPECT_EQ(HeldBy(WithFooter("0761")), refusal + "the value of a module");
+  EXPECT_EQ(HeldBy(WithFooter("1c61", 14)), refusal + "an array");
+  EXPECT_EQ(HeldBy(WithFooter("1661", 12)), refusal + "a hash of a release candidate of Redis 7.4");
+  EXPECT_EQ(HeldBy(WithFooter("1d61", 14)), refusal + "a value of an unknown type");
 }
 
 TEST(RedisDump, ValuesAboveTheLimitAreABadFormat) {
   for (const std::string_view value : {"0123456789x", "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"}) {
     const std::string payload = DumpOfString(value);
-    EXPECT_EQ(Holds(payload, value.size()), "string " + std::string(value));
-    EXPECT_EQ(Holds(payload, value.size() - 1), kDumpBadFormat);
+    EXPECT_EQ(HeldBy(payload, value.size()), "string " + std::string(value));
+    EXPECT_EQ(HeldBy(payload, value.size() - 1), kDumpBadFormat);
   }
 }
 

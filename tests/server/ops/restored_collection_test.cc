@@ -73,28 +73,28 @@ constexpr std::array kSamples{
 
 TEST(RestoredCollection, IsWhatTheServerHadDumped) {
   for (const Sample& sample : kSamples) {
-    EXPECT_EQ(Holds(FromHex(sample.payload)), sample.holds) << sample.from;
+    EXPECT_EQ(HeldBy(FromHex(sample.payload)), sample.holds) << sample.from;
   }
 }
 
 // No server at hand writes them any more.
 TEST(RestoredCollection, OldFormsAreTaken) {
-  EXPECT_EQ(Holds(WithFooter("01020161c001", 6)), "list a 1");
-  EXPECT_EQ(Holds(WithFooter("0303016103312e350162fe0163ff", 6)), "zset c -inf a 1.5 b inf");
-  EXPECT_EQ(Holds(WithFooter("09100203666f6f0300626172016e010031ff", 6)), "hash foo bar n 1");
-  EXPECT_EQ(Holds(WithFooter("0a17170000000f000000030000016103f2020568656c6c6fff", 6)),
+  EXPECT_EQ(HeldBy(WithFooter("01020161c001", 6)), "list a 1");
+  EXPECT_EQ(HeldBy(WithFooter("0303016103312e350162fe0163ff", 6)), "zset c -inf a 1.5 b inf");
+  EXPECT_EQ(HeldBy(WithFooter("09100203666f6f0300626172016e010031ff", 6)), "hash foo bar n 1");
+  EXPECT_EQ(HeldBy(WithFooter("0a17170000000f000000030000016103f2020568656c6c6fff", 6)),
             "list a 1 hello");
 }
 
 // Redis 7.4 keeps an element of 9000 bytes as it is: here a shorter one.
 TEST(RestoredCollection, AListMayHavePlainNodes) {
-  EXPECT_EQ(Holds(WithFooter("1202020a0a0000000100816102ff010378797a", 12)), "list a xyz");
-  EXPECT_EQ(Holds(WithFooter("12010100", 12)), kDumpBadFormat);
-  EXPECT_EQ(Holds(WithFooter("1201030378797a", 12)), kDumpBadFormat);
+  EXPECT_EQ(HeldBy(WithFooter("1202020a0a0000000100816102ff010378797a", 12)), "list a xyz");
+  EXPECT_EQ(HeldBy(WithFooter("12010100", 12)), kDumpBadFormat);
+  EXPECT_EQ(HeldBy(WithFooter("1201030378797a", 12)), kDumpBadFormat);
 }
 
 TEST(RestoredCollection, EmptyNodesOfAListAreSkipped) {
-  EXPECT_EQ(Holds(WithFooter("12020207070000000000ff020a0a0000000100816102ff")), "list a");
+  EXPECT_EQ(HeldBy(WithFooter("12020207070000000000ff020a0a0000000100816102ff")), "list a");
 }
 
 // From Redis 7.4.7 and Valkey 9.0.3.
@@ -104,17 +104,17 @@ TEST(RestoredCollection, HashesWithFieldsThatExpireAreTaken) {
         "aaf6fc37f4c233",
         "1800204aa9d101000002000166c3094046017676e0390001767601016ec139300c009b78cf6f269239b6",
         "160201660176ffffffffffffffff016ec1393000204aa9d1010000500063490bcc69bf0ed0"}) {
-    EXPECT_THAT(Holds(FromHex(payload)), testing::AllOf(testing::StartsWith("hash "),
-                                                        testing::HasSubstr("n 12345 (expires)")));
+    EXPECT_THAT(HeldBy(FromHex(payload)), testing::AllOf(testing::StartsWith("hash "),
+                                                         testing::HasSubstr("n 12345 (expires)")));
   }
 }
 
 TEST(RestoredCollection, HashesThatCouldHaveSuchFieldsAndHaveNoneAreTaken) {
-  EXPECT_EQ(Holds(WithFooter("18000000000000000001000166"
-                             "0176",
-                             12)),
+  EXPECT_EQ(HeldBy(WithFooter("18000000000000000001000166"
+                              "0176",
+                              12)),
             "hash f v");
-  EXPECT_EQ(Holds(WithFooter("160101660176ffffffffffffffff", 80)), "hash f v");
+  EXPECT_EQ(HeldBy(WithFooter("160101660176ffffffffffffffff", 80)), "hash f v");
 }
 
 TEST(RestoredCollection, NothingAndHalfAnItemAreABadFormat) {
@@ -138,7 +138,7 @@ TEST(RestoredCollection, NothingAndHalfAnItemAreABadFormat) {
            "1900000000000000000d0d0000000200816102817602ff",  // no expiry behind a value
            "04010161",
        }) {
-    EXPECT_EQ(Holds(WithFooter(hex, 12)), kDumpBadFormat) << hex;
+    EXPECT_EQ(HeldBy(WithFooter(hex, 12)), kDumpBadFormat) << hex;
   }
 }
 
@@ -153,7 +153,7 @@ TEST(RestoredCollection, DuplicatesAreABadFormat) {
            "02ff",                          // a hash in one
            "090c0201610100780161010079ff",  // a hash in a zipmap
        }) {
-    EXPECT_EQ(Holds(WithFooter(hex, 12)), kDumpBadFormat) << hex;
+    EXPECT_EQ(HeldBy(WithFooter(hex, 12)), kDumpBadFormat) << hex;
   }
 }
 
@@ -166,26 +166,26 @@ TEST(RestoredCollection, ScoresThatAreNoNumbersAreABadFormat) {
            "110d0d0000000200816102817802ff",      // x in a listpack
            "110f0f0000000200816102836e616e04ff",  // nan in one
        }) {
-    EXPECT_EQ(Holds(WithFooter(hex)), kDumpBadFormat) << hex;
+    EXPECT_EQ(HeldBy(WithFooter(hex)), kDumpBadFormat) << hex;
   }
 }
 
 TEST(RestoredCollection, LengthsBeyondThePayloadAreABadFormat) {
   for (const std::string_view type : {"01", "02", "03", "04", "05", "0e", "12"}) {
     const std::string hex = std::string(type) + "81ffffffffffffffff" + "0161";
-    EXPECT_EQ(Holds(WithFooter(hex)), kDumpBadFormat) << hex;
+    EXPECT_EQ(HeldBy(WithFooter(hex)), kDumpBadFormat) << hex;
   }
 }
 
 TEST(RestoredCollection, BytesBehindItAreABadFormat) {
-  EXPECT_EQ(Holds(WithFooter("02010161")), "set a");
-  EXPECT_EQ(Holds(WithFooter("0201016100")), kDumpBadFormat);
+  EXPECT_EQ(HeldBy(WithFooter("02010161")), "set a");
+  EXPECT_EQ(HeldBy(WithFooter("0201016100")), kDumpBadFormat);
 }
 
 TEST(RestoredCollection, NamesAndValuesHaveALimitAndTheirSumHasNone) {
   const std::string payload = DumpOf(Type::kHash, {{"four", "4444"}, {"more", "5555"}});
-  EXPECT_EQ(Holds(payload, 4), "hash four 4444 more 5555");
-  EXPECT_EQ(Holds(payload, 3), kDumpBadFormat);
+  EXPECT_EQ(HeldBy(payload, 4), "hash four 4444 more 5555");
+  EXPECT_EQ(HeldBy(payload, 3), kDumpBadFormat);
 }
 
 // A compressed byte stands for some forty equal elements.
@@ -200,7 +200,7 @@ TEST(RestoredCollection, AFewBytesDoNotStandForMillionsOfElements) {
   EXPECT_TRUE(DecodeRedisDump(list_of(1'000'000), kStringLimit));
   const std::string payload = list_of(1'200'000);
   EXPECT_LT(payload.size(), 40'000);
-  EXPECT_EQ(Holds(payload), kDumpTooManyItems);
+  EXPECT_EQ(HeldBy(payload), kDumpTooManyItems);
 }
 
 TEST(RestoredCollection, APayloadIsCompressedAsFarAsItsBudgetGoesAndNoFurther) {
@@ -311,7 +311,7 @@ TEST(RestoredCollection, EveryTruncationIsRefused) {
     const std::string version = content.substr(content.size() - 2);
     for (size_t size = 0; size < content.size() - 2; ++size) {
       const std::string payload = WithChecksum(content.substr(0, size) + version);
-      EXPECT_EQ(Holds(payload), kDumpBadFormat) << sample.from << size;
+      EXPECT_EQ(HeldBy(payload), kDumpBadFormat) << sample.from << size;
     }
   }
 }

@@ -1,0 +1,58 @@
+#include "cluster/record/block_record.h"
+
+#include <array>
+#include <utility>
+
+#include <xxhash.h>
+
+#include "cluster/base/byte_fields.h"
+#include "cluster/base/ring_hash.h"
+#include "cluster/base/slot.h"
+
+namespace cartwheel::cluster {
+namespace {
+
+// Returns the smallest number whose digits are a hash tag in the partition. The key's own tag would
+// not do: a key without a tag may contain '}'.
+std::string TagIn(Partition partition) {
+  static std::array<uint32_t, kPartitions> numbers{};
+  static std::optional<RingHash> found_for;
+  if (std::exchange(found_for, RingHashInUse()) != RingHashInUse()) {
+    PartitionSet found;
+    for (uint32_t number = 0; !found.all(); ++number) {
+      const Partition its = PartitionOfKey(std::to_string(number));
+      if (!found[its]) numbers[its] = number;
+      found.set(its);
+    }
+  }
+  return std::to_string(numbers[partition]);
+}
+
+}  // namespace
+
+BlockScope ScopeOfRegion(std::string_view region) {
+  return XXH3_64bits(region.data(), region.size()) | 1;
+}
+
+std::string BlockRecordName::Encode() const {
+  std::string name(kBlockRecordPrefix);
+  name.append(TagIn(PartitionOfKey(ref.key))).push_back('}');
+  ByteWriter(name).U8(static_cast<uint8_t>(kind)).U64(scope).U64(block).U8(ref.database);
+  name.append(ref.key);
+  return name;
+}
+
+std::optional<BlockRecordName> BlockRecordName::Decode(std::string_view name) {
+  const size_t tag_end = name.find('}');
+  if (!IsBlockRecord(name) || tag_end == std::string_view::npos) return std::nullopt;
+  ByteReader in(name.substr(tag_end + 1));
+  const BlockRecordName decoded{.kind = static_cast<Kind>(in.U8()),
+                                .scope = in.U64(),
+                                .block = in.U64(),
+                                .ref = {.database = in.U8(), .key = in.Rest()}};
+  const bool is_known = decoded.kind == Kind::kIntent || decoded.kind == Kind::kOutcome;
+  if (!in.ok() || !is_known || decoded.ref.database >= kMaxDatabases) return std::nullopt;
+  return decoded;
+}
+
+}  // namespace cartwheel::cluster

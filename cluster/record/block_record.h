@@ -1,0 +1,51 @@
+// The names of block records: the intents and outcomes of spanning blocks
+// (docs/spanning-blocks.md). Such a record is a string of database 0, so it is replicated, repaired
+// and moved like any other. No client can name it, and it is neither counted, listed, evicted nor
+// in the feed.
+//
+//   kBlockRecordPrefix, a hash tag in the key's partition, '}', u8 kind, u64 scope, u64 block,
+//   u8 database, the key
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "cluster/record/value.h"
+
+namespace cartwheel::cluster {
+
+inline constexpr std::string_view kBlockRecordPrefix = "\377cartwheel:block:{";
+
+inline bool IsBlockRecord(std::string_view key) {
+  return key.starts_with(kBlockRecordPrefix[0]) && key.starts_with(kBlockRecordPrefix);
+}
+
+// The region whose teams decide on a block: the home, or the region of a client with DECIDE LOCAL.
+using BlockScope = uint64_t;
+inline constexpr BlockScope kHomeScope = 0;
+BlockScope ScopeOfRegion(std::string_view region);
+
+struct BlockRecordName {
+  enum class Kind : uint8_t { kIntent = 1, kOutcome = 2 };
+
+  Kind kind = Kind::kIntent;
+  BlockScope scope = kHomeScope;
+  uint64_t block = 0;
+  KeyRef ref;  // the key of an intent; for an outcome, a key of the team that keeps it
+
+  std::string Encode() const;
+  // Returns nullopt if `name` is none of a block record. The result has a view into `name`.
+  static std::optional<BlockRecordName> Decode(std::string_view name);
+  bool operator==(const BlockRecordName&) const = default;
+};
+
+// What an owner knows of the intents on a key. The greater value says more.
+enum class IntentState : uint8_t {
+  kNone,
+  kOverdue,  // its block has not ended within the deadline, so only decisions still heed it
+  kPending,
+};
+
+}  // namespace cartwheel::cluster

@@ -1,0 +1,124 @@
+#include "server/calls/holds.h"
+
+#include <variant>
+
+#include "server/peers/cluster_errors.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::server {
+namespace {
+
+using cluster::IntentState;
+
+// The later steps of a block have their keys already.
+bool HeedsBlocks(const CoordinatedCall& call) {
+  return call.step == nullptr || call.step->takes_holds();
+}
+
+// Whether the call must not go on beside an overdue intent. The intent may renew an expiry.
+bool NeedsOutcome(const CoordinatedCall& call) {
+  return call.ordering == Ordering::kLinearizable ||
+         std::holds_alternative<DeleteExpiredOp>(call.request.operation);
+}
+
+BlockAge AgeOf(CoordinatedCall& call, cluster::Time now) {
+  if (call.step != nullptr) return call.step->age;
+  if (call.met_block_ms == 0) call.met_block_ms = now.unix_ms;
+  return {.unix_us = (call.met_block_ms + 1) * 1000};
+}
+
+}  // namespace
+
+bool Holds::Take(const cluster::KeyRef& ref, const Holder& holder) {
+  const auto [at, is_new] = held_.try_emplace(StoredKey(ref.database, ref.key), holder);
+  storage::Check(at->second.branch == holder.branch, "a key has one holder");
+  return is_new;
+}
+
+void Holds::Release(const cluster::KeyRef& ref, BranchId branch) {
+  const auto found = held_.find(ref);
+  if (found == held_.end() || found->second.branch != branch) return;
+  held_.erase(found);
+  ++releases_;
+}
+
+void Holds::Break(const cluster::KeyRef& ref) {
+  const auto found = held_.find(ref);
+  if (found == held_.end()) return;
+  if (!IsPlanted(Mutation::kPreparesWithoutHold)) broken_.push_back(found->second.branch);
+  held_.erase(found);
+  ++releases_;
+}
+
+// A holder of the same age is an earlier attempt of the same block.
+std::optional<CallStage> Holds::CheckKeys(CoordinatedCall& call, cluster::Time now) {
+  if (!HeedsBlocks(call)) return std::nullopt;
+  std::vector<cluster::KeyRef> of_younger;
+  for (const cluster::KeyRef& ref : call.request.keys) {
+    const IntentState intent =
+        IsPlanted(Mutation::kWritesPastIntent) ? IntentState::kNone : records_.IntentOn(ref);
+    if (intent == IntentState::kPending) return Await(ref, AgeOf(call, now), call.id);
+    if (intent == IntentState::kOverdue && NeedsOutcome(call)) return call.Fail(kInDoubt);
+    const auto held = held_.find(ref);
+    if (held == held_.end() || (call.step != nullptr && held->second.branch == call.step->branch))
+      continue;
+    if (held->second.age < AgeOf(call, now)) return Await(ref, AgeOf(call, now), call.id);
+    of_younger.push_back(ref);
+  }
+  for (const cluster::KeyRef& ref : of_younger) Break(ref);
+  return std::nullopt;
+}
+
+std::optional<CallStage> Holds::CheckBeforeRead(CoordinatedCall& call, cluster::Time now) {
+  if (!records_.has_intents() || !HeedsBlocks(call) || IsPlanted(Mutation::kReadsPastIntent))
+    return std::nullopt;
+  for (const cluster::KeyRef& ref : call.request.keys) {
+    if (records_.IntentOn(ref) == IntentState::kPending && !HasWaitedOut(call, now))
+      return Await(ref, BlockAge{}, call.id);
+  }
+  return std::nullopt;
+}
+
+std::optional<CallStage> Holds::CheckAfterRead(CoordinatedCall& call, cluster::Time now) {
+  constexpr int64_t kAgainAfterUs = 2'000;
+  const IntentState intent = std::exchange(call.reads.intent, IntentState::kNone);
+  if (intent == IntentState::kNone || !HeedsBlocks(call) || IsPlanted(Mutation::kReadsPastIntent))
+    return std::nullopt;
+  if (intent == IntentState::kPending && !HasWaitedOut(call, now)) {
+    polling_.emplace_back(now.monotonic_us + kAgainAfterUs, call.id);
+    return CallStage::kAwaitsBlock;
+  }
+  return NeedsOutcome(call) ? std::optional(call.Fail(kInDoubt)) : std::nullopt;
+}
+
+// On busy keys each look may find another intent. After the deadline, those that are still pending
+// are younger than the call, which may therefore come before their blocks.
+bool Holds::HasWaitedOut(CoordinatedCall& call, cluster::Time now) const {
+  if (call.met_block_ms == 0) call.met_block_ms = now.unix_ms;
+  return now.unix_ms > call.met_block_ms + config_.dyn_deadline;
+}
+
+CallStage Holds::Await(const cluster::KeyRef& ref, BlockAge age, CallId call) {
+  waiting_[StoredKey(ref.database, ref.key)].emplace(age, call);
+  return CallStage::kAwaitsBlock;
+}
+
+std::vector<CallId> Holds::TakeDue(cluster::Time now) {
+  std::vector<CallId> due;
+  for (; NextDeadline() <= now.monotonic_us; polling_.pop_front())
+    due.push_back(polling_.front().second);
+  const uint64_t changes = releases_ + records_.changes();
+  if (std::exchange(looked_at_, changes) == changes) return due;
+  std::erase_if(waiting_, [&](const auto& each) {
+    const auto& [key, calls] = each;
+    const auto held = held_.find(key);
+    if (records_.IntentOn(RefOf(key)) == IntentState::kPending ||
+        (held != held_.end() && held->second.age < calls.begin()->first))
+      return false;
+    for (const auto& [age, call] : calls) due.push_back(call);
+    return true;
+  });
+  return due;
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,83 @@
+// The keys that spanning blocks hold at this coordinator, and the calls that wait for such a key or
+// for one with an intent (docs/spanning-blocks.md).
+//
+// A call waits for an older holder, and takes the key from a younger one ("wound-wait" of
+// Rosenkrantz, Stearns and Lewis, 1978). So no blocks wait for each other in a circle, and the
+// oldest one always goes on. All calls wait for an intent, whose block needs no more keys.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "cluster/base/time.h"
+#include "cluster/replica/block_records.h"
+#include "server/calls/coordinated_call.h"
+#include "server/client/key_map.h"
+#include "server/config/config.h"
+#include "server/execute/block_step.h"
+
+namespace cartwheel::server {
+
+class Holds {
+ public:
+  struct Holder {
+    BranchId branch;
+    BlockAge age;
+  };
+
+  // Both references must outlive this object.
+  Holds(const cluster::BlockRecords& records, const Config& config)
+      : records_(records), config_(config) {}
+
+  // ---- branches
+
+  // Returns false if the branch holds the key already. CheckBeforeRun has freed it from others.
+  bool Take(const cluster::KeyRef& ref, const Holder& holder);
+  void Release(const cluster::KeyRef& ref, BranchId branch);
+  // Takes the key from its holder, if it has one.
+  void Break(const cluster::KeyRef& ref);
+  // Returns the branches that have lost a key since the last call.
+  std::vector<BranchId> TakeBroken() { return std::exchange(broken_, {}); }
+  size_t size() const { return held_.size(); }
+  size_t records() const { return records_.all().size(); }
+
+  // ---- calls. Each check returns nullopt if the call may go on, and otherwise its next stage.
+
+  bool IsFree(const cluster::KeyRef& ref) const {
+    return is_idle() ||
+           (!held_.contains(ref) && records_.IntentOn(ref) == cluster::IntentState::kNone);
+  }
+  std::optional<CallStage> CheckBeforeRun(CoordinatedCall& call, cluster::Time now) {
+    return is_idle() ? std::nullopt : CheckKeys(call, now);
+  }
+  // A read heeds only intents, since a block without them has not committed.
+  std::optional<CallStage> CheckBeforeRead(CoordinatedCall& call, cluster::Time now);
+  // For the intents that owners have named in their answers to the call's reads.
+  std::optional<CallStage> CheckAfterRead(CoordinatedCall& call, cluster::Time now);
+
+  // Removes and returns the calls that have to start again, the oldest of each key first.
+  std::vector<CallId> TakeDue(cluster::Time now);
+  int64_t NextDeadline() const { return polling_.empty() ? INT64_MAX : polling_.front().first; }
+
+ private:
+  bool is_idle() const { return held_.empty() && !records_.has_intents(); }
+  std::optional<CallStage> CheckKeys(CoordinatedCall& call, cluster::Time now);
+  bool HasWaitedOut(CoordinatedCall& call, cluster::Time now) const;
+  CallStage Await(const cluster::KeyRef& ref, BlockAge age, CallId call);
+
+  const cluster::BlockRecords& records_;
+  const Config& config_;
+  KeyMap<Holder> held_;
+  std::vector<BranchId> broken_;
+  KeyMap<std::set<std::pair<BlockAge, CallId>>> waiting_;
+  // The calls that wait for an intent at another owner, each with the time of its next read.
+  std::deque<std::pair<int64_t, CallId>> polling_;
+  uint64_t releases_ = 0;
+  uint64_t looked_at_ = 0;  // `releases_` plus BlockRecords::changes, at the last TakeDue
+};
+
+}  // namespace cartwheel::server

@@ -1,0 +1,59 @@
+// The bytes of spanning blocks: the actions that a step carries, their replies, and the values of
+// intents and outcomes. Each Decode function returns nullopt if the bytes are ill-formed.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/record/container.h"
+#include "resp/reply_writer.h"
+#include "server/client/key_map.h"
+#include "server/client/reply.h"
+
+namespace cartwheel::server {
+
+// One piece of work for a branch. Except for kCommand, its first word is a key.
+struct Action {
+  enum class Kind : uint8_t {
+    kCommand = 0,
+    kState = 1,     // replies the digest that WATCH compares
+    kExport = 2,    // replies changes that build the key's value, or none if it has no value
+    kImport = 3,    // makes the changes in the second word
+    kPresence = 4,  // replies 1 if the block has created the key, -1 if it has deleted it, or 0
+  };
+  Kind kind = Kind::kCommand;
+  cluster::Database database = 0;
+  resp::Protocol protocol = resp::Protocol::kResp2;
+  std::vector<std::string_view> words{};
+  // All of one team. They are not encoded, since the step names them.
+  std::vector<cluster::KeyRef> keys{};
+
+  static Action On(const cluster::KeyRef& ref, Kind kind) {
+    return {.kind = kind, .database = ref.database, .words = {ref.key}, .keys = {ref}};
+  }
+};
+void AppendAction(const Action& action, std::string& bytes);
+std::optional<std::vector<Action>> DecodeActions(std::string_view bytes);
+
+void AppendActionReply(const Reply& reply, std::string& bytes);
+std::optional<std::vector<Reply>> DecodeActionReplies(std::string_view bytes);
+
+// What a block does to one key if it commits.
+struct Intent {
+  std::string_view outcome;    // the name of the record that exists if the block has committed
+  int64_t at_ms = 0;           // the time at which the block has seen the key
+  cluster::Seen seen{};        // the writes that the changes replace
+  std::string_view changes{};  // as in change_codec.h; none if the block has only read the key
+};
+std::string EncodeIntent(const Intent& intent);
+std::optional<Intent> DecodeIntent(std::string_view bytes);
+
+// An outcome lists the keys that have intents.
+std::string EncodeOutcome(std::span<const StoredKey> keys);
+std::optional<std::vector<StoredKey>> DecodeOutcome(std::string_view bytes);
+
+}  // namespace cartwheel::server
