@@ -52,8 +52,9 @@ def planted_in_items(mode, run):
     if mode == "queue":
         without = with_a_reading(run, Items(there[2:]))
         yield "two gone with one uncertain pop", judge.judge(with_a_removal(without, None, UNCERTAIN)).lost == 1
-    if mode == "script":
+    if mode in ("script", "transfer"):
         yield "half of a script that never ran", judge.judge(with_a_reading(run, Items(there, [10**9]))).phantoms == 1
+        yield "half of a script that ran", judge.judge(with_a_reading(run, Items(there[1:], there[:1]))).phantoms == 1
 
 
 def planted(runs):

@@ -69,8 +69,8 @@ def judge(run):
     else:
         anywhere = set.union(*run.readings)
         lost = max(0, len(run.missing()) - run.removed(UNCERTAIN).count(None))
-        phantoms = len(anywhere.union(removed, run.in_any_reading("traces")) -
-                       {attempt.number for attempt in run.attempts if attempt.outcome != FAILED})
+        allowed = {attempt.number for attempt in run.attempts if attempt.outcome != FAILED}
+        phantoms = len((anywhere.union(removed) - allowed) | run.in_any_reading("traces"))
         resurrected = len(anywhere.intersection(removed))
         doubled = len(removed) - len(set(removed)) + len(run.in_any_reading("doubled"))
     during = [attempt for attempt in acknowledged if run.cut <= attempt.ended <= run.healed]

@@ -41,13 +41,13 @@ from systems import CLIENTS, NODE_TIMEOUT_MS, ROOT, SYSTEMS, Broken, Cartwheel, 
 
 PROBE_SECONDS = 0.5
 PROMISED = [mode for mode in Cartwheel.modes if mode != "get-set"]  # what Cartwheel may not lose
-DECIDING = ["queue", "script"]
+DECIDING = ["queue", "script", "transfer"]
 REMOVE_EVERY = 3  # of the writes of a client, so that its collection grows
 PAGE = os.path.join(ROOT, "docs", "loss.md")
 COLUMNS = """\
 - attempted, acknowledged, lost: writes, over all runs; lost: acknowledged, and missing at the end when read through any
   one of the clients. Counters: acknowledged less the value, if positive. An error or time-out is no acknowledgement.
-- phantoms: there at the end, though the client was told that nothing was done.
+- phantoms: there at the end, though the client was told that nothing was done; or half of a script.
 - resurrected: there at the end, though a client was told that it was removed or popped.
 - doubled: popped twice, or twice in a list at the end.
 - served: of the writes due between cut and heal, how many were acknowledged, on all sides together.

@@ -4,11 +4,12 @@ Some also remove integers again.
 """
 import collections
 import itertools
+import random
 
 from clients import Refused, Unknown
 
 ACKNOWLEDGED, FAILED, UNCERTAIN = "acknowledged", "failed", "uncertain"
-TAG = "{set}"  # of all keys but the unique ones: one slot, so that the same nodes serve them
+TAG = "{set}"  # of all keys but the unique ones and accounts: one slot, so that the same nodes serve them
 
 
 def joined(elements):
@@ -191,8 +192,26 @@ class Script(Mode):
         return Items((number for number in listed if number in indexed), indexed.symmetric_difference(listed))
 
 
+class Transfer(Mode):
+    """EVAL that books the element out of one account and into another. The element is there if both have it."""
+    name, repeats = "transfer", True
+    accounts = [TAG + "account", *(f"account:{number}" for number in range(6))]
+    text = "redis.call('rpush', KEYS[1], '-' .. ARGV[1]) return redis.call('rpush', KEYS[2], '+' .. ARGV[1])"
+
+    async def prepare(self, client, number):
+        payer, payee = random.Random(number).sample(self.accounts, 2)
+        return payer, "EVAL", self.text, 2, payer, payee, padded(number)
+
+    async def read(self, client, numbers):
+        lines = [line for account in self.accounts for line in await client.call(account, "LRANGE", account, 0, -1)]
+        paid, received = (Items(line[1:] for line in lines if line.startswith(sign)) for sign in (b"-", b"+"))
+        booked = Items(paid & received, paid ^ received)
+        booked.doubled = paid.doubled | received.doubled
+        return booked
+
+
 MODES = {mode.name: mode for mode in (
     Siblings(), SetType(), Counter(), Unique(), ReadModifyWrite(),
     Removing("hash", lambda item: ("HSET", item, 1), "HDEL", ("HKEYS",)),
     Removing("zset", lambda item: ("ZADD", item, item), "ZREM", ("ZRANGE", 0, -1)),
-    Queue(), Script())}
+    Queue(), Script(), Transfer())}

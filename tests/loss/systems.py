@@ -163,7 +163,7 @@ class System:
 
 class Cartwheel(System):
     name, title = "cartwheel", "Cartwheel"
-    modes = ("siblings", "sadd", "hash", "zset", "queue", "script", "counter", "unique", "get-set")
+    modes = ("siblings", "sadd", "hash", "zset", "queue", "script", "transfer", "counter", "unique", "get-set")
     binary = os.path.join(ROOT, "build", "cartwheel-server")
 
     def __init__(self, directory, rng, options=()):

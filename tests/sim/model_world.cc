@@ -80,7 +80,7 @@ const Patterns kOnSeveralKeys = {"COPY S S REPLACE",     "COPY L L REPLACE", "RE
 const Patterns kRewrites = {"APPEND S V",       "EXPIRE S 100000", "SETRANGE S 1 V",
                             "COPY S S REPLACE", "RENAME S S",      "GETEX S EX 100000"};
 
-// For a cluster with one coordinator. Scripts get the keys that they do not declare as arguments.
+// Scripts get the keys that they do not declare as arguments.
 const Patterns kScripts = {
     "EVAL return(redis.call('append',ARGV[1],redis.call('incr',KEYS[1]))) 1 C S",
     "EVAL return(redis.call('lmove',KEYS[1],ARGV[1],'left','right')) 1 L L",
@@ -144,10 +144,11 @@ class World {
   WorldResult Run() {
     cluster_.network().SetResentAfter(kLongestResendUs);
     AwaitHealth();
-    std::vector episodes = {&World::Calm,        &World::Watch, &World::DamageDisk,  &World::Race,
-                            &World::RenameLarge, &World::Bank,  &World::ExpireFields};
+    std::vector episodes = {&World::Calm,         &World::Watch,       &World::DamageDisk,
+                            &World::Race,         &World::RenameLarge, &World::Bank,
+                            &World::ExpireFields, &World::Scripts};
     if (nodes_ == 3) {
-      episodes.insert(episodes.end(), {&World::Scripts, &World::ChangeCoordinator});
+      episodes.push_back(&World::ChangeCoordinator);
     } else {
       episodes.insert(episodes.end(), {&World::LinkByLink, &World::OldHint, &World::LoseOwners});
     }
@@ -176,7 +177,7 @@ class World {
     if (random_.Percent(50)) Wait(kForgottenUs);
   }
 
-  // With CLIENT, or a pop in another slot, the transaction runs command by command.
+  // With CLIENT, the transaction runs command by command.
   void Watch() {
     Caller watcher(cluster_, AnyNode());
     Caller in_model(model_, 0);

@@ -11,6 +11,9 @@ test_of() {
   case $1 in
     supersedes-unread) echo server GivenUp ;;
     subscribes-once | waits-for-silent) echo server WaitingInACluster ;;
+    prepares-without-hold | commits-under-old-term | answers-without-ending | forgets-before-applied | \
+      reads-past-intent | writes-past-intent | no-intent-for-read-key | applies-any-intent) echo server Spanning ;;
+    keeps-borrowed) echo server Borrowing ;;
     turnclock) echo server LoneRead ;;
     keeps-part-of-entry) echo server Clusters/OpenEntries ;;
     keeps-foreign-writes-secret) echo server ChoiceOfCoordinator ;;
@@ -40,7 +43,7 @@ look_in_seeds() {  # a mutation, and the options
       runs=('--locks --seeds 3000') ;;
     shows-open-keys | forgets-before-images | keeps-undone-received | takes-nothing-back) runs=('--order --nodes 3 --seeds 1000') ;;
     serves-previous-epoch | skips-switch | answers-the-dead) runs=('--small-moves --seeds 4000') ;;
-    keeps-received-of-lost | keeps-borrowed | ignores-watch | believes-old-hints | counts-blank-stand-ins | \
+    keeps-received-of-lost | ignores-watch | believes-old-hints | counts-blank-stand-ins | \
       answers-without-session | shows-drafts) runs=('--model --seeds 500') ;;
     runs-before-caught-up | writes-at-any-owner) runs=('--model --nodes 3 --seeds 500') ;;
     passes-nothing-on | owes-regions-nothing | forgets-before-regions | decides-outside-home) runs=('--regions --seeds 500') ;;

@@ -12,17 +12,19 @@ namespace {
 // A chain whose name ends with "s" is a string, and the others are lists.
 constexpr std::array<const char*, 5> kChains = {"al", "bl", "cl", "ds", "es"};
 constexpr size_t kLinkBytes = 12;
-// Returns the length and the last link of each chain. With ARGV[1] it appends a link to each.
+// Returns the length and the last link of each chain. The keys go on in ARGV. Its last one is
+// the number of the link to append to each, or empty.
 constexpr std::string_view kChainScript =
-    "local seen = {} "
+    "local seen, link = {}, tonumber(table.remove(ARGV)) "
+    "for _, key in ipairs(ARGV) do table.insert(KEYS, key) end "
     "for i, key in ipairs(KEYS) do "
     "  local is_string = key:sub(-1) == 's' "
     "  local length = is_string and redis.call('strlen', key) / 12 or redis.call('llen', key) "
     "  seen[i] = {length, is_string and redis.call('getrange', key, -12, -1) or "
     "                     redis.call('lindex', key, -1) or ''} "
-    "  if ARGV[1] then "
+    "  if link then "
     "    redis.call(is_string and 'append' or 'rpush', key, "
-    "               string.format('%06d%06d', ARGV[1], length)) "
+    "               string.format('%06d%06d', link, length)) "
     "  end "
     "end "
     "return seen";
@@ -65,9 +67,13 @@ OrderLedger::Command OrderLedger::Block(bool writes) {
     keys.insert(prefix_ + kChains.at(random_.Below(kChains.size())));
   const size_t number = blocks_.size();
   blocks_.push_back({.keys = {keys.begin(), keys.end()}, .writes = writes, .sent = ++clock_});
-  Caller::Words words = {"EVAL", std::string(kChainScript), std::to_string(keys.size())};
-  words.insert(words.end(), keys.begin(), keys.end());
-  if (writes) words.push_back(std::to_string(number));
+  // Blocks that take their keys in different orders can wait for each other.
+  std::vector<std::string>& order = blocks_.back().keys;
+  if (spans_) std::swap(order[0], order[random_.Below(order.size())]);
+  const size_t declared = spans_ && random_.Percent(40) ? random_.Below(keys.size()) : keys.size();
+  Caller::Words words = {"EVAL", std::string(kChainScript), std::to_string(declared)};
+  words.insert(words.end(), order.begin(), order.end());
+  words.push_back(writes ? std::to_string(number) : "");
   return {words, [this, number](const resp::Reply& reply) {
             ChainBlock& block = blocks_[number];
             block.answered = ++clock_;
@@ -76,6 +82,26 @@ OrderLedger::Command OrderLedger::Block(bool writes) {
               block.sights.push_back({static_cast<size_t>(seen.elements.at(0).integer),
                                       LinkOf(seen.elements.at(1).text)});
             }
+          }};
+}
+
+// A read of a majority has its place in the one order. A local read promises only L1: it may show a
+// write that is under way, which a later read at another owner still lacks.
+OrderLedger::Command OrderLedger::ReadChain() {
+  const std::string key = prefix_ + kChains.at(random_.Below(kChains.size()));
+  const size_t number = blocks_.size();
+  blocks_.push_back({.keys = {key}, .writes = false, .sent = ++clock_});
+  Caller::Words words = key.ends_with('s') ? Caller::Words{"GETRANGE", key, "-12", "-1"}
+                                           : Caller::Words{"LINDEX", key, "-1"};
+  if (reads_majority_)
+    words.insert(words.begin(), {"DYN.QUORUM", "PR", std::to_string(cluster::MajorityOf(copies_))});
+  return {words, [this, number](const resp::Reply& reply) {
+            ChainBlock& block = blocks_[number];
+            block.answered = reads_majority_ ? ++clock_ : INT64_MAX;
+            block.outcome = OutcomeOf(reply);
+            if (block.outcome != Outcome::kAcknowledged) return;
+            const auto [writer, place] = LinkOf(reply.text);
+            block.sights.push_back({reply.text.empty() ? 0 : place + 1, ChainLink{writer, place}});
           }};
 }
 
@@ -117,6 +143,8 @@ OrderLedger::Command OrderLedger::OnFlag() {
 }
 
 OrderLedger::Command OrderLedger::NextOnPair(size_t round) {
+  if (spans_ && random_.Percent(85))
+    return random_.Percent(80) ? ReadChain() : Block(/*writes=*/true);
   std::array<std::string, 2> keys = {prefix_ + "left" + std::to_string(round),
                                      prefix_ + "right" + std::to_string(round)};
   if (random_.Percent(50)) std::swap(keys[0], keys[1]);
@@ -128,7 +156,9 @@ OrderLedger::Command OrderLedger::NextOnPair(size_t round) {
              keys[0], keys[1], value},
             note};
   }
-  return {{"MGET", keys[0], keys[1]}, [this, keys](const resp::Reply& reply) {
+  Caller::Words read = {"MGET", keys[0], keys[1]};
+  if (spans_) read = {"EVAL_RO", "return redis.call('mget', unpack(KEYS))", "2", keys[0], keys[1]};
+  return {read, [this, keys](const resp::Reply& reply) {
             if (OutcomeOf(reply) != Outcome::kAcknowledged ||
                 reply.elements.at(0) == reply.elements.at(1))
               return;

@@ -21,13 +21,15 @@ class OrderLedger {
     std::function<void(const resp::Reply&)> on_reply;
   };
 
-  // Each key begins with `prefix`.
-  OrderLedger(uint64_t seed, std::string prefix) : random_(seed), prefix_(std::move(prefix)) {}
+  // Each key begins with `prefix`. With `spans` the keys may be of several teams.
+  OrderLedger(uint64_t seed, std::string prefix, bool spans, size_t copies)
+      : random_(seed), prefix_(std::move(prefix)), spans_(spans), copies_(copies) {}
 
   Command Next();
   // A script that writes, on one to three chains.
   Command NextBlock() { return Block(/*writes=*/true); }
   // MSET, a script or MGET on two keys that only these write, alike. Each `round` has its own keys.
+  // With `spans` also blocks on the chains and plain reads of them, which need a healthy cluster.
   Command NextOnPair(size_t round);
 
   // What the replies so far have shown to be wrong.
@@ -39,6 +41,7 @@ class OrderLedger {
   using Outcome = ChainBlock::Outcome;
 
   Command Block(bool writes);
+  Command ReadChain();
   Command Push();
   Command Move();
   Command OnFlag();
@@ -47,6 +50,9 @@ class OrderLedger {
 
   Random random_;
   const std::string prefix_;
+  const bool spans_;
+  const size_t copies_;
+  const bool reads_majority_ = spans_ && random_.Percent(50);
   int64_t clock_ = 0;  // counts calls and replies
   std::vector<ChainBlock> blocks_;
   std::map<std::string, Outcome> jobs_;  // of their pushes

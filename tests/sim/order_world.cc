@@ -33,12 +33,19 @@ struct Shape {
   uint8_t copies;
   Kind kind;
   bool upgrades;
+  size_t in_home = copies;  // with kRegions
+  bool spans = false;
 
   // The first `copies` nodes are the home, or own all data at first.
   static Shape Draw(size_t nodes, Random& random) {
     const uint8_t copies = nodes >= 5 && random.Percent(40) ? 5 : 3;
     const auto kind = static_cast<Kind>(nodes > copies ? random.Below(3) : 0);
     return {nodes, copies, kind, random.Percent(25)};
+  }
+  static Shape DrawSpanning(size_t nodes, Random& random) {
+    const uint8_t copies = nodes >= 7 && random.Percent(25) ? 5 : 3;
+    const auto kind = static_cast<Kind>(random.Below(nodes > copies + 1U ? 3 : 2));
+    return {nodes, copies, kind, /*upgrades=*/false, /*in_home=*/copies + 1U, /*spans=*/true};
   }
 };
 
@@ -58,13 +65,14 @@ ClusterSetup SetupOf(const Shape& shape, Random& random) {
   if (shape.kind == Shape::Kind::kFixed) return setup;
   setup.moves = true;
   setup.moves_at_once = cluster::kPartitions;
+  const size_t with_data = shape.copies + (shape.spans ? random.Below(2) : 0);
   std::vector<cluster::TopologyMember> members;
   for (Host host = 0; host < shape.nodes; ++host) {
     cluster::TopologyMember& member = members.emplace_back(cluster::TopologyMember{
         .node = NodeIdOf(host), .address = Cluster::AddressOf(host), .weight = 1});
     if (shape.kind == Shape::Kind::kRegions) {
-      member.region = host < shape.copies ? "east" : "west";
-    } else if (host >= shape.copies) {
+      member.region = host < shape.in_home ? "east" : "west";
+    } else if (host >= with_data) {
       member.planned_weight = std::exchange(member.weight, 0);
     }
   }
@@ -74,7 +82,8 @@ ClusterSetup SetupOf(const Shape& shape, Random& random) {
 
 class World {
  public:
-  explicit World(const WorldOptions& options) : options_(options), random_(options.seed) {}
+  World(const WorldOptions& options, Shape (*draw)(size_t, Random&))
+      : options_(options), random_(options.seed), shape_(draw(options.nodes, random_)) {}
 
   WorldResult Run() {
     cluster_.network().SetResentAfter(kLongestResendUs);
@@ -129,7 +138,9 @@ class World {
   // Mostly an owner, since they matter more.
   Host AnyVictim() {
     const std::vector<Host> owners = Owners();
-    return owners.empty() || random_.Percent(15) ? AnyNode() : owners[random_.Below(owners.size())];
+    return shape_.spans || owners.empty() || random_.Percent(15)
+               ? AnyNode()
+               : owners[random_.Below(owners.size())];
   }
 
   // ---- clients
@@ -194,7 +205,7 @@ class World {
 
   void Calm() {
     const uint64_t errors = result_.uncertain + result_.failed;
-    for (int i = 0; i < 10; ++i, ++pairs_) Pass(10'000, Load::kOnPair);
+    for (int i = 0; i < 10; ++i, ++pairs_) Pass(shape_.spans ? 40'000 : 10'000, Load::kOnPair);
     Drain();
     if (result_.uncertain + result_.failed != errors) Fail("a healthy cluster answers", "");
   }
@@ -211,7 +222,7 @@ class World {
       (this->*kind)();
       Pass(Upto(random_.Percent(60) ? kSecondUs : 4 * kSecondUs));
     }
-    if (random_.Percent(50)) CheckMajorityDecides();
+    if (!shape_.spans && random_.Percent(50)) CheckMajorityDecides();
     Heal();
     Pass(Upto(kSecondUs));
     CheckAllKeys();
@@ -221,7 +232,7 @@ class World {
   void AwaitOpenEntry() {
     Pass(1);
     for (int i = 0; i < 100 && !AnyHasOpenEntry(); ++i) cluster_.RunUntil(cluster_.now_us() + 30);
-    cluster_.RunUntil(cluster_.now_us() + Upto(300));
+    cluster_.RunUntil(cluster_.now_us() + Upto(shape_.spans ? 3000 : 300));
   }
 
   bool AnyHasOpenEntry() {
@@ -263,6 +274,10 @@ class World {
   void CheckAllKeys() {
     Drain();
     AwaitHealth();
+    for (Host host = 0; host < shape_.nodes; ++host) {
+      Caller caller(cluster_, host);
+      CheckNothingStays(caller);
+    }
     for (Host host = 0; host < shape_.nodes; ++host) {
       Caller caller(cluster_, host);
       Note(ledger_.CheckKeys(caller));
@@ -378,6 +393,16 @@ class World {
 
   // ---- checks
 
+  void CheckNothingStays(Caller& caller) {
+    for (const int64_t end_us = cluster_.now_us() + kLongestTakeOverUs; shape_.spans;) {
+      if (caller.Call({"INFO", "dynamo"}).text.contains("held_keys:0\r\nblock_records:0\r")) return;
+      if (cluster_.now_us() >= end_us)
+        return Fail("X3 no hold, intent or outcome stays",
+                    "at node " + std::to_string(caller.node()));
+      cluster_.RunUntil(cluster_.now_us() + kSecondUs / 2);
+    }
+  }
+
   // A move needs a majority of the members too, so this looks only while none is under way.
   void CheckMajorityDecides() {
     Heal();
@@ -448,13 +473,14 @@ class World {
 
   const WorldOptions options_;
   Random random_;
-  const Shape shape_ = Shape::Draw(options_.nodes, random_);
-  // If all nodes are one team, the keys are of different partitions. Otherwise they share a slot.
-  const std::string prefix_ = shape_.nodes <= shape_.copies
+  const Shape shape_;
+  // If all nodes are one team, or blocks are to span, the keys are of different partitions.
+  // Otherwise they share a slot.
+  const std::string prefix_ = shape_.spans || shape_.nodes <= shape_.copies
                                   ? std::to_string(options_.seed)
                                   : '{' + std::to_string(options_.seed) + '}';
   const int64_t pause_us_ = random_.Percent(30) ? 100'000 : 400'000;  // of a client, at most
-  OrderLedger ledger_{random_.Next(), prefix_};
+  OrderLedger ledger_{random_.Next(), prefix_, shape_.spans, shape_.copies};
   Cluster cluster_{SetupOf(shape_, random_)};
   std::vector<Worker> workers_{shape_.nodes};
   size_t pairs_ = 0;
@@ -465,7 +491,11 @@ class World {
 }  // namespace order_world
 
 WorldResult RunOrderWorld(const WorldOptions& options) {
-  return order_world::World(options).Run();
+  return order_world::World(options, order_world::Shape::Draw).Run();
+}
+
+WorldResult RunSpanningWorld(const WorldOptions& options) {
+  return order_world::World(options, order_world::Shape::DrawSpanning).Run();
 }
 
 }  // namespace cartwheel::sim
