@@ -379,12 +379,15 @@ void StampEpochs(const Topology& before, Topology& next, uint64_t epoch) {
     const Move* const was = std::exchange(moves[move.partition], nullptr);
     changes[move.partition] = was == nullptr || *was != move;
   }
+  // The end of a move of the home counts too. Its coordinators must take new terms then, to hear
+  // which decisions of the former home their followers have fetched.
+  const bool home_changes = before.home != next.home || before.former_home != next.former_home;
   for (size_t i = 0; i < kPartitions; ++i) {
     const auto partition = static_cast<Partition>(i);
     const bool stopped = moves[i] != nullptr;
     const bool others = !std::ranges::is_permutation(RowOf(before.owners, partition),
                                                      RowOf(next.owners, partition));
-    if (changes[i] || stopped || others || before.home != next.home) next.epochs[i] = epoch;
+    if (changes[i] || stopped || others || home_changes) next.epochs[i] = epoch;
   }
 }
 

@@ -122,7 +122,7 @@ bool HasPlan(const Topology& topology);
 Topology Planned(const Topology& before, Placing placing = Placing::kAtOnce);
 
 // Sets `epoch` in `next` for each partition whose set of owners or whose move differs from
-// `before`. If the home differs, every partition gets the epoch.
+// `before`. If a move of the home begins or ends, every partition gets the epoch.
 void StampEpochs(const Topology& before, Topology& next, uint64_t epoch);
 
 // The most bytes of Topology::halt. That text must be printable ASCII.

@@ -163,6 +163,14 @@ TEST(Topology, OnlyPartitionsThatChangeGetAnotherEpoch) {
   EXPECT_EQ(next.epochs[1023], 4U);
 }
 
+TEST(Topology, TheEndOfAMoveOfTheHomeIsANewEpochOfEveryPartition) {
+  Topology next = Of(3);
+  Topology before = next;
+  before.former_home = "west";
+  StampEpochs(before, next, 1000);
+  EXPECT_EQ(next.epochs, std::vector<uint64_t>(kPartitions, 1000));
+}
+
 TEST(Topology, ComesBackFromItsBytes) {
   for (const uint64_t members : {1U, 2U, 3U, 9U}) {
     const Topology topology = Of(members);
