@@ -53,7 +53,13 @@ std::expected<PageMerger::Merged, Refusal> PageMerger::Merge(StoredRecord& recor
   Cleared cleared = DecodeCleared(root.paging->cleared);
   const Context drafts = DecodeDrafts(root.paging->cleared);
   root.paging.emplace();
+  // A deleted key that is written again keeps its cleared dots only at the owners that have not
+  // forgotten its tombstone yet. No owner misses a write then, so nothing else starts a comparison.
+  const bool one_has_forgotten =
+      root.context.empty() ? was_absent && cleared == Cleared()
+                           : record.container.IsDeleted() && !cleared.Includes(large_->cleared);
   MergeRoot(record, std::move(root));
+  merged_.may_differ |= one_has_forgotten && rule_ == Rule::kCopy;
   pages_.AddDrafts(*large_, drafts);
   // This replica had no record of the key, so all items that it has ever received for the key were
   // removed. Clearing all received dots records that.

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/base/slot.h"
+#include "cluster/record/cleared.h"
 #include "cluster/record/owned_container.h"
 #include "cluster/record/shown_dots.h"
 #include "storage/memory_engine.h"
@@ -286,6 +287,25 @@ TEST_F(ComparedStore, WhatIsDeletedElsewhereIsDeletedHere) {
                   .Reconcile({0, key}, copy.get(), {}, CopyMerger::Gone::kIsRestored, now_ms_)
                   ->changed);
   EXPECT_FALSE(*store_->Read({0, key}, now_ms_));
+}
+
+TEST_F(ComparedStore, AKeyThatIsWrittenAgainIsComparedIfItsWriterHasForgottenTheClearedDots) {
+  constexpr ActorId kWriter{77};
+  for (const bool has_forgotten : {false, true}) {
+    const std::string key = Key(has_forgotten ? 1 : 0);
+    const Dot deletion{kWriter, has_forgotten ? 3U : 1U};
+    const Dot write{kWriter, deletion.number + 1};
+    ReceivedDots cleared;
+    cleared.Add(deletion);
+    Container root;
+    root.paging.emplace().cleared = EncodeCleared(Cleared(cleared));
+    NoteDeletion(root, deletion);
+    ASSERT_TRUE(store_->merger().MergeCopy({0, key}, root, {&deletion, 1}, kNowMs, Cause::kCopy));
+    if (has_forgotten) root = {};
+    cluster::Put(root, Version{.dot = write, .value_dot = write, .hlc = {}, .bytes = "again"});
+    ASSERT_TRUE(store_->merger().MergeCopy({0, key}, root, {&write, 1}, kNowMs, Cause::kCopy));
+    EXPECT_EQ(store_->merger().TakeDoubted().size(), has_forgotten ? 1U : 0U);
+  }
 }
 
 }  // namespace
