@@ -11,17 +11,19 @@ const [redis] = clients;
 // Two holders, as in two processes: one gives up at once, the other waits for its turn.
 const hasty = new Redlock([clients[1]], { retryCount: 0 });
 const patient = new Redlock([clients[2]], { retryCount: 400, retryDelay: 5, retryJitter: 2 });
+// Outside of the home region, only its own connection is sure to see a decision at once.
+const [, ofHasty, ofPatient] = clients;
 
 const refuses = (promise) => rejects(promise, Redlock.LockError, 'Exceeded 0 attempts');
 
 await step('lock/exclude', async () => {
   const lock = await patient.lock('door', 10_000);
   await refuses(hasty.lock('door', 10_000));
-  const left = await redis.pttl('door');
+  const left = await ofPatient.pttl('door');
   equal(left > 9000 && left <= 10_000, true);
   await lock.unlock();
   await (await hasty.lock('door', 10_000)).unlock();
-  equal(await redis.exists('door'), 0);
+  equal(await ofHasty.exists('door'), 0);
 });
 
 await step('lock/wait', async () => {
@@ -47,12 +49,12 @@ await step('lock/extend', async () => {
 
 await step('lock/expire', async () => {
   const late = await patient.lock('door', 100);
-  await eventually(async () => (await redis.exists('door')) === 0);
+  await eventually(async () => (await ofPatient.exists('door')) === 0);
   const lock = await hasty.lock('door', 10_000);
   // The lock is now that of another holder, which the first one must not take away.
   await rejects(late.unlock(), Redlock.LockError, 'Unable to fully release');
   await rejects(late.extend(10_000), Redlock.LockError, 'already expired');
-  equal(await redis.get('door'), lock.value);
+  equal(await ofHasty.get('door'), lock.value);
   await lock.unlock();
 });
 
@@ -62,9 +64,9 @@ await step('lock/several', async () => {
   await refuses(hasty.lock(['window', 'door'], 10_000));
   equal(await redis.exists('window'), 0);
   await lock.extend(20_000);
-  for (const key of ['door', 'gate']) equal((await redis.pttl(key)) > 10_000, true);
+  for (const key of ['door', 'gate']) equal((await ofPatient.pttl(key)) > 10_000, true);
   await lock.unlock();
-  equal(await redis.exists('door', 'gate'), 0);
+  equal(await ofPatient.exists('door', 'gate'), 0);
 });
 
 // Without the lock most of these would read a number that another one is about to replace.
